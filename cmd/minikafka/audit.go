@@ -12,20 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/audit"
 )
-
-// audit reports what has happened to the records of all topics, or of some.
-func (e *executor) audit(req request) (string, any, error) {
-	if err := e.know(req.Args); err != nil {
-		return "", nil, err
-	}
-	r := e.cluster.Audit()
-	if len(req.Args) > 0 {
-		r = r.Only(req.Args...)
-	}
-	return r.String(), r, nil
-}
 
 // stdoutPage is the value of --html for standard output.
 const stdoutPage = "-"
@@ -39,9 +28,22 @@ func failFlag(flags *pflag.FlagSet, kinds *kindsFlag) {
 	flags.Var(kinds, "fail-on", "exit with 3 if the report has one of these `kinds` of findings: any, or some of "+all.String())
 }
 
-// askAudit is ask, but also writes the page that was asked for, and fails if there is a
+// auditFlags are the flags of audit that the cluster does not see.
+type auditFlags struct {
+	page   string    // where to write the result as HTML; "" for nowhere
+	failOn kindsFlag // findings that are an error
+}
+
+func auditSender(flags *pflag.FlagSet) sender {
+	var f auditFlags
+	pageFlag(flags, &f.page)
+	failFlag(flags, &f.failOn)
+	return f.send
+}
+
+// send is ask, but also writes the page that was asked for, and fails if there is a
 // finding that --fail-on names.
-func askAudit(cmd *cobra.Command, o *clientOptions, req request) error {
+func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Request) error {
 	path, err := findControl(o.env, o.control)
 	if err != nil {
 		return err
@@ -54,13 +56,13 @@ func askAudit(cmd *cobra.Command, o *clientOptions, req request) error {
 	if err := json.Unmarshal(resp.Result, &r); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	if req.page != "" {
-		err = writePage(req.page, &r, cmd.OutOrStdout())
+	if f.page != "" {
+		err = writePage(f.page, &r, cmd.OutOrStdout())
 	}
-	if err == nil && req.page != stdoutPage {
-		err = resp.print(cmd.OutOrStdout(), o.json)
+	if err == nil && f.page != stdoutPage {
+		err = o.print(cmd, resp)
 	}
-	if err == nil && len(r.Find(req.failOn...)) > 0 {
+	if err == nil && len(r.Find(f.failOn...)) > 0 {
 		err = &exitError{code: exitFound}
 	}
 	return err

@@ -8,12 +8,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
+
+	"github.com/minikafka/minikafka/internal/control"
 )
 
 // testEnv is an environment with a place of its own.
@@ -35,31 +35,31 @@ func testEnv(t *testing.T) environment {
 // fakeCluster answers requests, and remembers them.
 type fakeCluster struct {
 	mu   sync.Mutex
-	seen []request
+	seen []control.Request
 }
 
-func (f *fakeCluster) do(req request) response {
+func (f *fakeCluster) do(req control.Request) control.Response {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.seen = append(f.seen, req)
 	switch {
 	case slices.Contains(req.Args, "9"):
-		return response{Error: "there is no broker 9", Usage: true}
+		return control.Response{Error: "there is no broker 9", Usage: true}
 	case slices.Contains(req.Args, "8"):
-		return response{Error: "minikafka: the node is not running: broker 8"}
+		return control.Response{Error: "minikafka: the node is not running: broker 8"}
 	}
-	return response{Text: "done: " + req.Verb, Result: json.RawMessage(fmt.Sprintf(`{"verb":%q}`, req.Verb))}
+	return control.Response{Text: "done: " + req.Verb, Result: json.RawMessage(fmt.Sprintf(`{"verb":%q}`, req.Verb))}
 }
 
 // running starts a control socket with a fake behind it.
-func running(t *testing.T, env environment, path, dataDir string) (*control, *fakeCluster) {
+func running(t *testing.T, env environment, path, dataDir string) (*control.Socket, *fakeCluster) {
 	t.Helper()
-	c, err := openControl(env, path, dataDir)
+	c, err := control.Listen(env, path, dataDir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	fake := &fakeCluster{}
-	t.Cleanup(c.start(fake.do))
+	t.Cleanup(c.Serve(fake.do))
 	return c, fake
 }
 
@@ -97,7 +97,7 @@ func TestVerbsReachTheCluster(t *testing.T) {
 	if len(fake.seen) != len(lines) {
 		t.Fatalf("%d requests arrived of %d", len(fake.seen), len(lines))
 	}
-	for i, want := range []request{{Verb: "status"}, {Verb: "crash", Args: []string{"1"}}} {
+	for i, want := range []control.Request{{Verb: "status"}, {Verb: "crash", Args: []string{"1"}}} {
 		if got := fake.seen[i]; got.Verb != want.Verb || !slices.Equal(got.Args, want.Args) || got.Unclean {
 			t.Errorf("request %d was %+v, want %+v", i, got, want)
 		}
@@ -182,8 +182,8 @@ func TestControlIsFound(t *testing.T) {
 	env := testEnv(t)
 	dir := t.TempDir()
 	first, _ := running(t, env, filepath.Join(dir, "a.sock"), "")
-	if got, err := findControl(env, ""); err != nil || got != first.path {
-		t.Fatalf("found %q, %v; want the only one, %s", got, err, first.path)
+	if got, err := findControl(env, ""); err != nil || got != first.Path {
+		t.Fatalf("found %q, %v; want the only one, %s", got, err, first.Path)
 	}
 	if got, err := findControl(env, "other"); err != nil || got != "other" {
 		t.Errorf("a flag does not come first: %q, %v", got, err)
@@ -197,7 +197,7 @@ func TestControlIsFound(t *testing.T) {
 	if got, err := findControl(named, ""); err != nil || got != "from-env" {
 		t.Errorf("$%s does not come first: %q, %v", controlEnv, got, err)
 	}
-	first.close()
+	first.Close()
 	if _, err := findControl(env, ""); err == nil {
 		t.Error("a closed one is found")
 	}
@@ -211,22 +211,22 @@ func TestControlInDataDirectory(t *testing.T) {
 	env := testEnv(t)
 	dir := filepath.Join(env("XDG_RUNTIME_DIR"), "data")
 	c, _ := running(t, env, "", dir)
-	if c.path != filepath.Join(dir, "control.sock") {
-		t.Errorf("the socket is %s", c.path)
+	if c.Path != filepath.Join(dir, "control.sock") {
+		t.Errorf("the socket is %s", c.Path)
 	}
-	if info, err := os.Stat(c.path); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(c.Path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("others may use the socket: %v, %v", info, err)
 	}
-	if _, err := openControl(env, "", dir); err == nil || !strings.Contains(err.Error(), "another cluster is using this socket") {
+	if _, err := control.Listen(env, "", dir); err == nil || !strings.Contains(err.Error(), "another cluster is using this socket") {
 		t.Errorf("a second cluster in the same directory: %v", err)
 	}
 	long := filepath.Join(dir, strings.Repeat("x", 200))
-	elsewhere, err := openControl(env, "", long)
+	elsewhere, err := control.Listen(env, "", long)
 	if err != nil {
 		t.Fatalf("a long data directory: %v", err)
 	}
-	elsewhere.close()
-	if _, err := openControl(env, filepath.Join(long, "c.sock"), ""); err == nil {
+	elsewhere.Close()
+	if _, err := control.Listen(env, filepath.Join(long, "c.sock"), ""); err == nil {
 		t.Error("a socket path that is too long was taken")
 	}
 }
@@ -239,7 +239,7 @@ func TestControlReplacesNothingElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, path := range []string{path, filepath.Dir(path)} {
-		if _, err := openControl(env, path, ""); err == nil || !strings.Contains(err.Error(), "--control "+path) {
+		if _, err := control.Listen(env, path, ""); err == nil || !strings.Contains(err.Error(), "--control "+path) {
 			t.Errorf("a socket over %s: %v", path, err)
 		}
 	}
@@ -248,36 +248,12 @@ func TestControlReplacesNothingElse(t *testing.T) {
 	}
 }
 
-func TestControlReplacesADeadSocket(t *testing.T) {
-	t.Parallel()
-	env := testEnv(t)
-	path := filepath.Join(env("XDG_RUNTIME_DIR"), "c.sock")
-	dead, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	dead.SetUnlinkOnClose(false)
-	dead.Close()
-	// A process that another test is just starting has the socket, too, until
-	// it runs its program.
-	for until := time.Now().Add(patience); alive(path); runtime.Gosched() {
-		if time.Now().After(until) {
-			t.Fatalf("waited %v for nobody to have the socket", patience)
-		}
-	}
-	c, err := openControl(env, path, "")
-	if err != nil {
-		t.Fatalf("over the socket of a killed process: %v", err)
-	}
-	c.close()
-}
-
 func TestControlSurvivesBadRequests(t *testing.T) {
 	t.Parallel()
 	env := testEnv(t)
 	c, fake := running(t, env, "", "")
 	for _, text := range []string{"", "{", "nonsense\n", "[]\n"} {
-		conn, err := net.Dial("unix", c.path)
+		conn, err := net.Dial("unix", c.Path)
 		if err != nil {
 			t.Fatal(err)
 		}

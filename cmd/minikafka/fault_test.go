@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -17,11 +18,11 @@ func clusterControl(t *testing.T) (*minikafka.Cluster, environment) {
 	t.Helper()
 	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1))
 	env := testEnv(t)
-	control, err := openControl(env, "", "")
+	socket, err := control.Listen(env, "", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(control.start(newExecutor(c.Unchecked()).do))
+	t.Cleanup(socket.Serve(control.NewExecutor(c.Unchecked()).Do))
 	return c, env
 }
 

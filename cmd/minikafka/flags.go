@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"math"
 	"os"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/security"
 )
@@ -127,7 +127,7 @@ func (f *serveFlags) options() (cluster.Options, error) {
 }
 
 func addTopic(o *cluster.Options, text string) error {
-	t, err := parseTopic(text)
+	t, err := control.ParseTopic(text)
 	if err != nil {
 		return fmt.Errorf("--topic %w", err)
 	}
@@ -150,7 +150,7 @@ func addConfig(o *cluster.Options, text string) error {
 	if scope == "controller" && scoped {
 		configs = o.ControllerConfigs
 	} else if scoped {
-		id, err := parseID(scope)
+		id, err := control.ParseID(scope)
 		if err != nil {
 			return bad
 		}
@@ -208,25 +208,4 @@ func parseLevel(text string) (slog.Level, error) {
 		return 0, fmt.Errorf("--log-level %q: choose debug, info, warn or error", text)
 	}
 	return level, nil
-}
-
-func parseID(text string) (int32, error) {
-	n, err := strconv.ParseInt(text, 10, 32)
-	if err != nil || n < 0 || n > math.MaxInt32 {
-		return 0, fmt.Errorf("%q is not a broker id", text)
-	}
-	return int32(n), nil
-}
-
-// parsePartition reads TOPIC/PARTITION.
-func parsePartition(text string) (topic string, partition int32, err error) {
-	i := strings.LastIndexByte(text, '/')
-	if i < 1 {
-		return "", 0, fmt.Errorf("%q: write TOPIC/PARTITION", text)
-	}
-	n, err := strconv.ParseInt(text[i+1:], 10, 32)
-	if err != nil || n < 0 {
-		return "", 0, fmt.Errorf("%q: write TOPIC/PARTITION", text)
-	}
-	return text[:i], int32(n), nil
 }

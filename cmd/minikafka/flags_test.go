@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -69,11 +70,11 @@ func TestFlagsThatRepeat(t *testing.T) {
 
 func TestParsePartition(t *testing.T) {
 	t.Parallel()
-	if topic, p, err := parsePartition("my.topic/12"); err != nil || topic != "my.topic" || p != 12 {
+	if topic, p, err := control.ParsePartition("my.topic/12"); err != nil || topic != "my.topic" || p != 12 {
 		t.Errorf("got %s/%d, %v", topic, p, err)
 	}
 	for _, text := range []string{"", "orders", "orders/", "/1", "orders/-1", "orders/x", "orders/99999999999"} {
-		if _, _, err := parsePartition(text); err == nil {
+		if _, _, err := control.ParsePartition(text); err == nil {
 			t.Errorf("%q was taken", text)
 		}
 	}
@@ -117,8 +118,8 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("--set %q sets nothing, or more than one thing", text)
 		}
 		_, _ = parse("", "", text)
-		if topic, p, err := parsePartition(text); err == nil && (topic == "" || p < 0) {
-			t.Errorf("parsePartition(%q) = %q, %d", text, topic, p)
+		if topic, p, err := control.ParsePartition(text); err == nil && (topic == "" || p < 0) {
+			t.Errorf("control.ParsePartition(%q) = %q, %d", text, topic, p)
 		}
 	})
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/control"
 )
 
 var update = flag.Bool("update", false, "write the examples of --json into docs/COMMAND.md")
@@ -51,7 +53,7 @@ func TestJSON(t *testing.T) {
 		args := strings.Fields(line)
 		result := p.must(append(args, "--json")...)
 		name := strings.Join(args[:min(2, len(args))], " ")
-		if verbs[name].do == nil {
+		if !control.Verbs[name].Runs() {
 			name = args[0]
 		}
 		if kind := name + shape(result); !seen[kind] {
@@ -59,8 +61,8 @@ func TestJSON(t *testing.T) {
 			seen[name], seen[kind] = true, true
 		}
 	}
-	for name, v := range verbs {
-		if v.do != nil && !seen[name] {
+	for name, v := range control.Verbs {
+		if v.Runs() && !seen[name] {
 			t.Errorf("there is no example of %s", name)
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/minikafka/minikafka/internal/control"
 )
 
 // Exit codes.
@@ -104,11 +106,11 @@ func newRoot(env environment) *cobra.Command {
 	root.PersistentFlags().StringVar(&o.control, "control", "",
 		"Unix socket of the running cluster (default: $"+controlEnv+", or the one of the only running cluster)")
 	root.PersistentFlags().BoolVar(&o.json, "json", false, "print the result as JSON")
-	for _, group := range []string{ofClusters, ofRecords, ofState, ofNodes, ofRest} {
+	for _, group := range []string{control.OfClusters, control.OfRecords, control.OfState, control.OfNodes, control.OfRest} {
 		root.AddGroup(&cobra.Group{ID: group, Title: group})
 	}
 	for _, cmd := range []*cobra.Command{newServe(&o), newRun(&o), newProxy(&o), newDemo(&o)} {
-		cmd.GroupID = ofClusters
+		cmd.GroupID = control.OfClusters
 		root.AddCommand(cmd)
 	}
 	addVerbs(root, &o)

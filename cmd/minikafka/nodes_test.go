@@ -27,7 +27,7 @@ func TestPartitionsAsNodes(t *testing.T) {
 		{"resume orders/0", []string{}},
 	} {
 		code, stdout, stderr := command(t, env, append(strings.Fields(step.line), "--json")...)
-		var done result
+		var done struct{ Nodes []string }
 		if err := json.Unmarshal([]byte(stdout), &done); code != 0 || err != nil {
 			t.Fatalf("%s: exit %d, %v, %s%s", step.line, code, err, stdout, stderr)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/kafka"
 	"github.com/minikafka/minikafka/server/proxy"
@@ -69,11 +70,11 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 		}
 	}
 	ctx := lifetime(cmd.Context(), f.withParent)
-	socket, err := openControl(o.env, o.control, f.dataDir)
+	socket, err := control.Listen(o.env, o.control, f.dataDir)
 	if err != nil {
 		return err
 	}
-	defer socket.close()
+	defer socket.Close()
 	dir := f.dataDir
 	if dir == "" {
 		if dir, err = os.MkdirTemp("", "minikafka-"); err != nil {
@@ -91,10 +92,10 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 	if err := p.ClientFiles(dir); err != nil {
 		return err
 	}
-	if err := (started{p.Bootstrap(), socket.path, dir}).print(cmd.OutOrStdout(), o.json); err != nil {
+	if err := (started{p.Bootstrap(), socket.Path, dir}).print(cmd.OutOrStdout(), o.json); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	stop := socket.start(newExecutor(p).do)
+	stop := socket.Serve(control.NewExecutor(p).Do)
 	defer func() {
 		p.Close() // ends the requests that wait
 		stop()

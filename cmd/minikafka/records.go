@@ -8,42 +8,13 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-const recordsHelp = `Print the values of a topic's records, one in each line: partition after partition, or as they arrive with --follow.
-
-With --json, the result is an array of records; with --follow, each line is a record.`
-
-func recordsFlags(flags *pflag.FlagSet, req *request) {
-	req.Reading = &cluster.Reading{}
-	flags.BoolVar(&req.Reading.Follow, "follow", false, "wait for new records, until Ctrl-C or until nobody reads standard output")
-	flags.BoolVar(&req.Reading.Uncommitted, "uncommitted", false, "also print records of open and aborted transactions")
-}
-
-// page is a part of the result of records.
-type page struct {
-	Records []cluster.Record
-	Reading *cluster.Reading // for the next request
-}
-
-// records reads the next page.
-func (e *executor) records(req request) (string, any, error) {
-	if req.Reading == nil {
-		return "", nil, badRequest("records: the reading is missing")
-	}
-	var err error
-	if req.Reading.Topic, req.Reading.Partitions, err = parseTopicOrPartition(req.Args[0]); err != nil {
-		return "", nil, err
-	}
-	records, err := e.cluster.Read(req.Reading)
-	return "", page{records, req.Reading}, err
-}
-
 // askRecords prints records page by page.
-func askRecords(cmd *cobra.Command, o *clientOptions, req request) error {
+func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error {
 	path, err := findControl(o.env, o.control)
 	if err != nil {
 		return err
@@ -58,7 +29,7 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req request) error {
 		if err != nil {
 			return err
 		}
-		var now page
+		var now control.Page
 		if err := json.Unmarshal(resp.Result, &now); err != nil {
 			return &exitError{exitFailed, err}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -60,11 +61,11 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 		return err
 	}
 	logger := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level}))
-	socket, err := openControl(o.env, o.control, f.dataDir)
+	socket, err := control.Listen(o.env, o.control, f.dataDir)
 	if err != nil {
 		return err
 	}
-	defer socket.close()
+	defer socket.Close()
 	if err := os.Remove(f.readyFile); f.readyFile != "" && err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("--ready-file: %w", err)
 	}
@@ -93,15 +94,15 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 		}
 		defer func() { _ = os.Remove(f.readyFile) }()
 	}
-	if err := (started{c.Bootstrap(), socket.path, clientFiles(c)}).print(stdout, o.json); err != nil && f.withParent {
+	if err := (started{c.Bootstrap(), socket.Path, clientFiles(c)}).print(stdout, o.json); err != nil && f.withParent {
 		return &exitError{exitFailed, err} // the parent ended before lifetime looked
 	}
-	stop := socket.start(newExecutor(c).do)
+	stop := socket.Serve(control.NewExecutor(c).Do)
 	defer func() {
 		_ = c.Close() // ends the requests that wait
 		stop()
 	}()
-	return use(c, socket.path)
+	return use(c, socket.Path)
 }
 
 // startCluster also writes the files for clients.

@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"fmt"
@@ -34,7 +34,7 @@ Effects:
 Errors have the names of Kafka's protocol, such as NOT_LEADER_OR_FOLLOWER, or numbers. Only the partitions, topics or
 groups that match get the error.`
 
-func faultFlags(flags *pflag.FlagSet, req *request) {
+func faultFlags(flags *pflag.FlagSet, req *Request) {
 	f := &faults.Fault{}
 	req.Fault = f
 	flags.StringSliceVar(&f.APIs, "api", nil, "`names` of requests, such as Produce or OffsetCommit (default: all)")
@@ -54,7 +54,9 @@ func faultFlags(flags *pflag.FlagSet, req *request) {
 	flags.StringVar((*string)(&f.Effect), "effect", "", "what happens: see above")
 	flags.Var((*delayFlag)(&f.DelayRequest), "delay-request", `how long the broker waits before its work, such as 500ms, or "until-removed"`)
 	flags.Var((*delayFlag)(&f.DelayAnswer), "delay-answer", `how long the broker waits before it answers, such as 500ms, or "until-removed"`)
-	noDefaults(flags, "broker", "partition", "delay-request", "delay-answer")
+	for _, name := range []string{"broker", "partition", "delay-request", "delay-answer"} {
+		flags.Lookup(name).DefValue = "" // keeps it out of the help
+	}
 }
 
 // countFlag is a count, or always.
@@ -110,7 +112,7 @@ func (d *delayFlag) Set(s string) error {
 }
 
 // addFault adds a fault.
-func (e *executor) addFault(req request) (string, any, error) {
+func (e *Executor) addFault(req Request) (string, any, error) {
 	if req.Fault == nil {
 		return "", nil, badRequest("fault add: the fault is missing")
 	}
@@ -123,7 +125,7 @@ func (e *executor) addFault(req request) (string, any, error) {
 }
 
 // listFaults shows all faults.
-func (e *executor) listFaults(request) (string, any, error) {
+func (e *Executor) listFaults(Request) (string, any, error) {
 	all := []faults.Status{}
 	for _, h := range e.cluster.Faults() {
 		all = append(all, h.Status())
@@ -132,7 +134,7 @@ func (e *executor) listFaults(request) (string, any, error) {
 }
 
 // removeFaults ends faults.
-func (e *executor) removeFaults(req request) (string, any, error) {
+func (e *Executor) removeFaults(req Request) (string, any, error) {
 	var ended []engine.FaultHandle
 	args := req.Args
 	if len(args) == 1 && args[0] == "all" {
@@ -158,7 +160,7 @@ func (e *executor) removeFaults(req request) (string, any, error) {
 }
 
 // waitFault waits until a fault has met some requests.
-func (e *executor) waitFault(req request) (string, any, error) {
+func (e *Executor) waitFault(req Request) (string, any, error) {
 	h, err := e.findFault(req.Args[0])
 	if err != nil {
 		return "", nil, err
@@ -176,7 +178,7 @@ func (e *executor) waitFault(req request) (string, any, error) {
 	return "fault " + s.String(), s, nil
 }
 
-func (e *executor) findFault(number string) (engine.FaultHandle, error) {
+func (e *Executor) findFault(number string) (engine.FaultHandle, error) {
 	for _, h := range e.cluster.Faults() {
 		if strconv.Itoa(h.Status().ID) == number {
 			return h, nil

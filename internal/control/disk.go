@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"strconv"
@@ -9,7 +9,7 @@ import (
 )
 
 // disk sets the faults of a broker's disk.
-func (e *executor) disk(req request) (string, any, error) {
+func (e *Executor) disk(req Request) (string, any, error) {
 	want := isActive
 	if len(req.Args) == 1 {
 		want = isAny // the broker with the bad disk may not lead any more

@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"fmt"
@@ -15,14 +15,14 @@ const topicHelp = `A topic is written in one of these ways:
     orders:6:2            6 partitions with 2 replicas
     orders=0:1,1:2,2:0    3 partitions with these replicas: brokers 0 and 1 have partition 0, and broker 0 leads it`
 
-// parseTopic reads a topic to create.
-func parseTopic(text string) (cluster.Topic, error) {
+// ParseTopic reads a topic to create.
+func ParseTopic(text string) (cluster.Topic, error) {
 	bad := fmt.Errorf("%q: write name:partitions, name:partitions:replicas, or name=0:1,1:2 to place the replicas", text)
 	if name, placement, placed := strings.Cut(text, "="); placed {
 		t := cluster.Topic{Name: name, Replicas: map[int32][]int32{}}
 		for _, brokers := range strings.Split(placement, ",") {
 			for _, broker := range strings.Split(brokers, ":") {
-				id, err := parseID(broker)
+				id, err := ParseID(broker)
 				if err != nil {
 					return t, bad
 				}
@@ -58,7 +58,7 @@ type topicResult struct {
 }
 
 // topics lists all topics.
-func (e *executor) topics(request) (string, any, error) {
+func (e *Executor) topics(Request) (string, any, error) {
 	all := []topicResult{}
 	for _, name := range e.cluster.Topics() {
 		all = append(all, topicResult{name, e.partitions(name)})
@@ -71,7 +71,7 @@ func (e *executor) topics(request) (string, any, error) {
 }
 
 // partitions is the number of partitions of a topic.
-func (e *executor) partitions(topic string) int {
+func (e *Executor) partitions(topic string) int {
 	n := 0
 	for {
 		if _, err := e.cluster.Partition(topic, int32(n)); err != nil {
@@ -88,7 +88,7 @@ type topicsResult struct {
 }
 
 // createTopics creates topics. If one of them is written in a wrong way, it creates none.
-func (e *executor) createTopics(req request) (string, any, error) {
+func (e *Executor) createTopics(req Request) (string, any, error) {
 	configs := map[string]string{}
 	for _, text := range req.Configs {
 		key, value, ok := strings.Cut(text, "=")
@@ -100,7 +100,7 @@ func (e *executor) createTopics(req request) (string, any, error) {
 	var topics []cluster.Topic
 	done := topicsResult{Verb: req.Verb}
 	for _, text := range req.Args {
-		t, err := parseTopic(text)
+		t, err := ParseTopic(text)
 		if err != nil {
 			return "", nil, usageError{err}
 		}
@@ -116,7 +116,7 @@ func (e *executor) createTopics(req request) (string, any, error) {
 }
 
 // deleteTopics deletes topics. If one of them is unknown, it deletes none.
-func (e *executor) deleteTopics(req request) (string, any, error) {
+func (e *Executor) deleteTopics(req Request) (string, any, error) {
 	if err := e.know(req.Args); err != nil {
 		return "", nil, err
 	}
@@ -129,7 +129,7 @@ func (e *executor) deleteTopics(req request) (string, any, error) {
 }
 
 // know returns an error if one of the topics is unknown.
-func (e *executor) know(topics []string) error {
+func (e *Executor) know(topics []string) error {
 	known := e.cluster.Topics()
 	for _, topic := range topics {
 		if !slices.Contains(known, topic) {

@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"strconv"
@@ -65,7 +65,7 @@ func findNodes(c engine.Cluster, args []string, want condition) ([]engine.Node, 
 // ofPartition is the leader of a partition, or for other conditions the brokers with a
 // replica that fit: restart finds a crashed leader although another broker leads now.
 func ofPartition(c engine.Cluster, name string, want condition) ([]engine.Node, error) {
-	topic, partition, err := parsePartition(name)
+	topic, partition, err := ParsePartition(name)
 	if err != nil {
 		return nil, usageError{err}
 	}
@@ -107,10 +107,10 @@ func list(nodes []engine.Node) string {
 
 func findNode(c engine.Cluster, name string, want condition) (engine.Node, error) {
 	if name == "controller" {
-		return findController(c, want)
+		return Findler(c, want)
 	}
 	if id, ok := strings.CutPrefix(name, "controller:"); ok {
-		n, err := parseID(id)
+		n, err := ParseID(id)
 		if err != nil {
 			return nil, badRequest("%q is not a controller id", id)
 		}
@@ -121,14 +121,14 @@ func findNode(c engine.Cluster, name string, want condition) (engine.Node, error
 		}
 		return nil, badRequest("unknown controller %d", n)
 	}
-	id, err := parseID(name)
+	id, err := ParseID(name)
 	if err != nil {
 		return nil, badRequest(`%q is not a node: write a broker id, TOPIC/PARTITION for its leader, "controller" or "controller:ID"`, name)
 	}
 	return c.Broker(id)
 }
 
-func findController(c engine.Cluster, want condition) (engine.Node, error) {
+func Findler(c engine.Cluster, want condition) (engine.Node, error) {
 	all := c.Controllers()
 	if len(all) == 1 {
 		return all[0], nil

@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"errors"
@@ -17,7 +17,7 @@ type chaosResult struct {
 }
 
 // chaos starts chaos, or ends it early.
-func (e *executor) chaos(req request) (string, any, error) {
+func (e *Executor) chaos(req Request) (string, any, error) {
 	d, err := time.ParseDuration(req.Args[0])
 	if err != nil {
 		return "", nil, badRequest("%q is not a time such as 30s or 5m", req.Args[0])

@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"fmt"
@@ -7,12 +7,12 @@ import (
 )
 
 // heal lets all links work again.
-func (e *executor) heal(req request) (string, any, error) {
+func (e *Executor) heal(req Request) (string, any, error) {
 	return "all links work", result{Verb: req.Verb}, e.cluster.Heal()
 }
 
 // split cuts the links between some nodes and all others.
-func (e *executor) split(req request) (string, any, error) {
+func (e *Executor) split(req Request) (string, any, error) {
 	nodes, err := findNodes(e.cluster, req.Args, isActive)
 	if err != nil {
 		return "", nil, err
@@ -21,7 +21,7 @@ func (e *executor) split(req request) (string, any, error) {
 }
 
 // onLink executes the commands for a link.
-func (e *executor) onLink(req request) (string, any, error) {
+func (e *Executor) onLink(req Request) (string, any, error) {
 	nodes, err := findNodes(e.cluster, req.Args[:2], isActive)
 	if err != nil {
 		return "", nil, err

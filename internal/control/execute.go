@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"encoding/json"
@@ -11,8 +11,8 @@ import (
 	"github.com/minikafka/minikafka/server/engine"
 )
 
-// executor executes requests.
-type executor struct {
+// Executor executes requests.
+type Executor struct {
 	cluster engine.Cluster
 
 	mu    sync.Mutex // guards the following
@@ -20,8 +20,9 @@ type executor struct {
 	run   *cluster.ChaosRun // the latest one
 }
 
-func newExecutor(c engine.Cluster) *executor {
-	return &executor{cluster: c, holds: map[string]func(){}}
+// NewExecutor returns an executor for a cluster.
+func NewExecutor(c engine.Cluster) *Executor {
+	return &Executor{cluster: c, holds: map[string]func(){}}
 }
 
 // usageError is the error of a wrong request.
@@ -38,13 +39,13 @@ type result struct {
 	Leader *int32 `json:"leader,omitempty"`
 }
 
-// do executes a request.
-func (e *executor) do(req request) response {
-	v := verbs[req.Verb]
+// Do executes a request.
+func (e *Executor) Do(req Request) Response {
+	v := Verbs[req.Verb]
 	if v.do == nil {
 		return failure(badRequest("unknown command %q", req.Verb))
 	}
-	if err := v.checkArgs(req.Verb, req.Args); err != nil {
+	if err := v.CheckArgs(req.Verb, req.Args); err != nil {
 		return failure(usageError{err})
 	}
 	text, value, err := v.do(e, req)
@@ -55,28 +56,28 @@ func (e *executor) do(req request) response {
 	if err != nil {
 		return failure(err)
 	}
-	return response{Text: strings.TrimSpace(text), Result: encoded}
+	return Response{Text: strings.TrimSpace(text), Result: encoded}
 }
 
-func failure(err error) response {
+func failure(err error) Response {
 	var usage usageError
 	if errors.Is(err, cluster.ErrUnknownTopic) {
 		err = usageError{fmt.Errorf("%w: see minikafka topics", err)}
 	}
-	return response{
+	return Response{
 		Error: strings.TrimSpace(err.Error()),
 		Usage: errors.As(err, &usage) || errors.Is(err, cluster.ErrUnknownNode) || errors.Is(err, cluster.ErrArgument) ||
 			errors.Is(err, engine.ErrUnsupported),
 	}
 }
 
-func (e *executor) status(request) (string, any, error) {
+func (e *Executor) status(Request) (string, any, error) {
 	s := e.cluster.Status()
 	return s.String(), s, nil
 }
 
 // stats shows the statistics of batches, or resets them.
-func (e *executor) stats(req request) (string, any, error) {
+func (e *Executor) stats(req Request) (string, any, error) {
 	if len(req.Args) == 0 {
 		r := e.cluster.Batches()
 		return r.String(), r, nil
@@ -89,7 +90,7 @@ func (e *executor) stats(req request) (string, any, error) {
 }
 
 // groups shows all groups, or one.
-func (e *executor) groups(req request) (string, any, error) {
+func (e *Executor) groups(req Request) (string, any, error) {
 	if len(req.Args) > 0 {
 		g, err := e.cluster.Group(req.Args[0])
 		return g.String(), g, err
@@ -111,7 +112,7 @@ func shown[T fmt.Stringer](list []T, none string) string {
 }
 
 // transactions shows all transactional ids, or one.
-func (e *executor) transactions(req request) (string, any, error) {
+func (e *Executor) transactions(req Request) (string, any, error) {
 	if len(req.Args) > 0 {
 		s, err := e.cluster.Transaction(req.Args[0])
 		return s.String(), s, err
@@ -121,7 +122,7 @@ func (e *executor) transactions(req request) (string, any, error) {
 }
 
 // onNodes executes a command on each node. If one of them is unknown, it does nothing.
-func (e *executor) onNodes(req request) (string, any, error) {
+func (e *Executor) onNodes(req Request) (string, any, error) {
 	nodes, err := findNodes(e.cluster, req.Args, wanted(req.Verb))
 	if err != nil {
 		return "", nil, err
@@ -171,7 +172,7 @@ func change(verb string, n engine.Node) (now string, err error) {
 	}
 }
 
-func (e *executor) add(req request) (string, any, error) {
+func (e *Executor) add(req Request) (string, any, error) {
 	n, err := e.cluster.AddBroker()
 	if err != nil {
 		return "", nil, err
@@ -179,8 +180,8 @@ func (e *executor) add(req request) (string, any, error) {
 	return fmt.Sprintf("%v is running on %s", n, n.Addr()), result{Verb: req.Verb, Nodes: names(n)}, nil
 }
 
-func (e *executor) remove(req request) (string, any, error) {
-	id, err := parseID(req.Args[0])
+func (e *Executor) remove(req Request) (string, any, error) {
+	id, err := ParseID(req.Args[0])
 	if err != nil {
 		return "", nil, badRequest("%v", err)
 	}
@@ -188,8 +189,8 @@ func (e *executor) remove(req request) (string, any, error) {
 }
 
 // elect elects a partition's leader.
-func (e *executor) elect(req request) (string, any, error) {
-	topic, partition, err := parsePartition(req.Args[0])
+func (e *Executor) elect(req Request) (string, any, error) {
+	topic, partition, err := ParsePartition(req.Args[0])
 	if err != nil {
 		return "", nil, usageError{err}
 	}
@@ -201,14 +202,14 @@ func (e *executor) elect(req request) (string, any, error) {
 }
 
 // leads says which broker leads a partition.
-func leads(req request, id int32) (string, any, error) {
+func leads(req Request, id int32) (string, any, error) {
 	return fmt.Sprintf("broker %d leads %s", id, req.Args[0]), result{Verb: req.Verb, Leader: &id}, nil
 }
 
 // hold stops the followers of a partition from copying.
-func (e *executor) hold(req request) (string, any, error) {
+func (e *Executor) hold(req Request) (string, any, error) {
 	name := req.Args[0]
-	topic, partition, err := parsePartition(name)
+	topic, partition, err := ParsePartition(name)
 	if err != nil {
 		return "", nil, usageError{err}
 	}
@@ -225,9 +226,9 @@ func (e *executor) hold(req request) (string, any, error) {
 }
 
 // release ends a hold.
-func (e *executor) release(req request) (string, any, error) {
+func (e *Executor) release(req Request) (string, any, error) {
 	name := req.Args[0]
-	if _, _, err := parsePartition(name); err != nil {
+	if _, _, err := ParsePartition(name); err != nil {
 		return "", nil, usageError{err}
 	}
 	e.mu.Lock()

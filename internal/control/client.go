@@ -1,0 +1,32 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"syscall"
+)
+
+// Call sends a request and reads the response. It fails if no cluster answers.
+func Call(ctx context.Context, path string, req Request) (resp Response, err error) {
+	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
+		return resp, fmt.Errorf("%w at %s", ErrNoCluster, path)
+	}
+	if err != nil {
+		return resp, err
+	}
+	defer conn.Close()
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	if err := json.NewEncoder(conn).Encode(req); err != nil {
+		return resp, err
+	}
+	if err := json.NewDecoder(conn).Decode(&resp); err != nil {
+		return resp, fmt.Errorf("the cluster ended before it answered: %w", err)
+	}
+	return resp, nil
+}

@@ -1,0 +1,97 @@
+package control
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Environment is os.Getenv, except in tests.
+type Environment func(name string) string
+
+// SocketEnv is the variable that names the socket when --control does not.
+const SocketEnv = "MINIKAFKA_CONTROL"
+
+// ErrNoCluster means that nobody listens on the socket.
+var ErrNoCluster = errors.New("no cluster is running")
+
+// Find finds the socket of the cluster to talk to.
+func Find(env Environment, path string) (string, error) {
+	if path == "" {
+		path = env(SocketEnv)
+	}
+	if path != "" {
+		return path, nil
+	}
+	dir, err := userDir(env)
+	if err != nil {
+		return "", err
+	}
+	sockets, err := filepath.Glob(filepath.Join(dir, "*.sock"))
+	if err != nil {
+		return "", err
+	}
+	var found []string
+	for _, s := range sockets {
+		if alive(s) {
+			if target, err := os.Readlink(s); err == nil {
+				s = target
+			}
+			found = append(found, s)
+		} else if info, err := os.Lstat(s); err == nil && time.Since(info.ModTime()) > time.Minute {
+			_ = os.Remove(s) // of a process that was killed, not of one that is starting
+		}
+	}
+	switch len(found) {
+	case 0:
+		return "", fmt.Errorf("%w: start one with minikafka serve, or name its socket with --control", ErrNoCluster)
+	case 1:
+		return found[0], nil
+	default:
+		return "", fmt.Errorf("%d clusters are running: choose one with --control: %s", len(found), strings.Join(found, ", "))
+	}
+}
+
+// alive reports whether a process is listening on the socket.
+func alive(path string) bool {
+	conn, err := net.DialTimeout("unix", path, time.Second)
+	if err != nil {
+		return false
+	}
+	_ = conn.Close()
+	return true
+}
+
+// userDir is the user's private directory with the sockets of running clusters.
+func userDir(env Environment) (string, error) {
+	dir := env("XDG_RUNTIME_DIR")
+	if dir != "" {
+		dir = filepath.Join(dir, "minikafka")
+	} else {
+		dir = filepath.Join(tempDir(env), "minikafka-"+strconv.Itoa(os.Getuid()))
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", err
+	}
+	info, err := os.Lstat(dir)
+	if err != nil {
+		return "", err
+	}
+	if runtime.GOOS != "windows" && (!info.IsDir() || info.Mode().Perm()&0o077 != 0) {
+		return "", fmt.Errorf("%s must be a directory that only you can read", dir)
+	}
+	return dir, nil
+}
+
+func tempDir(env Environment) string {
+	if dir := env("TMPDIR"); dir != "" {
+		return dir
+	}
+	return os.TempDir()
+}

@@ -1,0 +1,98 @@
+package control
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+)
+
+// maxSocketPath is the longest path of a Unix socket that works on every system.
+const maxSocketPath = 103
+
+// Socket is the socket of a running cluster.
+type Socket struct {
+	listener *net.UnixListener
+	Path     string
+	link     string // a link to it in the user's directory; "" if the socket itself is there
+	requests sync.WaitGroup
+	once     sync.Once
+}
+
+// Listen listens on the socket given by flag or environment, or else in the data
+// directory, or else in the user's directory.
+func Listen(env Environment, path, dataDir string) (*Socket, error) {
+	dir, err := userDir(env)
+	if err != nil {
+		return nil, err
+	}
+	own := filepath.Join(dir, fmt.Sprintf("%d-%04x.sock", os.Getpid(), rand.N(1<<16)))
+	if path == "" {
+		path = env(SocketEnv)
+	}
+	if path == "" && dataDir != "" {
+		if err := os.MkdirAll(dataDir, 0o755); err != nil {
+			return nil, fmt.Errorf("--data-dir: %w", err)
+		}
+		if p, err := filepath.Abs(filepath.Join(dataDir, "control.sock")); err == nil && len(p) <= maxSocketPath {
+			path = p
+		}
+	}
+	if path == "" {
+		path = own
+	}
+	if path, err = filepath.Abs(path); err != nil {
+		return nil, err
+	}
+	if len(path) > maxSocketPath {
+		return nil, fmt.Errorf("--control %s: the path of a Unix socket has at most %d bytes", path, maxSocketPath)
+	}
+	c := &Socket{Path: path}
+	if c.listener, err = listenUnix(path); err != nil {
+		return nil, fmt.Errorf("--control %s: %w", path, err)
+	}
+	if path != own {
+		if err := os.Symlink(path, own); err == nil {
+			c.link = own
+		}
+	}
+	return c, nil
+}
+
+// listenUnix listens on a socket. It replaces the socket of a process that was killed,
+// but no other file.
+func listenUnix(path string) (*net.UnixListener, error) {
+	if info, err := os.Lstat(path); err == nil {
+		if info.Mode().IsRegular() || info.IsDir() {
+			return nil, errors.New("a file that is not a socket is in the way")
+		}
+		if alive(path) {
+			return nil, errors.New("another cluster is using this socket")
+		}
+		if err := os.Remove(path); err != nil {
+			return nil, err
+		}
+	}
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Chmod(path, 0o600); err != nil {
+		_ = l.Close()
+		return nil, err
+	}
+	return l, nil
+}
+
+// Close stops listening and removes the socket.
+func (c *Socket) Close() {
+	c.once.Do(func() {
+		_ = c.listener.Close() // removes the socket too
+		if c.link != "" {
+			_ = os.Remove(c.link)
+		}
+	})
+}

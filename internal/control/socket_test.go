@@ -1,0 +1,52 @@
+package control
+
+import (
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+	"time"
+)
+
+const patience = time.Minute
+
+func TestControlReplacesADeadSocket(t *testing.T) {
+	t.Parallel()
+	env := testEnv(t)
+	path := filepath.Join(env("XDG_RUNTIME_DIR"), "c.sock")
+	dead, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dead.SetUnlinkOnClose(false)
+	dead.Close()
+	// A process that another test is just starting has the socket, too, until
+	// it runs its program.
+	for until := time.Now().Add(patience); alive(path); runtime.Gosched() {
+		if time.Now().After(until) {
+			t.Fatalf("waited %v for nobody to have the socket", patience)
+		}
+	}
+	c, err := Listen(env, path, "")
+	if err != nil {
+		t.Fatalf("over the socket of a killed process: %v", err)
+	}
+	c.Close()
+}
+
+// testEnv is an environment with a place of its own.
+func testEnv(t *testing.T) Environment {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "mk") // short: socket paths are
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return func(name string) string {
+		if name == "XDG_RUNTIME_DIR" {
+			return dir
+		}
+		return ""
+	}
+}

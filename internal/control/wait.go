@@ -1,0 +1,72 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/pflag"
+)
+
+func timeoutFlag(flags *pflag.FlagSet, req *Request) {
+	flags.DurationVar(&req.Timeout, "timeout", 30*time.Second, "how long to wait, such as 500ms or 2m")
+}
+
+// waiting returns a context with the timeout of the request.
+func waiting(req Request) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), req.Timeout)
+}
+
+// waitHealthy waits until everything works.
+func (e *Executor) waitHealthy(req Request) (string, any, error) {
+	ctx, cancel := waiting(req)
+	defer cancel()
+	return "the cluster is healthy", result{Verb: req.Verb}, e.cluster.WaitHealthyContext(ctx)
+}
+
+// waitLeader waits for a leader of a partition.
+func (e *Executor) waitLeader(req Request) (string, any, error) {
+	topic, partition, err := ParsePartition(req.Args[0])
+	if err != nil {
+		return "", nil, usageError{err}
+	}
+	ctx, cancel := waiting(req)
+	defer cancel()
+	leader, err := e.cluster.WaitLeaderContext(ctx, topic, partition)
+	if err != nil {
+		return "", nil, err
+	}
+	return leads(req, leader.ID())
+}
+
+// isrResult is the result of wait isr.
+type isrResult struct {
+	Verb string  `json:"verb"`
+	ISR  []int32 `json:"isr"`
+}
+
+// waitISR waits for the in-sync replicas of a partition.
+func (e *Executor) waitISR(req Request) (string, any, error) {
+	topic, partition, err := ParsePartition(req.Args[0])
+	var ids []int32
+	for _, arg := range req.Args[1:] {
+		id, wrong := ParseID(arg)
+		ids, err = append(ids, id), errors.Join(err, wrong)
+	}
+	if err != nil {
+		return "", nil, usageError{err}
+	}
+	ctx, cancel := waiting(req)
+	defer cancel()
+	for _, id := range ids {
+		if _, err := e.cluster.Broker(id); err != nil {
+			return "", nil, err
+		}
+	}
+	if err := e.cluster.WaitISRContext(ctx, topic, partition, ids...); err != nil {
+		return "", nil, err
+	}
+	state, err := e.cluster.Partition(topic, partition)
+	return fmt.Sprintf("brokers %v are in sync", state.ISR), isrResult{req.Verb, state.ISR}, err
+}
