@@ -301,7 +301,7 @@ func (c *conn) answer(frame []byte) error {
 		}
 		return c.send(h.CorrelationID, unsupportedApiVersions(a), false)
 	}
-	q, err := decode(h, body)
+	q, err := wire.Decode(h, body)
 	if err != nil {
 		return err
 	}
@@ -328,18 +328,6 @@ func (c *conn) answer(frame []byte) error {
 		return err
 	}
 	return c.session.Failure()
-}
-
-func decode(h wire.Header, body []byte) (kmsg.Request, error) {
-	if err := wire.Scan(h.Key, h.Version, body); err != nil {
-		return nil, err
-	}
-	q := kmsg.RequestForKey(h.Key)
-	q.SetVersion(h.Version)
-	if err := q.ReadFrom(body); err != nil {
-		return nil, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
-	}
-	return q, nil
 }
 
 // audit records what the client is about to be answered.

@@ -3,7 +3,10 @@ package audit
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/notify"
 )
 
 // eventQueue holds the latest events.
@@ -11,6 +14,8 @@ type eventQueue struct {
 	events []queuedEvent // a queue
 	// notes counts the events that are not of batches.
 	notes int
+	seq   int64 // of the latest event
+	added notify.Notifier
 }
 
 // queuedEvent is an [Event]; those of batches get their text from the offsets.
@@ -26,7 +31,9 @@ func (t *eventQueue) add(e Event) {
 }
 
 func (t *eventQueue) push(e queuedEvent) {
-	e.notes = t.notes
+	t.seq++
+	e.Seq, e.notes = t.seq, t.notes
+	t.added.Signal()
 	if len(t.events) >= eventsKept {
 		t.events = slices.Delete(t.events, 0, eventsKept/2)
 	}
@@ -63,10 +70,22 @@ func (t *eventQueue) batch(e Event, first, last, count int64) {
 // eventsJoined is how many events back a neighbour is looked for.
 const eventsJoined = 8
 
-// list returns the events with their texts.
-func (t *eventQueue) list() []Event {
-	out := make([]Event, len(t.events))
-	for i, e := range t.events {
+// EventsSince returns the events with a [Event.Seq] above seq, and a channel that the next
+// event closes. Further batches that join an event are no new event.
+func (l *Ledger) EventsSince(seq int64) ([]Event, <-chan struct{}) {
+	if l == nil {
+		return nil, nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.timeline.since(seq), l.timeline.added.Next()
+}
+
+// since returns the events after seq, with their texts.
+func (t *eventQueue) since(seq int64) []Event {
+	events := t.events[sort.Search(len(t.events), func(i int) bool { return t.events[i].Seq > seq }):]
+	out := make([]Event, len(events))
+	for i, e := range events {
 		out[i] = e.Event
 		switch {
 		case e.Kind == Acknowledged && e.first == e.last:

@@ -49,7 +49,7 @@ func (l *Ledger) open(logs Logs) (*Report, []*search, []string) {
 	defer l.mu.Unlock()
 	r := &Report{
 		From: l.from, To: time.Now(), Acknowledged: l.acknowledged,
-		Findings: slices.Clone(l.broken), Timeline: l.timeline.list(),
+		Findings: slices.Clone(l.broken), Timeline: l.timeline.since(0),
 	}
 	var searches []*search
 	byTopic := map[log.TopicID]*search{}

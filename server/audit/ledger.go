@@ -197,6 +197,9 @@ func leadsText(s *Leadership) string {
 	return text
 }
 
+// nodeFaults are the names of faults, by what they do to a broker.
+var nodeFaults = map[string]string{"crashed": "crash", "lost power": "power-off", "shut down": "shutdown", "hung": "pause"}
+
 // Node records what has happened to a broker, such as "crashed". down says that it serves
 // nobody from now on, unsynced that it loses what it has not synced to disk.
 func (l *Ledger) Node(broker int32, did string, down, unsynced bool) {
@@ -215,11 +218,14 @@ func (l *Ledger) Node(broker int32, did string, down, unsynced bool) {
 	if unsynced {
 		l.powerCut, l.excused = now, true
 	}
-	l.timeline.add(Event{Time: now, Broker: broker, Kind: kind, Text: did})
+	l.timeline.add(Event{Time: now, Broker: broker, Kind: kind, Text: did, Name: nodeFaults[did]})
 }
 
 // Note adds an event to the timeline.
 func (l *Ledger) Note(e Event) {
+	if l == nil {
+		return
+	}
 	e.Time = time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()

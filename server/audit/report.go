@@ -115,6 +115,8 @@ const (
 
 // Event is an entry of the timeline.
 type Event struct {
+	// Seq numbers the events of a cluster, from 1.
+	Seq    int64     `json:"seq"`
 	Time   time.Time `json:"time"`
 	Broker int32     `json:"broker"` // -1: not of one broker
 	Kind   EventKind `json:"kind"`
@@ -123,6 +125,8 @@ type Event struct {
 	Partition int32  `json:"partition"`
 	// Text is what the broker does or what happens to it: "crashes", "leads from offset 12".
 	Text string `json:"text"`
+	// Name is the fault or accident behind the event, such as "cut"; "" for other events.
+	Name string `json:"name,omitempty"`
 }
 
 // Find returns the findings of these kinds.

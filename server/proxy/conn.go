@@ -170,7 +170,7 @@ func (c *conn) answer(frame []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	q, err := decode(h, body)
+	q, err := wire.Decode(h, body)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (c *conn) pass(frame []byte) {
 	h, body, err := parseHeader(frame)
 	x := audit.Exchange{ClientID: string(h.ClientID)}
 	if err == nil && (kmsg.Key(h.Key) == kmsg.Produce || c.proxy.leaders.watches(h.Key)) {
-		x.Request, err = decode(h, body)
+		x.Request, err = wire.Decode(h, body)
 	}
 	if err != nil {
 		c.respond(nil, err)
@@ -296,15 +296,6 @@ func parseHeader(frame []byte) (wire.Header, []byte, error) {
 		endSession(h.Version, body)
 	}
 	return h, body, err
-}
-
-func decode(h wire.Header, body []byte) (kmsg.Request, error) {
-	if err := wire.Scan(h.Key, h.Version, body); err != nil {
-		return nil, err
-	}
-	q := kmsg.RequestForKey(h.Key)
-	q.SetVersion(h.Version)
-	return q, q.ReadFrom(body)
 }
 
 // endSession changes a Fetch request that would begin a session (KIP-227) into one that does
