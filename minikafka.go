@@ -100,6 +100,10 @@ func check(t TB, err error) {
 		return
 	}
 	t.Helper()
+	if tried, is := t.(*trial); is {
+		tried.err = err
+		panic(tried)
+	}
 	stop := t.Fatalf
 	if s, can := t.(skipper); can && errors.Is(err, engine.ErrUnsupported) {
 		stop = s.Skipf

@@ -124,9 +124,9 @@ func newTopic(name string, partitions int, opts []TopicOption) cluster.Topic {
 	return t
 }
 
-func set(m *map[string]string, name, value string) {
+func set[K comparable, V any](m *map[K]V, name K, value V) {
 	if *m == nil {
-		*m = map[string]string{}
+		*m = map[K]V{}
 	}
 	(*m)[name] = value
 }

@@ -1,0 +1,146 @@
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/batches"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+var release = flag.Bool("release", false, "write the commands, flags and JSON fields into testdata/released.txt")
+
+// releasedScript are command lines of the last release, in an order in which they work.
+var releasedScript = []string{
+	"topics create payments:2", "topics", "topics delete payments", "produce orders book --key 7", "records orders",
+	"wait healthy", "wait leader orders/0", "wait isr orders/0", "fault wait 1", "fault list", "fault remove 1",
+	"groups readers", "transactions copy", "stats", "stats reset", "status",
+	"pause 2", "resume 2", "disk 2", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "split 2", "heal", "wait healthy",
+	"hold orders/0", "release orders/0", "crash 0", "wait leader orders/0", "audit", "restart 0", "wait isr orders/0", "elect orders/0",
+	"shutdown 2", "restart 2", "wait healthy", "power-off 1", "restart 1", "wait healthy", "add", "remove 3", "chaos 1h 7", "chaos 0",
+}
+
+// TestReleased fails if a command, a flag or a field of JSON of the last release is gone.
+func TestReleased(t *testing.T) {
+	t.Parallel()
+	have := surface{}
+	have.addCommand(newRoot(func(string) string { return "" }))
+	have.addResults(t)
+	// What reports contain depends on what has happened, so their types are compared.
+	for name, report := range map[string]any{
+		"audit": audit.Report{}, "status": cluster.Status{}, "stats": batches.Report{},
+		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{},
+	} {
+		have.addType("report "+name+": ", reflect.TypeOf(report))
+	}
+
+	const path = "testdata/released.txt"
+	if *release {
+		if err := os.WriteFile(path, []byte(strings.Join(slices.Sorted(maps.Keys(have)), "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	released, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(released)) {
+		if line = strings.TrimSpace(line); !have[line] {
+			t.Errorf("released, but gone or changed: %s", line)
+		}
+	}
+}
+
+// surface is what scripts rely on, as the lines of testdata/released.txt.
+type surface map[string]bool
+
+func (s surface) addCommand(cmd *cobra.Command) {
+	s[cmd.CommandPath()] = true
+	add := func(f *pflag.Flag) {
+		value := ""
+		if f.NoOptDefVal == "" {
+			value = " VALUE"
+		}
+		s[cmd.CommandPath()+" --"+f.Name+value] = true
+		if f.Shorthand != "" {
+			s[cmd.CommandPath()+" -"+f.Shorthand+value] = true
+		}
+	}
+	cmd.LocalFlags().VisitAll(add)
+	for _, sub := range cmd.Commands() {
+		s.addCommand(sub)
+	}
+}
+
+// addResults adds the fields that the commands of releasedScript print.
+func (s surface) addResults(t *testing.T) {
+	t.Helper()
+	add := func(line, printed string) (result any) {
+		if err := json.Unmarshal([]byte(printed), &result); err != nil {
+			t.Fatalf("%s: %v", line, err)
+		}
+		s.addValue("result of "+line+": ", result, line == "records orders")
+		return result
+	}
+	p := newPlace(t)
+	served := p.serve("--json", "--listen", "127.0.0.1:0", "--topic", "orders=0:1:2", "--set", "replica.lag.time.max.ms=60000")
+	bootstrap, _ := add("serve", served.bootstrap).(map[string]any)["bootstrap_servers"].(string)
+	add("fault add", p.must("fault", "add", "--api", "Metadata", "--effect", "observe", "--json"))
+	binary := []byte{0xff}
+	record := &kgo.Record{Topic: "orders", Key: binary, Value: binary, Headers: []kgo.RecordHeader{{Key: "k", Value: binary}}}
+	if err := kafkaClient(t, bootstrap).ProduceSync(t.Context(), record).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	useCluster(t, bootstrap)
+	for _, line := range releasedScript {
+		add(line, p.must(append(strings.Fields(line), "--json")...))
+	}
+}
+
+// addValue adds the fields of a result, and with deep the fields of these too.
+func (s surface) addValue(path string, value any, deep bool) {
+	switch value := value.(type) {
+	case []any:
+		for _, element := range value {
+			s.addValue(path+"[]", element, deep)
+		}
+	case map[string]any:
+		for name, field := range value {
+			if field != nil {
+				s[fmt.Sprintf("%s.%s %v", path, name, reflect.TypeOf(field).Kind())] = true
+			}
+			if deep {
+				s.addValue(path+"."+name, field, deep)
+			}
+		}
+	}
+}
+
+func (s surface) addType(path string, of reflect.Type) {
+	switch of.Kind() {
+	case reflect.Pointer:
+		s.addType(path, of.Elem())
+	case reflect.Slice, reflect.Map:
+		s.addType(path+"[]", of.Elem())
+	case reflect.Struct:
+		for _, field := range reflect.VisibleFields(of) {
+			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
+				s[path+"."+name] = true
+				s.addType(path+"."+name, field.Type)
+			}
+		}
+	default: // apidiff compares the types of fields
+	}
+}
