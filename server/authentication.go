@@ -16,13 +16,14 @@ import (
 )
 
 // newSASL returns how clients of a listener authenticate.
-func newSASL(b *broker.Broker, settings configs.BrokerSettings) *security.SASL {
+func newSASL(b *broker.Broker, values configs.BrokerValues) *security.SASL {
+	settings, passwords := values.Settings(), security.PlainUsers(values.Static, b.Config.Users)
 	s := &security.SASL{
 		Mechanisms: map[string]func() security.Mechanism{},
 		MaxReauth:  time.Duration(settings.ConnectionsMaxReauthMs) * time.Millisecond,
 	}
 	plain := security.Plain(func(name string) (string, bool) {
-		password, known := b.Config.Users[name]
+		password, known := passwords[name]
 		return password, known
 	})
 	users := scramUsers(b)

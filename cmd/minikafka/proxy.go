@@ -12,6 +12,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/kafka"
 	"github.com/minikafka/minikafka/server/proxy"
 )
@@ -57,6 +58,7 @@ broker of the cluster, and clients never learn the brokers' own.`,
 }
 
 func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
+	f.listen = strings.Join(addresses(f.listen), ",")
 	config, err := f.config()
 	if err != nil {
 		return err
@@ -106,13 +108,13 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 
 // config converts the flags, except those for TLS with clients.
 func (f *proxyFlags) config() (kafka.Config, error) {
-	c := kafka.Config{Config: proxy.Config{To: f.to, Listen: f.listen}, Wait: proxy.Patience}
+	c := kafka.Config{Config: proxy.Config{To: addresses(f.to...), Listen: f.listen}, Wait: proxy.Patience}
 	configs, err := readClientConfigs(f.commandConfig)
 	if err != nil {
 		return c, err
 	}
-	if servers := configs["bootstrap.servers"]; len(c.To) == 0 && servers != "" {
-		c.To = strings.Split(servers, ",")
+	if len(c.To) == 0 {
+		c.To = addresses(configs["bootstrap.servers"], configs["metadata.broker.list"])
 	}
 	if len(c.To) == 0 {
 		return c, errors.New("the cluster is missing: use minikafka proxy --to HOST:PORT")
@@ -135,14 +137,21 @@ func (f *proxyFlags) config() (kafka.Config, error) {
 
 // clientTLS reads the configs of --set, and configures the connections with clients.
 func (f *proxyFlags) clientTLS(c *kafka.Config) (err error) {
-	configs := map[string]string{}
+	set := map[string]string{}
 	for _, text := range f.set {
 		key, value, ok := strings.Cut(text, "=")
-		if !ok || !strings.HasPrefix(key, "ssl.") {
-			return fmt.Errorf("--set %q: write ssl.KEY=value", text)
+		key = strings.TrimSpace(key)
+		config := configs.Lookup(configs.Broker, key)
+		if !ok || config == nil || !strings.HasPrefix(key, "ssl.") {
+			return errors.New("--set: write ssl.KEY=value, with a config of docs/CONFIGS.md")
 		}
-		configs[key] = value
+		if set[key], err = config.Parse(value); err == nil {
+			err = configs.CheckSecurity(key, value)
+		}
+		if err != nil {
+			return fmt.Errorf("--set: %w", err)
+		}
 	}
-	c.ClientTLS, c.Authority, err = kafka.ClientTLS(configs, f.listen)
+	c.ClientTLS, c.Authority, err = kafka.ClientTLS(set, f.listen)
 	return err
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"maps"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -100,14 +99,5 @@ func TestProxyWithSecurity(t *testing.T) {
 		if code, _, stderr := p.run(append([]string{"proxy", "--to", c.Bootstrap()}, args...)...); code == 0 || !strings.Contains(stderr, says) {
 			t.Errorf("proxy %q: exit %d, %s", args, code, stderr)
 		}
-	}
-}
-
-func TestProperties(t *testing.T) {
-	t.Parallel()
-	got := parseProperties("# a comment\r\n! another\n\n a = b \\\n   c\\\\\nd:e=f\r\ng h\nk\\=\\:\\u00e4=\\t\\x\nempty=\nalone")
-	want := map[string]string{"a": `b c\`, "d": "e=f", "g": "h", "k=:ä": "\tx", "empty": "", "alone": ""}
-	if !maps.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"encoding/pem"
 	"fmt"
 	"maps"
 	"os"
@@ -8,74 +9,77 @@ import (
 	"slices"
 	"strings"
 	"text/template"
-	"unicode/utf16"
-	"unicode/utf8"
 
+	"github.com/minikafka/minikafka/internal/properties"
+	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
 )
 
-// clientFiles are what [Cluster.ClientFiles] writes, by the names of the files. %q writes strings
-// as JSON has them.
-var clientFiles = template.Must(template.New("java.properties").Funcs(template.FuncMap{"jaas": jaas}).Parse(`bootstrap.servers={{.Bootstrap}}
+// clientFiles are what [Cluster.ClientFiles] writes, by the names of the files.
+var clientFiles = template.Must(template.New("java.properties").Funcs(quoting).Parse(`bootstrap.servers={{.Bootstrap}}
 security.protocol={{.Protocol}}
 {{- if .CA}}
 ssl.truststore.type=PEM
-ssl.truststore.location={{.Dir}}/ca.pem
+ssl.truststore.location={{java .Dir}}/ca.pem
+{{- end}}{{if .Key}}
 ssl.keystore.type=PEM
-ssl.keystore.location={{.Dir}}/client.pem
+ssl.keystore.location={{java .Dir}}/client.pem
 {{- end}}{{if .User}}
-sasl.mechanism=PLAIN
-sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username={{jaas .User}} password={{jaas .Password}};
+sasl.mechanism={{.Mechanism}}
+sasl.jaas.config=org.apache.kafka.common.security.{{if eq .Mechanism "PLAIN"}}plain.Plain{{else}}scram.Scram{{end}}LoginModule required username={{jaas .User}} password={{jaas .Password}};
 {{- end}}
 {{define "librdkafka.properties"}}bootstrap.servers={{.Bootstrap}}
 security.protocol={{.Protocol}}
 {{- if .CA}}
 ssl.ca.location={{.Dir}}/ca.pem
+{{- end}}{{if .Key}}
 ssl.certificate.location={{.Dir}}/client.pem
 ssl.key.location={{.Dir}}/client.pem
 {{- end}}{{if .User}}
-sasl.mechanism=PLAIN
-sasl.username={{.User}}
-sasl.password={{.Password}}
+sasl.mechanism={{.Mechanism}}
+{{verbatim "sasl.username" .User}}
+{{verbatim "sasl.password" .Password}}
 {{- end}}
 {{end}}{{define "kafka-python.json"}}{
-  "bootstrap_servers": {{printf "%q" .Bootstrap}},
+  "bootstrap_servers": {{json .Bootstrap}},
   {{- if .CA}}
-  "ssl_cafile": "{{.Dir}}/ca.pem",
-  "ssl_certfile": "{{.Dir}}/client.pem",
-  "ssl_keyfile": "{{.Dir}}/client.pem",
+  "ssl_cafile": {{print .Dir "/ca.pem" | json}},
+  {{- end}}{{if .Key}}
+  "ssl_certfile": {{print .Dir "/client.pem" | json}},
+  "ssl_keyfile": {{print .Dir "/client.pem" | json}},
   {{- end}}{{if .User}}
-  "sasl_mechanism": "PLAIN",
-  "sasl_plain_username": {{printf "%q" .User}},
-  "sasl_plain_password": {{printf "%q" .Password}},
+  "sasl_mechanism": "{{.Mechanism}}",
+  "sasl_plain_username": {{json .User}},
+  "sasl_plain_password": {{json .Password}},
   {{- end}}
   "security_protocol": "{{.Protocol}}"
 }
 {{end}}{{define "kafkajs.json"}}{
   {{- if .CA}}
-  "ssl": {"ca": {{printf "%q" .CA}}, "cert": {{printf "%q" .Certificate}}, "key": {{printf "%q" .Key}}},
+  "ssl": {"ca": {{json .CA}}{{if .Key}}, "cert": {{json .Certificate}}, "key": {{json .Key}}{{end}}},
   {{- end}}{{if .User}}
-  "sasl": {"mechanism": "plain", "username": {{printf "%q" .User}}, "password": {{printf "%q" .Password}}},
+  "sasl": {"mechanism": "{{lower .Mechanism}}", "username": {{json .User}}, "password": {{json .Password}}},
   {{- end}}
   "brokers": [{{range $i, $a := .Addrs}}{{if $i}}, {{end}}"{{$a}}"{{end}}]
 }
 {{end}}{{define "ca.pem"}}{{.CA}}{{end}}{{define "client.pem"}}{{.Certificate}}{{.Key}}{{end}}`))
 
-// jaas quotes a value of sasl.jaas.config in a properties file, which has escapes of its own, and is read as Latin-1.
-func jaas(value string) string {
-	quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`
-	var out strings.Builder
-	for _, c := range utf16.Encode([]rune(quoted)) {
-		switch {
-		case c == '\\':
-			out.WriteString(`\\`)
-		case c < utf8.RuneSelf:
-			out.WriteByte(byte(c))
-		default:
-			fmt.Fprintf(&out, `\u%04x`, c)
+// quoting writes text in the formats of clientFiles.
+var quoting = template.FuncMap{
+	"java": properties.Escape, "lower": strings.ToLower,
+	"jaas": func(value string) string {
+		return properties.Escape(`"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(value) + `"`)
+	},
+	// JSON has the same escapes. In ASCII it also works where Python does not read files as UTF-8.
+	"json": func(value string) string {
+		return `"` + strings.NewReplacer(`\\`, `\\`, `"`, `\"`, `\u000a`, `\n`).Replace(properties.Escape(value)) + `"`
+	},
+	"verbatim": func(name, value string) string {
+		if strings.ContainsAny(value, "\r\n") || value != strings.TrimSpace(value) {
+			return "# " + name + " is missing: this format cannot hold line breaks, or blanks at either end"
 		}
-	}
-	return out.String()
+		return name + "=" + value
+	},
 }
 
 // ClientFiles writes what clients in other languages need to connect into a directory: the
@@ -83,7 +87,19 @@ func jaas(value string) string {
 // name. Clients are the first user by name.
 func (c *Cluster) ClientFiles(dir string) error {
 	b := c.layout.brokers[0]
-	return WriteClientFiles(dir, c.Addrs(), b.Listeners[0].Protocol, b.Users, c.layout.authority)
+	values := configs.BrokerValues{Static: b.Static}.Listener(b.Listeners[0].Name)
+	value := func(name string) string { v, _ := values.Value(name); return v }
+	a, users := access{Addrs: c.Addrs(), Protocol: b.Listeners[0].Protocol, Mechanism: "PLAIN"}, security.PlainUsers(values.Static, b.Users)
+	enabled := values.List("sasl.enabled.mechanisms")
+	if i := slices.IndexFunc(enabled, func(m string) bool { return strings.HasPrefix(m, "SCRAM") }); i >= 0 && !slices.Contains(enabled, "PLAIN") {
+		a.Mechanism, users = enabled[i], b.Users
+	}
+	if own, err := security.ServerTLS(value); err == nil && a.Protocol.TLS() && (c.layout.authority == nil || value("ssl.keystore.location") != "") {
+		for _, der := range own.Certificates[0].Certificate {
+			a.CA += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+		}
+	}
+	return a.write(dir, users, c.layout.authority)
 }
 
 // access is what a client needs to connect.
@@ -91,20 +107,23 @@ type access struct {
 	Addrs    []string
 	Protocol security.Protocol
 	// User is empty without SASL, and CA, Certificate and Key without TLS.
-	User, Password, CA string
+	Mechanism, User, Password, CA string
 	security.KeyPair
 }
 
 // WriteClientFiles writes the files of [Cluster.ClientFiles]. authority is nil if the cluster makes
 // no certificates.
 func WriteClientFiles(dir string, addrs []string, protocol security.Protocol, users map[string]string, authority *security.Authority) error {
-	a := access{Addrs: addrs, Protocol: protocol}
-	if len(users) > 0 && protocol.SASL() {
+	return access{Addrs: addrs, Protocol: protocol, Mechanism: "PLAIN"}.write(dir, users, authority)
+}
+
+func (a access) write(dir string, users map[string]string, authority *security.Authority) error {
+	if len(users) > 0 && a.Protocol.SASL() {
 		a.User = slices.Min(slices.Collect(maps.Keys(users)))
 		a.Password = users[a.User]
 	}
-	if authority != nil && protocol.TLS() {
-		a.CA = authority.PEM()
+	if authority != nil && a.Protocol.TLS() {
+		a.CA += authority.PEM()
 		var err error
 		if a.KeyPair, err = authority.Issue("client"); err != nil {
 			return err

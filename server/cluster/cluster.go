@@ -84,11 +84,15 @@ type Cluster struct {
 // ErrDataDir or ErrTimeout, or are the operating system's.
 func New(o Options) (*Cluster, error) {
 	l, err := plan(o)
+	if err == nil {
+		err = l.checkSecurity(o)
+	}
 	if err != nil {
 		return nil, err
 	}
 	c := &Cluster{
 		layout:        l,
+		id:            o.ClusterID,
 		network:       o.Network,
 		fabric:        fabric.New(),
 		holds:         replication.NewHolds(),

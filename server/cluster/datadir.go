@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
@@ -29,7 +30,7 @@ type dirMeta struct {
 // missing.
 func (c *Cluster) openDir(dir string) error {
 	if dir == "" {
-		c.temporary, c.id = true, newClusterID()
+		c.temporary, c.id = true, cmp.Or(c.id, newClusterID())
 		if c.memory = newMemory(c.id); c.memory != nil {
 			return nil
 		}
@@ -63,13 +64,16 @@ func (c *Cluster) openDir(dir string) error {
 		return fmt.Errorf("%w: %s holds a cluster with %d controllers, not %d",
 			ErrDataDir, dir, len(meta.Controllers), len(c.layout.controller.Peers))
 	}
+	if c.id != "" && c.id != meta.ClusterID {
+		return fmt.Errorf("%w: %s holds the cluster with id %s, not %s", ErrDataDir, dir, meta.ClusterID, c.id)
+	}
 	c.id = meta.ClusterID
 	return nil
 }
 
 // formatDir writes the file atomically.
 func (c *Cluster) formatDir(path string) error {
-	c.id = newClusterID()
+	c.id = cmp.Or(c.id, newClusterID())
 	text, err := json.MarshalIndent(dirMeta{dirFormat, c.id, c.layout.controller.Peers}, "", "  ")
 	if err != nil {
 		return fmt.Errorf("minikafka: %w", err)

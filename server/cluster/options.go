@@ -15,6 +15,8 @@ type Options struct {
 	// environment variable MINIKAFKA_ENGINE says. KafkaHome is the directory of an unpacked release;
 	// "" means what KAFKA_HOME says. This package ignores both: see the package minikafka.
 	Engine, KafkaHome string
+	// ClusterID is the id of the cluster; by default the one in DataDir, or a random one.
+	ClusterID string
 	// Brokers is the number of brokers.
 	Brokers int
 	// BrokerIDs are the brokers' ids; by default 0, 1, 2 and so on.

@@ -105,7 +105,7 @@ func (l *layout) planListeners(o Options) error {
 		p := security.NewProtocol(o.TLS, len(o.Users) > 0)
 		all = []Listener{{Name: string(p), Protocol: p, Listen: o.Listen, Advertise: o.Advertise}}
 	} else if len(o.Listen)+len(o.Advertise) > 0 || o.TLS {
-		return badOption("Listeners replace Listen, Advertise and TLS")
+		return badOption("the option Listeners replaces the option Listen, the option Advertise and the option TLS")
 	}
 	for _, x := range all {
 		if !x.Protocol.Known() {
@@ -271,11 +271,20 @@ func (l *layout) planConfigs(o Options) error {
 			return badOption("%v", err)
 		}
 	}
+	return l.planStatic(o, layers)
+}
+
+// planStatic gives each node its static configs. layers are all that the user has set.
+func (l *layout) planStatic(o Options, layers []map[string]string) error {
 	secured, err := l.planSecurity(o)
 	if err != nil {
 		return err
 	}
-	common := merged(l.sized(), secured, o.Timings.Configs, o.Configs)
+	timers, err := o.Timings.following(layers)
+	if err != nil {
+		return err
+	}
+	common := merged(l.sized(), secured, timers, o.Configs)
 	for i := range l.brokers {
 		b := &l.brokers[i]
 		b.Static = merged(common, o.BrokerConfigs[b.ID])

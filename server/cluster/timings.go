@@ -2,10 +2,13 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/configs"
 )
 
 // Timings are the timers of a cluster: [FastTimings], [KafkaTimings], or one of them
@@ -75,6 +78,43 @@ func KafkaTimings() Timings {
 	}
 }
 
+// timerPairs are timers of which the long one should be at least some times the short one.
+var timerPairs = []struct {
+	short, long string
+	times       int64
+}{
+	{"broker.heartbeat.interval.ms", "broker.session.timeout.ms", 4},
+	{"group.consumer.min.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms", 1},
+	{"group.share.min.heartbeat.interval.ms", "group.share.heartbeat.interval.ms", 1},
+	{"group.streams.min.heartbeat.interval.ms", "group.streams.heartbeat.interval.ms", 1},
+}
+
+// following returns t.Configs, changed to fit the timers that the user has set for any of the nodes.
+func (t Timings) following(layers []map[string]string) (map[string]string, error) {
+	set := func(name string) (values []int64) {
+		for _, layer := range layers {
+			if _, is := layer[name]; is {
+				values = append(values, configs.BrokerValues{Static: layer}.Int(name))
+			}
+		}
+		return values
+	}
+	out, defaults := merged(t.Configs), configs.BrokerValues{Static: t.Configs}
+	for _, p := range timerPairs {
+		short, long := set(p.short), set(p.long)
+		if short != nil && slices.Max(short)*p.times > defaults.Int(p.long) {
+			out[p.long] = strconv.FormatInt(slices.Max(short)*p.times, 10)
+		}
+		if long != nil && slices.Min(long)/p.times < defaults.Int(p.short) {
+			out[p.short] = strconv.FormatInt(max(1, slices.Min(long)/p.times), 10)
+		}
+		if short != nil && long != nil && p.times > 1 && slices.Max(short) >= slices.Min(long) {
+			return nil, badOption("%s must be less than %s: raise that, or leave it out", p.short, p.long)
+		}
+	}
+	return out, nil
+}
+
 // timer is a timer for which Kafka has a config.
 type timer struct {
 	name  string
@@ -103,13 +143,13 @@ func (t Timings) timing(static map[string]string) (broker.Timing, error) {
 		n := timer.kafka
 		if s, ok := static[timer.name]; ok {
 			var err error
-			if n, err = strconv.ParseInt(s, 10, 64); err != nil || n < 1 {
+			if n, err = strconv.ParseInt(strings.TrimSpace(s), 10, 64); err != nil || n < 1 {
 				return out, fmt.Errorf("%w: %s=%s: the value must be a positive number", ErrOption, timer.name, s)
 			}
 		}
 		*timer.field(&out) = time.Duration(n) * timer.unit
 	}
-	if static["auto.leader.rebalance.enable"] == "false" {
+	if !(configs.BrokerValues{Static: static}).Bool("auto.leader.rebalance.enable") {
 		out.Election.LeaderImbalanceCheck = 0
 	}
 	out.Election.FenceOnDisconnect = t.FenceOnDisconnect

@@ -164,10 +164,7 @@ func CheckStatic(configs map[string]string) error {
 }
 
 // IsBroker reports whether Kafka knows a broker config, or one of a listener.
-func IsBroker(name string) bool {
-	base, _ := listenerConfig(name)
-	return Lookup(Broker, base) != nil
-}
+func IsBroker(name string) bool { return Lookup(Broker, Base(name)) != nil }
 
 // listenerConfig removes the prefix listener.name.NAME. from a name; ok reports whether
 // there was one.

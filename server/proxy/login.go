@@ -15,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
+
+	"github.com/minikafka/minikafka/server/security"
 )
 
 // ErrRefused is the error if the cluster does not accept the proxy, or the proxy not the cluster's certificate.
@@ -111,6 +113,9 @@ func (p *Proxy) encrypt(ctx context.Context, c net.Conn, address string) (net.Co
 	t := p.config.TLS.Clone()
 	if t.ServerName == "" {
 		t.ServerName, _, _ = net.SplitHostPort(address)
+	}
+	if !t.InsecureSkipVerify && t.VerifyConnection == nil && t.VerifyPeerCertificate == nil {
+		security.VerifyBroker(t, t.ServerName)
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialWithin)
 	defer cancel()

@@ -7,8 +7,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
-	"regexp"
+	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -20,11 +22,39 @@ import (
 // ErrSASL wraps what is wrong with the SASL configs of a client.
 var ErrSASL = errors.New("security: SASL configs")
 
-// ClientConfigs are how a client connects to a cluster, with the names that Kafka's clients use. Instead of
-// sasl.jaas.config there may be sasl.username and sasl.password, as librdkafka has them.
+// ClientConfigs are how a client connects to a cluster, with the names that Java's clients or librdkafka use.
 type ClientConfigs map[string]string
 
+// librdkafkaPEM are librdkafka's names for keys and certificates, by Java's. They end with .pem or .location.
+var librdkafkaPEM = map[string]string{
+	"ssl.truststore.certificates": "ssl.ca", "ssl.keystore.certificate.chain": "ssl.certificate", "ssl.keystore.key": "ssl.key",
+}
+
 func (c ClientConfigs) value(name string) string { return c[name] }
+
+// withJavaStores returns a copy that has librdkafka's keys and certificates under Java's names.
+func (c ClientConfigs) withJavaStores() (ClientConfigs, error) {
+	c = maps.Clone(c)
+	for java, name := range librdkafkaPEM {
+		c[java] += c[name+".pem"]
+		location := c[name+".location"]
+		if location == "" || location == "probe" { // probe means the system's authorities
+			continue
+		}
+		files, _ := filepath.Glob(filepath.Join(location, "*.*")) // of a directory
+		if files == nil {
+			files = []string{location}
+		}
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				return nil, fmt.Errorf("%w: %s.location: %w", ErrTLS, name, err)
+			}
+			c[java] += string(text)
+		}
+	}
+	return c, nil
+}
 
 func (c ClientConfigs) protocol() (Protocol, error) {
 	p := Protocol(strings.ToUpper(cmp.Or(c["security.protocol"], string(Plaintext))))
@@ -34,11 +64,13 @@ func (c ClientConfigs) protocol() (Protocol, error) {
 	return p, nil
 }
 
-// TLS returns the configuration of the connections, or nil if they are without TLS. Stores of keys and
-// certificates must be in PEM format.
+// TLS returns the configuration of the connections, or nil if they are without TLS.
 func (c ClientConfigs) TLS() (*tls.Config, error) {
 	p, err := c.protocol()
 	if err != nil || !p.TLS() {
+		return nil, err
+	}
+	if c, err = c.withJavaStores(); err != nil {
 		return nil, err
 	}
 	t := &tls.Config{MinVersion: tls.VersionTLS12}
@@ -54,20 +86,28 @@ func (c ClientConfigs) TLS() (*tls.Config, error) {
 		}
 		t.Certificates = []tls.Certificate{pair}
 	}
-	if algorithm, set := c["ssl.endpoint.identification.algorithm"]; set && algorithm == "" {
-		t.InsecureSkipVerify, t.VerifyConnection = true, func(s tls.ConnectionState) error { return verifyChain(s, t.RootCAs) }
+	if verify, err := strconv.ParseBool(c["enable.ssl.certificate.verification"]); err == nil && !verify {
+		t.InsecureSkipVerify = true
+	} else if algorithm, set := c["ssl.endpoint.identification.algorithm"]; set && (algorithm == "" || strings.EqualFold(algorithm, "none")) {
+		VerifyBroker(t, "")
 	}
 	return t, nil
 }
 
-// verifyChain accepts a certificate of any host that an authority has signed.
-func verifyChain(s tls.ConnectionState, roots *x509.CertPool) error {
-	others := x509.NewCertPool()
-	for _, c := range s.PeerCertificates[1:] {
-		others.AddCert(c)
+// VerifyBroker makes a client check certificates as Kafka's clients do. Unlike Go, they accept the host as the common
+// name of a certificate without DNS names. An empty host accepts any.
+func VerifyBroker(t *tls.Config, host string) {
+	t.InsecureSkipVerify, t.VerifyConnection = true, func(s tls.ConnectionState) error {
+		own, o := s.PeerCertificates[0], x509.VerifyOptions{Roots: t.RootCAs, Intermediates: x509.NewCertPool()}
+		for _, c := range s.PeerCertificates[1:] {
+			o.Intermediates.AddCert(c)
+		}
+		if len(own.DNSNames) > 0 || !strings.EqualFold(own.Subject.CommonName, host) {
+			o.DNSName = host
+		}
+		_, err := own.Verify(o)
+		return err
 	}
-	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: others})
-	return err
 }
 
 // SASL returns how to authenticate, or nil if the client does not.
@@ -76,13 +116,13 @@ func (c ClientConfigs) SASL() (sasl.Mechanism, error) {
 	if err != nil || !p.SASL() {
 		return nil, err
 	}
-	mechanism := c["sasl.mechanism"]
+	mechanism := strings.ToUpper(cmp.Or(c["sasl.mechanisms"], c["sasl.mechanism"]))
 	if mechanism == "OAUTHBEARER" {
 		return c.bearer()
 	}
 	login := jaasOptions(c["sasl.jaas.config"])
 	user, password := cmp.Or(login["username"], c["sasl.username"]), cmp.Or(login["password"], c["sasl.password"])
-	auth := scram.Auth{User: user, Pass: password, IsToken: login["tokenauth"] == "true"}
+	auth := scram.Auth{User: user, Pass: password, IsToken: strings.EqualFold(login["tokenauth"], "true")}
 	var m sasl.Mechanism
 	switch mechanism {
 	case "PLAIN":
@@ -105,7 +145,7 @@ func (c ClientConfigs) bearer() (sasl.Mechanism, error) {
 	const config = "sasl.oauthbearer.token.endpoint.url"
 	file, is := strings.CutPrefix(c[config], "file://")
 	if !is {
-		return nil, fmt.Errorf("%w: %s=%s: write a token into a file, and set file:///path/to/it", ErrSASL, config, c[config])
+		return nil, fmt.Errorf("%w: write a token into a file, and set %s=file:///path/to/it", ErrSASL, config)
 	}
 	return oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 		token, err := os.ReadFile(file)
@@ -114,18 +154,4 @@ func (c ClientConfigs) bearer() (sasl.Mechanism, error) {
 		}
 		return oauth.Auth{Token: strings.TrimSpace(string(token))}, nil
 	}), nil
-}
-
-// jaasOption is an option of a login module: name=value, or with quotes that may have escapes.
-var jaasOption = regexp.MustCompile(`([\w.]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+))`)
-
-var jaasEscape = regexp.MustCompile(`\\(.)`)
-
-// jaasOptions are the options of the login module in sasl.jaas.config.
-func jaasOptions(config string) map[string]string {
-	all := map[string]string{}
-	for _, m := range jaasOption.FindAllStringSubmatch(config, -1) {
-		all[m[1]] = jaasEscape.ReplaceAllString(m[2]+m[3], "$1") + m[4]
-	}
-	return all
 }

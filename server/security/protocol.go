@@ -1,5 +1,7 @@
 package security
 
+import "strings"
+
 // Protocol is what clients of a listener must speak (SecurityProtocol).
 type Protocol string
 
@@ -22,6 +24,16 @@ func NewProtocol(tls, sasl bool) Protocol {
 		return SSL
 	}
 	return Plaintext
+}
+
+// ProtocolOf returns a listener's protocol in a value of listener.security.protocol.map, or "" if it has none there.
+func ProtocolOf(listener, protocols string) Protocol {
+	for entry := range strings.SplitSeq(strings.ToUpper(protocols), ",") {
+		if name, protocol, _ := strings.Cut(entry, ":"); strings.EqualFold(strings.TrimSpace(name), listener) {
+			return Protocol(strings.TrimSpace(protocol))
+		}
+	}
+	return ""
 }
 
 // Known reports whether it is one of the protocols.

@@ -1,13 +1,13 @@
 package security
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 )
 
@@ -15,11 +15,8 @@ import (
 var ErrTLS = errors.New("security: TLS configs")
 
 // ServerTLS makes the configuration of a broker's TLS connections from Kafka's configs. value
-// returns a config by its name, or "" if it is null. Keys and certificates must be in PEM format.
+// returns a config by its name, or "" if it is null.
 func ServerTLS(value func(name string) string) (*tls.Config, error) {
-	if err := checkPEM("ssl.keystore.type", value); err != nil {
-		return nil, err
-	}
 	pair, err := keyPair(value)
 	if err != nil {
 		return nil, err
@@ -32,56 +29,45 @@ func ServerTLS(value func(name string) string) (*tls.Config, error) {
 	if !strings.Contains(versions, "TLSv1.3") {
 		c.MaxVersion = tls.VersionTLS12
 	}
+	if c.MinVersion > c.MaxVersion {
+		return nil, fmt.Errorf("%w: ssl.enabled.protocols=%s: add TLSv1.2 or TLSv1.3", ErrTLS, versions)
+	}
 	if auth := value("ssl.client.auth"); auth != "none" {
 		c.ClientAuth = tls.VerifyClientCertIfGiven
 		if auth == "required" {
 			c.ClientAuth = tls.RequireAndVerifyClientCert
 		}
-		if err = checkPEM("ssl.truststore.type", value); err == nil {
-			c.ClientCAs, err = trusted(value)
-		}
+		c.ClientCAs, err = trusted(value)
 	}
 	return c, err
 }
 
 // keyPair returns a broker's or a client's own certificate.
 func keyPair(value func(name string) string) (tls.Certificate, error) {
-	chain, key := value("ssl.keystore.certificate.chain"), value("ssl.keystore.key")
-	if file := value("ssl.keystore.location"); file != "" {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return tls.Certificate{}, fmt.Errorf("%w: ssl.keystore.location: %w", ErrTLS, err)
-		}
-		chain, key = string(text), string(text)
+	s, err := readStore("ssl.keystore", value("ssl.keystore.location"), value("ssl.keystore.certificate.chain")+value("ssl.keystore.key"),
+		value("ssl.keystore.password"), value("ssl.key.password"))
+	if err != nil {
+		return tls.Certificate{}, err
 	}
-	pair, err := tls.X509KeyPair([]byte(chain), []byte(key))
+	if kind := value("ssl.keystore.type"); s.wasPEM && kind != "" && !strings.EqualFold(kind, "PEM") {
+		return tls.Certificate{}, fmt.Errorf("%w: the key store is not of type %s: set ssl.keystore.type=PEM", ErrTLS, kind)
+	}
+	pair, err := tls.X509KeyPair([]byte(s.Certificate), []byte(s.Key))
 	if err != nil {
 		return pair, fmt.Errorf("%w: ssl.keystore: %w", ErrTLS, err)
 	}
 	return pair, nil
 }
 
-func checkPEM(name string, value func(name string) string) error {
-	if kind := value(name); kind != "PEM" {
-		return fmt.Errorf("%w: %s=%s: only PEM is supported", ErrTLS, name, kind)
-	}
-	return nil
-}
-
 // trusted returns the authorities whose certificates are accepted.
 func trusted(value func(name string) string) (*x509.CertPool, error) {
-	text := value("ssl.truststore.certificates")
-	if file := value("ssl.truststore.location"); file != "" {
-		read, err := os.ReadFile(file)
-		if err != nil {
-			return nil, fmt.Errorf("%w: ssl.truststore.location: %w", ErrTLS, err)
-		}
-		text = string(read)
+	s, err := readStore("ssl.truststore", value("ssl.truststore.location"), value("ssl.truststore.certificates"), value("ssl.truststore.password"), "")
+	if err != nil && !errors.Is(err, errKeyPassword) {
+		return nil, err
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM([]byte(text)) {
-		return nil, fmt.Errorf("%w: ssl.truststore.certificates or ssl.truststore.location must have certificates in PEM format; "+
-			"keytool -list -rfc prints those of another store", ErrTLS)
+	if !pool.AppendCertsFromPEM([]byte(s.Certificate)) {
+		return nil, fmt.Errorf("%w: the trust store has no certificate of ssl.truststore.type %s", ErrTLS, cmp.Or(value("ssl.truststore.type"), "PEM"))
 	}
 	return pool, nil
 }
