@@ -1,3 +1,4 @@
+//nolint:revive // a deprecated name is documented by what replaces it
 package minikafka
 
 import (
