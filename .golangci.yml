@@ -73,8 +73,10 @@ linters:
             - {pkg: testing, desc: only tests import testing}
         log:
           files: ["**/log/*.go", "!$test"]
+          list-mode: lax
+          allow: [github.com/minikafka/minikafka/internal/boltfile]
           deny:
-            - {pkg: github.com/minikafka/minikafka, desc: log imports nothing of the project}
+            - {pkg: github.com/minikafka/minikafka, desc: log imports nothing else of the project}
             - {pkg: github.com/hashicorp/raft, desc: log knows nothing of raft}
             - {pkg: net, desc: log knows nothing of networks}
         replication:
@@ -109,7 +111,7 @@ linters:
           deny:
             - {pkg: github.com/minikafka/minikafka/server/cluster, desc: one broker knows nothing of the cluster}
         users:
-          files: ["!**/log/**", "!**/replication/**", "!**/election/**", "!**/server/**", "!**/integration/**", "!$test"]
+          files: ["!**/log/**", "!**/boltfile/**", "!**/replication/**", "!**/election/**", "!**/server/**", "!**/integration/**", "!$test"]
           deny:
             - {pkg: go.etcd.io/bbolt, desc: only log uses bbolt}
             - {pkg: github.com/hashicorp/raft, desc: only replication and election use raft}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/boltfile"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -72,6 +73,8 @@ type ControllerConfig struct {
 	Path   string // the controller's bbolt file
 	Logger *slog.Logger
 	Rules  ConfigRules
+	// Commits is set by clusters with a data directory.
+	Commits *boltfile.Commits
 	// ClusterID and Features format a new cluster. If Features is nil, the levels are
 	// [DefaultFeatures].
 	ClusterID string

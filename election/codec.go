@@ -39,6 +39,7 @@ var commandTypes = []reflect.Type{
 	reflect.TypeFor[CreateACLs](),
 	reflect.TypeFor[DeleteACLs](),
 	reflect.TypeFor[AlterQuotas](),
+	reflect.TypeFor[reopen](),
 }
 
 // encode makes a log entry: version, type, proposal id, and the command as JSON.

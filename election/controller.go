@@ -40,7 +40,7 @@ func StartController(cfg ControllerConfig) (*Controller, error) {
 	if cfg.Features == nil {
 		cfg.Features = DefaultFeatures()
 	}
-	s, fresh, err := openStore(cfg.Path, cfg.Logger)
+	s, fresh, err := openStore(cfg.Path, cfg.Commits, cfg.Logger)
 	if err != nil {
 		return nil, err
 	}

@@ -13,10 +13,9 @@ import (
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/minikafka/minikafka/internal/boltfile"
 	"github.com/minikafka/minikafka/log"
 )
-
-const fileFormat = "3"
 
 // errNoKey has the words that raft expects of a stable store.
 var errNoKey = errors.New("not found")
@@ -35,52 +34,47 @@ var (
 // store is a controller's bbolt file. It is raft's log store and stable store, and
 // holds the newest snapshot.
 //
-// Only close syncs the file. The death of the process loses nothing. For a power cut,
-// minikafka assumes that every write was synced, as Kafka does for its metadata log.
+// Without safe commits only close syncs the file. The death of the process loses nothing, and
+// neither does a simulated power cut: Kafka syncs every write to its metadata log.
 type store struct {
-	db     *bolt.DB
-	logger *slog.Logger
-	stable sync.Map // string to []byte: what Set has stored since the file was opened
+	db      *bolt.DB
+	commits *boltfile.Commits
+	logger  *slog.Logger
+	stable  sync.Map // string to []byte: what Set has stored since the file was opened
 }
 
 // openStore opens or creates the file, and reports whether it created the file.
-func openStore(path string, logger *slog.Logger) (s *store, fresh bool, err error) {
+func openStore(path string, commits *boltfile.Commits, logger *slog.Logger) (s *store, fresh bool, err error) {
 	db, _, err := log.OpenFile(path)
 	if err != nil {
 		return nil, false, err
 	}
-	db.NoSync = true
-	err = db.Update(func(tx *bolt.Tx) error {
-		fresh, err = format(tx, path)
-		return err
+	s = &store{db: db, commits: commits, logger: logger}
+	db.NoSync = !commits.Synced()
+	err = s.update(func(tx *bolt.Tx) error {
+		if k, _ := tx.Cursor().First(); k != nil {
+			return migrate(tx)
+		}
+		fresh = true
+		return create(tx)
 	})
 	if err != nil {
-		return nil, false, errors.Join(err, db.Close())
+		return nil, false, errors.Join(fmt.Errorf("election: opening %s: %w", path, err), db.Close())
 	}
-	return &store{db: db, logger: logger}, fresh, nil
+	db.NoSync = !commits.Synced() // a migration was synced
+	return s, fresh, nil
 }
 
-// format checks the format of the file, or formats an empty file.
-func format(tx *bolt.Tx, path string) (fresh bool, err error) {
-	if meta := tx.Bucket(bucketMeta); meta != nil {
-		if got := meta.Get([]byte("format")); string(got) != fileFormat {
-			return false, fmt.Errorf("%w: %s has format %q, this version reads %s", log.ErrFormat, path, got, fileFormat)
-		}
-		if meta.Get([]byte("controller")) == nil {
-			return false, fmt.Errorf("%w: %s is not a controller's file", log.ErrFormat, path)
-		}
-		return false, nil
+// update runs fn in a transaction that writes.
+func (s *store) update(fn func(*bolt.Tx) error) error {
+	tx, err := s.db.Begin(true)
+	if err != nil {
+		return err
 	}
-	if k, _ := tx.Cursor().First(); k != nil {
-		return false, fmt.Errorf("%w: %s", log.ErrFormat, path)
+	if err := fn(tx); err != nil {
+		return errors.Join(err, tx.Rollback())
 	}
-	for _, name := range [][]byte{bucketMeta, bucketLog, bucketStable, bucketSnapshot} {
-		if _, err := tx.CreateBucket(name); err != nil {
-			return false, err
-		}
-	}
-	meta := tx.Bucket(bucketMeta)
-	return true, errors.Join(meta.Put([]byte("format"), []byte(fileFormat)), meta.Put([]byte("controller"), []byte{1}))
+	return s.commits.Commit(tx.Bucket(bucketMeta))
 }
 
 // close closes the file, after a sync if sync is set.
@@ -123,16 +117,15 @@ const storedVersion = 1
 
 // GetLog reads an entry.
 func (s *store) GetLog(i uint64, l *raft.Log) error {
-	return s.db.View(func(tx *bolt.Tx) error {
-		v := tx.Bucket(bucketLog).Get(indexKey(i))
-		if len(v) < 10 || v[0] != storedVersion {
-			return raft.ErrLogNotFound
-		}
-		*l = raft.Log{
-			Index: i, Type: raft.LogType(v[1]), Term: binary.BigEndian.Uint64(v[2:]), Data: bytes.Clone(v[10:]),
-		}
-		return nil
-	})
+	return s.db.View(func(tx *bolt.Tx) error { return parseEntry(i, tx.Bucket(bucketLog).Get(indexKey(i)), l) })
+}
+
+func parseEntry(i uint64, v []byte, l *raft.Log) error {
+	if len(v) < 10 || v[0] != storedVersion {
+		return raft.ErrLogNotFound
+	}
+	*l = raft.Log{Index: i, Type: raft.LogType(v[1]), Term: binary.BigEndian.Uint64(v[2:]), Data: bytes.Clone(v[10:])}
+	return nil
 }
 
 // StoreLog stores an entry.
@@ -140,12 +133,12 @@ func (s *store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l})
 
 // StoreLogs stores entries in one transaction.
 func (s *store) StoreLogs(entries []*raft.Log) error {
-	return s.db.Update(func(tx *bolt.Tx) error {
+	return s.update(func(tx *bolt.Tx) error {
 		b := tx.Bucket(bucketLog)
 		b.FillPercent = 1 // The log grows at its end.
 		for _, l := range entries {
 			v := binary.BigEndian.AppendUint64([]byte{storedVersion, byte(l.Type)}, l.Term)
-			if err := b.Put(indexKey(l.Index), append(v, l.Data...)); err != nil {
+			if err := boltfile.Put(b, indexKey(l.Index), append(v, l.Data...)); err != nil {
 				return err
 			}
 		}
@@ -155,10 +148,10 @@ func (s *store) StoreLogs(entries []*raft.Log) error {
 
 // DeleteRange deletes the entries from first to last.
 func (s *store) DeleteRange(first, last uint64) error {
-	return s.db.Update(func(tx *bolt.Tx) error {
+	return s.update(func(tx *bolt.Tx) error {
 		b := tx.Bucket(bucketLog)
 		for i := first; i <= last; i++ {
-			if err := b.Delete(indexKey(i)); err != nil {
+			if err := boltfile.Delete(b, indexKey(i)); err != nil {
 				return err
 			}
 		}
@@ -171,7 +164,7 @@ func (s *store) DeleteRange(first, last uint64) error {
 func (s *store) Set(key, value []byte) error {
 	value = bytes.Clone(value)
 	s.stable.Store(string(key), value)
-	err := s.db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucketStable).Put(key, value) })
+	err := s.update(func(tx *bolt.Tx) error { return boltfile.Put(tx.Bucket(bucketStable), key, value) })
 	if err != nil {
 		s.logger.Error("cannot write the controller's term or vote", "error", err)
 	}
@@ -208,7 +201,7 @@ type snapshots struct{ *store }
 func (s snapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, _ raft.Transport,
 ) (raft.SnapshotSink, error) {
-	return &snapshotSink{db: s.db, meta: raft.SnapshotMeta{
+	return &snapshotSink{store: s.store, meta: raft.SnapshotMeta{
 		Version: version, ID: fmt.Sprintf("%d-%d", term, index), Index: index, Term: term,
 		Configuration: configuration, ConfigurationIndex: configurationIndex,
 	}}, nil
@@ -251,8 +244,8 @@ func (s snapshots) load() (meta *raft.SnapshotMeta, data []byte, err error) {
 // snapshotSink collects a snapshot in memory and stores it when it is closed.
 type snapshotSink struct {
 	bytes.Buffer
-	db   *bolt.DB
-	meta raft.SnapshotMeta
+	store *store
+	meta  raft.SnapshotMeta
 }
 
 func (s *snapshotSink) ID() string    { return s.meta.ID }
@@ -264,8 +257,8 @@ func (s *snapshotSink) Close() error {
 	if err != nil {
 		return err
 	}
-	return s.db.Update(func(tx *bolt.Tx) error {
+	return s.store.update(func(tx *bolt.Tx) error {
 		b := tx.Bucket(bucketSnapshot)
-		return errors.Join(b.Put(keySnapshotMeta, meta), b.Put(keySnapshotData, s.Bytes()))
+		return errors.Join(boltfile.Put(b, keySnapshotMeta, meta), boltfile.Put(b, keySnapshotData, s.Bytes()))
 	})
 }

@@ -33,7 +33,7 @@ func newStoreTest(t *testing.T) *storeTest {
 
 func (s *storeTest) open(wantFresh bool) {
 	s.t.Helper()
-	opened, fresh, err := openStore(s.path, slog.New(slog.DiscardHandler))
+	opened, fresh, err := openStore(s.path, nil, slog.New(slog.DiscardHandler))
 	if err != nil || fresh != wantFresh {
 		s.t.Fatalf("fresh %v, error %v", fresh, err)
 	}
@@ -144,7 +144,7 @@ func TestDamagedFile(t *testing.T) {
 	s.fill()
 	s.check(s.close(true))
 	s.check(os.Truncate(s.path, 3*4096))
-	if _, _, err := openStore(s.path, slog.New(slog.DiscardHandler)); !errors.Is(err, log.ErrCorruptFile) || !strings.Contains(err.Error(), s.path) {
+	if _, _, err := openStore(s.path, nil, slog.New(slog.DiscardHandler)); !errors.Is(err, log.ErrCorruptFile) || !strings.Contains(err.Error(), s.path) {
 		t.Errorf("a truncated file: %v", err)
 	}
 }

@@ -18,18 +18,26 @@ import (
 // Coders are created for each batch, not pooled: a zstd decoder has channels, which
 // must not pass from one testing/synctest bubble to another.
 
-// zstdWindow bounds the memory that a zstd frame may ask for. Producers need 8 MiB
-// at most by default.
-const zstdWindow = 32 << 20
+// zstdWindow is the largest window of a zstd frame, as in Kafka. Level 22 asks for it, and
+// levels up to 19 for zstdUsualWindow at most.
+const (
+	zstdWindow      = 128 << 20
+	zstdUsualWindow = 8 << 20
+)
+
+// lz4Independent is the flag of independent blocks, in the byte after a frame's magic number.
+const lz4Independent = 0x20
 
 var (
 	errUnknownCodec = errors.New("unknown compression codec")
 	errTooMuch      = errors.New("decompressed data exceeds the limit")
 	errSnappy       = errors.New("damaged snappy data")
+	errLinkedLz4    = errors.New("linked lz4 blocks are unsupported")
 )
 
-// payloadReader returns a reader of the decompressed records of a batch.
-func payloadReader(codec Codec, data []byte) (io.ReadCloser, error) {
+// payloadReader returns a reader of the decompressed records of a batch. Kafka refuses linked lz4
+// blocks when they are produced; older data directories may have them.
+func payloadReader(codec Codec, data []byte, produced bool) (io.ReadCloser, error) {
 	switch codec {
 	case CodecNone:
 		return io.NopCloser(bytes.NewReader(data)), nil
@@ -39,17 +47,31 @@ func payloadReader(codec Codec, data []byte) (io.ReadCloser, error) {
 		r, err := snappyReader(data)
 		return io.NopCloser(r), err
 	case CodecLz4:
+		if len(data) > 4 && data[4]&lz4Independent == 0 && produced {
+			return nil, errLinkedLz4
+		}
 		return io.NopCloser(lz4.NewReader(bytes.NewReader(data))), nil
 	case CodecZstd:
-		r, err := zstd.NewReader(bytes.NewReader(data), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-			zstd.WithDecoderMaxWindow(zstdWindow))
-		if err != nil {
-			return nil, err
-		}
-		return r.IOReadCloser(), nil
+		return zstdReader(data)
 	default:
 		return nil, errUnknownCodec
 	}
+}
+
+// zstdReader decodes a small frame with a large window at once: a stream allocates the whole window.
+func zstdReader(data []byte) (io.ReadCloser, error) {
+	r, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+		zstd.WithDecoderMaxWindow(zstdWindow), zstd.WithDecodeAllCapLimit(true))
+	if err != nil {
+		return nil, err
+	}
+	if h := new(zstd.Header); h.Decode(data) == nil && h.WindowSize > zstdUsualWindow {
+		if all, err := r.DecodeAll(data, make([]byte, 0, zstdUsualWindow)); !errors.Is(err, zstd.ErrDecoderSizeExceeded) {
+			r.Close()
+			return io.NopCloser(bytes.NewReader(all)), err
+		}
+	}
+	return r.IOReadCloser(), r.Reset(bytes.NewReader(data))
 }
 
 // decompress returns the decompressed records of a batch. Without compression it
@@ -58,7 +80,7 @@ func decompress(codec Codec, data []byte, limit int64) ([]byte, error) {
 	if codec == CodecNone {
 		return data, nil
 	}
-	r, err := payloadReader(codec, data)
+	r, err := payloadReader(codec, data, false)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +88,7 @@ func decompress(codec Codec, data []byte, limit int64) ([]byte, error) {
 	var b bytes.Buffer
 	n, err := b.ReadFrom(io.LimitReader(r, limit+1))
 	if err == nil && n > limit {
-		err = errTooMuch
+		err = fmt.Errorf("%w of %d bytes", errTooMuch, limit)
 	}
 	return b.Bytes(), err
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // Compaction has the settings for compacting a log.
@@ -177,7 +179,7 @@ func (k *compaction) each(from, to int64, fn func(*stored) error) error {
 					chunk = append(chunk, s.clone())
 					size += len(s.data)
 				}
-				return true, nil
+				return true, s.check() // a damaged batch must not get a new CRC
 			})
 		})
 		if err != nil {
@@ -318,7 +320,7 @@ func (t *fileTx) replace(d *draft, b *bolt.Bucket, s *stored) error {
 		return err
 	}
 	d.meta.cleanedBytes += int64(was.servedBytes() - s.servedBytes())
-	if err := deleteEntry(b, entryKey(s.index)); err != nil {
+	if err := boltfile.Delete(b, entryKey(s.index)); err != nil {
 		return err
 	}
 	if _, err := putEntry(b, s.index, &s.header, s.data); err != nil {

@@ -161,13 +161,12 @@ func TestFileErrors(t *testing.T) {
 	other := filepath.Join(dir, "other")
 	format := func(n byte) func(*bolt.Tx) error {
 		return func(tx *bolt.Tx) error {
-			m, err := tx.CreateBucket([]byte(bucketMeta))
-			return errors.Join(err, m.Put([]byte(keyFormat), []byte{n}))
+			return errors.Join(prepareFile(tx), tx.Bucket([]byte(bucketMeta)).Put([]byte(keyFormat), []byte{n}))
 		}
 	}
 	for _, set := range []func(*bolt.Tx) error{
 		func(tx *bolt.Tx) error { _, err := tx.CreateBucket([]byte("something")); return err },
-		format(fileFormat - 1),
+		format(oldestFormat - 1),
 		format(fileFormat + 1),
 	} {
 		_ = os.Remove(other)

@@ -2,13 +2,14 @@ package log
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // The top-level buckets, in addition to one for each partition.
@@ -19,9 +20,6 @@ const (
 	bucketTrash = "trash"
 	keyFormat   = "format" // in meta
 )
-
-// fileFormat is the value of meta/format. It changes with the contents of the file.
-const fileFormat = 3
 
 const defaultCacheBytes = 8 << 20
 
@@ -45,6 +43,8 @@ type Options struct {
 	// BeforeSync, if set, is called before a commit that is synced. An error fails the
 	// requests that asked for the sync. Errors of both hooks are wrapped in ErrDisk.
 	BeforeSync func() error
+	// Commits is set by clusters with a data directory. It does not change what PowerOff loses.
+	Commits *boltfile.Commits
 }
 
 // DB is one broker's file: the logs of its partitions, and a few values of the broker.
@@ -76,7 +76,8 @@ type DB struct {
 
 // Open opens or creates the file. The time this takes depends on the number of partitions,
 // not on the size of their logs. The error is ErrInUse if the file is open already,
-// ErrFormat if it has another format, and ErrCorruptFile if it is damaged.
+// ErrFormat if it has an unknown format, and ErrCorruptFile if it is damaged; only [Inspect]
+// finds all damage. A file of an older format is migrated.
 func Open(path string, opts Options) (*DB, error) {
 	if opts.CacheBytes == 0 {
 		opts.CacheBytes = defaultCacheBytes
@@ -84,19 +85,11 @@ func Open(path string, opts Options) (*DB, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
-	d := &DB{
-		opts:    opts,
-		parts:   map[PartitionID]*Partition{},
-		touched: map[*Partition]struct{}{},
-		kept:    map[uint64]struct{}{},
-	}
-	d.w.commit = d.commit
-	d.eraser.db = d
+	d := newDB(opts)
 	var err error
 	if d.bolt, d.file, err = OpenFile(path); err != nil {
 		return nil, err
 	}
-	d.bolt.NoSync = !d.opts.SyncEveryAppend
 	if err := d.load(); err != nil {
 		_ = d.closeBolt()
 		d.eraser.wait()
@@ -105,11 +98,26 @@ func Open(path string, opts Options) (*DB, error) {
 	return d, nil
 }
 
+func newDB(opts Options) *DB {
+	d := &DB{
+		opts:    opts,
+		parts:   map[PartitionID]*Partition{},
+		touched: map[*Partition]struct{}{},
+		kept:    map[uint64]struct{}{},
+	}
+	d.w.commit = d.commit
+	d.eraser.db = d
+	return d
+}
+
 // load reads the state of all partitions and continues erasing.
 func (d *DB) load() error {
+	noSync := !d.opts.SyncEveryAppend && !d.opts.Commits.Synced()
+	d.bolt.NoSync = noSync
 	if err := d.update(prepareFile); err != nil {
 		return err
 	}
+	d.bolt.NoSync = noSync // a migration was synced
 	var prefixes []*Partition
 	var trash bool
 	err := d.view(func(tx *bolt.Tx) (err error) {
@@ -131,41 +139,13 @@ func (d *DB) load() error {
 	return err
 }
 
-// prepareFile checks the format, or initialises a new file.
-func prepareFile(tx *bolt.Tx) error {
-	m := tx.Bucket([]byte(bucketMeta))
-	if m == nil {
-		if k, _ := tx.Cursor().First(); k != nil {
-			return fmt.Errorf("%w: not a file of minikafka", ErrFormat)
-		}
-		m, err := tx.CreateBucket([]byte(bucketMeta))
-		if err != nil {
-			return err
-		}
-		if err := m.Put([]byte(keyFormat), []byte{fileFormat}); err != nil {
-			return err
-		}
-	} else if v := m.Get([]byte(keyFormat)); len(v) != 1 || v[0] != fileFormat {
-		return fmt.Errorf("%w: format %v, this version reads %d: delete the data directory to start with an empty cluster", ErrFormat, v, fileFormat)
-	} else if err := m.Delete([]byte(keyClosed)); err != nil {
-		return err
-	}
-	for _, name := range []string{bucketState, bucketUndo, bucketTrash} {
-		if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // Close shuts down cleanly: it waits for running changes, writes a checkpoint, syncs and
 // closes the file. Methods of a closed DB return ErrClosed.
 func (d *DB) Close() error {
 	return d.shut(true, func() error {
-		if err := d.finalCheckpoint(); err != nil {
-			return err
-		}
-		return d.bolt.Sync()
+		err := d.finalCheckpoint()
+		d.bolt.NoSync = false // for the last commit, which writes the freelist
+		return err
 	})
 }
 

@@ -17,7 +17,10 @@
 //     aborted transactions, and the broker's own values;
 //   - undo: what is needed to go back to the last sync;
 //   - trash: logs that were deleted or reset, until they are erased;
-//   - meta: the format.
+//   - meta: the format, and the number of the last commit.
+//
+// Logs, state and undo have checksums: change them only through the package boltfile.
+// [Inspect] verifies them.
 //
 // # Writing
 //
@@ -31,8 +34,8 @@
 // As in Kafka, nothing is synced by default until [DB.Sync] or [DB.Close]. Written data
 // survives [DB.Crash], the death of the process. [DB.PowerOff] takes the file back to
 // the last sync, truncations, deletions and compactions included. With
-// Options.SyncEveryAppend each commit is synced. Without it, a real power cut may leave
-// a file that bbolt cannot read; opening it returns ErrCorruptFile.
+// Options.SyncEveryAppend each commit is synced. A real power cut may damage the file,
+// unless that option is set or Options.Commits asks for safe commits.
 //
 // # Caveats
 //

@@ -1,6 +1,10 @@
 package log
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
+)
 
 // Errors of this package. They are wrapped with the partition and the details;
 // server/broker maps them to Kafka's codes.
@@ -11,6 +15,6 @@ var (
 	ErrHole             = errors.New("log: entry does not follow the log end")
 	ErrFormat           = errors.New("log: file has an unknown format")
 	ErrInUse            = errors.New("log: file is in use by another process")
-	ErrCorruptFile      = errors.New("log: file is damaged")
+	ErrCorruptFile      = boltfile.ErrDamaged
 	ErrDisk             = errors.New("log: the disk has failed")
 )

@@ -66,7 +66,7 @@ func (d *DB) update(fn func(tx *bolt.Tx) error) error {
 		if err := fn(tx); err != nil {
 			return err
 		}
-		err = tx.Commit()
+		err = d.opts.Commits.Commit(tx.Bucket([]byte(bucketMeta)))
 		done = true
 		return err
 	})

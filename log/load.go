@@ -71,7 +71,7 @@ func (p *Partition) loadKey(kind byte, suffix, value []byte) (err error) {
 		index, err = entryIndex(suffix)
 		p.snapshots = append(p.snapshots, index)
 	case stateAborted:
-		p.aborted, err = parseAborted(value)
+		p.aborted, err = parseAborted(withMarker(value, suffix))
 	default:
 		err = fmt.Errorf("%w: state of kind %q", ErrFormat, kind)
 	}

@@ -183,6 +183,8 @@ func (m *modelRun) partition() (*Partition, *modelLog) {
 }
 
 func (m *modelRun) open() {
+	_, err := Inspect(m.path) // every change has kept the checksums right
+	m.check(err)
 	d, err := Open(m.path, m.opts)
 	m.check(err)
 	m.d = d

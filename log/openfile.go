@@ -11,6 +11,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // lockWait is how long opening waits for another process to close the file.
@@ -30,10 +32,8 @@ const keyClosed = "closed"
 // 0.03 ms without. A DB writes it once, when it is closed (by Close, Crash and
 // PowerOff). So only the file of a process that died has to be read when it is opened.
 func OpenFile(path string) (b *bolt.DB, file *os.File, err error) {
-	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
-		if err := checkFile(path); err != nil {
-			return nil, nil, openError(path, err)
-		}
+	if err := readFile(path, checkUnclosed); err != nil {
+		return nil, nil, err
 	}
 	b, file, err = openBolt(path, &bolt.Options{
 		NoGrowSync:      true,
@@ -48,29 +48,47 @@ func OpenFile(path string) (b *bolt.DB, file *os.File, err error) {
 	return b, file, nil
 }
 
-// checkFile reads all pages of a file whose process died. bbolt also does so to find the
-// free pages, but in a goroutine of its own, where a panic ends the process.
-func checkFile(path string) error {
+// checkUnclosed checks the pages of a file whose process died. bbolt reads them all to find the
+// free ones, in a goroutine of its own, where a panic ends the process.
+func checkUnclosed(tx *bolt.Tx, file *os.File) error {
+	if m := tx.Bucket([]byte(bucketMeta)); m != nil && m.Get([]byte(keyClosed)) != nil {
+		return nil
+	}
+	return boltfile.CheckPages(tx, file)
+}
+
+// ViewFile checks the pages of a bbolt file and then calls fn, unless the file is missing or has
+// no buckets. It writes nothing. A panic of fn is ErrCorruptFile.
+func ViewFile(path string, fn func(*bolt.Tx) error) error {
+	return readFile(path, func(tx *bolt.Tx, file *os.File) error {
+		if err := boltfile.CheckPages(tx, file); err != nil {
+			return err
+		}
+		if k, _ := tx.Cursor().First(); k == nil {
+			return nil
+		}
+		return fn(tx)
+	})
+}
+
+// readFile opens a file for reading and calls fn, unless the file is missing or empty.
+func readFile(path string, fn func(*bolt.Tx, *os.File) error) error {
+	if info, err := os.Stat(path); errors.Is(err, os.ErrNotExist) || (err == nil && info.Size() == 0) {
+		return nil
+	}
 	b, file, err := openBolt(path, &bolt.Options{ReadOnly: true})
 	if err != nil {
-		return err
+		return openError(path, err)
 	}
 	err = guard(func() error {
 		return b.View(func(tx *bolt.Tx) error {
 			if info, err := file.Stat(); err != nil || info.Size() < tx.Size() {
 				return errors.Join(err, fmt.Errorf("%w: the file is shorter than %d bytes", ErrCorruptFile, tx.Size()))
 			}
-			if m := tx.Bucket([]byte(bucketMeta)); m != nil && m.Get([]byte(keyClosed)) != nil {
-				return nil
-			}
-			return tx.ForEach(func(_ []byte, b *bolt.Bucket) error { return checkBucket(b) })
+			return fn(tx, file)
 		})
 	})
-	return errors.Join(err, b.Close())
-}
-
-func checkBucket(b *bolt.Bucket) error {
-	return b.ForEachBucket(func(k []byte) error { return checkBucket(b.Bucket(k)) })
+	return openError(path, errors.Join(err, b.Close()))
 }
 
 // openBolt is bolt.Open, which may panic.
@@ -112,9 +130,6 @@ func openError(path string, err error) error {
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum),
 		strings.Contains(err.Error(), "file size too small"): // it has no name
 		err = fmt.Errorf("%w: %w", ErrCorruptFile, err)
-	}
-	if errors.Is(err, ErrCorruptFile) {
-		return fmt.Errorf("log: opening %s: %w: delete the data directory to start with an empty cluster", path, err)
 	}
 	return fmt.Errorf("log: opening %s: %w", path, err)
 }

@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // Partition is one replica's log. The caller serialises Append, TruncateFrom and Reset.
@@ -179,7 +181,7 @@ func (t *fileTx) moveToTrash(d *draft) error {
 		return err
 	}
 	if !t.db.opts.SyncEveryAppend && d.synced.existed {
-		if err := t.undo().Put(undoKey(undoRemoved, p.id, nil), entryKey(n)); err != nil {
+		if err := boltfile.Put(t.undo(), undoKey(undoRemoved, p.id, nil), entryKey(n)); err != nil {
 			return err
 		}
 		t.after = append(t.after, func() { t.db.kept[n] = struct{}{} })

@@ -34,7 +34,7 @@ func (p *Partition) Entry(index uint64) (Entry, error) {
 		}
 		e = s.entry()
 		e.Data = bytes.Clone(e.Data)
-		return nil
+		return s.check() // followers must not copy damage
 	})
 	if errors.Is(err, ErrClosed) || errors.Is(err, ErrNotFound) {
 		// The log start may have moved to the next entry meanwhile.
@@ -80,7 +80,7 @@ func (p *Partition) Read(offset, limit int64, maxBytes int, minOne bool) ([]byte
 }
 
 // Batches returns the batches from the one with the offset to the last one below limit. An error
-// is the last element.
+// is the last element; a batch with a wrong CRC is ErrCorruptFile.
 func (p *Partition) Batches(offset, limit int64) iter.Seq2[*Batch, error] {
 	return func(yield func(*Batch, error) bool) {
 		for offset < limit {
@@ -91,6 +91,9 @@ func (p *Partition) Batches(offset, limit int64) iter.Seq2[*Batch, error] {
 			for err == nil && len(raw) > 0 {
 				var b Batch
 				if b, raw, err = ParseBatch(raw); err == nil {
+					err = b.checkStored()
+				}
+				if err == nil {
 					offset = b.BaseOffset + int64(b.LastOffset) + 1
 					if !yield(&b, nil) {
 						return

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // fileTx is one transaction of the writer, with drafts of the partitions that it changes.
@@ -132,7 +134,7 @@ func (t *fileTx) putState(key, value []byte) error {
 	if err := t.saveState(key); err != nil {
 		return err
 	}
-	return t.state().Put(key, value)
+	return boltfile.Put(t.state(), key, value)
 }
 
 func (t *fileTx) deleteState(key []byte) error {
@@ -140,7 +142,7 @@ func (t *fileTx) deleteState(key []byte) error {
 	if err := t.saveState(key); err != nil {
 		return err
 	}
-	return t.state().Delete(key)
+	return boltfile.Delete(t.state(), key)
 }
 
 // stateKeys lists the keys of the state bucket that start with prefix.

@@ -6,6 +6,8 @@ import (
 	"math"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // The undo bucket holds what is needed to go back to the last sync point. The first
@@ -57,7 +59,7 @@ func (t *fileTx) touch(d *draft) error {
 	binary.BigEndian.PutUint64(v[1:], d.synced.prev)
 	binary.BigEndian.PutUint64(v[9:], d.synced.last)
 	d.synced.noted = true
-	return t.undo().Put(undoKey(undoImage, d.p.id, nil), v)
+	return boltfile.Put(t.undo(), undoKey(undoImage, d.p.id, nil), v)
 }
 
 func parseImage(v []byte) (synced, error) {
@@ -79,7 +81,7 @@ func (t *fileTx) saveEntry(d *draft, s *stored) error {
 	if t.undo().Get(key) != nil {
 		return nil
 	}
-	return t.undo().Put(key, s.encode())
+	return boltfile.Put(t.undo(), key, s.encode())
 }
 
 // saveState copies a key of the state bucket before its first change after a sync.
@@ -93,9 +95,9 @@ func (t *fileTx) saveState(key []byte) error {
 	}
 	old := t.state().Get(key)
 	if old == nil {
-		return t.undo().Put(uk, []byte{0})
+		return boltfile.Put(t.undo(), uk, []byte{0})
 	}
-	return t.undo().Put(uk, append([]byte{1}, old...))
+	return boltfile.Put(t.undo(), uk, append([]byte{1}, old...))
 }
 
 // clearUndo makes the transaction a sync point.
@@ -226,7 +228,7 @@ func undoEntries(tx *bolt.Tx) (bool, error) {
 		if err != nil {
 			return err
 		}
-		if err := deleteEntry(b, rest[idBytes:]); err != nil {
+		if err := boltfile.Delete(b, rest[idBytes:]); err != nil {
 			return err
 		}
 		_, err = putEntry(b, index, &s.header, s.data)
@@ -239,8 +241,8 @@ func undoStates(tx *bolt.Tx) (bool, error) {
 	state := tx.Bucket([]byte(bucketState))
 	return false, eachUndo(tx, undoState, func(key, value []byte) error {
 		if len(value) > 0 && value[0] == 1 {
-			return state.Put(key, value[1:])
+			return boltfile.Put(state, key, value[1:])
 		}
-		return state.Delete(key)
+		return boltfile.Delete(state, key)
 	})
 }

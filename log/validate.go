@@ -115,7 +115,7 @@ func sizeOf(b []byte) int32 {
 
 // scanCompressed checks the records of a compressed batch as a stream.
 func (v *validation) scanCompressed() error {
-	r, err := payloadReader(v.b.Codec(), v.b.Raw[batchRecordsAt:])
+	r, err := payloadReader(v.b.Codec(), v.b.Raw[batchRecordsAt:], true)
 	if err != nil {
 		return refuse(ErrUndecodableRecords, "%v", err)
 	}

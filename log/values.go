@@ -6,7 +6,8 @@ import (
 	"fmt"
 
 	bolt "go.etcd.io/bbolt"
-	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // A small entry is one value: header and batch. A large entry is a bucket with header
@@ -29,17 +30,16 @@ func putEntry(b *bolt.Bucket, index uint64, h *header, data []byte) ([]byte, err
 	h.put(head)
 	if len(data) < largeBytes {
 		value := append(head, data...)
-		return value[headerBytes:len(value):len(value)], b.Put(entryKey(index), value)
+		return value[headerBytes:len(value):len(value)], boltfile.Put(b, entryKey(index), value)
 	}
-	own, err := b.CreateBucket(entryKey(index))
-	if err != nil {
-		return nil, err
-	}
-	// Appended in order, two values fill the page and are never split.
-	if err := own.Put([]byte(keyHeader), head); err != nil {
-		return nil, err
-	}
-	return data, own.Put([]byte(keyBatch), data)
+	return data, boltfile.Change(b, entryKey(index), func() error {
+		own, err := b.CreateBucket(entryKey(index))
+		if err != nil {
+			return err
+		}
+		// Appended in order, two values fill the page and are never split.
+		return errors.Join(own.Put([]byte(keyHeader), head), own.Put([]byte(keyBatch), data))
+	})
 }
 
 // storedAt reads the entry under a key and value that a cursor of the bucket has
@@ -76,18 +76,9 @@ func getStored(b *bolt.Bucket, index uint64) (stored, bool, error) {
 	return s, err == nil, err
 }
 
-// deleteEntry deletes an entry. A missing one is no error.
-func deleteEntry(b *bolt.Bucket, key []byte) error {
-	err := b.Delete(key)
-	if errors.Is(err, bolterrors.ErrIncompatibleValue) {
-		return b.DeleteBucket(key)
-	}
-	return err
-}
-
 func deleteEntries(b *bolt.Bucket, keys [][]byte) error {
 	for _, k := range keys {
-		if err := deleteEntry(b, k); err != nil {
+		if err := boltfile.Delete(b, k); err != nil {
 			return err
 		}
 	}

@@ -228,7 +228,9 @@ func (r *Replica) failed(err error) {
 	}
 	r.deposeLocked(ErrOffline)
 	r.mu.Unlock()
-	r.manager.Logger.Error("replica is offline", "partition", r.name(), "error", err)
+	if !errors.Is(err, log.ErrClosed) { // the broker is stopping, and its disk is fine
+		r.manager.Logger.Error("replica is offline", "partition", r.name(), "error", err)
+	}
 	r.manager.spawn(func() {
 		r.transition.lock()
 		r.stopRaft(ErrOffline)

@@ -1,0 +1,87 @@
+package election
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+
+	"github.com/hashicorp/raft"
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// Contents summarises a controller's file.
+type Contents struct {
+	// Commit is the number of the last commit; see ControllerConfig.Commits.
+	Commit uint64
+	// Last is the last entry of the log, and Image the metadata after it.
+	Last  log.Progress
+	Image *Image
+	// Removals is set if replicas may ever have been deleted or moved.
+	Removals bool
+}
+
+// Inspect checks all of a controller's file without writing to it. It returns nil if the file
+// is missing or has no entries. Its errors are those of [log.Open].
+func Inspect(path string, rules ConfigRules) (*Contents, error) {
+	c := &Contents{}
+	err := log.ViewFile(path, func(tx *bolt.Tx) error {
+		format, err := checkFormat(tx)
+		if err != nil {
+			return err
+		}
+		f := newFSM(rules, slog.New(slog.DiscardHandler))
+		if err := c.replay(tx, format, f); err != nil {
+			return fmt.Errorf("%w: %w", log.ErrCorruptFile, err)
+		}
+		c.Commit, c.Image = tx.Bucket(bucketMeta).Sequence(), f.image()
+		return nil
+	})
+	if err != nil || c.Last.Index == 0 {
+		return nil, err
+	}
+	return c, nil
+}
+
+// replay applies the snapshot and the entries after it.
+func (c *Contents) replay(tx *bolt.Tx, format string, f *fsm) error {
+	if b := tx.Bucket(bucketSnapshot); b.Get(keySnapshotMeta) != nil {
+		var meta raft.SnapshotMeta
+		data := io.NopCloser(bytes.NewReader(plain(format, b.Get(keySnapshotData))))
+		if err := errors.Join(json.Unmarshal(plain(format, b.Get(keySnapshotMeta)), &meta), f.Restore(data)); err != nil {
+			return err
+		}
+		c.Last, c.Removals = log.Progress{Term: meta.Term, Index: meta.Index}, true
+	}
+	var commands []*raft.Log
+	cursor := tx.Bucket(bucketLog).Cursor()
+	for k, v := cursor.Seek(indexKey(c.Last.Index + 1)); k != nil; k, v = cursor.Next() {
+		var l raft.Log
+		if parseEntry(index(k), plain(format, v), &l) != nil || l.Index != c.Last.Index+1 || l.Term < c.Last.Term {
+			return errEntry
+		}
+		c.Last = log.Progress{Term: l.Term, Index: l.Index}
+		switch {
+		case l.Type == raft.LogConfiguration:
+			raft.DecodeConfiguration(l.Data) // a panic is an error here, but not when raft starts
+		case l.Type != raft.LogNoop || len(l.Data) > 0:
+			_, cmd, err := decode(l.Data)
+			if err != nil || l.Type != raft.LogCommand {
+				return errEntry
+			}
+			commands, c.Removals = append(commands, &l), c.Removals || removes(cmd)
+		}
+	}
+	f.ApplyBatch(commands)
+	return nil
+}
+
+func removes(cmd Command) bool {
+	_, deletes := cmd.(*DeleteTopics)
+	_, moves := cmd.(*AlterReassignments)
+	return deletes || moves
+}

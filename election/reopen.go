@@ -1,0 +1,52 @@
+package election
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// Reopen makes the active controller prepare the start of a whole cluster over its files,
+// while no broker runs. It ends the brokers' old sessions, and lets only the replicas with the
+// longest logs lead. Otherwise a replica that has lost records could lead, and the others would
+// delete theirs.
+func (c *Controller) Reopen(ctx context.Context, progress func(broker int32, id log.PartitionID) log.Progress) error {
+	cmd := &reopen{Longest: map[string][][]int32{}}
+	for name, t := range c.Image().Topics {
+		for i, p := range t.Partitions {
+			id := log.PartitionID{Topic: t.ID, Partition: int32(i)}
+			compare := func(a, b int32) int { return progress(a, id).Compare(progress(b, id)) }
+			best := slices.MaxFunc(p.Replicas, compare)
+			longest := slices.DeleteFunc(slices.Clone(p.Replicas), func(r int32) bool { return compare(r, best) < 0 })
+			cmd.Longest[name] = append(cmd.Longest[name], longest)
+		}
+	}
+	_, err := c.propose(ctx, cmd)
+	c.sessions.restart(c.Image(), time.Now())
+	return err
+}
+
+// reopen is the command of [Controller.Reopen]. Result: nil.
+type reopen struct {
+	// Longest are the replicas with the longest logs, by topic and partition.
+	Longest map[string][][]int32
+}
+
+func (c *reopen) apply(e *edit) (any, error) {
+	for _, b := range e.Brokers {
+		next := *b
+		next.Fenced, next.ShuttingDown = true, false
+		e.setBroker(&next)
+	}
+	for name, t := range e.Topics {
+		for i, longest := range c.Longest[name] {
+			p := *t.Partitions[i]
+			p.Leader, p.LeaderEpoch, p.PartitionEpoch = noLeader, p.LeaderEpoch+1, p.PartitionEpoch+1
+			p.ISR, p.ELR, p.LastKnownELR = longest, nil, longest[:1:1]
+			e.setPartition(t.ID, i, &p)
+		}
+	}
+	return nil, nil
+}

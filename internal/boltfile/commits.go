@@ -1,0 +1,29 @@
+package boltfile
+
+import bolt "go.etcd.io/bbolt"
+
+// Commits says how a file of a data directory commits. A nil *Commits is for a temporary
+// file, whose commits are neither numbered nor synced.
+type Commits struct {
+	// Safe syncs each commit, so that the file survives a real power cut.
+	Safe bool
+	// After is below the numbers of all new commits, also if the file replaces a lost one.
+	After uint64
+	// Done is called after each commit, with its number and its error.
+	Done func(number uint64, err error)
+}
+
+// Synced reports whether each commit must be synced.
+func (c *Commits) Synced() bool { return c != nil && c.Safe }
+
+// Commit numbers a transaction and commits it. The number is the sequence of the bucket meta.
+func (c *Commits) Commit(meta *bolt.Bucket) error {
+	if c == nil {
+		return meta.Tx().Commit()
+	}
+	number := max(meta.Sequence(), c.After) + 1
+	_ = meta.SetSequence(number) // fails only if Commit does
+	err := meta.Tx().Commit()
+	c.Done(number, err)
+	return err
+}
