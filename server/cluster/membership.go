@@ -15,9 +15,16 @@ import (
 
 // AddBroker starts another broker, with the next id and the ports after those of the last one,
 // and returns when clients can use it. It has no partitions until some are created or moved.
-func (c *Cluster) AddBroker() (*Node, error) {
+func (c *Cluster) AddBroker() (*Node, error) { return c.AddBrokerAt(-1, "") }
+
+// AddBrokerAt is [Cluster.AddBroker] with an id, unless that is negative, and with the host:port
+// of the first listener, unless that is "".
+func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 	c.membership.Lock()
 	defer c.membership.Unlock()
+	if c.node(id) != nil {
+		return nil, fmt.Errorf("%w: duplicate broker id %d", ErrArgument, id)
+	}
 	brokers := c.Brokers()
 	last := brokers[len(brokers)-1]
 	config := c.layout.added
@@ -29,6 +36,12 @@ func (c *Cluster) AddBroker() (*Node, error) {
 		config.Listeners = append(config.Listeners, broker.Listener{
 			Name: l.Name, Protocol: l.Protocol, Listen: nextPort(l.Listen), Advertise: nextPort(l.Advertise),
 		})
+	}
+	if id >= 0 {
+		config.ID = id
+	}
+	if listen != "" {
+		config.Listeners[0].Listen, config.Listeners[0].Advertise = listen, ""
 	}
 	n := newBroker(c, config)
 	joined := append(slices.Clone(brokers), n)
