@@ -13,26 +13,45 @@ import (
 type Holds struct {
 	mu       sync.Mutex
 	held     map[log.PartitionID]int
+	stalled  map[log.PartitionID]int
 	released notify.Notifier
 }
 
 // NewHolds returns a value that holds nothing.
-func NewHolds() *Holds { return &Holds{held: map[log.PartitionID]int{}} }
+func NewHolds() *Holds {
+	return &Holds{held: map[log.PartitionID]int{}, stalled: map[log.PartitionID]int{}}
+}
 
 // Hold stops copying until release is called. If a partition is held several times, all
 // must be released. Calling release again does nothing.
 func (h *Holds) Hold(id log.PartitionID) (release func()) {
-	h.add(id, 1)
+	h.add(h.held, id, 1)
 	return sync.OnceFunc(func() {
-		h.add(id, -1)
+		h.add(h.held, id, -1)
 		h.released.Signal()
 	})
 }
 
-func (h *Holds) add(id log.PartitionID, n int) {
+// Stall is Hold, but followers stay in the ISR. It stands for a moment, however long it lasts.
+func (h *Holds) Stall(id log.PartitionID) (release func()) {
+	h.add(h.stalled, id, 1)
+	free := h.Hold(id)
+	return sync.OnceFunc(func() {
+		free()
+		h.add(h.stalled, id, -1)
+	})
+}
+
+func (h *Holds) isStalled(id log.PartitionID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.held[id] += n
+	return h.stalled[id] > 0
+}
+
+func (h *Holds) add(counts map[log.PartitionID]int, id log.PartitionID, n int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	counts[id] += n
 }
 
 // wait returns when the partition is not held, or with ctx's error.

@@ -241,7 +241,7 @@ func (r *Replica) expandISRLocked() {
 // shrinkISRLocked proposes to remove followers that have not been caught up for
 // replica.lag.time.max.ms (Partition.maybeShrinkIsr).
 func (r *Replica) shrinkISRLocked(now time.Time) {
-	if !r.leading || r.isr.inFlight() {
+	if !r.leading || r.isr.inFlight() || r.manager.Holds.isStalled(r.id) {
 		return
 	}
 	r.proposeLocked(slices.DeleteFunc(slices.Clone(r.isr.committed), func(b int32) bool {

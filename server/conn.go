@@ -68,6 +68,7 @@ type conn struct {
 	listener string
 	session  *security.Session
 	clientID string
+	finished chan struct{} // see faults.Server; nil without faults
 	frame    []byte        // a buffer to read the next frame into
 	pause    time.Duration // after the last answer, because of quotas
 }
@@ -175,6 +176,7 @@ func (c *conn) serve() {
 		}
 		c.begin()
 		err = c.answer(frame)
+		c.finishFaults()
 		c.server.budget.Release(len(frame))
 		if err != nil {
 			c.logEnd(err)

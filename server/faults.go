@@ -13,6 +13,7 @@ import (
 // fault handles a request with the faults that apply to it. Handlers know nothing of them.
 func (c *conn) fault(a *broker.API, r *broker.Request) (resp kmsg.Response, cut bool, err error) {
 	q := &faults.Request{Context: r.Ctx, Broker: c.server.Config.ID, ClientID: r.ClientID, Body: r.Body}
+	c.finished = make(chan struct{})
 	var own kmsg.Response
 	defer func() { r.Forged = resp != own }()
 	return c.server.Config.Faults.Run(q, c.parts(r, func(r *broker.Request) (kmsg.Response, error) {
@@ -20,6 +21,14 @@ func (c *conn) fault(a *broker.API, r *broker.Request) (resp kmsg.Response, cut 
 		own = resp
 		return resp, err
 	}))
+}
+
+// finishFaults tells faults that their request has ended.
+func (c *conn) finishFaults() {
+	if c.finished != nil {
+		close(c.finished)
+		c.finished = nil
+	}
 }
 
 // parts lets faults and ACLs carry out parts of a request.
@@ -36,8 +45,10 @@ func (c *conn) parts(r *broker.Request, handle func(*broker.Request) (kmsg.Respo
 		Wait: func(d time.Duration, removed <-chan struct{}, answer bool) error {
 			return c.delay(r, d, removed, answer)
 		},
-		Fetched: c.server.sessions.Fetched,
-		Untold:  c.server.sessions.Untold,
+		Fetched:  c.server.sessions.Fetched,
+		Untold:   c.server.sessions.Untold,
+		Ended:    c.server.Ctx.Done(),
+		Finished: c.finished,
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/recordapi"
 )
 
@@ -44,7 +45,11 @@ func (s *Server) Produce(ctx context.Context, topic string, partition int32, ack
 	}}
 	const client = "minikafka"
 	r := &broker.Request{Ctx: ctx, Broker: s.Broker, Key: kmsg.Produce, Version: q.Version, ClientID: client, Principal: broker.Anonymous, Body: q}
-	answer, err := recordapi.Produce(r, q)
+	finished := make(chan struct{})
+	defer close(finished)
+	answer, err := s.Config.Faults.RunTraps(&faults.Request{Context: ctx, Broker: s.Config.ID, ClientID: client, Body: q}, &faults.Server{
+		Work: func(kmsg.Request) (kmsg.Response, error) { return recordapi.Produce(r, q) }, Topics: s.nameTopic, Finished: finished,
+	})
 	if s.Config.Audit != nil {
 		s.Config.Audit.Answer(&audit.Exchange{
 			Broker: s.Config.ID, ClientID: client, Address: client, Request: q, Response: answer, Appends: r.Appends,

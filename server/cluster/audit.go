@@ -21,8 +21,11 @@ func (c *Cluster) Audit() *audit.Report {
 		<-c.ended
 		return c.audited
 	}
+	limits := c.stage.Settle()
 	c.settle()
-	return c.audit()
+	r := c.audit()
+	r.Limits = append(r.Limits, limits...)
+	return r
 }
 
 // lastAudit is the audit before the cluster closes. It does not wait for elections unless a

@@ -262,6 +262,7 @@ func (c *Cluster) recovered(s ChaosStep) bool {
 
 // cause starts a fault; end ends it.
 func (c *Cluster) cause(s ChaosStep) (end func() error, err error) {
+	c.stage.Note("chaos", -1, "chaos: %s", strings.Join(strings.Fields(s.String())[1:], " ")) // without its time
 	switch {
 	case s.Kind.ofLinks():
 		links := c.links(s)
@@ -325,11 +326,13 @@ func (c *Cluster) causeOnBroker(n *Node, s ChaosStep) (end func() error, err err
 		return n.Restart, n.Crash()
 	case MishapPowerOff:
 		return n.Restart, n.PowerOff()
-	default:
+	case MishapShutdown:
 		err := n.Shutdown()
 		if n.running() == nil {
 			err = nil // its leaderships could not be moved, but it has ended
 		}
 		return n.Restart, err
+	default:
+		return none, fmt.Errorf("%w: unknown mishap %q", ErrArgument, s.Kind)
 	}
 }

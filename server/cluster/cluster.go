@@ -14,6 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
@@ -56,6 +57,7 @@ type Cluster struct {
 	brokers     atomic.Pointer[[]*Node]
 
 	faults *faults.Set // of requests
+	stage  *backstage.Stage
 
 	holding sync.Mutex // guards held
 	held    map[log.PartitionID]int
@@ -106,6 +108,7 @@ func New(o Options) (*Cluster, error) {
 		c.ledger = audit.NewLedger()
 	}
 	c.faults = faults.NewSet(server.Keys(), c.changed.Signal)
+	c.stage = c.newStage()
 	c.fabric.Seed(o.Seed)
 	if o.CheckInvariants {
 		c.witness = replication.NewWitness(c.violation)
@@ -186,6 +189,7 @@ func (c *Cluster) Close() error {
 		return c.closeErr
 	}
 	defer close(c.ended)
+	c.stage.Close()
 	c.audited = c.lastAudit()
 	c.chaosMu.Lock()
 	c.cancel()

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -86,6 +87,7 @@ func (n *Node) Disk(d Disk) error {
 	if err := d.check(); err != nil {
 		return err
 	}
+	n.cluster.stage.Note("disk", n.ID(), "disk: %s", cmp.Or(d.String(), "works again"))
 	n.disk.set(d)
 	n.cluster.changed.Signal()
 	return nil

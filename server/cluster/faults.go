@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -23,12 +24,8 @@ func (c *Cluster) Fault(all ...faults.Fault) (*FaultHandle, error) {
 	if c.isClosed() {
 		return nil, ErrClosed
 	}
-	for _, f := range all {
-		for _, id := range f.Brokers {
-			if _, err := c.Broker(id); err != nil {
-				return nil, err
-			}
-		}
+	if err := backstage.CheckBrokers(all, c.Broker); err != nil {
+		return nil, err
 	}
 	h, err := c.faults.Add(all...)
 	if err != nil {
@@ -49,13 +46,7 @@ func (h *FaultHandle) Wait(n int) error {
 // faults.Fault{APIs: []string{"Produce"}, Topic: "orders"}. Nothing happens to the
 // request.
 func (c *Cluster) WaitRequest(which faults.Fault) error {
-	which.Effect = faults.Observe
-	h, err := c.Fault(which)
-	if err != nil {
-		return err
-	}
-	defer h.Remove()
-	return h.Wait(1)
+	return backstage.WaitRequest(which, c.Fault)
 }
 
 // Faults returns the handles of all faults that have not been removed, including those

@@ -27,6 +27,7 @@ func (c *Cluster) Split(nodes ...*Node) error {
 	if len(side) == 0 || len(others) == 0 {
 		return fmt.Errorf("%w: Split: name some of the nodes, not %d of %d", ErrArgument, len(side), len(side)+len(others))
 	}
+	c.stage.NoteSplit(nodes)
 	c.fabric.Split(side, others)
 	return nil
 }
@@ -37,6 +38,7 @@ func (c *Cluster) Cut(from, to *Node) error {
 	if err := c.link("Cut", from, to); err != nil {
 		return err
 	}
+	c.stage.NoteCut(from, to)
 	c.fabric.Cut(from.name, to.name)
 	return nil
 }
@@ -51,6 +53,7 @@ func (c *Cluster) Delay(from, to *Node, d, jitter time.Duration) error {
 	if d < 0 || jitter < 0 {
 		return fmt.Errorf("%w: Delay: %v and %v must not be negative", ErrArgument, d, jitter)
 	}
+	c.stage.NoteDelay(from, to, d)
 	c.fabric.Delay(from.name, to.name, d, jitter)
 	return nil
 }
@@ -67,6 +70,7 @@ func (c *Cluster) Lose(from, to *Node, share float64) error {
 	if !(share >= 0 && share <= 1) { // also NaN
 		return fmt.Errorf("%w: Lose: the share must be between 0 and 1, not %v", ErrArgument, share)
 	}
+	c.stage.NoteLose(from, to, share)
 	c.fabric.Lose(from.name, to.name, share)
 	return nil
 }
@@ -77,6 +81,7 @@ func (c *Cluster) Heal() error {
 	if c.isClosed() {
 		return ErrClosed
 	}
+	c.stage.NoteHeal()
 	c.fabric.Heal()
 	return nil
 }
@@ -116,7 +121,7 @@ func (c *Cluster) HoldReplication(topic string, partition int32) (release func()
 	if err != nil {
 		return nil, err
 	}
-	return c.hold(id), nil
+	return c.stage.NoteHold(topic, partition, c.hold(id)), nil
 }
 
 // hold counts its holds, for the status.

@@ -199,6 +199,7 @@ func (n *Node) CloseClientConnections() error {
 	if err != nil {
 		return err
 	}
+	n.cluster.stage.NoteDisconnect(n.ID())
 	life.CloseClientConnections()
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/minikafka/minikafka/election"
@@ -40,11 +41,40 @@ func (c *Cluster) WaitLeader(topic string, partition int32) (*Node, error) {
 // WaitLeaderContext is WaitLeader until ctx ends.
 func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (*Node, error) {
 	var leader *Node
-	err := c.wait(ctx, fmt.Sprintf("a leader of %s/%d", topic, partition), func() bool {
+	w := &watch{why: func() string { return c.whyNoLeader(topic, partition) }}
+	err := c.watch(ctx, fmt.Sprintf("a leader of %s/%d", topic, partition), w, func() bool {
 		leader, _ = c.leading(topic, partition)
 		return leader != nil
 	})
 	return leader, err
+}
+
+// whyNoLeader explains why no broker serves a partition.
+func (c *Cluster) whyNoLeader(topic string, partition int32) string {
+	p, err := c.Partition(topic, partition)
+	switch {
+	case err != nil:
+		return "the partition does not exist"
+	case c.active() == nil:
+		return "no controller is active to elect one"
+	}
+	var why []string
+	for _, id := range p.Replicas {
+		is := "waiting for the controller"
+		switch n := c.node(id); {
+		case n == nil:
+			is = "removed"
+		case !n.up():
+			is = string(n.State())
+		case !c.reachesController(n.name):
+			is = "cut off from the controller"
+		case !slices.Contains(p.ISR, id):
+			is = "not in sync"
+		}
+		why = append(why, fmt.Sprintf("broker %d is %s", id, is))
+	}
+	return strings.Join(why, ", ") + ". Only an in-sync replica can lead, and followers that are held or slow for " +
+		"replica.lag.time.max.ms are not in sync. Bring the last leader back, or elect an unclean one"
 }
 
 // WaitISR waits until the in-sync replicas of a partition are exactly these
@@ -130,6 +160,9 @@ func (c *Cluster) watch(ctx context.Context, what string, w *watch, cond func() 
 				c.logger.Error("a wait was over before its deadline, but nothing woke it", "what", what)
 				return nil
 			}
+			if w.why != nil {
+				what += ": " + w.why()
+			}
 			return fmt.Errorf("%w for %s; the cluster now:\n%v", ErrTimeout, what, c.Status())
 		}
 	}
@@ -138,6 +171,7 @@ func (c *Cluster) watch(ctx context.Context, what string, w *watch, cond func() 
 // watch collects the channels that signal changes.
 type watch struct {
 	cluster *Cluster
+	why     func() string // explains a timeout; may be nil
 	// polls is set when the passing of time counts as a change, too.
 	polls    bool
 	begin    time.Time

@@ -64,7 +64,8 @@ type Fault struct {
 	DelayAnswer  time.Duration `json:"delay_answer_ns,omitempty"`
 	// Handle answers instead of the broker, and may call [Request.Work]. With a nil
 	// answer the client gets none; an error closes the connection. Handle must be safe
-	// for concurrent use, and return when the request's Context ends.
+	// for concurrent use, and return when the request's Context ends. It may crash
+	// and restart any broker, its own too.
 	Handle func(*Request) (kmsg.Response, error) `json:"-"`
 }
 

@@ -23,6 +23,9 @@ var ErrClosed = errors.New("faults: connection closed on purpose")
 
 // Set is the faults of a cluster. It is safe for concurrent use. A nil Set has none.
 type Set struct {
+	// Note is told about the first requests that each fault disturbs. It may be nil.
+	Note func(broker int32, text string)
+
 	served []kmsg.Key
 	hit    func()
 	active atomic.Pointer[[]*installed] // may still apply, in the order they were added; nil if there are none
@@ -42,6 +45,20 @@ func (s *Set) Any() bool { return s != nil && s.active.Load() != nil }
 // Add adds faults after the existing ones. They apply to requests that arrive from now
 // on. The error says which fields have bad values.
 func (s *Set) Add(faults ...Fault) (*Handle, error) {
+	h, err := s.newHandle(faults...)
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.lastID++
+	h.id = s.lastID
+	s.handles = append(s.handles, h)
+	s.activate()
+	return h, nil
+}
+
+func (s *Set) newHandle(faults ...Fault) (*Handle, error) {
 	if len(faults) == 0 {
 		return nil, errors.New("no fault was given: pass at least one")
 	}
@@ -57,12 +74,6 @@ func (s *Set) Add(faults ...Fault) (*Handle, error) {
 		names[i] = f.String()
 	}
 	h.what = strings.Join(names, "; ")
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.lastID++
-	h.id = s.lastID
-	s.handles = append(s.handles, h)
-	s.activate()
 	return h, nil
 }
 
@@ -88,7 +99,7 @@ func (s *Set) activate() {
 func (s *Set) Handles() []*Handle {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.handles)
+	return slices.DeleteFunc(slices.Clone(s.handles), (*Handle).isTrap)
 }
 
 // Status describes the faults that may still apply.
@@ -108,6 +119,7 @@ type Handle struct {
 	what    string
 	faults  []*installed
 	hits    int
+	noted   atomic.Int64
 	set     *Set
 	removed chan struct{} // closed by Remove
 }
@@ -166,16 +178,27 @@ func (h *Handle) Status() Status {
 }
 
 // take reports whether the fault applies to one more request that it matches.
-func (f *installed) take() bool {
+func (f *installed) take(q *Request) bool {
 	if f.check != nil {
 		return true
 	}
 	if !f.count() {
 		return false
 	}
-	f.handle.set.hit()
+	h := f.handle
+	if h.isTrap() {
+		return true
+	}
+	disturbs := f.Effect != "" || f.Handle != nil || f.DelayRequest > 0 || f.DelayAnswer > 0
+	if disturbs && h.set.Note != nil && h.noted.Add(1) <= hitsNoted {
+		h.set.Note(q.Broker, fmt.Sprintf("applies fault %d (%s)", h.id, h.what))
+	}
+	h.set.hit()
 	return true
 }
+
+// hitsNoted keeps a fault without end from filling the timeline.
+const hitsNoted = 10
 
 func (f *installed) count() bool {
 	s := f.handle.set

@@ -39,6 +39,10 @@ type Server struct {
 	// its session. Untold makes the session answer partitions again.
 	Fetched func(*kmsg.FetchRequest) []kmsg.FetchRequestTopic
 	Untold  func(session int32, topics []kmsg.FetchResponseTopic)
+	// Ended is closed when the broker ends; nil if its end waits for no request.
+	Ended <-chan struct{}
+	// Finished is closed when the answer has been sent, or the request has ended without one.
+	Finished <-chan struct{}
 }
 
 // Run carries out a request with the faults that apply to it. cut means that only a
@@ -112,7 +116,7 @@ func newPlan(q *Request, faults []*installed) *plan {
 			of = p.open
 		}
 		found := f.find(of, q.server.Topics)
-		if found == nil || f.Match != nil && !f.Match(q.Body) || !f.take() {
+		if found == nil || f.Match != nil && !f.Match(q.Body) || !f.take(q) {
 			continue
 		}
 		p.apply(f, found)
@@ -210,7 +214,7 @@ func (p *plan) handled() (kmsg.Response, error) {
 		p.cut = p.cut || cut
 		return answer, err
 	}
-	answer, err := p.handle(p.q)
+	answer, err := detach(p.q, p.handle)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrClosed, err)

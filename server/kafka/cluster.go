@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -59,7 +60,7 @@ func Connect(config Config) (*Cluster, error) {
 		return nil, err
 	}
 	c := newCluster(config)
-	c.Proxy = p
+	c.use(p)
 	return c, nil
 }
 
@@ -100,6 +101,7 @@ func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn,
 func (c *Cluster) Close() error {
 	c.closing.Do(func() {
 		if c.Proxy != nil { // nil if the start has failed
+			c.Backstage().Close()
 			c.audited = c.audit()
 			defer c.Proxy.Close()
 		}
@@ -121,7 +123,10 @@ func (c *Cluster) Audit() *audit.Report {
 	case <-c.closed:
 		return c.audited
 	default:
-		return c.audit()
+		limits := c.Backstage().Settle()
+		r := c.audit()
+		r.Limits = append(r.Limits, limits...)
+		return r
 	}
 }
 
@@ -133,6 +138,9 @@ func (c *Cluster) audit() *audit.Report {
 
 // Fault implements [engine.Cluster].
 func (c *Cluster) Fault(all ...faults.Fault) (engine.FaultHandle, error) {
+	if err := backstage.CheckBrokers(all, c.Broker); err != nil {
+		return nil, err
+	}
 	h, err := c.Proxy.Fault(all...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", cluster.ErrArgument, err)
@@ -150,13 +158,7 @@ func (c *Cluster) Faults() (all []engine.FaultHandle) {
 
 // WaitRequest implements [engine.Cluster].
 func (c *Cluster) WaitRequest(which faults.Fault) error {
-	which.Effect = faults.Observe
-	h, err := c.Fault(which)
-	if err != nil {
-		return err
-	}
-	defer h.Remove()
-	return h.Wait(1)
+	return backstage.WaitRequest(which, c.Fault)
 }
 
 // Chaos implements [engine.Cluster].

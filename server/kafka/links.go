@@ -23,6 +23,7 @@ func (c *Cluster) Split(nodes ...engine.Node) error {
 		}
 		inside[own.process()] = true
 	}
+	c.Backstage().NoteSplit(nodes)
 	for _, a := range c.all() {
 		for _, b := range c.all() {
 			if inside[a] && !inside[b] {
@@ -57,7 +58,10 @@ func (c *Cluster) own(n engine.Node) (*Node, error) {
 
 // Cut implements [engine.Links]. TCP needs both directions, so nothing reaches the first node either.
 func (c *Cluster) Cut(from, to engine.Node) error {
-	return c.link(from, to, func(a, b int32) error { return c.cut(a, b) })
+	return c.link(from, to, func(a, b int32) error {
+		c.Backstage().NoteCut(from, to)
+		return c.cut(a, b)
+	})
 }
 
 // cut cuts the links between two processes.
@@ -73,6 +77,7 @@ func (c *Cluster) cut(a, b int32) error {
 // Delay implements [engine.Links].
 func (c *Cluster) Delay(from, to engine.Node, d, jitter time.Duration) error {
 	return c.link(from, to, func(a, b int32) error {
+		c.Backstage().NoteDelay(from, to, d)
 		return c.change(processes.Link{From: a, To: b}, func(q *processes.Quality) { q.Delay, q.Jitter = d, jitter })
 	})
 }
@@ -83,6 +88,7 @@ func (c *Cluster) Lose(from, to engine.Node, share float64) error {
 		return fmt.Errorf("%w: a share of %v: it must be from 0 to 1", cluster.ErrArgument, share)
 	}
 	return c.link(from, to, func(a, b int32) error {
+		c.Backstage().NoteLose(from, to, share)
 		return c.change(processes.Link{From: a, To: b}, func(q *processes.Quality) { q.Loss = share })
 	})
 }
@@ -113,6 +119,7 @@ func (c *Cluster) Heal() error {
 	if c.processes == nil {
 		return errElsewhere
 	}
+	c.Backstage().NoteHeal()
 	for l := range c.processes.Links() {
 		if err := c.change(l, func(q *processes.Quality) { *q = processes.Quality{Held: q.Held} }); err != nil {
 			return err
@@ -154,7 +161,7 @@ func (c *Cluster) HoldReplication(topic string, partition int32) (release func()
 			return nil, err
 		}
 	}
-	return func() { c.release(h) }, nil
+	return c.Backstage().NoteHold(topic, partition, func() { c.release(h) }), nil
 }
 
 func (c *Cluster) release(h *hold) {

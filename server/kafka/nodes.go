@@ -174,6 +174,7 @@ func (n *Node) CloseClientConnections() error {
 	if n.controller {
 		return fmt.Errorf("%w: %v is not a broker", cluster.ErrArgument, n)
 	}
+	n.cluster.Backstage().NoteDisconnect(n.id)
 	n.cluster.Reset(n.id)
 	return nil
 }

@@ -104,9 +104,11 @@ func (c *Cluster) boot(config processes.Config, o cluster.Options) (err error) {
 	if c.processes, err = processes.Start(ctx, config); err != nil {
 		return err
 	}
-	if c.Proxy, err = c.front(ctx); err != nil {
+	p, err := c.front(ctx)
+	if err != nil {
 		return err
 	}
+	c.use(p)
 	if err := c.WaitHealthyContext(ctx); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/batches"
+	"github.com/minikafka/minikafka/server/faults"
 )
 
 // Batches reports how producers have sent their batches through the proxy. Those that have got no
@@ -73,7 +74,11 @@ func (c *conn) produced(clientID string, arrived time.Time, q *kmsg.ProduceReque
 // Produce is [Proxy.Ask] for records. The audit takes them for a client's.
 func (p *Proxy) Produce(ctx context.Context, broker int32, q *kmsg.ProduceRequest) (*kmsg.ProduceResponse, error) {
 	const client = "minikafka"
-	answer, err := p.Ask(ctx, broker, q)
+	finished := make(chan struct{})
+	defer close(finished)
+	answer, err := p.faults.RunTraps(&faults.Request{Context: ctx, Broker: broker, ClientID: client, Body: q}, &faults.Server{
+		Work: func(q kmsg.Request) (kmsg.Response, error) { return p.Ask(ctx, broker, q) }, Topics: p.topic, Finished: finished,
+	})
 	c := &conn{proxy: p, node: &node{id: broker}, ctx: ctx, address: client}
 	c.observe(audit.Exchange{ClientID: client, Request: q, Response: answer, Appends: p.appends(q, answer)})
 	resp, _ := answer.(*kmsg.ProduceResponse)

@@ -120,7 +120,9 @@ func (c *conn) read() error {
 			written := make(chan struct{})
 			c.up.written = sync.OnceFunc(func() { close(written) })
 			c.proxy.tasks.Go(func() {
-				answer, err := c.answer(frame)
+				finished := make(chan struct{})
+				defer close(finished)
+				answer, err := c.answer(frame, finished)
 				c.up.written()
 				c.respond(answer, err)
 			})
@@ -162,7 +164,7 @@ const maxFrame = 100 << 20
 
 // answer returns the frame of the answer to a request that a fault may apply to, or that belongs to
 // the client's authentication.
-func (c *conn) answer(frame []byte) ([]byte, error) {
+func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
 	if c.session.Raw() {
 		return c.answerToken(frame)
 	}
@@ -184,10 +186,11 @@ func (c *conn) answer(frame []byte) ([]byte, error) {
 			x.Appends = append(x.Appends, appends...)
 			return own, err
 		},
-		Topics:  c.proxy.topic,
-		Wait:    c.wait,
-		Fetched: func(q *kmsg.FetchRequest) []kmsg.FetchRequestTopic { return q.Topics },
-		Untold:  func(int32, []kmsg.FetchResponseTopic) {}, // there are no sessions
+		Topics:   c.proxy.topic,
+		Wait:     c.wait,
+		Finished: finished,
+		Fetched:  func(q *kmsg.FetchRequest) []kmsg.FetchRequestTopic { return q.Topics },
+		Untold:   func(int32, []kmsg.FetchResponseTopic) {}, // there are no sessions
 	})
 	if x.Forged = resp != own; err == nil && !cut {
 		x.Response = resp

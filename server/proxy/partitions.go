@@ -18,7 +18,9 @@ func (p *Proxy) WaitLeader(ctx context.Context, topic string, partition int32) (
 		if err != nil {
 			return err
 		}
-		leader = m.Leader
+		if leader = m.Leader; leader < 0 {
+			return fmt.Errorf("none of the replicas %v is both running and in sync", m.Replicas)
+		}
 		// It may be gone, though the cluster has not noticed that yet, or may not know yet that it leads.
 		_, err = p.offset(ctx, leader, topic, partition, offsetSpec{time: latest, replica: consumer})
 		return err

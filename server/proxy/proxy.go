@@ -24,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"
@@ -61,6 +62,7 @@ type Proxy struct {
 	host    string // where to listen
 	port    int    // of the next listener; 0 for free ones
 	faults  *faults.Set
+	stage   *backstage.Stage
 	batches batches.Counter
 	latest  latestBatches
 	users   *security.SASL  // nil if clients do not authenticate with the proxy
@@ -118,8 +120,10 @@ func Start(c Config) (*Proxy, error) {
 	}
 	p.faults = faults.NewSet(keys(), p.changed.Signal)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.stage = backstage.New(p.faults, nil, Patience)
 	if !c.NoAudit {
 		p.leaders = newLeaders(p)
+		p.stage.Ledger = p.leaders.ledger
 	}
 	errs := []error{ErrUnreachable}
 	for _, address := range c.To {
@@ -246,6 +250,9 @@ func (p *Proxy) Addrs() []string {
 	}
 	return all
 }
+
+// Backstage is for minikafka's own packages.
+func (p *Proxy) Backstage() *backstage.Stage { return p.stage }
 
 // FaultHandle is what one call of [Proxy.Fault] has set.
 type FaultHandle struct {

@@ -1,0 +1,104 @@
+package accident
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/faults"
+)
+
+// caught marks the context of a request that an accident has caught. Others leave it alone.
+type caught struct{}
+
+// catch sees each request of the accident's kind, and begins the accident when it is due. The
+// request first waits for the repair of another accident that is under way.
+func (h *Handle) catch(q *faults.Request) (kmsg.Response, error) {
+	target, due := h.count(q)
+	if !due || q.Context.Value(caught{}) != nil {
+		return q.Work()
+	}
+	select {
+	case h.stage.Turn <- struct{}{}:
+	case <-h.begun:
+		return q.Work()
+	case <-h.stage.Closing:
+		return q.Work()
+	}
+	p, err := target.Locate(h.cluster)
+	if err != nil || p.Leader != q.Broker || closed(q.Finished()) || !h.begin() {
+		<-h.stage.Turn // if the client has asked the wrong broker, its next try is due
+		return q.Work()
+	}
+	q.Context = context.WithValue(q.Context, caught{}, true)
+	r := newRequest(q)
+	go h.play(r, p)
+	return r.serve()
+}
+
+// count counts a request or its records, and returns the part at which the accident is due.
+func (h *Handle) count(q *faults.Request) (at Target, due bool) {
+	points := slices.DeleteFunc(Points(q), func(p Point) bool { return !h.accident.covers(p) })
+	if h.accident.Request != "" && len(points) > 0 {
+		points = []Point{{points[0].Target, 1}}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, p := range points {
+		if h.seen += p.Count; h.seen >= h.accident.Nth {
+			return p.Target, true
+		}
+	}
+	return at, false
+}
+
+// begin reports whether the accident was still armed.
+func (h *Handle) begin() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.state != Armed {
+		return false
+	}
+	h.state = UnderWay
+	h.trap.Remove()
+	close(h.begun)
+	return true
+}
+
+// play plays the story, repairs the cluster, and gives up the turn.
+func (h *Handle) play(r *request, p cluster.PartitionState) {
+	story := h.accident.Kind.story()
+	s := &scene{cluster: h.cluster, stage: h.stage, was: p, request: r, decide: sync.OnceFunc(func() { close(h.decided) })}
+	s.outage = func() { s.do(h.outage) }
+	s.replicate() // earlier records are no part of the accident
+	s.was.ISR = s.state().ISR
+	s.do(func() error { return story.fits(fmt.Sprintf("%s/%d", p.Topic, p.Partition), len(s.was.ISR)) })
+	if s.err == nil {
+		h.stage.Note(string(story.Kind), -1, "accident: %v", h.accident)
+		story.play(s)
+	}
+	err := s.repair()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.state = Repaired; err != nil {
+		h.state, h.err = Failed, fmt.Errorf("minikafka: the accident %s failed: %w", story.Kind, err)
+	}
+	h.stage.Note(string(h.state), -1, "accident %s: %s", story.Kind, h.state)
+	s.decide()
+	close(h.done)
+	<-h.stage.Turn
+}
+
+func (h *Handle) outage() error {
+	select {
+	case <-time.After(h.accident.Outage):
+	case <-h.ended:
+	case <-h.stage.Closing:
+	}
+	return nil
+}

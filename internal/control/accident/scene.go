@@ -1,0 +1,192 @@
+package accident
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/faults"
+)
+
+// scene has the steps that stories are made of. After an error, steps do nothing.
+type scene struct {
+	cluster engine.Cluster
+	stage   *backstage.Stage
+	was     cluster.PartitionState // at the beginning
+	err     error
+
+	request *request
+	decide  func() // says that the fate of the records is decided
+	outage  func() // waits for the end of the outage
+
+	// What needs a repair.
+	stopped    []int32
+	reassigned bool
+	gate       *faults.Handle // holds requests until dead is closed
+	dead       chan struct{}
+}
+
+func (s *scene) do(step func() error) {
+	if s.err == nil {
+		s.err = step()
+	}
+}
+
+func (s *scene) state() (p cluster.PartitionState) {
+	s.do(func() (err error) {
+		p, err = s.cluster.Partition(s.was.Topic, s.was.Partition)
+		return err
+	})
+	return p
+}
+
+func (s *scene) followers() []int32 { return without(s.was.ISR, s.was.Leader) }
+
+// await waits for a state of the partition, unless its topic is deleted or the cluster closes.
+func (s *scene) await(what string, cond func(cluster.PartitionState) bool) {
+	s.do(func() error {
+		return s.cluster.Wait(fmt.Sprintf("%s (%s/%d)", what, s.was.Topic, s.was.Partition), func() bool {
+			p, err := s.cluster.Partition(s.was.Topic, s.was.Partition)
+			return err == nil && cond(p) || errors.Is(err, cluster.ErrUnknownTopic) || closed(s.stage.Closed)
+		})
+	})
+}
+
+func (s *scene) awaitISR(ids ...int32) {
+	s.do(func() error { return s.cluster.WaitISR(s.was.Topic, s.was.Partition, ids...) })
+}
+
+// until waits for an event of the request, which may take as long as its client allows.
+func (s *scene) until(event <-chan struct{}) {
+	select {
+	case <-event:
+	case <-s.request.Finished():
+	case <-s.stage.Closing:
+	}
+}
+
+// replicate waits until the in-sync followers have what the leader has now.
+func (s *scene) replicate() {
+	end := s.state().Log(s.was.Leader).LogEnd
+	s.await("the followers to catch up", func(p cluster.PartitionState) bool {
+		return p.Leader != s.was.Leader || !slices.ContainsFunc(p.ISR, func(id int32) bool { return p.Log(id).LogEnd < end })
+	})
+}
+
+// stall stops the followers from copying.
+func (s *scene) stall() (release func()) {
+	s.do(func() (err error) {
+		release, err = s.stage.Stall(s.was.Topic, s.was.Partition)
+		return err
+	})
+	if s.err != nil {
+		return func() {}
+	}
+	return release
+}
+
+// work lets the broker carry out the request and replicate it, but not answer.
+func (s *scene) work() {
+	s.request.work()
+	s.until(s.request.worked)
+	s.replicate()
+}
+
+// flight is the time between a broker's last answer and its crash. No event says that a client
+// has read an answer, and some discard one that they read together with the connection's end.
+const flight = 100 * time.Millisecond
+
+// lastAnswer lets the answer leave. Later requests of its kind wait for the leader's crash.
+func (s *scene) lastAnswer() {
+	s.dead = make(chan struct{})
+	s.do(func() (err error) {
+		s.gate, err = s.stage.Faults.Trap(faults.Fault{
+			APIs: []string{kmsg.NameForKey(s.request.Body.Key())}, Brokers: []int32{s.was.Leader}, Count: faults.Always,
+			Handle: func(*faults.Request) (kmsg.Response, error) {
+				<-s.dead
+				return nil, errUnwritten
+			},
+		}, true)
+		return err
+	})
+	s.request.pass()
+	s.until(s.request.Finished())
+	<-time.After(flight)
+}
+
+// drop ends the request without an answer.
+func (s *scene) drop(why error) {
+	if s.err == nil {
+		s.request.end(why)
+	}
+}
+
+// stop stops a broker until the repair.
+func (s *scene) stop(id int32, how func(engine.Node) error) {
+	s.do(func() error {
+		n, err := s.cluster.Broker(id)
+		if err != nil {
+			return err
+		}
+		s.stopped = append(s.stopped, id)
+		return how(n)
+	})
+}
+
+func (s *scene) crash(id int32) {
+	s.stop(id, engine.Node.Crash)
+	if id == s.was.Leader && s.gate != nil {
+		s.gate.Remove()
+		close(s.dead)
+	}
+}
+
+// failover waits for the next leader, if there can be one. Its log decides what is lost.
+func (s *scene) failover() {
+	if len(s.followers()) == 0 {
+		return
+	}
+	s.do(func() error {
+		_, err := s.cluster.WaitLeader(s.was.Topic, s.was.Partition)
+		return err
+	})
+	s.decide()
+}
+
+// revive lets a broker run again, unless somebody else has done that.
+func (s *scene) revive(id int32) error {
+	n, err := s.cluster.Broker(id)
+	switch {
+	case err != nil || n.State() == cluster.Running:
+		return err
+	case n.State() == cluster.Paused:
+		return n.Resume()
+	}
+	return n.Restart()
+}
+
+// repair undoes what the story has broken, even if it failed, and returns all errors.
+func (s *scene) repair() error {
+	s.request.pass()
+	errs := []error{s.err}
+	for _, id := range slices.Backward(s.stopped) {
+		errs = append(errs, s.revive(id))
+	}
+	s.err = nil
+	if s.reassigned {
+		s.do(func() error { return s.stage.Reassign(s.was.Topic, s.was.Partition, s.was.Replicas) })
+	}
+	s.await("the replicas to be in sync again", func(p cluster.PartitionState) bool {
+		return p.Log(p.Leader).Leading && !slices.ContainsFunc(s.was.ISR, func(id int32) bool {
+			n, err := s.cluster.Broker(id)
+			return err == nil && n.State() == cluster.Running && !slices.Contains(p.ISR, id)
+		})
+	})
+	return errors.Join(append(errs, s.err)...)
+}

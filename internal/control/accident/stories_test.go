@@ -1,0 +1,170 @@
+package accident_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// The tests of this file also run on Apache Kafka, with MINIKAFKA_ENGINE=kafka.
+
+func start(t *testing.T, opts ...minikafka.Option) *minikafka.Cluster {
+	t.Helper()
+	return minikafka.Start(t, append(opts, minikafka.Brokers(3), minikafka.Topic("orders", 1), minikafka.Config("min.insync.replicas", "2"),
+		minikafka.Config("offsets.topic.num.partitions", "3"), minikafka.Config("transaction.state.log.num.partitions", "3"))...)
+}
+
+func client(t *testing.T, c *minikafka.Cluster, opts ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	const backoff = 50 * time.Millisecond
+	cl, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(backoff), kgo.RequestRetries(10000),
+		kgo.RetryTimeout(3 * time.Minute), kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
+	}, opts...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(cl.Close)
+	return cl
+}
+
+func deadline(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+func wantRecords(t *testing.T, c *minikafka.Cluster, want ...string) {
+	t.Helper()
+	if got := cluster.Strings(c.Records("orders")); !slices.Equal(got, want) {
+		t.Errorf("the records are %q, want %q\n%v", got, want, c.Audit())
+	}
+}
+
+// TestStories lets each accident meet a careful client, and then a careless one.
+func TestStories(t *testing.T) {
+	t.Parallel()
+	plain, once := kgo.DisableIdempotentWrite(), kgo.RecordRetries(0)
+	careless := map[accident.Kind]struct {
+		client  []kgo.Opt
+		fails   bool
+		finding audit.Kind // "" if the record may or may not be stored
+		copies  int
+	}{
+		accident.CrashBeforeWrite:       {[]kgo.Opt{plain, once}, true, audit.Abandoned, 0},
+		accident.CrashBeforeReplication: {[]kgo.Opt{plain, kgo.RequiredAcks(kgo.LeaderAck())}, false, audit.Lost, 0},
+		accident.CrashBeforeAnswer:      {[]kgo.Opt{plain}, false, audit.Duplicated, 2},
+		accident.NoLeader:               {[]kgo.Opt{plain, kgo.RecordRetries(3)}, true, audit.Abandoned, 0},
+		accident.LeaderMoves:            {[]kgo.Opt{plain, once}, true, audit.Abandoned, 0},
+		accident.TooFewReplicas:         {[]kgo.Opt{plain, kgo.RecordRetries(3)}, true, audit.Abandoned, 0},
+		accident.Pause:                  {[]kgo.Opt{plain, once, kgo.ProduceRequestTimeout(time.Second / 10), kgo.RequestTimeoutOverhead(2 * time.Second)}, true, "", 0},
+		accident.UncleanElection:        {nil, false, audit.Lost, 0}, // its topic is careless
+	}
+	for _, story := range accident.Stories {
+		t.Run(string(story.Kind), func(t *testing.T) {
+			t.Parallel()
+			unclean := strconv.FormatBool(story.Kind == accident.UncleanElection)
+			c := start(t, minikafka.Topic("careless", 1, minikafka.TopicConfig("unclean.leader.election.enable", unclean)))
+			a := c.Accident(story.Kind, "orders", 0, minikafka.Nth(2), minikafka.Outage(200*time.Millisecond))
+			careful := client(t, c)
+			for _, value := range []string{"a", "b", "c"} {
+				if err := careful.ProduceSync(deadline(t), kgo.StringRecord(value)).FirstErr(); err != nil {
+					t.Fatal(err)
+				}
+				if a.Happened() == (value == "a") {
+					t.Fatalf("after %s, Happened is %v", value, a.Happened())
+				}
+			}
+			a.Wait()
+			wantRecords(t, c, "a", "b", "c")
+			if r := c.Audit(); len(r.Findings) > 0 {
+				t.Errorf("the careful client: %v", r)
+			}
+
+			c.WaitHealthy()
+			want := careless[story.Kind]
+			a = c.Accident(story.Kind, "careless", 0, minikafka.Outage(time.Hour))
+			producer := client(t, c, want.client...)
+			err := producer.ProduceSync(deadline(t), &kgo.Record{Topic: "careless", Value: []byte("x")}).FirstErr()
+			if (err != nil) != want.fails || !a.Happened() {
+				t.Errorf("the careless client got the error %v; Happened is %v", err, a.Happened())
+			}
+			producer.Close()
+			a.End()
+			if r, got := c.Audit(), c.Records("careless"); want.finding != "" && (r.Count(want.finding) != 1 || len(got) != want.copies) {
+				t.Errorf("%d copies, want %d and one record %s: %v", len(got), want.copies, want.finding, r)
+			}
+			c.WaitISR("careless", 0, 0, 1, 2)
+		})
+	}
+}
+
+// TestCoordinators commits an offset and a transaction through each accident.
+func TestCoordinators(t *testing.T) {
+	t.Parallel()
+	for _, story := range accident.Stories {
+		t.Run(string(story.Kind), func(t *testing.T) {
+			t.Parallel()
+			c, outage := start(t), minikafka.Outage(100*time.Millisecond)
+			before := c.Coordinator("readers")
+			a := c.GroupAccident(story.Kind, "readers", outage)
+			admin := kadm.NewClient(client(t, c))
+			var offsets kadm.Offsets
+			offsets.AddOffset("orders", 0, 0, -1)
+			c.Wait("another group's commit", func() bool { return admin.CommitAllOffsets(deadline(t), "others", offsets) == nil })
+			if a.Happened() {
+				t.Error("another group has caused the accident")
+			}
+			c.Wait("the commit", func() bool { return admin.CommitAllOffsets(deadline(t), "readers", offsets) == nil })
+			a.Wait()
+			if now := c.Coordinator("readers"); story.Outage == 0 && now == before {
+				t.Errorf("%v still coordinates the group", now)
+			}
+			c.Wait("the committed offset", func() bool { return len(c.Group("readers").Offsets) == 1 })
+
+			c.WaitHealthy()
+			a = c.TransactionAccident(story.Kind, "copy", outage)
+			p := client(t, c, kgo.TransactionalID("copy"), kgo.TransactionTimeout(5*time.Minute))
+			id, epoch, err := p.ProducerID(deadline(t))
+			if err = errors.Join(err, p.BeginTransaction(), p.ProduceSync(deadline(t), kgo.StringRecord("a")).FirstErr()); err != nil {
+				t.Fatal(err)
+			}
+			c.Wait("the transaction's end", func() bool { // EndTransaction gives up if a connection is refused
+				q := kmsg.EndTxnRequest{TransactionalID: "copy", ProducerID: id, ProducerEpoch: epoch, Commit: true}
+				resp, err := q.RequestWith(deadline(t), p)
+				return err == nil && resp.ErrorCode == 0
+			})
+			a.Wait()
+			c.Wait("the committed record", func() bool { return len(c.Records("orders")) == 1 })
+		})
+	}
+}
+
+func TestMove(t *testing.T) {
+	t.Parallel()
+	c := start(t, minikafka.Topic("pair", 1, minikafka.Replicas(0, 0, 1)))
+	c.Produce("pair", 0, cluster.Values("a")...)
+	for _, id := range []int32{1, 2, 2, 0} { // broker 2 has no replica at first
+		c.MoveLeader("pair", 0, id)
+		c.MoveCoordinator("readers", id)
+		c.MoveTransactionCoordinator("copy", id)
+		for i, n := range []*minikafka.Node{c.WaitLeader("pair", 0), c.Coordinator("readers"), c.TransactionCoordinator("copy")} {
+			if n.ID() != id {
+				t.Errorf("role %d is on %v, want broker %d", i, n, id)
+			}
+		}
+		c.Wait("the record on two replicas", func() bool { return len(c.Records("pair")) == 1 && len(c.Partition("pair", 0).Replicas) == 2 })
+	}
+}
