@@ -1,8 +1,7 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,93 +13,97 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/fixtures"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // produceFlags are the flags of produce that the cluster does not see.
 type produceFlags struct {
-	key  string // of the records
-	file string // with the value
+	key        string // of the records
+	file       string // with the value
+	format     string
+	properties []string
 }
 
 func produceSender(flags *pflag.FlagSet) sender {
 	var f produceFlags
 	flags.StringVar(&f.key, "key", "", "key of the records (default: none)")
-	flags.StringVar(&f.file, "file", "", "`file` with the value of one record, which may be binary")
+	flags.StringVar(&f.file, "file", "", "`file` with the value of one record, which may be binary; with --format json or --property, the input")
+	flags.StringVar(&f.format, "format", "lines", "lines, or json as records --json and kcat -J print it")
+	flags.StringArrayVar(&f.properties, "property", nil, "a property of Kafka's console producer: `name=value`, such as parse.key=true; may be repeated")
+	flags.Var(flags.Lookup("property").Value, "reader-property", "the same as --property `name=value`")
 	return f.send
 }
 
-// send sends values to the cluster, from a stream as many at a time as are there.
+// maxRecordBytes is how much of a record is read at most, unless the topic takes more.
+const maxRecordBytes = 4 << 20
+
+// send sends records to the cluster, from a stream as many at a time as are there.
 func (f *produceFlags) send(cmd *cobra.Command, o *clientOptions, req control.Request) error {
+	read, err := f.reader(req.Args[1:])
+	if err != nil {
+		return err
+	}
 	path, err := findControl(o.env, o.control)
 	if err != nil {
 		return err
 	}
-	values := req.Args[1:]
-	req.Args = req.Args[:1]
-	var total control.Produced
-	send := func(values []string) error {
-		if len(values) == 0 && total.Count > 0 {
-			return nil
-		}
-		req.Records = cluster.Values(values...)
-		for i := range req.Records {
-			if cmd.Flags().Changed("key") {
-				req.Records[i].Key = []byte(f.key)
-			}
-		}
+	p := producer{in: cmd.InOrStdin(), fixed: strings.Contains(req.Args[0], "/")}
+	p.ask = func(where string, records []cluster.Record, result any) error {
+		req.Args, req.Records = []string{where}, records
 		resp, err := call(cmd.Context(), path, req)
+		return cmp.Or(err, json.Unmarshal(resp.Result, result))
+	}
+	if cmd.Flags().Changed("key") {
+		p.key = []byte(f.key)
+	}
+	if f.file != "" {
+		file, err := os.Open(f.file)
 		if err != nil {
 			return err
 		}
-		before := total
-		err = json.Unmarshal(resp.Result, &total)
-		if before.Count > 0 {
-			total.First, total.Count = before.First, total.Count+before.Count
-		}
+		defer file.Close()
+		p.in = file
+	}
+	if err := p.run(req.Args[0], read); err != nil {
 		return err
 	}
-	switch {
-	case f.file != "" && len(values) > 0:
-		return errors.New("set either --file or values")
-	case f.file != "":
-		var value []byte
-		if value, err = os.ReadFile(f.file); err == nil {
-			err = send([]string{string(value)})
-		}
-	case len(values) > 0:
-		err = send(values)
-	default:
-		err = eachLine(cmd.InOrStdin(), send)
-	}
-	if err != nil {
-		return err
-	}
-	encoded, err := json.Marshal(total)
-	return errors.Join(err, o.print(cmd, control.Response{Text: total.String(), Result: encoded}))
+	encoded, err := json.Marshal(p.total)
+	return errors.Join(err, o.print(cmd, control.Response{Text: p.total.String(), Result: encoded}))
 }
 
-// eachLine passes on the lines that can be read without waiting, until the end.
-func eachLine(in io.Reader, send func([]string) error) error {
-	r := bufio.NewReaderSize(in, 1<<16)
-	var lines []string
-	for {
-		line, err := r.ReadString('\n')
-		if line != "" {
-			lines = append(lines, strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r"))
-		}
-		if there, _ := r.Peek(r.Buffered()); err == nil && bytes.ContainsRune(there, '\n') {
-			continue
-		}
-		if err := send(lines); err != nil {
-			return err
-		}
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return &exitError{exitFailed, fmt.Errorf("standard input: %w", err)}
-		}
-		lines = lines[:0]
+// reader passes on records. With an error it returns the number of the line.
+type reader func(in io.Reader, maxBytes int, sink fixtures.Sink) (line int, err error)
+
+func (f *produceFlags) reader(values []string) (reader, error) {
+	lines, err := fixtures.NewLines(f.properties)
+	switch format := strings.ToLower(f.format); {
+	case err != nil:
+		return nil, fmt.Errorf("--property %w", err)
+	case f.file != "" && len(values) > 0:
+		return nil, errors.New("set either --file or values")
+	case format == "json" && len(values)+len(f.properties) == 0:
+		return fixtures.ReadJSON, nil
+	case format != "lines":
+		return nil, fmt.Errorf("--format %q: choose lines, or json without values and --property", f.format)
+	case f.file != "" && len(f.properties) == 0:
+		return readValue, nil
+	case len(values) == 0:
+		return lines.Read, nil
 	}
+	return func(_ io.Reader, _ int, sink fixtures.Sink) (line int, err error) {
+		for ; line < len(values) && err == nil; line++ {
+			err = lines.Pass(line+1, values[line], sink)
+		}
+		return line, err
+	}, nil
+}
+
+// readValue reads all the input as one value.
+func readValue(in io.Reader, maxBytes int, sink fixtures.Sink) (int, error) {
+	value, err := io.ReadAll(io.LimitReader(in, int64(maxBytes)+1))
+	if err != nil || len(value) > maxBytes {
+		return 1, cmp.Or(err, fixtures.ErrTooLarge)
+	}
+	return 1, sink(1, cluster.Record{Partition: fixtures.AnyPartition, Value: value})
 }

@@ -1,15 +1,23 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka/server/engine"
 )
 
 const produceHelp = `Write records: one for each VALUE, or without any, one for each line of standard input.
+
+Lines may have keys, headers and tombstones, with the properties of Kafka's console producer:
+
+    minikafka produce orders --property parse.key=true --property key.separator=: --property null.marker=NULL
+
+With --format json, the input is what records --json or kcat -J print.
 
 Without a PARTITION, records with a key go where Kafka's producers send them, and others to partition 0. There are no
 retries: if the leader crashes meanwhile, the command fails, although the records may have been written.`
@@ -29,24 +37,57 @@ type Produced struct {
 	Verb      string `json:"verb"`
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	// First and Last are -1 if there were no records.
+	// First and Last are -1 if there were no records. They and Partition are -1 if records went to several partitions.
 	First int64 `json:"first_offset"`
 	Last  int64 `json:"last_offset"`
 	Count int   `json:"count"`
 }
 
 func (p Produced) String() string {
-	switch p.Count {
-	case 0:
+	switch {
+	case p.Partition < 0:
+		return fmt.Sprintf("%d records written to several partitions of %s", p.Count, p.Topic)
+	case p.Count == 0:
 		return "no records"
-	case 1:
+	case p.Count == 1:
 		return fmt.Sprintf("one record written to %s/%d, offset %d", p.Topic, p.Partition, p.First)
 	default:
 		return fmt.Sprintf("%d records written to %s/%d, offsets %d to %d", p.Count, p.Topic, p.Partition, p.First, p.Last)
 	}
 }
 
-// produce writes records.
+// Add counts the result of a later request.
+func (p *Produced) Add(next Produced) {
+	switch {
+	case p.Count == 0:
+		*p = next
+	case p.Partition == next.Partition:
+		p.Count, p.Last = p.Count+next.Count, next.Last
+	default:
+		p.Count, p.Partition, p.First, p.Last = p.Count+next.Count, -1, -1, -1
+	}
+}
+
+// Target is the result of produce without records: what a producer must know to make batches.
+type Target struct {
+	Produced
+	Partitions, MaxBatchBytes int
+	Compacted                 bool
+}
+
+func (e *Executor) target(none Produced) Target {
+	var all map[string]string
+	if c, can := e.cluster.(interface {
+		TopicConfigs(string) (map[string]string, error)
+	}); can {
+		all, _ = c.TopicConfigs(none.Topic) // the user of a proxy may lack the right
+	}
+	limit, _ := strconv.Atoi(all["max.message.bytes"])
+	const unknownLimit = 1 << 16
+	return Target{none, e.partitions(none.Topic), cmp.Or(limit, unknownLimit), strings.Contains(all["cleanup.policy"], "compact")}
+}
+
+// produce writes records as one batch.
 func (e *Executor) produce(req Request) (string, any, error) {
 	done := Produced{Verb: req.Verb, First: -1, Last: -1, Count: len(req.Records)}
 	var partitions []int32
@@ -54,27 +95,24 @@ func (e *Executor) produce(req Request) (string, any, error) {
 	if done.Topic, partitions, err = parseTopicOrPartition(req.Args[0]); err != nil {
 		return "", nil, err
 	}
-	n := e.partitions(done.Topic)
-	switch {
-	case len(partitions) > 0:
+	if len(partitions) > 0 {
 		done.Partition = partitions[0]
-	case n > 0 && len(req.Records) > 0 && req.Records[0].Key != nil:
-		p := kgo.StickyKeyPartitioner(nil).ForTopic(done.Topic)
-		done.Partition = int32(p.Partition(&kgo.Record{Key: req.Records[0].Key}, n))
 	}
-	if _, err := e.cluster.Partition(done.Topic, done.Partition); err != nil || len(req.Records) == 0 {
-		return "", done, err
+	if _, err := e.cluster.Partition(done.Topic, done.Partition); err != nil {
+		return "", nil, err
 	}
-	switch req.Acks {
-	case acksAll:
+	switch acks := strings.ToLower(strings.TrimSpace(req.Acks)); {
+	case acks != acksAll && acks != "-1" && acks != acksLeader:
+		err = badRequest("--acks %q: choose all or 1", req.Acks)
+	case len(req.Records) == 0:
+		return "", e.target(done), nil
+	case acks != acksLeader:
 		done.First, err = e.cluster.Produce(done.Topic, done.Partition, req.Records...)
-	case acksLeader:
+	default:
 		var leader engine.Node
 		if leader, err = e.cluster.WaitLeader(done.Topic, done.Partition); err == nil {
 			done.First, err = leader.Produce(done.Topic, done.Partition, req.Records...)
 		}
-	default:
-		err = badRequest("--acks %q: choose all or 1", req.Acks)
 	}
 	done.Last = done.First + int64(len(req.Records)) - 1
 	return done.String(), done, err

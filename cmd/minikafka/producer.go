@@ -1,0 +1,114 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/fixtures"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// The most bytes that Kafka's format adds to a batch, a record and a header.
+const batchOverhead, recordOverhead, headerOverhead = 61, 36, 10
+
+// producer collects records, and writes them in batches that fit the topic.
+type producer struct {
+	ask    func(where string, records []cluster.Record, result any) error
+	in     io.Reader
+	target control.Target
+	fixed  bool   // the command line names the partition
+	key    []byte // of records without one
+
+	total   control.Produced
+	pending map[int32][]cluster.Record
+	bytes   int
+	// The lines of the pending records. After err they stay those of the write that failed.
+	firstLine, lastLine int
+	err                 error
+}
+
+// run writes the input to a topic or a partition. The records before a bad line are written too.
+func (p *producer) run(where string, read reader) error {
+	if err := p.ask(where, nil, &p.target); err != nil {
+		return err
+	}
+	p.total = p.target.Produced
+	line, err := read(p, max(maxRecordBytes, p.target.MaxBatchBytes), p.add)
+	lines := fmt.Sprint("line ", line)
+	if p.flush() != nil {
+		lines, err = fmt.Sprint("line ", p.firstLine), p.err
+		if p.lastLine > p.firstLine {
+			lines = fmt.Sprintf("lines %d to %d", p.firstLine, p.lastLine)
+		}
+	}
+	if err != nil {
+		return &exitError{exitFailed, fmt.Errorf("%s: %s (records written: %d)", lines, strings.TrimPrefix(err.Error(), "minikafka: "), p.total.Count)}
+	}
+	return nil
+}
+
+// Read reads the input. It first writes the pending records, as more input may be long in coming.
+func (p *producer) Read(b []byte) (int, error) {
+	if err := p.flush(); err != nil {
+		return 0, err
+	}
+	return p.in.Read(b)
+}
+
+func (p *producer) add(line int, r cluster.Record) error {
+	if err := p.place(&r); err != nil {
+		return err
+	}
+	size := recordOverhead + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		if size += headerOverhead + len(h.Key) + len(h.Value); !utf8.ValidString(h.Key) {
+			return errors.New("the key of a header is not UTF-8")
+		}
+	}
+	if p.err != nil || batchOverhead+p.bytes+size > p.target.MaxBatchBytes && p.flush() != nil {
+		return p.err
+	}
+	if p.bytes == 0 {
+		p.firstLine, p.pending = line, map[int32][]cluster.Record{}
+	}
+	p.pending[r.Partition], p.bytes, p.lastLine = append(p.pending[r.Partition], r), p.bytes+size, line
+	return nil
+}
+
+func (p *producer) flush() error {
+	for _, partition := range slices.Sorted(maps.Keys(p.pending)) {
+		var done control.Produced
+		if p.err = p.ask(fmt.Sprintf("%s/%d", p.target.Topic, partition), p.pending[partition], &done); p.err != nil {
+			break
+		}
+		p.total.Add(done)
+	}
+	p.pending, p.bytes = nil, 0
+	return p.err
+}
+
+// place gives a record its key and its partition.
+func (p *producer) place(r *cluster.Record) error {
+	if r.Key == nil {
+		r.Key = p.key
+	}
+	switch t := p.target; {
+	case r.Key == nil && t.Compacted:
+		return errors.New("INVALID_RECORD: a compacted topic needs keys: set --key, or --property parse.key=true")
+	case p.fixed, r.Partition == fixtures.AnyPartition && r.Key == nil:
+		r.Partition = t.Partition
+	case r.Partition == fixtures.AnyPartition:
+		r.Partition = int32(kgo.StickyKeyPartitioner(nil).ForTopic(t.Topic).Partition(&kgo.Record{Key: r.Key}, t.Partitions))
+	case uint(r.Partition) >= uint(t.Partitions):
+		return fmt.Errorf("%s has no partition %d: create it with more, or write everything to %[1]s/0", t.Topic, r.Partition)
+	}
+	return nil
+}

@@ -1,0 +1,22 @@
+package cluster
+
+import "github.com/minikafka/minikafka/server/configs"
+
+// TopicConfigs returns all configs of a topic. Defaults are those of the broker with its first replica.
+func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
+	m := c.image()
+	if m == nil || m.Topics[topic] == nil {
+		return nil, c.unknownPartition(topic, 0)
+	}
+	t := m.Topics[topic]
+	n, err := c.Broker(t.Partitions[0].Replicas[0])
+	if err != nil {
+		return nil, err
+	}
+	values := configs.BrokerValues{Own: m.BrokerConfigs[n.ID()], Cluster: m.ClusterConfigs, Static: n.config.Static}.Topic(t.Configs)
+	all := map[string]string{}
+	for _, config := range configs.All(configs.Topic) {
+		all[config.Name] = values.Value(config.Name)
+	}
+	return all, nil
+}
