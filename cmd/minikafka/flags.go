@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +14,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/properties"
+	"github.com/minikafka/minikafka/internal/serverconfig"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/security"
 )
@@ -36,23 +40,40 @@ type serveFlags struct {
 	readyFile   string
 	withParent  bool
 	logLevel    string
+	config      string
+	fromEnv     bool
+
+	changed func(flag string) bool
+	notes   []string // for the user, about the settings
 }
 
 // register adds the flags to a command. listen is the default of --listen.
 func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 	flags := cmd.Flags()
+	f.changed = flags.Changed
+	flags.StringVar(&f.config, "config", "", "server.properties `file` of a Kafka broker; other flags override it")
+	flags.BoolVar(&f.fromEnv, "from-env", false, "read the KAFKA_* and KAFKA_CFG_* variables of the Apache, Confluent and Bitnami images")
 	flags.IntVar(&f.brokers, "brokers", 3, "number of brokers; their ids are 0, 1, 2 and so on")
 	flags.StringSliceVar(&f.listen, "listen", []string{listen},
 		"`host:port,...` of each broker, or of the first one: the others take the next ports, or free ones with port 0")
 	flags.StringSliceVar(&f.advertise, "advertise", nil, "`host:port,...` that clients are told, of each broker or of the first one")
-	flags.Int32SliceVar(&f.brokerIDs, "broker-ids", nil, "`ids` of the brokers, instead of --brokers")
+	flags.Func("broker-ids", "`ids` of the brokers, instead of --brokers", func(list string) error {
+		for _, text := range properties.List(list) {
+			id, err := control.ParseID(text)
+			if err != nil {
+				return err
+			}
+			f.brokerIDs = append(f.brokerIDs, id)
+		}
+		return nil
+	})
 	flags.StringSliceVar(&f.racks, "racks", nil, "`racks` of the brokers, in the order of their ids")
 	flags.IntVar(&f.controllers, "controllers", 1, "number of controllers; their ids are 0, 1, 2 and so on")
 	flags.StringVar(&f.dataDir, "data-dir", "", "`directory` that keeps topics and records (default: they are lost when the cluster ends)")
 	flags.BoolVar(&f.tls, "tls", false, "encrypt connections; clients find certificates and their configuration in the folder clients of --data-dir")
 	flags.StringArrayVar(&f.users, "user", nil, "a user: `name:password`; clients must then authenticate with SASL; may be repeated")
 	flags.StringArrayVar(&f.listeners, "listener", nil,
-		"a listener, instead of --listen: `NAME:PROTOCOL:host:port,...[=host:port,...]`, with the addresses that clients are told; may be repeated")
+		"a listener, instead of --listen: `NAME:PROTOCOL:host:port,...[=host:port,...]`, with the addresses that clients are told, or NAME://host:port; may be repeated")
 	flags.StringArrayVar(&f.topics, "topic", nil, "a topic to create: `name:partitions`, name:partitions:replicas or name=0:1,1:2 (see topics create --help); may be repeated")
 	flags.StringArrayVar(&f.set, "set", nil, "a config of Kafka: `key=value`, BROKER:key=value or controller:key=value; may be repeated")
 	flags.StringArrayVar(&f.features, "feature", nil, "a feature's level in a new cluster: `name=level`; may be repeated")
@@ -61,7 +82,6 @@ func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 	flags.StringVar(&f.readyFile, "ready-file", "", "`file` to write when clients can connect, with the value for bootstrap.servers")
 	parentFlag(flags, &f.withParent)
 	flags.StringVar(&f.logLevel, "log-level", "warn", "debug, info, warn or error")
-	noDefaults(flags, "broker-ids")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if len(f.listeners) > 0 && !flags.Changed("listen") {
 			f.listen = nil
@@ -96,22 +116,21 @@ func lifetime(ctx context.Context, withParent bool) context.Context {
 func (f *serveFlags) options() (cluster.Options, error) {
 	o := cluster.NewOptions()
 	o.Brokers, o.BrokerIDs, o.Racks, o.Controllers = f.brokers, f.brokerIDs, f.racks, f.controllers
-	o.Engine, o.Listen, o.Advertise, o.DataDir, o.TLS = f.engine, f.listen, f.advertise, f.dataDir, f.tls
+	o.Engine, o.Listen, o.Advertise, o.DataDir, o.TLS = f.engine, addresses(f.listen...), addresses(f.advertise...), f.dataDir, f.tls
+	for i, rack := range o.Racks {
+		o.Racks[i] = strings.TrimSpace(rack)
+	}
 	if len(f.brokerIDs) > 0 {
 		o.Brokers = len(f.brokerIDs)
 	}
-	switch f.timings {
+	switch strings.ToLower(f.timings) {
 	case "fast":
 	case "kafka":
 		o.Timings = cluster.KafkaTimings()
 	default:
 		return o, fmt.Errorf("--timings %q: choose fast or kafka", f.timings)
 	}
-	o.Configs, o.ControllerConfigs = map[string]string{}, map[string]string{}
-	if o.Brokers > 1 {
-		// Topics that clients create by writing to them survive a crash, as those of --topic do.
-		o.Configs["default.replication.factor"] = strconv.Itoa(min(3, o.Brokers))
-	}
+	o.Configs, o.ControllerConfigs, o.Users = map[string]string{}, map[string]string{}, map[string]string{}
 	o.BrokerConfigs, o.Features = map[int32]map[string]string{}, map[string]int16{}
 	for _, list := range []struct {
 		values []string
@@ -123,7 +142,18 @@ func (f *serveFlags) options() (cluster.Options, error) {
 			}
 		}
 	}
-	return o, nil
+	if err := f.addSettings(&o); err != nil {
+		return o, err
+	}
+	if name := "default.replication.factor"; o.Brokers > 1 && o.Configs[name] == "" {
+		// Topics that clients create by writing to them survive a crash, as those of --topic do.
+		o.Configs[name] = strconv.Itoa(min(3, o.Brokers))
+	}
+	protocol := security.NewProtocol(o.TLS, len(o.Users) > 0)
+	if len(o.Listeners) > 0 {
+		protocol = o.Listeners[0].Protocol
+	}
+	return o, checkSchemes(protocol, slices.Concat(f.listen, f.advertise)...)
 }
 
 func addTopic(o *cluster.Options, text string) error {
@@ -137,12 +167,14 @@ func addTopic(o *cluster.Options, text string) error {
 
 // addConfig reads key=value, ID:key=value and controller:key=value.
 func addConfig(o *cluster.Options, text string) error {
-	bad := fmt.Errorf("--set %q: write key=value, BROKER:key=value or controller:key=value", text)
+	name := text[:strings.IndexAny(text+"=", "=: ")] // the rest may be a password
+	bad := fmt.Errorf("--set %q: write key=value, BROKER:key=value or controller:key=value", name)
 	left, value, ok := strings.Cut(text, "=")
 	scope, key, scoped := strings.Cut(left, ":")
 	if !scoped {
 		key = left
 	}
+	scope, key = strings.TrimSpace(scope), strings.TrimSpace(key)
 	if !ok || key == "" {
 		return bad
 	}
@@ -159,18 +191,18 @@ func addConfig(o *cluster.Options, text string) error {
 		}
 		configs = o.BrokerConfigs[id]
 	}
-	configs[key] = value
+	configs[key] = strings.TrimSpace(value)
 	return nil
 }
 
 // addFeature reads name=level.
 func addFeature(o *cluster.Options, text string) error {
 	name, level, ok := strings.Cut(text, "=")
-	n, err := strconv.ParseInt(level, 10, 16)
+	n, err := strconv.ParseInt(strings.TrimSpace(level), 10, 16)
 	if !ok || name == "" || err != nil {
 		return fmt.Errorf("--feature %q: write name=level", text)
 	}
-	o.Features[name] = int16(n)
+	o.Features[strings.TrimSpace(name)] = int16(n)
 	return nil
 }
 
@@ -178,7 +210,7 @@ func addFeature(o *cluster.Options, text string) error {
 func addUser(o *cluster.Options, text string) error {
 	name, password, ok := strings.Cut(text, ":")
 	if !ok || name == "" || password == "" {
-		return fmt.Errorf("--user %q: write name:password", text)
+		return errors.New("--user: write name:password")
 	}
 	if o.Users == nil {
 		o.Users = map[string]string{}
@@ -187,17 +219,19 @@ func addUser(o *cluster.Options, text string) error {
 	return nil
 }
 
-// addListener reads NAME:PROTOCOL:host:port,...[=host:port,...].
+// addListener reads NAME:PROTOCOL:host:port,...[=host:port,...], and Kafka's NAME://host:port in a list.
 func addListener(o *cluster.Options, text string) error {
 	parts := strings.SplitN(text, ":", 3)
+	if len(parts) > 1 && strings.HasPrefix(parts[1], "//") {
+		all, err := serverconfig.ParseListeners(text, o.Configs[serverconfig.ProtocolMap])
+		o.Listeners = append(o.Listeners, all...)
+		return err
+	}
 	if len(parts) < 3 || parts[0] == "" {
 		return fmt.Errorf("--listener %q: write NAME:PROTOCOL:host:port", text)
 	}
-	listen, advertise, advertised := strings.Cut(parts[2], "=")
-	l := cluster.Listener{Name: parts[0], Protocol: security.Protocol(parts[1]), Listen: strings.Split(listen, ",")}
-	if advertised {
-		l.Advertise = strings.Split(advertise, ",")
-	}
+	listen, advertise, _ := strings.Cut(parts[2], "=")
+	l := cluster.Listener{Name: parts[0], Protocol: security.Protocol(strings.ToUpper(parts[1])), Listen: addresses(listen), Advertise: addresses(advertise)}
 	o.Listeners = append(o.Listeners, l)
 	return nil
 }

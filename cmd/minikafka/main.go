@@ -72,7 +72,7 @@ func run(ctx context.Context, env environment, args []string, stdout, stderr io.
 		if !strings.HasPrefix(message, "minikafka: ") {
 			message = "minikafka: " + message
 		}
-		_, _ = fmt.Fprintln(stderr, message) // there is nowhere else to report it
+		_, _ = fmt.Fprintln(stderr, commandWords.Replace(message)) // there is nowhere else to report it
 	}
 	return code
 }

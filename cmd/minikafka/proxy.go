@@ -15,6 +15,7 @@ import (
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/kafka"
 	"github.com/minikafka/minikafka/server/proxy"
+	"github.com/minikafka/minikafka/server/security"
 )
 
 // proxyFlags are the flags of proxy.
@@ -58,6 +59,9 @@ broker of the cluster, and clients never learn the brokers' own.`,
 }
 
 func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
+	if err := checkSchemes(security.NewProtocol(f.tls, len(f.users) > 0), f.listen); err != nil {
+		return err
+	}
 	f.listen = strings.Join(addresses(f.listen), ",")
 	config, err := f.config()
 	if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,6 +30,7 @@ func newServe(o *clientOptions) *cobra.Command {
 When clients can connect, standard output gets one line: the value for bootstrap.servers. With --json it is an object
 that also names the control socket. Logs go to standard error.`,
 		Example: `  minikafka serve --brokers 3 --topic orders:6
+  minikafka serve --config server.properties
   minikafka serve --listen 127.0.0.1:0 --ready-file /tmp/ready
   minikafka serve --data-dir ./data --set min.insync.replicas=2 --timings kafka
   minikafka serve --listen 127.0.0.1:0 --with-parent --control ./minikafka.sock    # for test runners`,
@@ -44,7 +46,7 @@ that also names the control socket. Logs go to standard error.`,
 			})
 		},
 	}
-	f.register(cmd, "127.0.0.1:9092")
+	f.register(cmd, cmp.Or(o.env(listenEnv), "127.0.0.1:9092"))
 	return cmd
 }
 
@@ -55,6 +57,9 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 	options, err := f.options()
 	if err != nil {
 		return err
+	}
+	for _, note := range f.notes {
+		_, _ = fmt.Fprintln(stderr, "minikafka:", note)
 	}
 	level, err := parseLevel(f.logLevel)
 	if err != nil {

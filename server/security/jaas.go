@@ -10,8 +10,9 @@ import (
 
 var (
 	// jaasOption is a comment, or an option of a login module: name=value, or with quotes that may have escapes.
-	jaasOption = regexp.MustCompile(`//.*|(?s:/\*.*?\*/)|"?([^\s=;"']+)"?\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+))`)
-	jaasEscape = regexp.MustCompile(`\\.`)
+	jaasOption  = regexp.MustCompile(`//.*|(?s:/\*.*?\*/)|"?([^\s=;"']+)"?\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+))`)
+	scramModule = regexp.MustCompile(`ScramLoginModule\s(?:"(?:[^"\\]|\\.)*"|[^;])*`)
+	jaasEscape  = regexp.MustCompile(`\\.`)
 )
 
 // jaasOptions are the options of the login module in sasl.jaas.config.
@@ -37,4 +38,10 @@ func PlainUsers(configs, users map[string]string) map[string]string {
 	}
 	maps.Copy(all, users)
 	return all
+}
+
+// ScramLogin returns the name and the password of a ScramLoginModule in JAAS configs, or "".
+func ScramLogin(config string) (name, password string) {
+	login := jaasOptions(scramModule.FindString(config))
+	return login["username"], login["password"]
 }

@@ -2,8 +2,8 @@
 FROM scratch
 ARG TARGETARCH
 COPY linux-${TARGETARCH}/minikafka /bin/minikafka
-ENV PATH=/bin
+ENV PATH=/bin MINIKAFKA_LISTEN=:9092
 WORKDIR /tmp
 HEALTHCHECK --interval=1s --start-period=10s CMD ["minikafka", "wait", "healthy"]
-# Clients on this machine reach the brokers at localhost:9092 to 9094; others need --advertise.
-ENTRYPOINT ["minikafka", "serve", "--listen=:9092"]
+# Without KAFKA_* variables, clients on this machine reach the brokers at localhost:9092 to 9094; others need --advertise.
+ENTRYPOINT ["minikafka", "serve", "--from-env"]

@@ -1,0 +1,144 @@
+package serverconfig
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/server/security"
+)
+
+var (
+	// ofProcess are configs about the files and the peers of Kafka's process.
+	ofProcess = regexp.MustCompile(`^((metadata\.)?log\.dirs?|process\.roles|inter\.broker\.listener\.name|` +
+		`controller\.(listener\.names|quorum\.voters|quorum\.bootstrap\.servers))$`)
+	countsReplicas = regexp.MustCompile(`\.(replication\.factor|min\.isr|insync\.replicas)$`)
+)
+
+// Apply uses up the settings, and adds them to options that come from flags. Flags are stronger. It returns what the
+// user should know, a line each.
+func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
+	if s["process.roles"] == "controller" {
+		return nil, errors.New("process.roles=controller: remove this node, as minikafka runs its own controllers")
+	}
+	if strings.Contains(s["controller.quorum.voters"]+s["controller.quorum.bootstrap.servers"], ",") {
+		notes = append(notes, "this cluster does not join the other nodes: keep one node, and give it --brokers")
+	}
+	if strings.HasPrefix(s["authorizer.class.name"], "kafka.security.auth") { // those for ZooKeeper have the same rules
+		s["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	}
+	if err := cmp.Or(s.applyIDs(o), s.applyListeners(o), s.addUsers(o.Users), s.applyTopics(o)); err != nil {
+		return nil, err
+	}
+	var unused, lowered []string
+	for _, name := range slices.Sorted(maps.Keys(s)) {
+		if _, set := o.Configs[name]; set || strings.HasPrefix(name, "config.providers") {
+			continue
+		}
+		if !s.matters(name, o) {
+			unused = append(unused, strings.Trim(strconv.Quote(shorten(name, s[name])), `"`))
+			continue
+		}
+		if n, _ := strconv.Atoi(s[name]); n > o.Brokers && countsReplicas.MatchString(name) {
+			s[name], lowered = strconv.Itoa(o.Brokers), append(lowered, name)
+		}
+		o.Configs[name] = s[name]
+	}
+	return slices.Concat(notes, note("lowered to the number of --brokers: ", lowered), note("settings without effect here: ", unused)), nil
+}
+
+func note(text string, names []string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{text + strings.Join(names, ", ")}
+}
+
+// shorten hides a line that is no setting. It may be the rest of a password or of a key.
+func shorten(name, value string) string {
+	if value == "" && !configs.IsBroker(name) {
+		return "(a line without a value)"
+	}
+	return name
+}
+
+// matters reports whether the cluster applies a setting, or must refuse it.
+func (s Settings) matters(name string, o *cluster.Options) bool {
+	c := configs.Lookup(configs.Broker, configs.Base(name))
+	if c == nil || ofProcess.MatchString(name) {
+		return false
+	}
+	listeners := o.Listeners
+	if p := security.NewProtocol(o.TLS, len(o.Users) > 0); listeners == nil {
+		listeners = []cluster.Listener{{Name: string(p), Protocol: p}}
+	}
+	uses := func(l cluster.Listener) bool { return configs.Secures(name, l.Name, string(l.Protocol)) }
+	if configs.IsSecurity(name) {
+		return slices.ContainsFunc(listeners, uses)
+	}
+	return c.Effect || configs.CheckSecurity(name, s[name]) != nil
+}
+
+func (s Settings) applyIDs(o *cluster.Options) error {
+	o.ClusterID = s.take("cluster.id", "kraft.cluster.id")
+	if rack := s.take("broker.rack"); rack != "" && o.Racks == nil {
+		o.Racks = slices.Repeat([]string{rack}, max(0, o.Brokers))
+	}
+	text := s.take("node.id", "broker.id")
+	if text == "" || text == "-1" || o.BrokerIDs != nil {
+		return nil
+	}
+	first, err := control.ParseID(text)
+	if err != nil {
+		return fmt.Errorf("node.id: %w", err)
+	}
+	for i := range int32(o.Brokers) {
+		o.BrokerIDs = append(o.BrokerIDs, first+i)
+	}
+	return nil
+}
+
+// applyListeners moves --listen and --advertise to the first listener.
+func (s Settings) applyListeners(o *cluster.Options) error {
+	all, err := s.listeners()
+	if err != nil {
+		return err
+	}
+	if o.Listeners == nil && all != nil {
+		if o.TLS || len(o.Users) > 0 && !slices.ContainsFunc(all, func(l cluster.Listener) bool { return l.Protocol.SASL() }) {
+			return fmt.Errorf("--tls and --user do not change the protocols of listeners: set them in %s", ProtocolMap)
+		}
+		if o.Listen != nil {
+			all[0].Listen, all[0].Advertise = o.Listen, nil
+		}
+		if o.Advertise != nil {
+			all[0].Advertise = o.Advertise
+		}
+		o.Listeners, o.Listen, o.Advertise = all, nil, nil
+	}
+	for _, l := range o.Listeners {
+		err = cmp.Or(err, s.secure(l))
+	}
+	s.take(loginConfig)
+	return err
+}
+
+func (s Settings) applyTopics(o *cluster.Options) error {
+	text := strings.ReplaceAll(s.take("create.topics"), cmp.Or(s.take("create.topics.separator"), "\n"), ",")
+	for _, text := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
+		t, err := control.ParseTopic(text)
+		if err != nil {
+			return fmt.Errorf("KAFKA_CREATE_TOPICS: %w", err)
+		}
+		o.Topics = append(o.Topics, t)
+	}
+	return nil
+}

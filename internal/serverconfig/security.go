@@ -1,0 +1,72 @@
+package serverconfig
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/properties"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/server/security"
+)
+
+// loginConfig is the property of Java that names a JAAS file.
+const loginConfig = "java.security.auth.login.config"
+
+var (
+	jaasFile = regexp.MustCompile(`-D` + loginConfig + `=+["']?([^\s"']+)`)
+	// jaasSection is a comment, or a name with login modules in braces.
+	jaasSection = regexp.MustCompile(`//.*|(?s:/\*.*?\*/)|([\w.-]+)\s*\{((?:"(?:[^"\\]|\\.)*"|[^}])*)\}`)
+)
+
+// secure rewrites the settings so that a listener admits the clients that Kafka's would.
+func (s Settings) secure(l cluster.Listener) error {
+	name := strings.ToLower(l.Name)
+	prefix := "listener.name." + name + "."
+	for setting := range s { // a variable for SASL_SSL has become sasl.ssl
+		if rest, is := strings.CutPrefix(setting, strings.ReplaceAll(prefix, "_", ".")); is && !configs.IsBroker(setting) && configs.IsBroker(prefix+rest) {
+			s[prefix+rest] = s.take(setting)
+		}
+	}
+	if !l.Protocol.SASL() {
+		return nil
+	}
+	if l.Protocol.TLS() {
+		s.fill(prefix+"ssl.client.auth", "none") // the config without a prefix is for SSL alone (KIP-684)
+	}
+	s.fill("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512") // OAUTHBEARER would need no password
+	if s[loginConfig] == "" {
+		return nil
+	}
+	text, err := properties.ReadText(s[loginConfig])
+	if err != nil {
+		return fmt.Errorf("the JAAS file in KAFKA_OPTS: %w", err)
+	}
+	sections := map[string]string{}
+	for _, m := range jaasSection.FindAllStringSubmatch(text, -1) {
+		sections[m[1]] = m[2]
+	}
+	s.fill(prefix+"plain.sasl.jaas.config", cmp.Or(sections[name+".KafkaServer"], sections["KafkaServer"]))
+	return nil
+}
+
+// addUsers adds the users of Bitnami's variables, and those as which the broker logs in with SCRAM: Kafka needs them
+// created before it starts.
+func (s Settings) addUsers(users map[string]string) error {
+	names := properties.List(s.take("client.users", "client.user"))
+	passwords := properties.List(s.take("client.passwords", "client.password"))
+	if len(names) != len(passwords) {
+		return errors.New("KAFKA_CLIENT_PASSWORDS must have a password for each of KAFKA_CLIENT_USERS")
+	}
+	for i, name := range names {
+		Settings(users).fill(name, passwords[i])
+	}
+	Settings(users).fill(cmp.Or(s.take("inter.broker.user"), "user"), s.take("inter.broker.password"))
+	for _, value := range s {
+		Settings(users).fill(security.ScramLogin(value))
+	}
+	return nil
+}
