@@ -1,13 +1,18 @@
 package adminapi
 
 import (
+	"context"
+	"errors"
 	"math"
+	"net"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/quotas"
 )
 
 // AlterClientQuotas serves AlterClientQuotas (49), versions 0-1.
@@ -49,7 +54,7 @@ func quotaChange(e kmsg.AlterClientQuotasRequestEntry) (election.QuotaChange, er
 			return c, invalid("Unhandled client quota entity type: %s", named.Type)
 		}
 		if c.Entity[part] = election.QuotaDefault; named.Name != nil {
-			c.Entity[part] = *named.Name
+			c.Entity[part] = quotas.Escape(*named.Name)
 		}
 	}
 	if c.Entity == (election.QuotaEntity{}) {
@@ -58,6 +63,9 @@ func quotaChange(e kmsg.AlterClientQuotasRequestEntry) (election.QuotaChange, er
 	ofAddress := c.Entity[2] != ""
 	if ofAddress && (c.Entity[0] != "" || c.Entity[1] != "") {
 		return c, invalid("Invalid quota entity combination, IP entity should not be combined with User or ClientId")
+	}
+	if !knownHost(c.Entity[2]) {
+		return c, invalid("%s is not a valid IP or resolvable host.", c.Entity[2])
 	}
 	for _, op := range e.Ops {
 		if _, twice := c.Limits[op.Key]; twice {
@@ -71,6 +79,17 @@ func quotaChange(e kmsg.AlterClientQuotasRequestEntry) (election.QuotaChange, er
 		}
 	}
 	return c, nil
+}
+
+// knownHost reports whether an entity's address is absent, the default, an IP address, or a name in
+// the hosts file. Kafka also asks DNS, on which tests must not depend.
+func knownHost(host string) bool {
+	if host == "" || host == election.QuotaDefault || host == "localhost" {
+		return true
+	}
+	offline := func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported }
+	_, err := (&net.Resolver{PreferGo: true, Dial: offline}).LookupHost(context.Background(), strings.Trim(host, "[]"))
+	return err == nil
 }
 
 // quotaLimits are the limits that quotas can have.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/quotas"
 )
 
 // quotaTypes are the names of the parts of a [election.QuotaEntity].
@@ -55,10 +56,10 @@ func (f *quotaFilter) add(c kmsg.DescribeClientQuotasRequestComponent) error {
 	}
 	name := map[kmsg.QuotasMatchType]string{kmsg.QuotasMatchTypeDefault: election.QuotaDefault}[c.MatchType]
 	if f[part] = &name; c.Match != nil {
-		f[part] = c.Match
+		name = quotas.Escape(*c.Match)
 	}
 	if f[ip] != nil && (f[user] != nil || f[clientID] != nil) {
-		return invalid("IP filter component should not be used with user or clientId filter component.")
+		return invalid("Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.")
 	}
 	return nil
 }
@@ -83,7 +84,7 @@ func describeQuota(q election.Quota) kmsg.DescribeClientQuotasResponseEntry {
 		}
 		e := kmsg.NewDescribeClientQuotasResponseEntryEntity()
 		if e.Type = quotaTypes[part]; name != election.QuotaDefault {
-			e.Name = &name
+			e.Name = new(quotas.Unescape(name))
 		}
 		out.Entity = append(out.Entity, e)
 	}

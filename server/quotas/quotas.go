@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,10 +14,27 @@ import (
 	"github.com/minikafka/minikafka/server/configs"
 )
 
+// Escape returns a name as it is stored. The name "<default>" must differ from the default entity.
+func Escape(name string) string {
+	if strings.TrimLeft(name, "\x00") == election.QuotaDefault {
+		return "\x00" + name
+	}
+	return name
+}
+
+// Unescape reverses [Escape].
+func Unescape(stored string) string {
+	if name := strings.TrimPrefix(stored, "\x00"); Escape(name) == stored {
+		return name
+	}
+	return stored
+}
+
 // Limit finds the quota of a client: the one that names it most precisely. entity is whose use
 // counts against the quota; ok is false if the client has none.
 func Limit(all []election.Quota, name, user, clientID string) (entity election.QuotaEntity, limit float64, ok bool) {
 	const others = election.QuotaDefault
+	user, clientID = Escape(user), Escape(clientID)
 	for _, q := range []struct{ quota, entity election.QuotaEntity }{
 		{election.QuotaEntity{user, clientID}, election.QuotaEntity{user, clientID}},
 		{election.QuotaEntity{user, others}, election.QuotaEntity{user, clientID}},

@@ -1,6 +1,7 @@
 package recordapi
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -33,9 +34,15 @@ func AlterReplicaLogDirs(r *broker.Request, q *kmsg.AlterReplicaLogDirsRequest) 
 	return resp, nil
 }
 
+// maxMovedName is what a file name of 255 bytes leaves for topic and partition. Kafka moves a
+// replica to the directory TOPIC-PARTITION.UUID-future.
+const maxMovedName = 255 - len(".") - 32 - len("-future")
+
 func moveError(b *broker.Broker, dir, topic string, partition int32) int16 {
 	t := b.Image().Topics[topic]
 	switch {
+	case len(fmt.Sprintf("%s-%d", topic, partition)) > maxMovedName:
+		return kerr.InvalidTopicException.Code
 	case dir != logDir(b):
 		return kerr.LogDirNotFound.Code
 	case t == nil || partition < 0 || int(partition) >= len(t.Partitions):

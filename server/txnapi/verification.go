@@ -3,12 +3,14 @@ package txnapi
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/transactions"
 )
@@ -25,6 +27,10 @@ func Verify(ctx context.Context, b *broker.Broker, q transactions.AddRequest, ad
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	q.Version = 2
+	p := broker.FindPartition(b.Image(), broker.TransactionState, b.TransactionPartition(q.ID))
+	if p != nil && p.Leader >= 0 && !b.Config.Fabric.Joined(fabric.Broker(p.Leader)) {
+		return slices.Repeat([]error{kerr.NetworkException}, len(q.Partitions)) // a dead broker refuses connections
+	}
 	errs := make([]error, len(q.Partitions))
 	unreached := b.AtLeader(ctx, broker.TransactionState, b.TransactionPartition(q.ID), func(ctx context.Context, coordinator *broker.Broker) {
 		errs = addOrVerify(ctx, coordinator, q, !add)
