@@ -70,6 +70,13 @@ func InMemory() Option {
 // with the cluster.
 func DataDir(dir string) Option { return func(o *cluster.Options) { o.DataDir = dir } }
 
+// SafeCommits syncs each commit to the [DataDir], so that it survives a real power cut. It does
+// not change what [Node.PowerOff] loses.
+func SafeCommits() Option { return func(o *cluster.Options) { o.SafeCommits = true } }
+
+// AcceptLoss opens the [DataDir] even if missing files or older copies have lost records.
+func AcceptLoss() Option { return func(o *cluster.Options) { o.AcceptLoss = true } }
+
 // KafkaTimings sets all timers to Kafka's defaults: it takes 9 s until a crashed
 // broker is noticed, for example. By default timers are fast.
 func KafkaTimings() Option {

@@ -47,6 +47,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return nil
 }
 
+// Close ends the broker cleanly, but moves no leaderships: the whole cluster ends.
+func (s *Server) Close() error { return s.end(shutdown) }
+
 func (s *Server) endLogged(how ending) {
 	if err := s.end(how); err != nil {
 		s.Logger.Error("cannot close the file", "error", err)

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/properties"
 	"github.com/minikafka/minikafka/internal/serverconfig"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -29,6 +30,8 @@ type serveFlags struct {
 	racks       []string
 	controllers int
 	dataDir     string
+	noSync      bool
+	acceptLoss  bool
 	tls         bool
 	users       []string
 	listeners   []string
@@ -70,6 +73,8 @@ func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 	flags.StringSliceVar(&f.racks, "racks", nil, "`racks` of the brokers, in the order of their ids")
 	flags.IntVar(&f.controllers, "controllers", 1, "number of controllers; their ids are 0, 1, 2 and so on")
 	flags.StringVar(&f.dataDir, "data-dir", "", "`directory` that keeps topics and records (default: they are lost when the cluster ends)")
+	flags.BoolVar(&f.noSync, "no-sync", false, "do not sync each commit to --data-dir: faster, but a real power cut may destroy the directory")
+	flags.BoolVar(&f.acceptLoss, "accept-loss", false, "open --data-dir even if missing files or older copies have lost records")
 	flags.BoolVar(&f.tls, "tls", false, "encrypt connections; clients find certificates and their configuration in the folder clients of --data-dir")
 	flags.StringArrayVar(&f.users, "user", nil, "a user: `name:password`; clients must then authenticate with SASL; may be repeated")
 	flags.StringArrayVar(&f.listeners, "listener", nil,
@@ -89,7 +94,22 @@ func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 		if flags.Changed("broker-ids") && flags.Changed("brokers") && len(f.brokerIDs) != f.brokers {
 			return fmt.Errorf("--brokers %d, but %d --broker-ids: leave one of them out", f.brokers, len(f.brokerIDs))
 		}
+		f.remember(flags)
 		return nil
+	}
+}
+
+// remember takes the nodes of the last start over --data-dir, unless the flags name others.
+func (f *serveFlags) remember(flags *pflag.FlagSet) {
+	stored, err := datadir.ReadIdentity(f.dataDir)
+	if f.dataDir == "" || err != nil {
+		return // the cluster reports damage
+	}
+	if !flags.Changed("brokers") && len(f.brokerIDs) == 0 {
+		f.brokerIDs = stored.Brokers
+	}
+	if !flags.Changed("controllers") {
+		f.controllers = len(stored.Controllers)
 	}
 }
 

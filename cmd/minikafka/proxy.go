@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/kafka"
@@ -83,10 +83,11 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 	defer socket.Close()
 	dir := f.dataDir
 	if dir == "" {
-		if dir, err = os.MkdirTemp("", "minikafka-"); err != nil {
+		var remove func() error
+		if dir, remove, err = datadir.Temporary(); err != nil {
 			return err
 		}
-		defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+		defer func() { err = errors.Join(err, remove()) }()
 	}
 	config.Logger = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 	p, err := kafka.Connect(config)

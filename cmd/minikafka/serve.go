@@ -74,15 +74,8 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 	if err := os.Remove(f.readyFile); f.readyFile != "" && err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("--ready-file: %w", err)
 	}
-	if f.dataDir == "" {
-		// Files, not memory: the cluster may run for days.
-		var temp string
-		if temp, err = os.MkdirTemp("", "minikafka-"); err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
-		options.DataDir = temp
-	}
+	options.OnDisk = true // not in memory: the cluster may run for days
+	options.SafeCommits, options.AcceptLoss = !f.noSync, f.acceptLoss
 	options.Logger = logger
 	c, err := startCluster(options)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/boltfile"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/audit"
@@ -51,6 +52,8 @@ type Config struct {
 
 	// Path is the broker's bbolt file. LogDir is its name for clients; "" means the absolute path.
 	Path, LogDir string
+	// Commits is set by clusters with a data directory.
+	Commits *boltfile.Commits
 	// Disk, if set, simulates slow, full, hung and broken disks. It is called before each use of
 	// the file, with the approximate number of bytes to write. An error fails the use. It must
 	// return when ctx ends.

@@ -148,9 +148,18 @@ func (a access) write(dir string, users map[string]string, authority *security.A
 		if text.Len() == 0 { // a certificate without TLS
 			continue
 		}
-		if err := os.WriteFile(filepath.Join(dir, t.Name()), []byte(text.String()), 0o644); err != nil {
+		if err := a.writeFile(filepath.Join(dir, t.Name()), text.String()); err != nil {
 			return fmt.Errorf("minikafka: %w", err)
 		}
 	}
 	return nil
+}
+
+// writeFile lets only the owner read a file that may have a password or a key.
+func (a access) writeFile(path, text string) error {
+	_ = os.Remove(path) // it would keep its permissions
+	if a.Password+a.Key == "" || text == a.CA {
+		return os.WriteFile(path, []byte(text), 0o644)
+	}
+	return os.WriteFile(path, []byte(text), 0o600)
 }

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
@@ -29,12 +30,14 @@ import (
 
 // Cluster is a running cluster. Its methods can be used from any goroutine.
 type Cluster struct {
-	layout *layout
-	id     string
-	dir    string  // "" when the files are in memory
-	memory *memory // nil when they are not
-	// temporary is set when the files are removed with the cluster.
-	temporary bool
+	layout   *layout
+	id       string
+	dir      string       // "" when the files are in memory
+	memory   *memory      // nil when they are not
+	data     *datadir.Dir // nil when the files are removed with the cluster
+	closeDir func() error
+	// failStart ends the start of the cluster with an error; later it does nothing.
+	failStart context.CancelCauseFunc
 	network   broker.Network
 	tcp       *network.TCP // network, unless it is another one
 	fabric    *fabric.Fabric
@@ -121,11 +124,12 @@ func New(o Options) (*Cluster, error) {
 	}
 	c.advice = cmp.Or(o.Advice, c.logger)
 	c.advise(o)
-	if err := c.openDir(o.DataDir); err != nil {
+	members, err := c.openDir(o)
+	if err != nil {
 		return nil, err
 	}
-	brokers := make([]*Node, len(l.brokers))
-	for i, config := range l.brokers {
+	brokers := make([]*Node, len(members))
+	for i, config := range members {
 		brokers[i] = newBroker(c, config)
 	}
 	c.brokers.Store(&brokers)
@@ -151,15 +155,40 @@ func (c *Cluster) advise(o Options) {
 }
 
 // start starts all nodes and waits until clients can use them.
-func (c *Cluster) start() error {
+func (c *Cluster) start() (err error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
+	ctx, c.failStart = context.WithCancelCause(ctx)
+	defer func() {
+		if cause := context.Cause(ctx); errors.Is(cause, ErrDataDir) {
+			err = cause
+		}
+	}()
 	for _, n := range c.controllers {
 		if err := n.start(); err != nil {
 			return err
 		}
 	}
-	brokers := c.Brokers()
+	if c.data != nil && len(c.data.Members()) > 0 {
+		err = c.reopen(ctx)
+	} else {
+		err = c.startBrokers(ctx, c.Brokers())
+	}
+	if err == nil && c.data != nil {
+		c.data.Brokers = c.layout.ids()
+		err = c.data.Save()
+	}
+	if err != nil {
+		return err
+	}
+	if err := c.createUsers(ctx, c.layout.brokers[0].Users); err != nil {
+		return err
+	}
+	return c.createTopics(ctx, c.layout.topics, true)
+}
+
+// startBrokers returns when the brokers have joined the cluster.
+func (c *Cluster) startBrokers(ctx context.Context, brokers []*Node) error {
 	errs := make([]error, len(brokers))
 	var all sync.WaitGroup
 	for i, n := range brokers {
@@ -171,13 +200,7 @@ func (c *Cluster) start() error {
 			return err // one is enough: the others mostly say the same
 		}
 	}
-	if err := c.wait(ctx, "all brokers to join the cluster", c.allJoined); err != nil {
-		return err
-	}
-	if err := c.createUsers(ctx, c.layout.brokers[0].Users); err != nil {
-		return err
-	}
-	return c.createTopics(ctx, c.layout.topics, true)
+	return c.wait(ctx, "all brokers to join the cluster", c.allJoined)
 }
 
 // Close ends all nodes and removes their files if they are temporary. With a data
@@ -200,10 +223,13 @@ func (c *Cluster) Close() error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	how := ShutDown
-	if c.temporary {
+	if c.data == nil {
 		how = Crashed
 	} else {
 		c.endFaults(ctx)
+		for _, n := range c.controllers {
+			c.fabric.Pause(n.name) // the stored ISRs keep saying who has all records
+		}
 	}
 	brokers := c.Brokers()
 	errs := make([]error, len(brokers))

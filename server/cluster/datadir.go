@@ -4,88 +4,89 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/base64"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/security"
 )
 
-// dirFormat is the version of a data directory's format.
-const dirFormat = 1
-
-// metaFile marks a directory as a cluster's, as Kafka's meta.properties does.
-const metaFile = "cluster.json"
-
-type dirMeta struct {
-	Version     int     `json:"version"`
-	ClusterID   string  `json:"cluster.id"`
-	Controllers []int32 `json:"controllers"`
+// openDir sets the cluster's id, and returns the brokers to start. Without a data directory,
+// files are in memory, or in a temporary directory where memfd_create is missing.
+func (c *Cluster) openDir(o Options) (brokers []broker.Config, err error) {
+	if o.DataDir == "" {
+		c.id = cmp.Or(c.id, newClusterID())
+		if !o.OnDisk {
+			c.memory = newMemory(c.id)
+		}
+		if c.memory != nil {
+			c.closeDir = c.memory.close
+		} else {
+			c.dir, c.closeDir, err = datadir.Temporary()
+		}
+		return c.layout.brokers, err
+	}
+	c.data, err = datadir.Open(datadir.Options{Path: o.DataDir, Controllers: o.Controllers, SafeCommits: o.SafeCommits, AcceptLoss: o.AcceptLoss})
+	if err != nil {
+		return nil, err
+	}
+	c.dir, c.closeDir = o.DataDir, func() error { c.data.Close(); return nil }
+	if brokers, err = c.adopt(o); err != nil {
+		c.data.Close()
+	}
+	return brokers, err
 }
 
-// openDir creates or opens the data directory and sets the cluster's id. Without a
-// directory, files are in memory, or in a temporary directory where memfd_create is
-// missing.
-func (c *Cluster) openDir(dir string) error {
-	if dir == "" {
-		c.temporary, c.id = true, cmp.Or(c.id, newClusterID())
-		if c.memory = newMemory(c.id); c.memory != nil {
-			return nil
-		}
-		temp, err := os.MkdirTemp("", "minikafka-")
-		if err != nil {
-			return fmt.Errorf("minikafka: %w", err)
-		}
-		c.dir = temp
+// adopt takes id, TLS authority and brokers from the data directory. It writes to the directory
+// only if the options fit.
+func (c *Cluster) adopt(o Options) ([]broker.Config, error) {
+	d := c.data
+	c.id = cmp.Or(c.id, d.ClusterID, newClusterID())
+	if d.ClusterID != "" && d.ClusterID != c.id {
+		return nil, fmt.Errorf("%w: %s holds the cluster with id %s, not %s", ErrDataDir, c.dir, d.ClusterID, c.id)
+	}
+	var err error
+	if c.layout.stored, d.Authority, err = security.KeepAuthority(d.Authority); err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrDataDir, c.dir, err)
+	}
+	if err := c.layout.planConfigs(o); err != nil { // again, for certificates of this authority
+		return nil, err
+	}
+	brokers, err := c.members()
+	if err != nil {
+		return nil, err
+	}
+	d.ClusterID, d.Controllers = c.id, c.layout.controller.Peers
+	return brokers, d.Prepare()
+}
+
+// commits returns how a node's file commits. The real disk's first error is logged, and ends the
+// start of the cluster.
+func (c *Cluster) commits(name string) *boltfile.Commits {
+	if c.data == nil {
 		return nil
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("minikafka: %w", err)
-	}
-	c.dir = dir
-	path := filepath.Join(dir, metaFile)
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return c.formatDir(path)
-	}
-	if err != nil {
-		return fmt.Errorf("minikafka: %w", err)
-	}
-	var meta dirMeta
-	if err := json.Unmarshal(text, &meta); err != nil || meta.ClusterID == "" {
-		return fmt.Errorf("%w: %s is not a file of minikafka", ErrDataDir, path)
-	}
-	if meta.Version != dirFormat {
-		return fmt.Errorf("%w: %s has format %d, but this version reads %d", ErrDataDir, path, meta.Version, dirFormat)
-	}
-	if !slices.Equal(meta.Controllers, c.layout.controller.Peers) {
-		return fmt.Errorf("%w: %s holds a cluster with %d controllers, not %d",
-			ErrDataDir, dir, len(meta.Controllers), len(c.layout.controller.Peers))
-	}
-	if c.id != "" && c.id != meta.ClusterID {
-		return fmt.Errorf("%w: %s holds the cluster with id %s, not %s", ErrDataDir, dir, meta.ClusterID, c.id)
-	}
-	c.id = meta.ClusterID
-	return nil
+	return c.data.Commits(name, func(err error) {
+		c.logger.Error("cannot write to the data directory: make room or repair the disk, and restart the cluster", "error", err)
+		c.failStart(fmt.Errorf("%w: %w", ErrDataDir, err))
+	})
 }
 
-// formatDir writes the file atomically.
-func (c *Cluster) formatDir(path string) error {
-	c.id = cmp.Or(c.id, newClusterID())
-	text, err := json.MarshalIndent(dirMeta{dirFormat, c.id, c.layout.controller.Peers}, "", "  ")
+// restart starts a node after a check of its file, which may have changed while the node was down.
+func (n *Node) restart() (err error) {
+	switch c := n.cluster; {
+	case c.data == nil || n.up() || n.isPaused():
+	case n.IsController():
+		err = c.data.CheckController(n.ID())
+	default:
+		err = c.data.CheckBroker(n.ID(), c.image())
+	}
 	if err != nil {
-		return fmt.Errorf("minikafka: %w", err)
+		return err
 	}
-	temp := path + ".new"
-	if err := os.WriteFile(temp, append(text, '\n'), 0o644); err != nil {
-		return fmt.Errorf("minikafka: %w", err)
-	}
-	if err := os.Rename(temp, path); err != nil {
-		return fmt.Errorf("minikafka: %w", err)
-	}
-	return nil
+	return n.start()
 }
 
 // newClusterID returns an id as Kafka's Uuid writes them: 16 bytes in URL-safe
@@ -111,20 +112,7 @@ func (c *Cluster) file(name string) (string, error) {
 // logDir is the log directory that clients see; "" means the path of the file.
 func (c *Cluster) logDir(id int32) string {
 	if c.memory != nil {
-		return "/memory/" + brokerFile(id)
+		return "/memory/" + datadir.BrokerFile(id)
 	}
 	return ""
-}
-
-func (c *Cluster) closeDir() error {
-	if c.memory != nil {
-		return c.memory.close()
-	}
-	if !c.temporary {
-		return nil
-	}
-	if err := os.RemoveAll(c.dir); err != nil {
-		return fmt.Errorf("minikafka: %w", err)
-	}
-	return nil
 }

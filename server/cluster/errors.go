@@ -1,6 +1,10 @@
 package cluster
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/minikafka/minikafka/internal/datadir"
+)
 
 // Errors of this package; test for them with errors.Is. Every method that acts on the
 // cluster may fail with ErrClosed, and every one that waits with ErrTimeout.
@@ -27,9 +31,9 @@ var (
 	// ErrClosed is a cluster that has been closed.
 	ErrClosed = errors.New("minikafka: the cluster is closed")
 	// ErrInUse is a data directory that another cluster uses.
-	ErrInUse = errors.New("minikafka: the data directory is in use")
-	// ErrDataDir is a data directory that does not fit the options.
-	ErrDataDir = errors.New("minikafka: the data directory does not fit the options")
+	ErrInUse = datadir.ErrInUse
+	// ErrDataDir is a data directory that is damaged, cannot be written, or does not fit the options.
+	ErrDataDir = datadir.ErrRefused
 	// ErrInvariant is a broken promise of the cluster: a bug of minikafka, not of the
 	// test.
 	ErrInvariant = errors.New("minikafka: invariant broken, please report this")

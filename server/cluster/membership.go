@@ -26,17 +26,14 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 		return nil, fmt.Errorf("%w: duplicate broker id %d", ErrArgument, id)
 	}
 	brokers := c.Brokers()
-	last := brokers[len(brokers)-1]
-	config := c.layout.added
+	if len(brokers) >= maxBrokers {
+		return nil, fmt.Errorf("%w: a cluster has at most %d brokers", ErrArgument, maxBrokers)
+	}
+	config := c.layout.after(brokers[len(brokers)-1].config)
 	for _, n := range brokers {
 		config.ID = max(config.ID, n.ID()+1)
 	}
 	config.Rack = c.layout.brokers[len(brokers)%len(c.layout.brokers)].Rack
-	for _, l := range last.config.Listeners {
-		config.Listeners = append(config.Listeners, broker.Listener{
-			Name: l.Name, Protocol: l.Protocol, Listen: nextPort(l.Listen), Advertise: nextPort(l.Advertise),
-		})
-	}
 	if id >= 0 {
 		config.ID = id
 	}
@@ -54,6 +51,17 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 		return nil, err
 	}
 	return n, nil
+}
+
+// after returns the config of an added broker, with the ports after those of the last one.
+func (l *layout) after(last broker.Config) broker.Config {
+	config := l.added
+	for _, x := range last.Listeners {
+		config.Listeners = append(config.Listeners, broker.Listener{
+			Name: x.Name, Protocol: x.Protocol, Listen: nextPort(x.Listen), Advertise: nextPort(x.Advertise),
+		})
+	}
+	return config
 }
 
 // nextPort leaves "" and port 0 as they are.

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
@@ -57,7 +57,7 @@ type Node struct {
 
 func newBroker(c *Cluster, config broker.Config) *Node {
 	n := newNode(c, fabric.Broker(config.ID))
-	n.disk, n.listeners = newDisk(brokerFile(config.ID)), config.Listeners
+	n.disk, n.listeners = newDisk(datadir.BrokerFile(config.ID)), config.Listeners
 	config.Controllers, config.ClusterID, config.LogDir = c.layout.controller.Peers, c.id, c.logDir(config.ID)
 	config.Network, config.Fabric, config.Disk = c.network, c.fabric, n.disk.use
 	config.Holds, config.Witness, config.Faults, config.Batches = c.holds, c.witness, c.faults, c.batches.Note
@@ -173,7 +173,7 @@ func (n *Node) Resume() error {
 func (n *Node) Restart() error {
 	ctx, cancel := n.cluster.deadline()
 	defer cancel()
-	if err := n.exclusive(ctx, n.start); err != nil {
+	if err := n.exclusive(ctx, n.restart); err != nil {
 		return err
 	}
 	c := n.cluster
@@ -305,11 +305,9 @@ func (n *Node) start() error {
 	return nil
 }
 
-func brokerFile(id int32) string { return "broker-" + strconv.Itoa(int(id)) + ".db" }
-
 func (n *Node) startBroker() error {
 	c := n.cluster
-	path, err := c.file(brokerFile(n.ID()))
+	path, err := c.file(datadir.BrokerFile(n.ID()))
 	if err != nil {
 		return err
 	}
@@ -322,6 +320,7 @@ func (n *Node) startBroker() error {
 	}
 	config := n.config
 	config.Path, config.Listeners, config.DiskFailed = path, listeners, n.diskFailed(life)
+	config.Commits = c.commits(datadir.BrokerFile(n.ID()))
 	b, err := server.Start(config)
 	if err != nil {
 		return err
@@ -334,13 +333,14 @@ func (n *Node) startBroker() error {
 
 func (n *Node) startController() error {
 	c := n.cluster
-	path, err := c.file("controller-" + strconv.Itoa(int(n.ID())) + ".db")
+	path, err := c.file(datadir.ControllerFile(n.ID()))
 	if err != nil {
 		return err
 	}
 	config := c.layout.controller
 	config.ID, config.Path, config.Logger = n.ID(), path, c.logger.With("controller", n.ID())
 	config.Fabric, config.Rules, config.ClusterID = c.fabric, configs.Rules{}, c.id
+	config.Commits = c.commits(datadir.ControllerFile(n.ID()))
 	life, err := election.StartController(config)
 	if err != nil {
 		return err
@@ -381,7 +381,7 @@ func (n *Node) end(ctx context.Context, how State) error {
 		err = endController(controller, how)
 		n.cluster.fabric.Resume(n.name) // for the next life
 	} else {
-		err = endBroker(ctx, broker, how)
+		err = n.endBroker(ctx, broker, how)
 	}
 	n.mu.Lock()
 	n.broker, n.state = nil, how
@@ -400,11 +400,14 @@ func endController(c *election.Controller, how State) error {
 	return c.Crash()
 }
 
-func endBroker(ctx context.Context, b *server.Server, how State) error {
+func (n *Node) endBroker(ctx context.Context, b *server.Server, how State) error {
 	switch how {
 	case PoweredOff:
 		b.PowerOff()
 	case ShutDown:
+		if n.cluster.isClosed() {
+			return b.Close()
+		}
 		return b.Shutdown(ctx)
 	case Halted:
 		b.Halt()

@@ -45,6 +45,12 @@ type Options struct {
 	// DataDir keeps the nodes' files. Without it they are lost with the cluster: they are
 	// in memory on Linux, and in a temporary directory elsewhere.
 	DataDir string
+	// SafeCommits syncs each commit to DataDir, so that it survives a real power cut.
+	SafeCommits bool
+	// AcceptLoss opens DataDir even if missing files or older copies have lost records.
+	AcceptLoss bool
+	// OnDisk uses a temporary directory on Linux too, if there is no DataDir.
+	OnDisk bool
 	// Configs are static configs of all nodes, by Kafka's names. BrokerConfigs and
 	// ControllerConfigs override them for one broker and for the controllers.
 	Configs           map[string]string

@@ -18,6 +18,12 @@ import (
 // maxDefaultReplicas limits the default replication factor.
 const maxDefaultReplicas = 3
 
+// Each node reserves 1 GiB of address space, and the nodes' messages grow with the square of their number.
+const (
+	maxBrokers     = 500
+	maxControllers = 100
+)
+
 // layout is the result of the options.
 type layout struct {
 	brokers    []broker.Config           // what differs between brokers
@@ -25,6 +31,7 @@ type layout struct {
 	controller election.ControllerConfig // what all controllers have in common
 	topics     []Topic
 	authority  *security.Authority // nil unless the cluster makes its certificates
+	stored     *security.Authority // that of the data directory, or nil
 	tokens     *security.TokenIssuer
 	wait       time.Duration
 }
@@ -36,6 +43,10 @@ func plan(o Options) (*layout, error) {
 		l.wait = o.WaitTimeout
 	}
 	switch {
+	case max(o.Brokers, len(o.BrokerIDs)) > maxBrokers:
+		return nil, badOption("%d brokers: a cluster has at most %d", max(o.Brokers, len(o.BrokerIDs)), maxBrokers)
+	case o.Controllers > maxControllers:
+		return nil, badOption("%d controllers: a cluster has at most %d", o.Controllers, maxControllers)
 	case l.wait <= 0:
 		return nil, badOption("WaitTimeout of %v: it must be positive", l.wait)
 	case o.Timings.RetryISR <= 0:

@@ -197,11 +197,18 @@ func (n *Node) needReplica(topic string, partition int32) (*replication.Replica,
 	return nil, fmt.Errorf("%w: %s/%d on %v", ErrUnknownTopic, topic, partition, n)
 }
 
-// readAtOnce is how many bytes of batches are read at a time.
+// readAtOnce is how many bytes of records are read at a time.
 const readAtOnce = 1 << 20
 
+// maxDecoded is how large the records of a compressed batch may be. A few kilobytes can expand to
+// gigabytes. A decoded record takes recordBytes besides its contents.
+const (
+	maxDecoded  = 64 << 20
+	recordBytes = 64
+)
+
 // readSome reads a replica's records from an offset up to a limit, but not those of the
-// aborted transactions that are given. It stops after so many bytes of batches, and returns
+// aborted transactions that are given. It stops after so many bytes of records, and returns
 // the offset after them.
 func readSome(r *replication.Replica, from, limit int64, aborted []log.AbortedTxn, bytes int) (out []Record, next int64, err error) {
 	from = max(from, r.State().LogStartOffset)
@@ -211,7 +218,14 @@ func readSome(r *replication.Replica, from, limit int64, aborted []log.AbortedTx
 			return err
 		}
 		out, next = append(out, records...), b.BaseOffset+int64(b.LastOffset)+1
-		if bytes -= len(b.Raw); bytes <= 0 {
+		size := 0
+		for _, r := range records {
+			size += recordBytes + len(r.Key) + len(r.Value)
+			for _, h := range r.Headers {
+				size += recordBytes + len(h.Key) + len(h.Value)
+			}
+		}
+		if bytes -= size; bytes <= 0 {
 			return errEnough
 		}
 		return nil
@@ -269,9 +283,15 @@ func Encode(records []Record) ([]byte, error) {
 // Decode returns the records of a batch from an offset on. Those below the log start may share a
 // batch with it, and are gone for a consumer.
 func Decode(b *log.Batch, partition int32, from int64) ([]Record, error) {
-	records, err := log.Records(*b, 0)
+	switch {
+	case !b.ValidCRC():
+		return nil, fmt.Errorf("%w: the batch at offset %d has a wrong checksum", log.ErrCorruptMessage, b.BaseOffset)
+	case b.Codec() != log.CodecNone && b.NumRecords > maxDecoded/recordBytes:
+		return nil, fmt.Errorf("the batch at offset %d exceeds the limit of %d records: read it with a Kafka client", b.BaseOffset, maxDecoded/recordBytes)
+	}
+	records, err := log.Records(*b, maxDecoded)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the batch at offset %d: %w: read it with a Kafka client", b.BaseOffset, err)
 	}
 	var out []Record
 	for _, r := range records {

@@ -42,8 +42,10 @@ func (l *layout) planSecurity(o Options) (map[string]string, error) {
 	if !secure || slices.ContainsFunc(slices.Collect(maps.Keys(o.Configs)), own) {
 		return configs, nil
 	}
-	if l.authority, err = security.NewAuthority(); err != nil {
-		return nil, fmt.Errorf("minikafka: %w", err)
+	if l.authority = l.stored; l.authority == nil {
+		if l.authority, err = security.NewAuthority(); err != nil {
+			return nil, fmt.Errorf("minikafka: %w", err)
+		}
 	}
 	certificates, err := l.authority.Configs(slices.Sorted(maps.Keys(hosts))...)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"sync"
 	"time"
 
@@ -30,8 +29,8 @@ type Cluster struct {
 	// processes is nil if the nodes run elsewhere, and controllers are the ids of its controllers.
 	processes   *processes.Cluster
 	controllers []int32
-	// temporary is set if dir is removed with the cluster.
-	temporary bool
+	// removeDir is set if dir is removed with the cluster.
+	removeDir func() error
 
 	linking sync.Mutex // held while a link is changed
 	mu      sync.Mutex // guards the following
@@ -108,8 +107,8 @@ func (c *Cluster) Close() error {
 		if c.processes != nil {
 			c.err = c.processes.Close()
 		}
-		if c.temporary {
-			c.err = errors.Join(c.err, os.RemoveAll(c.dir))
+		if c.removeDir != nil {
+			c.err = errors.Join(c.err, c.removeDir())
 		}
 		close(c.closed)
 	})

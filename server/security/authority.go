@@ -14,10 +14,12 @@ import (
 	"time"
 )
 
-// Certificates are valid for ten years, and from a day ago, as clocks may differ.
+// Certificates are valid from a day ago, as clocks may differ. Apple's systems refuse a server's
+// certificate that is valid for more than 825 days.
 const (
-	validBefore = 24 * time.Hour
-	validAfter  = 10 * 365 * 24 * time.Hour
+	validBefore    = 24 * time.Hour
+	validAfter     = 820 * 24 * time.Hour
+	authorityValid = 10 * 365 * 24 * time.Hour
 )
 
 // Authority signs the certificates of one cluster and its clients.
@@ -34,6 +36,7 @@ func NewAuthority() (*Authority, error) {
 	a := &Authority{}
 	template := a.template("minikafka authority") // unlike any other name: OpenSSL compares them
 	template.IsCA, template.BasicConstraintsValid, template.KeyUsage = true, true, x509.KeyUsageCertSign
+	template.NotAfter = template.NotBefore.Add(authorityValid)
 	der, key, err := a.sign(template)
 	if err != nil {
 		return nil, err
@@ -41,6 +44,21 @@ func NewAuthority() (*Authority, error) {
 	a.key = key
 	a.certificate, err = x509.ParseCertificate(der)
 	return a, err
+}
+
+// KeepAuthority returns an authority, and its certificate and key as text to store. Given that
+// text, it returns the same authority until it expires.
+func KeepAuthority(stored string) (*Authority, string, error) {
+	pair, _ := tls.X509KeyPair([]byte(stored), []byte(stored))
+	if key, ok := pair.PrivateKey.(*ecdsa.PrivateKey); ok && time.Now().Before(pair.Leaf.NotAfter) {
+		return &Authority{pair.Leaf, key}, stored, nil
+	}
+	a, err := NewAuthority()
+	if err != nil {
+		return nil, "", err
+	}
+	secret, err := x509.MarshalPKCS8PrivateKey(a.key)
+	return a, a.PEM() + encode("PRIVATE KEY", secret), err
 }
 
 // Issue makes a certificate for a server, with its hosts, or for a client.

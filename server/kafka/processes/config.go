@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/properties"
 )
 
 // write puts the node's server.properties and the configuration of its log into its directory.
@@ -49,12 +51,12 @@ func (n *node) write(c *Cluster) error {
 	maps.Copy(props, c.config.NodeProperties[n.id])
 	var b strings.Builder
 	for _, k := range slices.Sorted(maps.Keys(props)) {
-		fmt.Fprintf(&b, "%s=%s\n", k, strings.ReplaceAll(props[k], "\n", "\\n"))
+		fmt.Fprintf(&b, "%s=%s\n", k, properties.Escape(props[k]))
 	}
 	if err := os.MkdirAll(n.dir, 0o755); err != nil {
 		return fmt.Errorf("processes: node %d: %w", n.id, err)
 	}
-	if err := os.WriteFile(n.file("server.properties"), []byte(b.String()), 0o644); err != nil {
+	if err := os.WriteFile(n.file("server.properties"), []byte(b.String()), 0o600); err != nil {
 		return fmt.Errorf("processes: node %d: %w", n.id, err)
 	}
 	return os.WriteFile(n.file("log4j2.properties"), []byte(logging), 0o644)

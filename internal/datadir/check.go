@@ -1,0 +1,188 @@
+package datadir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/configs"
+)
+
+// Repairs for users who have no good copy of a file.
+const (
+	acceptLoss = "start once with --accept-loss (AcceptLoss in Go)"
+	removeFile = "or remove it: the next start copies it from the other nodes"
+	restoreAll = "or restore the whole directory from a backup, or delete the directory to start with an empty cluster"
+)
+
+// refuse adds the repairs to an error that names a file.
+func refuse(err error, repair string) error {
+	switch {
+	case errors.Is(err, log.ErrInUse):
+		return fmt.Errorf("%w: %w", ErrInUse, err)
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%w: %w: run minikafka as the file's owner", ErrRefused, err)
+	case errors.Is(err, log.ErrFormat):
+		repair += "; but if a newer minikafka has written the file, use that version"
+	}
+	return fmt.Errorf("%w: %w. Nothing was changed. Put the good file back, %s", ErrRefused, err, repair)
+}
+
+func (d *Dir) damaged(name, format string, args ...any) error {
+	return fmt.Errorf("%s %s", d.path(name), fmt.Sprintf(format, args...))
+}
+
+// nodes returns the ids of the brokers or controllers that have a file.
+func (d *Dir) nodes(file func(int32) string) (ids []int32) {
+	entries, _ := os.ReadDir(d.options.Path) // the other checks report why this fails
+	for _, e := range entries {
+		var id int32
+		_, rest, _ := strings.Cut(e.Name(), "-")
+		if _, _ = fmt.Sscanf(rest, "%d", &id); e.Name() == file(id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// checkOrigin refuses a file of another cluster, and an older copy.
+func (d *Dir) checkOrigin(name, clusterID string, commit uint64) error {
+	if clusterID != "" && d.ClusterID != "" && clusterID != d.ClusterID {
+		return d.damaged(name, "belongs to cluster %q, but %s to cluster %q", clusterID, identityFile, d.ClusterID)
+	}
+	if last := d.commits.get(name); commit < last && !d.options.AcceptLoss {
+		return d.damaged(name, "is an older copy: it lacks the last %d commits", last-commit)
+	}
+	return nil
+}
+
+// controller checks a controller's file by itself. It returns nil if the file is missing.
+func (d *Dir) controller(id int32) (*election.Contents, error) {
+	c, err := election.Inspect(d.path(ControllerFile(id)), configs.Rules{})
+	if err == nil && c != nil {
+		err = d.checkOrigin(ControllerFile(id), c.Image.ClusterID, c.Commit)
+	}
+	switch {
+	case err == nil:
+		return c, nil
+	case len(d.Controllers) > 1:
+		return nil, refuse(err, removeFile)
+	}
+	return nil, refuse(err, restoreAll)
+}
+
+// broker checks a broker's file by itself. It returns nil if the file is missing.
+func (d *Dir) broker(id int32) (*log.Contents, error) {
+	name := BrokerFile(id)
+	c, err := log.Inspect(d.path(name))
+	if err == nil && c != nil {
+		err = d.checkOrigin(name, c.Values["cluster.id"], c.Commit)
+		if owner := c.Values["broker.id"]; owner != "" && owner != fmt.Sprint(id) {
+			err = d.damaged(name, "belongs to broker %q", owner)
+		}
+	}
+	if err != nil {
+		return nil, refuse(err, removeFile+"; if they lack some of its records, "+acceptLoss)
+	}
+	return c, nil
+}
+
+// checkControllers finds the newest metadata. Half of the files are enough: a majority has each
+// committed entry.
+func (d *Dir) checkControllers() error {
+	var last log.Progress
+	for id := range int32(d.options.Controllers) {
+		switch c, err := d.controller(id); {
+		case err != nil:
+			return err
+		case c == nil:
+			d.lostControllers = append(d.lostControllers, ControllerFile(id))
+		case c.Last.Compare(last) > 0:
+			last, d.newest, d.Image, d.removals = c.Last, ControllerFile(id), c.Image, c.Removals
+		}
+	}
+	used := len(d.Brokers)+len(d.nodes(BrokerFile)) > 0 // brokers start after the controllers
+	if used && 2*len(d.lostControllers) > d.options.Controllers {
+		return refuse(d.damaged(strings.Join(d.lostControllers, ", "), "is missing or empty"), restoreAll)
+	}
+	d.ClusterID = cmp.Or(d.ClusterID, d.Image.ClusterID)
+	return nil
+}
+
+// Members returns the brokers of the stored cluster: those that are registered or have replicas.
+func (d *Dir) Members() []int32 {
+	ids := slices.Collect(maps.Keys(d.Image.Brokers))
+	for _, t := range d.Image.Topics {
+		for _, p := range t.Partitions {
+			ids = append(ids, p.Replicas...)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+func (d *Dir) checkBrokers() (err error) {
+	ids := slices.Sorted(slices.Values(append(d.Members(), d.nodes(BrokerFile)...)))
+	for _, id := range slices.Compact(ids) {
+		if d.brokers[id], err = d.broker(id); err != nil {
+			return err
+		}
+		if c := d.brokers[id]; c != nil && !d.explains(id, c) {
+			return refuse(d.damaged(d.newest, "is damaged or an older copy: it does not fit the logs in %s", BrokerFile(id)), restoreAll)
+		}
+	}
+	return d.checkCopies(d.Image, d.Lost, func(p *election.Partition) []int32 { return slices.Concat(p.ISR, p.ELR) })
+}
+
+// explains reports whether the metadata can have led to a broker's logs. The broker would delete
+// those that are not assigned to it.
+func (d *Dir) explains(broker int32, c *log.Contents) bool {
+	for id, progress := range c.Logs {
+		p := d.Image.Partition(id)
+		assigned := p != nil && slices.Contains(p.Replicas, broker)
+		if (!assigned && !d.removals) || (assigned && progress.Term > uint64(p.LeaderEpoch)+1) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkCopies refuses a lost replica unless it can be copied from one of its partition's sources.
+func (d *Dir) checkCopies(m *election.Image, lost func(broker int32) bool, sources func(*election.Partition) []int32) error {
+	for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
+		for i, p := range m.Topics[name].Partitions {
+			at := slices.IndexFunc(p.Replicas, lost)
+			if at >= 0 && !d.options.AcceptLoss && !slices.ContainsFunc(sources(p), func(id int32) bool { return id >= 0 && !lost(id) }) {
+				err := d.damaged(BrokerFile(p.Replicas[at]), "is missing or empty, and no other broker is known to have all records of %s/%d", name, i)
+				return refuse(err, "or "+acceptLoss+", which keeps what the other brokers have")
+			}
+		}
+	}
+	return nil
+}
+
+// CheckBroker checks the file of a broker that restarts in a running cluster with the metadata m.
+func (d *Dir) CheckBroker(id int32, m *election.Image) error {
+	if c, err := d.broker(id); c != nil || err != nil {
+		return err
+	}
+	if m == nil {
+		return refuse(d.damaged(BrokerFile(id), "is missing or empty"), "or restart the whole cluster")
+	}
+	return d.checkCopies(m, func(b int32) bool { return b == id }, func(p *election.Partition) []int32 { return []int32{p.Leader} })
+}
+
+// CheckController checks the file of a controller that restarts in a running cluster.
+func (d *Dir) CheckController(id int32) error {
+	if c, err := d.controller(id); c != nil || err != nil {
+		return err
+	}
+	return refuse(d.damaged(ControllerFile(id), "is missing or empty"), "or restart the whole cluster if it has other controllers")
+}

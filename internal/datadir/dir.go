@@ -1,0 +1,144 @@
+// Package datadir keeps the directory of a cluster. It checks all files before any is written,
+// and remembers what the nodes' files do not. docs/DATA.md describes the directory.
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/log"
+)
+
+// The package cluster exports these errors.
+var (
+	ErrInUse   = errors.New("minikafka: the data directory is in use")
+	ErrRefused = errors.New("minikafka: cannot use the data directory")
+)
+
+// lockWait is how long a process that was just killed may take to release the directory.
+const lockWait = 100 * time.Millisecond
+
+// Options are those of the cluster that concern its directory.
+type Options struct {
+	Path                    string
+	Controllers             int
+	SafeCommits, AcceptLoss bool
+}
+
+// Dir is a data directory, which is locked until it is closed.
+type Dir struct {
+	Identity
+	// Image is the stored metadata. In a new directory it is empty.
+	Image *election.Image
+
+	options Options
+	unlock  func()
+	commits *commits
+	// What Open has found.
+	brokers         map[int32]*log.Contents // nil: the file is missing
+	lostControllers []string
+	newest          string // the controller's file with the longest log
+	removals        bool   // see election.Contents
+}
+
+// BrokerFile returns the name of a broker's file.
+func BrokerFile(id int32) string { return fmt.Sprintf("broker-%d.db", id) }
+
+// ControllerFile returns the name of a controller's file.
+func ControllerFile(id int32) string { return fmt.Sprintf("controller-%d.db", id) }
+
+// Open locks and checks a directory. It creates a missing one, but writes nothing into it.
+func Open(o Options) (*Dir, error) {
+	if err := os.MkdirAll(o.Path, 0o755); err != nil {
+		return nil, fmt.Errorf("minikafka: %w", err)
+	}
+	unlock, err := lock(o.Path)
+	if errors.Is(err, ErrInUse) {
+		<-time.After(lockWait)
+		unlock, err = lock(o.Path)
+	}
+	if errors.Is(err, ErrInUse) { // after other errors the files' own locks must do
+		return nil, fmt.Errorf("%w: %s: %w", err, o.Path, log.ErrInUse)
+	}
+	d := &Dir{Image: &election.Image{}, options: o, unlock: unlock, brokers: map[int32]*log.Contents{}}
+	d.commits = readCommits(d.path(commitsFile))
+	for _, check := range []func() error{d.checkIdentity, d.checkControllers, d.checkBrokers} {
+		if err := check(); err != nil {
+			d.Close()
+			return nil, err
+		}
+	}
+	return d, nil
+}
+
+// Prepare writes what the nodes need to start.
+func (d *Dir) Prepare() error {
+	_ = os.Remove(d.path(temporaryFile)) // the user keeps the directory of a killed cluster
+	if err := d.Save(); err != nil {
+		return err
+	}
+	for _, name := range d.lostControllers {
+		if d.newest == "" {
+			_ = os.Remove(d.path(name)) // it is missing, or has no entries
+			continue
+		}
+		data, err := os.ReadFile(d.path(d.newest))
+		if err == nil {
+			err = d.write(name, data)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return d.commits.open(d.path(commitsFile))
+}
+
+// Lost reports whether a broker of the stored cluster had no file when the directory was opened.
+func (d *Dir) Lost(broker int32) bool {
+	c, known := d.brokers[broker]
+	return known && c == nil
+}
+
+// Progress returns how far a replica had come when the directory was opened.
+func (d *Dir) Progress(broker int32, id log.PartitionID) log.Progress {
+	if c := d.brokers[broker]; c != nil {
+		return c.Logs[id]
+	}
+	return log.Progress{}
+}
+
+// Close releases the directory. No node may use it any more.
+func (d *Dir) Close() {
+	_ = d.commits.file.Close() // it may not be open
+	d.unlock()
+}
+
+func (d *Dir) path(name string) string { return filepath.Join(d.options.Path, name) }
+
+// write replaces a file atomically and durably. Only its owner can read it.
+func (d *Dir) write(name string, data []byte) error {
+	f, err := os.OpenFile(d.path(name+".new"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	_, err = f.Write(data)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	defer d.sync()
+	return os.Rename(f.Name(), d.path(name))
+}
+
+// sync makes the names of the directory and its files durable, where the system can do so.
+func (d *Dir) sync() {
+	for _, name := range []string{".", ".."} {
+		if f, err := os.Open(d.path(name)); err == nil {
+			_, _ = f.Sync(), f.Close()
+		}
+	}
+}

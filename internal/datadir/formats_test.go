@@ -1,0 +1,99 @@
+package datadir_test
+
+import (
+	"archive/zip"
+	"bufio"
+	"bytes"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// The command of commit 7181557 wrote format 2, and that of ae25f0b format 3. To add a format:
+//
+//	go test -run TestFormats/4 -write-with /path/to/minikafka
+var writeWith = flag.String("write-with", "", "the command with which TestFormats writes its directory first")
+
+// TestFormats opens a directory of each format.
+func TestFormats(t *testing.T) {
+	t.Parallel()
+	for format := 2; format <= 4; format++ {
+		t.Run(fmt.Sprint(format), func(t *testing.T) {
+			path, o := fmt.Sprintf("testdata/format-%d.zip", format), options(t.TempDir())
+			var login []kgo.Opt
+			if format > 2 {
+				// Only the directory knows alice.
+				o.Users, login = map[string]string{"other": "secret"}, []kgo.Opt{kgo.SASL(scram.Auth{User: "alice", Pass: "secret"}.AsSha256Mechanism())}
+				o.Configs["authorizer.class.name"], o.Configs["super.users"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "User:alice"
+			}
+			if *writeWith != "" {
+				writeFormat(t, path, o, login)
+			}
+			archive, err := zip.OpenReader(path)
+			must(t, err)
+			must(t, os.CopyFS(o.DataDir, archive), archive.Close())
+			old := read(t, o.DataDir)
+			check := func() {
+				c := start(t, o)
+				whole(t, c, login...)
+				if login != nil {
+					ctx, cl := client(t, c.Addrs(), login...)
+					if acls, err := kadm.NewClient(cl).DescribeACLs(ctx, bobReads()); err != nil || len(acls[0].Described) != 1 {
+						t.Errorf("the ACLs are %v, %v", acls, err)
+					}
+				}
+				must(t, c.Close())
+			}
+			check()
+			check() // in the new format
+
+			// A kill halfway leaves some files in each format.
+			old.without("cluster.json", "controller-0.db", "broker-0.db").with("commits", "").write(t, o.DataDir)
+			check()
+
+			o.DataDir = old.with("broker-1.db", strings.ReplaceAll(old["broker-1.db"], "amount=2", "amount=9")).write(t, t.TempDir())
+			refused(t, o, "broker-1.db", "wrong checksum")
+		})
+	}
+}
+
+func bobReads() *kadm.ACLBuilder {
+	return kadm.NewACLs().Allow("User:bob").AllowHosts("*").Topics("orders").Operations(kadm.OpRead).ResourcePatternType(kadm.ACLPatternLiteral)
+}
+
+func writeFormat(t *testing.T, path string, o cluster.Options, login []kgo.Opt) {
+	dir := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), *writeWith, "serve", "--brokers", "3", "--listen", "127.0.0.1:0", "--data-dir", dir, "--control", dir+"/s")
+	for name, value := range o.Configs {
+		cmd.Args = append(cmd.Args, "--set", name+"="+value)
+	}
+	if login != nil {
+		cmd.Args = append(cmd.Args, "--user", "alice:secret")
+	}
+	cmd.Stderr = os.Stderr
+	out, err := cmd.StdoutPipe()
+	must(t, err, cmd.Start())
+	line, err := bufio.NewReader(out).ReadString('\n')
+	must(t, err)
+	addrs := strings.Split(strings.TrimSpace(line), ",")
+	fill(t, addrs, login...)
+	if login != nil {
+		ctx, cl := client(t, addrs, login...)
+		_, err := kadm.NewClient(cl).CreateACLs(ctx, bobReads())
+		must(t, err)
+	}
+	must(t, cmd.Process.Signal(os.Interrupt), cmd.Wait())
+	var packed bytes.Buffer
+	w := zip.NewWriter(&packed)
+	must(t, w.AddFS(os.DirFS(read(t, dir).write(t, t.TempDir()))), w.Close())
+	must(t, os.WriteFile(path, packed.Bytes(), 0o644))
+}

@@ -1,0 +1,87 @@
+package datadir
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+const (
+	// identityFile marks a directory as a cluster's, as Kafka's meta.properties does.
+	identityFile = "cluster.json"
+	// identityVersion is the format of that file. Version 1 ends after the controllers.
+	identityVersion = 2
+)
+
+// Identity is the content of cluster.json.
+type Identity struct {
+	Version     int     `json:"version"`
+	ClusterID   string  `json:"cluster.id"`
+	Controllers []int32 `json:"controllers"`
+	// Brokers are those in the options of the last start. Some may have been added or removed since.
+	Brokers []int32 `json:"brokers"`
+	// Authority is the certificate and the key of the TLS authority.
+	Authority string `json:"authority"`
+	Checksum  uint32 `json:"checksum"`
+}
+
+func (i Identity) encode() []byte {
+	text, _ := json.MarshalIndent(i, "", "  ") // never fails
+	return append(text, '\n')
+}
+
+func (i Identity) sum() uint32 {
+	i.Checksum = 0
+	return crc32.ChecksumIEEE(i.encode())
+}
+
+// ReadIdentity reads the cluster.json of a directory.
+func ReadIdentity(dir string) (i Identity, err error) {
+	path := filepath.Join(dir, identityFile)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return i, err
+	}
+	switch err := json.Unmarshal(text, &i); {
+	case i.Version > identityVersion:
+		return Identity{}, fmt.Errorf("%s: %w: format %d, this version reads up to %d", path, log.ErrFormat, i.Version, identityVersion)
+	case err != nil, i.ClusterID == "", i.Version != 1 && i.Checksum != i.sum():
+		return Identity{}, fmt.Errorf("%s: %w", path, log.ErrCorruptFile)
+	}
+	return i, nil
+}
+
+func (d *Dir) checkIdentity() (err error) {
+	const repair = "or remove it and " + acceptLoss + ", which makes a new TLS authority"
+	d.Identity, err = ReadIdentity(d.options.Path)
+	if errors.Is(err, os.ErrNotExist) {
+		if d.Controllers = d.nodes(ControllerFile); len(d.Controllers) == 0 {
+			return nil // a new directory, unless it has files of brokers
+		}
+		if !d.options.AcceptLoss {
+			return refuse(d.damaged(identityFile, "is missing"), repair)
+		}
+	} else if err != nil {
+		return refuse(err, repair)
+	}
+	if n := len(d.Controllers); n != d.options.Controllers {
+		return fmt.Errorf("%w: %s describes a cluster with %d controllers, not %d", ErrRefused, d.path(identityFile), n, d.options.Controllers)
+	}
+	return nil
+}
+
+// Save writes the identity if it has changed.
+func (d *Dir) Save() error {
+	d.Version = identityVersion
+	d.Checksum = d.sum()
+	if old, _ := os.ReadFile(d.path(identityFile)); bytes.Equal(old, d.encode()) {
+		return nil
+	}
+	return d.write(identityFile, d.encode())
+}

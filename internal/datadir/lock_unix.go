@@ -1,0 +1,27 @@
+//go:build unix
+
+package datadir
+
+import (
+	"errors"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// lock locks a directory until unlock is called or the process ends. unlock is never nil.
+func lock(dir string) (unlock func(), err error) {
+	f, err := os.Open(dir)
+	if err == nil {
+		err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	}
+	if errors.Is(err, unix.EWOULDBLOCK) {
+		err = ErrInUse
+	}
+	if err != nil {
+		_ = f.Close()
+		return func() {}, err
+	}
+	// Close alone leaves the lock to a child process that is being started.
+	return func() { _, _ = unix.Flock(int(f.Fd()), unix.LOCK_UN), f.Close() }, nil
+}

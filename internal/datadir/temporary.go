@@ -1,0 +1,53 @@
+package datadir
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+const (
+	temporaryPrefix = "minikafka-"
+	// temporaryFile marks a temporary directory. It holds the directory's name, so that a copy
+	// is not temporary.
+	temporaryFile = "temporary"
+)
+
+// Temporary makes a directory that is locked until it is removed. It also removes those whose
+// processes were killed.
+func Temporary() (dir string, remove func() error, err error) {
+	removeAbandoned()
+	if dir, err = os.MkdirTemp("", temporaryPrefix); err != nil {
+		return "", nil, err
+	}
+	unlock, unlocked := lock(dir)
+	remove = func() error {
+		unlock()
+		return os.RemoveAll(dir)
+	}
+	if unlocked == nil {
+		if err := os.WriteFile(filepath.Join(dir, temporaryFile), []byte(filepath.Base(dir)), 0o600); err != nil {
+			return "", nil, errors.Join(err, remove())
+		}
+	}
+	return dir, remove, nil
+}
+
+// removeAbandoned ignores errors: a later start tries again.
+func removeAbandoned() {
+	entries, _ := os.ReadDir(os.TempDir())
+	for _, e := range entries {
+		if !e.IsDir() || !strings.HasPrefix(e.Name(), temporaryPrefix) {
+			continue
+		}
+		dir := filepath.Join(os.TempDir(), e.Name())
+		if name, _ := os.ReadFile(filepath.Join(dir, temporaryFile)); string(name) != e.Name() {
+			continue
+		}
+		if unlock, err := lock(dir); err == nil {
+			unlock()
+			_ = os.RemoveAll(dir)
+		}
+	}
+}

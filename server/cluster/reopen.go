@@ -1,0 +1,102 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minikafka/minikafka/server/broker"
+)
+
+// This file is about a cluster that starts over the directory of an earlier one.
+
+// catchUp is how long the start waits for replicas to be in sync again.
+const catchUp = 2 * time.Second
+
+func (l *layout) ids() (ids []int32) {
+	for _, b := range l.brokers {
+		ids = append(ids, b.ID)
+	}
+	return ids
+}
+
+// members returns the brokers to start. With the options of the last start, these are the stored
+// ones: also those that were added since, and not those that were removed. Other options must name
+// all stored brokers.
+func (c *Cluster) members() ([]broker.Config, error) {
+	all, asked, stored := slices.Clone(c.layout.brokers), c.layout.ids(), c.data.Members()
+	same := sameSet(asked, c.data.Brokers) && len(stored) > 0
+	for _, id := range stored {
+		if slices.Contains(asked, id) {
+			continue
+		}
+		if !same {
+			return nil, fmt.Errorf("%w: %s holds the brokers %v, not %v: set the option BrokerIDs to %s, and remove brokers while the cluster runs",
+				ErrDataDir, c.dir, stored, asked, strings.ReplaceAll(strings.Trim(fmt.Sprint(stored), "[]"), " ", ","))
+		}
+		added := c.layout.after(all[len(all)-1])
+		added.ID = id
+		all = append(all, added)
+	}
+	if same {
+		all = slices.DeleteFunc(all, func(b broker.Config) bool { return !slices.Contains(stored, b.ID) })
+	} else if len(stored) > 0 && len(asked) > len(stored) {
+		c.advice.Warn("the data directory has fewer brokers: the others are added", "stored", stored, "asked", asked)
+	}
+	for i, b := range all {
+		if old := c.data.Image.Brokers[b.ID]; old != nil {
+			all[i].Rack = cmp.Or(b.Rack, old.Rack)
+		}
+	}
+	return all, nil
+}
+
+// compareTopics warns of topics in the options that are stored otherwise. That is no error:
+// a client may have changed them.
+func (c *Cluster) compareTopics() {
+	for _, t := range c.layout.topics {
+		stored := c.data.Image.Topics[t.Name]
+		if stored == nil {
+			continue
+		}
+		partitions, replicas := len(stored.Partitions), len(stored.Partitions[0].Replicas)
+		if asked := cmp.Or(t.ReplicationFactor, len(t.Replicas[0]), replicas); t.Partitions != partitions || asked != replicas {
+			c.advice.Warn(fmt.Sprintf("topic %s keeps the %d partitions with %d replicas that it has in the data directory, not %d with %d",
+				t.Name, partitions, replicas, t.Partitions, asked))
+		}
+	}
+}
+
+// reopen starts the brokers of a stored cluster. Those without a file start last, so that not even
+// an unclean election lets them lead.
+func (c *Cluster) reopen(ctx context.Context) error {
+	c.compareTopics()
+	err := c.wait(ctx, "an active controller", func() bool {
+		n := c.active()
+		return n != nil && n.controlling().Reopen(ctx, c.data.Progress) == nil
+	})
+	if err != nil {
+		return err
+	}
+	var whole, lost []*Node
+	for _, n := range c.Brokers() {
+		if c.data.Lost(n.ID()) {
+			c.advice.Warn("the broker's file is missing or empty: it copies from the others", "broker", n.ID())
+			lost = append(lost, n)
+		} else {
+			whole = append(whole, n)
+		}
+	}
+	for _, brokers := range [][]*Node{whole, lost} {
+		if err := c.startBrokers(ctx, brokers); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUp)
+	defer cancel()
+	_ = c.WaitHealthyContext(ctx) // large logs are copied while clients work
+	return nil
+}
