@@ -134,7 +134,7 @@ func TestExitCodes(t *testing.T) {
 		{"status", empty, exitFailed, "no cluster is running"},
 		{"status --control /nonexistent/socket", env, exitFailed, "/nonexistent/socket"},
 		{"serve --timings slow", lonely, exitUsage, "slow"},
-		{"serve --topic orders", lonely, exitUsage, "orders"},
+		{"serve --topic orders:x", lonely, exitUsage, "orders"},
 		{"serve --brokers many", lonely, exitUsage, `--brokers "many": this is not a number`},
 		{"serve --brokers 99999999999999999999", lonely, exitUsage, "too large"},
 		{"serve --brokers 3 --broker-ids 1,2", lonely, exitUsage, "leave one of them out"},
@@ -221,13 +221,16 @@ func TestControlInDataDirectory(t *testing.T) {
 		t.Errorf("a second cluster in the same directory: %v", err)
 	}
 	long := filepath.Join(dir, strings.Repeat("x", 200))
-	elsewhere, err := control.Listen(env, "", long)
-	if err != nil {
-		t.Fatalf("a long data directory: %v", err)
+	deep, _ := running(t, env, "", long)
+	if code, _, stderr := command(t, env, "status", "--control", filepath.Join(long, "control.sock")); code != 0 {
+		t.Errorf("a deep data directory: %s", stderr)
 	}
-	elsewhere.Close()
-	if _, err := control.Listen(env, filepath.Join(long, "c.sock"), ""); err == nil {
-		t.Error("a socket path that is too long was taken")
+	deep.Close()
+	if left, _ := os.ReadDir(long); len(left) > 0 {
+		t.Errorf("Close leaves %v", left)
+	}
+	if _, err := control.Listen(env, long+".sock", ""); err == nil {
+		t.Error("a socket with too long a name was taken")
 	}
 }
 

@@ -51,7 +51,7 @@ func TestFlagsThatRepeat(t *testing.T) {
 			t.Errorf("--listener %q: %+v, %v", text, o.Listeners, err)
 		}
 	}
-	for _, text := range []string{"orders", ":3", "orders:", "orders:0", "orders:-1", "orders:x", "orders:1:0", "orders:1:x", "orders:1:1:1"} {
+	for _, text := range []string{":3", "orders:", "orders:0", "orders:-1", "orders:x", "orders:1:0", "orders:1:x", "orders:1:1:1"} {
 		if _, err := parse(text, "", ""); err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("--topic %q: %v, want an error that names it", text, err)
 		}

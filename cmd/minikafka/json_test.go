@@ -23,15 +23,16 @@ var update = flag.Bool("update", false, "write the examples of --json into docs/
 
 // jsonCommands are the examples, in an order in which they work.
 var jsonCommands = []string{
-	"topics create payments:2", "topics", "topics delete payments",
+	"topics create payments:2", "topics", "topics list", "topics describe payments", "events", "topics delete payments",
 	"produce orders book --key 7", "records orders",
 	"wait healthy", "wait leader orders/0", "wait isr orders/0",
 	"fault add --api Metadata --effect observe", "fault wait 1", "fault list", "fault remove 1",
-	"groups readers", "transactions copy", "stats", "stats reset",
-	"pause 2", "resume 2", "disk 2 slow-writes=1ms", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "status", "heal", "split 2", "heal", "disk 2",
+	"wait coordinator group:readers", "groups readers", "transactions copy", "stats", "stats reset",
+	"pause 2", "resume 2", "disk 2 slow-writes=1ms", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "status", "heal", "split 2", "isolate 2", "heal", "disk 2",
 	// A loss for the audit.
 	"wait healthy", "hold orders/0", "produce orders pen --acks 1", "crash orders/0", "release orders/0", "audit",
-	"restart orders/0", "wait isr orders/0", "elect orders/0",
+	"restart orders/0", "wait isr orders/0", "elect orders/0", "move orders/0 1", "disconnect 1",
+	"accident leader-moves orders/0", "accident list", "accident end 1", "accident wait 1", "accident check",
 	"shutdown 2", "power-off 1", "restart 1 2", "chaos 10s 7", "chaos 0", "add", "remove 0",
 }
 
@@ -62,7 +63,7 @@ func TestJSON(t *testing.T) {
 		}
 	}
 	for name, v := range control.Verbs {
-		if v.Runs() && !seen[name] {
+		if v.Runs() && !seen[name] && v.Kind != control.Accident { // all accidents print the same
 			t.Errorf("there is no example of %s", name)
 		}
 	}

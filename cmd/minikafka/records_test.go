@@ -27,7 +27,7 @@ func TestRecordsFromAShell(t *testing.T) {
 		{[]string{"wait", "isr", "orders/0", "9"}, exitUsage, "the brokers are 0, 1"},
 		{[]string{"wait", "isr", "orders/0", "x"}, exitUsage, `"x" is not a broker id`},
 		{[]string{"wait", "healthy", "--timeout", "soon"}, exitUsage, "soon"},
-		{[]string{"wait"}, exitUsage, "choose healthy, isr, leader"},
+		{[]string{"wait"}, exitUsage, "choose coordinator, healthy, isr, leader"},
 
 		{[]string{"produce", "orders", "a book", "<b>", "--acks", "1"}, 0, "2 records written to orders/0, offsets 0 to 1\n"},
 		{[]string{"produce", "orders/0", "\x00\xff"}, 0, "one record written to orders/0, offset 2\n"},
@@ -45,12 +45,12 @@ func TestRecordsFromAShell(t *testing.T) {
 		{[]string{"produce", "nope", "x"}, exitUsage, "nope/0: see minikafka topics"},
 		{[]string{"produce", "orders/x", "x"}, exitUsage, "write TOPIC/PARTITION"},
 		{[]string{"records", "orders/1", "--follow"}, exitUsage, "orders/1: see minikafka topics"},
-		{[]string{"topics", "create", "t:1", "t"}, exitUsage, "write name:partitions"},
+		{[]string{"topics", "create", "t:1", "t:x"}, exitUsage, "write name:partitions"},
 		{[]string{"topics", "create", "t:1", "--set", "x"}, exitUsage, "write key=value"},
 		{[]string{"topics", "create", "orders:1"}, exitFailed, "already exists"},
 		{[]string{"topics", "delete", "placed", "nope"}, exitUsage, `unknown topic "nope": see minikafka topics`},
 		{[]string{"topics", "delete", "placed", "keyed"}, 0, "deleted placed, keyed\n"},
-		{[]string{"topics", "list"}, exitUsage, "list"},
+		{[]string{"topics", "list"}, 0, "orders\n"},
 		{[]string{"topics"}, 0, "orders\n"},
 	} {
 		code, stdout, stderr := command(t, env, step.args...)

@@ -18,6 +18,7 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/minikafka/minikafka/internal/control/accident"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -32,7 +33,7 @@ With --json, the report is what minikafka audit --json prints.
 
 The exit code is the command's. If a signal ended the command, it is 128 plus the signal's number. Other exit codes:
 
-    1      the cluster failed
+    1      the cluster failed, or an accident that the command armed never happened
     2      the options are wrong, or the cluster cannot start
     3      the report has a finding of a kind that --fail-on names, or the cluster broke a promise of Kafka
     126    the command cannot be started
@@ -97,7 +98,11 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 		if len(r.Find(f.failOn...)) > 0 {
 			code = exitFound
 		}
-		return f.tell(r, o.json, child.Stdout, child.Stderr)
+		err = f.tell(r, o.json, child.Stdout, child.Stderr)
+		if missed := accident.Check(c); err == nil && code == 0 && missed != nil {
+			return &exitError{exitFailed, missed}
+		}
+		return err
 	})
 	return conclude(code, err)
 }

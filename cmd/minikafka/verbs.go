@@ -28,9 +28,11 @@ func newSender(verb string, flags *pflag.FlagSet) sender {
 		return auditSender(flags)
 	case "produce":
 		return produceSender(flags)
+	case "events":
+		return askEvents
 	case "records":
 		return askRecords
-	case "wait healthy", "wait leader", "wait isr":
+	case "wait healthy", "wait leader", "wait isr", "wait coordinator":
 		return askWait
 	default:
 		return ask
@@ -39,6 +41,10 @@ func newSender(verb string, flags *pflag.FlagSet) sender {
 
 // addVerbs adds the commands of verbs to the root command.
 func addVerbs(root *cobra.Command, o *clientOptions) {
+	root.AddCommand(&cobra.Command{
+		Use: "verbs", Short: "List what a cluster can be asked to do; with --json, with the types of arguments", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return o.print(cmd, control.Describe()) },
+	})
 	cmds := map[string]*cobra.Command{"": root}
 	for name, v := range control.Verbs {
 		cmds[name] = newVerb(name, v, o)
@@ -60,7 +66,7 @@ func newVerb(name string, v control.Verb, o *clientOptions) *cobra.Command {
 		Use: v.Use, Short: v.Short, Long: v.Long, GroupID: v.Group,
 		Args: func(_ *cobra.Command, args []string) error { return v.CheckArgs(name, args) },
 	}
-	req := control.Request{Verb: name}
+	req := control.Request{Version: control.Version, Verb: name}
 	if v.Flags != nil {
 		v.Flags(cmd.Flags(), &req)
 	}

@@ -3,8 +3,12 @@ package control
 import (
 	"fmt"
 	"math"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/control/accident"
 )
 
 // ParseID reads the id of a node.
@@ -39,4 +43,57 @@ func parseTopicOrPartition(text string) (topic string, partitions []int32, err e
 		return "", nil, usageError{err}
 	}
 	return topic, []int32{p}, nil
+}
+
+// ParseTarget reads TOPIC, TOPIC/PARTITION, group:ID or transaction:ID.
+func ParseTarget(text string) (accident.Target, error) {
+	switch kind, id, _ := strings.Cut(text, ":"); {
+	case kind == "group" && id != "":
+		return accident.Target{Group: id}, nil
+	case kind == "transaction" && id != "":
+		return accident.Target{TransactionalID: id}, nil
+	}
+	topic, partitions, err := parseTopicOrPartition(text)
+	return accident.Target{Topic: topic, Partition: append(partitions, accident.AnyPartition)[0]}, err
+}
+
+// parseRole reads a target that has one leader or coordinator.
+func parseRole(text string) (accident.Target, error) {
+	t, err := ParseTarget(text)
+	if t.Partition == accident.AnyPartition {
+		err = badRequest("%q: write TOPIC/PARTITION, group:ID or transaction:ID", text)
+	}
+	return t, err
+}
+
+// kafkaPartition is a partition as Kafka's logs and tools write it.
+var kafkaPartition = regexp.MustCompile(`^(.+)[-:](\d+)$`)
+
+// respell turns Kafka's spellings into ours: lists with commas, and orders-0 or orders:0 for a
+// partition of a known topic.
+func (e *Executor) respell(params []Param, args []string) (out []string) {
+	for i, arg := range args {
+		switch p := params[min(i, len(params)-1)]; {
+		case p.Repeated && slices.Contains([]string{"broker", "topic", "int"}, p.Type):
+			out = append(out, commaList(arg)...)
+		case slices.Contains([]string{"partition", "target", "node", "broker"}, p.Type):
+			m := kafkaPartition.FindStringSubmatch(arg)
+			if m != nil && !slices.Contains([]string{"controller", "group", "transaction"}, m[1]) && e.know(m[1:2]) == nil && e.know(m[:1]) != nil {
+				arg = m[1] + "/" + m[2]
+			}
+			fallthrough
+		default:
+			out = append(out, arg)
+		}
+	}
+	return out
+}
+
+// commaList splits a list such as "0, 1". It never returns an empty one.
+func commaList(text string) []string {
+	words := strings.Split(strings.Trim(text, ", "), ",")
+	for i, word := range words {
+		words[i] = strings.TrimSpace(word)
+	}
+	return words
 }

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"syscall"
 )
 
 // Call sends a request and reads the response. It fails if no cluster answers.
 func Call(ctx context.Context, path string, req Request) (resp Response, err error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
+	conn, err := dial(ctx, path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		return resp, fmt.Errorf("%w at %s", ErrNoCluster, path)
 	}

@@ -171,7 +171,7 @@ func (e *Executor) waitFault(req Request) (string, any, error) {
 			return "", nil, badRequest("%q is not a number of requests", req.Args[1])
 		}
 	}
-	if err := h.Wait(times); err != nil {
+	if err := within(req.Context(), func() error { return h.Wait(times) }); err != nil {
 		return "", nil, err
 	}
 	s := h.Status()

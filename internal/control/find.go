@@ -1,9 +1,9 @@
 package control
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -60,7 +60,9 @@ func Find(env Environment, path string) (string, error) {
 
 // alive reports whether a process is listening on the socket.
 func alive(path string) bool {
-	conn, err := net.DialTimeout("unix", path, time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	conn, err := dial(ctx, path)
 	if err != nil {
 		return false
 	}
@@ -70,10 +72,8 @@ func alive(path string) bool {
 
 // userDir is the user's private directory with the sockets of running clusters.
 func userDir(env Environment) (string, error) {
-	dir := env("XDG_RUNTIME_DIR")
-	if dir != "" {
-		dir = filepath.Join(dir, "minikafka")
-	} else {
+	dir := filepath.Join(env("XDG_RUNTIME_DIR"), "minikafka")
+	if env("XDG_RUNTIME_DIR") == "" || os.MkdirAll(dir, 0o700) != nil {
 		dir = filepath.Join(tempDir(env), "minikafka-"+strconv.Itoa(os.Getuid()))
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {

@@ -1,9 +1,14 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
+
+	"github.com/minikafka/minikafka/server/engine"
 )
 
 // heal lets all links work again.
@@ -13,6 +18,9 @@ func (e *Executor) heal(req Request) (string, any, error) {
 
 // split cuts the links between some nodes and all others.
 func (e *Executor) split(req Request) (string, any, error) {
+	if len(req.Args) > 1 && strings.Contains(strings.Join(req.Args, ""), ",") {
+		return e.splitGroups(req)
+	}
 	nodes, err := findNodes(e.cluster, req.Args, isActive)
 	if err != nil {
 		return "", nil, err
@@ -20,34 +28,62 @@ func (e *Executor) split(req Request) (string, any, error) {
 	return list(nodes) + " and the other nodes cannot reach each other", result{Verb: req.Verb, Nodes: names(nodes...)}, e.cluster.Split(nodes...)
 }
 
-// onLink executes the commands for a link.
-func (e *Executor) onLink(req Request) (string, any, error) {
-	nodes, err := findNodes(e.cluster, req.Args[:2], isActive)
-	if err != nil {
-		return "", nil, err
-	}
-	from, to := nodes[0], nodes[1]
-	var text string
-	switch req.Verb {
-	case "cut":
-		err = e.cluster.Cut(from, to)
-		text = fmt.Sprintf("messages from %v no longer reach %v", from, to)
-	case "delay":
-		var times [2]time.Duration
-		if times, err = durations(req.Args[2:]); err != nil {
+// splitGroups cuts the links between groups of nodes. Nodes in no group keep theirs.
+func (e *Executor) splitGroups(req Request) (string, any, error) {
+	var all []engine.Node
+	var links [][2]engine.Node
+	for _, arg := range req.Args {
+		group, err := findNodes(e.cluster, []string{arg}, isActive)
+		if err != nil {
 			return "", nil, err
 		}
-		err = e.cluster.Delay(from, to, times[0], times[1])
-		text = fmt.Sprintf("messages from %v to %v are %v to %v late", from, to, times[0], times[0]+times[1])
-	case "lose":
-		share, parsed := strconv.ParseFloat(req.Args[2], 64)
-		if parsed != nil {
-			return "", nil, badRequest("%q is not a share from 0 to 1", req.Args[2])
+		for _, n := range group {
+			if slices.Contains(all, n) {
+				return "", nil, badRequest("%v is in two groups: name it once", n)
+			}
+			for _, other := range all {
+				links = append(links, [2]engine.Node{n, other})
+			}
 		}
-		err = e.cluster.Lose(from, to, share)
-		text = fmt.Sprintf("%v %% of the packets from %v to %v are lost", 100*share, from, to)
+		all = append(all, group...)
 	}
-	return text, result{Verb: req.Verb, Nodes: names(nodes...)}, err
+	var err error
+	for _, l := range links {
+		err = cmp.Or(err, e.cluster.Cut(l[0], l[1]), e.cluster.Cut(l[1], l[0]))
+	}
+	return "split: " + strings.Join(req.Args, " | "), result{Verb: req.Verb, Nodes: names(all...)}, err
+}
+
+// onLink changes the link between the nodes of the first two arguments. do gets the others.
+func onLink(do func(c engine.Links, from, to engine.Node, args []string) (string, error)) action {
+	return func(e *Executor, req Request) (string, any, error) {
+		nodes, err := findNodes(e.cluster, req.Args[:2], isActive)
+		if err != nil || len(nodes) != 2 {
+			return "", nil, cmp.Or(err, badRequest("a link has two nodes: name one for each end"))
+		}
+		text, err := do(e.cluster, nodes[0], nodes[1], req.Args[2:])
+		return text, result{Verb: req.Verb, Nodes: names(nodes...)}, err
+	}
+}
+
+func cut(c engine.Links, from, to engine.Node, _ []string) (string, error) {
+	return fmt.Sprintf("messages from %v no longer reach %v", from, to), c.Cut(from, to)
+}
+
+func delay(c engine.Links, from, to engine.Node, args []string) (string, error) {
+	times, err := durations(args)
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("messages from %v to %v are %v to %v late", from, to, times[0], times[0]+times[1]), c.Delay(from, to, times[0], times[1])
+}
+
+func lose(c engine.Links, from, to engine.Node, args []string) (string, error) {
+	share, err := strconv.ParseFloat(args[0], 64)
+	if err != nil {
+		return "", badRequest("%q is not a share from 0 to 1", args[0])
+	}
+	return fmt.Sprintf("%v %% of the packets from %v to %v are lost", 100*share, from, to), c.Lose(from, to, share)
 }
 
 // durations reads up to two times.

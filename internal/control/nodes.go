@@ -20,18 +20,6 @@ func names(nodes ...engine.Node) []string {
 	return all
 }
 
-// wanted is which node a command means by "controller" or a partition.
-func wanted(verb string) condition {
-	switch verb {
-	case "restart":
-		return isDown
-	case "resume":
-		return isPaused
-	default:
-		return isActive
-	}
-}
-
 // condition describes which of several nodes is meant.
 type condition string
 
@@ -48,9 +36,12 @@ func findNodes(c engine.Cluster, args []string, want condition) ([]engine.Node, 
 	for _, arg := range args {
 		var found []engine.Node
 		var err error
-		if strings.Contains(arg, "/") {
+		switch t, _ := ParseTarget(arg); {
+		case t.Group == "" && t.TransactionalID == "" && strings.Contains(arg, ","):
+			found, err = findNodes(c, commaList(arg), want)
+		case t.Group != "" || t.TransactionalID != "" || strings.Contains(arg, "/"):
 			found, err = ofPartition(c, arg, want)
-		} else {
+		default:
 			found = make([]engine.Node, 1)
 			found[0], err = findNode(c, arg, want)
 		}
@@ -65,17 +56,17 @@ func findNodes(c engine.Cluster, args []string, want condition) ([]engine.Node, 
 // ofPartition is the leader of a partition, or for other conditions the brokers with a
 // replica that fit: restart finds a crashed leader although another broker leads now.
 func ofPartition(c engine.Cluster, name string, want condition) ([]engine.Node, error) {
-	topic, partition, err := ParsePartition(name)
-	if err != nil {
-		return nil, usageError{err}
-	}
-	state, err := c.Partition(topic, partition)
+	target, err := ParseTarget(name)
 	if err != nil {
 		return nil, err
 	}
 	if want == isActive {
-		leader, err := c.WaitLeader(topic, partition)
+		leader, err := target.Leader(c)
 		return []engine.Node{leader}, err
+	}
+	state, err := target.Locate(c)
+	if err != nil {
+		return nil, err
 	}
 	var fitting []engine.Node
 	for _, id := range state.Replicas {

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"encoding/json"
 	"time"
 
@@ -8,27 +9,63 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
+// Version is the protocol's. From version 1, a client that closes its side of the connection
+// cancels its request.
+const Version = 1
+
 // Request asks the cluster to execute a command. It is sent as a line of JSON.
 type Request struct {
+	Version int      `json:"version,omitempty"`
 	Verb    string   `json:"verb"`
 	Args    []string `json:"args,omitempty"`
-	Unclean bool     `json:"unclean,omitempty"`
+	// Flags are written as on the command line. They replace the fields below.
+	Flags map[string]string `json:"flags,omitzero"`
+
+	Unclean bool `json:"unclean,omitempty"`
 	// Fault is the fault of fault add.
 	Fault *faults.Fault `json:"fault,omitempty"`
-	// Timeout is for wait, and Configs are for topics create.
-	Timeout time.Duration `json:"timeout_ns,omitempty"`
-	Configs []string      `json:"configs,omitempty"`
+	// Timeout is for wait, and the next three are for topics create.
+	Timeout    time.Duration `json:"timeout_ns,omitempty"`
+	Configs    []string      `json:"configs,omitempty"`
+	Partitions int           `json:"partitions,omitempty"`
+	Replicas   int           `json:"replicas,omitempty"`
 	// Records and Acks are for produce.
 	Records []cluster.Record `json:"records,omitempty"`
 	Acks    string           `json:"acks,omitempty"`
 	// Reading is for records.
 	Reading *cluster.Reading `json:"reading,omitempty"`
+	// Nth, At and Outage are for accidents.
+	Nth    int           `json:"nth,omitempty"`
+	At     string        `json:"request,omitempty"`
+	Outage time.Duration `json:"outage_ns,omitempty"`
+	// Since and Follow are for events.
+	Since  int64 `json:"since,omitempty"`
+	Follow bool  `json:"follow,omitempty"`
+
+	ctx context.Context
+}
+
+// Context ends when nobody waits for the response any more. That ends waits; a fault that has
+// begun is carried out.
+func (r Request) Context() context.Context {
+	if r.ctx == nil {
+		return context.Background()
+	}
+	return r.ctx
+}
+
+// WithContext returns the request with another context.
+func (r Request) WithContext(ctx context.Context) Request {
+	r.ctx = ctx
+	return r
 }
 
 // Response answers a request, as a line of JSON. Result is for programs, Text for
 // people.
 type Response struct {
 	Error string `json:"error,omitempty"`
+	// Code names the kind of the error.
+	Code string `json:"code,omitempty"`
 	// Usage is set if the request was wrong.
 	Usage  bool            `json:"usage,omitempty"`
 	Text   string          `json:"text,omitempty"`

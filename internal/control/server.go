@@ -1,7 +1,9 @@
 package control
 
 import (
+	"context"
 	"encoding/json"
+	"io"
 	"net"
 	"time"
 )
@@ -29,12 +31,24 @@ func (c *Socket) Serve(do func(Request) Response) (stop func()) {
 // answer reads one request and writes its response.
 func answer(conn net.Conn, do func(Request) Response) {
 	defer conn.Close()
-	// A client that has connected sends its request at once.
-	_ = conn.SetReadDeadline(time.Now().Add(5 * time.Second))
+	_ = conn.SetReadDeadline(time.Now().Add(5 * time.Second)) // a client sends its request at once
 	var req Request
-	if err := json.NewDecoder(conn).Decode(&req); err != nil {
-		return // see alive
+	var resp Response
+	in := json.NewDecoder(conn)
+	in.DisallowUnknownFields()
+	if err := in.Decode(&req); err != nil {
+		resp = failure(badRequest(`%v: send a line such as {"verb":"crash","args":["1"]}`, err))
+	} else {
+		ctx, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		if req.Version >= 1 {
+			_ = conn.SetReadDeadline(time.Time{})
+			go func() {
+				defer cancel()
+				_, _ = io.Copy(io.Discard, conn) // until either side closes
+			}()
+		}
+		resp = do(req.WithContext(ctx))
 	}
-	// If the client has gone, the command was executed all the same.
-	_ = json.NewEncoder(conn).Encode(do(req))
+	_ = json.NewEncoder(conn).Encode(resp) // the client may have gone
 }

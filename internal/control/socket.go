@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -37,18 +38,13 @@ func Listen(env Environment, path, dataDir string) (*Socket, error) {
 		if err := os.MkdirAll(dataDir, 0o755); err != nil {
 			return nil, fmt.Errorf("--data-dir: %w", err)
 		}
-		if p, err := filepath.Abs(filepath.Join(dataDir, "control.sock")); err == nil && len(p) <= maxSocketPath {
-			path = p
-		}
+		path = filepath.Join(dataDir, "control.sock")
 	}
 	if path == "" {
 		path = own
 	}
 	if path, err = filepath.Abs(path); err != nil {
 		return nil, err
-	}
-	if len(path) > maxSocketPath {
-		return nil, fmt.Errorf("--control %s: the path of a Unix socket has at most %d bytes", path, maxSocketPath)
 	}
 	c := &Socket{Path: path}
 	if c.listener, err = listenUnix(path); err != nil {
@@ -76,10 +72,13 @@ func listenUnix(path string) (*net.UnixListener, error) {
 			return nil, err
 		}
 	}
-	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
+	l, err := shortened(path, func(path string) (*net.UnixListener, error) {
+		return net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
+	})
 	if err != nil {
 		return nil, err
 	}
+	l.SetUnlinkOnClose(false) // it knows only the short path
 	if err := os.Chmod(path, 0o600); err != nil {
 		_ = l.Close()
 		return nil, err
@@ -90,9 +89,38 @@ func listenUnix(path string) (*net.UnixListener, error) {
 // Close stops listening and removes the socket.
 func (c *Socket) Close() {
 	c.once.Do(func() {
-		_ = c.listener.Close() // removes the socket too
+		_ = os.Remove(c.Path)
+		_ = c.listener.Close()
 		if c.link != "" {
 			_ = os.Remove(c.link)
 		}
 	})
+}
+
+// shortened opens a socket. If its path is too long for that, it goes through a temporary link
+// to its directory.
+func shortened[T any](path string, open func(path string) (T, error)) (none T, err error) {
+	if len(path) <= maxSocketPath {
+		return open(path)
+	}
+	if path, err = filepath.Abs(path); err != nil {
+		return none, err
+	}
+	dir, err := os.MkdirTemp("/tmp", "mk") // TMPDIR may be deep too
+	if err != nil {
+		dir, err = os.MkdirTemp("", "mk")
+	}
+	if err != nil {
+		return none, err
+	}
+	defer os.RemoveAll(dir)
+	short := filepath.Join(dir, "d", filepath.Base(path))
+	if len(short) > maxSocketPath || os.Symlink(filepath.Dir(path), filepath.Dir(short)) != nil {
+		return none, fmt.Errorf("the path of a Unix socket has at most %d bytes: choose a shorter one with --control", maxSocketPath)
+	}
+	return open(short)
+}
+
+func dial(ctx context.Context, path string) (net.Conn, error) {
+	return shortened(path, func(path string) (net.Conn, error) { return (&net.Dialer{}).DialContext(ctx, "unix", path) })
 }

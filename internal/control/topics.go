@@ -1,55 +1,16 @@
 package control
 
 import (
-	"fmt"
+	"cmp"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
-
-const topicHelp = `A topic is written in one of these ways:
-
-    orders:6              6 partitions, with a replica on each broker, up to three
-    orders:6:2            6 partitions with 2 replicas
-    orders=0:1,1:2,2:0    3 partitions with these replicas: brokers 0 and 1 have partition 0, and broker 0 leads it`
-
-// ParseTopic reads a topic to create.
-func ParseTopic(text string) (cluster.Topic, error) {
-	bad := fmt.Errorf("%q: write name:partitions, name:partitions:replicas, or name=0:1,1:2 to place the replicas", text)
-	if name, placement, placed := strings.Cut(text, "="); placed {
-		t := cluster.Topic{Name: name, Replicas: map[int32][]int32{}}
-		for _, brokers := range strings.Split(placement, ",") {
-			for _, broker := range strings.Split(brokers, ":") {
-				id, err := ParseID(broker)
-				if err != nil {
-					return t, bad
-				}
-				p := int32(t.Partitions)
-				t.Replicas[p] = append(t.Replicas[p], id)
-			}
-			t.Partitions++
-		}
-		if name == "" {
-			return t, bad
-		}
-		return t, nil
-	}
-	parts := strings.Split(text, ":")
-	if len(parts) < 2 || len(parts) > 3 || parts[0] == "" {
-		return cluster.Topic{}, bad
-	}
-	t := cluster.Topic{Name: parts[0]}
-	for i, n := range []*int{&t.Partitions, &t.ReplicationFactor}[:len(parts)-1] {
-		v, err := strconv.ParseInt(parts[i+1], 10, 32)
-		if err != nil || v < 1 {
-			return t, bad
-		}
-		*n = int(v)
-	}
-	return t, nil
-}
 
 // topicResult is a topic in the result of topics.
 type topicResult struct {
@@ -70,6 +31,17 @@ func (e *Executor) topics(Request) (string, any, error) {
 	return strings.Join(names, "\n"), all, nil
 }
 
+// describeTopics shows the partitions of some topics, by default of all but the internal ones.
+func (e *Executor) describeTopics(req Request) (string, any, error) {
+	all := []cluster.PartitionState{}
+	for _, p := range e.cluster.Status().Partitions {
+		if slices.Contains(req.Args, p.Topic) || len(req.Args) == 0 && !broker.InternalTopic(p.Topic) {
+			all = append(all, p)
+		}
+	}
+	return cmp.Or(cluster.Status{Partitions: all}.String(), "there are no topics"), all, e.know(req.Args)
+}
+
 // partitions is the number of partitions of a topic.
 func (e *Executor) partitions(topic string) int {
 	n := 0
@@ -87,6 +59,13 @@ type topicsResult struct {
 	Topics []string `json:"topics"`
 }
 
+func createFlags(flags *pflag.FlagSet, req *Request) {
+	flags.StringArrayVar(&req.Configs, "set", nil, "a config of the topics: `key=value`; may be repeated")
+	flags.Var(flags.Lookup("set").Value, "config", "the same as --set `key=value`")
+	flags.IntVar(&req.Partitions, "partitions", 1, "partitions of the topics that name no number")
+	flags.IntVar(&req.Replicas, "replication-factor", 0, "replicas of the topics that name no number (default: one on each broker, up to three)")
+}
+
 // createTopics creates topics. If one of them is written in a wrong way, it creates none.
 func (e *Executor) createTopics(req Request) (string, any, error) {
 	configs := map[string]string{}
@@ -95,19 +74,21 @@ func (e *Executor) createTopics(req Request) (string, any, error) {
 		if !ok || key == "" {
 			return "", nil, badRequest("--set %q: write key=value", text)
 		}
-		configs[key] = value
+		configs[strings.TrimSpace(key)] = strings.TrimSpace(value)
 	}
 	var topics []cluster.Topic
 	done := topicsResult{Verb: req.Verb}
 	for _, text := range req.Args {
-		t, err := ParseTopic(text)
+		some, err := parseTopics(text, cmp.Or(req.Partitions, 1), req.Replicas)
 		if err != nil {
-			return "", nil, usageError{err}
+			return "", nil, err
 		}
-		t.Configs = configs
-		topics, done.Topics = append(topics, t), append(done.Topics, t.Name)
+		topics = append(topics, some...)
 	}
 	for _, t := range topics {
+		own := t.Configs
+		t.Configs, done.Topics = maps.Clone(configs), append(done.Topics, t.Name)
+		maps.Copy(t.Configs, own)
 		if err := e.cluster.CreateTopic(t); err != nil {
 			return "", nil, err
 		}

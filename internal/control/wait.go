@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
 )
 
 func timeoutFlag(flags *pflag.FlagSet, req *Request) {
@@ -15,7 +18,7 @@ func timeoutFlag(flags *pflag.FlagSet, req *Request) {
 
 // waiting returns a context with the timeout of the request.
 func waiting(req Request) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.Background(), req.Timeout)
+	return context.WithTimeout(req.Context(), req.Timeout)
 }
 
 // waitHealthy waits until everything works.
@@ -38,6 +41,33 @@ func (e *Executor) waitLeader(req Request) (string, any, error) {
 		return "", nil, err
 	}
 	return leads(req, leader.ID())
+}
+
+// waitCoordinator waits for the coordinator of a group or a transactional id.
+func (e *Executor) waitCoordinator(req Request) (string, any, error) {
+	target, err := parseRole(req.Args[0])
+	if err != nil {
+		return "", nil, err
+	}
+	ctx, cancel := waiting(req)
+	defer cancel()
+	var n engine.Node
+	if err := within(ctx, func() (err error) { n, err = target.Leader(e.cluster); return err }); err != nil {
+		return "", nil, fmt.Errorf("%w (the coordinator of %v)", err, target)
+	}
+	return leads(req, n.ID())
+}
+
+// within stops waiting for a function when ctx ends. The cluster's time limit ends the function.
+func within(ctx context.Context, wait func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- wait() }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return cluster.ErrTimeout
+	}
 }
 
 // isrResult is the result of wait isr.

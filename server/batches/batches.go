@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/escape"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -294,7 +295,7 @@ func (r Report) String() string {
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "PRODUCER\tREQUESTS\tPER SECOND\tBATCHES\tRECORDS\tPER BATCH\tBYTES PER BATCH\tBETWEEN\tCODECS\tREFUSED\tDUPLICATES")
 	line := func(name, requests, rate, between string, c Counts) {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%.1f (%d-%d)\t%.0f\t%s\t%s\t%d\t%d\n", name, requests, rate, c.Batches, c.Records,
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%.1f (%d-%d)\t%.0f\t%s\t%s\t%d\t%d\n", escape.Name(name), requests, rate, c.Batches, c.Records,
 			c.RecordsPerBatch(), c.SmallestRecords, c.LargestRecords, c.BytesPerBatch(), between, c.codecs(), c.Refused, c.Duplicates)
 	}
 	for _, p := range r.Producers {

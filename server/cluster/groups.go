@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/escape"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -418,22 +419,22 @@ func (g GroupState) String() string {
 	if state == "" {
 		state = "unknown"
 	}
-	text := fmt.Sprintf("%s: %s", g.ID, state)
+	text := fmt.Sprintf("%s: %s", escape.Name(g.ID), state)
 	for _, word := range []string{g.Type, g.Protocol} {
 		if word != "" {
-			text += ", " + word
+			text += ", " + escape.Name(word)
 		}
 	}
 	if g.Coordinator >= 0 {
 		text += fmt.Sprintf(", coordinated by broker %d", g.Coordinator)
 	}
 	for _, m := range g.Members {
-		text += "\n  " + m.ID
+		text += "\n  " + escape.Name(m.ID)
 		if m.InstanceID != "" {
-			text += " (" + m.InstanceID + ")"
+			text += " (" + escape.Name(m.InstanceID) + ")"
 		}
 		for _, topic := range slices.Sorted(maps.Keys(m.Assigned)) {
-			text += fmt.Sprintf(" %s%v", topic, m.Assigned[topic])
+			text += fmt.Sprintf(" %s%v", escape.Name(topic), m.Assigned[topic])
 		}
 	}
 	for _, o := range g.Offsets {

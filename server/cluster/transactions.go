@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/escape"
 )
 
 // DeadTransaction is the state of an unknown or expired transactional id.
@@ -189,7 +191,7 @@ func (s TransactionState) String() string {
 	if state == "" {
 		state = "unknown"
 	}
-	text := fmt.Sprintf("%s: %s", s.ID, state)
+	text := fmt.Sprintf("%s: %s", escape.Name(s.ID), state)
 	if s.ProducerID >= 0 {
 		text += fmt.Sprintf(", producer %d, epoch %d", s.ProducerID, s.ProducerEpoch)
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/escape"
 )
 
 // Fault makes requests of clients fail. It applies to requests that match every
@@ -163,6 +165,7 @@ func (f Fault) check() error {
 func (s *Set) keysOf(names []string) ([]int16, error) {
 	var keys []int16
 	for _, name := range names {
+		name = strings.ReplaceAll(strings.TrimSpace(name), "_", "") // Kafka's logs write OFFSET_COMMIT
 		i := slices.IndexFunc(s.served, func(k kmsg.Key) bool {
 			return strings.EqualFold(k.Name(), name) || strconv.Itoa(int(k)) == name ||
 				k == kmsg.AlterPartitionAssignments && strings.EqualFold(name, "AlterPartitionReassignments")
@@ -228,7 +231,7 @@ func (f Fault) String() string {
 	say(f.TopLevel, " for the whole request")
 	say(f.Handle != nil, " answered by a function")
 	say(f.DelayAnswer > 0, " answer delayed %s", delayText(f.DelayAnswer))
-	return out
+	return escape.Name(out)
 }
 
 func delayText(d time.Duration) string {

@@ -73,7 +73,7 @@ type Accident struct {
 	Early bool `json:"-"`
 }
 
-// withDefaults fills in what was left out.
+// withDefaults fills in what was left out, and spells the request as kmsg does.
 func (a Accident) withDefaults() Accident {
 	a.Nth, a.Outage = cmp.Or(a.Nth, 1), cmp.Or(a.Outage, a.Kind.story().Outage)
 	switch {
@@ -81,6 +81,11 @@ func (a Accident) withDefaults() Accident {
 		a.Request = cmp.Or(a.Request, kmsg.OffsetCommit.Name())
 	case a.TransactionalID != "":
 		a.Request = cmp.Or(a.Request, kmsg.EndTxn.Name())
+	}
+	for _, name := range a.requests() {
+		if strings.EqualFold(name, strings.ReplaceAll(a.Request, "_", "")) {
+			a.Request = name
+		}
 	}
 	return a
 }
@@ -108,7 +113,7 @@ func (a Accident) check(c engine.Cluster) error {
 		return refuse("an accident at number %d: count from 1", a.Nth)
 	case a.Outage < 0:
 		return refuse("an outage of %v: use a positive time", a.Outage)
-	case a.Request != "" && !slices.ContainsFunc(a.requests(), func(name string) bool { return strings.EqualFold(name, a.Request) }):
+	case a.Request != "" && !slices.Contains(a.requests(), a.Request):
 		return refuse("the request %q does not fit %v: choose %s", a.Request, a.Target, strings.Join(a.requests(), ", "))
 	case a.Topic == "" && a.Request == "":
 		return refuse("an accident needs a topic, a group or a transactional id")

@@ -1,0 +1,99 @@
+package control
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/control/accident"
+)
+
+const targetHelp = `A target is one of these:
+
+    orders/0            the leader of this partition
+    group:readers       the coordinator of this group
+    transaction:copy    the coordinator of this transactional id`
+
+const accidentHelp = `Arm an accident, and return. It waits for a request, plays out around it, and repairs the cluster.
+
+  minikafka accident crash-before-replication orders/0
+  minikafka accident no-leader orders --nth 5 --outage 10s
+  minikafka accident crash-before-answer group:readers --request JoinGroup
+  minikafka accident wait
+
+` + targetHelp + `
+    orders              the leader of whichever partition gets the record`
+
+// withAccidents adds an entry for each accident to the table.
+func withAccidents(table map[string]Verb) map[string]Verb {
+	for _, s := range accident.Stories {
+		story := s.Tell("The leader", "the record", "the outage")
+		table["accident "+string(s.Kind)] = Verb{
+			Kind: Accident, Undo: "accident end", needs: ownNodes, Use: string(s.Kind) + " TARGET", Short: story, Long: story + ".\n\n" + accidentHelp,
+			do: (*Executor).arm,
+			Flags: func(flags *pflag.FlagSet, req *Request) {
+				flags.IntVar(&req.Nth, "nth", 1, "the record or request at which it happens, counted from now")
+				flags.StringVar(&req.At, "request", "", "`name` of the requests to count (default: records; OffsetCommit for a group; EndTxn for a transaction)")
+				flags.DurationVar(&req.Outage, "outage", s.Outage, "how long the cluster stays broken, such as 10s")
+			},
+		}
+	}
+	return table
+}
+
+func (e *Executor) arm(req Request) (string, any, error) {
+	target, err := ParseTarget(req.Args[0])
+	if err != nil {
+		return "", nil, err
+	}
+	target.Request = req.At
+	kind := accident.Kind(strings.TrimPrefix(req.Verb, "accident "))
+	h, err := accident.Arm(e.cluster, accident.Accident{Kind: kind, Target: target, Nth: req.Nth, Outage: req.Outage})
+	if err != nil {
+		return "", nil, err
+	}
+	s := h.Status()
+	return s.String(), s, nil
+}
+
+// onAccidents does something to the accidents with some numbers, by default to all, and shows them.
+func onAccidents(do func(Request, *accident.Handle) error) action {
+	return func(e *Executor, req Request) (string, any, error) {
+		all := accident.All(e.cluster)
+		var chosen []*accident.Handle
+		for _, arg := range req.Args {
+			n, err := strconv.Atoi(arg)
+			if err != nil || n < 1 || n > len(all) {
+				return "", nil, badRequest("unknown accident %q: see minikafka accident list", arg)
+			}
+			chosen = append(chosen, all[n-1])
+		}
+		if chosen == nil {
+			chosen = all
+		}
+		states := []accident.Status{}
+		var err error
+		for _, h := range chosen {
+			err = errors.Join(err, do(req, h))
+			states = append(states, h.Status())
+		}
+		return shown(states, "there are no accidents"), states, err
+	}
+}
+
+func showAccident(Request, *accident.Handle) error { return nil }
+
+func checkAccident(_ Request, h *accident.Handle) error { return h.Err() }
+
+func waitAccident(req Request, h *accident.Handle) error {
+	ctx, cancel := waiting(req)
+	defer cancel()
+	return h.Wait(ctx)
+}
+
+func endAccident(req Request, h *accident.Handle) error {
+	h.End()
+	return h.Wait(req.Context())
+}

@@ -1,0 +1,75 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/minikafka/minikafka/internal/control/accident"
+)
+
+// elect elects a partition's leader.
+func (e *Executor) elect(req Request) (string, any, error) {
+	topic, partition, err := ParsePartition(req.Args[0])
+	if err != nil {
+		return "", nil, usageError{err}
+	}
+	leader, err := e.cluster.Elect(topic, partition, req.Unclean)
+	if err != nil {
+		return "", nil, err
+	}
+	return leads(req, leader.ID())
+}
+
+// leads says which broker leads a partition.
+func leads(req Request, id int32) (string, any, error) {
+	return fmt.Sprintf("broker %d leads %s", id, req.Args[0]), result{Verb: req.Verb, Leader: &id}, nil
+}
+
+// hold stops the followers of a partition from copying.
+func (e *Executor) hold(req Request) (string, any, error) {
+	name := req.Args[0]
+	topic, partition, err := ParsePartition(name)
+	if err != nil {
+		return "", nil, usageError{err}
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.holds[name] == nil {
+		release, err := e.cluster.HoldReplication(topic, partition)
+		if err != nil {
+			return "", nil, err
+		}
+		e.holds[name] = release
+	}
+	return "the followers of " + name + " have stopped copying", result{Verb: req.Verb}, nil
+}
+
+// release ends a hold.
+func (e *Executor) release(req Request) (string, any, error) {
+	name := req.Args[0]
+	if _, _, err := ParsePartition(name); err != nil {
+		return "", nil, usageError{err}
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	free := e.holds[name]
+	if free == nil {
+		return "", nil, fmt.Errorf("%s is not held", name)
+	}
+	free()
+	delete(e.holds, name)
+	return "the followers of " + name + " copy again", result{Verb: req.Verb}, nil
+}
+
+// move moves a leader or a coordinator.
+func (e *Executor) move(req Request) (string, any, error) {
+	target, err := parseRole(req.Args[0])
+	id, wrong := ParseID(req.Args[1])
+	if err = cmp.Or(err, wrong); err != nil {
+		return "", nil, usageError{err}
+	}
+	if err := accident.Move(e.cluster, target, id); err != nil {
+		return "", nil, err
+	}
+	return leads(req, id)
+}

@@ -1,0 +1,92 @@
+package control
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+const topicHelp = `A topic is written in one of these ways, and commas separate several:
+
+    orders                       1 partition, with a replica on each broker, up to three
+    orders:6                     6 partitions
+    orders:6:2                   6 partitions with 2 replicas
+    orders:6:2:compact           the same with a cleanup.policy
+    orders:6,retention.ms=1000   with configs
+    orders=0:1,1:2,2:0           3 partitions with these replicas: brokers 0 and 1 have partition 0, and broker 0 leads it`
+
+var (
+	countedTopic = regexp.MustCompile(`^([^:=]+)(?::\+?0*([1-9]\d{0,8})(?::\+?0*([1-9]\d{0,3})(?::(compact|delete))?)?)?$`)
+	placement    = regexp.MustCompile(`^\d+(:\d+)*$`)
+	spaces       = regexp.MustCompile(`\s*([,:=])\s*`)
+)
+
+// ParseTopics reads topics to create, as topics create --help describes them.
+func ParseTopics(text string) ([]cluster.Topic, error) { return parseTopics(text, 1, 0) }
+
+// parseTopics has the numbers for topics that give none.
+func parseTopics(text string, partitions, replicas int) (all []cluster.Topic, err error) {
+	for word := range strings.SplitSeq(spaces.ReplaceAllString(strings.TrimSpace(text), "$1"), ",") {
+		if len(all) > 0 && extend(&all[len(all)-1], word) {
+			continue
+		}
+		name, brokers, _ := strings.Cut(word, "=")
+		t := cluster.Topic{Name: name, Configs: map[string]string{}}
+		if m := countedTopic.FindStringSubmatch(word); m != nil {
+			p, _ := strconv.Atoi(m[2]) // 0 if it is left out
+			r, _ := strconv.Atoi(m[3])
+			t.Name, t.Partitions, t.ReplicationFactor = m[1], cmp.Or(p, partitions), cmp.Or(r, replicas)
+			if m[4] != "" {
+				t.Configs[cleanupPolicy] = m[4]
+			}
+		} else if t.Replicas = map[int32][]int32{}; name == "" || strings.Contains(name, ":") || !place(&t, brokers) {
+			return nil, badRequest("%q: write name:partitions, name:partitions:replicas, or name=0:1,1:2 to place the replicas; "+
+				"configs follow after commas", text)
+		}
+		all = append(all, t)
+	}
+	return all, nil
+}
+
+const cleanupPolicy = "cleanup.policy"
+
+// extend reports whether a word belongs to the topic before it, and adds it there.
+func extend(t *cluster.Topic, word string) bool {
+	key, value, set := strings.Cut(word, "=")
+	switch {
+	case set && (strings.Contains(key, ".") || !placement.MatchString(value)):
+		t.Configs[key] = value
+	case (word == "compact" || word == "delete") && t.Configs[cleanupPolicy] != "":
+		t.Configs[cleanupPolicy] += "," + word
+	default:
+		return t.Replicas != nil && place(t, word)
+	}
+	return true
+}
+
+// place adds a partition to a topic, if the word names brokers, such as 0:1.
+func place(t *cluster.Topic, word string) bool {
+	var ids []int32
+	for broker := range strings.SplitSeq(word, ":") {
+		id, err := ParseID(broker)
+		if err != nil {
+			return false
+		}
+		ids = append(ids, id)
+	}
+	t.Replicas[int32(t.Partitions)] = ids
+	t.Partitions++
+	return true
+}
+
+// ParseTopic reads one topic.
+func ParseTopic(text string) (cluster.Topic, error) {
+	all, err := ParseTopics(text)
+	if len(all) != 1 {
+		return cluster.Topic{}, cmp.Or(err, badRequest("%q: name one topic", text))
+	}
+	return all[0], nil
+}

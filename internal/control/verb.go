@@ -1,0 +1,134 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// Verb is an entry of the table: a command that a running cluster executes.
+type Verb struct {
+	Kind Kind `json:"kind,omitempty"`
+	// Undo is the verb that ends a fault or an accident.
+	Undo  string `json:"undo,omitempty"`
+	Group string `json:"-"`
+	// Use is the verb's last word and its arguments, which are keys of argTypes. Brackets make
+	// an argument optional, and dots repeat it.
+	Use   string `json:"-"`
+	Short string `json:"about"`
+	Long  string `json:"-"`
+	// Flags adds the command's own flags, which are fields of the request.
+	Flags func(*pflag.FlagSet, *Request) `json:"-"`
+
+	needs func(engine.Cluster) bool // nil if every cluster can do it
+	do    action
+}
+
+// action executes a verb in the cluster's process. It returns a text for people, and a value
+// for --json.
+type action func(*Executor, Request) (text string, value any, err error)
+
+// Kind says what a verb does to a cluster. Verbs that only use or show it have none.
+type Kind string
+
+// The kinds of verbs.
+const (
+	Fault    Kind = "fault"
+	Repair   Kind = "repair"
+	Accident Kind = "accident"
+)
+
+func ownNodes(c engine.Cluster) bool { return backstage.Of(c).Stall != nil }
+
+func ownEngine(c engine.Cluster) bool {
+	_, is := c.(engine.Own)
+	return is
+}
+
+// Runs reports whether the verb does something. Other verbs only have subcommands.
+func (v Verb) Runs() bool { return v.do != nil }
+
+// Param is an argument or a flag.
+type Param struct {
+	Name     string `json:"name"`
+	Type     string `json:"type"`
+	Optional bool   `json:"optional,omitempty"`
+	Repeated bool   `json:"repeated,omitempty"`
+	Default  string `json:"default,omitempty"`
+}
+
+// argTypes are the types of arguments, by their names. All others are strings.
+var argTypes = map[string]string{
+	"NODE": "node", "FROM": "node", "TO": "node", "BROKER": "broker", "TOPIC": "topic", "TOPIC/PARTITION": "partition",
+	"TARGET": "target", "TIME": "duration", "JITTER": "duration", "SHARE": "float64", "SEED": "uint64", "NUMBER": "int", "TIMES": "int",
+}
+
+func (v Verb) args() []Param {
+	args := []Param{}
+	for _, word := range strings.Fields(v.Use)[1:] {
+		name := strings.Trim(word, "[].")
+		args = append(args, Param{
+			Name: strings.ToLower(strings.NewReplacer("[", "", "{", "", "}", "", ".", "").Replace(name)), Type: cmp.Or(argTypes[name], "string"),
+			Optional: word[0] == '[', Repeated: strings.Contains(word, "..."),
+		})
+	}
+	return args
+}
+
+// CheckArgs checks the number of arguments.
+func (v Verb) CheckArgs(name string, args []string) error {
+	want, n := v.args(), len(args)
+	if n == len(want) || n < len(want) && want[n].Optional || n > len(want) && len(want) > 0 && want[len(want)-1].Repeated {
+		return nil
+	}
+	_, takes, _ := strings.Cut(v.Use, " ")
+	return badRequest("wrong number of arguments: use minikafka %s", strings.TrimSpace(name+" "+takes))
+}
+
+// flagSet returns the verb's flags, and writes their defaults to the request.
+func (v Verb) flagSet(req *Request) *pflag.FlagSet {
+	flags := pflag.NewFlagSet(req.Verb, pflag.ContinueOnError)
+	if v.Flags != nil {
+		v.Flags(flags, req)
+	}
+	return flags
+}
+
+// Entry describes a verb to programs.
+type Entry struct {
+	Name string `json:"name"`
+	Verb
+	Args    []Param `json:"args"`
+	Options []Param `json:"flags"`
+}
+
+func (e Entry) String() string { return fmt.Sprintf("%-35s%-10s%s", e.Name, e.Kind, e.Short) }
+
+// Table describes the verbs that a cluster can execute, or all if it is nil, by their names.
+func Table(c engine.Cluster) (all []Entry) {
+	for _, name := range slices.Sorted(maps.Keys(Verbs)) {
+		v := Verbs[name]
+		if !v.Runs() || c != nil && v.needs != nil && !v.needs(c) {
+			continue
+		}
+		e := Entry{name, v, v.args(), []Param{}}
+		v.flagSet(&Request{}).VisitAll(func(f *pflag.Flag) {
+			e.Options = append(e.Options, Param{Name: f.Name, Type: f.Value.Type(), Optional: true, Default: f.DefValue})
+		})
+		all = append(all, e)
+	}
+	return all
+}
+
+// Describe is the result of the command verbs.
+func Describe() Response {
+	all := Table(nil)
+	return respond(shown(all, ""), all, nil)
+}
