@@ -44,7 +44,7 @@ func (s Settings) listeners() ([]cluster.Listener, error) {
 	if host := s["advertised.host.name"]; host != "" && s["advertised.listeners"] == "" { // before Kafka 3
 		s["advertised.listeners"] = "PLAINTEXT://" + net.JoinHostPort(s.take("advertised.host.name"), cmp.Or(s.take("advertised.port"), "9092"))
 	}
-	if s["listeners"]+s["advertised.listeners"] == "" {
+	if s["listeners"]+s["advertised.listeners"]+s["zookeeper.connect"] == "" { // with ZooKeeper, the default listener was enough
 		return nil, nil
 	}
 	protocols, controllers := s.take(ProtocolMap), properties.List(strings.ToUpper(s.take("controller.listener.names")))

@@ -52,7 +52,7 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 		}
 		o.Configs[name] = s[name]
 	}
-	return slices.Concat(notes, note("lowered to the number of --brokers: ", lowered), note("settings without effect here: ", unused)), nil
+	return slices.Concat(notes, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note("settings without effect here: ", unused)), nil
 }
 
 func note(text string, names []string) []string {

@@ -70,3 +70,13 @@ func (s Settings) addUsers(users map[string]string) error {
 	}
 	return nil
 }
+
+// withoutUsers names the listeners on which no password works yet.
+func withoutUsers(o *cluster.Options) (notes []string) {
+	for _, l := range o.Listeners {
+		if l.Protocol.SASL() && len(security.PlainUsers(configs.BrokerValues{Static: o.Configs}.Listener(l.Name).Static, o.Users)) == 0 {
+			notes = append(notes, "the listener "+l.Name+" has no users: add them with --user")
+		}
+	}
+	return notes
+}

@@ -1,0 +1,31 @@
+package cluster
+
+import (
+	"errors"
+	"testing"
+)
+
+func TestTimersFollowThoseThatAreSet(t *testing.T) {
+	t.Parallel()
+	const heartbeat, session = "broker.heartbeat.interval.ms", "broker.session.timeout.ms"
+	for _, c := range []struct{ set, value, follows, want string }{
+		{heartbeat, " 2000 ", session, "8000"},
+		{heartbeat, "100", session, "1000"},
+		{session, "200", heartbeat, "50"},
+		{session, "9000", heartbeat, "200"},
+		{"group.consumer.min.heartbeat.interval.ms", "5000", "group.consumer.heartbeat.interval.ms", "5000"},
+		{"group.share.heartbeat.interval.ms", "50", "group.share.min.heartbeat.interval.ms", "50"},
+	} {
+		o := NewOptions()
+		o.BrokerConfigs = map[int32]map[string]string{0: {c.set: c.value}}
+		brokers, controller, err := Properties(o)
+		if err != nil || brokers[0][c.follows] != c.want || controller[c.follows] != c.want {
+			t.Errorf("%+v: %s and %s, %v", c, brokers[0][c.follows], controller[c.follows], err)
+		}
+	}
+	o := NewOptions()
+	o.Configs = map[string]string{heartbeat: "2000", session: "2000"}
+	if _, err := plan(o); !errors.Is(err, ErrOption) {
+		t.Errorf("a session that ends between heartbeats: %v", err)
+	}
+}
