@@ -1,0 +1,152 @@
+package kfake
+
+import (
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/network"
+)
+
+// Opt is an option of [NewCluster].
+type Opt func(*config)
+
+type config struct {
+	cluster.Options
+	network  listeners
+	seeds    map[string]int32 // the number of partitions, by topic
+	sasl     bool
+	versions *kversion.Versions
+	err      error
+}
+
+// newConfig applies options to kfake's defaults.
+func newConfig(opts []Opt) *config {
+	c := &config{Options: cluster.NewOptions(), network: listeners{TCP: network.NewTCP()}, seeds: map[string]int32{}}
+	c.Brokers, c.Network, c.Users, c.Logger = 3, &c.network, map[string]string{}, slog.New(slog.DiscardHandler)
+	c.Configs = map[string]string{
+		"num.partitions": "10", "auto.create.topics.enable": "false", "group.max.session.timeout.ms": "300000",
+		// kfake has no lower limits for these timers.
+		"group.consumer.min.heartbeat.interval.ms": "1", "group.consumer.min.session.timeout.ms": "1",
+		"group.share.min.heartbeat.interval.ms": "1", "group.share.min.session.timeout.ms": "1",
+	}
+	for _, opt := range opts {
+		opt(c)
+	}
+	if len(c.Listen) > 0 {
+		c.Brokers = len(c.Listen)
+	}
+	maps.DeleteFunc(c.Configs, func(_, value string) bool { return value == "" })
+	if c.Configs["default.replication.factor"] == "" {
+		c.Configs["default.replication.factor"] = strconv.Itoa(min(3, c.Brokers))
+	}
+	if !c.sasl {
+		c.Users = nil
+	} else if len(c.Users) == 0 {
+		Superuser("SCRAM-SHA-256", "admin", "admin")(c)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.seeds)) {
+		c.Topics = append(c.Topics, c.topic(name, c.seeds[name], nil))
+	}
+	return c
+}
+
+func (c *config) topic(name string, partitions int32, configs map[string]string) cluster.Topic {
+	t := cluster.Topic{Name: name, Partitions: int(partitions), Configs: configs}
+	if partitions < 1 {
+		t.Partitions, _ = strconv.Atoi(c.Configs["num.partitions"]) // the cluster checks its configs
+	}
+	return t
+}
+
+// NumBrokers sets the number of brokers.
+func NumBrokers(n int) Opt { return func(c *config) { c.Brokers = n } }
+
+// ClusterID sets the id of the cluster.
+func ClusterID(id string) Opt { return func(c *config) { c.ClusterID = id } }
+
+// Ports starts one broker on each of these ports of 127.0.0.1, whatever [NumBrokers] says.
+func Ports(ports ...int) Opt {
+	return func(c *config) {
+		c.Listen = nil
+		for _, port := range ports {
+			c.Listen = append(c.Listen, loopback(port))
+		}
+	}
+}
+
+// ListenFn replaces net.Listen.
+func ListenFn(fn func(network, address string) (net.Listener, error)) Opt {
+	return func(c *config) { c.network.listen = fn }
+}
+
+// TLS encrypts the connections of clients.
+func TLS(server *tls.Config) Opt { return func(c *config) { c.network.tls = server } }
+
+// EnableSASL makes clients authenticate. Without a [Superuser], name and password are "admin".
+func EnableSASL() Opt { return func(c *config) { c.sasl = true } }
+
+// Superuser adds a user whom ACLs do not limit. The password works with every method.
+func Superuser(method, user, pass string) Opt {
+	return func(c *config) {
+		if methods := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}; !slices.Contains(methods, method) {
+			c.err = fmt.Errorf("%w: unknown SASL method %q: use one of %v", cluster.ErrOption, method, methods)
+		}
+		c.Users[user] = pass
+		c.Configs["super.users"] += "User:" + user + ";"
+	}
+}
+
+// EnableACLs refuses what no ACL allows.
+func EnableACLs() Opt {
+	return set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+}
+
+// SeedTopics creates topics. Fewer partitions than 1 mean [DefaultNumPartitions].
+func SeedTopics(partitions int32, topics ...string) Opt {
+	return func(c *config) {
+		for _, name := range topics {
+			c.seeds[name] = partitions
+		}
+	}
+}
+
+// DefaultNumPartitions sets num.partitions; the default is 10.
+func DefaultNumPartitions(n int) Opt { return set("num.partitions", n) }
+
+// AllowAutoTopicCreation sets auto.create.topics.enable.
+func AllowAutoTopicCreation() Opt { return set("auto.create.topics.enable", true) }
+
+// GroupMinSessionTimeout sets group.min.session.timeout.ms; the default is 6 s.
+func GroupMinSessionTimeout(d time.Duration) Opt {
+	return set("group.min.session.timeout.ms", d.Milliseconds())
+}
+
+// GroupMaxSessionTimeout sets group.max.session.timeout.ms; the default is 5 min.
+func GroupMaxSessionTimeout(d time.Duration) Opt {
+	return set("group.max.session.timeout.ms", d.Milliseconds())
+}
+
+// DataDir keeps the cluster's files for a later cluster. It cannot read kfake's own files.
+func DataDir(dir string) Opt { return func(c *config) { c.DataDir = dir } }
+
+// SyncWrites syncs each batch to disk.
+func SyncWrites() Opt { return set("log.flush.interval.messages", 1) }
+
+// MaxVersions limits the requests and versions that brokers offer and accept.
+func MaxVersions(v *kversion.Versions) Opt { return func(c *config) { c.versions = v } }
+
+// BrokerConfigs sets configs of all brokers by Kafka's names. An empty value means the default.
+func BrokerConfigs(configs map[string]string) Opt {
+	return func(c *config) { maps.Copy(c.Configs, configs) }
+}
+
+func set(name string, value any) Opt { return func(c *config) { c.Configs[name] = fmt.Sprint(value) } }
