@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 
 func newServe(o *clientOptions) *cobra.Command {
 	var f serveFlags
+	var stopOnInput bool
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run a cluster until SIGINT or SIGTERM",
@@ -36,7 +38,15 @@ that also names the control socket. Logs go to standard error.`,
   minikafka serve --listen 127.0.0.1:0 --with-parent --control ./minikafka.sock    # for test runners`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := lifetime(cmd.Context(), f.withParent)
+			ctx, stop := context.WithCancel(lifetime(cmd.Context(), f.withParent))
+			defer stop()
+			if stopOnInput {
+				go func() {
+					if n, _ := cmd.InOrStdin().Read(make([]byte, 1)); n > 0 {
+						stop()
+					}
+				}()
+			}
 			return f.withCluster(o, cmd.OutOrStdout(), cmd.ErrOrStderr(), func(c engine.Cluster, _ string) error {
 				if isTerminal(cmd.ErrOrStderr()) {
 					advise(cmd.ErrOrStderr(), c)
@@ -47,6 +57,7 @@ that also names the control socket. Logs go to standard error.`,
 		},
 	}
 	f.register(cmd, cmp.Or(o.env(listenEnv), "127.0.0.1:9092"))
+	cmd.Flags().BoolVar(&stopOnInput, "stop-on-input", false, "shut down when standard input gets a line: for Windows, which has no SIGTERM")
 	return cmd
 }
 
