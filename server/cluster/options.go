@@ -83,6 +83,8 @@ type Options struct {
 	// CheckInvariants checks the rules of replication while the cluster is running.
 	// [Cluster.Close] returns an ErrInvariant for each that was broken.
 	CheckInvariants bool
+	// Explore is for minikafka.Explore. This package ignores it.
+	Explore ExploreOptions
 }
 
 // Listener is where clients connect to the brokers (Kafka's listeners).

@@ -1,0 +1,24 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// ExploreOptions say what minikafka.Explore tries, and what fails. Zero values mean the defaults.
+type ExploreOptions struct {
+	// VirtualTime puts each run into a testing/synctest bubble, where outages take no time.
+	// Clients need [Cluster.DialContext] as their dialer.
+	VirtualTime bool
+	// Runs is the most runs with an accident (200), and Parallel how many are under way at a time (1).
+	Runs, Parallel int
+	// Budget is the real time after which no run begins (5 min).
+	Budget time.Duration
+	// Outage is how long a partition is without a leader or followers, or a broker is frozen (3 s).
+	Outage time.Duration
+	// Timeout is the time after which a run hangs. By default it follows from the run without faults.
+	Timeout time.Duration
+	// FailOn are the findings that fail a run: by default audit.Lost, audit.Duplicated, audit.Skipped and "hung".
+	FailOn []audit.Kind
+}
