@@ -75,6 +75,9 @@ func Arm(c engine.Cluster, a Accident) (*Handle, error) {
 	if h.stage.Stall == nil {
 		return nil, fmt.Errorf("%w: accidents need the nodes, which run elsewhere", engine.ErrUnsupported)
 	}
+	if closed(h.stage.Closed) {
+		return nil, cluster.ErrClosed
+	}
 	err := a.check(c)
 	if err != nil {
 		return nil, err

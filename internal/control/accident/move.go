@@ -41,6 +41,9 @@ func (t Target) Locate(c engine.Cluster) (cluster.PartitionState, error) {
 // Move makes a broker the leader or coordinator of a target, and its preferred one. A broker
 // without a replica takes over that of the old leader.
 func Move(c engine.Cluster, t Target, to int32) error {
+	if closed(backstage.Of(c).Closed) {
+		return cluster.ErrClosed
+	}
 	n, err := c.Broker(to)
 	if err != nil {
 		return err
