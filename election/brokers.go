@@ -80,7 +80,7 @@ func (c *unfenceBroker) apply(e *edit) (any, error) {
 		return !b.Fenced, nil
 	}
 	next := *b
-	next.Fenced = false
+	next.Fenced, e.Starting = false, without(e.Starting, c.ID)
 	e.setBroker(&next)
 	e.eachPartition(leaderless, func(t *Topic, i int, p *Partition) { e.change(t, i, unchanged(p, e.mode(t))) })
 	return true, nil

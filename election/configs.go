@@ -43,7 +43,7 @@ func (e *edit) topicConfig(t *Topic, name string) string {
 }
 
 func (e *edit) uncleanAllowed(t *Topic) bool {
-	return strings.EqualFold(e.topicConfig(t, uncleanConfig), "true")
+	return len(e.Starting) == 0 && strings.EqualFold(e.topicConfig(t, uncleanConfig), "true")
 }
 
 // overrides are the dynamic configs of a resource.

@@ -20,6 +20,9 @@ type hidden struct {
 	Static map[string]string
 	// Offline are the replicas that their brokers have reported as offline.
 	Offline map[int32]offline
+	// Starting are the brokers that have not joined since the whole cluster started. Unclean
+	// elections wait for them.
+	Starting []int32
 }
 
 // offline are the replicas that one broker cannot serve.

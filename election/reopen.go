@@ -2,6 +2,7 @@ package election
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -35,6 +36,7 @@ type reopen struct {
 }
 
 func (c *reopen) apply(e *edit) (any, error) {
+	e.Starting = slices.Sorted(maps.Keys(e.Brokers))
 	for _, b := range e.Brokers {
 		next := *b
 		next.Fenced, next.ShuttingDown = true, false

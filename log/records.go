@@ -10,6 +10,9 @@ import (
 // maxRecordsBytes bounds decompression when the caller sets no limit.
 const maxRecordsBytes = 1 << 30
 
+// decodedHeaderBytes is about how much memory a header takes, even one of two bytes.
+const decodedHeaderBytes = 64
+
 // Record is one record of a batch.
 type Record struct {
 	Offset    int64
@@ -43,8 +46,9 @@ func Records(b Batch, maxBytes int64) ([]Record, error) {
 		return nil, fmt.Errorf("%w: %d records in %d bytes", ErrInvalidRecord, b.NumRecords, len(payload))
 	}
 	records := make([]Record, b.NumRecords)
+	headers := max(maxBytes/decodedHeaderBytes, int64(len(b.Raw)))
 	for i := range records {
-		if payload, err = b.nextRecord(payload, &records[i], true); err != nil {
+		if payload, err = b.nextRecord(payload, &records[i], &headers); err != nil {
 			return nil, fmt.Errorf("%w: record %d: %w", ErrInvalidRecord, i, err)
 		}
 	}
@@ -55,8 +59,8 @@ func Records(b Batch, maxBytes int64) ([]Record, error) {
 }
 
 // nextRecord decodes the record at the front of the payload (DefaultRecord.readFrom) and
-// returns the rest. Without headers these are checked, but not set.
-func (b *Batch) nextRecord(payload []byte, r *Record, headers bool) (rest []byte, err error) {
+// returns the rest. headers counts down how many more may be set; with nil they are only checked.
+func (b *Batch) nextRecord(payload []byte, r *Record, headers *int64) (rest []byte, err error) {
 	d := decoder{b: payload}
 	body := d.bytes()
 	if len(body) == 0 {
@@ -72,7 +76,10 @@ func (b *Batch) nextRecord(payload []byte, r *Record, headers bool) (rest []byte
 	if n < 0 || int(n) > d.left() {
 		return nil, fmt.Errorf("%w: %d headers", errRecord, n)
 	}
-	if headers && n > 0 {
+	if headers != nil && n > 0 {
+		if *headers -= int64(n); *headers < 0 {
+			return nil, fmt.Errorf("%w of headers", errTooMuch)
+		}
 		r.Headers = make([]Header, 0, n)
 	}
 	for ; n > 0 && !d.failed; n-- {
@@ -80,7 +87,7 @@ func (b *Batch) nextRecord(payload []byte, r *Record, headers bool) (rest []byte
 		if key == nil {
 			return nil, fmt.Errorf("%w: header without a key", errRecord)
 		}
-		if headers {
+		if headers != nil {
 			r.Headers = append(r.Headers, Header{Key: string(key), Value: value})
 		}
 	}

@@ -95,7 +95,7 @@ func (v *validation) scanPlain() error {
 	var r Record
 	var err error
 	for i := range v.b.NumRecords {
-		if payload, err = v.b.nextRecord(payload, &r, false); err != nil {
+		if payload, err = v.b.nextRecord(payload, &r, nil); err != nil {
 			return refuse(ErrInvalidRecord, "Record %d: %v", i, err)
 		}
 		v.check(i, r.Timestamp, recordInfo{offsetDelta: int32(r.Offset - v.b.BaseOffset), keyBytes: sizeOf(r.Key), valueBytes: sizeOf(r.Value)})

@@ -105,7 +105,7 @@ func (f *serveFlags) remember(flags *pflag.FlagSet) {
 	if f.dataDir == "" || err != nil {
 		return // the cluster reports damage
 	}
-	if !flags.Changed("brokers") && len(f.brokerIDs) == 0 {
+	if !flags.Changed("brokers") && len(f.brokerIDs) == 0 && f.config == "" && !f.fromEnv {
 		f.brokerIDs = stored.Brokers
 	}
 	if !flags.Changed("controllers") {

@@ -159,7 +159,7 @@ func (d *Dir) checkCopies(m *election.Image, lost func(broker int32) bool, sourc
 	for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
 		for i, p := range m.Topics[name].Partitions {
 			at := slices.IndexFunc(p.Replicas, lost)
-			if at >= 0 && !d.options.AcceptLoss && !slices.ContainsFunc(sources(p), func(id int32) bool { return id >= 0 && !lost(id) }) {
+			if at >= 0 && !d.options.AcceptLoss && !slices.ContainsFunc(sources(p), func(id int32) bool { return !lost(id) }) {
 				err := d.damaged(BrokerFile(p.Replicas[at]), "is missing or empty, and no other broker is known to have all records of %s/%d", name, i)
 				return refuse(err, "or "+acceptLoss+", which keeps what the other brokers have")
 			}
@@ -168,15 +168,35 @@ func (d *Dir) checkCopies(m *election.Image, lost func(broker int32) bool, sourc
 	return nil
 }
 
+// largeFile is the size from which on a check would slow down the restart of a broker.
+const largeFile = 16 << 20
+
+// unchanged reports whether a file is large, and still as its broker has left it.
+func (d *Dir) unchanged(name string) bool {
+	left, known := d.left.Load(name)
+	now, err := os.Stat(d.path(name))
+	return known && err == nil && now.Size() >= largeFile && now.ModTime().UnixNano() == left
+}
+
+// BrokerEnded notes that a broker has closed its file.
+func (d *Dir) BrokerEnded(id int32) {
+	if info, err := os.Stat(d.path(BrokerFile(id))); err == nil {
+		d.left.Store(BrokerFile(id), info.ModTime().UnixNano())
+	}
+}
+
 // CheckBroker checks the file of a broker that restarts in a running cluster with the metadata m.
 func (d *Dir) CheckBroker(id int32, m *election.Image) error {
+	if d.unchanged(BrokerFile(id)) {
+		return nil
+	}
 	if c, err := d.broker(id); c != nil || err != nil {
 		return err
 	}
 	if m == nil {
 		return refuse(d.damaged(BrokerFile(id), "is missing or empty"), "or restart the whole cluster")
 	}
-	return d.checkCopies(m, func(b int32) bool { return b == id }, func(p *election.Partition) []int32 { return []int32{p.Leader} })
+	return d.checkCopies(m, func(b int32) bool { return b == id }, func(p *election.Partition) []int32 { return p.ISR })
 }
 
 // CheckController checks the file of a controller that restarts in a running cluster.

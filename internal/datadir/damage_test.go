@@ -142,3 +142,18 @@ func produce(t testing.TB, c *cluster.Cluster, value string) {
 	_, err := c.Produce("orders", 0, cluster.Values(value)...)
 	must(t, err)
 }
+
+// TestLongestLogLeads starts a cluster in which unclean elections could choose a replica that is behind.
+func TestLongestLogLeads(t *testing.T) {
+	t.Parallel()
+	older, _, good := sample(t, 1)
+	for id := range int32(3) {
+		a, b := datadir.BrokerFile(id), datadir.BrokerFile((id+1)%3)
+		o := options(good.with(a, older[a]).without(b).write(t, t.TempDir()))
+		o.AcceptLoss = true
+		c := start(t, o)
+		whole(t, c)
+		must(t, c.Brokers()[id].Crash(), os.Remove(filepath.Join(o.DataDir, a)), c.Brokers()[id].Restart())
+		whole(t, c)
+	}
+}

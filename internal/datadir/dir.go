@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/minikafka/minikafka/election"
@@ -38,6 +39,7 @@ type Dir struct {
 	options Options
 	unlock  func()
 	commits *commits
+	left    sync.Map // by the name of a broker's file, its modification time when it was closed
 	// What Open has found.
 	brokers         map[int32]*log.Contents // nil: the file is missing
 	lostControllers []string

@@ -172,7 +172,7 @@ func (c *Cluster) start() (err error) {
 	if c.data != nil && len(c.data.Members()) > 0 {
 		err = c.reopen(ctx)
 	} else {
-		err = c.startBrokers(ctx, c.Brokers())
+		err = c.startBrokers(ctx)
 	}
 	if err == nil && c.data != nil {
 		c.data.Brokers = c.layout.ids()
@@ -188,7 +188,8 @@ func (c *Cluster) start() (err error) {
 }
 
 // startBrokers returns when the brokers have joined the cluster.
-func (c *Cluster) startBrokers(ctx context.Context, brokers []*Node) error {
+func (c *Cluster) startBrokers(ctx context.Context) error {
+	brokers := c.Brokers()
 	errs := make([]error, len(brokers))
 	var all sync.WaitGroup
 	for i, n := range brokers {

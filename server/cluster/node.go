@@ -401,6 +401,9 @@ func endController(c *election.Controller, how State) error {
 }
 
 func (n *Node) endBroker(ctx context.Context, b *server.Server, how State) error {
+	if d := n.cluster.data; d != nil {
+		defer d.BrokerEnded(n.ID())
+	}
 	switch how {
 	case PoweredOff:
 		b.PowerOff()

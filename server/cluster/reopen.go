@@ -70,8 +70,7 @@ func (c *Cluster) compareTopics() {
 	}
 }
 
-// reopen starts the brokers of a stored cluster. Those without a file start last, so that not even
-// an unclean election lets them lead.
+// reopen starts the brokers of a stored cluster.
 func (c *Cluster) reopen(ctx context.Context) error {
 	c.compareTopics()
 	err := c.wait(ctx, "an active controller", func() bool {
@@ -81,19 +80,13 @@ func (c *Cluster) reopen(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var whole, lost []*Node
 	for _, n := range c.Brokers() {
 		if c.data.Lost(n.ID()) {
 			c.advice.Warn("the broker's file is missing or empty: it copies from the others", "broker", n.ID())
-			lost = append(lost, n)
-		} else {
-			whole = append(whole, n)
 		}
 	}
-	for _, brokers := range [][]*Node{whole, lost} {
-		if err := c.startBrokers(ctx, brokers); err != nil {
-			return err
-		}
+	if err := c.startBrokers(ctx); err != nil {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()
