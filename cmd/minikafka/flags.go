@@ -79,7 +79,7 @@ func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 	flags.StringArrayVar(&f.users, "user", nil, "a user: `name:password`; clients must then authenticate with SASL; may be repeated")
 	flags.StringArrayVar(&f.listeners, "listener", nil,
 		"a listener, instead of --listen: `NAME:PROTOCOL:host:port,...[=host:port,...]`, with the addresses that clients are told, or NAME://host:port; may be repeated")
-	flags.StringArrayVar(&f.topics, "topic", nil, "a topic to create: `name:partitions`, name:partitions:replicas or name=0:1,1:2 (see topics create --help); may be repeated")
+	flags.StringArrayVar(&f.topics, "topic", nil, "topics to create: `name`, name:partitions, name:partitions:replicas or name=0:1,1:2 (see topics create --help); may be repeated")
 	flags.StringArrayVar(&f.set, "set", nil, "a config of Kafka: `key=value`, BROKER:key=value or controller:key=value; may be repeated")
 	flags.StringArrayVar(&f.features, "feature", nil, "a feature's level in a new cluster: `name=level`; may be repeated")
 	flags.StringVar(&f.timings, "timings", "fast", "fast or kafka: how long the cluster takes to notice failures")
@@ -177,11 +177,11 @@ func (f *serveFlags) options() (cluster.Options, error) {
 }
 
 func addTopic(o *cluster.Options, text string) error {
-	t, err := control.ParseTopic(text)
+	topics, err := control.ParseTopics(text)
 	if err != nil {
 		return fmt.Errorf("--topic %w", err)
 	}
-	o.Topics = append(o.Topics, t)
+	o.Topics = append(o.Topics, topics...)
 	return nil
 }
 

@@ -81,12 +81,3 @@ func place(t *cluster.Topic, word string) bool {
 	t.Partitions++
 	return true
 }
-
-// ParseTopic reads one topic.
-func ParseTopic(text string) (cluster.Topic, error) {
-	all, err := ParseTopics(text)
-	if len(all) != 1 {
-		return cluster.Topic{}, cmp.Or(err, badRequest("%q: name one topic", text))
-	}
-	return all[0], nil
-}

@@ -2,6 +2,7 @@ package serverconfig
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -43,6 +44,9 @@ func ParseListeners(text, protocols string, controllers ...string) (all []cluste
 func (s Settings) listeners() ([]cluster.Listener, error) {
 	if host := s["advertised.host.name"]; host != "" && s["advertised.listeners"] == "" { // before Kafka 3
 		s["advertised.listeners"] = "PLAINTEXT://" + net.JoinHostPort(s.take("advertised.host.name"), cmp.Or(s.take("advertised.port"), "9092"))
+	}
+	if value, set := s["listeners"]; set && value == "" {
+		return nil, errors.New("listeners is empty: write NAME://host:port, or leave it out")
 	}
 	if s["listeners"]+s["advertised.listeners"]+s["zookeeper.connect"] == "" { // with ZooKeeper, the default listener was enough
 		return nil, nil

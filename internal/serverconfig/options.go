@@ -44,7 +44,7 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 			continue
 		}
 		if !s.matters(name, o) {
-			unused = append(unused, strings.Trim(strconv.Quote(shorten(name, s[name])), `"`))
+			unused = append(unused, printable(name, s[name]))
 			continue
 		}
 		if n, _ := strconv.Atoi(s[name]); n > o.Brokers && countsReplicas.MatchString(name) {
@@ -62,12 +62,12 @@ func note(text string, names []string) []string {
 	return []string{text + strings.Join(names, ", ")}
 }
 
-// shorten hides a line that is no setting. It may be the rest of a password or of a key.
-func shorten(name, value string) string {
-	if value == "" && !configs.IsBroker(name) {
+// printable escapes a name. It hides a line that is no setting, which may be the rest of a password or of a key.
+func printable(name, value string) string {
+	if strings.Trim(value, "=") == "" && !configs.IsBroker(name) {
 		return "(a line without a value)"
 	}
-	return name
+	return strings.Trim(strconv.Quote(name), `"`)
 }
 
 // matters reports whether the cluster applies a setting, or must refuse it.
@@ -132,13 +132,14 @@ func (s Settings) applyListeners(o *cluster.Options) error {
 }
 
 func (s Settings) applyTopics(o *cluster.Options) error {
-	text := strings.ReplaceAll(s.take("create.topics"), cmp.Or(s.take("create.topics.separator"), "\n"), ",")
-	for _, text := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
-		t, err := control.ParseTopic(text)
-		if err != nil {
-			return fmt.Errorf("KAFKA_CREATE_TOPICS: %w", err)
-		}
-		o.Topics = append(o.Topics, t)
+	text := strings.NewReplacer(",\n", ",", cmp.Or(s.take("create.topics.separator"), "\n"), ",").Replace(s.take("create.topics"))
+	if text == "" {
+		return nil
 	}
+	topics, err := control.ParseTopics(text)
+	if err != nil {
+		return fmt.Errorf("KAFKA_CREATE_TOPICS: %w", err)
+	}
+	o.Topics = append(o.Topics, topics...)
 	return nil
 }

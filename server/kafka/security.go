@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
 )
 
@@ -46,6 +47,12 @@ func ClientTLS(configs map[string]string, listen string) (*tls.Config, *security
 func (c *Config) secure(o *cluster.Options) error {
 	if _, authorizes := o.Configs["authorizer.class.name"]; authorizes && len(o.Users) > 0 {
 		return unsupported("clients authenticate with the proxy, so the brokers cannot tell them apart for ACLs")
+	}
+	for name, value := range o.Configs {
+		ssl := strings.HasPrefix(name, "ssl.")
+		if configs.IsSecurity(name) && (!ssl || !o.TLS) || ssl && configs.CheckSecurity(name, value) != nil {
+			return unsupported("clients connect to the proxy, which would not apply " + name)
+		}
 	}
 	c.Users = o.Users
 	if o.TLS {

@@ -31,6 +31,8 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 		return nil, unsupported("processes need TCP and real time")
 	case len(o.Listeners)+len(o.Advertise) > 0:
 		return nil, unsupported("clients of the proxy have one listener and its own addresses")
+	case o.ClusterID != "":
+		return nil, unsupported("the id of its cluster cannot be chosen")
 	case len(o.Listen) > 1:
 		return nil, unsupported("give one address to listen on: the other brokers have the next ports")
 	}

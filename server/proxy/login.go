@@ -130,7 +130,7 @@ func (p *Proxy) encrypt(ctx context.Context, c net.Conn, address string) (net.Co
 	case errors.As(err, &host):
 		advice = "name the broker as its certificate does, or set ssl.endpoint.identification.algorithm to nothing"
 	case errors.As(err, &authority):
-		advice = "set ssl.truststore.location to the certificate of the authority that has signed it"
+		advice = "set ssl.truststore.location to the certificate of the authority that has signed it, or enable.ssl.certificate.verification=false"
 	case errors.As(err, &record), errors.Is(err, io.EOF):
 		return nil, fmt.Errorf("the broker at %s ends TLS's handshake; if it is without TLS, choose security.protocol PLAINTEXT or SASL_PLAINTEXT: %w", address, err)
 	default:
