@@ -4,10 +4,9 @@
 //
 //	func TestOrders(t *testing.T) {
 //		c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 6))
-//		// start your program with c.Addrs(), then:
-//		c.Leader("orders", 0).Crash()
-//		c.WaitLeader("orders", 0)
-//		// look at what is left: c.Records("orders")
+//		c.Accident(minikafka.CrashBeforeReplication, "orders", 0)
+//		// run your program with c.Addrs(), then see what it has lost:
+//		t.Log(c.Audit())
 //	}
 //
 // acks, min.insync.replicas, the in-sync replicas and unclean elections mean the

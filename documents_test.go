@@ -1,6 +1,7 @@
 package minikafka_test
 
 import (
+	"bytes"
 	"flag"
 	"io/fs"
 	"os"
@@ -89,52 +90,42 @@ func checkLink(t *testing.T, document, link string) {
 
 var update = flag.Bool("update", false, "write the examples into README.md")
 
-// TestReadme compares the examples in README.md with those that run.
+// TestReadme compares the examples in README.md and docs/GO.md with those that run.
 func TestReadme(t *testing.T) {
 	t.Parallel()
-	source, err := os.ReadFile("example_test.go")
+	source, err := os.ReadFile("orders_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := regexp.MustCompile(`(?s)func Example\(\) {\n(.*?)\t// Output:\n(.*?)}\n`).FindStringSubmatch(string(source))
-	if m == nil {
-		t.Fatal("example_test.go has no Example with an Output")
-	}
-	code := strings.ReplaceAll(strings.Replace(m[1], "\tdefer c.Close()\n", "", 1), "context.Background()", "t.Context()")
-	example := "```go\nfunc TestOrders(t *testing.T) {\n" + code + "}\n```\n\nIt prints:\n\n" + strings.ReplaceAll(m[2], "\t// ", "    ")
+	example := "```go\n" + string(source[bytes.Index(source, []byte("func Test")):]) + "```\n"
+	shows(t, "README.md", "example", example)
 
 	printed, err := os.ReadFile("cmd/minikafka/demo/testdata/acks-1.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	half, _, _ := strings.Cut(string(printed), "\n2. ")
-	demo := "```\n$ go run ./cmd/minikafka demo acks-1\n" + half + "```\n"
+	shows(t, "README.md", "demo", "```\n$ go run ./cmd/minikafka demo acks-1\n"+half+"```\n")
+}
 
-	text, err := os.ReadFile("README.md")
+// shows checks a marked part of a document, or with -update writes it.
+func shows(t *testing.T, document, part, want string) {
+	t.Helper()
+	text, err := os.ReadFile(document)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := string(text)
-	want := replaceBetween(t, got, "<!-- demo: written by `go test . -run TestReadme -update` -->\n", "<!-- end of demo -->", demo)
-	want = replaceBetween(t, want, "<!-- example: written by `go test . -run TestReadme -update` -->\n", "<!-- end of example -->", example)
-	switch {
+	begin, end := "<!-- "+part+": written by `go test . -run TestReadme -update` -->\n", "<!-- end of "+part+" -->"
+	before, rest, _ := strings.Cut(string(text), begin)
+	switch got, after, marked := strings.Cut(rest, end); {
+	case !marked:
+		t.Errorf("%s lacks the line %q or, after it, %q", document, begin, end)
 	case got == want:
 	case !*update:
-		t.Fatal("README.md does not show the examples that run: go test . -run TestReadme -update writes them")
+		t.Errorf("%s does not show the %s that runs: go test . -run TestReadme -update writes it", document, part)
 	default:
-		if err := os.WriteFile("README.md", []byte(want), 0o644); err != nil {
+		if err := os.WriteFile(document, []byte(before+begin+want+end+after), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-}
-
-// replaceBetween replaces what is between two lines of README.md.
-func replaceBetween(t *testing.T, text, begin, end, with string) string {
-	t.Helper()
-	before, rest, begun := strings.Cut(text, begin)
-	_, after, ended := strings.Cut(rest, end)
-	if !begun || !ended {
-		t.Fatalf("README.md lacks the line %q or, behind it, %q", begin, end)
-	}
-	return before + begin + with + end + after
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -48,6 +49,8 @@ func Find(env Environment, path string) (string, error) {
 			_ = os.Remove(s) // of a process that was killed, not of one that is starting
 		}
 	}
+	slices.Sort(found)
+	found = slices.Compact(found) // the link of a killed process may lead to the socket of its successor
 	switch len(found) {
 	case 0:
 		return "", fmt.Errorf("%w: start one with minikafka serve, or name its socket with --control", ErrNoCluster)

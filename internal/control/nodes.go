@@ -98,7 +98,7 @@ func list(nodes []engine.Node) string {
 
 func findNode(c engine.Cluster, name string, want condition) (engine.Node, error) {
 	if name == "controller" {
-		return Findler(c, want)
+		return findController(c, want)
 	}
 	if id, ok := strings.CutPrefix(name, "controller:"); ok {
 		n, err := ParseID(id)
@@ -119,7 +119,7 @@ func findNode(c engine.Cluster, name string, want condition) (engine.Node, error
 	return c.Broker(id)
 }
 
-func Findler(c engine.Cluster, want condition) (engine.Node, error) {
+func findController(c engine.Cluster, want condition) (engine.Node, error) {
 	all := c.Controllers()
 	if len(all) == 1 {
 		return all[0], nil

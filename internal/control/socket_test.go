@@ -32,7 +32,13 @@ func TestControlReplacesADeadSocket(t *testing.T) {
 	if err != nil {
 		t.Fatalf("over the socket of a killed process: %v", err)
 	}
-	c.Close()
+	defer c.Close()
+	if err := os.Symlink(path, c.link+"-of-the-killed.sock"); err != nil {
+		t.Fatal(err)
+	}
+	if found, err := Find(env, ""); found != path {
+		t.Errorf("found %q, %v", found, err)
+	}
 }
 
 // testEnv is an environment with a place of its own.

@@ -241,9 +241,7 @@ var errEnough = errors.New("enough records")
 // readBatches calls fn for the batches of [readSome].
 func readBatches(r *replication.Replica, from, limit int64, aborted []log.AbortedTxn, fn func(*log.Batch) error) error {
 	return scan(r, from, limit, func(b *log.Batch) error {
-		if b.Control() || slices.ContainsFunc(aborted, func(t log.AbortedTxn) bool {
-			return t.ProducerID == b.ProducerID && t.FirstOffset <= b.BaseOffset && b.BaseOffset < t.LastOffset
-		}) {
+		if b.Control() || log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
 			return nil
 		}
 		return fn(b)

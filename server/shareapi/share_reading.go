@@ -192,7 +192,7 @@ func (f *shareFetching) acquire(p *fetchedPart, res replication.ReadResult, most
 		r := share.Range{First: b.BaseOffset, Last: b.BaseOffset + int64(b.LastOffset)}
 		wish.Batches = append(wish.Batches, r)
 		at = append(at, len(res.Records)-len(rest))
-		if b.Transactional() && !b.Control() && aborted(res.Aborted, b.ProducerID, r.First) {
+		if b.Transactional() && !b.Control() && log.Aborted(res.Aborted, b.ProducerID, r.First) {
 			wish.Aborted = append(wish.Aborted, r)
 		}
 		rest = next
@@ -229,14 +229,4 @@ func sliceBatches(records []byte, batches []share.Range, at []int, first, last i
 		return []byte{}
 	}
 	return records[from:to]
-}
-
-// aborted reports whether a producer's batch belongs to an aborted transaction.
-func aborted(txns []log.AbortedTxn, producerID, offset int64) bool {
-	for _, t := range txns {
-		if t.ProducerID == producerID && t.FirstOffset <= offset && offset <= t.LastOffset {
-			return true
-		}
-	}
-	return false
 }

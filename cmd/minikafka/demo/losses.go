@@ -6,27 +6,27 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // acks1: the leader crashes before its followers have copied the record.
 func acks1(s *stage, safe bool) {
 	s.start(3, "min.insync.replicas", "2")
-	release := s.HoldReplication(topic, 0)
+	accident := s.Accident(minikafka.CrashBeforeReplication, topic, 0)
 	var opts []kgo.Opt
 	if !safe {
 		opts = []kgo.Opt{kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()}
 	}
 	outcome := s.send(opts...)
-	s.stored()
+	accident.Wait()
 	if safe {
 		s.say("broker 0 stores it, and waits: brokers 1 and 2 have not copied it yet")
 	} else {
 		s.say("broker 0 stores it, and does not wait: brokers 1 and 2 have not copied it yet")
 		outcome()
 	}
-	s.crash(0)
-	release()
+	s.say("broker 0 crashes")
 	s.leads()
 	if safe {
 		s.say("producer: got no answer, and sends the record again")
@@ -38,14 +38,13 @@ func acks1(s *stage, safe bool) {
 // noRetries: the leader crashes before it has stored the record.
 func noRetries(s *stage, safe bool) {
 	s.start(3, "min.insync.replicas", "2")
-	request := s.Fault(faults.Fault{APIs: []string{"Produce"}, DelayRequest: time.Hour})
+	accident := s.Accident(minikafka.CrashBeforeWrite, topic, 0)
 	var opts []kgo.Opt
 	if !safe {
 		opts = []kgo.Opt{kgo.RecordRetries(0), kgo.DisableIdempotentWrite()}
 	}
 	outcome := s.send(opts...)
-	request.Wait(1)
-	s.Broker(0).Crash()
+	accident.Wait()
 	s.say("broker 0 crashes before it has stored the record")
 	s.leads()
 	if safe {
@@ -58,26 +57,21 @@ func noRetries(s *stage, safe bool) {
 // uncleanElection: the only broker that runs has missed the record.
 func uncleanElection(s *stage, safe bool) {
 	s.start(2, "unclean.leader.election.enable", strconv.FormatBool(!safe))
-	s.crash(1)
-	s.WaitISR(topic, 0, 0)
-	s.send()()
-	s.crash(0)
-	s.Broker(1).Restart()
+	accident := s.Accident(minikafka.UncleanElection, topic, 0, minikafka.Outage(100*time.Millisecond))
+	outcome := s.send()
+	accident.Wait()
+	s.say("broker 1 crashes, and broker 0 stores the record alone")
+	outcome()
+	s.say("broker 0 crashes")
 	s.say("broker 1 is back; it has missed the record")
 	if safe {
-		s.Wait("the partition to have no leader", func() bool { return s.Partition(topic, 0).Leader < 0 })
 		s.say("%s/0 has no leader, and waits for broker 0", topic)
-	} else {
-		s.leads()
-	}
-	s.Broker(0).Restart()
-	if safe {
 		s.say("broker 0 is back")
 		s.leads()
 	} else {
+		s.leads()
 		s.say("broker 0 is back, and follows broker 1: it removes what broker 1 does not have")
 	}
-	s.WaitISR(topic, 0)
 	s.show()
 }
 
@@ -116,14 +110,15 @@ func (s *stage) resume() {
 // noIdempotence: the answer gets lost, so the producer sends the record again.
 func noIdempotence(s *stage, safe bool) {
 	s.start(3, "min.insync.replicas", "2")
-	lost := s.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.LoseAnswer})
+	accident := s.Accident(minikafka.CrashBeforeAnswer, topic, 0)
 	var opts []kgo.Opt
 	if !safe {
 		opts = []kgo.Opt{kgo.DisableIdempotentWrite()}
 	}
 	outcome := s.send(opts...)
-	lost.Wait(1)
-	s.say("broker 0 stores it, but the connection breaks before the answer arrives")
+	accident.Wait()
+	s.say("broker 0 stores it, and brokers 1 and 2 copy it; broker 0 crashes before it answers")
+	s.leads()
 	s.say("producer: got no answer, and sends the record again")
 	outcome()
 	s.show()

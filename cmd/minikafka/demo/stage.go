@@ -153,11 +153,6 @@ func (s *stage) send(opts ...kgo.Opt) (outcome func()) {
 	}
 }
 
-// stored waits until the leader has the record.
-func (s *stage) stored() {
-	s.Wait("the leader to store the record", func() bool { return s.Partition(topic, 0).Log(0).LogEnd == 1 })
-}
-
 // show prints what a consumer can read.
 func (s *stage) show() {
 	var values []string
@@ -180,12 +175,6 @@ func (s *stage) audit() (remedy string) {
 		remedy = f.Remedy
 	}
 	return remedy
-}
-
-// crash crashes a broker, and says so.
-func (s *stage) crash(broker int32) {
-	s.Broker(broker).Crash()
-	s.say("broker %d crashes", broker)
 }
 
 // leads waits for a leader, and says which broker it is.

@@ -63,7 +63,7 @@ func TestOneAfterAnother(t *testing.T) {
 			c.Accident(kind, "orders", 0)
 		}
 		c.Produce("orders", 0, cluster.Values("a")...)
-		wantRecords(t, c, "a")
+		wantRecords(t, c, "orders", "a")
 	})
 }
 
@@ -154,7 +154,7 @@ func TestCrashInsideHandle(t *testing.T) {
 	if err := <-restarted; !errors.Is(err, faults.ErrClosed) {
 		t.Errorf("Work after the crash: %v", err)
 	}
-	wantRecords(t, c, "a")
+	wantRecords(t, c, "orders", "a")
 }
 
 func TestWhyNoLeader(t *testing.T) {

@@ -46,9 +46,9 @@ func deadline(t *testing.T) context.Context {
 	return ctx
 }
 
-func wantRecords(t *testing.T, c *minikafka.Cluster, want ...string) {
+func wantRecords(t *testing.T, c *minikafka.Cluster, topic string, want ...string) {
 	t.Helper()
-	if got := cluster.Strings(c.Records("orders")); !slices.Equal(got, want) {
+	if got := cluster.Strings(c.Records(topic)); !slices.Equal(got, want) {
 		t.Errorf("the records are %q, want %q\n%v", got, want, c.Audit())
 	}
 }
@@ -72,13 +72,16 @@ func TestStories(t *testing.T) {
 		accident.Pause:                  {[]kgo.Opt{plain, once, kgo.ProduceRequestTimeout(time.Second / 10), kgo.RequestTimeoutOverhead(2 * time.Second)}, true, "", 0},
 		accident.UncleanElection:        {nil, false, audit.Lost, 0}, // its topic is careless
 	}
+	c := start(t)
 	for _, story := range accident.Stories {
 		t.Run(string(story.Kind), func(t *testing.T) {
-			t.Parallel()
+			c, safe, risky := c.For(t), "careful-"+string(story.Kind), "careless-"+string(story.Kind)
+			c.WaitHealthy()
 			unclean := strconv.FormatBool(story.Kind == accident.UncleanElection)
-			c := start(t, minikafka.Topic("careless", 1, minikafka.TopicConfig("unclean.leader.election.enable", unclean)))
-			a := c.Accident(story.Kind, "orders", 0, minikafka.Nth(2), minikafka.Outage(200*time.Millisecond))
-			careful := client(t, c)
+			c.CreateTopic(safe, 1)
+			c.CreateTopic(risky, 1, minikafka.TopicConfig("unclean.leader.election.enable", unclean))
+			a := c.Accident(story.Kind, safe, 0, minikafka.Nth(2), minikafka.Outage(200*time.Millisecond))
+			careful := client(t, c, kgo.DefaultProduceTopic(safe))
 			for _, value := range []string{"a", "b", "c"} {
 				if err := careful.ProduceSync(deadline(t), kgo.StringRecord(value)).FirstErr(); err != nil {
 					t.Fatal(err)
@@ -88,25 +91,25 @@ func TestStories(t *testing.T) {
 				}
 			}
 			a.Wait()
-			wantRecords(t, c, "a", "b", "c")
-			if r := c.Audit(); len(r.Findings) > 0 {
+			wantRecords(t, c, safe, "a", "b", "c")
+			if r := c.Audit().Only(safe); len(r.Findings) > 0 {
 				t.Errorf("the careful client: %v", r)
 			}
 
 			c.WaitHealthy()
 			want := careless[story.Kind]
-			a = c.Accident(story.Kind, "careless", 0, minikafka.Outage(time.Hour))
+			a = c.Accident(story.Kind, risky, 0, minikafka.Outage(time.Hour))
 			producer := client(t, c, want.client...)
-			err := producer.ProduceSync(deadline(t), &kgo.Record{Topic: "careless", Value: []byte("x")}).FirstErr()
+			err := producer.ProduceSync(deadline(t), &kgo.Record{Topic: risky, Value: []byte(risky)}).FirstErr()
 			if (err != nil) != want.fails || !a.Happened() {
 				t.Errorf("the careless client got the error %v; Happened is %v", err, a.Happened())
 			}
 			producer.Close()
 			a.End()
-			if r, got := c.Audit(), c.Records("careless"); want.finding != "" && (r.Count(want.finding) != 1 || len(got) != want.copies) {
+			if r, got := c.Audit().Only(risky), c.Records(risky); want.finding != "" && (r.Count(want.finding) != 1 || len(got) != want.copies) {
 				t.Errorf("%d copies, want %d and one record %s: %v", len(got), want.copies, want.finding, r)
 			}
-			c.WaitISR("careless", 0, 0, 1, 2)
+			c.WaitISR(risky, 0, 0, 1, 2)
 		})
 	}
 }

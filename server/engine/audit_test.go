@@ -1,4 +1,4 @@
-package minikafka_test
+package engine_test
 
 import (
 	"context"
