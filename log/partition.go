@@ -22,6 +22,7 @@ type Partition struct {
 	epochs []EpochStart // replaced, never changed in place
 	synced synced
 	gone   bool
+	absent bool // the file has nothing of it yet
 	// generation counts truncations and resets. Work prepared before one of them is
 	// invalid after it.
 	generation uint64
@@ -54,24 +55,38 @@ func (id PartitionID) String() string { return fmt.Sprintf("%x-%d", id.Topic, id
 
 // Partition returns the partition's log. It creates a missing one.
 func (d *DB) Partition(id PartitionID) (*Partition, error) {
-	if p := d.lookup(id); p != nil {
-		return p, nil
-	}
-	var p *Partition
-	err := d.w.submit(&request{run: func(t *fileTx) error {
-		if p = d.lookup(id); p != nil {
-			return nil
+	p := d.LazyPartition(id)
+	if p.isAbsent() {
+		err := d.w.submit(&request{run: func(t *fileTx) error {
+			dr, err := t.draft(p)
+			if err != nil {
+				return err
+			}
+			return t.touch(dr)
+		}})
+		if err != nil {
+			return nil, err
 		}
-		if p = t.created[id]; p != nil {
-			return nil
-		}
-		p = newPartition(d, id)
-		return t.create(p)
-	}})
-	if err != nil {
-		return nil, err
 	}
 	return p, nil
+}
+
+// LazyPartition is [DB.Partition], but a missing log enters the file only with its first change.
+func (d *DB) LazyPartition(id PartitionID) *Partition {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	p := d.parts[id]
+	if p == nil {
+		p = newPartition(d, id)
+		p.absent, d.parts[id] = true, p
+	}
+	return p
+}
+
+func (p *Partition) isAbsent() bool {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	return p.absent
 }
 
 func (d *DB) lookup(id PartitionID) *Partition {
@@ -81,20 +96,13 @@ func (d *DB) lookup(id PartitionID) *Partition {
 }
 
 // create makes the partition's bucket.
-func (t *fileTx) create(p *Partition) error {
+func (t *fileTx) create(d *draft) error {
 	t.changes++
-	if _, err := t.tx.CreateBucket(p.name); err != nil {
+	if _, err := t.tx.CreateBucket(d.p.name); err != nil {
 		return err
 	}
-	if t.created == nil {
-		t.created = map[PartitionID]*Partition{}
-	}
-	t.created[p.id] = p
-	d, err := t.draft(p)
-	if err != nil {
-		return err
-	}
-	if t.undo().Get(undoKey(undoImage, p.id, nil)) != nil {
+	d.absent = false
+	if t.undo().Get(undoKey(undoImage, d.p.id, nil)) != nil {
 		// A log of this partition was deleted after the last sync. Its image stays.
 		d.synced.noted = true
 	}
@@ -102,7 +110,7 @@ func (t *fileTx) create(p *Partition) error {
 	return nil
 }
 
-// Partitions lists the partitions in the file, in any order.
+// Partitions lists the partitions, lazy ones too, in any order.
 func (d *DB) Partitions() []PartitionID {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -136,9 +144,6 @@ func (d *DB) Delete(id PartitionID) error {
 // remove moves the log to the trash and deletes the partition's state.
 func (t *fileTx) remove(d *draft) error {
 	p := d.p
-	if err := t.touch(d); err != nil {
-		return err
-	}
 	if err := t.moveToTrash(d); err != nil {
 		return err
 	}
@@ -148,7 +153,6 @@ func (t *fileTx) remove(d *draft) error {
 		}
 	}
 	d.gone = true
-	delete(t.created, p.id)
 	t.after = append(t.after, func() {
 		t.db.mu.Lock()
 		if t.db.parts[p.id] == p {
@@ -165,6 +169,12 @@ func (t *fileTx) remove(d *draft) error {
 // transaction, although buckets that were deleted in the transaction have already freed
 // their pages.
 func (t *fileTx) moveToTrash(d *draft) error {
+	if d.absent {
+		return nil
+	}
+	if err := t.touch(d); err != nil {
+		return err
+	}
 	t.changes++
 	p := d.p
 	d.entries = nil
@@ -286,6 +296,11 @@ func (p *Partition) SetHighWatermark(offset int64) {
 	defer p.mu.Unlock()
 	p.hw = offset
 	p.producers.onHighWatermarkUpdated(p.clampedHW())
+}
+
+// Touch uses the disk as a write does, and changes nothing: see Options.BeforeCommit.
+func (d *DB) Touch() error {
+	return d.w.submit(&request{run: func(*fileTx) error { return nil }})
 }
 
 // Checkpoint writes the high watermarks of all partitions where they have changed.

@@ -67,13 +67,10 @@ func (t *fileTx) reset(p *Partition, s ResetState, producers *Producers) error {
 	if err != nil {
 		return err
 	}
-	if err := t.touch(d); err != nil {
-		return err
-	}
 	if err := t.moveToTrash(d); err != nil {
 		return err
 	}
-	if _, err := t.tx.CreateBucket(p.name); err != nil {
+	if err := t.create(d); err != nil {
 		return err
 	}
 	if err := t.dropSnapshots(d, d.snapshots); err != nil {

@@ -12,11 +12,10 @@ import (
 // fileTx is one transaction of the writer, with drafts of the partitions that it changes.
 // Nothing else changes before the commit, so that it can be rolled back and repeated.
 type fileTx struct {
-	db      *DB
-	tx      *bolt.Tx
-	nowMs   int64
-	drafts  []*draft
-	created map[PartitionID]*Partition
+	db     *DB
+	tx     *bolt.Tx
+	nowMs  int64
+	drafts map[*Partition]*draft
 	// changes counts changes. If a request fails without any, the others need not be
 	// repeated.
 	changes int
@@ -35,6 +34,7 @@ type draft struct {
 	epochs    []EpochStart
 	synced    synced
 	gone      bool
+	absent    bool
 	entries   *bolt.Bucket
 	snapshots []uint64
 
@@ -45,21 +45,19 @@ type draft struct {
 }
 
 func (t *fileTx) draft(p *Partition) (*draft, error) {
-	for _, d := range t.drafts {
-		if d.p == p {
-			if d.gone {
-				return nil, p.wrap(ErrClosed)
-			}
-			return d, nil
-		}
+	d := t.drafts[p]
+	if d == nil {
+		p.mu.RLock()
+		d = &draft{p: p, meta: p.meta, tail: p.tail, epochs: p.epochs, synced: p.synced, gone: p.gone, absent: p.absent, snapshots: p.snapshots}
+		p.mu.RUnlock()
 	}
-	p.mu.RLock()
-	d := &draft{p: p, meta: p.meta, tail: p.tail, epochs: p.epochs, synced: p.synced, gone: p.gone, snapshots: p.snapshots}
-	p.mu.RUnlock()
 	if d.gone {
 		return nil, p.wrap(ErrClosed)
 	}
-	t.drafts = append(t.drafts, d)
+	if t.drafts == nil {
+		t.drafts = map[*Partition]*draft{}
+	}
+	t.drafts[p] = d
 	return d, nil
 }
 
@@ -106,15 +104,11 @@ func (t *fileTx) finish(sync bool) error {
 
 // publish shows the committed drafts to readers.
 func (t *fileTx) publish() {
-	for id, p := range t.created {
-		t.db.mu.Lock()
-		t.db.parts[id] = p
-		t.db.mu.Unlock()
-	}
 	for _, d := range t.drafts {
 		p := d.p
 		p.mu.Lock()
 		p.meta, p.tail, p.epochs, p.synced, p.gone, p.snapshots = d.meta, d.tail, d.epochs, d.synced, d.gone, d.snapshots
+		p.absent = d.absent
 		for _, f := range d.publish {
 			f()
 		}

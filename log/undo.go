@@ -46,8 +46,14 @@ func undoKey(kind byte, id PartitionID, suffix []byte) []byte {
 	return append(b, suffix...)
 }
 
-// touch records the image of the last sync before the first change.
+// touch records the image of the last sync before the first change. It creates a log that is
+// absent.
 func (t *fileTx) touch(d *draft) error {
+	if d.absent {
+		if err := t.create(d); err != nil {
+			return err
+		}
+	}
 	if t.db.opts.SyncEveryAppend || d.synced.noted {
 		return nil
 	}

@@ -130,6 +130,15 @@ func (r *Replica) Append(b log.Batch, acks int16) (*Pending, error) {
 }
 
 func (r *Replica) append(b log.Batch, p *Pending) (*Pending, error) {
+	r.mu.Lock()
+	dormant, err := r.dormant, r.checkAppendLocked(p.acks)
+	r.mu.Unlock()
+	if err == nil && dormant {
+		err = r.activate()
+	}
+	if err != nil {
+		return nil, err
+	}
 	r.order.Lock()
 	defer r.order.Unlock()
 	in, err := r.enqueue(p)

@@ -7,6 +7,8 @@
 // The package knows nothing of Kafka requests. It does not choose leaders either: an
 // [Assignment] names the leader.
 //
+// raft starts with a partition's first record. Until then its replicas are dormant (dormant.go).
+//
 // # Ten rules for using raft
 //
 // Code and tests cite these rules by number. The endpoint is the receiving side of the
@@ -18,7 +20,8 @@
 //     So an instance that was started as leader of term t never receives AppendEntries.
 //     The endpoint refuses a lower term itself. For a higher term it waits until the
 //     metadata has made this replica a follower, with a new instance. An appointment at or
-//     below the stored term is refused: a restarted broker never resumes its old epoch.
+//     below the stored term is refused: a restarted broker never resumes an epoch in which
+//     it has stored an entry.
 //  2. After every fault, the indexes of a log have no holes, terms never fall, and
 //     entries with the same index and term are identical on every replica.
 //  3. InstallSnapshot never reaches raft: raft's cached last index survives a restore, so

@@ -55,13 +55,23 @@ func (r *Replica) reply(resp raft.AppendEntriesResponse) *appendReply {
 }
 
 // follower waits until the replica follows in the epoch, or has reached a later one. It
-// returns the instance and the epoch that the replica has reached.
+// returns the instance and the epoch that the replica has reached. A follower is activated.
 func (r *Replica) follower(ctx context.Context, epoch int32) (in *instance, reached int32, err error) {
-	err = r.await(ctx, func() bool {
-		in, reached = r.in, r.epoch
-		return reached > epoch || reached == epoch && in != nil && !in.leading && !r.offline
-	})
-	return in, reached, err
+	for {
+		var dormant bool
+		err = r.await(ctx, func() bool {
+			in, reached, dormant = r.in, r.epoch, r.dormant
+			return reached > epoch || r.followsLocked(epoch)
+		})
+		if err != nil || reached > epoch || !dormant {
+			return in, reached, err
+		}
+		_ = r.activate() // after an error it does not follow
+	}
+}
+
+func (r *Replica) followsLocked(epoch int32) bool {
+	return r.epoch == epoch && r.in != nil && !r.in.leading && r.in.ctx.Err() == nil && !r.offline
 }
 
 // aboveStart removes the entries below the follower's log start, with which raft could
@@ -143,17 +153,10 @@ func (r *Replica) reset(in *instance, m *resetMsg) bool {
 	r.writing.lock()
 	err := r.log.Reset(m.State)
 	r.writing.unlock()
-	if err == nil {
-		r.manager.Witness.stored(r)
-		in, err = startInstance(r, false, 0, nil)
-	}
 	if err != nil {
 		r.failed(err)
 		return false
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.in = in
-	r.signalLocked()
-	return true
+	r.manager.Witness.stored(r)
+	return r.follow() != nil
 }

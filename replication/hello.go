@@ -7,11 +7,19 @@ import (
 	"github.com/minikafka/minikafka/log"
 )
 
-// sendHello tells the leader where this log ends.
-func (r *Replica) sendHello(in *instance, leader, epoch int32) {
-	m := &helloMsg{ID: r.id, Epoch: epoch, LogStart: r.log.LogStartOffset(), BrokerEpoch: r.manager.BrokerEpoch()}
-	m.LastIndex, m.LastTerm, _ = r.lastEntry()
-	_, _ = (&transport{in}).call(leader, m)
+// greet tells the leader, in the background, where the log of a new follower ends. The leader
+// may have known an earlier incarnation, unless the partition is newer than this broker's
+// start and has never changed.
+func (r *Replica) greet(in *instance, a Assignment) {
+	if a.Leader < 0 || r.manager.applied && a.PartitionEpoch == 0 {
+		return
+	}
+	m := &helloMsg{ID: r.id, Epoch: a.LeaderEpoch, Dormant: r.dormant}
+	r.manager.spawn(func() {
+		m.LogStart, m.BrokerEpoch = r.log.LogStartOffset(), r.manager.BrokerEpoch()
+		m.LastIndex, m.LastTerm, _ = r.lastEntry()
+		_, _ = (&transport{in}).call(a.Leader, m)
+	})
 }
 
 // lastEntry returns the index and term of the last entry, or of the entry before the log
@@ -56,6 +64,12 @@ func (r *Replica) restarted(from int32, m *helloMsg, matches bool) bool {
 	defer r.mu.Unlock()
 	f := r.followers[from]
 	if !r.leading || r.epoch != m.Epoch || f == nil {
+		return false
+	}
+	if r.dormant {
+		if m.Dormant && f.end == 0 { // otherwise a probe asks it
+			r.bothDormantLocked(from, f, m.BrokerEpoch)
+		}
 		return false
 	}
 	if f.brokerEpoch == m.BrokerEpoch {

@@ -17,7 +17,7 @@ import (
 // instance that was started as leader never receives AppendEntries (rule 1).
 type instance struct {
 	replica *Replica
-	raft    *raft.Raft
+	raft    *raft.Raft // nil while the replica is dormant
 	leading bool
 	epoch   int32   // of a leader
 	servers []int32 // in raft's configuration
@@ -59,37 +59,49 @@ func serverBroker(id raft.ServerID) int32 {
 
 var errTermTaken = errors.New("replication: appointed for an epoch that has already been seen")
 
-// startInstance runs raft over the replica's log. An instance that is to lead an epoch
-// knows all servers, and still has to campaign.
-func startInstance(r *Replica, leading bool, epoch int32, servers []int32) (*instance, error) {
-	store := &raftStore{replica: r, leading: leading, term: termOf(epoch)}
-	if stored := r.log.Term(); leading && stored >= store.term {
-		return nil, fmt.Errorf("%w: epoch %d of %s, stored term %d", errTermTaken, epoch, r.name(), stored)
-	}
-	var err error
+// newInstance returns an instance that follows, or is to lead the epoch.
+func newInstance(r *Replica, leading bool, epoch int32) *instance {
+	in := &instance{replica: r, leading: leading, epoch: epoch}
+	in.ctx, in.cancel = context.WithCancel(r.manager.ctx)
+	return in
+}
+
+// start runs raft over the replica's log, and returns when it has its role. After an error
+// the instance is stopped. The caller holds transition.
+func (in *instance) start(replicas []int32) (err error) {
+	defer func() {
+		if err != nil {
+			in.stop()
+		}
+	}()
+	r, self := in.replica, in.replica.manager.Broker
+	store := &raftStore{replica: r, leading: in.leading, term: termOf(in.epoch)}
 	if store.lastIndex, store.lastTerm, err = r.lastEntry(); err != nil {
-		return nil, err
+		return err
 	}
-	self := r.manager.Broker
-	if !leading {
-		servers = []int32{self}
+	in.servers = []int32{self}
+	if in.leading {
+		// The replica set may change within an epoch: so all brokers are in raft's
+		// configuration, and those without a replica are sent nothing (rule 10).
+		in.servers = r.manager.brokers(replicas)
 	}
-	for _, b := range servers {
+	for _, b := range in.servers {
 		s := raft.Server{Suffrage: raft.Nonvoter, ID: serverID(b), Address: raft.ServerAddress(serverID(b))}
 		if b == self {
 			s.Suffrage = raft.Voter
 		}
 		store.configuration.Servers = append(store.configuration.Servers, s)
 	}
-	in := &instance{replica: r, leading: leading, epoch: epoch, servers: servers, rpcs: make(chan raft.RPC, 16)}
-	in.ctx, in.cancel = context.WithCancel(r.manager.ctx)
+	in.rpcs = make(chan raft.RPC, 16)
 	store.starting.Store(true)
 	if in.raft, err = raft.NewRaft(raftConfig(serverID(self)), raftFSM{}, store, store, store, &transport{in}); err != nil {
-		in.cancel()
-		return nil, err
+		return err
 	}
 	store.starting.Store(false)
-	return in, nil
+	if in.leading {
+		return in.campaign()
+	}
+	return nil
 }
 
 // campaign makes raft elect itself, the only voter, and waits until it leads.
@@ -112,7 +124,7 @@ func (in *instance) campaign() error {
 // join lets a leader send to brokers that are newer than its epoch (rule 10).
 func (in *instance) join(replicas []int32) {
 	for _, b := range replicas {
-		if !slices.Contains(in.servers, b) {
+		if in.raft != nil && !slices.Contains(in.servers, b) {
 			in.servers = append(in.servers, b)
 			in.replica.manager.spawn(func() { in.raft.AddNonvoter(serverID(b), raft.ServerAddress(serverID(b)), 0, 0) })
 		}
@@ -122,7 +134,9 @@ func (in *instance) join(replicas []int32) {
 // stop ends the instance and all its goroutines.
 func (in *instance) stop() {
 	in.cancel()
-	_ = in.raft.Shutdown().Error()
+	if in.raft != nil {
+		_ = in.raft.Shutdown().Error()
+	}
 }
 
 // stopped waits until the instance stops, and returns the error for raft (rule 4).

@@ -20,8 +20,9 @@ type followerState struct {
 	heard bool
 	// caughtUp is when the follower last had everything that the leader had.
 	caughtUp time.Time
-	inFlight int // requests that have not been answered
-	silent   int // ticks without a request, while end is unknown
+	inFlight int  // requests that have not been answered
+	silent   int  // ticks without a request, while end is unknown
+	probing  bool // a probe has not been answered
 	// The watermarks that the follower is known to have.
 	highWatermark, leaderLogStart int64
 }
@@ -87,11 +88,8 @@ func (r *Replica) matched(epoch int32, broker int32, index uint64, q request, a 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f := r.followers[broker]
-	if r.tracked != epoch || f == nil {
+	if r.tracked != epoch || f == nil || r.manager.restartedSince(broker, a.BrokerEpoch) {
 		return
-	}
-	if known, _ := r.manager.member(broker); a.BrokerEpoch >= 0 && a.BrokerEpoch < known {
-		return // the broker has restarted since, and may have lost its log (KIP-903)
 	}
 	first := f.end < 0
 	f.matchIndex, f.end, f.brokerEpoch, f.heard = index, end, a.BrokerEpoch, true
@@ -202,6 +200,10 @@ func (r *Replica) mustAskLocked() bool {
 // askFollowersLocked appends an entry without records, so that raft asks every
 // follower where its log ends.
 func (r *Replica) askFollowersLocked() {
+	if r.dormant {
+		r.probeLocked()
+		return
+	}
 	in := r.in
 	r.manager.spawn(func() { in.raft.Barrier(0) })
 }

@@ -56,12 +56,13 @@ type Manager struct {
 	copied          quota // as follower
 
 	members atomic.Pointer[Members] // set before there are replicas
+	applied bool                    // Apply has returned before; only Apply uses it
 
 	mu       sync.Mutex
 	replicas map[log.PartitionID]*Replica
 	stopped  bool
 	running  sync.WaitGroup
-	added    notify.Notifier // signalled when a replica is added
+	added    notify.Notifier // signalled when replicas may have been added
 }
 
 // NewManager starts a manager without replicas; Apply adds them.
@@ -89,7 +90,7 @@ type Gone struct {
 }
 
 // applyAtOnce is the number of replicas that change their role at the same time. Each
-// waits for one or two group commits.
+// waits for raft to stop and start.
 const applyAtOnce = 16
 
 // Apply gives the replicas the roles that the metadata says, and returns when they have
@@ -107,34 +108,42 @@ func (m *Manager) Apply(changed []Assignment, gone []Gone, members Members) {
 	for _, g := range gone {
 		each(func() { m.remove(g) })
 	}
+	writes := false
 	for _, a := range changed {
-		each(func() { m.assign(a) })
+		r := m.host(a)
+		if r == nil {
+			break
+		}
+		r.mu.Lock()
+		dormant, epoch := r.dormant, r.epoch
+		r.mu.Unlock()
+		writes = writes || dormant && epoch < 0 || a.Leader == m.Broker && a.LeaderEpoch > epoch
+		if dormant {
+			r.become(a)
+		} else {
+			each(func() { r.become(a) })
+		}
+	}
+	m.added.Signal()
+	if writes {
+		// Kafka writes files for new replicas and leaders, so a bad disk shows now.
+		m.report("cannot write", m.DB.Touch())
 	}
 	all.Wait()
+	m.applied = true
 	for _, r := range m.Replicas() {
 		r.membersChanged()
 	}
 }
 
-func (m *Manager) assign(a Assignment) {
-	r := m.Replica(a.ID)
-	if r == nil {
-		var err error
-		if r, err = newReplica(m, a); err != nil {
-			m.Logger.Error("cannot open partition", "error", err)
-			_ = m.ISR.ReportOffline(m.ctx, a.ID)
-			return
-		}
-		m.mu.Lock()
-		if m.stopped {
-			m.mu.Unlock()
-			return
-		}
-		m.replicas[a.ID] = r
-		m.mu.Unlock()
-		m.added.Signal()
+// host returns the partition's replica, a new one if needed. After Stop it returns nil.
+func (m *Manager) host(a Assignment) *Replica {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.replicas[a.ID] == nil && !m.stopped {
+		m.replicas[a.ID] = newReplica(m, a)
 	}
-	r.become(a)
+	return m.replicas[a.ID]
 }
 
 func (m *Manager) remove(g Gone) {
@@ -157,6 +166,13 @@ func (m *Manager) remove(g Gone) {
 // an ISR.
 func (m *Manager) member(broker int32) (epoch int64, eligible bool) {
 	return (*m.members.Load()).Member(broker)
+}
+
+// restartedSince reports whether a broker has a later epoch. It may have lost its log then
+// (KIP-903).
+func (m *Manager) restartedSince(broker int32, epoch int64) bool {
+	known, _ := m.member(broker)
+	return epoch >= 0 && epoch < known
 }
 
 // brokers returns the given brokers and all others.
@@ -203,6 +219,8 @@ func (m *Manager) Handle(ctx context.Context, from fabric.Node, msg any) (answer
 		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return r.handleAppend(ctx, msg) })
 	case *resetMsg:
 		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return r.handleReset(ctx, msg) })
+	case *probeMsg:
+		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return r.handleProbe(ctx, msg) })
 	case *helloMsg:
 		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return nil, r.handleHello(ctx, from.ID, msg) })
 	case watermarksMsg:

@@ -22,7 +22,13 @@ type resetMsg struct {
 	State log.ResetState
 }
 
-// appendReply is a follower's answer to an appendMsg or a resetMsg.
+// probeMsg is what a dormant leader sends instead of an empty entry.
+type probeMsg struct {
+	ID    log.PartitionID
+	Epoch int32
+}
+
+// appendReply is a follower's answer to an appendMsg, a resetMsg or a probeMsg.
 type appendReply struct {
 	Response    raft.AppendEntriesResponse
 	BrokerEpoch int64
@@ -30,6 +36,7 @@ type appendReply struct {
 	// NeedReset is set when the entries conflict with the follower's log at or below
 	// its start.
 	NeedReset bool
+	Dormant   bool
 }
 
 // helloMsg tells the leader where the log of a follower ends that has just started:
@@ -41,6 +48,7 @@ type helloMsg struct {
 	LastTerm    uint64
 	LogStart    int64
 	BrokerEpoch int64
+	Dormant     bool
 }
 
 // watermarksMsg carries the watermarks of many partitions from their leader. The

@@ -78,9 +78,17 @@ func (r *Replica) EpochEnd(current, epoch int32) (log.EpochStart, error) {
 	if err != nil {
 		return log.EpochStart{Epoch: -1, Offset: -1}, err
 	}
-	e, end := r.log.EpochEnd(epoch)
+	e, end := r.epochEnd(epoch, v)
 	if e < 0 && epoch == v.epoch {
 		return log.EpochStart{Epoch: epoch, Offset: v.end}, nil // raft's first entry in this term is on its way
 	}
 	return log.EpochStart{Epoch: e, Offset: end}, nil
+}
+
+// epochEnd is [log.Partition.EpochEnd], also for the epochs in which the replica was dormant.
+func (r *Replica) epochEnd(epoch int32, v view) (int32, int64) {
+	if v.end == 0 && epoch >= 0 && epoch <= v.epoch {
+		return epoch, 0
+	}
+	return r.log.EpochEnd(epoch)
 }

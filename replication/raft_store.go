@@ -147,19 +147,9 @@ func (s *raftStore) Set([]byte, []byte) error { return nil }
 
 func (s *raftStore) Get([]byte) ([]byte, error) { return nil, nil }
 
-// SetUint64 stores the term, before raft answers anything in it.
-func (s *raftStore) SetUint64(key []byte, v uint64) error {
-	if string(key) != keyCurrentTerm || s.starting.Load() || v <= s.replica.log.Term() {
-		return nil
-	}
-	s.replica.writing.lock()
-	err := s.replica.log.SetTerm(v)
-	s.replica.writing.unlock()
-	if err != nil {
-		s.replica.failed(err)
-	}
-	return nil
-}
+// SetUint64 stores nothing: a term is stored with its first entry. Nobody votes, and the
+// endpoint refuses old leaders (rule 1).
+func (s *raftStore) SetUint64([]byte, uint64) error { return nil }
 
 // GetUint64 returns the term. An instance that is to lead starts with the term before
 // its own, because its election adds one.

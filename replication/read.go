@@ -129,7 +129,7 @@ func (r *Replica) beforeRead() error {
 
 // diverging compares the client's last epoch with the log (Partition.readRecords).
 func (r *Replica) diverging(q ReadRequest, v view) (*log.EpochStart, error) {
-	epoch, end := r.log.EpochEnd(q.LastEpoch)
+	epoch, end := r.epochEnd(q.LastEpoch, v)
 	switch {
 	case epoch < 0, q.Offset < v.start:
 		return nil, ErrOffsetOutOfRange

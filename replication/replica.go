@@ -34,7 +34,8 @@ type Replica struct {
 	unflushed  int64 // records since the last sync; guarded by writing
 
 	mu             sync.Mutex // guards the fields below
-	in             *instance  // nil while raft is stopped; never nil while leading
+	in             *instance  // nil between roles; never nil while leading
+	dormant        bool       // see dormant.go; changed under transition too
 	leading        bool
 	offline        bool  // the store has failed
 	ended          error // why the replica was stopped; nil while it runs
@@ -63,19 +64,16 @@ type Replica struct {
 	logStarts notify.Notifier
 }
 
-func newReplica(m *Manager, a Assignment) (*Replica, error) {
-	l, err := m.DB.Partition(a.ID)
-	if err != nil {
-		return nil, fmt.Errorf("%s-%d: %w", a.Topic, a.ID.Partition, err)
-	}
+func newReplica(m *Manager, a Assignment) *Replica {
+	l := m.DB.LazyPartition(a.ID)
 	return &Replica{
-		manager: m, id: a.ID, topic: a.Topic, log: l,
+		manager: m, id: a.ID, topic: a.Topic, log: l, dormant: l.Term() == 0,
 		transition: newSemaphore(), writing: newSemaphore(),
 		leader: -1, epoch: -1, partitionEpoch: -1, tracked: -1, marked: -1,
 		followers: map[int32]*followerState{},
 		producers: map[int64]*producerQueue{}, verifications: map[int64]*log.Verification{},
 		watchers: map[chan<- struct{}]bool{},
-	}, nil
+	}
 }
 
 // ID returns the partition's id.
@@ -128,55 +126,56 @@ func (r *Replica) become(a Assignment) {
 	r.stopRaft(ErrNotLeader)
 	if leads {
 		r.lead(a)
-	} else {
-		r.follow(a, first)
+	} else if in := r.follow(); in != nil && first {
+		r.greet(in, a)
 	}
 }
 
-// lead starts raft as the appointed leader.
+// lead makes the replica the appointed leader.
 func (r *Replica) lead(a Assignment) {
-	// The replica set may change within an epoch: so all brokers are in raft's
-	// configuration, and those without a replica are sent nothing (rule 10).
-	in, err := startInstance(r, true, a.LeaderEpoch, r.manager.brokers(a.Replicas))
-	if err == nil {
-		r.mu.Lock()
-		r.epochStart = r.log.LogEndOffset()
-		r.tracked = a.LeaderEpoch
-		r.followLocked(a)
-		r.mu.Unlock()
-		r.manager.Witness.leads(r, a)
-		if err = in.campaign(); err != nil {
-			in.stop()
-		}
-	}
-	if err != nil {
-		r.failed(err)
+	if stored := r.log.Term(); stored >= termOf(a.LeaderEpoch) {
+		r.failed(fmt.Errorf("%w: epoch %d of %s, stored term %d", errTermTaken, a.LeaderEpoch, r.name(), stored))
 		return
+	}
+	r.mu.Lock()
+	r.epochStart = r.log.LogEndOffset()
+	r.tracked = a.LeaderEpoch
+	r.followLocked(a)
+	r.mu.Unlock()
+	r.manager.Witness.leads(r, a)
+	in := newInstance(r, true, a.LeaderEpoch)
+	if !r.dormant {
+		if err := in.start(a.Replicas); err != nil {
+			r.failed(err)
+			return
+		}
 	}
 	r.observe(Change{Kind: Led, Epoch: a.LeaderEpoch, Unclean: a.Unclean})
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.in, r.leading = in, !r.offline && r.ended == nil
+	if r.dormant {
+		r.probeLocked()
+	}
 	r.advanceLocked()
 	r.expandISRLocked()
 	r.signalLocked()
 }
 
-// follow starts raft as a follower. A replica whose first role this is says hello to
-// the leader, which may have known an earlier incarnation.
-func (r *Replica) follow(a Assignment, first bool) {
-	in, err := startInstance(r, false, 0, nil)
-	if err != nil {
-		r.failed(err)
-		return
+// follow makes the replica a follower. It returns nil if the store has failed.
+func (r *Replica) follow() *instance {
+	in := newInstance(r, false, 0)
+	if !r.dormant {
+		if err := in.start(nil); err != nil {
+			r.failed(err)
+			return nil
+		}
 	}
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.in = in
 	r.signalLocked()
-	r.mu.Unlock()
-	if first && a.Leader >= 0 {
-		r.manager.spawn(func() { r.sendHello(in, a.Leader, a.LeaderEpoch) })
-	}
+	return in
 }
 
 // deposeLocked ends the leadership, if there is one, and fails everything that
@@ -260,7 +259,7 @@ func (r *Replica) membersChanged() {
 	r.logStarts.Signal()
 	r.advanceLocked()
 	r.expandISRLocked()
-	if r.mustAskLocked() {
+	if r.dormant || r.mustAskLocked() {
 		r.askFollowersLocked()
 	}
 }

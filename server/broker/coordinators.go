@@ -26,7 +26,7 @@ func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, par
 	v := b.Static
 	ofGroups := groups.Config{Settings: b.Settings, Group: b.GroupValues}
 	b.Groups = coordinator.New(coordinator.Config[*groups.Shard]{
-		Topic: ConsumerOffsets, Logger: b.Logger, Pass: b.PassCoordinators,
+		Topic: ConsumerOffsets, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
 		NewShard:     func(ctx coordinator.Context) *groups.Shard { return groups.New(ctx, ofGroups) },
 		Linger:       v.Ms("group.coordinator.append.linger.ms"),
 		WriteTimeout: v.Ms("offsets.commit.timeout.ms"),
@@ -43,14 +43,14 @@ func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, par
 	}
 	// Without a WriteTimeout: a step of a transaction waits until it is committed.
 	b.Transactions = coordinator.New(coordinator.Config[*transactions.Shard]{
-		Topic: TransactionState, Logger: b.Logger, Pass: b.PassCoordinators,
+		Topic: TransactionState, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
 		NewShard:   func(ctx coordinator.Context) *transactions.Shard { return transactions.New(ctx, ofTransactions) },
 		Linger:     -1,
 		LoadBuffer: int(v.Int("transaction.state.log.load.buffer.size")),
 	})
 	perSnapshot := int(v.Int("share.coordinator.snapshot.update.records.per.snapshot"))
 	b.ShareStates = coordinator.New(coordinator.Config[*sharecoordinator.Shard]{
-		Topic: ShareGroupState, Logger: b.Logger, Pass: b.PassCoordinators,
+		Topic: ShareGroupState, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
 		NewShard:     func(ctx coordinator.Context) *sharecoordinator.Shard { return sharecoordinator.New(ctx, perSnapshot) },
 		Linger:       v.Ms("share.coordinator.append.linger.ms"),
 		WriteTimeout: v.Ms("share.coordinator.write.timeout.ms"),

@@ -27,13 +27,14 @@ const (
 // partition is a shard and its goroutine (CoordinatorContext). Only that goroutine uses
 // the fields after the inbox.
 type partition[S Shard] struct {
-	rt     *Runtime[S]
-	number int32
-	epoch  int32 // under the runtime's mu
-	log    Log
-	logger *slog.Logger
-	ctx    context.Context // The partition's own life.
-	cancel context.CancelFunc
+	rt      *Runtime[S]
+	number  int32
+	epoch   int32 // under the runtime's mu
+	started bool  // its goroutine; under the runtime's mu
+	log     Log
+	logger  *slog.Logger
+	ctx     context.Context // The partition's own life.
+	cancel  context.CancelFunc
 	// before is closed when the partition's previous goroutine has ended.
 	before <-chan struct{}
 	ended  chan struct{} // closed when this one has
@@ -66,11 +67,10 @@ type inbox struct {
 	signal chan struct{} // buffered: 1
 }
 
-func newPartition[S Shard](rt *Runtime[S], number, epoch int32, l Log, before <-chan struct{}) *partition[S] {
+func newPartition[S Shard](rt *Runtime[S], number, epoch int32, l Log) *partition[S] {
 	p := &partition[S]{
 		rt: rt, number: number, epoch: epoch, log: l, ended: make(chan struct{}),
-		logger: rt.config.Logger.With("coordinator", fmt.Sprintf("%s-%d", rt.config.Topic, number)),
-		inbox:  inbox{signal: make(chan struct{}, 1)}, before: before,
+		inbox: inbox{signal: make(chan struct{}, 1)},
 	}
 	p.ctx, p.cancel = context.WithCancel(rt.ctx)
 	return p
@@ -148,6 +148,8 @@ func (p *partition[S]) close() {
 func (p *partition[S]) run() {
 	defer close(p.ended)
 	defer p.cancel()
+	defer p.failEvents()
+	p.logger = p.rt.config.Logger.With("coordinator", fmt.Sprintf("%s-%d", p.rt.config.Topic, p.number))
 	if p.before != nil {
 		<-p.before // It ends soon: it has been closed, or has failed.
 	}
@@ -230,13 +232,17 @@ func (p *partition[S]) unload() {
 	p.serving = false
 	p.timers.clear()
 	p.writes.failAll(kerr.NotCoordinator)
-	for _, e := range p.take() {
-		e.f() // It fails, because serving is false.
-	}
+	p.failEvents()
 	_ = p.guarded("unloading", p.shard.Unloaded)
 	var none S
 	p.shard, p.timeline = none, nil
 	p.rt.change.Signal()
+}
+
+func (p *partition[S]) failEvents() {
+	for _, e := range p.take() {
+		e.f() // It fails, because serving is false.
+	}
 }
 
 func (p *partition[S]) imageChanged() {

@@ -33,6 +33,9 @@ type Config[S Shard] struct {
 	// LoadBuffer is the number of bytes read at a time when a partition is loaded
 	// (offsets.load.buffer.size); 0 means 5 MiB.
 	LoadBuffer int
+	// Lazy delays the shard of an empty log, and its goroutine, until its first operation.
+	// It counts as loaded meanwhile.
+	Lazy bool
 	// Codec compresses batches.
 	Codec log.Codec
 	// Pass, which may be nil, is called before a shard does anything. It blocks while
@@ -91,8 +94,20 @@ func (rt *Runtime[S]) Lead(number, epoch int32, l Log) {
 		p.epoch = epoch
 		return
 	}
-	p = newPartition(rt, number, epoch, l, rt.ended[number])
-	rt.partitions[number], rt.ended[number] = p, p.ended
+	p = newPartition(rt, number, epoch, l)
+	rt.partitions[number] = p
+	if _, end := l.Bounds(); end > 0 || !rt.config.Lazy {
+		rt.startLocked(p)
+		return
+	}
+	p.enter(active)
+	rt.change.Signal()
+}
+
+// startLocked starts the partition's goroutine.
+func (rt *Runtime[S]) startLocked(p *partition[S]) {
+	p.started, p.before = true, rt.ended[p.number]
+	rt.ended[p.number] = p.ended
 	rt.running.Go(p.run)
 }
 
@@ -108,6 +123,7 @@ func (rt *Runtime[S]) Resign(number, epoch int32) {
 	}
 	delete(rt.partitions, number)
 	p.close()
+	rt.change.Signal()
 }
 
 // Update passes new cluster metadata to the shards.
@@ -116,7 +132,9 @@ func (rt *Runtime[S]) Update(m *election.Image) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
 	for _, p := range rt.partitions {
-		_ = p.enqueue(event{f: p.imageChanged})
+		if p.started {
+			_ = p.enqueue(event{f: p.imageChanged})
+		}
 	}
 }
 
@@ -182,6 +200,9 @@ const (
 func (rt *Runtime[S]) submit(number int32, k kind, f func(*partition[S])) error {
 	rt.mu.Lock()
 	p, stopped := rt.partitions[number], rt.stopped
+	if p != nil && !p.started {
+		rt.startLocked(p)
+	}
 	rt.mu.Unlock()
 	switch {
 	case stopped:

@@ -1,0 +1,92 @@
+package replication
+
+import (
+	"context"
+	"time"
+)
+
+// A replica whose log has never had an entry is dormant: it has its role and serves readers,
+// but runs no raft and has nothing in the file. The first append activates the leader, and
+// its first message a follower. A replica never becomes dormant again.
+//
+// An active leader learns of its followers from their answers to raft's empty entries. A
+// dormant leader sends probes instead, over the same links, so the ISR changes in the same way.
+
+// activate starts raft in the current role, if the replica is dormant.
+func (r *Replica) activate() error {
+	r.transition.lock()
+	defer r.transition.unlock()
+	r.mu.Lock()
+	in, dormant, replicas := r.in, r.dormant, r.replicas
+	r.mu.Unlock()
+	if !dormant {
+		return nil
+	}
+	if in == nil || in.ctx.Err() != nil {
+		return ErrNotLeader // it is offline, or stops
+	}
+	if err := in.start(replicas); err != nil {
+		r.failed(err)
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.dormant = false
+	return nil
+}
+
+// probeLocked probes the followers that have not answered in this epoch, and the live ones
+// whose answer no longer counts.
+func (r *Replica) probeLocked() {
+	in := r.in
+	for id, f := range r.followers {
+		epoch, eligible := r.manager.member(id)
+		if !f.probing && (f.end < 0 || eligible && (f.brokerEpoch < epoch || !f.heard)) {
+			f.probing = true
+			r.manager.spawn(func() { r.probe(in, id, f) })
+		}
+	}
+}
+
+// probe asks a follower whether it is dormant too. If not, it may have records of an earlier
+// leader, which only raft removes.
+func (r *Replica) probe(in *instance, broker int32, f *followerState) {
+	if r.manager.Holds.wait(in.ctx, r.id) != nil {
+		return
+	}
+	a, err := (&transport{in}).ask(broker, &probeMsg{ID: r.id, Epoch: in.epoch})
+	if err != nil {
+		return
+	}
+	if !a.Dormant {
+		_ = r.activate()
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f.probing = false
+	r.bothDormantLocked(broker, f, a.BrokerEpoch)
+}
+
+// bothDormantLocked is [Replica.matched] for a dormant follower. It does nothing if the leader
+// has become active: raft may know more by now.
+func (r *Replica) bothDormantLocked(broker int32, f *followerState, brokerEpoch int64) {
+	if !r.dormant || r.manager.restartedSince(broker, brokerEpoch) {
+		return
+	}
+	f.end, f.brokerEpoch, f.heard, f.caughtUp = 0, brokerEpoch, true, time.Now()
+	r.followerStartLocked(f, 0)
+	r.expandISRLocked()
+}
+
+// handleProbe answers when the replica follows in the epoch. If it is dormant then, no record
+// of an earlier epoch can reach its log any more.
+func (r *Replica) handleProbe(ctx context.Context, m *probeMsg) (*appendReply, error) {
+	a := &appendReply{}
+	err := r.await(ctx, func() bool {
+		a.Response.Term, a.Dormant = termOf(r.epoch), r.dormant
+		return r.epoch > m.Epoch || r.followsLocked(m.Epoch)
+	})
+	a.BrokerEpoch = r.manager.BrokerEpoch()
+	return a, err
+}

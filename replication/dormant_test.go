@@ -1,0 +1,172 @@
+package replication_test
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/seed"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/replication"
+	"github.com/minikafka/minikafka/replication/fabric"
+)
+
+// inBubble runs f with three brokers in virtual time, where a test can wait until nothing happens.
+func inBubble(t *testing.T, f func(*testing.T, *cluster)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, 1)
+		synctest.Wait()
+		f(t, c)
+	})
+}
+
+func (c *cluster) wantISR(leader int32, want string) {
+	c.t.Helper()
+	synctest.Wait()
+	if got := fmt.Sprint(c.replica(leader).State().ISR); got != want {
+		c.t.Fatalf("the ISR is %s, want %s\n%s", got, want, c)
+	}
+}
+
+func (c *cluster) wantEverywhere(want string) {
+	c.t.Helper()
+	synctest.Wait()
+	for _, id := range c.ids() {
+		if got := c.contents(id); got != want {
+			c.t.Fatalf("broker %d holds %q, want %q\n%s", id, got, want, c)
+		}
+	}
+}
+
+func TestUnusedPartitionStoresNothing(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.elect(1, 1, 2)
+		c.wantISR(1, "[0 1 2]")
+		for id := range int32(3) {
+			c.end(id, (*log.DB).Close)
+			c.start(id)
+			if stored := c.brokers[id].db.Partitions(); len(stored) > 0 {
+				t.Errorf("broker %d has stored %v", id, stored)
+			}
+		}
+	})
+}
+
+func TestUnusedPartitionHasItsEpochs(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.elect(1, 0, 1, 2)
+		for epoch, want := range map[int32]log.EpochStart{0: {}, 1: {Epoch: 1}, 2: {Epoch: -1, Offset: -1}} {
+			if got, err := c.replica(1).EpochEnd(1, epoch); got != want || err != nil {
+				t.Errorf("the end of epoch %d is %v, %v; want %v", epoch, got, err, want)
+			}
+		}
+		got, err := c.replica(1).Read(replication.ReadRequest{Offset: 5, LeaderEpoch: 1})
+		if err != nil || got.Diverging == nil || *got.Diverging != (log.EpochStart{}) {
+			t.Errorf("a reader of lost records gets %+v, %v", got, err)
+		}
+	})
+}
+
+func TestISROfUnusedPartitionNeedsContact(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(*cluster) (repair func()){
+		"held": func(c *cluster) func() { return c.holds.Hold(c.id) },
+		"cut": func(c *cluster) func() {
+			c.fabric.Split([]fabric.Node{fabric.Broker(1)}, []fabric.Node{fabric.Broker(0), fabric.Broker(2)})
+			return c.fabric.Heal
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inBubble(t, func(_ *testing.T, c *cluster) {
+				repair := fault(c)
+				c.elect(1, 1, 2)
+				<-time.After(2 * c.timing.LagTime)
+				c.wantISR(1, "[1]")
+				repair()
+				c.wantISR(1, "[0 1 2]")
+			})
+		})
+	}
+}
+
+func TestLostFirstRecordIsRemovedWithoutASecond(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		release := c.holds.Hold(c.id)
+		c.must(0, 1, "lost")
+		c.crash(0)
+		release()
+		c.elect(1, 1, 2)
+		c.start(0)
+		c.publish()
+		c.wantISR(1, "[0 1 2]")
+		c.wantEverywhere("")
+	})
+}
+
+func TestFirstRecordIsBeingCopiedDuringAFailover(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		written := make(chan struct{})
+		c.change(func(*replication.Assignment) {
+			c.disk = func(broker int32) error {
+				if broker == 2 {
+					<-written
+				}
+				return nil
+			}
+		})
+		c.fabric.Cut(fabric.Broker(0), fabric.Broker(1))
+		c.must(0, 1, "lost")
+		synctest.Wait()
+		c.crash(0)
+		c.elect(1, 1, 2)
+		synctest.Wait() // broker 2 has answered the new leader, with a log that is still empty
+		close(written)
+		c.wantEverywhere("")
+		c.waitSame()
+	})
+}
+
+func TestFirstRecordWaitsForTheISR(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.fabric.Cut(fabric.Broker(0), fabric.Broker(2))
+		c.must(0, 1, "first")
+		synctest.Wait()
+		if s := c.replica(0).State(); s.HighWatermark != 0 {
+			t.Fatalf("committed without broker 2: %+v", s)
+		}
+		c.crash(0)
+		c.elect(1, 1, 2)
+		c.wantEverywhere("0:0:first")
+	})
+}
+
+// TestRandomFaultsAroundFirstRecord is many short runs of TestRandomFaults.
+func TestRandomFaultsAroundFirstRecord(t *testing.T) {
+	t.Parallel()
+	rng := seed.Rand(t)
+	for range 30 {
+		inBubble(t, func(t *testing.T, c *cluster) {
+			f := &faults{cluster: c, rng: rng, acked: map[string]int64{}}
+			steps := []func(){f.crashOne, f.startOne, f.hold, f.electAny, f.cut, f.fabric.Heal, synctest.Wait}
+			for i := range 12 {
+				if i == 6 {
+					f.write(i)
+				}
+				steps[rng.IntN(len(steps))]()
+			}
+			f.heal()
+			held := f.contents(f.state.Leader)
+			if f.wantEverywhere(held); len(f.acked) > 0 && held == "" {
+				t.Errorf("lost the first record, which was acknowledged with acks=all\n%s", c)
+			}
+		})
+	}
+}
