@@ -55,7 +55,7 @@ func (r row) config() conformance.Config {
 
 // rows returns the whole table, in the order of the ids.
 func rows() []row {
-	all := slices.Concat(produceRows(), idempotenceRows(), electionRows(), lastReplicaRows(), fetchRows(), metadataRows(), groupRows(), securityRows(), aclRows(), quotaRows(), shareRows(), streamsRows(), transactionRows())
+	all := slices.Concat(produceRows(), idempotenceRows(), electionRows(), lastReplicaRows(), fetchRows(), metadataRows(), groupRows(), securityRows(), aclRows(), quotaRows(), shareRows(), streamsRows(), transactionRows(), edgeRows())
 	slices.SortStableFunc(all, func(a, b row) int { return cmp.Compare(a.id, b.id) })
 	return all
 }

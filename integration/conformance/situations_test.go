@@ -26,6 +26,7 @@ const (
 	aNewCluster          = "the cluster is new"
 
 	aTransactionCoordinatorIsKilled = "a coordinator of transactions is killed"
+	aCrashIsUnnoticed               = "a crash is not noticed yet"
 	transactionsAreShort            = "the transactions topic cannot be replicated"
 )
 

@@ -26,6 +26,10 @@ func transactionSituations() []situation {
 				e.setConfig(topic{name: transactionsTopic}, "min.insync.replicas", "2")
 			}},
 		}},
+		{name: aCrashIsUnnoticed, needs: []conformance.Verb{conformance.Kill, conformance.Start}, steps: []step{
+			{"C is killed", func(e *env) { e.do(conformance.Kill, e.C) }},
+			{"C is back", func(e *env) { e.startAgain(e.C) }},
+		}},
 		{name: transactionsAreShort, needs: []conformance.Verb{conformance.Kill, conformance.Start}, steps: []step{
 			{"C is killed", func(e *env) {
 				e.coordinateTransactions([]int32{e.A, e.B, e.C}, []int32{e.A, e.B, e.C}, []int32{e.A, e.B, e.C})
