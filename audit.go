@@ -7,25 +7,43 @@ import (
 
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
 )
 
-// RequireNoLoss makes the test fail at its end if records that were acknowledged are lost, or
-// records are duplicated. Without it, [Cluster.Audit] only reports what Kafka permits.
+// RequireNoLoss makes the test fail at its end if records that were acknowledged are lost, records
+// are duplicated, or a topic differs from [Cluster.Expect]. What was not judged is logged.
+// Without it, [Cluster.Audit] only reports what Kafka permits.
 func RequireNoLoss() Option { return func(o *cluster.Options) { o.RequireNoLoss = true } }
+
+// Expect says which records are meant to arrive in a topic, in any order and partition. The audit then reports missing
+// and extra ones, also if they never reached a broker. Values are compared, and keys and headers where they are given.
+// Several calls add up.
+func (c *Cluster) Expect(topic string, records ...cluster.Record) {
+	c.t.Helper()
+	check(c.t, c.cluster.(engine.Expecter).Expect(engine.Expectation(topic, records...)))
+}
+
+// ExpectCount is [Cluster.Expect] for a number of records with any contents.
+func (c *Cluster) ExpectCount(topic string, count int) {
+	c.t.Helper()
+	check(c.t, c.cluster.(engine.Expecter).Expect(audit.Expectation{Topic: topic, Count: int64(count)}))
+}
 
 // conclude ends a test with the last audit of its cluster, and the error of its Close.
 func conclude(t TB, r *audit.Report, err error, requireNoLoss bool) {
 	broken := errors.Is(err, cluster.ErrInvariant)
-	lossy := requireNoLoss && len(r.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated)) > 0
+	lossy := requireNoLoss && len(r.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.Missing, audit.Extra)) > 0
 	test, _ := t.(interface{ Failed() bool })
 	if failed := test != nil && test.Failed(); len(r.Findings) > 0 && (broken || lossy || failed) {
 		t.Logf("%v%s", r, savePage(t, r))
+	} else if requireNoLoss && len(r.Unjudged)+len(r.Find(audit.Unavailable)) > 0 {
+		t.Logf("%v", r)
 	}
 	switch {
 	case broken:
 		t.Fatalf("%v", err)
 	case lossy:
-		t.Fatalf("minikafka: acknowledged records were lost or duplicated (RequireNoLoss): see the report above")
+		t.Fatalf("minikafka: records were lost or duplicated, or are not as expected (RequireNoLoss): see the report above")
 	case err != nil:
 		t.Logf("%v", err)
 	}

@@ -87,6 +87,9 @@ func (c *conn) shakeHands() error {
 	if !ok {
 		return nil
 	}
+	if err := c.server.Pass(c.ctx); err != nil {
+		return err
+	}
 	_ = t.SetDeadline(deadline(c.server.Settings.ConnectionsMaxIdleMs))
 	if err := t.Handshake(); err != nil {
 		return err

@@ -10,15 +10,14 @@ import (
 	"io"
 	"net"
 	"os"
-	"slices"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/security"
@@ -44,7 +43,7 @@ const (
 type conn struct {
 	server *Server
 	net    net.Conn
-	socket net.Conn // net without TLS
+	socket *socket.Conn // net without TLS
 	// address and host are the client's, with and without its port.
 	address, host string
 	in            *bufio.Reader
@@ -58,8 +57,7 @@ type conn struct {
 	unread   bool
 	watching chan struct{} // closed when the watcher has ended; nil without one
 	watchErr error         // the watcher's; read when it has ended
-	answered []answer      // the latest, which the client may not have read
-	written  int64         // bytes
+	books
 	// pipelined is set when the next request had come before the watcher began. Then the
 	// watcher does not end by itself.
 	pipelined bool
@@ -74,9 +72,10 @@ type conn struct {
 }
 
 func newConn(s *Server, nc net.Conn, l *listener) *conn {
-	c := &conn{server: s, listener: l.name, net: nc, socket: nc, session: security.NewSession(l.sasl)}
+	c := &conn{server: s, listener: l.name, socket: &socket.Conn{Conn: nc}, session: security.NewSession(l.sasl)}
+	c.net = c.socket
 	if l.tls != nil {
-		c.net = tls.Server(nc, l.tls)
+		c.net = tls.Server(c.socket, l.tls)
 	}
 	c.in = bufio.NewReaderSize(c.net, readBuffer)
 	c.ctx, c.cancel = context.WithCancel(s.Ctx)
@@ -94,48 +93,9 @@ func (c *conn) end() {
 	}
 }
 
-// answer is an answer that the audit knows of.
-type answer struct {
-	*audit.Exchange
-	end int64 // conn.written after it; 0 before it is written
-}
-
-// readLocked returns how much the client has read. Only connections in memory know that: with
-// others, it is everything but the latest answer.
-func (c *conn) readLocked() int64 {
-	if p, ok := c.net.(interface{ Unread() int }); ok {
-		return c.written - int64(p.Unread())
-	}
-	if n := len(c.answered); n > 1 {
-		return c.answered[n-2].end
-	}
-	return 0
-}
-
-// unanswer tells the audit which answers the client did not get. An answer counts as received
-// when it was written, unless the write fails or the connection is reset afterwards: then
-// nobody knows what the client has read, and its records are neither acknowledged nor lost.
-func (c *conn) unanswer() {
-	c.mu.Lock()
-	unread := c.unreadLocked()
-	c.answered = nil
-	c.mu.Unlock()
-	for _, a := range unread {
-		c.server.Config.Audit.Unsent(a.Exchange)
-	}
-}
-
-// unreadLocked returns the answers that the client may not have read.
-func (c *conn) unreadLocked() []answer {
-	read := c.readLocked()
-	return slices.DeleteFunc(c.answered, func(a answer) bool { return a.end > 0 && a.end <= read })
-}
-
 // reset closes the connection with a reset, which may lose answers.
 func (c *conn) reset() {
-	if l, ok := c.socket.(interface{ SetLinger(seconds int) error }); ok {
-		_ = l.SetLinger(0)
-	}
+	c.socket.ResetOnClose()
 	c.end()
 }
 
@@ -154,9 +114,11 @@ func (c *conn) die() {
 
 // serve answers requests until the connection ends.
 func (c *conn) serve() {
+	orderly := false
 	defer func() {
 		c.finish()
 		_ = c.unwatch()
+		c.auditEnd(orderly)
 		if !c.server.dying.Load() {
 			c.server.Shares.Disconnected(c)
 		}
@@ -168,13 +130,13 @@ func (c *conn) serve() {
 	for {
 		frame, err := c.read()
 		if err != nil {
-			if errors.Is(err, syscall.ECONNRESET) {
+			if orderly = errors.Is(err, io.EOF); errors.Is(err, syscall.ECONNRESET) {
 				c.unanswer()
 			}
 			c.logEnd(err)
 			return
 		}
-		c.begin()
+		c.begin(frame)
 		err = c.answer(frame)
 		c.finishFaults()
 		c.server.budget.Release(len(frame))
@@ -191,9 +153,11 @@ func (c *conn) serve() {
 	}
 }
 
-func (c *conn) begin() {
+func (c *conn) begin(frame []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.arrived, c.producing = time.Now(), len(frame) > 1 && kmsg.Key(binary.BigEndian.Uint16(frame)) == kmsg.Produce
+	c.produced = c.produced || c.producing
 	c.busy, c.unread, c.waitsFrom = true, c.in.Buffered() > 0 || c.server.Paused(), time.Time{}
 }
 
@@ -201,7 +165,7 @@ func (c *conn) begin() {
 func (c *conn) done() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.busy, c.unread = false, false
+	c.busy, c.unread, c.producing = false, false, false
 	return c.draining
 }
 
@@ -222,9 +186,8 @@ func (c *conn) finish() {
 	if t, ok := c.net.(*tls.Conn); ok && c.ctx.Err() == nil {
 		_ = t.CloseWrite()
 	}
-	if w, ok := c.socket.(interface{ CloseWrite() error }); ok && c.ctx.Err() == nil && w.CloseWrite() == nil {
-		_ = c.socket.SetReadDeadline(time.Now().Add(time.Millisecond)) // discard without waiting for more
-		_, _ = io.CopyN(io.Discard, c.socket, 1<<20)
+	if w, ok := c.socket.Conn.(interface{ CloseWrite() error }); ok && c.ctx.Err() == nil && w.CloseWrite() == nil {
+		c.socket.Seal()
 	}
 	c.end()
 }
@@ -285,8 +248,9 @@ func deadline(ms int64) time.Time {
 // answer decodes a request, calls its handler, and sends the answer. An error ends the
 // connection.
 func (c *conn) answer(frame []byte) error {
-	if err := c.server.Pass(c.ctx); err != nil {
-		return err
+	if c.server.Pass(c.ctx) != nil || c.socket.Sealed() {
+		c.auditDropped(frame)
+		return net.ErrClosed
 	}
 	if c.session.Raw() {
 		return c.answerToken(frame)
@@ -330,34 +294,6 @@ func (c *conn) answer(frame []byte) error {
 		return err
 	}
 	return c.session.Failure()
-}
-
-// audit records what the client is about to be answered.
-func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
-	l := c.server.Config.Audit
-	if l == nil || !audit.Watches(r.Key) {
-		return
-	}
-	x := &audit.Exchange{
-		Broker: c.server.Config.ID, ClientID: r.ClientID, Address: c.address, Request: r.Body, Appends: r.Appends, Forged: r.Forged,
-	}
-	if !cut && c.ctx.Err() == nil { // else the client is gone
-		x.Response = resp
-	}
-	l.Answer(x)
-	c.mu.Lock()
-	c.answered = append(c.unreadLocked(), answer{Exchange: x})
-	c.mu.Unlock()
-}
-
-// wrote notes how much of an answer was written.
-func (c *conn) wrote(n, of int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if last := len(c.answered) - 1; last >= 0 && c.answered[last].end == 0 {
-		c.answered[last].end = c.written + int64(of)
-	}
-	c.written += int64(n)
 }
 
 // run calls the handler, with the faults that the user has set; cut is set when one cuts off

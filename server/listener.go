@@ -100,11 +100,8 @@ func (s *Server) accept(l *listener) {
 	for {
 		c, err := l.Accept()
 		switch {
-		case err == nil && s.Pass(s.Ctx) == nil:
-			s.open(c, l)
 		case err == nil:
-			_ = c.Close()
-			return
+			s.open(c, l) // also in a pause, as the operating system accepts connections
 		case s.Ctx.Err() != nil, errors.Is(err, net.ErrClosed):
 			return
 		default:

@@ -28,16 +28,24 @@ func failFlag(flags *pflag.FlagSet, kinds *kindsFlag) {
 	flags.Var(kinds, "fail-on", "exit with 3 if the report has one of these `kinds` of findings: any, or some of "+all.String())
 }
 
-// auditFlags are the flags of audit that the cluster does not see.
+// auditFlags are the flags of audit and run.
 type auditFlags struct {
-	page   string    // where to write the result as HTML; "" for nowhere
-	failOn kindsFlag // findings that are an error
+	page       string    // where to write the result as HTML; "" for nowhere
+	failOn     kindsFlag // findings that are an error
+	expected   expectations
+	allRecords bool
+}
+
+func (f *auditFlags) add(flags *pflag.FlagSet) {
+	pageFlag(flags, &f.page)
+	failFlag(flags, &f.failOn)
+	expectFlag(flags, &f.expected)
+	flags.BoolVar(&f.allRecords, "all-records", false, "with --json, list every record of each finding")
 }
 
 func auditSender(flags *pflag.FlagSet) sender {
 	var f auditFlags
-	pageFlag(flags, &f.page)
-	failFlag(flags, &f.failOn)
+	f.add(flags)
 	return f.send
 }
 
@@ -48,6 +56,7 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 	if err != nil {
 		return err
 	}
+	req.Expected, req.AllRecords = f.expected, f.allRecords
 	resp, err := call(cmd.Context(), path, req)
 	if err != nil {
 		return err
@@ -99,14 +108,14 @@ func (k *kindsFlag) String() string {
 
 func (*kindsFlag) Type() string { return "kinds" }
 
-// Set adds kinds, separated by commas. The name any stands for all of them but redelivered,
-// which is normal, and lost includes what was read before.
+// Set adds kinds, separated by commas. The name any stands for all of them but unavailable and
+// redelivered, which are normal, and lost includes what was read before.
 func (k *kindsFlag) Set(s string) error {
 	all := kindsFlag(audit.Kinds())
 	for name := range strings.SplitSeq(s, ",") {
 		switch {
 		case name == "any":
-			*k = append(*k, all[:len(all)-1]...)
+			*k = append(*k, all[:slices.Index(all, audit.Unavailable)]...)
 		case name == string(audit.Lost):
 			*k = append(*k, audit.Lost, audit.ReadThenLost)
 		case slices.Contains(all, audit.Kind(name)):

@@ -39,13 +39,12 @@ The exit code is the command's. If a signal ended the command, it is 128 plus th
     126    the command cannot be started
     127    the command is not found
 
-For --fail-on, lost includes read-then-lost, and any stands for all kinds but redelivered, which is normal.`
+For --fail-on, lost includes read-then-lost, and any stands for all kinds but unavailable and redelivered.`
 
 // runFlags are the flags of run.
 type runFlags struct {
 	serveFlags
-	failOn kindsFlag
-	page   string
+	auditFlags
 }
 
 func newRun(o *clientOptions) *cobra.Command {
@@ -65,8 +64,7 @@ func newRun(o *clientOptions) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, *o, args) },
 	}
 	f.register(cmd, "127.0.0.1:0")
-	pageFlag(cmd.Flags(), &f.page)
-	failFlag(cmd.Flags(), &f.failOn)
+	f.add(cmd.Flags())
 	// What follows the command belongs to it.
 	cmd.Flags().SetInterspersed(false)
 	return cmd
@@ -94,7 +92,7 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 		if code, err = execute(cmd.Context(), child); err != nil {
 			return err
 		}
-		r := c.Audit()
+		r := c.(engine.Expecter).AuditExpecting(f.expected...)
 		if len(r.Find(f.failOn...)) > 0 {
 			code = exitFound
 		}
@@ -121,6 +119,9 @@ func conclude(code int, err error) error {
 
 // tell prints the report if it says anything, or as JSON, and writes the page that was asked for.
 func (f *runFlags) tell(r *audit.Report, asJSON bool, stdout, stderr io.Writer) error {
+	if !f.allRecords {
+		r = r.Brief()
+	}
 	if asJSON {
 		_ = json.NewEncoder(stderr).Encode(r) // there is nowhere else to report it
 	} else if len(r.Findings)+len(r.Limits) > 0 {

@@ -26,6 +26,8 @@ func newSender(verb string, flags *pflag.FlagSet) sender {
 	switch verb {
 	case "audit":
 		return auditSender(flags)
+	case "expect":
+		return askExpect
 	case "produce":
 		return produceSender(flags)
 	case "events":

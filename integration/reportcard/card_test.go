@@ -88,7 +88,7 @@ func (f failover) run(t *testing.T, p program) result {
 		r.send()
 	}
 	if !await(starting, r.working) {
-		return result{"all unread", "The group has read nothing, even before the failover."}
+		return result{"not run", "The group had read nothing before the failover."}
 	}
 	finish := r.keepSending(pace)
 	moment()

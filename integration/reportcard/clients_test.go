@@ -41,7 +41,7 @@ var clients = []client{
 	{name: "Java", install: java},
 	{name: "confluent-kafka", install: python("confluent-kafka", "confluent.py")},
 	{name: "kafka-python", install: python("kafka-python", "kafka_python.py"), causes: map[string]string{
-		"stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`",
+		"stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`", "run": "`KafkaPythonForgetsItsPartitions`",
 	}},
 	{name: "aiokafka", install: python("aiokafka", "aio.py")},
 	{name: "kafkajs", install: node("kafkajs", "kafkajs.js"), causes: map[string]string{

@@ -22,9 +22,10 @@ The settings are safe: ` + "`acks=all`" + `, an idempotent producer if the clien
 
 - lost: the client reports records as delivered that are not stored.
 - refused: the client reports an error, although the cluster was soon healthy again. Some of these records may be stored.
-- duplicated, reordered, skipped: as [the audit](GO.md#find-out-what-was-lost) calls it.
+- duplicated, reordered, skipped: as [the audit](AUDIT.md) calls it.
 - unread: the group has not read the records 30 seconds after the last one was sent.
 - stuck: the producer has not finished after these 30 seconds.
+- not run: the failover did not take place, because the client failed before it, or has no transactions.
 
 Each cell was run once, and some of these failures need bad luck. ` + "`make report-card`" + ` runs all again and writes this page.
 Causes such as ` + "`KafkajsLosesRecords`" + ` are tests that show the defect alone; [Defects](FOUND.md) describes them.
@@ -62,7 +63,7 @@ func (c *card) write(t *testing.T) {
 		for _, client := range columns {
 			r, ok := c.results[client.name+"/"+f.name]
 			if !ok {
-				table.WriteString(" |")
+				table.WriteString(" not run |")
 				continue
 			}
 			fmt.Fprintf(&table, " [%s](#%s) |", r.verdict, anchor)

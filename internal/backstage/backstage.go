@@ -73,19 +73,29 @@ func (s *Stage) Accidents() []Accident {
 	return slices.Clone(s.accidents)
 }
 
-// Settle waits until an accident under way has decided the fate of the records. If that
-// takes too long, it returns a limit for the audit's report.
-func (s *Stage) Settle() (limits []string) {
+// Settle waits until an accident under way has decided the fate of the records. It reports
+// whether that was in time.
+func (s *Stage) Settle() bool {
 	for _, a := range s.Accidents() {
 		if decided := a.Undecided(); decided != nil {
 			select {
 			case <-decided:
 			case <-time.After(s.Patience):
-				return []string{"An accident is still under way: its records may not be judged yet."}
+				return false
 			}
 		}
 	}
-	return nil
+	return true
+}
+
+// Audit makes a report after [Stage.Settle].
+func (s *Stage) Audit(report func() *audit.Report) *audit.Report {
+	settled := s.Settle()
+	r := report()
+	if !settled {
+		r.Omit("an accident", "it is still under way")
+	}
+	return r
 }
 
 // Close ends the outage of an accident under way, and waits for its end. No other begins.

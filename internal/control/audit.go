@@ -1,6 +1,12 @@
 package control
 
-import "github.com/minikafka/minikafka/server/audit"
+import (
+	"fmt"
+	"slices"
+
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/engine"
+)
 
 // auditResult is a report with its text, so that a program needs only one audit for both.
 type auditResult struct {
@@ -8,12 +14,31 @@ type auditResult struct {
 	Story string `json:"story"`
 }
 
+// expect tells the audit what is meant to arrive. The sender has read the arguments, which may name its files.
+func (e *Executor) expect(req Request) (string, any, error) {
+	if len(req.Expected) == 0 {
+		return "", nil, badRequest(`expect: the field "expected" is missing`)
+	}
+	total := int64(0)
+	for _, x := range req.Expected {
+		if err := e.cluster.(engine.Expecter).Expect(x); err != nil {
+			return "", nil, badRequest("%v", err)
+		}
+		total += x.Count + int64(len(x.Records))
+	}
+	return fmt.Sprintf("expecting %d more", total), map[string]int64{"expected": total}, nil
+}
+
 // audit reports what has happened to the records of all topics, or of some.
 func (e *Executor) audit(req Request) (string, any, error) {
-	if err := e.know(req.Args); err != nil {
+	r := e.cluster.(engine.Expecter).AuditExpecting(req.Expected...)
+	hasFindings := func(topic string) bool { return len(r.Only(topic).Findings) > 0 } // though it may be deleted
+	if err := e.know(slices.DeleteFunc(slices.Clone(req.Args), hasFindings)); err != nil {
 		return "", nil, err
 	}
-	r := e.cluster.Audit()
+	if !req.AllRecords {
+		r = r.Brief()
+	}
 	if len(req.Args) > 0 {
 		r = r.Only(req.Args...)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -38,6 +39,9 @@ type Request struct {
 	Nth    int           `json:"nth,omitempty"`
 	At     string        `json:"request,omitempty"`
 	Outage time.Duration `json:"outage_ns,omitempty"`
+	// Expected is for expect and audit, AllRecords for audit.
+	Expected   []audit.Expectation `json:"expected,omitempty"`
+	AllRecords bool                `json:"all_records,omitempty"`
 	// Since and Follow are for events.
 	Since  int64 `json:"since,omitempty"`
 	Follow bool  `json:"follow,omitempty"`

@@ -52,6 +52,10 @@ var Verbs = withAccidents(map[string]Verb{
 		Long: "Show which records were lost, duplicated or reordered since the cluster started, what did it, and which\n" +
 			"setting would have prevented it: in all topics, or in some.",
 	},
+	"expect": {
+		Group: OfState, Use: "expect RECORDS...", do: (*Executor).expect,
+		Short: "Tell the audit which records are meant to arrive: TOPIC=N, or TOPIC=@FILE with a value in each line",
+	},
 	"stats": {
 		Group: OfState, Use: "stats [reset]", do: (*Executor).stats,
 		Short: "Show how many records and bytes producers put into a batch, or reset the numbers",

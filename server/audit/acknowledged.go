@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -11,29 +12,38 @@ import (
 
 // account is what is known of a partition.
 type account struct {
-	topic  string
-	id     log.PartitionID
-	leader Leadership // the newest
-	cause  cause      // of the newest change of leaders
-	isr    string     // a sentence about it; "" until it changes
+	topic    string
+	id       log.PartitionID
+	leader   Leadership // the newest
+	cause    cause      // of the newest change of leaders
+	isr      Event      // its latest change
+	settings Settings
+	// reaches are the offsets from which on the log lacks what earlier leaders wrote, by their epochs.
+	reaches map[int32]int64
 	// acked are the acknowledged records that the newest leader had when it began, or has
 	// written since. lost are the others.
-	acked []run
-	lost  []loss
-	start int64 // the log start, as consumers were told
-	end   int64 // after the last offset that is known
-	// readers are the consumers, by their client ids.
-	readers map[string]*reader
-	// unsure are records whose producers saw no success.
-	unsure unsure
+	acked   []run
+	lost    []loss
+	start   int64 // the log start, as consumers were told
+	end     int64 // after the last offset that is known
+	readers []*reader
+	groups  map[string]*progress
+	// wary is how many of the next batches may be resends.
+	wary int
+	// forgotAt is the time of the latest try that was forgotten, forgotReads the end of what forgotten readers have read.
+	forgotAt    time.Time
+	forgotReads int64
+	// shared is set if the log may have records that the ledger has not seen.
+	shared bool
 }
 
 // run is a range of offsets that were acknowledged.
 type run struct {
 	epoch       int32
 	first, last int64
-	count       int64 // fewer than the offsets if there are gaps
-	who         *Producer
+	count       int64        // fewer than the offsets if there are gaps
+	who         *Producer    // nil if they were several
+	link        *link        // nil if it is not known
 	txn         *transaction // nil without one
 	since       time.Time    // the first acknowledgement
 }
@@ -54,8 +64,8 @@ func (r *run) empty() bool { return r.first > r.last }
 // loss is a run that is in the log no more.
 type loss struct {
 	run
-	cause   cause
-	records []Record
+	cause cause
+	kind  Kind // in a report
 }
 
 // transaction is one transaction of a producer.
@@ -65,10 +75,14 @@ type transaction struct {
 	unsure           bool // its producer does not know how it has ended
 }
 
+// void reports whether records are in a transaction that is not committed.
+func (t *transaction) void() bool { return t != nil && !t.committed }
+
 // cause is what a change of leaders was about.
 type cause struct {
 	at       time.Time
-	text     string // completes "lost, because"
+	text     string  // completes "lost, because"
+	events   []Event // that it blames
 	unclean  bool
 	outside  bool      // nobody knows whether it was unclean
 	powerCut time.Time // the last one until then
@@ -80,22 +94,23 @@ func (l *Ledger) explain(p *account, s *Leadership) cause {
 	// Kafka also calls it unclean if the only replica returns after a power cut.
 	c := cause{at: time.Now(), unclean: s.Unclean && was != s.Broker, outside: l.Outside, powerCut: l.powerCut}
 	old := l.nodes[was]
-	if old.at.Before(p.cause.at) {
+	if old.Time.Before(p.cause.at) {
 		old = ending{} // before it led
 	}
+	c.events = []Event{old.Event}
 	switch {
 	case c.unclean:
 		c.text = fmt.Sprintf("broker %d was elected leader though it was not in sync (unclean election)", s.Broker)
 		if !l.powerCut.IsZero() && !l.powerCut.Before(p.cause.at) {
 			c.text = fmt.Sprintf("after a power cut, broker %d was elected leader without what it had not synced (unclean election)", s.Broker)
 		}
-		if old.did != "" {
-			c.text = fmt.Sprintf("broker %d %s, and %s", was, old.did, c.text)
+		if old.Text != "" {
+			c.text = fmt.Sprintf("broker %d %s, and %s", was, old.Text, c.text)
 		}
 	case was == s.Broker:
 		c.text = fmt.Sprintf("broker %d has lost what was not synced to its disk", was)
-	case old.did != "":
-		c.text = fmt.Sprintf("broker %d %s before broker %d, the next leader, had a copy", was, old.did, s.Broker)
+	case old.Text != "":
+		c.text = fmt.Sprintf("broker %d %s before broker %d, the next leader, had a copy", was, old.Text, s.Broker)
 	default:
 		c.text = fmt.Sprintf("broker %d became leader instead of broker %d before it had a copy", s.Broker, was)
 	}
@@ -104,13 +119,13 @@ func (l *Ledger) explain(p *account, s *Leadership) cause {
 
 // acknowledge records that a producer was told that a batch is stored.
 func (p *account) acknowledge(l *Ledger, r run) {
-	l.acknowledged += r.count
+	l.count(r.who, r.count)
 	p.end = max(p.end, r.last+1)
 	if r.epoch < p.leader.Epoch {
 		// A late answer of an earlier leader.
 		var gone run
-		if r, gone = r.cut(p.leader.Log.reach(r.epoch)); !gone.empty() {
-			p.lose(l, gone)
+		if r, gone = r.cut(p.reach(r.epoch)); !gone.empty() {
+			p.lose(gone)
 		}
 		if r.empty() {
 			return
@@ -131,6 +146,7 @@ func (p *account) acknowledge(l *Ledger, r run) {
 
 // adopt takes over the committed records of a data directory. Nobody knows their producers.
 func (p *account) adopt(l *Ledger, h *History) {
+	p.shared = p.shared || h.End > 0
 	for i, e := range h.Epochs {
 		end := h.Committed
 		if i+1 < len(h.Epochs) {
@@ -143,33 +159,69 @@ func (p *account) adopt(l *Ledger, h *History) {
 	}
 }
 
-// merge joins the older half of the runs, whoever has written them.
+// merge joins the older half of the runs. One of several producers belongs to none of them, and transactions that
+// are not committed are forgotten.
 func (p *account) merge(l *Ledger) {
-	l.limits.runs = true
+	l.merged = true
 	slices.SortFunc(p.acked, byOffset)
 	half := len(p.acked) / 2
 	merged := p.acked[:0]
-	for i, r := range p.acked {
-		if n := len(merged); i < half && n > 0 && merged[n-1].epoch == r.epoch {
-			last := &merged[n-1]
-			last.last = max(last.last, r.last)
-			last.count += r.count
-		} else {
+	for _, r := range p.acked[:half] {
+		switch n := len(merged); {
+		case r.txn.void():
+		case n == 0 || merged[n-1].epoch != r.epoch:
 			merged = append(merged, r)
+		default:
+			last := &merged[n-1]
+			last.last, last.count, last.link = max(last.last, r.last), last.count+r.count, nil
+			if last.who == nil || r.who == nil || last.who.kin() != r.who.kin() {
+				last.who = nil
+			}
 		}
 	}
-	p.acked = merged
+	p.acked = append(merged, p.acked[half:]...)
+}
+
+// succeed notes the next leader. What was lost stays so when the log start passes it, and returns only with a leader
+// that has it. Groups can go back, and read the records that get the lost offsets next.
+func (p *account) succeed(next Leadership) {
+	h := &next.Log
+	for epoch, old := range p.reaches {
+		if now := h.reach(epoch); now < old || now > h.Start && epoch >= h.Epochs[0].Epoch {
+			p.reaches[epoch] = now
+		}
+	}
+	if p.leader.Epoch >= 0 {
+		if p.reaches == nil {
+			p.reaches = map[int32]int64{}
+		}
+		p.reaches[p.leader.Epoch] = h.reach(p.leader.Epoch)
+	}
+	p.leader = next
+	for _, g := range p.groups {
+		g.latest.offset, g.explained = min(g.latest.offset, h.End), min(g.explained, h.End)
+	}
+}
+
+// reach returns the first offset from which on the log lacks what the leader of an epoch has written.
+func (p *account) reach(epoch int32) int64 {
+	if epoch >= p.leader.Epoch {
+		return math.MaxInt64
+	}
+	if reach, known := p.reaches[epoch]; known {
+		return reach
+	}
+	return p.leader.Log.reach(epoch)
 }
 
 func byOffset(a, b run) int {
 	return cmp.Or(cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.first, b.first))
 }
 
-// check compares the books with the log of a new leader.
-func (p *account) check(l *Ledger) {
+// check compares the books with the log of a new leader, which follows that of the previous epoch.
+func (p *account) check(l *Ledger, previous int32) {
 	h := &p.leader.Log
-	p.unsure.rewind(h.End)
-	acked := p.settle(l)
+	acked := p.settle(l, previous)
 	p.acked = nil
 	for _, r := range acked {
 		kept, gone := r.cut(p.reach(r.epoch))
@@ -177,7 +229,7 @@ func (p *account) check(l *Ledger) {
 			p.acked = append(p.acked, kept)
 		}
 		if !gone.empty() {
-			p.lose(l, gone)
+			p.lose(gone)
 		}
 	}
 	lost := p.lost
@@ -197,10 +249,15 @@ func (p *account) check(l *Ledger) {
 }
 
 // settle returns the acknowledged runs, with the doubtful ones in the new epoch.
-func (p *account) settle(l *Ledger) []run {
+func (p *account) settle(l *Ledger, previous int32) []run {
 	doubtful := p.leader.Doubtful
 	if doubtful[1] == 0 {
 		return p.acked
+	}
+	for t := range l.journal.all() {
+		if t.account == p && t.epoch == previous && t.first >= max(doubtful[0], p.reach(t.epoch)) && t.first < doubtful[1] {
+			t.epoch = p.leader.Epoch
+		}
 	}
 	var out []run
 	for _, r := range p.acked {
@@ -210,7 +267,6 @@ func (p *account) settle(l *Ledger) []run {
 			out = append(out, r)
 			continue
 		}
-		l.recent.move(p.id, &moved, p.leader.Epoch)
 		moved.epoch = p.leader.Epoch
 		for _, r := range []run{before, moved, after} {
 			if !r.empty() {
@@ -221,131 +277,40 @@ func (p *account) settle(l *Ledger) []run {
 	return out
 }
 
-func (p *account) lose(l *Ledger, r run) {
-	x := loss{run: r, cause: p.cause, records: l.recent.records(p.id, &r)}
-	l.limits.contents = l.limits.contents || l.recent.forgot && int64(len(x.records)) < min(r.count, recordsShown)
-	p.lost = append(p.lost, x)
-}
+func (p *account) lose(r run) { p.lost = append(p.lost, loss{run: r, cause: p.cause}) }
 
-// retract forgets acknowledgements that did not arrive.
-func (l *Ledger) retract(x *Exchange) {
-	for i := range x.Appends {
-		a := &x.Appends[i]
-		p := l.partitions[a.ID]
-		if p == nil || a.First < 0 || !a.acknowledged {
-			continue // a later try may have been acknowledged
+// retract takes back an acknowledgement that did not arrive.
+func (l *Ledger) retract(t *try) {
+	p := t.account
+	t.outcome = noAnswer
+	if l.fail(t); t.forgotten {
+		l.journal.retire(t)
+	}
+	for other := range l.journal.all() {
+		if other.account == p && other.epoch == t.epoch && other.first == t.first && other.outcome == 0 {
+			return // another try of it was acknowledged
 		}
-		if l.recent.again(a, -1) {
-			continue // another try was acknowledged
-		}
-		p.unsure.resolve(l, a, false)
-		if j := slices.IndexFunc(p.acked, func(r run) bool { return r.has(a) }); j >= 0 {
-			before, after := l.without(p.acked[j], a)
-			p.acked = slices.Replace(p.acked, j, j+1, before, after)
-			p.acked = slices.DeleteFunc(p.acked, func(r run) bool { return r.empty() })
-		}
-		if j := slices.IndexFunc(p.lost, func(x loss) bool { return x.has(a) }); j >= 0 {
-			before, after := p.lost[j], p.lost[j]
-			before.run, after.run = l.without(p.lost[j].run, a)
-			p.lost = slices.Replace(p.lost, j, j+1, before, after)
-			p.lost = slices.DeleteFunc(p.lost, func(x loss) bool { return x.empty() })
-		}
+	}
+	if j := slices.IndexFunc(p.acked, func(r run) bool { return r.has(t) }); j >= 0 {
+		before, after := l.without(p.acked[j], t)
+		p.acked = slices.Replace(p.acked, j, j+1, before, after)
+		p.acked = slices.DeleteFunc(p.acked, func(r run) bool { return r.empty() })
+	}
+	if j := slices.IndexFunc(p.lost, func(x loss) bool { return x.has(t) }); j >= 0 {
+		before, after := p.lost[j], p.lost[j]
+		before.run, after.run = l.without(p.lost[j].run, t)
+		p.lost = slices.Replace(p.lost, j, j+1, before, after)
+		p.lost = slices.DeleteFunc(p.lost, func(x loss) bool { return x.empty() })
 	}
 }
 
 // has reports whether a batch is in the run.
-func (r *run) has(a *Append) bool {
-	return r.epoch == a.Epoch && a.First >= r.first && a.Last <= r.last
-}
+func (r *run) has(t *try) bool { return r.epoch == t.epoch && t.first >= r.first && t.last() <= r.last }
 
-// without returns the parts of a run before and behind a batch that was not acknowledged.
-func (l *Ledger) without(r run, a *Append) (before, after run) {
-	before, rest := r.cut(a.First)
-	_, after = rest.cut(a.Last + 1)
-	l.acknowledged -= r.count - before.count - after.count
+// without returns the parts of a run before and after a batch that was not acknowledged.
+func (l *Ledger) without(r run, t *try) (before, after run) {
+	before, rest := r.cut(t.first)
+	_, after = rest.cut(t.last() + 1)
+	l.count(t.who, before.count+after.count-r.count)
 	return before, after
-}
-
-// recentBatches are the last acknowledged batches, for their contents.
-type recentBatches struct {
-	batches []recentBatch // a queue
-	bytes   int
-	forgot  bool
-}
-
-type recentBatch struct {
-	id    log.PartitionID
-	epoch int32
-	first int64
-	batch log.Batch
-	txn   *transaction // nil without one
-	again int          // how many more tries were acknowledged
-}
-
-// again counts the acknowledgements of a batch after its first: one more, or one less if it did
-// not arrive. It reports false if the batch is not there, or has none to take back.
-func (q *recentBatches) again(a *Append, by int) bool {
-	for i := range slices.Backward(q.batches) {
-		if b := &q.batches[i]; b.id == a.ID && b.epoch == a.Epoch && b.first == a.First && b.again+by >= 0 {
-			b.again += by
-			return true
-		}
-	}
-	return false
-}
-
-func (q *recentBatches) add(b recentBatch) {
-	q.batches = append(q.batches, b)
-	q.bytes += len(b.batch.Raw)
-	for q.bytes > recentBytes {
-		q.bytes -= len(q.batches[0].batch.Raw)
-		q.batches[0] = recentBatch{}
-		q.batches = q.batches[1:]
-		q.forgot = true
-	}
-}
-
-// move notes that the batches of a run were stored in another epoch.
-func (q *recentBatches) move(id log.PartitionID, r *run, epoch int32) {
-	for i := range q.batches {
-		if b := &q.batches[i]; b.id == id && b.epoch == r.epoch && b.first >= r.first && b.first <= r.last {
-			b.epoch = epoch
-		}
-	}
-}
-
-// records returns the first records of a run.
-func (q *recentBatches) records(id log.PartitionID, r *run) []Record {
-	var out []Record
-	for i := range q.batches {
-		b := &q.batches[i]
-		if b.id != id || b.epoch != r.epoch || b.first > r.last || b.first+int64(b.batch.LastOffset) < r.first {
-			continue
-		}
-		records, err := log.Records(b.batch, maxDecodedBytes)
-		if err != nil {
-			continue // it was checked before it was stored
-		}
-		for j := range records {
-			if offset := b.first + int64(j); offset >= r.first && offset <= r.last {
-				out = append(out, shown(&records[j], offset))
-			}
-			if len(out) == recordsShown {
-				return out
-			}
-		}
-	}
-	return out
-}
-
-// shown copies a record for a report.
-func shown(r *log.Record, offset int64) Record {
-	return Record{Offset: offset, Time: time.UnixMilli(r.Timestamp), Key: clip(r.Key), Value: clip(r.Value)}
-}
-
-func clip(b []byte) string {
-	if len(b) > shownBytes {
-		return string(b[:shownBytes]) + "…"
-	}
-	return string(b)
 }

@@ -2,28 +2,12 @@ package audit
 
 import (
 	"cmp"
-	"math"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/log"
 )
-
-// group is a consumer group.
-type group struct {
-	// clients are the client ids of those who have committed for the group.
-	clients map[string]bool
-	// committed are the latest offsets, first those that were committed first.
-	committed, first map[log.PartitionID]commit
-}
-
-// commit is a committed offset.
-type commit struct {
-	offset int64
-	at     time.Time
-}
 
 // span is a range of offsets that were sent to a consumer.
 type span struct {
@@ -31,12 +15,14 @@ type span struct {
 	from, to int64 // to is not in it
 }
 
-// reader is what the consumers with one client id were sent of a partition.
+// reader is what one connection was sent of a partition.
 type reader struct {
-	spans []span
-	sent  int64 // offsets, each as often as it was sent
-	from  int64 // where the first one began
-	asked int64 // the latest offset that was asked for
+	clientID  string
+	spans     []span
+	from      int64 // where it began
+	asked     int64 // the latest offset that was asked for
+	next      int64 // the offset after what it was sent last
+	forgotten bool
 }
 
 // fetched records what a consumer is sent.
@@ -53,7 +39,9 @@ func (l *Ledger) fetched(x *Exchange, q *kmsg.FetchRequest) {
 				p.start = max(p.start, a.LogStartOffset)
 				w := watch{ledger: l, account: p, answer: a, committed: q.IsolationLevel == 1}
 				w.off = x.Forged || q.ReplicaID >= 0 || q.Version >= 15 && q.ReplicaState.ID >= 0 // a replica gets everything
-				p.read(x.ClientID, wanted(q, t, a.Partition), a.RecordBatches, &w)
+				if from := wanted(q, t, a.Partition); from >= 0 || len(a.RecordBatches) > 0 {
+					p.reader(l.link(x), x.ClientID, from).read(from, a.RecordBatches, &w)
+				}
 			}
 		}
 	}
@@ -83,21 +71,37 @@ func wanted(q *kmsg.FetchRequest, t *kmsg.FetchResponseTopic, partition int32) i
 	return -1
 }
 
-// read records the batches that a client is sent from an offset on. There may be none.
-func (p *account) read(clientID string, from int64, batches []byte, w *watch) {
-	if from < 0 && len(batches) == 0 {
-		return
-	}
-	r := p.readers[clientID]
-	if r == nil {
-		if p.readers == nil {
-			p.readers = map[string]*reader{}
+// reader returns the reader of a connection that asks for an offset, or with -1 for the same as before.
+func (p *account) reader(k *link, clientID string, offset int64) *reader {
+	r := k.readers[p]
+	if r == nil || r.forgotten {
+		if len(p.readers) == readersKept {
+			p.forget(p.readers[0])
 		}
-		r = &reader{from: from}
-		p.readers[clientID] = r
+		r = &reader{clientID: clientID, from: offset, next: -1}
+		k.readers[p], p.readers = r, append(p.readers, r)
 	}
+	if offset >= 0 && offset != r.next {
+		p.enlist(r, offset)
+	}
+	return r
+}
+
+// forget removes the oldest reader.
+func (p *account) forget(r *reader) {
+	r.forgotten, p.readers = true, slices.Delete(p.readers, 0, 1)
+	for _, s := range r.spans {
+		p.forgotReads = max(p.forgotReads, s.to)
+	}
+	for _, g := range p.groups {
+		delete(g.members, r)
+	}
+}
+
+// read records the batches that a client is sent from an offset on. There may be none.
+func (r *reader) read(from int64, batches []byte, w *watch) {
 	if from >= 0 {
-		r.asked = from
+		r.asked, r.next = from, from
 	}
 	for len(batches) > 0 {
 		b, rest, err := log.ParseBatch(batches)
@@ -125,7 +129,7 @@ func (r *reader) add(s span) {
 	if r.from < 0 {
 		r.from = s.from
 	}
-	r.sent += s.to - s.from
+	r.next = s.to
 	if n := len(r.spans); n > 0 {
 		if last := &r.spans[n-1]; last.epoch == s.epoch && last.to == s.from {
 			last.to = s.to
@@ -154,23 +158,6 @@ func union(spans []span) []span {
 	return joined
 }
 
-// repeated returns the first and the last offset that are in several spans.
-func repeated(spans []span) (first, last int64) {
-	first, last = math.MaxInt64, -1
-	furthest := span{epoch: -1}
-	for _, s := range slices.SortedFunc(slices.Values(spans), byStart) {
-		if s.epoch != furthest.epoch {
-			furthest = s
-			continue
-		}
-		if s.from < furthest.to {
-			first, last = min(first, s.from), max(last, min(s.to, furthest.to)-1)
-		}
-		furthest.to = max(furthest.to, s.to)
-	}
-	return first, last
-}
-
 func byStart(a, b span) int {
 	return cmp.Or(cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.from, b.from))
 }
@@ -195,7 +182,7 @@ func (l *Ledger) committed(x *Exchange, q *kmsg.OffsetCommitRequest) {
 			}
 			l.promise(x, q.Group, p.id, c.Offset, acknowledged[p.id])
 			if acknowledged[p.id] {
-				l.commit(x.ClientID, q.Group, p, c.Offset)
+				p.commit(x.ClientID, q.Group, c.Offset)
 			}
 		}
 	}
@@ -213,37 +200,8 @@ func (l *Ledger) committedInTransaction(x *Exchange, q *kmsg.TxnOffsetCommitRequ
 			}
 			l.promise(x, q.Group, p.id, c.Offset, false)
 			if resp != nil && i < len(resp.Topics) && j < len(resp.Topics[i].Partitions) && resp.Topics[i].Partitions[j].ErrorCode == 0 {
-				l.commit(x.ClientID, q.Group, p, c.Offset)
+				p.commit(x.ClientID, q.Group, c.Offset)
 			}
-		}
-	}
-}
-
-// commit records a committed offset. Tools that set offsets have never read the partition:
-// theirs do not count.
-func (l *Ledger) commit(clientID, id string, p *account, offset int64) {
-	if p.readers[clientID] == nil {
-		return
-	}
-	g := l.groups[id]
-	if g == nil {
-		g = &group{clients: map[string]bool{}, committed: map[log.PartitionID]commit{}, first: map[log.PartitionID]commit{}}
-		l.groups[id] = g
-	}
-	g.clients[clientID] = true
-	g.committed[p.id] = commit{offset, time.Now()}
-	if _, known := g.first[p.id]; !known {
-		g.first[p.id] = g.committed[p.id]
-	}
-}
-
-// truncated lowers what groups have committed of a partition to the end of the new leader's log. They can still go back,
-// and read the records that get these offsets next.
-func (l *Ledger) truncated(id log.PartitionID, end int64) {
-	for _, g := range l.groups {
-		if c := g.committed[id]; c.offset > end {
-			c.offset = end
-			g.committed[id] = c
 		}
 	}
 }

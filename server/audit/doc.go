@@ -3,8 +3,12 @@
 //
 // A [Ledger] is told what clients asked and were answered, and which log the next leader of
 // a partition began with. From this it knows at once when an acknowledged record is gone:
-// the next leader's log does not have it. [Ledger.Report] also reads the logs, for records
-// whose producers saw no success.
+// the next leader's log does not have it. It looks at no record while clients work.
+//
+// [Ledger.Report] does the rest in three steps. It collects the batches of a topic from the
+// ledger and from the logs (evidence.go). It decides which records in them are tries of one
+// message (resend.go). Then it counts the copies of each message (fate.go), and compares their
+// order (order.go).
 //
 // The package knows no brokers. All it needs are requests, answers and changes of leaders.
 package audit

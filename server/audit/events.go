@@ -25,12 +25,13 @@ type queuedEvent struct {
 	notes              int // eventQueue.notes when it was added
 }
 
-func (t *eventQueue) add(e Event) {
+// add adds an event, and returns it with its number.
+func (t *eventQueue) add(e Event) Event {
 	t.notes++
-	t.push(queuedEvent{Event: e})
+	return t.push(queuedEvent{Event: e}).Event
 }
 
-func (t *eventQueue) push(e queuedEvent) {
+func (t *eventQueue) push(e queuedEvent) *queuedEvent {
 	t.seq++
 	e.Seq, e.notes = t.seq, t.notes
 	t.added.Signal()
@@ -38,6 +39,7 @@ func (t *eventQueue) push(e queuedEvent) {
 		t.events = slices.Delete(t.events, 0, eventsKept/2)
 	}
 	t.events = append(t.events, e)
+	return &t.events[len(t.events)-1]
 }
 
 // InSync is the text of an event of the kind [ISR].
@@ -49,7 +51,7 @@ func InSync(isr []int32) string {
 }
 
 // batch adds a batch that was acknowledged or refused. Neighbours become one event.
-func (t *eventQueue) batch(e Event, first, last, count int64) {
+func (t *eventQueue) batch(e Event, first, last, count int64) *queuedEvent {
 	for i := len(t.events) - 1; i >= max(0, len(t.events)-eventsJoined); i-- {
 		old := &t.events[i]
 		if old.notes != t.notes {
@@ -58,13 +60,13 @@ func (t *eventQueue) batch(e Event, first, last, count int64) {
 		if old.Kind == e.Kind && old.Broker == e.Broker && old.Topic == e.Topic && old.Partition == e.Partition {
 			old.first, old.last = min(old.first, first), max(old.last, last)
 			old.count += count
-			return
+			return old
 		}
 		if old.Topic == e.Topic && old.Partition == e.Partition {
 			break // The order matters.
 		}
 	}
-	t.push(queuedEvent{Event: e, first: first, last: last, count: count})
+	return t.push(queuedEvent{Event: e, first: first, last: last, count: count})
 }
 
 // eventsJoined is how many events back a neighbour is looked for.
@@ -86,15 +88,20 @@ func (t *eventQueue) since(seq int64) []Event {
 	events := t.events[sort.Search(len(t.events), func(i int) bool { return t.events[i].Seq > seq }):]
 	out := make([]Event, len(events))
 	for i, e := range events {
-		out[i] = e.Event
-		switch {
-		case e.Kind == Acknowledged && e.first == e.last:
-			out[i].Text = fmt.Sprintf("acknowledges offset %d", e.first)
-		case e.Kind == Acknowledged:
-			out[i].Text = fmt.Sprintf("acknowledges offsets %d-%d", e.first, e.last)
-		case e.Kind == Refused:
-			out[i].Text = "does not acknowledge " + records(e.count)
-		}
+		out[i] = e.event()
+	}
+	return out
+}
+
+func (e *queuedEvent) event() Event {
+	out := e.Event
+	switch {
+	case e.Kind == Acknowledged && e.first == e.last:
+		out.Text = fmt.Sprintf("acknowledges offset %d", e.first)
+	case e.Kind == Acknowledged:
+		out.Text = fmt.Sprintf("acknowledges offsets %d-%d", e.first, e.last)
+	case e.Kind == Refused:
+		out.Text = "does not acknowledge " + records(e.count)
 	}
 	return out
 }

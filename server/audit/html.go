@@ -10,10 +10,8 @@ import (
 //go:embed page.html
 var pageText string
 
-const (
-	pageStories = 20
-	pageEvents  = 60
-)
+// pageEvents is how many events the page shows beside those of the findings.
+const pageEvents = 60
 
 // WriteHTML writes the report as one page without scripts or links to other files. It has all findings.
 func (r *Report) WriteHTML(w io.Writer) error {
@@ -25,28 +23,23 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		"records": records,
 		"what":    Finding.what,
 		"sender":  Finding.sender,
-		"others":  story.others,
+		"total":   Total.line,
 		"number":  func(i int) int { return i + 1 },
 	}).Parse(pageText)
 	if err != nil {
 		return err
 	}
-	stories, _ := r.stories(pageStories)
-	t := r.timeline(stories, pageEvents)
-	all := r.Find(Kinds()[:len(Kinds())-1]...)
+	stories, _ := r.stories(len(r.Findings))
+	t := r.timeline(stories, pageEvents+(1+eventsBlamed)*len(stories))
 	data := struct {
 		*Report
 		Verdict     []string
 		Redelivered string
 		Stories     []story
-		All         []Finding // if the stories do not have them all
 		Brokers     []int32
 		Rows        []pageRow
 		Left        int
 	}{Report: r, Verdict: r.verdict(), Stories: stories, Brokers: t.brokers, Rows: t.page(), Left: t.left}
-	if len(all) > len(stories) {
-		data.All = all
-	}
 	if n := r.Count(Redelivered); n > 0 {
 		data.Redelivered = redelivered(n)
 	}

@@ -25,34 +25,40 @@ type Ledger struct {
 	topics     map[string]log.TopicID // the newest of each name
 	nodes      map[int32]ending
 	powerCut   time.Time // the last one
+	outage     Event     // the last broker that went down
+	unrest     time.Time // the last failure of a request, or change of a broker
 	// excused is set if coordinators may have lost what they have acknowledged.
 	excused bool
 
 	producers    map[Producer]*Producer
 	transactions map[int64]*transaction // the latest of each producer id
 	acknowledged int64
-	recent       recentBatches
-	unsure       int // records in all partitions' unsure
-	groups       map[string]*group
+	totals       totals
+	journal      journal
+	links        map[linkKey]*link
+	libraries    map[string]string // by client id
+	expected     []Expectation
 	floors       map[string]map[log.PartitionID]floor // by group
 	timeline     eventQueue
 	broken       []Finding // promises
-	limits       limits
+	merged       bool      // runs of several producers
 }
 
 // ending is how a broker was last taken out of service.
 type ending struct {
-	did  string // "crashed"
-	at   time.Time
-	over bool // it runs again
+	Event           // with a text such as "crashed"
+	until time.Time // when it ran again
 }
+
+func (e *ending) lasts() bool { return e.Seq > 0 && e.until.IsZero() }
 
 // NewLedger returns an empty ledger.
 func NewLedger() *Ledger {
 	return &Ledger{
 		from: time.Now(), seed: maphash.MakeSeed(),
 		partitions: map[log.PartitionID]*account{}, topics: map[string]log.TopicID{}, nodes: map[int32]ending{},
-		producers: map[Producer]*Producer{}, transactions: map[int64]*transaction{}, groups: map[string]*group{}, floors: map[string]map[log.PartitionID]floor{},
+		producers: map[Producer]*Producer{}, transactions: map[int64]*transaction{}, floors: map[string]map[log.PartitionID]floor{},
+		totals: totals{}, links: map[linkKey]*link{}, libraries: map[string]string{},
 	}
 }
 
@@ -62,6 +68,8 @@ type Exchange struct {
 	ClientID string
 	Address  string // host:port of the client
 	Request  kmsg.Request
+	// Arrived is when the request was read; the zero time means now.
+	Arrived time.Time
 	// Response is nil if the client gets none.
 	Response kmsg.Response
 	// Forged is set if a fault has answered instead of the broker.
@@ -69,6 +77,8 @@ type Exchange struct {
 	// Appends are what became of the batches of a Produce request, in any order. Those of
 	// which nothing is known are missing.
 	Appends []Append
+
+	tries []*try
 }
 
 // Append is what became of a batch of a Produce request.
@@ -82,13 +92,12 @@ type Append struct {
 	// Duplicate is set if an earlier request had stored it.
 	Duplicate bool
 	Refused   bool
-
-	acknowledged bool // the answer says so
 }
 
 // Watches reports whether the ledger has to know of requests with this key.
 func Watches(key kmsg.Key) bool {
-	return key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.OffsetCommit || key == kmsg.TxnOffsetCommit || key == kmsg.EndTxn
+	return key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.OffsetCommit || key == kmsg.TxnOffsetCommit || key == kmsg.EndTxn ||
+		key == kmsg.OffsetFetch
 }
 
 // Answer records an exchange. It must be called before the answer is sent: then nobody knows
@@ -101,6 +110,8 @@ func (l *Ledger) Answer(x *Exchange) {
 		l.produced(x, q)
 	case *kmsg.FetchRequest:
 		l.fetched(x, q)
+	case *kmsg.OffsetFetchRequest:
+		l.offsetsFetched(x, q)
 	case *kmsg.EndTxnRequest:
 		l.ended(x, q)
 	case *kmsg.OffsetCommitRequest:
@@ -112,13 +123,12 @@ func (l *Ledger) Answer(x *Exchange) {
 
 // Unsent records that the answer of an exchange did not reach the client.
 func (l *Ledger) Unsent(x *Exchange) {
-	if q, is := x.Request.(*kmsg.ProduceRequest); is && x.Response != nil {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.retract(x)
-		unanswered := *x
-		unanswered.Response = nil
-		l.produced(&unanswered, q)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, t := range x.tries {
+		if t.outcome == 0 && t.who.Acks != 0 {
+			l.retract(t)
+		}
 	}
 }
 
@@ -180,13 +190,17 @@ func (l *Ledger) Lead(s Leadership) {
 	if p.leader.Epoch < 0 {
 		p.adopt(l, &s.Log)
 	}
-	p.leader = s
-	l.truncated(s.ID, s.Log.End)
-	l.timeline.add(Event{
+	previous := p.leader.Epoch
+	p.succeed(s)
+	p.cause.events = append(p.cause.events, l.timeline.add(Event{
 		Time: p.cause.at, Broker: s.Broker, Kind: Leads, Topic: s.Topic, Partition: s.ID.Partition,
 		Text: leadsText(&s),
-	})
-	p.check(l)
+	}))
+	if len(p.acked) > 0 {
+		p.wary = max(p.wary, inFlight)
+		l.journal.shake(func(t *try) bool { return t.account == p })
+	}
+	p.check(l, previous)
 }
 
 func leadsText(s *Leadership) string {
@@ -209,16 +223,18 @@ func (l *Ledger) Node(broker int32, did string, down, unsynced bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	kind, last := NodeUp, l.nodes[broker]
-	last.over = true
+	e, last := Event{Time: now, Broker: broker, Kind: NodeUp, Text: did, Name: nodeFaults[did]}, l.nodes[broker]
 	if down {
-		kind, last = NodeDown, ending{did: did, at: now}
+		e.Kind = NodeDown
+	}
+	if e, last.until = l.timeline.add(e), now; down {
+		last, l.outage = ending{Event: e}, e
 	}
 	l.nodes[broker] = last
 	if unsynced {
 		l.powerCut, l.excused = now, true
 	}
-	l.timeline.add(Event{Time: now, Broker: broker, Kind: kind, Text: did, Name: nodeFaults[did]})
+	l.disturb(now)
 }
 
 // Note adds an event to the timeline.
@@ -229,10 +245,10 @@ func (l *Ledger) Note(e Event) {
 	e.Time = time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	e = l.timeline.add(e)
 	if p := l.find(e.Topic, log.TopicID{}, e.Partition); p != nil && e.Kind == ISR {
-		p.isr = e.Text
+		p.isr = e
 	}
-	l.timeline.add(e)
 }
 
 // Break records a broken promise that somebody else has found. what begins with the partition.
@@ -248,7 +264,7 @@ func (l *Ledger) Break(what string) {
 func (l *Ledger) partition(topic string, id log.PartitionID) *account {
 	p := l.partitions[id]
 	if p == nil {
-		p = &account{topic: topic, id: id, leader: Leadership{Broker: -1, Epoch: -1}}
+		p = &account{topic: topic, id: id, leader: Leadership{Broker: -1, Epoch: -1}, shared: l.Outside}
 		l.partitions[id] = p
 		l.topics[topic] = id.Topic
 	}
@@ -262,7 +278,7 @@ func (l *Ledger) producer(d Producer) *Producer {
 		if len(l.producers) >= producersKept {
 			clear(l.producers) // those in use live on
 		}
-		p = &d
+		p = new(d)
 		l.producers[d] = p
 	}
 	return p
@@ -271,29 +287,15 @@ func (l *Ledger) producer(d Producer) *Producer {
 // What the ledger remembers at most.
 const (
 	producersKept   = 1 << 14
-	runsKept        = 1 << 12 // of acknowledged offsets, for each partition
-	recentBytes     = 4 << 20
-	unsureKept      = 1 << 17 // records without an acknowledgement
+	runsKept        = 1 << 12  // of acknowledged offsets, for each partition
+	recentBytes     = 16 << 20 // of the latest batches
+	keptBytes       = 64 << 20 // of older ones that are eventful
+	readersKept     = 1 << 8   // for each partition
+	sightingsKept   = 1 << 22  // for each topic, while a report is made
+	bystandersKept  = 1 << 18
 	eventsKept      = 1 << 12
 	spansKept       = 1 << 10 // of offsets sent to a consumer, for each partition
 	recordsShown    = 5       // of each finding
 	shownBytes      = 200     // of each key and value
 	maxDecodedBytes = 64 << 20
 )
-
-// limits are what the ledger had to forget.
-type limits struct{ contents, unsure, runs bool }
-
-func (l limits) list() []string {
-	var out []string
-	if l.contents {
-		out = append(out, fmt.Sprintf("The keys and values of some lost records are not known: only those of the last %d MiB are remembered.", recentBytes>>20))
-	}
-	if l.unsure {
-		out = append(out, fmt.Sprintf("Only %d records without an acknowledgement are remembered: later ones were not looked at.", unsureKept))
-	}
-	if l.runs {
-		out = append(out, "Many producers have written to one partition in turn: old records are not told apart by producer.")
-	}
-	return out
-}

@@ -159,6 +159,7 @@ func TestFirstTryIsKept(t *testing.T) {
 	s := newShop(t)
 	book := log.Record{Value: []byte("a book")}
 	s.Unsent(s.sell(0, 0, -1, -1, book))
+	s.Closed(0, "", false)
 	s.sell(0, 0, -1, -1, book)
 	s.stored = s.stored[:1]
 	s.lead(1, 1)
@@ -226,11 +227,11 @@ func TestMiddleOfABatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &account{}
+	r := &reader{}
 	for _, from := range []int64{2, -1} {
-		p.read("billing", from, raw, &watch{off: true})
+		r.read(from, raw, &watch{off: true})
 	}
-	if read := union(p.readers["billing"].spans); !slices.Equal(read, []span{{0, 2, 4}}) {
+	if read := union(r.spans); !slices.Equal(read, []span{{0, 2, 4}}) {
 		t.Errorf("the consumer has read %v", read)
 	}
 }

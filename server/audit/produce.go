@@ -1,7 +1,9 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -16,6 +18,7 @@ func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 	resp, _ := x.Response.(*kmsg.ProduceResponse)
 	now := time.Now()
 	n := 0
+	x.tries = nil
 	for i := range q.Topics {
 		t := &q.Topics[i]
 		for j := range t.Partitions {
@@ -53,7 +56,7 @@ func (l *Ledger) appended(x *Exchange, t *kmsg.ProduceRequestTopic, number int32
 	if err != nil {
 		return nil
 	}
-	return &Append{Topic: p.topic, ID: p.id, Batch: b, First: -1, Last: -1}
+	return &Append{Topic: p.topic, ID: p.id, Batch: b, First: -1, Last: -1, Refused: true}
 }
 
 // code is the error code with which a partition was answered.
@@ -84,65 +87,115 @@ func Answer(resp *kmsg.ProduceResponse, t *kmsg.ProduceRequestTopic, partition i
 }
 
 // noAnswer stands for the error code of an answer that the client did not get.
-const noAnswer int16 = -1
+const noAnswer int16 = math.MinInt16
 
 // sent records one batch, and the error code that its producer got.
 func (l *Ledger) sent(x *Exchange, acks int16, a *Append, outcome int16, now time.Time) {
 	b := &a.Batch
 	who := l.producer(Producer{
-		ClientID: x.ClientID, Address: x.Address, Acks: acks,
+		ClientID: x.ClientID, Address: x.Address, Acks: acks, Library: l.libraries[x.ClientID],
 		ID: b.ProducerID, Idempotent: b.ProducerID >= 0, Transactional: b.Transactional(),
 	})
 	p := l.partition(a.Topic, a.ID)
-	e := Event{Time: now, Broker: x.Broker, Kind: Acknowledged, Topic: a.Topic, Partition: a.ID.Partition}
-	try := attempt{who: who, txn: l.transaction(b), at: now, outcome: outcome}
-	if outcome != 0 {
-		e.Kind = Refused
-		try.why = l.why(p, x.Broker, acks, outcome)
-		if acks == 0 {
-			l.acknowledged += int64(b.NumRecords) // as far as the producer knows
-		}
-		p.unsure.add(l, p, a, try)
-		l.timeline.batch(e, a.First, a.Last, int64(b.NumRecords))
-		return
+	t := &try{
+		account: p, who: who, link: l.link(x), txn: l.transaction(b), batch: *b, arrived: cmp.Or(x.Arrived, now), answered: now,
+		epoch: a.Epoch, first: a.First, end: p.end, duplicate: a.Duplicate, forged: x.Forged, outcome: outcome, wary: p.wary > 0,
 	}
-	a.acknowledged = true
-	p.unsure.acknowledged(l, p, a, try)
-	if a.First < 0 {
-		return // by a fault that answers without the work
+	t.unplaced = a.First < 0 && l.mayBeStored(t, a)
+	t.shaken = a.Epoch < p.leader.Epoch || who.library().resendsCalls && (t.overdue(now) || l.disturbed(now))
+	t.link.follow(t)
+	x.tries = append(x.tries, t)
+	switch {
+	case outcome != 0:
+		l.fail(t)
+	case a.First >= 0:
+		l.succeed(t)
+	case t.unplaced:
+		l.count(who, t.count())
 	}
-	l.timeline.batch(e, a.First, a.Last, int64(b.NumRecords))
-	if a.Duplicate && slices.ContainsFunc(p.acked, func(r run) bool { return r.has(a) }) {
-		a.acknowledged = l.recent.again(a, 1)
-		return
-	}
-	if !a.Duplicate || !l.recent.again(a, 0) {
-		l.recent.add(recentBatch{id: a.ID, epoch: a.Epoch, first: a.First, batch: *b, txn: l.transaction(b)})
-	}
-	since := now
-	if end := l.nodes[x.Broker]; end.did != "" && !end.over {
-		since = end.at // these are its last words
-	}
-	p.acknowledge(l, run{
-		epoch: a.Epoch, first: a.First, last: a.Last, count: a.Last - a.First + 1, who: who, txn: try.txn, since: since,
-	})
+	l.journal.add(t)
 }
 
-// why says why a producer saw no success, or would have seen none if it had asked.
-func (l *Ledger) why(p *account, broker int32, acks, outcome int16) string {
-	down, failed := l.nodes[broker], "the request was not answered"
-	if acks == 0 {
-		failed = "the request failed"
+// mayBeStored reports whether a batch without offsets can be in the log all the same.
+func (l *Ledger) mayBeStored(t *try, a *Append) bool {
+	switch t.outcome {
+	case 0:
+		return l.Outside && !t.forged
+	case kerr.RequestTimedOut.Code:
+		return l.Outside || !t.forged
+	case noAnswer, kerr.NotLeaderForPartition.Code, kerr.NotEnoughReplicasAfterAppend.Code, kerr.UnknownServerError.Code:
+		return l.Outside || !a.Refused
 	}
+	return t.outcome == kerr.KafkaStorageError.Code
+}
+
+// succeed records that a producer was told the offsets of a batch.
+func (l *Ledger) succeed(t *try) {
+	p := t.account
+	p.wary = max(p.wary-1, 0)
+	l.timeline.batch(t.event(Acknowledged), t.first, t.last(), t.count())
+	if t.who.Idempotent && t.first < p.end && slices.ContainsFunc(p.acked, func(r run) bool { return r.has(t) }) {
+		return // another try of it was acknowledged
+	}
+	since := t.answered
+	if end := l.nodes[t.link.broker]; end.lasts() {
+		since = end.Time // these are its last words
+	}
+	p.acknowledge(l, run{epoch: t.epoch, first: t.first, last: t.last(), count: t.count(), who: t.who, link: t.link, txn: t.txn, since: since})
+}
+
+// fail records why a producer saw no success, or would have seen none if it had asked.
+func (l *Ledger) fail(t *try) {
+	p, down := t.account, l.nodes[t.link.broker]
+	p.wary = min(max(p.wary+2, 2*inFlight), momentTries)
+	l.disturb(t.answered)
+	t.events = []Event{l.timeline.batch(t.event(Refused), t.first, t.last(), t.count()).event()}
+	t.why = "the request was not answered"
+	believed := int64(0)
+	if t.who.Acks == 0 {
+		t.why, believed = "the request failed", t.count()
+	}
+	l.count(t.who, believed)
 	switch {
-	case outcome == kerr.NotEnoughReplicas.Code && p.isr != "":
-		return fmt.Sprintf("the request was refused with %s (%s)", errorName(outcome), p.isr)
-	case outcome != noAnswer:
-		return "the request was refused with " + errorName(outcome)
-	case down.did != "" && !down.over:
-		return fmt.Sprintf("%s because broker %d %s", failed, broker, down.did)
+	case t.outcome == kerr.NotEnoughReplicas.Code && p.isr.Text != "":
+		t.why = fmt.Sprintf("the request was refused with %s (%s)", errorName(t.outcome), p.isr.Text)
+		t.events = append(t.events, p.isr)
+	case t.outcome != noAnswer:
+		t.why = "the request was refused with " + errorName(t.outcome)
+	case down.lasts() || down.Seq > 0 && t.overdue(t.answered) && t.answered.Sub(down.until) < moment:
+		t.why += fmt.Sprintf(" because broker %d %s", down.Broker, down.Text)
+		t.events = append(t.events, down.Event)
 	}
-	return failed
+}
+
+func (t *try) event(kind EventKind) Event {
+	return Event{Time: t.answered, Broker: t.link.broker, Kind: kind, Topic: t.account.topic, Partition: t.account.id.Partition}
+}
+
+// disturb notes a failure that can make clients repeat whole calls.
+func (l *Ledger) disturb(now time.Time) {
+	if now.Sub(l.unrest) > moment {
+		l.journal.shake(func(t *try) bool { return t.who.library().resendsCalls })
+	}
+	l.unrest = now
+}
+
+// disturbed reports whether something has just failed, or a broker is down.
+func (l *Ledger) disturbed(now time.Time) bool {
+	for _, n := range l.nodes {
+		if n.lasts() {
+			return true
+		}
+	}
+	return now.Sub(l.unrest) <= moment
+}
+
+// count adds to the number of acknowledged records.
+func (l *Ledger) count(who *Producer, n int64) {
+	l.acknowledged += n
+	if kin := who.kin(); len(l.totals) < producersKept || l.totals[kin] > 0 {
+		l.totals[kin] += n
+	}
 }
 
 // transaction is the current one of a batch's producer, or nil.

@@ -76,7 +76,7 @@ func (w *watch) report(first, last int64, what string) {
 // promises compares the logs, and the offsets of groups, with what was acknowledged.
 func (l *Ledger) promises(logs Logs) (out []Finding) {
 	l.mu.Lock()
-	comparisons := l.comparisons(logs)
+	comparisons := l.comparisons()
 	floors := map[string]map[log.PartitionID]floor{}
 	for group, of := range l.floors {
 		if !l.excused {
@@ -134,38 +134,43 @@ type comparison struct {
 }
 
 type remembered struct {
-	recentBatch
+	try
 	ended, committed bool // its transaction
 }
 
 // comparisons returns what can be compared with the logs of the newest leaders.
-func (l *Ledger) comparisons(logs Logs) map[log.PartitionID]*comparison {
+func (l *Ledger) comparisons() map[log.PartitionID]*comparison {
 	all := map[log.PartitionID]*comparison{}
-	for _, b := range l.recent.batches {
-		p := l.partitions[b.id]
-		if b.last() >= p.reach(b.epoch) || logs.Partitions(b.id.Topic) == 0 {
-			continue // lost, or deleted on purpose
+	for _, b := range l.journal.recent {
+		p := b.account
+		if b.outcome != 0 || b.first < 0 || b.last() >= p.reach(b.epoch) {
+			continue
 		}
-		c := all[b.id]
+		c := all[p.id]
 		if c == nil {
 			c = &comparison{
 				account: p, epoch: p.leader.Epoch, from: math.MaxInt64,
 				batches: map[int64]remembered{}, sequences: map[sequence]int32{}, undecided: map[int64]remembered{},
 			}
-			all[b.id] = c
+			all[p.id] = c
 		}
 		c.from = min(c.from, b.first)
-		r := remembered{recentBatch: b}
+		r := remembered{try: *b}
 		if t := b.txn; t != nil && !t.unsure && !l.excused {
 			r.ended, r.committed = t.ended, t.committed
 		}
-		c.batches[b.first] = r
+		if _, known := c.batches[b.first]; !known || !b.duplicate {
+			c.batches[b.first] = r
+		}
 	}
 	return all
 }
 
 // run returns the findings.
 func (c *comparison) run(l *Ledger, logs Logs) []Finding {
+	if logs.Partitions(c.id.Topic) == 0 {
+		return nil // deleted on purpose
+	}
 	start, end, err := logs.Scan(c.id, c.from, c.pass)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -218,17 +223,18 @@ func (c *comparison) pass(b *log.Batch) {
 // (producer.id.expiration.ms). Then they store a retry again.
 func old(b *log.Batch) bool { return time.Since(time.UnixMilli(b.MaxTimestamp)) > time.Hour }
 
-func (b *recentBatch) last() int64 { return b.first + int64(b.batch.LastOffset) }
-
 // is reports whether a batch of the log has the same records. The broker may have compressed them again.
-func (b *recentBatch) is(stored *log.Batch) bool {
-	if !stored.ValidCRC() || stored.LeaderEpoch != b.epoch {
+func (t *try) is(stored *log.Batch) bool {
+	if !stored.ValidCRC() || stored.LeaderEpoch != t.epoch {
 		return false
 	}
-	if stored.CRC == b.batch.CRC {
+	if t.duplicate { // brokers compare the sequence numbers, and nothing else
+		return stored.ProducerID == t.batch.ProducerID && stored.BaseSequence == t.batch.BaseSequence
+	}
+	if stored.CRC == t.batch.CRC {
 		return true
 	}
-	sent, err := log.Records(b.batch, maxDecodedBytes)
+	sent, err := log.Records(t.batch, maxDecodedBytes)
 	have, err2 := log.Records(*stored, maxDecodedBytes)
 	return err != nil || err2 != nil || slices.EqualFunc(sent, have, func(x, y log.Record) bool {
 		return bytes.Equal(x.Key, y.Key) && bytes.Equal(x.Value, y.Value)

@@ -20,14 +20,20 @@ const (
 	// Abandoned records were refused or not answered, were not sent again, and are not in
 	// the log.
 	Abandoned Kind = "abandoned"
+	// Missing records were expected, and are not in the log. Lost and abandoned ones are among them.
+	Missing Kind = "missing"
 	// Duplicated records were sent once, and are in the log more than once.
 	Duplicated Kind = "duplicated"
+	// Extra records are in the log, and were not expected. The copies of duplicated ones are among them.
+	Extra Kind = "extra"
 	// Reordered records are in the log behind records that their producer sent later.
 	Reordered Kind = "reordered"
 	// Skipped records were never sent to a consumer group that has committed a later offset.
 	Skipped Kind = "skipped"
 	// UnknownStored records are in the log, but their producer was not told so.
 	UnknownStored Kind = "unknown-stored"
+	// Unavailable records were acknowledged, and only stopped brokers have them.
+	Unavailable Kind = "unavailable"
 	// Redelivered records were sent to a consumer group more than once. This is normal after
 	// a rebalance.
 	Redelivered Kind = "redelivered"
@@ -35,7 +41,7 @@ const (
 
 // Kinds are all kinds, the worst first.
 func Kinds() []Kind {
-	return []Kind{BrokenPromise, ReadThenLost, Lost, Abandoned, Duplicated, Reordered, Skipped, UnknownStored, Redelivered}
+	return []Kind{BrokenPromise, ReadThenLost, Lost, Abandoned, Missing, Duplicated, Extra, Reordered, Skipped, UnknownStored, Unavailable, Redelivered}
 }
 
 // Report is the result of an audit. Its String is a story for one screen.
@@ -45,6 +51,10 @@ type Report struct {
 	To   time.Time `json:"to"`
 	// Acknowledged is the number of records that producers were told are stored.
 	Acknowledged int64 `json:"acknowledged"`
+	// Expected is the number of records that were said to be meant to arrive.
+	Expected int64 `json:"expected,omitempty"`
+	// Producers are the totals of the producers, by client id and settings.
+	Producers []Total `json:"producers,omitempty"`
 	// Findings are sorted by kind, the worst first, then by topic, partition and offset.
 	Findings []Finding `json:"findings"`
 	// Brokers are the columns of the timeline.
@@ -53,13 +63,37 @@ type Report struct {
 	// Limits say what the report cannot know, such as what was forgotten to save memory. Most
 	// reports have none.
 	Limits []string `json:"limits,omitempty"`
+	// Unjudged names in a few words what the verdict does not cover. Limits have the reasons.
+	Unjudged []string `json:"unjudged,omitempty"`
+}
+
+// Total is what has become of the records of a producer, in all its connections.
+type Total struct {
+	Producer     Producer `json:"producer"` // without an address and an id
+	Acknowledged int64    `json:"acknowledged"`
+	// Findings are numbers of records.
+	Findings map[Kind]int64 `json:"findings"`
+}
+
+// Omit notes that something was not judged, and why.
+func (r *Report) Omit(what, why string) {
+	if !slices.Contains(r.Unjudged, what) {
+		r.Unjudged = append(r.Unjudged, what)
+		r.note("Not judged: " + what + ": " + why + ".")
+	}
+}
+
+func (r *Report) note(limit string) {
+	if !slices.Contains(r.Limits, limit) {
+		r.Limits = append(r.Limits, limit)
+	}
 }
 
 // Finding is something that has happened to records of one partition, with one cause.
 type Finding struct {
 	Kind      Kind   `json:"kind"`
 	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
+	Partition int32  `json:"partition"` // -1 if it is not known
 	// First and Last are offsets: those that the producer was told, or those in the log; -1
 	// for records that no broker has stored.
 	First int64 `json:"first_offset"`
@@ -67,13 +101,17 @@ type Finding struct {
 	Count int64 `json:"count"` // of records
 	// Records are the first of them, up to five.
 	Records []Record `json:"records,omitempty"`
-	// Producer is nil for findings about consumer groups.
+	// All are all of them that the audit remembers.
+	All []Record `json:"all_records,omitempty"`
+	// Producer is nil for findings about consumer groups, and if it is not known.
 	Producer *Producer `json:"producer,omitempty"`
 	Group    string    `json:"group,omitempty"` // the consumer group
 	// Cause is a sentence: what did it.
 	Cause string `json:"cause"`
 	// Time is when it happened.
 	Time time.Time `json:"time"`
+	// Events are the [Event.Seq] of the events that it blames. The timeline has them.
+	Events []int64 `json:"events,omitempty"`
 	// Remedy is what prevents it, such as "acks=all with min.insync.replicas=2"; "" if nothing
 	// has to be done.
 	Remedy string `json:"remedy,omitempty"`
@@ -96,6 +134,8 @@ type Producer struct {
 	ID            int64 `json:"producer_id"`
 	Idempotent    bool  `json:"idempotent"`
 	Transactional bool  `json:"transactional"`
+	// Library is the client library, such as "sarama", if it was recognised.
+	Library string `json:"library,omitempty"`
 }
 
 // EventKind is what has happened, for the timeline.
@@ -149,6 +189,16 @@ func (r *Report) Count(kinds ...Kind) int64 {
 	return n
 }
 
+// Brief returns the report without [Finding.All].
+func (r *Report) Brief() *Report {
+	brief := *r
+	brief.Findings = slices.Clone(r.Findings)
+	for i := range brief.Findings {
+		brief.Findings[i].All = nil
+	}
+	return &brief
+}
+
 // Only returns the report without the findings and events of other topics. Acknowledged is
 // still the number of records in all topics.
 func (r *Report) Only(topics ...string) *Report {
@@ -157,5 +207,10 @@ func (r *Report) Only(topics ...string) *Report {
 	only.Timeline = slices.DeleteFunc(slices.Clone(r.Timeline), func(e Event) bool {
 		return e.Topic != "" && !slices.Contains(topics, e.Topic)
 	})
+	acknowledged := totals{}
+	for _, t := range r.Producers {
+		acknowledged[t.Producer] = t.Acknowledged
+	}
+	only.total(acknowledged)
 	return &only
 }

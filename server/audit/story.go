@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	screenColumns  = 100
-	screenFindings = 5
-	screenEvents   = 20
+	screenColumns   = 100
+	screenFindings  = 5
+	screenEvents    = 20
+	screenProducers = 4
 )
 
 // kindTexts are the words for a kind: its title, what was done to the records, and what that means.
@@ -23,6 +24,9 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	Abandoned:     {"Abandoned", "abandoned", "The records were refused or not answered, were not sent again, and are not in the log."},
 	Duplicated:    {"Duplicated", "duplicated", "The records were sent once, but are in the log more than once."},
 	Reordered:     {"Reordered", "reordered", "The records are in the log behind records that were sent later."},
+	Missing:       {"Missing", "missing", "The records were expected, but are not in the log."},
+	Extra:         {"Extra", "extra", "The records are in the log, but were not expected, or not so often."},
+	Unavailable:   {"Unavailable", "only on stopped brokers", "The records return when one of these brokers leads again."},
 	Skipped:       {"Skipped", "skipped by a consumer group", "The group has committed a later offset, but was never sent the records."},
 	UnknownStored: {"Stored without an answer", "stored without an answer", "The records are in the log, but their producer was not told so."},
 }
@@ -32,6 +36,13 @@ func (r *Report) String() string {
 	b := &strings.Builder{}
 	for _, sentence := range r.verdict() {
 		wrap(b, "", sentence)
+	}
+	for i, t := range r.Producers {
+		if i == screenProducers {
+			fmt.Fprintf(b, "  and %d more producers\n", len(r.Producers)-i)
+			break
+		}
+		wrap(b, "  ", t.line())
 	}
 	stories, left := r.stories(screenFindings)
 	for _, s := range stories {
@@ -58,8 +69,36 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// verdict is the report in one sentence, with another one before it for bugs of the cluster.
+// verdict is the report in a few sentences. What it does not cover comes first.
 func (r *Report) verdict() []string {
+	sentences := r.summary()
+	missing, extra := r.Count(Missing), r.Count(Extra)
+	switch {
+	case missing+extra > 0:
+		differs := list(" and ", when(missing > 0, fmt.Sprintf("%d missing", missing)), when(extra > 0, fmt.Sprintf("%d extra", extra)))
+		sentences = slices.Insert(sentences, 0, fmt.Sprintf("%s %s expected: %s.", records(r.Expected), were(r.Expected), differs))
+	case r.Expected > 0 && len(r.Unjudged) == 0:
+		sentences[len(sentences)-1] += " All expected records arrived."
+	case r.Count(BrokenPromise, ReadThenLost, Lost, Duplicated, Reordered) == 0:
+		sentences[len(sentences)-1] += " This covers what reached a broker."
+	}
+	if len(r.Unjudged) > 0 {
+		sentences[0] = "Not judged: " + visible(strings.Join(r.Unjudged, ", "), 85) + ". " + sentences[0]
+	}
+	return sentences
+}
+
+// line is such as `"shop" with acks=1: 10 acknowledged, 2 lost`.
+func (t Total) line() string {
+	line := fmt.Sprintf("%s: %d acknowledged", t.Producer.describe(), t.Acknowledged)
+	for _, kind := range Kinds() {
+		line += when(t.Findings[kind] > 0, fmt.Sprintf(", %d %s", t.Findings[kind], kind))
+	}
+	return line
+}
+
+// summary is the findings in one sentence, with another one before it for bugs of the cluster.
+func (r *Report) summary() []string {
 	var sentences, parts []string
 	if n := r.Count(BrokenPromise); n > 0 {
 		sentences = append(sentences, fmt.Sprintf("This is a bug of minikafka, please report it: a promise of Kafka was broken for %s.", records(n)))
@@ -71,7 +110,7 @@ func (r *Report) verdict() []string {
 		}
 		parts = append(parts, of+" "+were(n)+" lost")
 	}
-	for _, kind := range []Kind{Duplicated, Reordered, Abandoned, Skipped, UnknownStored} {
+	for _, kind := range []Kind{Duplicated, Reordered, Abandoned, Skipped, UnknownStored, Unavailable} {
 		if n := r.Count(kind); n > 0 {
 			what := strconv.FormatInt(n, 10)
 			if len(parts) == 0 {
@@ -144,7 +183,7 @@ func (f Finding) headline() string {
 }
 
 func (f Finding) what() string {
-	s := fmt.Sprintf("%s of %s/%d", records(f.Count), visible(f.Topic, 60), f.Partition)
+	s := records(f.Count) + " of " + visible(f.Topic, 60) + when(f.Partition >= 0, fmt.Sprintf("/%d", f.Partition))
 	switch {
 	case f.First < 0:
 	case f.First == f.Last:
@@ -186,6 +225,10 @@ func (f Finding) sender() string {
 	if p.ClientID == "" && p.Address == "" {
 		return "stored before the cluster was started"
 	}
+	return "sent by " + p.describe()
+}
+
+func (p *Producer) describe() string {
 	acks := strconv.Itoa(int(p.Acks))
 	if p.Acks == -1 {
 		acks = "all"
@@ -196,7 +239,7 @@ func (f Finding) sender() string {
 	case p.Idempotent:
 		acks += ", idempotent"
 	}
-	return fmt.Sprintf(`sent by "%s" with acks=%s`, visible(cmp.Or(p.ClientID, p.Address), 40), acks)
+	return fmt.Sprintf(`"%s" with acks=%s`, visible(cmp.Or(p.ClientID, p.Library, p.Address), 40), acks)
 }
 
 func redelivered(n int64) string {

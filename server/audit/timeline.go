@@ -23,8 +23,9 @@ type row struct {
 	Event           // the first
 	last      Event // the last similar one
 	times     int
-	index     int // of the last event
-	story     int // its number, from 1; 0 for events
+	blamed    bool // by a story
+	index     int  // of the last event
+	story     int  // its number, from 1; 0 for events
 	proximity time.Duration
 }
 
@@ -34,7 +35,11 @@ func (r *Report) timeline(stories []story, limit int) *timeline {
 	if len(stories) == 0 {
 		return t
 	}
+	blamed := map[int64]bool{}
 	for _, s := range stories {
+		for _, seq := range s.Events[:min(len(s.Events), eventsBlamed)] {
+			blamed[seq] = true
+		}
 		t.partitions[partition(s.Topic, s.Partition)] = true
 	}
 	for _, e := range r.Timeline {
@@ -44,7 +49,7 @@ func (r *Report) timeline(stories []story, limit int) *timeline {
 	}
 	slices.SortStableFunc(t.events, func(a, b Event) int { return a.Time.Compare(b.Time) })
 	for i := range t.events {
-		t.add(i)
+		t.add(i, blamed[t.events[i].Seq])
 	}
 	for i := range t.rows {
 		t.rows[i].proximity = t.rows[i].distance(stories)
@@ -71,12 +76,12 @@ func (r *Report) timeline(stories []story, limit int) *timeline {
 }
 
 // add appends event i, or adds it to a similar one that is near.
-func (t *timeline) add(i int) {
+func (t *timeline) add(i int, blamed bool) {
 	e := t.events[i]
 	for j := len(t.rows) - 1; j >= max(0, len(t.rows)-8); j-- {
 		r := &t.rows[j]
 		if r.Kind == e.Kind && r.Broker == e.Broker && r.Topic == e.Topic && r.Partition == e.Partition {
-			r.last, r.index = e, i
+			r.last, r.index, r.blamed = e, i, r.blamed || blamed
 			r.times++
 			return
 		}
@@ -84,11 +89,17 @@ func (t *timeline) add(i int) {
 			break
 		}
 	}
-	t.rows = append(t.rows, row{Event: e, last: e, times: 1, index: i})
+	t.rows = append(t.rows, row{Event: e, last: e, times: 1, index: i, blamed: blamed})
 }
 
-// distance is the time between the row and the nearest story.
+// eventsBlamed is how many of the events that a story blames are always shown.
+const eventsBlamed = 2
+
+// distance is the time between the row and the nearest story; -1 if a story blames the row.
 func (r row) distance(stories []story) time.Duration {
+	if r.blamed {
+		return -1
+	}
 	nearest := time.Duration(1<<63 - 1)
 	for _, s := range stories {
 		nearest = min(nearest, s.Time.Sub(r.Time).Abs(), s.Time.Sub(r.last.Time).Abs())

@@ -3,9 +3,19 @@ package broker
 import (
 	"fmt"
 
+	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/audit"
 )
+
+// auditSettings tells the audit which settings of a partition are in force.
+func (b *Broker) auditSettings(topic string, id log.PartitionID, replicas int, s *TopicSettings) {
+	if l := b.Config.Audit; l != nil && !InternalTopic(topic) {
+		l.Configure(topic, id, audit.Settings{
+			Replicas: replicas, MinInsyncReplicas: s.replication.MinInsyncReplicas, Clean: !s.unclean, Synced: s.replication.FlushMessages == 1,
+		})
+	}
+}
 
 // observe tells the audit of a change of a replica.
 func (b *Broker) observe(c replication.Change) {

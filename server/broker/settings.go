@@ -37,6 +37,7 @@ type TopicSettings struct {
 	Rules       log.Rules // without NowMs
 	Deletes     bool      // cleanup.policy
 	compacts    bool
+	unclean     bool           // unclean.leader.election.enable
 	retention   log.Retention  // without Now and Bound
 	compaction  log.Compaction // without Now and Bound
 	deadLetters bool           // from share groups
@@ -83,6 +84,7 @@ func newTopicSettings(c configs.TopicSettings) *TopicSettings {
 	s := &TopicSettings{
 		Deletes:  c.Delete(),
 		compacts: c.Compact(),
+		unclean:  c.UncleanLeaderElectionEnable,
 		replication: replication.Settings{
 			MinInsyncReplicas: int(c.MinInsyncReplicas),
 			FlushMessages:     orNever(c.FlushMessages, math.MaxInt64),

@@ -117,22 +117,22 @@ func (c *Cluster) Close() error {
 }
 
 // Audit implements [engine.Cluster].
-func (c *Cluster) Audit() *audit.Report {
+func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
+
+// AuditExpecting implements [engine.Expecter].
+func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
 	select {
 	case <-c.closed:
 		return c.audited
 	default:
-		limits := c.Backstage().Settle()
-		r := c.audit()
-		r.Limits = append(r.Limits, limits...)
-		return r
+		return c.Backstage().Audit(func() *audit.Report { return c.audit(expected...) })
 	}
 }
 
-func (c *Cluster) audit() *audit.Report {
+func (c *Cluster) audit(expected ...audit.Expectation) *audit.Report {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.Proxy.Audit(ctx)
+	return c.Proxy.AuditExpecting(ctx, expected...)
 }
 
 // Fault implements [engine.Cluster].

@@ -66,6 +66,24 @@ func (c *pipeConn) Unread() int {
 	return c.out.size + c.out.dropped
 }
 
+// Drain returns the bytes that have arrived, without waiting.
+func (c *pipeConn) Drain() []byte {
+	c.in.mu.Lock()
+	defer c.in.mu.Unlock()
+	rest := make([]byte, c.in.size)
+	if len(rest) > 0 {
+		c.in.take(rest)
+	}
+	return rest
+}
+
+// HungUp reports whether the other side has closed the connection.
+func (c *pipeConn) HungUp() bool {
+	c.out.mu.Lock()
+	defer c.out.mu.Unlock()
+	return c.out.readClosed
+}
+
 // CloseWrite ends what the other side reads.
 func (c *pipeConn) CloseWrite() error {
 	c.out.finish()

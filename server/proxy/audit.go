@@ -1,43 +1,101 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
-	"strings"
+	"strconv"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
 // Audit reports which records were lost, duplicated or reordered since the proxy started, what
 // caused it, and which setting prevents it. It knows only clients that use the proxy. It first
 // waits for elections in progress, until ctx ends or for [Patience].
-func (p *Proxy) Audit(ctx context.Context) *audit.Report {
+func (p *Proxy) Audit(ctx context.Context) *audit.Report { return p.AuditExpecting(ctx) }
+
+// AuditExpecting is [Proxy.Audit] with expectations for this report.
+func (p *Proxy) AuditExpecting(ctx context.Context, expected ...audit.Expectation) *audit.Report {
 	l := p.leaders
 	if l == nil {
 		return (*audit.Ledger)(nil).Report(nil)
 	}
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
+	for _, x := range expected {
+		l.watch(x.Topic)
+	}
 	since := l.next()
-	var missing []string
 	_ = p.Await(ctx, "leaders", func(ctx context.Context) error { // if that takes too long, the report says so
-		if missing = l.refresh(ctx, since); len(missing) > 0 {
+		if len(l.refresh(ctx, since)) > 0 {
 			return errNotYet
 		}
 		return nil
 	})
-	r := l.ledger.Report(finalLogs{l, ctx})
+	r := l.ledger.ReportExpecting(finalLogs{l, ctx, since, l.configure(ctx)}, expected...)
 	r.Brokers = slices.Sorted(maps.Keys(p.addresses()))
-	if len(missing) > 0 {
-		r.Limits = append(r.Limits, "Without a leader, and so not judged: "+strings.Join(missing[:min(len(missing), 10)], ", ")+".")
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unsent {
-		r.Limits = append(r.Limits, "Records with acks=0 were not looked at: nobody knows which of them were stored.")
+		r.Omit("records with acks=0", "a proxy does not learn which of them were stored")
 	}
 	return r
+}
+
+// Expect tells the audit what is meant to arrive.
+func (p *Proxy) Expect(x audit.Expectation) error {
+	err := p.stage.Ledger.Expect(x)
+	if err == nil {
+		p.leaders.watch(x.Topic)
+	}
+	return err
+}
+
+// watch follows the leaders of a topic, even if no client uses it.
+func (l *leaders) watch(topic string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, known := l.topics[topic]; !known {
+		l.topics[topic] = log.TopicID{}
+	}
+}
+
+// configure tells the ledger the settings of all partitions, and returns the configs of their topics. Without an
+// answer of the cluster, the advice is more general.
+func (l *leaders) configure(ctx context.Context) map[string]map[string]string {
+	q := kmsg.NewPtrDescribeConfigsRequest()
+	configs := map[string]map[string]string{}
+	l.mu.Lock()
+	for topic := range l.topics {
+		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic})
+	}
+	l.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	defer cancel()
+	resp, err := l.proxy.Ask(ctx, AnyBroker, q)
+	if err != nil {
+		return nil
+	}
+	for _, r := range resp.(*kmsg.DescribeConfigsResponse).Resources {
+		configs[r.ResourceName] = map[string]string{}
+		for _, c := range r.Configs {
+			configs[r.ResourceName][c.Name] = *cmp.Or(c.Value, new(string))
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id, f := range l.partitions {
+		c := configs[f.topic]
+		insync, _ := strconv.Atoi(c["min.insync.replicas"]) // or unknown
+		l.ledger.Configure(f.topic, id, audit.Settings{
+			Replicas: f.replicas, MinInsyncReplicas: insync, Clean: c["unclean.leader.election.enable"] == "false", Synced: c["flush.messages"] == "1",
+		})
+	}
+	return configs
 }
 
 // Node tells the audit what somebody is about to do to a broker, such as "crashed", or has done, such as

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
+	"io"
 	"log/slog"
 	"math"
 	"net"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/security"
@@ -29,6 +31,8 @@ type conn struct {
 	proxy  *Proxy
 	node   *node
 	client net.Conn
+	socket *socket.Conn // client without TLS
+	in     *bufio.Reader
 	ctx    context.Context // ends with the client
 	cancel context.CancelFunc
 	up     *upstream
@@ -37,14 +41,19 @@ type conn struct {
 	// session is the client's authentication with the proxy.
 	session  *security.Session
 	answered *audit.Exchange // the last one, if it was a Produce request
+	arrived  time.Time       // of the request
 	address  string          // of the client
 }
 
 func newConn(p *Proxy, n *node, client net.Conn) *conn {
 	c := &conn{
-		proxy: p, node: n, client: client, broken: make(chan struct{}), busy: make(chan struct{}, 1),
+		proxy: p, node: n, socket: &socket.Conn{Conn: client}, broken: make(chan struct{}), busy: make(chan struct{}, 1),
 		session: security.NewSession(p.users), address: client.RemoteAddr().String(),
 	}
+	if c.client = c.socket; p.config.ClientTLS != nil {
+		c.client = tls.Server(c.socket, p.config.ClientTLS)
+	}
+	c.in = bufio.NewReader(c.client)
 	c.ctx, c.cancel = context.WithCancel(p.ctx)
 	return c
 }
@@ -60,24 +69,20 @@ func (c *conn) finish(err error) {
 	if errors.Is(err, syscall.ECONNRESET) {
 		c.resetLater()
 	}
-	_ = c.client.SetReadDeadline(time.Unix(1, 0))
+	c.socket.Seal()
 	close(c.broken)
 }
 
 // resetLater lets the connection end with a reset, as that to a dead broker. Without one, some clients believe that
 // their settings are wrong, and do not try again.
-func (c *conn) resetLater() {
-	socket := c.client
-	if t, is := socket.(*tls.Conn); is {
-		socket = t.NetConn()
-	}
-	_ = socket.(*net.TCPConn).SetLinger(0)
-}
+func (c *conn) resetLater() { c.socket.ResetOnClose() }
 
 func (c *conn) serve() {
 	p := c.proxy
+	var err error
 	defer func() {
 		c.close()
+		c.observeEnd(errors.Is(err, io.EOF))
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.conns, c)
@@ -86,7 +91,6 @@ func (c *conn) serve() {
 	p.mu.Lock()
 	address := c.node.address
 	p.mu.Unlock()
-	var err error
 	if c.up, err = p.dial(c.ctx, address, c.finish); err != nil {
 		p.config.Logger.Log(c.ctx, level(err), "proxy: a broker cannot be reached", "broker", c.node.id, "error", err)
 		c.resetLater()
@@ -105,15 +109,17 @@ func (c *conn) serve() {
 // read reads requests until the client has gone. It notices that also while the broker works on
 // one, and then the connection to the broker is closed, which gets all that the client has sent.
 func (c *conn) read() error {
-	in := bufio.NewReader(c.client)
 	for {
-		frame, err := wire.ReadFrame(in, wire.Limits{MaxBytes: maxFrame})
+		frame, err := wire.ReadFrame(c.in, wire.Limits{MaxBytes: maxFrame})
 		if err != nil {
 			return err
 		}
+		arrived := time.Now()
 		c.busy <- struct{}{}
+		c.arrived, c.answered = arrived, nil
 		switch {
 		case c.ctx.Err() != nil:
+			c.observeDropped(frame)
 			c.respond(nil, nil)
 			return c.ctx.Err()
 		case c.proxy.faults.Any() || c.session.Pending():
@@ -176,6 +182,7 @@ func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.proxy.leaders.greet(h, body)
 	c.proxy.leaders.expect(c.ctx, c.node.id, q)
 	x := audit.Exchange{ClientID: string(h.ClientID), Request: q}
 	var own kmsg.Response // the broker's answer
@@ -230,6 +237,7 @@ func (c *conn) pass(frame []byte) {
 	arrived := time.Now()
 	h, body, err := parseHeader(frame)
 	x := audit.Exchange{ClientID: string(h.ClientID)}
+	c.proxy.leaders.greet(h, body)
 	if err == nil && (kmsg.Key(h.Key) == kmsg.Produce || c.proxy.leaders.watches(h.Key)) {
 		x.Request, err = wire.Decode(h, body)
 	}

@@ -40,10 +40,11 @@ type leaders struct {
 
 // followed is what is known of a partition.
 type followed struct {
-	topic string
-	epoch int32 // the newest that the ledger knows; -1 for none
-	log   audit.History
-	led   map[int32]int32 // the last epoch of each broker
+	topic    string
+	replicas int
+	epoch    int32 // the newest that the ledger knows; -1 for none
+	log      audit.History
+	led      map[int32]int32 // the last epoch of each broker
 	// reigns has the newest epochs that brokers have named, and the one that the ledger knows.
 	reigns map[int32]reign
 	// since is the lowest offset that was acknowledged since the leader was asked last, in this turn.
@@ -149,15 +150,19 @@ func (l *leaders) missing(since int) (names []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id, f := range l.partitions {
-		newest := slices.Max(slices.Collect(maps.Keys(f.reigns)))
-		r := f.reigns[newest]
-		led := newest == f.epoch && f.served >= since && !l.down[r.leader]
-		if l.counts[id.Topic] > 0 && (r.leader >= 0 && !led || r.leader < 0 && r.mayFollow) {
+		if r, led := l.serves(f, since); l.counts[id.Topic] > 0 && !led && (r.leader >= 0 || r.mayFollow) {
 			names = append(names, fmt.Sprintf("%s/%d", f.topic, id.Partition))
 		}
 	}
 	slices.Sort(names)
 	return names
+}
+
+// serves returns the newest reign, and reports whether its leader has answered since a turn. Called with mu.
+func (l *leaders) serves(f *followed, since int) (reign, bool) {
+	newest := slices.Max(slices.Collect(maps.Keys(f.reigns)))
+	r := f.reigns[newest]
+	return r, r.leader >= 0 && newest == f.epoch && f.served >= since && !l.down[r.leader]
 }
 
 // reached notes whether a broker has answered.
@@ -232,6 +237,7 @@ func (f *followed) learn(l *audit.Ledger, broker int32, a *kmsg.MetadataResponse
 	if a.LeaderEpoch < f.epoch || before && known.leader >= 0 && a.Leader != broker {
 		return // the leader knows better
 	}
+	f.replicas = len(a.Replicas)
 	candidates := a.ISR
 	if len(candidates) == 0 {
 		candidates = a.Replicas

@@ -3,15 +3,20 @@ package proxy
 import (
 	"context"
 	"errors"
+	"math"
+	"strings"
 	"time"
 
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // finalLogs are the partitions as a consumer can read them.
 type finalLogs struct {
 	*leaders
-	ctx context.Context
+	ctx     context.Context
+	since   int                          // the turn in which the audit began
+	configs map[string]map[string]string // by topic
 }
 
 // Partitions implements [audit.Logs].
@@ -21,11 +26,42 @@ func (f finalLogs) Partitions(topic log.TopicID) int32 {
 	return f.counts[topic]
 }
 
+var errLeaderless = errors.New("it has no leader, and a proxy cannot read the files of brokers")
+
+// led returns the topic of a partition that has a leader.
+func (f finalLogs) led(id log.PartitionID) (topic string, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if p := f.partitions[id]; p != nil {
+		if _, led := f.serves(p, f.since); led {
+			return p.topic, nil
+		}
+	}
+	return "", errLeaderless
+}
+
+// Copies implements [audit.Files].
+func (f finalLogs) Copies(id log.PartitionID) ([]audit.Copy, error) {
+	_, err := f.led(id)
+	return nil, err
+}
+
+// Whole implements [audit.Files].
+func (f finalLogs) Whole(id log.PartitionID) int64 {
+	if topic, err := f.led(id); err == nil && !strings.Contains(f.configs[topic]["cleanup.policy"], "compact") {
+		if o, err := f.proxy.Offsets(f.ctx, topic, id.Partition); err == nil {
+			return o.Start
+		}
+	}
+	return math.MaxInt64
+}
+
 // Read implements [audit.Logs].
 func (f finalLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error {
-	f.mu.Lock()
-	topic := f.partitions[id].topic
-	f.mu.Unlock()
+	topic, err := f.led(id)
+	if err != nil {
+		return err
+	}
 	o, err := f.proxy.Offsets(f.ctx, topic, id.Partition)
 	if err != nil {
 		return err

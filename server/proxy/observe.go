@@ -7,6 +7,7 @@ import (
 
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/wire"
 )
 
 // watches reports whether the audit has to know of requests with this key.
@@ -19,11 +20,10 @@ func (c *conn) observe(x audit.Exchange) {
 	if !l.watches(x.Request.Key()) {
 		return
 	}
-	if c.ctx.Err() != nil {
+	if c.ctx.Err() != nil || c.socket != nil && c.socket.HungUp() {
 		x.Response = nil // the client is gone
 	}
-	x.Broker, x.Address = c.node.id, c.address
-	c.answered = nil
+	x.Broker, x.Address, x.Arrived = c.node.id, c.address, c.arrived
 	switch q := x.Request.(type) {
 	case *kmsg.ProduceRequest:
 		if q.Acks == 0 {
@@ -40,6 +40,30 @@ func (c *conn) observe(x audit.Exchange) {
 		}
 	}
 	l.ledger.Answer(&x)
+}
+
+// observeDropped records a request that the client has sent, and that no broker will get.
+func (c *conn) observeDropped(frame []byte) {
+	if clientID, q := wire.DecodeProduce(frame); q != nil && !c.session.Pending() {
+		c.observe(audit.Exchange{ClientID: clientID, Request: q})
+	}
+}
+
+// observeEnd records the requests that were still in the closed socket, and the end of the connection.
+func (c *conn) observeEnd(orderly bool) {
+	for frame := range wire.Frames(c.in, maxFrame) {
+		c.observeDropped(frame)
+	}
+	c.proxy.stage.Ledger.Closed(c.node.id, c.address, orderly)
+}
+
+// greet tells the audit of a request with which a client introduces itself.
+func (l *leaders) greet(h wire.Header, body []byte) {
+	if l != nil && kmsg.Key(h.Key) == kmsg.ApiVersions {
+		if q, err := wire.Decode(h, body); err == nil {
+			l.ledger.Greeted(string(h.ClientID), q.(*kmsg.ApiVersionsRequest))
+		}
+	}
 }
 
 // retract tells the audit that the client did not get the last answer.

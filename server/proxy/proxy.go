@@ -222,9 +222,6 @@ func (p *Proxy) accept(n *node) {
 		if err != nil {
 			return // closed
 		}
-		if p.config.ClientTLS != nil {
-			client = tls.Server(client, p.config.ClientTLS)
-		}
 		c := newConn(p, n, client)
 		p.mu.Lock()
 		if p.closed {

@@ -312,8 +312,11 @@ func (p *producing) note() {
 		if part.framing != nil || part.settings == nil || part.superseded {
 			continue
 		}
+		if part.pending != nil && part.err == nil {
+			part.appended, _ = part.pending.Result() // also if the broker has stopped meanwhile
+		}
 		a := audit.Append{
-			Topic: part.topic, ID: part.id, Batch: part.sent, Refused: part.err != nil,
+			Topic: part.topic, ID: part.id, Batch: part.sent, Refused: part.err != nil && !errors.Is(part.err, replication.ErrStopped),
 			First: part.appended.Base, Last: part.appended.Last, Epoch: part.appended.LeaderEpoch, Duplicate: part.appended.Duplicate,
 		}
 		if a.Duplicate {

@@ -34,6 +34,9 @@ func All() []Demo {
 		{"no-idempotence", "an answer is lost, and the record is stored twice", twice(noIdempotence,
 			"With enable.idempotence=false, a broker does not notice that it gets the same record again",
 			"With enable.idempotence=true, the producer numbers its records, and the broker notices")},
+		{"no-flush", "a producer ends while a record lingers in it", twice(noFlush,
+			"Without a flush, a producer drops what it has not sent when it ends",
+			"With a flush, it first sends all that it has")},
 		{"linger", "what linger.ms and batch.size do to batches and throughput", linger},
 	}
 }

@@ -172,7 +172,7 @@ func (s *stage) audit() (remedy string) {
 	paragraphs := strings.Split(report.String(), "\n\n") // the verdict, the findings, the timeline
 	s.printf("\nAudit: %s", strings.TrimSpace(strings.Join(paragraphs[:1+len(report.Findings)], "\n")))
 	for _, f := range report.Findings {
-		remedy = f.Remedy
+		remedy, _, _ = strings.Cut(f.Remedy, " (in ") // without the names of franz-go
 	}
 	return remedy
 }

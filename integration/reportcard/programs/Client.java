@@ -39,6 +39,13 @@ public class Client {
     }
 
     static void produce(Properties config) throws Exception {
+        var env = System.getenv();
+        if (env.containsKey("TIMEOUT_MS")) {
+            config.put("request.timeout.ms", env.get("TIMEOUT_MS"));
+        }
+        if (env.containsKey("ACKS")) {
+            config.putAll(Map.of("enable.idempotence", "false", "acks", env.get("ACKS"), "retries", env.get("RETRIES")));
+        }
         try (var producer = new KafkaProducer<String, String>(config);
                 var in = new BufferedReader(new InputStreamReader(System.in))) {
             for (String line; (line = in.readLine()) != null; ) {

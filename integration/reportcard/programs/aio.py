@@ -1,6 +1,7 @@
 """aiokafka with safe settings: produce|transact|consume BOOTSTRAP."""
 
 import asyncio
+import os
 import sys
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
@@ -23,7 +24,11 @@ async def tell(value, future):
 
 async def produce(config):
     outcomes = []
-    async with AIOKafkaProducer(**config, enable_idempotence=True) as producer:
+    if timeout := os.getenv("TIMEOUT_MS"):
+        config |= {"request_timeout_ms": int(timeout)}
+    if acks := os.getenv("ACKS"):
+        config |= {"acks": int(acks)}  # it has no setting for retries
+    async with AIOKafkaProducer(**config, enable_idempotence=not acks) as producer:
         async for partition, value in lines():
             try:
                 future = await producer.send("orders", value.encode(), partition=partition)

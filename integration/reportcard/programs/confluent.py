@@ -1,5 +1,6 @@
 """confluent-kafka (librdkafka) with safe settings: produce|transact|consume BOOTSTRAP."""
 
+import os
 import sys
 import threading
 
@@ -11,7 +12,12 @@ def sent(error, message):
 
 
 def produce(config):
-    producer = Producer({**config, "enable.idempotence": True, "linger.ms": 0})
+    config = {**config, "enable.idempotence": True, "linger.ms": 0}
+    if timeout := int(os.getenv("TIMEOUT_MS", "0")):
+        config |= {"socket.timeout.ms": timeout, "request.timeout.ms": timeout, "message.timeout.ms": 2 * timeout}
+    if acks := os.getenv("ACKS"):
+        config |= {"enable.idempotence": False, "acks": acks, "retries": os.environ["RETRIES"]}
+    producer = Producer(config)
     for line in sys.stdin:
         partition, value = line.split()
         producer.produce("orders", value, partition=int(partition), on_delivery=sent)

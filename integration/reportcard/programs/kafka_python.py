@@ -1,5 +1,6 @@
 """kafka-python with safe settings: produce|transact|consume BOOTSTRAP."""
 
+import os
 import sys
 import threading
 
@@ -13,6 +14,10 @@ def tell(value, outcome):
 
 
 def produce(config):
+    if timeout := os.getenv("TIMEOUT_MS"):
+        config |= {"request_timeout_ms": int(timeout)}
+    if acks := os.getenv("ACKS"):
+        config |= {"enable_idempotence": False, "acks": int(acks), "retries": int(os.environ["RETRIES"])}
     producer = KafkaProducer(**config)  # idempotent by default
     for line in sys.stdin:
         partition, value = line.split()

@@ -3,7 +3,9 @@ const { createInterface } = require('node:readline')
 const { Kafka } = require('kafkajs')
 
 const [mode, bootstrap] = process.argv.slice(2)
+const { ACKS, RETRIES, TIMEOUT_MS } = process.env
 const kafka = new Kafka({
+  ...(TIMEOUT_MS && { requestTimeout: Number(TIMEOUT_MS), enforceRequestTimeout: true }),
   brokers: bootstrap.split(','),
   retry: { initialRetryTime: 50, maxRetryTime: 50, retries: 2000 },
   logCreator: () => entry => console.error(entry.label, entry.namespace, JSON.stringify(entry.log))
@@ -16,7 +18,7 @@ const record = line => {
 
 // One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together.
 async function produce () {
-  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
+  const producer = kafka.producer(ACKS ? { retry: { retries: Number(RETRIES) } } : { idempotent: true, maxInFlightRequests: 1 })
   await producer.connect()
   let waiting = []
   let sending = Promise.resolve()
@@ -26,7 +28,7 @@ async function produce () {
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {
-      await producer.send({ topic: 'orders', acks: -1, messages })
+      await producer.send({ topic: 'orders', acks: Number(ACKS ?? -1), messages })
     } catch (e) {
       outcome = `failed: ${e}`
     }

@@ -4,12 +4,14 @@ const { createInterface } = require('node:readline')
 const { Consumer, Producer, stringDeserializers, stringSerializers } = require('@platformatic/kafka')
 
 const [mode, bootstrap] = process.argv.slice(2)
+const { ACKS, RETRIES, TIMEOUT_MS } = process.env
 const explain = e => [e, ...(e.errors ?? [])].join('; ').replaceAll('\n', ' ')
 
 const config = {
   clientId: mode,
   bootstrapBrokers: bootstrap.split(','),
-  retries: 2000,
+  retries: Number(RETRIES ?? 2000),
+  ...(TIMEOUT_MS && { requestTimeout: Number(TIMEOUT_MS), timeout: Number(TIMEOUT_MS) }),
   retryDelay: (_client, operation, _attempt, _retries, error) => {
     console.error(operation, explain(error))
     return 50
@@ -23,7 +25,7 @@ const record = line => {
 
 // One request at a time. Records that come meanwhile are sent together.
 async function produce () {
-  const producer = new Producer({ ...config, idempotent: true, serializers: stringSerializers })
+  const producer = new Producer({ ...config, idempotent: !ACKS, serializers: stringSerializers })
   let waiting = []
   let sending = Promise.resolve()
   const send = async () => {
@@ -32,7 +34,7 @@ async function produce () {
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {
-      await producer.send({ acks: -1, messages })
+      await producer.send({ acks: Number(ACKS ?? -1), messages })
     } catch (e) {
       outcome = `failed: ${explain(e)}`
     }

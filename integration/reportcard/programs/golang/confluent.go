@@ -12,6 +12,12 @@ import (
 func confluentConfig(addrs []string, more kafka.ConfigMap) *kafka.ConfigMap {
 	config := kafka.ConfigMap{"bootstrap.servers": strings.Join(addrs, ","), "reconnect.backoff.ms": 50, "reconnect.backoff.max.ms": 50}
 	maps.Copy(config, more)
+	if impatient {
+		config["socket.timeout.ms"], config["request.timeout.ms"], config["message.timeout.ms"] = timeoutMs, timeoutMs, 2*timeoutMs
+	}
+	if careless {
+		config["enable.idempotence"], config["acks"], config["retries"] = false, acks, retries
+	}
 	return &config
 }
 

@@ -13,7 +13,15 @@ func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
 }
 
 func franzProduce(addrs []string, records <-chan record) error {
-	client, err := franz(addrs, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	opts := []kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner())}
+	if impatient {
+		opts = append(opts, kgo.ProduceRequestTimeout(timeout/2), kgo.RequestTimeoutOverhead(timeout/2))
+	}
+	if careless {
+		opts = append(opts, kgo.DisableIdempotentWrite(), kgo.RecordRetries(retries), kgo.MaxProduceRequestsInflightPerBroker(5),
+			kgo.RequiredAcks(map[int]kgo.Acks{-1: kgo.AllISRAcks(), 0: kgo.NoAck(), 1: kgo.LeaderAck()}[acks]))
+	}
+	client, err := franz(addrs, opts...)
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,12 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 			}
 		},
 	}
+	if impatient {
+		writer.WriteTimeout = timeout
+	}
+	if careless {
+		writer.RequiredAcks, writer.MaxAttempts = kafka.RequiredAcks(acks), retries+1
+	}
 	for r := range records {
 		if err := writer.WriteMessages(context.Background(), kafka.Message{Value: []byte(r.value), WriterData: r}); err != nil {
 			sent(r.value, err)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -17,6 +18,19 @@ const (
 	backoff = 50 * time.Millisecond
 	// tries are enough for two minutes.
 	tries = 2000
+)
+
+// setting returns a number from the environment, which makes the producer less safe: see TestBooks.
+func setting(name string) (value int, set bool) {
+	value, err := strconv.Atoi(os.Getenv(name))
+	return value, err == nil
+}
+
+var (
+	acks, careless       = setting("ACKS")
+	retries, _           = setting("RETRIES")
+	timeoutMs, impatient = setting("TIMEOUT_MS")
+	timeout              = time.Duration(timeoutMs) * time.Millisecond
 )
 
 // record is a record to send.

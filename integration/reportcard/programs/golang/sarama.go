@@ -19,6 +19,12 @@ func saramaConfig() *sarama.Config {
 	c.Consumer.Offsets.AutoCommit.Interval = backoff
 	c.Consumer.Group.Heartbeat.Interval = backoff
 	c.Consumer.Group.Rebalance.Retry.Max, c.Consumer.Group.Rebalance.Retry.Backoff = tries, backoff
+	if impatient {
+		c.Net.ReadTimeout = timeout
+	}
+	if careless {
+		c.Producer.RequiredAcks, c.Producer.Idempotent, c.Net.MaxOpenRequests, c.Producer.Retry.Max = sarama.RequiredAcks(acks), false, 5, retries
+	}
 	return c
 }
 

@@ -1,0 +1,29 @@
+package demo
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+)
+
+// noFlush: the producer ends while the record lingers in it.
+func noFlush(s *stage, safe bool) {
+	s.run(minikafka.Topic(topic, 1))
+	record := kgo.StringRecord("a book")
+	s.Expect(topic, minikafka.Values(string(record.Value))...)
+	s.say("the audit is told to expect %q in the topic %s", record.Value, topic)
+	client := s.client(kgo.ProducerLinger(time.Minute))
+	client.Produce(s.ctx, record, nil)
+	s.say("producer: takes %q, and waits for more records to fill a batch (linger.ms)", record.Value)
+	if safe {
+		if err := client.Flush(s.ctx); err != nil {
+			s.Fatalf("%w", err)
+		}
+		s.say("producer: flushes, which sends the record and waits for the answer")
+	}
+	client.Close()
+	s.say("producer: ends")
+	s.show()
+}

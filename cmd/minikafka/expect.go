@@ -1,0 +1,76 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/fixtures"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// expectedBytes bounds a record in a file of expected records.
+const expectedBytes = 16 << 20
+
+// expectations are what --expect says is meant to arrive.
+type expectations []audit.Expectation
+
+func expectFlag(flags *pflag.FlagSet, x *expectations) {
+	flags.Func("expect", "records that are meant to arrive: `TOPIC=N`, or TOPIC=@FILE with a value in each line; may be repeated", x.add)
+}
+
+// add adds TOPIC=N or TOPIC=@FILE.
+func (x *expectations) add(text string) error {
+	topic, what, _ := strings.Cut(text, "=")
+	topic, what = strings.TrimSpace(topic), strings.TrimSpace(what)
+	if path, is := strings.CutPrefix(what, "@"); is && topic != "" {
+		records, err := readExpected(path)
+		*x = append(*x, engine.Expectation(topic, records...))
+		return err
+	}
+	count, err := strconv.ParseInt(what, 10, 64)
+	if err != nil || count < 0 || topic == "" {
+		return errors.New("write TOPIC=N with a number of records, or TOPIC=@FILE")
+	}
+	*x = append(*x, audit.Expectation{Topic: topic, Count: count})
+	return nil
+}
+
+// readExpected reads a value from each line, or from a file *.json what records --json prints.
+func readExpected(path string) (records []cluster.Record, err error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	read := fixtures.Lines{}.Read
+	if strings.HasSuffix(strings.ToLower(path), ".json") {
+		read = fixtures.ReadJSON
+	}
+	line, err := read(file, expectedBytes, func(_ int, r cluster.Record) error {
+		records = append(records, r)
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("line %d: %w", line, err)
+	}
+	return records, nil
+}
+
+// askExpect is ask, after it has read the files that the arguments name.
+func askExpect(cmd *cobra.Command, o *clientOptions, req control.Request) error {
+	for _, arg := range req.Args {
+		if err := (*expectations)(&req.Expected).add(arg); err != nil {
+			return fmt.Errorf("expect %q: %w", arg, err)
+		}
+	}
+	return ask(cmd, o, req)
+}

@@ -1,0 +1,40 @@
+package log
+
+import (
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// Extent is which offsets a log has, and in which epochs they were written.
+type Extent struct {
+	Start, End int64
+	Epochs     []EpochStart
+}
+
+// Extent returns the extent of the log.
+func (p *Partition) Extent() Extent { return Extent{p.LogStartOffset(), p.LogEndOffset(), p.Epochs()} }
+
+// Extents returns the extents of all logs.
+func (d *DB) Extents() map[PartitionID]Extent {
+	all := map[PartitionID]Extent{}
+	for _, id := range d.Partitions() {
+		if p := d.lookup(id); p != nil { // or it has just been deleted
+			all[id] = p.Extent()
+		}
+	}
+	return all
+}
+
+// Extents is [DB.Extents] for a closed file. It does not write to it.
+func Extents(path string) (all map[PartitionID]Extent, err error) {
+	err = ViewFile(path, func(tx *bolt.Tx) error {
+		d := newDB(Options{Now: time.Now})
+		_, _, err := d.loadPartitions(tx)
+		if err == nil {
+			all = d.Extents()
+		}
+		return err
+	})
+	return all, err
+}

@@ -1,0 +1,121 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// Settings are the configs of a partition that decide which advice helps. The zero value means unknown.
+type Settings struct {
+	Replicas, MinInsyncReplicas int
+	// Clean is set if unclean.leader.election.enable is false, Synced if flush.messages is 1.
+	Clean, Synced bool
+}
+
+// Configure records the settings of a partition.
+func (l *Ledger) Configure(topic string, id log.PartitionID, s Settings) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.partition(topic, id).settings = s
+}
+
+// Settings and habits of clients, by Kafka's names.
+const (
+	acksAll      = "acks=all"
+	idempotence  = "enable.idempotence=true"
+	oneInFlight  = "max.in.flight.requests.per.connection=1"
+	longRetries  = "retries, with a delivery.timeout.ms that outlasts the fault"
+	earliest     = "auto.offset.reset=earliest"
+	flush        = "a flush before the producer ends"
+	onePartition = "one partition in each call of send"
+)
+
+// list joins the parts that are not empty.
+func list(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+}
+
+func when(cond bool, text string) string {
+	if cond {
+		return text
+	}
+	return ""
+}
+
+// replicated is what a producer and its partition lack to have each acknowledged record on two brokers.
+func (s Settings) replicated(who *Producer) string {
+	return list(" with ", when(who == nil || who.Acks != -1, acksAll),
+		list(" and ", when(s.MinInsyncReplicas < 2, "min.insync.replicas=2"), when(s.Replicas < 3, "three replicas")))
+}
+
+func (s Settings) againstPowerCuts(who *Producer) string {
+	spread := "brokers that do not lose power at the same time"
+	if s.Replicas == 1 {
+		spread = ""
+	}
+	return list(", or ", when(!s.Synced, "flush.messages=1"), list(", and ", s.replicated(who), spread))
+}
+
+func (s Settings) againstUnclean(who *Producer, power bool) string {
+	clean := when(!s.Clean, "unclean.leader.election.enable=false")
+	if power && !s.Synced { // if all replicas have lost power, the last known leader leads all the same
+		return list(", and ", clean, s.againstPowerCuts(who))
+	}
+	return list(", and ", when(who == nil || who.Acks != -1, s.replicated(who)), clean, when(s.Clean, "waiting for an in-sync replica instead of forcing an election"))
+}
+
+// pipelined reports whether the client had several batches of the partition in flight when the message failed.
+func (m *message) pipelined() bool {
+	return slices.ContainsFunc(m.tries, func(s sighting) bool { return s.behind != nil || s.followed })
+}
+
+func (m *message) againstDuplicates(stored sighting) string {
+	switch who := stored.who; {
+	case who.library().resendsCalls && (who.Idempotent || stored.outcome == 0 && !stored.overdue(stored.answered)):
+		return onePartition
+	case !who.Idempotent:
+		return idempotence
+	case m.pipelined():
+		return oneInFlight
+	}
+	return "more " + longRetries + ", instead of sending again after an error"
+}
+
+func (m *message) againstReordering() string {
+	if remedy := list(", or ", when(!m.first().who.Idempotent, idempotence), when(m.pipelined(), oneInFlight)); remedy != "" {
+		return remedy
+	}
+	return "more " + longRetries + ", instead of sending again after an error"
+}
+
+func (m *message) againstUnknown() string {
+	return list(", and ", when(!m.first().who.Idempotent, idempotence), m.againstGivingUp())
+}
+
+func (m *message) againstGivingUp() string {
+	last := m.last()
+	switch s, e := last.part.settings, kerr.TypedErrorForCode(last.outcome); {
+	case last.outcome != noAnswer && !e.Retriable:
+		return "a producer that handles " + errorName(last.outcome) + ": a retry does not help"
+	case last.outcome == kerr.NotEnoughReplicas.Code && !last.forged && s.Replicas > 0 && s.MinInsyncReplicas >= s.Replicas:
+		return fmt.Sprintf("more replicas than min.insync.replicas, which is %d", s.MinInsyncReplicas)
+	case len(m.tries) > 1 || last.who.Idempotent:
+		return "more " + longRetries
+	}
+	return longRetries
+}
+
+func errorName(code int16) string {
+	if code == kerr.NotLeaderForPartition.Code {
+		return "NOT_LEADER_OR_FOLLOWER" // Kafka has renamed it
+	}
+	if e := kerr.TypedErrorForCode(code); e != nil && e.Code == code {
+		return e.Message
+	}
+	return fmt.Sprintf("error %d", code)
+}

@@ -1,0 +1,112 @@
+package audit
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// draft is a report while it is made.
+type draft struct {
+	*Report
+	index  map[findingKey]int // into Findings
+	blamed map[int64]Event
+	totals totals
+}
+
+// findingKey is what findings have in common that differ only in their records.
+type findingKey struct {
+	kind                        Kind
+	topic, group, cause, remedy string
+	partition                   int32
+	producer                    Producer
+}
+
+// totals are the numbers of acknowledged records, by [Producer.kin].
+type totals map[Producer]int64
+
+// kin is what stays the same when a producer connects again, or gets a new id.
+func (p *Producer) kin() Producer {
+	kin := *p
+	kin.Address, kin.ID = "", -1
+	return kin
+}
+
+func (d *draft) count(who *Producer, acknowledged int64) {
+	d.Acknowledged += acknowledged
+	d.totals[who.kin()] += acknowledged
+}
+
+// add adds a finding, or its records to one with the same cause.
+func (d *draft) add(f Finding, blamed ...Event) {
+	key := findingKey{kind: f.Kind, topic: f.Topic, group: f.Group, cause: f.Cause, remedy: f.Remedy, partition: f.Partition}
+	if f.Producer != nil {
+		key.producer = *f.Producer
+		key.producer.Address = ""
+	}
+	i, known := d.index[key]
+	if known {
+		d.Findings[i].join(&f)
+	} else {
+		i = len(d.Findings)
+		d.index[key], d.Findings = i, append(d.Findings, f)
+	}
+	for _, e := range blamed {
+		if seqs := &d.Findings[i].Events; e.Seq > 0 && !slices.Contains(*seqs, e.Seq) {
+			d.blamed[e.Seq], *seqs = e, append(*seqs, e.Seq)
+		}
+	}
+}
+
+func (f *Finding) join(other *Finding) {
+	f.First, f.Last = min(f.First, other.First), max(f.Last, other.Last)
+	f.Count += other.Count
+	f.All = append(f.All, other.All...)
+	if other.Time.Before(f.Time) {
+		f.Time = other.Time
+	}
+}
+
+// finish sorts the report, and completes its texts, totals and timeline.
+func (d *draft) finish() *Report {
+	slices.SortStableFunc(d.Findings, func(a, b Finding) int {
+		return cmp.Or(
+			cmp.Compare(slices.Index(Kinds(), a.Kind), slices.Index(Kinds(), b.Kind)),
+			cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.First, b.First),
+		)
+	})
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		slices.SortStableFunc(f.All, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
+		slices.Sort(f.Events)
+		f.Records = slices.Clone(f.All[:min(len(f.All), recordsShown)])
+		f.Cause = strings.ToUpper(f.Cause[:1]) + f.Cause[1:]
+		if f.Producer != nil {
+			f.Remedy = translate(f.Remedy, f.Producer.Library)
+		}
+	}
+	for _, e := range d.Timeline {
+		d.blamed[e.Seq] = e
+	}
+	d.Timeline = slices.AppendSeq(d.Timeline[:0], maps.Values(d.blamed))
+	slices.SortFunc(d.Timeline, func(a, b Event) int { return cmp.Compare(a.Seq, b.Seq) })
+	d.total(d.totals)
+	return d.Report
+}
+
+// total sets Producers. Those with the most kinds of findings come first.
+func (r *Report) total(acknowledged totals) {
+	all := map[Producer]Total{}
+	for who, n := range acknowledged {
+		all[who] = Total{who, n, map[Kind]int64{}}
+	}
+	for _, f := range r.Findings {
+		if f.Producer != nil && all[f.Producer.kin()].Findings != nil {
+			all[f.Producer.kin()].Findings[f.Kind] += f.Count
+		}
+	}
+	r.Producers = slices.SortedFunc(maps.Values(all), func(a, b Total) int {
+		return cmp.Or(cmp.Compare(len(b.Findings), len(a.Findings)), cmp.Compare(a.Producer.describe(), b.Producer.describe()))
+	})
+}

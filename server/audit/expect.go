@@ -1,0 +1,212 @@
+package audit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// Expectation is what is meant to arrive in a topic. Those of one topic add up, and are all that it should get.
+type Expectation struct {
+	Topic string `json:"topic"`
+	// Records are compared by value, in any order and partition. A key or headers count where a record here has them.
+	Records []log.Record `json:"records,omitempty"`
+	// Count is a number of further records, with any contents.
+	Count int64 `json:"count,omitempty"`
+}
+
+// ErrExpectation is the error of an expectation that cannot be checked.
+var ErrExpectation = errors.New("audit: invalid expectation")
+
+// Expect adds an expectation for all later reports.
+func (l *Ledger) Expect(x Expectation) error {
+	switch {
+	case l == nil:
+		return fmt.Errorf("%w: the audit is turned off", ErrExpectation)
+	case x.Topic == "" || x.Count < 0:
+		return fmt.Errorf("%w: topic %q, count %d: name a topic, and a count of 0 or more", ErrExpectation, x.Topic, x.Count)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.expected = append(l.expected, x)
+	return nil
+}
+
+// byTopic adds up expectations.
+func byTopic(all []Expectation) map[string]Expectation {
+	sums := map[string]Expectation{}
+	for _, x := range all {
+		sum := sums[x.Topic]
+		sums[x.Topic] = Expectation{x.Topic, append(sum.Records, x.Records...), sum.Count + x.Count}
+	}
+	return sums
+}
+
+// tally compares a topic with what was expected.
+type tally struct {
+	*evidence
+	Expectation
+	awaited map[uint64]int // how many records with a hash have not been found
+	others  int64          // records that nobody has named
+	extra   []Finding      // the first of them
+	// known are the findings that explain a missing or extra record, by its value.
+	known map[explained][]*Finding
+	who   *Producer // the latest one
+}
+
+type explained struct {
+	kind  Kind
+	value string
+}
+
+// explains has the kinds of findings that make records missing or extra.
+var explains = map[Kind]Kind{Lost: Missing, ReadThenLost: Missing, Abandoned: Missing, Duplicated: Extra}
+
+// compare reports the records that are missing in the topics of a name, or extra. outage is the latest
+// event that can have made a producer give up.
+func compare(x Expectation, topics []*evidence, outage Event) {
+	t := &tally{evidence: topics[len(topics)-1], Expectation: x, awaited: map[uint64]int{}, known: map[explained][]*Finding{}}
+	t.report.Expected += int64(len(x.Records)) + x.Count
+	for i := range x.Records {
+		t.awaited[t.hash(&x.Records[i])]++
+	}
+	whole, surplus := true, int64(0)
+	for _, e := range topics {
+		surplus += e.surplus
+		for _, p := range e.parts {
+			whole = t.count(e, p) && whole
+		}
+	}
+	causes := t.causes()
+	if x.Count == 0 {
+		surplus = 0 // the contents show what is extra
+	}
+	surplus = min(surplus, t.others)
+	t.reportExtra(max(surplus, t.others-x.Count), causes[Extra])
+	if whole {
+		t.reportMissing(x.Count-t.others+surplus, causes[Missing], outage)
+	} else {
+		t.report.Omit("missing records of "+x.Topic, "a part of the log was deleted, or cannot be read")
+	}
+}
+
+// count looks at all that a partition has stored, and reports whether it could.
+func (t *tally) count(e *evidence, p *part) (whole bool) {
+	e.read(p, time.UnixMilli(0), t.see)
+	holders := p.holders()
+	whole = p.readFrom == 0 || p.forgotAt.IsZero() && !p.shared
+	for _, x := range p.exhibits {
+		if t.who = x.who; holders[x.first] == x && !x.void {
+			t.see(x)
+		}
+	}
+	return whole
+}
+
+func (t *tally) see(x *exhibit) {
+	if len(t.Records) == 0 && t.Count > 0 {
+		t.others += x.count()
+		return
+	}
+	for i, r := range x.records() {
+		if t.take(r) {
+			continue
+		}
+		if t.others++; t.Count == 0 && len(t.extra) < bystandersKept {
+			at := x.first + int64(i)
+			t.extra = append(t.extra, Finding{Partition: x.part.id.Partition, First: at, Last: at, Producer: x.who, All: []Record{shown(&r, at)}})
+		}
+	}
+}
+
+// take reports whether a record was awaited, as it is or without its headers or key.
+func (t *tally) take(r log.Record) bool {
+	for _, form := range [...]log.Record{r, {Key: r.Key, Value: r.Value}, {Value: r.Value, Headers: r.Headers}, {Value: r.Value}} {
+		if h := t.hash(&form); t.awaited[h] > 0 {
+			t.awaited[h]--
+			return true
+		}
+	}
+	return false
+}
+
+// causes returns the findings that explain missing and extra records, and fills known.
+func (t *tally) causes() map[Kind][]*Finding {
+	causes := map[Kind][]*Finding{}
+	for _, f := range t.report.Findings {
+		if kind := explains[f.Kind]; kind != "" && f.Topic == t.Topic {
+			causes[kind] = append(causes[kind], &f)
+			for _, r := range f.All {
+				t.known[explained{kind, r.Value}] = append(t.known[explained{kind, r.Value}], &f)
+			}
+		}
+	}
+	return causes
+}
+
+// add reports count records with the cause of another finding.
+func (t *tally) add(kind Kind, f Finding, count int64, like *Finding) {
+	if count > 0 {
+		f.Kind, f.Topic, f.Count = kind, t.Topic, count
+		f.Cause, f.Remedy, f.Time, f.Events = like.Cause, like.Remedy, like.Time, slices.Clone(like.Events)
+		t.report.add(f)
+	}
+}
+
+// addCount reports records whose contents nobody has named. Other findings explain as many as they can.
+func (t *tally) addCount(kind Kind, count int64, causes []*Finding, rest *Finding) {
+	rest.Count = count
+	for _, c := range append(causes, rest) {
+		n := min(count, c.Count)
+		t.add(kind, Finding{Partition: c.Partition, First: -1, Last: -1, Producer: c.Producer}, n, c)
+		count -= n
+	}
+}
+
+func (t *tally) reportExtra(count int64, causes []*Finding) {
+	unexpected := &Finding{Partition: -1, Cause: "the application has sent the records more often than expected"}
+	for _, f := range t.extra {
+		t.add(Extra, f, 1, append(t.known[explained{Extra, f.All[0].Value}], unexpected)[0])
+	}
+	t.addCount(Extra, count-int64(len(t.extra)), causes, unexpected)
+}
+
+func (t *tally) reportMissing(count int64, causes []*Finding, outage Event) {
+	unsent := t.unsent(outage)
+	for _, r := range t.Records {
+		h, like := t.hash(&r), unsent
+		if t.awaited[h] == 0 {
+			continue
+		}
+		t.awaited[h]--
+		if key := (explained{Missing, clip(r.Value)}); len(t.known[key]) > 0 {
+			like, t.known[key] = t.known[key][0], t.known[key][1:]
+		}
+		record := Record{Offset: -1, Key: clip(r.Key), Value: clip(r.Value)}
+		t.add(Missing, Finding{Partition: like.Partition, First: -1, Last: -1, Producer: like.Producer, All: []Record{record}}, 1, like)
+	}
+	t.addCount(Missing, count, causes, unsent)
+}
+
+// unsent returns the likely cause of missing records that no other finding explains.
+func (t *tally) unsent(outage Event) *Finding {
+	const never, lingered = "the records never reached a broker: ", "ended while they lingered in it"
+	f := &Finding{Partition: -1, Cause: never + "the producer may have " + lingered, Remedy: flush}
+	switch n := len(t.exhibits); {
+	case len(t.parts) == 0:
+		f.Cause, f.Remedy = "the topic does not exist", ""
+	case n > 0 && t.exhibits[n-1].void:
+		f.Cause, f.Remedy = "the last transaction was not committed", "a new transaction for the records of one that is aborted"
+	case outage.Seq > 0:
+		f.Cause = fmt.Sprintf("%sthe producer may have given up after broker %d %s, or %s", never, outage.Broker, outage.Text, lingered)
+		f.Remedy, f.Time, f.Events = longRetries+", and "+flush, outage.Time, []int64{outage.Seq}
+		t.report.blamed[outage.Seq] = outage
+	}
+	if t.who != nil {
+		f.Remedy = translate(f.Remedy, t.who.Library)
+	}
+	return f
+}

@@ -1,0 +1,98 @@
+package audit
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// library is what is known of a client library.
+type library struct {
+	// sign is in the name that it gives in ApiVersions, or else in its default client id.
+	sign string
+	// keepsStamps is set if its retries keep the timestamps of records.
+	keepsStamps bool
+	// resendsCalls is set if it repeats a whole call of send, with the parts that were acknowledged, and stops
+	// waiting for an answer without closing the connection.
+	resendsCalls bool
+	// names are its own names for settings, where they differ from Kafka's.
+	names map[string]string
+}
+
+var librdkafka = map[string]string{longRetries: "retries and message.timeout.ms"}
+
+var libraries = map[string]library{
+	"Java":               {sign: "apache-kafka-java", keepsStamps: true},
+	"librdkafka":         {sign: "rdkafka", keepsStamps: true, names: librdkafka},
+	"confluent-kafka":    {sign: "confluent-kafka-python", keepsStamps: true, names: librdkafka},
+	"confluent-kafka-go": {sign: "confluent-kafka-go", keepsStamps: true, names: librdkafka},
+	"franz-go": {sign: "kgo", keepsStamps: true, names: map[string]string{
+		acksAll: "kgo.RequiredAcks(kgo.AllISRAcks())", idempotence: "no kgo.DisableIdempotentWrite()",
+		oneInFlight: "kgo.MaxProduceRequestsInflightPerBroker(1), or with idempotence one ProduceSync at a time",
+		longRetries: "kgo.RecordRetries and kgo.RecordDeliveryTimeout", flush: "Flush before Close",
+		earliest: "kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())",
+	}},
+	"sarama": {sign: "sarama", names: map[string]string{
+		acksAll: "Producer.RequiredAcks = WaitForAll", idempotence: "Producer.Idempotent = true", oneInFlight: "Net.MaxOpenRequests = 1",
+		longRetries: "Producer.Retry.Max and Producer.Retry.Backoff", flush: "Close", earliest: "Consumer.Offsets.Initial = OffsetOldest",
+	}},
+	"kafka-go": {sign: "segmentio/kafka-go", names: map[string]string{
+		acksAll: "RequiredAcks: kafka.RequireAll", idempotence: "there is no idempotence, so use another client, or let consumers drop duplicates",
+		longRetries: "MaxAttempts and WriteBackoffMax", flush: "Close", earliest: "StartOffset: kafka.FirstOffset",
+	}},
+	"kafka-python": {sign: "kafka-python", keepsStamps: true, names: map[string]string{
+		acksAll: `acks="all"`, idempotence: "enable_idempotence=True", oneInFlight: "max_in_flight_requests_per_connection=1",
+		longRetries: "retries and delivery_timeout_ms", earliest: `auto_offset_reset="earliest"`,
+	}},
+	"aiokafka": {sign: "aiokafka", keepsStamps: true, names: map[string]string{
+		acksAll: `acks="all"`, idempotence: "enable_idempotence=True", longRetries: "request_timeout_ms",
+		flush: "await stop()", earliest: `auto_offset_reset="earliest"`,
+	}},
+	"kafkajs": {sign: "kafkajs", resendsCalls: true, names: map[string]string{
+		acksAll: "acks: -1", idempotence: "idempotent: true", oneInFlight: "maxInFlightRequests: 1",
+		longRetries: "retry: { retries, maxRetryTime }", flush: "await each send()", earliest: "fromBeginning: true",
+	}},
+	"platformatic": {sign: "platformatic", resendsCalls: true, names: map[string]string{
+		acksAll: "acks: ProduceAcks.ALL", idempotence: "idempotent: true", oneInFlight: "await each send()",
+		longRetries: "retries and retryDelay", flush: "await each send()", earliest: "fallbackMode: 'earliest'",
+	}},
+}
+
+func (p *Producer) library() library { return libraries[p.Library] }
+
+// recognise returns the library with the longest sign in a text, or "".
+func recognise(text string) (found string) {
+	for name, l := range libraries {
+		if strings.Contains(text, l.sign) && len(l.sign) > len(libraries[found].sign) {
+			found = name
+		}
+	}
+	return found
+}
+
+// Greeted records how a client has introduced itself.
+func (l *Ledger) Greeted(clientID string, q *kmsg.ApiVersionsRequest) {
+	name := recognise(cmp.Or(q.ClientSoftwareName, clientID))
+	// Two libraries give no name. Of those above, only they begin like this.
+	name = cmp.Or(name, when(q.Version == 2, "kafkajs"), when(q.Version == 0 && clientID == "", "kafka-go"))
+	if l == nil || name == "" {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.libraries) >= producersKept {
+		clear(l.libraries)
+	}
+	l.libraries[clientID] = name
+}
+
+// translate adds a library's own names for the settings in a remedy.
+func translate(remedy, library string) string {
+	var own []string
+	for _, setting := range []string{acksAll, idempotence, oneInFlight, longRetries, earliest, flush} {
+		own = append(own, when(strings.Contains(remedy, setting), libraries[library].names[setting]))
+	}
+	names := list("; ", own...)
+	return remedy + when(names != "", " (in "+library+": "+names+")")
+}

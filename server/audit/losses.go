@@ -1,0 +1,139 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+)
+
+// losses returns the acknowledged records that are gone, with those apart that a consumer has read.
+func (p *account) losses() (all []loss) {
+	for _, x := range p.lost {
+		read, rest := x.cut(p.readTo(&x.run))
+		all = append(all, loss{run: read, cause: x.cause, kind: ReadThenLost}, loss{run: rest, cause: x.cause, kind: Lost})
+	}
+	return slices.DeleteFunc(all, func(x loss) bool { return x.txn.void() })
+}
+
+// readTo is the offset up to which a consumer has read a run.
+func (p *account) readTo(r *run) int64 {
+	to := r.first
+	for _, c := range p.readers {
+		for _, s := range c.spans {
+			if s.epoch == r.epoch && s.from <= r.last && s.to > r.first {
+				to = max(to, min(s.to, r.last+1))
+			}
+		}
+	}
+	return to
+}
+
+// survives is [account.reach], or for a partition without a leader that of its best replica.
+func (p *part) survives(epoch int32) int64 {
+	if p.copies == nil {
+		return p.reach(epoch)
+	}
+	return min(p.reach(epoch), p.held(epoch, true))
+}
+
+// held is the best [History.reach] of the running replicas, or of stopped ones too.
+func (p *part) held(epoch int32, stopped bool) (reach int64) {
+	for _, c := range p.copies {
+		if stopped || !c.Stopped {
+			reach = max(reach, c.Log.reach(epoch))
+		}
+	}
+	return reach
+}
+
+// inspect judges a partition that has no leader by its replicas. down is how its last leader has ended.
+func (e *evidence) inspect(p *part, down ending, powerCut time.Time) {
+	files, ok := e.logs.(Files)
+	if !ok || len(p.acked)+len(p.exhibits) == 0 || e.logs.Partitions(p.id.Topic) == 0 {
+		return
+	}
+	var err error
+	if p.copies, err = files.Copies(p.id); err != nil {
+		e.report.Omit(partition(p.topic, p.id.Partition), err.Error())
+	}
+	if p.copies == nil {
+		return
+	}
+	gone := cause{at: down.Time, events: []Event{down.Event}, outside: true, powerCut: powerCut, text: "no replica has the records"}
+	stopped := gone
+	stopped.text = "the partition has no leader, and only stopped brokers have the records"
+	for _, r := range p.acked {
+		kept, lost := r.cut(p.held(r.epoch, true))
+		_, away := kept.cut(p.held(r.epoch, false))
+		p.lost = append(p.lost, loss{lost, gone, Lost}, loss{away, stopped, Unavailable})
+	}
+}
+
+// losses reports the acknowledged records that a partition's log does not have.
+func (e *evidence) losses(p *part) {
+	lost := slices.DeleteFunc(p.lost, func(x loss) bool { return x.empty() })
+	if len(lost) == 0 {
+		return
+	}
+	slices.SortFunc(lost, func(a, b loss) int { return byOffset(a.run, b.run) })
+	contents := p.contents(func(epoch int32, first, last int64) bool {
+		i := sort.Search(len(lost), func(i int) bool { return lost[i].epoch > epoch || lost[i].epoch == epoch && lost[i].last >= first })
+		return i < len(lost) && lost[i].epoch == epoch && lost[i].first <= last
+	})
+	for _, x := range lost {
+		f := p.finding(&x, contents)
+		if f.Count <= 0 {
+			continue
+		}
+		if f.Kind != Unavailable {
+			x.cause.judge(&f, &x.run, p.settings)
+		}
+		if int64(len(f.All)) < f.Count && !p.forgotAt.IsZero() {
+			e.report.note(fmt.Sprintf("The keys and values of some records are not known: only those of the last %d MiB are remembered.", recentBytes>>20))
+		}
+		e.report.add(f, x.cause.events...)
+	}
+}
+
+// finding describes the records of a loss that are not excused.
+func (p *part) finding(x *loss, contents map[place]Record) Finding {
+	f := Finding{
+		Kind: x.kind, Topic: p.topic, Partition: p.id.Partition, First: -1, Count: x.count,
+		Producer: x.who, Cause: x.cause.text, Time: x.cause.at,
+	}
+	for at := (place{x.epoch, x.first}); at.offset <= x.last; at.offset++ {
+		if p.excused[at] {
+			f.Count--
+			continue
+		}
+		if f.Last = at.offset; f.First < 0 {
+			f.First = at.offset
+		}
+		if r, known := contents[at]; known && x.count > x.last-x.first { // or else it may be in a gap of the run
+			f.All = append(f.All, r)
+		}
+	}
+	return f
+}
+
+// judge decides whether Kafka permits a loss, and how to prevent it.
+func (c *cause) judge(f *Finding, r *run, s Settings) {
+	committed := f.Kind == ReadThenLost || r.who != nil && r.who.Acks == -1
+	power := !c.powerCut.Before(r.since)
+	switch {
+	case c.unclean:
+		f.Remedy = s.againstUnclean(r.who, power)
+	case power && (committed || s.Replicas == 1):
+		f.Cause = "the power failed before the records were synced to disk"
+		f.Remedy = s.againstPowerCuts(r.who)
+	case c.outside && committed:
+		f.Cause = c.text + ", which was an unclean election, or a power cut"
+		f.Remedy = s.againstUnclean(r.who, true)
+	case committed:
+		f.Kind = BrokenPromise
+		f.Cause = "an in-sync replica lacked records that were committed: " + c.text
+	default:
+		f.Remedy = s.replicated(r.who)
+	}
+}

@@ -1,0 +1,149 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// auditLogs are the logs of the partitions' leaders.
+type auditLogs struct {
+	cluster *Cluster
+	image   *election.Image
+	files   map[*Node]map[log.PartitionID]log.Extent // of stopped brokers, once they were read
+}
+
+// Partitions implements [audit.Logs].
+func (a auditLogs) Partitions(topic log.TopicID) int32 {
+	if a.image == nil || a.image.TopicsByID[topic] == nil {
+		return 0
+	}
+	return int32(len(a.image.TopicsByID[topic].Partitions))
+}
+
+var errNoLeader = errors.New("it has no leader")
+
+// Read implements [audit.Logs].
+func (a auditLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error {
+	t := a.image.TopicsByID[id.Topic]
+	_, r := a.cluster.leading(t.Name, id.Partition)
+	if r == nil {
+		return errNoLeader
+	}
+	from, found, err := r.Log().OffsetForTimestamp(since.UnixMilli())
+	if err != nil {
+		return fmt.Errorf("find the first record: %w", err)
+	}
+	if !found {
+		return nil
+	}
+	end := r.Log().LogEndOffset()
+	return readBatches(r, from.Offset, end, r.Log().AbortedTxns(0, end), fn)
+}
+
+var errUnsettled = errors.New("the log has been changed on purpose, or will be")
+
+// Scan implements [audit.Logs].
+func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
+	t := a.image.TopicsByID[id.Topic]
+	_, r := a.cluster.leading(t.Name, id.Partition)
+	if r == nil {
+		return 0, 0, errNoLeader
+	}
+	if s := r.State(); s.LastStable < s.HighWatermark && a.cluster.mayEnd(t.Name, id.Partition) {
+		return 0, 0, errUnsettled
+	}
+	s := r.State()
+	err = scan(r, max(from, s.LogStartOffset), s.HighWatermark, func(b *log.Batch) error { fn(b); return nil })
+	if err == nil && (r.Log().Compacted() || r.Log().LogStartOffset() != s.LogStartOffset) {
+		err = errUnsettled
+	}
+	return s.LogStartOffset, s.HighWatermark, err
+}
+
+// mayEnd reports whether a partition may still get a marker of a transaction that has ended.
+func (c *Cluster) mayEnd(topic string, partition int32) bool {
+	for p := int32(0); c.partition(transactionState, p) != nil; p++ {
+		if n, _ := c.leading(transactionState, p); n == nil || !n.coordinates(transactionState, p) {
+			return true
+		}
+	}
+	ctx, cancel := c.deadline()
+	defer cancel()
+	return c.ending(ctx, topic, partition)
+}
+
+// Committed implements [audit.Logs].
+func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
+	ctx, cancel := a.cluster.deadline()
+	defer cancel()
+	var g GroupState
+	g.ID = group
+	if n, _ := a.cluster.coordinator(consumerOffsets, group); n != nil {
+		g.committed(ctx, n.ask)
+	}
+	offsets := map[log.PartitionID]int64{}
+	for _, o := range g.Offsets {
+		if id, err := a.cluster.partitionID(o.Topic, o.Partition); err == nil {
+			offsets[id] = o.Offset
+		}
+	}
+	return offsets
+}
+
+// Whole implements [audit.Files].
+func (a auditLogs) Whole(id log.PartitionID) int64 {
+	_, r := a.cluster.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
+	if r == nil || r.Log().Compacted() {
+		return math.MaxInt64
+	}
+	return r.Log().LogStartOffset()
+}
+
+// Copies implements [audit.Files].
+func (a auditLogs) Copies(id log.PartitionID) (copies []audit.Copy, err error) {
+	p := a.image.Partition(id)
+	if _, r := a.cluster.leading(a.image.TopicsByID[id.Topic].Name, id.Partition); r != nil || p == nil {
+		return nil, nil
+	}
+	for _, broker := range p.Replicas {
+		n := a.cluster.node(broker)
+		if n == nil {
+			continue // removed
+		}
+		e, err := a.extent(n, id)
+		if err != nil {
+			return nil, fmt.Errorf("it has no leader, and the file of %v cannot be read: %w", n, err)
+		}
+		copies = append(copies, audit.Copy{Stopped: n.running() == nil, Log: audit.History{Start: e.Start, End: e.End, Epochs: e.Epochs}})
+	}
+	return copies, nil
+}
+
+// extent reads what a broker has of a partition, from its file if it has stopped.
+func (a auditLogs) extent(n *Node, id log.PartitionID) (e log.Extent, err error) {
+	if r := n.replica(id); r != nil {
+		return r.Log().Extent(), nil
+	}
+	ctx, cancel := a.cluster.deadline()
+	defer cancel()
+	err = n.within(ctx, func() error { // so that it does not start meanwhile
+		if life := n.running(); life != nil {
+			e = life.DB.Extents()[id]
+			return nil
+		}
+		path, err := a.cluster.file(datadir.BrokerFile(n.ID()))
+		if err == nil && a.files[n] == nil {
+			a.files[n], err = log.Extents(path)
+		}
+		e = a.files[n][id]
+		return err
+	})
+	return e, err
+}

@@ -1,0 +1,114 @@
+package server
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/wire"
+)
+
+// books are what a connection knows for the audit. conn.mu guards them.
+type books struct {
+	arrived   time.Time // of the request in progress
+	producing bool      // it is a Produce request that the audit does not know yet
+	produced  bool      // there has been a Produce request
+	answered  []answer  // the latest to Produce, which the client may not have read
+	// written counts the bytes of all answers, and before those of all but the latest.
+	written, before int64
+}
+
+// answer is an answer that the audit knows of.
+type answer struct {
+	*audit.Exchange
+	end int64 // books.written after it; 0 before it is written
+}
+
+func (c *conn) exchange(clientID string, q kmsg.Request) *audit.Exchange {
+	return &audit.Exchange{Broker: c.server.Config.ID, ClientID: clientID, Address: c.address, Request: q, Arrived: c.arrived}
+}
+
+// audit records what the client is about to be answered.
+func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
+	l := c.server.Config.Audit
+	if q, is := r.Body.(*kmsg.ApiVersionsRequest); is {
+		l.Greeted(r.ClientID, q)
+	}
+	if l == nil || !audit.Watches(r.Key) {
+		return
+	}
+	x := c.exchange(r.ClientID, r.Body)
+	x.Appends, x.Forged = r.Appends, r.Forged
+	// The client may hang up while the broker is paused.
+	if resp != nil && !cut && c.server.Pass(c.ctx) == nil && c.ctx.Err() == nil && (r.Key != kmsg.Produce || !c.socket.HungUp()) {
+		x.Response = resp
+	}
+	l.Answer(x)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.producing = false; r.Key == kmsg.Produce && x.Response != nil {
+		c.answered = append(c.unreadLocked(), answer{Exchange: x})
+	}
+}
+
+// wrote notes how much of an answer was written.
+func (c *conn) wrote(n, of int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if last := len(c.answered) - 1; last >= 0 && c.answered[last].end == 0 {
+		c.answered[last].end = c.written + int64(of)
+	}
+	c.before, c.written = c.written, c.written+int64(n)
+}
+
+// unreadLocked returns the answers that the client may not have read. Only connections in memory know that: with
+// others, it is the latest answer.
+func (c *conn) unreadLocked() []answer {
+	read := c.before
+	if p, ok := c.socket.Conn.(interface{ Unread() int }); ok && c.net == c.socket {
+		read = c.written - int64(p.Unread())
+	}
+	return slices.DeleteFunc(c.answered, func(a answer) bool { return a.end > 0 && a.end <= read })
+}
+
+// unanswer tells the audit which answers the client did not get. An answer counts as received
+// when it was written, unless the write fails or the client resets the connection afterwards.
+func (c *conn) unanswer() {
+	c.mu.Lock()
+	unread := c.unreadLocked()
+	c.answered = nil
+	c.mu.Unlock()
+	for _, a := range unread {
+		c.server.Config.Audit.Unsent(a.Exchange)
+	}
+}
+
+// auditDropped records a request that the client has sent, and that the broker will not carry out.
+func (c *conn) auditDropped(frame []byte) {
+	if l := c.server.Config.Audit; l != nil && !c.session.Pending() {
+		if clientID, q := wire.DecodeProduce(frame); q != nil {
+			l.Answer(c.exchange(clientID, q))
+		}
+	}
+}
+
+// auditEnd records the requests that were still in the closed socket, and the end of the connection.
+func (c *conn) auditEnd(orderly bool) {
+	for frame := range wire.Frames(c.in, c.maxFrame()) {
+		c.auditDropped(frame)
+	}
+	c.server.Config.Audit.Closed(c.server.Config.ID, c.address, orderly)
+}
+
+// Producing reports whether the audit has yet to hear of records that came before some time: the broker works on
+// them, or has not read all that a client sent before it hung up.
+func (s *Server) Producing(before time.Time) bool {
+	return slices.ContainsFunc(s.conns.list(false), func(c *conn) bool {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return c.producing && !c.arrived.After(before) || (c.produced || !c.busy) && (c.socket.Sealed() || c.socket.HungUp())
+	})
+}
