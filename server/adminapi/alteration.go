@@ -222,7 +222,7 @@ func checkSecurityChange(b *broker.Broker, now, next map[string]string) error {
 	for name, value := range next {
 		for _, l := range b.Config.Listeners {
 			if value != now[name] && (name == "listener.security.protocol.map" || configs.Secures(name, l.Name, string(l.Protocol))) {
-				return invalid("minikafka cannot update " + name + " dynamically: set it when the cluster starts.")
+				return invalid("minikafka cannot update %s dynamically: set it when the cluster starts.", name)
 			}
 		}
 	}
