@@ -99,6 +99,7 @@ func TestReadme(t *testing.T) {
 	}
 	example := "```go\n" + string(source[bytes.Index(source, []byte("func Test")):]) + "```\n"
 	shows(t, "README.md", "example", example)
+	shows(t, "docs/GO.md", "example", example)
 
 	printed, err := os.ReadFile("cmd/minikafka/demo/testdata/acks-1.txt")
 	if err != nil {
