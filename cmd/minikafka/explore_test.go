@@ -1,0 +1,155 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore"
+)
+
+// exploring is a place where the shell finds minikafka, and shop: a producer with acks=1.
+type exploring struct {
+	*place
+	builtIn string // stands for localhost:9092
+}
+
+func newExploring(t *testing.T) *exploring {
+	t.Helper()
+	x := &exploring{newPlace(t), "127.0.0.1:0"}
+	exe := x.command().Path
+	for name, line := range map[string]string{"minikafka": "exec '" + exe + "'", "shop": asCommand + "=" + asProducer + " exec '" + exe + "' orders"} {
+		syscall.ForkLock.RLock() // or another test's child keeps the file busy
+		err := os.WriteFile(filepath.Join(x.dir, name), []byte("#!/bin/sh\n"+line+` "$@"`), 0o700)
+		if syscall.ForkLock.RUnlock(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return x
+}
+
+func (x *exploring) shell(line string) *exec.Cmd {
+	ctx, cancel := context.WithTimeout(x.t.Context(), 4*patience)
+	x.t.Cleanup(cancel)
+	cmd := exec.CommandContext(ctx, "sh", "-c", "exec "+line)
+	cmd.Dir, cmd.Env = x.dir, append(x.command().Env, "PATH="+x.dir+":"+os.Getenv("PATH"), listenEnv+"="+x.builtIn)
+	return cmd
+}
+
+// expect runs a line, and checks its exit code and output.
+func (x *exploring) expect(line string, code int, pattern string) string {
+	x.t.Helper()
+	cmd := x.shell(line)
+	out, _ := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != code || !regexp.MustCompile("(?s)"+pattern).Match(out) {
+		x.t.Fatalf("%s: %v; want %d and %s in:\n%s", line, cmd.ProcessState, code, pattern, out)
+	}
+	return string(out)
+}
+
+const exploreOrders = "minikafka explore --topic orders:1 "
+
+func TestExplore(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		line string
+		code int
+		want string
+	}{
+		"no command":         {"", 2, "command is missing"},
+		"unknown command":    {"-- ./nothing", 127, "nothing"},
+		"bad name":           {"--only pause -- true", 2, "write ACCIDENT@POINT"},
+		"bad kind":           {"--fail-on los -- true", 2, "lost.*hung"},
+		"bad folder":         {"--html no/page -- true", 2, "cannot write no/page"},
+		"data directory":     {"--data-dir d -- true", 2, "fresh cluster"},
+		"fails":              {`-- sh -c 'printf "oh\033[2J"; exit 7'`, 1, `fails without faults: it exited with 7.*\| oh\\x1b`},
+		"never connects":     {"-- true", 1, "never connected"},
+		"setup fails":        {"--setup 'echo why; false' -- shop a", 1, "--setup exited with 1.*why"},
+		"check always fails": {"--check false -- shop a", 1, "--check exited with 1 without faults"},
+		"keeps state":        {"-- sh -c 'mkdir once && shop a'", 1, "runs again without faults"},
+		"not reached":        {"--only pause@orders/0#9 -- shop a", 1, "Not reached: orders/0#9"},
+		"accepted":           {"--runs 1 --fail-on duplicated -- shop a", 0, `Lost \(accepted\)`},
+		"budget":             {"--budget 1ns -- shop a", 3, "7 of 8 runs, over the budget"},
+		"expected":           {"--expect orders=2 -- shop a", 3, "there is no fault.*flush before exit"},
+		"shared file":        {"--runs 1 -- sh -c 'mkdir lock && shop a && rmdir lock'", 3, "disturb each other"},
+		"service":            {"--runs 1 --quiet-for 200ms -- sh -c 'shop a; exec sleep 600'", 3, `Lost: "a", though the program ran until SIGTERM`},
+		"setup and check": {
+			`--runs 1 --fail-on duplicated --setup 'minikafka produce orders first' --check 'minikafka records orders | grep -q book' -- shop book`,
+			3, "2 records in orders.*1 failed the check",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			newExploring(t).expect(exploreOrders+c.line, c.code, c.want)
+		})
+	}
+}
+
+func TestExploreReportsAndReplays(t *testing.T) {
+	t.Parallel()
+	x := newExploring(t)
+	var r explore.Report
+	out := x.expect(exploreOrders+`--runs 1 --json --html page --junit=xml -- sh -c 'echo "<i>"; shop a "$0"' "<b>it's"`, 3, "")
+	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Findings) != 1 || r.LeftOut != 15 {
+		t.Fatalf("%v: %s", err, out)
+	}
+	x.expect(r.Findings[0].Replay, 3, `1 run with an accident.*Lost: "<b>it's", though the program exited with 0.*orders:1 --only crash-before-replication@orders/0#2 -- sh`)
+	if page := x.expect("cat page", 0, `orders/0#2</th>.*>lost</button>.*<pre>&lt;i&gt;`); strings.Contains(page, "<b>") {
+		t.Errorf("a value became markup:\n%s", page)
+	}
+	var suite struct {
+		Failures []string `xml:"testcase>failure"`
+	}
+	if err := xml.Unmarshal([]byte(x.expect("cat xml", 0, `tests="1" failures="1"`)), &suite); err != nil || !strings.Contains(fmt.Sprint(suite), "<b>it's") {
+		t.Errorf("%v: %q", err, suite)
+	}
+}
+
+func TestInterruptedExploreLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
+	x := newExploring(t)
+	// In the second run with an accident, the program starts a child, interrupts explore, and stays. All inherit the pipe.
+	cmd := x.shell(exploreOrders + `--parallel 1 -- sh -c 'printf x >>runs; if grep -q xxxx runs; then sleep 600 & kill -INT $PPID; wait; fi; shop a'`)
+	alive, held, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer alive.Close()
+	cmd.ExtraFiles = []*os.File{held}
+	out, _ := cmd.CombinedOutput()
+	if held.Close(); cmd.ProcessState.ExitCode() != exitFound || !strings.Contains(string(out), "Interrupted. 1 run with an accident: 1 lost") {
+		t.Errorf("%v:\n%s", cmd.ProcessState, out)
+	}
+	_ = alive.SetReadDeadline(time.Now().Add(patience))
+	if _, err := io.ReadAll(alive); err != nil {
+		t.Errorf("a process is left: %v", err)
+	}
+	if left, _ := filepath.Glob(x.temp + "/*/*"); len(left) > 0 {
+		t.Errorf("files are left: %v", left)
+	}
+}
+
+func TestExploreFindsABuiltInAddress(t *testing.T) {
+	t.Parallel()
+	x := newExploring(t)
+	l, err := net.Listen("tcp", "127.0.90.92:0") // no other test takes ports of this address
+	if err != nil {
+		t.Skip(err)
+	}
+	x.builtIn = l.Addr().String()
+	l.Close()
+	x.expect(exploreOrders+"--brokers 1 --only pause@orders/0#1 --outage 1ms -- env KAFKA_BOOTSTRAP_SERVERS="+x.builtIn+" shop a", 0, "1 was fine.*built in")
+}

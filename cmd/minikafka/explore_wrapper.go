@@ -1,0 +1,70 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// onlyEnv names the run that a wrapper's test replays.
+const onlyEnv = "MINIKAFKA_ONLY"
+
+// The wrappers for other languages read lines of JSON. They answer a wrapperRun with the line "passed", "failed", "skipped"
+// or "hung", and get its wrapperVerdict. A verdict in the place of a run is the summary.
+type (
+	wrapperRun struct {
+		started
+		Name    string `json:"run"`
+		LimitMs int64  `json:"limit_ms"`
+	}
+	wrapperVerdict struct {
+		Text    string `json:"text"`
+		Fails   bool   `json:"fails"`
+		Skipped bool   `json:"skipped"`
+	}
+)
+
+// serveWrapper explores the test at the other end of standard input and output.
+func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clusters *clusters) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	out, answers := json.NewEncoder(cmd.OutOrStdout()), make(chan string, 1)
+	go func() {
+		defer cancel()
+		for in := bufio.NewScanner(cmd.InOrStdin()); in.Scan(); {
+			answers <- in.Text()
+		}
+	}()
+	f.plan.InTest, f.plan.Parallel, f.plan.Only = true, 1, append(f.plan.Only, strings.Fields(os.Getenv(onlyEnv))...)
+	f.plan.Replay = func(name string) string { return "this test with " + onlyEnv + "=" + name }
+	report, err := explore.Explore(ctx, f.plan, func(ctx context.Context, t *explore.Trial) error {
+		return clusters.with("", func(c engine.Cluster, s started, _ string) error {
+			if err := t.Begin(c); err != nil {
+				return err
+			}
+			_ = out.Encode(wrapperRun{s, t.Name(), t.Limit.Milliseconds()}) // if the test has gone, ctx ends
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case answer := <-answers:
+				run := t.EndTest(answer == "failed", answer == "skipped", answer == "hung")
+				return out.Encode(wrapperVerdict{run.Verdict(), run.Fails(), !run.Happened()})
+			}
+		})
+	})
+	if err == nil {
+		err = cmp.Or(f.save(report, cmd.ErrOrStderr()), report.Err())
+	}
+	if err != nil {
+		return err
+	}
+	return out.Encode(wrapperVerdict{Text: report.String(), Fails: report.Fails() || report.Interrupted})
+}

@@ -1,0 +1,83 @@
+package minikafka
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"          //nolint:depguard // Explore makes subtests
+	"testing/synctest" //nolint:depguard // and runs them in bubbles
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// ExploreOptions say what [Explore] tries, and what fails.
+type ExploreOptions = cluster.ExploreOptions
+
+// Exploring sets the options of [Explore].
+func Exploring(x ExploreOptions) Option { return func(o *cluster.Options) { o.Explore = x } }
+
+// Explore finds out whether code can lose or duplicate records. It runs test without faults, and then once for each
+// accident at each record and request. Each run is a subtest with a fresh cluster, by default of three brokers.
+//
+// A run fails if acknowledged records are lost or duplicated, if its topics differ from those without faults, or if test
+// fails or hangs. If the code returns an error that its caller would handle, call t.Skip: records may be missing then.
+// Records of [Cluster.Produce] are input, and get no accidents. test must not call t.Parallel.
+func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) {
+	t.Helper()
+	opts = append(append([]Option{Brokers(3)}, opts...), explore.Tune)
+	x := options(opts).Explore
+	plan := explore.Options{Runs: x.Runs, Budget: x.Budget, Outage: x.Outage, Timeout: x.Timeout, Parallel: x.Parallel, FailOn: x.FailOn, InTest: true}
+	plan.Replay = func(name string) string {
+		return fmt.Sprintf("go test -run '^%s$'", strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSuffix(t.Name()+"/"+name, "/")), "'", "."))
+	}
+	report, err := explore.Explore(t.Context(), plan, func(_ context.Context, trial *explore.Trial) error {
+		chosen := false
+		run := func(t *testing.T) (judge func()) {
+			if chosen = true; !x.VirtualTime {
+				return try(t, trial, test, opts)
+			}
+			synctest.Test(t, func(t *testing.T) { try(t, trial, test, opts) })
+			return func() {}
+		}
+		if t.Run(trial.Name(), func(t *testing.T) { run(t) }); !chosen && trial.Faultless() {
+			run(t)() // -run has chosen other subtests, which need this one
+		}
+		return nil
+	})
+	check(t, err)
+	if t.Logf("\n%v", report); len(report.Runs) > 0 {
+		check(t, report.Err())
+	}
+}
+
+// try runs a trial. It is judged after the test's own cleanups, which may flush a producer, unless judge is called earlier.
+func try(t *testing.T, trial *explore.Trial, test func(*testing.T, *Cluster), opts []Option) (judge func()) {
+	c, returned, hung := Start(t, opts...), make(chan struct{}), false
+	check(t, trial.Begin(c.cluster))
+	late := func() bool {
+		select {
+		case <-returned:
+			return false
+		case <-time.After(trial.Limit):
+			return true
+		}
+	}
+	judge = sync.OnceFunc(func() {
+		run := trial.EndTest(t.Failed(), t.Skipped(), hung)
+		if _, _ = fmt.Fprintln(t.Output(), run.Verdict()); run.Fails() {
+			t.Fail()
+		}
+		late() // a test that hangs may notice the end of its context
+	})
+	t.Cleanup(judge)
+	go func() {
+		defer close(returned)
+		test(t, c)
+	}()
+	hung = late()
+	return judge
+}

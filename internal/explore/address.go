@@ -1,0 +1,64 @@
+package explore
+
+import (
+	"context"
+	"errors"
+	"net"
+	"syscall"
+	"time"
+)
+
+// errElsewhere ends a run whose program looks for its cluster at another address.
+var errElsewhere = errors.New("the program has an address built in")
+
+// OrAt returns a runner that uses free ports, unless the program ignores them and connects to a built-in address.
+// run gets the address for its cluster, or "" for free ports.
+func OrAt(builtIn string, run func(ctx context.Context, t *Trial, listen string) error) Runner {
+	listen := ""
+	return func(ctx context.Context, t *Trial) error {
+		if t.normal != nil {
+			return run(ctx, t, listen)
+		}
+		first, cancel := context.WithCancelCause(ctx)
+		called := make(chan bool)
+		go func() {
+			is := t.calls(first, builtIn)
+			if is {
+				cancel(errElsewhere)
+			}
+			called <- is
+		}()
+		err := run(first, t, "")
+		cancel(nil)
+		if !<-called && (err != nil || t.observed.connected || t.run.Hung) {
+			return err
+		}
+		listen, t.options.Parallel, t.note = builtIn, 1, "One run at a time: the program has the address "+builtIn+" built in."
+		if err = run(ctx, t, listen); errors.Is(err, syscall.EADDRINUSE) && t.run != nil {
+			t.run.How += " (another process has the ports from " + builtIn + ")"
+			return nil
+		}
+		return err
+	}
+}
+
+// calls reports whether somebody connects to an address while the program has not found its cluster. Most programs
+// have found it before the address is taken.
+func (t *Trial) calls(ctx context.Context, address string) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(2 * time.Second):
+	}
+	searching := func() bool { return ctx.Err() == nil && !t.watch.snapshot().connected }
+	if !searching() {
+		return false
+	}
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return false
+	}
+	defer l.Close()
+	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
+	conn, err := l.Accept()
+	return err == nil && conn.Close() == nil && searching()
+}

@@ -1,0 +1,159 @@
+package explore_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+var acks1 = []kgo.Opt{kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()}
+
+func producer(t *testing.T, c *minikafka.Cluster, opts ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DefaultProduceTopic("orders"),
+		kgo.MetadataMinAge(100*time.Millisecond))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	return client
+}
+
+// sell sends three orders, and gives up at an error.
+func sell(ctx context.Context, client *kgo.Client, prefix string) error {
+	for i := range 3 {
+		done := make(chan error, 1)
+		client.Produce(ctx, kgo.StringRecord(fmt.Sprint(prefix, i)), func(_ *kgo.Record, err error) { done <- err })
+		select {
+		case err := <-done:
+			if err != nil {
+				return err
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// hurry sells with less patience than an outage needs.
+func hurry(t *testing.T, c *minikafka.Cluster, prefix string) error {
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	defer cancel()
+	return sell(ctx, producer(t, c), prefix)
+}
+
+func careless(t *testing.T, c *minikafka.Cluster) {
+	_ = sell(t.Context(), producer(t, c, acks1...), "order-")
+}
+
+// subjects are tests of users, with what go test prints for them.
+var subjects = map[string]struct {
+	test   func(*testing.T, *minikafka.Cluster)
+	failOn []audit.Kind
+	passes bool
+	want   string
+}{
+	"careless": {test: careless, want: `(?s)Without faults: 3 records in orders.\s+3 runs with an accident each: 1 lost records, 1 duplicated records, 1 was fine.` +
+		`\s+Lost: "order-2", though.*acks=all.*Left out: 21 of 24 runs`},
+	"accepting": {test: careless, failOn: []audit.Kind{audit.Skipped}, passes: true, want: `Duplicated \(accepted\)`},
+	"honest": {passes: true, want: "1 reported a failure, 2 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
+		if err := hurry(t, c, "order-"); err != nil {
+			t.Skip(err)
+		}
+	}},
+	"silent": {want: `(?s)Lost: "order-2".*no broker takes over for 3s.*flush before exit`, test: func(t *testing.T, c *minikafka.Cluster) {
+		_ = hurry(t, c, "order-")
+	}},
+	"random": {want: `(?s)1 lost records, 2 were fine.*Lost: 1 record of orders.*only their numbers`, test: func(t *testing.T, c *minikafka.Cluster) {
+		_ = hurry(t, c, t.Name())
+	}},
+	"clock": {passes: true, want: "3 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
+		_ = sell(t.Context(), producer(t, c), fmt.Sprint(strings.Contains(t.Name(), "@"))) // equal in the runs without faults
+	}},
+	"starting-over": {want: `(?s)Duplicated: "order-0", "order-1".*instead of sending again`, test: func(t *testing.T, c *minikafka.Cluster) {
+		if hurry(t, c, "order-") != nil {
+			<-time.After(5 * time.Second)
+			_ = sell(t.Context(), producer(t, c), "order-")
+		}
+	}},
+	"stuck": {want: "1 hung, 2 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
+		if hurry(t, c, "order-") != nil {
+			<-t.Context().Done()
+		}
+	}},
+	"asserting": {want: "1 failed the check, 2 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
+		if err := hurry(t, c, "order-"); err != nil {
+			t.Fatal(err)
+		}
+	}},
+	"input": {passes: true, want: `(?s)no-leader@orders/0#5.*3 were fine.*21 of 24`, test: func(t *testing.T, c *minikafka.Cluster) {
+		c.Produce("orders", 0, cluster.Values("a", "b")...)
+		_ = sell(t.Context(), producer(t, c), "order-")
+	}},
+	"broken": {want: "fails without faults", test: func(t *testing.T, _ *minikafka.Cluster) { t.Error("broken") }},
+	"idle":   {want: "never connected", test: func(*testing.T, *minikafka.Cluster) {}},
+}
+
+const subjectEnv = "MINIKAFKA_TEST_SUBJECT"
+
+func TestSubject(t *testing.T) {
+	s, is := subjects[os.Getenv(subjectEnv)]
+	if !is {
+		t.Skip("other tests run this one in a process of its own")
+	}
+	minikafka.Explore(t, s.test, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{VirtualTime: true, Runs: 3, FailOn: s.failOn}))
+}
+
+func goTest(t *testing.T, subject, run string) (output string, passed bool) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.timeout=2m", "-test.run="+run)
+	cmd.Env = append(os.Environ(), subjectEnv+"="+subject)
+	out, err := cmd.CombinedOutput()
+	return string(out), err == nil
+}
+
+func TestVerdictsOfSubtests(t *testing.T) {
+	t.Parallel()
+	for name, s := range subjects {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if out, passed := goTest(t, name, "TestSubject"); passed != s.passes || !regexp.MustCompile(s.want).MatchString(out) || strings.Contains(out, "panic") {
+				t.Errorf("passed: %v; want %v and %s in:\n%s", passed, s.passes, s.want, out)
+			}
+		})
+	}
+}
+
+func TestRunReplaysOneSubtest(t *testing.T) {
+	t.Parallel()
+	const run = "^TestSubject/no-leader@orders/0#3$"
+	out, passed := goTest(t, "silent", run)
+	if passed || !strings.Contains(out, "1 run with an accident: 1 lost records") || !strings.Contains(out, "go test -run '"+run+"'") {
+		t.Errorf("passed: %v\n%s", passed, out)
+	}
+}
+
+// TestCarefulProducer also prints the speed in virtual time.
+func TestCarefulProducer(t *testing.T) {
+	runs, begun := 0, time.Now()
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+		runs++
+		if err := sell(t.Context(), producer(t, c), "order-"); err != nil {
+			t.Fatal(err)
+		}
+	}, minikafka.Topic("orders", 1), minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(minikafka.ExploreOptions{VirtualTime: true}))
+	if t.Logf("%.0f runs a second", float64(runs)/time.Since(begun).Seconds()); runs != 2+3*8 {
+		t.Errorf("%d runs, want 2 without faults and 8 for each record", runs)
+	}
+}
