@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -21,6 +22,9 @@ type Stage struct {
 	Stall func(topic string, partition int32) (release func(), err error)
 	// Reassign gives a partition other replicas, and does not wait for them.
 	Reassign func(topic string, partition int32, replicas []int32) error
+	// Peek returns a replica's log, or nil if the broker is down or a read might meet a fault of
+	// its disk. Only minikafka's own engine has it.
+	Peek func(broker int32, topic string, partition int32) *log.Partition
 	// Patience is the time limit of the cluster's waits.
 	Patience time.Duration
 

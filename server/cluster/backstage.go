@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/log"
 )
 
 // Backstage is for minikafka's own packages.
@@ -10,8 +11,17 @@ func (c *Cluster) Backstage() *backstage.Stage { return c.stage }
 
 func (c *Cluster) newStage() *backstage.Stage {
 	s := backstage.New(c.faults, c.ledger, c.layout.wait)
-	s.Stall, s.Reassign = c.stall, c.reassign
+	s.Stall, s.Reassign, s.Peek = c.stall, c.reassign, c.peek
 	return s
+}
+
+func (c *Cluster) peek(broker int32, topic string, partition int32) *log.Partition {
+	if n := c.node(broker); n != nil && n.disk.now() == (Disk{}) {
+		if r, err := n.needReplica(topic, partition); err == nil {
+			return r.Log()
+		}
+	}
+	return nil
 }
 
 func (c *Cluster) stall(topic string, partition int32) (release func(), err error) {

@@ -82,8 +82,8 @@ func (l SlowLink) String() string {
 	return text
 }
 
-// Status returns the state of all nodes and partitions.
-func (c *Cluster) Status() Status {
+// NodeStatus is [Cluster.Status] without the partitions.
+func (c *Cluster) NodeStatus() Status {
 	s := Status{ClusterID: c.id, Cut: c.cuts(), Slow: c.slow(), Faults: c.faults.Status()}
 	active := c.active()
 	for _, n := range c.controllers {
@@ -101,6 +101,12 @@ func (c *Cluster) Status() Status {
 		}
 		s.Brokers = append(s.Brokers, b)
 	}
+	return s
+}
+
+// Status returns the state of all nodes and partitions.
+func (c *Cluster) Status() Status {
+	s, image := c.NodeStatus(), c.image()
 	if image == nil {
 		return s
 	}
