@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -20,15 +21,25 @@ type file struct {
 	mode    fs.FileMode
 }
 
-// read reads files. It takes pairs: the path of a file, and its name in the package.
+// read reads files. It takes pairs: the path of a file and its name in the package, or a pattern and a folder/.
 func read(pairs ...string) ([]file, error) {
 	var files []file
 	for i := 0; i < len(pairs); i += 2 {
-		content, err := os.ReadFile(pairs[i])
-		if err != nil {
-			return nil, err
+		paths, _ := filepath.Glob(pairs[i])
+		if len(paths) == 0 {
+			return nil, fmt.Errorf("%s: %w", pairs[i], fs.ErrNotExist)
 		}
-		files = append(files, file{pairs[i+1], content, 0o644})
+		for _, path := range paths {
+			content, err := os.ReadFile(path)
+			if err != nil {
+				return nil, err
+			}
+			name := pairs[i+1]
+			if strings.HasSuffix(name, "/") {
+				name += filepath.Base(path)
+			}
+			files = append(files, file{name, content, 0o644})
+		}
 	}
 	return files, nil
 }
@@ -56,7 +67,14 @@ func write(name string, files []file) error {
 	if err := pack(&packed, files, modified); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dist, name), packed.Bytes(), 0o644)
+	return os.WriteFile(announce(name), packed.Bytes(), 0o644)
+}
+
+// announce prints and returns the path of a package.
+func announce(name string) string {
+	path := filepath.Join(dist, name)
+	_, _ = fmt.Fprintln(os.Stdout, path)
+	return path
 }
 
 func packZip(packed *bytes.Buffer, files []file, modified time.Time) error {

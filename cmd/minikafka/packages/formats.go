@@ -41,8 +41,7 @@ func (b builder) python() error {
 		wrappers+"/python/METADATA", info+"METADATA",
 		wrappers+"/python/entry_points.txt", info+"entry_points.txt",
 		"LICENSE", info+"LICENSE",
-		wrappers+"/python/minikafka/__init__.py", "minikafka/__init__.py",
-		wrappers+"/python/minikafka/pytest_plugin.py", "minikafka/pytest_plugin.py",
+		wrappers+"/python/minikafka/*.py", "minikafka/",
 		wrappers+"/python/minikafka/py.typed", "minikafka/py.typed")
 	if err != nil {
 		return err
@@ -80,9 +79,7 @@ func (b builder) python() error {
 func (b builder) node() error {
 	files, err := read(
 		wrappers+"/node/package.json", "package/package.json",
-		wrappers+"/node/index.js", "package/index.js",
-		wrappers+"/node/index.d.ts", "package/index.d.ts",
-		wrappers+"/node/cli.js", "package/cli.js",
+		wrappers+"/node/*.[jt]s", "package/",
 		"docs/NODE.md", "package/README.md",
 		"LICENSE", "package/LICENSE")
 	if err != nil {
@@ -102,6 +99,9 @@ func (b builder) node() error {
 // java lets Maven build one package for all platforms.
 func (b builder) java() error {
 	project := filepath.Join(dist, "java")
+	if err := os.RemoveAll(project); err != nil {
+		return err
+	}
 	if err := os.CopyFS(project, os.DirFS(filepath.Join(wrappers, "java"))); err != nil {
 		return err
 	}
@@ -118,5 +118,5 @@ func (b builder) java() error {
 		return err
 	}
 	name := "minikafka-" + b.version + ".jar"
-	return os.Rename(filepath.Join(project, "target", name), filepath.Join(dist, name))
+	return os.Rename(filepath.Join(project, "target", name), announce(name))
 }

@@ -1,5 +1,5 @@
 // Command packages builds what users install: archives, and packages for Python, Node and Java, each with the command
-// minikafka inside. They go into the folder dist.
+// minikafka inside. They go into the folder dist, and their paths are printed.
 //
 //	go run ./cmd/minikafka/packages                 # all packages
 //	go run ./cmd/minikafka/packages -host python    # one for Python, on this system only
@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -72,9 +73,18 @@ func version() string {
 	return strings.TrimPrefix(strings.TrimSpace(string(tag)), "v")
 }
 
-// build builds packages of these kinds, or of all.
+// build builds packages of these kinds and keeps the others, or builds all anew.
 func (b builder) build(kinds []string) error {
-	if err := os.RemoveAll(dist); err != nil {
+	packers := map[string]func() error{"archives": b.archives, "python": b.python, "node": b.node, "java": b.java}
+	all := slices.Sorted(maps.Keys(packers))
+	if i := slices.IndexFunc(kinds, func(kind string) bool { return packers[kind] == nil }); i >= 0 {
+		return fmt.Errorf("unknown package %q: choose from %s", kinds[i], strings.Join(all, ", "))
+	}
+	stale := filepath.Join(dist, "bin") // the package for Java takes all commands that are there
+	if len(kinds) == 0 {
+		kinds, stale = all, dist
+	}
+	if err := os.RemoveAll(stale); err != nil {
 		return err
 	}
 	for _, p := range b.platforms {
@@ -84,14 +94,8 @@ func (b builder) build(kinds []string) error {
 			return err
 		}
 	}
-	for _, pack := range []struct {
-		kind string
-		do   func() error
-	}{{"archives", b.archives}, {"python", b.python}, {"node", b.node}, {"java", b.java}} {
-		if len(kinds) > 0 && !slices.Contains(kinds, pack.kind) {
-			continue
-		}
-		if err := pack.do(); err != nil {
+	for _, kind := range kinds {
+		if err := packers[kind](); err != nil {
 			return err
 		}
 	}

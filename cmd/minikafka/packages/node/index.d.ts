@@ -1,3 +1,5 @@
+/// <reference lib="esnext.disposable" />
+
 export interface Options {
   /** By default 3. */
   brokers?: number
@@ -5,6 +7,10 @@ export interface Options {
   topics?: string[]
   /** Apache Kafka's configs, such as { 'min.insync.replicas': 2 }. */
   configs?: Record<string, string | number | boolean>
+  /** Names and passwords. Clients must then authenticate with SASL. */
+  users?: Record<string, string>
+  /** Encrypts connections. Clients find the certificates in clientFiles. */
+  tls?: boolean
   /** Other options of `minikafka serve`. */
   options?: string[]
 }
@@ -15,15 +21,81 @@ export class Cluster {
   static start(options?: Options): Promise<Cluster>
   /** The value for bootstrap.servers. */
   readonly bootstrapServers: string
-  broker(id: number): Node
+  /** The folder with ca.pem, client.pem, librdkafka.properties and kafkajs.json. */
+  readonly clientFiles: string
+  /** The socket for `minikafka --control`. */
+  readonly control: string
+
+  /** Arms an accident for the next record of a topic, or the next request of 'group:ID' or 'transaction:ID'. */
+  accident(kind: AccidentKind, target: string, partitionOrOptions?: number | AccidentOptions): Promise<Accident>
+  /** Ends the accidents, and fails if one never happened. For tests that share a cluster. */
+  finishAccidents(): Promise<void>
+  /** Says how many records, or which ones, are meant to arrive. Audits then report missing and extra ones. */
+  expect(topic: string, records: number | (Data | NewMessage)[]): Promise<void>
+  /** Reports which records were lost, duplicated or reordered, and why. */
+  audit(...topics: string[]): Promise<Report>
+  /** Fails with the audit if records were lost or duplicated, or are not as expected. Warns of what was not judged. */
+  requireNoLoss(): Promise<void>
+
+  topics(): Promise<string[]>
+  createTopic(name: string, partitions?: number, options?: { replicationFactor?: number; configs?: Options['configs'] }): Promise<void>
+  deleteTopic(name: string): Promise<void>
+  partitions(topic: string): Promise<Partition[]>
+  /** Writes values or whole records without a Kafka client. */
+  produce(topic: string, records: (Data | NewMessage)[], partitionOrOptions?: number | { partition?: number; acks?: 1 | 'all' }): Promise<void>
+  /** Reads a topic without a Kafka client. */
+  records(topic: string, partitionOrOptions?: number | { partition?: number; uncommitted?: boolean }): Promise<Message[]>
+
+  broker(id: number): Broker
+  controller(id?: number): Node
   /** The broker that leads a partition when a method is called. After a crash or pause, restart and resume find it too. */
   leader(topic: string, partition: number): Node
-  /** Reads a topic without a Kafka client. */
-  records(topic: string): Promise<Message[]>
-  /** Reports which records were lost, duplicated or reordered, and why. */
-  audit(): Promise<Report>
+  /** Waits until a partition has a leader, and returns that broker. */
+  waitLeader(topic: string, partition: number, options?: WaitOptions): Promise<Broker>
+  coordinator(group: string): Promise<Broker>
+  transactionCoordinator(transactionalId: string): Promise<Broker>
+  /** Elects the preferred leader, or with unclean any running replica of a partition without a leader. */
+  elect(topic: string, partition: number, options?: { unclean?: boolean }): Promise<Broker>
+  moveLeader(topic: string, partition: number, broker: Broker | number): Promise<void>
+  moveCoordinator(group: string, broker: Broker | number): Promise<void>
+  moveTransactionCoordinator(transactionalId: string, broker: Broker | number): Promise<void>
+  addBroker(): Promise<Broker>
+  /** Moves a broker's replicas to others, and shuts it down. */
+  removeBroker(broker: Broker | number): Promise<void>
+
+  /** Cuts the links between these nodes and all others. Clients still reach every broker. */
+  split(...nodes: (Node | number)[]): Promise<void>
+  /** Stops messages from one node to another. */
+  cut(from: Node | number, to: Node | number): Promise<void>
+  /** Delays messages from one node to another. */
+  delay(from: Node | number, to: Node | number, ms: number, jitterMs?: number): Promise<void>
+  /** Loses a share of the packets from one node to another, from 0 to 1. */
+  lose(from: Node | number, to: Node | number, share: number): Promise<void>
+  /** Lets all links work again. */
+  heal(): Promise<void>
+  /** Stops a partition's followers from copying, until release. They soon leave the ISR. */
+  hold(topic: string, partition: number): Promise<void>
+  release(topic: string, partition: number): Promise<void>
+  /** Causes random faults in the background, and returns their plan. 0 ms end them. */
+  chaos(ms: number, seed?: number): Promise<string[]>
+  /** Lets requests of clients fail. */
+  fault(options: FaultOptions): Promise<Fault>
+
+  /** Waits until every partition has a leader, and all replicas on running brokers are in sync. */
+  waitHealthy(options?: WaitOptions): Promise<void>
+  /** Waits until exactly these replicas are in sync, by default all. */
+  waitIsr(topic: string, partition: number, brokers?: (Broker | number)[], options?: WaitOptions): Promise<void>
+  status(): Promise<Status>
+  groups(): Promise<Group[]>
+  transactions(): Promise<Transaction[]>
+  /** How many records and bytes each producer has put into how many batches. */
+  stats(): Promise<{ client_id: string; requests: number; batches: number; records: number; bytes: number }[]>
+  /** What has happened in the cluster after the event with this seq. */
+  events(since?: number): Promise<{ seq: number; time: string; broker: number; kind: string; text: string }[]>
+
   /** Runs a command from `minikafka help`, such as run('split', 0, 1), and returns its result. */
-  run(...command: (string | number)[]): Promise<any>
+  run<T extends (string | number)[]>(...command: string extends T[0] ? T : [Verb, ...(string | number)[]]): Promise<any>
+  /** Ends the cluster. Like finishAccidents, it fails if an accident never happened. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -31,7 +103,7 @@ export class Cluster {
 /** Returns a test with a cluster of its own, for node:test, vitest and jest. If it fails, it prints the audit. */
 export function withCluster(test: (kafka: Cluster) => unknown, options?: Options): () => Promise<void>
 
-/** A broker. Its methods return when the work is done. */
+/** A broker or a controller. Its methods return when the work is done. */
 export interface Node {
   /** Kills it: what it has written stays in its file. */
   crash(): Promise<void>
@@ -45,22 +117,103 @@ export interface Node {
   pause(): Promise<void>
   /** Lets it continue after a pause. */
   resume(): Promise<void>
+  /** Cuts its links to all other nodes, until heal. */
+  isolate(): Promise<void>
+  /** Closes the connections of its clients. */
+  disconnect(): Promise<void>
+  /** Slows its disk, fails the nth use, or fills it after some bytes. Without faults the disk works again. */
+  disk(faults?: Partial<Record<`slow${'Writes' | 'Syncs' | 'Reads'}Ms` | `fail${'Write' | 'Sync' | 'Read'}` | 'fullAfter', number>>): Promise<void>
+  /** Its name in commands. */
+  toString(): string
+}
+
+/** A node that stays the same broker, whoever leads later. */
+export interface Broker extends Node {
+  readonly id: number
+}
+
+export interface WaitOptions {
+  timeoutMs?: number
+}
+
+export type AccidentKind =
+  | 'crash-before-write' | 'crash-before-replication' | 'crash-before-answer' | 'no-leader' | 'leader-moves' | 'too-few-replicas'
+  | 'pause' | 'unclean-election'
+
+export interface AccidentOptions {
+  /** By default any. */
+  partition?: number
+  /** It happens at the nth record or request from now. */
+  nth?: number
+  /** The kind of request, such as 'JoinGroup'. */
+  request?: string
+  /** How long the cluster stays broken. */
+  outageMs?: number
+}
+
+export interface Accident {
+  /** Waits until it has happened, and the cluster is repaired. */
+  wait(options?: WaitOptions): Promise<void>
+  /** Cuts its outage short, or disarms it. */
+  end(): Promise<void>
+  /** Reports whether it has begun. */
+  happened(): Promise<boolean>
+}
+
+/** `minikafka fault add --help` explains these. */
+export interface FaultOptions {
+  error?: string
+  effect?: 'error-before-work' | 'error-after-work' | 'close-before-work' | 'lose-answer' | 'cut-answer' | 'observe'
+  delayRequestMs?: number | 'until-removed'
+  delayAnswerMs?: number | 'until-removed'
+  topLevel?: boolean
+  count?: number | 'always'
+  skip?: number
+  probability?: number
+  seed?: number
+  api?: string | string[]
+  broker?: number | number[]
+  clientId?: string
+  topic?: string
+  partition?: number | number[]
+  group?: string
+  transactionalId?: string
+  resource?: string
+}
+
+export interface Fault {
+  /** Waits until it has met a number of requests, by default one. */
+  wait(hits?: number): Promise<void>
+  /** The number of requests that it has met; 0 after remove. */
+  hits(): Promise<number>
+  /** Ends it, and the delays that it causes. */
+  remove(): Promise<void>
 }
 
 /** What has happened to the records. As a string, it is a story with the causes. */
 export interface Report {
   findings: Finding[]
+  story: string
+  acknowledged: number
+  /** What the report cannot know. */
+  limits: string[]
+  /** What has become of the records of each producer. */
+  producers: { producer: Producer; acknowledged: number; findings: Partial<Record<FindingKind, number>> }[]
   /** Records that were acknowledged, and are no longer there. */
   readonly lost: Finding[]
   /** Records that were sent once, and are there more than once. */
   readonly duplicated: Finding[]
   /** Returns the findings of some kinds, such as 'reordered'. */
-  find(...kinds: string[]): Finding[]
+  find<T extends string>(...kinds: (string extends T ? T : FindingKind)[]): Finding[]
   toString(): string
 }
 
+export type FindingKind =
+  | 'broken-promise' | 'read-then-lost' | 'lost' | 'abandoned' | 'missing' | 'duplicated' | 'extra' | 'reordered' | 'skipped'
+  | 'unknown-stored' | 'unavailable' | 'redelivered'
+
 export interface Finding {
-  kind: string
+  kind: FindingKind
   topic: string
   partition: number
   first_offset: number
@@ -69,17 +222,95 @@ export interface Finding {
   count: number
   /** The first of them. */
   records?: { offset: number; key?: string; value: string }[]
+  /** All that the audit remembers. */
+  all_records?: Finding['records']
+  producer?: Producer
+  group?: string
+  time: string
   cause: string
   /** The setting that prevents it. */
   remedy?: string
 }
 
-/** A record as it is stored. */
-export interface Message {
+export interface Producer {
+  client_id: string
+  address: string
+  /** -1 means all. */
+  acks: number
+  producer_id: number
+  idempotent: boolean
+  transactional: boolean
+}
+
+/** A key or value to write. */
+export type Data = string | Uint8Array | null
+
+/** A record to write. */
+export interface NewMessage {
+  key?: Data
+  value: Data
+  headers?: { key: string; value: Data }[]
+}
+
+/** A record as it is stored. key and value are text; keyBytes and valueBytes are exact. */
+export interface Message extends Value {
   partition: number
   offset: number
   time: string
   key: string | null
-  value: string | null
-  headers?: { key: string; value: string | null }[]
+  key_base64?: string
+  readonly keyBytes: Uint8Array | null
+  headers?: ({ key: string } & Value)[]
 }
+
+export interface Value {
+  value: string | null
+  /** Only if it is not UTF-8. */
+  value_base64?: string
+  readonly valueBytes: Uint8Array | null
+}
+
+export interface Partition {
+  topic: string
+  partition: number
+  /** -1 if there is none. */
+  leader: number
+  leader_epoch: number
+  replicas: number[]
+  isr: number[]
+  log_start: number
+  high_watermark: number
+}
+
+export interface Status {
+  cluster_id: string
+  brokers: { id: number; addr: string; state: string; fenced: boolean }[]
+  controllers: { id: number; state: string; active: boolean }[]
+  partitions: Partition[]
+}
+
+export interface Group {
+  id: string
+  state: string
+  coordinator: number
+  members?: { id: string; client_id: string; assigned?: Record<string, number[]> }[]
+  offsets?: { topic: string; partition: number; offset: number }[]
+}
+
+export interface Transaction {
+  id: string
+  state: string
+  coordinator: number
+  producer_id: number
+  producer_epoch: number
+}
+
+/** The first word of a command. */
+export type Verb =
+  | 'accident' | 'add' | 'audit' | 'chaos' | 'crash' | 'cut' | 'delay' | 'demo' | 'disconnect' | 'disk' | 'elect' | 'events'
+  | 'expect' | 'fault' | 'groups' | 'heal' | 'hold' | 'isolate' | 'lose' | 'move' | 'pause' | 'power-off' | 'produce' | 'records'
+  | 'release' | 'remove' | 'restart' | 'resume' | 'shutdown' | 'split' | 'stats' | 'status' | 'topics' | 'transactions' | 'verbs'
+  | 'wait' | `-${string}`
+
+/** The path of the command minikafka. */
+export const binary: string

@@ -1,47 +1,180 @@
 package io.github.minikafka;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 
-/** A Kafka cluster of its own on free ports. It ends with this JVM, if it is not closed before. */
+/**
+ * A Kafka cluster of its own on free ports. It ends with this JVM, if it is not closed before. A method that cannot do
+ * its work throws an AssertionError with the message of the command.
+ */
 public class Minikafka implements AutoCloseable {
-    private static final String BINARY = unpack();
+    private final Server server;
+    private final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
+    private volatile List<Object> timeout = List.of();
 
-    private final Path control = Path.of(System.getProperty("java.io.tmpdir"), "minikafka-" + UUID.randomUUID() + ".sock");
-    private final Process process;
-    private final String bootstrapServers;
-
-    /** Starts three brokers. Options are those of {@code minikafka serve}, such as {@code --topic=orders:6}. */
+    /** Starts three brokers. Options come from {@link Options}, or are those of {@code minikafka serve}. */
     public Minikafka(String... options) {
-        try {
-            process = command(List.of("serve", "--with-parent", "--listen=127.0.0.1:0"), options)
-                    .redirectError(ProcessBuilder.Redirect.INHERIT).start();
-            bootstrapServers = new BufferedReader(new InputStreamReader(process.getInputStream())).readLine();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        if (bootstrapServers == null) {
-            throw new IllegalStateException("minikafka has not started; standard error says why");
-        }
+        server = new Server(options);
     }
 
     /** The value for {@code bootstrap.servers}. */
     public String bootstrapServers() {
-        return bootstrapServers;
+        return server.started.get("bootstrap_servers").text();
     }
+
+    /** The folder with ca.pem, client.pem and java.properties. */
+    public Path clientFiles() {
+        return Path.of(server.started.get("client_files").text());
+    }
+
+    /** What a client needs to connect, also with TLS and SASL. */
+    public Properties clientProperties() {
+        try (InputStream file = Files.newInputStream(clientFiles().resolve("java.properties"))) {
+            Properties properties = new Properties();
+            properties.load(file);
+            return properties;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    // Accidents, and the audit
+
+    /** Arms an accident for the next record of a partition. */
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    public final Accident accident(Accident.Kind kind, String topic, int partition, Flag<Accident>... options) {
+        return accident(kind, topic + "/" + partition, options);
+    }
+
+    /** Arms an accident for the next record of a topic, or the next request of "group:ID" or "transaction:ID". */
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    public final Accident accident(Accident.Kind kind, String target, Flag<Accident>... options) {
+        int id = ask("accident", kind, target, List.of(options)).get("id").integer();
+        accidents.add(id);
+        return new Accident(this, id);
+    }
+
+    /** Ends the accidents, and fails if one never happened. With {@link MinikafkaExtension}, this follows each test. */
+    public void finishAccidents() {
+        List<Integer> ids = List.copyOf(accidents);
+        if (accidents.removeAll(ids)) {
+            try {
+                ask("accident", "check", ids);
+            } finally {
+                ask("accident", "end", ids);
+            }
+        }
+    }
+
+    /** Says how many records are meant to arrive. Audits then report missing and extra ones. */
+    public void expect(String topic, int count) {
+        ask("expect", topic + "=" + count);
+    }
+
+    /** Says which values are meant to arrive. */
+    public void expect(String topic, String... values) {
+        expect(topic, Message.of(values));
+    }
+
+    /** Says which records are meant to arrive. */
+    public void expect(String topic, List<Message> records) {
+        try {
+            Path file = Files.createTempFile("expected-", ".json");
+            try {
+                ask("expect", topic + "=@" + Files.writeString(file, Message.encode(records)));
+            } finally {
+                Files.delete(file);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Reports which records were lost, duplicated or reordered, and why: in all topics, or in some. */
+    public Report report(String... topics) {
+        return new Report(ask("audit", List.of(topics)));
+    }
+
+    /** The story of {@link #report}. */
+    public String audit() {
+        return run("audit");
+    }
+
+    /** Fails with the audit if records were lost or duplicated, or are not as expected. Prints what was not judged. */
+    public void requireNoLoss() {
+        Report report = report();
+        if (!report.lost().isEmpty() || !report.find(Finding.Kind.DUPLICATED, Finding.Kind.MISSING, Finding.Kind.EXTRA).isEmpty()) {
+            throw new AssertionError(report);
+        }
+        if (!report.limits().isEmpty() || !report.find(Finding.Kind.UNAVAILABLE).isEmpty()) {
+            System.err.println(report);
+        }
+    }
+
+    // Topics and records
+
+    public List<String> topics() {
+        return ask("topics", "list").list(topic -> topic.get("name").text());
+    }
+
+    public void createTopic(String name, int partitions) {
+        ask("topics", "create", name + ":" + partitions);
+    }
+
+    public void createTopic(String name, int partitions, int replicationFactor, Map<String, ?> configs) {
+        List<String> flags = new ArrayList<>();
+        configs.forEach((config, value) -> flags.add(Options.config(config, value)));
+        ask("topics", "create", name + ":" + partitions + ":" + replicationFactor, flags);
+    }
+
+    public void deleteTopic(String name) {
+        ask("topics", "delete", name);
+    }
+
+    public List<Partition> partitions(String topic) {
+        return ask("topics", "describe", topic).list(Partition::new);
+    }
+
+    /** Writes a record for each value, without a Kafka client. */
+    public void produce(String topic, String... values) {
+        produce(topic, Message.of(values));
+    }
+
+    /** Writes records to a topic, or to a partition such as "orders/1". */
+    public void produce(String topic, List<Message> records) {
+        server.run(Message.encode(records), "produce", topic, "--format=json");
+    }
+
+    /** Reads a topic, or a partition such as "orders/1", without a Kafka client. */
+    public List<Message> records(String topic) {
+        return ask("records", topic).list(Message::new);
+    }
+
+    /** The values of {@link #records} as text. */
+    public List<String> values(String topic) {
+        return records(topic).stream().map(Message::text).collect(Collectors.toList());
+    }
+
+    // Nodes. All but that of leader stay the same broker or controller.
 
     public Node broker(int id) {
         return new Node(this, Integer.toString(id));
+    }
+
+    public Node controller(int id) {
+        return new Node(this, "controller:" + id);
     }
 
     /** The broker that leads a partition when a method is called. After a crash or pause, restart and resume find it too. */
@@ -49,57 +182,156 @@ public class Minikafka implements AutoCloseable {
         return new Node(this, topic + "/" + partition);
     }
 
-    /** Says which records were lost, duplicated or reordered, and why. */
-    public String audit() {
-        return run("audit");
+    /** Waits until a partition has a leader, and returns that broker. */
+    public Node waitLeader(String topic, int partition) {
+        return broker(leader(topic, partition).id());
     }
 
-    /** Fails with the audit if acknowledged records were lost or duplicated. */
-    public void requireNoLoss() {
-        run("audit", "--fail-on=lost,duplicated");
+    public Node coordinator(String group) {
+        return chosen(await("wait", "coordinator", "group:" + group));
+    }
+
+    public Node transactionCoordinator(String transactionalId) {
+        return chosen(await("wait", "coordinator", "transaction:" + transactionalId));
+    }
+
+    /** Elects the preferred leader, or with unclean any running replica of a partition without a leader. */
+    public Node elect(String topic, int partition, boolean unclean) {
+        return chosen(ask("elect", topic + "/" + partition, "--unclean=" + unclean));
+    }
+
+    public void moveLeader(String topic, int partition, Node broker) {
+        ask("move", topic + "/" + partition, broker.id());
+    }
+
+    public void moveCoordinator(String group, Node broker) {
+        ask("move", "group:" + group, broker.id());
+    }
+
+    public void moveTransactionCoordinator(String transactionalId, Node broker) {
+        ask("move", "transaction:" + transactionalId, broker.id());
+    }
+
+    public Node addBroker() {
+        return new Node(this, ask("add").get("nodes").list().get(0).text());
+    }
+
+    /** Moves a broker's replicas to others, and shuts it down. */
+    public void removeBroker(Node broker) {
+        ask("remove", broker);
+    }
+
+    // Faults
+
+    /** Cuts the links between these nodes and all others. Clients still reach every broker. */
+    public void split(Node... nodes) {
+        ask("split", List.of(nodes));
+    }
+
+    /** Stops messages from one node to another. */
+    public void cut(Node from, Node to) {
+        ask("cut", from, to);
+    }
+
+    /** Delays messages from one node to another. */
+    public void delay(Node from, Node to, Duration by, Duration jitter) {
+        ask("delay", from, to, by, jitter);
+    }
+
+    /** Loses a share of the packets from one node to another, from 0 to 1. */
+    public void lose(Node from, Node to, double share) {
+        ask("lose", from, to, share);
+    }
+
+    /** Lets all links work again. */
+    public void heal() {
+        ask("heal");
+    }
+
+    /** Stops a partition's followers from copying, until release. They soon leave the ISR. */
+    public void hold(String topic, int partition) {
+        ask("hold", topic + "/" + partition);
+    }
+
+    public void release(String topic, int partition) {
+        ask("release", topic + "/" + partition);
+    }
+
+    /** Causes random faults in the background, and returns their plan. A time of zero ends them. */
+    public List<String> chaos(Duration time, long seed) {
+        return ask("chaos", time, Long.toUnsignedString(seed)).get("steps").list(Json::text);
+    }
+
+    /** Lets requests of clients fail. */
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    public final Fault fault(Flag<Fault>... options) {
+        return new Fault(this, ask("fault", "add", List.of(options)).get("id").integer());
+    }
+
+    // Waits, and a look inside
+
+    /** Sets how long the waits for leaders, replicas and accidents take at most. */
+    public void setWaitTimeout(Duration time) {
+        timeout = List.of("--timeout", time);
+    }
+
+    /** Waits until every partition has a leader, and all replicas on running brokers are in sync. */
+    public void waitHealthy() {
+        await("wait", "healthy");
+    }
+
+    /** Waits until exactly these replicas are in sync, by default all. */
+    public void waitIsr(String topic, int partition, Node... brokers) {
+        await("wait", "isr", topic + "/" + partition, List.of(brokers));
+    }
+
+    public Json status() {
+        return ask("status");
+    }
+
+    public List<Json> groups() {
+        return ask("groups").list();
+    }
+
+    public List<Json> transactions() {
+        return ask("transactions").list();
+    }
+
+    /** How many records and bytes each producer has put into how many batches. */
+    public List<Json> stats() {
+        return ask("stats").get("producers").list();
+    }
+
+    /** What has happened in the cluster after the event with this seq. */
+    public List<Json> events(long since) {
+        return ask("events", "--since", since).list();
     }
 
     /** Runs a command from {@code minikafka help}, such as {@code run("split", "0", "1")}, and returns what it prints. */
     public String run(String... arguments) {
-        try {
-            Process command = command(List.of(), arguments).redirectErrorStream(true).start();
-            String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim();
-            if (command.onExit().join().exitValue() != 0) {
-                throw new AssertionError(output);
-            }
-            return output;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return server.run("", List.of(arguments));
     }
 
+    /** Ends the cluster. Like {@link #finishAccidents}, it fails if an accident never happened. */
     @Override
     public void close() {
-        process.destroy();
-        process.onExit().join();
-    }
-
-    private ProcessBuilder command(List<String> verb, String... arguments) {
-        List<String> line = new ArrayList<>(List.of(BINARY, "--control=" + control));
-        line.addAll(verb);
-        line.addAll(List.of(arguments));
-        return new ProcessBuilder(line);
-    }
-
-    /** Copies the binary for this system out of the jar. */
-    private static String unpack() {
-        String os = System.getProperty("os.name").toLowerCase();
-        String system = os.startsWith("windows") ? "windows" : os.startsWith("mac") ? "darwin" : "linux";
-        String processor = System.getProperty("os.arch").equals("aarch64") ? "arm64" : "amd64";
-        String name = system.equals("windows") ? "minikafka.exe" : "minikafka";
-        try (InputStream binary = Minikafka.class.getResourceAsStream(system + "-" + processor + "/" + name)) {
-            Path copy = Files.createTempFile("", name);
-            copy.toFile().deleteOnExit();
-            Files.copy(binary, copy, StandardCopyOption.REPLACE_EXISTING);
-            copy.toFile().setExecutable(true);
-            return copy.toString();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        try {
+            finishAccidents();
+        } finally {
+            server.stop();
         }
+    }
+
+    Json ask(Object... command) {
+        return Json.parse(server.run("", "--json", List.of(command)));
+    }
+
+    Json await(Object... command) {
+        return ask(List.of(command), timeout);
+    }
+
+    private Node chosen(Json result) {
+        return broker(result.get("leader").integer());
     }
 }

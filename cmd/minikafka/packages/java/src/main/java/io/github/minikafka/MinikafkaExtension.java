@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * A cluster for JUnit 5: in a static field with {@code @RegisterExtension} for a class, in another field for each test.
- * If a test fails, it prints the audit.
+ * If a test fails, it prints the audit. A test fails if an accident of it never happened.
  */
 public final class MinikafkaExtension extends Minikafka
         implements BeforeAllCallback, BeforeEachCallback, AfterTestExecutionCallback {
@@ -21,7 +21,7 @@ public final class MinikafkaExtension extends Minikafka
     @Override
     public void beforeAll(ExtensionContext context) {
         context.getStore(ExtensionContext.Namespace.create(MinikafkaExtension.class))
-                .getOrComputeIfAbsent(this, key -> (ExtensionContext.Store.CloseableResource) this::close);
+                .getOrComputeIfAbsent(this, key -> (Resource) this::close);
     }
 
     @Override
@@ -34,5 +34,13 @@ public final class MinikafkaExtension extends Minikafka
         if (context.getExecutionException().isPresent()) {
             System.err.println("Audit of Kafka: " + audit());
         }
+        finishAccidents();
+    }
+
+    /** JUnit closes the first kind until 5.12, and asks for the second since 5.13. */
+    @SuppressWarnings("deprecation")
+    private interface Resource extends ExtensionContext.Store.CloseableResource, AutoCloseable {
+        @Override
+        void close();
     }
 }

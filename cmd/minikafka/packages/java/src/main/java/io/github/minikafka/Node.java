@@ -1,6 +1,8 @@
 package io.github.minikafka;
 
-/** A broker. Its methods return when the work is done. */
+import java.util.List;
+
+/** A broker or a controller. Its methods return when the work is done. */
 public final class Node {
     private final Minikafka cluster;
     private final String name;
@@ -38,5 +40,36 @@ public final class Node {
     /** Lets it continue after a pause. */
     public void resume() {
         cluster.run("resume", name);
+    }
+
+    /** Cuts its links to all other nodes, until {@link Minikafka#heal}. */
+    public void isolate() {
+        cluster.run("isolate", name);
+    }
+
+    /** Closes the connections of its clients. */
+    public void disconnect() {
+        cluster.run("disconnect", name);
+    }
+
+    /** Makes its disk slow, full or faulty. Without faults the disk works again. */
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    public final void disk(Flag<Disk>... faults) {
+        cluster.ask("disk", name, List.of(faults));
+    }
+
+    /** Its id. For {@link Minikafka#leader}, that of the broker that leads now. */
+    public int id() {
+        if (name.contains("/")) {
+            return cluster.await("wait", "leader", name).get("leader").integer();
+        }
+        return Integer.parseInt(name.replace("controller:", ""));
+    }
+
+    /** Its name in commands. */
+    @Override
+    public String toString() {
+        return name;
     }
 }

@@ -1,0 +1,124 @@
+package io.github.minikafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The process of minikafka serve, and the commands that are sent to it. */
+final class Server {
+    static final String BINARY = unpack();
+
+    final Json started;
+    private final Process process;
+
+    Server(String... options) {
+        process = start(List.of("serve", "--json", "--with-parent", "--stop-on-input", "--listen=127.0.0.1:0", List.of(options)));
+        StringBuilder log = new StringBuilder(); // its beginning
+        Thread logger = new Thread(() -> lines(process.getErrorStream()).forEach(line -> {
+            System.err.println(line);
+            if (log.length() < 4096) {
+                log.append('\n').append(line);
+            }
+        }), "minikafka-log");
+        logger.setDaemon(true);
+        logger.start();
+        Optional<String> line = lines(process.getInputStream()).findFirst();
+        if (line.isEmpty()) {
+            try {
+                logger.join();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+            throw new IllegalStateException("minikafka has not started:" + log);
+        }
+        started = Json.parse(line.get());
+    }
+
+    /** Runs a command, and returns what it prints. An AssertionError has its message. */
+    String run(String input, Object... arguments) {
+        Process command = start(List.of("--control", started.get("control").text(), List.of(arguments)));
+        send(command, input);
+        try (InputStream out = command.getInputStream(); InputStream err = command.getErrorStream()) {
+            String output = new String(out.readAllBytes(), UTF_8);
+            String message = new String(err.readAllBytes(), UTF_8);
+            if (command.onExit().join().exitValue() != 0) {
+                throw new AssertionError((output + message).trim());
+            }
+            System.err.print(message);
+            return output.trim();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Lets it remove its files and end. On Windows, destroy would kill it. */
+    void stop() {
+        send(process, "\n");
+        process.onExit().join();
+    }
+
+    /** Writes a value as the command reads it. */
+    static String word(Object value) {
+        if (value instanceof Enum) {
+            return value.toString().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+        return value instanceof Duration ? ((Duration) value).toNanos() + "ns" : value.toString();
+    }
+
+    private static Stream<String> words(Object value) {
+        return value instanceof Collection ? ((Collection<?>) value).stream().flatMap(Server::words) : Stream.of(word(value));
+    }
+
+    private static Process start(List<Object> arguments) {
+        ProcessBuilder command = new ProcessBuilder(words(List.of(BINARY, arguments)).toArray(String[]::new));
+        command.environment().remove("MINIKAFKA_CONTROL"); // each cluster has a socket of its own
+        try {
+            return command.start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void send(Process to, String input) {
+        try (OutputStream in = to.getOutputStream()) {
+            in.write(input.getBytes(UTF_8));
+        } catch (IOException ended) {
+            // Its exit code says why.
+        }
+    }
+
+    private static Stream<String> lines(InputStream in) {
+        return new BufferedReader(new InputStreamReader(in, UTF_8)).lines();
+    }
+
+    /** Copies the binary for this system out of the jar. */
+    private static String unpack() {
+        String os = System.getProperty("os.name").toLowerCase();
+        String system = os.startsWith("windows") ? "windows" : os.startsWith("mac") ? "darwin" : "linux";
+        String processor = System.getProperty("os.arch").equals("aarch64") ? "arm64" : "amd64";
+        String name = system.equals("windows") ? "minikafka.exe" : "minikafka";
+        try (InputStream binary = Minikafka.class.getResourceAsStream(system + "-" + processor + "/" + name)) {
+            Path copy = Files.createTempFile("", name);
+            copy.toFile().deleteOnExit();
+            Files.copy(binary, copy, StandardCopyOption.REPLACE_EXISTING);
+            copy.toFile().setExecutable(true);
+            return copy.toString();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

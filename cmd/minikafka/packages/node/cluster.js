@@ -1,0 +1,200 @@
+// The cluster, with a method for each command. index.d.ts says what they do.
+/** @import * as api from './index' */
+const { AssertionError } = require('node:assert')
+const { mkdtempSync, rmSync, writeFileSync } = require('node:fs')
+const { tmpdir } = require('node:os')
+const { join } = require('node:path')
+const { execute, flags, pairs, serve } = require('./command.js')
+const { accident, fault, node } = require('./handles.js')
+const { Report, decode, encode } = require('./results.js')
+
+/** @type {(topic: string, partition?: number) => string} */
+const place = (topic, partition) => partition === undefined ? topic : `${topic}/${partition}`
+
+/** @type {(topic: string, options?: number | { partition?: number }) => string[]} */
+function placed(topic, options = {}) {
+  const { partition, ...rest } = typeof options === 'number' ? { partition: options } : options
+  return [place(topic, partition), ...flags(rest)]
+}
+
+/** @implements {api.Cluster} */
+class Cluster {
+  #server
+  /** @type {number[]} those that are not finished */
+  #accidents = []
+
+  /** @param {import('./command.js').Server} server */
+  constructor(server) {
+    this.#server = server
+    this.bootstrapServers = server.bootstrap_servers
+    this.clientFiles = server.client_files
+    this.control = server.control
+  }
+
+  /** @param {api.Options} options */
+  static async start({ brokers = 3, topics, configs, users, tls, options = [] } = {}) {
+    return new Cluster(await serve([...flags({ brokers, topic: topics, set: pairs(configs), user: pairs(users, ':'), tls }), ...options]))
+  }
+
+  /** @param {unknown[]} command */
+  run(...command) { return execute(['--control', this.control, ...command]) }
+
+  close() { return this.finishAccidents().finally(this.#server.stop) }
+
+  [Symbol.asyncDispose]() { return this.close() }
+
+  /** @type {api.Cluster['accident']} */
+  async accident(kind, target, options) {
+    const { id } = await this.run('accident', kind, ...placed(target, options))
+    this.#accidents.push(id)
+    return accident(this, id)
+  }
+
+  async finishAccidents() {
+    const ids = this.#accidents.splice(0)
+    if (ids.length) await this.run('accident', 'check', ...ids).finally(() => this.run('accident', 'end', ...ids))
+  }
+
+  /** @type {api.Cluster['expect']} */
+  async expect(topic, records) {
+    if (typeof records === 'number') {
+      await this.run('expect', `${topic}=${records}`)
+      return
+    }
+    const folder = mkdtempSync(join(tmpdir(), 'expected-'))
+    try {
+      const file = join(folder, 'records.json')
+      writeFileSync(file, encode(records))
+      await this.run('expect', `${topic}=@${file}`)
+    } finally {
+      rmSync(folder, { recursive: true })
+    }
+  }
+
+  /** @type {api.Cluster['audit']} */
+  async audit(...topics) { return new Report(await this.run('audit', ...topics)) }
+
+  async requireNoLoss() {
+    const report = await this.audit()
+    if (report.find('lost', 'read-then-lost', 'duplicated', 'missing', 'extra').length) throw new AssertionError({ message: report.story })
+    if (report.limits.length || report.find('unavailable').length) console.warn(report.story)
+  }
+
+  /** @type {api.Cluster['topics']} */
+  async topics() { return (await this.run('topics', 'list')).map((/** @type {{ name: string }} */ topic) => topic.name) }
+
+  /** @type {api.Cluster['createTopic']} */
+  async createTopic(name, partitions = 1, { configs, ...options } = {}) {
+    await this.run('topics', 'create', name, ...flags({ ...options, partitions, set: pairs(configs) }))
+  }
+
+  /** @type {api.Cluster['deleteTopic']} */
+  async deleteTopic(name) { await this.run('topics', 'delete', name) }
+
+  /** @type {api.Cluster['partitions']} */
+  partitions(topic) { return this.run('topics', 'describe', topic) }
+
+  /** @type {api.Cluster['produce']} */
+  async produce(topic, records, options) {
+    await execute(['--control', this.control, 'produce', '--format=json', ...placed(topic, options)], encode(records))
+  }
+
+  /** @type {api.Cluster['records']} */
+  async records(topic, options) { return (await this.run('records', ...placed(topic, options))).map(decode) }
+
+  /** @type {api.Cluster['broker']} */
+  broker(id) { return { ...node(this, id), id } }
+
+  /** @type {api.Cluster['controller']} */
+  controller(id = 0) { return node(this, `controller:${id}`) }
+
+  /** @type {api.Cluster['leader']} */
+  leader(topic, partition) { return node(this, place(topic, partition)) }
+
+  /** @param {unknown[]} command whose result names a leader */
+  async #chosen(...command) { return this.broker((await this.run(...command)).leader) }
+
+  /** @type {api.Cluster['waitLeader']} */
+  waitLeader(topic, partition, options) { return this.#chosen('wait', 'leader', place(topic, partition), ...flags(options)) }
+
+  /** @type {api.Cluster['coordinator']} */
+  coordinator(group) { return this.#chosen('wait', 'coordinator', `group:${group}`) }
+
+  /** @type {api.Cluster['transactionCoordinator']} */
+  transactionCoordinator(id) { return this.#chosen('wait', 'coordinator', `transaction:${id}`) }
+
+  /** @type {api.Cluster['elect']} */
+  elect(topic, partition, options) { return this.#chosen('elect', place(topic, partition), ...flags(options)) }
+
+  /** @type {api.Cluster['moveLeader']} */
+  async moveLeader(topic, partition, broker) { await this.run('move', place(topic, partition), broker) }
+
+  /** @type {api.Cluster['moveCoordinator']} */
+  async moveCoordinator(group, broker) { await this.run('move', `group:${group}`, broker) }
+
+  /** @type {api.Cluster['moveTransactionCoordinator']} */
+  async moveTransactionCoordinator(id, broker) { await this.run('move', `transaction:${id}`, broker) }
+
+  async addBroker() { return this.broker(Number((await this.run('add')).nodes[0])) }
+
+  /** @type {api.Cluster['removeBroker']} */
+  async removeBroker(broker) { await this.run('remove', broker) }
+
+  /** @type {api.Cluster['split']} */
+  async split(...nodes) { await this.run('split', ...nodes) }
+
+  /** @type {api.Cluster['cut']} */
+  async cut(from, to) { await this.run('cut', from, to) }
+
+  /** @type {api.Cluster['delay']} */
+  async delay(from, to, ms, jitterMs = 0) { await this.run('delay', from, to, `${ms}ms`, `${jitterMs}ms`) }
+
+  /** @type {api.Cluster['lose']} */
+  async lose(from, to, share) { await this.run('lose', from, to, share) }
+
+  async heal() { await this.run('heal') }
+
+  /** @type {api.Cluster['hold']} */
+  async hold(topic, partition) { await this.run('hold', place(topic, partition)) }
+
+  /** @type {api.Cluster['release']} */
+  async release(topic, partition) { await this.run('release', place(topic, partition)) }
+
+  /** @type {api.Cluster['chaos']} */
+  async chaos(ms, seed = 1) { return (await this.run('chaos', `${ms}ms`, seed)).steps ?? [] }
+
+  /** @type {api.Cluster['fault']} */
+  async fault(options) { return fault(this, (await this.run('fault', 'add', ...flags(options))).id) }
+
+  /** @type {api.Cluster['waitHealthy']} */
+  async waitHealthy(options) { await this.run('wait', 'healthy', ...flags(options)) }
+
+  /** @type {api.Cluster['waitIsr']} */
+  async waitIsr(topic, partition, brokers = [], options) { await this.run('wait', 'isr', place(topic, partition), ...brokers, ...flags(options)) }
+
+  status() { return this.run('status') }
+
+  async groups() { return await this.run('groups') ?? [] }
+
+  async transactions() { return await this.run('transactions') ?? [] }
+
+  async stats() { return (await this.run('stats')).producers ?? [] }
+
+  async events(since = 0) { return await this.run('events', ...flags({ since })) ?? [] }
+}
+
+/** @type {typeof api.withCluster} */
+const withCluster = (test, options) => async () => {
+  const cluster = await Cluster.start(options)
+  try {
+    await test(cluster)
+  } catch (error) {
+    console.error(`Audit of Kafka: ${await cluster.audit().catch(String)}`)
+    await cluster.finishAccidents().catch(() => {}) // the first error explains more
+    throw error
+  } finally {
+    await cluster.close()
+  }
+}
+
+module.exports = { Cluster, withCluster }

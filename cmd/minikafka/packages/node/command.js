@@ -1,0 +1,73 @@
+// Runs the command minikafka.
+const { execFile, spawn } = require('node:child_process')
+const { once } = require('node:events')
+const { join } = require('node:path')
+const { createInterface } = require('node:readline')
+
+const name = process.platform === 'win32' ? 'minikafka.exe' : 'minikafka'
+const binary = join(__dirname, 'bin', `${process.platform}-${process.arch}`, name)
+
+/**
+ * Runs a command, and returns its result. An error has the command's message, and the stack of this call.
+ * @param {unknown[]} command
+ * @returns {Promise<any>}
+ */
+function execute(command, input = '') {
+  const { stack = '' } = new Error()
+  return new Promise((resolve, reject) => {
+    const child = execFile(binary, ['--json', ...command.map(String)], { maxBuffer: Infinity }, (error, stdout, stderr) => {
+      if (!error) return resolve(stdout)
+      const message = stderr.trim() || error.message
+      reject(Object.assign(error, { message, stdout, stderr, stack: stack.replace(/.*/, () => `Error: ${message}`) }))
+    })
+    child.stdin?.on('error', () => {}).end(input) // the exit code says why it has not read everything
+  }).then(JSON.parse)
+}
+
+/**
+ * Turns { clientId: 'a', outageMs: 5 } into --client-id=a --outage=5ms. An array repeats the flag.
+ * @param {object} values
+ */
+function flags(values = {}, prefix = '--') {
+  return Object.entries(values).flatMap(([key, value]) => {
+    const flag = key.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+    const unit = key.endsWith('Ms') && typeof value === 'number' ? 'ms' : ''
+    return [value ?? []].flat().map((item) => `${prefix}${flag}=${item}${unit}`)
+  })
+}
+
+/** @param {object} values */
+const pairs = (values = {}, separator = '=') => Object.entries(values).map((pair) => pair.join(separator))
+
+/** @typedef {{ bootstrap_servers: string, control: string, client_files: string, stop(): Promise<void> }} Server */
+
+/**
+ * Starts minikafka serve.
+ * @param {string[]} options
+ * @returns {Promise<Server>}
+ */
+async function serve(options) {
+  const env = { ...process.env, MINIKAFKA_CONTROL: '' } // each cluster has a socket of its own
+  const child = spawn(binary, ['serve', '--json', '--with-parent', '--stop-on-input', '--listen=127.0.0.1:0', ...options], { env })
+  const closed = once(child, 'close')
+  let log = ''
+  child.stderr.setEncoding('utf8').on('data', (text) => {
+    log = (log + text).slice(-4096)
+    process.stderr.write(text)
+  })
+  child.stdin.on('error', () => {}) // it has ended
+  const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), closed.then(() => [])])
+  if (!line) throw new Error(`minikafka has not started: ${log.trim()}`)
+
+  // A cluster that nobody closes does not keep Node from ending.
+  const handles = [child, .../** @type {import('node:net').Socket[]} */ ([child.stdin, child.stdout, child.stderr])]
+  for (const handle of handles) handle.unref()
+  const stop = async () => {
+    for (const handle of handles) handle.ref()
+    child.stdin.end('\n') // on Windows, a signal would kill it before it has removed its files
+    await closed
+  }
+  return { ...JSON.parse(line), stop }
+}
+
+module.exports = { binary, execute, flags, pairs, serve }

@@ -1,0 +1,278 @@
+"""The cluster, with a method for each command."""
+
+from __future__ import annotations
+
+import json
+import tempfile
+import warnings
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import Any, Literal, cast
+
+from ._command import Server, duration, execute, flags
+from ._handles import Accident, AccidentKind, Effect, Fault, Node
+from ._report import Report
+from ._state import Batches, Event, Group, Partition, Record, Status, Transaction, encode
+
+__tracebackhide__ = True
+
+
+class Cluster:
+    """A cluster of its own on free ports. It ends with this process, if it is not closed before. Times are seconds."""
+
+    def __init__(
+        self,
+        *options: str,
+        brokers: int = 3,
+        topics: Iterable[str] = (),
+        configs: Mapping[str, Any] = {},
+        users: Mapping[str, str] = {},
+        tls: bool = False,
+    ) -> None:
+        """Start a cluster. A topic is "name:partitions", users have passwords; for the options see `minikafka serve --help`."""
+        logins = [f"{name}:{password}" for name, password in users.items()]
+        self._server = Server(*flags(brokers=brokers, topic=list(topics), set=configs, user=logins, tls=tls or None), *options)
+        self._accidents: list[int] = []  # that are not finished
+        self.bootstrap_servers = self._server.started["bootstrap_servers"]
+        self.client_files = Path(self._server.started["client_files"])
+        """The folder with ca.pem, client.pem, librdkafka.properties and kafka-python.json."""
+        self.control = self._server.started["control"]
+        """The socket for `minikafka --control`."""
+
+    def run(self, *command: object, stdin: str = "") -> Any:
+        """Run a command from `minikafka help`, such as run("split", 0, 1), and return its result."""
+        return execute("--control", self.control, *command, stdin=stdin)
+
+    def close(self) -> None:
+        """End the cluster. Like finish_accidents, it fails if an accident never happened."""
+        try:
+            self.finish_accidents()
+        finally:
+            self._server.stop()
+
+    def __enter__(self) -> Cluster:
+        return self
+
+    def __exit__(self, failure: object = None, *_: object) -> None:
+        if failure:
+            self._accidents.clear()  # the first error explains more
+        self.close()
+
+    # Accidents, and the audit
+
+    def accident(
+        self,
+        kind: AccidentKind,
+        target: str,
+        partition: int | None = None,
+        *,
+        nth: int | None = None,
+        request: str | None = None,
+        outage: float | None = None,
+    ) -> Accident:
+        """Arm an accident for the nth record of a topic, or the nth request of "group:ID" or "transaction:ID"."""
+        armed = self.run("accident", kind, _place(target, partition), *flags(nth=nth, request=request, outage=duration(outage)))
+        self._accidents.append(armed["id"])
+        return Accident(self, armed["id"])
+
+    def finish_accidents(self) -> None:
+        """End the accidents, and fail if one never happened. With pytest, this follows each test."""
+        ids, self._accidents = self._accidents, []
+        if ids:
+            try:
+                self.run("accident", "check", *ids)
+            finally:
+                self.run("accident", "end", *ids)
+
+    def expect(self, topic: str, records: int | Iterable[str | bytes | None]) -> None:
+        """Say how many records, or which values, are meant to arrive. Audits then report missing and extra ones."""
+        if isinstance(records, int):
+            self.run("expect", f"{topic}={records}")
+            return
+        values: Iterable[str | bytes | None] = [records] if isinstance(records, (str, bytes)) else records
+        with tempfile.TemporaryDirectory() as folder:
+            file = Path(folder, "expected.json")
+            file.write_text(json.dumps([encode("value", value) for value in values]))
+            self.run("expect", f"{topic}=@{file}")
+
+    def audit(self, *topics: str) -> Report:
+        """Report which records were lost, duplicated or reordered, and why."""
+        r = self.run("audit", *topics)
+        return Report(r["findings"], r["story"].strip(), r["acknowledged"], r.get("limits", []), r.get("producers", []))
+
+    def require_no_loss(self) -> None:
+        """Fail with the audit if records were lost or duplicated, or are not as expected. Warn of what was not judged."""
+        report = self.audit()
+        if report.find("lost", "read-then-lost", "duplicated", "missing", "extra"):
+            raise AssertionError(report.story)
+        if report.limits or report.find("unavailable"):
+            warnings.warn(report.story, stacklevel=2)
+
+    # Topics and records
+
+    def topics(self) -> list[str]:
+        return [topic["name"] for topic in self.run("topics", "list")]
+
+    def create_topic(
+        self, name: str, partitions: int = 1, *, replication_factor: int | None = None, configs: Mapping[str, Any] = {}
+    ) -> None:
+        self.run("topics", "create", name, *flags(partitions=partitions, replication_factor=replication_factor, set=configs))
+
+    def delete_topic(self, name: str) -> None:
+        self.run("topics", "delete", name)
+
+    def partitions(self, topic: str) -> list[Partition]:
+        return list(self.run("topics", "describe", topic))
+
+    def produce(
+        self,
+        topic: str,
+        *values: str | bytes | None,
+        key: str | bytes | None = None,
+        headers: Iterable[tuple[str, str | bytes | None]] = (),
+        partition: int | None = None,
+        acks: Literal[1, "1", "all"] = "all",
+    ) -> int:
+        """Write a record for each value without a Kafka client, and return the first offset."""
+        common = {**encode("key", key), "headers": [{"key": name, **encode("value", value)} for name, value in headers]}
+        records = json.dumps([{**common, **encode("value", value)} for value in values])
+        written = self.run("produce", _place(topic, partition), *flags(format="json", acks=acks), stdin=records)
+        return int(written["first_offset"])
+
+    def records(self, topic: str, partition: int | None = None, *, uncommitted: bool = False) -> list[Record]:
+        """Read a topic without a Kafka client."""
+        return [Record(fields) for fields in self.run("records", _place(topic, partition), *flags(uncommitted=uncommitted))]
+
+    # Nodes. All but that of leader stay the same broker or controller.
+
+    def broker(self, id: int) -> Node:
+        return Node(self, str(id))
+
+    def controller(self, id: int = 0) -> Node:
+        return Node(self, f"controller:{id}")
+
+    def leader(self, topic: str, partition: int) -> Node:
+        """The broker that leads a partition when a method is called. Its restart and resume find the one that is down."""
+        return Node(self, _place(topic, partition))
+
+    def wait_leader(self, topic: str, partition: int, *, timeout: float | None = None) -> Node:
+        """Wait until a partition has a leader, and return that broker."""
+        return self.broker(self.run("wait", "leader", _place(topic, partition), *flags(timeout=duration(timeout)))["leader"])
+
+    def coordinator(self, group: str) -> Node:
+        return self.broker(self.run("wait", "coordinator", f"group:{group}")["leader"])
+
+    def transaction_coordinator(self, transactional_id: str) -> Node:
+        return self.broker(self.run("wait", "coordinator", f"transaction:{transactional_id}")["leader"])
+
+    def elect(self, topic: str, partition: int, *, unclean: bool = False) -> Node:
+        """Elect the preferred leader, or with unclean any running replica of a partition without a leader."""
+        return self.broker(self.run("elect", _place(topic, partition), *flags(unclean=unclean))["leader"])
+
+    def move_leader(self, topic: str, partition: int, broker: Node | int) -> None:
+        self.run("move", _place(topic, partition), broker)
+
+    def move_coordinator(self, group: str, broker: Node | int) -> None:
+        self.run("move", f"group:{group}", broker)
+
+    def move_transaction_coordinator(self, transactional_id: str, broker: Node | int) -> None:
+        self.run("move", f"transaction:{transactional_id}", broker)
+
+    def add_broker(self) -> Node:
+        return Node(self, self.run("add")["nodes"][0])
+
+    def remove_broker(self, broker: Node | int) -> None:
+        """Move a broker's replicas to others, and shut it down."""
+        self.run("remove", broker)
+
+    # Faults
+
+    def split(self, *nodes: Node | int) -> None:
+        """Cut the links between these nodes and all others. Clients still reach every broker."""
+        self.run("split", *nodes)
+
+    def cut(self, source: Node | int, to: Node | int) -> None:
+        """Stop messages from one node to another."""
+        self.run("cut", source, to)
+
+    def delay(self, source: Node | int, to: Node | int, seconds: float, jitter: float = 0) -> None:
+        """Delay messages from one node to another."""
+        self.run("delay", source, to, duration(seconds), duration(jitter))
+
+    def lose(self, source: Node | int, to: Node | int, share: float) -> None:
+        """Lose a share of the packets from one node to another, from 0 to 1."""
+        self.run("lose", source, to, share)
+
+    def heal(self) -> None:
+        """Let all links work again."""
+        self.run("heal")
+
+    def hold(self, topic: str, partition: int) -> None:
+        """Stop a partition's followers from copying, until release. They soon leave the ISR."""
+        self.run("hold", _place(topic, partition))
+
+    def release(self, topic: str, partition: int) -> None:
+        self.run("release", _place(topic, partition))
+
+    def chaos(self, seconds: float, seed: int = 1) -> list[str]:
+        """Cause random faults in the background, and return their plan. 0 seconds end them."""
+        return self.run("chaos", duration(seconds), seed).get("steps") or []
+
+    def fault(
+        self,
+        *api: str,
+        error: str | None = None,
+        effect: Effect | None = None,
+        delay_request: float | Literal["until-removed"] | None = None,
+        delay_answer: float | Literal["until-removed"] | None = None,
+        top_level: bool = False,
+        count: int | Literal["always"] = 1,
+        skip: int = 0,
+        probability: float | None = None,
+        seed: int = 0,
+        broker: int | Sequence[int] = (),
+        client_id: str | None = None,
+        topic: str | None = None,
+        partition: int | Sequence[int] = (),
+        group: str | None = None,
+        transactional_id: str | None = None,
+        resource: str | None = None,
+    ) -> Fault:
+        """Let requests such as "Produce" fail. `minikafka fault add --help` explains the arguments."""
+        what = flags(error=error, effect=effect, top_level=top_level)
+        delays = flags(delay_request=duration(delay_request), delay_answer=duration(delay_answer))
+        when = flags(count=count, skip=skip, probability=probability, seed=seed)
+        which = flags(api=api, broker=broker, client_id=client_id)
+        about = flags(topic=topic, partition=partition, group=group, transactional_id=transactional_id, resource=resource)
+        return Fault(self, self.run("fault", "add", *what, *delays, *when, *which, *about)["id"])
+
+    # Waits, and a look inside
+
+    def wait_healthy(self, *, timeout: float | None = None) -> None:
+        """Wait until every partition has a leader, and all replicas on running brokers are in sync."""
+        self.run("wait", "healthy", *flags(timeout=duration(timeout)))
+
+    def wait_isr(self, topic: str, partition: int, *brokers: Node | int, timeout: float | None = None) -> None:
+        """Wait until exactly these replicas are in sync, by default all."""
+        self.run("wait", "isr", _place(topic, partition), *brokers, *flags(timeout=duration(timeout)))
+
+    def status(self) -> Status:
+        return cast(Status, self.run("status"))
+
+    def groups(self) -> list[Group]:
+        return self.run("groups") or []
+
+    def transactions(self) -> list[Transaction]:
+        return self.run("transactions") or []
+
+    def stats(self) -> list[Batches]:
+        """How many records and bytes each producer has put into how many batches."""
+        return self.run("stats")["producers"] or []
+
+    def events(self, since: int = 0) -> list[Event]:
+        """What has happened in the cluster after the event with this seq."""
+        return self.run("events", *flags(since=since)) or []
+
+
+def _place(topic: str, partition: int | None) -> str:
+    return topic if partition is None else f"{topic}/{partition}"

@@ -1,0 +1,125 @@
+"""Nodes, accidents and faults of a cluster."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Literal
+
+from ._command import duration, flags
+
+if TYPE_CHECKING:
+    from ._cluster import Cluster
+
+__tracebackhide__ = True
+
+AccidentKind = Literal[
+    "crash-before-write", "crash-before-replication", "crash-before-answer", "no-leader", "leader-moves", "too-few-replicas",
+    "pause", "unclean-election",
+]  # fmt: skip
+Effect = Literal["error-before-work", "error-after-work", "close-before-work", "lose-answer", "cut-answer", "observe"]
+
+
+@dataclass(frozen=True)
+class Node:
+    """A broker or a controller. Its methods return when the work is done."""
+
+    cluster: Cluster
+    name: str
+
+    def __str__(self) -> str:
+        return self.name
+
+    @property
+    def id(self) -> int:
+        """Its id. For Cluster.leader, that of the broker that leads now."""
+        if "/" in self.name:
+            return int(self.cluster.run("wait", "leader", self.name)["leader"])
+        return int(self.name.removeprefix("controller:"))
+
+    def crash(self) -> None:
+        """Kill it: what it has written stays in its file."""
+        self.cluster.run("crash", self.name)
+
+    def power_off(self) -> None:
+        """Turn off its power: it loses what was not synced to disk."""
+        self.cluster.run("power-off", self.name)
+
+    def shutdown(self) -> None:
+        """Shut it down cleanly: other brokers lead before it ends."""
+        self.cluster.run("shutdown", self.name)
+
+    def restart(self) -> None:
+        """Start it again with its address and files."""
+        self.cluster.run("restart", self.name)
+
+    def pause(self) -> None:
+        """Freeze it, as a long garbage collection does."""
+        self.cluster.run("pause", self.name)
+
+    def resume(self) -> None:
+        """Let it continue after a pause."""
+        self.cluster.run("resume", self.name)
+
+    def isolate(self) -> None:
+        """Cut its links to all other nodes, until Cluster.heal."""
+        self.cluster.run("isolate", self.name)
+
+    def disconnect(self) -> None:
+        """Close the connections of its clients."""
+        self.cluster.run("disconnect", self.name)
+
+    def disk(
+        self,
+        *,
+        slow_writes: float | None = None,
+        slow_syncs: float | None = None,
+        slow_reads: float | None = None,
+        fail_write: int | None = None,
+        fail_sync: int | None = None,
+        fail_read: int | None = None,
+        full_after: int | None = None,
+    ) -> None:
+        """Slow its disk by seconds, fail the nth use, or fill it after some bytes. Without arguments the disk works again."""
+        slow = flags("", slow_writes=duration(slow_writes), slow_syncs=duration(slow_syncs), slow_reads=duration(slow_reads))
+        faulty = flags("", fail_write=fail_write, fail_sync=fail_sync, fail_read=fail_read, full_after=full_after)
+        self.cluster.run("disk", self.name, *slow, *faulty)
+
+
+@dataclass(frozen=True)
+class Accident:
+    """An accident that was armed."""
+
+    cluster: Cluster
+    id: int
+
+    def wait(self, timeout: float | None = None) -> None:
+        """Wait until it has happened, and the cluster is repaired."""
+        self.cluster.run("accident", "wait", self.id, *flags(timeout=duration(timeout)))
+
+    def end(self) -> None:
+        """Cut its outage short, or disarm it."""
+        self.cluster.run("accident", "end", self.id)
+
+    def happened(self) -> bool:
+        """Report whether it has begun."""
+        return any(a["id"] == self.id and a["state"] not in ("armed", "disarmed") for a in self.cluster.run("accident", "list"))
+
+
+@dataclass(frozen=True)
+class Fault:
+    """A fault of requests."""
+
+    cluster: Cluster
+    id: int
+
+    def wait(self, hits: int = 1) -> None:
+        """Wait until it has met a number of requests."""
+        self.cluster.run("fault", "wait", self.id, hits)
+
+    def hits(self) -> int:
+        """The number of requests that it has met; 0 after remove."""
+        return sum(fault["hits"] for fault in self.cluster.run("fault", "list") if fault["id"] == self.id)
+
+    def remove(self) -> None:
+        """End it, and the delays that it causes."""
+        self.cluster.run("fault", "remove", self.id)

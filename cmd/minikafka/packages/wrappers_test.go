@@ -1,0 +1,52 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// TestWrappersHaveEveryEntry looks for each command, option of a fault and kind of finding in
+// the sources of the wrappers. .ci/packages runs their methods.
+func TestWrappersHaveEveryEntry(t *testing.T) {
+	t.Parallel()
+	// The patterns stand for a value of a type, and for an option. NAME is in any spelling.
+	for _, w := range []struct{ files, value, option string }{
+		{"python/minikafka/*.py", `Kind = Literal\[[^]]*"NAME"`, `\bNAME: `},
+		{"node/*.[jt]s", `Kind =[^=]*\| 'NAME'`, `\bNAME(Ms)?\?: `},
+		{"java/src/main/java/io/github/minikafka/*.java", `enum Kind \{[^}]*\bNAME\b`, `"--NAME\b`},
+	} {
+		files, err := read(w.files, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var source []byte
+		for _, f := range files {
+			source = append(source, f.content...)
+		}
+		require := func(what, pattern, name string) {
+			spellings := strings.NewReplacer("-", "[-_]?", " ", `['"], ['"]`).Replace(name)
+			if !regexp.MustCompile("(?i)" + strings.Replace(pattern, "NAME", spellings, 1)).Match(source) {
+				t.Errorf("%s lack the %s %s", w.files, what, name)
+			}
+		}
+		for _, e := range control.Table(nil) {
+			if e.Kind == "accident" {
+				require("accident", w.value, strings.TrimPrefix(e.Name, "accident "))
+			} else {
+				require("command", `(\.run|execute|chosen|ask|await)\((.*(control|\)), )?['"]NAME['"]`, e.Name)
+			}
+			for _, option := range e.Options {
+				if e.Kind != "" {
+					require("option", w.option, option.Name)
+				}
+			}
+		}
+		for _, kind := range audit.Kinds() {
+			require("kind of finding", w.value, string(kind))
+		}
+	}
+}

@@ -1,0 +1,139 @@
+import static java.util.stream.Collectors.toList;
+import static org.junit.jupiter.api.Assertions.*;
+
+import io.github.minikafka.*;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
+
+/** Tests of the installed package for Java: .ci/packages java. */
+class WrapperTest {
+    static final String ODD = "é\n\"\\<😀, :]";
+    static final byte[] BYTES = {-1, 0};
+
+    @RegisterExtension
+    MinikafkaExtension kafka = new MinikafkaExtension(Options.topic("orders", 1), Options.user("alice", "secret"), Options.tls());
+
+    static void assertFails(String part, Executable call) {
+        String message = assertThrows(Throwable.class, call).getMessage();
+        assertTrue(message.contains(part), message);
+    }
+
+    @Test
+    void records() {
+        kafka.createTopic("bills", 2, 2, Map.of("max.message.bytes", 1000));
+        assertEquals(2, kafka.partitions("bills").get(1).replicas().size());
+        kafka.produce("bills/1", List.of(new Message(BYTES, BYTES, new Message.Header(ODD, BYTES))));
+        Message record = kafka.records("bills").get(0);
+        Message.Header header = record.headers().get(0);
+        assertArrayEquals(new byte[][] {BYTES, BYTES, BYTES}, new byte[][] {record.key(), record.value(), header.value()});
+        assertEquals(List.of(ODD, 1, 0L), List.of(header.key(), record.partition(), record.offset()));
+        kafka.produce("orders", ODD, "", null);
+        assertEquals(Arrays.asList(ODD, "", null), kafka.values("orders"));
+        assertFails("MESSAGE_TOO_LARGE", () -> kafka.produce("bills", "x".repeat(2000)));
+        kafka.deleteTopic("bills");
+        assertEquals(List.of("orders"), kafka.topics());
+    }
+
+    @Test
+    void expect() {
+        kafka.expect("orders", ODD);
+        kafka.produce("orders", ODD);
+        kafka.requireNoLoss();
+        kafka.createTopic("bills", 1);
+        kafka.expect("bills", 2);
+        assertEquals(2, kafka.report().find(Finding.Kind.MISSING).get(0).count());
+        assertEquals(1, kafka.report().producers().get(0).acknowledged());
+        assertFails("bills", kafka::requireNoLoss);
+    }
+
+    @Test
+    void accident() {
+        Accident accident = kafka.accident(
+                Accident.Kind.CRASH_BEFORE_REPLICATION, "orders", Accident.nth(2), Accident.outage(Duration.ofMillis(10)));
+        kafka.produce("orders", "a book");
+        assertFalse(accident.happened());
+        kafka.run("produce", "orders", "a pen", "--acks=1");
+        accident.await();
+        assertTrue(accident.happened());
+        assertEquals(List.of("a pen"), kafka.report().lost().get(0).values());
+        assertFails("a pen", kafka::requireNoLoss);
+        kafka.accident(Accident.Kind.PAUSE, "group:readers", Accident.request("JoinGroup")).end();
+    }
+
+    @Test
+    void nodes() {
+        kafka.setWaitTimeout(Duration.ofMinutes(1));
+        Node first = kafka.waitLeader("orders", 0);
+        first.pause();
+        kafka.waitIsr("orders", 0, kafka.broker((first.id() + 1) % 3), kafka.broker((first.id() + 2) % 3));
+        first.crash();
+        assertEquals("crashed", kafka.status().get("brokers").list().get(first.id()).get("state").text());
+        first.restart();
+        kafka.waitHealthy();
+        assertEquals(first.id(), kafka.elect("orders", 0, false).id());
+        Node added = kafka.addBroker();
+        kafka.moveLeader("orders", 0, added);
+        kafka.moveCoordinator("readers", added);
+        kafka.moveTransactionCoordinator("copy", added);
+        assertEquals(List.of(3, 3, 3),
+                List.of(kafka.leader("orders", 0).id(), kafka.coordinator("readers").id(), kafka.transactionCoordinator("copy").id()));
+        kafka.removeBroker(added);
+        assertEquals(List.of(3, 0, 0),
+                List.of(kafka.status().get("brokers").list().size(), kafka.groups().size(), kafka.transactions().size()));
+    }
+
+    @Test
+    void faults() {
+        Node a = kafka.broker(0);
+        Node b = kafka.broker(1);
+        kafka.hold("orders", 0);
+        kafka.release("orders", 0);
+        b.disconnect();
+        b.disk(Disk.slowWrites(Duration.ofMillis(2)));
+        kafka.delay(a, b, Duration.ofNanos(10_000), Duration.ZERO);
+        kafka.lose(a, b, 0.1);
+        kafka.cut(b, kafka.controller(0));
+        kafka.split(a, b);
+        a.isolate();
+        assertEquals(2_000_000, kafka.status().get("brokers").list().get(1).get("disk").get("slow_writes_ns").number());
+        assertEquals(10_000, kafka.status().get("slow").list().get(0).get("delay_ns").number());
+        kafka.heal();
+        List<String> events = kafka.events(0).stream().map(event -> event.get("name").text()).collect(toList());
+        assertTrue(events.containsAll(List.of("hold", "release", "disconnect", "lose", "cut", "split", "heal")), events::toString);
+        assertNotEquals(List.of(), kafka.chaos(Duration.ofHours(1), 7));
+        assertEquals(List.of(), kafka.chaos(Duration.ZERO, 0));
+    }
+
+    @Test
+    void secureClientMeetsAFault() throws Exception {
+        assertEquals("SASL_SSL", kafka.clientProperties().get("security.protocol"));
+        kafka.fault(Fault.always(), Fault.delayAnswer(Fault.UNTIL_REMOVED)).remove();
+        Fault fault = kafka.fault(Fault.api("Produce"), Fault.effect(Fault.Effect.LOSE_ANSWER));
+        try (var producer = new KafkaProducer<>(kafka.clientProperties(), new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>("orders", "a book")).get();
+        }
+        fault.await(1);
+        assertEquals(List.of(1, 1), List.of(fault.hits(), kafka.stats().get(0).get("duplicates").integer()));
+        kafka.requireNoLoss();
+    }
+
+    @Test
+    void errors() {
+        assertFails("unknown node", () -> kafka.broker(9).crash());
+        assertFails("no.such.config", () -> new Minikafka(Options.config("no.such.config", 1)));
+        Minikafka other = new Minikafka(Options.brokers(2));
+        other.accident(Accident.Kind.PAUSE, "group:readers");
+        assertFails("never happened", other::close);
+        other.close();
+        assertFalse(Files.exists(other.clientFiles()));
+    }
+}

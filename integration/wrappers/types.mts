@@ -1,0 +1,25 @@
+// What the types of the package for Node accept and refuse. This is compiled, not run.
+import { Cluster } from 'minikafka'
+
+declare const words: string[]
+
+await using kafka = await Cluster.start()
+const [record] = await kafka.records('orders')
+record.value_base64 satisfies string | undefined
+record.valueBytes satisfies Uint8Array | null
+const report = await kafka.audit()
+report.lost[0].producer?.acks satisfies number | undefined
+report.find('lost', 'extra')
+report.find(...words)
+await kafka.run('split', 0, 1)
+await kafka.run(words[0], 1)
+await kafka.run(...words)
+
+// @ts-expect-error
+report.find('Lost')
+// @ts-expect-error
+await kafka.run('hodl')
+// @ts-expect-error
+await kafka.accident('crash', 'orders')
+// @ts-expect-error
+await kafka.fault({ effect: 'lose' })
