@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress fuzz integration bench bench-kafka lint fmt vuln dist conformance reference kafka report-card outdated
+.PHONY: help check test virtual race stress fuzz integration bench bench-kafka lint fmt vuln dist conformance reference kafka report-card books outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -50,7 +50,10 @@ kafka: ## Run the tests of the Go API and those of defects on the Apache Kafka i
 	cd integration && MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -parallel 1 -timeout 60m ./defects
 
 report-card: ## Test all clients through failovers, and write docs/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
-	cd integration && $(GO) test -count=1 -timeout 30m -parallel 6 ./reportcard -client=all -update
+	cd integration && $(GO) test -count=1 -timeout 30m -parallel 6 ./reportcard -run TestReportCard -client=all -update
+
+books: ## Compare the audit with the books of ten clients in chaos, for 100 seeds (needs the same)
+	cd integration && MINIKAFKA_SEEDS=100 $(GO) test -count=1 -timeout 120m -parallel 6 ./reportcard -run TestBooks
 
 outdated: ## List newer releases of the clients that are tested
 	$(GO) list -C integration/reportcard/programs/golang -m -u -f '{{if and .Update (not .Indirect)}}{{.}}{{end}}' all

@@ -45,6 +45,10 @@ func TestRun(t *testing.T) {
 		"a loss and a failure":    {"--fail-on duplicated", loss + "exit 7", 7, "a book"},
 		"a loss that is an error": {"--fail-on duplicated,lost", loss + "exit 7", exitFound, "a book"},
 		"the audit of a topic":    {"--topic payments:1", perTopic, 0, "a book"},
+		"a deleted topic":         {"--fail-on lost", loss + `"$0" wait leader orders/0 >&2; "$0" topics delete orders >&2`, exitFound, "a book"},
+		"an expected count":       {"--fail-on any --expect orders=2", `"$0" produce orders a >&2`, exitFound, "1 missing"},
+		"expected values":         {"", `"$0" produce orders a c >/dev/null; printf 'a\r\nb' | "$0" audit --expect orders=@/dev/stdin | grep -q 'of orders: b$'`, 0, ""},
+		"a stopped cluster":       {"--fail-on any", `"$0" produce orders a >&2; "$0" crash 0 1 2 >&2`, 0, "Unavailable"},
 		"its own cluster":         {"", `"$0" run --brokers 1 -- "$0" status | grep -c '^broker' | grep -qx 1 && "$0" status | grep -q orders/0`, 0, ""},
 	}
 	for name, tc := range cases {

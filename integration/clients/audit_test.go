@@ -29,7 +29,7 @@ type careless struct {
 var findings = []careless{
 	{
 		name: "acks=1 and a crash", configs: []string{"acks=1"}, remedied: []string{"acks=all"}, run: crashBeforeCopy,
-		kind: audit.Lost, values: []string{"1"}, cause: "crashed before", remedy: "acks=all with min.insync.replicas=2",
+		kind: audit.Lost, values: []string{"1"}, cause: "crashed before", remedy: "acks=all",
 	},
 	{
 		name: "no retries during an election", configs: []string{"retries=0"}, run: crashBeforeCopy,

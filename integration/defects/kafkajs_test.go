@@ -60,7 +60,7 @@ func TestKafkajsNeverStartsATransactionAgain(t *testing.T) {
 
 // One call sends a record to each of two partitions. One record is too large, so the call fails, but the other one is stored. The
 // next record gets the same sequence number. So the broker takes it for a repetition of the stored one, and the producer
-// reports it as delivered. The audit takes it for a repetition, too.
+// reports it as delivered.
 func TestKafkajsReusesSequenceNumbers(t *testing.T) {
 	t.Parallel()
 	env := install.Node(t)
@@ -72,5 +72,8 @@ func TestKafkajsReusesSequenceNumbers(t *testing.T) {
 	out.expect("delivered")
 	if stored := minikafka.Strings(c.Records("orders", 1)); !slices.Equal(stored, []string{"a"}) {
 		t.Errorf("partition 1 has %q, not only a", stored)
+	}
+	if lost := c.Audit().Find(audit.Lost); len(lost) != 1 || lost[0].Records[0].Value != "b" || !strings.Contains(lost[0].Cause, "defect of the client") {
+		t.Errorf("the audit calls lost: %+v", lost)
 	}
 }

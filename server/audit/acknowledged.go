@@ -29,7 +29,8 @@ type account struct {
 	readers []*reader
 	groups  map[string]*progress
 	// wary is how many of the next batches may be resends.
-	wary int
+	wary     int
+	troubled time.Time // the latest failure, end of a connection, or change of leaders
 	// forgotAt is the time of the latest try that was forgotten, forgotReads the end of what forgotten readers have read.
 	forgotAt    time.Time
 	forgotReads int64

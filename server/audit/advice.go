@@ -101,7 +101,7 @@ func (m *message) againstGivingUp() string {
 	last := m.last()
 	switch s, e := last.part.settings, kerr.TypedErrorForCode(last.outcome); {
 	case last.outcome != noAnswer && !e.Retriable:
-		return "a producer that handles " + errorName(last.outcome) + ": a retry does not help"
+		return "a producer that handles " + errorName(last.outcome) + ": the client does not retry it"
 	case last.outcome == kerr.NotEnoughReplicas.Code && !last.forged && s.Replicas > 0 && s.MinInsyncReplicas >= s.Replicas:
 		return fmt.Sprintf("more replicas than min.insync.replicas, which is %d", s.MinInsyncReplicas)
 	case len(m.tries) > 1 || last.who.Idempotent:

@@ -23,6 +23,7 @@ type evidence struct {
 	exhibits []*exhibit
 	// overflowed is set if the ledger has forgotten failed tries.
 	overflowed bool
+	outside    bool  // see [Ledger.Outside]
 	surplus    int64 // copies of messages beyond their first
 }
 
@@ -76,7 +77,8 @@ func (l *Ledger) collect(logs Logs, r *draft) map[log.TopicID]*evidence {
 	for id, p := range l.partitions {
 		e := all[id.Topic]
 		if e == nil {
-			e = &evidence{name: p.topic, logs: logs, report: r, seed: l.seed, parts: map[int32]*part{}, overflowed: l.journal.overflowed}
+			e = &evidence{name: p.topic, logs: logs, report: r, seed: l.seed, parts: map[int32]*part{}}
+			e.overflowed, e.outside = l.journal.overflowed, l.Outside
 			all[id.Topic] = e
 		}
 		c := &part{account: *p, consumed: l.consumed(p), excused: map[place]bool{}}
@@ -129,10 +131,6 @@ func (p *part) holders() map[int64]*exhibit {
 // read looks in the log for the unplaced exhibits. It calls other for each batch from a time on that is no
 // exhibit, with its producer if the ledger still knows that.
 func (e *evidence) read(p *part, since time.Time, other func(*exhibit)) {
-	if e.logs.Partitions(p.id.Topic) == 0 {
-		p.readFrom = math.MaxInt64
-		return
-	}
 	holders, unplaced := p.holders(), map[uint64][]*exhibit{}
 	for _, x := range p.exhibits {
 		if x.unplaced && x.first < 0 {
@@ -140,40 +138,69 @@ func (e *evidence) read(p *part, since time.Time, other func(*exhibit)) {
 			unplaced[d] = append(unplaced[d], x)
 		}
 	}
-	err := e.logs.Read(p.id, since, func(b *log.Batch) error {
+	e.scan(p, since, func(b *log.Batch) {
 		x, r := holders[b.BaseOffset], p.runAt(b.BaseOffset)
-		if len(unplaced) > 0 && (x == nil && r == nil || x != nil && x.batch.ProducerID >= 0) {
+		unknown := x == nil && (r == nil || p.forgotAt.IsZero() && r.link != nil)
+		if len(unplaced) > 0 && (unknown || b.ProducerID >= 0) {
 			x = cmp.Or(locate(unplaced[e.digest(b)], b), x)
 		}
 		if x != nil {
 			x.void = x.void && !x.undecided // it was not aborted
-			return nil
+			return
 		}
 		x = &exhibit{try: try{batch: *b, epoch: b.LeaderEpoch, first: b.BaseOffset}, part: p, logged: true}
 		if r != nil && r.link != nil {
 			x.who, x.link, x.arrived, x.answered = r.who, r.link, r.since, r.since
 		}
 		other(x)
-		return nil
 	})
-	if files, ok := e.logs.(Files); ok {
-		p.readFrom = max(p.readFrom, files.Whole(p.id))
-	}
-	if err != nil {
+}
+
+// scan calls fn for the batches of the log from a time on, and notes how much the log still shows.
+func (e *evidence) scan(p *part, since time.Time, fn func(*log.Batch)) {
+	if e.logs.Partitions(p.id.Topic) == 0 || e.logs.Read(p.id, since, func(b *log.Batch) error { fn(b); return nil }) != nil {
 		p.readFrom = math.MaxInt64
+	} else if files, ok := e.logs.(Files); ok {
+		p.readFrom = max(p.readFrom, files.Whole(p.id))
 	}
 }
 
-// locate returns the first of equal exhibits that can be a batch of the log, and notes its place.
-func locate(equal []*exhibit, b *log.Batch) *exhibit {
+// verify makes the exhibits unplaced that are not where they should be. A proxy must guess the epoch of an answer,
+// and can be wrong when leaders change.
+func (e *evidence) verify(p *part) {
+	claims, oldest := map[int64][]*exhibit{}, int64(math.MaxInt64)
+	for _, x := range p.exhibits {
+		if x.present(0) && !x.void {
+			claims[x.first], oldest = append(claims[x.first], x), min(oldest, x.batch.BaseTimestamp, x.arrived.Add(-time.Minute).UnixMilli())
+		}
+	}
+	if len(claims) == 0 {
+		return
+	}
+	e.scan(p, time.UnixMilli(max(oldest, 0)), func(b *log.Batch) {
+		claims[b.BaseOffset] = slices.DeleteFunc(claims[b.BaseOffset], func(x *exhibit) bool { return x.batch.CRC == b.CRC || e.digest(&x.batch) == e.digest(b) })
+	})
+	for first, wrong := range claims {
+		for _, x := range wrong {
+			if first >= p.readFrom {
+				x.first, x.end, x.unplaced = -1, first, true
+			}
+		}
+	}
+}
+
+// locate returns one of equal exhibits that can be a batch of the log, and notes its place.
+func locate(equal []*exhibit, b *log.Batch) (found *exhibit) {
 	for _, x := range equal {
 		if x.first < 0 && x.batch.ProducerID == b.ProducerID && x.batch.ProducerEpoch == b.ProducerEpoch &&
 			(b.ProducerID < 0 || x.batch.BaseSequence == b.BaseSequence) && (b.LogAppendTime() || x.batch.BaseTimestamp == b.BaseTimestamp) {
 			x.epoch, x.first, x.logged = b.LeaderEpoch, b.BaseOffset, true
-			return x
+			if found = x; b.ProducerID < 0 {
+				break // other tries have other offsets
+			}
 		}
 	}
-	return nil
+	return found
 }
 
 // findMistaken marks the exhibits that were acknowledged in the place of other records.
@@ -185,7 +212,8 @@ func (e *evidence) findMistaken(p *part) {
 		}
 	}
 	for _, x := range p.exhibits {
-		if f := first[place{x.epoch, x.first}]; f != nil && x.batch.ProducerID >= 0 && f.batch.CRC != x.batch.CRC {
+		if f := first[place{x.epoch, x.first}]; f != nil && x.batch.ProducerID >= 0 && f.epochOf() == x.epochOf() &&
+			f.batch.BaseSequence == x.batch.BaseSequence && f.batch.CRC != x.batch.CRC {
 			x.mistaken = e.digest(&f.batch) != e.digest(&x.batch)
 		}
 	}

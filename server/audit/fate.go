@@ -35,8 +35,10 @@ func (t *trace) judge(m *message) {
 		t.report.Omit("failed requests to "+t.name, "the log no longer shows, or does not show yet, what became of them")
 	case settled:
 	case len(copies) > 0:
-		s := copies[0]
-		t.find(UnknownStored, m, s, s.trouble()+", but its records were stored", m.againstUnknown(), s)
+		// The acknowledgement of a later sequence number shows a client that this one is stored.
+		if s := copies[0]; !s.who.Idempotent || t.confirmed[s.epochOf()] <= s.batch.BaseSequence {
+			t.find(UnknownStored, m, s, s.trouble()+", but its records were stored", m.againstUnknown(), s)
+		}
 	case m.told():
 		t.neverStored(m)
 	default:

@@ -93,7 +93,7 @@ func (p *account) commit(clientID, group string, offset int64) {
 		g.first = g.latest
 	}
 	since := min(g.explained, offset)
-	if g.explained = offset; len(g.members) > 0 && len(p.unread(g.spans(), since, offset)) == 0 {
+	if g.explained = offset; len(g.members) > 0 && len(p.unread(g.spans(), max(since, p.start), offset)) == 0 {
 		return
 	}
 	// A member has gone on with another connection. Rather miss a finding than invent one.

@@ -64,9 +64,10 @@ type try struct {
 
 	// A client may send an acknowledged batch again if it was in flight behind one that failed, or
 	// if it was shaken: its connection ended, or its leader changed, a moment after the answer.
+	// shaken is the earliest time at which that resend can come.
 	behind *failure
-	shaken bool
-	// wary is set if it came soon after trouble, and so may be a resend.
+	shaken time.Time
+	// wary is set if it came soon after trouble, or was made before it, and so may be a resend.
 	wary      bool
 	forgotten bool
 }
@@ -80,7 +81,7 @@ func (t *try) told() bool { return t.outcome == 0 || t.who.Acks == 0 }
 
 // eventful reports whether more than an ordinary acknowledgement has happened to the batch.
 func (t *try) eventful() bool {
-	return t.outcome != 0 || t.unplaced || t.duplicate || t.behind != nil || t.shaken || t.wary
+	return t.outcome != 0 || t.unplaced || t.duplicate || t.behind != nil || !t.shaken.IsZero() || t.wary
 }
 
 // live reports whether a timestamp can be the time at which the client made the record.
@@ -142,14 +143,22 @@ func (j *journal) all() iter.Seq[*try] {
 	}
 }
 
-// shake casts doubt on some acknowledgements of the last moment.
-func (j *journal) shake(which func(*try) bool) {
-	since := time.Now().Add(-moment)
-	for _, t := range slices.Backward(j.recent[max(0, len(j.recent)-momentTries):]) {
-		if t.answered.Before(since) {
-			return
+// latest returns the tries of the last moments, the newest first.
+func (j *journal) latest(within time.Duration) iter.Seq[*try] {
+	return func(yield func(*try) bool) {
+		since := time.Now().Add(-within)
+		for _, t := range slices.Backward(j.recent[max(0, len(j.recent)-momentTries):]) {
+			if t.answered.Before(since) || !yield(t) {
+				return
+			}
 		}
-		t.shaken = t.shaken || which(t)
+	}
+}
+
+// shake notes that the client may send the batch again from some time on.
+func (t *try) shake(from time.Time) {
+	if t.shaken.IsZero() || from.Before(t.shaken) {
+		t.shaken = from
 	}
 }
 
@@ -185,9 +194,20 @@ func (l *Ledger) Closed(broker int32, address string, orderly bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key, now := linkKey{broker, address}, time.Now()
-	if k := l.links[key]; k != nil {
-		l.journal.shake(func(t *try) bool { return t.link == k && (!orderly || t.overdue(now)) })
-		k.failed, k.readers = nil, nil
-		delete(l.links, key)
+	k := l.links[key]
+	if k == nil {
+		return
 	}
+	for t := range l.journal.latest(5 * moment) {
+		switch {
+		case t.link != k:
+		case !orderly:
+			t.shake(t.answered)
+			t.account.troubled = now
+		case !t.who.library().resendsCalls && t.overdue(now): // it may have timed out just before it read the answer
+			t.shake(t.arrived.Add(max(patience, now.Sub(t.arrived)-moment)))
+		}
+	}
+	k.failed, k.readers = nil, nil
+	delete(l.links, key)
 }

@@ -197,8 +197,12 @@ func (l *Ledger) Lead(s Leadership) {
 		Text: leadsText(&s),
 	}))
 	if len(p.acked) > 0 {
-		p.wary = max(p.wary, inFlight)
-		l.journal.shake(func(t *try) bool { return t.account == p })
+		p.troubled = p.cause.at
+		for t := range l.journal.latest(moment) {
+			if t.account == p {
+				t.shake(t.answered)
+			}
+		}
 	}
 	p.check(l, previous)
 }

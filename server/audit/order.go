@@ -2,7 +2,10 @@ package audit
 
 import (
 	"cmp"
+	"math"
 	"slices"
+
+	"github.com/minikafka/minikafka/log"
 )
 
 // producers tells apart the producers of a client id, by grouping their connections (union-find).
@@ -52,6 +55,30 @@ func (t *trace) producers(messages []*message) producers {
 	return p
 }
 
+// writer is a connection that writes to a partition.
+type writer struct {
+	*link
+	*part
+}
+
+// checkStamps notes if a client's timestamps go back: within a batch, or in a tenth of the batches that are no resends.
+func (t *trace) checkStamps(x *exhibit, records []log.Record) {
+	if x.number == 0 || len(records) == 0 {
+		return // from the log
+	}
+	w, first := writer{x.link, x.part}, records[0].Timestamp
+	switch {
+	case !x.live(first) || !slices.IsSortedFunc(records, func(a, b log.Record) int { return cmp.Compare(a.Timestamp, b.Timestamp) }):
+		t.eventTime[x.who.ClientID] = math.MaxInt32
+	case x.wary:
+	case first < t.stamps[w]:
+		t.eventTime[x.who.ClientID] += 10
+	default:
+		t.eventTime[x.who.ClientID]--
+	}
+	t.stamps[w] = records[len(records)-1].Timestamp
+}
+
 // entry is the first copy of a message in the log.
 type entry struct {
 	*message
@@ -71,10 +98,6 @@ func (t *trace) judgeOrder(messages []*message) {
 		entries = append(entries, entry{&message{tries: t.bystanders[i : i+1]}, s, s})
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.stored.offset(), b.stored.offset()) })
-	type writer struct {
-		*link
-		*part
-	}
 	// Of the entries so far, those that were sent last: by their timestamps, and by their arrival.
 	type front struct{ newest, latest entry }
 	fronts, producers := map[writer]*front{}, t.producers(messages)
@@ -85,7 +108,7 @@ func (t *trace) judgeOrder(messages []*message) {
 			fronts[w] = &front{e, e}
 			continue
 		}
-		if e.sentBefore(f.newest) || e.sentBefore(f.latest) {
+		if e.payload != nil && !e.repeated && (t.sentBefore(e, f.newest) || t.sentBefore(e, f.latest)) {
 			t.reordered(e)
 		}
 		if cmp.Or(cmp.Compare(e.first().stamp, f.newest.first().stamp), byArrival(e.first(), f.newest.first())) > 0 {
@@ -98,17 +121,17 @@ func (t *trace) judgeOrder(messages []*message) {
 }
 
 // sentBefore reports whether the application has sent e before a message that is ahead of it in the log.
-func (e entry) sentBefore(ahead entry) bool {
+func (t *trace) sentBefore(e, ahead entry) bool {
 	a, b := e.first(), ahead.first()
 	switch {
-	case e.payload == nil || e.repeated || a.part != e.stored.part:
+	case a.part != e.stored.part:
 		return false
-	case len(e.tries) == 1 && a.outcome == 0:
-		return false // it may have waited in the client, which no broker sees
 	case sameEpoch(a, e.stored) && sameEpoch(a, ahead.stored) && !a.who.library().resendsCalls:
 		return false
-	case a.stamp != b.stamp && a.live(a.stamp) && b.live(b.stamp):
-		return a.stamp < b.stamp && (a.link != b.link || byArrival(a, b) < 0)
+	case a.stamp != b.stamp && t.eventTime[a.who.ClientID] <= 0:
+		return a.stamp < b.stamp // also if its first try has reached no broker
+	case len(e.tries) == 1 && a.outcome == 0:
+		return false
 	case a.link == b.link:
 		return byArrival(a, b) < 0
 	}
@@ -118,7 +141,9 @@ func (e entry) sentBefore(ahead entry) bool {
 func (t *trace) reordered(e entry) {
 	s := e.first()
 	cause := s.trouble() + ", and sent again after later records"
-	if s == e.stored {
+	if s == e.stored && s.outcome == 0 {
+		cause = "the records were delayed by a failure, and stored after later records"
+	} else if s == e.stored {
 		cause = s.trouble() + ", and stored after later records"
 	}
 	t.find(Reordered, e.message, s, cause, e.againstReordering(), e.stored)

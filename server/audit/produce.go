@@ -99,10 +99,13 @@ func (l *Ledger) sent(x *Exchange, acks int16, a *Append, outcome int16, now tim
 	p := l.partition(a.Topic, a.ID)
 	t := &try{
 		account: p, who: who, link: l.link(x), txn: l.transaction(b), batch: *b, arrived: cmp.Or(x.Arrived, now), answered: now,
-		epoch: a.Epoch, first: a.First, end: p.end, duplicate: a.Duplicate, forged: x.Forged, outcome: outcome, wary: p.wary > 0,
+		epoch: a.Epoch, first: a.First, end: p.end, duplicate: a.Duplicate, forged: x.Forged, outcome: outcome,
 	}
 	t.unplaced = a.First < 0 && l.mayBeStored(t, a)
-	t.shaken = a.Epoch < p.leader.Epoch || who.library().resendsCalls && (t.overdue(now) || l.disturbed(now))
+	t.wary = p.wary > 0 || t.live(b.BaseTimestamp) && time.UnixMilli(b.BaseTimestamp).Before(p.troubled.Add(patience))
+	if a.Epoch < p.leader.Epoch || who.library().resendsCalls && (t.overdue(now) || l.disturbed(now)) {
+		t.shake(t.arrived)
+	}
 	t.link.follow(t)
 	x.tries = append(x.tries, t)
 	switch {
@@ -147,7 +150,7 @@ func (l *Ledger) succeed(t *try) {
 // fail records why a producer saw no success, or would have seen none if it had asked.
 func (l *Ledger) fail(t *try) {
 	p, down := t.account, l.nodes[t.link.broker]
-	p.wary = min(max(p.wary+2, 2*inFlight), momentTries)
+	p.wary, p.troubled = min(max(p.wary+2, 2*inFlight), momentTries), time.Now()
 	l.disturb(t.answered)
 	t.events = []Event{l.timeline.batch(t.event(Refused), t.first, t.last(), t.count()).event()}
 	t.why = "the request was not answered"
@@ -175,7 +178,11 @@ func (t *try) event(kind EventKind) Event {
 // disturb notes a failure that can make clients repeat whole calls.
 func (l *Ledger) disturb(now time.Time) {
 	if now.Sub(l.unrest) > moment {
-		l.journal.shake(func(t *try) bool { return t.who.library().resendsCalls })
+		for t := range l.journal.latest(moment) {
+			if t.who.library().resendsCalls {
+				t.shake(t.answered)
+			}
+		}
 	}
 	l.unrest = now
 }

@@ -3,7 +3,6 @@ package audit
 import (
 	"cmp"
 	"slices"
-	"time"
 )
 
 // This file decides which equal records of a client are tries of one message. Nothing on the wire says so,
@@ -29,6 +28,11 @@ type sequence struct {
 	id     int64
 	epoch  int16
 	number int32
+}
+
+// epochOf identifies the producer epoch of a batch.
+func (x *exhibit) epochOf() sequence {
+	return sequence{x.part, x.batch.ProducerID, x.batch.ProducerEpoch, 0}
 }
 
 // sameEpoch reports whether two batches have the same producer id and epoch, so that brokers keep their order,
@@ -158,15 +162,19 @@ func retries(failed, next sighting) bool {
 // ignored reports whether next is a resend though the message was acknowledged.
 func (m *message) ignored(next sighting, varied bool) bool {
 	return slices.ContainsFunc(m.tries, func(a sighting) bool {
-		switch {
-		case a.outcome != 0 || a.who.Acks == 0:
-			return false
-		case a.who.library().resendsCalls:
-			return a.shaken && varied || a.overdue(a.answered) && a.answered.After(time.UnixMilli(next.stamp+1)) &&
-				next.stamp-a.stamp >= patience.Milliseconds()
-		}
-		return a.sameRecord(next) && (a.shaken && a.link != next.link || a.behind != nil && a.behind != next.behind)
+		return a.outcome == 0 && a.who.Acks != 0 && a.ignored(next, varied)
 	})
+}
+
+func (s sighting) ignored(next sighting, varied bool) bool {
+	shaken := !s.shaken.IsZero()
+	if s.who.library().resendsCalls {
+		impatient := next.stamp-s.stamp >= patience.Milliseconds() && next.stamp < s.answered.UnixMilli()
+		return shaken && (varied || impatient)
+	}
+	reconnected := shaken && s.link != next.link && !next.arrived.Before(s.shaken)
+	rewound := s.behind != nil && s.behind != next.behind || s.wary && varied && s.batch.CRC == next.batch.CRC
+	return s.sameRecord(next) && (reconnected || rewound)
 }
 
 // sameRecord reports whether its timestamp shows next to be the acknowledged record s. In virtual time an application

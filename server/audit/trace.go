@@ -32,12 +32,26 @@ type trace struct {
 	bystanders []sighting
 	// distinct counts the records of each client id that were sent once, as far as is known.
 	distinct map[string]int
-	room     int // for sightings
+	// eventTime is positive for the client ids whose timestamps are not in the order of their records.
+	eventTime map[string]int64
+	// stamps are the latest timestamps of connections, and confirmed the highest acknowledged sequence numbers of epochs.
+	stamps    map[writer]int64
+	confirmed map[sequence]int32
+	room      int // for sightings
 }
 
 // trace finds duplicated, abandoned and reordered records, and excuses losses that have another copy.
 func (e *evidence) trace() {
-	t := &trace{evidence: e, byHash: map[uint64]*payload{}, distinct: map[string]int{}, room: sightingsKept}
+	t := &trace{
+		evidence: e, byHash: map[uint64]*payload{}, distinct: map[string]int{}, room: sightingsKept,
+		eventTime: map[string]int64{}, stamps: map[writer]int64{}, confirmed: map[sequence]int32{},
+	}
+	for _, p := range e.parts {
+		e.findMistaken(p)
+		if e.outside && len(p.reaches) > 0 {
+			e.verify(p)
+		}
+	}
 	since := t.choose()
 	if len(t.payloads) == 0 {
 		return
@@ -46,10 +60,12 @@ func (e *evidence) trace() {
 		if !p.forgotAt.IsZero() || slices.ContainsFunc(p.exhibits, func(x *exhibit) bool { return x.unplaced }) {
 			e.read(p, since, func(x *exhibit) { t.see(x); x.batch.Raw = nil })
 		}
-		e.findMistaken(p)
 	}
 	for _, x := range e.exhibits {
 		t.see(x)
+		if x.who.Idempotent && x.outcome == 0 {
+			t.confirmed[x.epochOf()] = max(t.confirmed[x.epochOf()], x.batch.BaseSequence)
+		}
 	}
 	if t.room < 0 {
 		e.report.Omit("resends in "+e.name, "too many records were involved in failures")
@@ -87,10 +103,11 @@ func (t *trace) see(x *exhibit) {
 	}
 	var bystander sighting
 	records, others := x.records(), 0
+	t.checkStamps(x, records)
 	for i := range records {
 		s := sighting{x, int(records[i].Offset - x.batch.BaseOffset), records[i].Timestamp}
-		if x.link != nil && !x.logged {
-			s.index = i // brokers ignore the offsets of producers
+		if x.number > 0 {
+			s.index = i // brokers ignore the offsets of producers; only batches from the log have gaps
 		}
 		switch p := t.byHash[t.hash(&records[i])]; {
 		case p == nil:

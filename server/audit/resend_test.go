@@ -1,0 +1,258 @@
+package audit
+
+import (
+	"bytes"
+	"fmt"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// market is a ledger with two partitions, and their logs.
+type market struct {
+	noLogs
+	*Ledger
+	stored [2][]log.Batch
+	ends   [2]int64
+	start  int64 // of both logs
+}
+
+func newMarket() *market {
+	m := &market{Ledger: NewLedger()}
+	for n := range int32(2) {
+		m.Lead(Leadership{Topic: "orders", ID: log.PartitionID{Partition: n}})
+	}
+	return m
+}
+
+func (m *market) Whole(log.PartitionID) int64            { return m.start }
+func (m *market) Copies(log.PartitionID) ([]Copy, error) { return nil, nil }
+
+func (m *market) Read(id log.PartitionID, _ time.Time, fn func(*log.Batch) error) error {
+	for _, b := range m.stored[id.Partition] {
+		if b.BaseOffset >= m.start {
+			_ = fn(&b)
+		}
+	}
+	return nil
+}
+
+// sale is a batch, and what happens to it.
+type sale struct {
+	values, client  string
+	conn, partition int32
+	ms              int64 // its timestamp, from the start
+	id              int64 // of an idempotent producer, from 1
+	sequence        int32
+	fate            string // "" (acknowledged), "acks=1", "refused", "unanswered" but stored, or "dropped"
+	then            string // "close" or "reset"
+}
+
+func (m *market) sell(s sale) {
+	var records []log.Record
+	for i, v := range strings.Fields(s.values) {
+		records = append(records, log.Record{Offset: int64(i), Timestamp: m.from.UnixMilli() + s.ms, Value: []byte(v)})
+	}
+	raw, _ := log.BuildBatch(records, log.BatchOptions{ProducerID: s.id - 1, BaseSequence: s.sequence})
+	batch, _ := log.SplitProduced(raw)
+	a := Append{Topic: "orders", ID: log.PartitionID{Partition: s.partition}, Batch: batch, First: -1, Last: -1, Refused: true}
+	q := &kmsg.ProduceRequest{Acks: -1, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: s.partition}}}}}
+	resp := &kmsg.ProduceResponse{Topics: []kmsg.ProduceResponseTopic{{Topic: "orders", Partitions: []kmsg.ProduceResponseTopicPartition{{Partition: s.partition}}}}}
+	x := &Exchange{ClientID: s.client, Address: fmt.Sprint(s.conn), Request: q, Response: resp, Arrived: time.Now().Add(-time.Microsecond)}
+	switch s.fate {
+	case "acks=1":
+		q.Acks = 1
+	case "refused":
+		resp.Topics[0].Partitions[0].ErrorCode = kerr.NotLeaderForPartition.Code
+	case "unanswered", "dropped":
+		x.Response = nil
+	}
+	if end := &m.ends[s.partition]; s.fate != "refused" && s.fate != "dropped" {
+		a.First, a.Last, batch.BaseOffset = *end, *end+int64(len(records))-1, *end
+		m.stored[s.partition], *end = append(m.stored[s.partition], batch), a.Last+1
+	}
+	x.Appends = []Append{a}
+	if m.Answer(x); s.then != "" {
+		m.Closed(0, x.Address, s.then == "close")
+	}
+}
+
+// named returns the records of all findings: "lost a b; duplicated c".
+func named(r *Report) string {
+	var all []string
+	for _, f := range r.Findings {
+		text := string(f.Kind)
+		for _, record := range f.All {
+			text += " " + record.Value
+		}
+		all = append(all, text+when(len(f.All) == 0, fmt.Sprint(" ", f.Count)))
+	}
+	return strings.Join(all, "; ")
+}
+
+func TestResends(t *testing.T) {
+	t.Parallel()
+	lost, refused := sale{values: "a", fate: "unanswered", conn: 9}, sale{values: "a", fate: "refused"}
+	for name, tc := range map[string]struct {
+		software, want string
+		sales          []sale
+	}{
+		"a new timestamp":          {"", "duplicated a", []sale{lost, {values: "a", ms: 1}}},
+		"a new partition":          {"", "duplicated a", []sale{lost, {values: "a", partition: 1}}},
+		"a new producer id":        {"", "duplicated a", []sale{{values: "a", id: 1, fate: "unanswered", conn: 9}, {values: "a", id: 2, ms: 1}}},
+		"three copies":             {"", "duplicated a", []sale{lost, {values: "a", ms: 1, fate: "unanswered", conn: 8}, {values: "a", ms: 2}}},
+		"three refusals":           {"", "abandoned a", []sale{refused, {values: "a", ms: 1, fate: "refused"}, {values: "a", ms: 2, fate: "refused"}}},
+		"the resend is read first": {"", "duplicated a", []sale{{values: "a"}, lost}},
+		"a late first try":         {"", "", []sale{{values: "a"}, {values: "b", ms: 1}, {values: "a", fate: "dropped", conn: 9}}},
+		"another client":           {"", "unknown-stored a", []sale{lost, {values: "a", client: "other"}}},
+		"equal in a batch":         {"", "abandoned a a a", []sale{{values: "a a a", fate: "refused"}}},
+		"equal, partly resent":     {"", "abandoned a", []sale{{values: "a a a", fate: "refused"}, {values: "a a"}}},
+		"equal, all resent":        {"kgo", "duplicated a a", []sale{{values: "a a", fate: "unanswered", conn: 9}, {values: "a a"}, {values: "a", ms: 2}}},
+		"equal, given up":          {"kgo", "unknown-stored a", []sale{lost, {values: "a", ms: 1}, {values: "a", ms: 2}}},
+		"equal after a success":    {"", "abandoned a", []sale{{values: "a"}, {values: "a", ms: 1, fate: "refused"}}},
+		"equal after a crash":      {"kafkajs", "", []sale{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
+		"a program runs twice":     {"", "", []sale{{values: "a b", then: "close"}, {values: "a b", conn: 1}}},
+		"an answer is not read":    {"", "duplicated a", []sale{{values: "a", then: "reset"}, {values: "a", conn: 1}}},
+		"the client starts over":   {"", "duplicated b", []sale{{values: "x"}, refused, {values: "a"}, {values: "b"}, {values: "b"}}},
+		"a whole call":             {"kafkajs", "duplicated b", []sale{{values: "x y"}, {values: "b", partition: 1}, refused, {values: "a", ms: 3}, {values: "b", partition: 1, ms: 3}}},
+		"overtaken":                {"", "reordered a", []sale{refused, {values: "b"}, {values: "a"}}},
+		"overtaken after a reset":  {"", "reordered a", []sale{{values: "a", fate: "dropped", conn: 9}, {values: "b", ms: 1}, {values: "a"}}},
+		"by another producer":      {"", "", []sale{refused, {values: "b", ms: 1, conn: 1}, {values: "a"}}},
+		"event time":               {"", "", []sale{{values: "x", ms: -1}, {values: "y", ms: -2}, {values: "a", ms: -3, fate: "refused"}, {values: "a", ms: -3}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				m := newMarket()
+				m.Greeted("", &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: tc.software})
+				for _, s := range tc.sales {
+					<-time.After(time.Millisecond)
+					m.sell(s)
+				}
+				if r := m.Report(m); named(r) != tc.want || len(r.Limits) > 0 {
+					t.Errorf("found %q, want %q:\n%v", named(r), tc.want, r)
+				}
+			})
+		})
+	}
+}
+
+func TestExpect(t *testing.T) {
+	t.Parallel()
+	m := newMarket()
+	for _, s := range []sale{{values: "a", fate: "unanswered", conn: 9}, {values: "a b b"}, {values: "c", fate: "refused"}} {
+		m.sell(s)
+	}
+	var records []log.Record
+	for v := range strings.FieldsSeq("a b b b c") {
+		records = append(records, log.Record{Value: []byte(v)})
+	}
+	for want, x := range map[string]Expectation{
+		"abandoned c; missing b; missing c; duplicated a; extra a": {Topic: "orders", Records: records},
+		"abandoned c; missing 1; duplicated a; extra 1":            {Topic: "orders", Count: 4}, // the copy hides nothing
+		"abandoned c; missing 2; duplicated a":                     {Topic: "unknown", Count: 2},
+	} {
+		for _, m.start = range []int64{0, 4} { // deleted records have arrived
+			if r := m.ReportExpecting(m, x); named(r) != want {
+				t.Errorf("found %q, want %q:\n%v", named(r), want, r)
+			}
+		}
+	}
+}
+
+// fill makes the journal forget what is not eventful.
+func (m *market) fill() {
+	for range 17 {
+		m.sell(sale{values: strings.Repeat("x", recentBytes/16), partition: 1, client: "other", conn: 7})
+	}
+}
+
+// A resend that the journal has forgotten is found in the log. If that is deleted too, nobody is blamed.
+func TestForgetting(t *testing.T) {
+	t.Parallel()
+	m := newMarket()
+	m.sell(sale{values: "a", fate: "unanswered", conn: 9})
+	for i := range 3 * inFlight {
+		m.sell(sale{values: strconv.Itoa(i)})
+	}
+	m.sell(sale{values: "a", ms: time.Hour.Milliseconds()})
+	m.fill()
+	if r := m.Report(m); named(r) != "duplicated a" || m.journal.recentBytes > recentBytes {
+		t.Error(r)
+	}
+	m.start = 100
+	if r := m.Report(m); named(r) != "" || !strings.HasPrefix(r.String(), "Not judged: failed requests to orders.") {
+		t.Error(r)
+	}
+}
+
+// After thousands of turns and events, a loss with acks=1 is still that, and the timeline has its cause.
+func TestManyTurns(t *testing.T) {
+	t.Parallel()
+	m := newMarket()
+	m.sell(sale{values: "safe"})
+	for i := range int32(3 * runsKept) {
+		m.sell(sale{values: "a", conn: i % 2, fate: "acks=1"})
+	}
+	m.Node(0, "crashed", true, false)
+	m.Lead(Leadership{Topic: "orders", Broker: 1, Epoch: 1, Log: History{End: 1, Epochs: []log.EpochStart{{}}}})
+	for range 2 * eventsKept {
+		m.Note(Event{Kind: Fault, Text: "noise"})
+	}
+	// The log start passes the lost offsets.
+	m.Lead(Leadership{Topic: "orders", Broker: 2, Epoch: 2, Log: History{Start: 1 << 20, End: 1 << 20, Epochs: []log.EpochStart{{Epoch: 1, Offset: 1 << 20}}}})
+	r := m.Report(m)
+	if r.Count(Lost) != 3*runsKept || r.Count(Kinds()...) != 3*runsKept || !strings.Contains(r.String(), "node 0 crashed") {
+		t.Error(r)
+	}
+}
+
+func TestPageHasAllFindings(t *testing.T) {
+	t.Parallel()
+	m := newMarket()
+	for i := range 38 {
+		m.sell(sale{values: fmt.Sprint("record-", i), client: strconv.Itoa(i), fate: "refused"})
+	}
+	var page bytes.Buffer
+	if err := m.Report(m).WriteHTML(&page); err != nil || strings.Count(page.String(), "<code>record-") != 38 {
+		t.Error(err, page.String())
+	}
+}
+
+// BenchmarkReport judges a million records of 100 bytes, of which each hundredth batch is sent twice. Its peer only
+// decodes them.
+func BenchmarkReport(b *testing.B) {
+	m := newMarket()
+	for i := range 10_000 {
+		s := sale{conn: int32(i / 100), ms: time.Hour.Milliseconds() + int64(i)}
+		var values strings.Builder
+		for j := range 100 {
+			fmt.Fprintf(&values, "%0100d ", 100*i+j)
+		}
+		if s.values = values.String(); i%100 == 0 {
+			m.sell(sale{values: s.values, ms: s.ms, conn: s.conn - 1, fate: "unanswered"})
+		}
+		m.sell(s)
+	}
+	runtime.GC()
+	began := time.Now()
+	for _, batch := range m.stored[0] {
+		_, _ = log.Records(batch, 0)
+	}
+	decoding := time.Since(began)
+	for b.Loop() {
+		if n := m.ReportExpecting(m, Expectation{Topic: "orders", Count: 1e6}).Count(Kinds()...); n != 2*10_000 {
+			b.Fatalf("%d records are duplicated or extra", n)
+		}
+	}
+	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/decoding.Seconds(), "x-decoding")
+	b.ReportMetric(float64(m.journal.recentBytes+m.journal.keptBytes)/(1<<20), "journal-MiB")
+}
