@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
@@ -65,19 +66,25 @@ func (c *Contents) replay(tx *bolt.Tx, format string, f *fsm) error {
 			return errEntry
 		}
 		c.Last = log.Progress{Term: l.Term, Index: l.Index}
-		switch {
-		case l.Type == raft.LogConfiguration:
-			raft.DecodeConfiguration(l.Data) // a panic is an error here, but not when raft starts
-		case l.Type != raft.LogNoop || len(l.Data) > 0:
-			_, cmd, err := decode(l.Data)
-			if err != nil || l.Type != raft.LogCommand {
-				return errEntry
-			}
+		if _, cmd, err := decode(l.Data); err == nil && l.Type == raft.LogCommand {
 			commands, c.Removals = append(commands, &l), c.Removals || removes(cmd)
+		} else if !ofRaft(&l) {
+			return errEntry
 		}
 	}
 	f.ApplyBatch(commands)
 	return nil
+}
+
+// ofRaft reports whether an entry is one that raft writes itself. Format 3 has no checksums.
+func ofRaft(l *raft.Log) bool {
+	if l.Type != raft.LogConfiguration {
+		return l.Type == raft.LogNoop && len(l.Data) == 0
+	}
+	servers := raft.DecodeConfiguration(l.Data).Servers // a panic is an error here, but not when raft starts
+	return len(servers) > 0 && !slices.ContainsFunc(servers, func(s raft.Server) bool {
+		return s.Suffrage != raft.Voter || string(s.ID) != string(s.Address)
+	})
 }
 
 func removes(cmd Command) bool {
