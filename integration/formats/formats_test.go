@@ -83,7 +83,7 @@ func TestStoresOfKeytool(t *testing.T) {
 			t.Fatal(err)
 		}
 		minikafka.ConnectWith(t, proxy.Config{To: c.Addrs(), TLS: encryption}).CreateTopic("orders", 1)
-		if !slices.Contains(c.Topics(), "orders") {
+		if !slices.Contains(c.Unchecked().Topics(), "orders") {
 			t.Errorf("%s: the proxy's request did not arrive", kind)
 		}
 	}
