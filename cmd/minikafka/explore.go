@@ -216,7 +216,7 @@ func (c *clusters) with(listen string, use func(c engine.Cluster, s started, dir
 	}
 	defer socket.Serve(control.NewExecutor(fresh).Do)()
 	defer fresh.Close() // the audit has reported broken promises
-	s, dir := started{fresh.Bootstrap(), socket.Path, filepath.Join(temp, "clients")}, filepath.Join(temp, "run")
+	s, dir := started{BootstrapServers: fresh.Bootstrap(), Control: socket.Path, ClientFiles: filepath.Join(temp, "clients")}, filepath.Join(temp, "run")
 	if err := errors.Join(fresh.ClientFiles(s.ClientFiles), os.Mkdir(dir, 0o700)); err != nil {
 		return err
 	}

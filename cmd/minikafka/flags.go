@@ -45,6 +45,7 @@ type serveFlags struct {
 	logLevel    string
 	config      string
 	fromEnv     bool
+	console     consoleFlag // only serve has it
 
 	changed func(flag string) bool
 	notes   []string // for the user, about the settings

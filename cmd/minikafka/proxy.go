@@ -28,6 +28,7 @@ type proxyFlags struct {
 	set           []string
 	dataDir       string
 	withParent    bool
+	console       consoleFlag
 }
 
 func newProxy(o *clientOptions) *cobra.Command {
@@ -42,7 +43,6 @@ broker of the cluster, and clients never learn the brokers' own.`,
 		Example: `  minikafka proxy --to kafka-1:9092,kafka-2:9092
   minikafka proxy --to kafka.example.com:9092 --command-config client.properties    # with TLS and a password
   minikafka fault add --api Produce --effect lose-answer`,
-		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd, o) },
 	}
 	flags := cmd.Flags()
@@ -54,6 +54,7 @@ broker of the cluster, and clients never learn the brokers' own.`,
 	flags.StringArrayVar(&f.set, "set", nil, "a config of a broker for --tls: `key=value`, such as ssl.keystore.location=proxy.pem; may be repeated")
 	flags.StringVar(&f.dataDir, "data-dir", "", "`directory` for the folder clients (default: a temporary one)")
 	parentFlag(flags, &f.withParent)
+	f.console.register(cmd)
 	noDefaults(flags, "to")
 	return cmd
 }
@@ -81,6 +82,11 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 		return err
 	}
 	defer socket.Close()
+	stopConsole, err := f.console.listen()
+	if err != nil {
+		return err
+	}
+	defer stopConsole()
 	dir := f.dataDir
 	if dir == "" {
 		var remove func() error
@@ -99,10 +105,12 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 	if err := p.ClientFiles(dir); err != nil {
 		return err
 	}
-	if err := (started{p.Bootstrap(), socket.Path, dir}).print(cmd.OutOrStdout(), o.json); err != nil {
+	executor := control.NewExecutor(p)
+	s := started{p.Bootstrap(), socket.Path, dir, f.console.serve(p, executor, cmd.ErrOrStderr())}
+	if err := s.print(cmd.OutOrStdout(), o.json); err != nil {
 		return &exitError{exitFailed, err}
 	}
-	stop := socket.Serve(control.NewExecutor(p).Do)
+	stop := socket.Serve(executor.Do)
 	defer func() {
 		p.Close() // ends the requests that wait
 		stop()

@@ -32,11 +32,11 @@ func newServe(o *clientOptions) *cobra.Command {
 When clients can connect, standard output gets one line: the value for bootstrap.servers. With --json it is an object
 that also names the control socket. Logs go to standard error.`,
 		Example: `  minikafka serve --brokers 3 --topic orders:6
+  minikafka serve --topic orders --console
   minikafka serve --config server.properties
   minikafka serve --listen 127.0.0.1:0 --ready-file /tmp/ready
   minikafka serve --data-dir ./data --set min.insync.replicas=2 --timings kafka
   minikafka serve --listen 127.0.0.1:0 --with-parent --control ./minikafka.sock    # for test runners`,
-		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := context.WithCancel(lifetime(cmd.Context(), f.withParent))
 			defer stop()
@@ -57,6 +57,7 @@ that also names the control socket. Logs go to standard error.`,
 		},
 	}
 	f.register(cmd, cmp.Or(o.env(listenEnv), "127.0.0.1:9092"))
+	f.console.register(cmd)
 	cmd.Flags().BoolVar(&stopOnInput, "stop-on-input", false, "shut down when standard input gets a line: for Windows, which has no SIGTERM")
 	return cmd
 }
@@ -82,6 +83,11 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 		return err
 	}
 	defer socket.Close()
+	stopConsole, err := f.console.listen()
+	if err != nil {
+		return err
+	}
+	defer stopConsole()
 	if err := os.Remove(f.readyFile); f.readyFile != "" && err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("--ready-file: %w", err)
 	}
@@ -103,10 +109,12 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 		}
 		defer func() { _ = os.Remove(f.readyFile) }()
 	}
-	if err := (started{c.Bootstrap(), socket.Path, clientFiles(c)}).print(stdout, o.json); err != nil && f.withParent {
+	executor := control.NewExecutor(c)
+	s := started{c.Bootstrap(), socket.Path, clientFiles(c), f.console.serve(c, executor, stderr)}
+	if err := s.print(stdout, o.json); err != nil && f.withParent {
 		return &exitError{exitFailed, err} // the parent ended before lifetime looked
 	}
-	stop := socket.Serve(control.NewExecutor(c).Do)
+	stop := socket.Serve(executor.Do)
 	defer func() {
 		_ = c.Close() // ends the requests that wait
 		stop()
@@ -155,6 +163,7 @@ type started struct {
 	BootstrapServers string `json:"bootstrap_servers"`
 	Control          string `json:"control"`
 	ClientFiles      string `json:"client_files"`
+	Console          string `json:"console,omitempty"`
 }
 
 // print prints the value for bootstrap.servers, or everything as JSON, in one line.

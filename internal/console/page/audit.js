@@ -1,0 +1,60 @@
+// The findings and the timeline.
+
+import { api } from './api.js'
+import { badge, button, card, h, note } from './dom.js'
+import { acksOf, clock, count, nameOf } from './format.js'
+import { go, loops, state } from './state.js'
+
+let lastMs = -Infinity
+
+/** Audits soon after trouble. Otherwise audits take about 1 % of the time. @param {AbortSignal} signal */
+export async function loadAudit(signal) {
+  const tookMs = state.audit?.took_ms ?? 0
+  const restMs = state.eventful ? Math.min(5 * tookMs, 10000) : Math.min(2000 + 100 * tookMs, 60000)
+  // An audit reads logs, and would use up a failing read that is meant for a client.
+  const readFails = state.nodes.brokers.some(b => b.state === 'running' && b.disk?.fail_read)
+  if (performance.now() >= lastMs + restMs && !readFails) {
+    state.eventful = false
+    await audit(signal)
+  }
+  return 500
+}
+
+/** @param {AbortSignal} [signal] */
+export async function audit(signal) {
+  state.audit = await api('audit', {}, signal)
+  lastMs = performance.now()
+  return state.audit.report.findings ?? []
+}
+
+export function auditCard() {
+  const again = button('Audit now', () => audit().then(() => loops.audit.restart()))
+  if (!state.audit) return card('Audit', again, note('Auditing…'))
+  const { report, more } = state.audit
+  const clean = report.limits ? h('p.finding.warn', {}, 'No findings, but not everything was judged.') : h('p.finding.good', {}, 'Nothing lost, duplicated or reordered.')
+  return card('Audit', again,
+    h('div.findings', { 'aria-live': 'polite' }, report.findings?.length ? report.findings.map(finding) : clean),
+    more > 0 && note(`${count(more, 'more finding')}: see minikafka audit --html.`),
+    report.limits?.map(limit => note(limit)),
+    note(`${count(report.acknowledged, 'record')} acknowledged by ${clock(report.to).slice(0, 8)}`))
+}
+
+/** @param {Finding} f */
+function finding(f) {
+  const open = () => go({ tab: 'Cluster', topic: f.topic, partition: Math.max(0, f.partition) })
+  return h(`article.finding.${['redelivered', 'unavailable'].includes(f.kind) ? 'warn' : 'bad'}`, {},
+    h('h3', {}, `${count(f.count, 'record')} ${f.kind} `, f.topic && button(nameOf(f), open, { class: 'link' })),
+    f.records?.map(r => h('div.cell', { title: r.value }, h('span', {}, r.key && `${r.key} = `, r.value), r.offset >= 0 && h('small', {}, `offset ${r.offset}`))),
+    h('p', {}, f.cause),
+    f.producer && h('p', {}, badge(f.producer.client_id), ' ', badge(`acks=${acksOf(f.producer)}`)),
+    f.group && h('p', {}, badge(`group ${f.group}`)),
+    f.remedy && h('p', {}, h('b', {}, 'What helps: '), f.remedy))
+}
+
+export function timelineCard() {
+  /** @type {Strings} */
+  const tones = { down: 'bad', truncated: 'bad', refused: 'warn', fault: 'warn', up: 'good', leads: 'accent' }
+  return card('Timeline', null, state.events.length === 0 ? note('Nothing has happened yet.')
+    : h('ol.timeline', {}, state.events.toReversed().map(e => h(`li.${tones[e.kind] ?? ''}`, {},
+      h('time', {}, clock(e.time)), h('span', {}, e.broker >= 0 && e.kind !== 'isr' && h('b', {}, `broker ${e.broker} `), e.text)))))
+}

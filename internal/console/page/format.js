@@ -1,0 +1,73 @@
+// Turns bytes, numbers and times into text, and back.
+
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const numbers = new Intl.NumberFormat('en', { maximumFractionDigits: 1 })
+
+/** @param {string} base64 */
+export const bytesOf = base64 => Uint8Array.from(atob(base64), c => c.charCodeAt(0))
+
+/** @param {string} text */
+export const base64Of = text => btoa(Array.from(new TextEncoder().encode(text), b => String.fromCharCode(b)).join(''))
+
+/** @param {number} byte */
+export const hex = byte => byte.toString(16).padStart(2, '0')
+
+/** Returns undefined for binary data. @param {string} base64 @param {boolean} cut whether the last character may be incomplete */
+export function textOf(base64, cut = false) {
+  try {
+    const text = (cut ? new TextDecoder('utf-8', utf8) : utf8).decode(bytesOf(base64), { stream: cut })
+    return /[^\P{Cc}\t\r\n]/u.test(text) ? undefined : text
+  } catch {
+    return undefined
+  }
+}
+
+/** @param {Bytes} bytes */
+export const show = (bytes, cut = false) => bytes === null ? 'null' : textOf(bytes, cut) ?? '0x' + Array.from(bytesOf(bytes), hex).join(' ')
+
+/** Shows the first 78 bytes. @param {Bytes} bytes */
+export const preview = bytes => bytes && bytes.length > 104 ? show(bytes.slice(0, 104), true) + '…' : show(bytes)
+
+/** Indents JSON, and leaves other text alone. JSON.stringify would round large numbers. @param {string} text */
+export function indent(text) {
+  try {
+    JSON.parse(text)
+  } catch {
+    return text
+  }
+  let depth = 0
+  const line = (/** @type {number} */ change) => '\n' + '  '.repeat(Math.min(20, depth += change))
+  return text.replace(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\],:\s]/g, token => {
+    if (token === '{' || token === '[') return token + line(1)
+    if (token === '}' || token === ']') return line(-1) + token
+    return token === ',' ? token + line(0) : token === ':' ? ': ' : token.trim()
+  })
+}
+
+/** @param {number} n */
+export const number = n => numbers.format(n)
+
+/** @param {number} n @param {string} noun */
+export const count = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`
+
+/** @param {string | number} time */
+export function clock(time) {
+  const date = new Date(time)
+  return isNaN(+date) ? String(time) : `${date.toTimeString().slice(0, 8)}.${String(date.getMilliseconds()).padStart(3, '0')}`
+}
+
+/** @param {{topic?: string, partition: number}} p */
+export const nameOf = p => p.partition < 0 ? `${p.topic}` : `${p.topic}/${p.partition}`
+
+/** @param {Producer} producer */
+export const acksOf = producer => producer.acks < 0 ? 'all' : String(producer.acks)
+
+/** Splits name=value. @param {string} text */
+export function pair(text) {
+  const at = text.indexOf('=')
+  if (at < 1) throw new Error(`"${text}": write name=value`)
+  return [text.slice(0, at), text.slice(at + 1)]
+}
+
+/** @param {string} text */
+export const lines = text => text.split(/\r?\n/).filter(line => line.trim())

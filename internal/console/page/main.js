@@ -1,0 +1,76 @@
+// The frame of the page: its tabs, and the loops that keep it up to date.
+
+import { auditCard, loadAudit, timelineCard } from './audit.js'
+import { groupsTab, producersTab } from './clients.js'
+import { copyAsTest } from './copy.js'
+import { button, byId, explain, h, patch, select } from './dom.js'
+import { accidentsCard, faultsCard } from './faults.js'
+import { logsCard } from './logs.js'
+import { nodesCard } from './nodes.js'
+import { recordsTab } from './records.js'
+import { go, loadPicture, loadStatus, loops, state } from './state.js'
+import { topicsTab, welcomeCard } from './topics.js'
+
+/** @type {Record<string, {draw(): Child, load?(signal: AbortSignal): Promise<number>, reset?(): void}>} */
+const tabs = {
+  Cluster: { draw: () => [nodesCard(), state.topic ? logsCard() : welcomeCard(), accidentsCard(), faultsCard()] },
+  Records: recordsTab,
+  Topics: topicsTab,
+  Groups: groupsTab,
+  Producers: producersTab,
+}
+
+function header() {
+  const partitions = state.topics.get(state.topic)?.map(p => p.partition) ?? []
+  return [
+    h('h1', {}, h('img', { src: 'icon.svg', alt: '' }), 'minikafka'),
+    h('nav', {}, Object.keys(tabs).map(tab => button(tab, () => go({ tab }), { 'aria-current': tab === state.tab && 'page' }))),
+    h('div.place', {}, state.topic && [
+      select('Topic', [...state.topics.keys()], state.topic, topic => go({ topic, partition: 0 })),
+      select('Partition', partitions, state.partition, partition => go({ partition: +partition })),
+    ]),
+    button('Copy as test', copyAsTest, { class: 'primary' }),
+  ]
+}
+
+function drawMain() {
+  const problem = loops.tab.error ? h('p.problem', {}, explain(loops.tab.error)) : null
+  patch(byId('main'), h('div', { id: state.tab }, tabs[state.tab].draw(), problem))
+}
+
+function drawAside() {
+  patch(byId('aside'), [auditCard(), timelineCard()])
+}
+
+function draw() {
+  byId('offline').hidden = !loops.status.error
+  patch(byId('header'), header())
+  drawMain()
+  drawAside()
+}
+
+function readAddress() {
+  const [tab, topic = '', number] = location.hash.slice(1).split('/')
+  const partition = Number(number) || 0
+  if (topic !== state.topic || partition !== state.partition) {
+    Object.assign(state, { topic, partition, picture: undefined, events: [], logs: new Map() })
+    loops.picture.restart()
+  }
+  state.tab = Object.hasOwn(tabs, tab) ? tab : 'Cluster'
+  tabs[state.tab].reset?.()
+  loops.tab.restart()
+}
+
+readAddress()
+addEventListener('hashchange', () => {
+  readAddress()
+  draw()
+})
+await loadStatus()
+loops.status.run(loadStatus, draw)
+loops.audit.run(loadAudit, drawAside)
+loops.tab.run(async signal => tabs[state.tab].load?.(signal) ?? 60000, drawMain)
+loops.picture.run(loadPicture, () => {
+  if (state.tab === 'Cluster') drawMain()
+  if (state.picture?.eventful) drawAside()
+})

@@ -1,0 +1,120 @@
+// Reads and writes records.
+
+import { api } from './api.js'
+import { click } from './clicks.js'
+import { ask, button, card, dialog, field, form, h, note, select, table } from './dom.js'
+import { base64Of, bytesOf, clock, count, indent, lines, nameOf, pair, preview, show } from './format.js'
+import { block, loops, state } from './state.js'
+import { welcomeCard } from './topics.js'
+
+const tailRows = 50
+const view = { from: 'live tail', start: '', scope: 'all partitions', paused: false }
+/** @type {Answers['records']} */
+let page
+let wantsPage = true
+
+/** @param {Partial<typeof view>} [change] */
+function reset(change) {
+  Object.assign(view, { paused: false }, change)
+  page = { records: [], next: {}, offline: [] }
+  nextPage()
+}
+
+function nextPage() {
+  wantsPage = true
+  loops.tab.restart()
+}
+
+const partitions = () => view.scope === 'all partitions' ? block().map(p => p.partition) : [state.partition]
+
+/** @param {AbortSignal} signal */
+async function load(signal) {
+  const tail = view.from === 'live tail'
+  if (!state.topic || (tail ? view.paused : !wantsPage)) return 1000
+  const next = Object.fromEntries(partitions().map(p => [p, page.next[p] ?? (view.from === 'offset' ? Number(view.start) : -1)]))
+  const answer = await api('records', { topic: state.topic, next, tail, time_ms: view.from === 'time' && Date.parse(view.start) || 0 }, signal)
+  const fresh = merge(answer.records)
+  // A tail goes back when its partition has lost records.
+  const kept = page.records.filter(r => r.Offset < Math.min(answer.next[r.Partition], fresh.find(f => f.Partition === r.Partition)?.Offset ?? Infinity))
+  page = { ...answer, records: tail ? [...kept, ...fresh].slice(-tailRows) : fresh }
+  wantsPage = false
+  return fresh.length >= tailRows || !state.picture?.nodes ? 1000 : 150
+}
+
+/** Orders records by time, but keeps the order within each partition. @param {Stored[]} records */
+function merge(records) {
+  const queues = [...Map.groupBy(records, r => r.Partition).values()]
+  const time = (/** @type {Stored[]} */ queue) => queue[0]?.Timestamp ?? Infinity
+  return records.flatMap(() => queues.reduce((a, b) => time(b) < time(a) ? b : a).splice(0, 1))
+}
+
+function draw() {
+  if (!state.topic) return welcomeCard()
+  const tail = view.from === 'live tail', read = partitions()
+  const pause = () => {
+    view.paused = !view.paused
+    loops.tab.restart()
+  }
+  return card(`Records of ${read.length === 1 ? nameOf(state) : `${state.topic}, partitions ${read[0]} to ${read.at(-1)}`}`, button('Write a record', writeRecord),
+    form('reading', ({ start }) => reset({ start }),
+      select('Read', ['all partitions', 'this partition'], view.scope, scope => reset({ scope })),
+      select('From', ['live tail', 'offset', 'time'], view.from, from => reset({ from, start: '' })),
+      tail ? button(view.paused ? 'Follow' : 'Pause', pause) : [
+        field('Start', h('input', { id: view.from, name: 'start', value: view.start, type: view.from === 'time' ? 'datetime-local' : 'number', min: 0, step: 1 })),
+        h('button', {}, 'Show'),
+        button('Next page', nextPage),
+      ]),
+    page.records.length === 0 ? note(tail ? 'Waiting for records.' : 'No more records.')
+      : table(['Partition', 'Offset', 'Time', 'Key', 'Value', 'Headers'], (tail ? page.records.toReversed() : page.records).map(row)),
+    page.offline.length > 0 && h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}.`))
+}
+
+/** @param {Stored} r */
+function row(r) {
+  const brief = (/** @type {Bytes} */ bytes) => h(bytes === null ? 'i.note' : 'code', {}, preview(bytes))
+  return [
+    r.Partition, button(r.Offset, () => inspect(r), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), clock(r.Timestamp),
+    brief(r.Key), brief(r.Value), [r.Headers?.slice(0, 3).map(x => h('div', {}, `${x.Key}: `, brief(x.Value))), r.Headers?.[3] && '…'],
+  ]
+}
+
+/** @param {Stored} r */
+function inspect(r) {
+  const shown = bytesOf(r.Value ?? '').length, cut = shown < r.Size
+  dialog(`${state.topic}/${r.Partition}, offset ${r.Offset}`, note(new Date(r.Timestamp).toJSON()),
+    h('h3', {}, 'Key'), h('pre', {}, indent(show(r.Key))),
+    h('h3', {}, `Value, ${count(r.Size, 'byte')}`), h('pre', {}, indent(show(r.Value, cut))),
+    cut && note(`These are the first ${count(shown, 'byte')}. minikafka records prints all.`),
+    r.Headers && table(['Header', 'Value'], r.Headers.map(x => [x.Key, h('code', {}, show(x.Value))])))
+}
+
+/** @type {Record<string, (text: string) => Bytes>} */
+const encodings = {
+  text: base64Of,
+  hexadecimal: text => {
+    const digits = text.replace(/0x|\s/g, '')
+    if (!/^([0-9a-f]{2})*$/i.test(digits)) throw new Error('Write the value as pairs of hexadecimal digits, such as 00 ff.')
+    return btoa(digits.replace(/../g, byte => String.fromCharCode(parseInt(byte, 16))))
+  },
+  tombstone: () => null,
+}
+
+export function writeRecord() {
+  const target = nameOf(state)
+  ask(`Write a record to ${target}`, 'Write', [
+    h('div.wide', {}, field('Value', h('textarea', { name: 'value', rows: 4 }))),
+    select('Format', Object.keys(encodings)),
+    select('acks', ['all', '1']),
+    field('Key', h('input', { name: 'key' })),
+    field('Headers', h('textarea', { name: 'headers' }), 'name=value, one in each line'),
+  ], values => click({
+    verb: 'produce', args: [target], flags: { acks: values.acks },
+    records: [{
+      Key: base64Of(values.key) || null,
+      Value: encodings[values.Format](values.value),
+      Headers: lines(values.headers).map(pair).map(([Key, value]) => ({ Key, Value: base64Of(value) })),
+    }],
+  }))
+}
+
+export const recordsTab = { draw, load, reset }

@@ -1,0 +1,38 @@
+// Writes a replay as a shell script.
+
+import { textOf } from './format.js'
+
+/** @param {string} word */
+const quote = word => /^[\w.,:=/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+
+/** @param {Replay} replay */
+export function shellScript({ brokers, controllers, steps }) {
+  const body = steps.flatMap(s => [s.note && `# ${s.note}`, s.verb && command(s) + (s.optional ? ' || true' : '')]).filter(Boolean).join('\n')
+  let end = 'STEPS'
+  while (body.includes(end)) end += '_'
+  return `#!/bin/sh
+# Runs on a new cluster. The exit code is 3 if records are lost or duplicated.
+minikafka run --broker-ids ${brokers} --controllers ${controllers} --fail-on lost,duplicated -- sh -e <<'${end}'
+${body}
+${end}
+`
+}
+
+/** @param {Step} step */
+function command({ verb, args, flags = {}, configs = [], records = [] }) {
+  const options = [...Object.entries(flags).map(([name, value]) => `--${name}=${value}`), ...configs.map(config => `--set=${config}`)]
+  const values = records.flatMap(r => r.Key === null && !r.Headers?.length && r.Value && textOf(r.Value) || [])
+  /** @type {(options: string[], args: string[]) => string} */
+  const line = (options, args) => ['minikafka', verb, ...[...options, ...args.some(a => a.startsWith('-')) ? ['--'] : [], ...args].map(quote)].join(' ')
+  if (values.length === records.length) return line(options, [...args, ...values])
+  const objects = records.map(r => JSON.stringify({
+    ...member('key', r.Key), ...member('value', r.Value), headers: r.Headers?.map(x => ({ key: x.Key, ...member('value', x.Value) })),
+  }))
+  return `printf '%s\\n' ${objects.map(quote).join(' ')} | ${line([...options, '--format=json'], args)}`
+}
+
+/** @param {string} name @param {Bytes} bytes */
+function member(name, bytes) {
+  const text = bytes && textOf(bytes)
+  return text === undefined ? { [`${name}_base64`]: bytes } : { [name]: text }
+}

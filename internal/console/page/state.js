@@ -1,0 +1,80 @@
+// What the page knows of the cluster. Nothing here grows with the number of records.
+
+import { api, Loop } from './api.js'
+
+const eventsKept = 60
+const blockSize = 32
+
+export const about = await api('about')
+export const loops = { status: new Loop(), picture: new Loop(), tab: new Loop(), audit: new Loop() }
+
+export const state = {
+  tab: '',
+  topic: '',
+  partition: 0,
+  /** @type {Status} */
+  nodes: { brokers: [], controllers: [], partitions: [] },
+  /** @type {Map<string, Partition[]>} */
+  topics: new Map(),
+  /** @type {Picture | undefined} */
+  picture: undefined,
+  /** @type {TimelineEvent[]} */
+  events: [],
+  /** The log of each broker when it last ran. @type {Map<number, {log: Replica, cells: Cell[] | null}>} */
+  logs: new Map(),
+  /** @type {Answers['audit'] | undefined} */
+  audit: undefined,
+  /** Whether something has broken since the last audit. */
+  eventful: false,
+}
+
+/** Goes to another tab or partition. The address keeps the choice. @param {{tab?: string, topic?: string, partition?: number}} to */
+export function go(to) {
+  const { tab, topic, partition } = { ...state, ...to }
+  history.replaceState(null, '', `#${tab}/${topic}/${partition}`)
+  dispatchEvent(new Event('hashchange'))
+}
+
+/** @param {string} verb */
+export const can = verb => about.verbs.some(v => v.name === verb)
+
+/** @param {string} topic */
+export const isInternal = topic => ['__consumer_offsets', '__transaction_state', '__share_group_state'].includes(topic)
+
+/** The partitions of the chosen topic, or of a large topic those around the chosen one. */
+export function block() {
+  const first = state.partition - state.partition % blockSize
+  return state.topics.get(state.topic)?.slice(first, first + blockSize) ?? []
+}
+
+export const bootstrap = () => state.nodes.brokers.map(b => b.addr).join(',')
+
+/** @param {Status} status */
+export const topicsOf = status => Map.groupBy(status.partitions ?? [], p => p.topic)
+
+/** @param {AbortSignal} [signal] */
+export async function loadStatus(signal) {
+  const { status } = await api('status', {}, signal)
+  state.nodes = state.picture?.nodes ?? status
+  state.topics = topicsOf(status)
+  if (!state.topics.get(state.topic)?.[state.partition]) {
+    const topic = [...state.topics.keys()].find(name => !isInternal(name)) ?? ''
+    if (topic || state.topic) go({ topic, partition: 0 })
+  }
+  return 1000 + 3 * (status.partitions?.length ?? 0)
+}
+
+/** @param {AbortSignal} signal */
+export async function loadPicture(signal) {
+  const { topic, partition, picture: old } = state
+  const picture = await api('picture', { topic, partition, seq: old?.seq, sum: old?.sum }, signal)
+  if (picture.topics !== (old?.topics ?? state.topics.size)) loops.status.restart()
+  state.picture = picture
+  state.nodes = picture.nodes ?? state.nodes
+  state.events = [...state.events, ...picture.events].slice(-eventsKept)
+  state.eventful ||= picture.eventful
+  for (const log of picture.partition?.logs ?? []) {
+    if (log.log_end >= 0) state.logs.set(log.broker, { log, cells: picture.cells[log.broker] })
+  }
+  return 120
+}

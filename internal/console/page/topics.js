@@ -1,0 +1,72 @@
+// Topics, their partitions and their configs.
+
+import { api } from './api.js'
+import { click } from './clicks.js'
+import { ask, badge, button, card, field, h, note, table } from './dom.js'
+import { lines, number } from './format.js'
+import { block, bootstrap, go, isInternal, loadStatus, state } from './state.js'
+
+/** @type {Answers['configs'] | undefined} */
+let configs
+
+export const topicsTab = {
+  draw: () => state.topic ? [listCard(), partitionsCard(), configsCard()] : welcomeCard(),
+  reset: () => { configs = undefined },
+  /** @param {AbortSignal} signal */
+  async load(signal) {
+    if (state.topic) configs = await api('configs', { topic: state.topic }, signal)
+    return 3000
+  },
+}
+
+export function welcomeCard() {
+  return card('This cluster has no topics yet', null, h('ol.welcome', {},
+    h('li', {}, button('Create a topic', createTopic, { class: 'primary' })),
+    h('li', {}, 'Start your program with ', h('code.address', {}, `bootstrap.servers=${bootstrap()}`)),
+    h('li', {}, 'Break something, and see what becomes of its records.')))
+}
+
+function createTopic() {
+  ask('Create a topic', 'Create', [
+    field('Name', h('input', { name: 'topic', required: true, pattern: '[\\w.\\-]+' }), 'letters, digits, dots, hyphens and underscores'),
+    field('Partitions', h('input', { name: 'partitions', type: 'number', required: true, min: 1, value: 1 })),
+    field('Replicas', h('input', { name: 'replicas', type: 'number', required: true, min: 1, value: Math.min(3, state.nodes.brokers.length) })),
+    field('Configs', h('textarea', { name: 'configs', placeholder: 'min.insync.replicas=2' }), 'name=value, one in each line'),
+  ], async values => {
+    await click({ verb: 'topics create', args: [`${values.topic}:${values.partitions}:${values.replicas}`], configs: lines(values.configs) })
+    await loadStatus()
+    go({ topic: values.topic, partition: 0 })
+  })
+}
+
+/** @param {Partition[]} partitions */
+function health(partitions) {
+  if (partitions.some(p => p.leader < 0)) return badge('no leader', 'bad')
+  return partitions.every(p => p.isr?.length === p.replicas.length) ? badge('in sync', 'good') : badge('under-replicated', 'warn')
+}
+
+function listCard() {
+  return card('Topics', button('Create a topic', createTopic), table(['Topic', 'Partitions', 'Replicas', 'Offsets', 'State'],
+    [...state.topics].sort(([a], [b]) => +isInternal(a) - +isInternal(b)).map(([topic, all]) => [
+      button(topic, () => go({ topic, partition: 0 }), { class: 'link' }), number(all.length), all[0].replicas.length,
+      number(all.reduce((sum, p) => sum + p.high_watermark - p.log_start, 0)), health(all),
+    ])))
+}
+
+function partitionsCard() {
+  const { topic } = state
+  const known = (/** @type {number} */ n) => n < 0 ? '–' : n
+  const remove = () => ask(`Delete ${topic} with all its records?`, 'Delete', [], () => click({ verb: 'topics delete', args: [topic] }))
+  return card(`Partitions of ${topic}`, button('Delete the topic', remove),
+    table(['Partition', 'Leader', 'Replicas', 'ISR', 'Log start', 'High watermark', 'State'], block().map(p => [
+      button(p.partition, () => go({ tab: 'Cluster', partition: p.partition }), { class: 'link' }),
+      known(p.leader), p.replicas.join(', '), p.isr?.join(', '), known(p.log_start), known(p.high_watermark), health([p]),
+    ])),
+    block().length !== state.topics.get(topic)?.length && note('Choose another partition at the top to see more.'))
+}
+
+function configsCard() {
+  const { all = {}, changed = {} } = configs ?? {}
+  return card(`Configs of ${state.topic}`, null, table(['Config', 'Value'], Object.entries({ ...changed, ...all }).map(([name, value]) =>
+    [name, [h('code', {}, value), ' ', name in changed && badge('not the default', 'accent')]])))
+}

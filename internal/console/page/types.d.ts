@@ -1,0 +1,64 @@
+// What the page uses of the server's answers. Bytes are in base64.
+
+type Bytes = string | null
+type Strings = Record<string, string>
+type Child = Node | string | number | false | null | undefined | Child[]
+
+interface Param { name: string, type: string, optional?: boolean, repeated?: boolean, default?: string }
+interface Verb { name: string, kind?: string, about: string, args: Param[], flags: Param[] }
+interface Command { verb: string, args: string[], flags?: Strings, records?: Message[], configs?: string[] }
+interface Result { id?: number, nodes?: string[] }
+
+interface ClusterNode { id: number, state: string, addr?: string, active?: boolean, fenced?: boolean, disk?: Record<string, number> }
+interface Link { from: string, to: string, delay_ns?: number, loss?: number }
+interface Replica { broker: number, leading: boolean, log_start: number, log_end: number }
+interface Partition {
+  topic: string, partition: number, leader: number, leader_epoch: number, replicas: number[], isr: number[] | null
+  high_watermark: number, log_start: number, logs: Replica[], held?: boolean
+}
+interface Status {
+  brokers: ClusterNode[], controllers: ClusterNode[] | null, partitions: Partition[] | null
+  cut?: Link[], slow?: Link[], faults?: { id: number, fault: string }[]
+}
+interface Accident { id: number, topic?: string, partition: number, request?: string, nth: number, story: string, state: string, error?: string }
+interface TimelineEvent { seq: number, time: string, broker: number, kind: string, text: string }
+interface Cell { offset: number, epoch: number, value: Bytes, marker: boolean }
+interface Picture {
+  seq: number, sum: number, nodes: Status | null, topics: number, partition: Partition | null, accidents: Accident[]
+  events: TimelineEvent[], eventful: boolean, from: number, cells: Record<number, Cell[] | null>
+}
+
+interface Message { Key: Bytes, Value: Bytes, Headers: { Key: string, Value: Bytes }[] | null }
+interface Stored extends Message { Partition: number, Offset: number, Timestamp: number, Size: number }
+interface Group {
+  id: string, type?: string, state: string, coordinator: number
+  members: { id: string, client_id: string, host: string, assigned: Record<string, number[]> | null }[]
+  offsets: { topic: string, partition: number, offset: number }[]
+}
+interface Batches { client_id: string, producer_id: number, batches: number, records: number, bytes: number, refused: number, codecs: object }
+
+interface Producer { client_id: string, acks: number, idempotent: boolean }
+interface Finding {
+  kind: string, topic: string, partition: number, count: number, time: string, cause: string, remedy?: string
+  records?: { offset: number, time: string, key?: string, value: string }[], producer?: Producer, group?: string
+}
+interface AuditReport { to: string, acknowledged: number, findings: Finding[] | null, producers?: { producer: Producer }[], limits?: string[] }
+
+interface Answers {
+  about: { verbs: Verb[], help: Strings }
+  status: { status: Status, accidents: Accident[], time_ms: number }
+  picture: Picture
+  records: { records: Stored[], next: Record<number, number>, offline: number[] }
+  configs: { all: Strings, changed: Strings }
+  audit: { report: AuditReport, more: number, took_ms: number }
+  do: { error?: string, text?: string, result: unknown }
+}
+
+/** The cluster just before a click, and the partition on the screen. */
+interface Moment { timeMs: number, accidents: Accident[], watched?: Partition }
+interface Click extends Moment { command?: Command, result?: Result }
+/** The nodes are those at the first click. A topic has the replicas of each partition, the leader first. */
+interface Recording { brokers: number[], controllers: number, topics: [string, number[][]][], clicks: Click[] }
+/** A line of a test. It may fail if it is optional. */
+interface Step extends Command, Result { optional?: boolean, note?: string }
+interface Replay { brokers: number[], controllers: number, steps: Step[] }

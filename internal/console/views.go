@@ -1,0 +1,70 @@
+package console
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// views answer the page's questions. page/types.d.ts describes the answers.
+type views struct {
+	cluster  engine.Cluster
+	executor *control.Executor
+}
+
+type object = map[string]any
+
+// about lists what the cluster can do, with the help of each flag.
+func (v views) about(context.Context, struct{}) (object, error) {
+	verbs, help := control.Table(v.cluster), map[string]string{}
+	for _, verb := range verbs {
+		var flags pflag.FlagSet
+		if verb.Flags != nil {
+			verb.Flags(&flags, &control.Request{})
+		}
+		help[verb.Name] = verb.Long
+		flags.VisitAll(func(f *pflag.Flag) { _, help[verb.Name+" --"+f.Name] = pflag.UnquoteUsage(f) })
+	}
+	return object{"verbs": verbs, "help": help}, nil
+}
+
+func (v views) do(ctx context.Context, req control.Request) (control.Response, error) {
+	return v.executor.Do(req.WithContext(ctx)), nil
+}
+
+// status has the time of the audit's clock, which may not be the browser's.
+func (v views) status(context.Context, struct{}) (object, error) {
+	return object{"status": v.cluster.Status(), "accidents": accidents(v.cluster), "time_ms": time.Now().UnixMilli()}, nil
+}
+
+// configs returns a topic's configs, and again those that differ from Kafka's defaults.
+func (v views) configs(_ context.Context, q struct{ Topic string }) (object, error) {
+	all, err := v.cluster.(interface {
+		TopicConfigs(string) (map[string]string, error)
+	}).TopicConfigs(q.Topic)
+	changed, defaults := map[string]string{}, configs.BrokerValues{}.Topic(nil)
+	for name, value := range all {
+		if configs.Lookup(configs.Topic, name) != nil && value != defaults.Value(name) {
+			changed[name] = value
+		}
+	}
+	return object{"all": all, "changed": changed}, err
+}
+
+const maxFindings = 100
+
+// audit returns the worst findings, and what they have cost: the page rests accordingly.
+func (v views) audit(context.Context, struct{}) (object, error) {
+	backstage.Of(v.cluster).Settle()
+	began := time.Now()
+	r := v.cluster.Audit().Brief()
+	more := max(0, len(r.Findings)-maxFindings)
+	r.Timeline, r.Findings = nil, r.Findings[:len(r.Findings)-more]
+	return object{"report": r, "more": more, "took_ms": time.Since(began).Milliseconds()}, nil
+}
