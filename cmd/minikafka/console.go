@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
+	"maps"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +16,7 @@ import (
 // consoleFlag is --console. Without the flag, its methods do nothing.
 type consoleFlag struct {
 	address string
+	timers  console.Timers
 	server  *console.Server
 }
 
@@ -40,12 +43,18 @@ func (f *consoleFlag) listen() (stop func(), err error) {
 	return f.server.Close, nil
 }
 
+// setTimers takes --timings, and the configs that are times. Other configs may have passwords.
+func (f *consoleFlag) setTimers(timings string, configs map[string]string) {
+	f.timers = console.Timers{Kafka: strings.EqualFold(timings, "kafka"), Configs: maps.Clone(configs)}
+	maps.DeleteFunc(f.timers.Configs, func(name, _ string) bool { return !strings.HasSuffix(name, ".ms") })
+}
+
 // serve starts the console, and prints and returns its URL.
 func (f *consoleFlag) serve(c engine.Cluster, e *control.Executor, stderr io.Writer) (url string) {
 	if f.server == nil {
 		return ""
 	}
-	f.server.Serve(c, e)
+	f.server.Serve(c, e, f.timers)
 	_, _ = fmt.Fprintln(stderr, "minikafka: the console is at", f.server.URL)
 	if f.server.Exposed {
 		_, _ = fmt.Fprintln(stderr, "minikafka: other machines can reach the console, without encryption: anyone with its URL can read and delete all records")

@@ -88,6 +88,7 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 		return err
 	}
 	defer stopConsole()
+	f.console.setTimers(f.timings, options.Configs)
 	if err := os.Remove(f.readyFile); f.readyFile != "" && err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("--ready-file: %w", err)
 	}

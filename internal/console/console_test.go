@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +34,7 @@ func start(t *testing.T) (*minikafka.Cluster, string) {
 	if s.Exposed {
 		t.Fatal("an address without a host is not on the loopback interface")
 	}
-	s.Serve(c.Unchecked(), control.NewExecutor(c.Unchecked()))
+	s.Serve(c.Unchecked(), control.NewExecutor(c.Unchecked()), console.Timers{})
 	return c, s.URL
 }
 
@@ -137,6 +139,22 @@ func TestThePictureLeavesDiskFaultsToClients(t *testing.T) {
 		t.Errorf("the picture has used up the fault: %+v", b)
 	}
 	c.Broker(0).Disk(minikafka.Disk{})
+}
+
+func TestAClosedPageCausesNoWork(t *testing.T) {
+	c, page := start(t)
+	sampling := func() bool {
+		var stacks strings.Builder
+		_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1)
+		return strings.Contains(stacks.String(), "views.picture")
+	}
+	seen := ask[struct{ Sum uint32 }](t, page+"api/picture", "{}")
+	ctx, hangUp := context.WithCancel(t.Context())
+	req, _ := http.NewRequestWithContext(ctx, "POST", page+"api/picture", strings.NewReader(fmt.Sprintf(`{"sum":%d,"seq":1000}`, seen.Sum)))
+	go func() { _, _ = http.DefaultClient.Do(req) }()
+	c.Wait("the console to wait for a change", sampling)
+	hangUp()
+	c.Wait("the console to stop", func() bool { return !sampling() })
 }
 
 func TestThePageIsSmall(t *testing.T) {

@@ -65,8 +65,8 @@ func Listen(address string) (*Server, error) {
 }
 
 // Serve shows a cluster in the background, until Close. The executor is that of the control socket.
-func (s *Server) Serve(c engine.Cluster, e *control.Executor) {
-	v := views{c, e}
+func (s *Server) Serve(c engine.Cluster, e *control.Executor, t Timers) {
+	v := views{c, e, t}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{token}/{$}", serveFile)
 	mux.HandleFunc("GET /{token}/{file}", serveFile)

@@ -16,6 +16,13 @@ import (
 type views struct {
 	cluster  engine.Cluster
 	executor *control.Executor
+	timers   Timers
+}
+
+// Timers are how long the cluster takes to notice failures. Copied tests get the same.
+type Timers struct {
+	Kafka   bool              `json:"kafka"` // --timings kafka
+	Configs map[string]string `json:"configs,omitempty"`
 }
 
 type object = map[string]any
@@ -31,7 +38,7 @@ func (v views) about(context.Context, struct{}) (object, error) {
 		help[verb.Name] = verb.Long
 		flags.VisitAll(func(f *pflag.Flag) { _, help[verb.Name+" --"+f.Name] = pflag.UnquoteUsage(f) })
 	}
-	return object{"verbs": verbs, "help": help}, nil
+	return object{"verbs": verbs, "help": help, "timers": v.timers}, nil
 }
 
 func (v views) do(ctx context.Context, req control.Request) (control.Response, error) {

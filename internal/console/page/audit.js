@@ -5,18 +5,18 @@ import { badge, button, card, h, note } from './dom.js'
 import { acksOf, clock, count, nameOf } from './format.js'
 import { go, loops, state } from './state.js'
 
-let lastMs = -Infinity
+let lastMs = 0, troubleMs = 0
 
-/** Audits soon after trouble. Otherwise audits take about 1 % of the time. @param {AbortSignal} signal */
+/** Audits soon after trouble, and then ever more rarely, until audits take about 1 % of the time. @param {AbortSignal} signal */
 export async function loadAudit(signal) {
   const tookMs = state.audit?.took_ms ?? 0
-  const restMs = state.eventful ? Math.min(5 * tookMs, 10000) : Math.min(2000 + 100 * tookMs, 60000)
+  if (state.eventful) troubleMs = performance.now()
+  state.eventful = false
+  const soonMs = Math.min(5 * tookMs, 10000), rarelyMs = Math.min(2000 + 100 * tookMs, 60000)
+  const restMs = Math.min(rarelyMs, Math.max(soonMs, 2 * (lastMs - troubleMs)))
   // An audit reads logs, and would use up a failing read that is meant for a client.
   const readFails = state.nodes.brokers.some(b => b.state === 'running' && b.disk?.fail_read)
-  if (performance.now() >= lastMs + restMs && !readFails) {
-    state.eventful = false
-    await audit(signal)
-  }
+  if (performance.now() >= lastMs + restMs && !readFails) await audit(signal)
   return 500
 }
 

@@ -52,7 +52,9 @@ export const producersTab = {
     : table(['Client', 'acks', 'Idempotent', 'Records', 'Batches', 'Records per batch', 'Bytes per batch', 'Refused', 'Compression'], producers.map(producerRow))),
   /** @param {AbortSignal} signal */
   async load(signal) {
+    const before = producers.length
     producers = /** @type {{producers: Batches[] | null}} */ ((await execute({ verb: 'stats', args: [] }, signal)).result).producers ?? []
+    state.eventful ||= producers.length > before
     return restMs()
   },
 }

@@ -7,9 +7,9 @@ import { button, dialog, h, note, patch, select, toast } from './dom.js'
 import { goTest } from './golang.js'
 import { replay } from './replay.js'
 import { shellScript } from './shell.js'
-import { state } from './state.js'
+import { about, state } from './state.js'
 
-/** @type {Record<string, (replay: Replay) => string>} */
+/** @type {Record<string, (replay: Replay, timers: Timers) => string>} */
 const languages = { 'Shell script': shellScript, 'Go test': goTest }
 
 export async function copyAsTest() {
@@ -20,7 +20,7 @@ export async function copyAsTest() {
   const test = replay(recording, await moment(), findings)
   await addConfigs(test.steps)
 
-  const code = h('pre', { tabindex: 0 }, shellScript(test)), outcome = h('span.note', { role: 'status' })
+  const code = h('pre', { tabindex: 0 }, shellScript(test, about.timers)), outcome = h('span.note', { role: 'status' })
   const copy = async () => {
     getSelection()?.selectAllChildren(code)
     patch(outcome, 'Press Ctrl-C.') // Only pages of this machine get the clipboard.
@@ -31,7 +31,7 @@ export async function copyAsTest() {
     close()
   }
   content.replaceChildren(h('div.tools', {},
-    select('Language', Object.keys(languages), undefined, language => patch(code, languages[language](test))),
+    select('Language', Object.keys(languages), undefined, language => patch(code, languages[language](test, about.timers))),
     button('Copy', copy, { class: 'primary' }), button('Forget the clicks', forget), outcome), code)
   content.querySelector('select')?.focus()
 }

@@ -11,19 +11,22 @@ const verbsOf = kind => about.verbs.filter(v => v.kind === kind)
 /** @param {Verb} verb @param {Strings} values */
 const flagsOf = (verb, values) => Object.fromEntries(verb.flags.map(f => [f.name, values[`--${f.name}`].trim()]).filter(([, value]) => value))
 
+/** Turns Kafka's orders-0 into orders/0, which copied tests rely on. @param {string} arg */
+const respell = arg => arg.trim().replace(/^(.+)[-:](\d+)$/, (all, topic, n) => state.topics.has(topic) && !state.topics.has(all) ? `${topic}/${n}` : all)
+
 export function accidentsCard() {
   const verbs = verbsOf('accident')
   if (verbs.length === 0 || !state.topic) return null
   const arm = (/** @type {Verb} */ verb) => {
     const values = valuesOf(byId('moment'))
-    return click({ verb: verb.name, args: [values.target.trim() || nameOf(state)], flags: flagsOf(verb, values) })
+    return click({ verb: verb.name, args: [respell(values.target) || nameOf(state)], flags: flagsOf(verb, values) })
   }
   return card('Accidents', note('Arm one, then let your program send. The cluster repairs itself.'),
     h('div.accidents', {}, verbs.map(v => button([h('b', {}, v.name.split(' ')[1]), h('small', {}, v.about)], () => arm(v)))),
+    h('ul.in-force', { 'aria-label': 'Accidents' }, state.picture?.accidents.map(accident)),
     h('details', {}, h('summary', {}, 'Choose the target and the moment'), form('moment', () => {}, h('div.fields', {},
       field('target', h('input', { name: 'target', placeholder: nameOf(state) }), 'a topic, a partition, group:ID or transaction:ID'),
-      flagFields(verbs[0])))),
-    h('ul.in-force', { 'aria-label': 'Accidents' }, state.picture?.accidents.map(accident)))
+      flagFields(verbs[0])))))
 }
 
 /** Shows an accident that is not over, or is the last one. @param {Accident} a @param {number} i @param {Accident[]} all */
@@ -44,12 +47,12 @@ function choose(verb) {
     return click({ verb: verb.name, args: verb.args.map(() => nameOf(state)) })
   }
   return ask(verb.about, verb.name, [
+    about.help[verb.name] && h('pre.wide.note', {}, about.help[verb.name]),
     verb.args.map(a => field(a.name, h('input', { name: a.name, required: !a.optional, value: example(verb, a) }), a.repeated ? 'separate several with spaces' : '')),
     flagFields(verb),
-    about.help[verb.name] && h('pre.wide.note', {}, about.help[verb.name]),
   ], values => click({
     verb: verb.name,
-    args: verb.args.flatMap(a => a.repeated ? values[a.name].split(/\s+/) : values[a.name].trim()).filter(Boolean),
+    args: verb.args.flatMap(a => a.repeated ? values[a.name].split(/\s+/) : respell(values[a.name])).filter(Boolean),
     flags: flagsOf(verb, values),
   }))
 }

@@ -44,7 +44,7 @@ function structField([name, value]) {
 /** Returns the kind of a target, and its arguments in Go. @param {string} text */
 function target(text) {
   const [, kind, id] = /^(group|transaction):(.+)$/s.exec(text) ?? []
-  const [topic, partition] = text.split(/[/:]/)
+  const [topic, partition] = text.split('/')
   return kind ? [exported(kind), quote(id)] : ['', `${quote(topic)}, ${partition ? +partition : 'minikafka.AnyPartition'}`]
 }
 
@@ -132,8 +132,12 @@ const variables = {
   waitForChaos: ['waitForChaos := func() {}', 'defer func() { waitForChaos() }()'],
 }
 
-/** @param {Replay} replay */
-export function goTest({ brokers, controllers, steps }) {
+/** @param {Replay} replay @param {Timers} timers */
+export function goTest({ brokers, controllers, steps }, { kafka, configs = {} }) {
+  const options = [
+    `BrokerIDs(${brokers.join(', ')})`, controllers > 1 && `Controllers(${controllers})`, kafka && 'KafkaTimings()',
+    ...Object.entries(configs).map(config => `Config(${config.map(quote).join(', ')})`), 'RequireNoLoss()',
+  ].filter(Boolean)
   const body = steps.flatMap(statements)
   const code = body.join('\n').replace(/"(?:[^"\\]|\\.)*"/g, '')
   const declarations = Object.entries(variables).flatMap(([name, lines]) => code.includes(name) ? lines : [])
@@ -147,7 +151,7 @@ import (
 
 // TestReplay fails if records are lost or duplicated.
 func TestReplay(t *testing.T) {
-\tc := minikafka.Start(t, minikafka.BrokerIDs(${brokers.join(', ')}), minikafka.Controllers(${controllers}), minikafka.RequireNoLoss())
+\tc := minikafka.Start(t, minikafka.${options.join(', minikafka.')})
 \t${[...declarations, ...body, ...code.includes('c.') ? [] : ['c.WaitHealthy()']].join('\n\t')}
 }
 `

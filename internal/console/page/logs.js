@@ -5,10 +5,12 @@ import { clock, nameOf, number, preview } from './format.js'
 import { writeRecord } from './records.js'
 import { state } from './state.js'
 
+const maxRows = 9 // A broker that is down may have had far more than the others.
+
 export function logsCard() {
   const p = state.picture?.partition, from = state.picture?.from ?? 0
   if (!p) return card(nameOf(state), null, note('Loading…'))
-  const end = Math.min(from + 9, Math.max(from, ...p.replicas.map(id => state.logs.get(id)?.log.log_end ?? 0)))
+  const end = Math.min(from + maxRows, Math.max(from, ...p.replicas.map(id => state.logs.get(id)?.log.log_end ?? 0)))
   const rows = []
   for (let offset = from; offset < end; offset++) {
     rows.push(h('tr', {}, h('th', { scope: 'row' }, offset), p.replicas.map(id => h('td', {}, cell(p, id, offset)))))
@@ -35,7 +37,7 @@ function heading(p, log) {
     : log.broker === p.leader ? badge('leader', 'accent')
       : log.leading ? badge('old leader', 'bad')
         : p.isr?.includes(log.broker) ? badge('in sync', 'good') : badge('out of sync', 'warn')
-  return h('th', { scope: 'col' }, h('b', {}, `broker ${log.broker} `), role, log.log_end >= 0 && behind > 0 && ` ${number(behind)} behind`)
+  return h('th', { scope: 'col' }, h('b', {}, `broker ${log.broker} `), role, log.log_end >= 0 && behind > 0 && ` ${number(behind)}\u00a0behind`)
 }
 
 /** What a broker has at an offset. Without cells, only its offsets are known. @param {number} broker @param {number} offset @returns {Partial<Cell> | undefined} */

@@ -6,6 +6,7 @@ import { base64Of, nameOf } from './format.js'
 /** @typedef {{finding: Finding, sentMs: number, record: Message}} Victim a record of a finding */
 
 const standInNote = 'This stands in for your producer.'
+const programNote = 'Run your program here: an accident waits for its request.'
 
 /** @param {Recording} recording @param {Moment} now @param {Finding[]} findings @returns {Replay} */
 export function replay(recording, now, findings) {
@@ -25,7 +26,8 @@ export function replay(recording, now, findings) {
     const args = ids ? command.args.flatMap(arg => arg.split(',')).map(n => n === 'all' ? n : `${ids.indexOf(+n) + 1}`).filter(n => n !== '0') : command.args
     if (args.length > 0 || command.args.length === 0) steps.push({ ...command, args, nodes: click.result?.nodes })
   })
-  if (accidents.length > 0) steps.push({ verb: 'accident end', args: [] })
+  const armed = now.accidents.some(a => a.state === 'armed' && accidents.includes(a.id))
+  if (accidents.length > 0) steps.push({ verb: 'accident end', args: [], note: armed ? programNote : '' })
   return { ...recording, steps: [...missingTopics(recording, steps), ...steps] }
 }
 
@@ -52,7 +54,7 @@ function between(last, next, victims, accidents) {
     const was = last.accidents.find(old => old.id === a.id)?.state ?? 'armed'
     if (was === a.state) continue
     if (!a.topic || (a.request ?? 'Produce') !== 'Produce') {
-      if (was === 'armed') steps.push({ verb: '', args: [], note: 'Run your program here: the accident waits for its request.' })
+      if (was === 'armed') steps.push({ verb: '', args: [], note: programNote })
       continue
     }
     if (was === 'armed' && last.command?.verb !== 'produce') {
@@ -88,7 +90,7 @@ function standIns(some, left) {
 /** Creates the topics that the steps use before they create them. @param {Recording} recording @param {Step[]} steps @returns {Step[]} */
 function missingTopics({ topics, brokers }, steps) {
   return topics.flatMap(([name, replicas]) => {
-    const first = steps.find(s => s.args.some(arg => [arg.split(/[/:]/)[0], arg.replace(/-\d+$/, '')].includes(name)))
+    const first = steps.find(s => s.args.some(arg => arg.split(/[/:]/)[0] === name))
     if (!first || first.verb === 'topics create') return []
     const placed = replicas.flat().every(id => brokers.includes(id))
     return { verb: 'topics create', args: [placed ? `${name}=${replicas.map(ids => ids.join(':'))}` : `${name}:${replicas.length}`] }

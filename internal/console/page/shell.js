@@ -5,14 +5,18 @@ import { textOf } from './format.js'
 /** @param {string} word */
 const quote = word => /^[\w.,:=/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
-/** @param {Replay} replay */
-export function shellScript({ brokers, controllers, steps }) {
+/** @param {Replay} replay @param {Timers} timers */
+export function shellScript({ brokers, controllers, steps }, { kafka, configs = {} }) {
+  const options = [
+    `--broker-ids=${brokers}`, controllers > 1 && `--controllers=${controllers}`, kafka && '--timings=kafka',
+    ...Object.entries(configs).map(config => quote(`--set=${config.join('=')}`)),
+  ].filter(Boolean)
   const body = steps.flatMap(s => [s.note && `# ${s.note}`, s.verb && command(s) + (s.optional ? ' || true' : '')]).filter(Boolean).join('\n')
   let end = 'STEPS'
   while (body.includes(end)) end += '_'
   return `#!/bin/sh
 # Runs on a new cluster. The exit code is 3 if records are lost or duplicated.
-minikafka run --broker-ids ${brokers} --controllers ${controllers} --fail-on lost,duplicated -- sh -e <<'${end}'
+minikafka run ${options.join(' ')} --fail-on=lost,duplicated -- sh -e <<'${end}'
 ${body}
 ${end}
 `

@@ -24,7 +24,7 @@ export const state = {
   logs: new Map(),
   /** @type {Answers['audit'] | undefined} */
   audit: undefined,
-  /** Whether something has broken since the last audit. */
+  /** Whether something has happened that calls for an audit. */
   eventful: false,
 }
 

@@ -7,6 +7,7 @@ type Child = Node | string | number | false | null | undefined | Child[]
 interface Param { name: string, type: string, optional?: boolean, repeated?: boolean, default?: string }
 interface Verb { name: string, kind?: string, about: string, args: Param[], flags: Param[] }
 interface Command { verb: string, args: string[], flags?: Strings, records?: Message[], configs?: string[] }
+interface Timers { kafka: boolean, configs?: Strings }
 interface Result { id?: number, nodes?: string[] }
 
 interface ClusterNode { id: number, state: string, addr?: string, active?: boolean, fenced?: boolean, disk?: Record<string, number> }
@@ -45,7 +46,7 @@ interface Finding {
 interface AuditReport { to: string, acknowledged: number, findings: Finding[] | null, producers?: { producer: Producer }[], limits?: string[] }
 
 interface Answers {
-  about: { verbs: Verb[], help: Strings }
+  about: { verbs: Verb[], help: Strings, timers: Timers }
   status: { status: Status, accidents: Accident[], time_ms: number }
   picture: Picture
   records: { records: Stored[], next: Record<number, number>, offline: number[] }
