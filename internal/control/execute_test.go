@@ -144,9 +144,16 @@ func TestProtocol(t *testing.T) {
 	}
 	defer socket.Serve(e.Do)()
 	for _, tc := range [][2]string{
-		{`{"verb":"status"}`, ""}, {"", "bad-request"}, {"{", "bad-request"}, {"[]", "bad-request"}, {`{"verb":"nope"}`, "bad-request"},
-		{`{"verb":"crash","args":[1]}`, "bad-request"}, {`{"verb":"crash"}`, "bad-request"}, {`{"verb":"status","nope":1}`, "bad-request"},
-		{`{"verb":"status","version":2}`, "bad-request"}, {`{"verb":"wait isr","args":["orders/0","1"]}`, "timeout"},
+		{`{"verb":"status"}`, ""},
+		{"", "bad-request"},
+		{"{", "bad-request"},
+		{"[]", "bad-request"},
+		{`{"verb":"nope"}`, "bad-request"},
+		{`{"verb":"crash","args":[1]}`, "bad-request"},
+		{`{"verb":"crash"}`, "bad-request"},
+		{`{"verb":"status","nope":1}`, "bad-request"},
+		{`{"verb":"status","version":2}`, "bad-request"},
+		{`{"verb":"wait isr","args":["orders/0","1"]}`, "timeout"},
 		{`{"version":1,"verb":"wait isr","args":["orders/0","1"],"flags":{"timeout":"1h"}}`, "canceled"},
 		{`{"version":1,"verb":"events","since":1000,"follow":true}`, "canceled"},
 	} {
