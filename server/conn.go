@@ -245,10 +245,13 @@ func deadline(ms int64) time.Time {
 	return time.Now().Add(time.Duration(ms) * time.Millisecond)
 }
 
+// open waits for the end of a pause, and reports whether the connection is still open then.
+func (c *conn) open() bool { return c.server.Pass(c.ctx) == nil && !c.socket.Sealed() }
+
 // answer decodes a request, calls its handler, and sends the answer. An error ends the
 // connection.
 func (c *conn) answer(frame []byte) error {
-	if c.server.Pass(c.ctx) != nil || c.socket.Sealed() {
+	if !c.open() {
 		c.auditDropped(frame)
 		return net.ErrClosed
 	}

@@ -43,7 +43,7 @@ func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
 	x := c.exchange(r.ClientID, r.Body)
 	x.Appends, x.Forged = r.Appends, r.Forged
 	// The client may hang up while the broker is paused.
-	if resp != nil && !cut && c.server.Pass(c.ctx) == nil && c.ctx.Err() == nil && (r.Key != kmsg.Produce || !c.socket.HungUp()) {
+	if resp != nil && !cut && c.open() && c.ctx.Err() == nil && (r.Key != kmsg.Produce || !c.socket.HungUp()) {
 		x.Response = resp
 	}
 	l.Answer(x)

@@ -58,6 +58,28 @@ func TestKafkajsNeverStartsATransactionAgain(t *testing.T) {
 	}
 }
 
+// The leader of partition 0 crashes before it answers, and the leader of partition 1 takes over. The producer takes back
+// the sequence number, and does not send the record again. So the broker takes the next one for a resend. The audit
+// blames the client, and its remedy helps.
+func TestKafkajsLosesTheNextRecord(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	for calls, want := range map[string]int64{"0:a 1:b\n0:c 1:d\n": 1, "0:a\n1:b\n0:c\n1:d\n": 0} {
+		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Config("replica.lag.time.max.ms", "600000"),
+			minikafka.Topic("orders", 2, minikafka.Replicas(0, 0, 1), minikafka.Replicas(1, 1, 0)))
+		in, out := start(t, env, "node", "programs/kafkajs.js", c.Bootstrap())
+		c.Accident(minikafka.CrashBeforeAnswer, "orders", 0)
+		for call := range strings.Lines(calls) {
+			fmt.Fprint(in, call)
+			out.expect("delivered")
+		}
+		r := c.Audit()
+		if r.Count(audit.Lost) != want || len(c.Records("orders")) != 4-int(want) || want > 0 && !strings.Contains(r.Findings[0].Remedy, "one partition") {
+			t.Errorf("the calls %q should lose %d records:\n%v", calls, want, r)
+		}
+	}
+}
+
 // One call sends a record to each of two partitions. One record is too large, so the call fails, but the other one is stored. The
 // next record gets the same sequence number. So the broker takes it for a repetition of the stored one, and the producer
 // reports it as delivered.

@@ -35,10 +35,7 @@ func (t *trace) judge(m *message) {
 		t.report.Omit("failed requests to "+t.name, "the log no longer shows, or does not show yet, what became of them")
 	case settled:
 	case len(copies) > 0:
-		// The acknowledgement of a later sequence number shows a client that this one is stored.
-		if s := copies[0]; !s.who.Idempotent || t.confirmed[s.epochOf()] <= s.batch.BaseSequence {
-			t.find(UnknownStored, m, s, s.trouble()+", but its records were stored", m.againstUnknown(), s)
-		}
+		t.unanswered(m, copies[0])
 	case m.told():
 		t.neverStored(m)
 	default:
@@ -95,6 +92,14 @@ func (t *trace) duplicated(m *message, copies []sighting) {
 		cause = s.trouble() + ", and sent again with another producer epoch or sequence number"
 	}
 	t.find(Duplicated, m, s, cause, m.againstDuplicates(s), copies...)
+}
+
+// unanswered reports a stored message whose producer saw no success, unless the acknowledgement of a later sequence
+// number has shown it that the message is stored.
+func (t *trace) unanswered(m *message, s sighting) {
+	if !s.who.Idempotent || t.confirmed[s.epochOf()] <= s.batch.BaseSequence {
+		t.find(UnknownStored, m, s, s.trouble()+", but its records were stored", m.againstUnknown(), s)
+	}
 }
 
 // neverStored reports a message that its producer counts as delivered, though it has no offset of its own.
