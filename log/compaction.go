@@ -83,10 +83,16 @@ func (p *Partition) planCompaction(c *Compaction) (*compaction, error) {
 		if err != nil {
 			return err
 		}
-		if cleanBytes, err = v.servedUpTo(first, &m); err != nil {
-			return err
+		if first > v.first {
+			s, err := v.at(first - 1)
+			if err != nil {
+				return err
+			}
+			// This is too low after a pass that was interrupted, which is then repeated sooner.
+			cleanBytes = max(0, s.bytes-m.prevBytes-m.cleanedBytes)
 		}
-		return v.segments(first, end, segmentRules{bytes: c.SegmentBytes, ms: c.SegmentMs}, dirt.add)
+		scope := segmentScope{segmentRules{c.SegmentBytes, c.SegmentMs}, first, generation, m.cleanedBytes, m.cleanedTo}
+		return v.segments(&p.dirty, scope, end, dirt.add)
 	})
 	if err != nil || !dirt.enough(cleanBytes) {
 		return nil, err

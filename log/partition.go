@@ -3,6 +3,7 @@ package log
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -15,6 +16,8 @@ type Partition struct {
 	db   *DB
 	id   PartitionID
 	name []byte
+	// The segments that retention and compaction have seen.
+	retained, dirty atomic.Pointer[segmentWalk]
 
 	mu     sync.RWMutex // guards the fields below; not held during I/O or a wait
 	meta   meta

@@ -19,12 +19,14 @@ type Retention struct {
 func (p *Partition) Retain(r Retention) (int64, error) {
 	p.mu.RLock()
 	m, end, size := p.meta, p.tail.end, p.tail.bytes-p.meta.prevBytes-p.meta.cleanedBytes
+	generation := p.generation
 	p.mu.RUnlock()
 	start := m.logStart
 	excess := size - r.Bytes
 	bySize := r.Bytes >= 0 && excess >= 0
 	err := p.read(func(v *view) error {
-		return v.segments(v.first, end, segmentRules{bytes: r.SegmentBytes, ms: r.SegmentMs}, func(s *segment) bool {
+		scope := segmentScope{segmentRules{r.SegmentBytes, r.SegmentMs}, v.first, generation, m.cleanedBytes, m.cleanedTo}
+		return v.segments(&p.retained, scope, end, func(s *segment) bool {
 			if r.Bound < s.end || s.bytes == 0 && s.active {
 				return false
 			}

@@ -1,6 +1,9 @@
 package log
 
-import "math"
+import (
+	"math"
+	"sync/atomic"
+)
 
 // segment is a run of entries that Kafka would keep in one segment file. The log has
 // no such files: segments are worked out when retention or compaction needs them, by
@@ -54,26 +57,54 @@ func (s *segment) add(e *stored) {
 	s.largest = max(s.largest, e.timestamp)
 }
 
-// segments calls fn for each segment from the entry at index on, until fn returns
-// false.
-func (v *view) segments(index uint64, logEnd int64, r segmentRules, fn func(*segment) bool) error {
-	var s *segment
+// segmentScope is what segments depend on, apart from appends.
+type segmentScope struct {
+	rules segmentRules
+	first uint64 // the index at which they begin
+	// These change with truncations and with compaction.
+	generation              uint64
+	cleanedBytes, cleanedTo int64
+}
+
+// segmentWalk holds the segments that were found so far. The next check of the log continues
+// from there, and so reads only new entries.
+type segmentWalk struct {
+	scope  segmentScope
+	closed []segment
+	open   *segment
+	next   uint64 // index
+}
+
+// segments calls fn for each segment, until fn returns false.
+func (v *view) segments(saved *atomic.Pointer[segmentWalk], scope segmentScope, logEnd int64, fn func(*segment) bool) error {
+	w := saved.Swap(nil)
+	if w == nil || w.scope != scope || w.next > v.last+1 {
+		w = &segmentWalk{scope: scope, next: scope.first}
+	}
+	defer saved.Store(w)
+	for i := range w.closed {
+		if !fn(&w.closed[i]) {
+			return nil
+		}
+	}
 	more := true
-	err := v.walk(index, func(e *stored) (bool, error) {
-		if s != nil && s.full(e, r) {
-			s.end = e.base
-			more = fn(s)
-			s = nil
+	err := v.walk(w.next, func(e *stored) (bool, error) {
+		if w.open != nil && w.open.full(e, scope.rules) {
+			w.open.end = e.base
+			more = fn(w.open)
+			w.closed, w.open = append(w.closed, *w.open), nil
 		}
-		if s == nil {
-			s = &segment{base: e.base, largest: noTimestamp, firstTimestamp: noTimestamp}
+		if w.open == nil {
+			w.open = &segment{base: e.base, largest: noTimestamp, firstTimestamp: noTimestamp}
 		}
-		s.add(e)
+		w.open.add(e)
+		w.next = e.index + 1
 		return more, nil
 	})
-	if err == nil && more && s != nil {
-		s.end, s.active = logEnd, true
-		fn(s)
+	if err == nil && more && w.open != nil {
+		last := *w.open
+		last.end, last.active = logEnd, true
+		fn(&last)
 	}
 	return err
 }
