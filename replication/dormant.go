@@ -12,6 +12,12 @@ import (
 // An active leader learns of its followers from their answers to raft's empty entries. A
 // dormant leader sends probes instead, over the same links, so the ISR changes in the same way.
 
+func (r *Replica) isDormant() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.dormant
+}
+
 // activate starts raft in the current role, if the replica is dormant.
 func (r *Replica) activate() error {
 	r.transition.lock()

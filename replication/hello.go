@@ -11,7 +11,7 @@ import (
 // may have known an earlier incarnation, unless the partition is newer than this broker's
 // start and has never changed.
 func (r *Replica) greet(in *instance, a Assignment) {
-	if a.Leader < 0 || r.manager.applied && a.PartitionEpoch == 0 {
+	if a.Leader < 0 || r.manager.live != nil && a.PartitionEpoch == 0 {
 		return
 	}
 	m := &helloMsg{ID: r.id, Epoch: a.LeaderEpoch, Dormant: r.dormant}

@@ -117,7 +117,7 @@ func (r *Replica) minISRLocked() int {
 // advanceLocked raises a leader's high watermark as far as the followers allow, and
 // finishes the appends below it.
 func (r *Replica) advanceLocked() {
-	if !r.leading {
+	if !r.leading || r.dormant {
 		return
 	}
 	others := make([]member, 0, 8)
@@ -214,6 +214,11 @@ func (r *Replica) tick(now time.Time, late time.Duration) {
 	r.mu.Lock()
 	for id, f := range r.followers {
 		f.caughtUp = f.caughtUp.Add(late)
+		// An idle follower is not asked, so its last answer may be old. It must not leave the ISR
+		// at the next tick for a record that was appended a moment before.
+		if recent := now.Add(-r.manager.Timing.LagTime / 4); r.isr.has(id) && f.end == r.log.LogEndOffset() && f.caughtUp.Before(recent) {
+			f.caughtUp = recent
+		}
 		f.silent++
 		if _, eligible := r.manager.member(id); !eligible || f.end >= 0 || f.inFlight > 0 {
 			f.silent = 0
@@ -299,6 +304,7 @@ func (r *Replica) decided(c ISRChange, s ISRState, err error) bool {
 		return true
 	case errors.Is(err, ErrISRRefused):
 		r.isr.revert()
+		r.manager.refused.Store(true)
 		return true
 	case err != nil:
 		return false

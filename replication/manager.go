@@ -56,7 +56,11 @@ type Manager struct {
 	copied          quota // as follower
 
 	members atomic.Pointer[Members] // set before there are replicas
-	applied bool                    // Apply has returned before; only Apply uses it
+	// live has the epochs of the eligible brokers at the last Apply, and is nil before the
+	// first. Only Apply uses it.
+	live    map[int32]int64
+	refused atomic.Bool // the controller has refused an ISR since then
+	changed notify.Notifier
 
 	mu       sync.Mutex
 	replicas map[log.PartitionID]*Replica
@@ -130,11 +134,34 @@ func (m *Manager) Apply(changed []Assignment, gone []Gone, members Members) {
 		m.report("cannot write", m.DB.Touch())
 	}
 	all.Wait()
-	m.applied = true
-	for _, r := range m.Replicas() {
-		r.membersChanged()
+	m.reviewISRs(changed)
+}
+
+// reviewISRs lets the leaders of changed partitions look at their ISRs again. All leaders
+// look if brokers have changed, or if the controller has refused a proposal.
+func (m *Manager) reviewISRs(changed []Assignment) {
+	before := m.live
+	m.live = map[int32]int64{}
+	for _, b := range m.brokers(nil) {
+		if epoch, eligible := m.member(b); eligible {
+			m.live[b] = epoch
+		}
+	}
+	if m.refused.Swap(false) || !maps.Equal(before, m.live) {
+		for _, r := range m.Replicas() {
+			r.membersChanged()
+		}
+		return
+	}
+	for _, a := range changed {
+		if r := m.Replica(a.ID); r != nil {
+			r.membersChanged()
+		}
 	}
 }
+
+// Changed is closed at the next change that [Replica.WatchLog] signals, of any replica.
+func (m *Manager) Changed() <-chan struct{} { return m.changed.Next() }
 
 // host returns the partition's replica, a new one if needed. After Stop it returns nil.
 func (m *Manager) host(a Assignment) *Replica {
@@ -206,7 +233,11 @@ func (m *Manager) Stop() {
 	m.mu.Unlock()
 	m.cancel()
 	for _, r := range replicas {
-		m.running.Go(func() { r.stop(ErrStopped) })
+		if r.isDormant() {
+			r.stop(ErrStopped)
+		} else {
+			m.running.Go(func() { r.stop(ErrStopped) })
+		}
 	}
 	m.running.Wait()
 }

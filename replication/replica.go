@@ -294,6 +294,7 @@ func (r *Replica) signalLocked() {
 
 // notifyLocked signals all watchers.
 func (r *Replica) notifyLocked() {
+	r.manager.changed.Signal()
 	for ch := range r.watchers {
 		wake(ch)
 	}
@@ -301,6 +302,7 @@ func (r *Replica) notifyLocked() {
 
 // notifyEndLocked signals those that watch the log end.
 func (r *Replica) notifyEndLocked() {
+	r.manager.changed.Signal()
 	for ch, end := range r.watchers {
 		if end {
 			wake(ch)

@@ -26,6 +26,7 @@ func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, 
 		resp.ErrorCode = broker.ErrorCode(err)
 		return resp, nil
 	}
+	resp.ApiKeys = slices.Grow(resp.ApiKeys, len(r.Broker.APIs))
 	for _, a := range r.Broker.APIs {
 		k := kmsg.NewApiVersionsResponseApiKey()
 		k.ApiKey, k.MinVersion, k.MaxVersion = int16(a.Key), a.Min, a.Max

@@ -62,6 +62,7 @@ type Fabric struct {
 	links map[link]*linkState
 	// paused nodes neither send nor receive.
 	paused map[Node]bool
+	calls  map[*call]struct{}
 	seed   uint64
 	// changed is signalled when a waiting call may be able to continue.
 	changed notify.Notifier
@@ -69,9 +70,15 @@ type Fabric struct {
 
 type link struct{ from, to Node }
 
+// call is a call in progress. It is cancelled when one of its ports leaves.
+type call struct {
+	from, to *Port // to is nil until the message has arrived
+	cancel   context.CancelFunc
+}
+
 // New returns a fabric without nodes, with all links open.
 func New() *Fabric {
-	return &Fabric{ports: map[Node]*Port{}, links: map[link]*linkState{}, paused: map[Node]bool{}}
+	return &Fabric{ports: map[Node]*Port{}, links: map[link]*linkState{}, paused: map[Node]bool{}, calls: map[*call]struct{}{}}
 }
 
 // Port is one incarnation of a node on the fabric.
@@ -108,6 +115,11 @@ func (p *Port) Leave() {
 		delete(f.ports, p.node)
 	}
 	p.leave()
+	for c := range f.calls {
+		if c.from == p || c.to == p {
+			c.cancel()
+		}
+	}
 	f.changed.Signal()
 	f.mu.Unlock()
 	p.calls.Wait()
@@ -120,14 +132,24 @@ func (p *Port) Node() Node { return p.node }
 // Errors are ctx's, ErrLeft, ErrReset, and the handler's.
 func (p *Port) Call(ctx context.Context, to Node, msg any) (any, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(p.ctx, cancel)()
+	f, c := p.fabric, &call{from: p, cancel: cancel}
+	f.mu.Lock()
+	f.calls[c] = struct{}{}
+	f.mu.Unlock()
+	defer func() {
+		cancel()
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		delete(f.calls, c)
+	}()
+	if p.ctx.Err() != nil {
+		return nil, ErrLeft
+	}
 
-	target, err := p.deliver(ctx, to)
+	target, err := p.deliver(ctx, c, to)
 	if err != nil {
 		return nil, err
 	}
-	defer context.AfterFunc(target.ctx, cancel)()
 	answer, err := target.handler(ctx, p.node, msg)
 	target.calls.Done()
 	if p.ctx.Err() != nil {
@@ -147,7 +169,7 @@ func (p *Port) Call(ctx context.Context, to Node, msg any) (any, error) {
 
 // deliver waits until the message has reached a live incarnation of the node, and counts
 // the call there.
-func (p *Port) deliver(ctx context.Context, to Node) (*Port, error) {
+func (p *Port) deliver(ctx context.Context, c *call, to Node) (*Port, error) {
 	for {
 		f := p.fabric
 		f.mu.Lock()
@@ -163,6 +185,7 @@ func (p *Port) deliver(ctx context.Context, to Node) (*Port, error) {
 		l := link{p.node, to}
 		t := f.drawTrip(l)
 		if t == (trip{}) {
+			c.to = target
 			target.calls.Add(1)
 			f.mu.Unlock()
 			return target, nil
@@ -173,6 +196,7 @@ func (p *Port) deliver(ctx context.Context, to Node) (*Port, error) {
 		}
 		f.mu.Lock()
 		if f.ports[to] == target && !f.blocked(p.node, to) {
+			c.to = target
 			target.calls.Add(1)
 			f.mu.Unlock()
 			return target, nil

@@ -114,8 +114,11 @@ func (b *Broker) assignments(old, m *election.Image, all bool) (changed []replic
 // deleted returns the partitions on this broker whose topics are not in m any more.
 func (b *Broker) deleted(old, m *election.Image) (gone []replication.Gone) {
 	for id, t := range old.TopicsByID {
+		if m.TopicsByID[id] != nil {
+			continue
+		}
 		for n, p := range t.Partitions {
-			if m.TopicsByID[id] == nil && b.hosts(p) {
+			if b.hosts(p) {
 				gone = append(gone, replication.Gone{ID: log.PartitionID{Topic: id, Partition: int32(n)}, Deleted: true})
 			}
 		}
@@ -140,6 +143,9 @@ func (b *Broker) assignment(m *election.Image, t *election.Topic, id log.Partiti
 // throttle returns the limit that the config named rate sets, if the throttled replicas
 // include this broker's.
 func (b *Broker) throttle(m *election.Image, id log.PartitionID, throttled []string, rate string) replication.Throttle {
+	if len(throttled) == 0 {
+		return replication.Throttle{}
+	}
 	values := b.Values(m)
 	_, limited := values.Value(rate)
 	if !limited || !slices.Contains(throttled, "*") && !slices.Contains(throttled, fmt.Sprintf("%d:%d", id.Partition, b.Config.ID)) {

@@ -228,9 +228,9 @@ func (c *Cluster) Close() error {
 		how = Crashed
 	} else {
 		c.endFaults(ctx)
-		for _, n := range c.controllers {
-			c.fabric.Pause(n.name) // the stored ISRs keep saying who has all records
-		}
+	}
+	for _, n := range c.controllers {
+		c.fabric.Pause(n.name) // no failovers: the stored ISRs keep saying who has all records
 	}
 	brokers := c.Brokers()
 	errs := make([]error, len(brokers))

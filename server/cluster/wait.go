@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/replication"
 )
 
 // Wait returns when cond is true. It fails, with the state of the cluster, when
@@ -128,7 +127,7 @@ func (c *Cluster) WaitHealthy() error {
 
 // WaitHealthyContext is WaitHealthy until ctx ends.
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
-	return c.wait(ctx, "a healthy cluster", c.healthy)
+	return c.wait(ctx, "a healthy cluster", c.healthy())
 }
 
 func sameSet(a, b []int32) bool {
@@ -142,11 +141,7 @@ func (c *Cluster) wait(ctx context.Context, what string, cond func() bool) error
 }
 
 func (c *Cluster) watch(ctx context.Context, what string, w *watch, cond func() bool) error {
-	if cond() {
-		return nil // without watching every replica
-	}
-	w.cluster, w.begin, w.replicas, w.wake = c, time.Now(), map[*replication.Replica]func(){}, make(chan struct{}, 1)
-	defer w.stop()
+	w.cluster, w.begin = c, time.Now()
 	for {
 		changed := w.changes() // before cond, so that no change is missed
 		if cond() {
@@ -173,40 +168,23 @@ type watch struct {
 	cluster *Cluster
 	why     func() string // explains a timeout; may be nil
 	// polls is set when the passing of time counts as a change, too.
-	polls    bool
-	begin    time.Time
-	replicas map[*replication.Replica]func()
-	// wake is signalled by all replicas that are watched.
-	wake chan struct{}
+	polls bool
+	begin time.Time
 }
 
 // changes returns a function that waits for the first change since this call. It
 // returns false if ctx ends first.
 func (w *watch) changes() func(ctx context.Context) bool {
 	c := w.cluster
-	sources := []<-chan struct{}{w.wake, c.changed.Next(), c.fabric.Changed(), c.ctx.Done()}
-	seen := map[*replication.Replica]bool{}
+	sources := []<-chan struct{}{c.changed.Next(), c.fabric.Changed(), c.ctx.Done()}
 	for _, n := range c.Brokers() {
 		life := n.running()
 		if life == nil {
 			continue
 		}
-		// The channel first: it signals replicas that are added later.
-		sources = append(append(sources, life.Changed()), life.CoordinatorsChanged()...)
+		sources = append(append(sources, life.Changed(), life.Replicas.Changed()), life.CoordinatorsChanged()...)
 		if ready := life.Ready(); !closed(ready) {
 			sources = append(sources, ready)
-		}
-		for _, r := range life.Replicas.Replicas() {
-			seen[r] = true
-			if w.replicas[r] == nil {
-				w.replicas[r] = r.WatchLog(w.wake)
-			}
-		}
-	}
-	for r, stop := range w.replicas {
-		if !seen[r] {
-			stop()
-			delete(w.replicas, r)
 		}
 	}
 	for _, n := range c.controllers {
@@ -235,12 +213,6 @@ func first(ctx context.Context, tick <-chan time.Time, sources []<-chan struct{}
 	return chosen > 0
 }
 
-func (w *watch) stop() {
-	for _, stop := range w.replicas {
-		stop()
-	}
-}
-
 // allJoined reports whether all running brokers know each other as alive.
 func (c *Cluster) allJoined() bool {
 	newest := c.image()
@@ -262,28 +234,46 @@ func (c *Cluster) allJoined() bool {
 	return true
 }
 
-func (c *Cluster) healthy() bool {
-	if c.active() == nil || !c.allJoined() {
-		return false
+// healthy returns the condition of one WaitHealthy.
+func (c *Cluster) healthy() func() bool {
+	working := c.everyPartition(func(topic string, n int32, p *election.Partition) bool {
+		if slices.ContainsFunc(p.Replicas, func(id int32) bool { return !slices.Contains(p.ISR, id) && c.isUp(id) }) {
+			return false
+		}
+		leader, _ := c.leading(topic, n)
+		return leader != nil && leader.coordinates(topic, n)
+	})
+	return func() bool { return c.active() != nil && c.allJoined() && working() }
+}
+
+// everyPartition returns the condition that ok is true for all partitions. It remembers those
+// that failed, and looks at the others again only when these have passed.
+func (c *Cluster) everyPartition(ok func(topic string, n int32, p *election.Partition) bool) func() bool {
+	type partition struct {
+		topic string
+		n     int32
 	}
-	runs := map[int32]bool{}
-	for _, n := range c.Brokers() {
-		runs[n.ID()] = n.up()
-	}
-	for name, topic := range c.image().Topics {
-		for p, registered := range topic.Partitions {
-			leader, _ := c.leading(name, int32(p))
-			if leader == nil || !leader.coordinates(name, int32(p)) {
+	var failed []partition
+	return func() bool {
+		for ; len(failed) > 0; failed = failed[1:] {
+			f := failed[0]
+			if p := c.partition(f.topic, f.n); p != nil && !ok(f.topic, f.n, p) {
 				return false
 			}
-			for _, id := range registered.Replicas {
-				if runs[id] && !slices.Contains(registered.ISR, id) {
-					return false
+		}
+		image := c.image()
+		if image == nil {
+			return false
+		}
+		for name, topic := range image.Topics {
+			for n, p := range topic.Partitions {
+				if !ok(name, int32(n), p) {
+					failed = append(failed, partition{name, int32(n)})
 				}
 			}
 		}
+		return len(failed) == 0
 	}
-	return true
 }
 
 // image is the newest metadata that any node has, or nil.
