@@ -80,7 +80,7 @@ func measureGroups(b *testing.B, t target) (times groupTimes) {
 }
 
 // coordinators are the addresses of the groups' coordinators.
-func coordinators(b *testing.B, cl *kgo.Client, q *kmsg.FindCoordinatorRequest) map[string]string {
+func coordinators(b testing.TB, cl *kgo.Client, q *kmsg.FindCoordinatorRequest) map[string]string {
 	b.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -133,7 +133,7 @@ type member struct {
 	generation int32
 }
 
-func dialMember(b *testing.B, address, group, topic string) *member {
+func dialMember(b testing.TB, address, group, topic string) *member {
 	b.Helper()
 	conn, err := net.Dial("tcp", address)
 	if err != nil {

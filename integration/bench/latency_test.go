@@ -24,7 +24,7 @@ func BenchmarkLatency(b *testing.B) {
 				p50.peer = append(p50.peer, serial(b, peer, round, rf, 1000))
 			}
 			p50.report(b, "p50 acks=all", "µs")
-			beside(b, "p50 acks=all", median(p50.ours), "µs", func(t target) float64 { return serial(b, t, 0, rf, 2000) })
+			beside(b, "p50 acks=all", median(p50.ours), "µs", func(t target, round int) float64 { return serial(b, t, round, rf, 1000) })
 			for b.Loop() {
 			}
 		})
@@ -34,6 +34,7 @@ func BenchmarkLatency(b *testing.B) {
 func serial(b *testing.B, t target, round int, rf int16, n int) float64 {
 	topic := name(b, t.name, round)
 	t.create(b, topic, 1, rf)
+	defer t.remove(b, topic)
 	cl := t.client(b)
 	ctx := context.Background()
 	var took []time.Duration

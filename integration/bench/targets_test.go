@@ -49,11 +49,15 @@ func kafka() (target, bool) {
 	return target{name: "Apache-Kafka", seeds: strings.Split(seeds, ",")}, seeds != ""
 }
 
-// beside prints Apache Kafka's figure, if there is one, and the ratio to it.
-func beside(b *testing.B, what string, ours float64, unit string, measure func(target) float64) {
+// beside prints Apache Kafka's median of the rounds, if there is one, and the ratio to it.
+func beside(b *testing.B, what string, ours float64, unit string, measure func(t target, round int) float64) {
 	b.Helper()
 	if t, ok := kafka(); ok {
-		theirs := measure(t)
+		var all []float64
+		for round := range rounds {
+			all = append(all, measure(t, round))
+		}
+		theirs := median(all)
 		b.ReportMetric(ours/theirs, strings.ReplaceAll(what, " ", "-")+"_ratio-to-Kafka")
 		b.Logf("%-40s %12.2f %s, Apache Kafka %7.2f %s, ratio %.2f", what, ours, unit, theirs, unit, ours/theirs)
 	}

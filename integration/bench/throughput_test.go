@@ -32,22 +32,23 @@ func BenchmarkThroughput(b *testing.B) {
 			}
 			produce.report(b, "produce", "MB/s")
 			consume.report(b, "consume", "MB/s")
-			beside(b, "produce", median(produce.ours), "MB/s", func(t target) float64 {
-				produced, consumed := stream(b, t, 0, c.rf, c.size, c.total)
-				beside(b, "consume", median(consume.ours), "MB/s", func(target) float64 { return consumed })
+			var consumed [rounds]float64
+			beside(b, "produce", median(produce.ours), "MB/s", func(t target, round int) (produced float64) {
+				produced, consumed[round] = stream(b, t, round, c.rf, c.size, c.total)
 				return produced
 			})
+			beside(b, "consume", median(consume.ours), "MB/s", func(_ target, round int) float64 { return consumed[round] })
 			for b.Loop() {
 			}
 		})
 	}
 }
 
-// stream produces total bytes in records of a size to a topic of three partitions,
+// stream produces total bytes in records of a size to a topic of six partitions,
 // reads them back, tells the rates in MB/s, and deletes the topic.
 func stream(b *testing.B, t target, round int, rf int16, size, total int) (produced, consumed float64) {
 	topic := name(b, t.name, round)
-	t.create(b, topic, 3, rf)
+	t.create(b, topic, 6, rf)
 	defer t.remove(b, topic)
 	cl := t.client(b, kgo.MaxBufferedRecords(100_000), kgo.ProducerBatchMaxBytes(1_000_000),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))

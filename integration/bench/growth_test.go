@@ -1,0 +1,106 @@
+package bench
+
+import (
+	"fmt"
+	"runtime/debug"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
+)
+
+// A job prepares work of size n on a new cluster, and returns the part to measure.
+type job func(t testing.TB, c *minikafka.Cluster, n int) func()
+
+// BenchmarkGrowth compares the processor time of a job with that of a job ten times as large.
+// The garbage collector is off meanwhile: a small job would end before its first cycle.
+func BenchmarkGrowth(b *testing.B) {
+	for _, g := range []struct {
+		name string
+		size int
+		job  job
+	}{
+		{"create partitions", 500, createPartitions},
+		{"crash and return", 500, crashAndReturn},
+		{"crash and return with records", 100, func(t testing.TB, c *minikafka.Cluster, n int) func() {
+			crash := crashAndReturn(t, c, n)
+			target{seeds: c.Addrs()}.fill(t, "many", n)
+			return crash
+		}},
+		{"connections", 300, connect},
+		{"groups", 100, formGroups},
+	} {
+		b.Run(g.name, func(b *testing.B) {
+			var small, large []float64
+			for range rounds {
+				small, large = append(small, g.job.cpuMs(b, g.size)), append(large, g.job.cpuMs(b, 10*g.size))
+			}
+			b.Logf("CPU at %d: %.1f ms, at %d: %.1f ms, ratio %.1f", g.size, median(small), 10*g.size, median(large), median(large)/median(small))
+			for b.Loop() {
+			}
+		})
+	}
+}
+
+func (j job) cpuMs(b *testing.B, n int) (used float64) {
+	scoped(b, func(t testing.TB) {
+		work := j(t, minikafka.Start(t, minikafka.Brokers(3), minikafka.Config("group.initial.rebalance.delay.ms", "0")), n)
+		defer debug.SetGCPercent(debug.SetGCPercent(-1))
+		debug.FreeOSMemory() // so that both sizes pay for their memory
+		used = cpuMs(work)
+	})
+	return used
+}
+
+func createPartitions(_ testing.TB, c *minikafka.Cluster, n int) func() {
+	return func() {
+		c.CreateTopic("many", n)
+		c.WaitHealthy()
+	}
+}
+
+func crashAndReturn(t testing.TB, c *minikafka.Cluster, n int) func() {
+	createPartitions(t, c, n)()
+	return func() {
+		c.Broker(0).Crash()
+		c.WaitHealthy()
+		c.Broker(0).Restart()
+		c.WaitHealthy()
+	}
+}
+
+// connect opens connections, which stay open, and asks for metadata on each.
+func connect(t testing.TB, c *minikafka.Cluster, n int) func() {
+	return func() {
+		for i := range n {
+			if err := dialMember(t, c.Addrs()[i%3], "", "").ask(kmsg.NewPtrMetadataRequest(), 8, kmsg.NewPtrMetadataResponse()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+// formGroups forms groups of one member, which commits an offset.
+func formGroups(t testing.TB, c *minikafka.Cluster, n int) func() {
+	c.CreateTopic("orders", 1)
+	find := kmsg.NewPtrFindCoordinatorRequest()
+	for i := range n {
+		find.CoordinatorKeys = append(find.CoordinatorKeys, fmt.Sprint("group-", i))
+	}
+	var members []*member
+	for group, address := range coordinators(t, target{seeds: c.Addrs()}.client(t), find) {
+		members = append(members, dialMember(t, address, group, "orders"))
+	}
+	c.WaitHealthy()
+	return func() {
+		for _, m := range members {
+			if err := m.join(0); err != nil {
+				t.Fatal(err)
+			}
+			if err := m.commit(1); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
