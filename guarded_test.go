@@ -197,9 +197,10 @@ func TestLossAtTheEndOfATest(t *testing.T) {
 				leader.Produce("orders", 0, Values("a book")...)
 				leader.Crash()
 				release()
-				if len(c.Brokers()) > 1 {
-					c.WaitLeader("orders", 0)
+				if len(c.Brokers()) == 1 {
+					leader.Restart()
 				}
+				c.WaitLeader("orders", 0)
 			})
 			onGoroutine(a.end)
 			if got := strings.Contains(a.failed, "RequireNoLoss"); got != tc.fails || !tc.fails && a.failed != "" {

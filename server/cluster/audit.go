@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -15,7 +16,12 @@ import (
 func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
 
 // Expect tells the audit what is meant to arrive. It then reports missing and extra records.
-func (c *Cluster) Expect(x audit.Expectation) error { return c.ledger.Expect(x) }
+func (c *Cluster) Expect(x audit.Expectation) error {
+	if c.isClosed() {
+		return ErrClosed
+	}
+	return c.ledger.Expect(x)
+}
 
 // AuditExpecting is [Cluster.Audit] with expectations that replace those of their topics, for this report.
 func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
@@ -46,7 +52,7 @@ const requestsWithin = 2 * time.Second
 // settle waits until every partition has a leader that can have one, and until the ledger knows the records that
 // came before some time. If that takes too long, the report says what it could not judge.
 func (c *Cluster) settle(before time.Time) {
-	_ = c.await("elections", c.settled)
+	_ = c.await("elections", c.everyPartition(c.settled))
 	end := time.Now().Add(requestsWithin)
 	_ = c.Wait("requests in progress", func() bool {
 		return time.Now().After(end) || !slices.ContainsFunc(c.Brokers(), func(n *Node) bool { return n.up() && n.producing(before) })
@@ -74,21 +80,10 @@ func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report 
 	return r
 }
 
-// settled reports whether every partition has a leader that serves clients, or no replica
-// that could become one.
-func (c *Cluster) settled() bool {
-	m := c.image()
-	if m == nil {
-		return false
-	}
-	for name, t := range m.Topics {
-		for n, p := range t.Partitions {
-			if _, r := c.leading(name, int32(n)); r == nil && slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), c.isUp) {
-				return false
-			}
-		}
-	}
-	return true
+// settled reports whether a partition has a leader that serves clients, or no replica that could become one.
+func (c *Cluster) settled(topic string, n int32, p *election.Partition) bool {
+	_, r := c.leading(topic, n)
+	return r != nil || !slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), c.isUp)
 }
 
 func (c *Cluster) isUp(broker int32) bool {

@@ -45,6 +45,8 @@ func TestUseAfterClose(t *testing.T) {
 		"Cut":                        func(c *minikafka.Cluster) { c.Cut(c.Broker(0), c.Broker(1)) },
 		"Delay":                      func(c *minikafka.Cluster) { c.Delay(c.Broker(0), c.Broker(1), 1, 1) },
 		"Lose":                       func(c *minikafka.Cluster) { c.Lose(c.Broker(0), c.Broker(1), 1) },
+		"Expect":                     func(c *minikafka.Cluster) { c.Expect("orders") },
+		"ExpectCount":                func(c *minikafka.Cluster) { c.ExpectCount("orders", 1) },
 		"Heal":                       func(c *minikafka.Cluster) { c.Heal() },
 		"HoldReplication":            func(c *minikafka.Cluster) { c.HoldReplication("orders", 0) },
 		"Fault":                      func(c *minikafka.Cluster) { c.Fault(faults.Fault{Error: "REQUEST_TIMED_OUT"}) },
