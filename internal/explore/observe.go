@@ -89,8 +89,8 @@ func (t *Trial) expected() []audit.Expectation {
 			continue
 		}
 		x := audit.Expectation{Topic: topic, Count: want.count}
-		// Values with a coarse time can agree in all runs without faults, and change later.
-		if got, read := t.observed.outputs[topic]; !t.normal.random[topic] && (!read || want.covers(got)) {
+		// New values mean a clock that was too coarse to differ between the runs without faults.
+		if got := t.observed.outputs[topic]; !t.normal.random[topic] && !maps.Equal(want.values, got.values) && want.covers(got) {
 			x.Count, x.Records = 0, want.records()
 		}
 		all = append(all, x)

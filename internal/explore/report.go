@@ -111,6 +111,9 @@ func (r *Report) conclude() {
 			r.note("Not staged: %s: %s", run.Name, why)
 		}
 	}
+	if i := slices.IndexFunc(r.Runs, func(run *Run) bool { return run.Outcome == GaveUp }); i >= 0 {
+		r.note("A failure that the program reports is no finding. To see one, replay %s.", r.Runs[i].Name)
+	}
 	if unreached != nil {
 		r.note("Not reached: %s.", strings.Join(unreached, ", "))
 	}

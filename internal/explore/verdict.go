@@ -24,7 +24,7 @@ var includedIn = map[audit.Kind]audit.Kind{audit.ReadThenLost: audit.Lost, audit
 // The remedies for what the audit cannot explain.
 const (
 	commitLater = "commit after processing: commit an offset only when the results of its record are stored"
-	checkError  = "check the error of each send: let the producer retry for longer, or fail"
+	checkError  = "check the error of each send, and retry for longer or fail; if there was no error, suspect the client library"
 	flushFirst  = "flush before exit, and check the error of each send: fail if a record was not delivered"
 	checkCommit = "check the error of each send and commit: repeat an aborted transaction, or fail"
 	rewind      = "send the offset after the last record with each transaction, and repeat only transactions that were aborted"

@@ -4,7 +4,7 @@ const { AssertionError } = require('node:assert')
 const { mkdtempSync, rmSync, writeFileSync } = require('node:fs')
 const { tmpdir } = require('node:os')
 const { join } = require('node:path')
-const { execute, flags, pairs, serve } = require('./command.js')
+const { clusterFlags, execute, flags, pairs, serve } = require('./command.js')
 const { accident, fault, node } = require('./handles.js')
 const { Report, decode, encode } = require('./results.js')
 
@@ -32,8 +32,8 @@ class Cluster {
   }
 
   /** @param {api.Options} options */
-  static async start({ brokers = 3, topics, configs, users, tls, options = [] } = {}) {
-    return new Cluster(await serve([...flags({ brokers, topic: topics, set: pairs(configs), user: pairs(users, ':'), tls }), ...options]))
+  static async start(options = {}) {
+    return new Cluster(await serve(clusterFlags(options)))
   }
 
   /** @param {unknown[]} command */

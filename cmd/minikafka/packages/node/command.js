@@ -39,6 +39,10 @@ function flags(values = {}, prefix = '--') {
 /** @param {object} values */
 const pairs = (values = {}, separator = '=') => Object.entries(values).map((pair) => pair.join(separator))
 
+/** @param {import('./index').Options} options */
+const clusterFlags = ({ brokers = 3, topics, configs, users, tls, options = [] } = {}) =>
+  [...flags({ brokers, topic: topics, set: pairs(configs), user: pairs(users, ':'), tls }), ...options]
+
 /** @typedef {{ bootstrap_servers: string, control: string, client_files: string, stop(): Promise<void> }} Server */
 
 /**
@@ -70,4 +74,4 @@ async function serve(options) {
   return { ...JSON.parse(line), stop }
 }
 
-module.exports = { binary, execute, flags, pairs, serve }
+module.exports = { binary, clusterFlags, execute, flags, pairs, serve }

@@ -312,5 +312,14 @@ export type Verb =
   | 'release' | 'remove' | 'restart' | 'resume' | 'shutdown' | 'split' | 'stats' | 'status' | 'topics' | 'transactions' | 'verbs'
   | 'wait' | `-${string}`
 
+/** A test for explore. If its code throws an error that the caller would handle, it calls gaveUp: records may be missing then. */
+export type Explored = (kafka: Cluster, gaveUp: () => void) => unknown
+
+/**
+ * Makes a test that runs without faults, and then with each accident, each time on a fresh cluster. With node's runner,
+ * each run is a subtest. For `options.options` see `minikafka explore --help`.
+ */
+export function explore(test: Explored, options?: Options): (...context: any[]) => Promise<void>
+
 /** The path of the command minikafka. */
 export const binary: string

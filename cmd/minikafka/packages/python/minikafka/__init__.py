@@ -13,13 +13,14 @@ import sys
 
 from ._cluster import Cluster
 from ._command import BINARY
+from ._explore import explore
 from ._handles import Accident, AccidentKind, Effect, Fault, Node
 from ._report import Finding, FindingKind, Report
 from ._state import Partition, Record
 
 __all__ = [
     "BINARY", "Accident", "AccidentKind", "Cluster", "Effect", "Fault", "Finding", "FindingKind", "Node", "Partition", "Record",
-    "Report", "main",
+    "Report", "explore", "main",
 ]  # fmt: skip
 
 

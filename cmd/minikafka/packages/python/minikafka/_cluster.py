@@ -31,7 +31,10 @@ class Cluster:
     ) -> None:
         """Start a cluster. A topic is "name:partitions", users have passwords; for the options see `minikafka serve --help`."""
         logins = [f"{name}:{password}" for name, password in users.items()]
-        self._server = Server(*flags(brokers=brokers, topic=list(topics), set=configs, user=logins, tls=tls or None), *options)
+        self._attach(Server(*flags(brokers=brokers, topic=list(topics), set=configs, user=logins, tls=tls or None), *options))
+
+    def _attach(self, server: Server) -> None:
+        self._server = server
         self._accidents: list[int] = []  # that are not finished
         self.bootstrap_servers = self._server.started["bootstrap_servers"]
         self.client_files = Path(self._server.started["client_files"])

@@ -24,7 +24,11 @@ public class Minikafka implements AutoCloseable {
 
     /** Starts three brokers. Options come from {@link Options}, or are those of {@code minikafka serve}. */
     public Minikafka(String... options) {
-        server = new Server(options);
+        this(new Server(options));
+    }
+
+    Minikafka(Server server) {
+        this.server = server;
     }
 
     /** The value for {@code bootstrap.servers}. */

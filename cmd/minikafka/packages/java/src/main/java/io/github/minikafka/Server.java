@@ -25,6 +25,12 @@ final class Server {
     final Json started;
     private final Process process;
 
+    /** A cluster that minikafka explore starts and ends. */
+    Server(Json started) {
+        this.started = started;
+        process = null;
+    }
+
     Server(String... options) {
         process = start(List.of("serve", "--json", "--with-parent", "--stop-on-input", "--listen=127.0.0.1:0", List.of(options)));
         StringBuilder log = new StringBuilder(); // its beginning
@@ -67,8 +73,10 @@ final class Server {
 
     /** Lets it remove its files and end. On Windows, destroy would kill it. */
     void stop() {
-        send(process, "\n");
-        process.onExit().join();
+        if (process != null) {
+            send(process, "\n");
+            process.onExit().join();
+        }
     }
 
     /** Writes a value as the command reads it. */
@@ -83,7 +91,7 @@ final class Server {
         return value instanceof Collection ? ((Collection<?>) value).stream().flatMap(Server::words) : Stream.of(word(value));
     }
 
-    private static Process start(List<Object> arguments) {
+    static Process start(List<Object> arguments) {
         ProcessBuilder command = new ProcessBuilder(words(List.of(BINARY, arguments)).toArray(String[]::new));
         command.environment().remove("MINIKAFKA_CONTROL"); // each cluster has a socket of its own
         try {
@@ -101,7 +109,7 @@ final class Server {
         }
     }
 
-    private static Stream<String> lines(InputStream in) {
+    static Stream<String> lines(InputStream in) {
         return new BufferedReader(new InputStreamReader(in, UTF_8)).lines();
     }
 

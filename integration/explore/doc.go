@@ -1,0 +1,3 @@
+// Package explore tests minikafka explore on small programs in four languages: careless ones, correct ones, and correct
+// ones on defective libraries.
+package explore

@@ -1,0 +1,113 @@
+package explore_test
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/integration/install"
+	"github.com/minikafka/minikafka/internal/explore"
+)
+
+var (
+	all     = flag.Bool("all", false, "explore all programs, not only a sample")
+	runs    = flag.Int("runs", 10, "most runs of each correct program")
+	replays = flag.Int("replays", 0, "how often to replay the finding of each careless program")
+)
+
+// program is a function in a file of the folder programs.
+type program struct {
+	file, name string
+	// want matches a finding; "" for a correct program.
+	want   string
+	flags  []string
+	sample bool
+}
+
+// command builds the program, and returns its command line and environment.
+func (p program) command(t *testing.T, bin string) (args, env []string) {
+	t.Helper()
+	switch path := filepath.Join("programs", p.file); filepath.Ext(path) {
+	case ".py":
+		return []string{"python3", path, p.name}, install.Python(t)
+	case ".js":
+		return []string{"node", path, p.name}, install.Node(t)
+	case ".java":
+		return append(install.Java(t, path, "org.apache.kafka:kafka-clients:4.4.0"), p.name), nil
+	}
+	return []string{filepath.Join(bin, "golang"), p.name}, nil
+}
+
+// explorer returns a function that explores the program with further flags.
+func (p program) explorer(t *testing.T, bin string) func(flags ...string) *explore.Report {
+	args, env := p.command(t, bin)
+	return func(flags ...string) (r *explore.Report) {
+		t.Helper()
+		line := slices.Concat([]string{"explore", "--json", "--with-parent", "--topic=orders:2", "--set=min.insync.replicas=2"}, flags, p.flags, args)
+		cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "minikafka"), line...)
+		cmd.Env, cmd.Stderr = slices.Concat(os.Environ(), env, []string{"MINIKAFKA_LISTEN=127.0.0.1:0"}), t.Output()
+		out, err := cmd.Output()
+		if json.Unmarshal(out, &r) != nil || r.Fails() != (err != nil) {
+			t.Fatalf("%v: %s", err, out)
+		}
+		t.Logf("%s %s (%v)", r.Normal(), r.Tally(), r.Took)
+		for _, f := range r.Findings {
+			t.Logf("%s; %s; fix: %s; %v", f.Title, f.Why, f.Fix, f.Runs)
+		}
+		if len(r.Notes) > 0 {
+			t.Log(strings.Join(r.Notes, "\n"))
+		}
+		return r
+	}
+}
+
+// shownBy reports whether a run has the program's finding.
+func (p program) shownBy(r *explore.Run) bool {
+	return regexp.MustCompile("(?s)" + p.want).MatchString(r.Verdict() + "\n" + r.Output)
+}
+
+func TestPrograms(t *testing.T) {
+	bin := t.TempDir()
+	install.Output(t, "go", "build", "-C", "../..", "-o", bin, "./cmd/minikafka")
+	install.Output(t, "go", "build", "-o", bin, "./programs/golang")
+	each := func(group string, programs []program, test func(*testing.T, program)) {
+		for _, p := range programs {
+			if *all || p.sample {
+				t.Run(group+"/"+p.file+"/"+p.name, func(t *testing.T) { t.Parallel(); test(t, p) })
+			}
+		}
+	}
+	each("careless", careless, func(t *testing.T, p program) {
+		try := p.explorer(t, bin)
+		r := try("--runs=10")
+		first := slices.IndexFunc(r.Runs, p.shownBy)
+		if first < 0 || !r.Fails() {
+			t.Fatalf("no finding matches %s", p.want)
+		}
+		if t.Logf("found by run %d", first+1); *replays > 0 {
+			again := try(slices.Repeat([]string{"--only=" + r.Runs[first].Name}, *replays)...)
+			if missed := len(slices.DeleteFunc(again.Runs, p.shownBy)); missed*100 > *replays {
+				t.Errorf("%d of %d replays have missed it", missed, *replays)
+			}
+		}
+	})
+	each("correct", correct, func(t *testing.T, p program) {
+		for _, r := range p.explorer(t, bin)(fmt.Sprint("--runs=", *runs)).Runs {
+			if r.Fails() {
+				t.Errorf("%s\n%s", r.Verdict(), r.Details())
+			}
+		}
+	})
+	each("defects", defects, func(t *testing.T, p program) {
+		if !slices.ContainsFunc(p.explorer(t, bin)().Runs, p.shownBy) {
+			t.Errorf("no run matches %s", p.want)
+		}
+	})
+}

@@ -1,0 +1,39 @@
+package main
+
+import "github.com/IBM/sarama"
+
+func saramaOrder(order string) *sarama.ProducerMessage {
+	return &sarama.ProducerMessage{Topic: "orders", Key: sarama.StringEncoder(order), Value: sarama.StringEncoder(order)}
+}
+
+func saramaSell(config *sarama.Config) {
+	config.Producer.Return.Successes = true
+	producer := must(sarama.NewSyncProducer(servers, config))
+	for _, order := range orders {
+		_, _, err := producer.SendMessage(saramaOrder(order))
+		check(err)
+	}
+	check(producer.Close())
+}
+
+func saramaDefaults() { saramaSell(sarama.NewConfig()) }
+
+func saramaCareful() *sarama.Config {
+	config := sarama.NewConfig()
+	config.Producer.Idempotent, config.Producer.RequiredAcks, config.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
+	config.Producer.Retry.Max = 100
+	return config
+}
+
+func saramaIdempotent() { saramaSell(saramaCareful()) }
+
+func saramaAsync() {
+	producer := must(sarama.NewAsyncProducer(servers, saramaCareful()))
+	for _, order := range orders {
+		producer.Input() <- saramaOrder(order)
+	}
+	producer.AsyncClose()
+	for err := range producer.Errors() {
+		check(err)
+	}
+}

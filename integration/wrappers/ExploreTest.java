@@ -1,0 +1,38 @@
+import static io.github.minikafka.Explore.explore;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.minikafka.Minikafka;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+
+/** How the verdicts of explore reach JUnit. The example of docs/EXPLORE.md is the test that passes. */
+class ExploreTest {
+    static void sell(Minikafka kafka) throws Exception {
+        Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers(), "acks", "1");
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>("orders", "a book")).get();
+        }
+    }
+
+    @Test
+    void findsALoss() {
+        try (var runs = explore(ExploreTest::sell, "--topic=orders:1", "--runs=1")) {
+            DynamicTest run = runs.toArray(DynamicTest[]::new)[2];
+            assertEquals("crash-before-replication@orders/0#1", run.getDisplayName());
+            assertTrue(assertThrows(AssertionError.class, run.getExecutable()).getMessage().contains("Lost: \"a book\""));
+        }
+    }
+
+    @Test
+    void saysWhyItCannotExplore() {
+        try (var runs = explore(kafka -> Thread.currentThread().join(), "--timeout=10ms")) {
+            assertTrue(assertThrows(IllegalStateException.class, runs::toArray).getMessage().contains("was not done"));
+        }
+    }
+}

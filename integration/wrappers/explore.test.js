@@ -1,0 +1,19 @@
+// How the verdicts of explore reach the runner. The example of docs/EXPLORE.md is the test that passes.
+const assert = require('node:assert')
+const { test } = require('node:test')
+const { Kafka } = require('kafkajs')
+const { explore } = require('minikafka')
+
+test('explore finds a loss', () => assert.rejects(explore(async (kafka) => {
+  const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer()
+  await producer.connect()
+  await producer.send({ topic: 'orders', acks: 1, messages: [{ value: 'a book' }] })
+  await producer.disconnect()
+}, { topics: ['orders:1'], options: ['--runs=1'] }), /Lost: "a book"/))
+
+test('explore says how a test ends without faults', async () => {
+  const cause = new Error('broken')
+  await assert.rejects(explore(() => { throw cause }), { message: /fails without faults/, cause })
+  await assert.rejects(explore((_, gaveUp) => gaveUp()), /skipped its test/)
+  await assert.rejects(explore(() => new Promise(() => {}), { options: ['--timeout=10ms'] }), /was not done/)
+})

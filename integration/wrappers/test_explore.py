@@ -1,0 +1,32 @@
+"""How the verdicts of explore reach pytest. The example of docs/EXPLORE.md is the test that passes."""
+
+import pytest
+from confluent_kafka import Producer
+
+import minikafka
+
+
+def sell(kafka: minikafka.Cluster) -> None:
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "acks": 1})
+    producer.produce("orders", "a book")
+    producer.flush()
+
+
+def test_replay_finds_a_loss(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("MINIKAFKA_ONLY", "crash-before-replication@orders/0#1")
+    with pytest.raises(AssertionError, match='(?s)1 run with.*Lost: "a book".*MINIKAFKA_ONLY=crash-before-replication'):
+        minikafka.explore(topics=["orders:1"])(sell)()
+
+
+def test_error_without_faults_is_the_cause() -> None:
+    async def broken(kafka: minikafka.Cluster) -> None:
+        raise KeyError(kafka)
+
+    with pytest.raises(RuntimeError, match="fails without faults") as raised:
+        minikafka.explore()(broken)()
+    assert isinstance(raised.value.__cause__, KeyError)
+
+
+def test_skip_reaches_the_command() -> None:
+    with pytest.raises(RuntimeError, match="skipped its test"):
+        minikafka.explore()(lambda kafka: pytest.skip())()
