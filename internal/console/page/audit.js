@@ -3,7 +3,7 @@
 import { api } from './api.js'
 import { badge, button, card, h, note } from './dom.js'
 import { acksOf, clock, count, nameOf } from './format.js'
-import { go, loops, state } from './state.js'
+import { allDown, go, loops, state } from './state.js'
 
 let lastMs = 0, troubleMs = 0
 
@@ -22,9 +22,9 @@ export async function loadAudit(signal) {
 
 /** @param {AbortSignal} [signal] */
 export async function audit(signal) {
-  state.audit = await api('audit', {}, signal)
+  if (!allDown(state.nodes)) state.audit = await api('audit', {}, signal)
   lastMs = performance.now()
-  return state.audit.report.findings ?? []
+  return state.audit?.report.findings ?? []
 }
 
 export function auditCard() {

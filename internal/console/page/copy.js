@@ -7,7 +7,7 @@ import { button, dialog, h, note, patch, select, toast } from './dom.js'
 import { goTest } from './golang.js'
 import { replay } from './replay.js'
 import { shellScript } from './shell.js'
-import { about, state } from './state.js'
+import { about, allDown, state } from './state.js'
 
 /** @type {Record<string, (replay: Replay, timers: Timers) => string>} */
 const languages = { 'Shell script': shellScript, 'Go test': goTest }
@@ -40,6 +40,6 @@ export async function copyAsTest() {
 async function addConfigs(steps) {
   for (const step of steps.filter(s => s.verb === 'topics create')) {
     const [topic] = step.args[0].split(/[=:]/)
-    if (state.topics.has(topic)) step.configs = Object.entries((await api('configs', { topic })).changed).map(config => config.join('='))
+    if (state.topics.has(topic) && !allDown(state.nodes)) step.configs = Object.entries((await api('configs', { topic })).changed).map(config => config.join('='))
   }
 }

@@ -3,12 +3,12 @@
 import { auditCard, loadAudit, timelineCard } from './audit.js'
 import { groupsTab, producersTab } from './clients.js'
 import { copyAsTest } from './copy.js'
-import { button, byId, explain, h, patch, select } from './dom.js'
+import { button, byId, explain, h, note, patch, select } from './dom.js'
 import { accidentsCard, faultsCard } from './faults.js'
 import { logsCard } from './logs.js'
 import { nodesCard } from './nodes.js'
 import { recordsTab } from './records.js'
-import { go, loadPicture, loadStatus, loops, state } from './state.js'
+import { allDown, go, loadPicture, loadStatus, loops, state } from './state.js'
 import { topicsTab, welcomeCard } from './topics.js'
 
 /** @type {Record<string, {draw(): Child, load?(signal: AbortSignal): Promise<number>, reset?(): void}>} */
@@ -34,6 +34,7 @@ function header() {
 }
 
 function drawMain() {
+  if (allDown(state.nodes)) return patch(byId('main'), h('div', { id: 'Cluster' }, nodesCard(), note('All nodes are down. Restart them to see topics and records.')))
   const problem = loops.tab.error ? h('p.problem', {}, explain(loops.tab.error)) : null
   patch(byId('main'), h('div', { id: state.tab }, tabs[state.tab].draw(), problem))
 }

@@ -1,7 +1,7 @@
 // Turns clicks into the steps of a test. A test has no user who waits, and not the user's producer:
 // it waits for what the user has seen, and writes the records that the audit names.
 
-import { base64Of, nameOf } from './format.js'
+import { base64Of, bytesOf, nameOf } from './format.js'
 
 /** @typedef {{finding: Finding, sentMs: number, record: Message}} Victim a record of a finding */
 
@@ -25,6 +25,7 @@ export function replay(recording, now, findings) {
     // A new cluster numbers faults and accidents from 1.
     const args = ids ? command.args.flatMap(arg => arg.split(',')).map(n => n === 'all' ? n : `${ids.indexOf(+n) + 1}`).filter(n => n !== '0') : command.args
     if (args.length > 0 || command.args.length === 0) steps.push({ ...command, args, nodes: click.result?.nodes })
+    if (command.verb === 'fault add') steps.push({ verb: '', args: [], note: 'Run your program here: only the requests of Kafka clients meet this fault.' })
   })
   const armed = now.accidents.some(a => a.state === 'armed' && accidents.includes(a.id))
   if (accidents.length > 0) steps.push({ verb: 'accident end', args: [], note: armed ? programNote : '' })
@@ -34,15 +35,19 @@ export function replay(recording, now, findings) {
 /** @param {Click[]} clicks @param {(command: Command) => boolean} makes */
 const idsOf = (clicks, makes) => clicks.flatMap(c => c.command && makes(c.command) ? c.result?.id ?? [] : [])
 
+/** The audit cuts long values, and replaces bytes that are not UTF-8. @param {string} value */
+const legible = value => value.replaceAll('\ufffd', '')
+
 /** Leaves out earlier findings, and records that were clicks. @param {Finding[]} findings @param {Click[]} clicks @returns {Set<Victim>} */
 function victimsOf(findings, clicks) {
-  const written = clicks.flatMap(c => c.command?.records?.map(r => r.Value) ?? [])
+  const written = clicks.flatMap(c => c.command?.records?.map(r => legible(new TextDecoder().decode(bytesOf(r.Value ?? '')))) ?? [])
+  const clicked = (/** @type {string} */ value) => written.some(w => value.endsWith('…') ? w.startsWith(value.slice(0, -1)) : w === value)
   return new Set(findings.filter(f => f.producer && f.partition >= 0 && Date.parse(f.time) >= clicks[0].timeMs)
-    .flatMap(finding => (finding.records ?? []).map(r => ({
+    .flatMap(finding => (finding.records ?? []).filter(r => !clicked(legible(r.value))).map(r => ({
       finding,
       sentMs: Math.min(Date.parse(r.time), Date.parse(finding.time)),
       record: { Key: r.key ? base64Of(r.key) : null, Value: base64Of(r.value), Headers: null },
-    }))).filter(v => !written.includes(v.record.Value)))
+    }))))
 }
 
 /** What has happened between two clicks. @param {Click} last @param {Click} next @param {Set<Victim>} victims @param {number[]} accidents */

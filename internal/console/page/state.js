@@ -47,6 +47,9 @@ export function block() {
   return state.topics.get(state.topic)?.slice(first, first + blockSize) ?? []
 }
 
+/** Without a node, the cluster knows no topics, and an audit waits until its time limit. @param {Status} status */
+export const allDown = status => ![...status.brokers, ...status.controllers ?? []].some(n => ['running', 'paused'].includes(n.state))
+
 export const bootstrap = () => state.nodes.brokers.map(b => b.addr).join(',')
 
 /** @param {Status} status */
@@ -56,6 +59,7 @@ export const topicsOf = status => Map.groupBy(status.partitions ?? [], p => p.to
 export async function loadStatus(signal) {
   const { status } = await api('status', {}, signal)
   state.nodes = state.picture?.nodes ?? status
+  if (allDown(status)) return 1000
   state.topics = topicsOf(status)
   if (!state.topics.get(state.topic)?.[state.partition]) {
     const topic = [...state.topics.keys()].find(name => !isInternal(name)) ?? ''
