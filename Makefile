@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress fuzz integration bench bench-kafka lint fmt vuln dist conformance reference kafka report-card books outdated
+.PHONY: help check test virtual race stress fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka report-card books outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -62,6 +62,12 @@ outdated: ## List newer releases of the clients that are tested
 
 bench-kafka: ## Compare latency and throughput with a real Apache Kafka (needs Java 17 and Maven)
 	cd integration && MINIKAFKA_BENCH=1 $(GO) test -count=1 -v -timeout 20m -run TestBenchBesideKafka ./reference
+
+console: ## Test the console's page; skips without Node and Chromium
+	.ci/console
+
+bench-console: ## Measure a busy cluster with and without an open console
+	.ci/console load
 
 bench: ## Run the benchmarks, and compare with kfake
 	$(GO) test -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...

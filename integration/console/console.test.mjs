@@ -1,0 +1,195 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { browser, folder, open, run, start } from './harness.mjs'
+
+// No timer changes the ISR, however slow the machine is.
+const orders = ['--topic=orders=0:1:2', '--set=replica.lag.time.max.ms=600000', '--set=broker.session.timeout.ms=600000']
+const markup = '<img src=x onerror=alert(1)>'
+
+/** Runs both copies of the clicks. @param {Awaited<ReturnType<open>>} ui @param {RegExp} [finding] what they must fail with */
+async function repeat(ui, finding) {
+  const script = await ui.copy('Shell script'), source = await ui.copy('Go test'), file = join(folder, 'replay_test.go')
+  await writeFile(file, source)
+  const [shell, go] = await Promise.all([run('sh', '-c', script), run('go', 'test', '-count=1', file)])
+  assert.equal(shell.code, finding ? 3 : 0, script + shell.output)
+  assert.equal(go.code, finding ? 1 : 0, source + go.output)
+  if (finding) for (const { output } of [shell, go]) assert.match(output, finding)
+  return script
+}
+
+test('a click loses a record, and the copies lose it again', async t => {
+  const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)
+  await cluster.send(-1, [{ value: 'a pen' }])
+  await ui.see('.watermark', 'high watermark 1')
+  await ui.arm('crash-before-replication')
+  await cluster.send(1, [{ value: 'a book' }])
+  await ui.see('.finding', /1 record lost.*a book.*shop acks=1.*acks=all/)
+  await ui.see('.truncated', 'removes offset 1')
+  await ui.see('.logs th', 'broker 1 leader')
+  await ui.page.reload()
+  await repeat(ui, /lost.*a book/s)
+})
+
+test('the copies repeat a duplicate, and write a record of the page once', async t => {
+  const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)
+  await ui.arm('crash-before-answer')
+  await cluster.send(-1, [{ value: 'a book' }])
+  await ui.see('.finding', /1 record duplicated.*a book/)
+  await ui.see('.in-force', 'repaired')
+  await ui.arm('crash-before-replication')
+  await ui.press('Write a record')
+  await ui.page.getByLabel('acks').selectOption('1')
+  await ui.submit({ value: markup.padEnd(500, '.') })
+  await ui.see('.finding', markup)
+  assert.equal((await repeat(ui, /duplicated.*a book/s)).match(/<img/g)?.length, 1)
+})
+
+test('a record that only the leader has is marked, and then truncated', async t => {
+  const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)
+  await cluster.send(-1, [{ value: 'a pen' }])
+  await ui.see('.watermark', 'high watermark 1')
+  await ui.press('hold')
+  await ui.see('.in-force', 'held')
+  await cluster.send(1, [{ value: 'a book' }])
+  await ui.see('.watermark + tr .alone', 'a book')
+  assert.equal(await ui.page.locator('.alone').count(), 1)
+  await ui.press('crash', '[aria-label="broker 0"]')
+  await ui.see('.alone.down', 'a book')
+  await ui.see('.logs th', 'broker 1 leader')
+  await ui.press('release', '.in-force')
+  await ui.press('restart', '[aria-label="broker 0"]')
+  await ui.see('.truncated', 'removes offset 1')
+  await ui.page.locator('.alone').waitFor({ state: 'detached' })
+  await repeat(ui, /lost.*a book/s)
+})
+
+test('every fault and accident is a click, and runs as a test', async t => {
+  const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)
+  /** @type {{name: string, kind?: string}[]} */
+  const verbs = JSON.parse(await cluster.command('verbs', '--json'))
+  await ui.page.getByText('Choose the target').press('Enter')
+  await ui.page.getByLabel('outage').fill('1.5s')
+  for (const { name } of verbs.filter(v => v.kind === 'accident')) await ui.arm(name.split(' ')[1])
+  const two = { node: '2' }
+  /** @type {[string, Record<string, string>?][]} */
+  const clicks = [
+    ['accident end', {}], ['crash', {}], ['restart', { node: '0' }], ['elect', {}], ['move', { target: 'orders-0', broker: '1' }],
+    ['add'], ['remove', { broker: '3' }], ['hold'], ['release'], ['disconnect', {}], ['disk', {}],
+    ['fault add', { '--api': 'Fetch', '--client-id': `'"$(exit 9)`, '--delay-answer': '1s', '--count': 'always' }], ['fault remove', {}],
+    ['power-off', two], ['restart', two], ['shutdown', two], ['restart', two], ['pause', two], ['resume', two],
+    ['delay', {}], ['lose', {}], ['cut', {}], ['isolate', two], ['split', { node: '0,1 2' }], ['heal'], ['chaos', { time: '100ms' }],
+  ]
+  for (const [verb, values] of clicks) {
+    const [response] = await Promise.all([ui.page.waitForResponse(/api\/do/), ui.press(verb, '.verbs').then(() => values && ui.submit(values))])
+    assert.equal((await response.json()).error, undefined)
+    if (verb === 'restart') await cluster.command('wait', 'isr', 'orders/0')
+    if (verb === 'cut') await ui.see('path.cut')
+  }
+  const script = await repeat(ui)
+  for (const { name } of verbs.filter(v => v.kind)) assert.ok(script.includes(`minikafka ${name}`), name)
+})
+
+test('from an empty cluster to a record, by keyboard', async t => {
+  const cluster = await start(t, 'serve', '--brokers=1'), ui = await open(t, cluster.url), { keyboard } = ui.page
+  await ui.see('.welcome', cluster.bootstrap)
+  for (let tabs = 0; await ui.page.evaluate(() => document.activeElement?.textContent) !== 'Create a topic'; tabs++) {
+    assert.ok(tabs < 20)
+    await keyboard.press('Tab')
+  }
+  await keyboard.type('\norders')
+  await ui.submit({ configs: 'retention.ms=86400000' })
+  const value = `-'"\\ $(exit 9)\nSTEPS\nexit 9 ü`
+  for (const key of ['', 'k']) {
+    await ui.press('Write a record')
+    await ui.submit({ value, key, headers: key && 'trace=a=b' })
+  }
+  await ui.see('.watermark', 'high watermark 2')
+  await ui.see(':focus', 'Write a record')
+  await ui.press('Write a record')
+  await ui.page.getByLabel('Format').selectOption('hexadecimal')
+  await ui.page.getByLabel('Value').fill('0')
+  await ui.press('Write')
+  await ui.see('dialog [role=alert]', 'pairs of hexadecimal digits')
+  await ui.submit({ value: '00 ff' })
+  await ui.press('Topics')
+  await ui.see('tr', 'retention.ms86400000 not the default')
+
+  const parse = (/** @type {string} */ output) => JSON.parse(output.slice(output.indexOf('[')), (name, v) => name === 'time' ? undefined : v)
+  const stored = parse(await cluster.command('records', 'orders', '--json'))
+  assert.deepEqual([stored[0].value, stored[1].headers, stored[2].value_base64], [value, [{ key: 'trace', value: 'a=b' }], 'AP8='])
+  const script = (await repeat(ui)).replace(/^STEPS_$/m, 'minikafka records orders --json\n$&')
+  assert.deepEqual(parse((await run('sh', '-c', script)).output), stored)
+
+  await ui.press('Cluster')
+  for (const node of ['broker 0', 'controller 0']) await ui.press('crash', `[aria-label="${node}"]`)
+  await ui.see('main', 'All nodes are down')
+  await ui.see('#toast', 'crashed')
+  assert.match(await ui.copy('Shell script'), /minikafka crash/)
+})
+
+for (const command of ['serve', 'proxy']) {
+  test(`${command}: records, groups and producers, with markup as text`, async t => {
+    const behind = await start(t, 'serve', ...orders, '--set=offsets.topic.num.partitions=1')
+    const cluster = command === 'serve' ? behind : await start(t, 'proxy', `--to=${behind.bootstrap}`)
+    const ui = await open(t, cluster.url), minute = Math.floor(Date.now() / 60000) * 60000
+    /** @param {string} tab @param {string} selector @param {string | RegExp} text */
+    const visit = async (tab, selector, text) => {
+      await ui.press(tab)
+      await ui.see(selector, text)
+      assert.equal(await ui.page.locator('img[src=x]').count(), 0)
+      assert.ok(await ui.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${tab} is too wide`)
+    }
+    await ui.page.setViewportSize({ width: 400, height: 800 })
+    await visit('Records', 'main', 'Waiting for records')
+    await cluster.send(1, [
+      { key: markup, value: markup, headers: { [markup]: markup }, timestamp: `${minute - 1}` },
+      { value: '{"id":12345678901234567890}', timestamp: `${minute - 1}` },
+      { value: Buffer.from([0, 255]), timestamp: `${minute}` },
+    ], markup)
+    await ui.see('td', `${markup}: ${markup}`)
+    await ui.press('Open offset 1')
+    assert.equal(await ui.page.locator('dialog pre').last().textContent(), '{\n  "id": 12345678901234567890\n}')
+    await ui.press('Close')
+    for (const [from, at, first] of [['offset', '1', '"id"'], ['time', new Date(minute).toJSON().slice(0, 16), '0x00 ff']]) {
+      await ui.page.getByLabel('From').selectOption(from)
+      await ui.page.getByLabel('Start').fill(at)
+      await ui.press('Show')
+      await ui.see('tbody tr:first-child', first)
+    }
+    await visit('Cluster', '.cell', command === 'serve' ? markup : 'record')
+    assert.equal(await ui.page.locator('.accidents').count(), command === 'serve' ? 1 : 0)
+    await visit('Producers', 'tr', `${markup}1no313`)
+    await visit('Topics', 'td', 'cleanup.policy')
+
+    const consumer = cluster.client(markup).consumer({ groupId: markup, maxWaitTimeInMs: 100 })
+    try {
+      await consumer.subscribe({ topic: 'orders' })
+      await consumer.run({ autoCommit: false, eachMessage: async () => {} })
+      await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
+      await visit('Groups', '.card', /<img.*lag 2.*<img.*orders: 0/)
+    } finally {
+      await consumer.disconnect()
+    }
+    assert.deepEqual(await cluster.stop(), [0, null])
+    await ui.see('#offline:visible')
+  })
+}
+
+test('a missing token, a foreign origin and a taken address are refused', async t => {
+  const cluster = await start(t, 'serve', '--brokers=1'), page = await browser.newPage(), { origin, host } = new URL(cluster.url)
+  assert.equal((await page.goto(origin))?.status(), 403)
+  const foreign = createServer((_, response) => response.end('another site')).listen(0, '127.0.0.1')
+  t.after(() => foreign.close())
+  await once(foreign, 'listening')
+  await page.goto(`http://127.0.0.1:${/** @type {import('node:net').AddressInfo} */ (foreign.address()).port}`)
+  await page.evaluate(url => fetch(`${url}api/do`, { method: 'POST', mode: 'no-cors', body: '{"verb":"crash","args":["0"]}' }), cluster.url)
+  assert.match(await cluster.command('status'), /broker 0 +running/)
+
+  const serve = ['serve', '--listen=127.0.0.1:0', `--control=${folder}/socket`]
+  assert.match((await run('minikafka', ...serve, `--console=${host}`)).output, /in use: choose another/)
+  assert.match((await run('minikafka', ...serve, '--console', host)).output, /write --console=ADDRESS/)
+})

@@ -1,0 +1,8 @@
+const js = require('@eslint/js')
+const globals = require('globals')
+
+module.exports = [
+  js.configs.recommended,
+  { languageOptions: { globals: globals.browser } },
+  { ignores: ['page/**'], languageOptions: { globals: globals.node } },
+]

@@ -1,0 +1,101 @@
+// Starts clusters, clients and Chromium. Run the tests with .ci/console.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { after } from 'node:test'
+import { Kafka } from 'kafkajs'
+import { chromium } from 'playwright-core'
+
+/** @typedef {import('node:test').TestContext} Test */
+
+export const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu', '--disable-quic'] })
+export const folder = await mkdtemp(join(tmpdir(), 'console-'))
+after(async () => {
+  await browser.close()
+  await rm(folder, { recursive: true })
+})
+
+/** Runs a command to its end. @param {string} command @param {string[]} args */
+export async function run(command, ...args) {
+  const child = spawn(command, args, { cwd: process.env.REPOSITORY, timeout: 120000 })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', text => { output += text })
+  const [code] = await once(child, 'close')
+  return { code, output }
+}
+
+/** Runs serve or proxy until the test ends. @param {Test} t @param {string[]} args */
+export async function start(t, ...args) {
+  const control = `--control=${await mkdtemp(join(folder, 'cluster-'))}/socket`
+  const child = spawn('minikafka', [...args, control, '--console', '--json', '--listen=127.0.0.1:0', '--with-parent'])
+  const ended = once(child, 'exit')
+  const stop = () => child.kill() && ended
+  t.after(stop)
+  const printed = new Promise(resolve => createInterface(child.stderr).on('line', line => line.includes('console is at') && resolve(line)))
+  const [line] = await once(createInterface(child.stdout), 'line', { signal: AbortSignal.timeout(60000) })
+  /** @type {{console: string, bootstrap_servers: string}} */
+  const { console: url, bootstrap_servers: bootstrap } = JSON.parse(line)
+  assert.equal(await printed, `minikafka: the console is at ${url}`)
+  const client = (clientId = 'shop') => new Kafka({ clientId, brokers: bootstrap.split(','), logLevel: 0, connectionTimeout: 30000, retry: { retries: 10 } })
+  return {
+    url, bootstrap, client, stop, pid: child.pid,
+    /** @param {string[]} args */
+    async command(...args) {
+      const { code, output } = await run('minikafka', control, ...args)
+      assert.equal(code, 0, output)
+      return output
+    },
+    /** @param {number} acks @param {import('kafkajs').Message[]} messages @param {string} [clientId] */
+    async send(acks, messages, clientId) {
+      const producer = client(clientId).producer()
+      await producer.connect()
+      await producer.send({ topic: 'orders', acks, messages }).finally(producer.disconnect)
+    },
+  }
+}
+
+/** Opens the console. Errors of scripts and outside requests fail the test. @param {Test} t @param {string} url */
+export async function open(t, url) {
+  const page = await browser.newPage({ viewport: { width: 1280, height: 900 }, timezoneId: 'UTC', permissions: ['clipboard-read', 'clipboard-write'] })
+  /** @type {unknown[]} */
+  const problems = []
+  page.on('pageerror', error => problems.push(error))
+  page.on('request', request => request.url().startsWith(url) || problems.push(request.url()))
+  page.on('console', message => message.text().includes('Content Security Policy') && problems.push(message.text()))
+  t.after(async () => {
+    await page.close()
+    assert.deepEqual(problems, [])
+  })
+  await page.goto(url)
+  /** @param {string} name */
+  const press = (name, within = 'body') => page.locator(within).getByRole('button', { name, exact: true }).press('Enter')
+  /** @param {string} selector @param {string | RegExp} [hasText] */
+  const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor({ state: 'attached' })
+  return {
+    page, press, see,
+    /** @param {string} kind */
+    async arm(kind) {
+      await Promise.all([page.waitForResponse(/api\/do/), page.locator('.accidents').getByText(kind, { exact: true }).click()])
+    },
+    /** Fills in the open dialog, and submits it. @param {Record<string, string>} values */
+    async submit(values = {}) {
+      for (const [name, value] of Object.entries(values)) await page.locator(`dialog [name="${name}"]`).fill(value)
+      await page.locator('dialog .primary').press('Enter')
+      await page.locator('dialog').waitFor({ state: 'detached' })
+    },
+    /** @param {string} language */
+    async copy(language) {
+      await press('Copy as test')
+      await page.getByLabel('Language').selectOption(language)
+      await press('Copy')
+      await see('dialog', 'Copied.')
+      await page.keyboard.press('Escape')
+      return page.evaluate(() => navigator.clipboard.readText())
+    },
+  }
+}
