@@ -1,4 +1,4 @@
-package bench
+package log_test
 
 import (
 	"flag"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/cputime"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -23,6 +24,12 @@ func BenchmarkLargeLog(b *testing.B) {
 	}
 }
 
+func cpuMs(f func()) float64 {
+	before := cputime.Used()
+	f()
+	return float64((cputime.Used() - before).Microseconds()) / 1000
+}
+
 func logCosts(b *testing.B, mb int) map[string]float64 {
 	must := func(_ any, err error) {
 		if err != nil {
@@ -34,7 +41,7 @@ func logCosts(b *testing.B, mb int) map[string]float64 {
 	defer func() { must(nil, db.Crash()) }()
 	p, err := db.Partition(log.PartitionID{})
 	must(p, err)
-	v, now := value(16_000), time.Now()
+	v, now := make([]byte, 16_000), time.Now()
 	batches, segment := int64(mb)*1e6/int64(len(v)), int64(mb)*1e5
 	retention := log.Retention{Now: now, Ms: time.Hour.Milliseconds(), Bytes: -1, SegmentBytes: segment, Bound: batches}
 	check := func() {
