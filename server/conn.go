@@ -183,10 +183,11 @@ func (c *conn) drain() {
 // finish closes the connection so that the client can still read the last answer: closing
 // with unread data would reset it.
 func (c *conn) finish() {
-	if t, ok := c.net.(*tls.Conn); ok && c.ctx.Err() == nil {
+	open := c.ctx.Err() == nil && !c.socket.Sealed()
+	if t, ok := c.net.(*tls.Conn); ok && open {
 		_ = t.CloseWrite()
 	}
-	if w, ok := c.socket.Conn.(interface{ CloseWrite() error }); ok && c.ctx.Err() == nil && w.CloseWrite() == nil {
+	if w, ok := c.socket.Conn.(interface{ CloseWrite() error }); ok && open && w.CloseWrite() == nil {
 		c.socket.Seal()
 	}
 	c.end()
@@ -333,19 +334,20 @@ func (c *conn) send(correlationID int32, resp kmsg.Response, cut bool) error {
 	return err
 }
 
-func (c *conn) write(out []byte, cut bool) error {
+func (c *conn) write(out []byte, cut bool) (err error) {
+	n := 0
+	defer func() { c.wrote(n, len(out)) }()
 	if err := c.server.Pass(c.ctx); err != nil {
 		return err
 	}
 	_ = c.net.SetWriteDeadline(time.Now().Add(writeResponseWithin))
 	if cut {
-		if _, err := c.net.Write(out[:len(out)/2]); err != nil {
+		if n, err = c.net.Write(out[:len(out)/2]); err != nil {
 			return err
 		}
 		return faults.ErrClosed
 	}
-	n, err := c.net.Write(out)
-	c.wrote(n, len(out))
+	n, err = c.net.Write(out)
 	return err
 }
 

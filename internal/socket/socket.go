@@ -20,6 +20,7 @@ type Conn struct {
 	deadline sync.Mutex // keeps others from changing the deadline with which Seal interrupts Read
 	sealed   atomic.Bool
 	closing  atomic.Bool
+	close    sync.Mutex // held by Close, so that a second call cannot prevent its reset
 	reading  sync.Mutex // held by Read; guards the following
 	drained  bool
 	rest     bytes.Buffer
@@ -105,6 +106,8 @@ func (c *Conn) ResetOnClose() {
 
 // Close closes the connection. Unread data resets it, as with any socket, unless it was sealed before.
 func (c *Conn) Close() error {
+	c.close.Lock()
+	defer c.close.Unlock()
 	if c.closing.Store(true); c.Seal() {
 		c.ResetOnClose()
 	}

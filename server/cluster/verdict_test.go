@@ -116,6 +116,19 @@ func TestVerdictAfterHangingUp(t *testing.T) {
 	c.finds("lost b lost c abandoned d duplicated a")
 }
 
+// An answer that fails takes back no earlier one.
+func TestVerdictAfterACutAnswer(t *testing.T) {
+	t.Parallel()
+	c := newTrial(t, 1)
+	conn := c.connect()
+	c.must(conn.Request(orderOf(1, "a")))
+	c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.CutAnswer})
+	if _, err := conn.Request(orderOf(1, "b")); err == nil {
+		t.Fatal("the answer was not cut")
+	}
+	c.finds("unknown-stored b")
+}
+
 func TestVerdictWithoutLeader(t *testing.T) {
 	t.Parallel()
 	c := newTrial(t, 1, minikafka.TopicConfig("flush.messages", "2"))
