@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -66,11 +67,11 @@ func (n *Node) producing(before time.Time) bool {
 
 func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report {
 	began := time.Now()
-	if wait {
+	if wait && c.image() != nil {
 		c.settle(began)
 	}
 	busy := slices.DeleteFunc(c.Brokers(), func(n *Node) bool { return !n.producing(began) || n.up() && time.Since(began) < requestsWithin })
-	r := c.ledger.ReportExpecting(auditLogs{c, c.image(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
+	r := c.ledger.ReportExpecting(auditLogs{c, c.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
 	for _, n := range c.Brokers() {
 		r.Brokers = append(r.Brokers, n.ID())
 	}
@@ -79,6 +80,8 @@ func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report 
 	}
 	return r
 }
+
+func (c *Cluster) knownImage() *election.Image { return cmp.Or(c.image(), c.lastImage.Load()) }
 
 // settled reports whether a partition has a leader that serves clients, or no replica that could become one.
 func (c *Cluster) settled(topic string, n int32, p *election.Partition) bool {

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/notify"
@@ -46,7 +47,9 @@ type Cluster struct {
 	witness *replication.Witness
 	batches batches.Counter
 	ledger  *audit.Ledger // nil with NoAudit
-	audited *audit.Report // the last one, made by Close; read after ended
+	// lastImage is the metadata when a node last ended, for an audit while all are down.
+	lastImage atomic.Pointer[election.Image]
+	audited   *audit.Report // the last one, made by Close; read after ended
 	// requireNoLoss is Options.RequireNoLoss.
 	requireNoLoss bool
 	logger        *slog.Logger

@@ -357,6 +357,7 @@ func (n *Node) ending(how State) func(context.Context) error {
 
 // end ends the node's life as the state says.
 func (n *Node) end(ctx context.Context, how State) error {
+	n.cluster.lastImage.Store(n.cluster.knownImage())
 	n.mu.Lock()
 	if n.state == Paused && how == ShutDown {
 		n.mu.Unlock()
