@@ -77,8 +77,8 @@ test('every fault and accident is a click, and runs as a test', async t => {
   const two = { node: '2' }
   /** @type {[string, Record<string, string>?][]} */
   const clicks = [
-    ['accident end', {}], ['crash', {}], ['restart', { node: '0' }], ['elect', {}], ['move', { target: 'orders-0', broker: '1' }],
-    ['add'], ['remove', { broker: '3' }], ['hold'], ['release'], ['disconnect', {}], ['disk', {}],
+    ['accident end', {}], ['crash', { node: '0' }], ['restart', { node: '0' }], ['elect', {}], ['move', { target: 'orders-0', broker: '1' }],
+    ['add'], ['remove', { broker: '3' }], ['hold'], ['release'], ['disconnect', {}], ['disk', { 'fault=value': 'slow-reads=1ms' }],
     ['fault add', { '--api': 'Fetch', '--client-id': `'"$(exit 9)`, '--delay-answer': '1s', '--count': 'always' }], ['fault remove', {}],
     ['power-off', two], ['restart', two], ['shutdown', two], ['restart', two], ['pause', two], ['resume', two],
     ['delay', {}], ['lose', {}], ['cut', {}], ['isolate', two], ['split', { node: '0,1 2' }], ['heal'], ['chaos', { time: '100ms' }],
@@ -86,6 +86,7 @@ test('every fault and accident is a click, and runs as a test', async t => {
   for (const [verb, values] of clicks) {
     const [response] = await Promise.all([ui.page.waitForResponse(/api\/do/), ui.press(verb, '.verbs').then(() => values && ui.submit(values))])
     assert.equal((await response.json()).error, undefined)
+    if (verb === 'crash') await ui.see('.badge', 'ISR 1, 2')
     if (verb === 'restart') await cluster.command('wait', 'isr', 'orders/0')
     if (verb === 'cut') await ui.see('path.cut')
   }
@@ -156,7 +157,7 @@ for (const command of ['serve', 'proxy']) {
     await ui.press('Close')
     for (const [from, at, first] of [['offset', '1', '"id"'], ['time', new Date(minute).toJSON().slice(0, 16), '0x00 ff']]) {
       await ui.page.getByLabel('From').selectOption(from)
-      await ui.page.getByLabel('Start').fill(at)
+      await ui.page.locator(`input#${from}`).fill(at)
       await ui.press('Show')
       await ui.see('tbody tr:first-child', first)
     }

@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-const perSecond = 50_000
+const perSecond, perBatch, partitions = 50_000, 100, 1000
 
 func main() {
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Args[1], ",")...), kgo.DefaultProduceTopic("orders"))
+	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Args[1], ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		panic(err)
 	}
@@ -29,9 +29,13 @@ func main() {
 	}()
 	sent := 0
 	for range time.Tick(time.Second / 10) { // a producer that falls behind misses ticks
-		for range perSecond / 10 {
-			sent++
-			client.Produce(context.Background(), kgo.SliceRecord(fmt.Appendf(nil, "%-100d", sent)), func(_ *kgo.Record, err error) {
+		for i := range perSecond / 10 {
+			r := &kgo.Record{Topic: "orders", Value: fmt.Appendf(nil, "%-100d", sent+i)}
+			if i >= perBatch { // the first batch changes partition 0, which the page shows
+				r.Partition = int32(sent / perBatch % partitions)
+				sent++
+			}
+			client.Produce(context.Background(), r, func(_ *kgo.Record, err error) {
 				if err == nil {
 					acknowledged.Add(1)
 				}
