@@ -70,7 +70,7 @@ function between(last, next, victims, accidents) {
     if (a.state === 'repaired') steps.push({ verb: 'accident wait', args: [`${accidents.indexOf(a.id) + 1}`] })
   }
   steps.push(...standIns(due(), victims))
-  const p = next.watched
+  const p = last.command?.verb === 'chaos' ? undefined : next.watched // The ISRs of chaos pass too quickly.
   if (p?.isr?.length && last.watched && `${p.isr.toSorted()}` !== `${last.watched.isr?.toSorted()}`) {
     steps.push({ verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout: '10s' }, optional: true })
   }

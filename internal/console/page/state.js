@@ -80,5 +80,5 @@ export async function loadPicture(signal) {
   for (const log of picture.partition?.logs ?? []) {
     if (log.log_end >= 0) state.logs.set(log.broker, { log, cells: picture.cells[log.broker] })
   }
-  return 120
+  return 100
 }
