@@ -1,10 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -12,6 +14,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -108,10 +111,7 @@ func (f *exploreFlags) run(cmd *cobra.Command, o *clientOptions, args []string) 
 	if _, err := exec.LookPath(args[0]); err != nil {
 		return cannotStart(err)
 	}
-	if info, err := os.Stdin.Stat(); err == nil && info.Mode().IsRegular() {
-		f.program.Input = os.Stdin
-	}
-	f.program.Args, f.plan.Replay = args, replayCommand(os.Args, args, cmd.Flags())
+	f.program.Args, f.program.Input, f.plan.Replay = args, repeatable(os.Stdin), replayCommand(os.Args, args, cmd.Flags())
 	runner, erase := f.runner(clusters), f.showProgress(cmd.ErrOrStderr())
 	report, err := explore.Explore(ctx, f.plan, runner)
 	erase()
@@ -122,6 +122,31 @@ func (f *exploreFlags) run(cmd *cobra.Command, o *clientOptions, args []string) 
 		return err
 	}
 	return f.tell(report, o.json, cmd.OutOrStdout())
+}
+
+// repeatable returns the input for all runs: a file, or what comes through a pipe that ends within a second. Test runners
+// leave a pipe open for ever.
+func repeatable(in *os.File) io.ReaderAt {
+	info, err := in.Stat()
+	if err != nil || info.Mode()&os.ModeCharDevice != 0 {
+		return nil
+	}
+	if info.Mode().IsRegular() {
+		return in
+	}
+	const most = 64 << 20
+	read := make(chan io.ReaderAt, 1)
+	go func() {
+		if all, err := io.ReadAll(io.LimitReader(in, most)); err == nil && len(all) < most {
+			read <- bytes.NewReader(all)
+		}
+	}()
+	select {
+	case all := <-read:
+		return all
+	case <-time.After(time.Second):
+		return nil
+	}
 }
 
 // check refuses a wrong command line before the first run.

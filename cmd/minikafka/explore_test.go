@@ -84,6 +84,7 @@ func TestExplore(t *testing.T) {
 		"accepted":           {"--runs 1 --fail-on duplicated -- shop a", 0, `Lost \(accepted\)`},
 		"budget":             {"--budget 1ns -- shop a", 3, "7 of 8 runs, over the budget"},
 		"expected":           {"--expect orders=2 -- shop a", 3, "there is no fault.*flush before exit"},
+		"input":              {"--runs 1 -- xargs shop <<END\na b\nEND", 3, `Lost: "b"`},
 		"shared file":        {"--runs 1 -- sh -c 'mkdir lock && shop a && rmdir lock'", 3, "disturb each other"},
 		"service":            {"--runs 1 --quiet-for 200ms -- sh -c 'shop a; exec sleep 600'", 3, `Lost: "a", though the program ran until SIGTERM`},
 		"setup and check": {

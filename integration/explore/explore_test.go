@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -28,11 +29,12 @@ type program struct {
 	// want matches a finding; "" for a correct program.
 	want   string
 	flags  []string
+	topic  string // "" means orders:2
 	sample bool
 }
 
 // command builds the program, and returns its command line and environment.
-func (p program) command(t *testing.T, bin string) (args, env []string) {
+func (p program) command(t testing.TB, bin string) (args, env []string) {
 	t.Helper()
 	switch path := filepath.Join("programs", p.file); filepath.Ext(path) {
 	case ".py":
@@ -46,11 +48,11 @@ func (p program) command(t *testing.T, bin string) (args, env []string) {
 }
 
 // explorer returns a function that explores the program with further flags.
-func (p program) explorer(t *testing.T, bin string) func(flags ...string) *explore.Report {
+func (p program) explorer(t testing.TB, bin string) func(flags ...string) *explore.Report {
 	args, env := p.command(t, bin)
 	return func(flags ...string) (r *explore.Report) {
 		t.Helper()
-		line := slices.Concat([]string{"explore", "--json", "--with-parent", "--topic=orders:2", "--set=min.insync.replicas=2"}, flags, p.flags, args)
+		line := slices.Concat([]string{"explore", "--json", "--with-parent", "--topic=" + cmp.Or(p.topic, "orders:2"), "--set=min.insync.replicas=2"}, flags, p.flags, args)
 		cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "minikafka"), line...)
 		cmd.Env, cmd.Stderr = slices.Concat(os.Environ(), env, []string{"MINIKAFKA_LISTEN=127.0.0.1:0"}), t.Output()
 		out, err := cmd.Output()
@@ -73,10 +75,16 @@ func (p program) shownBy(r *explore.Run) bool {
 	return regexp.MustCompile("(?s)" + p.want).MatchString(r.Verdict() + "\n" + r.Output)
 }
 
-func TestPrograms(t *testing.T) {
+// build returns a folder with the command and the programs in Go.
+func build(t testing.TB) string {
 	bin := t.TempDir()
 	install.Output(t, "go", "build", "-C", "../..", "-o", bin, "./cmd/minikafka")
 	install.Output(t, "go", "build", "-o", bin, "./programs/golang")
+	return bin
+}
+
+func TestPrograms(t *testing.T) {
+	bin := build(t)
 	each := func(group string, programs []program, test func(*testing.T, program)) {
 		for _, p := range programs {
 			if *all || p.sample {

@@ -21,6 +21,7 @@ var careless = []program{
 	{file: "confluent.py", name: "sink_commits_first", want: "Check.*commit after processing",
 		flags: input("--parallel=8", `--check=test $(sort -u "$MINIKAFKA_RUN_DIR/rows" | wc -l) = 3`)},
 	{file: "confluent.py", name: "commits_offset_of_last_record", want: "Duplicated.*offset after the last record", flags: input()},
+	{file: "confluent.py", name: "new_group_at_each_start", want: "Duplicated.*same group.id", flags: input()},
 	{file: "kafka_python.py", name: "sends_again", want: "Duplicated.*instead of sending again"},
 	{file: "aio.py", name: "defaults", want: "Lost.*acks=all"},
 	{file: "kafkajs.js", name: "logs_errors", want: "Lost.*check the error"},
@@ -47,9 +48,23 @@ var correct = []program{
 	{file: "golang", name: "sarama_idempotent"},
 }
 
+// at returns flags that go straight to some runs.
+func at(runs string, more ...string) []string { return append(more, "--only="+runs, "--timeout=30s") }
+
+const oneLeader = "orders=0:1:2,0:1:2"
+
 // defects are correct programs that meet a defect of docs/FOUND.md.
 var defects = []program{
-	{file: "confluent.py", name: "pipeline", want: "Hung.*OffsetFetch", flags: input()},
-	{file: "kafka_python.py", name: "transaction", want: "Hung.*EndTxn"},
-	{file: "kafkajs.js", name: "two_partitions", want: "Lost"},
+	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*not sent again", flags: at("leader-moves@orders/0#1")},
+	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*sequence numbers", flags: at("crash-before-answer@orders/0#1")},
+	{file: "kafkajs.js", name: "two_partitions", want: "Duplicated", flags: at("too-few-replicas@orders/0#1")},
+	{file: "kafkajs.js", name: "transactions", want: "gave-up.*COMMITTING", flags: at("crash-before-answer@EndTxn#1")},
+	{file: "platformatic.js", name: "two_partitions", want: "Hung", topic: oneLeader, flags: at("leader-moves@orders/1#2")},
+	{file: "platformatic.js", name: "steady", want: "Reordered", topic: oneLeader, flags: at("too-few-replicas@orders/0#2")},
+	{file: "platformatic.js", name: "exactly_once", want: "Duplicated", flags: at("kill-before-answer@EndTxn#1", input()...)},
+	{file: "confluent.py", name: "pipeline", want: "Hung", flags: at("leader-moves@OffsetFetch#1", input()...)},
+	{file: "confluent.py", name: "exactly_once", want: "Hung", flags: at("no-leader@TxnOffsetCommit#3", input()...)},
+	{file: "aio.py", name: "short_timeout", want: "gave-up.*OutOfOrderSequence", flags: at("no-leader@orders/0#2")},
+	{file: "golang", name: "sarama_async", want: "gave-up.*shutting down", flags: []string{"--runs=16"}},
+	{file: "golang", name: "kafkago_patient", want: "gave-up.*has no leader", flags: at("no-leader@orders/0#1", "--outage=15s")},
 }

@@ -178,17 +178,22 @@ func (e *explorer) tryAll(ctx context.Context, steps []step, deadline time.Time)
 	return context.Cause(ctx)
 }
 
-// try runs a step. What a busy machine can have caused gets a second run, with twice the time.
+// try runs a step. What a busy machine can have caused gets a second run, with more time.
 func (e *explorer) try(ctx context.Context, s step) (*Run, error) {
-	t := e.trial(s)
+	t, failedOnce := e.trial(s), false
 	if !e.InTest {
 		if err := e.runner(ctx, t); err != nil || !t.doubtful() {
 			return t.run, err
 		}
-		t = e.trial(s)
+		t, failedOnce = e.trial(s), t.run.Fails()
 	}
-	t.Limit = cmp.Or(e.Timeout, 2*t.Limit)
+	t.Limit = cmp.Or(e.Timeout, t.Limit+2*recovery)
 	err := e.runner(ctx, t)
+	if err == nil && failedOnce && !t.run.Fails() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.report.note("Not confirmed: %v hung or failed once, but not in a second run.", s)
+	}
 	return t.run, err
 }
 

@@ -16,6 +16,7 @@ type observation struct {
 	outputs   map[string]output // by the topics that the program has written to
 	replicas  map[string]int
 	brokers   int
+	groups    int
 	committed int64
 }
 
@@ -57,8 +58,10 @@ func (t *Trial) observe() error {
 			o.outputs[p.Topic], o.replicas[p.Topic] = out, len(p.Replicas)
 		}
 	}
+	groups, err := t.cluster.Groups()
+	o.groups = len(groups)
 	t.observed = o
-	return nil
+	return err
 }
 
 // committed is the sum of the offsets of all groups.

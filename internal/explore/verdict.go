@@ -28,6 +28,7 @@ const (
 	flushFirst  = "flush before exit, and check the error of each send: fail if a record was not delivered"
 	checkCommit = "check the error of each send and commit: repeat an aborted transaction, or fail"
 	rewind      = "send the offset after the last record with each transaction, and repeat only transactions that were aborted"
+	sameGroup   = "use the same group.id at each start"
 	sendOnce    = "let an idempotent producer retry, instead of sending again after an error"
 	exactlyOnce = "commit offsets and results in one transaction, or make processing idempotent"
 	deadlines   = "give each call a time limit, and recover or fail; if the call has one, suspect the client library"
@@ -142,7 +143,7 @@ func (v verdict) blameExtra(f *audit.Finding) bool {
 	case explained || endless || v.run.GaveUp || v.run.Hung:
 		return false
 	case v.observed.count("TxnOffsetCommit") > 0: // it means to process each record once
-		f.Remedy = rewind
+		f.Remedy = cmp.Or(only(v.killed.Load() && v.observed.groups > v.normal.groups, sameGroup), rewind)
 	case v.redelivered:
 		f.Kind, f.Cause, f.Remedy = audit.Redelivered, "the input was delivered again", exactlyOnce
 		return v.options.fails(f.Kind)

@@ -116,6 +116,21 @@ def commits_offset_of_last_record() -> None:
         producer.commit_transaction()
 
 
+def exactly_once(group: str = "billing") -> None:
+    consumer = Consumer({**MEMBER, "group.id": group, "enable.partition.eof": True})
+    producer = Producer({**SERVERS, "transactional.id": "billing"})
+    producer.init_transactions()
+    for message in messages(consumer):
+        producer.begin_transaction()
+        bill(producer, message)
+        producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata())
+        producer.commit_transaction()
+
+
+def new_group_at_each_start() -> None:
+    exactly_once(str(uuid.uuid4()))
+
+
 def impatient() -> None:
     sell({**IDEMPOTENT, "message.timeout.ms": 2500})
 

@@ -41,10 +41,6 @@ const programs = {
     await new Promise(() => {})
   }),
 
-  calls_at_once: () => producing(idempotent, async producer => {
-    await Promise.all([0, 2, 4].map(i => producer.send({ topic: 'orders', messages: orders.slice(i, i + 2) })))
-  }),
-
   transactions: () => producing({ ...idempotent, transactionalId: 'shop' }, async producer => {
     for (const order of orders.slice(0, 2)) {
       const transaction = await producer.transaction()
