@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka report-card books outdated
+.PHONY: help check test virtual race stress damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore report-card books outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -51,6 +51,9 @@ reference: ## Run it on a real Apache Kafka (downloads it; needs Java 17 and Mav
 kafka: ## Run the tests of the Go API and those of defects on the Apache Kafka in KAFKA_HOME (needs Java 17)
 	MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -p 1 -parallel 1 -timeout 60m . ./server/engine ./internal/control/accident
 	cd integration && MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -parallel 1 -timeout 60m ./defects
+
+explore: ## Explore all programs of integration/explore, and replay their findings (needs Java, Python and Node)
+	cd integration && $(GO) test -count=1 -v -timeout 3h -bench . ./explore -all -runs 1000 -replays 100
 
 report-card: ## Test all clients through failovers, and write docs/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
 	cd integration && $(GO) test -count=1 -timeout 30m -parallel 6 ./reportcard -run TestReportCard -client=all -update

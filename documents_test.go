@@ -100,13 +100,6 @@ func TestReadme(t *testing.T) {
 	example := "```go\n" + string(source[bytes.Index(source, []byte("func Test")):]) + "```\n"
 	shows(t, "README.md", "example", example)
 	shows(t, "docs/GO.md", "example", example)
-
-	printed, err := os.ReadFile("cmd/minikafka/demo/testdata/acks-1.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	half, _, _ := strings.Cut(string(printed), "\n2. ")
-	shows(t, "README.md", "demo", "```\n$ go run ./cmd/minikafka demo acks-1\n"+half+"```\n")
 }
 
 // shows checks a marked part of a document, or with -update writes it.

@@ -21,6 +21,7 @@ import (
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -221,11 +222,11 @@ func (c *clusters) fixed() bool {
 
 // with runs a cluster until use returns, which also gets an empty folder. listen may replace the address.
 func (c *clusters) with(listen string, use func(c engine.Cluster, s started, dir string) error) error {
-	temp, err := os.MkdirTemp("", "minikafka-")
+	temp, remove, err := datadir.Temporary()
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(temp)
+	defer func() { _ = remove() }() // or a later start does it
 	socket, err := control.Listen(c.env, filepath.Join(temp, "control.sock"), "")
 	if err != nil {
 		return err

@@ -5,6 +5,8 @@ func input(more ...string) []string {
 	return append(more, "--topic=in:1", "--setup=minikafka produce in a b c")
 }
 
+const threeRows = `--check=test $(sort -u "$MINIKAFKA_RUN_DIR/rows" | wc -l) = 3`
+
 // careless programs have a mistake each.
 var careless = []program{
 	{file: "confluent.py", name: "acks_1", want: "Lost.*acks=all", sample: true},
@@ -18,8 +20,7 @@ var careless = []program{
 	{file: "golang", name: "sarama_defaults", want: "Lost.*WaitForAll"},
 	{file: "golang", name: "kafkago_defaults", want: "Lost.*RequireAll"},
 	{file: "confluent.py", name: "sleeps_instead_of_flush", want: "Lost.*flush before exit"},
-	{file: "confluent.py", name: "sink_commits_first", want: "Check.*commit after processing",
-		flags: input("--parallel=8", `--check=test $(sort -u "$MINIKAFKA_RUN_DIR/rows" | wc -l) = 3`)},
+	{file: "confluent.py", name: "sink_commits_first", want: "Check.*commit after processing", flags: input("--parallel=8", threeRows)},
 	{file: "confluent.py", name: "commits_offset_of_last_record", want: "Duplicated.*offset after the last record", flags: input()},
 	{file: "confluent.py", name: "new_group_at_each_start", want: "Duplicated.*same group.id", flags: input()},
 	{file: "kafka_python.py", name: "sends_again", want: "Duplicated.*instead of sending again"},

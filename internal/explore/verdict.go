@@ -96,8 +96,7 @@ func (v verdict) blame(f *audit.Finding) bool {
 	case audit.Skipped:
 		return !v.Faultless()
 	case audit.Duplicated, audit.Reordered:
-		// Input that is processed again can look like a producer's retry.
-		return !v.killed.Load() && (!v.redelivered || f.Producer == nil || !f.Producer.Idempotent)
+		return !v.processedAgain(f)
 	case audit.Abandoned:
 		if v.Faultless() || !v.normal.erratic[f.Topic] || v.options.expects(f.Topic) || v.killed.Load() {
 			break
@@ -111,6 +110,11 @@ func (v verdict) blame(f *audit.Finding) bool {
 	default:
 	}
 	return v.options.fails(f.Kind) && f.Kind != audit.Redelivered
+}
+
+// processedAgain reports whether what looks like a producer's retry can come from input that was delivered again.
+func (v verdict) processedAgain(f *audit.Finding) bool {
+	return v.killed.Load() || v.redelivered && f.Producer != nil && f.Producer.Idempotent
 }
 
 func (v verdict) blameMissing(f *audit.Finding) bool {
