@@ -63,7 +63,8 @@ func (c *Controller) awaitReign(ctx context.Context) error {
 
 // pullImage waits for an image that is newer than the broker's.
 func (c *Controller) pullImage(ctx context.Context, msg *pullImage) (any, error) {
-	if b := c.Image().Brokers[msg.Broker]; b != nil {
+	// A restarted broker may pull before it registers. That must not give its old registration a session.
+	if b := c.Image().Brokers[msg.Broker]; b != nil && !b.Fenced {
 		c.sessions.applied(b.ID, b.Epoch, msg.Have, time.Now())
 	}
 	for {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -78,7 +79,9 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 	}
 	child.Stdin, child.Stdout, child.Stderr = cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr()
 	// With --with-parent, when the parent has ended: first politely, then by force.
-	child.Cancel, child.WaitDelay = func() error { return child.Process.Signal(syscall.SIGTERM) }, 5*time.Second
+	if child.WaitDelay = 5 * time.Second; runtime.GOOS != "windows" { // which has no SIGTERM
+		child.Cancel = func() error { return child.Process.Signal(syscall.SIGTERM) }
+	}
 	env := o.env
 	o.env = func(name string) string {
 		if name == controlEnv {

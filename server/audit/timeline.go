@@ -52,7 +52,7 @@ func (r *Report) timeline(stories []story, limit int) *timeline {
 		t.add(i, blamed[t.events[i].Seq])
 	}
 	for i := range t.rows {
-		t.rows[i].proximity = t.rows[i].distance(stories)
+		t.rows[i].proximity = t.rows[i].distance(stories[:min(len(stories), pageEvents)])
 	}
 	for i, s := range stories {
 		if e := (Event{Time: s.Time, Broker: -1, Text: s.headline()}); !s.Time.IsZero() {
