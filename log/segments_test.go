@@ -13,6 +13,11 @@ func TestRememberedSegments(t *testing.T) {
 	rng := seed.Rand(t)
 	db := testDB(t, Options{Now: func() time.Time { return time.UnixMilli(0) }})
 	remembers, forgets := testPartition(t, db, 0), testPartition(t, db, 1)
+	state := func(p *Partition) meta {
+		p.mu.RLock()
+		defer p.mu.RUnlock()
+		return p.meta
+	}
 	for now := range int64(3000) {
 		step, size, segment := rng.IntN(10), rng.IntN(300), 500+now/50%2*500
 		forgets.retained.Store(nil)
@@ -33,8 +38,8 @@ func TestRememberedSegments(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if remembers.meta != forgets.meta {
-			t.Fatalf("step %d: %+v, want %+v", now, remembers.meta, forgets.meta)
+		if got, want := state(remembers), state(forgets); got != want {
+			t.Fatalf("step %d: %+v, want %+v", now, got, want)
 		}
 	}
 }
