@@ -71,7 +71,7 @@ func newExplore(o *clientOptions) *cobra.Command {
 	flags.IntVar(&f.plan.Runs, "runs", explore.DefaultRuns, "most runs with an accident")
 	flags.DurationVar(&f.plan.Budget, "budget", explore.DefaultBudget, "time after which no run begins")
 	flags.StringSliceVar(&f.plan.Only, "only", nil, "replay this run: `ACCIDENT@POINT`; may be repeated")
-	flags.DurationVar(&f.plan.Outage, "outage", accident.DefaultOutage, "how long a partition is without a leader or followers, or a broker is frozen")
+	flags.DurationVar(&f.plan.Outage, "outage", accident.DefaultOutage, "how long a partition is without a leader or followers, or a broker is down or frozen")
 	flags.DurationVar(&f.plan.Timeout, "timeout", 0, "time after which a run hangs (default: 1m for the first run; that of the others follows from it)")
 	flags.IntVar(&f.plan.Parallel, "parallel", 0, "runs at a time (default: four for each processor; one with --check or Apache Kafka)")
 	flags.Func("fail-on", "exit with 3 for these `kinds` of findings: hung, or those of run (default lost,duplicated,skipped,hung)", f.addKinds)

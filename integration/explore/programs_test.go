@@ -65,6 +65,7 @@ var defects = []program{
 	{file: "platformatic.js", name: "exactly_once", want: "Duplicated", flags: at("kill-before-answer@EndTxn#1", input()...)},
 	{file: "confluent.py", name: "pipeline", want: "Hung", flags: at("leader-moves@OffsetFetch#1", input()...)},
 	{file: "confluent.py", name: "exactly_once", want: "Hung", flags: at("no-leader@TxnOffsetCommit#3", input()...)},
+	{file: "kafka_python.py", name: "transaction", want: "Hung", flags: []string{"--runs=10", "--timeout=30s"}},
 	{file: "aio.py", name: "short_timeout", want: "gave-up.*OutOfOrderSequence", flags: at("no-leader@orders/0#2")},
 	{file: "golang", name: "sarama_async", want: "gave-up.*shutting down", flags: []string{"--runs=16"}},
 	{file: "golang", name: "kafkago_patient", want: "gave-up.*has no leader", flags: at("no-leader@orders/0#1", "--outage=15s")},

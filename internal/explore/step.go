@@ -98,9 +98,6 @@ func (s step) story() accident.Story {
 }
 
 func (s step) accident(outage time.Duration) accident.Accident {
-	if s.story().Outage == 0 {
-		outage = 0
-	}
 	return accident.Accident{Kind: s.kind, Target: s.Target, Nth: s.nth, Outage: outage, Early: true}
 }
 

@@ -15,7 +15,7 @@ type ExploreOptions struct {
 	Runs, Parallel int
 	// Budget is the real time after which no run begins (5 min).
 	Budget time.Duration
-	// Outage is how long a partition is without a leader or followers, or a broker is frozen (3 s).
+	// Outage is how long a partition is without a leader or followers, or a broker is down or frozen (3 s).
 	Outage time.Duration
 	// Timeout is the time after which a run hangs. By default it follows from the run without faults.
 	Timeout time.Duration
