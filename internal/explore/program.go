@@ -90,7 +90,7 @@ func (p *Program) supervise(t *Trial, child *process) *Ending {
 			switch {
 			case stopped != nil:
 				return t.stop(stopped, child.end(0))
-			case !t.Faultless() && t.normal.service != nil && t.caughtUp():
+			case !t.Faultless() && t.normal.service != nil && (t.caughtUp() || t.lacksOnlyCommit()):
 				stop()
 			default:
 				child.end(0)

@@ -53,6 +53,13 @@ func (t *Trial) caughtUp() bool {
 	return t.watch.snapshot().read() >= t.goal().read
 }
 
+// lacksOnlyCommit reports whether all input was read, and no output is missing. Many services only log a commit that
+// fails, as that of the next record covers it.
+func (t *Trial) lacksOnlyCommit() bool {
+	complete, report := t.complete()
+	return t.watch.snapshot().read() >= t.goal().read && (complete || report.Expected == 0)
+}
+
 // done reports whether a service has done all that it will do. After an accident, silence is not enough: a client may be
 // waiting to try again.
 func (t *Trial) done(enough time.Duration) bool {

@@ -16,6 +16,18 @@ async function producing (config, use) {
   await producer.disconnect()
 }
 
+/** @param {(send: () => Promise<void>) => unknown} handle */
+const billing = handle => producing(idempotent, async producer => {
+  const consumer = kafka.consumer({ groupId: 'billing' })
+  await consumer.subscribe({ topic: 'in', fromBeginning: true })
+  await consumer.run({
+    async eachMessage ({ message }) {
+      await handle(() => producer.send({ topic: 'orders', messages: [{ value: `billed-${message.value}` }] }))
+    }
+  })
+  await new Promise(() => {})
+})
+
 /** @type {Record<string, () => Promise<void>>} */
 const programs = {
   defaults: () => producing({}, async producer => {
@@ -30,16 +42,10 @@ const programs = {
     for (const order of orders) await producer.send({ topic: 'orders', messages: [order] }).catch(console.error)
   }),
 
-  handler_does_not_wait: () => producing(idempotent, async producer => {
-    const consumer = kafka.consumer({ groupId: 'billing' })
-    await consumer.subscribe({ topic: 'in', fromBeginning: true })
-    /** @param {any} event */
-    const eachMessage = async ({ message }) => {
-      setTimeout(() => producer.send({ topic: 'orders', messages: [{ value: `billed-${message.value}` }] }), 500)
-    }
-    await consumer.run({ eachMessage })
-    await new Promise(() => {})
-  }),
+  handler_does_not_wait: () => billing(send => setTimeout(send, 500)),
+
+  // After an outage of its coordinator, it may leave its last offset uncommitted.
+  service: () => billing(send => send()),
 
   transactions: () => producing({ ...idempotent, transactionalId: 'shop' }, async producer => {
     for (const order of orders.slice(0, 2)) {
