@@ -70,8 +70,8 @@ var bugs = []bug{
 	{
 		"change a byte of a record", "log/append.go",
 		"uint32(int32(e.Term-1)))\n",
-		"uint32(int32(e.Term-1)))\n		if BUG && e.Data[batchProducerIDAt] == 0 {\n			e.Data[len(e.Data)-2] ^= 1\n" +
-			"			binary.BigEndian.PutUint32(e.Data[batchCRCAt:], checksum(e.Data))\n		}\n",
+		"uint32(int32(e.Term-1)))\n		if BUG && e.Data[batchProducerIDAt] == 0 {\n			e.Data = append([]byte(nil), e.Data...)\n" +
+			"			e.Data[len(e.Data)-2] ^= 1\n			sign(e.Data)\n		}\n",
 	},
 	{
 		"serve records above the high watermark", "replication/read.go",
