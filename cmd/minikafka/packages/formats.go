@@ -114,7 +114,11 @@ func (b builder) java() error {
 	if err := os.WriteFile(pom, files[0].content, 0o644); err != nil {
 		return err
 	}
-	if err := execute(exec.Command("mvn", "--quiet", "--batch-mode", "--file", pom, "package")); err != nil {
+	mvn := exec.Command("mvn", "--quiet", "--batch-mode", "--file", pom, "package")
+	// One thread packs the jar. A thread that compresses blocks Java's garbage collector, so a
+	// second one can run out of memory in a heap that is almost empty.
+	mvn.Env = append(os.Environ(), "MAVEN_OPTS=-XX:ActiveProcessorCount=1 "+os.Getenv("MAVEN_OPTS"))
+	if err := execute(mvn); err != nil {
 		return err
 	}
 	name := "minikafka-" + b.version + ".jar"
