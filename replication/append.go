@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"slices"
 	"sort"
 
@@ -130,34 +131,42 @@ func (r *Replica) Append(b log.Batch, acks int16) (*Pending, error) {
 }
 
 func (r *Replica) append(b log.Batch, p *Pending) (*Pending, error) {
-	r.mu.Lock()
-	dormant, err := r.dormant, r.checkAppendLocked(p.acks)
-	r.mu.Unlock()
-	if err == nil && dormant {
-		err = r.activate()
+	err := r.apply(b, p)
+	for errors.Is(err, errAgain) {
+		if err = r.wakeWith(b, p); errors.Is(err, errAgain) {
+			err = r.apply(b, p)
+		}
 	}
 	if err != nil {
 		return nil, err
-	}
-	r.order.Lock()
-	defer r.order.Unlock()
-	in, err := r.enqueue(p)
-	if err != nil {
-		return nil, err
-	}
-	if in != nil {
-		in.raft.Apply(b.Raw, 0) // the outcome shows in StoreLogs (rule 5)
 	}
 	return p, nil
 }
 
+// apply queues an append, and gives its batch to raft. It returns errAgain if the leader rests.
+func (r *Replica) apply(b log.Batch, p *Pending) error {
+	r.order.Lock()
+	defer r.order.Unlock()
+	in, err := r.enqueue(p, true)
+	if in != nil {
+		in.raft.Apply(b.Raw, 0) // the outcome shows in StoreLogs (rule 5)
+	}
+	return err
+}
+
 // enqueue checks an append and adds it to the queue of the instance that is to store
-// it. The instance is nil for a duplicate.
-func (r *Replica) enqueue(p *Pending) (*instance, error) {
+// it. The instance is nil for a duplicate. The caller says whether it expects raft to be awake.
+func (r *Replica) enqueue(p *Pending, awake bool) (*instance, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := r.checkAppendLocked(p.acks); err != nil {
 		return nil, err
+	}
+	if r.in.ctx.Err() != nil {
+		return nil, ErrStopped
+	}
+	if r.needRaftLocked() != awake {
+		return nil, errAgain
 	}
 	if p.batch.ProducerID >= 0 {
 		if err := r.checkVerificationLocked(p); err != nil {

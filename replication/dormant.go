@@ -5,41 +5,11 @@ import (
 	"time"
 )
 
-// A replica whose log has never had an entry is dormant: it has its role and serves readers,
-// but runs no raft and has nothing in the file. The first append activates the leader, and
-// its first message a follower. A replica never becomes dormant again.
+// A replica whose log has never had an entry is dormant: it rests (see rest.go), and has nothing
+// in the file. It also starts no raft when it begins to lead.
 //
-// An active leader learns of its followers from their answers to raft's empty entries. A
-// dormant leader sends probes instead, over the same links, so the ISR changes in the same way.
-
-func (r *Replica) isDormant() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.dormant
-}
-
-// activate starts raft in the current role, if the replica is dormant.
-func (r *Replica) activate() error {
-	r.transition.lock()
-	defer r.transition.unlock()
-	r.mu.Lock()
-	in, dormant, replicas := r.in, r.dormant, r.replicas
-	r.mu.Unlock()
-	if !dormant {
-		return nil
-	}
-	if in == nil || in.ctx.Err() != nil {
-		return ErrNotLeader // it is offline, or stops
-	}
-	if err := in.start(replicas); err != nil {
-		r.failed(err)
-		return err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.dormant = false
-	return nil
-}
+// Other leaders learn of their followers from the answers to raft's empty entries. A dormant
+// leader sends probes instead, over the same links, so the ISR changes in the same way.
 
 // probeLocked probes the followers that have not answered in this epoch, and the live ones
 // whose answer no longer counts.
@@ -65,7 +35,7 @@ func (r *Replica) probe(in *instance, broker int32, f *followerState) {
 		return
 	}
 	if !a.Dormant {
-		_ = r.activate()
+		r.wake()
 		return
 	}
 	r.mu.Lock()

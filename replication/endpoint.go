@@ -55,18 +55,18 @@ func (r *Replica) reply(resp raft.AppendEntriesResponse) *appendReply {
 }
 
 // follower waits until the replica follows in the epoch, or has reached a later one. It
-// returns the instance and the epoch that the replica has reached. A follower is activated.
+// returns the instance and the epoch that the replica has reached. A follower is woken.
 func (r *Replica) follower(ctx context.Context, epoch int32) (in *instance, reached int32, err error) {
 	for {
-		var dormant bool
+		var awake bool
 		err = r.await(ctx, func() bool {
-			in, reached, dormant = r.in, r.epoch, r.dormant
+			in, reached, awake = r.in, r.epoch, r.needRaftLocked()
 			return reached > epoch || r.followsLocked(epoch)
 		})
-		if err != nil || reached > epoch || !dormant {
+		if err != nil || reached > epoch || awake {
 			return in, reached, err
 		}
-		_ = r.activate() // after an error it does not follow
+		r.wake() // after an error it does not follow
 	}
 }
 
@@ -140,7 +140,7 @@ func (r *Replica) handleReset(ctx context.Context, m *resetMsg) (*appendReply, e
 	}
 }
 
-// reset resets the log and starts raft again. It reports false if the role has changed
+// reset stops raft and resets the log. It reports false if the role has changed
 // or the store has failed. The caller holds transition.
 func (r *Replica) reset(in *instance, m *resetMsg) bool {
 	r.mu.Lock()
@@ -158,5 +158,6 @@ func (r *Replica) reset(in *instance, m *resetMsg) bool {
 		return false
 	}
 	r.manager.Witness.stored(r)
-	return r.follow() != nil
+	r.follow()
+	return true
 }

@@ -17,13 +17,17 @@ import (
 // instance that was started as leader never receives AppendEntries (rule 1).
 type instance struct {
 	replica *Replica
-	raft    *raft.Raft // nil while the replica is dormant
+	raft    *raft.Raft // nil while the replica rests
 	leading bool
 	epoch   int32   // of a leader
 	servers []int32 // in raft's configuration
 	rpcs    chan raft.RPC
 	ctx     context.Context // ends when the instance stops
 	cancel  context.CancelFunc
+
+	// The replica's mu guards these fields.
+	awake  bool      // raft has its role; changed under transition too
+	needed time.Time // when raft last got work
 }
 
 // never is the length of raft's own timers: the controller detects dead leaders, and
@@ -67,15 +71,16 @@ func newInstance(r *Replica, leading bool, epoch int32) *instance {
 }
 
 // start runs raft over the replica's log, and returns when it has its role. After an error
-// the instance is stopped. The caller holds transition.
-func (in *instance) start(replicas []int32) (err error) {
+// the instance is stopped. A leader stores the queued batch first, if it is not nil, as the entry
+// that follows its election. The caller holds transition.
+func (in *instance) start(replicas []int32, first []byte) (err error) {
 	defer func() {
 		if err != nil {
 			in.stop()
 		}
 	}()
 	r, self := in.replica, in.replica.manager.Broker
-	store := &raftStore{replica: r, leading: in.leading, term: termOf(in.epoch)}
+	store := &raftStore{replica: r, leading: in.leading, term: termOf(in.epoch), first: first}
 	if store.lastIndex, store.lastTerm, err = r.lastEntry(); err != nil {
 		return err
 	}
@@ -92,7 +97,7 @@ func (in *instance) start(replicas []int32) (err error) {
 		}
 		store.configuration.Servers = append(store.configuration.Servers, s)
 	}
-	in.rpcs = make(chan raft.RPC, 16)
+	in.rpcs = make(chan raft.RPC, 1)
 	store.starting.Store(true)
 	if in.raft, err = raft.NewRaft(raftConfig(serverID(self)), raftFSM{}, store, store, store, &transport{in}); err != nil {
 		return err

@@ -204,8 +204,11 @@ func (r *Replica) askFollowersLocked() {
 		r.probeLocked()
 		return
 	}
-	in := r.in
-	r.manager.spawn(func() { in.raft.Barrier(0) })
+	r.manager.spawn(func() {
+		if in := r.wake(); in != nil {
+			in.raft.Barrier(0)
+		}
+	})
 }
 
 // tick is called every half of replica.lag.time.max.ms. late is how much later than
@@ -225,6 +228,9 @@ func (r *Replica) tick(now time.Time, late time.Duration) {
 		}
 	}
 	r.shrinkISRLocked(now)
+	if r.idleLocked(now) {
+		r.manager.spawn(r.rest)
+	}
 	r.mu.Unlock()
 	r.membersChanged() // proposes again what was refused
 }

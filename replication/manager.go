@@ -233,7 +233,7 @@ func (m *Manager) Stop() {
 	m.mu.Unlock()
 	m.cancel()
 	for _, r := range replicas {
-		if r.isDormant() {
+		if r.resting() {
 			r.stop(ErrStopped)
 		} else {
 			m.running.Go(func() { r.stop(ErrStopped) })

@@ -23,6 +23,9 @@ type raftStore struct {
 	// lastIndex and lastTerm are those of the last entry when raft was started.
 	lastIndex, lastTerm uint64
 	configuration       raft.Configuration
+	// first replaces the empty entry that raft appends after its election. So the batch that wakes
+	// a leader takes one write and one round trip, like any other.
+	first []byte
 }
 
 var (
@@ -104,6 +107,9 @@ func (s *raftStore) StoreLogs(logs []*raft.Log) error {
 	entries := make([]log.Entry, len(logs))
 	for i, l := range logs {
 		entries[i] = fromRaft(l)
+	}
+	if s.first != nil {
+		entries[0].Kind, entries[0].Data, s.first = log.KindBatch, s.first, nil
 	}
 	r.writing.lock()
 	err := r.log.Append(entries, s.leading)

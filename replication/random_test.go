@@ -24,17 +24,23 @@ func TestRandomFaults(t *testing.T) {
 		f.step(i)
 	}
 	f.heal()
+	f.wantAcknowledged()
+	t.Logf("%d records acknowledged with acks=all, final epoch %d", len(f.acked), f.state.LeaderEpoch)
+}
+
+// wantAcknowledged checks that all replicas have the records that were acknowledged with acks=all.
+func (f *faults) wantAcknowledged() {
+	f.t.Helper()
 	f.waitSame()
-	held := " " + f.contents(f.state.Leader)
+	held := strings.Fields(f.contents(f.state.Leader))
 	for v, offset := range f.acked {
-		if offset < f.trimmed {
-			continue
+		is := func(r string) bool {
+			return strings.HasPrefix(r, fmt.Sprint(offset, ":")) && strings.HasSuffix(r, ":"+v)
 		}
-		if !strings.Contains(held, fmt.Sprintf(" %d:", offset)) || !strings.Contains(held, ":"+v+" ") && !strings.HasSuffix(held, ":"+v) {
-			t.Errorf("lost a record that was acknowledged with acks=all: %s at offset %d", v, offset)
+		if offset >= f.trimmed && !slices.ContainsFunc(held, is) {
+			f.t.Errorf("lost a record that was acknowledged with acks=all: %s at offset %d", v, offset)
 		}
 	}
-	t.Logf("%d records acknowledged with acks=all, %d held, final epoch %d", len(f.acked), len(strings.Fields(held)), f.state.LeaderEpoch)
 }
 
 type faults struct {

@@ -126,7 +126,7 @@ func (r *Replica) become(a Assignment) {
 	r.stopRaft(ErrNotLeader)
 	if leads {
 		r.lead(a)
-	} else if in := r.follow(); in != nil && first {
+	} else if in := r.follow(); first {
 		r.greet(in, a)
 	}
 }
@@ -144,11 +144,8 @@ func (r *Replica) lead(a Assignment) {
 	r.mu.Unlock()
 	r.manager.Witness.leads(r, a)
 	in := newInstance(r, true, a.LeaderEpoch)
-	if !r.dormant {
-		if err := in.start(a.Replicas); err != nil {
-			r.failed(err)
-			return
-		}
+	if !r.dormant && !r.start(in, nil) {
+		return
 	}
 	r.observe(Change{Kind: Led, Epoch: a.LeaderEpoch, Unclean: a.Unclean})
 	r.mu.Lock()
@@ -162,15 +159,9 @@ func (r *Replica) lead(a Assignment) {
 	r.signalLocked()
 }
 
-// follow makes the replica a follower. It returns nil if the store has failed.
+// follow makes the replica a follower. It rests until its leader sends entries.
 func (r *Replica) follow() *instance {
 	in := newInstance(r, false, 0)
-	if !r.dormant {
-		if err := in.start(nil); err != nil {
-			r.failed(err)
-			return nil
-		}
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.in = in

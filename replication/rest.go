@@ -1,0 +1,106 @@
+package replication
+
+import (
+	"errors"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// A replica without work rests: it has its role and serves readers, but runs no raft. An append
+// wakes the leader, and its message a follower. The leader continues in the same term, which is
+// safe because its log has lost nothing meanwhile.
+
+const (
+	// restAfter is how long raft runs without work.
+	restAfter = time.Second
+	// restEntries is the longest log whose replica rests: a follower's raft visits each entry
+	// when it starts.
+	restEntries = 10_000
+)
+
+var errAgain = errors.New("replication: raft has started or stopped")
+
+func (r *Replica) resting() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.in == nil || !r.in.awake
+}
+
+// needRaftLocked reports whether raft runs, and keeps it running for a while.
+func (r *Replica) needRaftLocked() bool {
+	if r.in == nil {
+		return false
+	}
+	r.in.needed = time.Now()
+	return r.in.awake
+}
+
+// wake returns the instance of the current role with raft running. It returns nil if the replica
+// is offline, or stops.
+func (r *Replica) wake() *instance {
+	r.transition.lock()
+	defer r.transition.unlock()
+	r.mu.Lock()
+	in, awake := r.in, r.needRaftLocked()
+	r.mu.Unlock()
+	if awake || in != nil && in.ctx.Err() == nil && r.start(in, nil) {
+		return in
+	}
+	return nil
+}
+
+// wakeWith is [Replica.apply] for a leader that rests. It returns errAgain for one that is awake.
+func (r *Replica) wakeWith(b log.Batch, p *Pending) error {
+	r.transition.lock()
+	defer r.transition.unlock()
+	in, err := r.enqueue(p, false)
+	if in != nil {
+		r.start(in, b.Raw) // if it fails, so do all queued appends
+	}
+	return err
+}
+
+// start starts the instance, or takes the replica offline. The caller holds transition.
+func (r *Replica) start(in *instance, first []byte) bool {
+	r.mu.Lock()
+	r.dormant = false
+	r.mu.Unlock()
+	if err := in.start(r.replicas, first); err != nil {
+		r.failed(err)
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	in.awake, in.needed = true, time.Now()
+	return true
+}
+
+// idleLocked reports whether raft runs, and has had nothing to store or send for a while.
+func (r *Replica) idleLocked(now time.Time) bool {
+	if r.in == nil || !r.in.awake || now.Sub(r.in.needed) < restAfter {
+		return false
+	}
+	last := r.log.LastIndex()
+	for id, f := range r.followers {
+		if f.inFlight > 0 || f.matchIndex < last || f.end != r.log.LogEndOffset() || !r.isr.has(id) {
+			return false
+		}
+	}
+	return len(r.queued) == 0 && len(r.writing) == 0 && !r.isr.inFlight() && last-r.log.FirstIndex() < restEntries
+}
+
+// rest stops raft if it is still idle.
+func (r *Replica) rest() {
+	r.transition.lock()
+	defer r.transition.unlock()
+	r.mu.Lock()
+	in, idle := r.in, r.idleLocked(time.Now())
+	if idle {
+		r.in = newInstance(r, in.leading, in.epoch)
+	}
+	r.mu.Unlock()
+	if idle {
+		in.stop()
+	}
+}
