@@ -23,8 +23,8 @@ func (p *Partition) Append(entries []Entry, assign bool) error {
 		}
 		size += len(entries[i].Data)
 	}
-	err := p.db.w.submit(&request{bytes: size, run: func(t *fileTx) error { return t.append(p, entries, assign) }})
-	if err != nil {
+	run := func(t *fileTx) error { return t.append(p, entries, assign) }
+	if err := p.db.w.submit(&request{bytes: size, later: true, run: run}); err != nil {
 		return p.wrap(err)
 	}
 	return nil
@@ -44,6 +44,9 @@ func checkFraming(e *Entry) error {
 		b, rest, err := ParseBatch(e.Data)
 		if err == nil && (len(rest) > 0 || b.LastOffset < 0) {
 			err = fmt.Errorf("%w: an entry must be one complete batch", ErrCorruptMessage)
+		}
+		if err == nil && b.Control() {
+			_, err = b.Producer()
 		}
 		return err
 	default:

@@ -11,7 +11,15 @@ import (
 // commit runs the requests in one transaction. If one fails after it has changed
 // something, the others are repeated without it.
 func (d *DB) commit(group []*request) {
-	if err := d.beforeCommit(group); err != nil {
+	bytes, later := 0, d.opts.Temporary
+	for _, r := range group {
+		bytes, later = bytes+r.bytes, later && r.later
+	}
+	update := d.update
+	if later {
+		update = func(fn func(*bolt.Tx) error) error { return d.updateLater(bytes, fn) }
+	}
+	if err := d.beforeCommit(group, bytes); err != nil {
 		for _, r := range group {
 			r.err = err
 		}
@@ -20,7 +28,7 @@ func (d *DB) commit(group []*request) {
 	live := group
 	for len(live) > 0 {
 		t := &fileTx{db: d}
-		err := d.update(func(tx *bolt.Tx) error { return t.runAll(tx, live) })
+		err := update(func(tx *bolt.Tx) error { return t.runAll(tx, live) })
 		if err == nil || errors.Is(err, errNothing) {
 			d.committed(t, live, err == nil)
 			return
@@ -42,12 +50,8 @@ var errRedo = errors.New("log: repeat the other requests")
 
 // beforeCommit calls the hooks of Options. A failed sync only fails the requests that
 // asked for it.
-func (d *DB) beforeCommit(group []*request) error {
+func (d *DB) beforeCommit(group []*request, bytes int) error {
 	if d.opts.BeforeCommit != nil {
-		bytes := 0
-		for _, r := range group {
-			bytes += r.bytes
-		}
 		if err := d.opts.BeforeCommit(bytes); err != nil {
 			return fmt.Errorf("%w: %w", ErrDisk, err)
 		}

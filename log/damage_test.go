@@ -128,7 +128,7 @@ func TestPagesNeverWritten(t *testing.T) {
 
 // dieOf closes the file as the death of the process does, without writing the freelist.
 func dieOf(d *DB) error {
-	return d.w.shut(false, func() { _ = d.bolt.Close() })
+	return d.w.shut(false, func() { _, _ = d.flush(), d.bolt.Close() })
 }
 
 func TestFileErrors(t *testing.T) {

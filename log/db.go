@@ -45,6 +45,9 @@ type Options struct {
 	BeforeSync func() error
 	// Commits is set by clusters with a data directory. It does not change what PowerOff loses.
 	Commits *boltfile.Commits
+	// Temporary says that nobody needs the file after this process. Small appends then share a
+	// transaction of bbolt, and return before it is committed. Crash keeps them all the same.
+	Temporary bool
 }
 
 // DB is one broker's file: the logs of its partitions, and a few values of the broker.
@@ -62,6 +65,7 @@ type DB struct {
 	broken atomic.Bool
 	cached atomic.Int64 // bytes in all caches
 	w      writer
+	buffer buffer
 
 	mu    sync.Mutex // guards parts; not held during I/O
 	parts map[PartitionID]*Partition
@@ -85,6 +89,7 @@ func Open(path string, opts Options) (*DB, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
+	opts.Temporary = opts.Temporary && !opts.SyncEveryAppend && opts.Commits == nil
 	d := newDB(opts)
 	var err error
 	if d.bolt, d.file, err = OpenFile(path); err != nil {
@@ -165,7 +170,9 @@ func (d *DB) PowerOff() error {
 func (d *DB) shut(drain bool, last func() error) error {
 	var lastErr error
 	err := d.w.shut(drain, func() {
-		lastErr = guard(last)
+		if lastErr = d.flush(); lastErr == nil {
+			lastErr = guard(last)
+		}
 		// The freelist is written only here; see OpenFile.
 		d.bolt.NoFreelistSync = false
 		freelist := d.update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyClosed), []byte{1}) })

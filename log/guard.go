@@ -26,8 +26,8 @@ func guard(fn func() error) (err error) {
 
 // view runs fn in a read-only transaction.
 func (d *DB) view(fn func(tx *bolt.Tx) error) error {
-	if d.broken.Load() {
-		return ErrCorruptFile
+	if err := d.flush(); err != nil {
+		return err
 	}
 	begun := false
 	err := guard(func() error {
@@ -47,8 +47,8 @@ func (d *DB) view(fn func(tx *bolt.Tx) error) error {
 
 // update runs fn in a transaction that writes. Only the writer may call it.
 func (d *DB) update(fn func(tx *bolt.Tx) error) error {
-	if d.broken.Load() {
-		return ErrCorruptFile
+	if err := d.flush(); err != nil {
+		return err
 	}
 	err := guard(func() (err error) {
 		// Not bolt.Update: after a panic it looks for free pages in a goroutine of

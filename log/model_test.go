@@ -465,7 +465,7 @@ func (m *modelRun) do() {
 func TestModel(t *testing.T) {
 	t.Parallel()
 	seed := seed.New(t)
-	for i, opts := range []Options{{}, {CacheBytes: 1}, {CacheBytes: 20000}, {SyncEveryAppend: true}} {
+	for i, opts := range []Options{{}, {CacheBytes: 1}, {CacheBytes: 20000}, {SyncEveryAppend: true}, {Temporary: true}, {Temporary: true, CacheBytes: 1}} {
 		t.Run(strconv.Itoa(i), func(t *testing.T) {
 			t.Parallel()
 			m := &modelRun{

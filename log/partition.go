@@ -303,7 +303,7 @@ func (p *Partition) SetHighWatermark(offset int64) {
 
 // Touch uses the disk as a write does, and changes nothing: see Options.BeforeCommit.
 func (d *DB) Touch() error {
-	return d.w.submit(&request{run: func(*fileTx) error { return nil }})
+	return d.w.submit(&request{later: true, run: func(*fileTx) error { return nil }})
 }
 
 // Checkpoint writes the high watermarks of all partitions where they have changed.

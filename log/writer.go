@@ -22,6 +22,9 @@ type request struct {
 	run func(*fileTx) error
 	// bytes is the size of the batches it writes, for Options.BeforeCommit.
 	bytes int
+	// later is set if the change may stay in the buffer. run must then find errors before it
+	// changes anything.
+	later bool
 	// sync asks for a sync, which makes the commit a sync point.
 	sync bool
 	// low is set for background work, which runs behind appends.

@@ -1,0 +1,107 @@
+package log
+
+import (
+	"errors"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+)
+
+// committed counts the entries that bbolt has committed.
+func committed(t *testing.T, p *Partition) (n int) {
+	t.Helper()
+	if err := p.db.bolt.View(func(tx *bolt.Tx) error { n = tx.Bucket(p.name).Stats().KeyN; return nil }); err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+func TestOnlyTemporaryFilesCommitLater(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		opts Options
+		want int
+	}{
+		"default":   {Options{}, 1},
+		"temporary": {Options{Temporary: true}, 0},
+		"synced":    {Options{Temporary: true, SyncEveryAppend: true}, 1},
+	} {
+		p := testPartition(t, testDB(t, c.opts), 0)
+		appendBatches(t, p, 1, batchOf(t, 1, BatchOptions{}))
+		if got := committed(t, p); got != c.want {
+			t.Errorf("%s: %d entries are committed, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestBufferIsBoundedAndSurvivesACrash(t *testing.T) {
+	t.Parallel()
+	const entries = 3000
+	path := filepath.Join(t.TempDir(), "broker-1.db")
+	d, err := Open(path, Options{Temporary: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := testPartition(t, d, 0)
+	for range entries {
+		appendBatches(t, p, 1, batchOf(t, 1, BatchOptions{}))
+	}
+	if n := committed(t, p); n == 0 || n == entries {
+		t.Errorf("%d of %d entries are committed, want some", n, entries)
+	}
+	if err := d.Crash(); err != nil {
+		t.Fatal(err)
+	}
+	if all, err := Extents(path); err != nil || all[p.id].End != entries {
+		t.Errorf("the file has %+v, %v", all, err)
+	}
+}
+
+func TestReadersCommitTheBufferWhileOthersAppend(t *testing.T) {
+	t.Parallel()
+	d := testDB(t, Options{Temporary: true, CacheBytes: 1})
+	var all sync.WaitGroup
+	for n := range int32(4) {
+		p := testPartition(t, d, n)
+		all.Go(func() {
+			for range 100 {
+				appendBatches(t, p, 1, batchOf(t, 1, BatchOptions{}), batchOf(t, 1, BatchOptions{}))
+				if _, err := p.Entry(p.LastIndex() - 1); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	all.Wait()
+}
+
+func TestBadMarkerLeavesTheBuffer(t *testing.T) {
+	t.Parallel()
+	p := testPartition(t, testDB(t, Options{Temporary: true}), 0)
+	appendBatches(t, p, 1, batchOf(t, 1, BatchOptions{}))
+	marker := batchOf(t, 1, BatchOptions{ProducerID: 1, Transactional: true, Control: true})
+	if p.Append([]Entry{{Index: 2, Term: 1, Data: batchOf(t, 1, BatchOptions{})}, {Index: 3, Term: 1, Data: marker}}, true) == nil {
+		t.Error("a marker with a short key was stored")
+	}
+	if err := p.db.Sync(); err != nil || committed(t, p) != 1 {
+		t.Errorf("the first entry is not in the file: %v", err)
+	}
+}
+
+func TestLostBufferEndsTheFile(t *testing.T) {
+	t.Parallel()
+	d := testDB(t, Options{Temporary: true})
+	p := testPartition(t, d, 0)
+	d.bolt.MaxSize = 1
+	appendBatches(t, p, 1, batchOf(t, 10_000, BatchOptions{}))
+	first := d.Sync()
+	d.bolt.MaxSize = 0
+	for _, err := range []error{first, p.Append([]Entry{{Index: 2, Term: 1, Kind: KindControl}}, true), d.Close()} {
+		if !errors.Is(err, bolterrors.ErrMaxSizeReached) {
+			t.Errorf("got %v, want the error of the commit", err)
+		}
+	}
+}
