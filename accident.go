@@ -72,11 +72,7 @@ func (c *Cluster) TransactionAccident(kind AccidentKind, transactionalID string,
 
 func (c *Cluster) arm(kind AccidentKind, target accident.Target, opts []AccidentOption) *Accident {
 	c.t.Helper()
-	what := accident.Accident{Kind: kind, Target: target}
-	for _, opt := range opts {
-		opt(&what)
-	}
-	h, err := accident.Arm(c.cluster, what)
+	h, err := accident.Arm(c.cluster, apply(accident.Accident{Kind: kind, Target: target}, opts))
 	check(c.t, err)
 	c.t.Cleanup(func() {
 		c.t.Helper()

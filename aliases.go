@@ -4,9 +4,11 @@ package minikafka
 import (
 	"log/slog"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/network"
 )
@@ -200,11 +202,8 @@ func (c *Cluster) Transactions() []TransactionState {
 }
 
 // Deprecated: Use the method of [Cluster.Unchecked].
-func (c *Cluster) Faults() (all []*FaultHandle) {
-	for _, h := range c.cluster.Faults() {
-		all = append(all, &FaultHandle{t: c.t, handle: h})
-	}
-	return all
+func (c *Cluster) Faults() []*FaultHandle {
+	return lists.Map(c.cluster.Faults(), func(h engine.FaultHandle) *FaultHandle { return &FaultHandle{c.t, h} })
 }
 
 // Deprecated: Use the Faults of [Cluster.Status].

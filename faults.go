@@ -3,6 +3,7 @@ package minikafka
 import (
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
@@ -12,11 +13,7 @@ import (
 // [Cluster.Heal] ends it.
 func (c *Cluster) Split(nodes ...*Node) {
 	c.t.Helper()
-	inner := make([]engine.Node, len(nodes))
-	for i, n := range nodes {
-		inner[i] = n.inner()
-	}
-	check(c.t, c.cluster.Split(inner...))
+	check(c.t, c.cluster.Split(lists.Map(nodes, (*Node).inner)...))
 }
 
 // Cut stops messages from one node to another, in this direction only.

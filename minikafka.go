@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -161,8 +162,7 @@ func (c *Cluster) OAuthToken(user string, lifetime time.Duration) string {
 // Broker is the broker with an id.
 func (c *Cluster) Broker(id int32) *Node {
 	c.t.Helper()
-	n, err := c.cluster.Broker(id)
-	return c.node(n, err)
+	return c.node(c.cluster.Broker(id))
 }
 
 // Brokers are all brokers, running or not.
@@ -171,8 +171,7 @@ func (c *Cluster) Brokers() []*Node { return c.all(c.cluster.Brokers()) }
 // AddBroker starts another broker. It has no partitions until topics are created or moved.
 func (c *Cluster) AddBroker() *Node {
 	c.t.Helper()
-	n, err := c.cluster.AddBroker()
-	return c.node(n, err)
+	return c.node(c.cluster.AddBroker())
 }
 
 // RemoveBroker moves the replicas of a broker to others, shuts it down, and unregisters it.
@@ -182,8 +181,7 @@ func (c *Cluster) RemoveBroker(id int32) { c.t.Helper(); check(c.t, c.cluster.Re
 // Controller is the active controller: it keeps the metadata and appoints leaders.
 func (c *Cluster) Controller() *Node {
 	c.t.Helper()
-	n, err := c.cluster.Controller()
-	return c.node(n, err)
+	return c.node(c.cluster.Controller())
 }
 
 // Controllers are all controllers, running or not.
@@ -193,24 +191,21 @@ func (c *Cluster) Controllers() []*Node { return c.all(c.cluster.Controllers()) 
 // [Cluster.WaitLeader].
 func (c *Cluster) Leader(topic string, partition int32) *Node {
 	c.t.Helper()
-	n, err := c.cluster.Leader(topic, partition)
-	return c.node(n, err)
+	return c.node(c.cluster.Leader(topic, partition))
 }
 
 // Coordinator is the broker that coordinates a consumer group, which need not
 // exist yet.
 func (c *Cluster) Coordinator(group string) *Node {
 	c.t.Helper()
-	n, err := c.cluster.Coordinator(group)
-	return c.node(n, err)
+	return c.node(c.cluster.Coordinator(group))
 }
 
 // TransactionCoordinator is the broker that coordinates the transactions of a
 // transactional id.
 func (c *Cluster) TransactionCoordinator(transactionalID string) *Node {
 	c.t.Helper()
-	n, err := c.cluster.TransactionCoordinator(transactionalID)
-	return c.node(n, err)
+	return c.node(c.cluster.TransactionCoordinator(transactionalID))
 }
 
 func (c *Cluster) node(n engine.Node, err error) *Node {
@@ -221,9 +216,5 @@ func (c *Cluster) node(n engine.Node, err error) *Node {
 }
 
 func (c *Cluster) all(inner []engine.Node) []*Node {
-	nodes := make([]*Node, len(inner))
-	for i, n := range inner {
-		nodes[i] = c.node(n, nil)
-	}
-	return nodes
+	return lists.Map(inner, func(n engine.Node) *Node { return c.node(n, nil) })
 }

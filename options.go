@@ -12,14 +12,16 @@ import (
 // write one: func(o *cluster.Options) { o.Seed = 7 }.
 type Option func(*cluster.Options)
 
-func options(opts []Option) cluster.Options {
-	o := cluster.NewOptions()
+func options(opts []Option) cluster.Options { return apply(cluster.NewOptions(), opts) }
+
+// apply returns v as the options change it. Nil options do nothing.
+func apply[T any, O ~func(*T)](v T, opts []O) T {
 	for _, opt := range opts {
 		if opt != nil {
-			opt(&o)
+			opt(&v)
 		}
 	}
-	return o
+	return v
 }
 
 // Brokers sets the number of brokers; the default is 1.
@@ -113,22 +115,11 @@ func TopicConfig(name, value string) TopicOption {
 // Replicas places the replicas of a partition, the preferred leader first. It must
 // be given for all partitions or none.
 func Replicas(partition int32, brokers ...int32) TopicOption {
-	return func(t *cluster.Topic) {
-		if t.Replicas == nil {
-			t.Replicas = map[int32][]int32{}
-		}
-		t.Replicas[partition] = brokers
-	}
+	return func(t *cluster.Topic) { set(&t.Replicas, partition, brokers) }
 }
 
 func newTopic(name string, partitions int, opts []TopicOption) cluster.Topic {
-	t := cluster.Topic{Name: name, Partitions: partitions}
-	for _, opt := range opts {
-		if opt != nil {
-			opt(&t)
-		}
-	}
-	return t
+	return apply(cluster.Topic{Name: name, Partitions: partitions}, opts)
 }
 
 func set[K comparable, V any](m *map[K]V, name K, value V) {

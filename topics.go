@@ -49,8 +49,7 @@ func (c *Cluster) Partition(topic string, partition int32) cluster.PartitionStat
 // for a partition without a leader. It returns the new leader.
 func (c *Cluster) Elect(topic string, partition int32, unclean bool) *Node {
 	c.t.Helper()
-	n, err := c.cluster.Elect(topic, partition, unclean)
-	return c.node(n, err)
+	return c.node(c.cluster.Elect(topic, partition, unclean))
 }
 
 // Group is the state of a consumer group or share group: its members, what is

@@ -11,8 +11,7 @@ func (c *Cluster) Wait(what string, cond func() bool) {
 // WaitLeader waits until a partition has a leader that serves clients.
 func (c *Cluster) WaitLeader(topic string, partition int32) *Node {
 	c.t.Helper()
-	n, err := c.cluster.WaitLeader(topic, partition)
-	return c.node(n, err)
+	return c.node(c.cluster.WaitLeader(topic, partition))
 }
 
 // WaitISR waits until the in-sync replicas of a partition are exactly these

@@ -2,6 +2,8 @@ package datadir
 
 import (
 	"bytes"
+	"crypto/rand"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,6 +31,18 @@ type Identity struct {
 	// Authority is the certificate and the key of the TLS authority.
 	Authority string `json:"authority"`
 	Checksum  uint32 `json:"checksum"`
+}
+
+// NewID returns a random id for a cluster or a directory, as Kafka's Uuid writes it: 16 bytes in URL-safe
+// base64 without padding. It does not begin with a dash, which command line tools would take for an option.
+func NewID() string {
+	for {
+		var b [16]byte
+		_, _ = rand.Read(b[:]) // never fails
+		if id := base64.RawURLEncoding.EncodeToString(b[:]); id[0] != '-' {
+			return id
+		}
+	}
 }
 
 func (i Identity) encode() []byte {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -20,11 +21,7 @@ func node(n *cluster.Node, err error) (Node, error) {
 }
 
 func nodes(all []*cluster.Node) []Node {
-	out := make([]Node, len(all))
-	for i, n := range all {
-		out[i] = n
-	}
-	return out
+	return lists.Map(all, func(n *cluster.Node) Node { return n })
 }
 
 // own is nil for no node, which the cluster refuses.
@@ -62,13 +59,7 @@ func (c Own) TransactionCoordinator(transactionalID string) (Node, error) {
 }
 
 // Split implements [Links].
-func (c Own) Split(nodes ...Node) error {
-	all := make([]*cluster.Node, len(nodes))
-	for i, n := range nodes {
-		all[i] = own(n)
-	}
-	return c.Cluster.Split(all...)
-}
+func (c Own) Split(nodes ...Node) error { return c.Cluster.Split(lists.Map(nodes, own)...) }
 
 // Cut implements [Links].
 func (c Own) Cut(from, to Node) error { return c.Cluster.Cut(own(from), own(to)) }
@@ -108,9 +99,6 @@ func (c Own) Fault(all ...faults.Fault) (FaultHandle, error) {
 }
 
 // Faults implements [Cluster].
-func (c Own) Faults() (all []FaultHandle) {
-	for _, h := range c.Cluster.Faults() {
-		all = append(all, h)
-	}
-	return all
+func (c Own) Faults() []FaultHandle {
+	return lists.Map(c.Cluster.Faults(), func(h *cluster.FaultHandle) FaultHandle { return h })
 }

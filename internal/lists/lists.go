@@ -1,0 +1,27 @@
+// Package lists applies functions to the elements of slices.
+package lists
+
+import "sync"
+
+// Map returns the result of f for each element. It returns nil for an empty list.
+func Map[E, R any](list []E, f func(E) R) []R {
+	if len(list) == 0 {
+		return nil
+	}
+	results := make([]R, len(list))
+	for i, e := range list {
+		results[i] = f(e)
+	}
+	return results
+}
+
+// Parallel calls f for all elements at the same time, and returns the results in their order.
+func Parallel[E, R any](list []E, f func(E) R) []R {
+	results := make([]R, len(list))
+	var all sync.WaitGroup
+	for i, e := range list {
+		all.Go(func() { results[i] = f(e) })
+	}
+	all.Wait()
+	return results
+}
