@@ -33,10 +33,6 @@ func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
 	return c.stage.Audit(func() *audit.Report { return c.audit(true, expected...) })
 }
 
-// lastAudit is the audit before the cluster closes. It does not wait for elections unless a
-// test depends on the result.
-func (c *Cluster) lastAudit() *audit.Report { return c.audit(c.requireNoLoss) }
-
 // brokenPromises are errors for what the audit has found that Kafka never does.
 func brokenPromises(r *audit.Report) (errs []error) {
 	for _, f := range r.Find(audit.BrokenPromise) {
@@ -72,9 +68,7 @@ func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report 
 	}
 	busy := slices.DeleteFunc(c.Brokers(), func(n *Node) bool { return !n.producing(began) || n.up() && time.Since(began) < requestsWithin })
 	r := c.ledger.ReportExpecting(auditLogs{c, c.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
-	for _, n := range c.Brokers() {
-		r.Brokers = append(r.Brokers, n.ID())
-	}
+	r.Brokers = append(r.Brokers, nodeIDs(c.Brokers())...)
 	for _, n := range busy {
 		r.Omit(fmt.Sprintf("requests in progress on %v", n), "audit again when producers have finished")
 	}

@@ -83,8 +83,7 @@ func (c *Cluster) mayEnd(topic string, partition int32) bool {
 func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
-	var g GroupState
-	g.ID = group
+	g := GroupState{ID: group}
 	if n, _ := a.cluster.coordinator(consumerOffsets, group); n != nil {
 		g.committed(ctx, n.ask)
 	}

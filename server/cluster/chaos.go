@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -60,12 +61,7 @@ func (m Mishap) ofController() bool {
 
 // ofLinks reports whether the fault is one of links.
 func (m Mishap) ofLinks() bool {
-	switch m {
-	case MishapIsolate, MishapOrphan, MishapCut, MishapDelay, MishapLoss, MishapIsolateController:
-		return true
-	default:
-		return false
-	}
+	return slices.Contains([]Mishap{MishapIsolate, MishapOrphan, MishapCut, MishapDelay, MishapLoss, MishapIsolateController}, m)
 }
 
 // ChaosOptions configure [Cluster.Chaos].
@@ -99,13 +95,17 @@ type ChaosStep struct {
 	Nth int
 }
 
-func (s ChaosStep) String() string {
-	node := fmt.Sprintf("broker %d", s.Node)
+// node is the broker or controller that the step is about.
+func (s ChaosStep) node() fabric.Node {
 	if s.Kind.ofController() {
-		node = fmt.Sprintf("controller %d", s.Node)
+		return fabric.Controller(s.Node)
 	}
+	return fabric.Broker(s.Node)
+}
+
+func (s ChaosStep) String() string {
 	kind := strings.TrimSuffix(string(s.Kind), " controller")
-	text := fmt.Sprintf("%8v  %-12s %s", s.At, kind, node)
+	text := fmt.Sprintf("%8v  %-12s %v", s.At, kind, s.node())
 	switch s.Kind {
 	case MishapCut:
 		text += fmt.Sprintf(" to broker %d", s.To)
@@ -125,17 +125,11 @@ func (s ChaosStep) String() string {
 
 // withDefaults checks the options and sets defaults.
 func (o ChaosOptions) withDefaults(brokers int) (ChaosOptions, error) {
-	if o.Every == 0 {
-		o.Every = o.For / 20
-	}
-	if o.Lasting == 0 {
-		o.Lasting = o.Every / 2
-	}
+	o.Every = cmp.Or(o.Every, o.For/20)
+	o.Lasting = cmp.Or(o.Lasting, o.Every/2)
+	o.AtOnce = cmp.Or(o.AtOnce, 1)
 	if len(o.Kinds) == 0 {
 		o.Kinds = Mishaps()
-	}
-	if o.AtOnce == 0 {
-		o.AtOnce = 1
 	}
 	if brokers < 2 {
 		o.Kinds = slices.DeleteFunc(slices.Clone(o.Kinds), func(m Mishap) bool { return m == MishapCut })
@@ -215,10 +209,7 @@ func (s ChaosStep) brokers() []int32 {
 
 // links are the links that the step breaks, each in one direction.
 func (c *Cluster) links(s ChaosStep) [][2]fabric.Node {
-	node := fabric.Broker(s.Node)
-	if s.Kind == MishapIsolateController {
-		node = fabric.Controller(s.Node)
-	}
+	node := s.node()
 	var links [][2]fabric.Node
 	for _, other := range c.nodes() {
 		switch {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -28,23 +29,12 @@ type ChaosRun struct {
 	each                        map[int32]semaphore // allows one fault per broker
 	running                     sync.WaitGroup
 
-	mu   sync.Mutex // guards errs
+	mu   sync.Mutex // guards errs until done is closed
 	errs []error
 }
 
 // semaphore limits how many nodes or links are broken at the same time.
 type semaphore chan struct{}
-
-func (s semaphore) take(ctx context.Context) bool {
-	select {
-	case s <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-func (s semaphore) free() { <-s }
 
 // Chaos causes random faults in the background for the time that the options set, and
 // then repairs everything it has broken. The schedule follows from the seed, the
@@ -74,13 +64,7 @@ func (c *Cluster) Chaos(seed uint64, o ChaosOptions) (*ChaosRun, error) {
 	return r, nil
 }
 
-func nodeIDs(nodes []*Node) []int32 {
-	list := make([]int32, len(nodes))
-	for i, n := range nodes {
-		list[i] = n.ID()
-	}
-	return list
-}
+func nodeIDs(nodes []*Node) []int32 { return lists.Map(nodes, (*Node).ID) }
 
 // Steps are the schedule.
 func (r *ChaosRun) Steps() []ChaosStep { return slices.Clone(r.steps) }
@@ -108,10 +92,7 @@ func (r *ChaosRun) Stop() {
 // could not be caused or repaired, or if the cluster does not recover.
 func (r *ChaosRun) Wait() error {
 	<-r.done
-	r.mu.Lock()
-	err := errors.Join(r.errs...)
-	r.mu.Unlock()
-	if err != nil {
+	if err := errors.Join(r.errs...); err != nil {
 		return err
 	}
 	return r.cluster.WaitHealthy()
@@ -126,7 +107,7 @@ func (r *ChaosRun) run() {
 			r.cluster.logger.Info("the chaos ended before its last faults", "left", len(r.steps)-i)
 			break
 		}
-		r.running.Go(func() { r.step(s) })
+		r.running.Go(func() { r.finish(s, r.step(s)) })
 	}
 	r.until(begin.Add(r.opts.For))
 	r.running.Wait()
@@ -134,37 +115,30 @@ func (r *ChaosRun) run() {
 
 // until waits for a point in time; it returns false if the chaos ends first.
 func (r *ChaosRun) until(at time.Time) bool {
-	t := time.NewTimer(time.Until(at))
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(time.Until(at)):
 		return r.ctx.Err() == nil
 	case <-r.ctx.Done():
 		return false
 	}
 }
 
-// take waits until the step is allowed. Only run calls it, so there is no deadlock.
+// take waits until the step is allowed. Only run calls it, so there is no deadlock. It returns
+// false if the chaos ends first: no step needs a slot after that.
 func (r *ChaosRun) take(s ChaosStep) bool {
-	var got []semaphore
 	for _, sem := range r.slots(s) {
-		if !sem.take(r.ctx) {
-			for _, g := range got {
-				g.free()
-			}
+		select {
+		case sem <- struct{}{}:
+		case <-r.ctx.Done():
 			return false
 		}
-		got = append(got, sem)
 	}
 	return true
 }
 
 func (r *ChaosRun) slots(s ChaosStep) []semaphore {
-	var slots []semaphore
-	for _, id := range s.brokers() {
-		slots = append(slots, r.each[id])
-	}
-	if len(s.brokers()) > 0 {
+	slots := lists.Map(s.brokers(), func(id int32) semaphore { return r.each[id] })
+	if len(slots) > 0 {
 		slots = append(slots, r.brokers)
 	}
 	if s.Kind.ofController() {
@@ -178,35 +152,21 @@ func (r *ChaosRun) slots(s ChaosStep) []semaphore {
 
 // step causes a fault, ends it after its time, and waits until the nodes have
 // recovered.
-func (r *ChaosRun) step(s ChaosStep) {
-	defer func() {
-		for _, sem := range r.slots(s) {
-			sem.free()
-		}
-	}()
+func (r *ChaosRun) step(s ChaosStep) error {
 	c := r.cluster
 	c.advice.Warn("chaos: a fault begins", "step", strings.TrimSpace(s.String()))
 	end, err := c.cause(s)
 	if err != nil {
-		r.failed(s, err)
-		return
+		return err
 	}
-	t := time.NewTimer(s.For)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-r.ctx.Done():
-	}
-	for again := true; again; {
+	r.until(time.Now().Add(s.For))
+	for {
 		if err := end(); err != nil {
-			r.failed(s, err)
-			return
+			return err
 		}
 		c.advice.Warn("chaos: the fault has ended", "step", strings.TrimSpace(s.String()))
-		again, err = r.recover(s)
-		if err != nil {
-			r.failed(s, err)
-			return
+		if again, err := r.recover(s); err != nil || !again {
+			return err
 		}
 	}
 }
@@ -215,20 +175,22 @@ func (r *ChaosRun) step(s ChaosStep) {
 // is true when a disk failed while it was being repaired.
 func (r *ChaosRun) recover(s ChaosStep) (again bool, err error) {
 	c := r.cluster
-	ctx, cancel := c.deadline()
-	defer cancel()
-	err = c.wait(ctx, fmt.Sprintf("the recovery from %v", s), func() bool {
+	err = c.await(fmt.Sprintf("the recovery from %v", s), func() bool {
 		halting := false
 		if s.Kind == MishapBadDisk {
-			again, halting = c.node(s.Node).State() == Halted, c.node(s.Node).isHalting()
+			again, halting = c.node(s.Node).State() == Halted, c.node(s.Node).halting.Load() > 0
 		}
 		return again || !halting && (r.ctx.Err() != nil || c.recovered(s))
 	})
 	return again, err
 }
 
-func (r *ChaosRun) failed(s ChaosStep, err error) {
-	if errors.Is(err, ErrClosed) {
+// finish frees the slots of a step, and keeps its error.
+func (r *ChaosRun) finish(s ChaosStep, err error) {
+	for _, sem := range r.slots(s) {
+		<-sem
+	}
+	if err == nil || errors.Is(err, ErrClosed) {
 		return
 	}
 	r.mu.Lock()
@@ -271,31 +233,14 @@ func (c *Cluster) cause(s ChaosStep) (end func() error, err error) {
 		})
 		return func() error { c.fabric.Mend(links); return nil }, nil
 	case s.Kind.ofController():
-		return c.causeOnController(s)
+		n := c.controllers[s.Node] // they are numbered from 0
+		if s.Kind == MishapPauseController {
+			return n.Resume, n.Pause()
+		}
+		return func() error { return n.verb(func(context.Context) error { return n.start() }) }, n.Crash()
 	default:
 		return c.causeOnBroker(c.node(s.Node), s)
 	}
-}
-
-func (c *Cluster) causeOnController(s ChaosStep) (end func() error, err error) {
-	i := slices.IndexFunc(c.controllers, func(n *Node) bool { return n.ID() == s.Node })
-	n := c.controllers[i]
-	if s.Kind == MishapPauseController {
-		return n.Resume, n.Pause()
-	}
-	return func() error { return n.verb(func(context.Context) error { return n.start() }) }, n.Crash()
-}
-
-// loseAnswers makes a broker lose some answers to Produce.
-func (c *Cluster) loseAnswers(s ChaosStep) (end func() error, err error) {
-	h, err := c.Fault(faults.Fault{
-		APIs: []string{"Produce"}, Brokers: []int32{s.Node}, Effect: faults.LoseAnswer,
-		Count: faults.Always, Probability: s.Share, Seed: uint64(s.At),
-	})
-	if err != nil {
-		return nil, err
-	}
-	return func() error { h.Remove(); return nil }, nil
 }
 
 func (c *Cluster) causeOnBroker(n *Node, s ChaosStep) (end func() error, err error) {
@@ -309,7 +254,11 @@ func (c *Cluster) causeOnBroker(n *Node, s ChaosStep) (end func() error, err err
 		}
 		return none, nil
 	case MishapLostAnswers:
-		return c.loseAnswers(s)
+		h, err := c.Fault(faults.Fault{
+			APIs: []string{"Produce"}, Brokers: []int32{s.Node}, Effect: faults.LoseAnswer,
+			Count: faults.Always, Probability: s.Share, Seed: uint64(s.At),
+		})
+		return func() error { h.Remove(); return nil }, err
 	case MishapSlowDisk:
 		n.disk.set(Disk{SlowWrites: s.Delay, SlowReads: s.Delay})
 		return func() error { n.disk.set(Disk{}); return nil }, nil

@@ -142,13 +142,11 @@ func (a access) write(dir string, users map[string]string, authority *security.A
 	}{a, filepath.ToSlash(dir), strings.Join(a.Addrs, ",")}
 	for _, t := range clientFiles.Templates() {
 		var text strings.Builder
-		if err := t.Execute(&text, values); err != nil {
-			return fmt.Errorf("minikafka: %w", err)
+		err := t.Execute(&text, values)
+		if err == nil && text.Len() > 0 { // a certificate is empty without TLS
+			err = a.writeFile(filepath.Join(dir, t.Name()), text.String())
 		}
-		if text.Len() == 0 { // a certificate without TLS
-			continue
-		}
-		if err := a.writeFile(filepath.Join(dir, t.Name()), text.String()); err != nil {
+		if err != nil {
 			return fmt.Errorf("minikafka: %w", err)
 		}
 	}

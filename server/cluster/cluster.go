@@ -17,6 +17,7 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
@@ -131,11 +132,7 @@ func New(o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	brokers := make([]*Node, len(members))
-	for i, config := range members {
-		brokers[i] = newBroker(c, config)
-	}
-	c.brokers.Store(&brokers)
+	c.brokers.Store(new(lists.Map(members, c.newBroker)))
 	for _, id := range l.controller.Peers {
 		c.controllers = append(c.controllers, newNode(c, fabric.Controller(id)))
 	}
@@ -192,17 +189,8 @@ func (c *Cluster) start() (err error) {
 
 // startBrokers returns when the brokers have joined the cluster.
 func (c *Cluster) startBrokers(ctx context.Context) error {
-	brokers := c.Brokers()
-	errs := make([]error, len(brokers))
-	var all sync.WaitGroup
-	for i, n := range brokers {
-		all.Go(func() { errs[i] = n.start() })
-	}
-	all.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err // one is enough: the others mostly say the same
-		}
+	if err := cmp.Or(lists.Parallel(c.Brokers(), (*Node).start)...); err != nil {
+		return err // one is enough: the others mostly say the same
 	}
 	return c.wait(ctx, "all brokers to join the cluster", c.allJoined)
 }
@@ -217,7 +205,7 @@ func (c *Cluster) Close() error {
 	}
 	defer close(c.ended)
 	c.stage.Close()
-	c.audited = c.lastAudit()
+	c.audited = c.audit(c.requireNoLoss) // it waits for elections only if a test depends on the result
 	c.chaosMu.Lock()
 	c.cancel()
 	c.chaosMu.Unlock()
@@ -235,13 +223,7 @@ func (c *Cluster) Close() error {
 	for _, n := range c.controllers {
 		c.fabric.Pause(n.name) // no failovers: the stored ISRs keep saying who has all records
 	}
-	brokers := c.Brokers()
-	errs := make([]error, len(brokers))
-	var all sync.WaitGroup
-	for i, n := range brokers {
-		all.Go(func() { errs[i] = n.finally(ctx, how) })
-	}
-	all.Wait()
+	errs := lists.Parallel(c.Brokers(), func(n *Node) error { return n.finally(ctx, how) })
 	c.halting.Wait() // no broker is left that could begin another
 	for _, n := range c.controllers {
 		errs = append(errs, n.finally(ctx, how))
@@ -301,13 +283,7 @@ func (c *Cluster) deadline() (context.Context, context.CancelFunc) {
 }
 
 // Addrs are the brokers' addresses as clients are told them, running or not.
-func (c *Cluster) Addrs() []string {
-	var addrs []string
-	for _, b := range c.Brokers() {
-		addrs = append(addrs, b.Addr())
-	}
-	return addrs
-}
+func (c *Cluster) Addrs() []string { return lists.Map(c.Brokers(), (*Node).Addr) }
 
 // Bootstrap is Addrs as the value of bootstrap.servers.
 func (c *Cluster) Bootstrap() string { return strings.Join(c.Addrs(), ",") }

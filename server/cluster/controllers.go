@@ -6,9 +6,8 @@ import "github.com/minikafka/minikafka/replication/fabric"
 func (c *Cluster) Controllers() []*Node { return append([]*Node(nil), c.controllers...) }
 
 // Controller waits for an active controller and returns it.
-func (c *Cluster) Controller() (*Node, error) {
-	var active *Node
-	err := c.await("an active controller", func() bool {
+func (c *Cluster) Controller() (active *Node, err error) {
+	err = c.await("an active controller", func() bool {
 		active = c.active()
 		return active != nil
 	})

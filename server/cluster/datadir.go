@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"crypto/rand"
-	"encoding/base64"
 	"fmt"
 	"path/filepath"
 
@@ -17,7 +15,7 @@ import (
 // files are in memory, or in a temporary directory where memfd_create is missing.
 func (c *Cluster) openDir(o Options) (brokers []broker.Config, err error) {
 	if o.DataDir == "" {
-		c.id = cmp.Or(c.id, newClusterID())
+		c.id = cmp.Or(c.id, datadir.NewID())
 		if !o.OnDisk {
 			c.memory = newMemory(c.id)
 		}
@@ -43,7 +41,7 @@ func (c *Cluster) openDir(o Options) (brokers []broker.Config, err error) {
 // only if the options fit.
 func (c *Cluster) adopt(o Options) ([]broker.Config, error) {
 	d := c.data
-	c.id = cmp.Or(c.id, d.ClusterID, newClusterID())
+	c.id = cmp.Or(c.id, d.ClusterID, datadir.NewID())
 	if d.ClusterID != "" && d.ClusterID != c.id {
 		return nil, fmt.Errorf("%w: %s holds the cluster with id %s, not %s", ErrDataDir, c.dir, d.ClusterID, c.id)
 	}
@@ -89,30 +87,10 @@ func (n *Node) restart() (err error) {
 	return n.start()
 }
 
-// newClusterID returns an id as Kafka's Uuid writes them: 16 bytes in URL-safe
-// base64 without padding, not beginning with a dash.
-func newClusterID() string {
-	for {
-		var b [16]byte
-		_, _ = rand.Read(b[:]) // never fails
-		if id := base64.RawURLEncoding.EncodeToString(b[:]); id[0] != '-' {
-			return id
-		}
-	}
-}
-
 // file is the path of a node's file.
 func (c *Cluster) file(name string) (string, error) {
 	if c.memory != nil {
 		return c.memory.path(name)
 	}
 	return filepath.Join(c.dir, name), nil
-}
-
-// logDir is the log directory that clients see; "" means the path of the file.
-func (c *Cluster) logDir(id int32) string {
-	if c.memory != nil {
-		return "/memory/" + datadir.BrokerFile(id)
-	}
-	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -103,21 +104,15 @@ type disk struct {
 	is      Disk
 	uses    map[broker.DiskUse]int
 	written int64
-	changed chan struct{} // closed by set
-}
-
-func newDisk(path string) *disk {
-	return &disk{path: path, uses: map[broker.DiskUse]int{}, changed: make(chan struct{})}
+	changed notify.Notifier // signalled by set
 }
 
 func (d *disk) set(is Disk) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.is, d.written = is, 0
+	d.is, d.written, d.uses = is, 0, map[broker.DiskUse]int{}
 	d.bad.Store(is != Disk{})
-	clear(d.uses)
-	close(d.changed)
-	d.changed = make(chan struct{})
+	d.changed.Signal()
 }
 
 func (d *disk) now() Disk {
@@ -133,10 +128,8 @@ func (d *disk) use(ctx context.Context, use broker.DiskUse, bytes int) error {
 	}
 	takes, changed, err := d.count(use, bytes)
 	if takes > 0 {
-		t := time.NewTimer(takes)
-		defer t.Stop()
 		select {
-		case <-t.C:
+		case <-time.After(takes):
 		case <-changed:
 			return nil // the disk was repaired
 		case <-ctx.Done():
@@ -150,37 +143,26 @@ func (d *disk) use(ctx context.Context, use broker.DiskUse, bytes int) error {
 func (d *disk) count(use broker.DiskUse, bytes int) (takes time.Duration, changed <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	fails := 0
+	op, fails := "write", 0
 	switch use {
 	case broker.DiskWrite:
 		takes, fails = d.is.SlowWrites, d.is.FailWrite
 		d.written += int64(bytes)
 		if d.is.FullAfter > 0 && d.written > d.is.FullAfter {
-			return takes, d.changed, &fs.PathError{Op: "write", Path: d.path, Err: syscall.ENOSPC}
+			return takes, d.changed.Next(), &fs.PathError{Op: op, Path: d.path, Err: syscall.ENOSPC}
 		}
 	case broker.DiskSync:
-		takes, fails = d.is.SlowSyncs, d.is.FailSync
+		op, takes, fails = "sync", d.is.SlowSyncs, d.is.FailSync
 	case broker.DiskRead:
-		takes, fails = d.is.SlowReads, d.is.FailRead
+		op, takes, fails = "read", d.is.SlowReads, d.is.FailRead
 	}
 	if use != broker.DiskWrite || bytes > 0 {
 		d.uses[use]++
 		if d.uses[use] == fails {
-			err = &fs.PathError{Op: useName(use), Path: d.path, Err: syscall.EIO}
+			err = &fs.PathError{Op: op, Path: d.path, Err: syscall.EIO}
 		}
 	}
-	return takes, d.changed, err
-}
-
-func useName(use broker.DiskUse) string {
-	switch use {
-	case broker.DiskSync:
-		return "sync"
-	case broker.DiskRead:
-		return "read"
-	default:
-		return "write"
-	}
+	return takes, d.changed.Next(), err
 }
 
 // diskFailed returns what halts the broker after an error of its disk, in the
@@ -188,10 +170,10 @@ func useName(use broker.DiskUse) string {
 func (n *Node) diskFailed(life int) func(error) {
 	c := n.cluster
 	return func(error) {
-		n.setHalting(1)
+		n.halting.Add(1)
 		c.halting.Go(func() {
 			defer c.changed.Signal()
-			defer n.setHalting(-1)
+			defer n.halting.Add(-1)
 			ctx, cancel := c.deadline()
 			defer cancel()
 			err := n.within(ctx, func() error {
@@ -205,19 +187,6 @@ func (n *Node) diskFailed(life int) func(error) {
 			}
 		})
 	}
-}
-
-func (n *Node) setHalting(by int) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.halting += by
-}
-
-// isHalting reports whether the broker is about to halt.
-func (n *Node) isHalting() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.halting > 0
 }
 
 // lifeNow is the number of the current life, or 0.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -52,9 +53,5 @@ func (c *Cluster) WaitRequest(which faults.Fault) error {
 // Faults returns the handles of all faults that have not been removed, including those
 // that no longer apply.
 func (c *Cluster) Faults() []*FaultHandle {
-	var all []*FaultHandle
-	for _, h := range c.faults.Handles() {
-		all = append(all, &FaultHandle{h, c})
-	}
-	return all
+	return lists.Map(c.faults.Handles(), func(h *faults.Handle) *FaultHandle { return &FaultHandle{h, c} })
 }

@@ -144,8 +144,8 @@ func (c *Cluster) needInternal(topic string) {
 	if image := c.image(); image == nil || image.Topics[topic] != nil {
 		return
 	}
-	for _, n := range c.Brokers() {
-		if life := n.running(); life != nil && n.up() && life.Image() != nil {
+	for n, life := range c.runningBrokers {
+		if n.up() && life.Image() != nil {
 			life.AutoCreate([]string{topic})
 			return
 		}
@@ -174,9 +174,7 @@ func (n *Node) coordinates(topic string, partition int32) bool {
 func (c *Cluster) groupIDs(ctx context.Context) []string {
 	var ids []string
 	for _, n := range c.Brokers() {
-		q := kmsg.NewPtrListGroupsRequest()
-		q.Version = 5
-		resp, ok := ask[*kmsg.ListGroupsResponse](ctx, n.ask, q)
+		resp, ok := ask[*kmsg.ListGroupsResponse](ctx, n.ask, &kmsg.ListGroupsRequest{Version: 5})
 		if !ok {
 			continue
 		}
@@ -196,11 +194,8 @@ type Ask func(context.Context, kmsg.Request) (kmsg.Response, error)
 // ask returns the answer if there is one.
 func ask[R kmsg.Response](ctx context.Context, to Ask, q kmsg.Request) (resp R, ok bool) {
 	answer, err := to(ctx, q)
-	if err != nil {
-		return resp, false
-	}
 	resp, ok = answer.(R)
-	return resp, ok
+	return resp, ok && err == nil
 }
 
 // ask sends a request as a client would, but without a connection.
@@ -212,18 +207,22 @@ func (n *Node) ask(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
 	return life.Answer(ctx, q)
 }
 
+// askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
+// internal topic does not exist, and fails if its partition has no leader.
+func (c *Cluster) askCoordinator(topic, key string) (Ask, int32) {
+	if image := c.image(); image != nil && image.Topics[topic] == nil {
+		return nil, -1
+	}
+	if n, _ := c.coordinator(topic, key); n != nil {
+		return n.ask, n.ID()
+	}
+	return func(context.Context, kmsg.Request) (kmsg.Response, error) { return nil, ErrNoLeader }, -1
+}
+
 // group describes a group.
 func (c *Cluster) group(ctx context.Context, id string) GroupState {
-	if image := c.image(); image != nil && image.Topics[consumerOffsets] == nil {
-		return DescribeGroup(ctx, nil, -1, id)
-	}
-	n, _ := c.coordinator(consumerOffsets, id)
-	if n == nil {
-		g := DescribeGroup(ctx, nil, -1, id)
-		g.State = ""
-		return g
-	}
-	return DescribeGroup(ctx, n.ask, n.ID(), id)
+	of, coordinator := c.askCoordinator(consumerOffsets, id)
+	return DescribeGroup(ctx, of, coordinator, id)
 }
 
 // DescribeGroup asks the coordinator of a group for its state. Without one, there is no group.
@@ -232,30 +231,21 @@ func DescribeGroup(ctx context.Context, of Ask, coordinator int32, id string) Gr
 	if of == nil {
 		return g
 	}
-	if !g.classic(ctx, of) {
-		g.State = ""
-	}
-	if g.State == DeadGroup {
-		g.consumer(ctx, of)
-	}
-	if g.State == DeadGroup {
-		g.share(ctx, of)
-	}
-	if g.State == DeadGroup {
-		g.streams(ctx, of)
+	for _, describe := range []func(context.Context, Ask) bool{g.classic, g.consumer, g.share, g.streams} {
+		if g.State == DeadGroup && !describe(ctx, of) {
+			g.State = ""
+			return g
+		}
 	}
 	slices.SortFunc(g.Members, func(a, b GroupMember) int { return cmp.Compare(a.ID, b.ID) })
-	if g.State != "" {
-		g.committed(ctx, of)
-	}
+	g.committed(ctx, of)
 	return g
 }
 
 // classic describes a group of the classic protocol; ok is false if the coordinator
 // did not answer.
 func (g *GroupState) classic(ctx context.Context, of Ask) (ok bool) {
-	q := kmsg.NewPtrDescribeGroupsRequest()
-	q.Version, q.Groups = 5, []string{g.ID}
+	q := &kmsg.DescribeGroupsRequest{Version: 5, Groups: []string{g.ID}}
 	resp, ok := ask[*kmsg.DescribeGroupsResponse](ctx, of, q)
 	if !ok || resp.Groups[0].ErrorCode != 0 {
 		return false
@@ -289,18 +279,16 @@ func assigned(encoded []byte) map[string][]int32 {
 }
 
 // consumer describes a group of the new protocol. The state stays [DeadGroup] for an
-// unknown group, and becomes "" if the coordinator did not answer.
-func (g *GroupState) consumer(ctx context.Context, of Ask) {
-	q := kmsg.NewPtrConsumerGroupDescribeRequest()
-	q.Groups = []string{g.ID}
+// unknown group; ok is false if the coordinator did not answer.
+func (g *GroupState) consumer(ctx context.Context, of Ask) (ok bool) {
+	q := &kmsg.ConsumerGroupDescribeRequest{Groups: []string{g.ID}}
 	resp, ok := ask[*kmsg.ConsumerGroupDescribeResponse](ctx, of, q)
 	if !ok || len(resp.Groups) == 0 {
-		g.State = ""
-		return
+		return false
 	}
 	d := resp.Groups[0]
-	if !g.found(d.ErrorCode) {
-		return
+	if d.ErrorCode != 0 {
+		return d.ErrorCode == kerr.GroupIDNotFound.Code
 	}
 	g.Type, g.State, g.Protocol, g.Epoch = "consumer", d.State, d.AssignorName, d.Epoch
 	for _, m := range d.Members {
@@ -313,28 +301,19 @@ func (g *GroupState) consumer(ctx context.Context, of Ask) {
 		}
 		g.Members = append(g.Members, member)
 	}
-}
-
-// found reports whether an answer with this code describes the group.
-func (g *GroupState) found(code int16) bool {
-	if code != 0 && code != kerr.GroupIDNotFound.Code {
-		g.State = ""
-	}
-	return code == 0
+	return true
 }
 
 // share describes a share group, as consumer does a consumer group.
-func (g *GroupState) share(ctx context.Context, of Ask) {
-	q := kmsg.NewPtrShareGroupDescribeRequest()
-	q.Version, q.GroupIDs = 1, []string{g.ID}
+func (g *GroupState) share(ctx context.Context, of Ask) (ok bool) {
+	q := &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: []string{g.ID}}
 	resp, ok := ask[*kmsg.ShareGroupDescribeResponse](ctx, of, q)
 	if !ok || len(resp.Groups) == 0 {
-		g.State = ""
-		return
+		return false
 	}
 	d := resp.Groups[0]
-	if !g.found(d.ErrorCode) {
-		return
+	if d.ErrorCode != 0 {
+		return d.ErrorCode == kerr.GroupIDNotFound.Code
 	}
 	g.Type, g.State, g.Protocol, g.Epoch = "share", d.GroupState, d.Assignor, d.GroupEpoch
 	for _, m := range d.Members {
@@ -346,20 +325,19 @@ func (g *GroupState) share(ctx context.Context, of Ask) {
 		}
 		g.Members = append(g.Members, member)
 	}
+	return true
 }
 
 // streams describes a group of Kafka Streams, as consumer does a consumer group.
-func (g *GroupState) streams(ctx context.Context, of Ask) {
-	q := kmsg.NewPtrStreamsGroupDescribeRequest()
-	q.Version, q.Groups = 1, []string{g.ID}
+func (g *GroupState) streams(ctx context.Context, of Ask) (ok bool) {
+	q := &kmsg.StreamsGroupDescribeRequest{Version: 1, Groups: []string{g.ID}}
 	resp, ok := ask[*kmsg.StreamsGroupDescribeResponse](ctx, of, q)
 	if !ok || len(resp.Groups) == 0 {
-		g.State = ""
-		return
+		return false
 	}
 	d := resp.Groups[0]
-	if !g.found(d.ErrorCode) {
-		return
+	if d.ErrorCode != 0 {
+		return d.ErrorCode == kerr.GroupIDNotFound.Code
 	}
 	g.Type, g.State, g.Protocol, g.Epoch = "streams", d.State, deref(d.AssignorName), d.Epoch
 	reads := map[string][]string{}
@@ -381,15 +359,12 @@ func (g *GroupState) streams(ctx context.Context, of Ask) {
 		}
 		g.Members = append(g.Members, member)
 	}
+	return true
 }
 
 // committed adds the committed offsets.
 func (g *GroupState) committed(ctx context.Context, of Ask) {
-	q := kmsg.NewPtrOffsetFetchRequest()
-	q.Version = 8
-	group := kmsg.NewOffsetFetchRequestGroup()
-	group.Group = g.ID
-	q.Groups = append(q.Groups, group)
+	q := &kmsg.OffsetFetchRequest{Version: 8, Groups: []kmsg.OffsetFetchRequestGroup{{Group: g.ID, MemberEpoch: -1}}}
 	resp, ok := ask[*kmsg.OffsetFetchResponse](ctx, of, q)
 	if !ok || len(resp.Groups) == 0 || resp.Groups[0].ErrorCode != 0 {
 		return
@@ -406,20 +381,11 @@ func (g *GroupState) committed(ctx context.Context, of Ask) {
 	})
 }
 
-func deref(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
-}
+func deref(s *string) string { return *cmp.Or(s, new("")) }
 
 // String describes the group in a few lines.
 func (g GroupState) String() string {
-	state := g.State
-	if state == "" {
-		state = "unknown"
-	}
-	text := fmt.Sprintf("%s: %s", escape.Name(g.ID), state)
+	text := fmt.Sprintf("%s: %s", escape.Name(g.ID), cmp.Or(g.State, "unknown"))
 	for _, word := range []string{g.Type, g.Protocol} {
 		if word != "" {
 			text += ", " + escape.Name(word)

@@ -3,9 +3,9 @@ package cluster
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
@@ -121,23 +121,19 @@ func (c *Cluster) HoldReplication(topic string, partition int32) (release func()
 	if err != nil {
 		return nil, err
 	}
-	return c.stage.NoteHold(topic, partition, c.hold(id)), nil
+	c.countHolds(id, 1)
+	free := c.holds.Hold(id)
+	return c.stage.NoteHold(topic, partition, func() {
+		free()
+		c.countHolds(id, -1)
+	}), nil
 }
 
-// hold counts its holds, for the status.
-func (c *Cluster) hold(id log.PartitionID) (release func()) {
+// countHolds counts the holds of a partition, for the status.
+func (c *Cluster) countHolds(id log.PartitionID, more int) {
 	c.holding.Lock()
 	defer c.holding.Unlock()
-	c.held[id]++
-	free := c.holds.Hold(id)
-	return sync.OnceFunc(func() {
-		free()
-		c.holding.Lock()
-		defer c.holding.Unlock()
-		if c.held[id]--; c.held[id] == 0 {
-			delete(c.held, id)
-		}
-	})
+	c.held[id] += more
 }
 
 func (c *Cluster) isHeld(id log.PartitionID) bool {
@@ -148,12 +144,5 @@ func (c *Cluster) isHeld(id log.PartitionID) bool {
 
 // nodes are all nodes of the cluster.
 func (c *Cluster) nodes() []fabric.Node {
-	var all []fabric.Node
-	for _, n := range c.Brokers() {
-		all = append(all, n.name)
-	}
-	for _, n := range c.controllers {
-		all = append(all, n.name)
-	}
-	return all
+	return lists.Map(append(c.Brokers(), c.controllers...), func(n *Node) fabric.Node { return n.name })
 }

@@ -30,9 +30,7 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 		return nil, fmt.Errorf("%w: a cluster has at most %d brokers", ErrArgument, maxBrokers)
 	}
 	config := c.layout.after(brokers[len(brokers)-1].config)
-	for _, n := range brokers {
-		config.ID = max(config.ID, n.ID()+1)
-	}
+	config.ID = max(config.ID, slices.Max(nodeIDs(brokers))+1)
 	config.Rack = c.layout.brokers[len(brokers)%len(c.layout.brokers)].Rack
 	if id >= 0 {
 		config.ID = id
@@ -40,9 +38,8 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 	if listen != "" {
 		config.Listeners[0].Listen, config.Listeners[0].Advertise = listen, ""
 	}
-	n := newBroker(c, config)
-	joined := append(slices.Clone(brokers), n)
-	c.brokers.Store(&joined)
+	n := c.newBroker(config)
+	c.brokers.Store(new(append(slices.Clone(brokers), n)))
 	if err := n.Restart(); err != nil {
 		ctx, cancel := c.deadline()
 		defer cancel()

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
@@ -44,6 +46,8 @@ type Node struct {
 	disk    *disk         // of a broker
 	// turn is held by the verb under way; a channel, because verbs wait.
 	turn chan struct{}
+	// halting counts the goroutines that are about to halt the broker.
+	halting atomic.Int32
 
 	mu    sync.Mutex // guards the following
 	state State
@@ -51,14 +55,16 @@ type Node struct {
 	broker     *server.Server
 	controller *election.Controller
 	lives      int // how many were started
-	halting    int // how many goroutines are about to halt it
 	listeners  []broker.Listener
 }
 
-func newBroker(c *Cluster, config broker.Config) *Node {
+func (c *Cluster) newBroker(config broker.Config) *Node {
 	n := newNode(c, fabric.Broker(config.ID))
-	n.disk, n.listeners = newDisk(datadir.BrokerFile(config.ID)), config.Listeners
-	config.Controllers, config.ClusterID, config.LogDir = c.layout.controller.Peers, c.id, c.logDir(config.ID)
+	n.disk, n.listeners = &disk{path: datadir.BrokerFile(config.ID)}, config.Listeners
+	config.Controllers, config.ClusterID = c.layout.controller.Peers, c.id
+	if c.memory != nil { // otherwise clients see the path of the file
+		config.LogDir = "/memory/" + datadir.BrokerFile(config.ID)
+	}
 	config.Network, config.Fabric, config.Disk = c.network, c.fabric, n.disk.use
 	config.Holds, config.Witness, config.Faults, config.Batches = c.holds, c.witness, c.faults, c.batches.Note
 	config.Audit = c.ledger
@@ -74,15 +80,21 @@ func newNode(c *Cluster, name fabric.Node) *Node {
 // Brokers are all brokers in the order of the options, running or not.
 func (c *Cluster) Brokers() []*Node { return slices.Clone(*c.brokers.Load()) }
 
+// runningBrokers iterates over the brokers that are running or paused, with their lives.
+func (c *Cluster) runningBrokers(yield func(*Node, *server.Server) bool) {
+	for _, n := range *c.brokers.Load() {
+		if life := n.running(); life != nil && !yield(n, life) {
+			return
+		}
+	}
+}
+
 // Broker finds a broker by its id.
 func (c *Cluster) Broker(id int32) (*Node, error) {
 	if n := c.node(id); n != nil {
 		return n, nil
 	}
-	var ids []string
-	for _, n := range c.Brokers() {
-		ids = append(ids, fmt.Sprint(n.ID()))
-	}
+	ids := lists.Map(c.Brokers(), func(n *Node) string { return fmt.Sprint(n.ID()) })
 	return nil, fmt.Errorf("%w: broker %d: the brokers are %s", ErrUnknownNode, id, strings.Join(ids, ", "))
 }
 

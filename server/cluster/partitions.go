@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
@@ -53,11 +54,7 @@ func (s PartitionState) Log(broker int32) ReplicaState {
 
 // Partition returns the state of a partition.
 func (c *Cluster) Partition(topic string, partition int32) (PartitionState, error) {
-	id, err := c.partitionID(topic, partition)
-	if err != nil {
-		return PartitionState{}, err
-	}
-	p := c.partition(topic, partition)
+	id, p := c.find(topic, partition)
 	if p == nil {
 		return PartitionState{}, c.unknownPartition(topic, partition)
 	}
@@ -87,10 +84,7 @@ func (c *Cluster) Topics() []string {
 	if image == nil {
 		return nil
 	}
-	names := make([]string, 0, len(image.Topics))
-	for name := range image.Topics {
-		names = append(names, name)
-	}
+	names := slices.AppendSeq(make([]string, 0, len(image.Topics)), maps.Keys(image.Topics))
 	slices.Sort(names)
 	return names
 }
@@ -110,43 +104,37 @@ func (c *Cluster) missing(topic string, partition int32) error {
 	return c.unknownPartition(topic, partition)
 }
 
-// partition finds a partition in the newest metadata, or nil.
-func (c *Cluster) partition(topic string, partition int32) *election.Partition {
+// find finds a partition in the newest metadata. p is nil if it does not exist.
+func (c *Cluster) find(topic string, partition int32) (id log.PartitionID, p *election.Partition) {
 	image := c.image()
-	if image == nil {
-		return nil
+	if image == nil || image.Topics[topic] == nil {
+		return id, nil
 	}
-	t := image.Topics[topic]
-	if t == nil || partition < 0 || int(partition) >= len(t.Partitions) {
-		return nil
-	}
-	return t.Partitions[partition]
+	id = log.PartitionID{Topic: image.Topics[topic].ID, Partition: partition}
+	return id, image.Partition(id)
+}
+
+func (c *Cluster) partition(topic string, partition int32) *election.Partition {
+	_, p := c.find(topic, partition)
+	return p
 }
 
 func (c *Cluster) partitionID(topic string, partition int32) (log.PartitionID, error) {
-	if c.partition(topic, partition) == nil {
-		return log.PartitionID{}, c.unknownPartition(topic, partition)
+	if id, p := c.find(topic, partition); p != nil {
+		return id, nil
 	}
-	image := c.image()
-	if image == nil || image.Topics[topic] == nil {
-		return log.PartitionID{}, c.unknownPartition(topic, partition)
-	}
-	return log.PartitionID{Topic: image.Topics[topic].ID, Partition: partition}, nil
+	return log.PartitionID{}, c.unknownPartition(topic, partition)
 }
 
 // leading is the partition's leader and its replica, once the leader serves clients in
 // the newest epoch.
 func (c *Cluster) leading(topic string, partition int32) (*Node, *replication.Replica) {
-	p := c.partition(topic, partition)
+	id, p := c.find(topic, partition)
 	if p == nil {
 		return nil, nil
 	}
-	n, err := c.Leader(topic, partition)
-	if err != nil || n.isPaused() {
-		return nil, nil
-	}
-	id, err := c.partitionID(topic, partition)
-	if err != nil {
+	n := c.node(p.Leader)
+	if n == nil || n.isPaused() {
 		return nil, nil
 	}
 	life := n.running()

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -38,10 +39,7 @@ type layout struct {
 
 // plan checks the options. Its errors wrap ErrOption.
 func plan(o Options) (*layout, error) {
-	l := &layout{wait: o.Timings.Wait}
-	if o.WaitTimeout != 0 {
-		l.wait = o.WaitTimeout
-	}
+	l := &layout{wait: cmp.Or(o.WaitTimeout, o.Timings.Wait)}
 	switch {
 	case max(o.Brokers, len(o.BrokerIDs)) > maxBrokers:
 		return nil, badOption("%d brokers: a cluster has at most %d", max(o.Brokers, len(o.BrokerIDs)), maxBrokers)
@@ -54,19 +52,12 @@ func plan(o Options) (*layout, error) {
 	case o.Timings.Forward <= 0:
 		return nil, badOption("Timings.Forward of %v: it must be positive", o.Timings.Forward)
 	}
-	if err := l.planBrokers(o); err != nil {
-		return nil, err
+	for _, step := range []func(Options) error{l.planBrokers, l.planListeners, l.planConfigs, l.planFeatures, l.planTopics} {
+		if err := step(o); err != nil {
+			return nil, err
+		}
 	}
-	if err := l.planListeners(o); err != nil {
-		return nil, err
-	}
-	if err := l.planConfigs(o); err != nil {
-		return nil, err
-	}
-	if err := l.planFeatures(o.Features); err != nil {
-		return nil, err
-	}
-	return l, l.planTopics(o.Topics)
+	return l, nil
 }
 
 func badOption(format string, args ...any) error {
@@ -118,16 +109,12 @@ func (l *layout) planListeners(o Options) error {
 	} else if len(o.Listen)+len(o.Advertise) > 0 || o.TLS {
 		return badOption("the option Listeners replaces the option Listen, the option Advertise and the option TLS")
 	}
-	for _, x := range all {
+	for i, x := range all {
 		if !x.Protocol.Known() {
 			return badOption("listener %s: unknown protocol %q", x.Name, x.Protocol)
 		}
-		for i := range l.brokers {
-			b := &l.brokers[i]
-			if slices.ContainsFunc(b.Listeners, func(other broker.Listener) bool { return other.Name == x.Name }) {
-				return badOption("duplicate listener %s", x.Name)
-			}
-			b.Listeners = append(b.Listeners, broker.Listener{Name: x.Name, Protocol: x.Protocol})
+		if slices.ContainsFunc(all[:i], func(other Listener) bool { return other.Name == x.Name }) {
+			return badOption("duplicate listener %s", x.Name)
 		}
 		if err := l.planAddresses(x); err != nil {
 			return err
@@ -136,64 +123,49 @@ func (l *layout) planListeners(o Options) error {
 	return nil
 }
 
-// latest is the broker's last listener, which is being planned.
-func latest(b *broker.Config) *broker.Listener { return &b.Listeners[len(b.Listeners)-1] }
-
-func (l *layout) planAddresses(o Listener) error {
-	listen := o.Listen
-	if len(listen) == 0 {
-		listen = []string{"127.0.0.1:0"}
+// planAddresses adds a listener to each broker.
+func (l *layout) planAddresses(x Listener) error {
+	if len(x.Listen) == 0 {
+		x.Listen = []string{"127.0.0.1:0"}
 	}
-	listen, err := l.oneEach("addresses to listen on", listen)
+	listen, err := l.oneEach("addresses to listen on", x.Listen)
 	if err != nil {
 		return err
 	}
-	for i, address := range listen {
-		if _, _, err := hostPort(address); err != nil {
-			return err
-		}
-		latest(&l.brokers[i]).Listen = address
-	}
-	return l.planAdvertised(o.Advertise)
-}
-
-func (l *layout) planAdvertised(addresses []string) error {
-	if len(addresses) != 0 {
-		var err error
-		if addresses, err = l.oneEach("advertised addresses", addresses); err != nil {
-			return err
-		}
+	advertise, err := l.oneEach("advertised addresses", x.Advertise)
+	if err != nil {
+		return err
 	}
 	for i := range l.brokers {
-		b := latest(&l.brokers[i])
-		if len(addresses) != 0 {
-			b.Advertise = addresses[i]
-			if b.Advertise == "" {
+		b := broker.Listener{Name: x.Name, Protocol: x.Protocol, Listen: listen[i]}
+		if len(advertise) > 0 {
+			if b.Advertise = advertise[i]; b.Advertise == "" {
 				return badOption("advertised address %q is not host:port", b.Advertise)
 			}
-			if slices.Contains(addresses[:i], b.Advertise) {
+			if slices.Contains(advertise[:i], b.Advertise) {
 				return badOption("duplicate advertised address %q", b.Advertise)
 			}
 		}
-		if err := checkAdvertised(b); err != nil {
+		if err := checkAddresses(&b); err != nil {
 			return err
 		}
+		l.brokers[i].Listeners = append(l.brokers[i].Listeners, b)
 	}
 	return nil
 }
 
-// checkAdvertised sets what clients are told if they cannot dial the address on which
+// checkAddresses also sets what clients are told if they cannot dial the address on which
 // the broker listens.
-func checkAdvertised(b *broker.Listener) error {
+func checkAddresses(b *broker.Listener) error {
+	host, port, err := hostPort(b.Listen)
+	if err != nil {
+		return err
+	}
 	if b.Advertise != "" {
 		host, port, err := hostPort(b.Advertise)
 		if err == nil && (host == "" || port == 0) {
 			err = badOption("advertised address %q: clients need a host and a port", b.Advertise)
 		}
-		return err
-	}
-	host, port, err := hostPort(b.Listen)
-	if err != nil {
 		return err
 	}
 	if host != "" && !net.ParseIP(host).IsUnspecified() {
@@ -206,12 +178,12 @@ func checkAdvertised(b *broker.Listener) error {
 	return nil
 }
 
-// oneEach returns an address for each broker. After a single one, the others have the next
-// ports.
+// oneEach returns an address for each broker, unless there are none. After a single one, the
+// others have the next ports.
 func (l *layout) oneEach(what string, addresses []string) ([]string, error) {
 	n := len(l.brokers)
 	if len(addresses) != 1 {
-		if len(addresses) != n {
+		if len(addresses) != 0 && len(addresses) != n {
 			return nil, badOption("%d %s for %d brokers: give one, or one for each", len(addresses), what, n)
 		}
 		return addresses, nil
@@ -223,12 +195,9 @@ func (l *layout) oneEach(what string, addresses []string) ([]string, error) {
 	if port+n-1 > 65535 {
 		return nil, badOption("address %q: there are not enough ports after it for %d brokers", addresses[0], n)
 	}
-	all := make([]string, n)
-	for i := range all {
-		all[i] = net.JoinHostPort(host, strconv.Itoa(port))
-		if port != 0 {
-			port++
-		}
+	all := []string{net.JoinHostPort(host, strconv.Itoa(port))}
+	for i := range n - 1 {
+		all = append(all, nextPort(all[i]))
 	}
 	return all, nil
 }
@@ -264,7 +233,7 @@ var reserved = map[string]string{
 func (l *layout) planConfigs(o Options) error {
 	layers := []map[string]string{o.Configs, o.ControllerConfigs}
 	for id, layer := range o.BrokerConfigs {
-		if !slices.ContainsFunc(l.brokers, func(b broker.Config) bool { return b.ID == id }) {
+		if !slices.Contains(l.ids(), id) {
 			return badOption("a config for unknown broker %d", id)
 		}
 		layers = append(layers, layer)
@@ -289,7 +258,7 @@ func (l *layout) planConfigs(o Options) error {
 func (l *layout) planStatic(o Options, layers []map[string]string) error {
 	secured, err := l.planSecurity(o)
 	if err != nil {
-		return err
+		return fmt.Errorf("minikafka: %w", err)
 	}
 	timers, err := o.Timings.following(layers)
 	if err != nil {
@@ -341,10 +310,10 @@ func (l *layout) sized() map[string]string {
 	return out
 }
 
-func (l *layout) planFeatures(levels map[string]int16) error {
+func (l *layout) planFeatures(o Options) error {
 	l.controller.Features = election.DefaultFeatures()
-	for _, name := range slices.Sorted(maps.Keys(levels)) {
-		level := levels[name]
+	for _, name := range slices.Sorted(maps.Keys(o.Features)) {
+		level := o.Features[name]
 		r, ok := election.SupportedFeatures[name]
 		switch {
 		case !ok:
@@ -357,9 +326,9 @@ func (l *layout) planFeatures(levels map[string]int16) error {
 	return nil
 }
 
-func (l *layout) planTopics(topics []Topic) error {
-	for i, t := range topics {
-		if slices.ContainsFunc(topics[:i], func(other Topic) bool { return other.Name == t.Name }) {
+func (l *layout) planTopics(o Options) error {
+	for i, t := range o.Topics {
+		if slices.ContainsFunc(o.Topics[:i], func(other Topic) bool { return other.Name == t.Name }) {
 			return badOption("duplicate topic %s", t.Name)
 		}
 		if wrong := t.wrong(len(l.brokers)); wrong != "" {

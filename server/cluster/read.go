@@ -137,15 +137,12 @@ func (c *Cluster) readable(ctx context.Context, topic string, partition int32, u
 		return nil, err
 	}
 	what := fmt.Sprintf("a leader of %s/%d with its high watermark, and the markers of ended transactions", topic, partition)
-	err = c.watch(ctx, what, &watch{polls: true}, func() bool {
+	err = c.watch(ctx, what, watch{polls: true}, func() bool {
 		if _, r = c.leading(topic, partition); r == nil {
 			return false
 		}
 		s := r.State()
-		if s.Behind {
-			return false
-		}
-		return uncommitted || s.LastStable == s.HighWatermark || !c.ending(ctx, topic, partition)
+		return !s.Behind && (uncommitted || s.LastStable == s.HighWatermark || !c.ending(ctx, topic, partition))
 	})
 	return r, err
 }

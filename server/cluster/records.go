@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 )
@@ -218,14 +219,13 @@ func readSome(r *replication.Replica, from, limit int64, aborted []log.AbortedTx
 			return err
 		}
 		out, next = append(out, records...), b.BaseOffset+int64(b.LastOffset)+1
-		size := 0
 		for _, r := range records {
-			size += recordBytes + len(r.Key) + len(r.Value)
+			bytes -= recordBytes + len(r.Key) + len(r.Value)
 			for _, h := range r.Headers {
-				size += recordBytes + len(h.Key) + len(h.Value)
+				bytes -= recordBytes + len(h.Key) + len(h.Value)
 			}
 		}
-		if bytes -= size; bytes <= 0 {
+		if bytes <= 0 {
 			return errEnough
 		}
 		return nil
@@ -266,14 +266,11 @@ func Encode(records []Record) ([]byte, error) {
 	out := make([]log.Record, len(records))
 	now := time.Now()
 	for i, r := range records {
-		when := r.Timestamp
-		if when.IsZero() {
-			when = now
+		if r.Timestamp.IsZero() {
+			r.Timestamp = now
 		}
-		out[i] = log.Record{Offset: int64(i), Timestamp: when.UnixMilli(), Key: r.Key, Value: r.Value}
-		for _, h := range r.Headers {
-			out[i].Headers = append(out[i].Headers, log.Header{Key: h.Key, Value: h.Value})
-		}
+		out[i] = log.Record{Offset: int64(i), Timestamp: r.Timestamp.UnixMilli(), Key: r.Key, Value: r.Value}
+		out[i].Headers = lists.Map(r.Headers, func(h Header) log.Header { return log.Header(h) })
 	}
 	return log.BuildBatch(out, log.BatchOptions{ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1})
 }
@@ -297,9 +294,7 @@ func Decode(b *log.Batch, partition int32, from int64) ([]Record, error) {
 			continue
 		}
 		rec := Record{Partition: partition, Offset: r.Offset, Timestamp: time.UnixMilli(r.Timestamp), Key: r.Key, Value: r.Value}
-		for _, h := range r.Headers {
-			rec.Headers = append(rec.Headers, Header{h.Key, h.Value})
-		}
+		rec.Headers = lists.Map(r.Headers, func(h log.Header) Header { return Header(h) })
 		out = append(out, rec)
 	}
 	return out, nil

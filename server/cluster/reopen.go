@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -16,11 +16,8 @@ import (
 // catchUp is how long the start waits for replicas to be in sync again.
 const catchUp = 2 * time.Second
 
-func (l *layout) ids() (ids []int32) {
-	for _, b := range l.brokers {
-		ids = append(ids, b.ID)
-	}
-	return ids
+func (l *layout) ids() []int32 {
+	return lists.Map(l.brokers, func(b broker.Config) int32 { return b.ID })
 }
 
 // members returns the brokers to start. With the options of the last start, these are the stored
@@ -35,7 +32,7 @@ func (c *Cluster) members() ([]broker.Config, error) {
 		}
 		if !same {
 			return nil, fmt.Errorf("%w: %s holds the brokers %v, not %v: set the option BrokerIDs to %s, and remove brokers while the cluster runs",
-				ErrDataDir, c.dir, stored, asked, strings.ReplaceAll(strings.Trim(fmt.Sprint(stored), "[]"), " ", ","))
+				ErrDataDir, c.dir, stored, asked, ids(stored))
 		}
 		added := c.layout.after(all[len(all)-1])
 		added.ID = id

@@ -19,7 +19,7 @@ func (l *layout) planSecurity(o Options) (map[string]string, error) {
 	configs := map[string]string{}
 	var err error
 	if l.tokens, err = security.NewTokenIssuer(); err != nil {
-		return nil, fmt.Errorf("minikafka: %w", err)
+		return nil, err
 	}
 	hosts := map[string]bool{}
 	secure := false
@@ -44,15 +44,11 @@ func (l *layout) planSecurity(o Options) (map[string]string, error) {
 	}
 	if l.authority = l.stored; l.authority == nil {
 		if l.authority, err = security.NewAuthority(); err != nil {
-			return nil, fmt.Errorf("minikafka: %w", err)
+			return nil, err
 		}
 	}
 	certificates, err := l.authority.Configs(slices.Sorted(maps.Keys(hosts))...)
-	if err != nil {
-		return nil, fmt.Errorf("minikafka: %w", err)
-	}
-	maps.Copy(configs, certificates)
-	return configs, nil
+	return merged(configs, certificates), err
 }
 
 // ClientTLS is what a client needs to connect with TLS. It has a certificate for the name, which

@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/batches"
@@ -217,10 +218,7 @@ func (s Status) writePartitions(out *strings.Builder) {
 		if p.Leader >= 0 {
 			leader = fmt.Sprint(p.Leader)
 		}
-		ends := make([]string, len(p.Logs))
-		for i, l := range p.Logs {
-			ends[i] = fmt.Sprintf("%d:%s", l.Broker, offset(l.LogEnd))
-		}
+		ends := lists.Map(p.Logs, func(l ReplicaState) string { return fmt.Sprintf("%d:%s", l.Broker, offset(l.LogEnd)) })
 		held := ""
 		if p.Held {
 			held = "  held"
@@ -249,14 +247,8 @@ func line(w interface{ Write([]byte) (int, error) }, format string, args ...any)
 }
 
 func ids(list []int32) string {
-	if len(list) == 0 {
-		return "-"
-	}
-	text := make([]string, len(list))
-	for i, id := range list {
-		text[i] = fmt.Sprint(id)
-	}
-	return strings.Join(text, ",")
+	text := lists.Map(list, func(id int32) string { return fmt.Sprint(id) })
+	return cmp.Or(strings.Join(text, ","), "-")
 }
 
 func offset(n int64) string {

@@ -115,31 +115,24 @@ func (t Timings) following(layers []map[string]string) (map[string]string, error
 	return out, nil
 }
 
-// timer is a timer for which Kafka has a config.
-type timer struct {
-	name  string
-	unit  time.Duration
-	kafka int64 // Kafka's default
-	field func(*broker.Timing) *time.Duration
-}
-
-func timers() []timer {
-	ms := time.Millisecond
-	return []timer{
-		{"broker.session.timeout.ms", ms, 9000, func(t *broker.Timing) *time.Duration { return &t.Election.SessionTimeout }},
-		{"broker.heartbeat.interval.ms", ms, 2000, func(t *broker.Timing) *time.Duration { return &t.Election.HeartbeatInterval }},
-		{"controller.quorum.election.timeout.ms", ms, 1000, func(t *broker.Timing) *time.Duration { return &t.Election.ElectionTimeout }},
-		{"leader.imbalance.check.interval.seconds", time.Second, 300, func(t *broker.Timing) *time.Duration { return &t.Election.LeaderImbalanceCheck }},
-		{"unclean.leader.election.interval.ms", ms, 300_000, func(t *broker.Timing) *time.Duration { return &t.Election.UncleanInterval }},
-		{"replica.lag.time.max.ms", ms, 30_000, func(t *broker.Timing) *time.Duration { return &t.Replication.LagTime }},
-		{"replica.high.watermark.checkpoint.interval.ms", ms, 5000, func(t *broker.Timing) *time.Duration { return &t.Replication.CheckpointInterval }},
-	}
-}
-
 // timing reads a node's timers from its static configs.
 func (t Timings) timing(static map[string]string) (broker.Timing, error) {
 	var out broker.Timing
-	for _, timer := range timers() {
+	const ms = time.Millisecond
+	for _, timer := range []struct {
+		name  string
+		unit  time.Duration
+		kafka int64 // Kafka's default
+		field *time.Duration
+	}{
+		{"broker.session.timeout.ms", ms, 9000, &out.Election.SessionTimeout},
+		{"broker.heartbeat.interval.ms", ms, 2000, &out.Election.HeartbeatInterval},
+		{"controller.quorum.election.timeout.ms", ms, 1000, &out.Election.ElectionTimeout},
+		{"leader.imbalance.check.interval.seconds", time.Second, 300, &out.Election.LeaderImbalanceCheck},
+		{"unclean.leader.election.interval.ms", ms, 300_000, &out.Election.UncleanInterval},
+		{"replica.lag.time.max.ms", ms, 30_000, &out.Replication.LagTime},
+		{"replica.high.watermark.checkpoint.interval.ms", ms, 5000, &out.Replication.CheckpointInterval},
+	} {
 		n := timer.kafka
 		if s, ok := static[timer.name]; ok {
 			var err error
@@ -147,7 +140,7 @@ func (t Timings) timing(static map[string]string) (broker.Timing, error) {
 				return out, fmt.Errorf("%w: %s=%s: the value must be a positive number", ErrOption, timer.name, s)
 			}
 		}
-		*timer.field(&out) = time.Duration(n) * timer.unit
+		*timer.field = time.Duration(n) * timer.unit
 	}
 	if !(configs.BrokerValues{Static: static}).Bool("auto.leader.rebalance.enable") {
 		out.Election.LeaderImbalanceCheck = 0

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server"
 )
 
@@ -27,7 +29,18 @@ func (c *Cluster) CreateTopic(t Topic) error {
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.deleteTopic(ctx, name)
+	answer, err := c.do(ctx, &election.DeleteTopics{Topics: []election.TopicRef{{Name: name}}})
+	if err != nil {
+		return fmt.Errorf("minikafka: delete topic %s: %w", name, err)
+	}
+	r := answer.([]election.TopicResult)[0]
+	if errors.Is(r.Err, election.ErrUnknownTopicOrPartition) {
+		return fmt.Errorf("%w: %s", ErrUnknownTopic, name)
+	}
+	if r.Err != nil {
+		return fmt.Errorf("minikafka: delete topic %s: %w", name, r.Err)
+	}
+	return c.wait(ctx, "topic "+name+" to be gone", func() bool { return c.seen(r.Index) })
 }
 
 // Elect asks the controller for an election (Kafka's ElectLeaders): of the
@@ -38,11 +51,19 @@ func (c *Cluster) DeleteTopic(name string) error {
 func (c *Cluster) Elect(topic string, partition int32, unclean bool) (*Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	if err := c.elect(ctx, topic, partition, unclean); err != nil {
-		return nil, err
+	ref := election.PartitionRef{Topic: topic, Partition: partition}
+	answer, err := c.do(ctx, &election.ElectLeaders{Unclean: unclean, Partitions: []election.PartitionRef{ref}})
+	if err == nil {
+		err = answer.([]election.ElectResult)[0].Err
+	}
+	if errors.Is(err, election.ErrUnknownTopicOrPartition) {
+		return nil, c.unknownPartition(topic, partition)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("minikafka: elect a leader of %s/%d: %w", topic, partition, err)
 	}
 	var elected *Node
-	err := c.wait(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func() bool {
+	err = c.wait(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func() bool {
 		if elected, _ = c.leading(topic, partition); elected == nil {
 			n, err := c.Leader(topic, partition)
 			if err == nil && (n.isPaused() || !c.reachesController(n.name)) {
@@ -60,18 +81,12 @@ func (c *Cluster) do(ctx context.Context, cmd election.Command) (any, error) {
 		return nil, ErrClosed
 	}
 	var via *server.Server
-	for _, n := range c.Brokers() {
-		life := n.running()
-		if life == nil {
-			continue
-		}
+	for n, life := range c.runningBrokers {
 		if c.reachesController(n.name) {
 			via = life
 			break
 		}
-		if via == nil {
-			via = life
-		}
+		via = cmp.Or(via, life)
 	}
 	if via == nil {
 		return nil, fmt.Errorf("%w: no broker is running", ErrNotRunning)
@@ -85,11 +100,7 @@ func (c *Cluster) createTopics(ctx context.Context, topics []Topic, keep bool) e
 	if len(topics) == 0 {
 		return nil
 	}
-	cmd := &election.CreateTopics{KeepExisting: keep}
-	for _, t := range topics {
-		cmd.Topics = append(cmd.Topics, c.newTopic(t))
-	}
-	answer, err := c.do(ctx, cmd)
+	answer, err := c.do(ctx, &election.CreateTopics{Topics: lists.Map(topics, c.newTopic), KeepExisting: keep})
 	if err != nil {
 		return fmt.Errorf("minikafka: create topics: %w", err)
 	}
@@ -101,15 +112,7 @@ func (c *Cluster) createTopics(ctx context.Context, topics []Topic, keep bool) e
 		index = max(index, r.Index)
 	}
 	return c.wait(ctx, "the leaders of new topics", func() bool {
-		if !c.seen(index) {
-			return false
-		}
-		for _, t := range topics {
-			if !c.served(t.Name) {
-				return false
-			}
-		}
-		return true
+		return c.seen(index) && !slices.ContainsFunc(topics, func(t Topic) bool { return !c.served(t.Name) })
 	})
 }
 
@@ -121,10 +124,7 @@ func (c *Cluster) newTopic(t Topic) election.NewTopic {
 		n.Partitions, n.ReplicationFactor, n.Assignment = -1, -1, t.Replicas
 		return n
 	}
-	replicas := t.ReplicationFactor
-	if replicas == 0 {
-		replicas = min(maxDefaultReplicas, len(c.Brokers()))
-	}
+	replicas := cmp.Or(t.ReplicationFactor, min(maxDefaultReplicas, len(c.Brokers())))
 	c.checkMinISR(value, replicas)
 	n.Partitions, n.ReplicationFactor = int32(t.Partitions), int16(replicas)
 	return n
@@ -149,9 +149,8 @@ func (c *Cluster) seen(index uint64) bool {
 	if image == nil || active == nil {
 		return false
 	}
-	for _, n := range c.Brokers() {
-		life := n.running()
-		if life == nil || !image.Brokers[n.ID()].Alive() || !c.linked(n.name, active.name) {
+	for n, life := range c.runningBrokers {
+		if !image.Brokers[n.ID()].Alive() || !c.linked(n.name, active.name) {
 			continue
 		}
 		if own := life.Image(); own == nil || own.Index < index {
@@ -168,48 +167,9 @@ func (c *Cluster) served(topic string) bool {
 		return false
 	}
 	for p, registered := range image.Topics[topic].Partitions {
-		if registered.Leader < 0 {
-			continue
-		}
-		if n, _ := c.leading(topic, int32(p)); n == nil {
+		if n, _ := c.leading(topic, int32(p)); n == nil && registered.Leader >= 0 {
 			return false
 		}
 	}
 	return true
-}
-
-func (c *Cluster) deleteTopic(ctx context.Context, name string) error {
-	answer, err := c.do(ctx, &election.DeleteTopics{Topics: []election.TopicRef{{Name: name}}})
-	if err != nil {
-		return fmt.Errorf("minikafka: delete topic %s: %w", name, err)
-	}
-	for _, r := range answer.([]election.TopicResult) {
-		if errors.Is(r.Err, election.ErrUnknownTopicOrPartition) {
-			return fmt.Errorf("%w: %s", ErrUnknownTopic, name)
-		}
-		if r.Err != nil {
-			return fmt.Errorf("minikafka: delete topic %s: %w", name, r.Err)
-		}
-		if err := c.wait(ctx, "topic "+name+" to be gone", func() bool { return c.seen(r.Index) }); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (c *Cluster) elect(ctx context.Context, topic string, partition int32, unclean bool) error {
-	ref := election.PartitionRef{Topic: topic, Partition: partition}
-	answer, err := c.do(ctx, &election.ElectLeaders{Unclean: unclean, Partitions: []election.PartitionRef{ref}})
-	if err == nil {
-		for _, r := range answer.([]election.ElectResult) {
-			if errors.Is(r.Err, election.ErrUnknownTopicOrPartition) {
-				return c.unknownPartition(topic, partition)
-			}
-			err = errors.Join(err, r.Err)
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("minikafka: elect a leader of %s/%d: %w", topic, partition, err)
-	}
-	return nil
 }

@@ -103,16 +103,8 @@ func (c *Cluster) transactionalIDs(ctx context.Context) []string {
 
 // transaction describes a transactional id.
 func (c *Cluster) transaction(ctx context.Context, id string) TransactionState {
-	if image := c.image(); image != nil && image.Topics[transactionState] == nil {
-		return DescribeTransaction(ctx, nil, -1, id, nil)
-	}
-	n, _ := c.coordinator(transactionState, id)
-	if n == nil {
-		s := DescribeTransaction(ctx, nil, -1, id, nil)
-		s.State = ""
-		return s
-	}
-	return DescribeTransaction(ctx, n.ask, n.ID(), id, func(topic string, partition int32) Ask {
+	of, coordinator := c.askCoordinator(transactionState, id)
+	return DescribeTransaction(ctx, of, coordinator, id, func(topic string, partition int32) Ask {
 		if leader, _ := c.leading(topic, partition); leader != nil {
 			return leader.ask
 		}
@@ -132,21 +124,15 @@ func DescribeTransaction(
 	if of == nil {
 		return s
 	}
-	q := kmsg.NewPtrDescribeTransactionsRequest()
-	q.TransactionalIDs = []string{id}
-	resp, ok := ask[*kmsg.DescribeTransactionsResponse](ctx, of, q)
-	if !ok {
+	resp, ok := ask[*kmsg.DescribeTransactionsResponse](ctx, of, &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}})
+	switch {
+	case ok && resp.TransactionStates[0].ErrorCode == kerr.TransactionalIDNotFound.Code:
+		return s
+	case !ok || resp.TransactionStates[0].ErrorCode != 0:
 		s.State = ""
 		return s
 	}
 	d := resp.TransactionStates[0]
-	switch {
-	case d.ErrorCode == kerr.TransactionalIDNotFound.Code:
-		return s
-	case d.ErrorCode != 0:
-		s.State = ""
-		return s
-	}
 	s.State, s.ProducerID, s.ProducerEpoch = d.State, d.ProducerID, d.ProducerEpoch
 	s.Timeout = time.Duration(d.TimeoutMillis) * time.Millisecond
 	if d.StartTimestamp >= 0 {
@@ -169,10 +155,7 @@ func openSince(ctx context.Context, leader Ask, topic string, partition int32, p
 	if leader == nil {
 		return -1
 	}
-	q := kmsg.NewPtrDescribeProducersRequest()
-	t := kmsg.NewDescribeProducersRequestTopic()
-	t.Topic, t.Partitions = topic, []int32{partition}
-	q.Topics = append(q.Topics, t)
+	q := &kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: topic, Partitions: []int32{partition}}}}
 	resp, ok := ask[*kmsg.DescribeProducersResponse](ctx, leader, q)
 	if !ok {
 		return -1
@@ -187,11 +170,7 @@ func openSince(ctx context.Context, leader Ask, topic string, partition int32, p
 
 // String describes the transaction in a few lines.
 func (s TransactionState) String() string {
-	state := s.State
-	if state == "" {
-		state = "unknown"
-	}
-	text := fmt.Sprintf("%s: %s", escape.Name(s.ID), state)
+	text := fmt.Sprintf("%s: %s", escape.Name(s.ID), cmp.Or(s.State, "unknown"))
 	if s.ProducerID >= 0 {
 		text += fmt.Sprintf(", producer %d, epoch %d", s.ProducerID, s.ProducerEpoch)
 	}

@@ -19,7 +19,7 @@ import (
 func (c *Cluster) Wait(what string, cond func() bool) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.watch(ctx, what, &watch{polls: true}, cond)
+	return c.watch(ctx, what, watch{polls: true}, cond)
 }
 
 // await is Wait for conditions of this package, for which changes are enough.
@@ -40,7 +40,7 @@ func (c *Cluster) WaitLeader(topic string, partition int32) (*Node, error) {
 // WaitLeaderContext is WaitLeader until ctx ends.
 func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (*Node, error) {
 	var leader *Node
-	w := &watch{why: func() string { return c.whyNoLeader(topic, partition) }}
+	w := watch{why: func() string { return c.whyNoLeader(topic, partition) }}
 	err := c.watch(ctx, fmt.Sprintf("a leader of %s/%d", topic, partition), w, func() bool {
 		leader, _ = c.leading(topic, partition)
 		return leader != nil
@@ -137,20 +137,25 @@ func sameSet(a, b []int32) bool {
 
 // wait is await with a context.
 func (c *Cluster) wait(ctx context.Context, what string, cond func() bool) error {
-	return c.watch(ctx, what, &watch{}, cond)
+	return c.watch(ctx, what, watch{}, cond)
 }
 
-func (c *Cluster) watch(ctx context.Context, what string, w *watch, cond func() bool) error {
-	w.cluster, w.begin = c, time.Now()
+func (c *Cluster) watch(ctx context.Context, what string, w watch, cond func() bool) error {
+	begin := time.Now()
 	for {
-		changed := w.changes() // before cond, so that no change is missed
+		changes := c.changes() // before cond, so that no change is missed
+		var tick <-chan time.Time
+		if w.polls {
+			// Less and less often: a day of virtual time must not take millions of ticks.
+			tick = time.After(max(10*time.Millisecond, time.Since(begin)/100))
+		}
 		if cond() {
 			return nil
 		}
 		if c.isClosed() {
 			return fmt.Errorf("%w: waiting for %s", ErrClosed, what)
 		}
-		if !changed(ctx) {
+		if !first(ctx, tick, changes) {
 			if cond() {
 				c.logger.Error("a wait was over before its deadline, but nothing woke it", "what", what)
 				return nil
@@ -163,25 +168,17 @@ func (c *Cluster) watch(ctx context.Context, what string, w *watch, cond func() 
 	}
 }
 
-// watch collects the channels that signal changes.
+// watch says how to wait.
 type watch struct {
-	cluster *Cluster
-	why     func() string // explains a timeout; may be nil
+	why func() string // explains a timeout; may be nil
 	// polls is set when the passing of time counts as a change, too.
 	polls bool
-	begin time.Time
 }
 
-// changes returns a function that waits for the first change since this call. It
-// returns false if ctx ends first.
-func (w *watch) changes() func(ctx context.Context) bool {
-	c := w.cluster
+// changes returns the channels that signal the next change of the cluster.
+func (c *Cluster) changes() []<-chan struct{} {
 	sources := []<-chan struct{}{c.changed.Next(), c.fabric.Changed(), c.ctx.Done()}
-	for _, n := range c.Brokers() {
-		life := n.running()
-		if life == nil {
-			continue
-		}
+	for _, life := range c.runningBrokers {
 		sources = append(append(sources, life.Changed(), life.Replicas.Changed()), life.CoordinatorsChanged()...)
 		if ready := life.Ready(); !closed(ready) {
 			sources = append(sources, ready)
@@ -192,12 +189,7 @@ func (w *watch) changes() func(ctx context.Context) bool {
 			sources = append(sources, life.Changed())
 		}
 	}
-	var tick <-chan time.Time
-	if w.polls {
-		// Less and less often: a day of virtual time must not take millions of ticks.
-		tick = time.After(max(10*time.Millisecond, time.Since(w.begin)/100))
-	}
-	return func(ctx context.Context) bool { return first(ctx, tick, sources) }
+	return sources
 }
 
 // first waits for one of the channels; it returns false if ctx ends first.
@@ -219,9 +211,8 @@ func (c *Cluster) allJoined() bool {
 	if newest == nil {
 		return false
 	}
-	for _, n := range c.Brokers() {
-		life := n.running()
-		if life == nil || n.isPaused() {
+	for n, life := range c.runningBrokers {
+		if n.isPaused() {
 			continue
 		}
 		if !closed(life.Ready()) || !newest.Brokers[n.ID()].Alive() {
@@ -289,10 +280,8 @@ func (c *Cluster) image() *election.Image {
 			offer(life.Image())
 		}
 	}
-	for _, n := range c.Brokers() {
-		if life := n.running(); life != nil {
-			offer(life.Image())
-		}
+	for _, life := range c.runningBrokers {
+		offer(life.Image())
 	}
 	return newest
 }
