@@ -105,17 +105,13 @@ func (p *Proxy) connect(ctx context.Context, address string) (*own, error) {
 func (p *Proxy) reuse(address string) *own {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for {
-		idle := p.idle[address]
-		if len(idle) == 0 {
-			return nil
-		}
-		c := idle[len(idle)-1]
-		p.idle[address] = idle[:len(idle)-1]
+	for i, c := range slices.Backward(p.idle[address]) {
+		p.idle[address] = p.idle[address][:i]
 		if c.ended.Load() == nil {
 			return c
 		}
 	}
+	return nil
 }
 
 // release keeps a connection for the next request.

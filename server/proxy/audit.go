@@ -3,8 +3,6 @@ package proxy
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,13 +29,13 @@ func (p *Proxy) AuditExpecting(ctx context.Context, expected ...audit.Expectatio
 	}
 	since := l.next()
 	_ = p.Await(ctx, "leaders", func(ctx context.Context) error { // if that takes too long, the report says so
-		if len(l.refresh(ctx, since)) > 0 {
+		if l.refresh(ctx); l.missing(since) {
 			return errNotYet
 		}
 		return nil
 	})
 	r := l.ledger.ReportExpecting(finalLogs{l, ctx, since, l.configure(ctx)}, expected...)
-	r.Brokers = slices.Sorted(maps.Keys(p.addresses()))
+	r.Brokers = p.IDs()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unsent {

@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -16,7 +15,6 @@ import (
 type claim struct {
 	id     log.PartitionID
 	topic  string
-	leader int32
 	epoch  int32
 	starts int64
 	ends   map[int32]int64 // of the epochs in its log
@@ -30,7 +28,7 @@ func (l *leaders) claims() map[int32][]*claim {
 	for id, f := range l.partitions {
 		newest := slices.Max(slices.Collect(maps.Keys(f.reigns)))
 		if leader := f.reigns[newest].leader; leader >= 0 && newest > f.epoch && !l.down[leader] {
-			all[leader] = append(all[leader], &claim{id: id, topic: f.topic, leader: leader, epoch: newest, ends: map[int32]int64{}})
+			all[leader] = append(all[leader], &claim{id: id, topic: f.topic, epoch: newest, ends: map[int32]int64{}})
 		}
 	}
 	return all
@@ -60,14 +58,12 @@ const epochsAsked = 100
 
 // askEpochs asks a leader where the epochs in its logs end.
 func (p *Proxy) askEpochs(ctx context.Context, leader int32, claims []*claim) error {
-	q := kmsg.NewPtrOffsetForLeaderEpochRequest()
-	q.ReplicaID = consumer
+	q := &kmsg.OffsetForLeaderEpochRequest{ReplicaID: consumer}
 	byTopic(claims, func(topic string, claims []*claim) {
 		t := kmsg.OffsetForLeaderEpochRequestTopic{Topic: topic}
 		for _, c := range claims {
 			for e := c.epoch; e >= 0 && e > c.epoch-epochsAsked; e-- {
-				of := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
-				of.Partition, of.CurrentLeaderEpoch, of.LeaderEpoch = c.id.Partition, c.epoch, e
+				of := kmsg.OffsetForLeaderEpochRequestTopicPartition{Partition: c.id.Partition, CurrentLeaderEpoch: c.epoch, LeaderEpoch: e}
 				t.Partitions = append(t.Partitions, of)
 			}
 		}
@@ -117,14 +113,12 @@ func (p *Proxy) askStarts(ctx context.Context, leader int32, claims []*claim) er
 
 // byTopic sorts claims by topic, and calls fn for each of them.
 func byTopic(claims []*claim, fn func(topic string, claims []*claim)) {
-	slices.SortFunc(claims, func(a, b *claim) int { return cmp.Compare(a.topic, b.topic) })
-	for from := 0; from < len(claims); {
-		to := from + 1
-		for to < len(claims) && claims[to].topic == claims[from].topic {
-			to++
-		}
-		fn(claims[from].topic, claims[from:to])
-		from = to
+	all := map[string][]*claim{}
+	for _, c := range claims {
+		all[c.topic] = append(all[c.topic], c)
+	}
+	for _, topic := range slices.Sorted(maps.Keys(all)) {
+		fn(topic, all[topic])
 	}
 }
 

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -88,7 +87,7 @@ func (l *leaders) hurry() {
 func (l *leaders) follow(ctx context.Context, broker int32) {
 	for ctx.Err() == nil {
 		soon, wait := l.soon.Next(), askEvery
-		if l.poll(ctx, broker); len(l.missing(0)) > 0 {
+		if l.poll(ctx, broker); l.missing(0) {
 			wait = retryEvery
 		}
 		select {
@@ -106,9 +105,8 @@ func (l *leaders) next() int {
 	return l.turn + 1
 }
 
-// refresh asks all brokers that were not down the last time. It returns the partitions whose leader
-// has not answered since a turn, though there could be one.
-func (l *leaders) refresh(ctx context.Context, since int) []string {
+// refresh asks all brokers that were not down the last time.
+func (l *leaders) refresh(ctx context.Context) {
 	var all sync.WaitGroup
 	for id := range l.proxy.addresses() {
 		l.mu.Lock()
@@ -118,7 +116,6 @@ func (l *leaders) refresh(ctx context.Context, since int) []string {
 		l.mu.Unlock()
 	}
 	all.Wait()
-	return l.missing(since)
 }
 
 // poll asks a broker for the leaders of all topics that clients use.
@@ -145,17 +142,16 @@ func (l *leaders) poll(ctx context.Context, broker int32) {
 	}
 }
 
-// missing are the partitions whose leader has not answered since a turn, though there could be one.
-func (l *leaders) missing(since int) (names []string) {
+// missing reports whether the leader of some partition has not answered since a turn, though there could be one.
+func (l *leaders) missing(since int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id, f := range l.partitions {
 		if r, led := l.serves(f, since); l.counts[id.Topic] > 0 && !led && (r.leader >= 0 || r.mayFollow) {
-			names = append(names, fmt.Sprintf("%s/%d", f.topic, id.Partition))
+			return true
 		}
 	}
-	slices.Sort(names)
-	return names
+	return false
 }
 
 // serves returns the newest reign, and reports whether its leader has answered since a turn. Called with mu.

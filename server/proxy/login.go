@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -77,7 +78,8 @@ func (l *login) authenticate(u *upstream) error {
 		}
 		a := resp.(*kmsg.SASLAuthenticateResponse)
 		if a.ErrorCode != 0 {
-			return fmt.Errorf("%w: the broker at %s refuses SASL mechanism %s: %s", ErrRefused, l.address, name, message(a))
+			why := *cmp.Or(a.ErrorMessage, new(kerr.ErrorForCode(a.ErrorCode).Error()))
+			return fmt.Errorf("%w: the broker at %s refuses SASL mechanism %s: %s", ErrRefused, l.address, name, why)
 		}
 		if lifetime := time.Duration(a.SessionLifetimeMillis) * time.Millisecond; lifetime > 0 {
 			l.renew = began.Add(lifetime * 85 / 100) // as Kafka's clients do at the earliest (ExpiringCredentialRefreshConfig)
@@ -90,13 +92,6 @@ func (l *login) authenticate(u *upstream) error {
 		return fmt.Errorf("%w: SASL mechanism %s with the broker at %s: %w", ErrRefused, name, l.address, err)
 	}
 	return nil
-}
-
-func message(a *kmsg.SASLAuthenticateResponse) string {
-	if a.ErrorMessage != nil {
-		return *a.ErrorMessage
-	}
-	return kerr.ErrorForCode(a.ErrorCode).Error()
 }
 
 // answerToken answers a part of the client's authentication with the proxy that is not a request.

@@ -13,11 +13,7 @@ import (
 
 // WaitLeader waits until a partition has a leader that serves clients, and returns its id.
 func (p *Proxy) WaitLeader(ctx context.Context, topic string, partition int32) (leader int32, err error) {
-	err = p.Await(ctx, fmt.Sprintf("a leader of %s/%d", topic, partition), func(ctx context.Context) error {
-		m, err := p.partition(ctx, topic, partition)
-		if err != nil {
-			return err
-		}
+	err = p.awaitPartition(ctx, "a leader of", topic, partition, func(ctx context.Context, m *partitionState) (err error) {
 		if leader = m.Leader; leader < 0 {
 			return fmt.Errorf("none of the replicas %v is both running and in sync", m.Replicas)
 		}
@@ -31,11 +27,7 @@ func (p *Proxy) WaitLeader(ctx context.Context, topic string, partition int32) (
 // WaitISR waits until the in-sync replicas of a partition are exactly these brokers; without ids,
 // all its replicas. It returns them, sorted.
 func (p *Proxy) WaitISR(ctx context.Context, topic string, partition int32, ids ...int32) (isr []int32, err error) {
-	err = p.Await(ctx, fmt.Sprintf("the in-sync replicas of %s/%d", topic, partition), func(ctx context.Context) error {
-		m, err := p.partition(ctx, topic, partition)
-		if err != nil {
-			return err
-		}
+	err = p.awaitPartition(ctx, "the in-sync replicas of", topic, partition, func(_ context.Context, m *partitionState) error {
 		want := ids
 		if len(ids) == 0 {
 			want = m.Replicas
@@ -81,8 +73,21 @@ func (p *Proxy) Await(ctx context.Context, what string, ask func(context.Context
 	}
 }
 
+type partitionState = kmsg.MetadataResponseTopicPartition
+
+// awaitPartition is Await with the state of a partition at each try. Its name completes what.
+func (p *Proxy) awaitPartition(ctx context.Context, what, topic string, partition int32, ask func(context.Context, *partitionState) error) error {
+	return p.Await(ctx, fmt.Sprintf("%s %s/%d", what, topic, partition), func(ctx context.Context) error {
+		m, err := p.partition(ctx, topic, partition)
+		if err != nil {
+			return err
+		}
+		return ask(ctx, m)
+	})
+}
+
 // partition asks for the state of a partition.
-func (p *Proxy) partition(ctx context.Context, topic string, partition int32) (*kmsg.MetadataResponseTopicPartition, error) {
+func (p *Proxy) partition(ctx context.Context, topic string, partition int32) (*partitionState, error) {
 	m, err := p.Metadata(ctx, topic)
 	if err != nil {
 		return nil, err

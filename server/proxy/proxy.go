@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -25,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"
@@ -103,9 +103,7 @@ func Start(c Config) (*Proxy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("proxy: address %q is not host:port", c.Listen)
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	p := &Proxy{
 		config: c, host: host, nodes: map[int32]*node{}, names: map[[16]byte]string{}, ids: map[string][16]byte{}, conns: map[*conn]struct{}{},
 		idle: map[string][]*own{},
@@ -149,9 +147,7 @@ func keys() []kmsg.Key {
 
 // Discover asks the broker at an address for all others, and listens for the clients of each.
 func (p *Proxy) Discover(address string) error {
-	q := kmsg.NewPtrMetadataRequest()
-	q.Version, q.Topics = 1, []kmsg.MetadataRequestTopic{}
-	resp, err := p.askAt(p.ctx, address, q)
+	resp, err := p.askAt(p.ctx, address, &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{}})
 	if err != nil {
 		return err
 	}
@@ -238,15 +234,7 @@ func (p *Proxy) accept(n *node) {
 func (p *Proxy) Bootstrap() string { return strings.Join(p.Addrs(), ",") }
 
 // Addrs are the addresses for clients, by broker id.
-func (p *Proxy) Addrs() []string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	var all []string
-	for _, id := range slices.Sorted(maps.Keys(p.nodes)) {
-		all = append(all, p.nodes[id].listener.Addr().String())
-	}
-	return all
-}
+func (p *Proxy) Addrs() []string { return lists.Map(p.IDs(), p.Addr) }
 
 // Backstage is for minikafka's own packages.
 func (p *Proxy) Backstage() *backstage.Stage { return p.stage }
@@ -265,11 +253,7 @@ func (p *Proxy) Fault(all ...faults.Fault) (*FaultHandle, error) {
 
 // Faults returns the handles of all faults that have not been removed.
 func (p *Proxy) Faults() []*FaultHandle {
-	var all []*FaultHandle
-	for _, h := range p.faults.Handles() {
-		all = append(all, &FaultHandle{h, p})
-	}
-	return all
+	return lists.Map(p.faults.Handles(), func(h *faults.Handle) *FaultHandle { return &FaultHandle{h, p} })
 }
 
 // Patience is how long to wait for a cluster.

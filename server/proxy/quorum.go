@@ -12,11 +12,8 @@ import (
 
 // Quorum asks for the state of the controllers' log.
 func (p *Proxy) Quorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
-	q := kmsg.NewPtrDescribeQuorumRequest()
-	t := kmsg.NewDescribeQuorumRequestTopic()
-	t.Topic, t.Partitions = "__cluster_metadata", []kmsg.DescribeQuorumRequestTopicPartition{{}}
-	q.Topics = append(q.Topics, t)
-	resp, err := p.Ask(ctx, AnyBroker, q)
+	t := kmsg.DescribeQuorumRequestTopic{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}
+	resp, err := p.Ask(ctx, AnyBroker, &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{t}})
 	if err != nil {
 		return nil, err
 	}
@@ -43,9 +40,7 @@ func (p *Proxy) Metadata(ctx context.Context, topics ...string) (*kmsg.MetadataR
 func (p *Proxy) MetadataOf(ctx context.Context, broker int32, topics ...string) (*kmsg.MetadataResponse, error) {
 	q := kmsg.NewPtrMetadataRequest()
 	for _, t := range topics {
-		of := kmsg.NewMetadataRequestTopic()
-		of.Topic = &t
-		q.Topics = append(q.Topics, of)
+		q.Topics = append(q.Topics, kmsg.MetadataRequestTopic{Topic: &t})
 	}
 	resp, err := p.Ask(ctx, broker, q)
 	if err == nil {

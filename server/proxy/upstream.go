@@ -29,11 +29,10 @@ func (u *upstream) receive(ended func(error)) {
 		if err != nil {
 			u.ended.Store(&err)
 			ended(err)
-		}
-		u.deliver(answer, err)
-		if err != nil {
+			u.deliver(nil, err)
 			return
 		}
+		u.deliver(answer, nil)
 	}
 }
 
