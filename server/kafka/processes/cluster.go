@@ -4,10 +4,9 @@ package processes
 
 import (
 	"context"
-	crand "crypto/rand"
-	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -15,6 +14,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/lists"
 )
 
 // Config says what to run.
@@ -58,7 +60,7 @@ func Start(ctx context.Context, config Config) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{config: config, java: java, id: newUUID(), nodes: map[int32]*node{}, start: NewStarter(), links: newSwitchboard()}
+	c := &Cluster{config: config, java: java, id: datadir.NewID(), nodes: map[int32]*node{}, start: NewStarter(), links: newSwitchboard()}
 	c.findArchive()
 	if err := c.boot(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -67,34 +69,30 @@ func Start(ctx context.Context, config Config) (*Cluster, error) {
 }
 
 func (c *Cluster) boot(ctx context.Context) error {
+	var controllers []*node
 	var voters, addresses []string
 	for _, id := range c.config.Controllers {
 		n, err := c.add(id, true)
 		if err != nil {
 			return err
 		}
-		voters = append(voters, fmt.Sprintf("%d@%s:%s", id, n.addr, newUUID()))
-		addresses = append(addresses, n.addr)
+		voters = append(voters, fmt.Sprintf("%d@%s:%s", id, n.addr, datadir.NewID()))
+		controllers, addresses = append(controllers, n), append(addresses, n.addr)
 	}
 	c.quorum = strings.Join(addresses, ",")
-	errs := make([]error, len(c.config.Controllers))
-	var all sync.WaitGroup
-	for i, id := range c.config.Controllers {
-		all.Go(func() {
-			n := c.nodes[id]
-			if errs[i] = n.write(c); errs[i] == nil {
-				errs[i] = n.format(ctx, c, append([]string{"--initial-controllers", strings.Join(voters, ",")}, c.config.Format...))
-			}
-			if errs[i] == nil {
-				errs[i] = c.Start(id)
-			}
-		})
-	}
-	for _, id := range c.config.Brokers {
-		errs = append(errs, c.AddBroker(id))
-	}
-	all.Wait()
-	return errors.Join(errs...)
+	format := append([]string{"--initial-controllers", strings.Join(voters, ",")}, c.config.Format...)
+	brokers := make(chan []error)
+	go func() { brokers <- lists.Map(c.config.Brokers, c.AddBroker) }()
+	errs := lists.Parallel(controllers, func(n *node) error {
+		if err := n.write(c); err != nil {
+			return err
+		}
+		if err := n.format(ctx, c, format); err != nil {
+			return err
+		}
+		return n.start(c)
+	})
+	return errors.Join(append(errs, <-brokers...)...)
 }
 
 // add gives a node its addresses and its directory.
@@ -108,10 +106,8 @@ func (c *Cluster) add(id int32, controller bool) (*node, error) {
 		return nil, fmt.Errorf("processes: %s exists: Apache Kafka cannot continue an earlier cluster here: choose a new directory", dir)
 	}
 	n := &node{id: id, controller: controller, addr: addrs[0], inner: addrs[1], dir: dir, more: map[string]string{}}
-	next := 2
-	for name := range c.config.Listeners {
-		n.more[name] = addrs[next]
-		next++
+	for i, name := range slices.Sorted(maps.Keys(c.config.Listeners)) {
+		n.more[name] = addrs[2+i]
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -143,7 +139,7 @@ func (c *Cluster) AddBroker(id int32) error {
 		return err
 	}
 	// What the storage tool would write, which takes the time of another JVM.
-	meta := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n", c.id, id, newUUID())
+	meta := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n", c.id, id, datadir.NewID())
 	if err := os.MkdirAll(n.file("data"), 0o755); err != nil {
 		return fmt.Errorf("processes: node %d: %w", id, err)
 	}
@@ -157,23 +153,15 @@ func (c *Cluster) AddBroker(id int32) error {
 func (c *Cluster) ID() string { return c.id }
 
 // Brokers are the ids of the brokers, running or not, sorted.
-func (c *Cluster) Brokers() (ids []int32) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for id, n := range c.nodes {
-		if !n.controller {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}
+func (c *Cluster) Brokers() []int32 { return slices.Sorted(maps.Keys(c.Addrs())) }
 
 // Addrs are the addresses of the brokers, running or not. They stay the same through restarts.
 func (c *Cluster) Addrs() map[int32]string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	addrs := map[int32]string{}
-	for _, id := range c.Brokers() {
-		if n, err := c.node(id); err == nil {
+	for id, n := range c.nodes {
+		if !n.controller {
 			addrs[id] = n.addr
 		}
 	}
@@ -200,19 +188,13 @@ func (c *Cluster) Start(id int32) error {
 
 // Kill ends a node at once (SIGKILL), paused or not. The operating system keeps what it wrote. It returns when the process
 // has ended.
-func (c *Cluster) Kill(id int32) error {
-	p, err := c.signal(id, os.Kill)
-	if err != nil {
-		return err
-	}
-	<-p.done
-	return nil
-}
+func (c *Cluster) Kill(id int32) error { return c.end(context.Background(), id, os.Kill) }
 
 // Stop ends a node cleanly (SIGTERM), and returns when its process has ended.
-func (c *Cluster) Stop(ctx context.Context, id int32) error {
-	stop, _, _ := signals()
-	p, err := c.signal(id, stop)
+func (c *Cluster) Stop(ctx context.Context, id int32) error { return c.end(ctx, id, stop) }
+
+func (c *Cluster) end(ctx context.Context, id int32, s os.Signal) error {
+	p, err := c.signal(id, s)
 	if err != nil {
 		return err
 	}
@@ -226,14 +208,12 @@ func (c *Cluster) Stop(ctx context.Context, id int32) error {
 
 // Pause freezes a node's process (SIGSTOP). Its connections stay open.
 func (c *Cluster) Pause(id int32) error {
-	_, pause, _ := signals()
 	_, err := c.signal(id, pause)
 	return err
 }
 
 // Resume lets a paused node continue (SIGCONT).
 func (c *Cluster) Resume(id int32) error {
-	_, _, resume := signals()
 	_, err := c.signal(id, resume)
 	return err
 }
@@ -318,18 +298,6 @@ func (c *Cluster) Close() error {
 		c.links.close()
 	})
 	return err
-}
-
-// newUUID returns a random id as Kafka writes it: 22 characters of URL-safe base64. It does not begin with a dash, which
-// command line tools would take for an option.
-func newUUID() string {
-	for {
-		var b [16]byte
-		_, _ = crand.Read(b[:]) // never fails
-		if id := base64.RawURLEncoding.EncodeToString(b[:]); id[0] != '-' {
-			return id
-		}
-	}
 }
 
 // freeAddrs finds loopback addresses on which nobody listens.

@@ -3,6 +3,7 @@ package processes
 import (
 	"encoding/binary"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"regexp"
@@ -129,11 +130,7 @@ func (s *switchboard) mend() {
 func (s *switchboard) bad() map[Link]Quality {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := map[Link]Quality{}
-	for l, q := range s.quality {
-		out[l] = q
-	}
-	return out
+	return maps.Clone(s.quality)
 }
 
 func (s *switchboard) of(l Link) Quality {

@@ -7,4 +7,4 @@ import "os"
 // CanPause reports whether processes can be paused on this system.
 const CanPause = false
 
-func signals() (stop, pause, resume os.Signal) { return os.Kill, os.Kill, os.Kill }
+var stop, pause, resume = os.Kill, os.Kill, os.Kill

@@ -2,14 +2,9 @@
 
 package processes
 
-import (
-	"os"
-	"syscall"
-)
+import "syscall"
 
 // CanPause reports whether processes can be paused on this system.
 const CanPause = true
 
-func signals() (stop, pause, resume os.Signal) {
-	return syscall.SIGTERM, syscall.SIGSTOP, syscall.SIGCONT
-}
+const stop, pause, resume = syscall.SIGTERM, syscall.SIGSTOP, syscall.SIGCONT
