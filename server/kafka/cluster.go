@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -77,6 +78,9 @@ func (c *Cluster) deadline() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), c.config.Wait)
 }
 
+// waitMs is the same time for the timeouts in requests.
+func (c *Cluster) waitMs() int32 { return int32(c.config.Wait.Milliseconds()) }
+
 // ID implements [engine.Cluster]. It is empty if no broker answers.
 func (c *Cluster) ID() string {
 	ctx, cancel := c.deadline()
@@ -112,7 +116,6 @@ func (c *Cluster) Close() error {
 		}
 		close(c.closed)
 	})
-	<-c.closed
 	return c.err
 }
 
@@ -148,11 +151,8 @@ func (c *Cluster) Fault(all ...faults.Fault) (engine.FaultHandle, error) {
 }
 
 // Faults implements [engine.Cluster].
-func (c *Cluster) Faults() (all []engine.FaultHandle) {
-	for _, h := range c.Proxy.Faults() {
-		all = append(all, h)
-	}
-	return all
+func (c *Cluster) Faults() []engine.FaultHandle {
+	return lists.Map(c.Proxy.Faults(), func(h *proxy.FaultHandle) engine.FaultHandle { return h })
 }
 
 // WaitRequest implements [engine.Cluster].

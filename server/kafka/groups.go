@@ -22,8 +22,7 @@ const (
 
 // coordinator asks for the coordinator of a group or transactional id. Kafka creates its topic.
 func (c *Cluster) coordinator(ctx context.Context, of int8, key string) (int32, error) {
-	q := kmsg.NewPtrFindCoordinatorRequest()
-	q.CoordinatorType, q.CoordinatorKey, q.CoordinatorKeys = of, key, []string{key}
+	q := &kmsg.FindCoordinatorRequest{CoordinatorType: of, CoordinatorKey: key, CoordinatorKeys: []string{key}}
 	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
 	if err != nil {
 		return -1, err
@@ -53,25 +52,31 @@ func (c *Cluster) TransactionCoordinator(id string) (engine.Node, error) {
 func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, cluster.Ask) string) (engine.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	id := int32(-1)
-	err := c.await(ctx, what, func(ctx context.Context) (err error) {
-		if id, err = c.coordinator(ctx, of, key); err != nil {
-			return err
+	return c.awaitNode(ctx, what, func(ctx context.Context) (name, error) {
+		id, err := c.coordinator(ctx, of, key)
+		if err == nil && state(ctx, c.asker(id)) == "" {
+			err = fmt.Errorf("broker %d does not coordinate it yet", id)
 		}
-		if state(ctx, c.asker(id)) == "" {
-			return fmt.Errorf("broker %d does not coordinate it yet", id)
-		}
-		return nil
+		return name{id: id}, err
 	})
-	if err != nil {
-		return nil, err
-	}
-	return c.broker(id), nil
 }
 
 // asker asks one broker.
 func (c *Cluster) asker(broker int32) cluster.Ask {
 	return func(ctx context.Context, q kmsg.Request) (kmsg.Response, error) { return c.Ask(ctx, broker, q) }
+}
+
+// askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
+// internal topic does not exist, and fails if no coordinator is found.
+func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key string) (cluster.Ask, int32) {
+	if !slices.Contains(c.Topics(), topic) {
+		return nil, -1 // and the question creates no topic
+	}
+	broker, err := c.coordinator(ctx, of, key)
+	if err != nil {
+		return func(context.Context, kmsg.Request) (kmsg.Response, error) { return nil, err }, -1
+	}
+	return c.asker(broker), broker
 }
 
 // leaderOf finds the leaders of partitions.
@@ -89,16 +94,8 @@ func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) cluster.Ask 
 func (c *Cluster) Group(id string) (cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	if !slices.Contains(c.Topics(), "__consumer_offsets") {
-		return cluster.DescribeGroup(ctx, nil, -1, id), nil // and the question creates no topic
-	}
-	broker, err := c.coordinator(ctx, ofGroups, id)
-	if err != nil {
-		g := cluster.DescribeGroup(ctx, nil, -1, id)
-		g.State = ""
-		return g, nil
-	}
-	return cluster.DescribeGroup(ctx, c.asker(broker), broker, id), nil
+	ask, broker := c.askCoordinator(ctx, "__consumer_offsets", ofGroups, id)
+	return cluster.DescribeGroup(ctx, ask, broker, id), nil
 }
 
 // Groups implements [engine.Topics].
@@ -123,16 +120,8 @@ func (c *Cluster) Groups() ([]cluster.GroupState, error) {
 func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	if !slices.Contains(c.Topics(), "__transaction_state") {
-		return cluster.DescribeTransaction(ctx, nil, -1, id, nil), nil
-	}
-	broker, err := c.coordinator(ctx, ofTransactions, id)
-	if err != nil {
-		t := cluster.DescribeTransaction(ctx, nil, -1, id, nil)
-		t.State = ""
-		return t, nil
-	}
-	return cluster.DescribeTransaction(ctx, c.asker(broker), broker, id, c.leaderOf(ctx)), nil
+	ask, broker := c.askCoordinator(ctx, "__transaction_state", ofTransactions, id)
+	return cluster.DescribeTransaction(ctx, ask, broker, id, c.leaderOf(ctx)), nil
 }
 
 // Transactions implements [engine.Topics].

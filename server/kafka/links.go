@@ -3,9 +3,11 @@ package kafka
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/kafka/processes"
@@ -24,24 +26,23 @@ func (c *Cluster) Split(nodes ...engine.Node) error {
 		inside[own.process()] = true
 	}
 	c.Backstage().NoteSplit(nodes)
-	for _, a := range c.all() {
-		for _, b := range c.all() {
-			if inside[a] && !inside[b] {
-				if err := c.cut(a, b); err != nil {
-					return err
-				}
-			}
-		}
-	}
-	return nil
+	across := slices.DeleteFunc(between(c.all()...), func(l processes.Link) bool { return inside[l.From] == inside[l.To] })
+	return c.change(cutLink, across...)
 }
 
 // all are the ids of all processes.
-func (c *Cluster) all() (ids []int32) {
-	for _, n := range append(c.Brokers(), c.Controllers()...) {
-		ids = append(ids, n.(*Node).process())
+func (c *Cluster) all() []int32 {
+	return lists.Map(append(c.Brokers(), c.Controllers()...), func(n engine.Node) int32 { return n.(*Node).process() })
+}
+
+// between are the links between processes, in both directions.
+func between(ids ...int32) (links []processes.Link) {
+	for i, a := range ids {
+		for _, b := range ids[:i] {
+			links = append(links, processes.Link{From: b, To: a}, processes.Link{From: a, To: b})
+		}
 	}
-	return ids
+	return links
 }
 
 // own checks a node that a user has given.
@@ -60,25 +61,18 @@ func (c *Cluster) own(n engine.Node) (*Node, error) {
 func (c *Cluster) Cut(from, to engine.Node) error {
 	return c.link(from, to, func(a, b int32) error {
 		c.Backstage().NoteCut(from, to)
-		return c.cut(a, b)
+		return c.change(cutLink, between(a, b)...)
 	})
 }
 
-// cut cuts the links between two processes.
-func (c *Cluster) cut(a, b int32) error {
-	for _, l := range []processes.Link{{From: a, To: b}, {From: b, To: a}} {
-		if err := c.change(l, func(q *processes.Quality) { q.Cut = true }); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+// cutLink is the change that cuts a link.
+func cutLink(q *processes.Quality) { q.Cut = true }
 
 // Delay implements [engine.Links].
 func (c *Cluster) Delay(from, to engine.Node, d, jitter time.Duration) error {
 	return c.link(from, to, func(a, b int32) error {
 		c.Backstage().NoteDelay(from, to, d)
-		return c.change(processes.Link{From: a, To: b}, func(q *processes.Quality) { q.Delay, q.Jitter = d, jitter })
+		return c.change(func(q *processes.Quality) { q.Delay, q.Jitter = d, jitter }, processes.Link{From: a, To: b})
 	})
 }
 
@@ -89,7 +83,7 @@ func (c *Cluster) Lose(from, to engine.Node, share float64) error {
 	}
 	return c.link(from, to, func(a, b int32) error {
 		c.Backstage().NoteLose(from, to, share)
-		return c.change(processes.Link{From: a, To: b}, func(q *processes.Quality) { q.Loss = share })
+		return c.change(func(q *processes.Quality) { q.Loss = share }, processes.Link{From: a, To: b})
 	})
 }
 
@@ -105,13 +99,18 @@ func (c *Cluster) link(from, to engine.Node, do func(a, b int32) error) error {
 	return do(a.process(), b.process())
 }
 
-// change changes a link.
-func (c *Cluster) change(l processes.Link, how func(*processes.Quality)) error {
+// change changes links.
+func (c *Cluster) change(how func(*processes.Quality), links ...processes.Link) error {
 	c.linking.Lock()
 	defer c.linking.Unlock()
-	q := c.processes.Links()[l]
-	how(&q)
-	return c.processes.Set(l, q)
+	for _, l := range links {
+		q := c.processes.Links()[l]
+		how(&q)
+		if err := c.processes.Set(l, q); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Heal implements [engine.Links]. What HoldReplication holds stays held.
@@ -120,12 +119,8 @@ func (c *Cluster) Heal() error {
 		return errElsewhere
 	}
 	c.Backstage().NoteHeal()
-	for l := range c.processes.Links() {
-		if err := c.change(l, func(q *processes.Quality) { *q = processes.Quality{Held: q.Held} }); err != nil {
-			return err
-		}
-	}
-	return nil
+	bad := slices.Collect(maps.Keys(c.processes.Links()))
+	return c.change(func(q *processes.Quality) { *q = processes.Quality{Held: q.Held} }, bad...)
 }
 
 // hold is what HoldReplication has stopped.
@@ -145,21 +140,12 @@ func (c *Cluster) HoldReplication(topic string, partition int32) (release func()
 	if err != nil {
 		return nil, err
 	}
-	h := &hold{topic: topic, partition: partition}
-	for _, from := range p.Replicas {
-		for _, to := range p.Replicas {
-			if from != to {
-				h.links = append(h.links, processes.Link{From: from, To: to})
-			}
-		}
-	}
+	h := &hold{topic: topic, partition: partition, links: between(p.Replicas...)}
 	c.mu.Lock()
 	c.holds[h] = struct{}{}
 	c.mu.Unlock()
-	for _, l := range h.links {
-		if err := c.change(l, func(q *processes.Quality) { q.Held = true }); err != nil {
-			return nil, err
-		}
+	if err := c.change(func(q *processes.Quality) { q.Held = true }, h.links...); err != nil {
+		return nil, err
 	}
 	return c.Backstage().NoteHold(topic, partition, func() { c.release(h) }), nil
 }
@@ -175,7 +161,7 @@ func (c *Cluster) release(h *hold) {
 	}
 	c.mu.Unlock()
 	for _, l := range h.links {
-		_ = c.change(l, func(q *processes.Quality) { q.Held = held[l] }) // the link exists
+		_ = c.change(func(q *processes.Quality) { q.Held = held[l] }, l) // the link exists
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -59,14 +60,7 @@ func (c *Cluster) ids() []int32 {
 }
 
 // Brokers implements [engine.Nodes].
-func (c *Cluster) Brokers() []engine.Node {
-	ids := c.ids()
-	nodes := make([]engine.Node, len(ids))
-	for i, id := range ids {
-		nodes[i] = c.broker(id)
-	}
-	return nodes
-}
+func (c *Cluster) Brokers() []engine.Node { return lists.Map(c.ids(), c.broker) }
 
 // Broker implements [engine.Nodes].
 func (c *Cluster) Broker(id int32) (engine.Node, error) {
@@ -101,15 +95,10 @@ func (c *Cluster) controllerID(process int32) int32 {
 func (c *Cluster) Controller() (engine.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	var leader int32
-	err := c.await(ctx, "an active controller", func(ctx context.Context) (err error) {
-		leader, _, err = c.quorum(ctx)
-		return err
+	return c.awaitNode(ctx, "an active controller", func(ctx context.Context) (name, error) {
+		leader, _, err := c.quorum(ctx)
+		return name{controller: true, id: leader}, err
 	})
-	if err != nil {
-		return nil, err
-	}
-	return c.node(name{controller: true, id: leader}), nil
 }
 
 // Controllers implements [engine.Nodes]. There are none if the cluster does not describe them.
@@ -120,11 +109,7 @@ func (c *Cluster) Controllers() []engine.Node {
 		defer cancel()
 		_, ids, _ = c.quorum(ctx)
 	}
-	nodes := make([]engine.Node, len(ids))
-	for i, id := range ids {
-		nodes[i] = c.node(name{controller: true, id: id})
-	}
-	return nodes
+	return lists.Map(ids, func(id int32) engine.Node { return c.node(name{controller: true, id: id}) })
 }
 
 // Leader implements [engine.Nodes].

@@ -48,21 +48,20 @@ func (c *Cluster) produce(ctx context.Context, broker int32, topic string, parti
 	if err != nil {
 		return -1, fmt.Errorf("minikafka: produce to %s/%d: %w", topic, partition, err)
 	}
-	q := kmsg.NewPtrProduceRequest()
-	q.Version = 12 // the last one with names of topics
-	q.Acks, q.TimeoutMillis = acks, int32(c.config.Wait.Milliseconds())
-	of := kmsg.NewProduceRequestTopicPartition()
-	of.Partition, of.Records = partition, batch
-	q.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{of}}}
-	resp, err := c.Proxy.Produce(ctx, broker, q)
+	partitions := []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch}}
+	resp, err := c.Proxy.Produce(ctx, broker, &kmsg.ProduceRequest{
+		Version:       12, // the last one with names of topics
+		Acks:          acks,
+		TimeoutMillis: c.waitMs(),
+		Topics:        []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}},
+	})
+	if err == nil {
+		err = kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
+	}
 	if err != nil {
 		return -1, fmt.Errorf("minikafka: produce to %s/%d on broker %d: %w", topic, partition, broker, err)
 	}
-	a := resp.Topics[0].Partitions[0]
-	if err := kerr.ErrorForCode(a.ErrorCode); err != nil {
-		return -1, fmt.Errorf("minikafka: produce to %s/%d on broker %d: %w", topic, partition, broker, err)
-	}
-	return a.BaseOffset, nil
+	return resp.Topics[0].Partitions[0].BaseOffset, nil
 }
 
 // Records implements [engine.Topics].

@@ -133,8 +133,7 @@ func (c *Cluster) boot(config processes.Config, o cluster.Options) (err error) {
 func (c *Cluster) front(ctx context.Context) (*proxy.Proxy, error) {
 	to := c.config.Config
 	to.To = slices.Collect(maps.Values(c.processes.Addrs()))
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
+	tick := time.Tick(100 * time.Millisecond)
 	for {
 		p, err := proxy.Start(to)
 		if err == nil {
@@ -151,7 +150,7 @@ func (c *Cluster) front(ctx context.Context) (*proxy.Proxy, error) {
 			}
 		}
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%w for Apache Kafka to start: %w", cluster.ErrTimeout, err)
 		}

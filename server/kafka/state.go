@@ -10,7 +10,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // soon is how long a broker may take to describe its state. Paused ones take longer.
@@ -20,10 +22,7 @@ const soon = 2 * time.Second
 func (c *Cluster) Status() cluster.Status {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*soon)
 	defer cancel()
-	s := cluster.Status{}
-	for _, h := range c.Proxy.Faults() {
-		s.Faults = append(s.Faults, h.Status())
-	}
+	s := cluster.Status{Faults: lists.Map(c.Proxy.Faults(), (*proxy.FaultHandle).Status)}
 	s.Cut, s.Slow = c.badLinks()
 	active, _, quorum := c.quorum(ctx)
 	for _, n := range c.Controllers() {
@@ -36,7 +35,7 @@ func (c *Cluster) Status() cluster.Status {
 	for _, n := range c.Brokers() {
 		b := cluster.BrokerStatus{ID: n.ID(), Addr: n.Addr(), State: n.State(), Epoch: -1}
 		if err == nil {
-			i := slices.IndexFunc(m.Brokers, func(x kmsg.MetadataResponseBroker) bool { return x.NodeID == n.ID() })
+			i := brokerIndex(m, n.ID())
 			b.Registered, b.Fenced = true, i < 0
 			if i >= 0 && m.Brokers[i].Rack != nil {
 				b.Rack = *m.Brokers[i].Rack
@@ -48,6 +47,11 @@ func (c *Cluster) Status() cluster.Status {
 		s.Partitions = c.partitions(ctx, m)
 	}
 	return s
+}
+
+// brokerIndex is the place of a broker among those that are alive in the metadata, or -1.
+func brokerIndex(m *kmsg.MetadataResponse, id int32) int {
+	return slices.IndexFunc(m.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == id })
 }
 
 // Partition implements [engine.Topics]. ELRs and the partition epoch are unknown.
@@ -75,7 +79,7 @@ func (c *Cluster) partitions(ctx context.Context, m *kmsg.MetadataResponse) []cl
 		for _, p := range t.Partitions {
 			s := cluster.PartitionState{
 				Topic: *t.Topic, Partition: p.Partition, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: -1,
-				Replicas: p.Replicas, ISR: p.ISR, HighWatermark: -1, LogStart: -1, Held: c.isHeld(*t.Topic, p.Partition),
+				Replicas: p.Replicas, ISR: p.ISR, Held: c.isHeld(*t.Topic, p.Partition),
 			}
 			for _, id := range p.Replicas {
 				s.Logs = append(s.Logs, cluster.ReplicaState{Broker: id, Leading: id == p.Leader, LogStart: -1, LogEnd: -1, HighWatermark: -1})
@@ -88,25 +92,20 @@ func (c *Cluster) partitions(ctx context.Context, m *kmsg.MetadataResponse) []cl
 	})
 	var asking sync.WaitGroup
 	for _, b := range m.Brokers {
-		asking.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, soon)
-			defer cancel()
-			c.logs(ctx, b.NodeID, all)
-		})
+		asking.Go(func() { c.logs(ctx, b.NodeID, all) })
 	}
 	asking.Wait()
-	for i := range all {
-		for _, l := range all[i].Logs {
-			if l.Leading {
-				all[i].HighWatermark, all[i].LogStart = l.HighWatermark, l.LogStart
-			}
-		}
+	for i, s := range all {
+		leader := s.Log(s.Leader)
+		all[i].HighWatermark, all[i].LogStart = leader.HighWatermark, leader.LogStart
 	}
 	return all
 }
 
 // logs asks a broker for the offsets of its replicas.
 func (c *Cluster) logs(ctx context.Context, broker int32, all []cluster.PartitionState) {
+	ctx, cancel := context.WithTimeout(ctx, soon)
+	defer cancel()
 	// Any replica tells Kafka's debugging tools its log end, and leaders tell consumers the rest.
 	const latest, earliest, consumer, debugging = -1, -2, -1, -2
 	c.offsets(ctx, broker, all, debugging, latest, func(l *cluster.ReplicaState, offset int64) { l.LogEnd = offset })
@@ -128,11 +127,11 @@ func (c *Cluster) offsets(
 	replicas := map[id]*cluster.ReplicaState{}
 	for i := range all {
 		s := &all[i]
-		r := replicaOn(broker, s)
-		if r == nil || asking == -1 && !r.Leading {
+		at := slices.Index(s.Replicas, broker) // the logs of other brokers may be changing
+		if at < 0 || asking == -1 && s.Leader != broker {
 			continue
 		}
-		replicas[id{s.Topic, s.Partition}] = r
+		replicas[id{s.Topic, s.Partition}] = &s.Logs[at]
 		if n := len(q.Topics); n == 0 || q.Topics[n-1].Topic != s.Topic {
 			q.Topics = append(q.Topics, kmsg.ListOffsetsRequestTopic{Topic: s.Topic})
 		}
@@ -155,14 +154,4 @@ func (c *Cluster) offsets(
 			}
 		}
 	}
-}
-
-// replicaOn finds a broker's replica. Those of others may be changing.
-func replicaOn(broker int32, s *cluster.PartitionState) *cluster.ReplicaState {
-	for i := range s.Logs {
-		if s.Logs[i].Broker == broker {
-			return &s.Logs[i]
-		}
-	}
-	return nil
 }

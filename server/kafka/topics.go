@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/proxy"
@@ -40,10 +42,7 @@ func (c *Cluster) Topics() []string {
 	if err != nil {
 		return nil
 	}
-	var names []string
-	for _, t := range m.Topics {
-		names = append(names, *t.Topic)
-	}
+	names := lists.Map(m.Topics, func(t kmsg.MetadataResponseTopic) string { return *t.Topic })
 	slices.Sort(names)
 	return names
 }
@@ -52,13 +51,8 @@ func (c *Cluster) Topics() []string {
 func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	q := kmsg.NewPtrCreateTopicsRequest()
-	q.TimeoutMillis = int32(c.config.Wait.Milliseconds())
-	n := kmsg.NewCreateTopicsRequestTopic()
-	n.Topic, n.NumPartitions, n.ReplicationFactor = t.Name, int32(t.Partitions), int16(t.ReplicationFactor)
-	if t.ReplicationFactor == 0 {
-		n.ReplicationFactor = int16(min(3, len(c.ids())))
-	}
+	factor := cmp.Or(t.ReplicationFactor, min(3, len(c.ids())))
+	n := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(t.Partitions), ReplicationFactor: int16(factor)}
 	for p, replicas := range t.Replicas {
 		n.NumPartitions, n.ReplicationFactor = -1, -1
 		n.ReplicaAssignment = append(n.ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: p, Replicas: replicas})
@@ -66,7 +60,7 @@ func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	for name, value := range t.Configs {
 		n.Configs = append(n.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
 	}
-	q.Topics = append(q.Topics, n)
+	q := &kmsg.CreateTopicsRequest{TimeoutMillis: c.waitMs(), Topics: []kmsg.CreateTopicsRequestTopic{n}}
 	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
 	if err != nil {
 		return fmt.Errorf("minikafka: create topic %s: %w", t.Name, err)
@@ -111,12 +105,7 @@ func (c *Cluster) running() (ids []int32) {
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	q := kmsg.NewPtrDeleteTopicsRequest()
-	q.TimeoutMillis = int32(c.config.Wait.Milliseconds())
-	q.TopicNames = []string{name}
-	of := kmsg.NewDeleteTopicsRequestTopic()
-	of.Topic = &name
-	q.Topics = append(q.Topics, of)
+	q := &kmsg.DeleteTopicsRequest{TimeoutMillis: c.waitMs(), TopicNames: []string{name}, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}}
 	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
 	if err == nil {
 		err = known(resp.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode, name)
@@ -142,8 +131,7 @@ func (c *Cluster) DeleteTopic(name string) error {
 func (c *Cluster) Elect(topic string, partition int32, unclean bool) (engine.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	q := kmsg.NewPtrElectLeadersRequest()
-	q.TimeoutMillis = int32(c.config.Wait.Milliseconds())
+	q := &kmsg.ElectLeadersRequest{TimeoutMillis: c.waitMs()}
 	if unclean {
 		q.ElectionType = 1
 	}
@@ -167,10 +155,10 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (engine.Nod
 // elected waits until an elected leader serves clients, unless it cannot hear of its election yet.
 func (c *Cluster) elected(ctx context.Context, topic string, partition int32, unclean bool) (engine.Node, error) {
 	id := int32(-1)
-	err := c.await(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func(ctx context.Context) error {
+	return c.awaitNode(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func(ctx context.Context) (name, error) {
 		m, err := c.described(ctx, topic)
 		if err != nil {
-			return err
+			return name{}, err
 		}
 		for _, p := range m.Topics[0].Partitions {
 			if p.Partition == partition && (unclean || p.Leader == p.Replicas[0]) {
@@ -182,10 +170,6 @@ func (c *Cluster) elected(ctx context.Context, topic string, partition int32, un
 		} else if id < 0 {
 			err = errors.New("the brokers do not know it yet")
 		}
-		return err
+		return name{id: id}, err
 	})
-	if err != nil {
-		return nil, err
-	}
-	return c.broker(id), nil
 }

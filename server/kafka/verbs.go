@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -34,14 +35,9 @@ func (n *Node) remote() cluster.State {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
-	q := kmsg.NewPtrMetadataRequest()
-	q.Topics = []kmsg.MetadataRequestTopic{} // none
-	if resp, err := n.cluster.Ask(ctx, proxy.AnyBroker, q); err == nil {
-		for _, b := range resp.(*kmsg.MetadataResponse).Brokers {
-			if b.NodeID == n.id {
-				return cluster.Running
-			}
-		}
+	q := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}} // none
+	if resp, err := n.cluster.Ask(ctx, proxy.AnyBroker, q); err == nil && brokerIndex(resp.(*kmsg.MetadataResponse), n.id) >= 0 {
+		return cluster.Running
 	}
 	return Unreachable
 }
@@ -68,9 +64,7 @@ func (n *Node) turn(did string, to cluster.State, do func(process int32) error) 
 }
 
 // Crash kills the process (SIGKILL).
-func (n *Node) Crash() error {
-	return n.turn("crashed", cluster.Crashed, func(id int32) error { return n.cluster.processes.Kill(id) })
-}
+func (n *Node) Crash() error { return n.turn("crashed", cluster.Crashed, n.cluster.processes.Kill) }
 
 // Shutdown ends the process cleanly (SIGTERM).
 func (n *Node) Shutdown() error {
@@ -83,13 +77,11 @@ func (n *Node) Shutdown() error {
 }
 
 // Pause freezes the process (SIGSTOP).
-func (n *Node) Pause() error {
-	return n.turn("hung", cluster.Paused, func(id int32) error { return n.cluster.processes.Pause(id) })
-}
+func (n *Node) Pause() error { return n.turn("hung", cluster.Paused, n.cluster.processes.Pause) }
 
 // Resume ends a pause (SIGCONT).
 func (n *Node) Resume() error {
-	return n.turn("runs again", cluster.Running, func(id int32) error { return n.cluster.processes.Resume(id) })
+	return n.turn("runs again", cluster.Running, n.cluster.processes.Resume)
 }
 
 // PowerOff is not possible: the operating system keeps what a process has written.
@@ -120,14 +112,14 @@ func (n *Node) Restart() error {
 	if !n.controller {
 		c.Node(n.id, "runs again", false, false)
 	}
-	ctx, cancel := c.deadline()
-	defer cancel()
-	return n.ready(ctx)
+	return n.ready()
 }
 
 // ready waits until clients can use a broker, or until there is an active controller.
-func (n *Node) ready(ctx context.Context) error {
+func (n *Node) ready() error {
 	c := n.cluster
+	ctx, cancel := c.deadline()
+	defer cancel()
 	return c.await(ctx, n.String()+" to join the cluster", func(ctx context.Context) error {
 		if ended := c.processes.Err(n.process()); ended != nil {
 			return ended
@@ -137,15 +129,10 @@ func (n *Node) ready(ctx context.Context) error {
 			return err
 		}
 		m, err := c.MetadataOf(ctx, n.id)
-		if err != nil {
-			return err
+		if err == nil && brokerIndex(m, n.id) < 0 {
+			err = fmt.Errorf("%v is fenced", n)
 		}
-		for _, b := range m.Brokers {
-			if b.NodeID == n.id {
-				return nil
-			}
-		}
-		return fmt.Errorf("%v is fenced", n)
+		return err
 	})
 }
 
@@ -154,17 +141,12 @@ func (c *Cluster) AddBroker() (engine.Node, error) {
 	if c.processes == nil {
 		return nil, errElsewhere
 	}
-	id := int32(0)
-	for _, other := range c.processes.Brokers() {
-		id = max(id, other+1)
-	}
+	id := slices.Max(c.processes.Brokers()) + 1
 	if err := c.processes.AddBroker(id); err != nil {
 		return nil, err
 	}
-	ctx, cancel := c.deadline()
-	defer cancel()
 	n := c.node(name{id: id})
-	if err := n.ready(ctx); err != nil {
+	if err := n.ready(); err != nil {
 		return nil, err
 	}
 	return n, c.Discover(c.processes.Addrs()[id])

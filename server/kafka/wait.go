@@ -27,15 +27,27 @@ func (c *Cluster) await(ctx context.Context, what string, ask func(context.Conte
 	}
 }
 
+// awaitNode is await for the node that find names.
+func (c *Cluster) awaitNode(ctx context.Context, what string, find func(context.Context) (name, error)) (engine.Node, error) {
+	var found name
+	err := c.await(ctx, what, func(ctx context.Context) (err error) {
+		found, err = find(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c.node(found), nil
+}
+
 // Wait implements [engine.Waits].
 func (c *Cluster) Wait(what string, cond func() bool) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
+	tick := time.Tick(20 * time.Millisecond)
 	for !cond() {
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-c.closed:
 			return fmt.Errorf("%w: waiting for %s", cluster.ErrClosed, what)
 		case <-ctx.Done():
@@ -87,13 +99,8 @@ func (c *Cluster) WaitHealthy() error {
 // each other, and every partition has a leader, and all its replicas on running brokers in sync.
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
 	return c.await(ctx, "a healthy cluster", func(ctx context.Context) error {
-		up := map[int32]bool{}
-		for _, n := range c.Brokers() {
-			if n.State() == cluster.Running {
-				up[n.ID()] = true
-			}
-		}
-		for id := range up {
+		up := c.running()
+		for _, id := range up {
 			m, err := c.MetadataOf(ctx, id)
 			if err != nil {
 				return err
@@ -107,7 +114,7 @@ func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
 }
 
 // sick is what is wrong in a broker's metadata, or nil.
-func sick(m *kmsg.MetadataResponse, up map[int32]bool) error {
+func sick(m *kmsg.MetadataResponse, up []int32) error {
 	if len(m.Brokers) != len(up) {
 		return fmt.Errorf("%d of %d running brokers are alive", len(m.Brokers), len(up))
 	}
@@ -117,7 +124,7 @@ func sick(m *kmsg.MetadataResponse, up map[int32]bool) error {
 				return fmt.Errorf("%s/%d has no leader", *t.Topic, p.Partition)
 			}
 			for _, id := range p.Replicas {
-				if up[id] && !slices.Contains(p.ISR, id) {
+				if slices.Contains(up, id) && !slices.Contains(p.ISR, id) {
 					return fmt.Errorf("the replica of %s/%d on broker %d is not in sync", *t.Topic, p.Partition, id)
 				}
 			}
