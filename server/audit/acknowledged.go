@@ -60,7 +60,12 @@ func (r run) cut(at int64) (before, after run) {
 	return before, after
 }
 
-func (r *run) empty() bool { return r.first > r.last }
+func (r run) empty() bool { return r.first > r.last }
+
+// appendRuns appends the runs or losses that are not empty.
+func appendRuns[R interface{ empty() bool }](all []R, more ...R) []R {
+	return append(all, slices.DeleteFunc(more, R.empty)...)
+}
 
 // loss is a run that is in the log no more.
 type loss struct {
@@ -125,9 +130,8 @@ func (p *account) acknowledge(l *Ledger, r run) {
 	if r.epoch < p.leader.Epoch {
 		// A late answer of an earlier leader.
 		var gone run
-		if r, gone = r.cut(p.reach(r.epoch)); !gone.empty() {
-			p.lose(gone)
-		}
+		r, gone = r.cut(p.reach(r.epoch))
+		p.lose(gone)
 		if r.empty() {
 			return
 		}
@@ -221,32 +225,22 @@ func byOffset(a, b run) int {
 
 // check compares the books with the log of a new leader, which follows that of the previous epoch.
 func (p *account) check(l *Ledger, previous int32) {
-	h := &p.leader.Log
 	acked := p.settle(l, previous)
 	p.acked = nil
 	for _, r := range acked {
 		kept, gone := r.cut(p.reach(r.epoch))
-		if !kept.empty() {
-			p.acked = append(p.acked, kept)
-		}
-		if !gone.empty() {
-			p.lose(gone)
-		}
+		p.acked = appendRuns(p.acked, kept)
+		p.lose(gone)
 	}
 	lost := p.lost
 	p.lost = nil
 	for _, x := range lost {
 		// An earlier leader may have returned with records that others lacked.
 		found, gone := x.cut(p.reach(x.epoch))
-		if !found.empty() {
-			p.acked = append(p.acked, found)
-		}
-		if !gone.empty() {
-			x.run = gone
-			p.lost = append(p.lost, x)
-		}
+		x.run = gone
+		p.acked, p.lost = appendRuns(p.acked, found), appendRuns(p.lost, x)
 	}
-	p.end = h.End
+	p.end = p.leader.Log.End
 }
 
 // settle returns the acknowledged runs, with the doubtful ones in the new epoch.
@@ -269,16 +263,12 @@ func (p *account) settle(l *Ledger, previous int32) []run {
 			continue
 		}
 		moved.epoch = p.leader.Epoch
-		for _, r := range []run{before, moved, after} {
-			if !r.empty() {
-				out = append(out, r)
-			}
-		}
+		out = appendRuns(out, before, moved, after)
 	}
 	return out
 }
 
-func (p *account) lose(r run) { p.lost = append(p.lost, loss{run: r, cause: p.cause}) }
+func (p *account) lose(r run) { p.lost = appendRuns(p.lost, loss{run: r, cause: p.cause}) }
 
 // retract takes back an acknowledgement that did not arrive.
 func (l *Ledger) retract(t *try) {
@@ -295,13 +285,13 @@ func (l *Ledger) retract(t *try) {
 	if j := slices.IndexFunc(p.acked, func(r run) bool { return r.has(t) }); j >= 0 {
 		before, after := l.without(p.acked[j], t)
 		p.acked = slices.Replace(p.acked, j, j+1, before, after)
-		p.acked = slices.DeleteFunc(p.acked, func(r run) bool { return r.empty() })
+		p.acked = slices.DeleteFunc(p.acked, run.empty)
 	}
 	if j := slices.IndexFunc(p.lost, func(x loss) bool { return x.has(t) }); j >= 0 {
 		before, after := p.lost[j], p.lost[j]
 		before.run, after.run = l.without(p.lost[j].run, t)
 		p.lost = slices.Replace(p.lost, j, j+1, before, after)
-		p.lost = slices.DeleteFunc(p.lost, func(x loss) bool { return x.empty() })
+		p.lost = slices.DeleteFunc(p.lost, loss.empty)
 	}
 }
 

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,6 +31,7 @@ const (
 	idempotence  = "enable.idempotence=true"
 	oneInFlight  = "max.in.flight.requests.per.connection=1"
 	longRetries  = "retries, with a delivery.timeout.ms that outlasts the fault"
+	noResends    = "more " + longRetries + ", instead of sending again after an error"
 	earliest     = "auto.offset.reset=earliest"
 	flush        = "a flush before the producer ends"
 	onePartition = "one partition in each call of send"
@@ -54,10 +56,7 @@ func (s Settings) replicated(who *Producer) string {
 }
 
 func (s Settings) againstPowerCuts(who *Producer) string {
-	spread := "brokers that do not lose power at the same time"
-	if s.Replicas == 1 {
-		spread = ""
-	}
+	spread := when(s.Replicas != 1, "brokers that do not lose power at the same time")
 	return list(", or ", when(!s.Synced, "flush.messages=1"), list(", and ", s.replicated(who), spread))
 }
 
@@ -83,14 +82,11 @@ func (m *message) againstDuplicates(stored sighting) string {
 	case m.pipelined():
 		return oneInFlight
 	}
-	return "more " + longRetries + ", instead of sending again after an error"
+	return noResends
 }
 
 func (m *message) againstReordering() string {
-	if remedy := list(", or ", when(!m.first().who.Idempotent, idempotence), when(m.pipelined(), oneInFlight)); remedy != "" {
-		return remedy
-	}
-	return "more " + longRetries + ", instead of sending again after an error"
+	return cmp.Or(list(", or ", when(!m.first().who.Idempotent, idempotence), when(m.pipelined(), oneInFlight)), noResends)
 }
 
 func (m *message) againstUnknown() string {

@@ -96,10 +96,8 @@ func (t *eventQueue) since(seq int64) []Event {
 func (e *queuedEvent) event() Event {
 	out := e.Event
 	switch {
-	case e.Kind == Acknowledged && e.first == e.last:
-		out.Text = fmt.Sprintf("acknowledges offset %d", e.first)
 	case e.Kind == Acknowledged:
-		out.Text = fmt.Sprintf("acknowledges offsets %d-%d", e.first, e.last)
+		out.Text = "acknowledges " + offsets(e.first, e.last)
 	case e.Kind == Refused:
 		out.Text = "does not acknowledge " + records(e.count)
 	}

@@ -194,7 +194,7 @@ func (l *Ledger) Lead(s Leadership) {
 	p.succeed(s)
 	p.cause.events = append(p.cause.events, l.timeline.add(Event{
 		Time: p.cause.at, Broker: s.Broker, Kind: Leads, Topic: s.Topic, Partition: s.ID.Partition,
-		Text: leadsText(&s),
+		Text: fmt.Sprintf("leads %s/%d from offset %d", s.Topic, s.ID.Partition, s.Log.End) + when(s.Unclean, ", not in sync"),
 	}))
 	if len(p.acked) > 0 {
 		p.troubled = p.cause.at
@@ -205,14 +205,6 @@ func (l *Ledger) Lead(s Leadership) {
 		}
 	}
 	p.check(l, previous)
-}
-
-func leadsText(s *Leadership) string {
-	text := fmt.Sprintf("leads %s/%d from offset %d", s.Topic, s.ID.Partition, s.Log.End)
-	if s.Unclean {
-		text += ", not in sync"
-	}
-	return text
 }
 
 // nodeFaults are the names of faults, by what they do to a broker.

@@ -72,7 +72,7 @@ func (e *evidence) inspect(p *part, down ending, powerCut time.Time) {
 
 // losses reports the acknowledged records that a partition's log does not have.
 func (e *evidence) losses(p *part) {
-	lost := slices.DeleteFunc(p.lost, func(x loss) bool { return x.empty() })
+	lost := slices.DeleteFunc(p.lost, loss.empty)
 	if len(lost) == 0 {
 		return
 	}

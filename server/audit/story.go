@@ -48,11 +48,7 @@ func (r *Report) String() string {
 	for _, s := range stories {
 		b.WriteString("\n" + s.firstLine() + "\n")
 		wrap(b, "  ", s.Cause)
-		advice := s.sender()
-		if s.Remedy != "" {
-			advice = strings.TrimPrefix(advice+"; prevented by: "+s.Remedy, "; ")
-		}
-		wrap(b, "  ", advice)
+		wrap(b, "  ", list("; ", s.sender(), when(s.Remedy != "", "prevented by: "+s.Remedy)))
 		wrap(b, "  ", s.others())
 	}
 	if left > 0 {
@@ -128,7 +124,7 @@ func (r *Report) summary() []string {
 		if r.Acknowledged == 0 {
 			none = "No record was acknowledged"
 		}
-		found = strings.TrimSuffix(none+", but "+found, ", but ")
+		found = list(", but ", none, found)
 	}
 	if found != "" {
 		sentences = append(sentences, found+".")
@@ -184,14 +180,7 @@ func (f Finding) headline() string {
 
 func (f Finding) what() string {
 	s := records(f.Count) + " of " + visible(f.Topic, 60) + when(f.Partition >= 0, fmt.Sprintf("/%d", f.Partition))
-	switch {
-	case f.First < 0:
-	case f.First == f.Last:
-		s += fmt.Sprintf(", offset %d", f.First)
-	default:
-		s += fmt.Sprintf(", offsets %d-%d", f.First, f.Last)
-	}
-	return s
+	return s + when(f.First >= 0, ", "+offsets(f.First, f.Last))
 }
 
 // firstLine is the headline and the first records, as many as fit: "Lost: 2 records of orders/0, offsets 10-11: k=v, …".
@@ -215,17 +204,13 @@ func (f Finding) firstLine() string {
 
 // sender names the producer or the consumer group.
 func (f Finding) sender() string {
-	if f.Producer == nil {
-		if f.Group == "" {
-			return ""
-		}
-		return fmt.Sprintf(`consumer group "%s"`, visible(f.Group, 40))
-	}
-	p := f.Producer
-	if p.ClientID == "" && p.Address == "" {
+	switch p := f.Producer; {
+	case p == nil:
+		return when(f.Group != "", fmt.Sprintf(`consumer group "%s"`, visible(f.Group, 40)))
+	case p.ClientID == "" && p.Address == "":
 		return "stored before the cluster was started"
 	}
-	return "sent by " + p.describe()
+	return "sent by " + f.Producer.describe()
 }
 
 func (p *Producer) describe() string {
@@ -251,6 +236,13 @@ func records(n int64) string {
 		return "1 record"
 	}
 	return fmt.Sprintf("%d records", n)
+}
+
+func offsets(first, last int64) string {
+	if first == last {
+		return fmt.Sprintf("offset %d", first)
+	}
+	return fmt.Sprintf("offsets %d-%d", first, last)
 }
 
 func were(n int64) string {

@@ -240,9 +240,7 @@ func (r Report) Client(id string) Producer {
 		if sum.Requests == 0 || p.First.Before(sum.First) {
 			sum.First = p.First
 		}
-		if p.Last.After(sum.Last) {
-			sum.Last = p.Last
-		}
+		sum.Last = later(sum.Last, p.Last)
 		if sum.Requests == 0 {
 			sum.ProducerID = p.ProducerID
 		}
@@ -253,19 +251,13 @@ func (r Report) Client(id string) Producer {
 	return sum
 }
 
-// codecName is Kafka's name of a codec.
+// codecNames are Kafka's names of the codecs.
+var codecNames = []string{log.CodecNone: "none", log.CodecGzip: "gzip", log.CodecSnappy: "snappy", log.CodecLz4: "lz4", log.CodecZstd: "zstd"}
+
+// codecName returns the number of a codec that has no name.
 func codecName(c log.Codec) string {
-	switch c {
-	case log.CodecNone:
-		return "none"
-	case log.CodecGzip:
-		return "gzip"
-	case log.CodecSnappy:
-		return "snappy"
-	case log.CodecLz4:
-		return "lz4"
-	case log.CodecZstd:
-		return "zstd"
+	if uint(c) < uint(len(codecNames)) {
+		return codecNames[c]
 	}
 	return fmt.Sprint(int(c))
 }
@@ -318,8 +310,7 @@ func (r Report) String() string {
 // codecs lists the codecs with their batches, or one alone.
 func (c Counts) codecs() string {
 	var list []string
-	for codec := log.CodecNone; codec <= log.CodecZstd; codec++ {
-		name := codecName(codec)
+	for _, name := range codecNames {
 		switch n := c.Codecs[name]; {
 		case n == c.Batches && n > 0:
 			return name
