@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/spf13/pflag"
-
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/configs"
@@ -31,12 +29,10 @@ type object = map[string]any
 func (v views) about(context.Context, struct{}) (object, error) {
 	verbs, help := control.Table(v.cluster), map[string]string{}
 	for _, verb := range verbs {
-		var flags pflag.FlagSet
-		if verb.Flags != nil {
-			verb.Flags(&flags, &control.Request{})
-		}
 		help[verb.Name] = verb.Long
-		flags.VisitAll(func(f *pflag.Flag) { _, help[verb.Name+" --"+f.Name] = pflag.UnquoteUsage(f) })
+		for _, flag := range verb.Options {
+			help[verb.Name+" --"+flag.Name] = flag.Help
+		}
 	}
 	return object{"verbs": verbs, "help": help, "timers": v.timers}, nil
 }
@@ -52,9 +48,7 @@ func (v views) status(context.Context, struct{}) (object, error) {
 
 // configs returns a topic's configs, and again those that differ from Kafka's defaults.
 func (v views) configs(_ context.Context, q struct{ Topic string }) (object, error) {
-	all, err := v.cluster.(interface {
-		TopicConfigs(string) (map[string]string, error)
-	}).TopicConfigs(q.Topic)
+	all, err := v.executor.TopicConfigs(q.Topic)
 	changed, defaults := map[string]string{}, configs.BrokerValues{}.Topic(nil)
 	for name, value := range all {
 		if configs.Lookup(configs.Topic, name) != nil && value != defaults.Value(name) {

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"errors"
 	"strconv"
 	"strings"
@@ -88,7 +89,7 @@ func showAccident(Request, *accident.Handle) error { return nil }
 func checkAccident(_ Request, h *accident.Handle) error { return h.Err() }
 
 func waitAccident(req Request, h *accident.Handle) error {
-	ctx, cancel := waiting(req)
+	ctx, cancel := context.WithTimeout(req.Context(), req.Timeout)
 	defer cancel()
 	return h.Wait(ctx)
 }

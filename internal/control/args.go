@@ -1,8 +1,6 @@
 package control
 
 import (
-	"fmt"
-	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,8 +12,8 @@ import (
 // ParseID reads the id of a node.
 func ParseID(text string) (int32, error) {
 	n, err := strconv.ParseInt(text, 10, 32)
-	if err != nil || n < 0 || n > math.MaxInt32 {
-		return 0, fmt.Errorf("%q is not a broker id", text)
+	if err != nil || n < 0 {
+		return 0, badRequest("%q is not a broker id", text)
 	}
 	return int32(n), nil
 }
@@ -23,14 +21,10 @@ func ParseID(text string) (int32, error) {
 // ParsePartition reads TOPIC/PARTITION.
 func ParsePartition(text string) (topic string, partition int32, err error) {
 	i := strings.LastIndexByte(text, '/')
-	if i < 1 {
-		return "", 0, fmt.Errorf("%q: write TOPIC/PARTITION", text)
+	if partition, err = ParseID(text[i+1:]); i < 1 || err != nil {
+		return "", 0, badRequest("%q: write TOPIC/PARTITION", text)
 	}
-	n, err := strconv.ParseInt(text[i+1:], 10, 32)
-	if err != nil || n < 0 {
-		return "", 0, fmt.Errorf("%q: write TOPIC/PARTITION", text)
-	}
-	return text[:i], int32(n), nil
+	return text[:i], partition, nil
 }
 
 // parseTopicOrPartition reads TOPIC or TOPIC/PARTITION.
@@ -39,10 +33,7 @@ func parseTopicOrPartition(text string) (topic string, partitions []int32, err e
 		return text, nil, nil
 	}
 	topic, p, err := ParsePartition(text)
-	if err != nil {
-		return "", nil, usageError{err}
-	}
-	return topic, []int32{p}, nil
+	return topic, []int32{p}, err
 }
 
 // ParseTarget reads TOPIC, TOPIC/PARTITION, group:ID or transaction:ID.
@@ -60,7 +51,7 @@ func ParseTarget(text string) (accident.Target, error) {
 // parseRole reads a target that has one leader or coordinator.
 func parseRole(text string) (accident.Target, error) {
 	t, err := ParseTarget(text)
-	if t.Partition == accident.AnyPartition {
+	if err != nil || t.Partition == accident.AnyPartition {
 		err = badRequest("%q: write TOPIC/PARTITION, group:ID or transaction:ID", text)
 	}
 	return t, err

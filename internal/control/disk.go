@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -24,16 +25,12 @@ func (e *Executor) disk(req Request) (string, any, error) {
 			return "", nil, err
 		}
 	}
-	now := "works"
-	if wrong := d.String(); wrong != "" {
-		now = wrong
-	}
 	for _, n := range nodes {
 		if err := n.Disk(d); err != nil {
 			return "", nil, err
 		}
 	}
-	return "the disk of " + list(nodes) + ": " + now, result{Verb: req.Verb, Nodes: names(nodes...)}, nil
+	return "the disk of " + list(nodes) + ": " + cmp.Or(d.String(), "works"), result{Verb: req.Verb, Nodes: names(nodes...)}, nil
 }
 
 // setDisk reads FAULT=VALUE.

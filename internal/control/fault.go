@@ -46,68 +46,45 @@ func faultFlags(flags *pflag.FlagSet, req *Request) {
 	flags.StringVar(&f.TransactionalID, "transactional-id", "", "a transactional id")
 	flags.StringVar(&f.Resource, "resource", "", "another name in the request, such as a feature or the resource of a config")
 	flags.IntVar(&f.Skip, "skip", 0, "how many matching requests to leave out first")
-	flags.Var((*countFlag)(&f.Count), "count", `how many requests fail, or "always" (default: 1)`)
+	flags.Var(countFlag(&f.Count), "count", `how many requests fail, or "always" (default: 1)`)
 	flags.Float64Var(&f.Probability, "probability", 0, "how likely each matching request fails, 0 to 1 (default: 1)")
 	flags.Uint64Var(&f.Seed, "seed", 0, "seed of the random numbers for --probability")
 	flags.StringVar(&f.Error, "error", "", "name or number of the error to answer")
 	flags.BoolVar(&f.TopLevel, "top-level", false, "answer the error for the whole request, if its answer has a field for that")
 	flags.StringVar((*string)(&f.Effect), "effect", "", "what happens: see above")
-	flags.Var((*delayFlag)(&f.DelayRequest), "delay-request", `how long the broker waits before its work, such as 500ms, or "until-removed"`)
-	flags.Var((*delayFlag)(&f.DelayAnswer), "delay-answer", `how long the broker waits before it answers, such as 500ms, or "until-removed"`)
+	flags.Var(delayFlag(&f.DelayRequest), "delay-request", `how long the broker waits before its work, such as 500ms, or "until-removed"`)
+	flags.Var(delayFlag(&f.DelayAnswer), "delay-answer", `how long the broker waits before it answers, such as 500ms, or "until-removed"`)
 	for _, name := range []string{"broker", "partition", "delay-request", "delay-answer"} {
 		flags.Lookup(name).DefValue = "" // keeps it out of the help
 	}
 }
 
-// countFlag is a count, or always.
-type countFlag int
-
-func (c *countFlag) String() string {
-	if *c == faults.Always {
-		return "always"
-	}
-	return strconv.Itoa(int(*c))
+// amountFlag is a number or a time, or a word that means no end.
+type amountFlag[T int | time.Duration] struct {
+	value            *T
+	least, endless   T
+	parse            func(string) (T, error)
+	kind, hint, word string
 }
 
-func (*countFlag) Type() string { return "number" }
-
-// Set parses a number of 1 or more, or always.
-func (c *countFlag) Set(s string) error {
-	if s == "always" {
-		*c = faults.Always
-		return nil
-	}
-	n, err := strconv.Atoi(s)
-	if err != nil || n < 1 {
-		return fmt.Errorf(`set 1 or more, or "always"`)
-	}
-	*c = countFlag(n)
-	return nil
+func countFlag(n *int) pflag.Value {
+	return amountFlag[int]{n, 1, faults.Always, strconv.Atoi, "number", "1 or more", "always"}
 }
 
-// delayFlag is a duration, or until removed.
-type delayFlag time.Duration
-
-func (d *delayFlag) String() string {
-	if time.Duration(*d) == faults.UntilRemoved {
-		return "until-removed"
-	}
-	return time.Duration(*d).String()
+func delayFlag(d *time.Duration) pflag.Value {
+	return amountFlag[time.Duration]{d, 0, faults.UntilRemoved, time.ParseDuration, "duration", "a time such as 500ms", "until-removed"}
 }
 
-func (*delayFlag) Type() string { return "duration" }
+func (f amountFlag[T]) String() string { return fmt.Sprint(*f.value) }
+func (f amountFlag[T]) Type() string   { return f.kind }
 
-// Set parses a duration, or until-removed.
-func (d *delayFlag) Set(s string) error {
-	if s == "until-removed" {
-		*d = delayFlag(faults.UntilRemoved)
-		return nil
+// Set parses an amount, or the word.
+func (f amountFlag[T]) Set(s string) (err error) {
+	if s == f.word {
+		*f.value = f.endless
+	} else if *f.value, err = f.parse(s); err != nil || *f.value < f.least {
+		return fmt.Errorf("set %s, or %q", f.hint, f.word)
 	}
-	v, err := time.ParseDuration(s)
-	if err != nil || v < 0 {
-		return fmt.Errorf(`set a time such as 500ms, or "until-removed"`)
-	}
-	*d = delayFlag(v)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,10 +25,7 @@ var ErrNoCluster = errors.New("no cluster is running")
 
 // Find finds the socket of the cluster to talk to.
 func Find(env Environment, path string) (string, error) {
-	if path == "" {
-		path = env(SocketEnv)
-	}
-	if path != "" {
+	if path = cmp.Or(path, env(SocketEnv)); path != "" {
 		return path, nil
 	}
 	dir, err := userDir(env)
@@ -77,7 +75,7 @@ func alive(path string) bool {
 func userDir(env Environment) (string, error) {
 	dir := filepath.Join(env("XDG_RUNTIME_DIR"), "minikafka")
 	if env("XDG_RUNTIME_DIR") == "" || os.MkdirAll(dir, 0o700) != nil {
-		dir = filepath.Join(tempDir(env), "minikafka-"+strconv.Itoa(os.Getuid()))
+		dir = filepath.Join(cmp.Or(env("TMPDIR"), os.TempDir()), "minikafka-"+strconv.Itoa(os.Getuid()))
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
@@ -90,11 +88,4 @@ func userDir(env Environment) (string, error) {
 		return "", fmt.Errorf("%s must be a directory that only you can read", dir)
 	}
 	return dir, nil
-}
-
-func tempDir(env Environment) string {
-	if dir := env("TMPDIR"); dir != "" {
-		return dir
-	}
-	return os.TempDir()
 }

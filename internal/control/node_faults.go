@@ -63,7 +63,7 @@ func (e *Executor) add(req Request) (string, any, error) {
 func (e *Executor) remove(req Request) (string, any, error) {
 	id, err := ParseID(req.Args[0])
 	if err != nil {
-		return "", nil, badRequest("%v", err)
+		return "", nil, err
 	}
 	return fmt.Sprintf("broker %d has left the cluster", id), result{Verb: req.Verb, Nodes: req.Args}, e.cluster.RemoveBroker(id)
 }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -127,12 +128,7 @@ func findController(c engine.Cluster, want condition) (engine.Node, error) {
 	if want == isActive {
 		return c.Controller()
 	}
-	var fitting []engine.Node
-	for _, ctl := range all {
-		if fits(ctl, want) {
-			fitting = append(fitting, ctl)
-		}
-	}
+	fitting := slices.DeleteFunc(slices.Clone(all), func(n engine.Node) bool { return !fits(n, want) })
 	switch len(fitting) {
 	case 0:
 		return all[0], nil // it is in the wanted state already

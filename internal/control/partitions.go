@@ -7,12 +7,19 @@ import (
 	"github.com/minikafka/minikafka/internal/control/accident"
 )
 
-// elect elects a partition's leader.
-func (e *Executor) elect(req Request) (string, any, error) {
-	topic, partition, err := ParsePartition(req.Args[0])
-	if err != nil {
-		return "", nil, usageError{err}
+// onPartition does something with the partition of the first argument.
+func onPartition(do func(e *Executor, req Request, topic string, partition int32) (string, any, error)) action {
+	return func(e *Executor, req Request) (string, any, error) {
+		topic, partition, err := ParsePartition(req.Args[0])
+		if err != nil {
+			return "", nil, err
+		}
+		return do(e, req, topic, partition)
 	}
+}
+
+// elect elects a partition's leader.
+func (e *Executor) elect(req Request, topic string, partition int32) (string, any, error) {
 	leader, err := e.cluster.Elect(topic, partition, req.Unclean)
 	if err != nil {
 		return "", nil, err
@@ -26,12 +33,8 @@ func leads(req Request, id int32) (string, any, error) {
 }
 
 // hold stops the followers of a partition from copying.
-func (e *Executor) hold(req Request) (string, any, error) {
+func (e *Executor) hold(req Request, topic string, partition int32) (string, any, error) {
 	name := req.Args[0]
-	topic, partition, err := ParsePartition(name)
-	if err != nil {
-		return "", nil, usageError{err}
-	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.holds[name] == nil {
@@ -45,11 +48,8 @@ func (e *Executor) hold(req Request) (string, any, error) {
 }
 
 // release ends a hold.
-func (e *Executor) release(req Request) (string, any, error) {
+func (e *Executor) release(req Request, _ string, _ int32) (string, any, error) {
 	name := req.Args[0]
-	if _, _, err := ParsePartition(name); err != nil {
-		return "", nil, usageError{err}
-	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	free := e.holds[name]
@@ -66,7 +66,7 @@ func (e *Executor) move(req Request) (string, any, error) {
 	target, err := parseRole(req.Args[0])
 	id, wrong := ParseID(req.Args[1])
 	if err = cmp.Or(err, wrong); err != nil {
-		return "", nil, usageError{err}
+		return "", nil, err
 	}
 	if err := accident.Move(e.cluster, target, id); err != nil {
 		return "", nil, err

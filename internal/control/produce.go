@@ -76,12 +76,7 @@ type Target struct {
 }
 
 func (e *Executor) target(none Produced) Target {
-	var all map[string]string
-	if c, can := e.cluster.(interface {
-		TopicConfigs(string) (map[string]string, error)
-	}); can {
-		all, _ = c.TopicConfigs(none.Topic) // the user of a proxy may lack the right
-	}
+	all, _ := e.TopicConfigs(none.Topic) // the user of a proxy may lack the right
 	limit, _ := strconv.Atoi(all["max.message.bytes"])
 	const unknownLimit = 1 << 16
 	return Target{none, e.partitions(none.Topic), cmp.Or(limit, unknownLimit), strings.Contains(all["cleanup.policy"], "compact")}
@@ -89,12 +84,11 @@ func (e *Executor) target(none Produced) Target {
 
 // produce writes records as one batch.
 func (e *Executor) produce(req Request) (string, any, error) {
-	done := Produced{Verb: req.Verb, First: -1, Last: -1, Count: len(req.Records)}
-	var partitions []int32
-	var err error
-	if done.Topic, partitions, err = parseTopicOrPartition(req.Args[0]); err != nil {
+	topic, partitions, err := parseTopicOrPartition(req.Args[0])
+	if err != nil {
 		return "", nil, err
 	}
+	done := Produced{Verb: req.Verb, Topic: topic, First: -1, Last: -1, Count: len(req.Records)}
 	if len(partitions) > 0 {
 		done.Partition = partitions[0]
 	}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"time"
@@ -51,12 +52,7 @@ type Request struct {
 
 // Context ends when nobody waits for the response any more. That ends waits; a fault that has
 // begun is carried out.
-func (r Request) Context() context.Context {
-	if r.ctx == nil {
-		return context.Background()
-	}
-	return r.ctx
-}
+func (r Request) Context() context.Context { return cmp.Or(r.ctx, context.Background()) }
 
 // WithContext returns the request with another context.
 func (r Request) WithContext(ctx context.Context) Request {

@@ -5,26 +5,25 @@ import (
 	"encoding/json"
 	"io"
 	"net"
+	"sync"
 	"time"
 )
 
 // Serve answers requests until stop is called, which returns after the last answer.
 func (c *Socket) Serve(do func(Request) Response) (stop func()) {
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
+	var serving sync.WaitGroup
+	serving.Go(func() {
 		for {
 			conn, err := c.listener.Accept()
 			if err != nil {
-				break
+				return
 			}
-			c.requests.Go(func() { answer(conn, do) })
+			serving.Go(func() { answer(conn, do) })
 		}
-		c.requests.Wait()
-	}()
+	})
 	return func() {
 		c.Close()
-		<-ended
+		serving.Wait()
 	}
 }
 

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,6 @@ type Socket struct {
 	listener *net.UnixListener
 	Path     string
 	link     string // a link to it in the user's directory; "" if the socket itself is there
-	requests sync.WaitGroup
 	once     sync.Once
 }
 
@@ -31,29 +31,22 @@ func Listen(env Environment, path, dataDir string) (*Socket, error) {
 		return nil, err
 	}
 	own := filepath.Join(dir, fmt.Sprintf("%d-%04x.sock", os.Getpid(), rand.N(1<<16)))
-	if path == "" {
-		path = env(SocketEnv)
-	}
+	path = cmp.Or(path, env(SocketEnv))
 	if path == "" && dataDir != "" {
 		if err := os.MkdirAll(dataDir, 0o755); err != nil {
 			return nil, fmt.Errorf("--data-dir: %w", err)
 		}
 		path = filepath.Join(dataDir, "control.sock")
 	}
-	if path == "" {
-		path = own
-	}
-	if path, err = filepath.Abs(path); err != nil {
+	if path, err = filepath.Abs(cmp.Or(path, own)); err != nil {
 		return nil, err
 	}
 	c := &Socket{Path: path}
 	if c.listener, err = listenUnix(path); err != nil {
 		return nil, fmt.Errorf("--control %s: %w", path, err)
 	}
-	if path != own {
-		if err := os.Symlink(path, own); err == nil {
-			c.link = own
-		}
+	if path != own && os.Symlink(path, own) == nil {
+		c.link = own
 	}
 	return c, nil
 }

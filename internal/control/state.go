@@ -1,8 +1,11 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
+
+	"github.com/minikafka/minikafka/server/engine"
 )
 
 func (e *Executor) status(Request) (string, any, error) {
@@ -23,34 +26,23 @@ func (e *Executor) stats(req Request) (string, any, error) {
 	return "the statistics are reset", result{Verb: req.Verb}, nil
 }
 
-// groups shows all groups, or one.
-func (e *Executor) groups(req Request) (string, any, error) {
-	if len(req.Args) > 0 {
-		g, err := e.cluster.Group(req.Args[0])
-		return g.String(), g, err
+// showing shows all groups or transactions, or the one that the argument names.
+func showing[T fmt.Stringer](one func(engine.Cluster, string) (T, error), all func(engine.Cluster) ([]T, error)) action {
+	return func(e *Executor, req Request) (string, any, error) {
+		if len(req.Args) > 0 {
+			s, err := one(e.cluster, req.Args[0])
+			return s.String(), s, err
+		}
+		list, err := all(e.cluster)
+		return shown(list, "there are no "+req.Verb), list, err
 	}
-	list, err := e.cluster.Groups()
-	return shown(list, "there are no groups"), list, err
 }
 
 // shown describes each element of a list. For an empty list it returns none.
 func shown[T fmt.Stringer](list []T, none string) string {
-	if len(list) == 0 {
-		return none
-	}
 	var text strings.Builder
 	for _, s := range list {
 		fmt.Fprintln(&text, s)
 	}
-	return text.String()
-}
-
-// transactions shows all transactional ids, or one.
-func (e *Executor) transactions(req Request) (string, any, error) {
-	if len(req.Args) > 0 {
-		s, err := e.cluster.Transaction(req.Args[0])
-		return s.String(), s, err
-	}
-	list, err := e.cluster.Transactions()
-	return shown(list, "there are no transactions"), list, err
+	return cmp.Or(text.String(), none)
 }

@@ -39,11 +39,11 @@ when its last log directory has failed.`
 var Verbs = withAccidents(map[string]Verb{
 	"status": {Group: OfState, Use: "status", Short: "Show nodes, links and partitions", do: (*Executor).status},
 	"groups": {
-		Group: OfState, Use: "groups [GROUP]", do: (*Executor).groups,
+		Group: OfState, Use: "groups [GROUP]", do: showing(engine.Cluster.Group, engine.Cluster.Groups),
 		Short: "Show consumer groups, or one of them: members, assignment, offsets",
 	},
 	"transactions": {
-		Group: OfState, Use: "transactions [ID]", do: (*Executor).transactions,
+		Group: OfState, Use: "transactions [ID]", do: showing(engine.Cluster.Transaction, engine.Cluster.Transactions),
 		Short: "Show transactional producers, or one of them",
 	},
 	"audit": {
@@ -67,18 +67,18 @@ var Verbs = withAccidents(map[string]Verb{
 	"wait": {Group: OfState, Use: "wait", Short: "Wait until the cluster is in a state"},
 	"wait healthy": {
 		Use: "healthy", Short: "Wait until every partition has a leader, and all replicas on running brokers are in sync",
-		Flags: timeoutFlag, do: (*Executor).waitHealthy,
+		Flags: timeoutFlag, do: waiting((*Executor).waitHealthy),
 	},
 	"wait leader": {
-		Use: "leader TOPIC/PARTITION", Flags: timeoutFlag, do: (*Executor).waitLeader,
+		Use: "leader TOPIC/PARTITION", Flags: timeoutFlag, do: waiting(onPartition((*Executor).waitLeader)),
 		Short: "Wait until a partition has a leader that serves clients",
 	},
 	"wait coordinator": {
-		Use: "coordinator TARGET", Flags: timeoutFlag, do: (*Executor).waitCoordinator,
+		Use: "coordinator TARGET", Flags: timeoutFlag, do: waiting((*Executor).waitCoordinator),
 		Short: "Wait until group:ID or transaction:ID has a coordinator",
 	},
 	"wait isr": {
-		Use: "isr TOPIC/PARTITION [BROKER...]", Flags: timeoutFlag, do: (*Executor).waitISR,
+		Use: "isr TOPIC/PARTITION [BROKER...]", Flags: timeoutFlag, do: waiting((*Executor).waitISR),
 		Short: "Wait until exactly these replicas of a partition are in sync, by default all",
 	},
 
@@ -199,12 +199,12 @@ var Verbs = withAccidents(map[string]Verb{
 	},
 	"hold": {
 		Kind: Fault, Undo: "release", needs: ownNodes,
-		Group: OfRest, Use: "hold TOPIC/PARTITION", do: (*Executor).hold,
+		Group: OfRest, Use: "hold TOPIC/PARTITION", do: onPartition((*Executor).hold),
 		Short: "Stop a partition's followers from copying",
 	},
 	"release": {
 		Kind: Repair, needs: ownNodes,
-		Group: OfRest, Use: "release TOPIC/PARTITION", do: (*Executor).release,
+		Group: OfRest, Use: "release TOPIC/PARTITION", do: onPartition((*Executor).release),
 		Short: "Let a partition's followers copy again",
 	},
 	"move": {
@@ -215,7 +215,7 @@ var Verbs = withAccidents(map[string]Verb{
 	},
 	"elect": {
 		Kind:  Repair,
-		Group: OfRest, Use: "elect TOPIC/PARTITION", do: (*Executor).elect,
+		Group: OfRest, Use: "elect TOPIC/PARTITION", do: onPartition((*Executor).elect),
 		Short: "Elect a partition's preferred leader",
 		Long:  "Elect a partition's preferred leader. With --unclean, elect any running replica if there is no leader.",
 		Flags: func(flags *pflag.FlagSet, req *Request) {

@@ -20,13 +20,9 @@ type topicResult struct {
 
 // topics lists all topics.
 func (e *Executor) topics(Request) (string, any, error) {
-	all := []topicResult{}
-	for _, name := range e.cluster.Topics() {
+	all, names := []topicResult{}, e.cluster.Topics()
+	for _, name := range names {
 		all = append(all, topicResult{name, e.partitions(name)})
-	}
-	names := make([]string, len(all))
-	for i, t := range all {
-		names[i] = t.Name
 	}
 	return strings.Join(names, "\n"), all, nil
 }
@@ -44,13 +40,18 @@ func (e *Executor) describeTopics(req Request) (string, any, error) {
 
 // partitions is the number of partitions of a topic.
 func (e *Executor) partitions(topic string) int {
-	n := 0
-	for {
+	for n := 0; ; n++ {
 		if _, err := e.cluster.Partition(topic, int32(n)); err != nil {
 			return n
 		}
-		n++
 	}
+}
+
+// TopicConfigs returns the configs of a topic. Both engines have this method, but their interface cannot gain it.
+func (e *Executor) TopicConfigs(topic string) (map[string]string, error) {
+	return e.cluster.(interface {
+		TopicConfigs(string) (map[string]string, error)
+	}).TopicConfigs(topic)
 }
 
 // topicsResult is the result of topics create and topics delete.

@@ -62,6 +62,7 @@ type Param struct {
 	Optional bool   `json:"optional,omitempty"`
 	Repeated bool   `json:"repeated,omitempty"`
 	Default  string `json:"default,omitempty"`
+	Help     string `json:"-"` // of a flag
 }
 
 // argTypes are the types of arguments, by their names. All others are strings.
@@ -120,7 +121,8 @@ func Table(c engine.Cluster) (all []Entry) {
 		}
 		e := Entry{name, v, v.args(), []Param{}}
 		v.flagSet(&Request{}).VisitAll(func(f *pflag.Flag) {
-			e.Options = append(e.Options, Param{Name: f.Name, Type: f.Value.Type(), Optional: true, Default: f.DefValue})
+			_, help := pflag.UnquoteUsage(f)
+			e.Options = append(e.Options, Param{Name: f.Name, Type: f.Value.Type(), Optional: true, Default: f.DefValue, Help: help})
 		})
 		all = append(all, e)
 	}

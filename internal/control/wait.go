@@ -16,27 +16,23 @@ func timeoutFlag(flags *pflag.FlagSet, req *Request) {
 	flags.DurationVar(&req.Timeout, "timeout", 30*time.Second, "how long to wait, such as 500ms or 2m")
 }
 
-// waiting returns a context with the timeout of the request.
-func waiting(req Request) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(req.Context(), req.Timeout)
+// waiting gives an action a context with the timeout of its request.
+func waiting(do action) action {
+	return func(e *Executor, req Request) (string, any, error) {
+		ctx, cancel := context.WithTimeout(req.Context(), req.Timeout)
+		defer cancel()
+		return do(e, req.WithContext(ctx))
+	}
 }
 
 // waitHealthy waits until everything works.
 func (e *Executor) waitHealthy(req Request) (string, any, error) {
-	ctx, cancel := waiting(req)
-	defer cancel()
-	return "the cluster is healthy", result{Verb: req.Verb}, e.cluster.WaitHealthyContext(ctx)
+	return "the cluster is healthy", result{Verb: req.Verb}, e.cluster.WaitHealthyContext(req.Context())
 }
 
 // waitLeader waits for a leader of a partition.
-func (e *Executor) waitLeader(req Request) (string, any, error) {
-	topic, partition, err := ParsePartition(req.Args[0])
-	if err != nil {
-		return "", nil, usageError{err}
-	}
-	ctx, cancel := waiting(req)
-	defer cancel()
-	leader, err := e.cluster.WaitLeaderContext(ctx, topic, partition)
+func (e *Executor) waitLeader(req Request, topic string, partition int32) (string, any, error) {
+	leader, err := e.cluster.WaitLeaderContext(req.Context(), topic, partition)
 	if err != nil {
 		return "", nil, err
 	}
@@ -49,10 +45,8 @@ func (e *Executor) waitCoordinator(req Request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	ctx, cancel := waiting(req)
-	defer cancel()
 	var n engine.Node
-	if err := within(ctx, func() (err error) { n, err = target.Leader(e.cluster); return err }); err != nil {
+	if err := within(req.Context(), func() (err error) { n, err = target.Leader(e.cluster); return err }); err != nil {
 		return "", nil, fmt.Errorf("%w (the coordinator of %v)", err, target)
 	}
 	return leads(req, n.ID())
@@ -85,16 +79,14 @@ func (e *Executor) waitISR(req Request) (string, any, error) {
 		ids, err = append(ids, id), errors.Join(err, wrong)
 	}
 	if err != nil {
-		return "", nil, usageError{err}
+		return "", nil, err
 	}
-	ctx, cancel := waiting(req)
-	defer cancel()
 	for _, id := range ids {
 		if _, err := e.cluster.Broker(id); err != nil {
 			return "", nil, err
 		}
 	}
-	if err := e.cluster.WaitISRContext(ctx, topic, partition, ids...); err != nil {
+	if err := e.cluster.WaitISRContext(req.Context(), topic, partition, ids...); err != nil {
 		return "", nil, err
 	}
 	state, err := e.cluster.Partition(topic, partition)

@@ -58,7 +58,7 @@ func (e *explorer) possible(s step) bool {
 	switch {
 	case s.kills() && e.InTest:
 		e.report.note("Left out: a test is not killed and started again. The command minikafka explore does that.")
-	case s.story().Replicas > cmp.Or(e.normal.replicas[s.Topic], e.normal.brokers):
+	case accident.StoryOf(s.kind).Replicas > cmp.Or(e.normal.replicas[s.Topic], e.normal.brokers):
 		e.report.note("Left out: accidents that need a second replica of %s.", cmp.Or(s.Topic, "a coordinator"))
 	default:
 		return true

@@ -3,6 +3,7 @@ package explore
 import (
 	"context"
 	"io"
+	"os"
 	"os/exec"
 	"syscall"
 	"time"
@@ -43,7 +44,7 @@ func start(ctx context.Context, args, env []string, in io.Reader, out io.Writer)
 	return p, nil
 }
 
-// end kills the process unless it ends in time, and returns its exit code as a shell does.
+// end kills the process unless it ends in time, and returns its [ExitCode].
 func (p *process) end(within time.Duration) int {
 	select {
 	case <-p.ended:
@@ -51,8 +52,13 @@ func (p *process) end(within time.Duration) int {
 		p.signal(syscall.SIGKILL)
 		<-p.ended
 	}
-	if status, is := p.cmd.ProcessState.Sys().(syscall.WaitStatus); is && status.Signaled() {
+	return ExitCode(p.cmd.ProcessState)
+}
+
+// ExitCode returns the exit code of a process as a shell does: after a signal, 128 plus its number.
+func ExitCode(s *os.ProcessState) int {
+	if status, is := s.Sys().(syscall.WaitStatus); is && status.Signaled() {
 		return 128 + int(status.Signal())
 	}
-	return p.cmd.ProcessState.ExitCode()
+	return s.ExitCode()
 }

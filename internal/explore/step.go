@@ -87,16 +87,6 @@ func wholeTopic(name string) accident.Target {
 
 func (s step) kills() bool { return s.kind == killBeforeWrite || s.kind == killBeforeAnswer }
 
-// story is the zero value for a kill.
-func (s step) story() accident.Story {
-	for _, story := range accident.Stories {
-		if story.Kind == s.kind {
-			return story
-		}
-	}
-	return accident.Story{}
-}
-
 func (s step) accident(outage time.Duration) accident.Accident {
 	return accident.Accident{Kind: s.kind, Target: s.Target, Nth: s.nth, Outage: outage, Early: true}
 }
@@ -115,7 +105,7 @@ func (s step) tell(outage time.Duration) string {
 	case s.kind == killBeforeAnswer:
 		return "the program is killed as soon as " + what + " is stored, and starts again"
 	case s.Request != "":
-		return s.story().Tell("the coordinator", what, outage.String())
+		return accident.StoryOf(s.kind).Tell("the coordinator", what, outage.String())
 	}
 	return s.accident(outage).String()
 }

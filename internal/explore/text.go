@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
+	"github.com/minikafka/minikafka/internal/escape"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -131,17 +130,13 @@ func quote(output string) string {
 	return only(lines[0] != "", "\n  | "+strings.Join(lines[max(0, len(lines)-linesShown):], "\n  | "))
 }
 
-// printable escapes what a terminal would obey.
+// printable escapes what a terminal would obey, except line ends and tabs.
 func printable(text string) string {
-	var b strings.Builder
-	for _, r := range text {
-		if unicode.IsGraphic(r) || r == '\n' || r == '\t' {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
-		}
+	parts := strings.Split(text, "\t")
+	for i, part := range parts {
+		parts[i] = escape.Lines(part)
 	}
-	return b.String()
+	return strings.Join(parts, "\t")
 }
 
 func plural[N int | int64](n N, noun string) string {

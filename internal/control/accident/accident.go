@@ -75,7 +75,7 @@ type Accident struct {
 
 // withDefaults fills in what was left out, and spells the request as kmsg does.
 func (a Accident) withDefaults() Accident {
-	a.Nth, a.Outage = cmp.Or(a.Nth, 1), cmp.Or(a.Outage, a.Kind.story().Outage)
+	a.Nth, a.Outage = cmp.Or(a.Nth, 1), cmp.Or(a.Outage, StoryOf(a.Kind).Outage)
 	switch {
 	case a.Group != "":
 		a.Request = cmp.Or(a.Request, kmsg.OffsetCommit.Name())
@@ -100,12 +100,12 @@ func (a Accident) String() string {
 	if a.Request != "" {
 		what = a.Request + " request"
 	}
-	return a.Kind.story().Tell(fmt.Sprintf("the %s of %v", role, a.Target), fmt.Sprintf("%s %d", what, a.Nth), a.Outage.String())
+	return StoryOf(a.Kind).Tell(fmt.Sprintf("the %s of %v", role, a.Target), fmt.Sprintf("%s %d", what, a.Nth), a.Outage.String())
 }
 
 // check refuses an accident that cannot happen in a cluster.
 func (a Accident) check(c engine.Cluster) error {
-	story := a.Kind.story()
+	story := StoryOf(a.Kind)
 	switch {
 	case story.play == nil:
 		return refuse("unknown accident %q: see minikafka help accident", a.Kind)

@@ -72,7 +72,7 @@ func (h *Handle) begin() bool {
 
 // play plays the story, repairs the cluster, and gives up the turn.
 func (h *Handle) play(r *request, p cluster.PartitionState) {
-	story := h.accident.Kind.story()
+	story := StoryOf(h.accident.Kind)
 	s := &scene{cluster: h.cluster, stage: h.stage, was: p, request: r, decide: sync.OnceFunc(func() { close(h.decided) })}
 	s.outage = func() { s.do(h.outage) }
 	s.replicate() // earlier records are no part of the accident

@@ -36,8 +36,8 @@ var Stories = []Story{
 	{UncleanElection, 2, DefaultOutage, uncleanElection, "WHO crashes, and for OUTAGE only a replica that has missed WHAT is left"},
 }
 
-// story is the zero Story for an unknown kind.
-func (k Kind) story() Story {
+// StoryOf returns the zero Story for an unknown kind.
+func StoryOf(k Kind) Story {
 	if i := slices.IndexFunc(Stories, func(s Story) bool { return s.Kind == k }); i >= 0 {
 		return Stories[i]
 	}
