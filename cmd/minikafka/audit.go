@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -23,11 +22,6 @@ func pageFlag(flags *pflag.FlagSet, page *string) {
 	flags.StringVar(page, "html", "", "`file` to write the report to, as a web page; - is standard output")
 }
 
-func failFlag(flags *pflag.FlagSet, kinds *kindsFlag) {
-	all := kindsFlag(audit.Kinds())
-	flags.Var(kinds, "fail-on", "exit with 3 if the report has one of these `kinds` of findings: any, or some of "+all.String())
-}
-
 // auditFlags are the flags of audit and run.
 type auditFlags struct {
 	page       string    // where to write the result as HTML; "" for nowhere
@@ -38,36 +32,22 @@ type auditFlags struct {
 
 func (f *auditFlags) add(flags *pflag.FlagSet) {
 	pageFlag(flags, &f.page)
-	failFlag(flags, &f.failOn)
+	all := kindsFlag(audit.Kinds())
+	flags.Var(&f.failOn, "fail-on", "exit with 3 if the report has one of these `kinds` of findings: any, or some of "+all.String())
 	expectFlag(flags, &f.expected)
 	flags.BoolVar(&f.allRecords, "all-records", false, "with --json, list every record of each finding")
-}
-
-func auditSender(flags *pflag.FlagSet) sender {
-	var f auditFlags
-	f.add(flags)
-	return f.send
 }
 
 // send is ask, but also writes the page that was asked for, and fails if there is a
 // finding that --fail-on names.
 func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Request) error {
-	path, err := findControl(o.env, o.control)
-	if err != nil {
-		return err
-	}
 	req.Expected, req.AllRecords = f.expected, f.allRecords
-	resp, err := call(cmd.Context(), path, req)
+	var r audit.Report
+	resp, err := o.call(cmd.Context(), req, &r)
 	if err != nil {
 		return err
 	}
-	var r audit.Report
-	if err := json.Unmarshal(resp.Result, &r); err != nil {
-		return &exitError{exitFailed, err}
-	}
-	if f.page != "" {
-		err = writePage(f.page, &r, cmd.OutOrStdout())
-	}
+	err = failure(writeReport("--html", f.page, r.WriteHTML, cmd.OutOrStdout()))
 	if err == nil && f.page != stdoutPage {
 		err = o.print(cmd, resp)
 	}
@@ -77,20 +57,20 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 	return err
 }
 
-// writePage writes the report as a web page.
-func writePage(path string, r *audit.Report, stdout io.Writer) error {
-	if path == stdoutPage {
-		if err := r.WriteHTML(stdout); err != nil {
-			return &exitError{exitFailed, err}
-		}
+// writeReport writes a report to the file that a flag names, if it names one.
+func writeReport(flag, path string, write func(io.Writer) error, stdout io.Writer) error {
+	switch path {
+	case "":
 		return nil
+	case stdoutPage:
+		return write(stdout)
 	}
 	file, err := os.Create(path)
 	if err == nil {
-		err = errors.Join(r.WriteHTML(file), file.Close())
+		err = errors.Join(write(file), file.Close())
 	}
 	if err != nil {
-		return &exitError{exitFailed, fmt.Errorf("--html: %w", err)}
+		return fmt.Errorf("%s: %w", flag, err)
 	}
 	return nil
 }

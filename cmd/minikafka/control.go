@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -16,29 +18,27 @@ type environment = control.Environment
 // controlEnv names the socket when --control does not.
 const controlEnv = control.SocketEnv
 
-// findControl finds the socket of the cluster to talk to.
-func findControl(env environment, path string) (string, error) {
-	path, err := control.Find(env, path)
+// call sends a request and returns the response, or the error that ends the command. It decodes the result, unless
+// result is nil. Later calls go to the cluster that has answered.
+func (o *clientOptions) call(ctx context.Context, req control.Request, result any) (resp control.Response, err error) {
+	path, err := control.Find(o.env, o.control)
 	if errors.Is(err, control.ErrNoCluster) {
-		err = &exitError{exitFailed, err}
+		return resp, failure(err)
+	} else if err != nil {
+		return resp, err
 	}
-	return path, err
-}
-
-// call sends a request and returns the response, or the error that ends the command.
-func call(ctx context.Context, path string, req control.Request) (control.Response, error) {
-	resp, err := control.Call(ctx, path, req)
-	switch {
-	case ctx.Err() != nil:
-		return resp, &exitError{exitFailed, context.Cause(ctx)}
-	case err != nil:
-		return resp, &exitError{exitFailed, err}
+	switch resp, err = control.Call(ctx, path, req); {
+	case ctx.Err() != nil || err != nil:
+		return resp, failure(cmp.Or(context.Cause(ctx), err))
 	case resp.Usage:
 		return resp, errors.New(resp.Error)
 	case resp.Error != "":
-		return resp, &exitError{exitFailed, errors.New(resp.Error)}
+		return resp, failure(errors.New(resp.Error))
+	case result != nil:
+		err = json.Unmarshal(resp.Result, result)
 	}
-	return resp, nil
+	o.control = path
+	return resp, failure(err)
 }
 
 // print prints the result for people or for programs.
@@ -47,8 +47,6 @@ func (o *clientOptions) print(cmd *cobra.Command, r control.Response) error {
 	if o.json {
 		text = string(r.Result)
 	}
-	if _, err := fmt.Fprintln(cmd.OutOrStdout(), text); err != nil {
-		return &exitError{exitFailed, err}
-	}
-	return nil
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
+	return failure(err)
 }

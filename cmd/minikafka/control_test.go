@@ -182,10 +182,10 @@ func TestControlIsFound(t *testing.T) {
 	env := testEnv(t)
 	dir := t.TempDir()
 	first, _ := running(t, env, filepath.Join(dir, "a.sock"), "")
-	if got, err := findControl(env, ""); err != nil || got != first.Path {
+	if got, err := control.Find(env, ""); err != nil || got != first.Path {
 		t.Fatalf("found %q, %v; want the only one, %s", got, err, first.Path)
 	}
-	if got, err := findControl(env, "other"); err != nil || got != "other" {
+	if got, err := control.Find(env, "other"); err != nil || got != "other" {
 		t.Errorf("a flag does not come first: %q, %v", got, err)
 	}
 	named := func(name string) string {
@@ -194,11 +194,11 @@ func TestControlIsFound(t *testing.T) {
 		}
 		return env(name)
 	}
-	if got, err := findControl(named, ""); err != nil || got != "from-env" {
+	if got, err := control.Find(named, ""); err != nil || got != "from-env" {
 		t.Errorf("$%s does not come first: %q, %v", controlEnv, got, err)
 	}
 	first.Close()
-	if _, err := findControl(env, ""); err == nil {
+	if _, err := control.Find(env, ""); err == nil {
 		t.Error("a closed one is found")
 	}
 	if left, _ := filepath.Glob(filepath.Join(dir, "*.sock")); len(left) != 0 {

@@ -28,10 +28,7 @@ func newDemo(o *clientOptions) *cobra.Command {
 			var names []string
 			for _, d := range demo.All() {
 				if d.Name == args[0] {
-					if err := d.Play(cmd.Context(), out, readingTime(out)); err != nil {
-						return &exitError{exitFailed, err}
-					}
-					return nil
+					return failure(d.Play(cmd.Context(), out, readingTime(out)))
 				}
 				names = append(names, d.Name)
 			}

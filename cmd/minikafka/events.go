@@ -16,20 +16,19 @@ func askEvents(cmd *cobra.Command, o *clientOptions, req control.Request) error 
 	if !req.Follow {
 		return ask(cmd, o, req)
 	}
-	path, err := findControl(o.env, o.control)
-	for ctx := whileRead(cmd.Context(), cmd.OutOrStdout()); err == nil; {
-		var resp control.Response
-		if resp, err = call(ctx, path, req); err != nil {
-			break
-		}
+	for ctx := whileRead(cmd.Context(), cmd.OutOrStdout()); ; {
 		var events []audit.Event
-		err = json.Unmarshal(resp.Result, &events)
+		resp, err := o.call(ctx, req, &events)
+		if err != nil {
+			return err
+		}
 		var lines bytes.Buffer
 		for _, e := range events {
 			req.Since, err = e.Seq, cmp.Or(err, json.NewEncoder(&lines).Encode(e))
 		}
 		resp.Result = bytes.TrimSpace(lines.Bytes())
-		err = cmp.Or(err, o.print(cmd, resp))
+		if err := cmp.Or(err, o.print(cmd, resp)); err != nil {
+			return err
+		}
 	}
-	return err
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -101,10 +100,15 @@ func (f *exploreFlags) run(cmd *cobra.Command, o *clientOptions, args []string) 
 	if err := f.check(o, args); err != nil {
 		return err
 	}
-	clusters, err := f.clusters(cmd, o.env)
+	options, err := f.optionsWithLog(cmd.ErrOrStderr())
 	if err != nil {
 		return err
 	}
+	if !f.changed("log-level") {
+		options.Logger = nil // nodes warn of each accident
+	}
+	explore.Tune(&options)
+	clusters := &clusters{options, o.env}
 	ctx := lifetime(cmd.Context(), f.withParent)
 	if f.forWrapper {
 		return f.serveWrapper(ctx, cmd, clusters)
@@ -117,7 +121,7 @@ func (f *exploreFlags) run(cmd *cobra.Command, o *clientOptions, args []string) 
 	report, err := explore.Explore(ctx, f.plan, runner)
 	erase()
 	if errors.Is(err, explore.ErrProgram) {
-		return &exitError{exitFailed, err}
+		return failure(err)
 	}
 	if err != nil {
 		return err
@@ -173,8 +177,7 @@ func (f *exploreFlags) runner(c *clusters) explore.Runner {
 	run := func(ctx context.Context, t *explore.Trial, listen string) error {
 		return c.with(listen, func(c engine.Cluster, s started, dir string) error {
 			self, _ := os.Executable() // without it, scripts need minikafka on their PATH
-			return f.program.Run(ctx, t, c, append(os.Environ(),
-				"KAFKA_BOOTSTRAP_SERVERS="+s.BootstrapServers, "KAFKA_CLIENT_FILES="+s.ClientFiles, controlEnv+"="+s.Control,
+			return f.program.Run(ctx, t, c, append(s.environ(),
 				"MINIKAFKA_RUN_DIR="+dir, "PATH="+os.Getenv("PATH")+string(os.PathListSeparator)+filepath.Dir(self)))
 		})
 	}
@@ -193,22 +196,6 @@ func (f *exploreFlags) runner(c *clusters) explore.Runner {
 type clusters struct {
 	options cluster.Options
 	env     environment
-}
-
-func (f *exploreFlags) clusters(cmd *cobra.Command, env environment) (*clusters, error) {
-	o, err := f.options()
-	if err != nil {
-		return nil, err
-	}
-	for _, note := range f.notes {
-		cmd.PrintErrln("minikafka:", note)
-	}
-	level, err := parseLevel(f.logLevel)
-	if f.changed("log-level") { // nodes warn of each accident
-		o.Logger = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{Level: level}))
-	}
-	explore.Tune(&o)
-	return &clusters{o, env}, err
 }
 
 // fixed reports whether the user has chosen ports.

@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,23 +31,14 @@ func (f *exploreFlags) tell(r *explore.Report, asJSON bool, stdout io.Writer) er
 		return &exitError{exitFound, err}
 	case r.Interrupted:
 		return &exitError{exitBySignal + int(syscall.SIGINT), err}
-	case err != nil || r.Err() != nil:
-		return &exitError{exitFailed, errors.Join(err, r.Err())}
+	default:
+		return failure(errors.Join(err, r.Err()))
 	}
-	return nil
 }
 
 // save writes the files that were asked for.
-func (f *exploreFlags) save(r *explore.Report, stdout io.Writer) (err error) {
-	for path, write := range map[string]func(io.Writer) error{f.page: r.WriteHTML, f.junit: r.WriteJUnit} {
-		if path == stdoutPage {
-			err = errors.Join(err, write(stdout))
-		} else if path != "" {
-			var b bytes.Buffer
-			err = errors.Join(err, write(&b), os.WriteFile(path, b.Bytes(), 0o666))
-		}
-	}
-	return err
+func (f *exploreFlags) save(r *explore.Report, stdout io.Writer) error {
+	return errors.Join(writeReport("--html", f.page, r.WriteHTML, stdout), writeReport("--junit", f.junit, r.WriteJUnit, stdout))
 }
 
 // showProgress keeps a line of a terminal up to date.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"slices"
@@ -133,6 +134,23 @@ func lifetime(ctx context.Context, withParent bool) context.Context {
 	return ctx
 }
 
+// optionsWithLog is options with a logger. It also prints the notes about the settings.
+func (f *serveFlags) optionsWithLog(stderr io.Writer) (cluster.Options, error) {
+	o, err := f.options()
+	if err != nil {
+		return o, err
+	}
+	for _, note := range f.notes {
+		_, _ = fmt.Fprintln(stderr, "minikafka:", note)
+	}
+	var level slog.Level
+	if level.UnmarshalText([]byte(f.logLevel)) != nil {
+		return o, fmt.Errorf("--log-level %q: choose debug, info, warn or error", f.logLevel)
+	}
+	o.Logger = slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level}))
+	return o, nil
+}
+
 // options converts the flags to the cluster's options.
 func (f *serveFlags) options() (cluster.Options, error) {
 	o := cluster.NewOptions()
@@ -255,12 +273,4 @@ func addListener(o *cluster.Options, text string) error {
 	l := cluster.Listener{Name: parts[0], Protocol: security.Protocol(strings.ToUpper(parts[1])), Listen: addresses(listen), Advertise: addresses(advertise)}
 	o.Listeners = append(o.Listeners, l)
 	return nil
-}
-
-func parseLevel(text string) (slog.Level, error) {
-	var level slog.Level
-	if err := level.UnmarshalText([]byte(text)); err != nil {
-		return 0, fmt.Errorf("--log-level %q: choose debug, info, warn or error", text)
-	}
-	return level, nil
 }

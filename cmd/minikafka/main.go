@@ -60,8 +60,8 @@ func run(ctx context.Context, env environment, args []string, stdout, stderr io.
 		return 0 // the reader of standard output has enough
 	}
 	code := exitUsage
-	var exit *exitError
-	if errors.As(err, &exit) {
+	exit, is := errors.AsType[*exitError](err)
+	if is {
 		code = exit.code
 	}
 	if exit == nil || exit.err != nil {
@@ -92,6 +92,14 @@ func (e *exitError) Error() string {
 }
 
 func (e *exitError) Unwrap() error { return e.err }
+
+// failure gives an error the code exitFailed. It keeps nil.
+func failure(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &exitError{exitFailed, err}
+}
 
 func newRoot(env environment) *cobra.Command {
 	root := &cobra.Command{

@@ -44,15 +44,11 @@ func (f *produceFlags) send(cmd *cobra.Command, o *clientOptions, req control.Re
 	if err != nil {
 		return err
 	}
-	path, err := findControl(o.env, o.control)
-	if err != nil {
-		return err
-	}
 	p := producer{in: cmd.InOrStdin(), fixed: strings.Contains(req.Args[0], "/")}
 	p.ask = func(where string, records []cluster.Record, result any) error {
 		req.Args, req.Records = []string{where}, records
-		resp, err := call(cmd.Context(), path, req)
-		return cmp.Or(err, json.Unmarshal(resp.Result, result))
+		_, err := o.call(cmd.Context(), req, result)
+		return err
 	}
 	if cmd.Flags().Changed("key") {
 		p.key = []byte(f.key)

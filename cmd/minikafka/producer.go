@@ -50,7 +50,7 @@ func (p *producer) run(where string, read reader) error {
 		}
 	}
 	if err != nil {
-		return &exitError{exitFailed, fmt.Errorf("%s: %s (records written: %d)", lines, strings.TrimPrefix(err.Error(), "minikafka: "), p.total.Count)}
+		return failure(fmt.Errorf("%s: %s (records written: %d)", lines, strings.TrimPrefix(err.Error(), "minikafka: "), p.total.Count))
 	}
 	return nil
 }

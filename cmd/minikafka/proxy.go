@@ -55,7 +55,7 @@ broker of the cluster, and clients never learn the brokers' own.`,
 	flags.StringVar(&f.dataDir, "data-dir", "", "`directory` for the folder clients (default: a temporary one)")
 	parentFlag(flags, &f.withParent)
 	f.console.register(cmd)
-	noDefaults(flags, "to")
+	flags.Lookup("to").DefValue = "" // keeps it out of the help
 	return cmd
 }
 
@@ -98,7 +98,7 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 	config.Logger = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 	p, err := kafka.Connect(config)
 	if err != nil {
-		return &exitError{exitFailed, err}
+		return failure(err)
 	}
 	defer p.Close()
 	dir = filepath.Join(dir, "clients")
@@ -108,7 +108,7 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 	executor := control.NewExecutor(p)
 	s := started{p.Bootstrap(), socket.Path, dir, f.console.serve(p, executor, cmd.ErrOrStderr())}
 	if err := s.print(cmd.OutOrStdout(), o.json); err != nil {
-		return &exitError{exitFailed, err}
+		return failure(err)
 	}
 	stop := socket.Serve(executor.Do)
 	defer func() {

@@ -15,23 +15,15 @@ import (
 
 // askRecords prints records page by page.
 func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error {
-	path, err := findControl(o.env, o.control)
-	if err != nil {
-		return err
-	}
 	ctx := cmd.Context()
 	if req.Reading.Follow {
 		ctx = whileRead(ctx, cmd.OutOrStdout())
 	}
 	p := newRecordPrinter(cmd.OutOrStdout(), o.json, req.Reading.Follow)
 	for {
-		resp, err := call(ctx, path, req)
-		if err != nil {
-			return err
-		}
 		var now control.Page
-		if err := json.Unmarshal(resp.Result, &now); err != nil {
-			return &exitError{exitFailed, err}
+		if _, err := o.call(ctx, req, &now); err != nil {
+			return err
 		}
 		req.Reading = now.Reading
 		for _, r := range now.Records {

@@ -11,15 +11,14 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -56,12 +55,6 @@ func newRun(o *clientOptions) *cobra.Command {
 		Long:  runHelp,
 		Example: `  minikafka run --topic orders:6 -- go test ./...
   minikafka run --fail-on lost,duplicated --html report.html -- pytest -x`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return errors.New("the command is missing: use minikafka run [flags] -- COMMAND [ARGUMENT...]")
-			}
-			return nil
-		},
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, *o, args) },
 	}
 	f.register(cmd, "127.0.0.1:0")
@@ -73,6 +66,9 @@ func newRun(o *clientOptions) *cobra.Command {
 
 // run runs a command with a cluster. Its error has the exit code.
 func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error {
+	if len(args) == 0 {
+		return errors.New("the command is missing: use minikafka run [flags] -- COMMAND [ARGUMENT...]")
+	}
 	child := exec.CommandContext(lifetime(context.Background(), f.withParent), args[0], args[1:]...)
 	if child.Err != nil {
 		return cannotStart(child.Err)
@@ -90,8 +86,8 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 		return env(name)
 	}
 	code := 0
-	err := f.withCluster(&o, io.Discard, child.Stderr, func(c engine.Cluster, control string) (err error) {
-		child.Env = append(os.Environ(), "KAFKA_BOOTSTRAP_SERVERS="+c.Bootstrap(), "KAFKA_CLIENT_FILES="+clientFiles(c), controlEnv+"="+control)
+	err := f.withCluster(&o, io.Discard, child.Stderr, func(c engine.Cluster, s started) (err error) {
+		child.Env = s.environ()
 		if code, err = execute(cmd.Context(), child); err != nil {
 			return err
 		}
@@ -101,7 +97,7 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 		}
 		err = f.tell(r, o.json, child.Stdout, child.Stderr)
 		if missed := accident.Check(c); err == nil && code == 0 && missed != nil {
-			return &exitError{exitFailed, missed}
+			return failure(missed)
 		}
 		return err
 	})
@@ -130,10 +126,7 @@ func (f *runFlags) tell(r *audit.Report, asJSON bool, stdout, stderr io.Writer) 
 	} else if len(r.Findings)+len(r.Limits) > 0 {
 		_, _ = fmt.Fprintln(stderr, strings.TrimSpace(r.String())) // there is nowhere else to report it
 	}
-	if f.page == "" {
-		return nil
-	}
-	return writePage(f.page, r, stdout)
+	return failure(writeReport("--html", f.page, r.WriteHTML, stdout))
 }
 
 // execute runs a command to its end, passes signals on to it, and returns its exit code. If
@@ -143,27 +136,21 @@ func execute(ctx context.Context, child *exec.Cmd) (code int, err error) {
 	signal.Notify(signals, endSignals()...)
 	defer signal.Stop(signals)
 	if ctx.Err() != nil {
-		return 0, &exitError{exitFailed, fmt.Errorf("the command was not started: %w", context.Cause(ctx))}
+		return 0, failure(fmt.Errorf("the command was not started: %w", context.Cause(ctx)))
 	}
 	if err := child.Start(); err != nil {
 		return 0, cannotStart(err)
 	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = child.Wait() // its state says more
-	}()
+	ended := make(chan error)
+	go func() { ended <- child.Wait() }()
 	for {
 		select {
 		case s := <-signals:
 			if s != os.Interrupt || !onTerminal() {
 				_ = child.Process.Signal(s) // it may have ended
 			}
-		case <-ended:
-			if status, is := child.ProcessState.Sys().(syscall.WaitStatus); is && status.Signaled() {
-				return exitBySignal + int(status.Signal()), nil
-			}
-			return child.ProcessState.ExitCode(), nil
+		case <-ended: // its state says more than the error
+			return explore.ExitCode(child.ProcessState), nil
 		}
 	}
 }
@@ -171,7 +158,7 @@ func execute(ctx context.Context, child *exec.Cmd) (code int, err error) {
 // onTerminal reports whether Ctrl-C reaches the command without us. Many programs end at
 // once at the second SIGINT.
 func onTerminal() bool {
-	return slices.ContainsFunc([]*os.File{os.Stdin, os.Stdout, os.Stderr}, func(f *os.File) bool { return isatty.IsTerminal(f.Fd()) })
+	return isTerminal(os.Stdin) || isTerminal(os.Stdout) || isTerminal(os.Stderr)
 }
 
 func cannotStart(err error) error {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -47,7 +46,7 @@ that also names the control socket. Logs go to standard error.`,
 					}
 				}()
 			}
-			return f.withCluster(o, cmd.OutOrStdout(), cmd.ErrOrStderr(), func(c engine.Cluster, _ string) error {
+			return f.withCluster(o, cmd.OutOrStdout(), cmd.ErrOrStderr(), func(c engine.Cluster, _ started) error {
 				if isTerminal(cmd.ErrOrStderr()) {
 					advise(cmd.ErrOrStderr(), c)
 				}
@@ -62,22 +61,13 @@ that also names the control socket. Logs go to standard error.`,
 	return cmd
 }
 
-// withCluster runs a cluster until use returns. use also gets the path of the control
-// socket. Standard output gets the line of serve before the socket answers, so that a script
-// can read it after minikafka wait.
-func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use func(c engine.Cluster, control string) error) (err error) {
-	options, err := f.options()
+// withCluster runs a cluster until use returns. Standard output gets the line of serve before
+// the socket answers, so that a script can read it after minikafka wait.
+func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use func(c engine.Cluster, s started) error) (err error) {
+	options, err := f.optionsWithLog(stderr)
 	if err != nil {
 		return err
 	}
-	for _, note := range f.notes {
-		_, _ = fmt.Fprintln(stderr, "minikafka:", note)
-	}
-	level, err := parseLevel(f.logLevel)
-	if err != nil {
-		return err
-	}
-	logger := slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level}))
 	socket, err := control.Listen(o.env, o.control, f.dataDir)
 	if err != nil {
 		return err
@@ -94,66 +84,48 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 	}
 	options.OnDisk = true // not in memory: the cluster may run for days
 	options.SafeCommits, options.AcceptLoss = !f.noSync, f.acceptLoss
-	options.Logger = logger
-	c, err := startCluster(options)
+	c, err := minikafka.New(func(o *cluster.Options) { *o = options })
+	if errors.Is(err, syscall.EADDRINUSE) {
+		err = fmt.Errorf("%w: choose another with --listen, or 127.0.0.1:0 for free ports", err)
+	}
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if closing := c.Close(); closing != nil {
-			err = errors.Join(err, &exitError{exitFailed, closing})
-		}
-	}()
+	defer func() { err = errors.Join(err, failure(c.Close())) }()
+	if err := c.ClientFiles(clientFiles(c)); err != nil {
+		return err
+	}
 	if f.readyFile != "" {
 		if err := writeReady(f.readyFile, c.Bootstrap()); err != nil {
-			return err
+			return fmt.Errorf("--ready-file: %w", err)
 		}
 		defer func() { _ = os.Remove(f.readyFile) }()
 	}
 	executor := control.NewExecutor(c)
 	s := started{c.Bootstrap(), socket.Path, clientFiles(c), f.console.serve(c, executor, stderr)}
 	if err := s.print(stdout, o.json); err != nil && f.withParent {
-		return &exitError{exitFailed, err} // the parent ended before lifetime looked
+		return failure(err) // the parent ended before lifetime looked
 	}
 	stop := socket.Serve(executor.Do)
 	defer func() {
 		_ = c.Close() // ends the requests that wait
 		stop()
 	}()
-	return use(c, socket.Path)
-}
-
-// startCluster also writes the files for clients.
-func startCluster(o cluster.Options) (engine.Cluster, error) {
-	c, err := minikafka.New(func(options *cluster.Options) { *options = o })
-	if errors.Is(err, syscall.EADDRINUSE) {
-		err = fmt.Errorf("%w: choose another with --listen, or 127.0.0.1:0 for free ports", err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if err := c.ClientFiles(clientFiles(c)); err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	return c, nil
+	return use(c, s)
 }
 
 // writeReady writes the file atomically: a script may read it as soon as it exists.
 func writeReady(path, bootstrap string) error {
 	temp, err := os.CreateTemp(filepath.Dir(path), ".minikafka-ready-")
 	if err != nil {
-		return fmt.Errorf("--ready-file: %w", err)
+		return err
 	}
+	defer os.Remove(temp.Name()) // unless it was renamed
 	_, err = fmt.Fprintln(temp, bootstrap)
-	err = errors.Join(err, temp.Chmod(0o644), temp.Close())
-	if err == nil {
-		err = os.Rename(temp.Name(), path)
+	if err := errors.Join(err, temp.Chmod(0o644), temp.Close()); err != nil {
+		return err
 	}
-	if err != nil {
-		_ = os.Remove(temp.Name())
-		return fmt.Errorf("--ready-file: %w", err)
-	}
-	return nil
+	return os.Rename(temp.Name(), path)
 }
 
 // clientFiles is the folder with what clients need to connect.
@@ -174,6 +146,11 @@ func (s started) print(out io.Writer, asJSON bool) error {
 	}
 	_, err := fmt.Fprintln(out, s.BootstrapServers)
 	return err
+}
+
+// environ is the environment of a command that uses the cluster.
+func (s started) environ() []string {
+	return append(os.Environ(), "KAFKA_BOOTSTRAP_SERVERS="+s.BootstrapServers, "KAFKA_CLIENT_FILES="+s.ClientFiles, controlEnv+"="+s.Control)
 }
 
 // advise says what to try.

@@ -12,21 +12,18 @@ import (
 
 // flagError says what is wrong with a flag.
 func flagError(cmd *cobra.Command, err error) error {
-	var unknown *pflag.NotExistError
-	if errors.As(err, &unknown) {
+	if unknown, is := errors.AsType[*pflag.NotExistError](err); is {
 		// A negative number looks like a flag too.
 		if s := unknown.GetSpecifiedShortnames(); s != "" && (s[0] == '.' || '0' <= s[0] && s[0] <= '9') {
 			return fmt.Errorf("-%s: %s takes no negative numbers", s, cmd.Name())
 		}
 	}
-	var invalid *pflag.InvalidValueError
-	if errors.As(err, &invalid) {
+	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
 		cause := errors.Unwrap(invalid)
-		var number *strconv.NumError
-		switch {
+		switch number, isNumber := errors.AsType[*strconv.NumError](cause); {
 		case strings.HasPrefix(cause.Error(), "time: "):
 			cause = errors.New("write a time such as 500ms or 2m")
-		case !errors.As(cause, &number):
+		case !isNumber:
 		case number.Func == "ParseBool":
 			cause = errors.New("write true or false")
 		case errors.Is(number, strconv.ErrRange):
@@ -51,13 +48,6 @@ func usageMessage(err error) string {
 		return what + ": see " + path + " --help"
 	}
 	return strings.ReplaceAll(message, "\n", "; ")
-}
-
-// noDefaults keeps empty defaults out of the help.
-func noDefaults(flags *pflag.FlagSet, names ...string) {
-	for _, name := range names {
-		flags.Lookup(name).DefValue = ""
-	}
 }
 
 // commandWords replaces the names of Go's options and methods in messages.

@@ -2,7 +2,9 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os/signal"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,7 +27,9 @@ type sender func(*cobra.Command, *clientOptions, control.Request) error
 func newSender(verb string, flags *pflag.FlagSet) sender {
 	switch verb {
 	case "audit":
-		return auditSender(flags)
+		var f auditFlags
+		f.add(flags)
+		return f.send
 	case "expect":
 		return askExpect
 	case "produce":
@@ -48,10 +52,8 @@ func addVerbs(root *cobra.Command, o *clientOptions) {
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.print(cmd, control.Describe()) },
 	})
 	cmds := map[string]*cobra.Command{"": root}
-	for name, v := range control.Verbs {
-		cmds[name] = newVerb(name, v, o)
-	}
-	for name := range control.Verbs {
+	for _, name := range slices.Sorted(maps.Keys(control.Verbs)) { // parents come first
+		cmds[name] = newVerb(name, control.Verbs[name], o)
 		parent, _, sub := strings.Cut(name, " ")
 		if !sub {
 			parent = ""
@@ -90,11 +92,7 @@ func newVerb(name string, v control.Verb, o *clientOptions) *cobra.Command {
 
 // ask sends a request to the running cluster and prints the result.
 func ask(cmd *cobra.Command, o *clientOptions, req control.Request) error {
-	path, err := findControl(o.env, o.control)
-	if err != nil {
-		return err
-	}
-	resp, err := call(cmd.Context(), path, req)
+	resp, err := o.call(cmd.Context(), req, nil)
 	if err != nil {
 		return err
 	}

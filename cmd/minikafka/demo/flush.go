@@ -18,9 +18,7 @@ func noFlush(s *stage, safe bool) {
 	client.Produce(s.ctx, record, nil)
 	s.say("producer: takes %q, and waits for more records to fill a batch (linger.ms)", record.Value)
 	if safe {
-		if err := client.Flush(s.ctx); err != nil {
-			s.Fatalf("%w", err)
-		}
+		s.check(client.Flush(s.ctx))
 		s.say("producer: flushes, which sends the record and waits for the answer")
 	}
 	client.Close()

@@ -47,9 +47,7 @@ func (s *stage) batches(setting string, records int, interval time.Duration, opt
 		}
 		client.Produce(s.ctx, kgo.StringRecord(strings.Repeat("x", 100)), nil)
 	}
-	if err := client.Flush(s.ctx); err != nil {
-		s.Fatalf("%w", err)
-	}
+	s.check(client.Flush(s.ctx))
 	perSecond := float64(records) / time.Since(begin).Seconds()
 	b := s.Batches().Client(setting)
 	s.say("%-20s%10d%20.0f%20.0f", setting, b.Batches, b.RecordsPerBatch(), perSecond)

@@ -14,11 +14,7 @@ import (
 func acks1(s *stage, safe bool) {
 	s.start(3, "min.insync.replicas", "2")
 	accident := s.Accident(minikafka.CrashBeforeReplication, topic, 0)
-	var opts []kgo.Opt
-	if !safe {
-		opts = []kgo.Opt{kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()}
-	}
-	outcome := s.send(opts...)
+	outcome := s.send(unless(safe, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())...)
 	accident.Wait()
 	if safe {
 		s.say("broker 0 stores it, and waits: brokers 1 and 2 have not copied it yet")
@@ -39,11 +35,7 @@ func acks1(s *stage, safe bool) {
 func noRetries(s *stage, safe bool) {
 	s.start(3, "min.insync.replicas", "2")
 	accident := s.Accident(minikafka.CrashBeforeWrite, topic, 0)
-	var opts []kgo.Opt
-	if !safe {
-		opts = []kgo.Opt{kgo.RecordRetries(0), kgo.DisableIdempotentWrite()}
-	}
-	outcome := s.send(opts...)
+	outcome := s.send(unless(safe, kgo.RecordRetries(0), kgo.DisableIdempotentWrite())...)
 	accident.Wait()
 	s.say("broker 0 crashes before it has stored the record")
 	s.leads()
@@ -111,15 +103,19 @@ func (s *stage) resume() {
 func noIdempotence(s *stage, safe bool) {
 	s.start(3, "min.insync.replicas", "2")
 	accident := s.Accident(minikafka.CrashBeforeAnswer, topic, 0)
-	var opts []kgo.Opt
-	if !safe {
-		opts = []kgo.Opt{kgo.DisableIdempotentWrite()}
-	}
-	outcome := s.send(opts...)
+	outcome := s.send(unless(safe, kgo.DisableIdempotentWrite())...)
 	accident.Wait()
 	s.say("broker 0 stores it, and brokers 1 and 2 copy it; broker 0 crashes before it answers")
 	s.leads()
 	s.say("producer: got no answer, and sends the record again")
 	outcome()
 	s.show()
+}
+
+// unless returns the dangerous options of a producer, or none for the safe run.
+func unless(safe bool, dangerous ...kgo.Opt) []kgo.Opt {
+	if safe {
+		return nil
+	}
+	return dangerous
 }

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,6 +62,13 @@ func (s *stage) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
+// check ends the demo if there is an error.
+func (s *stage) check(err error) {
+	if err != nil {
+		s.Fatalf("%w", err)
+	}
+}
+
 // clean ends the producer and the cluster.
 func (s *stage) clean() {
 	for len(s.cleanups) > 0 {
@@ -77,12 +85,9 @@ func (s *stage) printf(format string, args ...any) {
 	case <-s.ctx.Done():
 	case <-time.After(s.pause):
 	}
-	if err := s.ctx.Err(); err != nil {
-		s.Fatalf("%w", err)
-	}
-	if _, err := fmt.Fprintf(s.out, format+"\n", args...); err != nil {
-		s.Fatalf("%w", err)
-	}
+	s.check(s.ctx.Err())
+	_, err := fmt.Fprintf(s.out, format+"\n", args...)
+	s.check(err)
 }
 
 // say prints a line of the story.
@@ -119,9 +124,7 @@ func (s *stage) client(opts ...kgo.Opt) *kgo.Client {
 		kgo.RecordDeliveryTimeout(2 * time.Minute),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
 	}, opts...)...)
-	if err != nil {
-		s.Fatalf("%w", err)
-	}
+	s.check(err)
 	s.Cleanup(client.Close)
 	return client
 }
@@ -138,14 +141,13 @@ func (s *stage) send(opts ...kgo.Opt) (outcome func()) {
 		var err error
 		select {
 		case <-s.ctx.Done():
-			s.Fatalf("%w", s.ctx.Err())
+			s.check(s.ctx.Err())
 		case err = <-done:
 		}
-		var refused *kerr.Error
-		switch {
+		switch refused, is := errors.AsType[*kerr.Error](err); {
 		case err == nil:
 			s.say("producer: acknowledged at offset %d", record.Offset)
-		case errors.As(err, &refused):
+		case is:
 			s.say("producer: gives up after the error %s", refused.Message)
 		default:
 			s.say("producer: gives up, because the connection is broken")
@@ -159,10 +161,7 @@ func (s *stage) show() {
 	for _, r := range s.Records(topic) {
 		values = append(values, fmt.Sprintf("%q", r.Value))
 	}
-	if len(values) == 0 {
-		values = []string{"empty"}
-	}
-	s.say("%s/0 now: %s", topic, strings.Join(values, ", "))
+	s.say("%s/0 now: %s", topic, cmp.Or(strings.Join(values, ", "), "empty"))
 }
 
 // audit prints what the cluster's audit has found, without the timeline, and returns what
