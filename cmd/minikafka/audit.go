@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -49,7 +50,7 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 	}
 	err = failure(writeReport("--html", f.page, r.WriteHTML, cmd.OutOrStdout()))
 	if err == nil && f.page != stdoutPage {
-		err = o.print(cmd, resp)
+		err = ignoreClosedPipe(o.print(cmd, resp))
 	}
 	if err == nil && len(r.Find(f.failOn...)) > 0 {
 		err = &exitError{code: exitFound}
@@ -63,7 +64,7 @@ func writeReport(flag, path string, write func(io.Writer) error, stdout io.Write
 	case "":
 		return nil
 	case stdoutPage:
-		return write(stdout)
+		return ignoreClosedPipe(write(stdout))
 	}
 	file, err := os.Create(path)
 	if err == nil {
@@ -73,6 +74,14 @@ func writeReport(flag, path string, write func(io.Writer) error, stdout io.Write
 		return fmt.Errorf("%s: %w", flag, err)
 	}
 	return nil
+}
+
+// ignoreClosedPipe drops EPIPE, which would end the command with 0 instead of its verdict.
+func ignoreClosedPipe(err error) error {
+	if errors.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return err
 }
 
 // kindsFlag are the kinds of findings of --fail-on.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -66,6 +67,38 @@ func TestRun(t *testing.T) {
 				t.Errorf("the page does not say %q: %v\n%s", tc.says, err, text)
 			}
 		})
+	}
+}
+
+// The exit code is the verdict, even if the reader of the report has gone, as head does.
+func TestVerdictWithoutAReader(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows has no EPIPE")
+	}
+	const missing = `"$0" audit --expect orders=1 --fail-on missing`
+	for _, tc := range []struct {
+		command, script string
+		code            int
+	}{
+		{"run --html -", "true", 0},
+		{"run --html -", "exit 7", 7},
+		{"run", `"$0" audit`, 0},
+		{"run", missing, exitFound},
+		{"run", missing + " --html -", exitFound},
+		{"explore --junit - --topic orders --expect orders=2", `"$0" produce orders a`, exitFound},
+	} {
+		r, w, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Close()
+		p := newPlace(t)
+		cmd := p.command(append(strings.Fields(tc.command), "--brokers", "1", "--", "sh", "-c", tc.script, p.command().Path)...)
+		cmd.Stdout, cmd.Env = w, append(cmd.Env, listenEnv+"=127.0.0.1:0")
+		if err := errors.Join(cmd.Run(), w.Close()); cmd.ProcessState.ExitCode() != tc.code {
+			t.Errorf("%s -- %s: %v, want exit %d", tc.command, tc.script, err, tc.code)
+		}
 	}
 }
 
