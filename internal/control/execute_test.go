@@ -68,6 +68,18 @@ func TestAccidents(t *testing.T) {
 		"accident end 1,2 -> accident 2, disarmed", "accident check")
 }
 
+func TestWaitForARepairedAccident(t *testing.T) {
+	e := newExecutor(t)
+	script(t, e, "accident pause orders/0 --outage=1ms")
+	if _, err := e.cluster.Produce("orders", 0, minikafka.Values("a")...); err != nil {
+		t.Fatal(err)
+	}
+	script(t, e, "accident wait")
+	for range 20 {
+		script(t, e, "accident wait --timeout=0 -> repaired")
+	}
+}
+
 func TestSpellings(t *testing.T) {
 	script(t, newExecutor(t),
 		"wait isr orders-0 0,1,2", "move orders:0 2 -> broker 2 leads orders/0", "move orders 1 -> bad-request", "move orders/0 9 -> unknown-node",

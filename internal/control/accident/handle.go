@@ -154,7 +154,7 @@ func (h *Handle) Wait(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-h.stage.Closed:
 	}
-	if h.Happened() {
+	if h.Happened() && !closed(h.done) {
 		select {
 		case <-h.done:
 		case <-ctx.Done():
