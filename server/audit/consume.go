@@ -164,13 +164,11 @@ func byStart(a, b span) int {
 
 // committed records the offsets that a group has committed.
 func (l *Ledger) committed(x *Exchange, q *kmsg.OffsetCommitRequest) {
-	acknowledged := map[log.PartitionID]bool{}
+	acknowledged := map[*account]bool{}
 	if resp, _ := x.Response.(*kmsg.OffsetCommitResponse); resp != nil {
 		for _, t := range resp.Topics {
 			for _, a := range t.Partitions {
-				if p := l.find(t.Topic, t.TopicID, a.Partition); p != nil {
-					acknowledged[p.id] = a.ErrorCode == 0 && !x.Forged
-				}
+				acknowledged[l.find(t.Topic, t.TopicID, a.Partition)] = a.ErrorCode == 0 && !x.Forged
 			}
 		}
 	}
@@ -180,8 +178,8 @@ func (l *Ledger) committed(x *Exchange, q *kmsg.OffsetCommitRequest) {
 			if p == nil {
 				continue
 			}
-			l.promise(x, q.Group, p.id, c.Offset, acknowledged[p.id])
-			if acknowledged[p.id] {
+			l.promise(x, q.Group, p.id, c.Offset, acknowledged[p])
+			if acknowledged[p] {
 				p.commit(x.ClientID, q.Group, c.Offset)
 			}
 		}
@@ -191,15 +189,22 @@ func (l *Ledger) committed(x *Exchange, q *kmsg.OffsetCommitRequest) {
 // committedInTransaction does the same for a transaction. It does not wait for the end of the
 // transaction: an aborted one is followed by another that commits at least as much.
 func (l *Ledger) committedInTransaction(x *Exchange, q *kmsg.TxnOffsetCommitRequest) {
-	resp, _ := x.Response.(*kmsg.TxnOffsetCommitResponse)
-	for i, t := range q.Topics {
-		for j, c := range t.Partitions {
-			p := l.find(t.Topic, log.TopicID{}, c.Partition)
+	acknowledged := map[*account]bool{}
+	if resp, _ := x.Response.(*kmsg.TxnOffsetCommitResponse); resp != nil {
+		for _, t := range resp.Topics {
+			for _, a := range t.Partitions {
+				acknowledged[l.find(t.Topic, t.TopicID, a.Partition)] = a.ErrorCode == 0
+			}
+		}
+	}
+	for _, t := range q.Topics {
+		for _, c := range t.Partitions {
+			p := l.find(t.Topic, t.TopicID, c.Partition)
 			if p == nil {
 				continue
 			}
 			l.promise(x, q.Group, p.id, c.Offset, false)
-			if resp != nil && i < len(resp.Topics) && j < len(resp.Topics[i].Partitions) && resp.Topics[i].Partitions[j].ErrorCode == 0 {
+			if acknowledged[p] {
 				p.commit(x.ClientID, q.Group, c.Offset)
 			}
 		}

@@ -235,3 +235,25 @@ func TestMiddleOfABatch(t *testing.T) {
 		t.Errorf("the consumer has read %v", read)
 	}
 }
+
+// A transaction commits an offset after records that its group was not sent. The request names the topic or its id, and
+// the answer has an unknown partition first.
+func TestSkippedInATransaction(t *testing.T) {
+	t.Parallel()
+	for name, id := range map[string]log.TopicID{"orders": {}, "": {1}} {
+		s := newShop(t)
+		s.partitions[s.id].reader(s.link(&Exchange{}), "shop", 0).add(span{0, 0, 1})
+		s.Answer(&Exchange{
+			ClientID: "shop",
+			Request: &kmsg.TxnOffsetCommitRequest{Group: "g", Topics: []kmsg.TxnOffsetCommitRequestTopic{{
+				Topic: name, TopicID: id, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 3}, {Partition: 9}},
+			}}},
+			Response: &kmsg.TxnOffsetCommitResponse{Topics: []kmsg.TxnOffsetCommitResponseTopic{{
+				Topic: name, TopicID: id, Partitions: []kmsg.TxnOffsetCommitResponseTopicPartition{{Partition: 9, ErrorCode: kerr.UnknownTopicOrPartition.Code}, {}},
+			}}},
+		})
+		if r := s.Report(s); r.Count(Skipped) != 2 {
+			t.Errorf("topic %q: want 2 skipped records: %v", name, r)
+		}
+	}
+}
