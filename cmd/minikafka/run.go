@@ -141,15 +141,18 @@ func execute(ctx context.Context, child *exec.Cmd) (code int, err error) {
 	if err := child.Start(); err != nil {
 		return 0, cannotStart(err)
 	}
-	ended := make(chan error)
-	go func() { ended <- child.Wait() }()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = child.Wait() // its state says more
+	}()
 	for {
 		select {
 		case s := <-signals:
 			if s != os.Interrupt || !onTerminal() {
 				_ = child.Process.Signal(s) // it may have ended
 			}
-		case <-ended: // its state says more than the error
+		case <-ended:
 			return explore.ExitCode(child.ProcessState), nil
 		}
 	}

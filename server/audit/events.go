@@ -95,11 +95,12 @@ func (t *eventQueue) since(seq int64) []Event {
 
 func (e *queuedEvent) event() Event {
 	out := e.Event
-	switch {
-	case e.Kind == Acknowledged:
+	switch e.Kind {
+	case Acknowledged:
 		out.Text = "acknowledges " + offsets(e.first, e.last)
-	case e.Kind == Refused:
+	case Refused:
 		out.Text = "does not acknowledge " + records(e.count)
+	default: // it has its text
 	}
 	return out
 }
