@@ -15,6 +15,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -40,11 +42,11 @@ func source() ([]byte, error) {
 		return nil, fmt.Errorf("go list -m %s: %w", kmsgPath, err)
 	}
 	dir, version, _ := strings.Cut(strings.TrimSpace(string(module)), "\n")
-	src, err := os.ReadFile(filepath.Join(dir, "generated.go"))
+	file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, "generated.go"), nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
-	tables, err := generate(src)
+	tables, err := generate(file)
 	if err != nil {
 		return nil, err
 	}
@@ -52,11 +54,7 @@ func source() ([]byte, error) {
 }
 
 // generate unrolls every request that clients may send, in every version of kmsg.
-func generate(src []byte) (*tables, error) {
-	file, err := parser.ParseFile(token.NewFileSet(), "generated.go", src, parser.SkipObjectResolution)
-	if err != nil {
-		return nil, err
-	}
+func generate(file *ast.File) (*tables, error) {
 	readers := make(map[string]*ast.FuncDecl)
 	for _, d := range file.Decls {
 		if fn, ok := d.(*ast.FuncDecl); ok && fn.Name.Name == "readFrom" {
@@ -64,14 +62,10 @@ func generate(src []byte) (*tables, error) {
 			readers[recv] = fn
 		}
 	}
-	sizes := elementSizes()
-	t := new(tables)
-	for key := int16(0); key <= kmsg.MaxKey; key++ {
-		if betweenBrokers(key) {
-			continue
-		}
+	t := &tables{seen: map[string]string{}}
+	for key := range int16(kmsg.MaxKey + 1) {
 		req := kmsg.RequestForKey(key)
-		if req == nil {
+		if req == nil || slices.Contains(betweenBrokers, key) {
 			continue
 		}
 		name := strings.TrimPrefix(fmt.Sprintf("%T", req), "*kmsg.")
@@ -79,23 +73,23 @@ func generate(src []byte) (*tables, error) {
 		if fn == nil {
 			return nil, fmt.Errorf("%s has no readFrom", name)
 		}
-		for v := int16(0); v <= req.MaxVersion(); v++ {
+		sizes := map[string]int{}
+		addSizes(sizes, reflect.TypeOf(req))
+		versions, flexible := int(req.MaxVersion())+1, -1
+		for v := range versions {
 			u := unroller{version: v, sizes: sizes}
-			root, err := u.request(fn)
-			if err != nil {
-				return nil, fmt.Errorf("%s v%d: %w", name, v, err)
+			t.addProgram(fmt.Sprintf("%s %d", strings.TrimSuffix(name, "Request"), v), u.fields(fn.Body.List))
+			if u.err != nil {
+				return nil, fmt.Errorf("%s v%d: %w", name, v, u.err)
 			}
-			t.add(key, v, strings.TrimSuffix(name, "Request"), u.flexible, root)
+			if u.flexible && flexible < 0 {
+				flexible = v
+			}
 		}
+		t.addRequest(key, versions, flexible)
 	}
 	return t, nil
 }
 
-// betweenBrokers reports whether only brokers and controllers send requests of this key.
-func betweenBrokers(key int16) bool {
-	switch key {
-	case 4, 5, 6, 7, 52, 53, 54, 56, 58, 59, 62, 63, 67, 70, 73, 82:
-		return true
-	}
-	return false
-}
+// betweenBrokers are the keys of the requests that only brokers and controllers send.
+var betweenBrokers = []int16{4, 5, 6, 7, 52, 53, 54, 56, 58, 59, 62, 63, 67, 70, 73, 82}

@@ -2,329 +2,227 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"go/ast"
 	"go/printer"
 	"go/token"
-	"slices"
+	"regexp"
 	"strconv"
 )
 
-// A node is one field of a body.
-type node struct {
-	kind     kind
-	nullable bool
-	boxed    bool   // a string that kmsg keeps behind a pointer
-	flexible bool   // lengths and counts are uvarints of one more
-	size     int    // the length of a fixed field
-	mem      int    // the memory that kmsg allocates for an optional struct, or for each element of an array
-	tag      int    // the number of a tagged field
-	kids     []node // the element of an array, the fields of a struct, the known tags of tags
+// An op is one field of a body, or a run of fields of fixed size. It becomes the op of package
+// wire, which explains the fields.
+type op struct {
+	do            string
+	null, compact bool
+	mem, n        int
+	body          []op // the element of an array, the fields of a struct, the known tags of tags
 }
-
-type kind int
-
-const (
-	fixed kind = iota
-	str
-	byt
-	array
-	optional // a struct after an int8, which is −1 for null
-	tags
-	tag
-)
 
 // An unroller unrolls one readFrom for one version.
 type unroller struct {
-	version  int16
+	version  int
 	flexible bool
 	sizes    map[string]int
+	err      error // about the first code that it does not know
 }
 
-func (u *unroller) request(fn *ast.FuncDecl) ([]node, error) {
-	nodes, err := u.block(fn.Body.List)
-	if err == nil && unfinished(nodes) {
-		err = errors.New("an array without a loop")
+// expect fails unless code has a known form. It returns known.
+func (u *unroller) expect(known bool, what string, code ast.Node) bool {
+	if !known && u.err == nil {
+		u.err = fmt.Errorf("unknown %s: %s", what, text(code))
 	}
-	return nodes, err
+	return known
 }
 
-func unfinished(nodes []node) bool {
-	return slices.ContainsFunc(nodes, func(n node) bool {
-		return n.kind == array && n.kids == nil || unfinished(n.kids)
-	})
-}
-
-// block returns the fields that a run of statements reads, in order.
-func (u *unroller) block(stmts []ast.Stmt) ([]node, error) {
-	var nodes []node
+// block appends the fields that a run of statements reads, in order.
+func (u *unroller) block(ops []op, stmts ...ast.Stmt) []op {
 	for _, s := range stmts {
 		// The length of an array comes before its type.
-		if open := openArray(nodes); open != nil {
-			done, err := u.amendArray(open, s)
-			if err != nil {
-				return nil, err
-			}
-			if done {
-				continue
-			}
-		}
-		// A string that is never null, behind a pointer.
-		if len(nodes) > 0 && text(s) == "v = &vv" {
-			nodes[len(nodes)-1].boxed = true
+		if last := len(ops) - 1; last >= 0 && ops[last].do == arrayLength {
+			u.array(&ops[last], s)
 			continue
 		}
-		more, err := u.stmt(s)
-		if err != nil {
-			return nil, err
+		switch s := s.(type) {
+		case nil: // a missing else
+		case *ast.BlockStmt:
+			ops = u.block(ops, s.List...)
+		case *ast.AssignStmt:
+			ops = u.assign(ops, s)
+		case *ast.IfStmt:
+			ops = u.ifStmt(ops, s)
+		case *ast.ForStmt:
+			ops = append(ops, op{do: "tags", body: u.tagLoop(s)})
+		default:
+			u.expect(!reads(s), "statement", s)
 		}
-		nodes = append(nodes, more...)
 	}
-	return nodes, nil
+	return ops
 }
 
-// openArray returns the last node if it is an array whose loop has not come yet.
-func openArray(nodes []node) *node {
-	if len(nodes) == 0 {
-		return nil
+// fields returns the fields of a struct, an element of an array, or a tag.
+func (u *unroller) fields(stmts []ast.Stmt) []op {
+	ops := u.block(nil, stmts...)
+	if len(ops) > 0 {
+		u.expect(ops[len(ops)-1].do != arrayLength, "array without a loop", stmts[0])
 	}
-	if last := &nodes[len(nodes)-1]; last.kind == array && last.kids == nil {
-		return last
-	}
-	return nil
+	return ops
 }
 
-// amendArray reads the statements between an array's length and its loop, and the loop.
-// done is false for other statements.
-func (u *unroller) amendArray(a *node, s ast.Stmt) (done bool, err error) {
+// arrayLength is the op of an array whose loop has not come yet.
+const arrayLength = "length"
+
+// array reads a statement between an array's length and its loop, or the loop.
+func (u *unroller) array(a *op, s ast.Stmt) {
 	switch s := s.(type) {
 	case *ast.IfStmt:
-		switch text(s.Cond) {
-		case "!b.Ok()":
-			return true, nil
-		case "l > 0":
-			elem, ok := madeElement(s.Body.List[0])
-			if !ok || u.sizes[elem] == 0 {
-				return false, fmt.Errorf("unknown element: %s", text(s))
-			}
-			a.mem = u.sizes[elem]
-			return true, nil
-		}
-		// An array that may be null: if version < N || l == 0 { a = []T{} }.
 		if or, ok := s.Cond.(*ast.BinaryExpr); ok && or.Op == token.LOR && text(or.Y) == "l == 0" {
-			never, err := u.cond(or.X)
-			a.nullable = !never
-			return true, err
+			a.null = !u.cond(or.X) // if version < N || l == 0 { a = []T{} }
+		} else if text(s.Cond) == "l > 0" {
+			a.mem = u.allocated(s.Body.List[0])
+		} else {
+			u.expect(text(s.Cond) == "!b.Ok()", "condition in an array", s)
 		}
-	case *ast.AssignStmt:
-		return text(s) == "a = a[:0]", nil
 	case *ast.ForStmt:
-		if a.mem == 0 || text(s.Cond) != "i < l" {
-			return false, fmt.Errorf("unexpected loop: %s", text(s.Cond))
+		u.expect(a.mem > 0 && text(s.Cond) == "i < l", "loop", s.Cond)
+		element := u.fields(s.Body.List)
+		a.do, a.n = "arr", minSize(element)
+		if fixed := len(element) == 1 && element[0].do == "skip"; !fixed {
+			a.body = element
 		}
-		kids, err := u.block(s.Body.List)
-		if err != nil {
-			return false, err
-		}
-		if kids == nil {
-			kids = []node{}
-		}
-		a.kids = kids
-		return true, nil
+	default:
+		u.expect(text(s) == "a = a[:0]", "statement in an array", s)
 	}
-	return false, fmt.Errorf("in an array: %s", text(s))
 }
 
-// madeElement returns T of a = append(a, make([]T, l)...).
-func madeElement(s ast.Stmt) (string, bool) {
-	as, ok := s.(*ast.AssignStmt)
-	if !ok {
-		return "", false
+// minSize returns the smallest size of fields.
+func minSize(ops []op) int {
+	size := 0
+	for _, o := range ops {
+		switch {
+		case o.do == "skip":
+			size += o.n
+		case o.compact || o.do == "tags" || o.do == "opt":
+			size++
+		case o.do == "str":
+			size += 2
+		default:
+			size += 4
+		}
 	}
-	app, ok := as.Rhs[0].(*ast.CallExpr)
-	if !ok || text(app.Fun) != "append" || len(app.Args) != 2 {
-		return "", false
-	}
-	mk, ok := app.Args[1].(*ast.CallExpr)
-	if !ok || text(mk.Fun) != "make" {
-		return "", false
-	}
-	at, ok := mk.Args[0].(*ast.ArrayType)
-	if !ok {
-		return "", false
-	}
-	return text(at.Elt), true
+	return size
 }
 
-func (u *unroller) stmt(s ast.Stmt) ([]node, error) {
-	switch s := s.(type) {
-	case *ast.BlockStmt:
-		return u.block(s.List)
-	case *ast.AssignStmt:
-		return u.assign(s)
-	case *ast.IfStmt:
-		return u.ifStmt(s)
-	case *ast.ForStmt:
-		return u.tagLoop(s)
+var allocation = regexp.MustCompile(`^a = append\(a, make\(\[\](.+), l\)\.\.\.\)$| = new\((\w+)\)$`)
+
+// allocated returns the size of T in a = append(a, make([]T, l)...), or in x = new(T).
+func (u *unroller) allocated(s ast.Stmt) (size int) {
+	if m := allocation.FindStringSubmatch(text(s)); m != nil {
+		size = u.sizes[m[1]+m[2]]
 	}
-	if reads(s) {
-		return nil, fmt.Errorf("unknown statement: %s", text(s))
-	}
-	return nil, nil
+	u.expect(size > 0, "type", s)
+	return size
 }
 
 // assign reads an assignment that reads a field, or sets isFlexible.
-func (u *unroller) assign(s *ast.AssignStmt) ([]node, error) {
-	if text(s.Lhs[0]) == "isFlexible" {
-		var err error
-		u.flexible, err = u.cond(s.Rhs[0])
-		return nil, err
+func (u *unroller) assign(ops []op, s *ast.AssignStmt) []op {
+	switch read, known := primitives[text(s.Rhs[0])]; {
+	case read.do == "skip" && len(ops) > 0 && ops[len(ops)-1].do == "skip":
+		ops[len(ops)-1].n += read.n
+	case known:
+		ops = append(ops, read)
+	case text(s.Lhs[0]) == "isFlexible":
+		u.flexible = u.cond(s.Rhs[0])
+	case text(s) == "v = &vv": // a string that is never null, behind a pointer
+		ops[len(ops)-1].mem = stringBytes
+	default:
+		u.expect(!reads(s) || text(s) == "b := kbin.Reader{Src: src}", "read", s)
 	}
-	if !reads(s) || text(s) == "b := kbin.Reader{Src: src}" {
-		return nil, nil
-	}
-	if text(s.Rhs[0]) == "internalReadTags(&b)" {
-		return []node{{kind: tags}}, nil
-	}
-	call, ok := s.Rhs[0].(*ast.CallExpr)
-	if !ok || len(call.Args) != 0 {
-		return nil, fmt.Errorf("unknown read: %s", text(s))
-	}
-	n, ok := primitives[text(call.Fun)]
-	if !ok {
-		return nil, fmt.Errorf("unknown read: %s", text(s))
-	}
-	return []node{n}, nil
+	return ops
 }
 
-var primitives = map[string]node{
-	"b.Bool":                  {size: 1},
-	"b.Int8":                  {size: 1},
-	"b.Int16":                 {size: 2},
-	"b.Uint16":                {size: 2},
-	"b.Int32":                 {size: 4},
-	"b.Int64":                 {size: 8},
-	"b.Float64":               {size: 8},
-	"b.Uuid":                  {size: 16},
-	"b.String":                {kind: str},
-	"b.NullableString":        {kind: str, nullable: true},
-	"b.CompactString":         {kind: str, flexible: true},
-	"b.CompactNullableString": {kind: str, flexible: true, nullable: true},
-	"b.Bytes":                 {kind: byt},
-	"b.NullableBytes":         {kind: byt, nullable: true},
-	"b.CompactBytes":          {kind: byt, flexible: true},
-	"b.CompactNullableBytes":  {kind: byt, flexible: true, nullable: true},
-	"b.ArrayLen":              {kind: array},
-	"b.CompactArrayLen":       {kind: array, flexible: true},
+// stringBytes is the memory of a string that kmsg keeps behind a pointer, without its text.
+const stringBytes = 16
+
+var primitives = map[string]op{
+	"b.Bool()":                  {do: "skip", n: 1},
+	"b.Int8()":                  {do: "skip", n: 1},
+	"b.Int16()":                 {do: "skip", n: 2},
+	"b.Uint16()":                {do: "skip", n: 2},
+	"b.Int32()":                 {do: "skip", n: 4},
+	"b.Int64()":                 {do: "skip", n: 8},
+	"b.Float64()":               {do: "skip", n: 8},
+	"b.Uuid()":                  {do: "skip", n: 16},
+	"b.String()":                {do: "str"},
+	"b.NullableString()":        {do: "str", null: true, mem: stringBytes},
+	"b.CompactString()":         {do: "str", compact: true},
+	"b.CompactNullableString()": {do: "str", compact: true, null: true, mem: stringBytes},
+	"b.Bytes()":                 {do: "byt"},
+	"b.NullableBytes()":         {do: "byt", null: true},
+	"b.CompactBytes()":          {do: "byt", compact: true},
+	"b.CompactNullableBytes()":  {do: "byt", compact: true, null: true},
+	"b.ArrayLen()":              {do: arrayLength},
+	"b.CompactArrayLen()":       {do: arrayLength, compact: true},
+	"internalReadTags(&b)":      {do: "tags"},
 }
 
-func (u *unroller) ifStmt(s *ast.IfStmt) ([]node, error) {
-	if s.Init != nil {
-		switch text(s.Init) {
-		case "present := b.Int8()":
-			kids, err := u.block(s.Body.List)
-			if err != nil {
-				return nil, err
-			}
-			made := s.Body.List[0].(*ast.AssignStmt).Rhs[0].(*ast.CallExpr)
-			mem := u.sizes[text(made.Args[0])]
-			if mem == 0 {
-				return nil, fmt.Errorf("unknown struct: %s", text(made))
-			}
-			return []node{{kind: optional, nullable: true, mem: mem, kids: kids}}, nil
-		case "err := b.Complete()":
-			return nil, nil
-		}
-		return nil, fmt.Errorf("unknown if: %s", text(s.Init))
+func (u *unroller) ifStmt(ops []op, s *ast.IfStmt) []op {
+	switch {
+	case text(s.Init) == "present := b.Int8()":
+		return append(ops, op{do: "opt", mem: u.allocated(s.Body.List[0]), body: u.fields(s.Body.List)})
+	case s.Init != nil:
+		u.expect(text(s.Init) == "err := b.Complete()", "if", s.Init)
+		return ops
+	case u.cond(s.Cond):
+		return u.block(ops, s.Body)
 	}
-	yes, err := u.cond(s.Cond)
-	if err != nil {
-		return nil, err
-	}
-	if yes {
-		return u.block(s.Body.List)
-	}
-	if s.Else != nil {
-		return u.stmt(s.Else)
-	}
-	return nil, nil
+	return u.block(ops, s.Else)
 }
 
 // cond evaluates a condition for this version.
-func (u *unroller) cond(e ast.Expr) (bool, error) {
-	switch text(e) {
-	case "isFlexible":
-		return u.flexible, nil
-	case "unsafe", "false":
-		return false, nil
-	}
-	b, ok := e.(*ast.BinaryExpr)
-	if !ok {
-		return false, fmt.Errorf("unknown condition: %s", text(e))
-	}
-	if b.Op == token.LAND {
-		x, err := u.cond(b.X)
-		if err != nil || !x {
-			return x, err
+func (u *unroller) cond(e ast.Expr) bool {
+	values := map[string]bool{"isFlexible": u.flexible, "unsafe": false, "false": false}
+	key := text(e)
+	if b, ok := e.(*ast.BinaryExpr); ok {
+		if b.Op == token.LAND {
+			return u.cond(b.X) && u.cond(b.Y)
 		}
-		return u.cond(b.Y)
+		if n, err := strconv.Atoi(text(b.Y)); err == nil && text(b.X) == "version" {
+			values = map[string]bool{">=": u.version >= n, "<=": u.version <= n, "<": u.version < n}
+			key = b.Op.String()
+		}
 	}
-	n, err := strconv.Atoi(text(b.Y))
-	if err != nil || text(b.X) != "version" {
-		return false, fmt.Errorf("unknown condition: %s", text(e))
-	}
-	switch v := int(u.version); b.Op {
-	case token.GEQ:
-		return v >= n, nil
-	case token.LEQ:
-		return v <= n, nil
-	case token.LSS:
-		return v < n, nil
-	default:
-		return false, fmt.Errorf("unknown condition: %s", text(e))
-	}
+	value, known := values[key]
+	u.expect(known, "condition", e)
+	return value
 }
 
 // tagLoop reads the loop over tagged fields of a struct that knows some.
-func (u *unroller) tagLoop(s *ast.ForStmt) ([]node, error) {
-	if text(s.Init) != "i := b.Uvarint()" {
-		return nil, fmt.Errorf("unknown loop: %s", text(s.Init))
-	}
+func (u *unroller) tagLoop(s *ast.ForStmt) (tags []op) {
+	u.expect(text(s.Init) == "i := b.Uvarint()", "loop", s.Init)
 	sw, ok := s.Body.List[0].(*ast.SwitchStmt)
-	if !ok || len(s.Body.List) != 1 || text(sw.Init) != "key := b.Uvarint()" {
-		return nil, fmt.Errorf("unknown loop body: %s", text(s.Body))
+	if !u.expect(ok && len(s.Body.List) == 1 && text(sw.Init) == "key := b.Uvarint()", "loop body", s.Body) {
+		return nil
 	}
-	n := node{kind: tags}
 	for _, c := range sw.Body.List {
-		c := c.(*ast.CaseClause)
-		if c.List == nil {
-			continue
+		if c := c.(*ast.CaseClause); c.List != nil {
+			n, err := strconv.Atoi(text(c.List[0]))
+			u.expect(err == nil && text(c.Body[0]) == "b := kbin.Reader{Src: b.Span(int(b.Uvarint()))}", "tag", c)
+			tags = append(tags, op{do: "tag", n: n, body: u.fields(c.Body[1:])})
 		}
-		num, err := strconv.Atoi(text(c.List[0]))
-		if err != nil || text(c.Body[0]) != "b := kbin.Reader{Src: b.Span(int(b.Uvarint()))}" {
-			return nil, fmt.Errorf("unknown tag: %s", text(c))
-		}
-		kids, err := u.block(c.Body[1:])
-		if err != nil {
-			return nil, err
-		}
-		n.kids = append(n.kids, node{kind: tag, tag: num, kids: kids})
 	}
-	return []node{n}, nil
+	return tags
 }
 
-// reads reports whether code uses the reader.
-func reads(n ast.Node) bool {
-	found := false
-	ast.Inspect(n, func(n ast.Node) bool {
+// reads reports whether a statement uses the reader.
+func reads(s ast.Stmt) bool {
+	_, returns := s.(*ast.ReturnStmt)
+	for n := range ast.Preorder(s) {
 		if id, ok := n.(*ast.Ident); ok && id.Name == "b" {
-			found = true
+			return !returns
 		}
-		return !found
-	})
-	_, ret := n.(*ast.ReturnStmt)
-	return found && !ret
+	}
+	return false
 }
 
 // text prints code.
