@@ -110,17 +110,10 @@ func (s *stream) put(p []byte) int {
 	if free := len(s.buf) - s.size; free < len(p) && len(s.buf) < pipeBuffer {
 		s.grow(s.size + len(p))
 	}
-	n := 0
-	for n < len(p) && s.size < len(s.buf) {
-		end := (s.start + s.size) % len(s.buf)
-		limit := len(s.buf)
-		if end < s.start {
-			limit = s.start
-		}
-		m := copy(s.buf[end:limit], p[n:])
-		n += m
-		s.size += m
-	}
+	n := min(len(p), len(s.buf)-s.size)
+	first := copy(s.buf[(s.start+s.size)%len(s.buf):], p[:n])
+	copy(s.buf, p[first:n])
+	s.size += n
 	return n
 }
 

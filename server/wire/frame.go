@@ -50,12 +50,8 @@ func ReadFrame(conn io.Reader, limits Limits) ([]byte, error) {
 	if limits.Begun != nil {
 		limits.Begun()
 	}
-	buf := limits.Reuse[:0]
-	first := min(size, ChunkSize)
-	if cap(buf) < first {
-		buf = make([]byte, 0, first)
-	}
-	if buf, err = fill(conn, buf, first); err != nil || first == size {
+	buf, err := fill(conn, limits.Reuse[:0], min(size, ChunkSize))
+	if err != nil || len(buf) == size {
 		return buf, err
 	}
 	if limits.Budget != nil && !limits.Budget.take(size, limits.Stop) {
@@ -63,9 +59,6 @@ func ReadFrame(conn io.Reader, limits Limits) ([]byte, error) {
 	}
 	for len(buf) < size {
 		next := min(size, max(growth*len(buf), cap(buf)))
-		if cap(buf) < next {
-			buf = append(make([]byte, 0, next), buf...)
-		}
 		if buf, err = fill(conn, buf, next); err != nil {
 			limits.Budget.Release(size)
 			return nil, err
@@ -86,15 +79,17 @@ func readSize(conn io.Reader, limits Limits) (int, error) {
 	return size, nil
 }
 
-// fill reads until buf is n bytes long, which its capacity allows.
+// fill reads until buf is n bytes long. It allocates no more than that.
 func fill(conn io.Reader, buf []byte, n int) ([]byte, error) {
-	have := len(buf)
-	got, err := io.ReadFull(conn, buf[have:n])
-	if err == io.EOF && n > have {
+	if cap(buf) < n {
+		buf = append(make([]byte, 0, n), buf...)
+	}
+	_, err := io.ReadFull(conn, buf[len(buf):n])
+	if err == io.EOF {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
 		return nil, err
 	}
-	return buf[:have+got], nil
+	return buf[:n], nil
 }

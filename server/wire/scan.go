@@ -3,6 +3,7 @@ package wire
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 )
 
 const (
@@ -98,10 +99,7 @@ func (w *walker) skip(n int) bool {
 // spend counts n bytes that decoding allocates.
 func (w *walker) spend(n int) bool {
 	w.left -= n
-	if w.left < 0 {
-		return w.fail(ErrTooLarge)
-	}
-	return true
+	return w.left >= 0 || w.fail(ErrTooLarge)
 }
 
 // rounded returns the most that the allocator uses for n bytes: it rounds up to its next
@@ -118,15 +116,12 @@ func (w *walker) str(f *op) bool {
 	case n > MaxStringBytes:
 		return w.fail(ErrMalformed)
 	}
-	if !w.skip(n) {
-		return false
-	}
 	// Strings of up to one byte need no allocation.
 	cost := int(f.mem)
 	if n > 1 {
 		cost += rounded(n)
 	}
-	return w.spend(cost)
+	return w.skip(n) && w.spend(cost)
 }
 
 // byt walks bytes, which kmsg does not copy.
@@ -187,11 +182,8 @@ const (
 // Numbers may come in any order, and more than once.
 func (w *walker) tags(known []op) bool {
 	n, ok := w.uvarint()
-	if !ok {
-		return false
-	}
-	if n == 0 {
-		return true
+	if !ok || n == 0 {
+		return ok
 	}
 	if n > MaxTaggedFields {
 		return w.fail(ErrTooMany)
@@ -233,13 +225,7 @@ func content(known []op, tag uint32) []op {
 // after the content, but kmsg after the size.
 func (w *walker) within(size int, fields []op) bool {
 	end := w.pos + size
-	if !w.walk(fields) {
-		return false
-	}
-	if w.pos != end {
-		return w.fail(ErrMalformed)
-	}
-	return true
+	return w.walk(fields) && (w.pos == end || w.fail(ErrMalformed))
 }
 
 // length reads the length of a string, of bytes or of an array: a number of the given
@@ -268,10 +254,7 @@ func (w *walker) length(f *op, width int) (int, bool) {
 		}
 	}
 	if n < 0 {
-		if !f.null {
-			return 0, w.fail(ErrMalformed)
-		}
-		return -1, true
+		return -1, f.null || w.fail(ErrMalformed)
 	}
 	return n, true
 }
@@ -282,16 +265,10 @@ func (w *walker) uvarint() (uint32, bool) {
 		w.pos++
 		return uint32(w.buf[w.pos-1]), true
 	}
-	var x uint32
-	for i, b := range w.buf[w.pos:] {
-		if i == 4 && b > 0x0f {
-			break
-		}
-		x |= uint32(b&0x7f) << (7 * i)
-		if b < 0x80 {
-			w.pos += i + 1
-			return x, true
-		}
+	x, n := binary.Uvarint(w.buf[w.pos:])
+	if n <= 0 || n > binary.MaxVarintLen32 || x > math.MaxUint32 {
+		return 0, w.fail(ErrMalformed)
 	}
-	return 0, w.fail(ErrMalformed)
+	w.pos += n
+	return uint32(x), true
 }
