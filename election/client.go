@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/notify"
@@ -20,7 +21,7 @@ type Client struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	kick     chan struct{} // asks for a heartbeat now; has room for one
+	kick     bell // asks for a heartbeat now
 	unfenced chan struct{}
 	granted  chan struct{} // closed when the controlled shutdown is granted
 
@@ -28,12 +29,13 @@ type Client struct {
 	newImage notify.Notifier // image was replaced
 	applied  notify.Notifier // appliedIndex has grown
 
-	mu           sync.Mutex
-	active       *target // the active controller; nil while locate looks for it
-	brokerEpoch  int64
-	image        *Image
-	appliedIndex uint64
-	wantShutdown bool
+	brokerEpoch  atomic.Int64
+	image        atomic.Pointer[Image]
+	appliedIndex atomic.Uint64
+	wantShutdown atomic.Bool
+
+	mu     sync.Mutex // guards active
+	active *target    // the active controller; nil while locate looks for it
 }
 
 // target is a controller that said it is the active one. ctx ends when the client
@@ -46,10 +48,8 @@ type target struct {
 
 // StartClient starts a client. It ends with Stop, or when the node leaves the fabric.
 func StartClient(cfg ClientConfig) *Client {
-	c := &Client{
-		cfg: cfg, brokerEpoch: -1,
-		kick: make(chan struct{}, 1), unfenced: make(chan struct{}), granted: make(chan struct{}),
-	}
+	c := &Client{cfg: cfg, kick: make(bell, 1), unfenced: make(chan struct{}), granted: make(chan struct{})}
+	c.brokerEpoch.Store(-1)
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.wg.Go(c.locate)
 	c.wg.Go(c.live)
@@ -189,18 +189,10 @@ func (c *Client) Do(ctx context.Context, cmd Command) (any, error) {
 }
 
 // Image is the newest image that the client has received; nil before the first one.
-func (c *Client) Image() *Image {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.image
-}
+func (c *Client) Image() *Image { return c.image.Load() }
 
 // Epoch is the broker epoch, -1 before registration.
-func (c *Client) Epoch() int64 {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.brokerEpoch
-}
+func (c *Client) Epoch() int64 { return c.brokerEpoch.Load() }
 
 // Unfenced is closed once the broker has applied an image in which it is unfenced.
 func (c *Client) Unfenced() <-chan struct{} { return c.unfenced }
@@ -224,10 +216,7 @@ func (c *Client) CatchUp(ctx context.Context) error {
 func (c *Client) WaitFor(ctx context.Context, index uint64) error {
 	for {
 		applied := c.applied.Next()
-		c.mu.Lock()
-		done := c.appliedIndex >= index
-		c.mu.Unlock()
-		if done {
+		if c.appliedIndex.Load() >= index {
 			return nil
 		}
 		if err := c.wait(ctx, applied); err != nil {
@@ -239,10 +228,8 @@ func (c *Client) WaitFor(ctx context.Context, index uint64) error {
 // ControlledShutdown asks the controller to move leaderships away from the broker. It
 // returns when the controller grants the shutdown, or when ctx ends.
 func (c *Client) ControlledShutdown(ctx context.Context) error {
-	c.mu.Lock()
-	c.wantShutdown = true
-	c.mu.Unlock()
-	c.wake()
+	c.wantShutdown.Store(true)
+	c.kick.ring()
 	return c.wait(ctx, c.granted)
 }
 
@@ -258,10 +245,12 @@ func (c *Client) wait(ctx context.Context, ch <-chan struct{}) error {
 	}
 }
 
-// wake asks for a heartbeat now.
-func (c *Client) wake() {
+// bell wakes one goroutine, now or when it next waits. It has room for one.
+type bell chan struct{}
+
+func (b bell) ring() {
 	select {
-	case c.kick <- struct{}{}:
+	case b <- struct{}{}:
 	default:
 	}
 }

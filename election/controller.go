@@ -1,7 +1,6 @@
 package election
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -137,15 +136,8 @@ func raftLogger(l *slog.Logger) hclog.Logger {
 		level = hclog.Debug
 	}
 	return hclog.New(&hclog.LoggerOptions{
-		Name: "raft", Level: level, Output: lineWriter{l}, DisableTime: true,
+		Name: "raft", Level: level, Output: slog.NewLogLogger(l.Handler(), slog.LevelDebug).Writer(), DisableTime: true,
 	})
-}
-
-type lineWriter struct{ logger *slog.Logger }
-
-func (w lineWriter) Write(b []byte) (int, error) {
-	w.logger.Debug(string(bytes.TrimSpace(b)))
-	return len(b), nil
 }
 
 // watch follows raft's leadership.

@@ -126,12 +126,7 @@ func without(list []int32, values ...int32) []int32 {
 }
 
 func containsAll(list, values []int32) bool {
-	for _, v := range values {
-		if !slices.Contains(list, v) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(values, func(v int32) bool { return !slices.Contains(list, v) })
 }
 
 // samePartition compares all but the epochs.

@@ -14,16 +14,12 @@ var SupportedFeatures = map[string]FeatureRange{
 	"eligible.leader.replicas.version": {0, 1},
 }
 
-// DefaultFeatures are the finalized levels of a new Apache Kafka 4.4.0 cluster. The
-// caller may change the map.
+// DefaultFeatures are the finalized levels of a new Apache Kafka 4.4.0 cluster: the highest
+// that it supports. The caller may change the map.
 func DefaultFeatures() map[string]int16 {
-	return map[string]int16{
-		"group.version":                    1,
-		"kraft.version":                    1,
-		"metadata.version":                 33,
-		"share.version":                    2,
-		"streams.version":                  1,
-		"transaction.version":              2,
-		"eligible.leader.replicas.version": 1,
+	levels := map[string]int16{}
+	for name, supported := range SupportedFeatures {
+		levels[name] = supported.Max
 	}
+	return levels
 }

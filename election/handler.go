@@ -13,7 +13,7 @@ func (c *Controller) handle(ctx context.Context, _ fabric.Node, msg any) (any, e
 	case *raftCall:
 		return c.trans.handle(ctx, msg)
 	case *findActive:
-		return nil, c.awaitReign(ctx)
+		return nil, c.await(ctx, c.Active)
 	}
 	reign := c.activeReign()
 	if reign == nil {
@@ -46,11 +46,11 @@ func (c *Controller) answer(ctx context.Context, msg any) (any, error) {
 	return c.propose(ctx, msg.(Command))
 }
 
-// awaitReign returns when this node is the active controller.
-func (c *Controller) awaitReign(ctx context.Context) error {
+// await returns when a condition on the image or the reign holds.
+func (c *Controller) await(ctx context.Context, holds func() bool) error {
 	for {
 		changed := c.Changed()
-		if c.Active() {
+		if holds() {
 			return nil
 		}
 		select {
@@ -67,17 +67,10 @@ func (c *Controller) pullImage(ctx context.Context, msg *pullImage) (any, error)
 	if b := c.Image().Brokers[msg.Broker]; b != nil && !b.Fenced {
 		c.sessions.applied(b.ID, b.Epoch, msg.Have, time.Now())
 	}
-	for {
-		changed := c.Changed()
-		if m := c.Image(); m.Index > msg.Have {
-			return m, nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
+	if err := c.await(ctx, func() bool { return c.Image().Index > msg.Have }); err != nil {
+		return nil, err
 	}
+	return c.Image(), nil
 }
 
 // register registers a broker. Only the active controller knows whether the session of
@@ -135,7 +128,7 @@ func (c *Controller) nextState(ctx context.Context, m *Image, b *Broker, msg *he
 		return true, nil
 	case b.Fenced && msg.Applied >= uint64(b.Epoch):
 		_, err = c.propose(ctx, &unfenceBroker{ID: b.ID, Epoch: b.Epoch, Applied: msg.Applied})
-		c.sessions.nudge()
+		c.sessions.wake.ring()
 	case b.Fenced || !msg.WantShutdown:
 	case begun == ready && !m.leads(b.ID):
 		// There was nothing to move, or all brokers know the new leaders.

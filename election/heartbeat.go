@@ -26,9 +26,7 @@ func (c *Client) register() bool {
 		switch {
 		case err == nil:
 			epoch := answer.(int64)
-			c.mu.Lock()
-			c.brokerEpoch = epoch
-			c.mu.Unlock()
+			c.brokerEpoch.Store(epoch)
 			if c.cfg.OnRegistered != nil {
 				c.cfg.OnRegistered(epoch)
 			}
@@ -61,18 +59,14 @@ func (c *Client) beat() (registerAgain bool) {
 		case <-c.ctx.Done():
 			return false
 		}
-		c.mu.Lock()
-		msg := &heartbeat{
-			Broker: c.cfg.BrokerID, Epoch: c.brokerEpoch, WantShutdown: c.wantShutdown,
-		}
+		msg := &heartbeat{Broker: c.cfg.BrokerID, Epoch: c.Epoch(), WantShutdown: c.wantShutdown.Load()}
 		if ready == nil {
-			msg.Applied = c.appliedIndex
+			msg.Applied = c.appliedIndex.Load()
 		}
-		c.mu.Unlock()
 		answer, again, err := c.askSoon(msg)
 		switch {
 		case again:
-			c.wake() // The next controller needs a heartbeat now.
+			c.kick.ring() // The next controller needs a heartbeat now.
 		case errors.Is(err, ErrStaleBrokerEpoch):
 			c.cfg.Logger.Warn("the controller does not know the broker's epoch", "epoch", msg.Epoch, "error", err)
 			return !msg.WantShutdown

@@ -4,8 +4,8 @@ import "slices"
 
 // apply changes the ISR of a partition (RCM.alterPartition).
 func (c *AlterPartition) apply(e *edit) (any, error) {
-	t, p, err := c.validate(e)
-	if err != nil {
+	t, p := e.TopicsByID[c.Partition.Topic], e.Partition(c.Partition)
+	if err := c.validate(e, t, p); err != nil {
 		return nil, err
 	}
 	ch := unchanged(p, e.mode(t))
@@ -30,34 +30,27 @@ func (c *AlterPartition) ids() []int32 {
 }
 
 // validate checks the command in Kafka's order (RCM.validateAlterPartitionData).
-func (c *AlterPartition) validate(e *edit) (*Topic, *Partition, error) {
+func (c *AlterPartition) validate(e *edit, t *Topic, p *Partition) error {
 	if _, err := e.brokerAt(c.Broker, c.BrokerEpoch); err != nil {
-		return nil, nil, err
-	}
-	t := e.TopicsByID[c.Partition.Topic]
-	if t == nil {
-		return nil, nil, fail(ErrUnknownTopicID, "unknown topic id %x", c.Partition.Topic)
-	}
-	p := e.Partition(c.Partition)
-	if p == nil {
-		return nil, nil, fail(ErrUnknownTopicOrPartition, "unknown partition %s-%d", t.Name, c.Partition.Partition)
+		return err
 	}
 	switch {
+	case t == nil:
+		return fail(ErrUnknownTopicID, "unknown topic id %x", c.Partition.Topic)
+	case p == nil:
+		return fail(ErrUnknownTopicOrPartition, "unknown partition %s-%d", t.Name, c.Partition.Partition)
 	case c.LeaderEpoch > p.LeaderEpoch || c.PartitionEpoch > p.PartitionEpoch:
 		// This controller is behind, so it is probably not active any more.
-		return nil, nil, fail(ErrNotController, "epochs %d, %d are ahead of %d, %d",
+		return fail(ErrNotController, "epochs %d, %d are ahead of %d, %d",
 			c.LeaderEpoch, c.PartitionEpoch, p.LeaderEpoch, p.PartitionEpoch)
 	case c.LeaderEpoch < p.LeaderEpoch:
-		return nil, nil, fail(ErrFencedLeaderEpoch, "the leader epoch is %d, not %d", p.LeaderEpoch, c.LeaderEpoch)
+		return fail(ErrFencedLeaderEpoch, "the leader epoch is %d, not %d", p.LeaderEpoch, c.LeaderEpoch)
 	case c.Broker != p.Leader:
-		return nil, nil, fail(ErrInvalidRequest, "the leader is %d, not %d", p.Leader, c.Broker)
+		return fail(ErrInvalidRequest, "the leader is %d, not %d", p.Leader, c.Broker)
 	case c.PartitionEpoch < p.PartitionEpoch:
-		return nil, nil, fail(ErrInvalidUpdateVersion, "the partition epoch is %d, not %d", p.PartitionEpoch, c.PartitionEpoch)
+		return fail(ErrInvalidUpdateVersion, "the partition epoch is %d, not %d", p.PartitionEpoch, c.PartitionEpoch)
 	}
-	if err := c.validateISR(e, p); err != nil {
-		return nil, nil, err
-	}
-	return t, p, nil
+	return c.validateISR(e, p)
 }
 
 func (c *AlterPartition) validateISR(e *edit, p *Partition) error {

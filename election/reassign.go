@@ -8,17 +8,10 @@ func completeReassignment(c change) change {
 	if len(c.adding) == 0 && len(c.removing) == 0 {
 		return c
 	}
-	isr, replicas := c.isr, c.replicas
-	if len(c.removing) > 0 {
-		isr, replicas = without(isr, c.removing...), without(replicas, c.removing...)
-		if len(isr) == 0 || len(replicas) == 0 {
-			return c
-		}
+	isr, replicas := without(c.isr, c.removing...), without(c.replicas, c.removing...)
+	if len(replicas) > 0 && containsAll(isr, replicas) {
+		c.isr, c.replicas, c.adding, c.removing = isr, replicas, nil, nil
 	}
-	if !containsAll(isr, replicas) {
-		return c
-	}
-	c.isr, c.replicas, c.adding, c.removing = isr, replicas, nil, nil
 	return c
 }
 

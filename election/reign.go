@@ -22,10 +22,8 @@ func (c *Controller) rule(ctx context.Context) {
 	c.reign.Store(&ctx)
 	c.fsm.changed.Signal()
 	c.cfg.Logger.Info("active controller", "term", c.Image().Term)
-	balance, stopBalance := every(c.cfg.Timing.LeaderImbalanceCheck)
-	defer stopBalance()
-	unclean, stopUnclean := every(c.cfg.Timing.UncleanInterval)
-	defer stopUnclean()
+	balance := time.Tick(c.cfg.Timing.LeaderImbalanceCheck) // nil for 0
+	unclean := time.Tick(c.cfg.Timing.UncleanInterval)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -57,15 +55,6 @@ func (c *Controller) rule(ctx context.Context) {
 
 func (c *Controller) paused() bool {
 	return c.cfg.Fabric.Paused(fabric.Controller(c.cfg.ID))
-}
-
-// every returns a ticker's channel, or nil if d is 0.
-func every(d time.Duration) (<-chan time.Time, func()) {
-	if d <= 0 {
-		return nil, func() {}
-	}
-	t := time.NewTicker(d)
-	return t.C, t.Stop
 }
 
 // fenceExpired fences brokers whose sessions have expired, one at a time as Kafka

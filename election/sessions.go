@@ -1,7 +1,6 @@
 package election
 
 import (
-	"math"
 	"sync"
 	"time"
 
@@ -25,7 +24,7 @@ type sessions struct {
 	brokers map[int32]*session
 	due     time.Time       // when to call check next; zero if no session can expire
 	moved   notify.Notifier // a broker has applied newer metadata
-	wake    chan struct{}   // asks for a call of check; has room for one
+	wake    bell            // asks for a call of check, because a broker was unfenced
 }
 
 // confirmations is how many short periods follow a missed deadline.
@@ -44,7 +43,7 @@ type session struct {
 func newSessions(timeout time.Duration) *sessions {
 	return &sessions{
 		timeout: timeout, grace: timeout / 20,
-		brokers: map[int32]*session{}, wake: make(chan struct{}, 1),
+		brokers: map[int32]*session{}, wake: make(bell, 1),
 	}
 }
 
@@ -140,14 +139,6 @@ func (s *sessions) check(m *Image, now time.Time) (expired []int32, next time.Ti
 	return expired, next
 }
 
-// nudge asks for a call of check, because a broker was unfenced.
-func (s *sessions) nudge() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
-
 // beginShutdown records that a controlled shutdown waits for an image.
 func (s *sessions) beginShutdown(id int32, epoch int64, image uint64, now time.Time) {
 	s.mu.Lock()
@@ -166,16 +157,16 @@ func (s *sessions) shutdown(m *Image, id int32, epoch int64) (begun, ready bool)
 	if b == nil || b.epoch != epoch || b.shutdownAt == 0 {
 		return false, false
 	}
-	lowest := uint64(math.MaxUint64)
-	for other, registered := range m.Brokers {
-		if !registered.Alive() {
-			continue
+	for _, other := range m.Brokers {
+		if other.Alive() && s.lacks(other, b.shutdownAt) {
+			return true, false
 		}
-		var applied uint64
-		if o := s.brokers[other]; o != nil && o.epoch == registered.Epoch {
-			applied = o.applied
-		}
-		lowest = min(lowest, applied)
 	}
-	return true, b.shutdownAt <= lowest
+	return true, true
+}
+
+// lacks reports whether a broker has not applied the image with this index; s.mu is held.
+func (s *sessions) lacks(registered *Broker, index uint64) bool {
+	b := s.brokers[registered.ID]
+	return b == nil || b.epoch != registered.Epoch || b.applied < index
 }

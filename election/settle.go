@@ -64,8 +64,7 @@ func (s *sessions) behind(m *Image, index uint64) map[int32]bool {
 	defer s.mu.Unlock()
 	behind := map[int32]bool{}
 	for id, registered := range m.Brokers {
-		b := s.brokers[id]
-		if !registered.Fenced && (b == nil || b.epoch != registered.Epoch || b.applied < index) {
+		if !registered.Fenced && s.lacks(registered, index) {
 			behind[id] = true
 		}
 	}
