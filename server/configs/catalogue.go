@@ -137,6 +137,7 @@ func parseConfig(line string) *Config {
 		Scope:    scopes[f[colScope]],
 		Name:     f[colName],
 		Type:     types[f[colType]],
+		Update:   updates[strings.TrimPrefix(f[colUpdate], "internal ")],
 		Internal: strings.HasPrefix(f[colUpdate], "internal"),
 		Broker:   f[colBroker],
 		Effect:   f[colEffect] != "",
@@ -144,12 +145,6 @@ func parseConfig(line string) *Config {
 	}
 	if f[colDefault] != "null" {
 		c.Default = &f[colDefault]
-	}
-	switch strings.TrimPrefix(f[colUpdate], "internal ") {
-	case "per-broker":
-		c.Update = PerBroker
-	case "cluster-wide":
-		c.Update = ClusterWide
 	}
 	if _, ok := types[f[colType]]; c.Scope == 0 || !ok {
 		panic(fmt.Sprintf("configs: catalogue.tsv has a line of unknown scope or type: %q", line))
@@ -159,6 +154,8 @@ func parseConfig(line string) *Config {
 }
 
 var scopes = map[string]Scope{"TOPIC": Topic, "BROKER": Broker, "GROUP": Group, "CLIENT_METRICS": ClientMetrics}
+
+var updates = map[string]Update{"per-broker": PerBroker, "cluster-wide": ClusterWide} // all others are ReadOnly
 
 var types = map[string]Type{
 	"BOOLEAN": Boolean, "STRING": String, "INT": Int, "SHORT": Short, "LONG": Long,

@@ -28,22 +28,19 @@ type Synonym struct {
 // DescribeTopic describes a topic's configs, sorted by name
 // (ConfigHelper.createTopicConfigEntry).
 func (b BrokerValues) DescribeTopic(overrides map[string]string) []Entry {
-	return b.describe(Topic, FromTopic, overrides, b.Topic(overrides).Value)
+	return b.describe(Topic, FromTopic, overrides)
 }
 
 // DescribeGroup describes a group's configs, sorted by name
 // (ConfigHelper.createGroupConfigEntry).
 func (b BrokerValues) DescribeGroup(overrides map[string]string) []Entry {
-	return b.describe(Group, FromGroup, overrides, func(name string) string {
-		value, _ := b.Group(overrides).unclamped(name)
-		return value
-	})
+	return b.describe(Group, FromGroup, overrides)
 }
 
-func (b BrokerValues) describe(s Scope, source Source, overrides map[string]string, value func(name string) string) []Entry {
+func (b BrokerValues) describe(s Scope, source Source, overrides map[string]string) []Entry {
 	var entries []Entry
 	for _, c := range listed(s, overrides) {
-		v := value(c.Name)
+		v, _ := b.resolve(c, layer{overrides, source})
 		e := c.entry(&v)
 		if _, ok := overrides[c.Name]; ok {
 			e.Synonyms = append(e.Synonyms, Synonym{c.Name, &v, source})
@@ -64,7 +61,7 @@ func (b BrokerValues) describe(s Scope, source Source, overrides map[string]stri
 func (b BrokerValues) CreatedTopic(overrides map[string]string) []Entry {
 	var entries []Entry
 	for _, c := range listed(Topic, overrides) {
-		value, source := b.Topic(overrides).resolve(c)
+		value, source := b.resolve(c, layer{overrides, FromTopic})
 		e := c.entry(&value)
 		e.Source = source
 		entries = append(entries, e)
@@ -85,8 +82,14 @@ func (b BrokerValues) DescribeBroker() []Entry {
 		e.Synonyms = b.brokerSynonyms(c.Name, c.Sensitive())
 		entries = append(entries, e.fromSynonyms())
 	}
-	for _, name := range b.unlisted() {
-		entries = append(entries, b.setEntry(name))
+	set := map[string]string{}
+	for _, l := range b.layers() {
+		maps.Copy(set, l.set)
+	}
+	for name := range set {
+		if c := Lookup(Broker, name); c == nil || c.Internal {
+			entries = append(entries, b.setEntry(name))
+		}
 	}
 	slices.SortFunc(entries, func(x, y Entry) int { return strings.Compare(x.Name, y.Name) })
 	return entries
@@ -155,19 +158,6 @@ func (e Entry) fromSynonyms() Entry {
 		e.Source = e.Synonyms[0].Source
 	}
 	return e
-}
-
-// unlisted returns the unknown and internal configs that are set.
-func (b BrokerValues) unlisted() []string {
-	seen := map[string]bool{}
-	for _, l := range b.layers() {
-		for name := range l.set {
-			if c := Lookup(Broker, name); c == nil || c.Internal {
-				seen[name] = true
-			}
-		}
-	}
-	return slices.Collect(maps.Keys(seen))
 }
 
 // brokerSynonyms returns the places that set a broker config, with the values as they

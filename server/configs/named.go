@@ -2,7 +2,6 @@ package configs
 
 import (
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,23 +15,11 @@ const rackTags = "streams.rack.aware.assignment.tags"
 // ValidateGroup refuses unknown configs, invalid values, and values outside the broker's
 // limits with election.ErrInvalidConfig (GroupConfig.validate).
 func (b BrokerValues) ValidateGroup(set map[string]string) error {
-	if err := checkLengths(set); err != nil {
+	unknown := func(name string) error { return invalid("Unknown group config name: " + name) }
+	if err := validate(Group, set, unknown, b.withinLimits); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(set)) {
-		c := Lookup(Group, name)
-		if c == nil {
-			return invalid("Unknown group config name: " + name)
-		}
-		value, err := c.Parse(set[name])
-		if err != nil {
-			return invalid(err.Error())
-		}
-		if err := b.withinLimits(c, value); err != nil {
-			return err
-		}
-	}
-	// Not in the loop above: parsing removes duplicates.
+	// Not in withinLimits: parsing removes duplicates.
 	tags := splitList(strings.TrimSpace(set[rackTags]))
 	if len(unique(tags)) < len(tags) {
 		return invalid(rackTags + " must not contain duplicate tag keys.")
@@ -49,36 +36,21 @@ func (b BrokerValues) ValidateGroup(set map[string]string) error {
 
 // withinLimits checks a group's config against the broker's configs.
 func (b BrokerValues) withinLimits(c *Config, value string) error {
-	switch c.Name {
-	case "streams.assignor.name":
-		known := b.List(c.Broker)
-		if !slices.Contains(known, value) {
-			return invalid(fmt.Sprintf("%s '%s' is not a registered task assignor. Registered assignors are: [%s].",
-				c.Name, value, strings.Join(known, ", ")))
-		}
+	switch low, high := groupLimits(c.Name); {
+	case c.Name == "streams.assignor.name" && !slices.Contains(b.List(c.Broker), value):
+		return invalid(fmt.Sprintf("%s '%s' is not a registered task assignor. Registered assignors are: [%s].",
+			c.Name, value, strings.Join(b.List(c.Broker), ", ")))
+	case c.Name == "errors.deadletterqueue.topic.name" && strings.HasPrefix(value, "__"):
+		return invalid(c.Name + ": DLQ topic name must not start with '__'")
+	case b.clamped(c.Name, value) == value:
 		return nil
-	case "errors.deadletterqueue.topic.name":
-		if strings.HasPrefix(value, "__") {
-			return invalid(c.Name + ": DLQ topic name must not start with '__'")
-		}
-		return nil
+	case high == "":
+		return invalid(fmt.Sprintf("%s must be greater than or equal to %d", c.Name, b.Int(low)))
+	case low == "":
+		return invalid(fmt.Sprintf("%s must be less than or equal to %d", c.Name, b.Int(high)))
+	default:
+		return invalid(fmt.Sprintf("%s must be in the range %d to %d inclusive.", c.Name, b.Int(low), b.Int(high)))
 	}
-	low, high := groupLimits(c.Name)
-	switch {
-	case low != "" && high != "":
-		if n := mustInt(c.Name, value); n < b.Int(low) || n > b.Int(high) {
-			return invalid(fmt.Sprintf("%s must be in the range %d to %d inclusive.", c.Name, b.Int(low), b.Int(high)))
-		}
-	case low != "":
-		if least := b.Int(low); mustInt(c.Name, value) < least {
-			return invalid(fmt.Sprintf("%s must be greater than or equal to %d", c.Name, least))
-		}
-	case high != "":
-		if most := b.Int(high); mustInt(c.Name, value) > most {
-			return invalid(fmt.Sprintf("%s must be less than or equal to %d", c.Name, most))
-		}
-	}
-	return nil
 }
 
 // groupLimits returns the broker configs that limit a group's config, such as
@@ -112,19 +84,11 @@ func (b BrokerValues) clamped(name, value string) string {
 // ValidateClientMetrics refuses unknown configs and invalid values with
 // election.ErrInvalidRequest or election.ErrInvalidConfig (ClientMetricsConfigs.validate).
 func ValidateClientMetrics(set map[string]string) error {
-	if err := checkLengths(set); err != nil {
-		return err
+	unknown := func(name string) error {
+		return refuse(election.ErrInvalidRequest, "Unknown client metrics configuration: "+name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(set)) {
-		c := Lookup(ClientMetrics, name)
-		if c == nil {
-			return refuse(election.ErrInvalidRequest, "Unknown client metrics configuration: "+name)
-		}
-		value, err := c.Parse(set[name])
-		if err != nil {
-			return invalid(err.Error())
-		}
-		switch name {
+	return validate(ClientMetrics, set, unknown, func(c *Config, value string) error {
+		switch c.Name {
 		case "interval.ms":
 			const least, most = 100, 3_600_000
 			if n, err := strconv.Atoi(value); err != nil || n < least || n > most {
@@ -132,12 +96,10 @@ func ValidateClientMetrics(set map[string]string) error {
 					"Invalid value %s for interval.ms, interval must be between %d and %d (1 hour)", value, least, most))
 			}
 		case "match":
-			if err := checkMatch(value); err != nil {
-				return err
-			}
+			return checkMatch(value)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // checkMatch checks the patterns by which a subscription selects clients.

@@ -12,13 +12,11 @@ import (
 // describes it (ConfigDef.parseType, convertToString). Errors have Kafka's message.
 func (c *Config) Parse(value string) (string, error) {
 	parsed, err := parseType(c, value)
+	if err == nil && c.valid != nil {
+		err = c.valid(c, parsed)
+	}
 	if err != nil {
 		return "", err
-	}
-	if c.valid != nil {
-		if err := c.valid(c, parsed); err != nil {
-			return "", err
-		}
 	}
 	return parsed, nil
 }
@@ -37,7 +35,7 @@ func parseType(c *Config, value string) (string, error) {
 		}
 		return lower, nil
 	case Short, Int, Long:
-		n, err := strconv.ParseInt(trimmed, 10, bits(c.Type))
+		n, err := strconv.ParseInt(trimmed, 10, bits[c.Type])
 		if err != nil {
 			return "", c.notANumber(value)
 		}
@@ -61,16 +59,8 @@ func (c *Config) notANumber(value string) error {
 	return c.invalid(value, "Not a number of type "+c.Type.String())
 }
 
-func bits(t Type) int {
-	switch t {
-	case Short:
-		return 16
-	case Int:
-		return 32
-	default:
-		return 64
-	}
-}
+// bits are the sizes of the types of integers.
+var bits = [...]int{Short: 16, Int: 32, Long: 64}
 
 // parseDouble reads the usual forms that Java's Double.parseDouble reads.
 func parseDouble(s string) (float64, error) {

@@ -1,6 +1,7 @@
 package configs
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,17 +17,9 @@ type Rules struct{}
 // ValidateTopic refuses unknown configs and invalid values with
 // election.ErrInvalidConfig (LogConfig.validate).
 func (Rules) ValidateTopic(configs map[string]string) error {
-	if err := checkLengths(configs); err != nil {
+	unknown := func(name string) error { return invalid("Unknown topic config name: " + name) }
+	if err := validate(Topic, configs, unknown, func(*Config, string) error { return nil }); err != nil {
 		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(configs)) {
-		c := Lookup(Topic, name)
-		if c == nil {
-			return invalid("Unknown topic config name: " + name)
-		}
-		if _, err := c.Parse(configs[name]); err != nil {
-			return invalid(err.Error())
-		}
 	}
 	t := BrokerValues{}.Topic(configs)
 	if least, most := t.Int("min.compaction.lag.ms"), t.Int("max.compaction.lag.ms"); least > most {
@@ -36,6 +29,28 @@ func (Rules) ValidateTopic(configs map[string]string) error {
 	if t.Bool("remote.storage.enable") {
 		return invalid("Tiered Storage functionality is disabled in the broker. " +
 			"Topic cannot be configured with remote log storage.")
+	}
+	return nil
+}
+
+// validate checks the configs of a resource in the order of their names. unknown makes the error
+// for a name that the scope lacks, and more checks a value that is valid in the catalogue.
+func validate(s Scope, set map[string]string, unknown func(name string) error, more validator) error {
+	if err := checkLengths(set); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		c := Lookup(s, name)
+		if c == nil {
+			return unknown(name)
+		}
+		value, err := c.Parse(set[name])
+		if err != nil {
+			return invalid(err.Error())
+		}
+		if err := more(c, value); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -60,10 +75,7 @@ func (Rules) IsList(name string) bool {
 func (Rules) Default(name string) string {
 	for _, s := range []Scope{Broker, Topic, Group, ClientMetrics} {
 		if c := Lookup(s, name); c != nil {
-			if c.Default == nil {
-				return ""
-			}
-			return *c.Default
+			return *cmp.Or(c.Default, new(""))
 		}
 	}
 	return ""
@@ -76,18 +88,7 @@ func (Rules) Default(name string) string {
 // election.ErrInvalidRequest.
 func (Rules) CheckBrokerChange(configs map[string]string, one bool) error {
 	names := slices.Sorted(maps.Keys(configs))
-	var fixed, bare, each []string
-	for _, name := range names {
-		switch dynamics(name) {
-		case neverDynamic:
-			fixed = append(fixed, name)
-		case byListener:
-			bare = append(bare, name)
-		case byBroker:
-			each = append(each, name)
-		case freelyDynamic:
-		}
-	}
+	fixed, bare, each := restricted(names)
 	switch {
 	case fixed != nil:
 		return refuseNames("Cannot update these configs dynamically", fixed)
@@ -111,36 +112,26 @@ func (Rules) CheckBrokerChange(configs map[string]string, one bool) error {
 	return nil
 }
 
-// dynamic is the way in which a broker config may change at run time.
-type dynamic int
-
-const (
-	freelyDynamic dynamic = iota
-	byBroker              // not for all brokers at once
-	byListener            // only with the prefix of a listener
-	neverDynamic
-)
-
-func dynamics(name string) dynamic {
-	base, listener := listenerConfig(name)
-	c := Lookup(Broker, base)
-	switch {
-	case listener:
-		switch base {
-		case "max.connections", "max.connection.creation.rate", "num.network.threads":
-			return freelyDynamic
+// restricted returns the broker configs that may not change freely at run time: fixed ones never
+// change, bare ones lack the prefix of a listener, and each must be set for one broker at a time.
+func restricted(names []string) (fixed, bare, each []string) {
+	for _, name := range names {
+		base, listener := listenerConfig(name)
+		switch c := Lookup(Broker, base); {
+		case listener:
+			if base != "max.connections" && base != "max.connection.creation.rate" && base != "num.network.threads" {
+				each = append(each, name)
+			}
+		case c == nil:
+		case c.Update == ReadOnly:
+			fixed = append(fixed, name)
+		case isStore(name):
+			bare = append(bare, name)
+		case c.Update == PerBroker:
+			each = append(each, name)
 		}
-		return byBroker
-	case c == nil:
-		return freelyDynamic
-	case c.Update == ReadOnly:
-		return neverDynamic
-	case isStore(name):
-		return byListener
-	case c.Update == PerBroker:
-		return byBroker
 	}
-	return freelyDynamic
+	return fixed, bare, each
 }
 
 // isStore reports whether a config is about keys and certificates

@@ -162,11 +162,7 @@ func read(settings any, value func(name string) string) {
 		case *int16, *int32, *int64:
 			s.Field(i).SetInt(mustInt(name, v))
 		case *float64:
-			d, err := parseDouble(v)
-			if err != nil {
-				panic(fmt.Sprintf("configs: %s is not a number: %q", name, v))
-			}
-			*f = d
+			*f = mustFloat(name, v)
 		default:
 			panic(fmt.Sprintf("configs: the field of %s has the unknown type %T", name, f))
 		}

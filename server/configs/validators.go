@@ -1,6 +1,7 @@
 package configs
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -32,10 +33,7 @@ func parseValid(c *Config, text string) validator {
 	case "[latest, earliest, by_duration:PnDTnHnMn.nS]":
 		return offsetReset
 	}
-	foldCase := false
-	if rest, ok := strings.CutPrefix(text, "(case insensitive) "); ok {
-		foldCase, text = true, rest
-	}
+	text, foldCase := strings.CutPrefix(text, "(case insensitive) ")
 	inner := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]")
 	if low, high, ok := strings.Cut(inner, ",..."); ok {
 		return inRange(low, strings.TrimPrefix(high, ","))
@@ -60,11 +58,7 @@ func parseValidList(text string) validator {
 
 // inRange checks a number; high "" means no upper limit.
 func inRange(low, high string) validator {
-	least := mustNumber(low)
-	most := 0.0
-	if high != "" {
-		most = mustNumber(high)
-	}
+	least, most := mustFloat("a limit in catalogue.tsv", low), mustFloat("a limit in catalogue.tsv", cmp.Or(high, "Infinity"))
 	return func(c *Config, value string) error {
 		n, err := parseDouble(value)
 		switch {
@@ -72,19 +66,11 @@ func inRange(low, high string) validator {
 			return c.notANumber(value)
 		case n < least:
 			return c.invalid(value, "Value must be at least "+low)
-		case high != "" && n > most:
+		case n > most:
 			return c.invalid(value, "Value must be no more than "+high)
 		}
 		return nil
 	}
-}
-
-func mustNumber(s string) float64 {
-	n, err := strconv.ParseFloat(s, 64)
-	if err != nil {
-		panic(fmt.Sprintf("configs: catalogue.tsv has a limit that is not a number: %q", s))
-	}
-	return n
 }
 
 func gzipLevel(c *Config, value string) error {

@@ -116,23 +116,18 @@ func (b BrokerValues) Topic(overrides map[string]string) TopicValues {
 
 // Value returns the effective value of a topic config; no topic config is null.
 func (t TopicValues) Value(name string) string {
-	v, _ := t.resolve(mustLookup(Topic, name))
+	v, _ := t.broker.resolve(mustLookup(Topic, name), layer{t.overrides, FromTopic})
 	return v
 }
 
-// resolve finds a value and its source as Kafka's controller does
-// (KafkaConfigSchema.resolveEffectiveTopicConfig).
-func (t TopicValues) resolve(c *Config) (string, Source) {
-	if v, ok := t.overrides[c.Name]; ok {
+// resolve finds the value and the source of a topic's or a group's config as Kafka's controller
+// does (KafkaConfigSchema.resolveEffectiveTopicConfig). own is what the topic or group sets.
+func (b BrokerValues) resolve(c *Config, own layer) (string, Source) {
+	if v, ok := own.set[c.Name]; ok {
 		if parsed, err := c.Parse(v); err == nil {
-			return parsed, FromTopic
+			return parsed, own.source
 		}
 	}
-	return t.broker.resolve(c)
-}
-
-// resolve finds the default of a topic's or a group's config.
-func (b BrokerValues) resolve(c *Config) (string, Source) {
 	if c.Broker == "" {
 		return *c.Default, FromDefault
 	}
@@ -160,10 +155,7 @@ func (s synonym) convert(value string) (string, error) {
 	if err != nil || s.unit == 0 {
 		return parsed, err
 	}
-	n, err := strconv.ParseInt(parsed, 10, 64)
-	if err != nil {
-		return "", err
-	}
+	n := mustInt(s.name, parsed)
 	if n < 0 {
 		return "-1", nil
 	}
@@ -183,24 +175,11 @@ func (b BrokerValues) Group(overrides map[string]string) GroupValues {
 
 // Value returns the effective value of a group config, within the broker's limits.
 func (g GroupValues) Value(name string) string {
-	v, set := g.unclamped(name)
-	if set {
+	v, source := g.broker.resolve(mustLookup(Group, name), layer{g.overrides, FromGroup})
+	if source == FromGroup {
 		return g.broker.clamped(name, v)
 	}
 	return v
-}
-
-// unclamped returns the value of a group config as it is described, and whether the
-// group sets it.
-func (g GroupValues) unclamped(name string) (value string, set bool) {
-	c := mustLookup(Group, name)
-	if v, ok := g.overrides[name]; ok {
-		if parsed, err := c.Parse(v); err == nil {
-			return parsed, true
-		}
-	}
-	v, _ := g.broker.resolve(c)
-	return v, false
 }
 
 // The typed methods panic if the config has another type, or is null.
@@ -240,6 +219,14 @@ func mustInt(name, value string) int64 {
 		panic(fmt.Sprintf("configs: %s is not a number: %q", name, value))
 	}
 	return n
+}
+
+func mustFloat(name, value string) float64 {
+	d, err := parseDouble(value)
+	if err != nil {
+		panic(fmt.Sprintf("configs: %s is not a number: %q", name, value))
+	}
+	return d
 }
 
 func mustLookup(s Scope, name string) *Config {
