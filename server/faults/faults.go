@@ -28,7 +28,7 @@ type Set struct {
 
 	served []kmsg.Key
 	hit    func()
-	active atomic.Pointer[[]*installed] // may still apply, in the order they were added; nil if there are none
+	active atomic.Pointer[[]*installed] // may still apply, in the order they were added
 
 	mu      sync.Mutex // guards the fields below, those of handles, and the counters of faults
 	handles []*Handle
@@ -40,25 +40,24 @@ type Set struct {
 func NewSet(served []kmsg.Key, hit func()) *Set { return &Set{served: served, hit: hit} }
 
 // Any reports whether a fault may still apply.
-func (s *Set) Any() bool { return s != nil && s.active.Load() != nil }
+func (s *Set) Any() bool { return len(s.current()) > 0 }
+
+// current returns the faults that may still apply.
+func (s *Set) current() []*installed {
+	if s != nil {
+		if active := s.active.Load(); active != nil {
+			return *active
+		}
+	}
+	return nil
+}
 
 // Add adds faults after the existing ones. They apply to requests that arrive from now
 // on. The error says which fields have bad values.
-func (s *Set) Add(faults ...Fault) (*Handle, error) {
-	h, err := s.newHandle(faults...)
-	if err != nil {
-		return nil, err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.lastID++
-	h.id = s.lastID
-	s.handles = append(s.handles, h)
-	s.activate()
-	return h, nil
-}
+func (s *Set) Add(faults ...Fault) (*Handle, error) { return s.install(faults, false, false) }
 
-func (s *Set) newHandle(faults ...Fault) (*Handle, error) {
+// install adds faults before or after the existing ones. A trap gets no number.
+func (s *Set) install(faults []Fault, trap, first bool) (*Handle, error) {
 	if len(faults) == 0 {
 		return nil, errors.New("no fault was given: pass at least one")
 	}
@@ -74,6 +73,18 @@ func (s *Set) newHandle(faults ...Fault) (*Handle, error) {
 		names[i] = f.String()
 	}
 	h.what = strings.Join(names, "; ")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !trap {
+		s.lastID++
+		h.id = s.lastID
+	}
+	at := len(s.handles)
+	if first {
+		at = 0
+	}
+	s.handles = slices.Insert(s.handles, at, h)
+	s.activate()
 	return h, nil
 }
 
@@ -86,10 +97,6 @@ func (s *Set) activate() {
 				active = append(active, f)
 			}
 		}
-	}
-	if active == nil {
-		s.active.Store(nil)
-		return
 	}
 	s.active.Store(&active)
 }

@@ -90,9 +90,8 @@ func (e entity) with(v reflect.Value, topics Topics, inList bool) entity {
 		e.partition = int32(p.Int())
 	}
 	for _, field := range []string{"Dir", "Feature", "MemberID", "InstanceID"} {
-		if s, _ := text(v, field); s != "" {
-			e = e.withResource(s)
-		}
+		s, _ := text(v, field)
+		e = e.withResource(s)
 	}
 	return e
 }
@@ -174,11 +173,7 @@ func (e entity) withScalar(l list, q, element reflect.Value, topics Topics) enti
 // is not null.
 func text(v reflect.Value, fields ...string) (s string, ok bool) {
 	for _, name := range fields {
-		f := v.FieldByName(name)
-		if f.Kind() == reflect.Pointer {
-			f = f.Elem() // invalid when nil
-		}
-		if f.Kind() == reflect.String {
+		if f := reflect.Indirect(v.FieldByName(name)); f.Kind() == reflect.String { // invalid when nil
 			return f.String(), true
 		}
 	}

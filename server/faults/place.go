@@ -2,7 +2,6 @@ package faults
 
 import (
 	"reflect"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -351,23 +350,19 @@ func copyNames(entry, from reflect.Value) {
 		return
 	}
 	for _, name := range names {
-		if to, from := entry.FieldByName(name), from.FieldByName(name); to.IsValid() && from.IsValid() {
-			setText(to, from)
-		}
+		setText(entry.FieldByName(name), from.FieldByName(name))
 	}
-	if to, from := entry.FieldByName("User"), from.FieldByName("Name"); to.IsValid() && from.IsValid() {
-		setText(to, from)
-	}
+	setText(entry.FieldByName("User"), from.FieldByName("Name"))
 }
 
 // setText sets a field, converting between strings and pointers to strings.
 func setText(to, from reflect.Value) {
 	switch {
+	case !to.IsValid() || !from.IsValid(): // one of the entries lacks the field
 	case from.Type().AssignableTo(to.Type()):
 		to.Set(from)
 	case to.Kind() == reflect.Pointer && from.Kind() == reflect.String:
-		s := from.String()
-		to.Set(reflect.ValueOf(&s))
+		to.Set(reflect.ValueOf(new(from.String())))
 	case from.Kind() == reflect.Pointer && to.Kind() == reflect.String && !from.IsNil():
 		to.SetString(from.Elem().String())
 	}
@@ -382,8 +377,7 @@ func blank(r reflect.Value) {
 		"BaseOffset", "HighWatermark", "LowWatermark", "Offset", "StartOffset", "ProducerID", "ProducerEpoch",
 		"NodeID", "Port", "Generation", "LeaderID",
 	} {
-		f := r.FieldByName(name)
-		if slices.Contains([]reflect.Kind{reflect.Int16, reflect.Int32, reflect.Int64}, f.Kind()) && f.Int() == 0 {
+		if f := r.FieldByName(name); f.CanInt() && f.Int() == 0 {
 			f.SetInt(-1)
 		}
 	}

@@ -48,10 +48,7 @@ type Server struct {
 // Run carries out a request with the faults that apply to it. cut means that only a
 // part of the answer is to be sent. An error closes the connection.
 func (s *Set) Run(q *Request, server *Server) (answer kmsg.Response, cut bool, err error) {
-	if active := s.active.Load(); active != nil {
-		return run(q, server, *active)
-	}
-	return run(q, server, nil)
+	return run(q, server, s.current())
 }
 
 func run(q *Request, server *Server, faults []*installed) (answer kmsg.Response, cut bool, err error) {

@@ -10,32 +10,13 @@ import (
 // Trap adds a fault for an accident. It has no number, is not listed, and also applies to
 // the records that a cluster writes without a client.
 // With first, it is asked before all other faults.
-func (s *Set) Trap(f Fault, first bool) (*Handle, error) {
-	h, err := s.newHandle(f)
-	if err != nil {
-		return nil, err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	at := len(s.handles)
-	if first {
-		at = 0
-	}
-	s.handles = slices.Insert(s.handles, at, h)
-	s.activate()
-	return h, nil
-}
+func (s *Set) Trap(f Fault, first bool) (*Handle, error) { return s.install([]Fault{f}, true, first) }
 
 func (h *Handle) isTrap() bool { return h.id == 0 }
 
 // RunTraps is [Set.Run] for a request that has no client.
 func (s *Set) RunTraps(q *Request, server *Server) (kmsg.Response, error) {
-	var traps []*installed
-	if s != nil {
-		if active := s.active.Load(); active != nil {
-			traps = slices.DeleteFunc(slices.Clone(*active), func(f *installed) bool { return !f.handle.isTrap() })
-		}
-	}
+	traps := slices.DeleteFunc(slices.Clone(s.current()), func(f *installed) bool { return !f.handle.isTrap() })
 	answer, _, err := run(q, server, traps)
 	return answer, err
 }

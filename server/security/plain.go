@@ -24,12 +24,7 @@ func (p Plain) Next(token []byte) ([]byte, *Client, error) {
 	case id != "" && id != name:
 		return nil, nil, refusal("Authentication failed: Client requested an authorization id that is different from username")
 	}
-	return []byte{}, user(name), nil
-}
-
-func user(name string) *Client {
-	c := User(name)
-	return &c
+	return []byte{}, new(User(name)), nil
 }
 
 // User is the client with a user's name.

@@ -29,29 +29,21 @@ const (
 
 var errUnknownUser = errors.New("security: unknown user")
 
-// scramHash returns the hash function of a mechanism, or nil if it is unknown.
-func scramHash(mechanism int8) func() hash.Hash {
-	switch mechanism {
-	case ScramSHA256:
-		return sha256.New
-	case ScramSHA512:
-		return sha512.New
-	}
-	return nil
-}
+// scramHashes are the hash functions of the mechanisms.
+var scramHashes = map[int8]func() hash.Hash{ScramSHA256: sha256.New, ScramSHA512: sha512.New}
 
 // NewCredential makes the credential of a user with a password. mechanism must be known.
 func NewCredential(mechanism int8, password string) (election.SCRAMCredential, error) {
 	salt := make([]byte, 16)
 	_, _ = rand.Read(salt) // never fails
-	h := scramHash(mechanism)
+	h := scramHashes[mechanism]
 	salted, err := pbkdf2.Key(h, password, salt, MinIterations, h().Size())
 	return SaltedCredential(mechanism, MinIterations, salt, salted), err
 }
 
 // SaltedCredential makes a credential of a salted password (ScramFormatter).
 func SaltedCredential(mechanism int8, iterations int32, salt, password []byte) election.SCRAMCredential {
-	h := scramHash(mechanism)
+	h := scramHashes[mechanism]
 	sign := func(text string) []byte {
 		mac := hmac.New(h, password)
 		_, _ = mac.Write([]byte(text))
@@ -88,7 +80,7 @@ func NewScram(mechanism int8, users ScramUsers) Mechanism {
 			KeyFactors: scram.KeyFactors{Salt: string(c.Salt), Iters: int(c.Iterations)}, StoredKey: c.StoredKey, ServerKey: c.ServerKey,
 		}, nil
 	}
-	server, _ := scram.HashGeneratorFcn(scramHash(mechanism)).NewServer(find) // never fails
+	server, _ := scram.HashGeneratorFcn(scramHashes[mechanism]).NewServer(find) // never fails
 	s.ServerConversation = server.NewConversation()
 	return s
 }

@@ -183,7 +183,7 @@ func (s *Session) authenticate(q *kmsg.SASLAuthenticateRequest) kmsg.Response {
 	if err != nil {
 		resp.ErrorCode = kerr.SaslAuthenticationFailed.Code
 		message := "Authentication failed during " + s.occasion() + " due to invalid credentials with SASL mechanism " + s.mechanism
-		if r := Refusal(""); errors.As(err, &r) {
+		if r, ok := errors.AsType[Refusal](err); ok {
 			message = string(r)
 		}
 		resp.ErrorMessage, s.failure = &message, err
@@ -214,8 +214,7 @@ func (s *Session) next(token []byte) ([]byte, time.Duration, error) {
 	case client == nil:
 		return answer, 0, nil
 	case s.repeats() && s.Client.Principal != client.Principal:
-		return nil, 0, fmt.Errorf("%w: %w", ErrRefused,
-			changed(s.Client.Principal, client.Principal))
+		return nil, 0, fmt.Errorf("%w: %w", ErrRefused, changed(s.Client.Principal, client.Principal))
 	}
 	s.Client, s.exchange, s.state = *client, nil, authenticated
 	now, lifetime := time.Now(), s.sasl.MaxReauth

@@ -80,5 +80,5 @@ func TLSClient(state tls.ConnectionState) Client {
 	}
 	var subject pkix.RDNSequence
 	_, _ = asn1.Unmarshal(state.PeerCertificates[0].RawSubject, &subject) // x509 has parsed it
-	return *user(subject.String())
+	return User(subject.String())
 }
