@@ -26,15 +26,12 @@ func addVoterError(r *broker.Request, q *kmsg.AddRaftVoterRequest) error {
 	if err != nil {
 		return err
 	}
-	var listeners []string
-	for _, l := range q.Listeners {
-		listeners = append(listeners, l.Name)
-	}
+	ofControllers := func(l kmsg.AddRaftVoterRequestListener) bool { return l.Name == "CONTROLLER" }
 	key := voterKey(q.VoterID, q.VoterDirectoryID)
 	switch {
 	case q.VoterID < 0 || q.VoterDirectoryID == [16]byte{}:
 		return invalid("Add voter request didn't include a valid voter")
-	case !slices.Contains(listeners, "CONTROLLER"):
+	case !slices.ContainsFunc(q.Listeners, ofControllers):
 		return invalid("Add voter request didn't include the endpoint for the default listener ListenerName(CONTROLLER)")
 	case slices.ContainsFunc(voters, func(v election.QuorumReplica) bool { return v.ID == q.VoterID }):
 		return broker.Refuse(kerr.DuplicateVoter, fmt.Sprintf("The voter id for %s is already part of the set of voters %s.", key, voterKeys(voters)))

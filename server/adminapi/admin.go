@@ -25,8 +25,7 @@ func apiError(err error) (code int16, message *string) {
 // (ApiError(Errors)).
 func describedError(err error) (code int16, message *string) {
 	code, message = apiError(err)
-	var k *kerr.Error
-	if message == nil && errors.As(kerr.ErrorForCode(code), &k) {
+	if k, ok := errors.AsType[*kerr.Error](kerr.ErrorForCode(code)); ok && message == nil {
 		message = &k.Description
 	}
 	return code, message
@@ -45,6 +44,13 @@ func do[T any](ctx context.Context, b *broker.Broker, c election.Command) (T, er
 		err = fmt.Errorf("server: the controller answered %T with %T", c, answer)
 	}
 	return result, err
+}
+
+// change sends a command to the controller, and returns when the brokers know its effect.
+func change(r *broker.Request, c election.Command) error {
+	_, err := r.Broker.Controller.Do(r.Ctx, c)
+	r.Broker.Settle(r.Ctx, nil)
+	return err
 }
 
 // withTimeout bounds the work of a request by the timeout in it.

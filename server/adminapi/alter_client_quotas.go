@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -21,22 +22,18 @@ func AlterClientQuotas(r *broker.Request, q *kmsg.AlterClientQuotasRequest) (kms
 	errs := make([]error, len(q.Entries))
 	var command election.AlterQuotas
 	for i, e := range q.Entries {
-		var change election.QuotaChange
-		if change, errs[i] = quotaChange(e); errs[i] == nil {
-			command.Changes = append(command.Changes, change)
+		var c election.QuotaChange
+		if c, errs[i] = quotaChange(e); errs[i] == nil {
+			command.Changes = append(command.Changes, c)
 		}
 	}
 	var err error
 	if !q.ValidateOnly && len(command.Changes) > 0 {
-		_, err = r.Broker.Controller.Do(r.Ctx, &command)
-		r.Broker.Settle(r.Ctx, nil)
+		err = change(r, &command)
 	}
 	for i, e := range q.Entries {
 		out := kmsg.NewAlterClientQuotasResponseEntry()
-		if errs[i] == nil {
-			errs[i] = err
-		}
-		out.ErrorCode, out.ErrorMessage = apiError(errs[i])
+		out.ErrorCode, out.ErrorMessage = apiError(cmp.Or(errs[i], err))
 		for _, named := range e.Entity {
 			out.Entity = append(out.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: named.Type, Name: named.Name})
 		}

@@ -22,8 +22,7 @@ func AlterConfigs(r *broker.Request, q *kmsg.AlterConfigsRequest) (kmsg.Response
 	}
 	errs := alter(r, alterations, &election.AlterConfigs{Replace: true, ValidateOnly: q.ValidateOnly})
 	for i, resource := range q.Resources {
-		answer := kmsg.NewAlterConfigsResponseResource()
-		answer.ResourceType, answer.ResourceName = resource.ResourceType, resource.ResourceName
+		answer := kmsg.AlterConfigsResponseResource{ResourceType: resource.ResourceType, ResourceName: resource.ResourceName}
 		answer.ErrorCode, answer.ErrorMessage = apiError(errs[i])
 		resp.Resources = append(resp.Resources, answer)
 	}

@@ -30,11 +30,9 @@ func AlterPartitionReassignments(r *broker.Request, q *kmsg.AlterPartitionAssign
 	}
 	changed := changedTopics(results)
 	for _, t := range q.Topics {
-		answer := kmsg.NewAlterPartitionAssignmentsResponseTopic()
-		answer.Topic = t.Topic
+		answer := kmsg.AlterPartitionAssignmentsResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
-			one := kmsg.NewAlterPartitionAssignmentsResponseTopicPartition()
-			one.Partition = p.Partition
+			one := kmsg.AlterPartitionAssignmentsResponseTopicPartition{Partition: p.Partition}
 			one.ErrorCode, one.ErrorMessage = apiError(results[0].Err)
 			results = results[1:]
 			answer.Partitions = append(answer.Partitions, one)

@@ -52,8 +52,7 @@ func AlterUserScramCredentials(r *broker.Request, q *kmsg.AlterUserSCRAMCredenti
 	}
 	alterCredentials(r, changes, errs)
 	for _, user := range slices.Sorted(maps.Keys(errs)) {
-		result := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
-		result.User = user
+		result := kmsg.AlterUserSCRAMCredentialsResponseResult{User: user}
 		result.ErrorCode, result.ErrorMessage = apiError(errs[user])
 		resp.Results = append(resp.Results, result)
 	}
@@ -68,8 +67,7 @@ func alterCredentials(r *broker.Request, changes map[string]election.SCRAMCreden
 	}
 	var err error
 	if len(changes) > 0 {
-		_, err = do[uint64](r.Ctx, r.Broker, command)
-		r.Broker.Settle(r.Ctx, nil)
+		err = change(r, command)
 	}
 	for user := range changes {
 		errs[user] = err

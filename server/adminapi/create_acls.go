@@ -40,8 +40,7 @@ func CreateACLs(r *broker.Request, q *kmsg.CreateACLsRequest) (kmsg.Response, er
 		}
 	}
 	if all == nil && len(command.ACLs) > 0 {
-		_, all = r.Broker.Controller.Do(r.Ctx, &command)
-		r.Broker.Settle(r.Ctx, nil)
+		all = change(r, &command)
 	}
 	for _, err := range errs {
 		out := kmsg.NewCreateACLsResponseResult()

@@ -15,8 +15,7 @@ func CreatePartitions(r *broker.Request, q *kmsg.CreatePartitionsRequest) (kmsg.
 	defer cancel()
 	resp := q.ResponseKind().(*kmsg.CreatePartitionsResponse)
 	answer := func(name string, err error) {
-		a := kmsg.NewCreatePartitionsResponseTopic()
-		a.Topic = name
+		a := kmsg.CreatePartitionsResponseTopic{Topic: name}
 		a.ErrorCode, a.ErrorMessage = apiError(err)
 		if a.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 			a.ErrorMessage = nil

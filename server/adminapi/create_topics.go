@@ -15,11 +15,11 @@ func CreateTopics(r *broker.Request, q *kmsg.CreateTopicsRequest) (kmsg.Response
 	ctx, cancel := withTimeout(r, q.TimeoutMillis)
 	defer cancel()
 	resp := q.ResponseKind().(*kmsg.CreateTopicsResponse)
-	answer := func(name string) *kmsg.CreateTopicsResponseTopic {
+	answer := func(name string, err error) {
 		a := kmsg.NewCreateTopicsResponseTopic()
 		a.Topic, a.Configs = name, []kmsg.CreateTopicsResponseTopicConfig{}
+		a.ErrorCode, a.ErrorMessage = apiError(err)
 		resp.Topics = append(resp.Topics, a)
-		return &resp.Topics[len(resp.Topics)-1]
 	}
 	topics, repeated := split(q.Topics, func(t kmsg.CreateTopicsRequestTopic) string { return t.Topic })
 	command := election.CreateTopics{ValidateOnly: q.ValidateOnly}
@@ -31,13 +31,12 @@ func CreateTopics(r *broker.Request, q *kmsg.CreateTopicsRequest) (kmsg.Response
 			metadataTopic = true
 			continue
 		}
-		a := answer(t.Topic)
-		if err := checkNullConfigs(r.Broker, t); err != nil {
-			a.ErrorCode, a.ErrorMessage = apiError(err)
-			continue
+		err := checkNullConfigs(r.Broker, t)
+		if err == nil {
+			places = append(places, len(resp.Topics))
+			command.Topics = append(command.Topics, newTopic(t))
 		}
-		places = append(places, len(resp.Topics)-1)
-		command.Topics = append(command.Topics, newTopic(t))
+		answer(t.Topic, err)
 	}
 	if len(places) > 0 {
 		results, err := do[[]election.CreateTopicResult](ctx, r.Broker, &command)
@@ -58,12 +57,10 @@ func CreateTopics(r *broker.Request, q *kmsg.CreateTopicsRequest) (kmsg.Response
 		}
 	}
 	for _, name := range repeated {
-		a := answer(name)
-		a.ErrorCode, a.ErrorMessage = apiError(invalid("Duplicate topic name."))
+		answer(name, invalid("Duplicate topic name."))
 	}
 	if metadataTopic {
-		a := answer(broker.ClusterMetadata)
-		a.ErrorCode, a.ErrorMessage = apiError(invalid("Creation of internal topic %s is prohibited.", a.Topic))
+		answer(broker.ClusterMetadata, invalid("Creation of internal topic %s is prohibited.", broker.ClusterMetadata))
 	}
 	return resp, nil
 }
@@ -74,11 +71,9 @@ func newTopic(t *kmsg.CreateTopicsRequestTopic) election.NewTopic {
 		n.Assignment = make(map[int32][]int32, len(t.ReplicaAssignment))
 	}
 	for _, p := range t.ReplicaAssignment {
-		if _, twice := n.Assignment[p.Partition]; twice {
-			n.DuplicatePartitions = true
-		}
 		n.Assignment[p.Partition] = p.Replicas
 	}
+	n.DuplicatePartitions = len(n.Assignment) < len(t.ReplicaAssignment)
 	if len(t.Configs) > 0 {
 		n.Configs = make(map[string]string, len(t.Configs))
 	}

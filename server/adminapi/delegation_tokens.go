@@ -32,13 +32,6 @@ func tokenKey(r *broker.Request) string {
 	return key
 }
 
-// setToken changes the metadata, and returns when all brokers know it.
-func setToken(r *broker.Request, id string, t *election.DelegationToken) error {
-	_, err := r.Broker.Controller.Do(r.Ctx, &election.SetToken{ID: id, Token: t})
-	r.Broker.Settle(r.Ctx, nil)
-	return err
-}
-
 // lifetime is the end of a period that starts now and is at most that of a config; 0 or less
 // means that.
 func lifetime(r *broker.Request, now, period int64, config string) int64 {
@@ -75,7 +68,7 @@ func CreateDelegationToken(r *broker.Request, q *kmsg.CreateDelegationTokenReque
 	t.Expires = min(t.Max, lifetime(r, now, 0, "delegation.token.expiry.time.ms"))
 	id := security.NewTokenID()
 	if err == nil {
-		err = setToken(r, id, t)
+		err = change(r, &election.SetToken{ID: id, Token: t})
 	}
 	if err == nil {
 		resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = t.Issued, t.Expires, t.Max
@@ -123,9 +116,9 @@ func changeToken(r *broker.Request, mac []byte, remove bool, end func(now int64)
 		case t.Owner != r.Principal && !slices.Contains(t.Renewers, r.Principal):
 			return 0, kerr.DelegationTokenOwnerMismatch
 		case remove:
-			return now, setToken(r, id, nil)
+			return now, change(r, &election.SetToken{ID: id})
 		}
-		return t.Expires, setToken(r, id, &t)
+		return t.Expires, change(r, &election.SetToken{ID: id, Token: &t})
 	}
 	return 0, kerr.DelegationTokenNotFound
 }
@@ -149,8 +142,7 @@ func DescribeDelegationToken(r *broker.Request, q *kmsg.DescribeDelegationTokenR
 			!r.May(kmsg.ACLOperationDescribeTokens, kmsg.ACLResourceTypeUser, t.Owner) {
 			continue
 		}
-		d := kmsg.NewDescribeDelegationTokenResponseTokenDetail()
-		d.TokenID, d.HMAC = id, security.TokenHMAC(tokenKey(r), id)
+		d := kmsg.DescribeDelegationTokenResponseTokenDetail{TokenID: id, HMAC: security.TokenHMAC(tokenKey(r), id)}
 		d.PrincipalType, d.PrincipalName, _ = strings.Cut(t.Owner, ":")
 		d.TokenRequesterPrincipalType, d.TokenRequesterPrincipalName, _ = strings.Cut(t.Requester, ":")
 		d.IssueTimestamp, d.ExpiryTimestamp, d.MaxTimestamp = t.Issued, t.Expires, t.Max

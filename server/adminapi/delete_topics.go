@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -38,8 +39,7 @@ func DeleteTopics(r *broker.Request, q *kmsg.DeleteTopicsRequest) (kmsg.Response
 				err = invalid("Duplicate topic id.")
 			}
 		}
-		a := kmsg.NewDeleteTopicsResponseTopic()
-		a.Topic, a.TopicID = t.Topic, t.TopicID
+		a := kmsg.DeleteTopicsResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		if err != nil {
 			refuseDeletion(&a, err, q.Version)
 		} else {
@@ -83,11 +83,7 @@ func topicsToDelete(q *kmsg.DeleteTopicsRequest) []kmsg.DeleteTopicsRequestTopic
 }
 
 func topicRef(t kmsg.DeleteTopicsRequestTopic) election.TopicRef {
-	ref := election.TopicRef{ID: t.TopicID}
-	if t.Topic != nil {
-		ref.Name = *t.Topic
-	}
-	return ref
+	return election.TopicRef{Name: *cmp.Or(t.Topic, new("")), ID: t.TopicID}
 }
 
 // checkDeletion checks that the topic is named in one way.

@@ -89,8 +89,7 @@ func describeQuota(q election.Quota) kmsg.DescribeClientQuotasResponseEntry {
 		out.Entity = append(out.Entity, e)
 	}
 	for _, key := range slices.Sorted(maps.Keys(q.Limits)) {
-		v := kmsg.NewDescribeClientQuotasResponseEntryValue()
-		v.Key, v.Value = key, q.Limits[key]
+		v := kmsg.DescribeClientQuotasResponseEntryValue{Key: key, Value: q.Limits[key]}
 		out.Values = append(out.Values, v)
 	}
 	return out

@@ -22,9 +22,6 @@ const (
 // of which a broker's listener serves only brokers; v2 can ask for fenced brokers too.
 func DescribeCluster(r *broker.Request, q *kmsg.DescribeClusterRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.DescribeClusterResponse)
-	resp.ControllerID = -1
-	resp.ClusterAuthorizedOperations = broker.NoOperations
-	resp.EndpointType = endpointBroker
 	resp.Brokers = []kmsg.DescribeClusterResponseBroker{}
 	if q.Version >= 1 && q.EndpointType != endpointBroker {
 		err, message := kerr.UnsupportedEndpointType, fmt.Sprintf("Unsupported endpoint type %d", q.EndpointType)
@@ -42,8 +39,7 @@ func DescribeCluster(r *broker.Request, q *kmsg.DescribeClusterRequest) (kmsg.Re
 		if b.Fenced && (q.Version < 2 || !q.IncludeFencedBrokers) {
 			continue
 		}
-		n := kmsg.NewDescribeClusterResponseBroker()
-		n.NodeID, n.Rack, n.IsFenced = b.ID, broker.Rack(b), b.Fenced
+		n := kmsg.DescribeClusterResponseBroker{NodeID: b.ID, Rack: broker.Rack(b), IsFenced: b.Fenced}
 		n.Host, n.Port = r.Endpoint(b)
 		resp.Brokers = append(resp.Brokers, n)
 		if !b.Fenced {

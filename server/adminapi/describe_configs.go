@@ -20,15 +20,18 @@ import (
 // loggers, and every topic, group and client metrics subscription (ConfigHelper).
 func DescribeConfigs(r *broker.Request, q *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.DescribeConfigsResponse)
-	for _, resource := range q.Resources {
-		if !slices.Contains(configuredTypes, configs.Scope(resource.ResourceType)) {
-			return refuseDescribeConfigs(q), nil
-		}
-	}
+	// If one resource has an unknown type, Kafka refuses them all.
+	refused := slices.ContainsFunc(q.Resources, func(r kmsg.DescribeConfigsRequestResource) bool {
+		return !slices.Contains(configuredTypes, configs.Scope(r.ResourceType))
+	})
 	for i := range q.Resources {
 		resource := &q.Resources[i]
-		a := kmsg.NewDescribeConfigsResponseResource()
-		a.ResourceType, a.ResourceName = resource.ResourceType, resource.ResourceName
+		a := kmsg.DescribeConfigsResponseResource{ResourceType: resource.ResourceType, ResourceName: resource.ResourceName}
+		if refused {
+			a.ErrorCode, a.ErrorMessage = describedError(kerr.InvalidRequest)
+			resp.Resources = append(resp.Resources, a)
+			continue
+		}
 		entries, err := describeResource(r.Broker, resource)
 		if a.ErrorCode, a.ErrorMessage = apiError(err); a.ErrorMessage == nil {
 			a.ErrorMessage = new(string) // the default of Kafka's message
@@ -45,19 +48,6 @@ func DescribeConfigs(r *broker.Request, q *kmsg.DescribeConfigsRequest) (kmsg.Re
 
 // configuredTypes are the types of resources that have configs.
 var configuredTypes = []configs.Scope{configs.Topic, configs.Broker, configs.BrokerLogger, configs.ClientMetrics, configs.Group}
-
-// refuseDescribeConfigs answers a request that names an unknown type of resource: Kafka refuses
-// all its resources.
-func refuseDescribeConfigs(q *kmsg.DescribeConfigsRequest) *kmsg.DescribeConfigsResponse {
-	resp := q.ResponseKind().(*kmsg.DescribeConfigsResponse)
-	for _, r := range q.Resources {
-		a := kmsg.NewDescribeConfigsResponseResource()
-		a.ResourceType, a.ResourceName = r.ResourceType, r.ResourceName
-		a.ErrorCode, a.ErrorMessage = describedError(kerr.InvalidRequest)
-		resp.Resources = append(resp.Resources, a)
-	}
-	return resp
-}
 
 func describeResource(b *broker.Broker, r *kmsg.DescribeConfigsRequestResource) ([]configs.Entry, error) {
 	image, name := b.Image(), r.ResourceName

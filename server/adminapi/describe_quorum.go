@@ -31,13 +31,10 @@ func DescribeQuorum(r *broker.Request, q *kmsg.DescribeQuorumRequest) (kmsg.Resp
 	p.LeaderID, p.LeaderEpoch, p.HighWatermark = quorum.Leader, quorum.Epoch, quorum.HighWatermark
 	p.CurrentVoters = quorumReplicas("controller", quorum.Voters)
 	p.Observers = quorumReplicas("broker", quorum.Observers)
-	topic := kmsg.NewDescribeQuorumResponseTopic()
-	topic.Topic = broker.ClusterMetadata
-	topic.Partitions = append(topic.Partitions, p)
-	resp.Topics = append(resp.Topics, topic)
+	partitions := []kmsg.DescribeQuorumResponseTopicPartition{p}
+	resp.Topics = []kmsg.DescribeQuorumResponseTopic{{Topic: broker.ClusterMetadata, Partitions: partitions}}
 	for _, v := range quorum.Voters {
-		n := kmsg.NewDescribeQuorumResponseNode()
-		n.NodeID = v.ID
+		n := kmsg.DescribeQuorumResponseNode{NodeID: v.ID}
 		if b := r.Broker.Image().Brokers[r.Broker.Config.ID]; b != nil {
 			host, port := r.Endpoint(b)
 			n.Listeners = []kmsg.DescribeQuorumResponseNodeListener{{Name: "CONTROLLER", Host: host, Port: uint16(port)}}
@@ -51,11 +48,9 @@ func DescribeQuorum(r *broker.Request, q *kmsg.DescribeQuorumRequest) (kmsg.Resp
 func refuseDescribeQuorum(q *kmsg.DescribeQuorumRequest, resp *kmsg.DescribeQuorumResponse) {
 	resp.ErrorMessage = new(string)
 	for _, t := range q.Topics {
-		topic := kmsg.NewDescribeQuorumResponseTopic()
-		topic.Topic = t.Topic
+		topic := kmsg.DescribeQuorumResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
-			a := kmsg.NewDescribeQuorumResponseTopicPartition()
-			a.Partition = p.Partition
+			a := kmsg.DescribeQuorumResponseTopicPartition{Partition: p.Partition}
 			a.ErrorCode, a.ErrorMessage = describedError(kerr.UnknownTopicOrPartition)
 			topic.Partitions = append(topic.Partitions, a)
 		}
@@ -80,11 +75,10 @@ func quorumReplicas(kind string, replicas []election.QuorumReplica) []kmsg.Descr
 	}
 	all := make([]kmsg.DescribeQuorumResponseTopicPartitionReplicaState, 0, len(replicas))
 	for _, r := range replicas {
-		s := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
-		s.ReplicaID, s.LogEndOffset = r.ID, r.LogEnd
-		s.ReplicaDirectoryID = directoryID(kind, r.ID)
-		s.LastFetchTimestamp, s.LastCaughtUpTimestamp = ms(r.LastFetch), ms(r.LastCaughtUp)
-		all = append(all, s)
+		all = append(all, kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
+			ReplicaID: r.ID, ReplicaDirectoryID: directoryID(kind, r.ID), LogEndOffset: r.LogEnd,
+			LastFetchTimestamp: ms(r.LastFetch), LastCaughtUpTimestamp: ms(r.LastCaughtUp),
+		})
 	}
 	return all
 }

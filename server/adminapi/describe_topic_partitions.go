@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -16,31 +17,29 @@ import (
 // and a cursor to the rest. Unlike Metadata it has the eligible leader replicas
 // (DescribeTopicPartitionsRequestHandler).
 func DescribeTopicPartitions(r *broker.Request, q *kmsg.DescribeTopicPartitionsRequest) (kmsg.Response, error) {
+	resp := q.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)
 	image := r.Broker.Image()
 	names, ok := describedTopics(image, q)
 	if !ok {
-		return refuseDescribeTopicPartitions(q), nil
+		for _, t := range q.Topics {
+			answer := kmsg.NewDescribeTopicPartitionsResponseTopic()
+			answer.Topic, answer.ErrorCode = &t.Topic, kerr.InvalidRequest.Code
+			resp.Topics = append(resp.Topics, answer)
+		}
+		return resp, nil
 	}
 	limit := int32(r.Broker.Values(image).Int("max.request.partition.size.limit"))
 	left := max(min(q.ResponsePartitionLimit, limit), 1)
-	resp := q.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)
 	for _, name := range names {
 		if left == 0 {
 			resp.NextCursor = &kmsg.DescribeTopicPartitionsResponseNextCursor{Topic: name}
 			break
 		}
-		topic := image.Topics[name]
-		if topic == nil {
-			if len(q.Topics) > 0 {
-				resp.Topics = append(resp.Topics, unknownDescribed(name))
-			}
-			continue
-		}
 		from := int32(0)
 		if q.Cursor != nil && q.Cursor.Topic == name {
 			from = q.Cursor.Partition
 		}
-		answer, next := describeTopic(image, topic, from, left)
+		answer, next := describeTopic(image, name, from, left)
 		resp.Topics = append(resp.Topics, answer)
 		if next >= 0 {
 			resp.NextCursor = &kmsg.DescribeTopicPartitionsResponseNextCursor{Topic: name, Partition: next}
@@ -57,10 +56,9 @@ func describedTopics(image *election.Image, q *kmsg.DescribeTopicPartitionsReque
 	var names []string
 	if len(q.Topics) == 0 {
 		names = slices.Collect(maps.Keys(image.Topics))
-	} else {
-		for _, t := range q.Topics {
-			names = append(names, t.Topic)
-		}
+	}
+	for _, t := range q.Topics {
+		names = append(names, t.Topic)
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
@@ -74,38 +72,17 @@ func describedTopics(image *election.Image, q *kmsg.DescribeTopicPartitionsReque
 	return names[at:], true
 }
 
-func refuseDescribeTopicPartitions(q *kmsg.DescribeTopicPartitionsRequest) *kmsg.DescribeTopicPartitionsResponse {
-	resp := q.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)
-	for _, t := range q.Topics {
-		answer := kmsg.NewDescribeTopicPartitionsResponseTopic()
-		answer.Topic = kmsg.StringPtr(t.Topic)
-		answer.ErrorCode = kerr.InvalidRequest.Code
-		resp.Topics = append(resp.Topics, answer)
-	}
-	return resp
-}
-
-func unknownDescribed(name string) kmsg.DescribeTopicPartitionsResponseTopic {
-	answer := kmsg.NewDescribeTopicPartitionsResponseTopic()
-	answer.Topic = &name
-	answer.IsInternal = broker.InternalTopic(name)
-	answer.AuthorizedOperations = broker.TopicOperations
-	answer.ErrorCode = kerr.UnknownTopicOrPartition.Code
-	if election.ValidateTopicName(name) != nil {
-		answer.ErrorCode = kerr.InvalidTopicException.Code
-	}
-	return answer
-}
-
 // describeTopic describes up to limit partitions. next is the first one left out, or -1.
 func describeTopic(
-	image *election.Image, t *election.Topic, from, limit int32,
+	image *election.Image, name string, from, limit int32,
 ) (answer kmsg.DescribeTopicPartitionsResponseTopic, next int32) {
-	answer = kmsg.NewDescribeTopicPartitionsResponseTopic()
-	answer.Topic = kmsg.StringPtr(t.Name)
+	answer.Topic, answer.IsInternal, answer.AuthorizedOperations = &name, broker.InternalTopic(name), broker.TopicOperations
+	t := image.Topics[name]
+	if t == nil {
+		answer.ErrorCode = broker.ErrorCode(cmp.Or(election.ValidateTopicName(name), election.ErrUnknownTopicOrPartition))
+		return answer, -1
+	}
 	answer.TopicID = t.ID
-	answer.IsInternal = broker.InternalTopic(t.Name)
-	answer.AuthorizedOperations = broker.TopicOperations
 	from = min(from, int32(len(t.Partitions)))
 	end := min(int32(len(t.Partitions))-from, limit) + from
 	for i := from; i < end; i++ {
@@ -120,17 +97,13 @@ func describeTopic(
 func describePartition(
 	image *election.Image, p *election.Partition, index int32,
 ) kmsg.DescribeTopicPartitionsResponseTopicPartition {
-	answer := kmsg.NewDescribeTopicPartitionsResponseTopicPartition()
-	answer.Partition = index
-	answer.LeaderID = p.Leader
+	answer := kmsg.DescribeTopicPartitionsResponseTopicPartition{
+		Partition: index, LeaderID: p.Leader, LeaderEpoch: p.LeaderEpoch,
+		Replicas: p.Replicas, ISR: p.ISR, OfflineReplicas: replicasBy(image, p.Replicas, false),
+		EligibleLeaderReplicas: notNil(p.ELR), LastKnownELR: notNil(p.LastKnownELR),
+	}
 	if image.Brokers[p.Leader] == nil {
 		answer.LeaderID = -1
 	}
-	answer.LeaderEpoch = p.LeaderEpoch
-	answer.Replicas = p.Replicas
-	answer.ISR = p.ISR
-	answer.EligibleLeaderReplicas = notNil(p.ELR)
-	answer.LastKnownELR = notNil(p.LastKnownELR)
-	answer.OfflineReplicas = replicasBy(image, p.Replicas, false)
 	return answer
 }

@@ -23,13 +23,11 @@ func DescribeUserScramCredentials(r *broker.Request, q *kmsg.DescribeUserSCRAMCr
 		}
 	}
 	add := func(user string, err error) {
-		result := kmsg.NewDescribeUserSCRAMCredentialsResponseResult()
-		result.User = user
+		result := kmsg.DescribeUserSCRAMCredentialsResponseResult{User: user}
 		result.ErrorCode, result.ErrorMessage = apiError(err)
 		if err == nil {
 			for _, c := range known[user] {
-				info := kmsg.NewDescribeUserSCRAMCredentialsResponseResultCredentialInfo()
-				info.Mechanism, info.Iterations = c.Mechanism, c.Iterations
+				info := kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{Mechanism: c.Mechanism, Iterations: c.Iterations}
 				result.CredentialInfos = append(result.CredentialInfos, info)
 			}
 		}

@@ -73,11 +73,9 @@ func ElectLeaders(r *broker.Request, q *kmsg.ElectLeadersRequest) (kmsg.Response
 func refuseElectLeaders(q *kmsg.ElectLeadersRequest, resp *kmsg.ElectLeadersResponse, err error) {
 	resp.ErrorCode = broker.ErrorCode(err)
 	for _, t := range q.Topics {
-		topic := kmsg.NewElectLeadersResponseTopic()
-		topic.Topic = t.Topic
+		topic := kmsg.ElectLeadersResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
-			a := kmsg.NewElectLeadersResponseTopicPartition()
-			a.Partition = p
+			a := kmsg.ElectLeadersResponseTopicPartition{Partition: p}
 			a.ErrorCode, a.ErrorMessage = apiError(err)
 			topic.Partitions = append(topic.Partitions, a)
 		}
@@ -86,11 +84,9 @@ func refuseElectLeaders(q *kmsg.ElectLeadersRequest, resp *kmsg.ElectLeadersResp
 }
 
 func electedTopic(name string, results []election.ElectResult) kmsg.ElectLeadersResponseTopic {
-	topic := kmsg.NewElectLeadersResponseTopic()
-	topic.Topic = name
+	topic := kmsg.ElectLeadersResponseTopic{Topic: name}
 	for _, r := range results {
-		a := kmsg.NewElectLeadersResponseTopicPartition()
-		a.Partition = r.Partition
+		a := kmsg.ElectLeadersResponseTopicPartition{Partition: r.Partition}
 		a.ErrorCode, a.ErrorMessage = describedError(r.Err)
 		topic.Partitions = append(topic.Partitions, a)
 	}

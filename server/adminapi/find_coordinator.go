@@ -37,8 +37,7 @@ func FindCoordinator(r *broker.Request, q *kmsg.FindCoordinatorRequest) (kmsg.Re
 	unknown := q.CoordinatorType < groupKey || q.CoordinatorType > shareKey
 	for _, key := range q.CoordinatorKeys {
 		node, err := findCoordinator(r, q, key)
-		c := kmsg.NewFindCoordinatorResponseCoordinator()
-		c.Key, c.NodeID = key, node.ID
+		c := kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: node.ID}
 		c.Host, c.Port = r.Endpoint(node)
 		c.ErrorCode, c.ErrorMessage = broker.ErrorCode(err), new(string)
 		if unknown { // refused as a whole

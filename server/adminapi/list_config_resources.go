@@ -18,27 +18,20 @@ import (
 // are listed if they have configs.
 func ListConfigResources(r *broker.Request, q *kmsg.ListConfigResourcesRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.ListConfigResourcesResponse)
-	known := []configs.Scope{configs.ClientMetrics}
-	if q.Version >= 1 {
-		known = configuredTypes
+	wanted := q.ResourceTypes // none means all
+	if q.Version == 0 {
+		wanted = []int8{int8(configs.ClientMetrics)}
 	}
-	wanted := known
-	if q.Version >= 1 && len(q.ResourceTypes) > 0 {
-		wanted = nil
-		for _, t := range q.ResourceTypes {
-			if !slices.Contains(known, configs.Scope(t)) {
-				resp.ErrorCode = kerr.UnsupportedVersion.Code
-				return resp, nil
-			}
-			wanted = append(wanted, configs.Scope(t))
+	if slices.ContainsFunc(wanted, func(t int8) bool { return !slices.Contains(configuredTypes, configs.Scope(t)) }) {
+		resp.ErrorCode = kerr.UnsupportedVersion.Code
+		return resp, nil
+	}
+	for _, scope := range configuredTypes {
+		if len(wanted) > 0 && !slices.Contains(wanted, int8(scope)) {
+			continue
 		}
-		slices.Sort(wanted)
-		wanted = slices.Compact(wanted)
-	}
-	for _, scope := range wanted {
 		for _, name := range resourceNames(r.Broker.Image(), scope) {
-			a := kmsg.NewListConfigResourcesResponseConfigResource()
-			a.Name, a.Type = name, int8(scope)
+			a := kmsg.ListConfigResourcesResponseConfigResource{Name: name, Type: int8(scope)}
 			resp.ConfigResources = append(resp.ConfigResources, a)
 		}
 	}

@@ -32,8 +32,7 @@ func ListPartitionReassignments(r *broker.Request, q *kmsg.ListPartitionReassign
 // addReassignments adds those of a topic's partitions that are being reassigned; nil means all
 // partitions.
 func addReassignments(resp *kmsg.ListPartitionReassignmentsResponse, t *election.Topic, partitions []int32) {
-	a := kmsg.NewListPartitionReassignmentsResponseTopic()
-	a.Topic = t.Name
+	a := kmsg.ListPartitionReassignmentsResponseTopic{Topic: t.Name}
 	for i, p := range t.Partitions {
 		if !p.Reassigning() || partitions != nil && !slices.Contains(partitions, int32(i)) {
 			continue

@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -28,14 +29,12 @@ func Metadata(r *broker.Request, q *kmsg.MetadataRequest) (kmsg.Response, error)
 	}
 	m := r.Broker.Image()
 	resp.ClusterID = &r.Broker.Config.ClusterID
-	resp.ControllerID = -1
 	for _, id := range slices.Sorted(maps.Keys(m.Brokers)) {
 		b := m.Brokers[id]
 		if b.Fenced {
 			continue
 		}
-		n := kmsg.NewMetadataResponseBroker()
-		n.NodeID, n.Rack = b.ID, broker.Rack(b)
+		n := kmsg.MetadataResponseBroker{NodeID: b.ID, Rack: broker.Rack(b)}
 		n.Host, n.Port = r.Endpoint(b)
 		resp.Brokers = append(resp.Brokers, n)
 	}
@@ -44,12 +43,10 @@ func Metadata(r *broker.Request, q *kmsg.MetadataRequest) (kmsg.Response, error)
 		resp.ControllerID = resp.Brokers[rand.IntN(n)].NodeID
 	}
 	metadataTopics(r.Broker, m, resp, q)
-	resp.AuthorizedOperations = broker.NoOperations
 	if q.IncludeClusterAuthorizedOperations {
 		resp.AuthorizedOperations = broker.ClusterOperations
 	}
 	for i := range resp.Topics {
-		resp.Topics[i].AuthorizedOperations = broker.NoOperations
 		if q.IncludeTopicAuthorizedOperations {
 			resp.Topics[i].AuthorizedOperations = broker.TopicOperations
 		}
@@ -72,15 +69,9 @@ func checkMetadata(q *kmsg.MetadataRequest) error {
 
 // refuseMetadata answers all topics with one error (MetadataRequest.getErrorResponse).
 func refuseMetadata(resp *kmsg.MetadataResponse, q *kmsg.MetadataRequest, err error) kmsg.Response {
-	resp.ControllerID = -1
-	resp.AuthorizedOperations = broker.NoOperations
 	for i := range q.Topics {
-		t := metadataTopic(q.Topics[i].Topic, q.Topics[i].TopicID, err)
-		if t.Topic == nil {
-			t.Topic = new(string)
-		}
+		t := metadataTopic(cmp.Or(q.Topics[i].Topic, new("")), q.Topics[i].TopicID, err)
 		t.IsInternal = false
-		t.AuthorizedOperations = broker.NoOperations
 		resp.Topics = append(resp.Topics, t)
 	}
 	return resp
@@ -170,11 +161,9 @@ func describeMetadataPartition(m *election.Image, n int32, p *election.Partition
 	}
 	leader := m.Brokers[p.Leader]
 	switch {
-	case leader == nil:
-		out.ErrorCode, out.Leader = kerr.LeaderNotAvailable.Code, -1
-	case leader.Fenced && version >= 6:
+	case leader != nil && leader.Fenced && version >= 6:
 		out.ErrorCode, out.Leader = kerr.ListenerNotFound.Code, -1
-	case leader.Fenced:
+	case leader == nil || leader.Fenced:
 		out.ErrorCode, out.Leader = kerr.LeaderNotAvailable.Code, -1
 	case len(out.Replicas) < len(p.Replicas), len(out.ISR) < len(p.ISR):
 		out.ErrorCode = kerr.ReplicaNotAvailable.Code

@@ -36,8 +36,7 @@ func UpdateFeatures(r *broker.Request, q *kmsg.UpdateFeaturesRequest) (kmsg.Resp
 		return resp, nil
 	}
 	for _, u := range q.FeatureUpdates {
-		a := kmsg.NewUpdateFeaturesResponseResult()
-		a.Feature = u.Feature
+		a := kmsg.UpdateFeaturesResponseResult{Feature: u.Feature}
 		a.ErrorCode, a.ErrorMessage = apiError(results[u.Feature])
 		resp.Results = append(resp.Results, a)
 	}
