@@ -54,6 +54,8 @@ type Config struct {
 	Path, LogDir string
 	// Commits is set by clusters with a data directory.
 	Commits *boltfile.Commits
+	// Temporary says that nobody needs the file after this process, which makes appends cheaper.
+	Temporary bool
 	// Disk, if set, simulates slow, full, hung and broken disks. It is called before each use of
 	// the file, with the approximate number of bytes to write. An error fails the use. It must
 	// return when ctx ends.

@@ -332,7 +332,7 @@ func (n *Node) startBroker() error {
 	}
 	config := n.config
 	config.Path, config.Listeners, config.DiskFailed = path, listeners, n.diskFailed(life)
-	config.Commits = c.commits(datadir.BrokerFile(n.ID()))
+	config.Commits, config.Temporary = c.commits(datadir.BrokerFile(n.ID())), c.data == nil
 	b, err := server.Start(config)
 	if err != nil {
 		return err
