@@ -157,7 +157,7 @@ func (c *conn) begin(frame []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.arrived, c.producing = time.Now(), len(frame) > 1 && kmsg.Key(binary.BigEndian.Uint16(frame)) == kmsg.Produce
-	c.produced = c.produced || c.producing
+	c.working, c.produced = true, c.produced || c.producing
 	c.busy, c.unread, c.waitsFrom = true, c.in.Buffered() > 0 || c.server.Paused(), time.Time{}
 }
 
@@ -165,7 +165,7 @@ func (c *conn) begin(frame []byte) {
 func (c *conn) done() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.busy, c.unread, c.producing = false, false, false
+	c.busy, c.unread, c.working, c.producing = false, false, false, false
 	return c.draining
 }
 
@@ -340,6 +340,7 @@ func (c *conn) write(out []byte, cut bool) (err error) {
 	if err := c.server.Pass(c.ctx); err != nil {
 		return err
 	}
+	c.writing()
 	_ = c.net.SetWriteDeadline(time.Now().Add(writeResponseWithin))
 	if cut {
 		if n, err = c.net.Write(out[:len(out)/2]); err != nil {

@@ -15,6 +15,7 @@ import (
 type books struct {
 	arrived   time.Time // of the request in progress
 	producing bool      // it is a Produce request that the audit does not know yet
+	working   bool      // its answer is not being written yet
 	produced  bool      // there has been a Produce request
 	answered  []answer  // the latest to Produce, which the client may not have read
 	// written counts the bytes of all answers, and before those of all but the latest.
@@ -52,6 +53,13 @@ func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
 	if c.producing = false; r.Key == kmsg.Produce && x.Response != nil {
 		c.answered = append(c.unreadLocked(), answer{Exchange: x})
 	}
+}
+
+// writing notes that the client may get its answer, and send records, at any moment.
+func (c *conn) writing() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.working = false
 }
 
 // wrote notes how much of an answer was written.
@@ -109,6 +117,6 @@ func (s *Server) Producing(before time.Time) bool {
 	return slices.ContainsFunc(s.conns.list(false), func(c *conn) bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return c.producing && !c.arrived.After(before) || (c.produced || !c.busy) && (c.socket.Sealed() || c.socket.HungUp())
+		return c.producing && !c.arrived.After(before) || (c.produced || !c.working) && (c.socket.Sealed() || c.socket.HungUp())
 	})
 }

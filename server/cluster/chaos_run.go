@@ -178,7 +178,8 @@ func (r *ChaosRun) recover(s ChaosStep) (again bool, err error) {
 	err = c.await(fmt.Sprintf("the recovery from %v", s), func() bool {
 		halting := false
 		if s.Kind == MishapBadDisk {
-			again, halting = c.node(s.Node).State() == Halted, c.node(s.Node).halting.Load() > 0
+			halting = c.node(s.Node).halting.Load() > 0 // first: a halt may end meanwhile
+			again = c.node(s.Node).State() == Halted
 		}
 		return again || !halting && (r.ctx.Err() != nil || c.recovered(s))
 	})
