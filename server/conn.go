@@ -27,7 +27,7 @@ import (
 const (
 	// readBuffer is how much is read from a connection at a time. Larger frames are read
 	// directly into their buffer.
-	readBuffer = 16 << 10
+	readBuffer = 4 << 10
 	// readRequestWithin is how long the rest of a frame may take, writeResponseWithin how
 	// long a client may take to read an answer. Kafka has no such limits.
 	readRequestWithin   = 30 * time.Second
@@ -35,6 +35,8 @@ const (
 	// keepFrame and keepResponse are the largest buffers that are used again.
 	keepFrame    = 64 << 10
 	keepResponse = 4 << 20
+	// trustedFrame is the most that a connection gets before the bytes have arrived.
+	trustedFrame = 8 << 20
 )
 
 // conn is one client's connection (SocketServer.Processor and RequestChannel). Its goroutine
@@ -68,6 +70,7 @@ type conn struct {
 	clientID string
 	finished chan struct{} // see faults.Server; nil without faults
 	frame    []byte        // a buffer to read the next frame into
+	received int           // bytes of all frames, up to trustedFrame
 	pause    time.Duration // after the last answer, because of quotas
 }
 
@@ -227,8 +230,9 @@ func (c *conn) read() ([]byte, error) {
 		Budget:   c.server.budget,
 		Stop:     c.ctx.Done(),
 		Reuse:    c.frame,
+		Received: c.received,
 	})
-	c.frame = nil
+	c.frame, c.received = nil, min(c.received+len(frame), trustedFrame)
 	return frame, err
 }
 

@@ -108,6 +108,7 @@ func BenchmarkReplicaAtRest(b *testing.B) {
 	before, goroutines := heap(), runtime.NumGoroutine()
 	measure := func(what string) {
 		c.WaitHealthy()
+		processor(2 * time.Second) // raft stops meanwhile
 		idle := processor(time.Second)
 		report(b, what, float64(heap()-before)/1000/replicas, theirs, "kB")
 		b.Logf("%-40s %12.2f goroutines; all use %.1f %% of a core", what, float64(runtime.NumGoroutine()-goroutines)/replicas, idle)

@@ -30,6 +30,10 @@ type Limits struct {
 
 	// Reuse, if not nil, may become the memory of the frame.
 	Reuse []byte
+
+	// Received is how many bytes the connection's earlier frames had. A frame may grow to that size at
+	// once, which saves a busy producer's records from being copied.
+	Received int
 }
 
 // ReadFrame reads one frame: a length of 4 bytes, and that many bytes, which it returns.
@@ -58,7 +62,7 @@ func ReadFrame(conn io.Reader, limits Limits) ([]byte, error) {
 		return nil, ErrStopped
 	}
 	for len(buf) < size {
-		next := min(size, max(growth*len(buf), cap(buf)))
+		next := min(size, max(growth*len(buf), cap(buf), limits.Received))
 		if buf, err = fill(conn, buf, next); err != nil {
 			limits.Budget.Release(size)
 			return nil, err

@@ -146,6 +146,15 @@ func TestReadFrameMemory(t *testing.T) {
 	}
 }
 
+func TestReadFrameOfABusyConnection(t *testing.T) {
+	t.Parallel()
+	conn := &asked{Reader: bytes.NewReader(append(binary.BigEndian.AppendUint32(nil, 100<<20), pattern(200_000)...))}
+	_, _ = wire.ReadFrame(conn, wire.Limits{MaxBytes: 100 << 20, Received: 2 << 20})
+	if got := wire.ChunkSize + conn.most; got != 2<<20 {
+		t.Errorf("room for %d bytes, want as many as the connection has sent before", got)
+	}
+}
+
 // TestBudget reads frames that wait for the memory of others, in virtual time.
 func TestBudget(t *testing.T) {
 	t.Parallel()
