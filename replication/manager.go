@@ -73,7 +73,7 @@ type Manager struct {
 func NewManager(c ManagerConfig) *Manager {
 	m := &Manager{ManagerConfig: c, replicas: map[log.PartitionID]*Replica{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.watermarkSender = watermarkSender{manager: m, queues: map[int32]map[*Replica]bool{}}
+	m.watermarkSender = watermarkSender{manager: m, queues: map[int32]*watermarkQueue{}}
 	m.spawn(m.tick)
 	return m
 }

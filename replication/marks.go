@@ -14,9 +14,14 @@ type watermarkSender struct {
 	manager *Manager
 
 	mu sync.Mutex
-	// queues holds, for each broker that is being sent to, the replicas for the next
-	// message.
-	queues map[int32]map[*Replica]bool
+	// queues has an entry for each broker that was ever sent to.
+	queues map[int32]*watermarkQueue
+}
+
+// watermarkQueue holds the replicas for the next message to one broker.
+type watermarkQueue struct {
+	replicas map[*Replica]bool
+	added    chan struct{}
 }
 
 // add queues the replica's watermarks for a broker.
@@ -24,23 +29,25 @@ func (s *watermarkSender) add(broker int32, r *Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.queues[broker] == nil {
-		s.queues[broker] = map[*Replica]bool{}
-		s.manager.spawn(func() { s.send(broker) })
+		q := &watermarkQueue{replicas: map[*Replica]bool{}, added: make(chan struct{}, 1)}
+		s.queues[broker] = q
+		s.manager.spawn(func() { s.send(broker, q) })
 	}
-	s.queues[broker][r] = true
+	s.queues[broker].replicas[r] = true
+	wake(s.queues[broker].added)
 }
 
-// send sends to one broker until its queue is empty.
-func (s *watermarkSender) send(broker int32) {
+// send sends to one broker until the manager stops.
+func (s *watermarkSender) send(broker int32, q *watermarkQueue) {
 	for {
-		s.mu.Lock()
-		queue := s.queues[broker]
-		if len(queue) == 0 {
-			delete(s.queues, broker)
-			s.mu.Unlock()
+		select {
+		case <-q.added:
+		case <-s.manager.ctx.Done():
 			return
 		}
-		s.queues[broker] = map[*Replica]bool{}
+		s.mu.Lock()
+		queue := q.replicas
+		q.replicas = map[*Replica]bool{}
 		s.mu.Unlock()
 
 		var replicas []*Replica
