@@ -21,9 +21,7 @@ func clientError(err error) error {
 		errors.Is(err, replication.ErrStopped), errors.Is(err, replication.ErrOffline),
 		errors.Is(err, log.ErrClosed), errors.Is(err, context.Canceled):
 		return kerr.NotCoordinator // 6, 56
-	}
 	// Errors of transactions keep their codes.
-	switch {
 	case errors.Is(err, log.ErrInvalidProducerEpoch):
 		return kerr.InvalidProducerEpoch
 	case errors.Is(err, log.ErrCoordinatorFenced):

@@ -24,13 +24,13 @@ func (p *partition[S]) load() bool {
 	p.writes = writes{}
 	p.shard = p.rt.config.NewShard(p)
 	var records int
-	var err error
-	if panicked := p.guarded("loading", func() { records, err = p.replayLog() }); panicked != nil {
-		err = panicked
-	}
+	err := p.try("loading", func() (err error) {
+		records, err = p.replayLog()
+		return err
+	})
 	if err == nil {
 		p.image = p.Image()
-		err = p.guarded("loading", func() { p.shard.Loaded() })
+		err = p.guarded("loading", p.shard.Loaded)
 	}
 	if p.ctx.Err() != nil || p.closed() {
 		p.unload()
@@ -56,7 +56,7 @@ func (p *partition[S]) replayLog() (records int, err error) {
 	offset, end := p.log.Bounds()
 	p.writes.next, p.writes.written = offset, offset
 	for offset < end {
-		if err := p.pass(); err != nil {
+		if err := p.rt.config.Pass(p.ctx); err != nil {
 			return records, err
 		}
 		raw, err := p.log.Read(offset, end, p.rt.config.LoadBuffer)

@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -30,20 +32,13 @@ func (p *partition[S]) execute(op func(S) (Outcome, error), of producer, answer 
 
 // call runs an operation. A panic fails the operation, and not the broker.
 func (p *partition[S]) call(op func(S) (Outcome, error)) (out Outcome, err error) {
-	if panicked := p.guarded("running an operation", func() { out, err = op(p.shard) }); panicked != nil {
-		return Outcome{}, panicked
-	}
-	return out, err
+	panicked := p.guarded("running an operation", func() { out, err = op(p.shard) })
+	return out, cmp.Or(panicked, err)
 }
 
 // newWaiter returns a waiter with the answers that are not nil. Its time starts now.
 func (p *partition[S]) newWaiter(answers ...func(error)) *waiter {
-	w := &waiter{}
-	for _, f := range answers {
-		if f != nil {
-			w.answers = append(w.answers, f)
-		}
-	}
+	w := &waiter{answers: slices.DeleteFunc(answers, func(f func(error)) bool { return f == nil })}
 	if d := p.rt.config.WriteTimeout; d > 0 {
 		w.deadline = time.Now().Add(d)
 		p.writes.timeouts = append(p.writes.timeouts, w)
@@ -102,14 +97,7 @@ func (p *partition[S]) apply(out Outcome, r Record, of producer) error {
 		return nil
 	}
 	at := Position{Offset: p.writes.next, ProducerID: of.id, ProducerEpoch: of.epoch}
-	return p.replaying(func() error { return p.shard.Replay(at, r) })
-}
-
-func (p *partition[S]) replaying(f func() error) (err error) {
-	if panicked := p.guarded("applying a record", func() { err = f() }); panicked != nil {
-		return panicked
-	}
-	return err
+	return p.try("applying a record", func() error { return p.shard.Replay(at, r) })
 }
 
 // endTransaction writes the marker that ends a producer's transaction.
@@ -120,7 +108,7 @@ func (p *partition[S]) endTransaction(of producer, coordinatorEpoch int32, commi
 	b.waiters = append(b.waiters, p.newWaiter(answer))
 	b.add(log.MarkerRecord(coordinatorEpoch, commit), time.Now())
 	p.writes.next++
-	if err := p.replaying(func() error { return p.shard.ReplayMarker(of.id, of.epoch, commit) }); err != nil {
+	if err := p.try("applying a record", func() error { return p.shard.ReplayMarker(of.id, of.epoch, commit) }); err != nil {
 		p.abandon(b, err)
 		return
 	}

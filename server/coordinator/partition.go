@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -76,30 +77,17 @@ func newPartition[S Shard](rt *Runtime[S], number, epoch int32, l Log) *partitio
 	return p
 }
 
-// submittable returns the error of operations while the shard is not active
+// enqueue adds an event, unless the shard is not active
 // (CoordinatorRuntime.withActiveContextOrThrow).
-func (p *partition[S]) submittable() error {
-	p.inbox.mu.Lock()
-	defer p.inbox.mu.Unlock()
-	return p.inbox.submittableLocked()
-}
-
-func (b *inbox) submittableLocked() error {
-	switch b.phase {
-	case active:
-		return nil
-	case loading:
-		return kerr.CoordinatorLoadInProgress
-	case failed, closed:
-	}
-	return kerr.NotCoordinator
-}
-
 func (p *partition[S]) enqueue(e event) error {
 	p.inbox.mu.Lock()
 	defer p.inbox.mu.Unlock()
-	if err := p.inbox.submittableLocked(); err != nil {
-		return err
+	switch p.inbox.phase {
+	case loading:
+		return kerr.CoordinatorLoadInProgress
+	case failed, closed:
+		return kerr.NotCoordinator
+	case active:
 	}
 	p.inbox.events = append(p.inbox.events, e)
 	select {
@@ -135,7 +123,6 @@ func (p *partition[S]) is(ph phase) bool {
 	return p.inbox.phase == ph
 }
 
-func (p *partition[S]) failed() bool { return p.is(failed) }
 func (p *partition[S]) closed() bool { return p.is(closed) }
 
 // close makes the goroutine unload the shard and end.
@@ -157,10 +144,7 @@ func (p *partition[S]) run() {
 	defer p.clock.Stop()
 	moved := make(chan struct{}, 1)
 	defer p.log.Watch(moved)()
-	for again := true; again; {
-		if !p.load() {
-			return
-		}
+	for again := true; again && p.load(); {
 		again = p.serve(moved)
 		p.unload()
 	}
@@ -170,7 +154,7 @@ func (p *partition[S]) run() {
 // loaded again.
 func (p *partition[S]) serve(moved <-chan struct{}) (again bool) {
 	for {
-		if p.pass() != nil || p.closed() {
+		if p.rt.config.Pass(p.ctx) != nil || p.closed() {
 			return false
 		}
 		changed := p.runEvents()
@@ -192,14 +176,6 @@ func (p *partition[S]) serve(moved <-chan struct{}) (again bool) {
 			return false
 		}
 	}
-}
-
-// pass blocks while the broker is paused.
-func (p *partition[S]) pass() error {
-	if p.rt.config.Pass == nil {
-		return nil
-	}
-	return p.rt.config.Pass(p.ctx)
 }
 
 // runEvents empties the inbox and reports whether the state may have changed.
@@ -230,7 +206,7 @@ func (p *partition[S]) setClock() {
 // unload fails all waiters and queued events (CoordinatorContext.unload).
 func (p *partition[S]) unload() {
 	p.serving = false
-	p.timers.clear()
+	p.timers = newTimers()
 	p.writes.failAll(kerr.NotCoordinator)
 	p.failEvents()
 	_ = p.guarded("unloading", p.shard.Unloaded)
@@ -265,6 +241,12 @@ func (p *partition[S]) guarded(what string, f func()) (err error) {
 	}()
 	f()
 	return nil
+}
+
+// try is guarded for a call that may fail.
+func (p *partition[S]) try(what string, f func() error) (err error) {
+	panicked := p.guarded(what, func() { err = f() })
+	return cmp.Or(panicked, err)
 }
 
 // The methods of [Context].

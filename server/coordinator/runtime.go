@@ -1,9 +1,9 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -72,6 +72,9 @@ func New[S Shard](c Config[S]) *Runtime[S] {
 	if c.LoadBuffer <= 0 {
 		c.LoadBuffer = 5 << 20
 	}
+	if c.Pass == nil {
+		c.Pass = func(context.Context) error { return nil }
+	}
 	rt := &Runtime[S]{
 		config: c, loads: make(chan struct{}, maxLoads),
 		partitions: map[int32]*partition[S]{}, ended: map[int32]<-chan struct{}{},
@@ -90,7 +93,7 @@ func (rt *Runtime[S]) Lead(number, epoch int32, l Log) {
 	if rt.stopped || p != nil && p.epoch >= epoch {
 		return
 	}
-	if p != nil && !p.failed() {
+	if p != nil && !p.is(failed) {
 		p.epoch = epoch
 		return
 	}
@@ -158,7 +161,7 @@ func (rt *Runtime[S]) Changed() <-chan struct{} { return rt.change.Next() }
 
 // Active returns the partitions whose shards are loaded, in order.
 func (rt *Runtime[S]) Active() []int32 {
-	return rt.list(func(p *partition[S]) bool { return p.submittable() == nil })
+	return slices.DeleteFunc(rt.Led(), func(n int32) bool { return !rt.Serves(n) })
 }
 
 // Serves reports whether the partition's shard is loaded.
@@ -166,26 +169,15 @@ func (rt *Runtime[S]) Serves(partition int32) bool {
 	rt.mu.Lock()
 	p := rt.partitions[partition]
 	rt.mu.Unlock()
-	return p != nil && p.submittable() == nil
+	return p != nil && p.is(active)
 }
 
 // Led returns the partitions that this broker coordinates, in order. It includes those
 // that are being loaded or could not be loaded.
 func (rt *Runtime[S]) Led() []int32 {
-	return rt.list(func(*partition[S]) bool { return true })
-}
-
-func (rt *Runtime[S]) list(which func(*partition[S]) bool) []int32 {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
-	var list []int32
-	for n, p := range rt.partitions {
-		if which(p) {
-			list = append(list, n)
-		}
-	}
-	slices.SortFunc(list, cmp.Compare[int32])
-	return list
+	return slices.Sorted(maps.Keys(rt.partitions))
 }
 
 // kind is what an event does with the state.
@@ -196,8 +188,10 @@ const (
 	reads   kind = true
 )
 
-// submit queues f as an event of the partition's shard.
-func (rt *Runtime[S]) submit(number int32, k kind, f func(*partition[S])) error {
+// await queues f as an event of the partition's shard, and returns what f passes to answer.
+func (rt *Runtime[S]) await(
+	ctx context.Context, number int32, k kind, f func(p *partition[S], answer func(error)),
+) error {
 	rt.mu.Lock()
 	p, stopped := rt.partitions[number], rt.stopped
 	if p != nil && !p.started {
@@ -210,21 +204,14 @@ func (rt *Runtime[S]) submit(number int32, k kind, f func(*partition[S])) error 
 	case p == nil:
 		return kerr.NotCoordinator
 	}
-	return p.enqueue(event{k, func() { f(p) }})
-}
-
-// await submits f and returns what f passes to answer.
-func (rt *Runtime[S]) await(
-	ctx context.Context, number int32, k kind, f func(p *partition[S], answer func(error)),
-) error {
 	done := make(chan error, 1)
-	err := rt.submit(number, k, func(p *partition[S]) {
+	err := p.enqueue(event{k, func() {
 		if !p.serving {
 			done <- kerr.NotCoordinator
 			return
 		}
 		f(p, func(err error) { done <- err })
-	})
+	}})
 	if err != nil {
 		return err
 	}
@@ -243,7 +230,7 @@ func (rt *Runtime[S]) await(
 // records stay), and UnknownServerError. When ctx ends, Write returns its error, and the
 // operation continues.
 func (rt *Runtime[S]) Write(ctx context.Context, number int32, op func(S) (Outcome, error)) error {
-	return rt.write(ctx, number, op, noProducer)
+	return rt.WriteTransactional(ctx, number, noProducer.id, noProducer.epoch, op)
 }
 
 // WriteTransactional is Write for records of a producer's transaction: they count when
@@ -251,10 +238,7 @@ func (rt *Runtime[S]) Write(ctx context.Context, number int32, op func(S) (Outco
 func (rt *Runtime[S]) WriteTransactional(
 	ctx context.Context, number int32, producerID int64, producerEpoch int16, op func(S) (Outcome, error),
 ) error {
-	return rt.write(ctx, number, op, producer{producerID, producerEpoch})
-}
-
-func (rt *Runtime[S]) write(ctx context.Context, number int32, op func(S) (Outcome, error), of producer) error {
+	of := producer{producerID, producerEpoch}
 	return rt.await(ctx, number, changes, func(p *partition[S], answer func(error)) { p.execute(op, of, answer) })
 }
 
@@ -275,8 +259,7 @@ func (rt *Runtime[S]) Run(ctx context.Context, number int32, op func(S) (Outcome
 // state as of that offset.
 func (rt *Runtime[S]) Read(ctx context.Context, number int32, op func(s S, committed int64) error) error {
 	return rt.await(ctx, number, reads, func(p *partition[S], answer func(error)) {
-		_, err := p.call(func(s S) (Outcome, error) { return Outcome{}, op(s, p.writes.committed) })
-		answer(err)
+		answer(p.try("running an operation", func() error { return op(p.shard, p.writes.committed) }))
 	})
 }
 

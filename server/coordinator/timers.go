@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"container/heap"
 	"errors"
 	"time"
@@ -46,8 +47,6 @@ func (t *timers) cancel(key string) {
 		heap.Remove(&t.byTime, n.index)
 	}
 }
-
-func (t *timers) clear() { *t = newTimers() }
 
 // next is the time of the next timer.
 func (t *timers) next() (at time.Time, ok bool) {
@@ -122,10 +121,7 @@ func (h timerHeap) Len() int { return len(h) }
 
 // Less is heap.Interface's.
 func (h timerHeap) Less(i, j int) bool {
-	if h[i].at.Equal(h[j].at) {
-		return h[i].order < h[j].order
-	}
-	return h[i].at.Before(h[j].at)
+	return cmp.Or(h[i].at.Compare(h[j].at), cmp.Compare(h[i].order, h[j].order)) < 0
 }
 
 // Swap is heap.Interface's.

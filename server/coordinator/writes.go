@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -128,16 +129,9 @@ func (w *writes) failAll(err error) {
 
 // takeUnwritten removes the batches that are not in the log, and returns them.
 func (w *writes) takeUnwritten() []*batch {
-	var list []*batch
-	if w.appending != nil {
-		list = append(list, w.appending)
-	}
-	list = append(list, w.queued...)
-	if w.open != nil {
-		list = append(list, w.open)
-	}
+	list := slices.Concat([]*batch{w.appending}, w.queued, []*batch{w.open})
 	w.appending, w.result, w.queued, w.open = nil, nil, nil, nil
-	return list
+	return slices.DeleteFunc(list, func(b *batch) bool { return b == nil })
 }
 
 // commit follows the high watermark and answers the waiters below it. It reports whether

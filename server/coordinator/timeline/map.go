@@ -1,6 +1,10 @@
 package timeline
 
-import "iter"
+import (
+	"iter"
+	"maps"
+	"slices"
+)
 
 // Map is a map of a registry (TimelineHashMap). See [NewMap].
 type Map[K comparable, V any] struct {
@@ -104,15 +108,7 @@ func (m *Map[K, V]) remember(key K) {
 
 // All iterates over the newest keys and values, in no order. As with a Go map, the loop may
 // change the map.
-func (m *Map[K, V]) All() iter.Seq2[K, V] {
-	return func(yield func(K, V) bool) {
-		for k, v := range m.now {
-			if !yield(k, v) {
-				return
-			}
-		}
-	}
-}
+func (m *Map[K, V]) All() iter.Seq2[K, V] { return maps.All(m.now) }
 
 // AllAt iterates over the keys and values as of the epoch, see GetAt, in no order. The loop
 // must not change the map.
@@ -124,12 +120,8 @@ func (m *Map[K, V]) AllAt(epoch int64) iter.Seq2[K, V] {
 	old := differences[0].old
 	if len(differences) > 1 {
 		old = map[K]entry[V]{}
-		for _, d := range differences {
-			for k, e := range d.old {
-				if _, ok := old[k]; !ok {
-					old[k] = e
-				}
-			}
+		for _, d := range slices.Backward(differences) { // The oldest value of a key counts.
+			maps.Copy(old, d.old)
 		}
 	}
 	return func(yield func(K, V) bool) {
@@ -155,8 +147,7 @@ func (m *Map[K, V]) undo() {
 			delete(m.now, k)
 		}
 	}
-	m.was[last] = difference[K, V]{}
-	m.was = m.was[:last]
+	m.was = slices.Delete(m.was, last, last+1)
 }
 
 func (m *Map[K, V]) drop() {

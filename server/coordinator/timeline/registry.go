@@ -3,6 +3,7 @@ package timeline
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 )
 
@@ -33,16 +34,12 @@ func NewRegistry() *Registry { return &Registry{} }
 // Snapshot makes a snapshot of the current state. It does nothing if the newest snapshot
 // has the same epoch, and panics if that has a higher one.
 func (r *Registry) Snapshot(epoch int64) {
-	if n := len(r.snapshots); n > 0 {
-		newest := r.snapshots[n-1].epoch
-		if epoch == newest {
-			return
-		}
-		if epoch < newest {
-			panic(fmt.Sprintf("timeline: snapshot %d after %d", epoch, newest))
-		}
+	switch newest, ok := r.newest(); {
+	case !ok || epoch > newest:
+		r.snapshots = append(r.snapshots, snapshot{epoch: epoch})
+	case epoch < newest:
+		panic(fmt.Sprintf("timeline: snapshot %d after %d", epoch, newest))
 	}
-	r.snapshots = append(r.snapshots, snapshot{epoch: epoch})
 }
 
 // Revert restores the state of the snapshot with the epoch, and deletes the snapshots after
@@ -58,8 +55,7 @@ func (r *Registry) Revert(epoch int64) {
 		}
 		r.snapshots[n].changed = nil
 	}
-	clear(r.snapshots[i+1:])
-	r.snapshots = r.snapshots[:i+1]
+	r.snapshots = slices.Delete(r.snapshots, i+1, len(r.snapshots))
 }
 
 // Release deletes the snapshots before the epoch.
@@ -70,12 +66,7 @@ func (r *Registry) Release(upTo int64) {
 			o.drop()
 		}
 	}
-	if n == 0 {
-		return
-	}
-	left := copy(r.snapshots, r.snapshots[n:])
-	clear(r.snapshots[left:])
-	r.snapshots = r.snapshots[:left]
+	r.snapshots = slices.Delete(r.snapshots, 0, n)
 }
 
 // Floor returns the epoch of the newest snapshot at or before the given one.

@@ -1,5 +1,7 @@
 package timeline
 
+import "slices"
+
 // Value is one value of a registry (TimelineObject). See [NewValue].
 type Value[V any] struct {
 	registry *Registry
@@ -48,8 +50,7 @@ func (v *Value[V]) Set(to V) {
 func (v *Value[V]) undo() {
 	last := len(v.was) - 1
 	v.now = v.was[last].value
-	v.was[last] = earlier[V]{}
-	v.was = v.was[:last]
+	v.was = slices.Delete(v.was, last, last+1)
 }
 
 func (v *Value[V]) drop() {
