@@ -30,7 +30,10 @@ func (Range) Assign(g Group) (map[string]Assignment, error) {
 	slices.SortFunc(members, compareMembers)
 	topics := map[log.TopicID]*rangeTopic{}
 	for i := range members {
-		for id := range subscribedTo(g, members, i) {
+		if g.Homogeneous { // The topics of the first member are used for all.
+			members[i].Topics = members[0].Topics
+		}
+		for id := range members[i].Topics {
 			if topics[id] == nil {
 				n, err := g.partitions(id)
 				if err != nil {
@@ -42,9 +45,9 @@ func (Range) Assign(g Group) (map[string]Assignment, error) {
 		}
 	}
 	out := make(map[string]Assignment, len(members))
-	for i, m := range members {
+	for _, m := range members {
 		assigned := Assignment{}
-		for id := range subscribedTo(g, members, i) {
+		for id := range m.Topics {
 			if run := topics[id].run(); len(run) > 0 {
 				assigned[id] = run
 			}
@@ -52,15 +55,6 @@ func (Range) Assign(g Group) (map[string]Assignment, error) {
 		out[m.ID] = assigned
 	}
 	return out, nil
-}
-
-// subscribedTo returns the topics of a member. In a homogeneous group the topics of the first
-// member are used for all.
-func subscribedTo(g Group, members []Member, i int) map[log.TopicID]struct{} {
-	if g.Homogeneous {
-		i = 0
-	}
-	return members[i].Topics
 }
 
 // run returns the partitions of the next member. The first members get one more partition

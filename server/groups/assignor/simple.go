@@ -1,7 +1,6 @@
 package assignor
 
 import (
-	"maps"
 	"math"
 	"slices"
 
@@ -26,7 +25,7 @@ func (Simple) Assign(g Group) (map[string]Assignment, error) {
 		result[m.ID] = Assignment{}
 	}
 	all := newHashSet(hashUUID, 16)
-	for _, id := range slices.SortedFunc(maps.Keys(g.Assignable), compareTopics) {
+	for _, id := range SortedTopics(g.Assignable) {
 		all.add(id)
 	}
 	topics := all.order()

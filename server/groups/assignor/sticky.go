@@ -3,7 +3,6 @@ package assignor
 import (
 	"cmp"
 	"container/heap"
-	"math"
 	"slices"
 )
 
@@ -264,10 +263,9 @@ func (a *stickyAssignment) giveAny(p *process, t Task, active bool) {
 // leastLoaded returns the member that has both fewer tasks and a less loaded process than those
 // before it, or nil (findPrevMemberWithLeastLoad).
 func leastLoaded(members []*place) (best *place) {
-	load, tasks := math.Inf(1), math.MaxInt
 	for _, m := range members {
-		if best == nil || m.process.load() < load && m.tasks < tasks {
-			best, load, tasks = m, m.process.load(), m.tasks
+		if best == nil || m.process.load() < best.process.load() && m.tasks < best.tasks {
+			best = m
 		}
 	}
 	return best

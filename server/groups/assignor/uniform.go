@@ -127,20 +127,10 @@ func (h *homogeneous) assignRest() {
 		n := min(u.quota, len(h.unassigned))
 		assigned := h.out[u.member]
 		for _, tp := range h.unassigned[:n] {
-			assigned[tp.topic] = append(slices.Clip(assigned[tp.topic]), tp.partition)
-		}
-		for id, ps := range assigned {
-			assigned[id] = sorted(ps)
+			// keep has clipped the shared lists, so Insert copies them.
+			i, _ := slices.BinarySearch(assigned[tp.topic], tp.partition)
+			assigned[tp.topic] = slices.Insert(assigned[tp.topic], i, tp.partition)
 		}
 		h.unassigned = h.unassigned[n:]
 	}
-}
-
-func sorted(ps Partitions) Partitions {
-	if slices.IsSorted(ps) {
-		return ps
-	}
-	ps = slices.Clone(ps)
-	slices.Sort(ps)
-	return ps
 }
