@@ -1,8 +1,6 @@
 package groupapi
 
 import (
-	"errors"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,35 +14,32 @@ import (
 func ConsumerGroupDescribe(r *broker.Request, q *kmsg.ConsumerGroupDescribeRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.ConsumerGroupDescribeResponse)
 	for _, id := range q.Groups {
-		for _, g := range describeConsumerGroup(r, id) {
-			if q.IncludeAuthorizedOperations && g.ErrorCode == 0 {
-				g.AuthorizedOperations = broker.GroupOperations
-			}
-			resp.Groups = append(resp.Groups, g)
+		g, err := describeModern(r, "consumer", "group.version", id, describeConsumerGroup)
+		if err != nil {
+			g = kmsg.NewConsumerGroupDescribeResponseGroup()
+			g.Group, g.ErrorCode = id, broker.ErrorCode(err)
 		}
+		if q.IncludeAuthorizedOperations && g.ErrorCode == 0 {
+			g.AuthorizedOperations = broker.GroupOperations
+		}
+		resp.Groups = append(resp.Groups, g)
 	}
 	return resp, broker.Ended(r.Ctx)
 }
 
-func describeConsumerGroup(r *broker.Request, id string) []kmsg.ConsumerGroupDescribeResponseGroup {
-	refuse := func(code *kerr.Error) []kmsg.ConsumerGroupDescribeResponseGroup {
-		return []kmsg.ConsumerGroupDescribeResponseGroup{groups.ConsumerGroupDescribeError(id, code, "")}
-	}
+func describeConsumerGroup(s *groups.Shard, id string, committed int64) kmsg.ConsumerGroupDescribeResponseGroup {
+	return s.ConsumerGroupDescribe([]string{id}, committed)[0]
+}
+
+// describeModern describes a consumer or streams group, if the broker serves its protocol.
+func describeModern[T any](r *broker.Request, protocol, feature, id string, describe func(*groups.Shard, string, int64) T) (none T, _ error) {
 	switch {
-	case !serves(r.Broker, "consumer", "group.version"):
-		return refuse(kerr.UnsupportedVersion)
+	case !serves(r.Broker, protocol, feature):
+		return none, kerr.UnsupportedVersion
 	case id == "":
-		return refuse(kerr.InvalidGroupID)
+		return none, kerr.InvalidGroupID
 	}
-	found, err := broker.ReadGroups(r, r.Broker.GroupPartition(id), func(s *groups.Shard, committed int64) ([]kmsg.ConsumerGroupDescribeResponseGroup, error) {
-		return s.ConsumerGroupDescribe([]string{id}, committed), nil
+	return broker.ReadGroups(r, r.Broker.GroupPartition(id), func(s *groups.Shard, committed int64) (T, error) {
+		return describe(s, id, committed), nil
 	})
-	if err == nil {
-		return found
-	}
-	var code *kerr.Error
-	if !errors.As(err, &code) {
-		code = kerr.UnknownServerError
-	}
-	return refuse(code)
 }

@@ -43,9 +43,7 @@ func deleteGroups(r *broker.Request, partition int32, ids []string) []kmsg.Delet
 		return deleted
 	}
 	for _, id := range ids {
-		g := kmsg.NewDeleteGroupsResponseGroup()
-		g.Group, g.ErrorCode = id, broker.ErrorCode(err)
-		deleted = append(deleted, g)
+		deleted = append(deleted, kmsg.DeleteGroupsResponseGroup{Group: id, ErrorCode: broker.ErrorCode(err)})
 	}
 	return deleted
 }

@@ -14,21 +14,17 @@ func DescribeGroups(r *broker.Request, q *kmsg.DescribeGroupsRequest) (kmsg.Resp
 	b := r.Broker
 	resp := q.ResponseKind().(*kmsg.DescribeGroupsResponse)
 	for _, id := range q.Groups {
-		found, err := broker.ReadGroups(r, b.GroupPartition(id), func(s *groups.Shard, committed int64) ([]kmsg.DescribeGroupsResponseGroup, error) {
-			return s.DescribeGroups([]string{id}, q.Version, committed), nil
+		g, err := broker.ReadGroups(r, b.GroupPartition(id), func(s *groups.Shard, committed int64) (kmsg.DescribeGroupsResponseGroup, error) {
+			return s.DescribeGroups([]string{id}, q.Version, committed)[0], nil
 		})
 		if err != nil {
-			g := kmsg.NewDescribeGroupsResponseGroup()
 			g.Group, g.ErrorCode = id, broker.ErrorCode(err)
-			found = []kmsg.DescribeGroupsResponseGroup{g}
 		}
-		for _, g := range found {
-			g.AuthorizedOperations = broker.NoOperations
-			if q.IncludeAuthorizedOperations && g.ErrorCode == 0 {
-				g.AuthorizedOperations = broker.GroupOperations
-			}
-			resp.Groups = append(resp.Groups, g)
+		g.AuthorizedOperations = broker.NoOperations
+		if q.IncludeAuthorizedOperations && g.ErrorCode == 0 {
+			g.AuthorizedOperations = broker.GroupOperations
 		}
+		resp.Groups = append(resp.Groups, g)
 	}
 	return resp, broker.Ended(r.Ctx)
 }

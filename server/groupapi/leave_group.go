@@ -19,9 +19,7 @@ const leavesByList = 3
 // reasons for the log.
 func LeaveGroup(r *broker.Request, q *kmsg.LeaveGroupRequest) (kmsg.Response, error) {
 	if q.Version < leavesByList {
-		m := kmsg.NewLeaveGroupRequestMember()
-		m.MemberID = q.MemberID
-		q.Members = append(q.Members, m)
+		q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: q.MemberID})
 	}
 	var resp *kmsg.LeaveGroupResponse
 	err := error(kerr.InvalidGroupID)
@@ -32,15 +30,11 @@ func LeaveGroup(r *broker.Request, q *kmsg.LeaveGroupRequest) (kmsg.Response, er
 	if errors.Is(err, kerr.UnknownMemberID) { // The group does not exist.
 		resp = kmsg.NewPtrLeaveGroupResponse()
 		for _, m := range q.Members {
-			a := kmsg.NewLeaveGroupResponseMember()
-			a.MemberID, a.InstanceID, a.ErrorCode = m.MemberID, m.InstanceID, kerr.UnknownMemberID.Code
+			a := kmsg.LeaveGroupResponseMember{MemberID: m.MemberID, InstanceID: m.InstanceID, ErrorCode: kerr.UnknownMemberID.Code}
 			resp.Members = append(resp.Members, a)
 		}
-		err = nil
-	}
-	if err != nil {
-		resp = kmsg.NewPtrLeaveGroupResponse()
-		resp.ErrorCode = broker.ErrorCode(err)
+	} else if err != nil {
+		resp = &kmsg.LeaveGroupResponse{ErrorCode: broker.ErrorCode(err)}
 	}
 	resp.Version = q.Version
 	if q.Version < leavesByList && resp.ErrorCode == 0 {

@@ -13,7 +13,7 @@ import (
 func StreamsGroupDescribe(r *broker.Request, q *kmsg.StreamsGroupDescribeRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.StreamsGroupDescribeResponse)
 	for _, id := range q.Groups {
-		g, err := describeStreamsGroup(r, id)
+		g, err := describeModern(r, "streams", "streams.version", id, (*groups.Shard).StreamsGroupDescribe)
 		if err != nil {
 			g = kmsg.NewStreamsGroupDescribeResponseGroup()
 			g.Group, g.ErrorCode = id, broker.ErrorCode(err)
@@ -27,18 +27,6 @@ func StreamsGroupDescribe(r *broker.Request, q *kmsg.StreamsGroupDescribeRequest
 		resp.Groups = append(resp.Groups, g)
 	}
 	return resp, broker.Ended(r.Ctx)
-}
-
-func describeStreamsGroup(r *broker.Request, id string) (kmsg.StreamsGroupDescribeResponseGroup, error) {
-	switch {
-	case !serves(r.Broker, "streams", "streams.version"):
-		return kmsg.StreamsGroupDescribeResponseGroup{}, kerr.UnsupportedVersion
-	case id == "":
-		return kmsg.StreamsGroupDescribeResponseGroup{}, kerr.InvalidGroupID
-	}
-	return broker.ReadGroups(r, r.Broker.GroupPartition(id), func(s *groups.Shard, committed int64) (kmsg.StreamsGroupDescribeResponseGroup, error) {
-		return s.StreamsGroupDescribe(id, committed), nil
-	})
 }
 
 // StreamsGroupTopologyDescriptionUpdate serves StreamsGroupTopologyDescriptionUpdate (93), version 0

@@ -6,19 +6,13 @@ import (
 
 // checkCommit is ClassicGroup.validateOffsetCommit.
 func (g *classicGroup) checkCommit(c commit) (partitionCheck, error) {
-	switch {
-	case g.in(stateDead):
-		return nil, kerr.CoordinatorNotAvailable
-	case c.generation < 0 && g.in(stateEmpty):
+	if c.generation < 0 && g.in(stateEmpty) {
 		// An administrator, or a consumer that assigns partitions to itself.
 		return nil, nil
 	}
 	if c.generation >= 0 || c.memberID != "" || c.instanceID != nil {
-		if err := g.checkMember(c.memberID, c.instanceID); err != nil {
+		if err := g.checkGeneration(c.memberID, c.instanceID, c.generation); err != nil {
 			return nil, err
-		}
-		if c.generation != g.generation {
-			return nil, kerr.IllegalGeneration
 		}
 	} else if !c.transactional && !g.in(stateEmpty) {
 		return nil, kerr.UnknownMemberID
@@ -30,33 +24,11 @@ func (g *classicGroup) checkCommit(c commit) (partitionCheck, error) {
 	return nil, nil
 }
 
-func (g *classicGroup) checkFetch(*string, int32, int64) error {
-	if g.in(stateDead) {
-		return kerr.GroupIDNotFound
-	}
-	return nil
-}
+func (g *classicGroup) checkFetch(*string, int32, int64) error { return nil }
 
 func (g *classicGroup) checkOffsetDelete() error {
-	switch g.current {
-	case stateDead:
-		return kerr.GroupIDNotFound
-	case stateStable, statePreparing, stateCompleting:
-		if g.protocolType != consumerProtocol {
-			return kerr.NonEmptyGroup
-		}
-	case stateEmpty:
-	}
-	return nil
-}
-
-func (g *classicGroup) checkDelete() error {
-	switch g.current {
-	case stateDead:
-		return kerr.GroupIDNotFound
-	case stateStable, statePreparing, stateCompleting:
+	if !g.empty() && g.protocolType != consumerProtocol {
 		return kerr.NonEmptyGroup
-	case stateEmpty:
 	}
 	return nil
 }

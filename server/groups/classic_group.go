@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -18,7 +19,7 @@ const (
 	statePreparing  classicState = "PreparingRebalance"
 	stateCompleting classicState = "CompletingRebalance"
 	stateStable     classicState = "Stable"
-	stateDead       classicState = "Dead"
+	stateDead       classicState = "Dead" // of unknown and unloaded groups, which get no requests
 )
 
 // consumerProtocol is the protocol type of consumers. The coordinator can read their
@@ -78,15 +79,6 @@ func (g *classicGroup) empty() bool        { return g.in(stateEmpty) }
 
 func (g *classicGroup) in(states ...classicState) bool { return slices.Contains(states, g.current) }
 
-// typeOrNil is the protocol type for responses.
-func (g *classicGroup) typeOrNil() *string {
-	if g.protocolType == "" {
-		return nil
-	}
-	protocol := g.protocolType // A copy: responses are read while the group changes.
-	return &protocol
-}
-
 // all returns the members in the order of joining.
 func (g *classicGroup) all() []*classicMember {
 	all := make([]*classicMember, 0, len(g.order))
@@ -115,9 +107,7 @@ func (g *classicGroup) add(m *classicMember, p *Promise[*kmsg.JoinGroupResponse]
 	if len(g.members) == 0 {
 		g.protocolType = m.protocolType
 	}
-	if g.leader == "" {
-		g.leader = m.id
-	}
+	g.leader = cmp.Or(g.leader, m.id)
 	g.members[m.id] = m
 	g.order = append(g.order, m.id)
 	g.count(m, 1)
@@ -127,9 +117,12 @@ func (g *classicGroup) add(m *classicMember, p *Promise[*kmsg.JoinGroupResponse]
 
 // count adds n to the count of each protocol that the member supports.
 func (g *classicGroup) count(m *classicMember, n int) {
-	for name := range m.protocolNames() {
-		if g.supported[name] += n; g.supported[name] == 0 {
-			delete(g.supported, name)
+	for i, p := range m.protocols {
+		if m.protocolIndex(p.Name) < i {
+			continue // a duplicate
+		}
+		if g.supported[p.Name] += n; g.supported[p.Name] == 0 {
+			delete(g.supported, p.Name)
 		}
 	}
 }
@@ -161,14 +154,18 @@ func (g *classicGroup) remove(id string) {
 			delete(g.static, *m.instanceID)
 		}
 	}
-	if g.leader == id && id != "" {
-		g.leader = ""
-		if len(g.order) > 0 {
-			g.leader = g.order[0]
-		}
-	}
+	g.replaceMissingLeader()
 	delete(g.pending, id)
 	delete(g.unsynced, id)
+}
+
+// replaceMissingLeader lets the oldest member lead if the leader is no member.
+func (g *classicGroup) replaceMissingLeader() {
+	if len(g.order) == 0 {
+		g.leader = ""
+	} else if g.members[g.leader] == nil {
+		g.leader = g.order[0]
+	}
 }
 
 // electJoined makes sure that the leader has rejoined (maybeElectNewJoinedLeader). It
@@ -234,6 +231,15 @@ func (g *classicGroup) checkMember(id string, instanceID *string) error {
 	return nil
 }
 
+// checkGeneration is checkMember for a request with a generation: also ILLEGAL_GENERATION.
+func (g *classicGroup) checkGeneration(id string, instanceID *string, generation int32) error {
+	err := g.checkMember(id, instanceID)
+	if err == nil && generation != g.generation {
+		return kerr.IllegalGeneration
+	}
+	return err
+}
+
 // supports reports whether a member with these protocols may join.
 func (g *classicGroup) supports(protocolType string, protocols []kmsg.JoinGroupRequestProtocol) bool {
 	if g.in(stateEmpty) {
@@ -248,20 +254,14 @@ func (g *classicGroup) supports(protocolType string, protocols []kmsg.JoinGroupR
 // protocol that all members support. In a tie the protocol that got a vote first wins.
 func (g *classicGroup) selectProtocol() string {
 	votes := map[string]int{}
-	var voted []string
+	voted := []string{""} // the result without members
 	for _, m := range g.all() {
 		v := m.vote(func(name string) bool { return g.supported[name] == len(g.members) })
 		if votes[v]++; votes[v] == 1 {
 			voted = append(voted, v)
 		}
 	}
-	best := ""
-	for _, v := range voted {
-		if votes[v] > votes[best] {
-			best = v
-		}
-	}
-	return best
+	return slices.MaxFunc(voted, func(a, b string) int { return cmp.Compare(votes[a], votes[b]) })
 }
 
 // update applies the JoinGroup request of a member that joins again.
@@ -292,23 +292,24 @@ func (g *classicGroup) nextGeneration() {
 	g.protocolName = nil
 	next := stateEmpty
 	if len(g.members) > 0 {
-		name := g.selectProtocol()
-		g.protocolName, next = &name, stateCompleting
+		g.protocolName, next = new(g.selectProtocol()), stateCompleting
 	}
 	g.topics = g.subscriptions()
 	g.enter(next)
 	clear(g.unsynced)
 }
 
-// describeMembers returns the members as the leader gets them.
-func (g *classicGroup) describeMembers() []kmsg.JoinGroupResponseMember {
-	var all []kmsg.JoinGroupResponseMember
-	for _, m := range g.all() {
-		d := kmsg.NewJoinGroupResponseMember()
-		d.MemberID, d.InstanceID, d.ProtocolMetadata = m.id, m.instanceID, m.metadata(orEmpty(g.protocolName))
-		all = append(all, d)
+// joinedWithMembers is joined, but the leader also gets the members.
+func (g *classicGroup) joinedWithMembers(to *classicMember) *kmsg.JoinGroupResponse {
+	resp := g.joined(to)
+	if to.id == g.leader {
+		for _, m := range g.all() {
+			resp.Members = append(resp.Members, kmsg.JoinGroupResponseMember{
+				MemberID: m.id, InstanceID: m.instanceID, ProtocolMetadata: m.metadata(orEmpty(g.protocolName)),
+			})
+		}
 	}
-	return all
+	return resp
 }
 
 // assignments returns the assignments by member id.
@@ -323,16 +324,10 @@ func (g *classicGroup) assignments() map[string][]byte {
 // subscriptions returns the topics that the members are subscribed to, nil if unknown
 // (computeSubscribedTopics).
 func (g *classicGroup) subscriptions() map[string]struct{} {
-	if g.protocolType != consumerProtocol {
+	if g.protocolType != consumerProtocol || len(g.members) > 0 && g.protocolName == nil {
 		return nil
 	}
 	topics := map[string]struct{}{}
-	if len(g.members) == 0 {
-		return topics
-	}
-	if g.protocolName == nil {
-		return nil
-	}
 	for _, m := range g.members {
 		subscribed, err := subscribedTopics(m.metadata(*g.protocolName))
 		if err != nil {
@@ -354,7 +349,7 @@ func (g *classicGroup) subscribed(topic string) bool {
 }
 
 func (g *classicGroup) tombstones(to []coordinator.Record) []coordinator.Record {
-	return append(to, groupTombstone(g.groupID))
+	return append(to, tombstone(groupMetadata, g.groupID))
 }
 
 func (g *classicGroup) cancelTimers(*Shard) {}

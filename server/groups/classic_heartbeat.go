@@ -1,46 +1,39 @@
 package groups
 
 import (
+	"errors"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/server/coordinator"
-	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )
 
 // Heartbeat renews a member's session and reports whether the group rebalances
 // (GroupMetadataManager.classicGroupHeartbeat).
 func (s *Shard) Heartbeat(q *kmsg.HeartbeatRequest) (*kmsg.HeartbeatResponse, coordinator.Outcome, error) {
-	g, err := s.group(q.Group, timeline.Latest)
-	if err != nil {
-		return nil, coordinator.Outcome{}, kerr.UnknownMemberID
-	}
-	var resp *kmsg.HeartbeatResponse
-	switch g := g.(type) {
+	known, _ := s.groups.Get(q.Group)
+	err := error(kerr.UnknownMemberID)
+	switch g := known.(type) {
 	case *classicGroup:
-		resp, err = s.heartbeatClassic(g, q)
+		err = s.heartbeatClassic(g, q)
 	case consumerGroup:
-		resp, err = s.heartbeatConsumer(g.modernGroup, q)
-	default:
-		err = kerr.UnknownMemberID
+		err = s.heartbeatConsumer(g.modernGroup, q)
 	}
-	return resp, coordinator.Outcome{}, err
+	// A rebalance is reported in a response, which waits until earlier records are committed.
+	if err != nil && !errors.Is(err, kerr.RebalanceInProgress) {
+		return nil, coordinator.Outcome{}, err
+	}
+	return &kmsg.HeartbeatResponse{ErrorCode: errorCode(err)}, coordinator.Outcome{}, nil
 }
 
-func (s *Shard) heartbeatClassic(g *classicGroup, q *kmsg.HeartbeatRequest) (*kmsg.HeartbeatResponse, error) {
-	if g.in(stateDead) {
-		return nil, kerr.CoordinatorNotAvailable
-	}
-	if err := g.checkMember(q.MemberID, q.InstanceID); err != nil {
-		return nil, err
-	}
-	if q.Generation != g.generation {
-		return nil, kerr.IllegalGeneration
+func (s *Shard) heartbeatClassic(g *classicGroup, q *kmsg.HeartbeatRequest) error {
+	if err := g.checkGeneration(q.MemberID, q.InstanceID, q.Generation); err != nil {
+		return err
 	}
 	s.renew(g, g.members[q.MemberID])
-	resp := kmsg.NewPtrHeartbeatResponse()
 	if g.in(statePreparing) {
-		resp.ErrorCode = kerr.RebalanceInProgress.Code
+		return kerr.RebalanceInProgress
 	}
-	return resp, nil
+	return nil
 }

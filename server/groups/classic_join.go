@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -30,20 +31,14 @@ type join struct {
 	answer *Promise[*kmsg.JoinGroupResponse]
 }
 
-func (j *join) fail(memberID string, err *kerr.Error) { j.answer.complete(joinError(memberID, err)) }
-
-func (j *join) newMemberID() string {
-	if j.q.InstanceID != nil {
-		return newMemberID(*j.q.InstanceID)
-	}
-	return newMemberID(j.client.ID)
+// fail answers with an error. There is nothing to write then.
+func (j *join) fail(memberID string, err error) coordinator.Outcome {
+	j.answer.complete(joinError(memberID, err))
+	return coordinator.Outcome{}
 }
 
-func joinError(memberID string, err *kerr.Error) *kmsg.JoinGroupResponse {
-	resp := kmsg.NewPtrJoinGroupResponse()
-	resp.Generation = -1
-	resp.MemberID, resp.ErrorCode = memberID, err.Code
-	return resp
+func joinError(memberID string, err error) *kmsg.JoinGroupResponse {
+	return &kmsg.JoinGroupResponse{Generation: -1, MemberID: memberID, ErrorCode: errorCode(err)}
 }
 
 // JoinGroup adds a member (GroupMetadataManager.classicGroupJoin). The answer comes when
@@ -57,19 +52,16 @@ func (s *Shard) JoinGroup(c Client, q *kmsg.JoinGroupRequest, answer *Promise[*k
 	known, ok := s.groups.Get(q.Group)
 	consumers, isConsumer := known.(consumerGroup)
 	if isConsumer && !consumers.empty() {
-		return s.joinConsumer(consumers.modernGroup, j)
+		return s.joinConsumer(consumers.modernGroup, j), nil
 	}
 	g, isClassic := known.(*classicGroup)
-	streamsMembers, isStreams := known.(streamsGroup)
 	var before []coordinator.Record // tombstones of an empty consumer or streams group
 	switch {
 	case isClassic:
-	case ok && !isConsumer && (!isStreams || !streamsMembers.empty()):
-		j.fail(noMemberID, kerr.InconsistentGroupProtocol)
-		return coordinator.Outcome{}, nil
+	case ok && (known.kind() == share || !known.empty()):
+		return j.fail(noMemberID, kerr.InconsistentGroupProtocol), nil
 	case q.MemberID != noMemberID:
-		j.fail(q.MemberID, kerr.UnknownMemberID)
-		return coordinator.Outcome{}, nil
+		return j.fail(q.MemberID, kerr.UnknownMemberID), nil
 	default:
 		if ok {
 			before = known.tombstones(nil)
@@ -87,7 +79,7 @@ func (s *Shard) JoinGroup(c Client, q *kmsg.JoinGroupRequest, answer *Promise[*k
 			Done: func(err error) {
 				if err != nil {
 					s.ctx.Logger().Warn("a new group was not persisted", "group", g.groupID, "error", err)
-					j.answer.complete(joinError(noMemberID, clientError(err)))
+					j.fail(noMemberID, err)
 				}
 			},
 		}
@@ -114,17 +106,13 @@ func (s *Shard) joinClassic(g *classicGroup, j *join) coordinator.Outcome {
 	switch {
 	case !s.accepts(g, q.MemberID):
 		g.remove(q.MemberID)
-		j.fail(noMemberID, kerr.GroupMaxSizeReached)
-	case g.in(stateDead):
-		j.fail(q.MemberID, kerr.CoordinatorNotAvailable)
+		return j.fail(noMemberID, kerr.GroupMaxSizeReached)
 	case !g.supports(q.ProtocolType, q.Protocols):
-		j.fail(q.MemberID, kerr.InconsistentGroupProtocol)
+		return j.fail(q.MemberID, kerr.InconsistentGroupProtocol)
 	case q.MemberID == noMemberID:
 		return s.joinNew(g, j)
-	default:
-		return s.joinKnown(g, j)
 	}
-	return coordinator.Outcome{}
+	return s.joinKnown(g, j)
 }
 
 // accepts reports whether the group has room for a member (acceptJoiningMember).
@@ -146,7 +134,7 @@ func (s *Shard) accepts(g *classicGroup, memberID string) bool {
 // joinNew handles a member without an id. A dynamic member has to join again with the id it
 // gets. A static member replaces the one with its instance id.
 func (s *Shard) joinNew(g *classicGroup, j *join) coordinator.Outcome {
-	id := j.newMemberID()
+	id := newMemberID(*cmp.Or(j.q.InstanceID, &j.client.ID))
 	if j.q.InstanceID != nil {
 		if old, ok := g.static[*j.q.InstanceID]; ok {
 			return s.replaceStatic(g, j, old, id)
@@ -158,8 +146,7 @@ func (s *Shard) joinNew(g *classicGroup, j *join) coordinator.Outcome {
 	}
 	g.pending[id] = struct{}{}
 	s.expireAfter(g, id, millis(j.q.SessionTimeoutMillis))
-	j.fail(id, kerr.MemberIDRequired)
-	return coordinator.Outcome{}
+	return j.fail(id, kerr.MemberIDRequired)
 }
 
 // joinKnown handles a member with an id (classicGroupJoinExistingMember).
@@ -167,41 +154,33 @@ func (s *Shard) joinKnown(g *classicGroup, j *join) coordinator.Outcome {
 	q := j.q
 	if _, ok := g.pending[q.MemberID]; ok {
 		if q.InstanceID != nil {
-			j.fail(noMemberID, kerr.UnknownServerError) // Only dynamic members get pending ids.
-			return coordinator.Outcome{}
+			return j.fail(noMemberID, kerr.UnknownServerError) // Only dynamic members get pending ids.
 		}
 		return s.addMember(g, j, q.MemberID)
 	}
 	if err := g.checkMember(q.MemberID, q.InstanceID); err != nil {
-		j.fail(q.MemberID, clientError(err))
-		return coordinator.Outcome{}
+		return j.fail(q.MemberID, err)
 	}
 	m := g.members[q.MemberID]
-	leads := g.leader == m.id
 	switch {
 	case g.in(statePreparing):
 		return s.updateMember(g, m, j, "a member joins")
 	case !sameProtocols(m.protocols, q.Protocols):
 		return s.updateMember(g, m, j, "a member has changed its metadata")
-	case g.in(stateStable) && leads:
+	case g.in(stateStable) && g.leader == m.id:
 		// The leader may have noticed new partitions, which are not in its metadata.
 		return s.updateMember(g, m, j, "the leader joins again")
 	}
 	// The member did not get the last response.
-	resp := g.joined(m)
-	if leads {
-		resp.Members = g.describeMembers()
-	}
-	j.answer.complete(resp)
+	j.answer.complete(g.joinedWithMembers(m))
 	return coordinator.Outcome{}
 }
 
 // joined is the response for a follower in the current generation.
 func (g *classicGroup) joined(m *classicMember) *kmsg.JoinGroupResponse {
-	resp := kmsg.NewPtrJoinGroupResponse()
-	resp.Generation, resp.ProtocolType, resp.Protocol = g.generation, g.typeOrNil(), g.protocolName
-	resp.LeaderID, resp.MemberID = g.leader, m.id
-	return resp
+	return &kmsg.JoinGroupResponse{
+		Generation: g.generation, ProtocolType: orNil(g.protocolType), Protocol: g.protocolName, LeaderID: g.leader, MemberID: m.id,
+	}
 }
 
 func (s *Shard) addMember(g *classicGroup, j *join, id string) coordinator.Outcome {

@@ -5,17 +5,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/server/coordinator"
-	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )
 
 // LeaveGroup removes the members in the request's list
 // (GroupMetadataManager.classicGroupLeave).
 func (s *Shard) LeaveGroup(q *kmsg.LeaveGroupRequest) (*kmsg.LeaveGroupResponse, coordinator.Outcome, error) {
-	g, err := s.group(q.Group, timeline.Latest)
-	if err != nil {
-		return nil, coordinator.Outcome{}, kerr.UnknownMemberID
-	}
-	switch g := g.(type) {
+	known, _ := s.groups.Get(q.Group)
+	switch g := known.(type) {
 	case *classicGroup:
 		resp, o := s.leaveClassic(g, q)
 		return resp, o, nil
@@ -31,22 +27,13 @@ func leaveEach(q *kmsg.LeaveGroupRequest, leave func(*kmsg.LeaveGroupRequestMemb
 	resp := kmsg.NewPtrLeaveGroupResponse()
 	for i := range q.Members {
 		m := &q.Members[i]
-		a := kmsg.NewLeaveGroupResponseMember()
-		a.MemberID, a.InstanceID = m.MemberID, m.InstanceID
-		if err := leave(m); err != nil {
-			a.ErrorCode = clientError(err).Code
-		}
+		a := kmsg.LeaveGroupResponseMember{MemberID: m.MemberID, InstanceID: m.InstanceID, ErrorCode: errorCode(leave(m))}
 		resp.Members = append(resp.Members, a)
 	}
 	return resp
 }
 
 func (s *Shard) leaveClassic(g *classicGroup, q *kmsg.LeaveGroupRequest) (*kmsg.LeaveGroupResponse, coordinator.Outcome) {
-	if g.in(stateDead) {
-		resp := kmsg.NewPtrLeaveGroupResponse()
-		resp.ErrorCode = kerr.CoordinatorNotAvailable.Code
-		return resp, coordinator.Outcome{}
-	}
 	left := false
 	resp := leaveEach(q, func(m *kmsg.LeaveGroupRequestMember) error {
 		err := s.leave(g, m.MemberID, m.InstanceID)

@@ -20,18 +20,12 @@ func (s *Shard) replayClassic(r coordinator.Record) error {
 		return nil
 	}
 	v := kmsg.NewGroupMetadataValue()
-	v.CurrentStateTimestamp = -1
-	if err := checkVersion(r.Value, newestGroupMetadataValue); err != nil {
-		return err
-	}
-	if err := unreadable("group metadata value", v.ReadFrom(r.Value)); err != nil {
+	if err := readVersioned("group metadata value", r.Value, newestGroupMetadataValue, v.ReadFrom); err != nil {
 		return err
 	}
 	g := newClassicGroup(key.Group, s.ctx.Now)
 	g.protocolType, g.protocolName, g.generation, g.since = v.ProtocolType, v.Protocol, v.Generation, v.CurrentStateTimestamp
-	if v.Leader != nil {
-		g.leader = *v.Leader
-	}
+	g.leader = orEmpty(v.Leader)
 	if len(v.Members) > 0 {
 		g.current = stateStable
 	}
@@ -42,12 +36,7 @@ func (s *Shard) replayClassic(r coordinator.Record) error {
 		}
 		g.add(m, nil)
 	}
-	if g.members[g.leader] == nil {
-		g.leader = ""
-		if len(g.order) > 0 {
-			g.leader = g.order[0]
-		}
-	}
+	g.replaceMissingLeader()
 	g.topics = g.subscriptions()
 	s.groups.Set(key.Group, g)
 	return nil
@@ -58,16 +47,11 @@ func loadedMember(g *kmsg.GroupMetadataValue, v *kmsg.GroupMetadataValueMember) 
 		id: v.MemberID, instanceID: v.InstanceID, clientID: v.ClientID, clientHost: v.ClientHost,
 		rebalanceMs: v.RebalanceTimeoutMillis, sessionMs: v.SessionTimeoutMillis,
 		protocolType: g.ProtocolType, assignment: v.Assignment,
+		protocols: []kmsg.JoinGroupRequestProtocol{{Name: orEmpty(g.Protocol), Metadata: v.Subscription}},
 	}
 	if m.rebalanceMs < 0 {
 		m.rebalanceMs = m.sessionMs
 	}
-	p := kmsg.NewJoinGroupRequestProtocol()
-	if g.Protocol != nil {
-		p.Name = *g.Protocol
-	}
-	p.Metadata = v.Subscription
-	m.protocols = []kmsg.JoinGroupRequestProtocol{p}
 	return m
 }
 

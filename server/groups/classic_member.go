@@ -2,7 +2,6 @@ package groups
 
 import (
 	"bytes"
-	"iter"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -48,16 +47,9 @@ func (m *classicMember) excused() bool {
 	return !m.isNew && (m.join != nil || m.sync != nil)
 }
 
-// protocolNames returns the names of the protocols without duplicates.
-func (m *classicMember) protocolNames() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for i, p := range m.protocols {
-			named := slices.ContainsFunc(m.protocols[:i], func(o kmsg.JoinGroupRequestProtocol) bool { return o.Name == p.Name })
-			if !named && !yield(p.Name) {
-				return
-			}
-		}
-	}
+// protocolIndex returns the index of the first protocol with the name, or -1.
+func (m *classicMember) protocolIndex(name string) int {
+	return slices.IndexFunc(m.protocols, func(p kmsg.JoinGroupRequestProtocol) bool { return p.Name == name })
 }
 
 // vote returns the first protocol that is a candidate, or the first one if none is.
@@ -75,10 +67,8 @@ func (m *classicMember) vote(candidate func(string) bool) string {
 
 // metadata returns the member's metadata for a protocol.
 func (m *classicMember) metadata(protocol string) []byte {
-	for _, p := range m.protocols {
-		if p.Name == protocol {
-			return p.Metadata
-		}
+	if i := m.protocolIndex(protocol); i >= 0 {
+		return m.protocols[i].Metadata
 	}
 	return nil
 }

@@ -123,11 +123,7 @@ func (s *Shard) completeJoin(g *classicGroup) coordinator.Outcome {
 		}
 	}
 	for _, m := range g.all() {
-		resp := g.joined(m)
-		if m.id == g.leader {
-			resp.Members = g.describeMembers()
-		}
-		g.answerJoin(m, resp)
+		g.answerJoin(m, g.joinedWithMembers(m))
 		s.renew(g, m)
 		m.isNew = false
 		g.unsynced[m.id] = struct{}{}

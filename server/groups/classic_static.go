@@ -43,7 +43,7 @@ func (s *Shard) answerStatic(g *classicGroup, j *join, m *classicMember, leader 
 		// The old leader id: a returned leader must not assign, so that the assignment stays.
 		resp.LeaderID = leader
 	} else if g.leader == m.id {
-		resp.Members, resp.SkipAssignment = g.describeMembers(), true
+		resp.Members, resp.SkipAssignment = g.joinedWithMembers(m).Members, true
 	}
 	g.answerJoin(m, resp)
 }
@@ -51,8 +51,8 @@ func (s *Shard) answerStatic(g *classicGroup, j *join, m *classicMember, leader 
 // revertStatic gives a static member its old id, because the new one was not persisted.
 func (s *Shard) revertStatic(g *classicGroup, j *join, m, before *classicMember, leader string, err error) {
 	s.ctx.Logger().Warn("a static member was not persisted", "group", g.groupID, "instance", *j.q.InstanceID, "error", err)
-	resp := joinError(noMemberID, clientError(err))
-	resp.Generation, resp.ProtocolType, resp.Protocol, resp.LeaderID = g.generation, g.typeOrNil(), g.protocolName, leader
+	resp := joinError(noMemberID, err)
+	resp.Generation, resp.ProtocolType, resp.Protocol, resp.LeaderID = g.generation, orNil(g.protocolType), g.protocolName, leader
 	j.answer.complete(resp)
 	if g.members[m.id] != m {
 		return // The member has left or has been replaced meanwhile.

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -9,31 +10,25 @@ import (
 	"github.com/minikafka/minikafka/server/coordinator"
 )
 
-func syncError(err *kerr.Error) *kmsg.SyncGroupResponse {
-	resp := kmsg.NewPtrSyncGroupResponse()
-	resp.ErrorCode = err.Code
-	return resp
+func syncError(err error) *kmsg.SyncGroupResponse {
+	return &kmsg.SyncGroupResponse{ErrorCode: errorCode(err)}
 }
 
-// clientError returns the error for the client.
-func clientError(err error) *kerr.Error {
-	var k *kerr.Error
-	if errors.As(err, &k) {
-		return k
+// errorCode returns the code for the client, 0 for nil.
+func errorCode(err error) int16 {
+	if err == nil {
+		return 0
 	}
-	return kerr.UnknownServerError
+	k, _ := errors.AsType[*kerr.Error](err)
+	return cmp.Or(k, kerr.UnknownServerError).Code
 }
 
 // SyncGroup gives a member its assignment (GroupMetadataManager.classicGroupSync). The
 // leader's request contains the assignments. All members get their answers when these are
 // persisted.
 func (s *Shard) SyncGroup(q *kmsg.SyncGroupRequest, answer *Promise[*kmsg.SyncGroupResponse]) (coordinator.Outcome, error) {
-	g, ok := s.groups.Get(q.Group)
-	if !ok || g.empty() {
-		answer.complete(syncError(kerr.UnknownMemberID))
-		return coordinator.Outcome{}, nil
-	}
-	switch g := g.(type) {
+	known, _ := s.groups.Get(q.Group)
+	switch g := known.(type) {
 	case *classicGroup:
 		return s.syncClassic(g, q, answer), nil
 	case consumerGroup:
@@ -45,7 +40,7 @@ func (s *Shard) SyncGroup(q *kmsg.SyncGroupRequest, answer *Promise[*kmsg.SyncGr
 
 func (s *Shard) syncClassic(g *classicGroup, q *kmsg.SyncGroupRequest, answer *Promise[*kmsg.SyncGroupResponse]) coordinator.Outcome {
 	if err := g.checkSync(q); err != nil {
-		answer.complete(syncError(clientError(err)))
+		answer.complete(syncError(err))
 		return coordinator.Outcome{}
 	}
 	m := g.members[q.MemberID]
@@ -70,14 +65,8 @@ func (s *Shard) syncClassic(g *classicGroup, q *kmsg.SyncGroupRequest, answer *P
 
 // checkSync is validateSyncGroup.
 func (g *classicGroup) checkSync(q *kmsg.SyncGroupRequest) error {
-	if g.in(stateDead) {
-		return kerr.CoordinatorNotAvailable
-	}
-	if err := g.checkMember(q.MemberID, q.InstanceID); err != nil {
+	if err := g.checkGeneration(q.MemberID, q.InstanceID, q.Generation); err != nil {
 		return err
-	}
-	if q.Generation != g.generation {
-		return kerr.IllegalGeneration
 	}
 	if q.ProtocolType != nil && g.protocolType != "" && *q.ProtocolType != g.protocolType ||
 		q.Protocol != nil && g.protocolName != nil && *q.Protocol != *g.protocolName {
@@ -113,7 +102,7 @@ func (s *Shard) assign(g *classicGroup, q *kmsg.SyncGroupRequest) coordinator.Ou
 				return
 			}
 			if err != nil {
-				s.answerSyncs(g, clientError(err))
+				s.answerSyncs(g, err)
 				// No member has rejoined, so the rebalance cannot complete at once and has no
 				// records.
 				s.rebalanceOrComplete(g, "the assignment was not persisted: "+err.Error())
@@ -122,7 +111,7 @@ func (s *Shard) assign(g *classicGroup, q *kmsg.SyncGroupRequest) coordinator.Ou
 			for _, m := range g.all() {
 				m.assignment = assignments[m.id]
 			}
-			s.handOut(g, func(m *classicMember) *kmsg.SyncGroupResponse { return g.assigned(m) })
+			s.handOut(g, g.assigned)
 			g.enter(stateStable)
 		},
 	}
@@ -130,14 +119,12 @@ func (s *Shard) assign(g *classicGroup, q *kmsg.SyncGroupRequest) coordinator.Ou
 
 // assigned is the response with a member's assignment.
 func (g *classicGroup) assigned(m *classicMember) *kmsg.SyncGroupResponse {
-	resp := kmsg.NewPtrSyncGroupResponse()
-	resp.ProtocolType, resp.Protocol, resp.MemberAssignment = g.typeOrNil(), g.protocolName, m.assignment
-	return resp
+	return &kmsg.SyncGroupResponse{ProtocolType: orNil(g.protocolType), Protocol: g.protocolName, MemberAssignment: m.assignment}
 }
 
 // answerSyncs clears all assignments and answers waiting members with an error
 // (resetAndPropagateAssignmentWithError).
-func (s *Shard) answerSyncs(g *classicGroup, err *kerr.Error) {
+func (s *Shard) answerSyncs(g *classicGroup, err error) {
 	for _, m := range g.all() {
 		m.assignment = nil
 	}

@@ -67,18 +67,22 @@ func (c *codec) topic(id *log.TopicID) {
 	field(c, (*[16]byte)(id), kbin.AppendUuid, (*kbin.Reader).Uuid)
 }
 
-// list is an array whose elements have at least size bytes each. A length that the
-// record has no room for makes it unreadable before memory is allocated.
+// allocate makes an array of n elements that have at least size bytes each. A length that the
+// data has no room for makes it unreadable before memory is allocated.
+func allocate[T any](b *kbin.Reader, n int32, size int) []T {
+	if int(n) > len(b.Src)/size {
+		b.Span(-1) // makes the reader fail
+		n = 0
+	}
+	return make([]T, max(n, 0))
+}
+
+// list is an array whose elements have at least size bytes each.
 func list[T any](c *codec, l *[]T, size int, element func(*T)) {
 	if c.in == nil {
 		c.out = kbin.AppendCompactArrayLen(c.out, len(*l))
 	} else {
-		n := int(c.in.CompactArrayLen())
-		if n > len(c.in.Src)/size {
-			c.in.Span(-1) // makes the reader fail
-			n = 0
-		}
-		*l = make([]T, max(n, 0))
+		*l = allocate[T](c.in, c.in.CompactArrayLen(), size)
 	}
 	for i := range *l {
 		element(&(*l)[i])
@@ -104,20 +108,13 @@ func byKey[V any](c *codec, ids []log.TopicID, size int, key func(*log.TopicID),
 	})
 }
 
-// assignment is an array of topics and partitions.
-func (c *codec) assignment(a assignor.Assignment) {
-	byTopic(c, a, func(ps *assignor.Partitions) {
-		c.partitions((*[]int32)(ps))
-		c.end()
-	})
-}
-
-// partitions are ascending, whatever the record says.
-func (c *codec) partitions(ps *[]int32) {
-	c.int32s(ps)
+// partitions end a structure. They are ascending, whatever the record says.
+func (c *codec) partitions(ps *assignor.Partitions) {
+	c.int32s((*[]int32)(ps))
 	if c.in != nil {
 		slices.Sort(*ps)
 	}
+	c.end()
 }
 
 // owned is an assignment whose tagged field has the epoch of each partition. Records

@@ -12,45 +12,39 @@ import (
 // (throwIfConsumerGroupHeartbeatRequestIsInvalid): INVALID_REQUEST and UNSUPPORTED_ASSIGNOR.
 // assignors are the names in group.consumer.assignors.
 func CheckConsumerHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest, assignors []string) error {
+	joins := q.MemberEpoch == joinEpoch
 	// In version 0 the coordinator generates the member ids.
-	if q.Version >= 1 || q.MemberEpoch > 0 || q.MemberEpoch == leaveEpoch {
-		if blank(&q.MemberID) {
-			return invalid("MemberId can't be empty.")
-		}
-	}
-	switch {
-	case blank(&q.Group):
-		return invalid("GroupId can't be empty.")
-	case blank(q.InstanceID):
-		return invalid("InstanceId can't be empty.")
-	case blank(q.RackID):
-		return invalid("RackId can't be empty.")
-	case q.MemberEpoch == leaveStaticEpoch && q.InstanceID == nil:
-		return invalid("InstanceId can't be null.")
-	case q.MemberEpoch < leaveStaticEpoch:
-		return invalid("MemberEpoch is invalid.")
-	}
-	if q.MemberEpoch == joinEpoch {
-		if err := checkJoin(q); err != nil {
-			return err
-		}
-	}
-	if q.ServerAssignor != nil && !slices.Contains(assignors, *q.ServerAssignor) {
+	needsID := q.Version >= 1 || q.MemberEpoch > 0 || q.MemberEpoch == leaveEpoch
+	subscribes := q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil
+	err := firstBroken([]rule{
+		{needsID && blank(&q.MemberID), "MemberId can't be empty."},
+		{blank(&q.Group), "GroupId can't be empty."},
+		{blank(q.InstanceID), "InstanceId can't be empty."},
+		{blank(q.RackID), "RackId can't be empty."},
+		{q.MemberEpoch == leaveStaticEpoch && q.InstanceID == nil, "InstanceId can't be null."},
+		{q.MemberEpoch < leaveStaticEpoch, "MemberEpoch is invalid."},
+		{joins && q.RebalanceTimeoutMillis == -1, "RebalanceTimeoutMs must be provided in first request."},
+		{joins && (q.Topics == nil || len(q.Topics) > 0), "TopicPartitions must be empty when (re-)joining."},
+		{joins && !subscribes, "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining."},
+	})
+	if err == nil && q.ServerAssignor != nil && !slices.Contains(assignors, *q.ServerAssignor) {
 		return refuse(kerr.UnsupportedAssignor, "ServerAssignor %s is not supported. Supported assignors: %s.",
 			*q.ServerAssignor, strings.Join(assignors, ", "))
 	}
-	return nil
+	return err
 }
 
-// checkJoin refuses incomplete first heartbeats.
-func checkJoin(q *kmsg.ConsumerGroupHeartbeatRequest) error {
-	switch {
-	case q.RebalanceTimeoutMillis == -1:
-		return invalid("RebalanceTimeoutMs must be provided in first request.")
-	case q.Topics == nil || len(q.Topics) > 0:
-		return invalid("TopicPartitions must be empty when (re-)joining.")
-	case q.SubscribedTopicNames == nil && q.SubscribedTopicRegex == nil:
-		return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.")
+// rule is something that a request must not do.
+type rule struct {
+	broken  bool
+	message string
+}
+
+func firstBroken(rules []rule) error {
+	for _, r := range rules {
+		if r.broken {
+			return invalid(r.message)
+		}
 	}
 	return nil
 }

@@ -17,16 +17,7 @@ import (
 
 // joinConsumer handles JoinGroup for a consumer group with members
 // (classicGroupJoinToConsumerGroup).
-func (s *Shard) joinConsumer(g *modernGroup, j *join) (coordinator.Outcome, error) {
-	o, err := s.tryJoinConsumer(g, j)
-	if err != nil {
-		j.fail(noMemberID, clientError(err))
-		return coordinator.Outcome{}, nil
-	}
-	return o, nil
-}
-
-func (s *Shard) tryJoinConsumer(g *modernGroup, j *join) (coordinator.Outcome, error) {
+func (s *Shard) joinConsumer(g *modernGroup, j *join) coordinator.Outcome {
 	q := j.q
 	b := &beat{shard: s, group: g, now: s.ctx.Now()}
 	id := q.MemberID
@@ -34,37 +25,36 @@ func (s *Shard) tryJoinConsumer(g *modernGroup, j *join) (coordinator.Outcome, e
 		id = newConsumerMemberID()
 	}
 	if err := b.admit(id, q); err != nil {
-		return coordinator.Outcome{}, err
+		return j.fail(noMemberID, err)
 	}
 	if q.MemberID == noMemberID && q.InstanceID == nil && j.client.Version >= joinRequiresMemberID {
-		j.fail(id, kerr.MemberIDRequired)
-		return coordinator.Outcome{}, nil
+		return j.fail(id, kerr.MemberIDRequired)
 	}
 	wants, err := readSubscription(q.Protocols[0].Metadata)
 	if err != nil {
-		return coordinator.Outcome{}, kerr.InconsistentGroupProtocol
+		return j.fail(noMemberID, kerr.InconsistentGroupProtocol)
 	}
 	// A static member with an id must be known; without one it may be new or returned.
 	create := q.InstanceID == nil || q.MemberID == noMemberID
 	if err := b.enterMember(id, q.InstanceID, create, true); err != nil {
-		return coordinator.Outcome{}, err
+		return j.fail(noMemberID, err)
 	}
 	b.updated = b.member.withClassic(j.client, q, wants)
 	names := b.subscribe()
 	regex, err := b.updateRegex()
 	if err != nil {
-		return coordinator.Outcome{}, err
+		return j.fail(noMemberID, err)
 	}
 	changed := names || regex.changed
 	b.updateEpoch(changed)
 	has := ownedPartitions(wants.OwnedPartitions, s.ctx.Image())
-	if old := g.static(q.InstanceID); old != nil && s.downgradesFor(g, old) {
+	if old := g.static(q.InstanceID); old != nil && !old.isClassic() && s.downgrades(g, []*modernMember{old}, 1) {
 		return s.joinDowngraded(b, j, changed, has)
 	}
 	if err := b.assign(changed, has); err != nil {
-		return coordinator.Outcome{}, err
+		return j.fail(noMemberID, err)
 	}
-	return b.joined(j, true), nil
+	return b.joined(j, true)
 }
 
 // admit refuses classic members that do not fit into the group.
@@ -85,12 +75,12 @@ func (b *beat) admit(id string, q *kmsg.JoinGroupRequest) error {
 // the member has to sync in time.
 func (b *beat) joined(j *join, consumer bool) coordinator.Outcome {
 	s, m, q := b.shard, b.updated, j.q
-	resp := kmsg.NewPtrJoinGroupResponse()
-	protocolType, protocol := consumerProtocol, m.classic.protocols[0].Name
-	resp.MemberID, resp.Generation, resp.ProtocolType, resp.Protocol = m.id, m.epoch, &protocolType, &protocol
+	resp := &kmsg.JoinGroupResponse{
+		MemberID: m.id, Generation: m.epoch, ProtocolType: new(consumerProtocol), Protocol: new(m.classic.protocols[0].Name),
+	}
 	return coordinator.Outcome{Records: b.records, Done: func(err error) {
 		if err != nil {
-			j.fail(noMemberID, clientError(err))
+			j.fail(noMemberID, err)
 			return
 		}
 		s.ctx.Cancel(consumerJoinKey(q.Group, m.id))
@@ -104,19 +94,19 @@ func (b *beat) joined(j *join, consumer bool) coordinator.Outcome {
 
 // joinDowngraded replaces the last member with the consumer protocol by a classic member.
 // The group becomes a classic group, which rebalances if the assignment was outdated.
-func (s *Shard) joinDowngraded(b *beat, j *join, changed bool, has assignor.Assignment) (coordinator.Outcome, error) {
+func (s *Shard) joinDowngraded(b *beat, j *join, changed bool, has assignor.Assignment) coordinator.Outcome {
 	g := b.group
 	target := g.targetOf.Get()
 	rebalance := ""
 	if target.epoch < b.epoch {
 		rebalance = "the assignment of the consumer group was not up to date"
 	} else if err := b.reconcile(target.epoch, g.targetFor(b.updated), changed, has); err != nil {
-		return coordinator.Outcome{}, err
+		return j.fail(noMemberID, err)
 	}
 	o := b.joined(j, false)
 	down := s.downgrade(g, nil, b.updated, rebalance)
 	o.Records, o.Applied = append(o.Records, down.Records...), true
-	return o, nil
+	return o
 }
 
 // supports reports whether a member has a protocol in common with all classic members.
@@ -133,40 +123,20 @@ func (g *modernGroup) supports(protocolType string, protocols []kmsg.JoinGroupRe
 			}
 		}
 	}
-	for _, p := range protocols {
-		if supported[p.Name] == members {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(protocols, func(p kmsg.JoinGroupRequestProtocol) bool { return supported[p.Name] == members })
 }
 
 // withClassic is a copy of the member with the changes of a JoinGroup request.
 func (m *modernMember) withClassic(c Client, q *kmsg.JoinGroupRequest, wants *kmsg.ConsumerMemberMetadata) *modernMember {
-	u := *m
-	none := ""
-	if q.InstanceID != nil {
-		u.instanceID = q.InstanceID
-	}
-	if wants.Rack != nil && *wants.Rack != "" {
-		u.rackID = wants.Rack
-	}
-	if q.RebalanceTimeoutMillis != -1 {
-		u.rebalanceMs = q.RebalanceTimeoutMillis
-	}
-	u.topics, u.regex = normalized(wants.Topics), &none
-	u.clientID, u.clientHost = c.ID, c.Host
+	u := m.from(c, q.InstanceID, orNil(orEmpty(wants.Rack)), q.RebalanceTimeoutMillis)
+	u.topics, u.regex = normalized(wants.Topics), new("")
 	u.classic = &classicSide{q.SessionTimeoutMillis, q.Protocols}
-	return &u
+	return u
 }
 
 // classicMember finds a member that uses the classic protocol.
 func (g *modernGroup) classicMember(id string, instanceID *string, generation int32) (*modernMember, error) {
-	m, err := g.member(id)
-	if instanceID != nil {
-		m = g.static(instanceID)
-		err = checkStatic(m, id, *instanceID)
-	}
+	m, err := g.identify(id, instanceID)
 	switch {
 	case err != nil:
 		return nil, err
@@ -185,15 +155,14 @@ func (s *Shard) syncConsumer(g *modernGroup, q *kmsg.SyncGroupRequest, answer *P
 		err = s.checkSyncConsumer(g, m, q)
 	}
 	if err != nil {
-		answer.complete(syncError(clientError(err)))
+		answer.complete(syncError(err))
 		return coordinator.Outcome{}
 	}
-	resp := kmsg.NewPtrSyncGroupResponse()
-	resp.ProtocolType, resp.Protocol = q.ProtocolType, q.Protocol
+	resp := &kmsg.SyncGroupResponse{ProtocolType: q.ProtocolType, Protocol: q.Protocol}
 	resp.MemberAssignment = serializedAssignment(m.assigned.assignment(), m.classic.protocols[0].Metadata, s.ctx.Image())
 	return coordinator.Outcome{Done: func(err error) {
 		if err != nil {
-			answer.complete(syncError(clientError(err)))
+			answer.complete(syncError(err))
 			return
 		}
 		s.ctx.Cancel(consumerSyncKey(q.Group, m.id))
@@ -224,18 +193,17 @@ func (s *Shard) expectJoin(g *modernGroup, m *modernMember) {
 
 // heartbeatConsumer handles Heartbeat for a consumer group
 // (classicGroupHeartbeatToConsumerGroup).
-func (s *Shard) heartbeatConsumer(g *modernGroup, q *kmsg.HeartbeatRequest) (*kmsg.HeartbeatResponse, error) {
+func (s *Shard) heartbeatConsumer(g *modernGroup, q *kmsg.HeartbeatRequest) error {
 	m, err := g.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	s.scheduleSession(q.Group, m.id, millis(m.classic.sessionMs))
-	resp := kmsg.NewPtrHeartbeatResponse()
 	if m.epoch < g.targetOf.Get().epoch || m.state == memberUnrevoked || m.state == memberUnreleased && !g.waits(m) {
-		resp.ErrorCode = kerr.RebalanceInProgress.Code
 		s.expectJoin(g, m)
+		return kerr.RebalanceInProgress
 	}
-	return resp, nil
+	return nil
 }
 
 // waits reports whether another member still owns a partition of the member's target
@@ -267,33 +235,19 @@ func (s *Shard) leaveConsumer(g *modernGroup, q *kmsg.LeaveGroupRequest) (*kmsg.
 }
 
 func (g *modernGroup) leaving(l *kmsg.LeaveGroupRequestMember) (*modernMember, error) {
-	if l.InstanceID == nil {
-		return g.member(l.MemberID)
+	if m := g.static(l.InstanceID); m != nil && l.MemberID == noMemberID {
+		return m, nil
 	}
-	m := g.static(l.InstanceID)
-	if m == nil {
-		return nil, kerr.UnknownMemberID
-	}
-	if l.MemberID != noMemberID {
-		return m, checkStatic(m, l.MemberID, *l.InstanceID)
-	}
-	return m, nil
+	return g.identify(l.MemberID, l.InstanceID)
 }
 
 // serializedAssignment encodes an assignment for a classic member, in the version of its
 // subscription. Deleted topics are left out.
 func serializedAssignment(a assignor.Assignment, metadata []byte, image *election.Image) []byte {
-	v, _ := protocolVersion(metadata)
-	out := kmsg.NewConsumerMemberAssignment()
-	out.Version = v
-	for _, id := range a.Topics() {
-		name := image.TopicName(id)
-		if name == "" {
-			continue
-		}
-		t := kmsg.NewConsumerMemberAssignmentTopic()
-		t.Topic, t.Partitions = name, a[id]
-		out.Topics = append(out.Topics, t)
+	v, _ := versionOf("a subscription", metadata)
+	out := kmsg.ConsumerMemberAssignment{Version: v}
+	for _, t := range described(a, image).TopicPartitions {
+		out.Topics = append(out.Topics, kmsg.ConsumerMemberAssignmentTopic{Topic: t.Topic, Partitions: t.Partitions})
 	}
 	return out.AppendTo(nil)
 }

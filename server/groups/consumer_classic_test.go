@@ -83,7 +83,7 @@ func (r *rig) heartbeat(member string, generation int32) int16 {
 	q.Group, q.MemberID, q.Generation = testGroup, member, generation
 	resp, o, err := r.shard.Heartbeat(q)
 	if err != nil {
-		return clientError(err).Code
+		return errorCode(err)
 	}
 	r.apply(o)
 	return resp.ErrorCode

@@ -1,9 +1,6 @@
 package groups
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -30,22 +27,18 @@ func (s *Shard) ConsumerGroupDescribe(ids []string, epoch int64) []kmsg.Consumer
 // message may be empty.
 func ConsumerGroupDescribeError(id string, code *kerr.Error, message string) kmsg.ConsumerGroupDescribeResponseGroup {
 	d := kmsg.NewConsumerGroupDescribeResponseGroup()
-	d.Group, d.ErrorCode = id, code.Code
-	if message != "" {
-		d.ErrorMessage = &message
-	}
+	d.Group, d.ErrorCode, d.ErrorMessage = id, code.Code, orNil(message)
 	return d
 }
 
 func (s *Shard) describeConsumer(g *modernGroup, epoch int64) kmsg.ConsumerGroupDescribeResponseGroup {
 	image := s.ctx.Image()
-	members := maps.Collect(g.members.AllAt(epoch))
+	members := g.membersAt(epoch)
 	d := kmsg.NewConsumerGroupDescribeResponseGroup()
 	d.Group, d.State = g.groupID, g.group().state(epoch)
 	d.Epoch, d.AssignmentEpoch = g.epoch.At(epoch), g.targetOf.At(epoch).epoch
-	d.AssignorName = modernView{members: slices.Collect(maps.Values(members))}.assignor(s.defaultAssignor())
-	for _, id := range slices.Sorted(maps.Keys(members)) {
-		m := members[id]
+	d.AssignorName = modernView{members: members}.assignor(s.defaultAssignor())
+	for _, m := range members {
 		a := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 		a.MemberID, a.InstanceID, a.RackID, a.MemberEpoch = m.id, m.instanceID, m.rackID, m.epoch
 		a.ClientID, a.ClientHost = m.clientID, m.clientHost
@@ -55,7 +48,7 @@ func (s *Shard) describeConsumer(g *modernGroup, epoch int64) kmsg.ConsumerGroup
 			a.MemberType = 0
 		}
 		a.Assignment = described(m.has(), image)
-		target, _ := g.target.GetAt(epoch, id)
+		target, _ := g.target.GetAt(epoch, m.id)
 		a.TargetAssignment = described(target, image)
 		d.Members = append(d.Members, a)
 	}
@@ -76,8 +69,7 @@ func described(a assignor.Assignment, image *election.Image) kmsg.Assignment {
 	d := kmsg.NewAssignment()
 	for _, id := range a.Topics() {
 		if name := image.TopicName(id); name != "" {
-			t := kmsg.NewAssignmentTopicPartition()
-			t.TopicID, t.Topic, t.Partitions = id, name, a[id]
+			t := kmsg.AssignmentTopicPartition{TopicID: id, Topic: name, Partitions: a[id]}
 			d.TopicPartitions = append(d.TopicPartitions, t)
 		}
 	}

@@ -332,5 +332,6 @@ func TestConsumerGroupCommits(t *testing.T) {
 	if err := errors.Join(g.checkFetch(&id, 3, timeline.Latest), g.checkFetch(none, -1, timeline.Latest)); err != nil {
 		t.Error(err)
 	}
-	refused(t, g.checkDelete(), kerr.NonEmptyGroup)
+	deleted, _, _ := r.shard.DeleteGroups([]string{testGroup})
+	refused(t, kerr.ErrorForCode(deleted[0].ErrorCode), kerr.NonEmptyGroup)
 }

@@ -3,7 +3,6 @@ package groups
 import (
 	"encoding/binary"
 	"hash/fnv"
-	"maps"
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
@@ -12,8 +11,8 @@ import (
 // metadataHash is a hash of the subscribed topics that exist: their ids, their numbers of
 // partitions and the racks of the replicas (KIP-1101). It is 0 if there are none. When it
 // changes, the group gets a new epoch. Kafka uses XXH3; FNV-1a will do, because clients
-// never see the hash.
-func metadataHash(topics map[string]subscriptionCount, image *election.Image) int64 {
+// never see the hash. The names are normalized.
+func metadataHash(topics []string, image *election.Image) int64 {
 	h := fnv.New64a()
 	some := false
 	number := func(n int) { _, _ = h.Write(binary.BigEndian.AppendUint32(nil, uint32(n))) }
@@ -21,7 +20,7 @@ func metadataHash(topics map[string]subscriptionCount, image *election.Image) in
 		number(len(s))
 		_, _ = h.Write([]byte(s))
 	}
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
+	for _, name := range topics {
 		t := image.Topics[name]
 		if t == nil {
 			continue

@@ -50,14 +50,12 @@ func (b *beat) respond(q *kmsg.ConsumerGroupHeartbeatRequest) *kmsg.ConsumerGrou
 	if q.MemberEpoch != joinEpoch && !full && b.member.assigned.equal(b.updated.assigned) {
 		return resp
 	}
-	a := kmsg.NewConsumerGroupHeartbeatResponseAssignment()
+	resp.Assignment = &kmsg.ConsumerGroupHeartbeatResponseAssignment{}
 	assigned := b.updated.assigned.assignment()
 	for _, id := range assigned.Topics() {
-		t := kmsg.NewConsumerGroupHeartbeatResponseAssignmentTopic()
-		t.TopicID, t.Partitions = id, assigned[id]
-		a.Topics = append(a.Topics, t)
+		t := kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{TopicID: id, Partitions: assigned[id]}
+		resp.Assignment.Topics = append(resp.Assignment.Topics, t)
 	}
-	resp.Assignment = &a
 	return resp
 }
 
@@ -83,14 +81,17 @@ func (b *beat) enter(q *kmsg.ConsumerGroupHeartbeatRequest) error {
 // enterMember finds the member, or creates it. A static member that joins with another
 // member id replaces the one before, if that one has left for a while or if one of them
 // is a classic member.
-func (b *beat) enterMember(id string, instanceID *string, create, classic bool) error {
+func (b *beat) enterMember(id string, instanceID *string, create, classic bool) (err error) {
 	old := b.group.static(instanceID)
 	switch {
-	case instanceID == nil, create && old == nil:
-		return b.enterDynamic(id, create)
 	case !create:
-		b.member = old
-		return checkStatic(old, id, *instanceID)
+		b.member, err = b.group.identify(id, instanceID)
+		return err
+	case old == nil:
+		if b.member, _ = b.group.members.Get(id); b.member == nil {
+			b.member = newMember(id)
+		}
+		return nil
 	case !classic && !old.isClassic() && old.epoch != leaveStaticEpoch:
 		return refuse(kerr.UnreleasedInstanceID, "Static member %s with instance id %s cannot join the group because the instance id is owned by %s member.",
 			id, *instanceID, old.id)
@@ -102,16 +103,19 @@ func (b *beat) enterMember(id string, instanceID *string, create, classic bool) 
 	return nil
 }
 
-// checkStatic refuses a member that does not have the instance id; m is the one that has
-// it, or nil.
-func checkStatic(m *modernMember, id, instance string) error {
-	if m == nil {
-		return refuse(kerr.UnknownMemberID, "Instance id %s is unknown.", instance)
+// identify finds the member that sends a request. It refuses one that does not have the
+// request's instance id.
+func (g *modernGroup) identify(id string, instanceID *string) (*modernMember, error) {
+	m := g.static(instanceID)
+	switch {
+	case instanceID == nil:
+		return g.member(id)
+	case m == nil:
+		return nil, refuse(kerr.UnknownMemberID, "Instance id %s is unknown.", *instanceID)
+	case m.id != id:
+		return nil, refuse(kerr.FencedInstanceID, "Static member %s with instance id %s was fenced by member %s.", id, *instanceID, m.id)
 	}
-	if m.id != id {
-		return refuse(kerr.FencedInstanceID, "Static member %s with instance id %s was fenced by member %s.", id, instance, m.id)
-	}
-	return nil
+	return m, nil
 }
 
 // with is a copy of the member with the changes of a heartbeat, in which null means
@@ -126,7 +130,7 @@ func (m *modernMember) with(c Client, q *kmsg.ConsumerGroupHeartbeatRequest) *mo
 	return u
 }
 
-// from is a copy of the member with what heartbeats in consumer and streams groups say of it.
+// from is a copy of the member with what the requests of all protocols say of it.
 func (m *modernMember) from(c Client, instanceID, rackID *string, rebalanceMs int32) *modernMember {
 	u := *m
 	u.clientID, u.clientHost = c.ID, c.Host

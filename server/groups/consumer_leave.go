@@ -28,14 +28,14 @@ func (s *Shard) leaveModern(k kind, group, member string, instanceID *string, ep
 	if err != nil {
 		return coordinator.Outcome{}, err
 	}
-	b := &beat{shard: s, group: g}
-	if err := b.enterMember(member, instanceID, false, false); err != nil {
+	m, err := g.identify(member, instanceID)
+	if err != nil {
 		return coordinator.Outcome{}, err
 	}
 	if instanceID != nil && epoch == leaveStaticEpoch {
-		return coordinator.Outcome{Records: []coordinator.Record{g.currentRecord(b.member.away())}}, nil
+		return coordinator.Outcome{Records: []coordinator.Record{g.currentRecord(m.away())}}, nil
 	}
-	return s.fence(g, b.member), nil
+	return s.fence(g, m), nil
 }
 
 // away is a static member that has left for a while: it keeps its partitions, but its
@@ -53,7 +53,7 @@ func (s *Shard) fence(g *modernGroup, members ...*modernMember) coordinator.Outc
 	if len(members) == 0 {
 		return coordinator.Outcome{}
 	}
-	if s.downgrades(g, members) {
+	if s.downgrades(g, members, 0) {
 		return s.downgrade(g, members, nil, "members left")
 	}
 	b := &beat{shard: s, group: g}

@@ -47,17 +47,13 @@ func (b *beat) enterGroup(id string, k kind, create bool) error {
 // waiting if the upgrade fails.
 func (b *beat) upgrade(c *classicGroup) error {
 	s := b.shard
-	because := ""
 	switch {
 	case !s.upgradeEnabled():
-		because = "online upgrade is disabled"
+		return cannotUpgrade(c, "online upgrade is disabled")
 	case c.protocolType != consumerProtocol:
-		because = "the group does not use the consumer embedded protocol"
+		return cannotUpgrade(c, "the group does not use the consumer embedded protocol")
 	case len(c.members) > int(s.config.Settings.GroupConsumerMaxSize):
-		because = "the group size exceeds the consumer group maximum size"
-	}
-	if because != "" {
-		return cannotUpgrade(c, because)
+		return cannotUpgrade(c, "the group size exceeds the consumer group maximum size")
 	}
 	g := s.newModern(c.groupID, consumer)
 	g.epoch.Set(c.generation)
@@ -114,7 +110,7 @@ func (c *classicGroup) assignedTo(m *classicMember, image *election.Image) (assi
 	if len(m.assignment) == 0 {
 		return a, nil
 	}
-	if _, err := protocolVersion(m.assignment); err != nil {
+	if _, err := versionOf("an assignment", m.assignment); err != nil {
 		return nil, cannotUpgrade(c, "the embedded consumer protocol is malformed")
 	}
 	read, err := readAssignment(m.assignment)
@@ -127,9 +123,7 @@ func (c *classicGroup) assignedTo(m *classicMember, image *election.Image) (assi
 	}
 	for _, t := range read.Topics {
 		if known := image.Topics[t.Topic]; known != nil && len(t.Partitions) > 0 {
-			ps := slices.Clone(t.Partitions)
-			slices.Sort(ps)
-			a[known.ID] = slices.Compact(ps)
+			a[known.ID] = normalized(t.Partitions)
 		}
 	}
 	return a, nil
@@ -137,10 +131,9 @@ func (c *classicGroup) assignedTo(m *classicMember, image *election.Image) (assi
 
 // records adds the records that persist the whole group (createConsumerGroupRecords).
 func (g *modernGroup) records(to []coordinator.Record) []coordinator.Record {
-	ids := sortedKeys(g.members)
+	members := g.view(nil).members
 	each := func(record func(m *modernMember) coordinator.Record) {
-		for _, id := range ids {
-			m, _ := g.members.Get(id)
+		for _, m := range members {
 			to = append(to, record(m))
 		}
 	}
@@ -155,10 +148,11 @@ func (g *modernGroup) records(to []coordinator.Record) []coordinator.Record {
 	return to
 }
 
-// downgrades reports whether the group becomes a classic group when these members leave,
-// because only classic members are left (validateOnlineDowngradeWithFencedMembers).
-func (s *Shard) downgrades(g *modernGroup, leaving []*modernMember) bool {
-	left := 0
+// downgrades reports whether the group becomes a classic group when these members leave and
+// a number of classic ones join, because only classic members are left
+// (validateOnlineDowngradeWithFencedMembers, validateOnlineDowngradeWithReplacedMember).
+func (s *Shard) downgrades(g *modernGroup, leaving []*modernMember, joining int) bool {
+	left := joining
 	for _, m := range g.members.All() {
 		if slices.Contains(leaving, m) {
 			continue
@@ -169,20 +163,6 @@ func (s *Shard) downgrades(g *modernGroup, leaving []*modernMember) bool {
 		left++
 	}
 	return left > 0 && s.downgradeEnabled() && left <= int(s.config.Settings.GroupMaxSize)
-}
-
-// downgradesFor reports whether the group becomes a classic group when a classic member
-// replaces this one (validateOnlineDowngradeWithReplacedMember).
-func (s *Shard) downgradesFor(g *modernGroup, replaced *modernMember) bool {
-	if replaced.isClassic() {
-		return false
-	}
-	for _, m := range g.members.All() {
-		if m != replaced && !m.isClassic() {
-			return false
-		}
-	}
-	return s.downgradeEnabled() && g.members.Len() <= int(s.config.Settings.GroupMaxSize)
 }
 
 // downgrade converts the group to a classic group (convertToClassicGroup). Some members

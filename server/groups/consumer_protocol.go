@@ -1,8 +1,6 @@
 package groups
 
 import (
-	"encoding/binary"
-
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -11,92 +9,50 @@ import (
 // assignments that they exchange through the coordinator (ConsumerProtocol). The data comes
 // from clients, so lengths are checked before memory is allocated.
 
-// protocolVersion reads the version of a subscription or an assignment.
-func protocolVersion(metadata []byte) (int16, error) {
-	const versionBytes = 2
-	if len(metadata) < versionBytes {
-		return 0, unreadable("a consumer's protocol", ErrRecord)
+// array reads an array whose elements have at least size bytes each. The reader fails if the
+// data is shorter.
+func array[T any](b *kbin.Reader, size int, element func() T) []T {
+	all := allocate[T](b, b.ArrayLen(), size)
+	for i := range all {
+		all[i] = element()
 	}
-	return int16(binary.BigEndian.Uint16(metadata)), nil
-}
-
-// elements reads the length of an array whose elements have at least size bytes each. The
-// reader fails if the data is shorter.
-func elements(b *kbin.Reader, size int) int {
-	n := int(b.ArrayLen())
-	if n > len(b.Src)/size {
-		b.Span(len(b.Src) + 1)
-		return 0
-	}
-	return max(n, 0)
+	return all
 }
 
 // readSubscription reads a subscription. It ignores fields of versions above 3.
 func readSubscription(metadata []byte) (*kmsg.ConsumerMemberMetadata, error) {
-	version, err := protocolVersion(metadata)
-	if err != nil {
-		return nil, err
+	b := &kbin.Reader{Src: metadata}
+	s := kmsg.ConsumerMemberMetadata{Version: b.Int16(), Topics: array(b, 2, b.String), UserData: b.NullableBytes(), Generation: -1}
+	if s.Version >= 1 {
+		s.OwnedPartitions = array(b, 6, func() kmsg.ConsumerMemberMetadataOwnedPartition {
+			return kmsg.ConsumerMemberMetadataOwnedPartition{Topic: b.String(), Partitions: array(b, 4, b.Int32)}
+		})
 	}
-	b := &kbin.Reader{Src: metadata[2:]}
-	s := kmsg.NewConsumerMemberMetadata()
-	s.Version = version
-	s.Topics = readTopics(b)
-	s.UserData = b.NullableBytes()
-	if version >= 1 {
-		s.OwnedPartitions = make([]kmsg.ConsumerMemberMetadataOwnedPartition, elements(b, 6))
-		for i := range s.OwnedPartitions {
-			s.OwnedPartitions[i].Topic, s.OwnedPartitions[i].Partitions = b.String(), partitionsOf(b)
-		}
-	}
-	if version >= 2 {
+	if s.Version >= 2 {
 		s.Generation = b.Int32()
 	}
-	if version >= 3 {
+	if s.Version >= 3 {
 		s.Rack = b.NullableString()
 	}
 	return &s, unreadable("a subscription", b.Complete())
 }
 
-func readTopics(b *kbin.Reader) []string {
-	topics := make([]string, elements(b, 2))
-	for i := range topics {
-		topics[i] = b.String()
-	}
-	return topics
-}
-
 // subscribedTopics reads only the topics, which come first in every version.
 func subscribedTopics(metadata []byte) ([]string, error) {
-	if _, err := protocolVersion(metadata); err != nil {
-		return nil, err
-	}
-	b := &kbin.Reader{Src: metadata[2:]}
-	topics := readTopics(b)
+	b := &kbin.Reader{Src: metadata}
+	b.Int16() // the version
+	topics := array(b, 2, b.String)
 	b.NullableBytes()
 	return topics, unreadable("a subscription", b.Complete())
 }
 
-func partitionsOf(b *kbin.Reader) []int32 {
-	ps := make([]int32, elements(b, 4))
-	for i := range ps {
-		ps[i] = b.Int32()
-	}
-	return ps
-}
-
 // readAssignment reads an assignment.
 func readAssignment(assignment []byte) (*kmsg.ConsumerMemberAssignment, error) {
-	version, err := protocolVersion(assignment)
-	if err != nil {
-		return nil, err
-	}
-	b := &kbin.Reader{Src: assignment[2:]}
-	a := kmsg.NewConsumerMemberAssignment()
-	a.Version = version
-	a.Topics = make([]kmsg.ConsumerMemberAssignmentTopic, elements(b, 6))
-	for i := range a.Topics {
-		a.Topics[i].Topic, a.Topics[i].Partitions = b.String(), partitionsOf(b)
-	}
+	b := &kbin.Reader{Src: assignment}
+	a := kmsg.ConsumerMemberAssignment{Version: b.Int16()}
+	a.Topics = array(b, 6, func() kmsg.ConsumerMemberAssignmentTopic {
+		return kmsg.ConsumerMemberAssignmentTopic{Topic: b.String(), Partitions: array(b, 4, b.Int32)}
+	})
 	a.UserData = b.NullableBytes()
 	return &a, unreadable("an assignment", b.Complete())
 }

@@ -304,7 +304,7 @@ func (w *world) stabilize() {
 	if state := g.group().state(timeline.Latest); state != consumerStable {
 		w.t.Fatalf("the group is %s at the end:\n%s", state, dump(w.shard))
 	}
-	for name := range g.view(nil).topics() {
+	for _, name := range g.view(nil).topics() {
 		t := w.Metadata.Topics[name]
 		if t == nil {
 			continue

@@ -30,18 +30,10 @@ type reconciliation struct {
 // next returns the member in its next state, or unchanged if it has to wait.
 func (r *reconciliation) next() (*modernMember, error) {
 	m := r.member
-	switch m.state {
-	case memberStable:
-		if m.epoch != r.epoch {
-			return r.compute(m.epoch), nil
-		}
+	switch {
+	case m.reconciled(r.epoch), m.state == memberUnrevoked && r.owns(m.revoking):
 		return r.unsubscribe(), nil
-	case memberUnrevoked:
-		if r.owns(m.revoking) {
-			return r.unsubscribe(), nil
-		}
-		return r.compute(m.epoch), nil
-	case memberUnreleased:
+	case m.state == memberStable, m.state == memberUnrevoked, m.state == memberUnreleased:
 		return r.compute(m.epoch), nil
 	}
 	// The state was written by a later version of Kafka: the member has to start again.

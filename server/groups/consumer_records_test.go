@@ -81,7 +81,7 @@ func TestOldConsumerRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.apply(outcomeOf(coordinator.Record{Key: recordKey(consumerCurrentMember, "g", "m"), Value: value}))
+	r.apply(outcomeOf(coordinator.Record{Key: recordKey(8, "g", "m"), Value: value}))
 	m, err := r.consumer().member("m")
 	if err != nil {
 		t.Fatal(err)

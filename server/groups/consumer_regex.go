@@ -96,10 +96,7 @@ func (s *Shard) topicsVersion() int64 {
 	}
 	fresh := s.topics.image == nil
 	for id := range m.TopicsByID {
-		if fresh {
-			break
-		}
-		fresh = s.topics.image.TopicsByID[id] == nil
+		fresh = fresh || s.topics.image.TopicsByID[id] == nil
 	}
 	if fresh {
 		s.topics.version = int64(m.Index)
@@ -172,16 +169,10 @@ type seenTopics struct {
 // topics has changed, or the racks of brokers have.
 func (s *Shard) checkTopicsAgain(old, m *election.Image) {
 	racks := !sameRacks(old, m)
+	changed := func(t string) bool { return racks || !sameTopic(old.Topics[t], m.Topics[t]) }
 	for _, known := range s.groups.All() {
-		g := modern(known)
-		if g == nil {
-			continue
-		}
-		for t := range g.view(nil).topics() {
-			if racks || !sameTopic(old.Topics[t], m.Topics[t]) {
-				g.checkAgain()
-				break
-			}
+		if g := modern(known); g != nil && slices.ContainsFunc(g.view(nil).topics(), changed) {
+			g.checkAgain()
 		}
 	}
 }
@@ -190,18 +181,10 @@ func sameTopic(a, b *election.Topic) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a == b || a.ID == b.ID && len(a.Partitions) == len(b.Partitions) && slices.EqualFunc(a.Partitions, b.Partitions,
+	return a == b || a.ID == b.ID && slices.EqualFunc(a.Partitions, b.Partitions,
 		func(p, q *election.Partition) bool { return p == q || slices.Equal(p.Replicas, q.Replicas) })
 }
 
 func sameRacks(a, b *election.Image) bool {
-	if a == nil || b == nil || len(a.Brokers) != len(b.Brokers) {
-		return false
-	}
-	for id, broker := range a.Brokers {
-		if o := b.Brokers[id]; o == nil || o.Rack != broker.Rack {
-			return false
-		}
-	}
-	return true
+	return a != nil && b != nil && maps.EqualFunc(a.Brokers, b.Brokers, func(x, y *election.Broker) bool { return x.Rack == y.Rack })
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -15,8 +14,7 @@ import (
 func (s *Shard) ListGroups(states, types []string, epoch int64) []kmsg.ListGroupsResponseGroup {
 	var all []kmsg.ListGroupsResponseGroup
 	for _, g := range s.groups.AllAt(epoch) {
-		l := kmsg.NewListGroupsResponseGroup()
-		l.Group, l.ProtocolType, l.GroupState, l.GroupType = g.id(), g.protocol(), g.state(epoch), string(g.kind())
+		l := kmsg.ListGroupsResponseGroup{Group: g.id(), ProtocolType: g.protocol(), GroupState: g.state(epoch), GroupType: string(g.kind())}
 		if anyOf(states, func(want string) bool { return strings.EqualFold(strings.TrimSpace(want), l.GroupState) }) &&
 			anyOf(types, func(want string) bool { return strings.EqualFold(want, l.GroupType) }) {
 			all = append(all, l)
@@ -47,17 +45,12 @@ func (s *Shard) DescribeGroups(ids []string, version int16, epoch int64) []kmsg.
 func (s *Shard) describe(id string, version int16, epoch int64) kmsg.DescribeGroupsResponseGroup {
 	d := kmsg.NewDescribeGroupsResponseGroup()
 	d.Group = id
-	known, err := s.group(id, epoch)
+	known, err := s.ofKind(id, classic, epoch)
 	g, ok := known.(*classicGroup)
-	if err != nil || !ok {
+	if !ok {
 		d.State = string(stateDead)
 		if version >= describeKnowsMissingGroups {
-			d.ErrorCode = kerr.GroupIDNotFound.Code
-			message := "Group " + id + " not found."
-			if err == nil {
-				message = "Group " + id + " is not a classic group."
-			}
-			d.ErrorMessage = &message
+			d.ErrorCode, d.ErrorMessage = errorCode(err), new(err.Error())
 		}
 		return d
 	}

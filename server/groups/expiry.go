@@ -62,14 +62,9 @@ func (s *Shard) expiredOffsets(g group, to []coordinator.Record) (records []coor
 	return to, all
 }
 
-type deletedTopic struct {
-	name string
-	id   [16]byte
-}
-
-// topicsDeleted removes the offsets of deleted topics
+// topicsDeleted removes the offsets of deleted topics, whose ids it gets by name
 // (GroupCoordinatorService.handleTopicsDeletion).
-func (s *Shard) topicsDeleted(gone []deletedTopic) {
+func (s *Shard) topicsDeleted(gone map[string][16]byte) {
 	s.deletions++
 	s.ctx.ScheduleRetried(fmt.Sprintf("topics-deleted-%d", s.deletions), 0, func() (coordinator.Outcome, error) {
 		return coordinator.Outcome{Records: s.offsetsOf(gone), Splits: true}, nil
@@ -78,19 +73,13 @@ func (s *Shard) topicsDeleted(gone []deletedTopic) {
 
 // offsetsOf returns the tombstones for offsets of deleted topics (onTopicsDeleted). Offsets
 // of a newer topic with the same name stay.
-func (s *Shard) offsetsOf(gone []deletedTopic) []coordinator.Record {
-	byName := map[string][][16]byte{}
-	for _, t := range gone {
-		byName[t.name] = append(byName[t.name], t.id)
-	}
+func (s *Shard) offsetsOf(gone map[string][16]byte) []coordinator.Record {
 	seen := map[groupPartition]bool{}
 	var records []coordinator.Record
 	add := func(at groupPartition, c committed) {
-		for _, id := range byName[at.topic] {
-			if (c.topicID == [16]byte{} || c.topicID == id) && !seen[at] {
-				seen[at] = true
-				records = append(records, offsetTombstone(at.group, at.topicPartition))
-			}
+		if id, ok := gone[at.topic]; ok && (c.topicID == [16]byte{} || c.topicID == id) && !seen[at] {
+			seen[at] = true
+			records = append(records, offsetTombstone(at.group, at.topicPartition))
 		}
 	}
 	for id, offsets := range s.offsets.groups.All() {
@@ -100,7 +89,7 @@ func (s *Shard) offsetsOf(gone []deletedTopic) []coordinator.Record {
 	}
 	for _, pending := range s.offsets.pending.All() {
 		for at, c := range pending.All() {
-			if _, ok := s.offsets.get(timeline.Latest, at.group, at.topicPartition); !ok {
+			if _, ok := s.offsets.groups.at(timeline.Latest, at.group, at.topicPartition); !ok {
 				add(at, c)
 			}
 		}

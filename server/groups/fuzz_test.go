@@ -14,10 +14,10 @@ func FuzzReplay(f *testing.F) {
 	for _, r := range h.log {
 		f.Add(r.Key, r.Value, true)
 	}
-	f.Add(groupKey("g"), []byte(nil), false)
+	f.Add(recordKey(groupMetadata, "g"), []byte(nil), false)
 	f.Add([]byte{0, 5}, []byte{0}, true)
 	f.Fuzz(func(t *testing.T, key, value []byte, there bool) {
-		if there && checkVersion(value, groupMetadataValue) != nil {
+		if v, err := versionOf("a value", value); there && (err != nil || v < 0 || v > groupMetadataValue) {
 			return // kmsg is slow for flexible values that claim to have millions of tags.
 		}
 		h := newHarness(t, nil)

@@ -285,7 +285,7 @@ func (h *harness) heartbeat(memberID string, generation int32) int16 {
 		return o, err
 	})
 	if err != nil {
-		return clientError(err).Code
+		return errorCode(err)
 	}
 	return resp.ErrorCode
 }
@@ -304,7 +304,7 @@ func (h *harness) leave(memberID string, instanceID *string) int16 {
 		return o, err
 	})
 	if err != nil {
-		return clientError(err).Code
+		return errorCode(err)
 	}
 	return cmp.Or(resp.ErrorCode, resp.Members[0].ErrorCode)
 }

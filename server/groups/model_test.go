@@ -265,7 +265,11 @@ func (g *classicGroup) check() error {
 		if m.join != nil {
 			joining++
 		}
-		for name := range m.protocolNames() {
+		var names []string
+		for _, p := range m.protocols {
+			names = append(names, p.Name)
+		}
+		for _, name := range normalized(names) {
 			supported[name]++
 		}
 		if m.instanceID != nil {

@@ -1,6 +1,8 @@
 package groups
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -64,8 +66,9 @@ var noEpochMetadata = epochMetadata{validated: -1}
 // and has its (empty) assignment, so the first change makes epoch 2.
 func (s *Shard) newModern(id string, k kind) *modernGroup {
 	r := s.ctx.Timeline()
-	g := &modernGroup{
+	return &modernGroup{
 		groupID:     id,
+		types:       modernTypes[slices.IndexFunc(modernTypes, func(t recordTypes) bool { return t.kind == k })],
 		epoch:       timeline.NewValue[int32](r, 1),
 		metadata:    timeline.NewValue(r, noEpochMetadata),
 		members:     timeline.NewMap[string, *modernMember](r),
@@ -77,15 +80,6 @@ func (s *Shard) newModern(id string, k kind) *modernGroup {
 		topology:    timeline.NewValue[*topology](r, nil),
 		app:         &application{offsets: map[string]taskOffsets{}},
 	}
-	switch k {
-	case share:
-		g.types = shareTypes
-	case streams:
-		g.types = streamsTypes
-	default:
-		g.types = consumerTypes
-	}
-	return g
 }
 
 // group returns the group with the rules of its kind.
@@ -113,32 +107,17 @@ func modern(g group) *modernGroup {
 	return nil
 }
 
-// modern finds a group of a kind as of an epoch; GROUP_ID_NOT_FOUND.
+// modern is ofKind for consumer, share and streams groups.
 func (s *Shard) modern(id string, k kind, epoch int64) (*modernGroup, error) {
-	known, ok := s.groups.GetAt(epoch, id)
-	if !ok {
-		return nil, refuse(kerr.GroupIDNotFound, "Group %s not found.", id)
-	}
-	if g := modern(known); g != nil && g.kind() == k {
-		return g, nil
-	}
-	return nil, refuse(kerr.GroupIDNotFound, "Group %s is not a %s group.", id, k)
+	g, err := s.ofKind(id, k, epoch)
+	return modern(g), err
 }
 
 func (g *modernGroup) id() string       { return g.groupID }
+func (g *modernGroup) kind() kind       { return g.types.kind }
 func (g *modernGroup) protocol() string { return string(g.kind()) }
 func (g *modernGroup) empty() bool      { return g.members.Len() == 0 }
 func (g *modernGroup) unloaded()        {}
-
-func (g *modernGroup) kind() kind {
-	switch g.types {
-	case shareTypes:
-		return share
-	case streamsTypes:
-		return streams
-	}
-	return consumer
-}
 
 // member finds a member; UNKNOWN_MEMBER_ID.
 func (g *modernGroup) member(id string) (*modernMember, error) {
@@ -152,6 +131,13 @@ func (g *modernGroup) memberAt(id string, epoch int64) (*modernMember, error) {
 	}
 	return m, nil
 }
+
+// membersAt returns the members as of an epoch, by id.
+func (g *modernGroup) membersAt(epoch int64) []*modernMember {
+	return slices.SortedFunc(maps.Values(maps.Collect(g.members.AllAt(epoch))), byID)
+}
+
+func byID(a, b *modernMember) int { return cmp.Compare(a.id, b.id) }
 
 // static finds the static member of an instance id, or nil.
 func (g *modernGroup) static(instanceID *string) *modernMember {
@@ -216,13 +202,6 @@ func (g *modernGroup) subscribed(topic string) bool {
 		}
 	}
 	return false
-}
-
-func (g *modernGroup) checkDelete() error {
-	if !g.empty() {
-		return kerr.NonEmptyGroup
-	}
-	return nil
 }
 
 // tombstones remove the group and all of its members.

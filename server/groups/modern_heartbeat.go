@@ -49,14 +49,6 @@ func (b *beat) checkSize(memberID string, instanceID *string) error {
 	return refuse(kerr.GroupMaxSizeReached, "The %s group has reached its maximum capacity of %d members.", b.group.kind(), limit)
 }
 
-// enterDynamic finds the member, or creates it.
-func (b *beat) enterDynamic(id string, create bool) (err error) {
-	if b.member, err = b.group.member(id); err != nil && create {
-		b.member, err = newMember(id), nil
-	}
-	return err
-}
-
 // checkEpoch fences a member whose epoch is not the one that the group knows. The epoch
 // before is accepted from a member that did not get the last answer
 // (throwIfConsumerGroupMemberEpochIsInvalid, throwIfShareGroupMemberEpochIsInvalid).

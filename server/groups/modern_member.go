@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -40,7 +41,7 @@ func (o owned) has(id log.TopicID, partition int32) (epoch int32, ok bool) {
 }
 
 func (o owned) equal(other owned) bool {
-	return maps.EqualFunc(o, other, func(a, b map[int32]int32) bool { return maps.Equal(a, b) })
+	return maps.EqualFunc(o, other, maps.Equal)
 }
 
 // assignment leaves the epochs out.
@@ -97,8 +98,7 @@ type classicSide struct {
 }
 
 func newMember(id string) *modernMember {
-	none := ""
-	return &modernMember{id: id, previousEpoch: -1, rebalanceMs: -1, regex: &none, assigned: owned{}, revoking: owned{}}
+	return &modernMember{id: id, previousEpoch: -1, rebalanceMs: -1, regex: new(""), assigned: owned{}, revoking: owned{}}
 }
 
 // isClassic reports whether the member uses the classic protocol.
@@ -156,11 +156,11 @@ func same[T comparable](a, b *T) bool {
 	return *a == *b
 }
 
-// normalized sorts names and removes duplicates.
-func normalized(names []string) []string {
-	names = slices.Clone(names)
-	slices.Sort(names)
-	return slices.Compact(names)
+// normalized returns a sorted copy without duplicates.
+func normalized[T cmp.Ordered](list []T) []T {
+	list = slices.Clone(list)
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
 // targetMetadata is the group epoch of a target assignment (TargetAssignmentMetadata).

@@ -1,6 +1,8 @@
 package groups
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -8,47 +10,33 @@ import (
 	"github.com/minikafka/minikafka/server/groups/assignor"
 )
 
-// Types of the records of consumer, share and streams groups (CoordinatorRecordType).
+// Types of the records that only one kind of groups has (CoordinatorRecordType).
 const (
-	consumerGroupMetadata     = 3
 	consumerPartitionMetadata = 4 // until Kafka 4.0; replaced by the hash in type 3
-	consumerMemberMetadata    = 5
-	consumerTargetMetadata    = 6
-	consumerTargetMember      = 7
-	consumerCurrentMember     = 8
-	shareMemberMetadata       = 10
-	shareGroupMetadata        = 11
-	shareTargetMetadata       = 12
-	shareTargetMember         = 13
-	shareCurrentMember        = 14
 	shareStateMetadata        = 15
 	consumerRegex             = 16
-	streamsGroupMetadata      = 17
-	streamsMemberMetadata     = 19
-	streamsTargetMetadata     = 20
-	streamsTargetMember       = 21
-	streamsCurrentMember      = 22
 	streamsTopology           = 23
 )
 
 // recordTypes are the types of the records that all kinds of groups have, and of one more
 // record about the group.
-type recordTypes struct{ group, member, target, targetMember, current, other int16 }
+type recordTypes struct {
+	kind                          kind
+	group, target, other          int16 // The key has only the group,
+	member, targetMember, current int16 // or also a member.
+}
 
-var (
-	consumerTypes = recordTypes{
-		consumerGroupMetadata, consumerMemberMetadata, consumerTargetMetadata, consumerTargetMember, consumerCurrentMember,
-		consumerPartitionMetadata,
-	}
-	shareTypes = recordTypes{
-		shareGroupMetadata, shareMemberMetadata, shareTargetMetadata, shareTargetMember, shareCurrentMember,
-		shareStateMetadata,
-	}
-	streamsTypes = recordTypes{
-		streamsGroupMetadata, streamsMemberMetadata, streamsTargetMetadata, streamsTargetMember, streamsCurrentMember,
-		streamsTopology,
-	}
-)
+var modernTypes = []recordTypes{
+	{kind: consumer, group: 3, member: 5, target: 6, targetMember: 7, current: 8, other: consumerPartitionMetadata},
+	{kind: share, group: 11, member: 10, target: 12, targetMember: 13, current: 14, other: shareStateMetadata},
+	{kind: streams, group: 17, member: 19, target: 20, targetMember: 21, current: 22, other: streamsTopology},
+}
+
+// has reports whether groups of the kind have records of a type.
+func (t recordTypes) has(typ int16) bool {
+	return slices.Contains([]int16{t.group, t.target, t.other, t.member, t.targetMember, t.current}, typ) ||
+		t.kind == consumer && typ == consumerRegex
+}
 
 // recordKey is the key of a record: its type, the group, and for some types a member or
 // a regular expression.
@@ -60,15 +48,11 @@ func recordKey(typ int16, names ...string) []byte {
 	return key
 }
 
-func readKey(key []byte) (group, name string, err error) {
+func (t recordTypes) readKey(key []byte) (group, name string, err error) {
 	b := kbin.Reader{Src: key}
 	typ := b.Int16()
 	group = b.String()
-	switch typ {
-	case consumerGroupMetadata, consumerPartitionMetadata, consumerTargetMetadata,
-		shareGroupMetadata, shareTargetMetadata, shareStateMetadata,
-		streamsGroupMetadata, streamsTargetMetadata, streamsTopology:
-	default:
+	if typ != t.group && typ != t.target && typ != t.other {
 		name = b.String()
 	}
 	return group, name, unreadable("group record key", b.Complete())
@@ -115,7 +99,7 @@ func (g *modernGroup) targetMemberFields(c *codec, a assignor.Assignment) {
 	if g.kind() == streams {
 		c.targetTasks(a)
 	} else {
-		c.assignment(a)
+		byTopic(c, a, c.partitions)
 	}
 	c.end()
 }
@@ -125,19 +109,18 @@ func (g *modernGroup) memberRecord(m *modernMember) coordinator.Record {
 }
 
 func (g *modernGroup) memberFields(c *codec, m *modernMember) {
-	if g.kind() == streams {
-		m.streamsFields(c)
-		return
-	}
-	isConsumer := g.kind() == consumer
-	if isConsumer {
+	if g.kind() != share {
 		c.nullableString(&m.instanceID)
 	}
 	c.nullableString(&m.rackID)
 	c.string(&m.clientID)
 	c.string(&m.clientHost)
+	if g.kind() == streams {
+		m.streamsFields(c)
+		return
+	}
 	c.strings(&m.topics)
-	if !isConsumer {
+	if g.kind() == share {
 		c.end()
 		return
 	}
@@ -175,15 +158,13 @@ func (g *modernGroup) currentRecord(m *modernMember) coordinator.Record {
 func (g *modernGroup) currentFields(c *codec, m *modernMember) {
 	c.int32(&m.epoch)
 	c.int32(&m.previousEpoch)
-	state := int8(m.state)
+	first := int8(0)
 	if g.kind() == streams {
-		state++ // Their states are numbered from 1.
+		first = 1 // Their states are numbered from 1.
 	}
+	state := int8(m.state) + first
 	if c.int8(&state); c.in != nil {
-		m.state = memberState(state)
-		if g.kind() == streams {
-			m.state--
-		}
+		m.state = memberState(state - first)
 	}
 	switch g.kind() {
 	case consumer:
@@ -194,7 +175,7 @@ func (g *modernGroup) currentFields(c *codec, m *modernMember) {
 		c.ownedTasks(m.revoking, m.epoch)
 	default:
 		a := m.assigned.assignment()
-		c.assignment(a)
+		byTopic(c, a, c.partitions)
 		if c.in != nil {
 			m.assigned = allAt(a, 0)
 		}
@@ -220,8 +201,7 @@ func (g *modernGroup) statesRecord(s *shareStates) coordinator.Record {
 func (s *shareStates) fields(c *codec) {
 	topic := func(t *shareTopic) {
 		c.string(&t.name)
-		c.partitions(&t.partitions)
-		c.end()
+		c.partitions((*assignor.Partitions)(&t.partitions))
 	}
 	byTopic(c, s.initializing, topic)
 	byTopic(c, s.initialized, topic)

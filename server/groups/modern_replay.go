@@ -9,21 +9,21 @@ import (
 
 // replayModern applies a record of a consumer, share or streams group. A tombstone of an
 // unknown group, or of one that has become a classic group, changes nothing.
-func (s *Shard) replayModern(k kind, typ int16, r coordinator.Record) error {
-	id, name, err := readKey(r.Key)
+func (s *Shard) replayModern(types recordTypes, typ int16, r coordinator.Record) error {
+	id, name, err := types.readKey(r.Key)
 	if err != nil {
 		return err
 	}
 	known, ok := s.groups.Get(id)
 	g := modern(known)
 	switch c, isClassic := known.(*classicGroup); {
-	case g != nil && g.kind() == k:
+	case g != nil && g.kind() == types.kind:
 	case r.Value == nil:
 		return nil
 	case ok && (!isClassic || !c.simple()):
-		return fmt.Errorf("%w: group %s is not a %s group", ErrRecord, id, k)
+		return fmt.Errorf("%w: group %s is not a %s group", ErrRecord, id, types.kind)
 	default:
-		g = s.newModern(id, k)
+		g = s.newModern(id, types.kind)
 		s.groups.Set(id, g.group())
 	}
 	if r.Value == nil {
@@ -54,7 +54,7 @@ func (g *modernGroup) replay(c *codec, typ int16, name string) {
 		if known, ok := g.members.Get(name); ok {
 			*m = *known
 		}
-		if typ == consumerMemberMetadata {
+		if typ == g.types.member && g.kind() == consumer {
 			// Kafka reads a value without the tagged field as that of a classic member
 			// without protocols; it always writes the field.
 			m.classic = &classicSide{}

@@ -99,26 +99,14 @@ type timers struct {
 	assignment time.Duration
 }
 
+// timerConfigs are the names of the configs for the timers of each kind of groups.
+var timerConfigs = map[kind]struct{ session, heartbeat, assignment string }{
+	consumer: {"consumer.session.timeout.ms", "consumer.heartbeat.interval.ms", "consumer.assignment.interval.ms"},
+	share:    {"share.session.timeout.ms", "share.heartbeat.interval.ms", "share.assignment.interval.ms"},
+	streams:  {"streams.session.timeout.ms", "streams.heartbeat.interval.ms", "streams.assignment.interval.ms"},
+}
+
 func (s *Shard) timers(g *modernGroup) timers {
-	v := s.config.Group(g.groupID)
-	switch g.kind() {
-	case share:
-		return timers{
-			session:    v.Ms("share.session.timeout.ms"),
-			heartbeat:  v.Ms("share.heartbeat.interval.ms"),
-			assignment: v.Ms("share.assignment.interval.ms"),
-		}
-	case streams:
-		return timers{
-			session:    v.Ms("streams.session.timeout.ms"),
-			heartbeat:  v.Ms("streams.heartbeat.interval.ms"),
-			assignment: v.Ms("streams.assignment.interval.ms"),
-		}
-	default:
-		return timers{
-			session:    v.Ms("consumer.session.timeout.ms"),
-			heartbeat:  v.Ms("consumer.heartbeat.interval.ms"),
-			assignment: v.Ms("consumer.assignment.interval.ms"),
-		}
-	}
+	v, names := s.config.Group(g.groupID), timerConfigs[g.kind()]
+	return timers{v.Ms(names.session), v.Ms(names.heartbeat), v.Ms(names.assignment)}
 }

@@ -1,7 +1,6 @@
 package groups
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -21,18 +20,15 @@ type modernView struct {
 func (g *modernGroup) view(updated *modernMember, without ...*modernMember) modernView {
 	v := modernView{regexes: map[string]*resolvedRegex{}}
 	for _, m := range g.members.All() {
-		if updated != nil && (m.id == updated.id || (m.instanceID != nil && same(m.instanceID, updated.instanceID))) {
-			continue
+		replaced := updated != nil && (m.id == updated.id || m.instanceID != nil && same(m.instanceID, updated.instanceID))
+		if !replaced && !slices.Contains(without, m) {
+			v.members = append(v.members, m)
 		}
-		if slices.Contains(without, m) {
-			continue
-		}
-		v.members = append(v.members, m)
 	}
 	if updated != nil {
 		v.members = append(v.members, updated)
 	}
-	slices.SortFunc(v.members, func(a, b *modernMember) int { return cmp.Compare(a.id, b.id) })
+	slices.SortFunc(v.members, byID)
 	for _, m := range v.members {
 		if r, ok := g.regexes.Get(m.subscribedRegex()); ok {
 			v.regexes[m.subscribedRegex()] = r
@@ -41,27 +37,20 @@ func (g *modernGroup) view(updated *modernMember, without ...*modernMember) mode
 	return v
 }
 
-// subscriptionCount is the number of subscriptions to a topic (SubscriptionCount).
-type subscriptionCount struct{ byName, byRegex int }
-
-// topics returns the subscribed topics, including those that do not exist.
-func (v modernView) topics() map[string]subscriptionCount {
-	counts := map[string]subscriptionCount{}
+// topics returns the subscribed topics in order, including those that do not exist.
+func (v modernView) topics() []string {
+	names := map[string]bool{}
 	for _, m := range v.members {
 		for _, t := range m.topics {
-			c := counts[t]
-			c.byName++
-			counts[t] = c
+			names[t] = true
 		}
 	}
 	for _, r := range v.regexes {
 		for _, t := range r.topics {
-			c := counts[t]
-			c.byRegex++
-			counts[t] = c
+			names[t] = true
 		}
 	}
-	return counts
+	return slices.Sorted(maps.Keys(names))
 }
 
 // subscribers counts the members of each regular expression.
@@ -75,24 +64,12 @@ func (v modernView) subscribers() map[string]int {
 	return counts
 }
 
-// homogeneous reports whether all members are subscribed to the same topics
-// (ConsumerGroup.subscriptionType).
+// homogeneous reports whether all members are subscribed to the same topics: either by their
+// names, or by one regular expression (ConsumerGroup.subscriptionType).
 func (v modernView) homogeneous() bool {
-	regexes := v.subscribers()
-	for _, c := range v.topics() {
-		switch len(regexes) {
-		case 0:
-			if c.byName != len(v.members) {
-				return false
-			}
-		default:
-			if c.byRegex != 1 || c.byName > 0 {
-				return false
-			}
-		}
-	}
-	for _, n := range regexes {
-		if n != len(v.members) {
+	for _, m := range v.members {
+		first, regex := v.members[0], m.subscribedRegex()
+		if regex != first.subscribedRegex() || !slices.Equal(m.topics, first.topics) || regex != "" && len(m.topics) > 0 {
 			return false
 		}
 	}

@@ -73,14 +73,10 @@ func (s *Shard) commitChecked(q *kmsg.OffsetCommitRequest, check partitionCheck)
 	}
 	resp := q.ResponseKind().(*kmsg.OffsetCommitResponse)
 	var o coordinator.Outcome
-	for i := range q.Topics {
-		t := &q.Topics[i]
-		a := kmsg.NewOffsetCommitResponseTopic()
-		a.Topic, a.TopicID = t.Topic, t.TopicID
-		for j := range t.Partitions {
-			p := &t.Partitions[j]
-			b := kmsg.NewOffsetCommitResponseTopicPartition()
-			b.Partition = p.Partition
+	for _, t := range q.Topics {
+		a := kmsg.OffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
+		for _, p := range t.Partitions {
+			b := kmsg.OffsetCommitResponseTopicPartition{Partition: p.Partition}
 			if s.tooLong(p.Metadata) {
 				b.ErrorCode = kerr.OffsetMetadataTooLarge.Code
 			} else {
@@ -118,4 +114,11 @@ func orEmpty(s *string) string {
 		return ""
 	}
 	return *s
+}
+
+func orNil(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
 }

@@ -20,16 +20,13 @@ func (s *Shard) DeleteOffsets(q *kmsg.OffsetDeleteRequest) (*kmsg.OffsetDeleteRe
 	}
 	resp := kmsg.NewPtrOffsetDeleteResponse()
 	var o coordinator.Outcome
-	for i := range q.Topics {
-		t := &q.Topics[i]
-		a := kmsg.NewOffsetDeleteResponseTopic()
-		a.Topic = t.Topic
+	for _, t := range q.Topics {
+		a := kmsg.OffsetDeleteResponseTopic{Topic: t.Topic}
 		subscribed := g.subscribed(t.Topic)
 		for _, p := range t.Partitions {
-			b := kmsg.NewOffsetDeleteResponseTopicPartition()
-			b.Partition = p.Partition
+			b := kmsg.OffsetDeleteResponseTopicPartition{Partition: p.Partition}
 			at := topicPartition{t.Topic, p.Partition}
-			_, there := s.offsets.get(timeline.Latest, q.Group, at)
+			_, there := s.offsets.groups.at(timeline.Latest, q.Group, at)
 			switch {
 			case subscribed:
 				b.ErrorCode = kerr.GroupSubscribedToTopic.Code
@@ -48,19 +45,15 @@ func (s *Shard) DeleteGroups(ids []string) ([]kmsg.DeleteGroupsResponseGroup, co
 	var answers []kmsg.DeleteGroupsResponseGroup
 	var o coordinator.Outcome
 	for _, id := range ids {
-		a := kmsg.NewDeleteGroupsResponseGroup()
-		a.Group = id
 		g, err := s.group(id, timeline.Latest)
-		if err == nil {
-			err = g.checkDelete()
+		if err == nil && !g.empty() {
+			err = kerr.NonEmptyGroup
 		}
-		if err != nil {
-			a.ErrorCode = clientError(err).Code
-		} else {
+		if err == nil {
 			o.Records = g.tombstones(s.offsets.tombstones(id, o.Records))
 			g.cancelTimers(s)
 		}
-		answers = append(answers, a)
+		answers = append(answers, kmsg.DeleteGroupsResponseGroup{Group: id, ErrorCode: errorCode(err)})
 	}
 	return answers, o, nil
 }

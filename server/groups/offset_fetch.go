@@ -16,17 +16,13 @@ import (
 // (OffsetMetadataManager.fetchOffsets, fetchAllOffsets). For clients that require stable
 // offsets the epoch is timeline.Latest. Null topics mean all topics.
 func (s *Shard) FetchOffsets(q *kmsg.OffsetFetchRequestGroup, epoch int64) (kmsg.OffsetFetchResponseGroup, error) {
-	resp := kmsg.NewOffsetFetchResponseGroup()
-	resp.Group = q.Group
-	known := true
+	resp := kmsg.OffsetFetchResponseGroup{Group: q.Group}
 	g, err := s.group(q.Group, epoch)
 	if err == nil {
 		err = g.checkFetch(q.MemberID, q.MemberEpoch, epoch)
 	}
-	switch {
-	case errors.Is(err, kerr.GroupIDNotFound):
-		known = false
-	case err != nil:
+	known := !errors.Is(err, kerr.GroupIDNotFound)
+	if known && err != nil {
 		return resp, err
 	}
 	if q.Topics == nil {
@@ -35,15 +31,12 @@ func (s *Shard) FetchOffsets(q *kmsg.OffsetFetchRequestGroup, epoch int64) (kmsg
 		}
 		return resp, nil
 	}
-	for i := range q.Topics {
-		t := &q.Topics[i]
-		a := kmsg.NewOffsetFetchResponseGroupTopic()
-		a.Topic, a.TopicID = t.Topic, t.TopicID
+	for _, t := range q.Topics {
+		a := kmsg.OffsetFetchResponseGroupTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
-			c, ok := s.offsets.get(epoch, q.Group, topicPartition{t.Topic, p})
+			c, ok := s.offsets.groups.at(epoch, q.Group, topicPartition{t.Topic, p})
 			if !known || !ok || otherTopic(c.topicID, t.TopicID) {
-				a.Partitions = append(a.Partitions, s.noOffset(q.Group, topicPartition{t.Topic, p}, epoch))
-				continue
+				c = noOffset
 			}
 			a.Partitions = append(a.Partitions, s.offset(q.Group, topicPartition{t.Topic, p}, c, epoch))
 		}
@@ -70,9 +63,7 @@ func (s *Shard) allOffsets(group string, epoch int64) []kmsg.OffsetFetchResponse
 	var topics []kmsg.OffsetFetchResponseGroupTopic
 	for _, p := range partitions {
 		if n := len(topics); n == 0 || topics[n-1].Topic != p.topic {
-			t := kmsg.NewOffsetFetchResponseGroupTopic()
-			t.Topic = p.topic
-			topics = append(topics, t)
+			topics = append(topics, kmsg.OffsetFetchResponseGroupTopic{Topic: p.topic})
 		}
 		t := &topics[len(topics)-1]
 		t.Partitions = append(t.Partitions, s.offset(group, p, all[p], epoch))
@@ -80,23 +71,16 @@ func (s *Shard) allOffsets(group string, epoch int64) []kmsg.OffsetFetchResponse
 	return topics
 }
 
-// offset is the response for a partition.
-func (s *Shard) offset(group string, p topicPartition, c committed, epoch int64) kmsg.OffsetFetchResponseGroupTopicPartition {
-	a := s.noOffset(group, p, epoch)
-	if a.ErrorCode == 0 {
-		a.Offset, a.LeaderEpoch, a.Metadata = c.offset, max(c.leaderEpoch, -1), &c.metadata
-	}
-	return a
-}
+// noOffset is what clients get for a partition without an offset.
+var noOffset = committed{offset: -1, leaderEpoch: -1}
 
-// noOffset is the response for a partition without an offset. Clients that require stable
-// offsets get an error while a transaction is open.
-func (s *Shard) noOffset(group string, p topicPartition, epoch int64) kmsg.OffsetFetchResponseGroupTopicPartition {
-	a := kmsg.NewOffsetFetchResponseGroupTopicPartition()
-	none := ""
-	a.Partition, a.Offset, a.LeaderEpoch, a.Metadata = p.partition, -1, -1, &none
+// offset is the response for a partition. Clients that require stable offsets get an error
+// while a transaction is open.
+func (s *Shard) offset(group string, p topicPartition, c committed, epoch int64) kmsg.OffsetFetchResponseGroupTopicPartition {
+	a := kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p.partition}
 	if epoch == timeline.Latest && s.offsets.unstable(group, p) {
-		a.ErrorCode = kerr.UnstableOffsetCommit.Code
+		c, a.ErrorCode = noOffset, kerr.UnstableOffsetCommit.Code
 	}
+	a.Offset, a.LeaderEpoch, a.Metadata = c.offset, max(c.leaderEpoch, -1), new(c.metadata)
 	return a
 }

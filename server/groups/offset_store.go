@@ -30,104 +30,78 @@ type groupPartition struct {
 	topicPartition
 }
 
-type (
-	groupOffsets   = timeline.Map[topicPartition, committed]
-	pendingOffsets = timeline.Map[groupPartition, committed]
-)
+// nested is a map of maps in the timeline. No inner map is empty.
+type nested[A, B comparable, V any] struct {
+	*timeline.Map[A, *timeline.Map[B, V]]
+	registry *timeline.Registry
+}
+
+func newNested[A, B comparable, V any](r *timeline.Registry) nested[A, B, V] {
+	return nested[A, B, V]{timeline.NewMap[A, *timeline.Map[B, V]](r), r}
+}
+
+// at finds a value as of an epoch.
+func (n nested[A, B, V]) at(epoch int64, a A, b B) (none V, _ bool) {
+	if inner, ok := n.GetAt(epoch, a); ok {
+		return inner.GetAt(epoch, b)
+	}
+	return none, false
+}
+
+func (n nested[A, B, V]) put(a A, b B, v V) {
+	inner, ok := n.Get(a)
+	if !ok {
+		inner = timeline.NewMap[B, V](n.registry)
+		n.Set(a, inner)
+	}
+	inner.Set(b, v)
+}
+
+func (n nested[A, B, V]) remove(a A, b B) {
+	if inner, ok := n.Get(a); ok {
+		inner.Delete(b)
+		if inner.Len() == 0 {
+			n.Delete(a)
+		}
+	}
+}
 
 // offsetStore holds the committed offsets of all groups, and those of open transactions
 // (OffsetMetadataManager). All of it is in the timeline.
 type offsetStore struct {
-	registry *timeline.Registry
-	groups   *timeline.Map[string, *groupOffsets] // no group is empty
+	groups nested[string, topicPartition, committed]
 	// pending are the offsets of open transactions, by producer id.
-	pending *timeline.Map[int64, *pendingOffsets]
-	// open are the producers with pending offsets of a partition, openCount the number of
-	// such partitions of a group.
-	open      *timeline.Map[groupPartition, []int64]
-	openCount *timeline.Map[string, int]
+	pending nested[int64, groupPartition, committed]
+	// open are the producers with pending offsets, by group and partition.
+	open nested[string, topicPartition, []int64]
 }
 
 func newOffsetStore(r *timeline.Registry) *offsetStore {
 	return &offsetStore{
-		registry:  r,
-		groups:    timeline.NewMap[string, *groupOffsets](r),
-		pending:   timeline.NewMap[int64, *pendingOffsets](r),
-		open:      timeline.NewMap[groupPartition, []int64](r),
-		openCount: timeline.NewMap[string, int](r),
+		groups:  newNested[string, topicPartition, committed](r),
+		pending: newNested[int64, groupPartition, committed](r),
+		open:    newNested[string, topicPartition, []int64](r),
 	}
 }
 
 // empty reports whether there are neither committed nor pending offsets.
 func (o *offsetStore) empty() bool { return o.groups.Len() == 0 && o.pending.Len() == 0 }
 
-// get finds an offset as of an epoch.
-func (o *offsetStore) get(epoch int64, group string, p topicPartition) (committed, bool) {
-	g, ok := o.groups.GetAt(epoch, group)
-	if !ok {
-		return committed{}, false
-	}
-	return g.GetAt(epoch, p)
-}
-
-func (o *offsetStore) put(group string, p topicPartition, c committed) {
-	g, ok := o.groups.Get(group)
-	if !ok {
-		g = timeline.NewMap[topicPartition, committed](o.registry)
-		o.groups.Set(group, g)
-	}
-	g.Set(p, c)
-}
-
 // delete removes an offset and the pending ones of the partition.
 func (o *offsetStore) delete(group string, p topicPartition) {
-	if g, ok := o.groups.Get(group); ok {
-		g.Delete(p)
-		if g.Len() == 0 {
-			o.groups.Delete(group)
-		}
-	}
-	at := groupPartition{group, p}
-	producers, ok := o.open.Get(at)
-	if !ok {
-		return
-	}
+	producers, _ := o.open.at(timeline.Latest, group, p)
 	for _, id := range producers {
-		if pending, ok := o.pending.Get(id); ok {
-			pending.Delete(at)
-		}
+		o.pending.remove(id, groupPartition{group, p})
 	}
-	o.close(at)
+	o.open.remove(group, p)
+	o.groups.remove(group, p)
 }
 
 // putPending stores the offset of an open transaction.
 func (o *offsetStore) putPending(producerID int64, group string, p topicPartition, c committed) {
-	pending, ok := o.pending.Get(producerID)
-	if !ok {
-		pending = timeline.NewMap[groupPartition, committed](o.registry)
-		o.pending.Set(producerID, pending)
-	}
-	at := groupPartition{group, p}
-	pending.Set(at, c)
-	producers, _ := o.open.Get(at)
-	if slices.Contains(producers, producerID) {
-		return
-	}
-	if len(producers) == 0 {
-		n, _ := o.openCount.Get(group)
-		o.openCount.Set(group, n+1)
-	}
-	o.open.Set(at, append(slices.Clone(producers), producerID))
-}
-
-// close notes that a partition has no pending offsets any more.
-func (o *offsetStore) close(at groupPartition) {
-	o.open.Delete(at)
-	n, _ := o.openCount.Get(at.group)
-	if n <= 1 {
-		o.openCount.Delete(at.group)
-	} else {
-		o.openCount.Set(at.group, n-1)
+	o.pending.put(producerID, groupPartition{group, p}, c)
+	if producers, _ := o.open.at(timeline.Latest, group, p); !slices.Contains(producers, producerID) {
+		o.open.put(group, p, append(slices.Clone(producers), producerID))
 	}
 }
 
@@ -140,28 +114,28 @@ func (o *offsetStore) end(producerID int64, commit bool) {
 	}
 	o.pending.Delete(producerID)
 	for at, c := range pending.All() {
-		producers, _ := o.open.Get(at)
+		producers, _ := o.open.at(timeline.Latest, at.group, at.topicPartition)
 		rest := slices.DeleteFunc(slices.Clone(producers), func(id int64) bool { return id == producerID })
 		if len(rest) == 0 {
-			o.close(at)
+			o.open.remove(at.group, at.topicPartition)
 		} else {
-			o.open.Set(at, rest)
+			o.open.put(at.group, at.topicPartition, rest)
 		}
-		if old, ok := o.get(timeline.Latest, at.group, at.topicPartition); commit && (!ok || c.record > old.record) {
-			o.put(at.group, at.topicPartition, c)
+		if old, ok := o.groups.at(timeline.Latest, at.group, at.topicPartition); commit && (!ok || c.record > old.record) {
+			o.groups.put(at.group, at.topicPartition, c)
 		}
 	}
 }
 
 // unstable reports whether an open transaction may change a partition's offset.
 func (o *offsetStore) unstable(group string, p topicPartition) bool {
-	_, ok := o.open.Get(groupPartition{group, p})
+	_, ok := o.open.at(timeline.Latest, group, p)
 	return ok
 }
 
 // transacting reports whether open transactions may change offsets of a group.
 func (o *offsetStore) transacting(group string) bool {
-	_, ok := o.openCount.Get(group)
+	_, ok := o.open.Get(group)
 	return ok
 }
 
@@ -173,12 +147,11 @@ func (o *offsetStore) tombstones(group string, to []coordinator.Record) []coordi
 			to = append(to, offsetTombstone(group, p))
 		}
 	}
-	if !o.transacting(group) {
-		return to
-	}
-	for at := range o.open.All() {
-		if _, ok := o.get(timeline.Latest, group, at.topicPartition); at.group == group && !ok {
-			to = append(to, offsetTombstone(group, at.topicPartition))
+	if open, ok := o.open.Get(group); ok {
+		for p := range open.All() {
+			if _, ok := o.groups.at(timeline.Latest, group, p); !ok {
+				to = append(to, offsetTombstone(group, p))
+			}
 		}
 	}
 	return to
@@ -200,7 +173,7 @@ func (s *Shard) replayOffset(at coordinator.Position, r coordinator.Record) erro
 	}
 	c.record = at.Offset
 	if at.ProducerID < 0 {
-		s.offsets.put(key.Group, p, *c)
+		s.offsets.groups.put(key.Group, p, *c)
 	} else {
 		s.offsets.putPending(at.ProducerID, key.Group, p, *c)
 	}

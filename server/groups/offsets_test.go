@@ -36,7 +36,7 @@ func (h *harness) sendCommit(q *kmsg.OffsetCommitRequest) int16 {
 		return o, err
 	})
 	if err != nil {
-		return clientError(err).Code
+		return errorCode(err)
 	}
 	return resp.Topics[0].Partitions[0].ErrorCode
 }
@@ -316,7 +316,7 @@ func TestDeleteGroupsAndOffsets(t *testing.T) {
 			return o, err
 		})
 		if err != nil {
-			return clientError(err).Code
+			return errorCode(err)
 		}
 		return resp.Topics[0].Partitions[0].ErrorCode
 	}

@@ -29,12 +29,12 @@ const (
 // ErrRecord is returned for records that do not match their type.
 var ErrRecord = errors.New("groups: unreadable record")
 
-// recordType reads a key's first two bytes.
-func recordType(key []byte) (int16, error) {
-	if len(key) < 2 {
-		return 0, fmt.Errorf("%w: a key of %d bytes", ErrRecord, len(key))
+// versionOf reads the first two bytes of a key, a value, a subscription or an assignment.
+func versionOf(what string, data []byte) (int16, error) {
+	if len(data) < 2 {
+		return 0, fmt.Errorf("%w: %s of %d bytes", ErrRecord, what, len(data))
 	}
-	return int16(binary.BigEndian.Uint16(key)), nil
+	return int16(binary.BigEndian.Uint16(data)), nil
 }
 
 // unreadable wraps a decoding error, and returns nil for nil.
@@ -74,52 +74,33 @@ func readOffset(r coordinator.Record) (key kmsg.OffsetCommitKey, o *committed, e
 		return key, nil, nil
 	}
 	v := kmsg.NewOffsetCommitValue()
-	v.LeaderEpoch, v.ExpireTimestamp = -1, -1
-	if err := checkVersion(r.Value, offsetValue); err != nil {
+	v.LeaderEpoch, v.ExpireTimestamp = -1, -1 // for the versions without them
+	if err := readVersioned("offset commit value", r.Value, offsetValue, v.ReadFrom); err != nil {
 		return key, nil, err
 	}
-	if err := unreadable("offset commit value", v.ReadFrom(r.Value)); err != nil {
-		return key, nil, err
-	}
-	o = &committed{offset: v.Offset, leaderEpoch: -1, metadata: v.Metadata, timestamp: v.CommitTimestamp, expires: -1, topicID: v.TopicID}
-	if v.Version >= 3 {
-		o.leaderEpoch = v.LeaderEpoch
-	}
-	if v.Version == offsetValueWithExpiry {
-		o.expires = v.ExpireTimestamp
-	}
-	return key, o, nil
+	return key, &committed{
+		offset: v.Offset, leaderEpoch: v.LeaderEpoch, metadata: v.Metadata,
+		timestamp: v.CommitTimestamp, expires: v.ExpireTimestamp, topicID: v.TopicID,
+	}, nil
 }
 
-// checkVersion refuses values with unknown versions.
-func checkVersion(value []byte, newest int16) error {
-	if len(value) < 2 {
-		return fmt.Errorf("%w: a value of %d bytes", ErrRecord, len(value))
-	}
-	if v := int16(binary.BigEndian.Uint16(value)); v < 0 || v > newest {
+// readVersioned reads a value, unless its version is unknown.
+func readVersioned(what string, value []byte, newest int16, read func([]byte) error) error {
+	switch v, err := versionOf("a value", value); {
+	case err != nil:
+		return err
+	case v < 0 || v > newest:
 		return fmt.Errorf("%w: a value of version %d", ErrRecord, v)
 	}
-	return nil
-}
-
-func groupKey(group string) []byte {
-	k := kmsg.GroupMetadataKey{Version: groupMetadata, Group: group}
-	return k.AppendTo(nil)
-}
-
-func groupTombstone(group string) coordinator.Record {
-	return coordinator.Record{Key: groupKey(group)}
+	return unreadable(what, read(value))
 }
 
 // groupRecord persists a classic group with the assignments of a generation.
 func groupRecord(g *classicGroup, assignments map[string][]byte) coordinator.Record {
-	v := kmsg.NewGroupMetadataValue()
-	v.Version = groupMetadataValue
-	v.ProtocolType, v.Generation, v.Protocol = g.protocolType, g.generation, g.protocolName
-	if g.leader != "" {
-		v.Leader = &g.leader
+	v := kmsg.GroupMetadataValue{
+		Version: groupMetadataValue, ProtocolType: g.protocolType, Generation: g.generation, Protocol: g.protocolName,
+		Leader: orNil(g.leader), CurrentStateTimestamp: g.since,
 	}
-	v.CurrentStateTimestamp = g.since
 	for _, m := range g.all() {
 		w := kmsg.NewGroupMetadataValueMember()
 		w.MemberID, w.InstanceID, w.ClientID, w.ClientHost = m.id, m.instanceID, m.clientID, m.clientHost
@@ -127,12 +108,11 @@ func groupRecord(g *classicGroup, assignments map[string][]byte) coordinator.Rec
 		w.Subscription, w.Assignment = m.metadata(orEmpty(g.protocolName)), assignments[m.id]
 		v.Members = append(v.Members, w)
 	}
-	return coordinator.Record{Key: groupKey(g.groupID), Value: v.AppendTo(nil)}
+	return coordinator.Record{Key: recordKey(groupMetadata, g.groupID), Value: v.AppendTo(nil)}
 }
 
 // newGroupRecord persists a group without members.
 func newGroupRecord(g *classicGroup) coordinator.Record {
-	v := kmsg.NewGroupMetadataValue()
-	v.Version, v.CurrentStateTimestamp = groupMetadataValue, g.since
-	return coordinator.Record{Key: groupKey(g.groupID), Value: v.AppendTo(nil)}
+	v := kmsg.GroupMetadataValue{Version: groupMetadataValue, CurrentStateTimestamp: g.since}
+	return coordinator.Record{Key: recordKey(groupMetadata, g.groupID), Value: v.AppendTo(nil)}
 }

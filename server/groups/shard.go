@@ -89,7 +89,6 @@ type group interface {
 	// that the client is no member.
 	checkFetch(memberID *string, memberEpoch int32, epoch int64) error
 	checkOffsetDelete() error
-	checkDelete() error
 	// tombstones adds the records that remove the group.
 	tombstones(to []coordinator.Record) []coordinator.Record
 	// expiry returns the start of an offset's retention time (Unix ms). A nil function means
@@ -125,10 +124,22 @@ func (s *Shard) group(id string, epoch int64) (group, error) {
 	return g, nil
 }
 
+// ofKind finds a group of a kind as of an epoch; GROUP_ID_NOT_FOUND.
+func (s *Shard) ofKind(id string, k kind, epoch int64) (group, error) {
+	g, ok := s.groups.GetAt(epoch, id)
+	switch {
+	case !ok:
+		return nil, refuse(kerr.GroupIDNotFound, "Group %s not found.", id)
+	case g.kind() != k:
+		return nil, refuse(kerr.GroupIDNotFound, "Group %s is not a %s group.", id, k)
+	}
+	return g, nil
+}
+
 // Replay applies a record (GroupCoordinatorShard.replay). Like Kafka, it skips records of
 // unknown types.
 func (s *Shard) Replay(at coordinator.Position, r coordinator.Record) error {
-	typ, err := recordType(r.Key)
+	typ, err := versionOf("a key", r.Key)
 	if err != nil {
 		return err
 	}
@@ -137,13 +148,11 @@ func (s *Shard) Replay(at coordinator.Position, r coordinator.Record) error {
 		return s.replayOffset(at, r)
 	case groupMetadata:
 		return s.replayClassic(r)
-	case consumerGroupMetadata, consumerPartitionMetadata, consumerMemberMetadata, consumerTargetMetadata,
-		consumerTargetMember, consumerCurrentMember, consumerRegex:
-		return s.replayModern(consumer, typ, r)
-	case shareMemberMetadata, shareGroupMetadata, shareTargetMetadata, shareTargetMember, shareCurrentMember, shareStateMetadata:
-		return s.replayModern(share, typ, r)
-	case streamsGroupMetadata, streamsMemberMetadata, streamsTargetMetadata, streamsTargetMember, streamsCurrentMember, streamsTopology:
-		return s.replayModern(streams, typ, r)
+	}
+	for _, types := range modernTypes {
+		if types.has(typ) {
+			return s.replayModern(types, typ, r)
+		}
 	}
 	s.ctx.Logger().Warn("skipped a record of an unknown type", "type", typ, "offset", at.Offset)
 	return nil
@@ -180,10 +189,10 @@ func (s *Shard) Changed(m *election.Image) {
 	if s.offsets.empty() {
 		return
 	}
-	var deleted []deletedTopic
+	deleted := map[string][16]byte{}
 	for id, t := range old.TopicsByID {
 		if m.TopicsByID[id] == nil {
-			deleted = append(deleted, deletedTopic{t.Name, id})
+			deleted[t.Name] = id
 		}
 	}
 	if len(deleted) > 0 {

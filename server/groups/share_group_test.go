@@ -2,7 +2,6 @@ package groups
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -133,15 +132,15 @@ func TestShareGroupRefuses(t *testing.T) {
 	}
 	for _, c := range cases {
 		_, _, err := r.shareBeat(c.member, c.epoch, c.topics...)
-		if got := clientError(err); (err == nil) != (c.want == nil) || c.want != nil && got.Code != c.want.Code {
+		if got := errorCode(err); (err == nil) != (c.want == nil) || c.want != nil && got != c.want.Code {
 			t.Errorf("%s: %v, want %v", c.name, err, c.want)
 		}
 	}
-	if _, err := r.try("c", 0, topics("t")); clientError(err) == nil || clientError(err).Code != kerr.GroupIDNotFound.Code {
+	if _, err := r.try("c", 0, topics("t")); errorCode(err) != kerr.GroupIDNotFound.Code {
 		t.Errorf("a consumer joins a share group: %v", err)
 	}
-	if err := r.shareGroup().checkDelete(); !errors.Is(err, kerr.NonEmptyGroup) {
-		t.Errorf("deleted with members: %v", err)
+	if got, _, _ := r.shard.DeleteGroups([]string{testGroup}); got[0].ErrorCode != kerr.NonEmptyGroup.Code {
+		t.Errorf("deleted with members: %+v", got)
 	}
 }
 
@@ -197,10 +196,10 @@ func TestShareOffsetsOfAGroup(t *testing.T) {
 	r.topics(map[string]int{"t": 2})
 	r.shares("a", 0, "t")
 	change := []SharePartition{{topicID("t"), "t", 1, 7}}
-	if _, _, err := r.shard.AlterShareOffsets(testGroup, change); clientError(err).Code != kerr.NonEmptyGroup.Code {
+	if _, _, err := r.shard.AlterShareOffsets(testGroup, change); errorCode(err) != kerr.NonEmptyGroup.Code {
 		t.Fatalf("altered with members: %v", err)
 	}
-	if _, _, err := r.shard.DeleteShareOffsets("other", nil); clientError(err).Code != kerr.GroupIDNotFound.Code {
+	if _, _, err := r.shard.DeleteShareOffsets("other", nil); errorCode(err) != kerr.GroupIDNotFound.Code {
 		t.Fatalf("deleted without a group: %v", err)
 	}
 	if _, _, err := r.shareBeat("a", -1); err != nil {

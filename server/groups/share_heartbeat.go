@@ -13,19 +13,13 @@ import (
 // CheckShareHeartbeat refuses heartbeats that are invalid for every share group
 // (throwIfShareGroupHeartbeatRequestIsInvalid): INVALID_REQUEST.
 func CheckShareHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) error {
-	switch {
-	case blank(&q.MemberID):
-		return invalid("MemberId can't be empty.")
-	case blank(&q.GroupID):
-		return invalid("GroupId can't be empty.")
-	case blank(q.RackID):
-		return invalid("RackId can't be empty.")
-	case q.MemberEpoch == joinEpoch && len(q.SubscribedTopicNames) == 0:
-		return invalid("SubscribedTopicNames must be set in first request.")
-	case q.MemberEpoch < leaveEpoch:
-		return invalid("MemberEpoch is invalid.")
-	}
-	return nil
+	return firstBroken([]rule{
+		{blank(&q.MemberID), "MemberId can't be empty."},
+		{blank(&q.GroupID), "GroupId can't be empty."},
+		{blank(q.RackID), "RackId can't be empty."},
+		{q.MemberEpoch == joinEpoch && len(q.SubscribedTopicNames) == 0, "SubscribedTopicNames must be set in first request."},
+		{q.MemberEpoch < leaveEpoch, "MemberEpoch is invalid."},
+	})
 }
 
 // ShareGroupHeartbeat lets a member join, stay, or leave
@@ -43,15 +37,10 @@ func (s *Shard) ShareGroupHeartbeat(
 		resp.MemberID, resp.MemberEpoch = &q.MemberID, leaveEpoch
 		return resp, nil, s.fence(b.group, b.member), nil
 	}
-	u := *b.member
-	if q.RackID != nil {
-		u.rackID = q.RackID
-	}
+	b.updated = b.member.from(c, nil, q.RackID, -1)
 	if q.SubscribedTopicNames != nil {
-		u.topics = normalized(q.SubscribedTopicNames)
+		b.updated.topics = normalized(q.SubscribedTopicNames)
 	}
-	u.clientID, u.clientHost = c.ID, c.Host
-	b.updated = &u
 	names := b.subscribe()
 	b.updateEpoch(names || b.group.epoch.Get() <= b.group.targetOf.Get().epoch && b.unassigned())
 	if err := b.assignShares(); err != nil {
@@ -62,14 +51,12 @@ func (s *Shard) ShareGroupHeartbeat(
 	resp.MemberID, resp.MemberEpoch = &b.updated.id, b.updated.epoch
 	resp.HeartbeatIntervalMillis = int32(timers.heartbeat.Milliseconds())
 	if q.MemberEpoch == joinEpoch || q.SubscribedTopicNames != nil || !b.member.assigned.equal(b.updated.assigned) {
-		a := kmsg.NewShareGroupHeartbeatResponseAssignment()
+		resp.Assignment = &kmsg.ShareGroupHeartbeatResponseAssignment{}
 		assigned := b.updated.assigned.assignment()
 		for _, id := range assigned.Topics() {
-			t := kmsg.NewShareGroupHeartbeatResponseAssignmentTopicPartition()
-			t.TopicID, t.Partitions = id, assigned[id]
-			a.TopicPartitions = append(a.TopicPartitions, t)
+			t := kmsg.ShareGroupHeartbeatResponseAssignmentTopicPartition{TopicID: id, Partitions: assigned[id]}
+			resp.Assignment.TopicPartitions = append(resp.Assignment.TopicPartitions, t)
 		}
-		resp.Assignment = &a
 	}
 	wanted := b.initialize()
 	return resp, wanted, coordinator.Outcome{Records: b.records}, nil
@@ -84,12 +71,12 @@ func (b *beat) enterShare(q *kmsg.ShareGroupHeartbeatRequest) (err error) {
 		return err
 	}
 	if q.MemberEpoch == leaveEpoch {
-		return b.enterDynamic(q.MemberID, false)
+		return b.enterMember(q.MemberID, nil, false, false)
 	}
 	if err := b.checkSize(q.MemberID, nil); err != nil {
 		return err
 	}
-	if err := b.enterDynamic(q.MemberID, joins); err != nil {
+	if err := b.enterMember(q.MemberID, nil, joins, false); err != nil {
 		return err
 	}
 	return b.checkEpoch(q.MemberEpoch, nil)
@@ -103,7 +90,7 @@ func (b *beat) assignable() map[log.TopicID][]int32 {
 	if len(initialized) == 0 {
 		return found
 	}
-	for name := range b.group.view(b.updated).topics() {
+	for _, name := range b.group.view(b.updated).topics() {
 		if t := b.shard.ctx.Image().Topics[name]; t != nil && len(initialized[t.ID].partitions) > 0 {
 			found[t.ID] = initialized[t.ID].partitions
 		}

@@ -1,8 +1,6 @@
 package groups
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -43,7 +41,7 @@ func (b *beat) initialize() *ShareInitialization {
 	again := b.now.Sub(s.asked[g.groupID]) >= initializeAgain
 	next := states.clone()
 	wanted := &ShareInitialization{Group: g.groupID, StateEpoch: b.epoch}
-	for _, name := range slices.Sorted(maps.Keys(g.view(b.updated).topics())) {
+	for _, name := range g.view(b.updated).topics() {
 		t := s.ctx.Image().Topics[name]
 		if t == nil {
 			continue
@@ -210,25 +208,19 @@ func (s *Shard) ShareGroupDescribe(id string, epoch int64) kmsg.ShareGroupDescri
 	d.GroupID = id
 	g, err := s.modern(id, share, epoch)
 	if err != nil {
-		message := err.Error()
-		d.ErrorCode, d.ErrorMessage = kerr.GroupIDNotFound.Code, &message
+		d.ErrorCode, d.ErrorMessage = kerr.GroupIDNotFound.Code, new(err.Error())
 		return d
 	}
 	d.GroupState, d.GroupEpoch, d.AssignmentEpoch = g.group().state(epoch), g.epoch.At(epoch), g.targetOf.At(epoch).epoch
 	d.Assignor = assignor.Simple{}.Name()
-	for _, m := range g.members.AllAt(epoch) {
+	for _, m := range g.membersAt(epoch) {
 		a := kmsg.NewShareGroupDescribeResponseGroupMember()
 		a.MemberID, a.RackID, a.MemberEpoch = m.id, m.rackID, m.epoch
 		a.ClientID, a.ClientHost, a.SubscribedTopicNames = m.clientID, m.clientHost, m.topics
 		for _, t := range described(m.assigned.assignment(), s.ctx.Image()).TopicPartitions {
-			a.Assignment.TopicPartitions = append(a.Assignment.TopicPartitions, kmsg.ShareGroupDescribeResponseGroupMemberAssignmentTopicPartition{
-				TopicID: t.TopicID, Topic: t.Topic, Partitions: t.Partitions,
-			})
+			a.Assignment.TopicPartitions = append(a.Assignment.TopicPartitions, kmsg.ShareGroupDescribeResponseGroupMemberAssignmentTopicPartition(t))
 		}
 		d.Members = append(d.Members, a)
 	}
-	slices.SortFunc(d.Members, func(a, b kmsg.ShareGroupDescribeResponseGroupMember) int {
-		return cmp.Compare(a.MemberID, b.MemberID)
-	})
 	return d
 }

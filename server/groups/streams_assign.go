@@ -15,11 +15,7 @@ import (
 func (b *streamsBeat) updateStreamsEpoch(changed bool) {
 	g := b.group
 	old, now := g.metadata.Get(), epochMetadata{validated: -1, configs: b.shard.assignorConfigs(g.groupID)}
-	topics := map[string]subscriptionCount{}
-	for _, name := range StreamsTopics(b.plan.topology) {
-		topics[name] = subscriptionCount{}
-	}
-	now.hash = metadataHash(topics, b.plan.image)
+	now.hash = metadataHash(StreamsTopics(b.plan.topology), b.plan.image)
 	if b.plan.problem == nil {
 		now.validated = b.plan.Epoch
 	}

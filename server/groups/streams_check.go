@@ -10,21 +10,6 @@ import (
 // heartbeat looks at all of them.
 const maxTopology = 5000
 
-// rule is something that a request must not do.
-type rule struct {
-	broken  bool
-	message string
-}
-
-func firstBroken(rules []rule) error {
-	for _, r := range rules {
-		if r.broken {
-			return invalid(r.message)
-		}
-	}
-	return nil
-}
-
 // CheckStreamsHeartbeat refuses heartbeats that are invalid for every streams group
 // (throwIfStreamsGroupHeartbeatRequestIsInvalid): INVALID_REQUEST and STREAMS_INVALID_TOPOLOGY.
 func CheckStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) error {

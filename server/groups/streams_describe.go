@@ -17,31 +17,25 @@ func (s *Shard) StreamsGroupDescribe(id string, epoch int64) kmsg.StreamsGroupDe
 	d.Group = id
 	g, err := s.modern(id, streams, epoch)
 	if err != nil {
-		message := err.Error()
-		d.ErrorCode, d.ErrorMessage = kerr.GroupIDNotFound.Code, &message
+		d.ErrorCode, d.ErrorMessage = kerr.GroupIDNotFound.Code, new(err.Error())
 		return d
 	}
 	d.State, d.Epoch, d.AssignmentEpoch = g.group().state(epoch), g.epoch.At(epoch), g.targetOf.At(epoch).epoch
-	name := assignor.Sticky{}.Name()
-	d.AssignorName = &name
+	d.AssignorName = new(assignor.Sticky{}.Name())
 	if t := g.topology.At(epoch); t != nil {
 		p, err := newPlan(t, s.ctx.Image())
 		d.Topology = describedTopology(t, p, err == nil && p.problem == nil)
 	}
-	for id, m := range g.members.AllAt(epoch) {
-		target, _ := g.target.GetAt(epoch, id)
-		d.Members = append(d.Members, describedClient(m, target, g.app.offsets[id]))
+	for _, m := range g.membersAt(epoch) {
+		target, _ := g.target.GetAt(epoch, m.id)
+		d.Members = append(d.Members, describedClient(m, target, g.app.offsets[m.id]))
 	}
-	slices.SortFunc(d.Members, func(a, b kmsg.StreamsGroupDescribeResponseGroupMember) int {
-		return cmp.Compare(a.MemberID, b.MemberID)
-	})
 	return d
 }
 
 // describedTopology shows the numbers of partitions of internal topics if all topics are ready.
 func describedTopology(t *topology, p *plan, ready bool) *kmsg.StreamsGroupDescribeResponseGroupTopology {
-	d := kmsg.NewStreamsGroupDescribeResponseGroupTopology()
-	d.Epoch = t.Epoch
+	d := kmsg.StreamsGroupDescribeResponseGroupTopology{Epoch: t.Epoch}
 	infos := func(l []kmsg.TopicInfo) []kmsg.TopicInfo {
 		l = slices.SortedFunc(slices.Values(l), func(a, b kmsg.TopicInfo) int { return cmp.Compare(a.Topic, b.Topic) })
 		for i := range l {

@@ -246,11 +246,7 @@ func (a *application) report(q *kmsg.StreamsGroupHeartbeatRequest) {
 }
 
 // askShutdown makes the answers to all members ask them to shut down.
-func (a *application) askShutdown(member string) {
-	if a.shutdown == "" {
-		a.shutdown = member
-	}
-}
+func (a *application) askShutdown(member string) { a.shutdown = cmp.Or(a.shutdown, member) }
 
 // left forgets what members have reported.
 func (a *application) left(members []*modernMember, all bool) {

@@ -1,6 +1,8 @@
 package groups
 
 import (
+	"cmp"
+
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,12 +13,7 @@ import (
 
 // targetTasks is an array of tasks for each role.
 func (c *codec) targetTasks(a assignor.Assignment) {
-	byRole(c, a, func(taskRole) func(*assignor.Partitions) {
-		return func(ps *assignor.Partitions) {
-			c.partitions((*[]int32)(ps))
-			c.end()
-		}
-	})
+	byRole(c, a, func(taskRole) func(*assignor.Partitions) { return c.partitions })
 }
 
 // ownedTasks is the same for the tasks of a member. Active ones have assignment epochs.
@@ -44,11 +41,8 @@ func (c *codec) keyValues(l *[]keyValue) {
 	})
 }
 
+// streamsFields follow the fields that members of all groups have.
 func (m *modernMember) streamsFields(c *codec) {
-	c.nullableString(&m.instanceID)
-	c.nullableString(&m.rackID)
-	c.string(&m.clientID)
-	c.string(&m.clientHost)
 	c.int32(&m.rebalanceMs)
 	c.int32(&m.client.topologyEpoch)
 	c.string(&m.client.processID)
@@ -57,10 +51,7 @@ func (m *modernMember) streamsFields(c *codec) {
 		present = 1
 	}
 	if c.int8(&present); present == 1 {
-		e := endpoint{}
-		if m.client.endpoint != nil {
-			e = *m.client.endpoint
-		}
+		e := *cmp.Or(m.client.endpoint, &endpoint{})
 		c.string(&e.host)
 		field(c, &e.port, kbin.AppendUint16, (*kbin.Reader).Uint16)
 		c.end()

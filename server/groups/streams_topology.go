@@ -265,10 +265,7 @@ func (p *plan) findMissing() {
 
 // needs returns how many partitions an internal topic has to have.
 func (p *plan) needs(info kmsg.TopicInfo) int32 {
-	if info.NumPartitions != 0 {
-		return info.NumPartitions
-	}
-	return p.internal[info.Topic]
+	return cmp.Or(info.NumPartitions, p.internal[info.Topic])
 }
 
 // eachInput calls f for each topic that a member's tasks of a role read.
