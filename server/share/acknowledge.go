@@ -94,13 +94,11 @@ func (p *Partition) acknowledge(t *Transition, member string, ack Acknowledgemen
 // acknowledged returns the batches that contain the acknowledged records.
 func (p *Partition) acknowledged(ack Acknowledgement) ([]*inFlightBatch, error) {
 	i := p.floor(ack.First)
+	if i < 0 && ack.First < p.start && ack.Last >= p.start {
+		i = p.floor(p.start)
+	}
 	if i < 0 {
-		if ack.First >= p.start || ack.Last < p.start {
-			return nil, fmt.Errorf("%w: records %d-%d are not in flight", ErrRecordState, ack.First, ack.Last)
-		}
-		if i = p.floor(p.start); i < 0 {
-			return nil, fmt.Errorf("%w: records %d-%d are not in flight", ErrRecordState, ack.First, ack.Last)
-		}
+		return nil, fmt.Errorf("%w: records %d-%d are not in flight", ErrRecordState, ack.First, ack.Last)
 	}
 	batches := p.between(p.cached[i].first, ack.Last)
 	last := batches[len(batches)-1].last
@@ -121,24 +119,22 @@ func (p *Partition) acknowledgeBatch(t *Transition, member string, ack Acknowled
 	if !whole || len(ack.Types) > 1 || moved {
 		b.split()
 	}
-	var failed error
-	b.parts(max(ack.First, p.start), ack.Last, func(s *inFlight, first, last int64) bool {
-		if failed = s.owned(member, first); failed != nil {
-			return false
+	for s, r := range b.parts(max(ack.First, p.start), ack.Last) {
+		if err := s.owned(member, r.First); err != nil {
+			return err
 		}
-		typ := ack.Types[0]
+		i := int64(0)
 		if len(ack.Types) > 1 {
-			i := first - ack.First
-			if i >= int64(len(ack.Types)) {
-				failed = fmt.Errorf("%w: no type for record %d", ErrRequest, first)
-				return false
-			}
-			typ = ack.Types[i]
+			i = r.First - ack.First
 		}
-		failed = p.change(t, b, s, Range{first, last}, typ, now)
-		return failed == nil
-	})
-	return failed
+		if i >= int64(len(ack.Types)) {
+			return fmt.Errorf("%w: no type for record %d", ErrRequest, r.First)
+		}
+		if err := p.change(t, b, s, r, ack.Types[i], now); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // owned returns an error if the member may not acknowledge the record.
@@ -162,7 +158,7 @@ func (p *Partition) change(t *Transition, b *inFlightBatch, s *inFlight, r Range
 		if t.limits.NoRenewal {
 			return fmt.Errorf("%w: locks may not be renewed", ErrRecordState)
 		}
-		s.until = p.lock(now, t.limits.Lock)
+		s.until = p.lock(now.Add(t.limits.Lock))
 		return nil
 	case AckAccept:
 		to = Acknowledged
@@ -184,7 +180,7 @@ func (p *Partition) begin(t *Transition, b *inFlightBatch, s *inFlight, r Range,
 		return false
 	}
 	if s.state.terminal() {
-		p.complete += p.counted(r.First, r.Last)
+		p.complete += p.counted(r)
 	}
 	p.giveUp(s, r, to)
 	t.changed = append(t.changed, change{b, r.First, r.Last, s.state.terminal()})
@@ -200,18 +196,21 @@ func (p *Partition) Release(member string) *Transition {
 		if b.offsets == nil && b.first < p.start && b.last >= p.start && b.whole.state == Acquired && b.whole.member == member {
 			b.split()
 		}
-		b.parts(b.first, b.last, func(s *inFlight, first, last int64) bool {
+		for s, r := range b.parts(b.first, b.last) {
 			if s.state == Acquired && s.member == member {
-				to := Available
-				if last < p.start {
-					to = Archived
-				}
-				p.begin(t, b, s, Range{first, last}, to)
+				p.begin(t, b, s, r, p.released(r))
 			}
-			return true
-		})
+		}
 	}
 	return t.orNil()
+}
+
+// released returns the state of records that a member no longer holds.
+func (p *Partition) released(r Range) RecordState {
+	if r.Last < p.start {
+		return Archived
+	}
+	return Available
 }
 
 // Complete ends a transition: it is undone unless it was stored. It reports whether the
@@ -221,19 +220,18 @@ func (p *Partition) Complete(t *Transition, stored bool, now time.Time) (moved b
 		if c.batch.first < p.start && c.batch.last >= p.start {
 			c.batch.split()
 		}
-		c.batch.parts(c.first, c.last, func(s *inFlight, first, last int64) bool {
+		for s, r := range c.batch.parts(c.first, c.last) {
 			s.complete(stored, now)
 			if s.state == Available {
 				p.search = true
-				if last < p.start {
+				if r.Last < p.start {
 					s.archive() // The log start has passed it.
 				}
 			}
 			if c.terminal && !s.state.terminal() {
-				p.complete -= p.counted(first, last)
+				p.complete -= p.counted(r)
 			}
-			return true
-		})
+		}
 	}
 	return stored && p.advance()
 }

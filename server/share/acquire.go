@@ -86,11 +86,7 @@ func (a *acquiring) archiveStale() {
 	if a.FetchOffset >= a.from {
 		return
 	}
-	from := a.FetchOffset
-	if i := a.floor(from); i >= 0 && a.cached[i].last >= from {
-		from = a.cached[i].first
-	}
-	if a.archive(a.between(from, a.from-1), a.FetchOffset, a.from-1, Available, true) {
+	if a.archive(a.FetchOffset, a.from-1, Available, true) {
 		a.search = true
 	}
 }
@@ -147,12 +143,18 @@ func (a *acquiring) reacquire(b *inFlightBatch) bool {
 		a.count += n
 		return !throttled || n == 0
 	}
-	if b.whole.acquirable() && b.whole.update(Acquired, a.limits.MaxDeliveries, a.Member) {
-		b.whole.until = a.lock(a.Now, a.limits.Lock)
+	if b.whole.acquirable() {
+		a.take(&b.whole)
 		a.result = append(a.result, AcquiredRecords{b.first, b.last, int16(b.whole.deliveries)})
 		a.count += int(b.last - b.first + 1)
 	}
 	return true
+}
+
+// take gives acquirable records to the member.
+func (a *acquiring) take(s *inFlight) {
+	s.update(Acquired, a.limits.MaxDeliveries, a.Member)
+	s.until = a.lock(a.Now.Add(a.limits.Lock))
 }
 
 // throttleAt returns from how many deliveries on records are acquired in small portions.
@@ -162,14 +164,12 @@ func (a *acquiring) throttled(b *inFlightBatch) bool {
 	if b.offsets == nil {
 		return b.whole.deliveries >= a.throttleAt()
 	}
-	most := 0
-	b.parts(a.from, a.to, func(s *inFlight, _, _ int64) bool {
-		if s.state == Available {
-			most = max(most, s.deliveries)
+	for s := range b.parts(a.from, a.to) {
+		if s.state == Available && s.deliveries >= a.throttleAt() {
+			return true
 		}
-		return true
-	})
-	return most >= a.throttleAt()
+	}
+	return false
 }
 
 // records acquires single records of a batch, and returns how many. Neighbours with the
@@ -178,29 +178,28 @@ func (a *acquiring) records(b *inFlightBatch) int {
 	var runs []AcquiredRecords
 	n, left, portion := 0, a.room-a.count, 0
 	limit := a.limits.MaxDeliveries
-	b.parts(a.from, a.to, func(s *inFlight, offset, _ int64) bool {
+	for s, r := range b.parts(a.from, a.to) {
 		if !s.acquirable() {
-			return true
+			continue
 		}
 		lastTry := limit > 2 && s.deliveries == limit-1
 		if lastTry && n > 0 {
-			return false
+			break
 		}
 		if s.deliveries >= a.throttleAt() && portion == 0 {
 			portion = max(1, len(b.offsets)>>(s.deliveries-a.throttleAt()+1))
 		}
-		if !s.update(Acquired, limit, a.Member) {
-			return true
-		}
-		s.until = a.lock(a.Now, a.limits.Lock)
-		if i := len(runs) - 1; i >= 0 && runs[i].Last+1 == offset && int(runs[i].DeliveryCount) == s.deliveries {
-			runs[i].Last = offset
+		a.take(s)
+		if i := len(runs) - 1; i >= 0 && runs[i].Last+1 == r.First && int(runs[i].DeliveryCount) == s.deliveries {
+			runs[i].Last = r.Last
 		} else {
-			runs = append(runs, AcquiredRecords{offset, offset, int16(s.deliveries)})
+			runs = append(runs, AcquiredRecords{r.First, r.Last, int16(s.deliveries)})
 		}
 		n++
-		return !lastTry && (!a.RecordLimit || n < left) && n != portion
-	})
+		if lastTry || a.RecordLimit && n >= left || n == portion {
+			break
+		}
+	}
 	a.result = append(a.result, runs...)
 	return n
 }
@@ -223,13 +222,13 @@ func (a *acquiring) fresh(first, last int64) {
 		}
 	}
 	runs := a.runs(first, last)
+	held := inFlight{state: Acquired, deliveries: 1, member: a.Member, until: a.lock(a.Now.Add(a.limits.Lock))}
 	if a.RecordLimit && last-first+1 > room {
 		b := &inFlightBatch{first: first, last: last, whole: inFlight{state: Available}}
 		b.split()
 		got := first + room - 1
-		until := a.lock(a.Now, a.limits.Lock)
 		for offset := first; offset <= got; offset++ {
-			*b.at(offset) = inFlight{state: Acquired, deliveries: 1, member: a.Member, until: until}
+			*b.at(offset) = held
 		}
 		for offset := got + 1; offset <= min(a.start-1, last); offset++ {
 			b.at(offset).archive() // Deleted. Kafka would look for it again and again.
@@ -238,12 +237,8 @@ func (a *acquiring) fresh(first, last int64) {
 		a.insert(b)
 		runs = []AcquiredRecords{{first, got, 1}}
 	} else {
-		until := a.lock(a.Now, a.limits.Lock)
 		for _, r := range runs {
-			a.insert(&inFlightBatch{
-				first: r.First, last: r.Last,
-				whole: inFlight{state: Acquired, deliveries: 1, member: a.Member, until: until},
-			})
+			a.insert(&inFlightBatch{first: r.First, last: r.Last, whole: held})
 		}
 	}
 	if a.cached[0].first == first {
@@ -302,11 +297,7 @@ func (p *Partition) moveGap(offset int64) {
 func (a *acquiring) withoutAborted() []AcquiredRecords {
 	result := a.result
 	for _, gone := range a.Aborted {
-		from := gone.First
-		if i := a.floor(from); i >= 0 && a.cached[i].last >= from {
-			from = a.cached[i].first
-		}
-		a.archive(a.between(from, gone.Last), gone.First, gone.Last, Acquired, true)
+		a.archive(gone.First, gone.Last, Acquired, true)
 		var left []AcquiredRecords
 		for _, r := range result {
 			if r.Last < gone.First || r.First > gone.Last {
@@ -327,10 +318,13 @@ func (a *acquiring) withoutAborted() []AcquiredRecords {
 
 // archive archives the records within [from, to] that are in a state, and reports whether
 // there were any. With count they count as complete.
-func (p *Partition) archive(batches []*inFlightBatch, from, to int64, state RecordState, count bool) bool {
+func (p *Partition) archive(from, to int64, state RecordState, count bool) bool {
 	any := false
-	for _, b := range batches {
-		if b.first > to || b.last < from {
+	for _, b := range p.cached[max(p.floor(from), 0):] {
+		if b.first > to {
+			break
+		}
+		if b.last < from {
 			continue
 		}
 		if b.offsets == nil && (b.first < from || b.last > to) {
@@ -339,19 +333,18 @@ func (p *Partition) archive(batches []*inFlightBatch, from, to int64, state Reco
 			}
 			b.split()
 		}
-		b.parts(from, to, func(s *inFlight, first, last int64) bool {
+		for s, r := range b.parts(from, to) {
 			if s.state == state {
 				s.archive()
 				any = true
 				if count {
-					p.complete += p.counted(first, last)
+					p.complete += p.counted(r)
 				}
 			}
-			return true
-		})
+		}
 	}
 	return any
 }
 
 // counted returns how many of the records are at or after the start.
-func (p *Partition) counted(first, last int64) int64 { return max(0, last-max(p.start, first)+1) }
+func (p *Partition) counted(r Range) int64 { return max(0, r.Last-max(p.start, r.First)+1) }

@@ -46,6 +46,7 @@ func (p *Partition) completed() (last, n int64) {
 	if p.gapActive() {
 		gap = max(p.gap.start, p.start)
 	}
+batches:
 	for _, b := range p.cached {
 		if gap >= 0 {
 			if b.first > gap {
@@ -53,17 +54,12 @@ func (p *Partition) completed() (last, n int64) {
 			}
 			gap = max(gap, b.last+1)
 		}
-		open := false
-		b.parts(b.first, b.last, func(s *inFlight, first, to int64) bool {
-			if open = s.changing() || !s.state.terminal(); open {
-				return false
+		for s, r := range b.parts(b.first, b.last) {
+			if s.changing() || !s.state.terminal() {
+				break batches
 			}
-			last = to
-			n += p.counted(first, to)
-			return true
-		})
-		if open {
-			break
+			last = r.Last
+			n += p.counted(r)
 		}
 	}
 	if last < p.start {
@@ -87,36 +83,26 @@ func (p *Partition) Expire(now time.Time) []StateBatch {
 		if b.offsets == nil && b.whole.state == Acquired && b.first < p.start && b.last >= p.start && b.whole.expired(now) {
 			b.split()
 		}
-		b.parts(b.first, b.last, func(s *inFlight, first, last int64) bool {
-			if s.until.IsZero() {
-				return true
-			}
+		for s, r := range b.parts(b.first, b.last) {
 			if s.until.After(now) {
-				if p.expiry.IsZero() || s.until.Before(p.expiry) {
-					p.expiry = s.until
-				}
-				return true
+				p.lock(s.until)
 			}
-			if s.state != Acquired {
-				return true // A change is being stored, which ends the lock.
+			if !s.expired(now) || s.state != Acquired { // A change that is being stored ends the lock.
+				continue
 			}
-			to := Available
-			if last < p.start {
-				to = Archived
-			}
+			to := p.released(r)
 			if !s.update(to, limit, "") {
-				return true
+				continue
 			}
 			s.until = time.Time{}
-			batches = append(batches, StateBatch{first, last, s.state, int16(s.deliveries)})
+			batches = append(batches, StateBatch{r.First, r.Last, s.state, int16(s.deliveries)})
 			if s.state == Available {
 				p.search = true
 			} else {
-				p.complete += p.counted(first, last)
+				p.complete += p.counted(r)
 			}
-			p.giveUp(s, Range{first, last}, to)
-			return true
-		})
+			p.giveUp(s, r, to)
+		}
 	}
 	return batches
 }
@@ -138,20 +124,17 @@ func (p *Partition) MoveLogStart(offset int64) {
 		p.start, p.end, p.complete = offset, offset, 0
 		return
 	}
-	removed := int64(0)
 	for _, b := range p.cached {
-		b.parts(p.start, offset-1, func(s *inFlight, first, last int64) bool {
+		for s, r := range b.parts(p.start, offset-1) {
 			if s.state.terminal() {
-				removed += max(0, min(last, offset-1)-max(first, p.start)+1)
+				p.complete -= p.counted(Range{r.First, min(r.Last, offset-1)})
 			}
-			return true
-		})
+		}
 	}
-	if p.archive(p.cached, p.start, offset-1, Available, false) {
+	if p.archive(p.start, offset-1, Available, false) {
 		p.search = true
 	}
 	p.start = offset
-	p.complete -= removed
 	if p.gap != nil {
 		p.gap.start = max(p.gap.start, offset)
 	}

@@ -173,15 +173,10 @@ func (p *Partition) firstAvailable() int64 {
 			}
 			gap = max(b.last+1, gap)
 		}
-		found := int64(-1)
-		b.parts(b.first, b.last, func(s *inFlight, first, _ int64) bool {
+		for s, r := range b.parts(b.first, b.last) {
 			if s.acquirable() {
-				found = first
+				return r.First
 			}
-			return found < 0
-		})
-		if found >= 0 {
-			return found
 		}
 	}
 	return -1
@@ -216,9 +211,8 @@ func (p *Partition) insert(b *inFlightBatch) {
 	p.cached = slices.Insert(p.cached, p.floor(b.first)+1, b)
 }
 
-// lock returns when a lock of the given duration expires.
-func (p *Partition) lock(now time.Time, d time.Duration) time.Time {
-	until := now.Add(d)
+// lock notes that a lock expires at a time, and returns that time.
+func (p *Partition) lock(until time.Time) time.Time {
 	if p.expiry.IsZero() || until.Before(p.expiry) {
 		p.expiry = until
 	}

@@ -48,12 +48,9 @@ type begun struct {
 type session struct {
 	epoch      int32
 	connection any
-	partitions []*sessionPartition // in the order of the requests
-}
-
-type sessionPartition struct {
-	id       log.PartitionID
-	answered bool // unset if the next answer has to name the partition
+	partitions []log.PartitionID // in the order of the requests
+	// answered has all partitions. It is false for those that the next answer has to name.
+	answered map[log.PartitionID]bool
 }
 
 // NewSessions returns an empty cache. limit is group.share.max.share.sessions.
@@ -77,6 +74,20 @@ func (s *Sessions) Fetch(m Member, epoch int32, add, forget []log.PartitionID, a
 		}
 		return s.begin(m, add, connection)
 	}
+	e, err := s.resume(m, epoch)
+	if e == nil {
+		return nil, err
+	}
+	e.add(add, false)
+	e.partitions = slices.DeleteFunc(e.partitions, func(id log.PartitionID) bool { return slices.Contains(forget, id) })
+	for _, id := range forget {
+		delete(e.answered, id)
+	}
+	return slices.Clone(e.partitions), nil
+}
+
+// resume moves the member's session to its next epoch. It returns no session for FinalEpoch.
+func (s *Sessions) resume(m Member, epoch int32) (*session, error) {
 	e := s.byID[m]
 	switch {
 	case e == nil:
@@ -86,14 +97,8 @@ func (s *Sessions) Fetch(m Member, epoch int32, add, forget []log.PartitionID, a
 	case e.epoch != epoch:
 		return nil, ErrSessionEpoch
 	}
-	for _, id := range add {
-		if e.find(id) == nil {
-			e.partitions = append(e.partitions, &sessionPartition{id: id})
-		}
-	}
-	e.partitions = slices.DeleteFunc(e.partitions, func(p *sessionPartition) bool { return slices.Contains(forget, p.id) })
-	e.epoch = nextEpoch(e.epoch)
-	return e.list(), nil
+	e.epoch = e.epoch%math.MaxInt32 + 1 // 1 follows the highest epoch.
+	return e, nil
 }
 
 // begin replaces the member's session.
@@ -102,58 +107,31 @@ func (s *Sessions) begin(m Member, partitions []log.PartitionID, connection any)
 	if len(s.byID) >= s.limit {
 		return nil, ErrSessionLimit
 	}
-	e := &session{epoch: nextEpoch(InitialEpoch), connection: connection}
-	for _, id := range partitions {
-		if e.find(id) == nil {
-			e.partitions = append(e.partitions, &sessionPartition{id: id, answered: true})
-		}
-	}
+	e := &session{epoch: InitialEpoch + 1, connection: connection, answered: map[log.PartitionID]bool{}}
+	e.add(partitions, true)
 	s.byID[m], s.byConnection[connection] = e, begun{member: m}
-	return e.list(), nil
+	return slices.Clone(e.partitions), nil
 }
 
-func nextEpoch(epoch int32) int32 {
-	if epoch == math.MaxInt32 {
-		return 1
-	}
-	return epoch + 1
-}
-
-func (e *session) find(id log.PartitionID) *sessionPartition {
-	for _, p := range e.partitions {
-		if p.id == id {
-			return p
+// add adds the partitions that are new to the session.
+func (e *session) add(ids []log.PartitionID, answered bool) {
+	for _, id := range ids {
+		if _, known := e.answered[id]; !known {
+			e.partitions, e.answered[id] = append(e.partitions, id), answered
 		}
 	}
-	return nil
-}
-
-func (e *session) list() []log.PartitionID {
-	ids := make([]log.PartitionID, len(e.partitions))
-	for i, p := range e.partitions {
-		ids[i] = p.id
-	}
-	return ids
 }
 
 // Acknowledge continues a session with a ShareAcknowledge request. Such a request cannot
 // begin one (SharePartitionManager.acknowledgeSessionUpdate).
 func (s *Sessions) Acknowledge(m Member, epoch int32) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	e := s.byID[m]
-	switch {
-	case epoch == InitialEpoch:
-		return ErrSessionEpoch
-	case e == nil:
-		return ErrSessionNotFound
-	case epoch == FinalEpoch:
-		return nil
-	case e.epoch != epoch:
+	if epoch == InitialEpoch {
 		return ErrSessionEpoch
 	}
-	e.epoch = nextEpoch(e.epoch)
-	return nil
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, err := s.resume(m, epoch)
+	return err
 }
 
 // Answer reports whether an answer has to name a partition: it has records or an error, or
@@ -165,13 +143,11 @@ func (s *Sessions) Answer(m Member, id log.PartitionID, records, failed bool) bo
 	if e == nil {
 		return true
 	}
-	p := e.find(id)
-	if p == nil {
-		return records || failed
+	answered, known := e.answered[id]
+	if known {
+		e.answered[id] = !failed
 	}
-	needed := records || failed || !p.answered
-	p.answered = !failed
-	return needed
+	return records || failed || known && !answered
 }
 
 // End ends a session, if it exists, and returns its partitions.
@@ -179,7 +155,7 @@ func (s *Sessions) End(m Member) []log.PartitionID {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e := s.remove(m); e != nil {
-		return e.list()
+		return e.partitions
 	}
 	return nil
 }

@@ -1,6 +1,9 @@
 package share
 
-import "time"
+import (
+	"iter"
+	"time"
+)
 
 // RecordState is the state of a record (RecordState). The values are those of the share
 // coordinator's records.
@@ -58,6 +61,7 @@ type inFlight struct {
 	before *rollback
 }
 
+// rollback is never changed, so the records of a batch share it.
 type rollback struct {
 	state      RecordState
 	deliveries int
@@ -106,7 +110,7 @@ func (s *inFlight) complete(stored bool, now time.Time) {
 	case before == nil:
 	case stored || s.final:
 		s.until = time.Time{}
-	case !s.until.IsZero() && !s.until.After(now):
+	case s.expired(now):
 		s.state, s.member, s.deliveries = Available, "", before.deliveries
 		if before.deliveries >= before.limit {
 			s.state = Archived
@@ -139,31 +143,24 @@ func (b *inFlightBatch) split() {
 	b.offsets = make([]inFlight, b.last-b.first+1)
 	for i := range b.offsets {
 		b.offsets[i] = b.whole
-		if b.whole.before != nil {
-			before := *b.whole.before
-			b.offsets[i].before = &before
-		}
 	}
 	b.whole = inFlight{}
 }
 
-// at returns the state of a record.
-func (b *inFlightBatch) at(offset int64) *inFlight {
-	if b.offsets == nil {
-		return &b.whole
-	}
-	return &b.offsets[offset-b.first]
-}
+// at returns the state of a record in a batch that is split.
+func (b *inFlightBatch) at(offset int64) *inFlight { return &b.offsets[offset-b.first] }
 
-// parts calls f with each state within [from, to] and its records, until f returns false.
-func (b *inFlightBatch) parts(from, to int64, f func(s *inFlight, first, last int64) bool) {
-	if b.offsets == nil {
-		f(&b.whole, b.first, b.last)
-		return
-	}
-	for offset := max(from, b.first); offset <= min(to, b.last); offset++ {
-		if !f(b.at(offset), offset, offset) {
+// parts iterates over the states within [from, to], each with its records.
+func (b *inFlightBatch) parts(from, to int64) iter.Seq2[*inFlight, Range] {
+	return func(yield func(*inFlight, Range) bool) {
+		if b.offsets == nil {
+			yield(&b.whole, Range{b.first, b.last})
 			return
+		}
+		for offset := max(from, b.first); offset <= min(to, b.last); offset++ {
+			if !yield(b.at(offset), Range{offset, offset}) {
+				return
+			}
 		}
 	}
 }

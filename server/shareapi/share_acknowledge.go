@@ -96,10 +96,9 @@ func errorMessage(err error) *string {
 // ownMessage returns the message of an error only if it says more than the code, as answers to
 // share consumers do.
 func ownMessage(err error) *string {
-	var stored *sharecoordinator.Error
-	if errors.Is(err, share.ErrRecordState) || errors.Is(err, share.ErrRequest) || errors.As(err, &stored) && stored.Message != "" {
-		text := err.Error()
-		return &text
+	stored, ok := errors.AsType[*sharecoordinator.Error](err)
+	if errors.Is(err, share.ErrRecordState) || errors.Is(err, share.ErrRequest) || ok && stored.Message != "" {
+		return new(err.Error())
 	}
 	return nil
 }

@@ -20,7 +20,6 @@ func ShareGroupDescribe(r *broker.Request, q *kmsg.ShareGroupDescribeRequest) (k
 			})
 		}
 		if err != nil {
-			g = kmsg.NewShareGroupDescribeResponseGroup()
 			g.GroupID, g.ErrorCode = id, broker.ErrorCode(err)
 		}
 		g.AuthorizedOperations = broker.NoOperations

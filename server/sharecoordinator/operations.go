@@ -1,10 +1,14 @@
 package sharecoordinator
 
 import (
+	"cmp"
+	"math"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/coordinator"
+	"github.com/minikafka/minikafka/server/coordinator/timeline"
 	"github.com/minikafka/minikafka/server/share"
 )
 
@@ -53,12 +57,32 @@ func refused(code *kerr.Error) error {
 	return &Error{code, message}
 }
 
-const (
-	negativePartition = "The partition id cannot be a negative number."
-	negativeLeader    = "The leader epoch cannot be a negative number."
-	negativeState     = "The state epoch cannot be a negative number."
-	uninitializedTo   = " operation on uninitialized share partition not allowed."
-)
+// notNegative refuses a negative number.
+func notNegative(what string, n int32) error {
+	if n < 0 {
+		return invalid("The " + what + " cannot be a negative number.")
+	}
+	return nil
+}
+
+// notFenced refuses an epoch below the highest known one.
+func notFenced(epochs *timeline.Map[Partition, int32], p Partition, epoch int32, code *kerr.Error) error {
+	if highest, ok := epochs.Get(p); ok && highest > epoch {
+		return refused(code)
+	}
+	return nil
+}
+
+// checkLeader makes the checks of the operations of a partition's leader, and returns the state.
+func (s *Shard) checkLeader(operation string, p Partition, leaderEpoch, stateEpoch int32) (*state, error) {
+	err := cmp.Or(notNegative("partition id", p.Partition), notNegative("leader epoch", leaderEpoch), notNegative("state epoch", stateEpoch))
+	now, ok := s.states.Get(p)
+	if err == nil && !ok {
+		err = invalid(operation + " operation on uninitialized share partition not allowed.")
+	}
+	return now, cmp.Or(err, notFenced(s.leaderEpochs, p, leaderEpoch, kerr.FencedLeaderEpoch),
+		notFenced(s.stateEpochs, p, stateEpoch, kerr.FencedStateEpoch), s.exists(p))
+}
 
 // exists returns an error for an unknown partition.
 func (s *Shard) exists(p Partition) error {
@@ -74,16 +98,9 @@ func (s *Shard) exists(p Partition) error {
 // Initialize creates or resets the state of a share-partition. Errors are kerr's
 // InvalidRequest, FencedStateEpoch and UnknownTopicOrPartition.
 func (s *Shard) Initialize(p Partition, stateEpoch int32, start int64) (coordinator.Outcome, error) {
-	switch {
-	case p.Partition < 0:
-		return coordinator.Outcome{}, invalid(negativePartition)
-	case stateEpoch < 0:
-		return coordinator.Outcome{}, invalid(negativeState)
-	}
-	if epoch, ok := s.stateEpochs.Get(p); ok && epoch > stateEpoch {
-		return coordinator.Outcome{}, refused(kerr.FencedStateEpoch)
-	}
-	if err := s.exists(p); err != nil {
+	err := cmp.Or(notNegative("partition id", p.Partition), notNegative("state epoch", stateEpoch),
+		notFenced(s.stateEpochs, p, stateEpoch, kerr.FencedStateEpoch), s.exists(p))
+	if err != nil {
 		return coordinator.Outcome{}, err
 	}
 	now := s.ctx.Now().UnixMilli()
@@ -102,25 +119,8 @@ func (s *Shard) Initialize(p Partition, stateEpoch int32, start int64) (coordina
 // Write merges a change into the state of a share-partition. Errors are kerr's InvalidRequest,
 // FencedLeaderEpoch, FencedStateEpoch and UnknownTopicOrPartition.
 func (s *Shard) Write(p Partition, w State) (coordinator.Outcome, error) {
-	switch {
-	case p.Partition < 0:
-		return coordinator.Outcome{}, invalid(negativePartition)
-	case w.LeaderEpoch < 0:
-		return coordinator.Outcome{}, invalid(negativeLeader)
-	case w.StateEpoch < 0:
-		return coordinator.Outcome{}, invalid(negativeState)
-	}
-	before, ok := s.states.Get(p)
-	if !ok {
-		return coordinator.Outcome{}, invalid("Write" + uninitializedTo)
-	}
-	if epoch, ok := s.leaderEpochs.Get(p); ok && epoch > w.LeaderEpoch {
-		return coordinator.Outcome{}, refused(kerr.FencedLeaderEpoch)
-	}
-	if epoch, ok := s.stateEpochs.Get(p); ok && epoch > w.StateEpoch {
-		return coordinator.Outcome{}, refused(kerr.FencedStateEpoch)
-	}
-	if err := s.exists(p); err != nil {
+	before, err := s.checkLeader("Write", p, w.LeaderEpoch, w.StateEpoch)
+	if err != nil {
 		return coordinator.Outcome{}, err
 	}
 	for _, b := range w.Batches {
@@ -181,27 +181,13 @@ func (s *state) merge(u *state) *state {
 // Read returns the state of a share-partition to the leader of an epoch, and fences earlier
 // leaders. Its errors are Write's.
 func (s *Shard) Read(p Partition, leaderEpoch int32) (State, coordinator.Outcome, error) {
-	none := coordinator.Outcome{}
-	switch {
-	case p.Partition < 0:
-		return State{}, none, invalid(negativePartition)
-	case leaderEpoch < 0:
-		return State{}, none, invalid(negativeLeader)
-	}
-	now, ok := s.states.Get(p)
-	if !ok {
-		return State{}, none, invalid("Read" + uninitializedTo)
-	}
-	epoch, ok := s.leaderEpochs.Get(p)
-	if ok && epoch > leaderEpoch {
-		return State{}, none, refused(kerr.FencedLeaderEpoch)
-	}
-	if err := s.exists(p); err != nil {
-		return State{}, none, err
+	now, err := s.checkLeader("Read", p, leaderEpoch, math.MaxInt32) // No state epoch fences a read.
+	if err != nil {
+		return State{}, coordinator.Outcome{}, err
 	}
 	found := State{now.stateEpoch, leaderEpoch, now.start, now.deliveryComplete, now.batches}
-	if ok && epoch == leaderEpoch {
-		return found, none, nil
+	if epoch, ok := s.leaderEpochs.Get(p); ok && epoch == leaderEpoch {
+		return found, coordinator.Outcome{}, nil
 	}
 	return found, s.record(p, now, State{LeaderEpoch: leaderEpoch, Start: now.start, DeliveryComplete: now.deliveryComplete}), nil
 }
@@ -209,10 +195,7 @@ func (s *Shard) Read(p Partition, leaderEpoch int32) (State, coordinator.Outcome
 // Summary returns the state of a share-partition without its batches. Without a state,
 // Start is -1. Errors are kerr's InvalidRequest and UnknownTopicOrPartition.
 func (s *Shard) Summary(p Partition) (State, error) {
-	if p.Partition < 0 {
-		return State{}, invalid(negativePartition)
-	}
-	if err := s.exists(p); err != nil {
+	if err := cmp.Or(notNegative("partition id", p.Partition), s.exists(p)); err != nil {
 		return State{}, err
 	}
 	now, ok := s.states.Get(p)
@@ -224,10 +207,7 @@ func (s *Shard) Summary(p Partition) (State, error) {
 
 // Delete deletes the state of a share-partition, if it exists. Its errors are Summary's.
 func (s *Shard) Delete(p Partition) (coordinator.Outcome, error) {
-	if p.Partition < 0 {
-		return coordinator.Outcome{}, invalid(negativePartition)
-	}
-	if err := s.exists(p); err != nil {
+	if err := cmp.Or(notNegative("partition id", p.Partition), s.exists(p)); err != nil {
 		return coordinator.Outcome{}, err
 	}
 	if _, ok := s.states.Get(p); !ok {
