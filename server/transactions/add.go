@@ -33,7 +33,7 @@ func (s *Shard) AddPartitions(q AddRequest) (coordinator.Outcome, error) {
 	case t.State == Ongoing && t.has(q.Partitions):
 		return none, nil
 	}
-	return s.step(t, t.added(q.Partitions, q.Version, s.nowMs()), nil), nil
+	return s.step(t, t.added(q.Partitions, q.Version, s.nowMs())), nil
 }
 
 // Verify returns an error for each partition that is not in the producer's transaction,

@@ -15,7 +15,7 @@ func (s *Shard) abortRepeatedly() {
 		})
 		for _, t := range late {
 			s.ctx.Logger().Info("a transaction timed out and is aborted", "transactionalID", t.ID, "producerID", t.ProducerID)
-			one := s.decide(t, t.fenced(s.version(), now))
+			one := s.step(t, t.fenced(s.version(), now))
 			out.Records, out.Applied = append(out.Records, one.Records...), true
 			dones = append(dones, one.Done)
 		}

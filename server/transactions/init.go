@@ -59,13 +59,13 @@ func (s *Shard) InitProducerID(q InitRequest) (*Transaction, coordinator.Outcome
 	case t.State.decided():
 		return nil, none, kerr.ConcurrentTransactions
 	case t.State == Ongoing:
-		return nil, s.decide(t, t.fenced(s.version(), s.nowMs())), nil
+		return nil, s.step(t, t.fenced(s.version(), s.nowMs())), nil
 	}
 	n, err := s.bumped(t, q)
 	if err != nil {
 		return nil, none, err
 	}
-	return n, s.step(t, n, nil), nil
+	return n, s.step(t, n), nil
 }
 
 // mayInit reports whether the producer may still use the transactional id

@@ -12,8 +12,7 @@ var errRecord = errors.New("transactions: unknown record in __transaction_state"
 
 // encodeKey returns a TransactionLogKey.
 func encodeKey(id string) []byte {
-	k := kmsg.NewTxnMetadataKey()
-	k.TransactionalID = id
+	k := kmsg.TxnMetadataKey{TransactionalID: id}
 	return k.AppendTo(nil)
 }
 
@@ -33,9 +32,7 @@ func (t *Transaction) encode(flexible bool) []byte {
 	}
 	for _, p := range t.sorted() {
 		if n := len(v.Topics); n == 0 || v.Topics[n-1].Topic != p.Topic {
-			topic := kmsg.NewTxnMetadataValueTopic()
-			topic.Topic = p.Topic
-			v.Topics = append(v.Topics, topic)
+			v.Topics = append(v.Topics, kmsg.TxnMetadataValueTopic{Topic: p.Topic})
 		}
 		last := &v.Topics[len(v.Topics)-1]
 		last.Partitions = append(last.Partitions, p.Partition)

@@ -1,6 +1,7 @@
 package transactions
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -128,9 +129,9 @@ func (s *Shard) version() int16 {
 
 func (s *Shard) nowMs() int64 { return s.ctx.Now().UnixMilli() }
 
-// step replaces a state by the next one, t. done may be nil; it is called with nil when
-// the step is committed.
-func (s *Shard) step(before, t *Transaction, done func(error)) coordinator.Outcome {
+// step replaces a state by the next one, t. If that decides the transaction, its markers are
+// written once the step is committed.
+func (s *Shard) step(before, t *Transaction) coordinator.Outcome {
 	s.ids.Set(t.ID, t)
 	s.pending[t.ID] = before
 	return coordinator.Outcome{
@@ -138,8 +139,8 @@ func (s *Shard) step(before, t *Transaction, done func(error)) coordinator.Outco
 		Applied: true, // The record lacks LastEpoch.
 		Done: func(err error) {
 			delete(s.pending, t.ID)
-			if done != nil {
-				done(err)
+			if err == nil && t.State.decided() {
+				s.finish(t)
 			}
 		},
 	}
@@ -153,15 +154,6 @@ func (s *Shard) finish(t *Transaction) {
 	})
 }
 
-// decide is step for an outcome: the markers are written once it is committed.
-func (s *Shard) decide(before, t *Transaction) coordinator.Outcome {
-	return s.step(before, t, func(err error) {
-		if err == nil {
-			s.finish(t)
-		}
-	})
-}
-
 // Complete ends a transaction once all markers of the decision are written. It does
 // nothing if the state has changed since.
 func (s *Shard) Complete(d Decision) (coordinator.Outcome, error) {
@@ -169,7 +161,7 @@ func (s *Shard) Complete(d Decision) (coordinator.Outcome, error) {
 	if !ok || !t.State.decided() || t.ProducerID != d.ProducerID || t.Epoch != d.Epoch || s.waiting(d.ID) {
 		return coordinator.Outcome{}, nil
 	}
-	return s.step(t, t.completed(s.nowMs()), nil), nil
+	return s.step(t, t.completed(s.nowMs())), nil
 }
 
 // find returns the state of an id, or INVALID_PRODUCER_ID_MAPPING
@@ -183,9 +175,4 @@ func (s *Shard) find(id string) (*Transaction, error) {
 }
 
 // visible returns the last committed state: a step that is not committed may be lost.
-func (s *Shard) visible(t *Transaction) *Transaction {
-	if before := s.pending[t.ID]; before != nil {
-		return before
-	}
-	return t
-}
+func (s *Shard) visible(t *Transaction) *Transaction { return cmp.Or(s.pending[t.ID], t) }

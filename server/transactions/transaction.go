@@ -147,11 +147,9 @@ func (t *Transaction) completed(nowMs int64) *Transaction {
 
 // sorted returns the partitions by topic and number.
 func (t *Transaction) sorted() []Partition {
-	list := slices.Collect(maps.Keys(t.Partitions))
-	slices.SortFunc(list, func(a, b Partition) int {
+	return slices.SortedFunc(maps.Keys(t.Partitions), func(a, b Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	return list
 }
 
 func (t *Transaction) record(flexible bool) coordinator.Record {

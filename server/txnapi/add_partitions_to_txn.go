@@ -2,6 +2,7 @@ package txnapi
 
 import (
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -81,19 +82,14 @@ func addOrVerify(ctx context.Context, b *broker.Broker, q transactions.AddReques
 	if missing {
 		return errs
 	}
-	var err error
-	if verify {
-		var found []error
-		if found, err = verifyPartitions(ctx, b, q); err == nil {
-			return found
-		}
-	} else {
-		err = addPartitions(ctx, b, q)
+	if !verify {
+		return slices.Repeat([]error{addPartitions(ctx, b, q)}, len(errs))
 	}
-	for i := range errs {
-		errs[i] = err
+	found, err := read(ctx, b, q.ID, func(s *transactions.Shard) ([]error, error) { return s.Verify(q) })
+	if err != nil {
+		return slices.Repeat([]error{err}, len(errs))
 	}
-	return errs
+	return found
 }
 
 func addPartitions(ctx context.Context, b *broker.Broker, q transactions.AddRequest) error {
@@ -105,19 +101,4 @@ func addPartitions(ctx context.Context, b *broker.Broker, q transactions.AddRequ
 	return b.Transactions.Write(ctx, b.TransactionPartition(q.ID), func(s *transactions.Shard) (coordinator.Outcome, error) {
 		return s.AddPartitions(q)
 	})
-}
-
-func verifyPartitions(ctx context.Context, b *broker.Broker, q transactions.AddRequest) ([]error, error) {
-	if q.ID == "" {
-		return nil, kerr.InvalidRequest
-	}
-	var errs []error
-	err := b.Transactions.Read(ctx, b.TransactionPartition(q.ID), func(s *transactions.Shard, _ int64) (err error) {
-		errs, err = s.Verify(q)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	return errs, nil
 }

@@ -1,7 +1,6 @@
 package txnapi
 
 import (
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/server/broker"
@@ -13,37 +12,28 @@ import (
 func DescribeTransactions(r *broker.Request, q *kmsg.DescribeTransactionsRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.DescribeTransactionsResponse)
 	for _, id := range q.TransactionalIDs {
-		a := kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id}
-		if t, partitions, err := describe(r, id); err != nil {
-			a.ErrorCode = errorCode(err)
-		} else {
-			a.State, a.TimeoutMillis, a.StartTimestamp = t.State.String(), t.TimeoutMs, t.Started
-			a.ProducerID, a.ProducerEpoch = t.ProducerID, t.Epoch
-			for _, p := range partitions {
-				if n := len(a.Topics); n == 0 || a.Topics[n-1].Topic != p.Topic {
-					a.Topics = append(a.Topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{Topic: p.Topic})
-				}
-				last := &a.Topics[len(a.Topics)-1]
-				last.Partitions = append(last.Partitions, p.Partition)
-			}
-		}
+		a, err := read(r.Ctx, r.Broker, id, func(s *transactions.Shard) (kmsg.DescribeTransactionsResponseTransactionState, error) {
+			return describe(s, id)
+		})
+		a.TransactionalID, a.ErrorCode = id, errorCode(err)
 		resp.TransactionStates = append(resp.TransactionStates, a)
 	}
 	return resp, broker.Ended(r.Ctx)
 }
 
-func describe(r *broker.Request, id string) (*transactions.Transaction, []transactions.Partition, error) {
-	if id == "" {
-		return nil, nil, kerr.InvalidRequest
-	}
-	var t *transactions.Transaction
-	var partitions []transactions.Partition
-	err := r.Broker.Transactions.Read(r.Ctx, r.Broker.TransactionPartition(id), func(s *transactions.Shard, _ int64) (err error) {
-		t, partitions, err = s.Describe(id)
-		return err
-	})
+func describe(s *transactions.Shard, id string) (a kmsg.DescribeTransactionsResponseTransactionState, err error) {
+	t, partitions, err := s.Describe(id)
 	if err != nil {
-		return nil, nil, err
+		return a, err
 	}
-	return t, partitions, nil
+	a.State, a.TimeoutMillis, a.StartTimestamp = t.State.String(), t.TimeoutMs, t.Started
+	a.ProducerID, a.ProducerEpoch = t.ProducerID, t.Epoch
+	for _, p := range partitions {
+		if n := len(a.Topics); n == 0 || a.Topics[n-1].Topic != p.Topic {
+			a.Topics = append(a.Topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{Topic: p.Topic})
+		}
+		last := &a.Topics[len(a.Topics)-1]
+		last.Partitions = append(last.Partitions, p.Partition)
+	}
+	return a, nil
 }

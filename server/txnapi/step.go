@@ -40,6 +40,22 @@ func step(
 	}
 }
 
+// read runs op, which changes nothing, on the shard of a transactional id.
+func read[T any](ctx context.Context, b *broker.Broker, id string, op func(*transactions.Shard) (T, error)) (none T, err error) {
+	if id == "" {
+		return none, kerr.InvalidRequest
+	}
+	var answer T
+	err = b.Transactions.Read(ctx, b.TransactionPartition(id), func(s *transactions.Shard, _ int64) (err error) {
+		answer, err = op(s)
+		return err
+	})
+	if err != nil {
+		return none, err // op may still run if the context has ended.
+	}
+	return answer, nil
+}
+
 // producerCode returns the code of an error for a producer. Versions before knowsFenced have no
 // PRODUCER_FENCED.
 func producerCode(err error, version, knowsFenced int16) int16 {

@@ -49,8 +49,7 @@ func plainCommit(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 		c.Generation = -1
 	}
 	for _, t := range q.Topics {
-		topic := kmsg.NewOffsetCommitRequestTopic()
-		topic.Topic, topic.TopicID = t.Topic, t.TopicID
+		topic := kmsg.OffsetCommitRequestTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
 			part := kmsg.NewOffsetCommitRequestTopicPartition()
 			part.Partition, part.Offset, part.LeaderEpoch, part.Metadata = p.Partition, p.Offset, p.LeaderEpoch, p.Metadata
