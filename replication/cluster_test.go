@@ -47,6 +47,7 @@ type cluster struct {
 
 // node is one broker.
 type node struct {
+	calls   atomic.Int64 // messages sent
 	id      int32
 	db      *log.DB
 	port    *fabric.Port
@@ -121,6 +122,7 @@ func (c *cluster) start(id int32) {
 
 // Call implements replication.Caller. Nothing is sent before the broker has a port.
 func (n *node) Call(ctx context.Context, to fabric.Node, msg any) (any, error) {
+	n.calls.Add(1)
 	return n.port.Call(ctx, to, msg)
 }
 

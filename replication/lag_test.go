@@ -1,7 +1,10 @@
 package replication_test
 
 import (
+	"errors"
+	"github.com/minikafka/minikafka/replication/fabric"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -18,6 +21,25 @@ func TestFollowersGetTimeForARecordAfterAPause(t *testing.T) {
 			c.wantISR(0, "[0]")
 			release()
 			c.wantISR(0, "[0 1 2]")
+		}
+	})
+}
+
+// A follower's log is shorter than its leader believes while the answer to a reset is on its way.
+func TestWatermarksAreNotRepeatedToAShorterLog(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.must(0, -1, "a")
+		c.must(0, -1, "b")
+		synctest.Wait()
+		before := c.brokers[0].calls.Load()
+		c.fabric.Delay(fabric.Broker(0), fabric.Broker(1), time.Millisecond, 0)
+		if err := errors.Join(c.replica(1).Log().TruncateFrom(2), c.replica(0).RaiseLogStart(1)); err != nil {
+			t.Fatal(err)
+		}
+		<-time.After(time.Second)
+		if n := c.brokers[0].calls.Load() - before; n > 5 {
+			t.Errorf("the leader has sent %d messages", n)
 		}
 	})
 }

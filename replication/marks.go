@@ -104,9 +104,12 @@ func (r *Replica) confirmed(broker int32, sent, has watermarks) {
 	if !r.leading || r.epoch != sent.Epoch || f == nil || has.LogStart < 0 {
 		return
 	}
+	before := f.highWatermark
 	f.highWatermark, f.leaderLogStart = min(sent.HighWatermark, has.HighWatermark), sent.LogStart
-	if f.highWatermark < min(sent.HighWatermark, f.end) {
-		r.manager.watermarkSender.add(broker, r) // it has copied the records since
+	// It may have copied the records since. The same answer twice means that its log has become
+	// shorter: then its next match queues it.
+	if f.highWatermark != before && f.highWatermark < min(sent.HighWatermark, f.end) {
+		r.manager.watermarkSender.add(broker, r)
 	}
 	r.followerStartLocked(f, has.LogStart)
 }
