@@ -75,7 +75,7 @@ func (r *Report) verdict() []string {
 		sentences = slices.Insert(sentences, 0, fmt.Sprintf("%s %s expected: %s.", records(r.Expected), were(r.Expected), differs))
 	case r.Expected > 0 && len(r.Unjudged) == 0:
 		sentences[len(sentences)-1] += " All expected records arrived."
-	case r.Count(BrokenPromise, ReadThenLost, Lost, Duplicated, Reordered) == 0:
+	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, Reordered)) == 0:
 		sentences[len(sentences)-1] += " This covers what reached a broker."
 	}
 	if len(r.Unjudged) > 0 {
@@ -96,8 +96,8 @@ func (t Total) line() string {
 // summary is the findings in one sentence, with another one before it for bugs of the cluster.
 func (r *Report) summary() []string {
 	var sentences, parts []string
-	if n := r.Count(BrokenPromise); n > 0 {
-		sentences = append(sentences, fmt.Sprintf("This is a bug of minikafka, please report it: a promise of Kafka was broken for %s.", records(n)))
+	if n := r.Count(BrokenPromise); len(r.Find(BrokenPromise)) > 0 {
+		sentences = append(sentences, "This is a bug of minikafka, please report it: a promise of Kafka was broken"+when(n > 0, " for "+records(n))+".")
 	}
 	if n := r.Count(ReadThenLost, Lost); n > 0 {
 		of := fmt.Sprintf("%d of %d acknowledged records", n, r.Acknowledged)
@@ -179,6 +179,9 @@ func (f Finding) headline() string {
 }
 
 func (f Finding) what() string {
+	if f.Kind == BrokenPromise && f.Topic == "" {
+		return "a rule of replication"
+	}
 	s := records(f.Count) + " of " + visible(f.Topic, 60) + when(f.Partition >= 0, fmt.Sprintf("/%d", f.Partition))
 	return s + when(f.First >= 0, ", "+offsets(f.First, f.Last))
 }

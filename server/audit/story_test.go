@@ -186,3 +186,24 @@ func TestWriteHTML(t *testing.T) {
 		}
 	}
 }
+
+func TestBrokenInvariantIsNoAllClear(t *testing.T) {
+	t.Parallel()
+	l := NewLedger()
+	l.Break("epoch 3 there are two leaders")
+	text := (&Report{Acknowledged: 1, Findings: l.broken}).String()
+	if !strings.HasPrefix(text, "This is a bug of minikafka") || strings.Contains(text, "0 records") {
+		t.Error(text)
+	}
+}
+
+func TestTimelineShowsEachFault(t *testing.T) {
+	t.Parallel()
+	r := &Report{Brokers: []int32{0}, Findings: []Finding{{Kind: Lost, Topic: "orders", Count: 1}}}
+	for _, text := range []string{"disk: works", "disk: slow", "disk: works"} {
+		r.Timeline = append(r.Timeline, Event{Kind: Fault, Text: text})
+	}
+	if text := r.String(); !strings.Contains(text, "disk: slow") {
+		t.Error(text)
+	}
+}

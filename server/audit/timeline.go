@@ -80,12 +80,13 @@ func (t *timeline) add(i int, blamed bool) {
 	e := t.events[i]
 	for j := len(t.rows) - 1; j >= max(0, len(t.rows)-8); j-- {
 		r := &t.rows[j]
-		if r.Kind == e.Kind && r.Broker == e.Broker && r.Topic == e.Topic && r.Partition == e.Partition {
+		samePartition := r.Topic == e.Topic && r.Partition == e.Partition
+		if r.Kind == e.Kind && r.Broker == e.Broker && samePartition && (e.Kind != Fault || r.Text == e.Text) {
 			r.last, r.index, r.blamed = e, i, r.blamed || blamed
 			r.times++
 			return
 		}
-		if r.Kind != Acknowledged && r.Kind != Refused || r.Topic == e.Topic && r.Partition == e.Partition {
+		if r.Kind != Acknowledged && r.Kind != Refused || samePartition {
 			break
 		}
 	}
