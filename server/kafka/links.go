@@ -70,6 +70,9 @@ func cutLink(q *processes.Quality) { q.Cut = true }
 
 // Delay implements [engine.Links].
 func (c *Cluster) Delay(from, to engine.Node, d, jitter time.Duration) error {
+	if d < 0 || jitter < 0 {
+		return fmt.Errorf("%w: Delay: %v and %v must not be negative", cluster.ErrArgument, d, jitter)
+	}
 	return c.link(from, to, func(a, b int32) error {
 		c.Backstage().NoteDelay(from, to, d)
 		return c.change(func(q *processes.Quality) { q.Delay, q.Jitter = d, jitter }, processes.Link{From: a, To: b})
@@ -78,7 +81,7 @@ func (c *Cluster) Delay(from, to engine.Node, d, jitter time.Duration) error {
 
 // Lose implements [engine.Links].
 func (c *Cluster) Lose(from, to engine.Node, share float64) error {
-	if share < 0 || share > 1 {
+	if !(share >= 0 && share <= 1) { // also NaN
 		return fmt.Errorf("%w: a share of %v: it must be from 0 to 1", cluster.ErrArgument, share)
 	}
 	return c.link(from, to, func(a, b int32) error {
@@ -95,6 +98,9 @@ func (c *Cluster) link(from, to engine.Node, do func(a, b int32) error) error {
 	b, err := c.own(to)
 	if err != nil {
 		return err
+	}
+	if a.process() == b.process() {
+		return fmt.Errorf("%w: %v has no link to itself", cluster.ErrArgument, from)
 	}
 	return do(a.process(), b.process())
 }

@@ -3,8 +3,10 @@
 package kafka
 
 import (
+	"context"
 	"errors"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -96,4 +98,22 @@ func TestLinksOfProcesses(t *testing.T) {
 	expect("a hold and Heal", links{ab: {Held: true}, ba: {Held: true}})
 	release()
 	expect("the release", nil)
+}
+
+func TestErrorsAreThoseOfMinikafka(t *testing.T) {
+	c := withoutJava(t)
+	a, b := c.broker(0), c.broker(1)
+	for i, err := range []error{c.Lose(a, b, math.NaN()), c.Delay(a, b, -1, 0), c.Delay(a, b, 1, -1), c.Cut(a, a)} {
+		if !errors.Is(err, cluster.ErrArgument) {
+			t.Errorf("bad link %d: %v", i, err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	_, noLeader := c.WaitLeaderContext(ctx, "orders", 7)
+	for i, err := range []error{noLeader, c.WaitISRContext(ctx, "orders", 0, 7)} {
+		if !errors.Is(err, cluster.ErrTimeout) {
+			t.Errorf("wait %d: %v", i, err)
+		}
+	}
 }

@@ -15,7 +15,11 @@ import (
 
 // await asks the cluster until there is no error.
 func (c *Cluster) await(ctx context.Context, what string, ask func(context.Context) error) error {
-	err := c.Await(ctx, what, ask)
+	return c.waited(what, c.Await(ctx, what, ask))
+}
+
+// waited turns the error of one of the proxy's waits into that of a cluster.
+func (c *Cluster) waited(what string, err error) error {
 	if err == nil || errors.Is(err, cluster.ErrUnknownTopic) {
 		return err
 	}
@@ -68,7 +72,7 @@ func (c *Cluster) WaitLeader(topic string, partition int32) (engine.Node, error)
 func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (engine.Node, error) {
 	id, err := c.Proxy.WaitLeader(ctx, topic, partition)
 	if err != nil {
-		return nil, fmt.Errorf("%w; the cluster now:\n%v", err, c.Status())
+		return nil, c.waited("a leader", err)
 	}
 	return c.broker(id), nil
 }
@@ -82,10 +86,8 @@ func (c *Cluster) WaitISR(topic string, partition int32, ids ...int32) error {
 
 // WaitISRContext implements [engine.Waits].
 func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition int32, ids ...int32) error {
-	if _, err := c.Proxy.WaitISR(ctx, topic, partition, ids...); err != nil {
-		return fmt.Errorf("%w; the cluster now:\n%v", err, c.Status())
-	}
-	return nil
+	_, err := c.Proxy.WaitISR(ctx, topic, partition, ids...)
+	return c.waited("an ISR", err)
 }
 
 // WaitHealthy implements [engine.Waits].
