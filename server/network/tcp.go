@@ -30,9 +30,9 @@ func (n *TCP) Listen(address string) (net.Listener, error) {
 	// Guard first: no other socket can be bound while one listens.
 	guard, bound := guardPort(address)
 	if guard == nil {
-		return net.Listen("tcp", address)
+		return listenTCP(address)
 	}
-	l, err := net.Listen("tcp", bound)
+	l, err := listenTCP(bound)
 	if err != nil {
 		_ = guard.Close()
 		return nil, err
@@ -43,12 +43,20 @@ func (n *TCP) Listen(address string) (net.Listener, error) {
 	return l, nil
 }
 
+// listenTCP listens as Kafka does: without Multipath TCP, and with the system's times for
+// keep-alives. Go's defaults make each connection more expensive.
+func listenTCP(address string) (net.Listener, error) {
+	c := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: -1, Interval: -1, Count: -1}}
+	c.SetMultipathTCP(false)
+	return c.Listen(context.Background(), "tcp", address)
+}
+
 // listenAgain listens on an address on which a stopped broker has listened. If this process
 // is starting another one at the moment, that one has a copy of the old listener until it
 // executes its program.
 func listenAgain(address string) (net.Listener, error) {
 	for begin := time.Now(); ; <-time.After(time.Millisecond) {
-		l, err := net.Listen("tcp", address)
+		l, err := listenTCP(address)
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Since(begin) > time.Second {
 			return l, err
 		}
