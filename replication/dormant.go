@@ -3,6 +3,8 @@ package replication
 import (
 	"context"
 	"time"
+
+	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 // A replica whose log has never had an entry is dormant: it rests (see rest.go), and has nothing
@@ -10,6 +12,20 @@ import (
 //
 // Other leaders learn of their followers from the answers to raft's empty entries. A dormant
 // leader sends probes instead, over the same links, so the ISR changes in the same way.
+
+// isNew reports whether a partition is newer than this broker's start, and has never changed.
+func (m *Manager) isNew(a Assignment) bool { return m.live != nil && a.PartitionEpoch == 0 }
+
+// skipProbesLocked counts the followers of a new partition as probed, if nothing could delay
+// their answers. They cannot have records.
+func (r *Replica) skipProbesLocked() {
+	port, ok := r.manager.Call.(*fabric.Port)
+	for id, f := range r.followers {
+		if epoch, eligible := r.manager.member(id); ok && eligible && port.Undisturbed(fabric.Broker(id)) {
+			r.bothDormantLocked(id, f, epoch)
+		}
+	}
+}
 
 // probeLocked probes the followers that have not answered in this epoch, and the live ones
 // whose answer no longer counts.

@@ -8,10 +8,9 @@ import (
 )
 
 // greet tells the leader, in the background, where the log of a new follower ends. The leader
-// may have known an earlier incarnation, unless the partition is newer than this broker's
-// start and has never changed.
+// may have known an earlier incarnation, unless the partition is new.
 func (r *Replica) greet(in *instance, a Assignment) {
-	if a.Leader < 0 || r.manager.live != nil && a.PartitionEpoch == 0 {
+	if a.Leader < 0 || r.manager.isNew(a) {
 		return
 	}
 	m := &helloMsg{ID: r.id, Epoch: a.LeaderEpoch, Dormant: r.dormant}

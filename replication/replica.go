@@ -151,6 +151,9 @@ func (r *Replica) lead(a Assignment) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.in, r.leading = in, !r.offline && r.ended == nil
+	if r.manager.isNew(a) {
+		r.skipProbesLocked()
+	}
 	if r.dormant {
 		r.probeLocked()
 	}

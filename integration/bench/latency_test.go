@@ -18,17 +18,30 @@ func BenchmarkLatency(b *testing.B) {
 	ours, _ := startMinikafka(b)
 	for _, rf := range []int16{1, 3} {
 		b.Run(map[int16]string{1: "RF1", 3: "RF3"}[rf], func(b *testing.B) {
-			var p50 figures
-			for round := range rounds {
-				p50.ours = append(p50.ours, serial(b, ours, round, rf, 1000))
-				p50.peer = append(p50.peer, serial(b, peer, round, rf, 1000))
-			}
+			p50 := latencies(b, ours, peer, rf)
 			p50.report(b, "p50 acks=all", "µs")
 			beside(b, "p50 acks=all", median(p50.ours), "µs", func(t target, round int) float64 { return serial(b, t, round, rf, 1000) })
 			for b.Loop() {
 			}
 		})
 	}
+}
+
+// BenchmarkLatencyWithDataDir is the same for three replicas in a data directory, where each append is
+// a commit of bbolt.
+func BenchmarkLatencyWithDataDir(b *testing.B) {
+	ours, _ := startMinikafka(b, minikafka.DataDir(b.TempDir()))
+	latencies(b, ours, startKfake(b), 3).report(b, "p50 acks=all", "µs")
+	for b.Loop() {
+	}
+}
+
+func latencies(b *testing.B, ours, peer target, rf int16) (p50 figures) {
+	for round := range rounds {
+		p50.ours = append(p50.ours, serial(b, ours, round, rf, 1000))
+		p50.peer = append(p50.peer, serial(b, peer, round, rf, 1000))
+	}
+	return p50
 }
 
 func serial(b *testing.B, t target, round int, rf int16, n int) float64 {

@@ -283,6 +283,14 @@ func (f *Fabric) Reachable(from, to Node) bool {
 	return f.ports[to] != nil && !f.blocked(from, to)
 }
 
+// Undisturbed reports whether the node has joined a fabric without pauses and faults of links.
+func (p *Port) Undisturbed(to Node) bool {
+	f := p.fabric
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.ports[to] != nil && len(f.links) == 0 && len(f.paused) == 0
+}
+
 // IsCut reports whether the link is cut. Pausing a node cuts no links.
 func (f *Fabric) IsCut(from, to Node) bool {
 	f.mu.Lock()
