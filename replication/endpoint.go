@@ -28,7 +28,7 @@ func (r *Replica) handleAppend(ctx context.Context, m *appendMsg) (*appendReply,
 			return nil, err
 		}
 		req, needReset := r.aboveStart(m.Request)
-		if needReset {
+		if needReset || r.replacesStart(req) {
 			a := r.reply(raft.AppendEntriesResponse{})
 			a.NeedReset = true
 			return a, nil
@@ -91,6 +91,16 @@ func (r *Replica) aboveStart(req *raft.AppendEntriesRequest) (_ *raft.AppendEntr
 	above.PrevLogEntry, above.PrevLogTerm = index, term
 	above.Entries = req.Entries[n:]
 	return &above, false
+}
+
+// replacesStart reports whether the entries conflict with a batch that begins below the log
+// start. Truncation cannot lower the log start, so the follower needs a reset.
+func (r *Replica) replacesStart(req *raft.AppendEntriesRequest) bool {
+	if len(req.Entries) == 0 || req.Entries[0].Index != r.log.FirstIndex() {
+		return false
+	}
+	first, err := r.log.Entry(req.Entries[0].Index)
+	return err == nil && first.Term != req.Entries[0].Term && first.Base < r.log.LogStartOffset()
 }
 
 // commonEnd returns the index at which the leader should continue after a refusal: the

@@ -163,3 +163,21 @@ func TestNotEnoughReplicas(t *testing.T) {
 		t.Fatalf("high watermark %d", hw)
 	}
 }
+
+func TestUncleanElectionLosesTheBatchWithTheLogStart(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.must(0, -1, "a")
+		c.crash(1)
+		c.change(func(a *replication.Assignment) { a.ISR = []int32{0, 2} })
+		c.publish()
+		c.must(0, -1, "b", "c", "d")
+		if err := c.replica(0).RaiseLogStart(3); err != nil {
+			t.Fatal(err)
+		}
+		c.start(1)
+		c.elect(1, 1)
+		c.must(1, 1, "e")
+		c.wantEverywhere("0:0:a 1:1:e")
+	})
+}

@@ -60,8 +60,15 @@ func (s *raftStore) GetLog(index uint64, out *raft.Log) error {
 		return err
 	}
 	toRaft(e, out)
+	if previous, _ := s.replica.log.Previous(); e.Kind == log.KindControl && index <= previous {
+		out.Type = deletedEntry
+	}
 	return nil
 }
+
+// deletedEntry is the type of the entry before the log start, of which only the term is left.
+// raft may compare it, but a follower must not store it: it may have had records.
+const deletedEntry = raft.LogBarrier
 
 // toRaft converts an entry to raft's form. A stub that compaction has left becomes a
 // no-op that carries its offsets.

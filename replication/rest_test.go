@@ -1,6 +1,7 @@
 package replication_test
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"testing"
@@ -72,6 +73,31 @@ func TestLeaderDoesNotRestBeforeItsFollowersHaveEverything(t *testing.T) {
 		c.fabric.Heal()
 		c.wantEverywhere("0:0:a")
 	})
+}
+
+// raft sends the entry after its start without reading the one before, so it does not notice that both are deleted.
+func TestDeletedBatchThatWokeTheLeaderIsNotCopiedAsAnEmptyEntry(t *testing.T) {
+	t.Parallel()
+	for earlier := range 2 {
+		inBubble(t, func(t *testing.T, c *cluster) {
+			for range earlier {
+				c.must(0, -1, "earlier")
+			}
+			c.wantResting()
+			synced := c.brokers[1].db.Sync()
+			end := c.must(0, -1, "a", "b").Last + 1
+			c.powerOff(1)
+			if err := errors.Join(synced, c.replica(0).RaiseLogStart(end)); err != nil {
+				t.Fatal(err)
+			}
+			c.start(1)
+			c.publish()
+			synctest.Wait()
+			if s := c.replica(1).State(); s.LogStartOffset != end || s.LogEndOffset != end {
+				t.Errorf("the follower's log does not start and end at %d: %+v", end, s)
+			}
+		})
+	}
 }
 
 func TestAppendsWhileReplicasBeginToRest(t *testing.T) {

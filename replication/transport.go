@@ -45,6 +45,11 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 				return err
 			}
 		}
+		if slices.ContainsFunc(req.Entries, func(l *raft.Log) bool { return l.Type == deletedEntry }) {
+			if _, err := t.reset(follower, q); err != nil { // then it skips that entry
+				return err
+			}
+		}
 		// Followers apply nothing, so they need no commit index. raft still uses req.
 		sent := *req
 		sent.LeaderCommitIndex = 0
