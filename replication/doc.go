@@ -7,7 +7,7 @@
 // The package knows nothing of Kafka requests. It does not choose leaders either: an
 // [Assignment] names the leader.
 //
-// raft starts with a partition's first record. Until then its replicas are dormant (dormant.go).
+// raft runs only while a partition has work (rest.go, dormant.go).
 //
 // # Ten rules for using raft
 //
@@ -28,7 +28,7 @@
 //     a follower with a longer old log would be restored again and again. The endpoint
 //     stops the instance, resets the store in one transaction, starts a new instance and
 //     answers success. A conflict at or below the log start leads to the same reset
-//     (Kafka's truncateFullyAndStartAt).
+//     (Kafka's truncateFullyAndStartAt), and so does a follower that needs a deleted entry.
 //  4. The transport returns an error only when this replica stops. After any error raft
 //     waits for the next append, and an idle follower would stay behind. If the receiver
 //     of a call dies, restarts or is cut off, the call is sent again to its next
