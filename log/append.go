@@ -24,10 +24,7 @@ func (p *Partition) Append(entries []Entry, assign bool) error {
 		size += len(entries[i].Data)
 	}
 	run := func(t *fileTx) error { return t.append(p, entries, assign) }
-	if err := p.db.w.submit(&request{bytes: size, later: true, run: run}); err != nil {
-		return p.wrap(err)
-	}
-	return nil
+	return p.wrap(p.db.w.submit(&request{bytes: size, later: true, run: run}))
 }
 
 // checkFraming checks that the data of an entry fits its kind.

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -35,9 +36,7 @@ func (d *DB) commit(group []*request) {
 		}
 		if !errors.Is(err, errRedo) {
 			for _, r := range live {
-				if r.err == nil {
-					r.err = err
-				}
+				r.err = cmp.Or(r.err, err)
 			}
 			return
 		}

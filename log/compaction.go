@@ -7,8 +7,6 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
-
-	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // Compaction has the settings for compacting a log.
@@ -79,7 +77,7 @@ func (p *Partition) planCompaction(c *Compaction) (*compaction, error) {
 	dirt := dirtyPart{c: c, uncleaned: firstDirty, oldest: math.MaxInt64}
 	var cleanBytes int64
 	err := p.read(func(v *view) error {
-		first, err := v.find(v.first, func(s *stored) bool { return s.last >= firstDirty })
+		first, err := v.findOffset(firstDirty)
 		if err != nil {
 			return err
 		}
@@ -263,24 +261,12 @@ func (k *compaction) rewrite() (changed bool, err error) {
 // flush writes the rewritten entries. The last call also stores how far the log is
 // clean.
 func (k *compaction) flush(last bool) error {
-	p, batch, forget := k.p, k.batch, k.forget
+	err := k.p.change(request{low: true, bytes: k.bytes}, func(t *fileTx, d *draft) error { return k.write(t, d, last) })
 	k.batch, k.bytes, k.forget = nil, 0, nil
-	size := 0
-	for _, s := range batch {
-		size += len(s.data)
-	}
-	err := p.db.w.submit(&request{low: true, bytes: size, run: func(t *fileTx) error { return k.write(t, batch, forget, last) }})
-	if err != nil {
-		return p.wrap(err)
-	}
-	return nil
+	return k.p.wrap(err)
 }
 
-func (k *compaction) write(t *fileTx, batch []*stored, forget []int64, last bool) error {
-	d, err := t.draft(k.p)
-	if err != nil {
-		return err
-	}
+func (k *compaction) write(t *fileTx, d *draft, last bool) error {
 	k.p.mu.RLock()
 	void := k.p.generation != k.generation
 	k.p.mu.RUnlock()
@@ -295,7 +281,7 @@ func (k *compaction) write(t *fileTx, batch []*stored, forget []int64, last bool
 		return err
 	}
 	t.setMeta(d)
-	for _, s := range batch {
+	for _, s := range k.batch {
 		if err := t.replace(d, b, s); err != nil {
 			return err
 		}
@@ -303,10 +289,10 @@ func (k *compaction) write(t *fileTx, batch []*stored, forget []int64, last bool
 	if last {
 		d.meta.cleanedTo = k.end
 	}
-	if err := t.forgetAborted(d, func(a abortedTxn) bool { return slices.Contains(forget, a.last) }); err != nil {
+	if err := t.forgetAborted(d, func(a abortedTxn) bool { return slices.Contains(k.forget, a.last) }); err != nil {
 		return err
 	}
-	d.publish = append(d.publish, func() { k.changed = k.changed || len(batch) > 0 })
+	d.publish = append(d.publish, func() { k.changed = k.changed || len(k.batch) > 0 })
 	return nil
 }
 
@@ -315,10 +301,7 @@ func (t *fileTx) replace(d *draft, b *bolt.Bucket, s *stored) error {
 	if s.index <= d.meta.prevIndex {
 		return nil
 	}
-	was, ok, err := getStored(b, s.index)
-	if err == nil && !ok {
-		err = fmt.Errorf("%w: entry %d is missing", ErrCorruptFile, s.index)
-	}
+	was, err := seekStored(b.Cursor(), s.index)
 	if err != nil {
 		return err
 	}
@@ -326,10 +309,7 @@ func (t *fileTx) replace(d *draft, b *bolt.Bucket, s *stored) error {
 		return err
 	}
 	d.meta.cleanedBytes += int64(was.servedBytes() - s.servedBytes())
-	if err := boltfile.Delete(b, entryKey(s.index)); err != nil {
-		return err
-	}
-	if _, err := putEntry(b, s.index, &s.header, s.data); err != nil {
+	if err := replaceEntry(b, s); err != nil {
 		return err
 	}
 	d.publish = append(d.publish, func() { d.p.cache.replace(*s) })

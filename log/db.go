@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"sync"
@@ -83,9 +84,7 @@ type DB struct {
 // ErrFormat if it has an unknown format, and ErrCorruptFile if it is damaged; only [Inspect]
 // finds all damage. A file of an older format is migrated.
 func Open(path string, opts Options) (*DB, error) {
-	if opts.CacheBytes == 0 {
-		opts.CacheBytes = defaultCacheBytes
-	}
+	opts.CacheBytes = cmp.Or(opts.CacheBytes, defaultCacheBytes)
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}
@@ -111,7 +110,7 @@ func newDB(opts Options) *DB {
 		kept:    map[uint64]struct{}{},
 	}
 	d.w.commit = d.commit
-	d.eraser.db = d
+	d.eraser.db, d.eraser.prefix = d, map[*Partition]struct{}{}
 	return d
 }
 
@@ -136,7 +135,7 @@ func (d *DB) load() error {
 		err = d.Sync()
 	}
 	for _, p := range prefixes {
-		d.erasePrefix(p)
+		d.eraser.start(p)
 	}
 	if trash {
 		d.erase()
@@ -178,11 +177,8 @@ func (d *DB) shut(drain bool, last func() error) error {
 		freelist := d.update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketMeta)).Put([]byte(keyClosed), []byte{1}) })
 		lastErr = errors.Join(lastErr, freelist, d.closeBolt())
 	})
-	if err == nil {
-		err = lastErr
-	}
 	d.eraser.wait()
-	return err
+	return cmp.Or(err, lastErr)
 }
 
 // Sync makes all written data durable. PowerOff goes back to this point.

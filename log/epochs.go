@@ -1,6 +1,7 @@
 package log
 
 import (
+	"encoding/binary"
 	"slices"
 	"sort"
 )
@@ -25,10 +26,7 @@ type EpochStart struct {
 // startEpoch adds the leader epoch of the entry, if it is new.
 func (t *fileTx) startEpoch(d *draft, e *Entry) error {
 	epoch := int32(e.Term - 1)
-	if n := len(d.epochs); n > 0 && d.epochs[n-1].Epoch >= epoch {
-		return nil
-	}
-	if e.Term == 0 {
+	if n := len(d.epochs); e.Term == 0 || n > 0 && d.epochs[n-1].Epoch >= epoch {
 		return nil
 	}
 	return t.setEpochs(d, append(slices.Clip(d.epochs), EpochStart{Epoch: epoch, Offset: e.Base}))
@@ -40,7 +38,8 @@ func (t *fileTx) setEpochs(d *draft, epochs []EpochStart) error {
 		return nil
 	}
 	d.epochs = epochs
-	return t.putState(stateKey(d.p.id, stateEpochs, nil), encodeEpochs(epochs))
+	b, _ := binary.Append([]byte{}, binary.BigEndian, epochs) // never fails
+	return t.putState(stateKey(d.p.id, stateEpochs, nil), b)
 }
 
 // epochsUpTo returns the epochs up to the term.

@@ -2,8 +2,9 @@ package log
 
 import (
 	"bytes"
-	"errors"
+	"maps"
 	"math"
+	"slices"
 	"sync"
 
 	bolt "go.etcd.io/bbolt"
@@ -31,25 +32,18 @@ type eraser struct {
 // erase starts erasing deleted logs.
 func (d *DB) erase() { d.eraser.start(nil) }
 
-// erasePrefix starts erasing the trimmed entries of a partition.
-func (d *DB) erasePrefix(p *Partition) { d.eraser.start(p) }
-
+// start is [DB.erase], and also erases the trimmed entries of p, unless that is nil.
 func (e *eraser) start(p *Partition) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.prefix == nil {
-		e.prefix = map[*Partition]struct{}{}
-	}
 	if p != nil {
 		e.prefix[p] = struct{}{}
 	}
 	e.again = true
-	if e.running {
-		return
+	if !e.running {
+		e.running = true
+		e.wg.Go(e.run)
 	}
-	e.running = true
-	e.wg.Add(1)
-	go e.run()
 }
 
 // waiting reports whether trimmed entries wait for a sync.
@@ -64,28 +58,16 @@ func (e *eraser) wait() { e.wg.Wait() }
 
 // run erases until nothing is left or a step fails. The next start tries again.
 func (e *eraser) run() {
-	defer e.wg.Done()
-	for {
-		e.mu.Lock()
-		if !e.again {
-			e.running = false
-			e.mu.Unlock()
-			return
-		}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for ok := true; ok && e.again; {
 		e.again = false
-		parts := make([]*Partition, 0, len(e.prefix))
-		for p := range e.prefix {
-			parts = append(parts, p)
-		}
+		parts := slices.Collect(maps.Keys(e.prefix))
 		e.mu.Unlock()
-		err := e.round(parts)
-		if err != nil {
-			e.mu.Lock()
-			e.running, e.again = false, false
-			e.mu.Unlock()
-			return
-		}
+		ok = e.round(parts) == nil
+		e.mu.Lock()
 	}
+	e.running = false
 }
 
 // round erases the trimmed entries of the partitions, and the trash.
@@ -126,11 +108,8 @@ func (e *eraser) steps(step func(*fileTx) (more bool, err error)) error {
 // erasePrefix erases a chunk of trimmed entries.
 func (t *fileTx) erasePrefix(p *Partition) (more bool, err error) {
 	d, err := t.draft(p)
-	if errors.Is(err, ErrClosed) {
-		return false, nil // deleted
-	}
 	if err != nil {
-		return false, err
+		return false, nil //nolint:nilerr // It was deleted.
 	}
 	b, err := t.bucket(d)
 	if err != nil {

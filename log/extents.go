@@ -18,10 +18,8 @@ func (p *Partition) Extent() Extent { return Extent{p.LogStartOffset(), p.LogEnd
 // Extents returns the extents of all logs.
 func (d *DB) Extents() map[PartitionID]Extent {
 	all := map[PartitionID]Extent{}
-	for _, id := range d.Partitions() {
-		if p := d.lookup(id); p != nil { // or it has just been deleted
-			all[id] = p.Extent()
-		}
+	for _, p := range d.all() {
+		all[p.id] = p.Extent()
 	}
 	return all
 }

@@ -42,10 +42,7 @@ func (d *DB) loadState(tx *bolt.Tx) error {
 		if len(k) < 2+idBytes {
 			return fmt.Errorf("%w: state key of %d bytes", ErrCorruptFile, len(k))
 		}
-		id, err := parseID(k[1 : 1+idBytes])
-		if err != nil {
-			return err
-		}
+		id := readID(k[1:])
 		p := d.parts[id]
 		if p == nil {
 			p = newPartition(d, id)
@@ -83,15 +80,7 @@ func (d *DB) loadUndo(tx *bolt.Tx) error {
 	for _, p := range d.parts {
 		p.synced = synced{existed: true}
 	}
-	err := eachUndo(tx, undoImage, func(rest, value []byte) error {
-		id, err := parseID(rest)
-		if err != nil {
-			return err
-		}
-		image, err := parseImage(value)
-		if err != nil {
-			return err
-		}
+	err := eachImage(tx, func(id PartitionID, image synced) error {
 		if p := d.parts[id]; p != nil {
 			p.synced = image
 			d.touched[p] = struct{}{}
@@ -103,11 +92,7 @@ func (d *DB) loadUndo(tx *bolt.Tx) error {
 	}
 	k, _ := tx.Bucket([]byte(bucketUndo)).Cursor().First()
 	d.unsynced = k != nil
-	return eachUndo(tx, undoRemoved, func(rest, value []byte) error {
-		id, err := parseID(rest)
-		if err != nil {
-			return err
-		}
+	return eachUndoByID(tx, undoRemoved, func(id PartitionID, value []byte) error {
 		n, err := entryIndex(value)
 		if err != nil {
 			return err
@@ -192,9 +177,7 @@ func (d *DB) finalCheckpoint() error {
 }
 
 func (d *DB) snapshotAll(t *fileTx) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, p := range d.parts {
+	for _, p := range d.all() {
 		dr, err := t.draft(p)
 		if err != nil {
 			return err

@@ -23,14 +23,9 @@ func appendID(b []byte, id PartitionID) []byte {
 	return binary.BigEndian.AppendUint32(b, uint32(id.Partition))
 }
 
-func parseID(b []byte) (PartitionID, error) {
-	var id PartitionID
-	if len(b) != idBytes {
-		return id, fmt.Errorf("%w: partition id of %d bytes", ErrCorruptFile, len(b))
-	}
-	copy(id.Topic[:], b)
-	id.Partition = int32(binary.BigEndian.Uint32(b[16:]))
-	return id, nil
+// readID reads the id at the front of b.
+func readID(b []byte) PartitionID {
+	return PartitionID{TopicID(b), int32(binary.BigEndian.Uint32(b[16:]))}
 }
 
 // stateKey returns "p", the partition's id, the kind and the suffix.
@@ -123,25 +118,10 @@ func (s *stored) tail(m *meta) tail {
 
 func (t *tail) empty(m *meta) bool { return t.index == m.prevIndex }
 
-func encodeEpochs(epochs []EpochStart) []byte {
-	b := make([]byte, 0, 12*len(epochs))
-	for _, e := range epochs {
-		b = binary.BigEndian.AppendUint32(b, uint32(e.Epoch))
-		b = binary.BigEndian.AppendUint64(b, uint64(e.Offset))
-	}
-	return b
-}
-
 func parseEpochs(b []byte) ([]EpochStart, error) {
-	if len(b)%12 != 0 {
+	epochs := make([]EpochStart, len(b)/12)
+	if n, err := binary.Decode(b, binary.BigEndian, epochs); err != nil || n != len(b) {
 		return nil, fmt.Errorf("%w: leader epochs of %d bytes", ErrCorruptFile, len(b))
-	}
-	epochs := make([]EpochStart, 0, len(b)/12)
-	for ; len(b) > 0; b = b[12:] {
-		epochs = append(epochs, EpochStart{
-			Epoch:  int32(binary.BigEndian.Uint32(b)),
-			Offset: int64(binary.BigEndian.Uint64(b[4:])),
-		})
 	}
 	if !slices.IsSortedFunc(epochs, func(a, b EpochStart) int { return int(a.Epoch) - int(b.Epoch) }) {
 		return nil, fmt.Errorf("%w: leader epochs are not in order", ErrCorruptFile)

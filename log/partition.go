@@ -2,6 +2,8 @@ package log
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -50,8 +52,25 @@ func newPartition(d *DB, id PartitionID) *Partition {
 	return p
 }
 
-// wrap adds the partition to an error.
-func (p *Partition) wrap(err error) error { return fmt.Errorf("%w: partition %v", err, p.id) }
+// wrap adds the partition to an error, unless that is nil.
+func (p *Partition) wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: partition %v", err, p.id)
+}
+
+// change submits a request that calls run with the partition's draft.
+func (p *Partition) change(r request, run func(*fileTx, *draft) error) error {
+	r.run = func(t *fileTx) error {
+		d, err := t.draft(p)
+		if err != nil {
+			return err
+		}
+		return run(t, d)
+	}
+	return p.db.w.submit(&r)
+}
 
 // String returns the topic id and the partition number.
 func (id PartitionID) String() string { return fmt.Sprintf("%x-%d", id.Topic, id.Partition) }
@@ -59,15 +78,11 @@ func (id PartitionID) String() string { return fmt.Sprintf("%x-%d", id.Topic, id
 // Partition returns the partition's log. It creates a missing one.
 func (d *DB) Partition(id PartitionID) (*Partition, error) {
 	p := d.LazyPartition(id)
-	if p.isAbsent() {
-		err := d.w.submit(&request{run: func(t *fileTx) error {
-			dr, err := t.draft(p)
-			if err != nil {
-				return err
-			}
-			return t.touch(dr)
-		}})
-		if err != nil {
+	p.mu.RLock()
+	absent := p.absent
+	p.mu.RUnlock()
+	if absent {
+		if err := p.change(request{}, (*fileTx).touch); err != nil {
 			return nil, err
 		}
 	}
@@ -86,10 +101,11 @@ func (d *DB) LazyPartition(id PartitionID) *Partition {
 	return p
 }
 
-func (p *Partition) isAbsent() bool {
-	p.mu.RLock()
-	defer p.mu.RUnlock()
-	return p.absent
+// all returns the partitions, in any order.
+func (d *DB) all() []*Partition {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Values(d.parts))
 }
 
 func (d *DB) lookup(id PartitionID) *Partition {
@@ -117,11 +133,7 @@ func (t *fileTx) create(d *draft) error {
 func (d *DB) Partitions() []PartitionID {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	ids := make([]PartitionID, 0, len(d.parts))
-	for id := range d.parts {
-		ids = append(ids, id)
-	}
-	return ids
+	return slices.AppendSeq(make([]PartitionID, 0, len(d.parts)), maps.Keys(d.parts))
 }
 
 // Delete deletes the partition. Its entries are erased later, in small steps behind
@@ -151,7 +163,7 @@ func (t *fileTx) remove(d *draft) error {
 		return err
 	}
 	for _, k := range t.stateKeys(stateKey(p.id, 0, nil)[:1+idBytes]) {
-		if err := t.deleteState(k); err != nil {
+		if err := t.putState(k, nil); err != nil {
 			return err
 		}
 	}
@@ -247,18 +259,13 @@ func (p *Partition) SetTerm(term uint64) error {
 	p.mu.Lock()
 	p.setTerm = max(p.setTerm, term)
 	p.mu.Unlock()
-	return p.db.w.submit(&request{run: func(t *fileTx) error {
-		d, err := t.draft(p)
-		if err != nil {
-			return err
+	return p.change(request{}, func(t *fileTx, d *draft) error {
+		if term > d.meta.term {
+			t.setMeta(d)
+			d.meta.term = term
 		}
-		if term <= d.meta.term {
-			return nil
-		}
-		t.setMeta(d)
-		d.meta.term = term
 		return nil
-	}})
+	})
 }
 
 // LogStartOffset returns the first offset that may be read.
@@ -312,13 +319,7 @@ func (d *DB) Checkpoint() error {
 }
 
 func (d *DB) checkpointAll(t *fileTx) error {
-	d.mu.Lock()
-	parts := make([]*Partition, 0, len(d.parts))
-	for _, p := range d.parts {
-		parts = append(parts, p)
-	}
-	d.mu.Unlock()
-	for _, p := range parts {
+	for _, p := range d.all() {
 		p.mu.RLock()
 		changed := !p.gone && p.clampedHW() != p.storedHW
 		p.mu.RUnlock()
@@ -344,9 +345,7 @@ func (d *DB) Value(key string) ([]byte, error) {
 	var v []byte
 	err := d.view(func(tx *bolt.Tx) error {
 		if s := tx.Bucket([]byte(bucketState)); s != nil {
-			if b := s.Get([]byte(stateValue + key)); b != nil {
-				v = append([]byte{}, b...)
-			}
+			v = slices.Clone(s.Get([]byte(stateValue + key)))
 		}
 		return nil
 	})
@@ -356,9 +355,6 @@ func (d *DB) Value(key string) ([]byte, error) {
 // SetValue stores a value as durably as an append. Nil deletes it.
 func (d *DB) SetValue(key string, value []byte) error {
 	return d.w.submit(&request{run: func(t *fileTx) error {
-		if value == nil {
-			return t.deleteState([]byte(stateValue + key))
-		}
 		return t.putState([]byte(stateValue+key), value)
 	}})
 }

@@ -137,14 +137,6 @@ func (p *producer) addSent(b sentBatch) {
 	p.sent++
 }
 
-// keepLast drops all but the newest batch, as Kafka's snapshots do.
-func (p *producer) keepLast() {
-	if p.sent > 1 {
-		p.batches[0] = p.batches[p.sent-1]
-		p.sent = 1
-	}
-}
-
 // txnSpan is a transaction. While it is ongoing, last is -1.
 type txnSpan struct {
 	producerID  int64
@@ -394,11 +386,13 @@ func (s *Producers) Expire(nowMs, ms int64) {
 	maps.DeleteFunc(s.byID, func(_ int64, p producer) bool { return !p.inTxn && nowMs-p.lastTimestamp >= ms })
 }
 
-// keepLast drops all but the last batch of each producer.
+// keepLast drops all but the last batch of each producer, as Kafka's snapshots do.
 func (s *Producers) keepLast() {
 	for id, p := range s.byID {
-		p.keepLast()
-		s.byID[id] = p
+		if p.sent > 1 {
+			p.batches[0], p.sent = p.batches[p.sent-1], 1
+			s.byID[id] = p
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package log
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -54,7 +55,10 @@ func (p *Partition) Reset(s ResetState) error {
 	if s.LogStartOffset < 0 {
 		return p.wrap(fmt.Errorf("%w: log start %d", ErrOffsetOutOfRange, s.LogStartOffset))
 	}
-	err = p.db.w.submit(&request{alone: true, run: func(t *fileTx) error { return t.reset(p, s, producers.Clone()) }})
+	if producers.empty() {
+		s.Producers = nil
+	}
+	err = p.change(request{alone: true}, func(t *fileTx, d *draft) error { return t.reset(d, s, producers.Clone()) })
 	if err != nil {
 		return p.wrap(err)
 	}
@@ -62,29 +66,16 @@ func (p *Partition) Reset(s ResetState) error {
 	return nil
 }
 
-func (t *fileTx) reset(p *Partition, s ResetState, producers *Producers) error {
-	d, err := t.draft(p)
-	if err != nil {
-		return err
-	}
+func (t *fileTx) reset(d *draft, s ResetState, producers *Producers) error {
+	p := d.p
 	if err := t.moveToTrash(d); err != nil {
 		return err
 	}
 	if err := t.create(d); err != nil {
 		return err
 	}
-	if err := t.dropSnapshots(d, d.snapshots); err != nil {
-		return err
-	}
 	if err := t.forgetAborted(d, func(abortedTxn) bool { return true }); err != nil {
 		return err
-	}
-	d.snapshots = nil
-	if !producers.empty() {
-		d.snapshots = []uint64{s.Index}
-		if err := t.putState(stateKey(p.id, stateSnapshot, entryKey(s.Index)), s.Producers); err != nil {
-			return err
-		}
 	}
 	t.setMeta(d)
 	d.meta = meta{
@@ -92,6 +83,9 @@ func (t *fileTx) reset(p *Partition, s ResetState, producers *Producers) error {
 		term: max(d.meta.term, d.tail.term),
 	}
 	d.tail = d.meta.emptyTail()
+	if err := t.foldSnapshots(d, math.MaxUint64, s.Producers); err != nil {
+		return err
+	}
 	if err := t.setEpochs(d, slices.Clone(s.Epochs)); err != nil {
 		return err
 	}

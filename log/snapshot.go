@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -38,12 +39,7 @@ func (s *Producers) encode() []byte {
 	b := []byte{snapshotVersion}
 	b = be.AppendUint32(b, uint32(len(s.byID)))
 	b = be.AppendUint32(b, uint32(len(s.completed)))
-	ids := make([]int64, 0, len(s.byID))
-	for id := range s.byID {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	for _, id := range ids {
+	for _, id := range slices.Sorted(maps.Keys(s.byID)) {
 		p := s.byID[id]
 		b = be.AppendUint64(b, uint64(id))
 		b = be.AppendUint16(b, uint16(p.epoch))
@@ -164,27 +160,41 @@ func (t *fileTx) putSnapshot(d *draft, state []byte) error {
 	}
 	d.snapshots = append(slices.Clone(d.snapshots), at)
 	if len(d.snapshots) > snapshotsKept {
-		oldest := 0
-		if d.snapshots[0] == d.meta.prevIndex {
-			oldest = 1
+		oldest := d.snapshots[0]
+		if oldest == d.meta.prevIndex {
+			oldest = d.snapshots[1]
 		}
-		if err := t.dropSnapshots(d, d.snapshots[oldest:oldest+1]); err != nil {
+		if err := t.dropSnapshots(d, oldest, oldest); err != nil {
 			return err
 		}
-		d.snapshots = slices.Delete(d.snapshots, oldest, oldest+1)
 	}
 	size := int64(len(state) + len(aborted)*abortedBytes)
 	d.publish = append(d.publish, func() { p.nextSnapshot = bytes + max(snapshotBytes, snapshotFactor*size) })
 	return nil
 }
 
-func (t *fileTx) dropSnapshots(d *draft, drop []uint64) error {
-	for _, index := range drop {
-		if err := t.deleteState(stateKey(d.p.id, stateSnapshot, entryKey(index))); err != nil {
+// dropSnapshots deletes the snapshots of the entries from first to last.
+func (t *fileTx) dropSnapshots(d *draft, first, last uint64) error {
+	var kept []uint64
+	for _, index := range d.snapshots {
+		if index < first || index > last {
+			kept = append(kept, index)
+		} else if err := t.putState(stateKey(d.p.id, stateSnapshot, entryKey(index)), nil); err != nil {
 			return err
 		}
 	}
+	d.snapshots = kept
 	return nil
+}
+
+// foldSnapshots deletes the snapshots up to the entry at last, and stores the state as of the
+// log start, unless that is nil.
+func (t *fileTx) foldSnapshots(d *draft, last uint64, state []byte) error {
+	if err := t.dropSnapshots(d, 0, last); err != nil || state == nil {
+		return err
+	}
+	d.snapshots = append([]uint64{d.meta.prevIndex}, d.snapshots...)
+	return t.putState(stateKey(d.p.id, stateSnapshot, entryKey(d.meta.prevIndex)), state)
 }
 
 // producersAt rebuilds the producer state as of the entry at index, which may be the one

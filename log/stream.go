@@ -2,6 +2,7 @@ package log
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -77,10 +78,7 @@ func (s *recordStream) varint(most int) int64 {
 	b, err := s.r.Peek(most)
 	v, n := varint(b, most)
 	if n == 0 {
-		if err == nil {
-			err = errRecord
-		}
-		s.fail(err)
+		s.fail(cmp.Or(err, errRecord))
 		return 0
 	}
 	s.discard(n)
@@ -99,7 +97,5 @@ func (s *recordStream) fail(err error) {
 	if err == io.EOF { //nolint:errorlint // See above.
 		err = fmt.Errorf("%w: premature end", errRecord)
 	}
-	if s.err == nil {
-		s.err = err
-	}
+	s.err = cmp.Or(s.err, err)
 }

@@ -26,12 +26,11 @@ func (p *Partition) RaiseLogStart(offset int64) error {
 		if err := p.db.view(func(tx *bolt.Tx) error { return tr.prepare(p, tx) }); err != nil {
 			return p.wrap(err)
 		}
-		err := p.db.w.submit(&request{run: func(t *fileTx) error { return tr.run(t, p) }})
-		if err != nil {
+		if err := p.change(request{}, tr.run); err != nil {
 			return p.wrap(err)
 		}
 		if !tr.again {
-			p.db.erasePrefix(p)
+			p.db.eraser.start(p)
 			return nil
 		}
 	}
@@ -88,11 +87,8 @@ func (tr *trim) prepare(p *Partition, tx *bolt.Tx) error {
 	return nil
 }
 
-func (tr *trim) run(t *fileTx, p *Partition) error {
-	d, err := t.draft(p)
-	if err != nil {
-		return err
-	}
+func (tr *trim) run(t *fileTx, d *draft) error {
+	p := d.p
 	p.mu.RLock()
 	tr.again = p.generation != tr.generation || d.meta.prevIndex != tr.from
 	p.mu.RUnlock()
@@ -112,7 +108,7 @@ func (tr *trim) run(t *fileTx, p *Partition) error {
 		if empty {
 			d.tail = d.meta.emptyTail()
 		}
-		if err := tr.fold(t, d); err != nil {
+		if err := t.foldSnapshots(d, tr.last.index, tr.state); err != nil {
 			return err
 		}
 	}
@@ -123,26 +119,5 @@ func (tr *trim) run(t *fileTx, p *Partition) error {
 		return err
 	}
 	d.publish = append(d.publish, func() { p.cache.trim(p.meta.prevIndex) })
-	return nil
-}
-
-// fold stores the producer state as of the new log start, and deletes older snapshots.
-func (tr *trim) fold(t *fileTx, d *draft) error {
-	n := slices.IndexFunc(d.snapshots, func(s uint64) bool { return s > tr.last.index })
-	if n < 0 {
-		n = len(d.snapshots)
-	}
-	if err := t.dropSnapshots(d, d.snapshots[:n]); err != nil {
-		return err
-	}
-	rest := d.snapshots[n:]
-	d.snapshots = nil
-	if tr.state != nil {
-		d.snapshots = append(d.snapshots, tr.last.index)
-		if err := t.putState(stateKey(d.p.id, stateSnapshot, entryKey(tr.last.index)), tr.state); err != nil {
-			return err
-		}
-	}
-	d.snapshots = append(d.snapshots, rest...)
 	return nil
 }

@@ -2,6 +2,7 @@ package log
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -34,23 +35,15 @@ func (p *Partition) TruncateFrom(index uint64) error {
 		tr.producers, _, err = p.producersAt(tx, index-1)
 		return err
 	})
-	if err != nil {
-		return p.wrap(err)
+	for err == nil && !tr.done {
+		err = p.change(request{low: last-index >= truncateChunk}, tr.step)
 	}
-	low := last-index >= truncateChunk
-	for !tr.done {
-		err := p.db.w.submit(&request{low: low, run: func(t *fileTx) error { return tr.step(t, p) }})
-		if err != nil {
-			return p.wrap(err)
-		}
-	}
-	return nil
+	return p.wrap(err)
 }
 
 // truncation is a running truncation.
 type truncation struct {
 	index     uint64
-	end       int64 // log end after it
 	producers *Producers
 	begun     bool
 	done      bool
@@ -58,23 +51,20 @@ type truncation struct {
 
 // step removes entries from the end. The first step also removes state that would be
 // wrong after it.
-func (tr *truncation) step(t *fileTx, p *Partition) error {
+func (tr *truncation) step(t *fileTx, d *draft) error {
 	tr.done = false
-	d, err := t.draft(p)
-	if err != nil {
-		return err
-	}
+	p := d.p
 	if err := t.touch(d); err != nil {
 		return err
-	}
-	if !tr.begun {
-		if err := tr.begin(t, d); err != nil {
-			return err
-		}
 	}
 	b, err := t.bucket(d)
 	if err != nil {
 		return err
+	}
+	if !tr.begun {
+		if err := tr.begin(t, d, b); err != nil {
+			return err
+		}
 	}
 	if err := tr.remove(t, d, b); err != nil {
 		return err
@@ -92,34 +82,24 @@ func (tr *truncation) step(t *fileTx, p *Partition) error {
 }
 
 // begin removes snapshots and aborted transactions beyond the point.
-func (tr *truncation) begin(t *fileTx, d *draft) error {
+func (tr *truncation) begin(t *fileTx, d *draft, b *bolt.Bucket) error {
 	if d.tail.term > d.meta.term {
 		// Term must not fall.
 		t.setMeta(d)
 		d.meta.term = d.tail.term
 	}
-	v, err := t.view(d)
+	left, err := d.tailAt(b, tr.index-1)
 	if err != nil {
 		return err
 	}
-	left, err := tailAt(v, &d.meta, tr.index-1)
-	if err != nil {
-		return err
-	}
-	tr.end = left.end
-	if d.meta.cleanedTo > tr.end {
+	if d.meta.cleanedTo > left.end {
 		t.setMeta(d)
-		d.meta.cleanedTo = tr.end
+		d.meta.cleanedTo = left.end
 	}
-	n := len(d.snapshots)
-	for n > 0 && d.snapshots[n-1] >= tr.index {
-		n--
-	}
-	if err := t.dropSnapshots(d, d.snapshots[n:]); err != nil {
+	if err := t.dropSnapshots(d, tr.index, math.MaxUint64); err != nil {
 		return err
 	}
-	d.snapshots = d.snapshots[:n]
-	return t.forgetAborted(d, func(a abortedTxn) bool { return a.last >= tr.end })
+	return t.forgetAborted(d, func(a abortedTxn) bool { return a.last >= left.end })
 }
 
 // remove deletes a chunk of entries from the end.
@@ -132,16 +112,12 @@ func (tr *truncation) remove(t *fileTx, d *draft, b *bolt.Bucket) error {
 	// 1.5.0).
 	k, value := c.Seek(entryKey(d.tail.index))
 	for ; k != nil && len(keys) < truncateChunk && size < truncateChunkBytes; k, value = c.Prev() {
-		i, err := entryIndex(k)
-		if err != nil {
-			return err
-		}
-		if i < tr.index {
-			break
-		}
 		s, err := storedAt(b, k, value)
 		if err != nil {
 			return err
+		}
+		if s.index < tr.index {
+			break
 		}
 		if err := t.saveEntry(d, &s); err != nil {
 			return err
@@ -150,12 +126,8 @@ func (tr *truncation) remove(t *fileTx, d *draft, b *bolt.Bucket) error {
 		size += headerBytes + len(s.data)
 		served += int64(s.servedBytes())
 	}
-	// The view comes before the deletion, again because of Cursor.Last.
-	v, err := t.view(d)
-	if err != nil {
-		return err
-	}
-	if d.tail, err = tailAt(v, &d.meta, d.tail.index-uint64(len(keys))); err != nil {
+	var err error
+	if d.tail, err = d.tailAt(b, d.tail.index-uint64(len(keys))); err != nil {
 		return err
 	}
 	if saved := was - d.tail.bytes - served; saved != 0 {
@@ -172,20 +144,13 @@ func (s *stored) servedBytes() int {
 	return len(s.data)
 }
 
-// view returns a view of the partition within the transaction.
-func (t *fileTx) view(d *draft) (*view, error) {
-	b, err := t.bucket(d)
-	if err != nil {
-		return nil, err
-	}
-	return &view{c: b.Cursor(), first: d.meta.prevIndex + 1, last: d.tail.index}, nil
-}
-
 // tailAt returns the tail of the log as if the entry at index were the last one.
-func tailAt(v *view, m *meta, index uint64) (tail, error) {
+func (d *draft) tailAt(b *bolt.Bucket, index uint64) (tail, error) {
+	m := &d.meta
 	if index == m.prevIndex {
 		return m.emptyTail(), nil
 	}
+	v := view{c: b.Cursor(), first: m.prevIndex + 1, last: d.tail.index}
 	s, err := v.at(index)
 	if err != nil {
 		return tail{}, fmt.Errorf("entry %d: %w", index, err)

@@ -122,21 +122,17 @@ func (t *fileTx) publish() {
 	}
 }
 
-// putState sets a key of the state bucket. The value of the last sync is saved first.
+// putState sets a key of the state bucket; nil deletes it. The value of the last sync is
+// saved first.
 func (t *fileTx) putState(key, value []byte) error {
 	t.changes++
 	if err := t.saveState(key); err != nil {
 		return err
 	}
-	return boltfile.Put(t.state(), key, value)
-}
-
-func (t *fileTx) deleteState(key []byte) error {
-	t.changes++
-	if err := t.saveState(key); err != nil {
-		return err
+	if value == nil {
+		return boltfile.Delete(t.state(), key)
 	}
-	return boltfile.Delete(t.state(), key)
+	return boltfile.Put(t.state(), key, value)
 }
 
 // stateKeys lists the keys of the state bucket that start with prefix.

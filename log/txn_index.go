@@ -73,9 +73,7 @@ func (p *Partition) addProducerBatch(b *ProducerBatch) {
 	if a, ok := p.producers.addStored(b); ok {
 		p.aborted = append(p.aborted, a)
 	}
-	if len(p.producers.completed) > 0 {
-		p.producers.onHighWatermarkUpdated(p.clampedHW())
-	}
+	p.producers.onHighWatermarkUpdated(p.clampedHW())
 }
 
 // AbortedTxns lists the aborted transactions with a record or marker in [from, to)

@@ -68,14 +68,17 @@ func (t *fileTx) touch(d *draft) error {
 	return boltfile.Put(t.undo(), undoKey(undoImage, d.p.id, nil), v)
 }
 
-func parseImage(v []byte) (synced, error) {
-	if len(v) != 17 {
-		return synced{}, fmt.Errorf("%w: undo image of %d bytes", ErrCorruptFile, len(v))
-	}
-	return synced{
-		noted: true, existed: v[0] == 1,
-		prev: binary.BigEndian.Uint64(v[1:]), last: binary.BigEndian.Uint64(v[9:]),
-	}, nil
+// eachImage calls fn for the images that touch has recorded.
+func eachImage(tx *bolt.Tx, fn func(PartitionID, synced) error) error {
+	return eachUndoByID(tx, undoImage, func(id PartitionID, v []byte) error {
+		if len(v) != 17 {
+			return fmt.Errorf("%w: undo image of %d bytes", ErrCorruptFile, len(v))
+		}
+		return fn(id, synced{
+			noted: true, existed: v[0] == 1,
+			prev: binary.BigEndian.Uint64(v[1:]), last: binary.BigEndian.Uint64(v[9:]),
+		})
+	})
 }
 
 // saveEntry copies an entry of the last sync before it is deleted or overwritten.
@@ -161,13 +164,19 @@ func eachUndo(tx *bolt.Tx, kind byte, fn func(rest, value []byte) error) error {
 	return nil
 }
 
+// eachUndoByID is eachUndo for records whose key is a partition's id.
+func eachUndoByID(tx *bolt.Tx, kind byte, fn func(id PartitionID, value []byte) error) error {
+	return eachUndo(tx, kind, func(rest, value []byte) error {
+		if len(rest) != idBytes {
+			return fmt.Errorf("%w: partition id of %d bytes", ErrCorruptFile, len(rest))
+		}
+		return fn(readID(rest), value)
+	})
+}
+
 // undoRemovals restores logs that were deleted or reset.
 func undoRemovals(tx *bolt.Tx) (bool, error) {
-	return false, eachUndo(tx, undoRemoved, func(rest, value []byte) error {
-		id, err := parseID(rest)
-		if err != nil {
-			return err
-		}
+	return false, eachUndoByID(tx, undoRemoved, func(id PartitionID, value []byte) error {
 		name := bucketName(id)
 		trash := tx.Bucket([]byte(bucketTrash)).Bucket(value)
 		if trash == nil {
@@ -188,15 +197,7 @@ func undoRemovals(tx *bolt.Tx) (bool, error) {
 // undoAppends removes entries that were appended after the sync point, a chunk at a
 // time.
 func undoAppends(tx *bolt.Tx) (more bool, err error) {
-	err = eachUndo(tx, undoImage, func(rest, value []byte) error {
-		id, err := parseID(rest)
-		if err != nil {
-			return err
-		}
-		image, err := parseImage(value)
-		if err != nil {
-			return err
-		}
+	err = eachImage(tx, func(id PartitionID, image synced) error {
 		name := bucketName(id)
 		b := tx.Bucket(name)
 		if b == nil {
@@ -218,27 +219,16 @@ func undoEntries(tx *bolt.Tx) (bool, error) {
 		if len(rest) != idBytes+8 {
 			return fmt.Errorf("%w: undo key of %d bytes", ErrCorruptFile, len(rest))
 		}
-		id, err := parseID(rest[:idBytes])
-		if err != nil {
-			return err
-		}
+		id := readID(rest)
 		b := tx.Bucket(bucketName(id))
 		if b == nil {
 			return fmt.Errorf("%w: the bucket of %v is missing", ErrCorruptFile, id)
 		}
-		index, err := entryIndex(rest[idBytes:])
+		s, err := parseStored(binary.BigEndian.Uint64(rest[idBytes:]), value)
 		if err != nil {
 			return err
 		}
-		s, err := parseStored(index, value)
-		if err != nil {
-			return err
-		}
-		if err := boltfile.Delete(b, rest[idBytes:]); err != nil {
-			return err
-		}
-		_, err = putEntry(b, index, &s.header, s.data)
-		return err
+		return replaceEntry(b, &s)
 	})
 }
 

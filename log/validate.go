@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 )
@@ -19,11 +20,7 @@ func Validate(b Batch, r Rules) (Batch, error) {
 	if b.Codec() != CodecNone {
 		scan = v.scanCompressed
 	}
-	err := scan()
-	if err == nil {
-		err = v.errors.err()
-	}
-	if err != nil {
+	if err := cmp.Or(scan(), v.errors.err()); err != nil {
 		return Batch{}, err
 	}
 	stored, err := v.finish()

@@ -1,7 +1,6 @@
 package log
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -65,15 +64,13 @@ func storedAt(b *bolt.Bucket, k, value []byte) (stored, error) {
 	return s, err
 }
 
-// getStored reads the entry at index. It returns false if there is none.
-func getStored(b *bolt.Bucket, index uint64) (stored, bool, error) {
-	key := entryKey(index)
-	k, value := b.Cursor().Seek(key)
-	if !bytes.Equal(k, key) {
-		return stored{}, false, nil
+// replaceEntry stores an entry in place of the one with its index, if there is one.
+func replaceEntry(b *bolt.Bucket, s *stored) error {
+	if err := boltfile.Delete(b, entryKey(s.index)); err != nil {
+		return err
 	}
-	s, err := storedAt(b, k, value)
-	return s, err == nil, err
+	_, err := putEntry(b, s.index, &s.header, s.data)
+	return err
 }
 
 func deleteEntries(b *bolt.Bucket, keys [][]byte) error {

@@ -22,7 +22,7 @@ func (p *Partition) read(fn func(v *view) error) error {
 	if last < first {
 		return fn(&view{first: first, last: first - 1})
 	}
-	err := p.db.view(func(tx *bolt.Tx) error {
+	return p.wrap(p.db.view(func(tx *bolt.Tx) error {
 		b := tx.Bucket(p.name)
 		if b == nil {
 			return ErrNotFound
@@ -32,11 +32,7 @@ func (p *Partition) read(fn func(v *view) error) error {
 			return err
 		}
 		return fn(v)
-	})
-	if err != nil {
-		return p.wrap(err)
-	}
-	return nil
+	}))
 }
 
 // newView returns a view of the entries from first to last that still exist.
@@ -71,27 +67,21 @@ func (v *view) at(index uint64) (stored, error) {
 	if index < v.first || index > v.last {
 		return stored{}, ErrNotFound
 	}
-	k, value := v.c.Seek(entryKey(index))
-	return v.parse(index, k, value)
+	return seekStored(v.c, index)
 }
 
-// next returns the entry after the one that was read last.
-func (v *view) next(index uint64) (stored, error) {
-	if index > v.last {
-		return stored{}, ErrNotFound
-	}
-	k, value := v.c.Next()
-	return v.parse(index, k, value)
+// seekStored reads the entry at index, which must exist.
+func seekStored(c *bolt.Cursor, index uint64) (stored, error) {
+	k, value := c.Seek(entryKey(index))
+	return expectStored(c, index, k, value)
 }
 
-func (v *view) parse(index uint64, k, value []byte) (stored, error) {
-	if k == nil {
-		return stored{}, fmt.Errorf("%w: entry %d is missing", ErrCorruptFile, index)
-	}
+// expectStored reads the entry that the cursor has returned, which must have the index.
+func expectStored(c *bolt.Cursor, index uint64, k, value []byte) (stored, error) {
 	if i, err := entryIndex(k); err != nil || i != index {
 		return stored{}, fmt.Errorf("%w: entry %d is missing", ErrCorruptFile, index)
 	}
-	return storedAt(v.c.Bucket(), k, value)
+	return storedAt(c.Bucket(), k, value)
 }
 
 // find returns the first index from first on for which is returns true, or last+1. For
@@ -120,20 +110,17 @@ func (v *view) findOffset(offset int64) (uint64, error) {
 
 // walk calls fn for the entries from index on, until fn returns false.
 func (v *view) walk(index uint64, fn func(*stored) (bool, error)) error {
-	for i := max(index, v.first); i <= v.last; i++ {
-		var s stored
-		var err error
-		if i == max(index, v.first) {
-			s, err = v.at(i)
-		} else {
-			s, err = v.next(i)
-		}
+	if index = max(index, v.first); index > v.last {
+		return nil
+	}
+	for k, value := v.c.Seek(entryKey(index)); ; k, value = v.c.Next() {
+		s, err := expectStored(v.c, index, k, value)
 		if err != nil {
 			return err
 		}
-		if more, err := fn(&s); err != nil || !more {
+		if more, err := fn(&s); err != nil || !more || index == v.last {
 			return err
 		}
+		index++
 	}
-	return nil
 }

@@ -34,6 +34,8 @@ type request struct {
 	// exclusive, if set, runs instead of run, outside of any transaction, as the last
 	// use of the file.
 	exclusive func()
+	// abort fails the requests that wait.
+	abort bool
 
 	err  error
 	turn chan bool // receives true to lead the next commit, false when done
@@ -64,8 +66,13 @@ func (w *writer) submit(r *request) error {
 		w.mu.Unlock()
 		return ErrClosed
 	}
-	if r.exclusive != nil {
-		w.closed = true
+	w.closed = r.exclusive != nil
+	if r.abort {
+		for _, q := range append(w.queue, w.lows...) {
+			q.err = ErrClosed
+			q.turn <- false // never blocks
+		}
+		w.queue, w.lows = nil, nil
 	}
 	if !w.busy {
 		w.busy = true
@@ -94,34 +101,7 @@ func (w *writer) submit(r *request) error {
 // shut ends the writer and then runs last, which has the file for itself. With drain,
 // waiting requests are served first; otherwise they fail.
 func (w *writer) shut(drain bool, last func()) error {
-	r := &request{exclusive: last}
-	if drain {
-		return w.submit(r)
-	}
-	w.mu.Lock()
-	if w.closed {
-		w.mu.Unlock()
-		return ErrClosed
-	}
-	w.closed = true
-	waiting := append(w.queue, w.lows...)
-	w.queue, w.lows = nil, nil
-	idle := !w.busy
-	w.busy = true
-	if !idle {
-		r.turn = make(chan bool, 1)
-		w.queue = []*request{r}
-	}
-	w.mu.Unlock()
-	for _, q := range waiting {
-		q.err = ErrClosed
-		q.turn <- false
-	}
-	if !idle {
-		<-r.turn
-	}
-	w.lead(r)
-	return r.err
+	return w.submit(&request{exclusive: last, abort: !drain})
 }
 
 // lead commits r together with waiting requests, and passes the lead on.
@@ -142,9 +122,7 @@ func (w *writer) lead(r *request) {
 	w.mu.Lock()
 	w.crowded = len(group) > 1
 	next := w.next()
-	if next == nil {
-		w.busy = false
-	}
+	w.busy = next != nil
 	w.mu.Unlock()
 	for _, g := range group[1:] {
 		g.turn <- false
