@@ -152,13 +152,7 @@ func (p *Port) Call(ctx context.Context, to Node, msg any) (any, error) {
 	}
 	answer, err := target.handler(ctx, p.node, msg)
 	target.calls.Done()
-	if p.ctx.Err() != nil {
-		return nil, ErrLeft
-	}
-	if target.ctx.Err() != nil {
-		return nil, fmt.Errorf("%w: %v", ErrReset, to)
-	}
-	if err != nil {
+	if err := p.cause(target, err); err != nil {
 		return nil, err
 	}
 	if err := p.returnTrip(ctx, target, link{to, p.node}); err != nil {
@@ -229,7 +223,7 @@ func (p *Port) returnTrip(ctx context.Context, from *Port, l link) error {
 	}
 }
 
-// cause replaces the error of a call's context by the reason why the context ended.
+// cause returns the error for a call one of whose ports has left, and otherwise err.
 func (p *Port) cause(target *Port, err error) error {
 	if p.ctx.Err() != nil {
 		return ErrLeft
@@ -273,7 +267,7 @@ func (p *Port) sleep(ctx context.Context, l link, t trip) error {
 // blocked reports whether messages must wait. The caller holds f.mu.
 func (f *Fabric) blocked(from, to Node) bool {
 	l := f.links[link{from, to}]
-	return f.paused[from] || f.paused[to] || (l != nil && l.cut)
+	return f.paused[from] || f.paused[to] || (l != nil && l.Cut)
 }
 
 // Reachable reports whether a message from one node would reach the other now.
@@ -296,7 +290,7 @@ func (f *Fabric) IsCut(from, to Node) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	l := f.links[link{from, to}]
-	return l != nil && l.cut
+	return l != nil && l.Cut
 }
 
 // Joined reports whether the node has joined and not left. It may be paused or cut off: a

@@ -2,49 +2,45 @@ package fabric
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
 // Cut stops messages from one node to the other, including answers to calls in the
 // other direction.
-func (f *Fabric) Cut(from, to Node) { f.setCut(true, link{from, to}) }
+func (f *Fabric) Cut(from, to Node) {
+	f.change(func() { f.link(link{from, to}).Cut = true })
+}
+
+// change calls fn under the lock, and wakes the calls that wait.
+func (f *Fabric) change(fn func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	fn()
+	f.changed.Signal()
+}
 
 // Split cuts all links between nodes of different groups, in both directions. Nodes in no
 // group keep all their links.
 func (f *Fabric) Split(groups ...[]Node) {
-	var ls []link
-	for i, a := range groups {
-		for j, b := range groups {
-			if i == j {
-				continue
-			}
-			for _, from := range a {
-				for _, to := range b {
-					ls = append(ls, link{from, to})
+	f.change(func() {
+		for i, group := range groups {
+			for _, b := range slices.Concat(groups[:i]...) {
+				for _, a := range group {
+					f.link(link{a, b}).Cut, f.link(link{b, a}).Cut = true, true
 				}
 			}
 		}
-	}
-	f.setCut(true, ls...)
-}
-
-func (f *Fabric) setCut(cut bool, ls ...link) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, l := range ls {
-		f.link(l).cut = cut
-	}
-	f.changed.Signal()
+	})
 }
 
 // Delay delays messages from one node to the other by d and a random part of jitter. 0 and
 // 0 end the delay.
 func (f *Fabric) Delay(from, to Node, d, jitter time.Duration) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	s := f.link(link{from, to})
-	s.delay, s.jitter = d, jitter
-	f.changed.Signal()
+	f.change(func() {
+		s := f.link(link{from, to})
+		s.Delay, s.Jitter = d, jitter
+	})
 }
 
 // Lose loses a share (0 to 1) of the packets from one node to the other; 0 ends the loss.
@@ -52,10 +48,7 @@ func (f *Fabric) Delay(from, to Node, d, jitter time.Duration) {
 // twice that, and so on. If it is lost [Retransmits] more times the connection breaks, and
 // the call gets ErrReset.
 func (f *Fabric) Lose(from, to Node, share float64) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.link(link{from, to}).loss = share
-	f.changed.Signal()
+	f.change(func() { f.link(link{from, to}).Loss = share })
 }
 
 // How TCP sends lost packets again: the shortest retransmission timeout of Linux, and the
@@ -76,13 +69,12 @@ func (f *Fabric) Seed(seed uint64) {
 // Heal ends all faults of all links. Delayed messages arrive at once. Paused nodes stay
 // paused.
 func (f *Fabric) Heal() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, s := range f.links {
-		close(s.healed)
-	}
-	f.links = map[link]*linkState{}
-	f.changed.Signal()
+	f.change(func() {
+		for _, s := range f.links {
+			close(s.healed)
+		}
+		f.links = map[link]*linkState{}
+	})
 }
 
 // Quality is the set of faults of a link.
@@ -94,26 +86,23 @@ type Quality struct {
 
 // Break gives links this quality. Each leads from its first node to its second.
 func (f *Fabric) Break(links [][2]Node, q Quality) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, ends := range links {
-		s := f.link(link{ends[0], ends[1]})
-		s.cut, s.delay, s.jitter, s.loss = q.Cut, q.Delay, q.Jitter, q.Loss
-	}
-	f.changed.Signal()
+	f.change(func() {
+		for _, ends := range links {
+			f.link(link{ends[0], ends[1]}).Quality = q
+		}
+	})
 }
 
 // Mend is [Fabric.Heal] for some links.
 func (f *Fabric) Mend(links [][2]Node) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, ends := range links {
-		if s := f.links[link{ends[0], ends[1]}]; s != nil {
-			close(s.healed)
-			delete(f.links, link{ends[0], ends[1]})
+	f.change(func() {
+		for _, ends := range links {
+			if s := f.links[link{ends[0], ends[1]}]; s != nil {
+				close(s.healed)
+				delete(f.links, link{ends[0], ends[1]})
+			}
 		}
-	}
-	f.changed.Signal()
+	})
 }
 
 // SlowLink is a link that delays or loses messages.
@@ -129,37 +118,24 @@ func (f *Fabric) Slow() []SlowLink {
 	defer f.mu.Unlock()
 	var all []SlowLink
 	for l, s := range f.links {
-		if s.delay > 0 || s.jitter > 0 || s.loss > 0 {
-			all = append(all, SlowLink{From: l.from, To: l.to, Delay: s.delay, Jitter: s.jitter, Loss: s.loss})
+		if s.Delay > 0 || s.Jitter > 0 || s.Loss > 0 {
+			all = append(all, SlowLink{From: l.from, To: l.to, Delay: s.Delay, Jitter: s.Jitter, Loss: s.Loss})
 		}
 	}
 	return all
 }
 
 // Pause stops all messages from and to the node until Resume.
-func (f *Fabric) Pause(n Node) { f.setPaused(n, true) }
+func (f *Fabric) Pause(n Node) { f.change(func() { f.paused[n] = true }) }
 
 // Resume ends Pause.
-func (f *Fabric) Resume(n Node) { f.setPaused(n, false) }
-
-func (f *Fabric) setPaused(n Node, paused bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if paused {
-		f.paused[n] = true
-	} else {
-		delete(f.paused, n)
-	}
-	f.changed.Signal()
-}
+func (f *Fabric) Resume(n Node) { f.change(func() { delete(f.paused, n) }) }
 
 // linkState holds the faults of one link, in one direction, until it is healed.
 type linkState struct {
-	cut           bool
-	delay, jitter time.Duration
-	loss          float64
-	random        *rand.Rand
-	healed        chan struct{} // closed by Heal
+	Quality
+	random *rand.Rand
+	healed chan struct{} // closed by Heal
 }
 
 // link returns the state of a link, a new one if needed. The caller holds f.mu.
@@ -191,12 +167,12 @@ func (f *Fabric) drawTrip(l link) trip {
 	if s == nil {
 		return trip{}
 	}
-	takes := s.delay
-	if s.jitter > 0 {
-		takes += time.Duration(s.random.Int64N(int64(s.jitter) + 1))
+	takes := s.Delay
+	if s.Jitter > 0 {
+		takes += time.Duration(s.random.Int64N(int64(s.Jitter) + 1))
 	}
 	again := RetransmitAfter
-	for n := 0; s.loss > 0 && s.random.Float64() < s.loss; n++ {
+	for n := 0; s.Loss > 0 && s.random.Float64() < s.Loss; n++ {
 		takes += again
 		if n == Retransmits {
 			return trip{takes: takes, breaks: true, healed: s.healed}
