@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/adminapi"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/groupapi"
@@ -102,9 +103,5 @@ func apis(sessions *recordapi.FetchSessions) []broker.API { //nolint:funlen // I
 
 // Keys returns the API keys that brokers serve.
 func Keys() []kmsg.Key {
-	var keys []kmsg.Key
-	for _, a := range apis(nil) {
-		keys = append(keys, a.Key)
-	}
-	return keys
+	return lists.Map(apis(nil), func(a broker.API) kmsg.Key { return a.Key })
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -26,16 +27,10 @@ func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, 
 		resp.ErrorCode = broker.ErrorCode(err)
 		return resp, nil
 	}
-	resp.ApiKeys = slices.Grow(resp.ApiKeys, len(r.Broker.APIs))
-	for _, a := range r.Broker.APIs {
-		k := kmsg.NewApiVersionsResponseApiKey()
-		k.ApiKey, k.MinVersion, k.MaxVersion = int16(a.Key), a.Min, a.Max
-		resp.ApiKeys = append(resp.ApiKeys, k)
-	}
+	resp.ApiKeys = lists.Map(r.Broker.APIs, offered)
 	supported := election.SupportedFeatures
 	for _, name := range slices.Sorted(maps.Keys(supported)) {
-		f := kmsg.NewApiVersionsResponseSupportedFeature()
-		f.Name, f.MinVersion, f.MaxVersion = name, supported[name].Min, supported[name].Max
+		f := kmsg.ApiVersionsResponseSupportedFeature{Name: name, MinVersion: supported[name].Min, MaxVersion: supported[name].Max}
 		if q.Version >= 4 || f.MinVersion > 0 {
 			resp.SupportedFeatures = append(resp.SupportedFeatures, f)
 		}
@@ -43,9 +38,8 @@ func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, 
 	image := r.Broker.Image()
 	resp.FinalizedFeaturesEpoch = image.FeaturesEpoch
 	for _, name := range slices.Sorted(maps.Keys(image.Features)) {
-		f := kmsg.NewApiVersionsResponseFinalizedFeature()
-		f.Name, f.MinVersionLevel, f.MaxVersionLevel = name, image.Features[name], image.Features[name]
-		if f.MaxVersionLevel > 0 {
+		if level := image.Features[name]; level > 0 {
+			f := kmsg.ApiVersionsResponseFinalizedFeature{Name: name, MinVersionLevel: level, MaxVersionLevel: level}
 			resp.FinalizedFeatures = append(resp.FinalizedFeatures, f)
 		}
 	}
@@ -56,11 +50,8 @@ func checkApiVersions(b *broker.Broker, q *kmsg.ApiVersionsRequest) error {
 	if q.Version >= 3 && (!softwareName.MatchString(q.ClientSoftwareName) || !softwareName.MatchString(q.ClientSoftwareVersion)) {
 		return kerr.InvalidRequest
 	}
-	if q.Version < 5 {
-		return nil
-	}
 	switch {
-	case q.ClusterID == nil && q.NodeID == -1:
+	case q.Version < 5, q.ClusterID == nil && q.NodeID == -1:
 		return nil
 	case q.ClusterID == nil || q.NodeID == -1:
 		return kerr.InvalidRequest
@@ -76,8 +67,10 @@ func unsupportedApiVersions(a *broker.API) kmsg.Response {
 	resp := kmsg.NewPtrApiVersionsResponse()
 	resp.Version = 0
 	resp.ErrorCode = kerr.UnsupportedVersion.Code
-	k := kmsg.NewApiVersionsResponseApiKey()
-	k.ApiKey, k.MinVersion, k.MaxVersion = int16(kmsg.ApiVersions), a.Min, a.Max
-	resp.ApiKeys = append(resp.ApiKeys, k)
+	resp.ApiKeys = append(resp.ApiKeys, offered(*a))
 	return resp
+}
+
+func offered(a broker.API) kmsg.ApiVersionsResponseApiKey {
+	return kmsg.ApiVersionsResponseApiKey{ApiKey: int16(a.Key), MinVersion: a.Min, MaxVersion: a.Max}
 }

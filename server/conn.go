@@ -197,9 +197,7 @@ func (c *conn) finish() {
 }
 
 func (c *conn) logEnd(err error) {
-	switch {
-	case err == io.EOF, c.ctx.Err() != nil: //nolint:errorlint // ReadFrame returns it bare.
-	default:
+	if err != io.EOF && c.ctx.Err() == nil { //nolint:errorlint // ReadFrame returns it bare.
 		c.server.Logger.Debug("connection closed", "client", c.net.RemoteAddr(), "clientID", c.clientID, "reason", err)
 	}
 }

@@ -61,9 +61,7 @@ func (c *conn) delay(r *broker.Request, d time.Duration, removed <-chan struct{}
 	}
 	var over <-chan time.Time // never, for UntilRemoved
 	if d != faults.UntilRemoved {
-		t := time.NewTimer(d)
-		defer t.Stop()
-		over = t.C
+		over = time.After(d)
 	}
 	select {
 	case <-over:

@@ -4,10 +4,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
@@ -25,7 +28,6 @@ type listener struct {
 func (s *Server) listen() error {
 	for i := range s.Config.Listeners {
 		if err := s.listenOn(&s.Config.Listeners[i]); err != nil {
-			s.closeListeners()
 			return fmt.Errorf("server: broker %d: %w", s.Config.ID, err)
 		}
 	}
@@ -130,9 +132,9 @@ type connections struct {
 	limit   int // max.connections
 	perHost int // max.connections.per.ip
 	open    map[*conn]struct{}
-	from    map[string]int // number of connections by the client's host
-	closed  bool           // no other connection is served
-	empty   chan struct{}  // closed when the last connection has ended; nil unless finish waits
+	from    map[string]int  // number of connections by the client's host
+	closed  bool            // no other connection is served
+	emptied notify.Notifier // signalled when the last connection has ended
 }
 
 // allow sets the limits.
@@ -160,9 +162,8 @@ func (s *connections) remove(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.open, c)
-	if len(s.open) == 0 && s.empty != nil {
-		close(s.empty)
-		s.empty = nil
+	if len(s.open) == 0 {
+		s.emptied.Signal()
 	}
 	if s.from[c.host]--; s.from[c.host] == 0 {
 		delete(s.from, c.host)
@@ -174,18 +175,7 @@ func (s *connections) list(last bool) []*conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = s.closed || last
-	list := make([]*conn, 0, len(s.open))
-	for c := range s.open {
-		list = append(list, c)
-	}
-	return list
-}
-
-// reset resets every connection.
-func (s *connections) reset() {
-	for _, c := range s.list(false) {
-		c.reset()
-	}
+	return slices.Collect(maps.Keys(s.open))
 }
 
 // abort ends every connection as the death of the process does.
@@ -200,19 +190,13 @@ func (s *connections) finish(within time.Duration) {
 	for _, c := range s.list(true) {
 		c.drain()
 	}
-	s.mu.Lock()
-	empty := make(chan struct{})
-	if len(s.open) == 0 {
-		close(empty)
-	} else {
-		s.empty = empty
+	empty := s.emptied.Next()
+	if len(s.list(true)) == 0 {
+		return
 	}
-	s.mu.Unlock()
-	t := time.NewTimer(within)
-	defer t.Stop()
 	select {
 	case <-empty:
-	case <-t.C:
+	case <-time.After(within):
 		for _, c := range s.list(true) {
 			c.end()
 		}

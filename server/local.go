@@ -59,13 +59,10 @@ func (s *Server) Produce(ctx context.Context, topic string, partition int32, ack
 		return -1, err
 	}
 	got := answer.(*kmsg.ProduceResponse).Topics[0].Partitions[0]
-	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
-		if got.ErrorMessage != nil {
-			return got.BaseOffset, fmt.Errorf("%w: %s", err, *got.ErrorMessage)
-		}
-		return got.BaseOffset, err
+	if err = kerr.ErrorForCode(got.ErrorCode); err != nil && got.ErrorMessage != nil {
+		err = fmt.Errorf("%w: %s", err, *got.ErrorMessage)
 	}
-	return got.BaseOffset, nil
+	return got.BaseOffset, err
 }
 
 // Answer answers a request as if a client had sent it, but without a connection and without

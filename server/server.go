@@ -41,11 +41,10 @@ func Start(c broker.Config) (*Server, error) {
 	}
 	err := s.listen()
 	if err == nil {
-		if err = s.Join(s.accepting); err != nil {
-			s.closeListeners()
-		}
+		err = s.Join(s.accepting)
 	}
 	if err != nil {
+		s.closeListeners()
 		_ = s.DB.Close()
 		return nil, err
 	}
@@ -71,4 +70,8 @@ func newServer(c broker.Config) *Server {
 }
 
 // CloseClientConnections resets every connection; the listeners stay open.
-func (s *Server) CloseClientConnections() { s.conns.reset() }
+func (s *Server) CloseClientConnections() {
+	for _, c := range s.conns.list(false) {
+		c.reset()
+	}
+}

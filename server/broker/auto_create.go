@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/lists"
 )
 
 const (
@@ -48,11 +49,7 @@ func (b *Broker) AutoCreate(names []string) {
 // createTopics creates topics with the broker's defaults. They may exist already.
 func (b *Broker) createTopics(ctx context.Context, names []string) {
 	v := b.Values(b.Image())
-	var topics []election.NewTopic
-	for _, n := range names {
-		topics = append(topics, newAutoTopic(v, n))
-	}
-	b.CreateMissing(ctx, topics...)
+	b.CreateMissing(ctx, lists.Map(names, func(n string) election.NewTopic { return newAutoTopic(v, n) })...)
 }
 
 // CreateMissing creates topics that may exist already. It returns when this broker knows them,

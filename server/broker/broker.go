@@ -149,17 +149,8 @@ func (b *Broker) MoveLeaderships(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, noticeWithin)
 	defer cancel()
-	for {
-		change := b.Changed()
-		if m := b.Image(); m == nil || !leadsAny(m, b.Config.ID) {
-			return nil
-		}
-		select {
-		case <-change:
-		case <-ctx.Done():
-			return nil
-		}
-	}
+	b.await(ctx, func(m *election.Image) bool { return m == nil || !leadsAny(m, b.Config.ID) })
+	return nil
 }
 
 func leadsAny(m *election.Image, broker int32) bool {

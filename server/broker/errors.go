@@ -92,8 +92,7 @@ func ErrorCode(err error) int16 {
 	if err == nil {
 		return 0
 	}
-	var k *kerr.Error
-	if errors.As(err, &k) {
+	if k, ok := errors.AsType[*kerr.Error](err); ok {
 		return k.Code
 	}
 	for _, m := range errorMappings {
@@ -107,8 +106,7 @@ func ErrorCode(err error) int16 {
 // ErrorMessage returns the message that clients get with the code. It is nil unless the error
 // was made with one, as by [Refuse].
 func ErrorMessage(err error) *string {
-	var refused *election.Error
-	if errors.As(err, &refused) && refused.Message != "" {
+	if refused, ok := errors.AsType[*election.Error](err); ok && refused.Message != "" {
 		return &refused.Message
 	}
 	return nil

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,6 +28,18 @@ func (m *Metadata) Changed() <-chan struct{} { return m.changed.Next() }
 
 // Known is closed when there is an image.
 func (m *Metadata) Known() <-chan struct{} { return m.known }
+
+// await waits for an image for which is returns true. It returns false when ctx ends before.
+func (m *Metadata) await(ctx context.Context, is func(*election.Image) bool) bool {
+	for change := m.Changed(); !is(m.Image()); change = m.Changed() {
+		select {
+		case <-change:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
 
 // Publish shows a new image to request handlers.
 func (m *Metadata) Publish(image *election.Image) {

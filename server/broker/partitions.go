@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -29,7 +30,6 @@ func (b *Broker) Partition(m *election.Image, topic string, partition int32) (*e
 // LeaderHints collects the brokers that an answer names as current leaders.
 type LeaderHints struct {
 	Brokers []*election.Broker
-	known   map[int32]bool
 }
 
 // Pace delays an answer that names leaders by 1 ms. franz-go asks this broker again at once if
@@ -53,11 +53,8 @@ func (b *Broker) CurrentLeader(id log.PartitionID, hints *LeaderHints) (leader, 
 	} else if p := m.Partition(id); p != nil {
 		leader, epoch = p.Leader, p.LeaderEpoch
 	}
-	if n := m.Brokers[leader]; n != nil && !n.Fenced && !hints.known[leader] {
-		if hints.known == nil {
-			hints.known = map[int32]bool{}
-		}
-		hints.known[leader] = true
+	named := slices.ContainsFunc(hints.Brokers, func(n *election.Broker) bool { return n.ID == leader })
+	if n := m.Brokers[leader]; n != nil && !n.Fenced && !named {
 		hints.Brokers = append(hints.Brokers, n)
 	}
 	return leader, epoch

@@ -47,9 +47,9 @@ func (g *gate) open() {
 
 // pauses are the gates that a pause closes.
 type pauses struct {
-	mu     sync.Mutex // one pause or resume at a time
-	gate   gate       // clients, file and periodic tasks
-	resume chan struct{}
+	mu        sync.Mutex         // one pause or resume at a time
+	gate      gate               // clients, file and periodic tasks
+	interrupt context.CancelFunc // ends the last resume; nil before the first
 	// coordinators opens last: a deposed coordinator would refuse what its successor may
 	// allow, with errors that clients do not retry.
 	coordinators gate
@@ -72,9 +72,8 @@ func (b *Broker) Pause() {
 	if b.Ctx.Err() != nil {
 		return
 	}
-	if b.pauses.resume != nil {
-		close(b.pauses.resume)
-		b.pauses.resume = nil
+	if b.pauses.interrupt != nil {
+		b.pauses.interrupt()
 	}
 	b.Config.Fabric.Pause(fabric.Broker(b.Config.ID))
 	b.pauses.gate.closed.Store(true)
@@ -89,34 +88,26 @@ func (b *Broker) Resume() {
 	if !b.Paused() || b.Ctx.Err() != nil {
 		return
 	}
-	cancelled := make(chan struct{}) // closed by the next pause
-	b.pauses.resume = cancelled
+	resuming, interrupt := context.WithCancel(b.Ctx)
+	b.pauses.interrupt = interrupt
 	b.pauses.gate.open()
 	b.Spawn(func() {
-		t := time.NewTimer(resumeFabricAfter)
-		defer t.Stop()
-		select {
-		case <-t.C:
-		case <-cancelled:
-			return
-		case <-b.Ctx.Done():
-			return
-		}
-		if !b.ifResuming(cancelled, func() { b.Config.Fabric.Resume(fabric.Broker(b.Config.ID)) }) {
+		Wait(resuming, resumeFabricAfter)
+		if !b.ifResuming(resuming, func() { b.Config.Fabric.Resume(fabric.Broker(b.Config.ID)) }) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(b.Ctx, catchUpWithin)
 		defer cancel()
 		_ = b.client.CatchUp(ctx) // Without a controller they continue as they were.
-		b.ifResuming(cancelled, b.pauses.coordinators.open)
+		b.ifResuming(resuming, b.pauses.coordinators.open)
 	})
 }
 
-// ifResuming calls f, and returns true, unless the broker has been paused again.
-func (b *Broker) ifResuming(resume chan struct{}, f func()) bool {
+// ifResuming calls f, and returns true, unless the broker has been paused again or stops.
+func (b *Broker) ifResuming(resuming context.Context, f func()) bool {
 	b.pauses.mu.Lock()
 	defer b.pauses.mu.Unlock()
-	if b.pauses.resume != resume {
+	if resuming.Err() != nil {
 		return false
 	}
 	f()

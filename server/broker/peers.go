@@ -44,7 +44,7 @@ func (b *Broker) servePeer(ctx context.Context, f peerCall) error {
 // NOT_LEADER_OR_FOLLOWER if the leader changes meanwhile (which ends f's context), or
 // the error of ctx or the fabric.
 func (b *Broker) AtLeader(ctx context.Context, topic string, partition int32, f func(ctx context.Context, leader *Broker)) error {
-	leader := b.leaderOf(topic, partition)
+	leader := leaderOf(b.Image(), topic, partition)
 	switch leader {
 	case -1:
 		return kerr.LeaderNotAvailable
@@ -55,17 +55,8 @@ func (b *Broker) AtLeader(ctx context.Context, topic string, partition int32, f 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	b.Spawn(func() {
-		for {
-			change := b.Changed()
-			if b.leaderOf(topic, partition) != leader {
-				cancel(kerr.NotLeaderForPartition)
-				return
-			}
-			select {
-			case <-change:
-			case <-ctx.Done():
-				return
-			}
+		if b.await(ctx, func(m *election.Image) bool { return leaderOf(m, topic, partition) != leader }) {
+			cancel(kerr.NotLeaderForPartition)
 		}
 	})
 	_, err := b.port.Call(ctx, fabric.Broker(leader), peerCall(f))
@@ -76,8 +67,7 @@ func (b *Broker) AtLeader(ctx context.Context, topic string, partition int32, f 
 }
 
 // leaderOf returns the leader of a partition, or -1 if it has none that is alive.
-func (b *Broker) leaderOf(topic string, partition int32) int32 {
-	m := b.Image()
+func leaderOf(m *election.Image, topic string, partition int32) int32 {
 	p := FindPartition(m, topic, partition)
 	if p == nil || !m.Brokers[p.Leader].Alive() {
 		return -1

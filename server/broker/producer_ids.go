@@ -33,10 +33,9 @@ type producerIDs struct {
 func (b *Broker) NextProducerID(ctx context.Context) (int64, error) {
 	id, ok, leased := b.takeProducerID()
 	if !ok {
-		ctx, cancel := context.WithTimeout(ctx, leaseWithin)
-		defer cancel()
 		select {
 		case <-leased:
+		case <-time.After(leaseWithin):
 		case <-ctx.Done():
 		}
 		id, ok, _ = b.takeProducerID()

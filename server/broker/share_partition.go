@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -171,9 +172,7 @@ func (p *SharePartition) end(reason error) {
 	p.cancel()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.ended == nil {
-		p.ended = reason
-	}
+	p.ended = cmp.Or(p.ended, reason)
 	p.wake(nil)
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/share"
@@ -98,13 +99,11 @@ func (s *SharePartitions) removeLost(m *election.Image) {
 // (SharePartitionManager.releaseSession). It returns the error of each partition.
 func (s *SharePartitions) EndSession(m share.Member) map[log.PartitionID]error {
 	ids := s.Sessions.End(m)
-	errs := make([]error, len(ids))
-	Together(len(ids), func(i int) {
-		if p := s.Find(m.Group, ids[i]); p != nil {
-			errs[i] = p.release(m.ID)
-		} else {
-			errs[i] = kerr.UnknownTopicOrPartition
+	errs := lists.Parallel(ids, func(id log.PartitionID) error {
+		if p := s.Find(m.Group, id); p != nil {
+			return p.release(m.ID)
 		}
+		return kerr.UnknownTopicOrPartition
 	})
 	results := make(map[log.PartitionID]error, len(ids))
 	for i, id := range ids {

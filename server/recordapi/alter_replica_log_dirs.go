@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -20,13 +19,10 @@ func AlterReplicaLogDirs(r *broker.Request, q *kmsg.AlterReplicaLogDirsRequest) 
 			i := slices.IndexFunc(resp.Topics, func(a kmsg.AlterReplicaLogDirsResponseTopic) bool { return a.Topic == t.Topic })
 			if i < 0 {
 				i = len(resp.Topics)
-				a := kmsg.NewAlterReplicaLogDirsResponseTopic()
-				a.Topic = t.Topic
-				resp.Topics = append(resp.Topics, a)
+				resp.Topics = append(resp.Topics, kmsg.AlterReplicaLogDirsResponseTopic{Topic: t.Topic})
 			}
 			for _, p := range t.Partitions {
-				a := kmsg.NewAlterReplicaLogDirsResponseTopicPartition()
-				a.Partition, a.ErrorCode = p, moveError(r.Broker, d.Dir, t.Topic, p)
+				a := kmsg.AlterReplicaLogDirsResponseTopicPartition{Partition: p, ErrorCode: moveError(r.Broker, d.Dir, t.Topic, p)}
 				resp.Topics[i].Partitions = append(resp.Topics[i].Partitions, a)
 			}
 		}
@@ -39,15 +35,15 @@ func AlterReplicaLogDirs(r *broker.Request, q *kmsg.AlterReplicaLogDirsRequest) 
 const maxMovedName = 255 - len(".") - 32 - len("-future")
 
 func moveError(b *broker.Broker, dir, topic string, partition int32) int16 {
-	t := b.Image().Topics[topic]
+	t, replica, _ := b.Partition(b.Image(), topic, partition)
 	switch {
 	case len(fmt.Sprintf("%s-%d", topic, partition)) > maxMovedName:
 		return kerr.InvalidTopicException.Code
 	case dir != logDir(b):
 		return kerr.LogDirNotFound.Code
-	case t == nil || partition < 0 || int(partition) >= len(t.Partitions):
+	case t == nil:
 		return kerr.UnknownTopicOrPartition.Code
-	case b.Replicas.Replica(log.PartitionID{Topic: t.ID, Partition: partition}) == nil:
+	case replica == nil:
 		return kerr.ReplicaNotAvailable.Code
 	}
 	return 0

@@ -2,13 +2,13 @@ package recordapi
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -19,22 +19,14 @@ func DeleteRecords(r *broker.Request, q *kmsg.DeleteRecordsRequest) (kmsg.Respon
 	ctx, cancel := context.WithTimeout(r.Ctx, time.Duration(max(q.TimeoutMillis, 0))*time.Millisecond)
 	defer cancel()
 	m := r.Broker.Image()
-	var all sync.WaitGroup
-	for _, t := range q.Topics {
-		out := kmsg.NewDeleteRecordsResponseTopic()
-		out.Topic = t.Topic
-		out.Partitions = make([]kmsg.DeleteRecordsResponseTopicPartition, len(t.Partitions))
-		for i, p := range t.Partitions {
-			a := &out.Partitions[i]
-			a.Partition = p.Partition
-			all.Go(func() {
-				low, err := deleteRecords(ctx, r.Broker, m, t.Topic, p)
-				a.LowWatermark, a.ErrorCode = low, broker.ErrorCode(err)
-			})
-		}
-		resp.Topics = append(resp.Topics, out)
-	}
-	all.Wait()
+	type answer = kmsg.DeleteRecordsResponseTopicPartition
+	resp.Topics = lists.Parallel(q.Topics, func(t kmsg.DeleteRecordsRequestTopic) kmsg.DeleteRecordsResponseTopic {
+		answers := lists.Parallel(t.Partitions, func(p kmsg.DeleteRecordsRequestTopicPartition) answer {
+			low, err := deleteRecords(ctx, r.Broker, m, t.Topic, p)
+			return answer{Partition: p.Partition, LowWatermark: low, ErrorCode: broker.ErrorCode(err)}
+		})
+		return kmsg.DeleteRecordsResponseTopic{Topic: t.Topic, Partitions: answers}
+	})
 	return resp, nil
 }
 

@@ -40,9 +40,7 @@ func DescribeLogDirs(r *broker.Request, q *kmsg.DescribeLogDirsRequest) (kmsg.Re
 		p.Size, p.OffsetLag = l.Size(), max(l.HighWatermark()-l.LogEndOffset(), 0)
 		last := len(dir.Topics) - 1
 		if last < 0 || dir.Topics[last].Topic != replica.Topic() {
-			t := kmsg.NewDescribeLogDirsResponseDirTopic()
-			t.Topic = replica.Topic()
-			dir.Topics = append(dir.Topics, t)
+			dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: replica.Topic()})
 			last++
 		}
 		dir.Topics[last].Partitions = append(dir.Topics[last].Partitions, p)
@@ -53,12 +51,6 @@ func DescribeLogDirs(r *broker.Request, q *kmsg.DescribeLogDirsRequest) (kmsg.Re
 
 // logDir is the name of the broker's directory for clients.
 func logDir(b *broker.Broker) string {
-	if b.Config.LogDir != "" {
-		return b.Config.LogDir
-	}
-	path, err := filepath.Abs(b.Config.Path)
-	if err != nil {
-		return b.Config.Path
-	}
-	return path
+	absolute, _ := filepath.Abs(b.Config.Path) // "" after an error
+	return cmp.Or(b.Config.LogDir, absolute, b.Config.Path)
 }

@@ -14,8 +14,7 @@ func DescribeProducers(r *broker.Request, q *kmsg.DescribeProducersRequest) (kms
 	resp := q.ResponseKind().(*kmsg.DescribeProducersResponse)
 	m := r.Broker.Image()
 	for _, t := range q.Topics {
-		out := kmsg.NewDescribeProducersResponseTopic()
-		out.Topic = t.Topic
+		out := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
 		err := election.ValidateTopicName(t.Topic)
 		message := broker.ErrorMessage(err)
 		if err == nil && m.Topics[t.Topic] == nil {

@@ -41,7 +41,6 @@ type fetchPart struct {
 	replica   *replication.Replica
 	diverging bool
 	aboveEnd  bool // the offset is above what the reader may see
-	err       error
 	out       kmsg.FetchResponseTopicPartition
 }
 
@@ -133,14 +132,8 @@ func (f *fetching) resolve() {
 	var refused []*fetchPart
 	for i := range f.context.parts {
 		p := &f.context.parts[i]
-		t := f.image.Topics[p.key.Topic]
-		err := kerr.UnknownTopicOrPartition
-		if f.context.usesIDs {
-			if t = f.image.TopicsByID[p.key.TopicID]; t == nil {
-				err = kerr.UnknownTopicID
-			}
-		}
-		if t == nil || p.key.Partition < 0 || int(p.key.Partition) >= len(t.Partitions) {
+		t, err := p.key.topicIn(f.image, f.context.usesIDs)
+		if err != nil {
 			p.fail(err)
 			// The default of Kafka's message is not null.
 			p.out.AbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
@@ -158,12 +151,11 @@ func (f *fetching) resolve() {
 // fail answers the partition with an error (FetchResponse.partitionResponse).
 func (p *fetchPart) fail(err error) {
 	p.begin()
-	p.err = err
 	p.out.ErrorCode = broker.ErrorCode(err)
 }
 
 func (p *fetchPart) begin() {
-	p.err, p.diverging, p.aboveEnd = nil, false, false
+	p.diverging, p.aboveEnd = false, false
 	p.out = kmsg.NewFetchResponseTopicPartition()
 	p.out.Partition = p.key.Partition
 	p.out.HighWatermark, p.out.LastStableOffset, p.out.LogStartOffset = -1, -1, -1
@@ -182,16 +174,13 @@ func (f *fetching) request(p *fetchPart) replication.ReadRequest {
 // read reads all partitions in order (ReplicaManager.readFromLog). now is set if the answer
 // must not wait for more records.
 func (f *fetching) read() (bytes int, now bool) {
-	left, minOne := f.maxBytes, true
+	left := f.maxBytes
 	for _, p := range f.found[:f.readable] {
-		f.readPart(p, left, minOne)
+		f.readPart(p, left, bytes == 0)
 		n := len(p.out.RecordBatches)
-		if n > 0 {
-			minOne = false
-		}
 		left = max(0, left-n)
 		bytes += n
-		now = now || p.err != nil || p.diverging || p.aboveEnd || p.out.PreferredReadReplica >= 0
+		now = now || p.out.ErrorCode != 0 || p.diverging || p.aboveEnd || p.out.PreferredReadReplica >= 0
 	}
 	return bytes, now
 }
@@ -232,20 +221,15 @@ func (f *fetching) readPart(p *fetchPart, maxBytes int, minOne bool) {
 }
 
 // checkReplica makes the checks that replication does not: this broker has a replica, and so
-// has a client that claims to be a follower.
+// has a client that claims to be a follower. The leader epoch is checked before the latter
+// (Partition.followerReplicaOrThrow).
 func (f *fetching) checkReplica(p *fetchPart) error {
 	switch {
 	case p.replica == nil:
 		return replication.ErrNotHosted
-	case f.replica >= 0:
-		return f.checkFollower(p)
+	case f.replica < 0:
+		return nil
 	}
-	return nil
-}
-
-// checkFollower checks, after the leader epoch, that the client is a replica of the partition
-// (Partition.followerReplicaOrThrow).
-func (f *fetching) checkFollower(p *fetchPart) error {
 	if _, err := p.replica.Available(f.request(p)); err != nil && !errors.Is(err, replication.ErrOffsetOutOfRange) {
 		return err
 	}
@@ -333,8 +317,7 @@ func (f *fetching) respond(session int32, parts []*fetchPart, err error) kmsg.Re
 	}
 	leaders.Pace(f.r.Ctx)
 	for _, b := range leaders.Brokers {
-		n := kmsg.NewFetchResponseBroker()
-		n.NodeID, n.Rack = b.ID, broker.Rack(b)
+		n := kmsg.FetchResponseBroker{NodeID: b.ID, Rack: broker.Rack(b)}
 		n.Host, n.Port = f.r.Endpoint(b)
 		resp.Brokers = append(resp.Brokers, n)
 	}

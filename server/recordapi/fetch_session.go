@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -30,6 +31,20 @@ type topicPartition struct {
 	Topic     string
 	TopicID   log.TopicID
 	Partition int32
+}
+
+// topicIn returns the topic of a partition that exists.
+func (k topicPartition) topicIn(m *election.Image, byID bool) (*election.Topic, error) {
+	t := m.Topics[k.Topic]
+	if byID {
+		if t = m.TopicsByID[k.TopicID]; t == nil {
+			return nil, kerr.UnknownTopicID
+		}
+	}
+	if t == nil || k.Partition < 0 || int(k.Partition) >= len(t.Partitions) {
+		return nil, kerr.UnknownTopicOrPartition
+	}
+	return t, nil
 }
 
 // fetchWant is what a client wants of a partition.

@@ -18,6 +18,8 @@ const (
 	debuggingReplica = -2
 )
 
+var noOffset = log.TimestampOffset{Offset: -1, Timestamp: -1, LeaderEpoch: -1}
+
 // ListOffsets serves ListOffsets (2), versions 1-11.
 //
 // v2 has isolation levels; v4 has leader epochs; v5 returns OFFSET_NOT_AVAILABLE where earlier
@@ -32,10 +34,8 @@ func ListOffsets(r *broker.Request, q *kmsg.ListOffsetsRequest) (kmsg.Response, 
 			count[topicPartition{Topic: q.Topics[i].Topic, Partition: p.Partition}]++
 		}
 	}
-	for i := range q.Topics {
-		t := &q.Topics[i]
-		out := kmsg.NewListOffsetsResponseTopic()
-		out.Topic = t.Topic
+	for _, t := range q.Topics {
+		out := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			key := topicPartition{Topic: t.Topic, Partition: p.Partition}
 			n := count[key]
@@ -45,7 +45,7 @@ func ListOffsets(r *broker.Request, q *kmsg.ListOffsetsRequest) (kmsg.Response, 
 			count[key] = 0
 			a := kmsg.NewListOffsetsResponseTopicPartition()
 			a.Partition = p.Partition
-			found, err := log.TimestampOffset{Offset: -1, Timestamp: -1, LeaderEpoch: -1}, error(kerr.InvalidRequest)
+			found, err := noOffset, error(kerr.InvalidRequest)
 			if n == 1 {
 				found, err = listOffset(r.Broker, m, q, t.Topic, &p)
 			}
@@ -61,13 +61,12 @@ func ListOffsets(r *broker.Request, q *kmsg.ListOffsetsRequest) (kmsg.Response, 
 func listOffset(
 	b *broker.Broker, m *election.Image, q *kmsg.ListOffsetsRequest, topic string, p *kmsg.ListOffsetsRequestTopicPartition,
 ) (log.TimestampOffset, error) {
-	none := log.TimestampOffset{Offset: -1, Timestamp: -1, LeaderEpoch: -1}
 	if unsupportedTime(p.Timestamp, q.Version) {
-		return none, kerr.UnsupportedVersion
+		return noOffset, kerr.UnsupportedVersion
 	}
 	_, r, err := b.Partition(m, topic, p.Partition)
 	if err != nil {
-		return none, err
+		return noOffset, err
 	}
 	o := replication.OffsetRequest{Time: p.Timestamp, LeaderEpoch: p.CurrentLeaderEpoch, AnyReplica: q.ReplicaID == debuggingReplica}
 	switch {
@@ -80,10 +79,7 @@ func listOffset(
 	if q.Version < 5 && errors.Is(err, replication.ErrOffsetNotAvailable) {
 		err = kerr.LeaderNotAvailable
 	}
-	if err != nil {
-		return none, err
-	}
-	return found, nil
+	return found, err
 }
 
 // unsupportedTime reports whether a version lacks one of the special times

@@ -12,10 +12,8 @@ import (
 func OffsetForLeaderEpoch(r *broker.Request, q *kmsg.OffsetForLeaderEpochRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
 	m := r.Broker.Image()
-	for i := range q.Topics {
-		t := &q.Topics[i]
-		out := kmsg.NewOffsetForLeaderEpochResponseTopic()
-		out.Topic = t.Topic
+	for _, t := range q.Topics {
+		out := kmsg.OffsetForLeaderEpochResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			a := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
 			a.Partition = p.Partition

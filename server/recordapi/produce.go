@@ -147,16 +147,9 @@ func (p *producing) check() error {
 
 // admit makes the checks of KafkaApis for one partition.
 func (p *producing) admit(part *producePart) error {
-	var t *election.Topic
-	if p.q.Version >= 13 {
-		if t = p.image.TopicsByID[part.topicID]; t == nil {
-			return kerr.UnknownTopicID
-		}
-	} else if t = p.image.Topics[part.topic]; t == nil {
-		return kerr.UnknownTopicOrPartition
-	}
-	if part.partition < 0 || int(part.partition) >= len(t.Partitions) {
-		return kerr.UnknownTopicOrPartition
+	t, err := topicPartition{part.topic, part.topicID, part.partition}.topicIn(p.image, p.q.Version >= 13)
+	if err != nil {
+		return err
 	}
 	part.topic = t.Name
 	part.id = log.PartitionID{Topic: t.ID, Partition: part.partition}
@@ -188,8 +181,7 @@ func (p *producing) checkOneProducer() (err error) {
 func (p *producing) refuse(err error) {
 	message := broker.ErrorMessage(err)
 	if errors.Is(err, log.ErrWholeRequestCorrupt) {
-		text := err.Error()
-		message = &text
+		message = new(err.Error())
 	}
 	for i := range p.parts {
 		p.parts[i].err, p.parts[i].message = err, message

@@ -38,8 +38,7 @@ func (p *producing) respond() kmsg.Response {
 	}
 	leaders.Pace(p.r.Ctx)
 	for _, b := range leaders.Brokers {
-		n := kmsg.NewProduceResponseBroker()
-		n.NodeID, n.Rack = b.ID, broker.Rack(b)
+		n := kmsg.ProduceResponseBroker{NodeID: b.ID, Rack: broker.Rack(b)}
 		n.Host, n.Port = p.r.Endpoint(b)
 		resp.Brokers = append(resp.Brokers, n)
 	}
@@ -61,15 +60,10 @@ func (p *producing) respondPart(part *producePart, leaders *broker.LeaderHints) 
 		out.LogAppendTime = part.batch.MaxTimestamp
 	}
 	out.ErrorMessage = part.message
-	var refused *log.ValidationError
-	if errors.As(part.err, &refused) && len(refused.Records) > 0 {
+	if refused, ok := errors.AsType[*log.ValidationError](part.err); ok && len(refused.Records) > 0 {
 		out.ErrorMessage = &refused.Message
 		for _, r := range refused.Records {
-			e := kmsg.NewProduceResponseTopicPartitionErrorRecord()
-			e.RelativeOffset = r.Index
-			if r.Message != "" {
-				e.ErrorMessage = &r.Message
-			}
+			e := kmsg.ProduceResponseTopicPartitionErrorRecord{RelativeOffset: r.Index, ErrorMessage: &r.Message}
 			out.ErrorRecords = append(out.ErrorRecords, e)
 		}
 	}

@@ -76,31 +76,25 @@ func (p *producing) verifyParts(parts []*producePart) (again []*producePart) {
 // refuseUnverified answers a partition with the coordinator's error, translated for clients.
 func (p *producing) refuseUnverified(part *producePart, err error) {
 	part.err = err
-	message := ""
 	switch code := broker.ErrorCode(err); code {
 	case kerr.TransactionAbortable.Code:
 		if p.q.Version < 11 {
-			part.err, message = kerr.InvalidTxnState, "Partition was not added to the transaction"
+			part.err, part.message = kerr.InvalidTxnState, new("Partition was not added to the transaction")
 		}
 	case kerr.InvalidTxnState.Code:
-		message = "Partition was not added to the transaction"
+		part.message = new("Partition was not added to the transaction")
 	case kerr.ConcurrentTransactions.Code:
 		if p.q.Version < addsItself {
-			part.err, message = replication.ErrNotEnoughReplicas, unableToVerify(kerr.ConcurrentTransactions)
+			part.err, part.message = replication.ErrNotEnoughReplicas, unableToVerify(kerr.ConcurrentTransactions)
 		}
 	case kerr.NetworkException.Code, kerr.CoordinatorLoadInProgress.Code, kerr.CoordinatorNotAvailable.Code, kerr.NotCoordinator.Code:
-		part.err, message = replication.ErrNotEnoughReplicas, unableToVerify(kerr.ErrorForCode(code))
-	}
-	if message != "" {
-		part.message = &message
+		part.err, part.message = replication.ErrNotEnoughReplicas, unableToVerify(kerr.TypedErrorForCode(code))
 	}
 	if r := p.r.Broker.Replicas.Replica(part.id); r != nil {
 		part.appended.LogStartOffset = r.Log().LogStartOffset()
 	}
 }
 
-func unableToVerify(err error) string {
-	var k *kerr.Error
-	_ = errors.As(err, &k)
-	return "Unable to verify the partition has been added to the transaction. Underlying error: " + k.Message
+func unableToVerify(err *kerr.Error) *string {
+	return new("Unable to verify the partition has been added to the transaction. Underlying error: " + err.Message)
 }
