@@ -4,6 +4,8 @@ import (
 	"errors"
 	"path/filepath"
 	"testing"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // testDB opens a file that is closed at the end of the test.
@@ -223,5 +225,24 @@ func TestResetInsideBatch(t *testing.T) {
 	b, err := q.Read(15, 30, 1<<20, true)
 	if err != nil || string(a) != string(b) {
 		t.Errorf("the follower serves something else, %v", err)
+	}
+}
+
+func TestResetStateWhileTheLogStartMoves(t *testing.T) {
+	t.Parallel()
+	p := testPartition(t, testDB(t, Options{}), 0)
+	for i := range int32(2) {
+		appendBatches(t, p, 1, batchOf(t, 1, BatchOptions{ProducerID: 1, BaseSequence: i}))
+	}
+	// Done runs when the file has the new log start, and the partition still has the old one.
+	p.db.opts.Commits = &boltfile.Commits{Done: func(uint64, error) {
+		s, err := p.ResetState()
+		producers, _ := parseProducers(s.Producers)
+		if list := producers.List(); err != nil || s.Index > 0 && (len(list) != 1 || uint64(list[0].LastSequence)+1 != s.Index) {
+			t.Errorf("after entry %d: producers %+v, %v", s.Index, list, err)
+		}
+	}}
+	if err := errors.Join(p.RaiseLogStart(1), p.RaiseLogStart(2)); err != nil {
+		t.Fatal(err)
 	}
 }

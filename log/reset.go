@@ -23,27 +23,25 @@ type ResetState struct {
 func (p *Partition) ResetState() (ResetState, error) {
 	var s ResetState
 	err := p.db.view(func(tx *bolt.Tx) error {
-		p.mu.RLock()
-		m, epochs, snapshots := p.meta, p.epochs, p.snapshots
-		p.mu.RUnlock()
-		s = ResetState{Index: m.prevIndex, Term: m.prevTerm, LogStartOffset: m.logStart, Epochs: slices.Clone(epochsUpTo(epochs, m.prevTerm))}
-		if len(snapshots) > 0 && snapshots[0] == m.prevIndex {
-			b := tx.Bucket([]byte(bucketState)).Get(stateKey(p.id, stateSnapshot, entryKey(m.prevIndex)))
-			if b == nil {
-				return errMoved
-			}
-			s.Producers = slices.Clone(b)
+		// All parts come from the file: while the log start moves, memory may differ from it.
+		state := tx.Bucket([]byte(bucketState))
+		stored := state.Get(stateKey(p.id, stateMeta, nil))
+		if stored == nil {
+			return nil // the log is absent
 		}
-		return nil
+		m, err := parseMeta(stored)
+		if err != nil {
+			return err
+		}
+		epochs, err := parseEpochs(state.Get(stateKey(p.id, stateEpochs, nil)))
+		s = ResetState{
+			Index: m.prevIndex, Term: m.prevTerm, LogStartOffset: m.logStart, Epochs: epochsUpTo(epochs, m.prevTerm),
+			Producers: slices.Clone(state.Get(stateKey(p.id, stateSnapshot, entryKey(m.prevIndex)))),
+		}
+		return err
 	})
-	if err != nil {
-		return ResetState{}, p.wrap(err)
-	}
-	return s, nil
+	return s, p.wrap(err)
 }
-
-// errMoved means that the log start has moved during the read.
-var errMoved = fmt.Errorf("%w: the log start has moved, try again", ErrNotFound)
 
 // Reset empties the log and starts it at s, in one transaction
 // (UnifiedLog.truncateFullyAndStartAt). The term never falls.
