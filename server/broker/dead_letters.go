@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -143,7 +144,7 @@ func (b *Broker) write(ctx context.Context, topic string, partition int32, recor
 	return err
 }
 
-// Append appends a batch of the broker's own with acks=all.
+// Append appends a batch of the broker's own with acks=all. The caller may append it again.
 func (b *Broker) Append(ctx context.Context, r *replication.Replica, batch log.Batch) error {
 	if err := r.CheckAppend(AcksAll); err != nil {
 		return err
@@ -151,6 +152,7 @@ func (b *Broker) Append(ctx context.Context, r *replication.Replica, batch log.B
 	if limit := b.MaxMessageBytes(r.ID().Topic); limit > 0 && len(batch.Raw) > limit {
 		return log.ErrMessageTooLarge
 	}
+	batch.Raw = slices.Clone(batch.Raw) // the log changes and keeps these bytes
 	pending, err := r.Append(batch, AcksAll)
 	if err != nil {
 		return err
