@@ -51,7 +51,7 @@ func (r *Replica) probe(in *instance, broker int32, f *followerState) {
 		return
 	}
 	if !a.Dormant {
-		r.wake()
+		r.wake(in.ctx)
 		return
 	}
 	r.mu.Lock()

@@ -27,8 +27,9 @@ func (r *Replica) handleAppend(ctx context.Context, m *appendMsg) (*appendReply,
 		if err := r.awaitQuota(ctx, r.manager.Broker, m.Request.Entries); err != nil {
 			return nil, err
 		}
+		start := r.log.LogStartOffset()
 		req, needReset := r.aboveStart(m.Request)
-		if needReset || r.replacesStart(req) {
+		if needReset || endsBelow(req, start) {
 			a := r.reply(raft.AppendEntriesResponse{})
 			a.NeedReset = true
 			return a, nil
@@ -66,7 +67,9 @@ func (r *Replica) follower(ctx context.Context, epoch int32) (in *instance, reac
 		if err != nil || reached > epoch || awake {
 			return in, reached, err
 		}
-		r.wake() // after an error it does not follow
+		if r.wake(ctx); ctx.Err() != nil { // after another error it does not follow
+			return nil, 0, ctx.Err()
+		}
 	}
 }
 
@@ -93,14 +96,10 @@ func (r *Replica) aboveStart(req *raft.AppendEntriesRequest) (_ *raft.AppendEntr
 	return &above, false
 }
 
-// replacesStart reports whether the entries conflict with a batch that begins below the log
-// start. Truncation cannot lower the log start, so the follower needs a reset.
-func (r *Replica) replacesStart(req *raft.AppendEntriesRequest) bool {
-	if len(req.Entries) == 0 || req.Entries[0].Index != r.log.FirstIndex() {
-		return false
-	}
-	first, err := r.log.Entry(req.Entries[0].Index)
-	return err == nil && first.Term != req.Entries[0].Term && first.Base < r.log.LogStartOffset()
+// endsBelow reports whether the first entry ends below a log start. That happens if an unclean
+// election loses a batch that was partly deleted. Only a reset can lower the log start.
+func endsBelow(req *raft.AppendEntriesRequest, start int64) bool {
+	return len(req.Entries) > 0 && fromRaft(req.Entries[0]).Last+1 < start
 }
 
 // commonEnd returns the index at which the leader should continue after a refusal: the

@@ -205,7 +205,7 @@ func (r *Replica) askFollowersLocked() {
 		return
 	}
 	r.manager.spawn(func() {
-		if in := r.wake(); in != nil {
+		if in := r.wake(r.manager.ctx); in != nil {
 			in.raft.Barrier(0)
 		}
 	})

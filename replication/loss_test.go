@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/replication"
+	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 func TestAcksAllIsOnEveryMemberOfTheISR(t *testing.T) {
@@ -175,6 +176,30 @@ func TestUncleanElectionLosesTheBatchWithTheLogStart(t *testing.T) {
 		if err := c.replica(0).RaiseLogStart(3); err != nil {
 			t.Fatal(err)
 		}
+		c.start(1)
+		c.elect(1, 1)
+		c.must(1, 1, "e")
+		c.wantEverywhere("0:0:a 1:1:e")
+	})
+}
+
+func TestUncleanElectionAfterAResetIntoABatch(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.must(0, -1, "a")
+		c.crash(1)
+		c.powerOff(2)
+		c.change(func(a *replication.Assignment) { a.ISR, a.Settings.MinInsyncReplicas = []int32{0}, 1 })
+		c.publish()
+		c.must(0, -1, "b", "c", "d")
+		if err := c.replica(0).RaiseLogStart(3); err != nil {
+			t.Fatal(err)
+		}
+		c.fabric.Delay(fabric.Broker(0), fabric.Broker(2), 10*time.Millisecond, 0)
+		c.start(2)
+		c.publish()
+		c.wait("the reset", func() bool { return c.replica(2).State().LogStartOffset == 3 })
+		c.crash(0)
 		c.start(1)
 		c.elect(1, 1)
 		c.must(1, 1, "e")

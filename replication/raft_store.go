@@ -71,7 +71,7 @@ func (s *raftStore) GetLog(index uint64, out *raft.Log) error {
 const deletedEntry = raft.LogBarrier
 
 // toRaft converts an entry to raft's form. A stub that compaction has left becomes a
-// no-op that carries its offsets.
+// no-op that carries its offsets. Other no-ops carry the last offset before them.
 func toRaft(e log.Entry, out *raft.Log) {
 	*out = raft.Log{Index: e.Index, Term: e.Term, Type: raft.LogNoop}
 	switch e.Kind {
@@ -82,7 +82,7 @@ func toRaft(e log.Entry, out *raft.Log) {
 		out.Extensions = binary.BigEndian.AppendUint64(nil, uint64(e.Base))
 		out.Extensions = binary.BigEndian.AppendUint64(out.Extensions, uint64(e.Last))
 	case log.KindControl:
-		out.Data = e.Data
+		out.Data, out.Extensions = e.Data, binary.BigEndian.AppendUint64(nil, uint64(e.Last))
 	}
 }
 
@@ -97,6 +97,8 @@ func fromRaft(l *raft.Log) log.Entry {
 		e.Kind = log.KindBatch
 		e.Base = int64(binary.BigEndian.Uint64(l.Data))
 		e.Last = e.Base + int64(int32(binary.BigEndian.Uint32(l.Data[23:])))
+	case len(l.Extensions) == 8:
+		e.Last = int64(binary.BigEndian.Uint64(l.Extensions))
 	case len(l.Extensions) == 16:
 		e.Kind = log.KindStub
 		e.Base = int64(binary.BigEndian.Uint64(l.Extensions))

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"context"
 	"errors"
 	"time"
 
@@ -37,17 +38,19 @@ func (r *Replica) needRaftLocked() bool {
 }
 
 // wake returns the instance of the current role with raft running. It returns nil if the replica
-// is offline, or stops.
-func (r *Replica) wake() *instance {
-	r.transition.lock()
+// is offline or stops, or if ctx ends.
+func (r *Replica) wake(ctx context.Context) *instance {
+	if r.transition.lockWithin(ctx) != nil {
+		return nil
+	}
 	defer r.transition.unlock()
 	r.mu.Lock()
-	in, awake := r.in, r.needRaftLocked()
+	in, awake, err := r.in, r.needRaftLocked(), r.usableLocked(-1, false)
 	r.mu.Unlock()
-	if awake || in != nil && in.ctx.Err() == nil && r.start(in, nil) {
-		return in
+	if err != nil || in == nil || in.ctx.Err() != nil || !awake && !r.start(in, nil) {
+		return nil
 	}
-	return nil
+	return in
 }
 
 // wakeWith is [Replica.apply] for a leader that rests. It returns errAgain for one that is awake.
