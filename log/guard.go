@@ -7,6 +7,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // errPanic is wrapped by errors that were panics.
@@ -33,6 +35,7 @@ func (d *DB) view(fn func(tx *bolt.Tx) error) error {
 	err := guard(func() error {
 		return d.bolt.View(func(tx *bolt.Tx) error {
 			begun = true
+			boltfile.ReadAhead(tx)
 			return fn(tx)
 		})
 	})

@@ -85,6 +85,7 @@ func readFile(path string, fn func(*bolt.Tx, *os.File) error) error {
 			if info, err := file.Stat(); err != nil || info.Size() < tx.Size() {
 				return errors.Join(err, fmt.Errorf("%w: the file is shorter than %d bytes", ErrCorruptFile, tx.Size()))
 			}
+			boltfile.ReadAhead(tx)
 			return fn(tx, file)
 		})
 	})
