@@ -73,7 +73,7 @@ func (d *DB) withBuffer(fn func() error) error {
 		d.broken.Store(true)
 		return err
 	}
-	b.lost = fmt.Errorf("log: the latest appends to %s are lost: %w", d.file.Name(), err)
+	b.lost = fmt.Errorf("%w: the latest appends to %s are lost: %w", ErrDisk, d.file.Name(), err)
 	if b.tx != nil {
 		_ = guard(b.tx.Rollback)
 	}

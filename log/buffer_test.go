@@ -100,7 +100,7 @@ func TestLostBufferEndsTheFile(t *testing.T) {
 	first := d.Sync()
 	d.bolt.MaxSize = 0
 	for _, err := range []error{first, p.Append([]Entry{{Index: 2, Term: 1, Kind: KindControl}}, true), d.Close()} {
-		if !errors.Is(err, bolterrors.ErrMaxSizeReached) {
+		if !errors.Is(err, ErrDisk) || !errors.Is(err, bolterrors.ErrMaxSizeReached) {
 			t.Errorf("got %v, want the error of the commit", err)
 		}
 	}

@@ -204,12 +204,14 @@ func (p *Partition) producersAt(tx *bolt.Tx, index uint64) (*Producers, []aborte
 	p.mu.RLock()
 	m, last := p.meta, p.tail.index
 	r := replay{at: m.prevIndex, to: index, opened: p.openedAt}
-	for _, s := range p.snapshots {
-		if s <= index {
+	p.mu.RUnlock()
+	// Not p.snapshots: appends may have changed that list since the transaction began.
+	prefix := stateKey(p.id, stateSnapshot, nil)
+	for _, key := range (&fileTx{tx: tx}).stateKeys(prefix) {
+		if s, err := entryIndex(key[len(prefix):]); err == nil && s <= index {
 			r.at = max(r.at, s)
 		}
 	}
-	p.mu.RUnlock()
 	var err error
 	r.state, err = parseProducers(tx.Bucket([]byte(bucketState)).Get(stateKey(p.id, stateSnapshot, entryKey(r.at))))
 	if err != nil {
