@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore report-card books outdated
+.PHONY: help check test virtual race stress chaos damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore report-card books outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -27,6 +27,9 @@ race: ## Run the unit tests with the race detector
 
 stress: ## Run the unit tests STRESS times, in random order, on 1, 2 and 4 processors
 	$(GO) test -count=$(STRESS) -shuffle=on -cpu=1,2,4 -timeout=60m ./...
+
+chaos: ## Run 1,000 seeds of each test of clusters in chaos (500 with transactions)
+	MINIKAFKA_SEEDS=500 $(GO) test -count=1 -timeout 120m ./server/cluster -run 'TestChaos$$|TestChaosWithAnAdministrator|InChaos'
 
 damage: ## Open data directories after 2,000 flipped bits and 200 power cuts
 	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestDamage$$|TestPowerCut' -flips 2000 -cuts 200
