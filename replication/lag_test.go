@@ -2,10 +2,11 @@ package replication_test
 
 import (
 	"errors"
-	"github.com/minikafka/minikafka/replication/fabric"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 func TestFollowersGetTimeForARecordAfterAPause(t *testing.T) {
