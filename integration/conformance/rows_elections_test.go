@@ -129,6 +129,16 @@ func deathRows() []row {
 			check(e, "leader epoch", after.epoch, before.epoch)
 			checkSet(e, "offline replicas", after.offline, e.C)
 		}},
+		{id: "E35", title: "the leader of a partition without records dies: the first record gets offset 0 in the next epoch", during: aBrokerIsKilled, run: func(e *env) {
+			t := e.topic(on(e.C, e.A, e.B))
+			before := e.partition(t)
+			e.next("C is killed", "C is fenced")
+			e.waitLeader(t, e.A)
+			check(e, "leader epoch", e.waitISR(t, e.A, e.B).epoch, before.epoch+1)
+			check(e, "offset", e.put(t, "first"), 0)
+			e.waitEnd(e.B, t, 1)
+			e.holds(t, "first")
+		}},
 		{id: "E02", title: "a silent follower of an idle partition leaves the ISR by fencing alone", during: aBrokerIsPaused, run: func(e *env) {
 			t := e.topic(on(e.A, e.B, e.C))
 			before := e.partition(t)
