@@ -35,7 +35,7 @@ func (t *trace) judge(m *message) {
 		t.report.Omit("failed requests to "+t.name, "the log no longer shows, or does not show yet, what became of them")
 	case settled:
 	case len(copies) > 0:
-		t.unanswered(m, copies[0])
+		t.unanswered(m, copies)
 	case m.told():
 		t.neverStored(m)
 	default:
@@ -95,9 +95,10 @@ func (t *trace) duplicated(m *message, copies []sighting) {
 }
 
 // unanswered reports a stored message whose producer saw no success, unless the acknowledgement of a later sequence
-// number has shown it that the message is stored.
-func (t *trace) unanswered(m *message, s sighting) {
-	if !s.who.Idempotent || t.confirmed[s.epochOf()] <= s.batch.BaseSequence {
+// number has shown it that a copy is stored.
+func (t *trace) unanswered(m *message, copies []sighting) {
+	confirmed := func(s sighting) bool { return s.who.Idempotent && t.confirmed[s.epochOf()] > s.batch.BaseSequence }
+	if s := copies[0]; !slices.ContainsFunc(copies, confirmed) {
 		t.find(UnknownStored, m, s, s.trouble()+", but its records were stored", m.againstUnknown(), s)
 	}
 }

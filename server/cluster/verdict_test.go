@@ -129,6 +129,23 @@ func TestVerdictAfterACutAnswer(t *testing.T) {
 	c.finds("unknown-stored b")
 }
 
+// librdkafka counts a batch as delivered when a later one of its epoch is acknowledged.
+func TestVerdictWhenTheSecondCopyIsConfirmed(t *testing.T) {
+	t.Parallel()
+	c := newTrial(t, 1)
+	send := func(value string, epoch int16, sequence int32) (kmsg.Response, error) {
+		q := orderOf(-1, value)
+		q.Topics[0].Partitions[0].Records = wire.NewBatch(value).At(time.Now().UnixMilli()).From(7, epoch, sequence).Bytes()
+		return c.connect().Request(q)
+	}
+	c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.CutAnswer, Count: 2})
+	_, _ = send("a", 0, 0)
+	_, _ = send("a", 1, 0)
+	c.finds("duplicated a unknown-stored a")
+	c.must(send("b", 1, 1))
+	c.finds("duplicated a")
+}
+
 func TestVerdictWithoutLeader(t *testing.T) {
 	t.Parallel()
 	c := newTrial(t, 1, minikafka.TopicConfig("flush.messages", "2"))
