@@ -46,7 +46,7 @@ var correct = []program{
 	{file: "Programs.java", name: "defaults"},
 	{file: "golang", name: "franz_idempotent"},
 	{file: "golang", name: "franz_stops_when_idle", flags: input()},
-	{file: "kafkajs.js", name: "service", flags: input("--timeout=30s")},
+	{file: "kafkajs.js", name: "service", flags: input()},
 	{file: "golang", name: "sarama_idempotent"},
 }
 

@@ -34,7 +34,7 @@ const (
 	noResends    = "more " + longRetries + ", instead of sending again after an error"
 	earliest     = "auto.offset.reset=earliest"
 	flush        = "a flush before the producer ends"
-	onePartition = "one partition in each call of send"
+	onePartition = "one partition in each call of send, chosen by a key or by its number"
 )
 
 // list joins the parts that are not empty.

@@ -22,7 +22,9 @@ const billing = handle => producing(idempotent, async producer => {
   await consumer.subscribe({ topic: 'in', fromBeginning: true })
   await consumer.run({
     async eachMessage ({ message }) {
-      await handle(() => producer.send({ topic: 'orders', messages: [{ value: `billed-${message.value}` }] }))
+      // Without a key, a retry goes to another partition, and kafkajs uses a sequence number again.
+      const bill = { key: message.value, value: `billed-${message.value}` }
+      await handle(() => producer.send({ topic: 'orders', messages: [bill] }))
     }
   })
   await new Promise(() => {})
