@@ -13,7 +13,7 @@ const bufferBytes = 256 << 10
 
 // buffer is the transaction that stays open between appends to a temporary file: a commit costs
 // ten times as much as a small append. Every other use of the file commits it first, so only the
-// death of the process could show a difference.
+// death of the process or a full disk could show a difference.
 type buffer struct {
 	mu    sync.Mutex // held while tx is used
 	tx    *bolt.Tx   // nil if the buffer is empty

@@ -37,6 +37,9 @@
 // Options.SyncEveryAppend each commit is synced. A real power cut may damage the file,
 // unless that option is set or Options.Commits asks for safe commits.
 //
+// With Options.Temporary the latest appends are committed later. They survive Crash, but not
+// a process that is really killed. If their commit fails, every further use of the file fails.
+//
 // # Caveats
 //
 // The file does not shrink, but the pages of deleted records are used again. Records

@@ -16,8 +16,8 @@ import (
 // isNew reports whether a partition is newer than this broker's start, and has never changed.
 func (m *Manager) isNew(a Assignment) bool { return m.live != nil && a.PartitionEpoch == 0 }
 
-// skipProbesLocked counts the followers of a new partition as probed, if nothing could delay
-// their answers. They cannot have records.
+// skipProbesLocked counts the followers of a new partition as probed, if the network could not
+// delay their answers. They cannot have records.
 func (r *Replica) skipProbesLocked() {
 	port, ok := r.manager.Call.(*fabric.Port)
 	for id, f := range r.followers {
