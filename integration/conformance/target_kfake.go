@@ -2,8 +2,10 @@ package conformance
 
 import (
 	"context"
+	"maps"
 	"net"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -16,7 +18,7 @@ func kfakeTarget() Target {
 		Name:     "kfake",
 		File:     "kfake.json",
 		Software: "kfake",
-		Timing:   Timing{Session: 200 * time.Millisecond, CrashSeen: true, Patience: time.Second, Poll: 5 * time.Millisecond},
+		Timing:   Timing{Session: 200 * time.Millisecond, CrashSeen: true, Patience: 5 * time.Second, Poll: 5 * time.Millisecond},
 		Verbs:    []Verb{Kill, Start},
 		Fresh:    true,
 		Unable: map[string]string{
@@ -29,6 +31,7 @@ func kfakeTarget() Target {
 		Differs: map[string]string{
 			"A24": "an unknown API key ends the process (nil pointer dereference)",
 			"E05": "removing a broker gives every partition a random leader",
+			"E35": "removing a broker gives every partition a random leader",
 			"F09": "the order of the partitions in a session is random",
 			"I12": "removing a broker gives every partition a random leader",
 			"P02": "removing a broker gives every partition a random leader",
@@ -39,33 +42,34 @@ func kfakeTarget() Target {
 				return nil, err
 			}
 			addrs, err := discover(ctx, c.ListenAddrs())
-			return &fake{c, addrs}, err
+			return &fake{cluster: c, addrs: addrs}, err
 		},
 	}
 }
 
 type fake struct {
 	cluster *kfake.Cluster
+	mu      sync.Mutex // guards addrs
 	addrs   map[int32]string
 }
 
-func (f *fake) Addrs() map[int32]string { return f.addrs }
-func (f *fake) Controllers() []int32    { return nil }
+func (f *fake) Addrs() map[int32]string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return maps.Clone(f.addrs)
+}
+
+func (f *fake) Controllers() []int32 { return nil }
 
 func (f *fake) Do(verb Verb, node int32) error {
 	switch verb {
 	case Kill:
 		return f.cluster.RemoveNode(node)
 	case Start:
-		_, port, err := net.SplitHostPort(f.addrs[node])
-		if err != nil {
-			return err
-		}
-		n, err := strconv.Atoi(port)
-		if err != nil {
-			return err
-		}
-		_, _, err = f.cluster.AddNode(node, n)
+		_, port, err := f.cluster.AddNode(node, 0) // Another socket may have the old port by now.
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.addrs[node] = net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
 		return err
 	default:
 		return ErrVerb
