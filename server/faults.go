@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,10 +18,27 @@ func (c *conn) fault(a *broker.API, r *broker.Request) (resp kmsg.Response, cut 
 	var own kmsg.Response
 	defer func() { r.Forged = resp != own }()
 	return c.server.Config.Faults.Run(q, c.parts(r, func(r *broker.Request) (kmsg.Response, error) {
+		if produce, is := r.Body.(*kmsg.ProduceRequest); is {
+			r.Body = copyBatches(*produce)
+		}
 		resp, err := c.handle(a, r)
 		own = resp
 		return resp, err
 	}))
+}
+
+// copyBatches returns the request with batches of its own. The log changes and keeps the bytes
+// that it gets, and a fault may use its request again.
+func copyBatches(q kmsg.ProduceRequest) *kmsg.ProduceRequest {
+	q.Topics = slices.Clone(q.Topics)
+	for i := range q.Topics {
+		t := &q.Topics[i]
+		t.Partitions = slices.Clone(t.Partitions)
+		for j := range t.Partitions {
+			t.Partitions[j].Records = slices.Clone(t.Partitions[j].Records)
+		}
+	}
+	return &q
 }
 
 // finishFaults tells faults that their request has ended.

@@ -363,6 +363,32 @@ func TestCutAnswer(t *testing.T) {
 	}
 }
 
+// The log writes offsets into a batch, and keeps a large one without a copy.
+func TestWorkTwiceStoresTwice(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
+		c.Fault(faults.Fault{APIs: []string{"Produce"}, Count: 2, Handle: func(r *faults.Request) (kmsg.Response, error) {
+			if _, err := r.Work(); err != nil {
+				return nil, err
+			}
+			return r.Work()
+		}})
+		w := dialWire(t, c, c.Leader("orders", 0))
+		for _, value := range []string{strings.Repeat("a", 100_000), "b"} {
+			if _, err := w.Request(produce(-1, value, 0)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := ""
+		for _, r := range c.Records("orders", 0) {
+			got += fmt.Sprintf("%d:%.1s ", r.Offset, r.Value)
+		}
+		if want := "0:a 1:a 2:b 3:b "; got != want {
+			t.Errorf("the log is %q, want %q", got, want)
+		}
+	})
+}
+
 // A function can answer in the broker's place, or around its work.
 func TestFaultHandle(t *testing.T) {
 	t.Parallel()
