@@ -88,10 +88,10 @@ func showAccident(Request, *accident.Handle) error { return nil }
 
 func checkAccident(_ Request, h *accident.Handle) error { return h.Err() }
 
-func waitAccident(req Request, h *accident.Handle) error {
+func (e *Executor) waitAccidents(req Request) (string, any, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), req.Timeout)
 	defer cancel()
-	return h.Wait(ctx)
+	return onAccidents(func(_ Request, h *accident.Handle) error { return h.Wait(ctx) })(e, req)
 }
 
 func endAccident(req Request, h *accident.Handle) error {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -78,6 +79,20 @@ func TestWaitForARepairedAccident(t *testing.T) {
 	for range 20 {
 		script(t, e, "accident wait --timeout=0 -> repaired")
 	}
+}
+
+func TestAccidentsShareOneTimeout(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := NewExecutor(minikafka.Start(t, minikafka.InMemory(), minikafka.Topic("orders", 2)).Unchecked())
+		script(t, e, "accident pause orders/0", "accident pause orders/1")
+		start := time.Now()
+		script(t, e, "accident wait --timeout=1s -> never-happened")
+		if took := time.Since(start); took != time.Second {
+			t.Errorf("waited for %v", took)
+		}
+		script(t, e, "accident end")
+	})
 }
 
 func TestSpellings(t *testing.T) {

@@ -249,7 +249,7 @@ var Verbs = withAccidents(map[string]Verb{
 	"accident list":  {Use: "list", Short: "Show the accidents, and how far each is", do: onAccidents(showAccident)},
 	"accident check": {Use: "check [NUMBER...]", Short: "Fail if an accident has not happened, or has failed", do: onAccidents(checkAccident)},
 	"accident wait": {
-		Use: "wait [NUMBER...]", Flags: timeoutFlag, do: onAccidents(waitAccident),
+		Use: "wait [NUMBER...]", Flags: timeoutFlag, do: (*Executor).waitAccidents,
 		Short: "Wait until accidents have happened and are repaired, by default all",
 	},
 	"accident end": {
