@@ -52,7 +52,7 @@ broker of the cluster, and clients never learn the brokers' own.`,
 	flags.BoolVar(&f.tls, "tls", false, "encrypt the connections of clients, which find certificates and their configuration in the folder clients of --data-dir")
 	flags.StringArrayVar(&f.users, "user", nil, "a user: `name:password`; clients must then authenticate with the proxy instead of the cluster; may be repeated")
 	flags.StringArrayVar(&f.set, "set", nil, "a config of a broker for --tls: `key=value`, such as ssl.keystore.location=proxy.pem; may be repeated")
-	flags.StringVar(&f.dataDir, "data-dir", "", "`directory` for the folder clients (default: a temporary one)")
+	flags.StringVar(&f.dataDir, "data-dir", "", "`directory` for the folder clients and the TLS authority (default: a temporary one)")
 	parentFlag(flags, &f.withParent)
 	f.console.register(cmd)
 	flags.Lookup("to").DefValue = "" // keeps it out of the help
@@ -165,6 +165,5 @@ func (f *proxyFlags) clientTLS(c *kafka.Config) (err error) {
 			return fmt.Errorf("--set: %w", err)
 		}
 	}
-	c.ClientTLS, c.Authority, err = kafka.ClientTLS(set, f.listen)
-	return err
+	return c.EncryptClients(set, f.dataDir)
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -99,5 +100,25 @@ func TestProxyWithSecurity(t *testing.T) {
 		if code, _, stderr := p.run(append([]string{"proxy", "--to", c.Bootstrap()}, args...)...); code == 0 || !strings.Contains(stderr, says) {
 			t.Errorf("proxy %q: exit %d, %s", args, code, stderr)
 		}
+	}
+}
+
+func TestProxyKeepsItsAuthority(t *testing.T) {
+	t.Parallel()
+	c, p := minikafka.Start(t), newPlace(t)
+	dir := filepath.Join(p.dir, "data")
+	args := []string{"proxy", "--to", c.Bootstrap(), "--listen", "127.0.0.1:0", "--tls", "--data-dir", dir, "--set", "ssl.client.auth=required"}
+	first := p.start(p.command(args...))
+	configs, err := readClientConfigs(filepath.Join(dir, "clients", "java.properties"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	encryption, err := configs.TLS()
+	if err != nil {
+		t.Fatal(err)
+	}
+	first.signal(syscall.SIGINT)
+	if err := kafkaClient(t, p.start(p.command(args...)).bootstrap, kgo.DialTLSConfig(encryption)).Ping(t.Context()); err != nil {
+		t.Errorf("a client with the files of the first start: %v", err)
 	}
 }

@@ -2,9 +2,12 @@ package kafka
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -19,28 +22,55 @@ import (
 // ClientTLS is the configuration of a proxy's connections with its clients, from Kafka's configs of a
 // broker. Unless these name a certificate, the authority that is returned has issued one.
 func ClientTLS(configs map[string]string, listen string) (*tls.Config, *security.Authority, error) {
+	var c Config
+	c.Listen = listen
+	err := c.EncryptClients(configs, "")
+	return c.ClientTLS, c.Authority, err
+}
+
+// EncryptClients sets the fields ClientTLS and Authority to what [ClientTLS] returns. It keeps the
+// authority in dir for later calls, unless dir is "".
+func (c *Config) EncryptClients(configs map[string]string, dir string) (err error) {
 	all := map[string]string{
 		"ssl.keystore.type": "PEM", "ssl.truststore.type": "PEM", "ssl.enabled.protocols": "TLSv1.2,TLSv1.3", "ssl.client.auth": "none",
 	}
-	var authority *security.Authority
 	if configs["ssl.keystore.location"]+configs["ssl.keystore.certificate.chain"] == "" {
 		var hosts []string
-		if host, _, _ := net.SplitHostPort(listen); host != "" {
+		if host, _, _ := net.SplitHostPort(c.Listen); host != "" {
 			hosts = append(hosts, host)
 		}
-		var err error
-		if authority, err = security.NewAuthority(); err != nil {
-			return nil, nil, err
+		if c.Authority, err = authorityIn(dir); err != nil {
+			return err
 		}
-		certificates, err := authority.Configs(hosts...)
+		certificates, err := c.Authority.Configs(hosts...)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
 		maps.Copy(all, certificates)
 	}
 	maps.Copy(all, configs)
-	config, err := security.ServerTLS(func(name string) string { return all[name] })
-	return config, authority, err
+	c.ClientTLS, err = security.ServerTLS(func(name string) string { return all[name] })
+	return err
+}
+
+// authorityIn returns the authority of a directory. It replaces one that is missing, damaged or expired.
+func authorityIn(dir string) (*security.Authority, error) {
+	if dir == "" {
+		return security.NewAuthority()
+	}
+	path := filepath.Join(dir, "authority.pem")
+	stored, err := os.ReadFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		err = os.MkdirAll(dir, 0o755)
+	}
+	if err != nil {
+		return nil, err
+	}
+	authority, text, err := security.KeepAuthority(string(stored))
+	if err == nil && text != string(stored) {
+		err = os.WriteFile(path, []byte(text), 0o600)
+	}
+	return authority, err
 }
 
 // secure moves TLS and users from the brokers to the proxy.
@@ -58,8 +88,7 @@ func (c *Config) secure(o *cluster.Options) error {
 	if o.TLS {
 		configs := maps.Clone(o.Configs)
 		maps.DeleteFunc(configs, func(name, _ string) bool { return !strings.HasPrefix(name, "ssl.") })
-		var err error
-		if c.ClientTLS, c.Authority, err = ClientTLS(configs, c.Listen); err != nil {
+		if err := c.EncryptClients(configs, o.DataDir); err != nil {
 			return fmt.Errorf("minikafka: %w", err)
 		}
 	}
