@@ -32,7 +32,7 @@ chaos: ## Run 1,000 seeds of each test of clusters in chaos (500 with transactio
 	MINIKAFKA_SEEDS=500 $(GO) test -count=1 -timeout 120m ./server/cluster -run 'TestChaos$$|TestChaosWithAnAdministrator|InChaos'
 
 damage: ## Open data directories after 2,000 flipped bits and 200 power cuts
-	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestDamage$$|TestPowerCut' -flips 2000 -cuts 200
+	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestDamage$$|TestPowerCut|TestMigrationInterrupted' -flips 2000 -cuts 200
 
 fuzz: ## Run each fuzz target for FUZZTIME
 	@$(GO) list ./... | while read -r pkg; do \

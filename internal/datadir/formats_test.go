@@ -38,9 +38,7 @@ func TestFormats(t *testing.T) {
 			if *writeWith != "" {
 				writeFormat(t, path, o, login)
 			}
-			archive, err := zip.OpenReader(path)
-			must(t, err)
-			must(t, os.CopyFS(o.DataDir, archive), archive.Close())
+			unzip(t, path, o.DataDir)
 			old := read(t, o.DataDir)
 			check := func() {
 				c := start(t, o)
@@ -64,6 +62,12 @@ func TestFormats(t *testing.T) {
 			refused(t, o, "broker-1.db", "wrong checksum")
 		})
 	}
+}
+
+func unzip(t *testing.T, path, dir string) {
+	archive, err := zip.OpenReader(path)
+	must(t, err)
+	must(t, os.CopyFS(dir, archive), archive.Close())
 }
 
 func bobReads() *kadm.ACLBuilder {

@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	cuts     = flag.Int("cuts", 12, "how many images TestPowerCut opens")
+	cuts     = flag.Int("cuts", 12, "how many images TestPowerCut and TestMigrationInterrupted open")
 	childDir = flag.String("child", "", "the directory of a test that runs as a child process")
 )
 
@@ -39,15 +39,8 @@ func TestPowerCut(t *testing.T) {
 		writeForever(t)
 	}
 	random, dir := seed.Rand(t), t.TempDir()
-	synced, syncing := files{}, map[int]string{}
 	var images []files
-	trace(t, child(t, dir), func(thread int, file string, returned bool) bool {
-		if returned {
-			synced[strings.TrimSuffix(filepath.Base(file), ".new")] = syncing[thread]
-			return true
-		}
-		data, _ := os.ReadFile(file) // it may be a directory
-		syncing[thread] = string(data)
+	watchDisk(t, dir, func(synced files) bool {
 		if acks, _ := os.ReadFile(filepath.Join(dir, "acks")); len(acks) > 0 && random.IntN(5) == 0 {
 			images = append(images, cutPower(random, synced, read(t, dir)).with("acks", string(acks)))
 		}
@@ -72,6 +65,47 @@ func TestPowerCut(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestMigrationInterrupted opens what a kill or a power cut leaves at each sync of the first start
+// on a directory of format 2.
+func TestMigrationInterrupted(t *testing.T) {
+	t.Parallel()
+	if *childDir != "" {
+		o := options(*childDir)
+		o.SafeCommits, o.Configs["broker.session.timeout.ms"] = true, "60000"
+		start(t, o)
+		started, err := os.Create(filepath.Join(o.DataDir, "started"))
+		must(t, err, started.Sync())
+		return
+	}
+	random, dir := seed.Rand(t), t.TempDir()
+	unzip(t, "testdata/format-2.zip", dir)
+	var images []files
+	watchDisk(t, dir, func(synced files) bool {
+		written := read(t, dir)
+		images = append(images, written, cutPower(random, synced, written))
+		_, started := written["started"]
+		return !started
+	})
+	for _, i := range random.Perm(len(images))[:min(len(images), *cuts)] {
+		t.Run(fmt.Sprint(i), func(t *testing.T) { whole(t, start(t, options(images[i].write(t, t.TempDir())))) })
+	}
+}
+
+// watchDisk runs the test's child on a directory. Before each sync it calls more with what is safely
+// on the disk, until that returns false.
+func watchDisk(t *testing.T, dir string, more func(synced files) bool) {
+	synced, syncing := read(t, dir), map[int]string{}
+	trace(t, child(t, dir), func(thread int, file string, returned bool) bool {
+		if returned {
+			synced[strings.TrimSuffix(filepath.Base(file), ".new")] = syncing[thread]
+			return true
+		}
+		data, _ := os.ReadFile(file) // it may be a directory
+		syncing[thread] = string(data)
+		return more(synced)
+	})
 }
 
 const topicEvery = 8
