@@ -215,6 +215,20 @@ func TestRemedies(t *testing.T) {
 			}
 			return c
 		}},
+		"more retries, with a delivery.timeout.ms that outlasts the fault, instead of sending again after an error " +
+			"(in franz-go: kgo.RecordRetries and kgo.RecordDeliveryTimeout)": {"duplicated a", func(t *testing.T, safe bool) trial {
+			c := newTrial(t, 1)
+			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.ErrorAfterWork, Error: "NOT_LEADER_OR_FOLLOWER"})
+			send := func() error {
+				producer := client(t, c.Cluster, kgo.DefaultProduceTopic("orders"), kgo.RecordRetries(choose(safe, 100, 0)))
+				defer producer.Close()
+				return producer.ProduceSync(within(t, time.Minute), kgo.StringRecord("a")).FirstErr()
+			}
+			if send() != nil {
+				c.must(nil, send())
+			}
+			return c
+		}},
 		"keeping records for longer than the group lags": {"skipped b skipped c", func(t *testing.T, safe bool) trial {
 			c := newTrial(t, 1)
 			c.Produce("orders", 0, minikafka.Values("a")...)
