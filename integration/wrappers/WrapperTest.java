@@ -4,11 +4,14 @@ import static org.junit.jupiter.api.Assertions.*;
 import io.github.minikafka.*;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.OffsetDateTime;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -76,7 +79,7 @@ class WrapperTest {
         first.pause();
         kafka.waitIsr("orders", 0, kafka.broker((first.id() + 1) % 3), kafka.broker((first.id() + 2) % 3));
         first.crash();
-        assertEquals("crashed", kafka.status().get("brokers").list().get(first.id()).get("state").text());
+        assertEquals("crashed", kafka.status().brokers().get(first.id()).state());
         first.restart();
         kafka.waitHealthy();
         assertEquals(first.id(), kafka.elect("orders", 0, false).id());
@@ -88,7 +91,7 @@ class WrapperTest {
                 List.of(kafka.leader("orders", 0).id(), kafka.coordinator("readers").id(), kafka.transactionCoordinator("copy").id()));
         kafka.removeBroker(added);
         assertEquals(List.of(3, 0, 0),
-                List.of(kafka.status().get("brokers").list().size(), kafka.groups().size(), kafka.transactions().size()));
+                List.of(kafka.status().brokers().size(), kafka.groups().size(), kafka.transactions().size()));
     }
 
     @Test
@@ -104,10 +107,10 @@ class WrapperTest {
         kafka.cut(b, kafka.controller(0));
         kafka.split(a, b);
         a.isolate();
-        assertEquals(2_000_000, kafka.status().get("brokers").list().get(1).get("disk").get("slow_writes_ns").number());
-        assertEquals(10_000, kafka.status().get("slow").list().get(0).get("delay_ns").number());
+        assertEquals(2_000_000, kafka.status().brokers().get(1).json().get("disk").get("slow_writes_ns").number());
+        assertEquals(10_000, kafka.status().json().get("slow").list().get(0).get("delay_ns").number());
         kafka.heal();
-        List<String> events = kafka.events(0).stream().map(event -> event.get("name").text()).collect(toList());
+        List<String> events = kafka.events(0).stream().map(Event::name).collect(toList());
         assertTrue(events.containsAll(List.of("hold", "release", "disconnect", "lose", "cut", "split", "heal")), events::toString);
         assertNotEquals(List.of(), kafka.chaos(Duration.ofHours(1), 7));
         assertEquals(List.of(), kafka.chaos(Duration.ZERO, 0));
@@ -122,8 +125,32 @@ class WrapperTest {
             producer.send(new ProducerRecord<>("orders", "a book")).get();
         }
         fault.await(1);
-        assertEquals(List.of(1, 1), List.of(fault.hits(), kafka.stats().get(0).get("duplicates").integer()));
+        assertEquals(List.of(1, 1), List.of(fault.hits(), kafka.stats().get(0).json().get("duplicates").integer()));
         kafka.requireNoLoss();
+    }
+
+    @Test
+    void stateOfClients() {
+        var config = kafka.clientProperties();
+        config.putAll(Map.of("client.id", "shop", "transactional.id", "copy", "group.id", "readers", "auto.offset.reset", "earliest"));
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+                var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("orders", 0, null, "a book"));
+            producer.flush();
+            consumer.subscribe(List.of("orders"));
+            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).count());
+            consumer.commitSync();
+
+            Transaction transaction = kafka.transactions().get(0);
+            assertEquals(List.of("copy", "Ongoing"), List.of(transaction.id(), transaction.state()));
+            Group group = kafka.groups().get(0);
+            assertEquals(List.of("readers", 1L, -1L), List.of(group.id(), group.offset("orders", 0), group.offset("other", 0)));
+            assertTrue(group.members().get(0).assigned("orders").contains(0));
+            assertEquals("shop", kafka.stats().get(0).clientId());
+            assertTrue(kafka.events(0).get(0).time().isBefore(OffsetDateTime.now()));
+        }
     }
 
     @Test

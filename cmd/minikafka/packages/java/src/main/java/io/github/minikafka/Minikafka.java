@@ -290,26 +290,26 @@ public class Minikafka implements AutoCloseable {
         await("wait", "isr", topic + "/" + partition, List.of(brokers));
     }
 
-    public Json status() {
-        return ask("status");
+    public Status status() {
+        return new Status(ask("status"));
     }
 
-    public List<Json> groups() {
-        return ask("groups").list();
+    public List<Group> groups() {
+        return ask("groups").list(Group::new);
     }
 
-    public List<Json> transactions() {
-        return ask("transactions").list();
+    public List<Transaction> transactions() {
+        return ask("transactions").list(Transaction::new);
     }
 
     /** How many records and bytes each producer has put into how many batches. */
-    public List<Json> stats() {
-        return ask("stats").get("producers").list();
+    public List<Batches> stats() {
+        return ask("stats").get("producers").list(Batches::new);
     }
 
     /** What has happened in the cluster after the event with this seq. */
-    public List<Json> events(long since) {
-        return ask("events", "--since", since).list();
+    public List<Event> events(long since) {
+        return ask("events", "--since", since).list(Event::new);
     }
 
     /** Runs a command from {@code minikafka help}, such as {@code run("split", "0", "1")}, and returns what it prints. */
