@@ -85,6 +85,12 @@ func (m *message) againstDuplicates(stored sighting) string {
 	return noResends
 }
 
+// againstReusedSequences avoids the defects that are known: kafkajs takes numbers back when a part of a call fails,
+// and platformatic starts again at 0 while other calls still use the old producer id.
+func (p *Producer) againstReusedSequences() string {
+	return cmp.Or(when(p.Library == "kafkajs", onePartition), oneInFlight)
+}
+
 func (m *message) againstReordering() string {
 	return cmp.Or(list(", or ", when(!m.first().who.Idempotent, idempotence), when(m.pipelined(), oneInFlight)), noResends)
 }

@@ -109,7 +109,7 @@ func (t *trace) neverStored(m *message) {
 	case s.mistaken:
 		t.report.count(s.who, 1)
 		t.find(Lost, m, s, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
-			"for a resend, as Kafka does: this is a defect of the client", onePartition)
+			"for a resend, as Kafka does: this is a defect of the client", s.who.againstReusedSequences())
 	case s.who.Acks == 0:
 		t.find(Lost, m, s, s.why+", and a producer with acks=0 is not told so", s.part.settings.replicated(s.who))
 	case s.unplaced:
