@@ -2,7 +2,6 @@ package defects_test
 
 import (
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
@@ -18,10 +17,7 @@ func alsoWith(t *testing.T, release string) (affected bool) {
 	}
 	test := t.Name()
 	t.Run(release, func(t *testing.T) {
-		dir := t.TempDir()
-		modfile := "-modfile=" + filepath.Join(dir, "go.mod")
-		install.Output(t, "cp", "../go.mod", "../go.sum", dir)
-		install.Output(t, "go", "get", modfile, release)
+		modfile := install.GoRelease(t, t.TempDir(), release)
 		t.Log(install.Output(t, "env", marker+"="+release, "go", "test", modfile, "-vet=off", "-count=1", "-v", "-run=^"+test+"$", "."))
 	})
 	return false

@@ -31,6 +31,8 @@ type program struct {
 	flags  []string
 	topic  string // "" means orders:2
 	sample bool
+	// release is an old one of a Go library, as in go get.
+	release string
 }
 
 // command builds the program, and returns its command line and environment.
@@ -43,6 +45,10 @@ func (p program) command(t testing.TB, bin string) (args, env []string) {
 		return []string{"node", path, p.name}, install.Node(t)
 	case ".java":
 		return append(install.Java(t, path, "org.apache.kafka:kafka-clients:4.4.0"), p.name), nil
+	}
+	if p.release != "" {
+		bin = t.TempDir()
+		install.Output(t, "go", "build", install.GoRelease(t, bin, p.release), "-o", bin, "./programs/golang")
 	}
 	return []string{filepath.Join(bin, "golang"), p.name}, nil
 }

@@ -33,6 +33,8 @@ var careless = []program{
 	{file: "golang", name: "kafkago_read_message", want: "Lost.*commit after processing", flags: input()},
 }
 
+const atLeastOnce = "--fail-on=lost,reordered,hung"
+
 // correct programs lose no record without saying so.
 var correct = []program{
 	{file: "confluent.py", name: "idempotent"},
@@ -48,6 +50,8 @@ var correct = []program{
 	{file: "golang", name: "franz_stops_when_idle", flags: input()},
 	{file: "kafkajs.js", name: "service", flags: input()},
 	{file: "golang", name: "sarama_idempotent"},
+	{file: "golang", name: "sarama_steady", topic: "orders:1", flags: []string{atLeastOnce}},
+	{file: "platformatic.js", name: "one_at_a_time"},
 }
 
 // at returns flags that go straight to some runs.
@@ -63,10 +67,14 @@ var defects = []program{
 	{file: "kafkajs.js", name: "transactions", want: "gave-up.*COMMITTING", flags: at("crash-before-answer@EndTxn#1")},
 	{file: "platformatic.js", name: "two_partitions", want: "Hung", topic: oneLeader, flags: at("leader-moves@orders/1#2")},
 	{file: "platformatic.js", name: "steady", want: "Reordered", topic: oneLeader, flags: at("too-few-replicas@orders/0#2")},
+	{file: "platformatic.js", name: "steady", want: "Lost.*sequence numbers.*await each", topic: oneLeader, flags: at("unclean-election@orders/0#1")},
 	{file: "platformatic.js", name: "exactly_once", want: "Duplicated", flags: at("kill-before-answer@EndTxn#1", input()...)},
 	{file: "confluent.py", name: "pipeline", want: "Hung", flags: at("leader-moves@OffsetFetch#1", input()...)},
 	{file: "confluent.py", name: "exactly_once", want: "Hung", flags: at("no-leader@TxnOffsetCommit#3", input()...)},
 	{file: "kafka_python.py", name: "transaction", want: "Hung", flags: []string{"--runs=10", "--timeout=30s"}},
+	{file: "aio.py", name: "transaction", want: "Lost", flags: []string{"--runs=40"}},
+	{file: "golang", name: "sarama_steady", release: "github.com/IBM/sarama@v1.47.0", want: "Reordered", topic: "orders:1", flags: []string{atLeastOnce, "--runs=48"}},
+	{file: "golang", name: "sarama_steady", release: "github.com/IBM/sarama@v1.60.0", want: "Hung", topic: "orders:1", flags: []string{atLeastOnce, "--runs=48"}},
 	{file: "aio.py", name: "short_timeout", want: "gave-up.*OutOfOrderSequence", flags: at("no-leader@orders/0#2")},
 	{file: "golang", name: "sarama_async", want: "gave-up.*shutting down", flags: []string{"--runs=16"}},
 	{file: "golang", name: "kafkago_patient", want: "gave-up.*has no leader", flags: at("no-leader@orders/0#1", "--outage=15s")},

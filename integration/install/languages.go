@@ -55,3 +55,14 @@ func Node(t TB, old ...string) []string {
 func checksum(text string) string {
 	return strconv.FormatUint(uint64(crc32.ChecksumIEEE([]byte(text))), 16)
 }
+
+// GoRelease returns a flag with which the go command uses another release of a library, such as
+// "github.com/IBM/sarama@v1.47.0". It writes to dir.
+func GoRelease(t TB, dir, release string) string {
+	t.Helper()
+	module := filepath.Dir(strings.TrimSpace(Output(t, "go", "env", "GOMOD")))
+	Output(t, "cp", filepath.Join(module, "go.mod"), filepath.Join(module, "go.sum"), dir)
+	modfile := "-modfile=" + filepath.Join(dir, "go.mod")
+	Output(t, "go", "get", modfile, release)
+	return modfile
+}

@@ -25,6 +25,7 @@ func main() {
 		"franz_ignores_commit":  franzIgnoresCommit,
 		"sarama_idempotent":     saramaIdempotent,
 		"sarama_async":          saramaAsync,
+		"sarama_steady":         saramaSteady,
 		"kafkago_read_message":  kafkaGoReadMessage,
 		"kafkago_patient":       kafkaGoPatient,
 	}[os.Args[1]]()

@@ -1,6 +1,11 @@
 package main
 
-import "github.com/IBM/sarama"
+import (
+	"fmt"
+	"time"
+
+	"github.com/IBM/sarama"
+)
 
 func saramaOrder(order string) *sarama.ProducerMessage {
 	return &sarama.ProducerMessage{Topic: "orders", Key: sarama.StringEncoder(order), Value: sarama.StringEncoder(order)}
@@ -36,4 +41,27 @@ func saramaAsync() {
 	for err := range producer.Errors() {
 		check(err)
 	}
+}
+
+// saramaSteady sends each order at least once, with one request in flight to keep their order.
+func saramaSteady() {
+	config := saramaCareful()
+	config.Producer.Idempotent, config.Producer.Return.Successes = false, true
+	producer := must(sarama.NewAsyncProducer(servers, config))
+	const count = 200
+	go func() {
+		tick := time.Tick(time.Millisecond)
+		for i := range count {
+			<-tick
+			producer.Input() <- saramaOrder(fmt.Sprint("order-", i))
+		}
+	}()
+	for range count {
+		select {
+		case <-producer.Successes():
+		case err := <-producer.Errors():
+			check(err)
+		}
+	}
+	check(producer.Close())
 }
