@@ -2,6 +2,7 @@ package log
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -209,6 +210,9 @@ func FuzzBatch(f *testing.F) {
 		f.Add(franzBatch(f, someRecords(5), c, nil), uint8(0))
 		f.Add(franzBatch(f, someRecords(5), c, nil), uint8(7))
 	}
+	short := franzBatch(f, someRecords(1), CodecNone, nil)[:batchRecordsAt-4]
+	binary.BigEndian.PutUint32(short[batchLengthAt:], uint32(len(short)-batchOverhead))
+	f.Add(short, uint8(0))
 	f.Fuzz(func(t *testing.T, raw []byte, flags uint8) {
 		withTimeout(t, "a batch", func() { fuzzBatch(t, raw, flags) })
 	})
@@ -218,6 +222,9 @@ func fuzzBatch(t *testing.T, raw []byte, flags uint8) {
 	b, err := SplitProduced(raw)
 	if err != nil {
 		return
+	}
+	if _, err := Records(b, 1<<24); err == nil && len(b.Raw) < batchRecordsAt { // The audit decodes refused batches too.
+		t.Fatalf("%d bytes have records", len(b.Raw))
 	}
 	if flags&1 != 0 && len(b.Raw) >= batchRecordsAt {
 		sign(b.Raw) // so that what lies behind the CRC is reached

@@ -37,6 +37,9 @@ func Records(b Batch, maxBytes int64) ([]Record, error) {
 	if maxBytes <= 0 {
 		maxBytes = maxRecordsBytes
 	}
+	if len(b.Raw) < batchRecordsAt {
+		return nil, fmt.Errorf("%w: %d bytes are too few for a batch", ErrCorruptMessage, len(b.Raw))
+	}
 	payload, err := decompress(b.Codec(), b.Raw[batchRecordsAt:], maxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUndecodableRecords, err)
