@@ -92,11 +92,8 @@ func (w *crew) work(cl *kgo.Client) {
 			return
 		}
 		w.note(f)
-		read := cl.UncommittedOffsets()["orders"]
-		for err := cl.CommitUncommittedOffsets(w.ctx); ; err = cl.CommitUncommittedOffsets(w.ctx) {
-			if err == nil {
-				w.noteCommit(read)
-			}
+		for {
+			err := w.commit(cl)
 			if err == nil || errors.Is(err, kgo.ErrClientClosed) || w.ctx.Err() != nil {
 				break
 			}
@@ -113,12 +110,27 @@ func (w *crew) note(f kgo.Fetches) {
 	w.changed = make(chan struct{})
 }
 
-func (w *crew) noteCommit(read map[int32]kgo.EpochOffset) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for p, o := range read {
-		w.answered[p] = max(w.answered[p], o.Offset)
-	}
+// commit commits what was read, and notes the offsets that the coordinator accepts. The client
+// leaves out partitions that it has lost in the meantime.
+func (w *crew) commit(cl *kgo.Client) (failure error) {
+	read := cl.UncommittedOffsets()
+	cl.CommitOffsetsSync(w.ctx, read, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
+		if failure = err; err != nil {
+			return
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				if p.ErrorCode != 0 {
+					failure = kerr.ErrorForCode(p.ErrorCode)
+					continue
+				}
+				w.answered[p.Partition] = max(w.answered[p.Partition], read["orders"][p.Partition].Offset)
+			}
+		}
+	})
+	return failure
 }
 
 // send produces records for d, one every 200 ms; in real time it makes haste.
