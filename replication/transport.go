@@ -65,14 +65,23 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 		resp.NoRetryBackoff = true
 		if resp.Success {
 			r.countQuota(follower, req.Entries)
-			match := req.PrevLogEntry
-			if n := len(req.Entries); n > 0 {
-				match = req.Entries[n-1].Index
+			if match, surplus := matchOf(req, resp); q.inSync || !surplus {
+				r.matched(t.in.epoch, follower, match, q, a)
 			}
-			r.matched(t.in.epoch, follower, match, q, a)
 		}
 		return err
 	})
+}
+
+// matchOf returns the last index that a successful request has compared. surplus means that the
+// follower may have records of an earlier leader after it. It must not join the ISR until the
+// first entry of this term has removed them.
+func matchOf(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (index uint64, surplus bool) {
+	index, term := req.PrevLogEntry, req.PrevLogTerm
+	if n := len(req.Entries); n > 0 {
+		index, term = req.Entries[n-1].Index, req.Entries[n-1].Term
+	}
+	return index, term < req.Term && resp.LastLog > index
 }
 
 // InstallSnapshot resets the follower. raft's snapshot has no content.
