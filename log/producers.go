@@ -38,6 +38,8 @@ type ProducerBatch struct {
 	Control          bool
 	Commit           bool
 	CoordinatorEpoch int32
+	// Bumping is set for a marker that gives its producer a new epoch (KIP-890).
+	Bumping bool
 	// MustVerify is set for a batch that may begin a transaction on this partition only
 	// if the transaction coordinator has confirmed it. Verification is the
 	// confirmation, or nil.
@@ -171,7 +173,7 @@ func (s *Producers) Check(b ProducerBatch) (dup *ProducerBatch, err error) {
 		return nil, b.checkVerified(&p)
 	}
 	if b.Control {
-		return nil, p.checkMarker(&b)
+		return nil, s.checkMarker(&p, &b)
 	}
 	if dup := p.duplicate(&b); dup != nil {
 		return dup, nil
@@ -257,7 +259,12 @@ func (p *producer) checkSequence(b *ProducerBatch) error {
 	return fmt.Errorf("%w: producer %d, sequence %d after %d", ErrOutOfOrderSequence, b.ProducerID, b.BaseSequence, last)
 }
 
-func (p *producer) checkMarker(b *ProducerBatch) error {
+func (s *Producers) checkMarker(p *producer, b *ProducerBatch) error {
+	if b.Bumping {
+		if _, err := s.MarkerWritten(b.ProducerID, b.ProducerEpoch); err != nil {
+			return err
+		}
+	}
 	if b.ProducerEpoch < p.epoch {
 		return fmt.Errorf("%w: marker of producer %d, epoch %d, stored %d", ErrInvalidProducerEpoch, b.ProducerID, b.ProducerEpoch, p.epoch)
 	}

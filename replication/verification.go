@@ -49,6 +49,19 @@ func (r *Replica) AppendVerified(b log.Batch, acks int16, v *log.Verification) (
 	return r.append(b, newPending(acks, batch))
 }
 
+// AppendMarker is [Replica.Append] with acks -1 for the marker that ends a transaction. bumping
+// is set if the marker gives its producer a new epoch (KIP-890). Then the error is
+// log.ErrInvalidProducerEpoch if that epoch has records already. A marker that is repeated is
+// stored again.
+func (r *Replica) AppendMarker(b log.Batch, bumping bool) (*Pending, error) {
+	batch, err := producerBatch(b)
+	if err != nil {
+		return nil, err
+	}
+	batch.Bumping = bumping
+	return r.append(b, newPending(-1, batch))
+}
+
 // checkVerificationLocked removes the verification of a batch if it is no longer valid.
 func (r *Replica) checkVerificationLocked(p *Pending) error {
 	v := p.batch.Verification

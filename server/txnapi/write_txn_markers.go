@@ -11,8 +11,6 @@ import (
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/coordinator"
-	"github.com/minikafka/minikafka/server/groups"
 )
 
 // WriteTxnMarkers serves WriteTxnMarkers (27), versions 1-2. It writes the markers that end
@@ -40,8 +38,8 @@ func WriteTxnMarkers(r *broker.Request, q *kmsg.WriteTxnMarkersRequest) (kmsg.Re
 }
 
 // writeMarker writes one marker to a partition that this broker leads
-// (KafkaApis.handleWriteTxnMarkersRequest), and returns when it is replicated. It does not write
-// the same marker twice.
+// (KafkaApis.handleWriteTxnMarkersRequest), and returns when it is replicated. As in Kafka, a
+// repeated marker is written again: the first one may still be lost.
 func writeMarker(ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersRequestMarker, topic string, partition int32) error {
 	_, replica, err := b.Partition(b.Image(), topic, partition)
 	switch {
@@ -50,62 +48,34 @@ func writeMarker(ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersR
 	case err != nil:
 		return err
 	}
-	written := false
-	if m.TransactionVersion >= 2 {
-		if written, err = replica.MarkerWritten(m.ProducerID, m.ProducerEpoch); err != nil {
-			return err
-		}
-	}
 	if topic == broker.ConsumerOffsets {
-		return writeOffsetsMarker(ctx, b, m, partition, replica, written)
+		return writeOffsetsMarker(ctx, b, m, partition, replica)
 	}
 	batch, err := markerBatch(m)
 	if err != nil {
 		return err
 	}
-	if written {
-		return awaitCommitted(ctx, replica, replica.Log().LogEndOffset())
-	}
-	return b.Append(ctx, replica, batch)
+	return b.AppendMarker(ctx, replica, batch, bumps(m))
 }
+
+// bumps reports whether a marker gives its producer a new epoch (KIP-890).
+func bumps(m *kmsg.WriteTxnMarkersRequestMarker) bool { return m.TransactionVersion >= 2 }
 
 // writeOffsetsMarker is writeMarker for a partition of __consumer_offsets, whose log is written by
 // the coordinator of groups.
-func writeOffsetsMarker(
-	ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersRequestMarker, partition int32, replica *replication.Replica, written bool,
-) error {
-	var err error
-	if written {
-		err = b.Groups.Write(ctx, partition, func(*groups.Shard) (coordinator.Outcome, error) { return coordinator.Outcome{}, nil })
-	} else {
-		replica.Unverify(m.ProducerID, m.ProducerEpoch)
-		err = b.Groups.EndTransaction(ctx, partition, m.ProducerID, m.ProducerEpoch, m.CoordinatorEpoch, m.Committed)
+func writeOffsetsMarker(ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersRequestMarker, partition int32, replica *replication.Replica) error {
+	if bumps(m) {
+		if _, err := replica.MarkerWritten(m.ProducerID, m.ProducerEpoch); err != nil {
+			return err
+		}
 	}
+	replica.Unverify(m.ProducerID, m.ProducerEpoch)
+	err := b.Groups.EndTransaction(ctx, partition, m.ProducerID, m.ProducerEpoch, m.CoordinatorEpoch, m.Committed)
 	switch errorCode(err) {
 	case kerr.NotCoordinator.Code, kerr.CoordinatorLoadInProgress.Code, kerr.CoordinatorNotAvailable.Code:
 		return kerr.NotLeaderForPartition
 	}
 	return err
-}
-
-// awaitCommitted waits for the high watermark to reach an offset.
-func awaitCommitted(ctx context.Context, r *replication.Replica, offset int64) error {
-	moved := make(chan struct{}, 1)
-	defer r.Watch(moved)()
-	for {
-		hw, leads := r.LeaderWatermark()
-		switch {
-		case !leads:
-			return replication.ErrNotLeader
-		case hw >= offset:
-			return nil
-		}
-		select {
-		case <-moved:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
 }
 
 func markerBatch(m *kmsg.WriteTxnMarkersRequestMarker) (log.Batch, error) {
