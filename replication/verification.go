@@ -62,6 +62,26 @@ func (r *Replica) AppendMarker(b log.Batch, bumping bool) (*Pending, error) {
 	return r.append(b, newPending(-1, batch))
 }
 
+// CheckProducer returns the error that a batch without sequence numbers would get if it were
+// appended after the earlier batches of its producer. It is for a caller with a queue of its own,
+// and changes nothing.
+func (r *Replica) CheckProducer(b log.ProducerBatch, earlier []log.ProducerBatch) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := r.usableLocked(-1, true); err != nil {
+		return err
+	}
+	state := r.log.CloneProducer(b.ProducerID)
+	if q := r.producers[b.ProducerID]; q != nil {
+		state = q.state.Clone()
+	}
+	for _, e := range earlier {
+		state.Add(e)
+	}
+	_, err := state.Check(b)
+	return err
+}
+
 // checkVerificationLocked removes the verification of a batch if it is no longer valid.
 func (r *Replica) checkVerificationLocked(p *Pending) error {
 	v := p.batch.Verification
@@ -110,6 +130,9 @@ func (r *Replica) unverifyLocked(producerID int64, markerEpoch int16) {
 }
 
 // MarkerWritten is [log.Partition.MarkerWritten] that also sees queued batches.
+//
+// Deprecated: A queued marker may still be lost. Use [Replica.AppendMarker] or
+// [Replica.CheckProducer].
 func (r *Replica) MarkerWritten(producerID int64, epoch int16) (bool, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

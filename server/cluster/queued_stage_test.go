@@ -146,3 +146,60 @@ func (p *stagedProducer) end(commit bool) error {
 	}
 	return kerr.ErrorForCode(a.ErrorCode)
 }
+
+// sendOffset commits an offset of "t" in the transaction, which it begins if needed.
+func (p *stagedProducer) sendOffset(offset int64) error {
+	if !p.bumping {
+		p.must(p.addOffsets())
+	}
+	return p.sendOffsetOnly(offset)
+}
+
+func (p *stagedProducer) addOffsets() error {
+	q := &kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: p.name, Group: p.name, ProducerID: p.id, ProducerEpoch: p.epoch}
+	return kerr.ErrorForCode(askOnce[*kmsg.AddOffsetsToTxnResponse](p.queueStage, transactionBroker, q).ErrorCode)
+}
+
+// sendOffsetOnly sends TxnOffsetCommit.
+func (p *stagedProducer) sendOffsetOnly(offset int64) error {
+	a := askOnce[*kmsg.TxnOffsetCommitResponse](p.queueStage, offsetsBroker, &kmsg.TxnOffsetCommitRequest{
+		Version: p.version(3, 5), TransactionalID: p.name, Group: p.name, ProducerID: p.id, ProducerEpoch: p.epoch, Generation: -1,
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
+	})
+	return kerr.ErrorForCode(a.Topics[0].Partitions[0].ErrorCode)
+}
+
+// commitOffset commits an offset of "t" outside of transactions.
+func (s queueStage) commitOffset(group string, offset int64) error {
+	a := askOnce[*kmsg.OffsetCommitResponse](s, offsetsBroker, &kmsg.OffsetCommitRequest{
+		Version: 5, Group: group, Generation: -1,
+		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "t", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset}}}},
+	})
+	return kerr.ErrorForCode(a.Topics[0].Partitions[0].ErrorCode)
+}
+
+// wantOffset checks the stable offset of a group.
+func (s queueStage) wantOffset(group string, want int64) {
+	s.t.Helper()
+	got := askOnce[*kmsg.OffsetFetchResponse](s, offsetsBroker, &kmsg.OffsetFetchRequest{
+		Version: 7, Group: group, RequireStable: true, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: "t", Partitions: []int32{0}}},
+	}).Topics[0].Partitions[0]
+	if got.ErrorCode != 0 || got.Offset != want {
+		s.t.Errorf("group %s has offset %d, %v; want %d", group, got.Offset, kerr.ErrorForCode(got.ErrorCode), want)
+	}
+}
+
+// holdOffsets makes the coordinator of groups queue its batches for a while.
+func (s queueStage) holdOffsets() (result func() error) {
+	s.Broker(offsetsBroker).Disk(minikafka.Disk{SlowWrites: slowWrite})
+	return s.start(func() error { return s.commitOffset("holding", 1) })
+}
+
+// forEachVersion runs a test with producers that keep their epoch, and with those that bump it.
+func forEachVersion(t *testing.T, f func(s queueStage, bumping bool)) {
+	t.Helper()
+	t.Parallel()
+	for name, bumping := range map[string]bool{"plain": false, "bumping": true} {
+		t.Run(name, func(t *testing.T) { onQueueStage(t, func(s queueStage) { f(s, bumping) }) })
+	}
+}

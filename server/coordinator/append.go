@@ -3,6 +3,8 @@ package coordinator
 import (
 	"errors"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 )
@@ -36,14 +38,15 @@ func (p *partition[S]) appendNext() {
 }
 
 func (p *partition[S]) append(b *batch) (Appending, error) {
-	codec := p.rt.config.Codec
-	if b.control {
-		codec = log.CodecNone // as Kafka's markers
+	o := log.BatchOptions{Codec: p.rt.config.Codec, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1, LeaderEpoch: -1}
+	if of := b.producer; of != nil {
+		o.ProducerID, o.ProducerEpoch = of.ProducerID, of.ProducerEpoch
+		o.Transactional, o.Control = true, of.Control
 	}
-	raw, err := log.BuildBatch(b.records, log.BatchOptions{
-		Codec: codec, ProducerID: b.id, ProducerEpoch: b.epoch, BaseSequence: -1,
-		Transactional: b.producer != noProducer, Control: b.control, LeaderEpoch: -1,
-	})
+	if o.Control {
+		o.Codec = log.CodecNone // as Kafka's markers
+	}
+	raw, err := log.BuildBatch(b.records, o)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +91,8 @@ func (p *partition[S]) finishAppend() (finished bool) {
 }
 
 // appendFailed reverts the state to what it was before the batch that could not be
-// appended (CoordinatorContext.failCurrentBatch).
+// appended (CoordinatorContext.failCurrentBatch). The operations behind it are undone too. They
+// have done nothing wrong, so their clients are told to try again.
 func (p *partition[S]) appendFailed(err error) {
 	switch tooFew := errors.Is(err, replication.ErrNotEnoughReplicas); {
 	case !tooFew:
@@ -99,7 +103,16 @@ func (p *partition[S]) appendFailed(err error) {
 	}
 	lost := p.writes.takeUnwritten()
 	p.revert(lost[0].base)
+	own, others := clientError(err), error(kerr.CoordinatorNotAvailable)
+	if errors.Is(own, kerr.NotCoordinator) {
+		others = own
+	}
+	if first := lost[0]; first.producer != nil {
+		first.waiters[0].finish(own)
+	} else {
+		first.fail(own)
+	}
 	for _, b := range lost {
-		b.fail(clientError(err))
+		b.fail(others)
 	}
 }

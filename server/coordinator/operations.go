@@ -21,7 +21,7 @@ func sizeOf(key, value []byte) int { return recordOverhead + len(key) + len(valu
 
 // execute runs an operation and writes its records. An error of the operation is the
 // answer at once.
-func (p *partition[S]) execute(op func(S) (Outcome, error), of producer, answer func(error)) {
+func (p *partition[S]) execute(op func(S) (Outcome, error), of *log.ProducerBatch, answer func(error)) {
 	out, err := p.call(op)
 	if err != nil {
 		answer(err)
@@ -48,7 +48,7 @@ func (p *partition[S]) newWaiter(answers ...func(error)) *waiter {
 
 // write applies the records of an operation and adds them to the open batch
 // (CoordinatorContext.append).
-func (p *partition[S]) write(out Outcome, of producer, answer func(error)) {
+func (p *partition[S]) write(out Outcome, of *log.ProducerBatch, answer func(error)) {
 	var done func(error)
 	if out.Done != nil {
 		done = func(err error) { _ = p.guarded("completing an operation", func() { out.Done(err) }) }
@@ -58,7 +58,7 @@ func (p *partition[S]) write(out Outcome, of producer, answer func(error)) {
 		p.follow(w)
 		return
 	}
-	if of != noProducer {
+	if of != nil {
 		p.closeBatch()
 		defer p.closeBatch()
 		out.Splits = false
@@ -92,23 +92,46 @@ func (p *partition[S]) write(out Outcome, of producer, answer func(error)) {
 	}
 }
 
-func (p *partition[S]) apply(out Outcome, r Record, of producer) error {
+func (p *partition[S]) apply(out Outcome, r Record, of *log.ProducerBatch) error {
 	if out.Applied {
 		return nil
 	}
-	at := Position{Offset: p.writes.next, ProducerID: of.id, ProducerEpoch: of.epoch}
+	at := Position{Offset: p.writes.next, ProducerID: -1, ProducerEpoch: -1}
+	if of != nil {
+		at.ProducerID, at.ProducerEpoch = of.ProducerID, of.ProducerEpoch
+	}
 	return p.try("applying a record", func() error { return p.shard.Replay(at, r) })
 }
 
+// checkProducer returns the error that the log will have for a producer's batch, after
+// those that are queued. The batch is refused now, because a failed append takes all later
+// batches with it.
+func (p *partition[S]) checkProducer(b *log.ProducerBatch) error {
+	l, ok := p.log.(producerLog)
+	if !ok {
+		return nil
+	}
+	var earlier []log.ProducerBatch
+	for _, q := range p.writes.queued { // The log knows the batch that is being appended.
+		if q.producer != nil && q.producer.ProducerID == b.ProducerID {
+			earlier = append(earlier, *q.producer)
+		}
+	}
+	if err := l.CheckProducer(*b, earlier); err != nil {
+		return clientError(err)
+	}
+	return nil
+}
+
 // endTransaction writes the marker that ends a producer's transaction.
-func (p *partition[S]) endTransaction(of producer, coordinatorEpoch int32, commit bool, answer func(error)) {
+func (p *partition[S]) endTransaction(marker *log.ProducerBatch, answer func(error)) {
 	p.closeBatch()
-	b := p.openBatch(of)
-	b.control = true
+	b := p.openBatch(marker)
 	b.waiters = append(b.waiters, p.newWaiter(answer))
-	b.add(log.MarkerRecord(coordinatorEpoch, commit), time.Now())
+	b.add(log.MarkerRecord(marker.CoordinatorEpoch, marker.Commit), time.Now())
 	p.writes.next++
-	if err := p.try("applying a record", func() error { return p.shard.ReplayMarker(of.id, of.epoch, commit) }); err != nil {
+	replay := func() error { return p.shard.ReplayMarker(marker.ProducerID, marker.ProducerEpoch, marker.Commit) }
+	if err := p.try("applying a record", replay); err != nil {
 		p.abandon(b, err)
 		return
 	}
@@ -128,7 +151,7 @@ func (p *partition[S]) follow(w *waiter) {
 	}
 }
 
-func (p *partition[S]) openBatch(of producer) *batch {
+func (p *partition[S]) openBatch(of *log.ProducerBatch) *batch {
 	w := &p.writes
 	p.timeline.Snapshot(w.next)
 	w.open = &batch{base: w.next, bytes: batchOverhead, began: time.Now(), producer: of}

@@ -25,6 +25,12 @@ type Log interface {
 	MaxBatchBytes() int
 }
 
+// producerLog is a [Log] that refuses some batches of producers.
+type producerLog interface {
+	// CheckProducer is [replication.Replica.CheckProducer].
+	CheckProducer(b log.ProducerBatch, earlier []log.ProducerBatch) error
+}
+
 // Appending is an append in progress.
 type Appending interface {
 	// Stored is closed when the batch has been written or has failed.
@@ -74,6 +80,10 @@ func (l replicaLog) Read(offset, limit int64, maxBytes int) ([]byte, error) {
 func (l replicaLog) HighWatermark() (int64, bool)           { return l.replica.LeaderWatermark() }
 func (l replicaLog) Watch(ch chan<- struct{}) (stop func()) { return l.replica.Watch(ch) }
 func (l replicaLog) MaxBatchBytes() int                     { return l.maxBytes() }
+
+func (l replicaLog) CheckProducer(b log.ProducerBatch, earlier []log.ProducerBatch) error {
+	return l.replica.CheckProducer(b, earlier)
+}
 
 func (l replicaLog) Append(b log.Batch) (Appending, error) {
 	p, err := l.replica.Append(b, 1)

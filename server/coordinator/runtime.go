@@ -230,16 +230,7 @@ func (rt *Runtime[S]) await(
 // records stay), and UnknownServerError. When ctx ends, Write returns its error, and the
 // operation continues.
 func (rt *Runtime[S]) Write(ctx context.Context, number int32, op func(S) (Outcome, error)) error {
-	return rt.WriteTransactional(ctx, number, noProducer.id, noProducer.epoch, op)
-}
-
-// WriteTransactional is Write for records of a producer's transaction: they count when
-// EndTransaction commits them. They get a batch of their own.
-func (rt *Runtime[S]) WriteTransactional(
-	ctx context.Context, number int32, producerID int64, producerEpoch int16, op func(S) (Outcome, error),
-) error {
-	of := producer{producerID, producerEpoch}
-	return rt.await(ctx, number, changes, func(p *partition[S], answer func(error)) { p.execute(op, of, answer) })
+	return rt.await(ctx, number, changes, func(p *partition[S], answer func(error)) { p.execute(op, nil, answer) })
 }
 
 // Run is Write, but returns when op has run. [Outcome].Done learns whether the records are
@@ -249,7 +240,7 @@ func (rt *Runtime[S]) Run(ctx context.Context, number int32, op func(S) (Outcome
 		out, err := p.call(op)
 		answer(err)
 		if err == nil {
-			p.write(out, noProducer, nil)
+			p.write(out, nil, nil)
 		}
 	})
 }
@@ -260,15 +251,5 @@ func (rt *Runtime[S]) Run(ctx context.Context, number int32, op func(S) (Outcome
 func (rt *Runtime[S]) Read(ctx context.Context, number int32, op func(s S, committed int64) error) error {
 	return rt.await(ctx, number, reads, func(p *partition[S], answer func(error)) {
 		answer(p.try("running an operation", func() error { return op(p.shard, p.writes.committed) }))
-	})
-}
-
-// EndTransaction appends the marker that ends the producer's transaction and returns when
-// it is committed. Its errors are Write's.
-func (rt *Runtime[S]) EndTransaction(
-	ctx context.Context, number int32, producerID int64, producerEpoch int16, coordinatorEpoch int32, commit bool,
-) error {
-	return rt.await(ctx, number, changes, func(p *partition[S], answer func(error)) {
-		p.endTransaction(producer{producerID, producerEpoch}, coordinatorEpoch, commit, answer)
 	})
 }

@@ -184,9 +184,13 @@ func TestFailedAppend(t *testing.T) {
 				third.waits()
 				b.has("a", "2", "1")
 				b.disk.change(func() { b.disk.fail, b.disk.held = c.err, false })
-				for _, call := range []*call{first, second, third} {
-					call.gets(c.want)
+				first.gets(c.want)
+				behind := c.want
+				if errors.Is(behind, kerr.UnknownServerError) {
+					behind = kerr.CoordinatorNotAvailable
 				}
+				second.gets(behind)
+				third.gets(behind)
 				b.disk.change(func() { b.disk.fail = nil })
 				b.has("a", "1", "1")
 				b.has("b", "", "")
@@ -200,6 +204,26 @@ func TestFailedAppend(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Only the producer whose batch the log refuses gets the refusal.
+func TestRefusalOfAProducer(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b := newBench(t, newDisk())
+		b.lead(0)
+		b.disk.change(func() { b.disk.held = true })
+		zombie := &call{t: t, done: make(chan error, 1)}
+		go func() { zombie.done <- b.WriteTransactional(t.Context(), 0, 7, 0, put("a", "1")) }()
+		zombie.waits()
+		follower := b.write(nothing)
+		follower.waits()
+		other := b.write(put("b", "1"))
+		other.waits()
+		b.disk.change(func() { b.disk.fail, b.disk.held = log.ErrInvalidProducerEpoch, false })
+		zombie.gets(kerr.InvalidProducerEpoch)
+		follower.gets(kerr.CoordinatorNotAvailable)
+		other.gets(kerr.CoordinatorNotAvailable)
+	})
 }
 
 // TestTooFewReplicas: the failure is logged once, until an append succeeds.

@@ -77,7 +77,7 @@ func (p *partition[S]) runTimers() (ran bool) {
 		}
 		ran = true
 		p.timers.running[t.key] = t
-		p.execute(func(S) (Outcome, error) { return t.op() }, noProducer, func(err error) { p.timerDone(t, err) })
+		p.execute(func(S) (Outcome, error) { return t.op() }, nil, func(err error) { p.timerDone(t, err) })
 	}
 }
 

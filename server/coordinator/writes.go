@@ -9,15 +9,6 @@ import (
 	"github.com/minikafka/minikafka/log"
 )
 
-// producer is the producer whose transaction records belong to.
-type producer struct {
-	id    int64
-	epoch int16
-}
-
-// noProducer is for records outside of transactions.
-var noProducer = producer{-1, -1}
-
 // waiter is an operation that waits until everything written so far is committed.
 type waiter struct {
 	answers  []func(error)
@@ -44,8 +35,9 @@ type batch struct {
 	bytes   int
 	began   time.Time
 	waiters []*waiter
-	producer
-	control bool
+	// producer is nil outside of transactions. Otherwise the batch has the records of one
+	// operation, whose waiter is the first.
+	producer *log.ProducerBatch
 }
 
 func (b *batch) add(r log.Record, now time.Time) {

@@ -64,13 +64,11 @@ func bumps(m *kmsg.WriteTxnMarkersRequestMarker) bool { return m.TransactionVers
 // writeOffsetsMarker is writeMarker for a partition of __consumer_offsets, whose log is written by
 // the coordinator of groups.
 func writeOffsetsMarker(ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersRequestMarker, partition int32, replica *replication.Replica) error {
-	if bumps(m) {
-		if _, err := replica.MarkerWritten(m.ProducerID, m.ProducerEpoch); err != nil {
-			return err
-		}
-	}
 	replica.Unverify(m.ProducerID, m.ProducerEpoch)
-	err := b.Groups.EndTransaction(ctx, partition, m.ProducerID, m.ProducerEpoch, m.CoordinatorEpoch, m.Committed)
+	err := b.Groups.WriteMarker(ctx, partition, log.ProducerBatch{
+		ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, CoordinatorEpoch: m.CoordinatorEpoch,
+		Commit: m.Committed, Bumping: bumps(m),
+	})
 	switch errorCode(err) {
 	case kerr.NotCoordinator.Code, kerr.CoordinatorLoadInProgress.Code, kerr.CoordinatorNotAvailable.Code:
 		return kerr.NotLeaderForPartition
