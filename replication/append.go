@@ -169,7 +169,7 @@ func (r *Replica) enqueue(p *Pending, awake bool) (*instance, error) {
 		return nil, errAgain
 	}
 	if p.batch.ProducerID >= 0 {
-		if err := r.checkVerificationLocked(p); err != nil {
+		if err := r.checkVerificationLocked(&p.batch); err != nil {
 			return nil, err
 		}
 		if duplicate, err := r.checkSequenceLocked(p); duplicate || err != nil {

@@ -1,6 +1,10 @@
 package replication
 
-import "github.com/minikafka/minikafka/log"
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/log"
+)
 
 // Verify prepares the verification of a transactional batch. Call it before asking the
 // transaction's coordinator, and give the result to [Replica.AppendVerified] if the
@@ -78,19 +82,33 @@ func (r *Replica) CheckProducer(b log.ProducerBatch, earlier []log.ProducerBatch
 	for _, e := range earlier {
 		state.Add(e)
 	}
-	_, err := state.Check(b)
-	return err
+	mustVerify := b.MustVerify
+	b.MustVerify = false // That check also compares sequence numbers.
+	if _, err := state.Check(b); err != nil {
+		return err
+	}
+	if !mustVerify || state.InTransaction(b.ProducerID, b.ProducerEpoch) {
+		return nil
+	}
+	if err := r.checkVerificationLocked(&b); err != nil {
+		return err
+	}
+	ends := func(e log.ProducerBatch) bool { return e.Control && invalidates(e.ProducerEpoch, b.Verification) }
+	if b.Verification == nil || slices.ContainsFunc(earlier, ends) {
+		return log.ErrInvalidTxnState
+	}
+	return nil
 }
 
 // checkVerificationLocked removes the verification of a batch if it is no longer valid.
-func (r *Replica) checkVerificationLocked(p *Pending) error {
-	v := p.batch.Verification
+func (r *Replica) checkVerificationLocked(b *log.ProducerBatch) error {
+	v := b.Verification
 	switch {
 	case v == nil:
 	case v.LeaderEpoch != r.epoch:
 		return ErrNotLeader
-	case r.verifications[p.batch.ProducerID] != v:
-		p.batch.Verification = nil
+	case r.verifications[b.ProducerID] != v:
+		b.Verification = nil
 	}
 	return nil
 }
@@ -98,6 +116,8 @@ func (r *Replica) checkVerificationLocked(p *Pending) error {
 // Verified checks that v, from [Replica.Verify], is still valid, for a producer whose
 // records are written by other means than [Replica.AppendVerified]. The errors are the
 // same.
+//
+// Deprecated: Use [Replica.CheckProducer], which also sees the caller's queue.
 func (r *Replica) Verified(producerID int64, v *log.Verification) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -115,18 +135,24 @@ func (r *Replica) Verified(producerID int64, v *log.Verification) error {
 
 // Unverify invalidates a producer's verification, because a marker of that epoch is about
 // to end its transaction.
+//
+// Deprecated: Pass the queued marker to [Replica.CheckProducer].
 func (r *Replica) Unverify(producerID int64, markerEpoch int16) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.unverifyLocked(producerID, markerEpoch)
 }
 
-// unverifyLocked keeps a verification for the producer's next transaction: a bumping
-// producer uses the marker's epoch for that (UnifiedLog.updateProducers).
 func (r *Replica) unverifyLocked(producerID int64, markerEpoch int16) {
-	if v := r.verifications[producerID]; v != nil && (!v.Bumping || v.ProducerEpoch != markerEpoch) {
+	if v := r.verifications[producerID]; v != nil && invalidates(markerEpoch, v) {
 		delete(r.verifications, producerID)
 	}
+}
+
+// invalidates reports whether a marker ends the transaction that v is for. A bumping producer
+// uses the marker's epoch for its next transaction (UnifiedLog.updateProducers).
+func invalidates(markerEpoch int16, v *log.Verification) bool {
+	return !v.Bumping || v.ProducerEpoch != markerEpoch
 }
 
 // MarkerWritten is [log.Partition.MarkerWritten] that also sees queued batches.

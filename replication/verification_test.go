@@ -80,3 +80,41 @@ func TestVerificationOfAnEarlierLeader(t *testing.T) {
 	c.wait("broker 0 to lead again", func() bool { return r.State().Leading })
 	check("leading again")
 }
+
+// A caller's own queue counts as if it were appended.
+func TestCheckProducer(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, 1)
+	r := c.replica(0)
+	v, err := r.Verify(log.Batch{ProducerID: 7, ProducerEpoch: 1, BaseSequence: -1}, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	records := func(v *log.Verification) log.ProducerBatch {
+		return log.ProducerBatch{ProducerID: 7, ProducerEpoch: 1, Base: -1, BaseSequence: -1, Transactional: true, MustVerify: true, Verification: v}
+	}
+	marker := func(epoch int16, coordinatorEpoch int32) log.ProducerBatch {
+		return log.ProducerBatch{ProducerID: 7, ProducerEpoch: epoch, Base: -1, Control: true, Bumping: true, CoordinatorEpoch: coordinatorEpoch}
+	}
+	type queue = []log.ProducerBatch
+	for _, test := range []struct {
+		what    string
+		earlier queue
+		batch   log.ProducerBatch
+		want    error
+	}{
+		{"verified records", nil, records(v), nil},
+		{"records that are not verified", nil, records(nil), log.ErrInvalidTxnState},
+		{"more records of a transaction", queue{records(v)}, records(nil), nil},
+		{"records after the previous transaction's marker", queue{marker(1, 0)}, records(v), nil},
+		{"records after a marker of another transaction", queue{marker(0, 0)}, records(v), log.ErrInvalidTxnState},
+		{"records after their marker", queue{records(v), marker(2, 0)}, records(v), log.ErrInvalidProducerEpoch},
+		{"a repeated marker", queue{marker(1, 0)}, marker(1, 1), nil},
+		{"a marker whose epoch is in use", queue{records(v)}, marker(1, 0), log.ErrInvalidProducerEpoch},
+		{"a marker of an earlier coordinator", queue{marker(1, 1)}, marker(1, 0), log.ErrCoordinatorFenced},
+	} {
+		if err := r.CheckProducer(test.batch, test.earlier); !errors.Is(err, test.want) {
+			t.Errorf("%s: %v, want %v", test.what, err, test.want)
+		}
+	}
+}

@@ -24,6 +24,8 @@ func clientError(err error) error {
 	// Errors of transactions keep their codes.
 	case errors.Is(err, log.ErrInvalidProducerEpoch):
 		return kerr.InvalidProducerEpoch
+	case errors.Is(err, log.ErrInvalidTxnState):
+		return kerr.InvalidTxnState
 	case errors.Is(err, log.ErrCoordinatorFenced):
 		return kerr.TransactionCoordinatorFenced
 	}

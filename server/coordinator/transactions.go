@@ -8,7 +8,8 @@ import (
 
 // WriteOfProducer is [Runtime.Write] for a batch of a producer's transaction. b describes the
 // batch; its offset and sequence numbers are ignored. If the log would refuse it after the
-// queued batches, op does not run, and the error is kerr's InvalidProducerEpoch.
+// queued batches, op does not run, and the error is kerr's InvalidProducerEpoch, or
+// InvalidTxnState if a marker has ended the transaction that b was verified for.
 func (rt *Runtime[S]) WriteOfProducer(ctx context.Context, number int32, b log.ProducerBatch, op func(S) (Outcome, error)) error {
 	if b.ProducerID == -1 && b.ProducerEpoch == -1 {
 		return rt.Write(ctx, number, op)

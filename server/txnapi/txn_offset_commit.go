@@ -71,20 +71,14 @@ func commitInTransaction(r *broker.Request, q *kmsg.TxnOffsetCommitRequest, plai
 	if err != nil {
 		return nil, kerr.NotCoordinator
 	}
-	v, err := verifyOffsets(r, q, replica, n)
-	if err != nil {
-		return nil, err
+	batch := log.ProducerBatch{ProducerID: q.ProducerID, ProducerEpoch: q.ProducerEpoch, MustVerify: VerificationEnabled(b, b.Image())}
+	if batch.MustVerify {
+		if batch.Verification, err = verifyOffsets(r, q, replica, n); err != nil {
+			return nil, err
+		}
 	}
 	var answer *kmsg.OffsetCommitResponse
-	err = b.Groups.WriteTransactional(r.Ctx, n, q.ProducerID, q.ProducerEpoch, func(s *groups.Shard) (o coordinator.Outcome, err error) {
-		if v != nil {
-			switch err := replica.Verified(q.ProducerID, v); {
-			case errors.Is(err, log.ErrInvalidTxnState):
-				return o, err // A marker has been written since.
-			case err != nil:
-				return o, kerr.NotCoordinator
-			}
-		}
+	err = b.Groups.WriteOfProducer(r.Ctx, n, batch, func(s *groups.Shard) (o coordinator.Outcome, err error) {
 		answer, o, err = s.CommitOffsetsOfTransaction(r.Client(), plain)
 		return o, err
 	})
@@ -95,11 +89,8 @@ func commitInTransaction(r *broker.Request, q *kmsg.TxnOffsetCommitRequest, plai
 }
 
 // verifyOffsets verifies the group's partition of __consumer_offsets, as Produce does other
-// partitions. It returns nil if that is not necessary.
+// partitions. It returns nil if the transaction has records there already.
 func verifyOffsets(r *broker.Request, q *kmsg.TxnOffsetCommitRequest, replica *replication.Replica, partition int32) (*log.Verification, error) {
-	if !VerificationEnabled(r.Broker, r.Broker.Image()) {
-		return nil, nil
-	}
 	add := q.Version >= 5
 	for retry := AddRetries(r.Ctx, r.Broker); ; {
 		v, err := replica.Verify(log.Batch{ProducerID: q.ProducerID, ProducerEpoch: q.ProducerEpoch, BaseSequence: -1}, add)

@@ -49,7 +49,7 @@ func writeMarker(ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersR
 		return err
 	}
 	if topic == broker.ConsumerOffsets {
-		return writeOffsetsMarker(ctx, b, m, partition, replica)
+		return writeOffsetsMarker(ctx, b, m, partition)
 	}
 	batch, err := markerBatch(m)
 	if err != nil {
@@ -63,8 +63,7 @@ func bumps(m *kmsg.WriteTxnMarkersRequestMarker) bool { return m.TransactionVers
 
 // writeOffsetsMarker is writeMarker for a partition of __consumer_offsets, whose log is written by
 // the coordinator of groups.
-func writeOffsetsMarker(ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersRequestMarker, partition int32, replica *replication.Replica) error {
-	replica.Unverify(m.ProducerID, m.ProducerEpoch)
+func writeOffsetsMarker(ctx context.Context, b *broker.Broker, m *kmsg.WriteTxnMarkersRequestMarker, partition int32) error {
 	err := b.Groups.WriteMarker(ctx, partition, log.ProducerBatch{
 		ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, CoordinatorEpoch: m.CoordinatorEpoch,
 		Commit: m.Committed, Bumping: bumps(m),
