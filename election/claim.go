@@ -9,11 +9,22 @@ type claim struct {
 	ClusterID  string
 	Features   map[string]int16
 	Static     map[string]string
+	// Revision is that of the rules for the commands that follow.
+	Revision int
 }
+
+// Controllers replay their log, so a stored command must keep its effect. A changed rule
+// therefore gets a revision, and applies from the first claim that names it.
+const (
+	// revisionLists keeps the lists of a repeated reassignment, and clears old ELRs when ELR is turned on.
+	revisionLists  = 1
+	latestRevision = revisionLists
+)
 
 func (c *claim) apply(e *edit) (any, error) {
 	e.changed = true
 	e.Static = c.Static
+	e.Revision = c.Revision
 	if e.FeaturesEpoch != 0 {
 		return nil, nil
 	}

@@ -18,6 +18,8 @@ type hidden struct {
 	// Static are the static configs of the active controller. They are part of the
 	// metadata so that all controllers, and all restarts, decide alike.
 	Static map[string]string
+	// Revision is that of the active controller's claim.
+	Revision int
 	// Offline are the replicas that their brokers have reported as offline.
 	Offline map[int32]offline
 	// Starting are the brokers that have not joined since the whole cluster started. Unclean

@@ -133,6 +133,9 @@ func TestELR(t *testing.T) {
 		{name: "turned off, the next change clears it", script: "fence 3 2 1; elr off; unfence 2", on: "-1 e1 p4 isr[]"},
 		{name: "turned off while leaderless, and the last member back", script: "fence 3 2 1; elr off; unfence 1", on: "-1 e1 p4 isr[]"},
 		{name: "turned on", script: "fence 3; elr on; fence 2", off: "1 e0 p2 isr[1] elr[2]"},
+		{name: "turned on again, the old ELR is behind", script: "fence 3 2; elr off; min 1; elr on; fence 1; unfence 2", on: "-1 e1 p4 isr[] elr[1] last[1]"},
+		{name: "turned on again without a leader", script: "fence 3 2 1; elr off; elr on; unfence 2", on: "2 e2 p4 isr[2] elr[1]"},
+		{name: "turned on again by a release", script: "released; fence 3 2; elr off; elr on", on: "1 e0 p2 isr[1] elr[2]"},
 		{name: "turned on while leaderless", script: "fence 3 2 1; elr on; unfence 1", off: "1 e2 p4 isr[1]"},
 	}
 	for i := range rows {
@@ -230,7 +233,13 @@ func TestReassignment(t *testing.T) {
 		both("reorder changes neither leader nor epoch", "reassign 2 1", "1 e0 p1 isr[1 2]", nil),
 		both("reordered leaders can be elected", "reassign 2 1; preferred", "2 e1 p2 isr[1 2]", nil),
 		both("the same", "reassign 1 2", "1 e0 p0 isr[1 2]", nil),
-		both("another target replaces it", "reassign 2 3; reassign 1 3", "1 e0 p2 isr[1 2] of[1 3 2] adding[] removing[2]", nil),
+		both("another target replaces it", "reassign 2 3; reassign 1 3", "1 e0 p2 isr[1 2] of[1 3 2] adding[3] removing[2]", nil),
+		both("repeated", "reassign 2 3; reassign 2 3", "1 e0 p1 isr[1 2] of[2 3 1] adding[3] removing[1]", nil),
+		both("repeated and cancelled", "reassign 2 3; reassign 2 3; cancel", "1 e1 p2 isr[1 2]", nil),
+		both("add only, repeated and cancelled", "reassign 1 2 3; reassign 1 2 3; cancel", "1 e1 p2 isr[1 2]", nil),
+		both("back to the old replicas", "reassign 2 3; reassign 1 2", "1 e1 p2 isr[1 2]", nil),
+		both("a target that removes nothing keeps the list", "reassign 2 3; reassign 1 2 3", "1 e0 p2 isr[1 2] of[1 2 3] adding[3] removing[1]", nil),
+		both("stored by a release, it keeps its effect", "released; reassign 1 2 3; reassign 1 2 3; cancel", "1 e0 p2 isr[1 2]", ErrNoReassignment),
 		both("cancel", "reassign 2 3; cancel", "1 e1 p2 isr[1 2]", nil),
 		both("A20 cancel nothing", "cancel", "1 e0 p0 isr[1 2]", ErrNoReassignment),
 		{

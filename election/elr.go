@@ -52,3 +52,19 @@ func (r rules) lastKnown(p *Partition, named bool, leader int32) []int32 {
 	}
 	return p.LastKnownELR
 }
+
+// clearOldELRs forgets the ELRs from before ELR was turned off. Their members may lack
+// committed records: min.insync.replicas may have fallen since, or they may have lost power.
+// A partition without an ISR has committed nothing since, and needs its ELR.
+func (e *edit) clearOldELRs() {
+	if e.Revision < revisionLists {
+		return
+	}
+	old := func(p *Partition) bool { return len(p.ELR) > 0 && len(p.ISR) > 0 }
+	e.eachPartition(old, func(t *Topic, i int, p *Partition) {
+		next := *p
+		next.ELR = nil
+		next.PartitionEpoch++
+		e.setPartition(t.ID, i, &next)
+	})
+}

@@ -45,13 +45,19 @@ func (e *edit) reassign(r Reassignment, allowRFChange bool) error {
 	if size := len(without(p.Replicas, p.Removing...)); !allowRFChange && size != len(r.Replicas) {
 		return fail(ErrInvalidReplicationFactor, "The replication factor is changed from %d to %d", size, len(r.Replicas))
 	}
-	// Kafka keeps the old lists if the new target adds or removes nothing.
 	c := unchanged(p, electOnline)
 	c.removing = without(p.Replicas, r.Replicas...)
 	slices.Sort(c.removing)
 	c.adding = without(r.Replicas, p.Replicas...)
 	slices.Sort(c.adding)
 	c.replicas = append(slices.Clone(r.Replicas), c.removing...)
+	// As in Kafka, a list stays if the new target leaves it empty. So a repeated request changes nothing.
+	if e.Revision >= revisionLists && len(c.adding) == 0 {
+		c.adding = p.Adding
+	}
+	if e.Revision >= revisionLists && len(c.removing) == 0 {
+		c.removing = p.Removing
+	}
 	e.change(t, int(r.Partition), c)
 	return nil
 }

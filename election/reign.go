@@ -14,6 +14,7 @@ import (
 func (c *Controller) rule(ctx context.Context) {
 	_, err := c.propose(ctx, &claim{
 		Controller: c.cfg.ID, ClusterID: c.cfg.ClusterID, Features: c.cfg.Features, Static: c.cfg.Static,
+		Revision: latestRevision,
 	})
 	if err != nil {
 		return

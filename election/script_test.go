@@ -40,7 +40,7 @@ func newWorld(t *testing.T, elr bool, brokers ...int32) *world {
 	if !elr {
 		features[elrFeature] = 0
 	}
-	w.must(&claim{ClusterID: "test", Features: features})
+	w.must(&claim{ClusterID: "test", Features: features, Revision: latestRevision})
 	for _, id := range brokers {
 		w.register(id, -1)
 		w.must(&unfenceBroker{ID: id, Epoch: w.epoch(id), Applied: w.image.Index})
@@ -207,7 +207,9 @@ func (w *world) step(step string) error {
 		name := map[string]string{"cluster-min": minISRConfig, "cluster-allow-unclean": uncleanConfig}[verb]
 		return w.alterConfig(ConfigResource{IsBroker: true, Broker: -1}, name, rest)
 	case "static-allow-unclean":
-		w.must(&claim{Static: map[string]string{uncleanConfig: rest}})
+		w.must(&claim{Static: map[string]string{uncleanConfig: rest}, Revision: latestRevision})
+	case "released": // a controller of commit ed5f4ff or earlier
+		w.must(&claim{})
 	case "elr":
 		up := FeatureUpdate{Name: elrFeature, Level: 1, UpgradeType: upgradeOnly}
 		if rest == "off" {

@@ -136,7 +136,7 @@ func New(o Options) (*Cluster, error) {
 	for _, id := range l.controller.Peers {
 		c.controllers = append(c.controllers, newNode(c, fabric.Controller(id)))
 	}
-	if err := c.start(); err != nil {
+	if err := c.start(o.AcceptLoss); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
@@ -155,7 +155,7 @@ func (c *Cluster) advise(o Options) {
 }
 
 // start starts all nodes and waits until clients can use them.
-func (c *Cluster) start() (err error) {
+func (c *Cluster) start(acceptLoss bool) (err error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	ctx, c.failStart = context.WithCancelCause(ctx)
@@ -170,7 +170,7 @@ func (c *Cluster) start() (err error) {
 		}
 	}
 	if c.data != nil && len(c.data.Members()) > 0 {
-		err = c.reopen(ctx)
+		err = c.reopen(ctx, acceptLoss)
 	} else {
 		err = c.startBrokers(ctx)
 	}

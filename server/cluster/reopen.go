@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -67,12 +68,33 @@ func (c *Cluster) compareTopics() {
 	}
 }
 
+// progress returns how far a stored replica has come. A leader without records writes nothing in
+// its epoch, so the log of an earlier leader would seem to be ahead of it. If all replicas that
+// can be elected are empty, empty logs therefore count as logs of the latest epoch.
+func (c *Cluster) progress(broker int32, id log.PartitionID) log.Progress {
+	written := func(replica int32) bool { return c.data.Progress(replica, id).Index > 0 }
+	p := c.data.Image.Partition(id)
+	if p == nil || written(broker) {
+		return c.data.Progress(broker, id)
+	}
+	electable := slices.Concat(p.ISR, p.ELR, p.LastKnownELR)
+	electable = slices.DeleteFunc(electable, c.data.Lost)
+	if len(electable) == 0 || slices.ContainsFunc(electable, written) {
+		return c.data.Progress(broker, id)
+	}
+	return log.Progress{Term: uint64(p.LeaderEpoch) + 1}
+}
+
 // reopen starts the brokers of a stored cluster.
-func (c *Cluster) reopen(ctx context.Context) error {
+func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
 	c.compareTopics()
+	progress := c.progress
+	if acceptLoss { // a log may be empty because its file is missing or old
+		progress = c.data.Progress
+	}
 	err := c.wait(ctx, "an active controller", func() bool {
 		n := c.active()
-		return n != nil && n.controlling().Reopen(ctx, c.data.Progress) == nil
+		return n != nil && n.controlling().Reopen(ctx, progress) == nil
 	})
 	if err != nil {
 		return err

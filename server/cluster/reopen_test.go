@@ -1,0 +1,69 @@
+package cluster_test
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/minikafka/minikafka"
+)
+
+// TestReopenKeepsWhatWasLast closes clusters in which broker 0 has records, and broker 1 has none.
+func TestReopenKeepsWhatWasLast(t *testing.T) {
+	t.Parallel()
+	replaced := func(c *minikafka.Cluster) {
+		release := c.HoldReplication("orders", 0)
+		c.Broker(0).Produce("orders", 0, minikafka.Values("acks=1")...)
+		c.Broker(0).Crash()
+		c.WaitLeader("orders", 0)
+		release()
+	}
+	for name, row := range map[string]struct {
+		happens func(c *minikafka.Cluster)
+		want    []string
+	}{
+		"an empty leader has followed": {happens: replaced},
+		"the empty leader has stopped too": {happens: func(c *minikafka.Cluster) {
+			replaced(c)
+			c.Broker(2).Shutdown()
+			c.Broker(1).Crash()
+		}},
+		"the empty leader was elected uncleanly": {happens: func(c *minikafka.Cluster) {
+			c.Broker(2).Shutdown()
+			replaced(c)
+			c.Broker(1).Crash()
+			c.Broker(2).Restart()
+			c.Wait("no leader", func() bool { return c.Partition("orders", 0).Leader < 0 })
+			c.Elect("orders", 0, true)
+		}},
+		"the last leader has lost power": {want: []string{"acks=all"}, happens: func(c *minikafka.Cluster) {
+			c.Broker(2).Shutdown()
+			c.Produce("orders", 0, minikafka.Values("acks=all")...)
+			c.Broker(0).Shutdown()
+			c.WaitLeader("orders", 0).PowerOff()
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				options := []minikafka.Option{
+					minikafka.Brokers(3), minikafka.DataDir(t.TempDir()), minikafka.Config("min.insync.replicas", "2"),
+					minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)),
+				}
+				c := minikafka.Start(t, options...)
+				row.happens(c)
+				c.Close()
+				c = minikafka.Start(t, options...)
+				c.Produce("orders", 0, minikafka.Values("next")...)
+				want := append(slices.Clone(row.want), "next")
+				for _, b := range c.Brokers() {
+					c.WaitHealthy()
+					c.MoveLeader("orders", 0, b.ID())
+					if got := minikafka.Strings(c.Records("orders")); !slices.Equal(got, want) {
+						t.Errorf("%v has %q, want %q", b, got, want)
+					}
+				}
+			})
+		})
+	}
+}
