@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"path/filepath"
 	"strings"
@@ -72,7 +73,7 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 		return errors.New("--set is for --tls: add it")
 	}
 	if f.tls {
-		if err := f.clientTLS(&config); err != nil {
+		if err := f.clientTLS(&config, cmd.ErrOrStderr()); err != nil {
 			return err
 		}
 	}
@@ -149,14 +150,18 @@ func (f *proxyFlags) config() (kafka.Config, error) {
 }
 
 // clientTLS reads the configs of --set, and configures the connections with clients.
-func (f *proxyFlags) clientTLS(c *kafka.Config) (err error) {
+func (f *proxyFlags) clientTLS(c *kafka.Config, stderr io.Writer) (err error) {
 	set := map[string]string{}
 	for _, text := range f.set {
 		key, value, ok := strings.Cut(text, "=")
 		key = strings.TrimSpace(key)
 		config := configs.Lookup(configs.Broker, key)
-		if !ok || config == nil || !strings.HasPrefix(key, "ssl.") {
+		if !ok || !strings.HasPrefix(key, "ssl.") {
 			return errors.New("--set: write ssl.KEY=value, with a config of docs/CONFIGS.md")
+		}
+		if config == nil {
+			_, _ = fmt.Fprintf(stderr, "minikafka: --set %q is ignored: it is no config of docs/CONFIGS.md\n", key)
+			continue
 		}
 		if set[key], err = config.Parse(value); err == nil {
 			err = configs.CheckSecurity(key, value)

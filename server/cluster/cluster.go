@@ -151,6 +151,9 @@ func (c *Cluster) advise(o Options) {
 		c.advice.Info("clients must be able to reach the advertised addresses: if they cannot, they only time out",
 			"advertised", strings.Join(o.Advertise, ","))
 	}
+	for _, warning := range c.layout.warnings {
+		c.advice.Warn(warning)
+	}
 	c.checkMinISR(c.layout.brokers[0].Static[minISR], len(c.layout.brokers))
 }
 

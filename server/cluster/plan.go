@@ -35,6 +35,14 @@ type layout struct {
 	stored     *security.Authority // that of the data directory, or nil
 	tokens     *security.TokenIssuer
 	wait       time.Duration
+	warnings   []string // about configs that are accepted, but may not do what the user wants
+}
+
+// warn notes a warning, unless it is known.
+func (l *layout) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(l.warnings, text) {
+		l.warnings = append(l.warnings, text)
+	}
 }
 
 // plan checks the options. Its errors wrap ErrOption.
@@ -260,10 +268,7 @@ func (l *layout) planStatic(o Options, layers []map[string]string) error {
 	if err != nil {
 		return fmt.Errorf("minikafka: %w", err)
 	}
-	timers, err := o.Timings.following(layers)
-	if err != nil {
-		return err
-	}
+	timers := o.Timings.following(layers, l.warn)
 	common := merged(l.sized(), secured, timers, o.Configs)
 	for i := range l.brokers {
 		b := &l.brokers[i]

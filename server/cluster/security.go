@@ -29,7 +29,7 @@ func (l *layout) planSecurity(o Options) (map[string]string, error) {
 		for _, x := range b.Listeners {
 			secure = secure || x.Protocol.TLS()
 			if x.Protocol.SASL() {
-				configs["sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER"
+				configs[enabledMechanisms] = strings.Join(mechanisms, ",")
 			}
 			for _, address := range []string{x.Listen, x.Advertise} {
 				if host, _, err := net.SplitHostPort(address); err == nil && host != "" {

@@ -90,7 +90,7 @@ var timerPairs = []struct {
 }
 
 // following returns t.Configs, changed to fit the timers that the user has set for any of the nodes.
-func (t Timings) following(layers []map[string]string) (map[string]string, error) {
+func (t Timings) following(layers []map[string]string, warn func(string, ...any)) map[string]string {
 	set := func(name string) (values []int64) {
 		for _, layer := range layers {
 			if _, is := layer[name]; is {
@@ -109,10 +109,10 @@ func (t Timings) following(layers []map[string]string) (map[string]string, error
 			out[p.short] = strconv.FormatInt(max(1, slices.Min(long)/p.times), 10)
 		}
 		if short != nil && long != nil && p.times > 1 && slices.Max(short) >= slices.Min(long) {
-			return nil, badOption("%s must be less than %s: raise that, or leave it out", p.short, p.long)
+			warn("%s is not less than %s, so healthy brokers may be fenced: raise that, or leave it out", p.short, p.long)
 		}
 	}
-	return out, nil
+	return out
 }
 
 // timing reads a node's timers from its static configs.

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"testing"
 )
 
@@ -25,7 +24,7 @@ func TestTimersFollowThoseThatAreSet(t *testing.T) {
 	}
 	o := NewOptions()
 	o.Configs = map[string]string{heartbeat: "2000", session: "2000"}
-	if _, err := plan(o); !errors.Is(err, ErrOption) {
-		t.Errorf("a session that ends between heartbeats: %v", err)
+	if l, err := plan(o); err != nil || len(l.warnings) != 1 {
+		t.Errorf("a session that ends between heartbeats gets no warning: %v", err)
 	}
 }

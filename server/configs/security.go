@@ -10,11 +10,11 @@ import (
 var (
 	mechanismPrefix = regexp.MustCompile(`^(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\.`)
 	aboutSecurity   = regexp.MustCompile(`^(ssl|sasl|security|principal)\.|\.policy\.class\.name$|\.reauth\.ms$`)
-	// unseen configs change nothing for clients. They are about the connections that a broker opens, or about Java.
+	// unseen configs turn no client away. They are about the connections that a broker opens, or about Java.
 	unseen = regexp.MustCompile(`\.(inter\.broker|controller)\.protocol$|^sasl\.(login|client|kerberos)\.|` +
-		`^ssl\.(protocol|provider|endpoint|keymanager|trustmanager|secure|allow)\b`)
-	saslMechanisms = regexp.MustCompile(`^((PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER)(,|$))+$`)
-	loginModule    = regexp.MustCompile(`\.(Plain|Scram|OAuthBearer)LoginModule\s`)
+		`^ssl\.(protocol|provider|endpoint|keymanager|trustmanager|secure|allow)\b|^security\.providers$|` +
+		`^sasl\.oauthbearer\.(allow|assertion|client|token|jwt\.retriever|jwks\.endpoint\.(refresh|retry))\.|^sasl\.oauthbearer\.scope$`)
+	loginModule = regexp.MustCompile(`\.(Plain|Scram|OAuthBearer)LoginModule\s`)
 )
 
 // Base removes the prefixes of a listener and of a SASL mechanism from the name of a broker config.
@@ -38,7 +38,8 @@ func Secures(name, listener, protocol string) bool {
 		(Base(name) == name || strings.HasPrefix(name, "listener.name."+strings.ToLower(listener)+"."))
 }
 
-// CheckSecurity refuses a broker config with which Kafka would admit other clients than minikafka does.
+// CheckSecurity refuses a broker config with which Kafka would turn away clients that minikafka admits,
+// if a listener uses the config.
 func CheckSecurity(name, value string) error {
 	c := Lookup(Broker, Base(name))
 	if c == nil || !aboutSecurity.MatchString(c.Name) || unseen.MatchString(c.Name) {
@@ -46,10 +47,8 @@ func CheckSecurity(name, value string) error {
 	}
 	value, err := c.Parse(value)
 	switch ofListener, _ := listenerConfig(name); {
-	case c.Name == "sasl.enabled.mechanisms" && !saslMechanisms.MatchString(value):
-		return fmt.Errorf("%s=%s: choose among PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER", name, value)
 	case c.Name == "sasl.jaas.config":
-		if !loginModule.MatchString(value) || strings.Contains(value, "unsecuredValidator") {
+		if value != "" && !loginModule.MatchString(value) || strings.Contains(value, "unsecuredValidator") {
 			return fmt.Errorf("%s: use Kafka's PlainLoginModule, ScramLoginModule, or OAuthBearerLoginModule without validator options", name)
 		}
 	case (!c.Effect || ofListener != c.Name) && value != *cmp.Or(c.Default, new("")):

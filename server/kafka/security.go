@@ -78,9 +78,13 @@ func (c *Config) secure(o *cluster.Options) error {
 	if _, authorizes := o.Configs["authorizer.class.name"]; authorizes && len(o.Users) > 0 {
 		return unsupported("clients authenticate with the proxy, so the brokers cannot tell them apart for ACLs")
 	}
+	protocol := security.NewProtocol(o.TLS, len(o.Users) > 0)
 	for name, value := range o.Configs {
-		ssl := strings.HasPrefix(name, "ssl.")
-		if configs.IsSecurity(name) && (!ssl || !o.TLS) || ssl && configs.CheckSecurity(name, value) != nil {
+		if !configs.Secures(name, string(protocol), string(protocol)) {
+			continue // the brokers ignore it too
+		}
+		applied := strings.HasPrefix(name, "ssl.")
+		if configs.IsSecurity(name) && !applied || configs.CheckSecurity(name, value) != nil {
 			return unsupported("clients connect to the proxy, which would not apply " + name)
 		}
 	}
