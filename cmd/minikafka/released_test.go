@@ -15,24 +15,28 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-var release = flag.Bool("release", false, "write the commands, flags and JSON fields into testdata/released.txt")
+var release = flag.Bool("release", false, "add the commands, flags and JSON fields to testdata/released.txt")
 
-// releasedScript are command lines of the last release, in an order in which they work.
+// releasedScript are command lines of the releases, in an order in which they work.
 var releasedScript = []string{
 	"topics create payments:2", "topics", "topics delete payments", "produce orders book --key 7", "records orders",
 	"wait healthy", "wait leader orders/0", "wait isr orders/0", "fault wait 1", "fault list", "fault remove 1",
 	"groups readers", "transactions copy", "stats", "stats reset", "status",
 	"pause 2", "resume 2", "disk 2", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "split 2", "heal", "wait healthy",
 	"hold orders/0", "release orders/0", "crash 0", "wait leader orders/0", "audit", "restart 0", "wait isr orders/0", "elect orders/0",
+	"topics list", "topics describe orders", "events", "verbs", "wait coordinator group:readers", "expect orders=9",
+	"isolate 2", "heal", "wait healthy", "move orders/0 1", "disconnect 1",
+	"accident leader-moves orders/0", "accident list", "accident end 1", "accident wait 1", "accident check",
 	"shutdown 2", "restart 2", "wait healthy", "power-off 1", "restart 1", "wait healthy", "add", "remove 3", "chaos 1h 7", "chaos 0",
 }
 
-// TestReleased fails if a command, a flag or a field of JSON of the last release is gone.
+// TestReleased fails if a command, a flag or a field of JSON of any release is gone.
 func TestReleased(t *testing.T) {
 	t.Parallel()
 	have := surface{}
@@ -41,17 +45,12 @@ func TestReleased(t *testing.T) {
 	// What reports contain depends on what has happened, so their types are compared.
 	for name, report := range map[string]any{
 		"audit": audit.Report{}, "status": cluster.Status{}, "stats": batches.Report{},
-		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{},
+		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{}, "explore": explore.Report{},
 	} {
 		have.addType("report "+name+": ", reflect.TypeOf(report))
 	}
 
 	const path = "testdata/released.txt"
-	if *release {
-		if err := os.WriteFile(path, []byte(strings.Join(slices.Sorted(maps.Keys(have)), "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	released, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +59,20 @@ func TestReleased(t *testing.T) {
 		if line = strings.TrimSpace(line); !have[line] {
 			t.Errorf("released, but gone or changed: %s", line)
 		}
+	}
+	if *release && !t.Failed() { // so all earlier lines stay
+		if err := os.WriteFile(path, []byte(strings.Join(slices.Sorted(maps.Keys(have)), "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestReleasedConfigs starts with configs that commit ae25f0b accepted, and that have no effect.
+func TestReleasedConfigs(t *testing.T) {
+	t.Parallel()
+	code, _, stderr := newPlace(t).run("run", "--set", "ssl.truststore.password=secret", "--set", "controller:sasl.enabled.mechanisms=PLAIN", "--", "true")
+	if code != 0 || strings.Count(stderr, "no listener uses") != 2 || strings.Contains(stderr, "secret") {
+		t.Errorf("exit %d, %s", code, stderr)
 	}
 }
 

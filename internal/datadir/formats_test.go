@@ -18,19 +18,20 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// The command of commit 7181557 wrote format 2, and that of ae25f0b format 3. To add a format:
+// The command of commit 7181557 wrote format 2, that of ae25f0b format 3, and that of ed5f4ff a second directory of
+// format 4. To add a format or a release, add its name to the list:
 //
-//	go test -run TestFormats/4 -write-with /path/to/minikafka
+//	go test -run TestFormats/NAME -write-with /path/to/minikafka
 var writeWith = flag.String("write-with", "", "the command with which TestFormats writes its directory first")
 
 // TestFormats opens a directory of each format.
 func TestFormats(t *testing.T) {
 	t.Parallel()
-	for format := 2; format <= 4; format++ {
-		t.Run(fmt.Sprint(format), func(t *testing.T) {
-			path, o := fmt.Sprintf("testdata/format-%d.zip", format), options(t.TempDir())
+	for _, format := range []string{"2", "3", "4", "4-ed5f4ff"} {
+		t.Run(format, func(t *testing.T) {
+			path, o := fmt.Sprintf("testdata/format-%s.zip", format), options(t.TempDir())
 			var login []kgo.Opt
-			if format > 2 {
+			if format != "2" {
 				// Only the directory knows alice.
 				o.Users, login = map[string]string{"other": "secret"}, []kgo.Opt{kgo.SASL(scram.Auth{User: "alice", Pass: "secret"}.AsSha256Mechanism())}
 				o.Configs["authorizer.class.name"], o.Configs["super.users"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "User:alice"
