@@ -43,6 +43,9 @@ func (p *Partition) Compact(c Compaction) (changed bool, err error) {
 	if err := pass.collectKeys(); err != nil {
 		return false, err
 	}
+	if err := p.snapshotBeforeCleaning(pass.end); err != nil {
+		return false, err
+	}
 	return pass.rewrite()
 }
 

@@ -107,7 +107,8 @@ func (m *modelLog) truncate(index uint64) {
 func (m *modelLog) raise(offset int64) {
 	m.logStart = offset
 	n := 0
-	for n < len(m.entries) && m.entries[n].Last < offset {
+	// Control entries after the last deleted record stay.
+	for n < len(m.entries) && m.entries[n].Last < offset && m.entries[n].Base < offset {
 		m.apply(m.base, m.entries[n], false)
 		n++
 	}

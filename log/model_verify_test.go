@@ -58,8 +58,24 @@ func (m *modelRun) verify(p *Partition, l *modelLog) {
 	if !slices.Equal(epochs, l.epochs) {
 		m.fail("%v: epochs %v, want %v", p.ID(), epochs, l.epochs)
 	}
+	m.verifyTerms(p, l)
 	m.verifyReads(p, l)
 	m.verifyProducers(p, l)
+}
+
+func (m *modelRun) verifyTerms(p *Partition, l *modelLog) {
+	m.t.Helper()
+	want := []TermStart{{Term: l.prevTerm, Index: l.prevIndex}}
+	for _, e := range l.entries {
+		if e.Term != want[len(want)-1].Term {
+			want = append(want, TermStart{Term: e.Term, Index: e.Index})
+		}
+	}
+	got, last, err := p.Terms()
+	m.check(err)
+	if wantLast, _ := l.last(); !slices.Equal(got, want) || last != wantLast {
+		m.fail("%v: terms %v up to %d, want %v up to %d", p.ID(), got, last, want, wantLast)
+	}
 }
 
 func (m *modelRun) verifyEntry(p *Partition, want Entry) {

@@ -20,6 +20,9 @@ type Partition struct {
 	name []byte
 	// The segments that retention and compaction have seen.
 	retained, dirty atomic.Pointer[segmentWalk]
+	// cutting is held while entries are removed from either end of the log, and by those who
+	// need its start to stand still. It is a channel, because it is held over writes.
+	cutting chan struct{}
 
 	mu     sync.RWMutex // guards the fields below; not held during I/O or a wait
 	meta   meta
@@ -47,10 +50,16 @@ type Partition struct {
 
 func newPartition(d *DB, id PartitionID) *Partition {
 	p := &Partition{db: d, id: id, name: bucketName(id), producers: newProducers(), nextSnapshot: snapshotBytes}
+	p.cutting = make(chan struct{}, 1)
 	p.cache.limit, p.cache.total = d.opts.CacheBytes, &d.cached
 	p.tail = p.meta.emptyTail()
 	return p
 }
+
+// lockEnds waits until no other trim, truncation or reset runs, and keeps them out until unlockEnds.
+func (p *Partition) lockEnds() { p.cutting <- struct{}{} }
+
+func (p *Partition) unlockEnds() { <-p.cutting }
 
 // wrap adds the partition to an error, unless that is nil.
 func (p *Partition) wrap(err error) error {

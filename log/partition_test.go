@@ -174,6 +174,13 @@ func TestHighWatermark(t *testing.T) {
 	want("truncated", 10)
 	appendBatches(t, p, 2, batchOf(t, 10, BatchOptions{}))
 	want("appended after it", 10)
+	p.SetHighWatermark(20)
+	if err := errors.Join(d.Checkpoint(), p.TruncateFrom(1)); err != nil {
+		t.Fatal(err)
+	}
+	appendBatches(t, p, 3, batchOf(t, 20, BatchOptions{}))
+	reopen()
+	want("truncated below the checkpoint", 0)
 	if err := p.RaiseLogStart(15); err != nil {
 		t.Fatal(err)
 	}

@@ -56,6 +56,8 @@ func (p *Partition) Reset(s ResetState) error {
 	if producers.empty() {
 		s.Producers = nil
 	}
+	p.lockEnds()
+	defer p.unlockEnds()
 	err = p.change(request{alone: true}, func(t *fileTx, d *draft) error { return t.reset(d, s, producers.Clone()) })
 	if err != nil {
 		return p.wrap(err)

@@ -17,6 +17,8 @@ type Retention struct {
 // Retain deletes old segments (UnifiedLog.deleteOldSegments) and returns the new log
 // start.
 func (p *Partition) Retain(r Retention) (int64, error) {
+	p.lockEnds()
+	defer p.unlockEnds()
 	p.mu.RLock()
 	m, end, size := p.meta, p.tail.end, p.tail.bytes-p.meta.prevBytes-p.meta.cleanedBytes
 	generation := p.generation
@@ -46,7 +48,7 @@ func (p *Partition) Retain(r Retention) (int64, error) {
 	if err != nil {
 		return m.logStart, err
 	}
-	if err := p.RaiseLogStart(start); err != nil {
+	if err := p.raiseLogStart(start); err != nil {
 		return m.logStart, err
 	}
 	return p.LogStartOffset(), nil

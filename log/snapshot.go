@@ -22,7 +22,7 @@ const (
 	snapshotBytes  = 4 << 20
 	snapshotFactor = 16
 	// snapshotsKept bounds the snapshots of a log.
-	snapshotsKept = 5
+	snapshotsKept = 6
 )
 
 const (
@@ -142,34 +142,35 @@ func (d *draft) newestSnapshot() uint64 {
 	return d.meta.prevIndex
 }
 
-// putSnapshot stores the state as of the published log end, and the aborted transactions.
-// If there are too many snapshots, it deletes the oldest, but never that of the log start,
-// which could not be rebuilt.
+// putSnapshot stores the state as of the published log end.
 func (t *fileTx) putSnapshot(d *draft, state []byte) error {
 	p := d.p
 	p.mu.RLock()
-	at, bytes, aborted := p.tail.index, p.tail.bytes, p.aborted
+	at, bytes := p.tail.index, p.tail.bytes
 	p.mu.RUnlock()
-	if err := t.putState(stateKey(p.id, stateSnapshot, entryKey(at)), state); err != nil {
+	size := int64(len(state) + len(d.aborted)*abortedBytes)
+	d.publish = append(d.publish, func() { p.nextSnapshot = bytes + max(snapshotBytes, snapshotFactor*size) })
+	return t.putSnapshotAt(d, at, state)
+}
+
+// putSnapshotAt stores the state as of an entry, and the aborted transactions. If there are too
+// many snapshots, it deletes the oldest but two. Those may be of the log start and of the cleaned
+// part, and could not be rebuilt.
+func (t *fileTx) putSnapshotAt(d *draft, index uint64, state []byte) error {
+	if err := t.putState(stateKey(d.p.id, stateSnapshot, entryKey(index)), state); err != nil {
 		return err
 	}
-	if len(aborted) > 0 {
-		if err := t.putAborted(p, aborted); err != nil {
+	if len(d.aborted) > 0 {
+		if err := t.putAborted(d.p, d.aborted); err != nil {
 			return err
 		}
 	}
-	d.snapshots = append(slices.Clone(d.snapshots), at)
+	if at, found := slices.BinarySearch(d.snapshots, index); !found {
+		d.snapshots = slices.Insert(slices.Clone(d.snapshots), at, index)
+	}
 	if len(d.snapshots) > snapshotsKept {
-		oldest := d.snapshots[0]
-		if oldest == d.meta.prevIndex {
-			oldest = d.snapshots[1]
-		}
-		if err := t.dropSnapshots(d, oldest, oldest); err != nil {
-			return err
-		}
+		return t.dropSnapshots(d, d.snapshots[2], d.snapshots[2])
 	}
-	size := int64(len(state) + len(aborted)*abortedBytes)
-	d.publish = append(d.publish, func() { p.nextSnapshot = bytes + max(snapshotBytes, snapshotFactor*size) })
 	return nil
 }
 
@@ -199,7 +200,7 @@ func (t *fileTx) foldSnapshots(d *draft, last uint64, state []byte) error {
 
 // producersAt rebuilds the producer state as of the entry at index, which may be the one
 // before the first. It also returns the transactions that were aborted since the snapshot
-// that it starts from.
+// that it starts from. The caller has locked the ends, or is opening the file.
 func (p *Partition) producersAt(tx *bolt.Tx, index uint64) (*Producers, []abortedTxn, error) {
 	p.mu.RLock()
 	m, last := p.meta, p.tail.index

@@ -12,57 +12,64 @@ import (
 // producer state is kept, since producers outlive their records (KIP-360). A lower
 // offset changes nothing; one above the log end is ErrOffsetOutOfRange.
 func (p *Partition) RaiseLogStart(offset int64) error {
-	for {
-		p.mu.RLock()
-		tr := &trim{offset: offset, generation: p.generation, from: p.meta.prevIndex}
-		start, end := p.meta.logStart, p.tail.end
-		p.mu.RUnlock()
-		if offset <= start {
-			return nil
-		}
-		if offset > end {
-			return p.wrap(fmt.Errorf("%w: log start %d, log end %d", ErrOffsetOutOfRange, offset, end))
-		}
-		if err := p.db.view(func(tx *bolt.Tx) error { return tr.prepare(p, tx) }); err != nil {
-			return p.wrap(err)
-		}
-		if err := p.change(request{}, tr.run); err != nil {
-			return p.wrap(err)
-		}
-		if !tr.again {
-			p.db.eraser.start(p)
-			return nil
-		}
+	p.lockEnds()
+	defer p.unlockEnds()
+	return p.raiseLogStart(offset)
+}
+
+// raiseLogStart is RaiseLogStart for a caller that has locked the ends.
+func (p *Partition) raiseLogStart(offset int64) error {
+	if offset <= p.LogStartOffset() {
+		return nil
 	}
+	if end := p.LogEndOffset(); offset > end {
+		return p.wrap(fmt.Errorf("%w: log start %d, log end %d", ErrOffsetOutOfRange, offset, end))
+	}
+	tr := &trim{offset: offset}
+	if err := p.db.view(func(tx *bolt.Tx) error { return tr.prepare(p, tx) }); err != nil {
+		return p.wrap(err)
+	}
+	if err := p.change(request{}, tr.run); err != nil {
+		return p.wrap(err)
+	}
+	p.db.eraser.start(p)
+	return nil
 }
 
 // trim raises the log start.
 type trim struct {
 	offset       int64
-	generation   uint64
-	from         uint64 // the entry before the first one during prepare
-	last         tail   // the last deleted entry; its index is from if there is none
-	ended        int64  // log end after that entry
-	cleanedBytes int64  // of the deleted entries
+	last         tail  // the last deleted entry; its index is 0 if there is none
+	ended        int64 // log end after that entry
+	cleanedBytes int64 // of the deleted entries
 	state        []byte
-	again        bool
+}
+
+// firstKept returns the index of the first entry that stays when the log starts at the offset.
+// Control entries after the last deleted record stay. No high watermark shows that they are
+// committed, so the next leader may lack them, and only entries in the log can be truncated.
+func (v *view) firstKept(offset int64) (uint64, error) {
+	index, err := v.findOffset(offset - 1)
+	if err != nil {
+		return 0, err
+	}
+	s, err := v.at(index)
+	if s.last < offset {
+		index++
+	}
+	return index, err
 }
 
 // prepare finds the entries to delete and rebuilds the producer state after them.
 func (tr *trim) prepare(p *Partition, tx *bolt.Tx) error {
-	tr.last.index = tr.from
-	b := tx.Bucket(p.name)
-	if b == nil {
-		return ErrNotFound
-	}
 	p.mu.RLock()
-	m, last := p.meta, p.tail.index
+	m := p.meta
 	p.mu.RUnlock()
-	v, err := newView(b, m.prevIndex+1, last)
+	v, err := p.viewIn(tx)
 	if err != nil {
 		return err
 	}
-	keep, err := v.findOffset(tr.offset)
+	keep, err := v.firstKept(tr.offset)
 	if err != nil || keep <= m.prevIndex+1 {
 		return err
 	}
@@ -89,18 +96,12 @@ func (tr *trim) prepare(p *Partition, tx *bolt.Tx) error {
 
 func (tr *trim) run(t *fileTx, d *draft) error {
 	p := d.p
-	p.mu.RLock()
-	tr.again = p.generation != tr.generation || d.meta.prevIndex != tr.from
-	p.mu.RUnlock()
-	if tr.again || tr.offset <= d.meta.logStart {
-		return nil
-	}
 	if err := t.touch(d); err != nil {
 		return err
 	}
 	t.setMeta(d)
 	d.meta.logStart = tr.offset
-	if tr.last.index > tr.from {
+	if tr.last.index > 0 {
 		empty := tr.last.index == d.tail.index
 		d.meta.prevIndex, d.meta.prevTerm = tr.last.index, tr.last.term
 		d.meta.prevEnd, d.meta.prevBytes = tr.ended, tr.last.bytes

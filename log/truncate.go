@@ -23,6 +23,8 @@ const (
 // in between. After a crash between two steps, the log is longer than requested, but
 // consistent.
 func (p *Partition) TruncateFrom(index uint64) error {
+	p.lockEnds()
+	defer p.unlockEnds()
 	p.mu.RLock()
 	first, last := p.meta.prevIndex+1, p.tail.index
 	p.mu.RUnlock()
@@ -61,6 +63,7 @@ func (tr *truncation) step(t *fileTx, d *draft) error {
 	if err != nil {
 		return err
 	}
+	t.setMeta(d)
 	if !tr.begun {
 		if err := tr.begin(t, d, b); err != nil {
 			return err
@@ -69,33 +72,22 @@ func (tr *truncation) step(t *fileTx, d *draft) error {
 	if err := tr.remove(t, d, b); err != nil {
 		return err
 	}
-	if d.tail.index >= tr.index {
-		d.publish = append(d.publish, func() { tr.begun = true; p.cache.truncate(d.tail.index) })
-		return nil
-	}
-	tr.done = true
 	if err := t.setEpochs(d, epochsUpTo(d.epochs, d.tail.term)); err != nil {
 		return err
 	}
-	d.publish = append(d.publish, func() { tr.finish(p) })
+	tr.done = d.tail.index < tr.index
+	d.publish = append(d.publish, func() { tr.stepped(p) })
 	return nil
 }
 
 // begin removes snapshots and aborted transactions beyond the point.
 func (tr *truncation) begin(t *fileTx, d *draft, b *bolt.Bucket) error {
-	if d.tail.term > d.meta.term {
-		// Term must not fall.
-		t.setMeta(d)
-		d.meta.term = d.tail.term
-	}
+	d.meta.term = max(d.meta.term, d.tail.term) // Term must not fall
 	left, err := d.tailAt(b, tr.index-1)
 	if err != nil {
 		return err
 	}
-	if d.meta.cleanedTo > left.end {
-		t.setMeta(d)
-		d.meta.cleanedTo = left.end
-	}
+	d.meta.cleanedTo = min(d.meta.cleanedTo, left.end)
 	if err := t.dropSnapshots(d, tr.index, math.MaxUint64); err != nil {
 		return err
 	}
@@ -130,10 +122,7 @@ func (tr *truncation) remove(t *fileTx, d *draft, b *bolt.Bucket) error {
 	if d.tail, err = d.tailAt(b, d.tail.index-uint64(len(keys))); err != nil {
 		return err
 	}
-	if saved := was - d.tail.bytes - served; saved != 0 {
-		d.meta.cleanedBytes -= saved
-		t.setMeta(d)
-	}
+	d.meta.cleanedBytes -= was - d.tail.bytes - served
 	return deleteEntries(b, keys)
 }
 
@@ -158,14 +147,18 @@ func (d *draft) tailAt(b *bolt.Bucket, index uint64) (tail, error) {
 	return s.tail(m), nil
 }
 
-// finish updates the state in memory. The caller holds mu.
-func (tr *truncation) finish(p *Partition) {
+// stepped updates the state in memory after a step. The caller holds mu.
+func (tr *truncation) stepped(p *Partition) {
+	tr.begun = true
 	p.cache.truncate(p.tail.index)
-	p.producers = tr.producers
 	p.hw = min(p.hw, p.tail.end)
+	p.generation++
+	if !tr.done {
+		return
+	}
+	p.producers = tr.producers
 	p.producers.onHighWatermarkUpdated(p.clampedHW())
 	p.nextSnapshot = snapshotBytes
-	p.generation++
 	if p.openedAt >= tr.index {
 		p.openedAt = 0
 	}

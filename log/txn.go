@@ -37,6 +37,7 @@ type draft struct {
 	absent    bool
 	entries   *bolt.Bucket
 	snapshots []uint64
+	aborted   []abortedTxn // without those that this transaction appends
 
 	metaChanged bool
 	// publish runs after the commit, under the partition's lock, when the fields above
@@ -48,7 +49,10 @@ func (t *fileTx) draft(p *Partition) (*draft, error) {
 	d := t.drafts[p]
 	if d == nil {
 		p.mu.RLock()
-		d = &draft{p: p, meta: p.meta, tail: p.tail, epochs: p.epochs, synced: p.synced, gone: p.gone, absent: p.absent, snapshots: p.snapshots}
+		d = &draft{
+			p: p, meta: p.meta, tail: p.tail, epochs: p.epochs, synced: p.synced, gone: p.gone, absent: p.absent,
+			snapshots: p.snapshots, aborted: p.aborted,
+		}
 		p.mu.RUnlock()
 	}
 	if d.gone {
@@ -89,7 +93,7 @@ func (t *fileTx) finish(sync bool) error {
 		if err := t.touch(d); err != nil {
 			return err
 		}
-		d.meta.highWatermark, d.meta.highWatermarkAt = d.p.HighWatermark(), d.tail.index
+		d.meta.highWatermark, d.meta.highWatermarkAt = min(d.p.HighWatermark(), d.tail.end), d.tail.index
 		hw := d.meta.highWatermark
 		d.publish = append(d.publish, func() { d.p.storedHW = hw })
 		if err := t.putState(stateKey(d.p.id, stateMeta, nil), d.meta.encode()); err != nil {

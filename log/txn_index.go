@@ -148,12 +148,10 @@ func (p *Partition) ExpireProducers(nowMs, ms int64) {
 // forgetAborted removes aborted transactions from the index.
 func (t *fileTx) forgetAborted(d *draft, gone func(abortedTxn) bool) error {
 	p := d.p
-	p.mu.RLock()
-	list := p.aborted
-	p.mu.RUnlock()
-	if !slices.ContainsFunc(list, gone) {
+	if !slices.ContainsFunc(d.aborted, gone) {
 		return nil
 	}
+	d.aborted = slices.DeleteFunc(slices.Clone(d.aborted), gone)
 	d.publish = append(d.publish, func() { p.aborted = slices.DeleteFunc(slices.Clone(p.aborted), gone) })
-	return t.putAborted(p, slices.DeleteFunc(slices.Clone(list), gone))
+	return t.putAborted(p, d.aborted)
 }

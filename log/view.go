@@ -35,6 +35,18 @@ func (p *Partition) read(fn func(v *view) error) error {
 	}))
 }
 
+// viewIn is [Partition.read] within a transaction, for a caller that has locked the ends.
+func (p *Partition) viewIn(tx *bolt.Tx) (*view, error) {
+	b := tx.Bucket(p.name)
+	if b == nil {
+		return nil, ErrNotFound
+	}
+	p.mu.RLock()
+	first, last := p.meta.prevIndex+1, p.tail.index
+	p.mu.RUnlock()
+	return newView(b, first, last)
+}
+
 // newView returns a view of the entries from first to last that still exist.
 func newView(b *bolt.Bucket, first, last uint64) (*view, error) {
 	v := &view{c: b.Cursor(), first: first, last: first - 1}
