@@ -145,8 +145,8 @@ func (r *Replica) append(b log.Batch, p *Pending) (*Pending, error) {
 
 // apply queues an append, and gives its batch to raft. It returns errAgain if the leader rests.
 func (r *Replica) apply(b log.Batch, p *Pending) error {
-	r.order.Lock()
-	defer r.order.Unlock()
+	r.order.lock()
+	defer r.order.unlock()
 	in, err := r.enqueue(p, true)
 	if in != nil {
 		in.raft.Apply(b.Raw, 0) // the outcome shows in StoreLogs (rule 5)
@@ -245,7 +245,6 @@ func (r *Replica) duplicateLocked(p *Pending, q *producerQueue, earlier log.Prod
 // appended records that raft has stored the oldest queued appends. It runs on raft's
 // goroutine.
 func (r *Replica) appended(entries []log.Entry) {
-	r.manager.Witness.stored(r)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	start := r.log.LogStartOffset()
@@ -298,16 +297,10 @@ func (r *Replica) dequeueLocked(producerID int64) {
 	}
 }
 
-// copied records that a follower's log has grown or been truncated.
+// copied records that a follower's log has grown.
 func (r *Replica) copied() {
-	r.manager.Witness.stored(r)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if end := r.log.LogEndOffset(); r.log.HighWatermark() > end {
-		r.log.SetHighWatermark(end)
-		r.notifyLocked()
-		return
-	}
 	r.notifyEndLocked()
 }
 

@@ -13,7 +13,8 @@ type Assignment struct {
 	Topic          string
 	Replicas       []int32
 	ISR            []int32
-	Leader         int32 // -1: none
+	ELR            []int32 // eligible leader replicas; only the Witness needs them
+	Leader         int32   // -1: none
 	LeaderEpoch    int32
 	PartitionEpoch int32
 	// Unclean is set if the leader was elected though it was not in sync, and may lack

@@ -171,6 +171,15 @@ func (c *cluster) elect(leader int32, isr ...int32) {
 	c.publish()
 }
 
+// electUnclean elects a leader that is not in sync.
+func (c *cluster) electUnclean(leader int32) {
+	c.change(func(a *replication.Assignment) { a.Unclean = true })
+	c.elect(leader, leader)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.state.Unclean = false
+}
+
 // change changes the partition's metadata without publishing it.
 func (c *cluster) change(f func(*replication.Assignment)) {
 	c.mu.Lock()

@@ -50,14 +50,6 @@ func (r *Replica) DeleteRecords(ctx context.Context, offset int64) (int64, error
 // The error is ErrOffsetOutOfRange if the log now ends below the offset, because the
 // replica was deposed and has truncated it.
 func (r *Replica) RaiseLogStart(offset int64) error {
-	if err := r.raiseLogStart(offset); err != nil {
-		return err
-	}
-	r.LogStartRaised()
-	return nil
-}
-
-func (r *Replica) raiseLogStart(offset int64) error {
 	switch err := r.log.RaiseLogStart(offset); {
 	case errors.Is(err, log.ErrOffsetOutOfRange):
 		return ErrOffsetOutOfRange
@@ -65,6 +57,7 @@ func (r *Replica) raiseLogStart(offset int64) error {
 		r.failed(err)
 		return ErrOffline
 	}
+	r.LogStartRaised()
 	return nil
 }
 

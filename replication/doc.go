@@ -1,8 +1,8 @@
 // Package replication keeps the replicas of a partition's log the same. Each replica is a
 // member of a hashicorp/raft group, whose only voter is the leader that the controller
-// has appointed. raft's AppendEntries copies the log and resolves conflicts. Kafka's rules,
-// not raft's, decide which replicas are in sync, which records are committed and which
-// replica may lead.
+// has appointed. raft's AppendEntries copies the log. Kafka's rules, not raft's, decide
+// where a follower truncates, which replicas are in sync, which records are committed and
+// which replica may lead.
 //
 // The package knows nothing of Kafka requests. It does not choose leaders either: an
 // [Assignment] names the leader.
@@ -24,11 +24,11 @@
 //     it has stored an entry.
 //  2. After every fault, the indexes of a log have no holes, terms never fall, and
 //     entries with the same index and term are identical on every replica.
-//  3. InstallSnapshot never reaches raft: raft's cached last index survives a restore, so
-//     a follower with a longer old log would be restored again and again. The endpoint
-//     stops the instance, resets the store in one transaction, starts a new instance and
-//     answers success. A conflict at or below the log start leads to the same reset
-//     (Kafka's truncateFullyAndStartAt), and so does a follower that needs a deleted entry.
+//  3. A follower's raft only appends. Before it sees the entries of a new leader, the
+//     endpoint stops it, and truncates the log where it diverges (align.go). The endpoint
+//     resets a log that ends before the leader's begins, or whose start an unclean election
+//     has lost. InstallSnapshot never reaches raft: raft's cached last index would survive
+//     the restore.
 //  4. The transport returns an error only when this replica stops. After any error raft
 //     waits for the next append, and an idle follower would stay behind. If the receiver
 //     of a call dies, restarts or is cut off, the call is sent again to its next
@@ -37,9 +37,9 @@
 //     replica has its own queue of pending appends. Storing an entry removes its append
 //     from the queue, and stopping the instance fails the others.
 //  6. Appends have two locks: one for their order (from the checks to Apply) and one for
-//     the replica's state. raft's callbacks and readers take only the second. No mutex
-//     is held while waiting for a channel, a timer or the fabric, except for the first
-//     one during Apply. [Replica] lists all locks.
+//     the replica's state. raft's callbacks and readers take only the second. Apply waits
+//     while raft's queue is full, so the first is a channel: no mutex is held while waiting
+//     for a channel, a timer or the fabric. [Replica] lists all locks.
 //  7. A producer's state is what is stored plus what is pending, and checks see both.
 //     Storing moves a batch from one to the other. A failure or the end of the leadership
 //     drops what is pending. A duplicate of a pending batch gets the same outcome.

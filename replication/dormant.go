@@ -41,7 +41,7 @@ func (r *Replica) probeLocked() {
 }
 
 // probe asks a follower whether it is dormant too. If not, it may have records of an earlier
-// leader, which only raft removes.
+// leader, which it removes when raft sends it an entry.
 func (r *Replica) probe(in *instance, broker int32, f *followerState) {
 	if r.manager.Holds.wait(in.ctx, r.id) != nil {
 		return

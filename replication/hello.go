@@ -36,6 +36,13 @@ func (r *Replica) lastEntry() (index, term uint64, err error) {
 	return index, term, nil
 }
 
+// lastIndex is the index of [Replica.lastEntry].
+func (r *Replica) lastIndex() uint64 {
+	last := r.log.LastIndex()
+	previous, _ := r.log.Previous()
+	return max(last, previous)
+}
+
 // handleHello learns where the log of a follower ends that has restarted, or whose
 // replica was removed and added again. If that is not where raft believes it to be,
 // raft has to ask.

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/minikafka/minikafka/log"
 )
 
 // instance is one run of raft for a replica: as a follower, or as the appointed leader
@@ -19,8 +21,11 @@ type instance struct {
 	replica *Replica
 	raft    *raft.Raft // nil while the replica rests
 	leading bool
-	epoch   int32   // of a leader
-	servers []int32 // in raft's configuration
+	// epoch is the one that a leader leads. For a follower, it is the epoch with whose leader
+	// the log is aligned (see align.go), or -1.
+	epoch   int32
+	terms   []log.TermStart // of a leader's log, its own term included
+	servers []int32         // in raft's configuration
 	rpcs    chan raft.RPC
 	ctx     context.Context // ends when the instance stops
 	cancel  context.CancelFunc
@@ -63,9 +68,9 @@ func serverBroker(id raft.ServerID) int32 {
 
 var errTermTaken = errors.New("replication: appointed for an epoch that has already been seen")
 
-// newInstance returns an instance that follows, or is to lead the epoch.
-func newInstance(r *Replica, leading bool, epoch int32) *instance {
-	in := &instance{replica: r, leading: leading, epoch: epoch}
+// newInstance returns an instance that follows, or that is to lead if it is given terms.
+func newInstance(r *Replica, epoch int32, terms []log.TermStart) *instance {
+	in := &instance{replica: r, leading: terms != nil, epoch: epoch, terms: terms}
 	in.ctx, in.cancel = context.WithCancel(r.manager.ctx)
 	return in
 }

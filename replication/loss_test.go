@@ -177,7 +177,7 @@ func TestUncleanElectionLosesTheBatchWithTheLogStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.start(1)
-		c.elect(1, 1)
+		c.electUnclean(1)
 		c.must(1, 1, "e")
 		c.wantEverywhere("0:0:a 1:1:e")
 	})
@@ -201,7 +201,7 @@ func TestUncleanElectionAfterAResetIntoABatch(t *testing.T) {
 		c.wait("the reset", func() bool { return c.replica(2).State().LogStartOffset == 3 })
 		c.crash(0)
 		c.start(1)
-		c.elect(1, 1)
+		c.electUnclean(1)
 		c.must(1, 1, "e")
 		c.wantEverywhere("0:0:a 1:1:e")
 	})

@@ -87,6 +87,22 @@ func (m *Manager) spawn(f func()) {
 	}
 }
 
+// detach runs f on a goroutine of this broker, and waits until it returns or ctx ends. Handlers
+// run on the sender's goroutine, and the sender must be able to stop while this broker's disk hangs.
+func (m *Manager) detach(ctx context.Context, f func()) error {
+	done := make(chan struct{})
+	m.spawn(func() {
+		defer close(done)
+		f()
+	})
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 // Gone is a partition that a broker no longer hosts.
 type Gone struct {
 	ID      log.PartitionID
@@ -248,14 +264,12 @@ func (m *Manager) Handle(ctx context.Context, from fabric.Node, msg any) (answer
 	switch msg := msg.(type) {
 	case *appendMsg:
 		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return r.handleAppend(ctx, msg) })
-	case *resetMsg:
-		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return r.handleReset(ctx, msg) })
 	case *probeMsg:
 		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return r.handleProbe(ctx, msg) })
 	case *helloMsg:
 		answer, err = m.onReplica(ctx, msg.ID, func(r *Replica) (any, error) { return nil, r.handleHello(ctx, from.ID, msg) })
 	case watermarksMsg:
-		answer = m.handleWatermarks(msg)
+		answer = m.handleWatermarks(ctx, msg)
 	default:
 		return nil, false, nil
 	}

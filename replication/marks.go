@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"context"
 	"errors"
 	"sync"
 
@@ -114,45 +115,40 @@ func (r *Replica) confirmed(broker int32, sent, has watermarks) {
 	r.followerStartLocked(f, has.LogStart)
 }
 
-func (m *Manager) handleWatermarks(msg watermarksMsg) watermarksMsg {
+func (m *Manager) handleWatermarks(ctx context.Context, msg watermarksMsg) watermarksMsg {
 	answer := make(watermarksMsg, len(msg))
 	for i, w := range msg {
 		answer[i].LogStart = -1
-		if r := m.Replica(w.ID); r != nil && r.setWatermarks(w) {
+		if r := m.Replica(w.ID); r != nil && r.setWatermarks(ctx, w) {
 			answer[i] = r.watermarks(w.Epoch)
 		}
 	}
 	return answer
 }
 
-// setWatermarks adopts the leader's watermarks. It reports false if the replica does
-// not follow in their epoch. With a new leader the high watermark may fall, as on
-// Kafka's followers. Within an epoch it only rises, so a lower one is from a message
-// that arrived late.
-func (r *Replica) setWatermarks(w watermarks) bool {
-	follows := func() bool { return r.epoch == w.Epoch && !r.leading && !r.offline }
+// setWatermarks adopts the leader's watermarks, as far as the log reaches. It reports false if
+// the log is not aligned with that leader. With a new leader the high watermark may fall, as on
+// Kafka's followers. Within an epoch it only rises, so a lower one is from a message that arrived
+// late.
+func (r *Replica) setWatermarks(ctx context.Context, w watermarks) bool {
 	r.mu.Lock()
-	ok := follows()
-	r.mu.Unlock()
-	if !ok {
-		return false
-	}
-	if w.LogStart > r.log.LogStartOffset() {
-		// A log that is truncated meanwhile gets the log start from the next message.
-		if err := r.raiseLogStart(min(w.LogStart, r.log.LogEndOffset())); err != nil {
-			return false
-		}
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !follows() {
+	if !r.alignedLocked(w.Epoch) {
+		r.mu.Unlock()
 		return false
 	}
 	next, current := min(w.HighWatermark, r.log.LogEndOffset()), r.log.HighWatermark()
 	if next > current || (next < current && r.marked < w.Epoch) {
+		r.manager.Witness.followsLocked(r, next)
 		r.log.SetHighWatermark(next)
 		r.notifyLocked()
 	}
 	r.marked = w.Epoch
-	return true
+	r.mu.Unlock()
+
+	start := min(w.LogStart, r.log.HighWatermark())
+	if start <= r.log.LogStartOffset() {
+		return true
+	}
+	var err error
+	return r.manager.detach(ctx, func() { err = r.RaiseLogStart(start) }) == nil && err == nil
 }

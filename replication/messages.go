@@ -13,13 +13,10 @@ import (
 type appendMsg struct {
 	watermarks
 	Request *raft.AppendEntriesRequest
-}
-
-// resetMsg makes a follower drop its log and begin at the leader's log start.
-type resetMsg struct {
-	ID    log.PartitionID
-	Epoch int32
-	State log.ResetState
+	// Terms describes the leader's log. The last term is the leader's own, and has no end.
+	Terms []log.TermStart
+	// Start, if set, is where the follower begins if it cannot continue its own log.
+	Start *log.ResetState
 }
 
 // probeMsg is what a dormant leader sends instead of an empty entry.
@@ -28,14 +25,13 @@ type probeMsg struct {
 	Epoch int32
 }
 
-// appendReply is a follower's answer to an appendMsg, a resetMsg or a probeMsg.
+// appendReply is a follower's answer to an appendMsg or a probeMsg.
 type appendReply struct {
 	Response    raft.AppendEntriesResponse
 	BrokerEpoch int64
 	LogStart    int64
-	// NeedReset is set when the entries conflict with the follower's log at or below
-	// its start.
-	NeedReset bool
+	// NeedStart asks for the message again, with Start.
+	NeedStart bool
 	Dormant   bool
 }
 

@@ -11,7 +11,7 @@ import (
 // As a SnapshotStore, raftStore has one synthetic snapshot. It carries the group's
 // configuration, so that no configuration entry enters the log, and the place of the
 // entry before the log start, so that raft knows where a follower that is too far behind
-// has to begin. Its content is never sent: the transport sends a resetMsg (rule 3).
+// has to begin. Its content is never sent: the transport sends the log start (rule 3).
 
 var errNoSnapshots = errors.New("replication: snapshots are never taken or received through raft")
 
@@ -25,7 +25,7 @@ func (s *raftStore) List() ([]*raft.SnapshotMeta, error) {
 		Configuration: s.configuration, ConfigurationIndex: 1,
 	}
 	m.Index, m.Term = s.replica.log.Previous()
-	if s.leading && s.starting.Load() {
+	if s.starting.Load() {
 		m.Index, m.Term = s.lastIndex, s.lastTerm // NewRaft then reads no entries
 	}
 	return []*raft.SnapshotMeta{&m}, nil

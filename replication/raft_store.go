@@ -3,6 +3,7 @@ package replication
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -17,8 +18,8 @@ type raftStore struct {
 	replica *Replica
 	leading bool
 	term    uint64 // of the epoch that the instance is to lead
-	// starting is set while NewRaft runs. NewRaft reads all entries to find
-	// configurations. There are none, so it gets empty entries instead.
+	// starting is set while NewRaft runs. It gets a snapshot at the last entry, so that it
+	// does not search the log for configurations.
 	starting atomic.Bool
 	// lastIndex and lastTerm are those of the last entry when raft was started.
 	lastIndex, lastTerm uint64
@@ -60,15 +61,8 @@ func (s *raftStore) GetLog(index uint64, out *raft.Log) error {
 		return err
 	}
 	toRaft(e, out)
-	if previous, _ := s.replica.log.Previous(); e.Kind == log.KindControl && index <= previous {
-		out.Type = deletedEntry
-	}
 	return nil
 }
-
-// deletedEntry is the type of the entry before the log start, of which only the term is left.
-// raft may compare it, but a follower must not store it: it may have had records.
-const deletedEntry = raft.LogBarrier
 
 // toRaft converts an entry to raft's form. A stub that compaction has left becomes a
 // no-op that carries its offsets. Other no-ops carry the last offset before them.
@@ -118,6 +112,9 @@ func (s *raftStore) StoreLogs(logs []*raft.Log) error {
 		entries[i] = fromRaft(l)
 	}
 	if s.first != nil {
+		if logs[0].Type != raft.LogNoop {
+			panic("replication: raft's first entry as leader is not empty")
+		}
 		entries[0].Kind, entries[0].Data, s.first = log.KindBatch, s.first, nil
 	}
 	r.writing.lock()
@@ -141,21 +138,11 @@ func (s *raftStore) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// DeleteRange truncates the entries of a follower that conflict with its leader. The
-// range always reaches to the end of the log.
+// DeleteRange is never needed: a follower truncates before raft sees entries (rule 3).
 func (s *raftStore) DeleteRange(from, _ uint64) error {
-	r := s.replica
-	before := r.log.LogEndOffset()
-	r.writing.lock()
-	err := r.log.TruncateFrom(from)
-	r.writing.unlock()
-	if err != nil {
-		r.failed(err)
-		return err
-	}
-	r.observe(Change{Kind: Truncated, Before: before})
-	r.copied()
-	return nil
+	err := fmt.Errorf("%w: entry %d conflicts with the leader's", log.ErrHole, from)
+	s.replica.failed(err)
+	return err
 }
 
 func (s *raftStore) Set([]byte, []byte) error { return nil }

@@ -29,7 +29,7 @@ type Replica struct {
 	log     *log.Partition
 
 	transition semaphore
-	order      sync.Mutex
+	order      semaphore
 	writing    semaphore
 	unflushed  int64 // records since the last sync; guarded by writing
 
@@ -68,7 +68,7 @@ func newReplica(m *Manager, a Assignment) *Replica {
 	l := m.DB.LazyPartition(a.ID)
 	return &Replica{
 		manager: m, id: a.ID, topic: a.Topic, log: l, dormant: l.Term() == 0,
-		transition: newSemaphore(), writing: newSemaphore(),
+		transition: newSemaphore(), order: newSemaphore(), writing: newSemaphore(),
 		leader: -1, epoch: -1, partitionEpoch: -1, tracked: -1, marked: -1,
 		followers: map[int32]*followerState{},
 		producers: map[int64]*producerQueue{}, verifications: map[int64]*log.Verification{},
@@ -92,6 +92,7 @@ func (r *Replica) name() string { return fmt.Sprintf("%s-%d", r.topic, r.id.Part
 func (r *Replica) become(a Assignment) {
 	r.transition.lock()
 	defer r.transition.unlock()
+	r.manager.Witness.assigned(r, a)
 	r.mu.Lock()
 	if a.PartitionEpoch < r.partitionEpoch || r.ended != nil {
 		r.mu.Unlock()
@@ -99,10 +100,15 @@ func (r *Replica) become(a Assignment) {
 	}
 	first, newEpoch := r.epoch < 0, a.LeaderEpoch > r.epoch
 	added := slices.ContainsFunc(a.Replicas, func(b int32) bool { return !slices.Contains(r.replicas, b) })
+	changed := newEpoch || a.PartitionEpoch > r.partitionEpoch
 	r.leader, r.epoch, r.partitionEpoch = a.Leader, a.LeaderEpoch, a.PartitionEpoch
 	r.replicas, r.settings = a.Replicas, a.Settings
 	r.followLocked(a)
-	r.commitLocked(a.ISR)
+	if changed {
+		r.commitLocked(a.ISR)
+	} else {
+		r.signalLocked() // a proposal stays pending: the controller may still accept it
+	}
 	if !newEpoch {
 		r.advanceLocked()
 		r.expandISRLocked()
@@ -126,7 +132,11 @@ func (r *Replica) become(a Assignment) {
 	r.stopRaft(ErrNotLeader)
 	if leads {
 		r.lead(a)
-	} else if in := r.follow(); first {
+		return
+	}
+	// A log that has an entry of some leader is aligned with that leader.
+	in := r.follow(int32(r.log.Term()) - 1)
+	if first {
 		r.greet(in, a)
 	}
 }
@@ -137,13 +147,18 @@ func (r *Replica) lead(a Assignment) {
 		r.failed(fmt.Errorf("%w: epoch %d of %s, stored term %d", errTermTaken, a.LeaderEpoch, r.name(), stored))
 		return
 	}
+	terms, last, err := r.log.Terms()
+	if err != nil {
+		r.failed(err)
+		return
+	}
 	r.mu.Lock()
 	r.epochStart = r.log.LogEndOffset()
 	r.tracked = a.LeaderEpoch
 	r.followLocked(a)
 	r.mu.Unlock()
-	r.manager.Witness.leads(r, a)
-	in := newInstance(r, true, a.LeaderEpoch)
+	r.manager.Witness.leads(r, a.LeaderEpoch)
+	in := newInstance(r, a.LeaderEpoch, append(terms, log.TermStart{Term: termOf(a.LeaderEpoch), Index: last + 1}))
 	if !r.dormant && !r.start(in, nil) {
 		return
 	}
@@ -162,9 +177,10 @@ func (r *Replica) lead(a Assignment) {
 	r.signalLocked()
 }
 
-// follow makes the replica a follower. It rests until its leader sends entries.
-func (r *Replica) follow() *instance {
-	in := newInstance(r, false, 0)
+// follow makes the replica a follower whose log is aligned with the leader of an epoch. It rests
+// until its leader sends entries.
+func (r *Replica) follow(aligned int32) *instance {
+	in := newInstance(r, aligned, nil)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.in = in

@@ -12,13 +12,8 @@ import (
 // wakes the leader, and its message a follower. The leader continues in the same term, which is
 // safe because its log has lost nothing meanwhile.
 
-const (
-	// restAfter is how long raft runs without work.
-	restAfter = time.Second
-	// restEntries is the longest log whose replica rests: a follower's raft visits each entry
-	// when it starts.
-	restEntries = 10_000
-)
+// restAfter is how long raft runs without work.
+const restAfter = time.Second
 
 var errAgain = errors.New("replication: raft has started or stopped")
 
@@ -35,6 +30,13 @@ func (r *Replica) needRaftLocked() bool {
 	}
 	r.in.needed = time.Now()
 	return r.in.awake
+}
+
+// keepAwake is needRaftLocked for the given instance.
+func (r *Replica) keepAwake(in *instance) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.in == in && r.needRaftLocked()
 }
 
 // wake returns the instance of the current role with raft running. It returns nil if the replica
@@ -90,7 +92,7 @@ func (r *Replica) idleLocked(now time.Time) bool {
 			return false
 		}
 	}
-	return len(r.queued) == 0 && len(r.writing) == 0 && !r.isr.inFlight() && last-r.log.FirstIndex() < restEntries
+	return len(r.queued) == 0 && len(r.writing) == 0 && !r.isr.inFlight()
 }
 
 // rest stops raft if it is still idle.
@@ -100,7 +102,7 @@ func (r *Replica) rest() {
 	r.mu.Lock()
 	in, idle := r.in, r.idleLocked(time.Now())
 	if idle {
-		r.in = newInstance(r, in.leading, in.epoch)
+		r.in = newInstance(r, in.epoch, in.terms)
 	}
 	r.mu.Unlock()
 	if idle {

@@ -222,7 +222,7 @@ func TestRule3AConflictBelowTheLogStartEmptiesTheLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.change(func(*replication.Assignment) { c.epochs[1] = fenced })
-	c.elect(1, 1) // unclean
+	c.electUnclean(1)
 	c.must(1, 1, "b")
 	c.fabric.Heal()
 	c.must(1, 1, "c")

@@ -45,72 +45,76 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 				return err
 			}
 		}
-		if slices.ContainsFunc(req.Entries, func(l *raft.Log) bool { return l.Type == deletedEntry }) {
-			if _, err := t.reset(follower, q); err != nil { // then it skips that entry
-				return err
-			}
-		}
 		// Followers apply nothing, so they need no commit index. raft still uses req.
 		sent := *req
 		sent.LeaderCommitIndex = 0
-		a, err := t.ask(follower, &appendMsg{watermarks: r.watermarks(t.in.epoch), Request: &sent})
+		m := &appendMsg{Request: &sent}
+		// Of the entry before the log start only the term is left. No follower must store it.
+		if previous, _ := r.log.Previous(); req.PrevLogEntry < previous {
+			if err := t.addStart(m); err != nil {
+				return err
+			}
+		}
+		a, err := t.append(follower, m, q)
 		if err != nil {
 			return err
 		}
 		*resp = a.Response
-		if a.NeedReset {
-			*resp = raft.AppendEntriesResponse{Term: req.Term}
-			resp.LastLog, err = t.reset(follower, q)
-		}
 		resp.NoRetryBackoff = true
-		if resp.Success {
-			r.countQuota(follower, req.Entries)
-			if match, surplus := matchOf(req, resp); q.inSync || !surplus {
-				r.matched(t.in.epoch, follower, match, q, a)
-			}
-		}
-		return err
+		return nil
 	})
 }
 
-// matchOf returns the last index that a successful request has compared. surplus means that the
-// follower may have records of an earlier leader after it. It must not join the ISR until the
-// first entry of this term has removed them.
-func matchOf(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (index uint64, surplus bool) {
-	index, term := req.PrevLogEntry, req.PrevLogTerm
-	if n := len(req.Entries); n > 0 {
-		index, term = req.Entries[n-1].Index, req.Entries[n-1].Term
-	}
-	return index, term < req.Term && resp.LastLog > index
-}
-
-// InstallSnapshot resets the follower. raft's snapshot has no content.
+// InstallSnapshot sends the log start to a follower that needs deleted entries. raft's
+// snapshot has no content.
 func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, _ io.Reader) error {
 	return t.send(id, func(follower int32, q request) error {
-		_, err := t.reset(follower, q)
+		m := &appendMsg{}
+		if err := t.addStart(m); err != nil {
+			return err
+		}
+		// If the log is empty, raft has nothing more to send, and only this request shows the match.
+		m.Request = &raft.AppendEntriesRequest{
+			RPCHeader: req.RPCHeader, Term: req.Term, PrevLogEntry: m.Start.Index, PrevLogTerm: m.Start.Term,
+		}
+		_, err := t.append(follower, m, q)
 		*resp = raft.InstallSnapshotResponse{Term: req.Term, Success: err == nil}
 		return err
 	})
 }
 
-// reset makes the follower begin at the log start, and returns the index of the entry
-// before that. The follower has matched up to there: if the log is empty, raft has
-// nothing more to send, and no later success would show it.
-func (t *transport) reset(follower int32, q request) (uint64, error) {
+// append completes and sends a message, and records how far the follower has come.
+func (t *transport) append(follower int32, m *appendMsg, q request) (*appendReply, error) {
 	r := t.in.replica
-	state, err := r.log.ResetState()
+	m.watermarks, m.Terms = r.watermarks(t.in.epoch), t.in.terms
+	a, err := t.ask(follower, m)
+	switch {
+	case err != nil:
+		return nil, err
+	case a.NeedStart:
+		again := *m
+		if err := t.addStart(&again); err != nil {
+			return nil, err
+		}
+		return t.append(follower, &again, q)
+	case a.Response.Success:
+		r.countQuota(follower, m.Request.Entries)
+		r.matched(t.in.epoch, follower, m.Request.PrevLogEntry+uint64(len(m.Request.Entries)), q, a)
+	}
+	return a, nil
+}
+
+// addStart adds the log start to a message.
+func (t *transport) addStart(m *appendMsg) error {
+	start, err := t.in.replica.log.ResetState()
 	if err != nil {
 		if !errors.Is(err, log.ErrClosed) {
-			r.failed(err)
+			t.in.replica.failed(err)
 		}
-		return 0, t.in.stopped()
+		return t.in.stopped()
 	}
-	a, err := t.ask(follower, &resetMsg{ID: r.id, Epoch: t.in.epoch, State: state})
-	if err != nil {
-		return 0, err
-	}
-	r.matched(t.in.epoch, follower, state.Index, q, a)
-	return state.Index, nil
+	m.Start = &start
+	return nil
 }
 
 // ask is call for messages that a follower of a later epoch refuses. That deposes a raft

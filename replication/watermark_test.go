@@ -1,10 +1,6 @@
 package replication
 
-import (
-	"testing"
-
-	"github.com/minikafka/minikafka/log"
-)
+import "testing"
 
 func TestNextHighWatermark(t *testing.T) {
 	t.Parallel()
@@ -46,24 +42,5 @@ func TestMaximalISR(t *testing.T) {
 	s.revert()
 	if s.maximalHas(3) {
 		t.Error("a refused member counts")
-	}
-}
-
-// An old leader hears late that a follower has its records, which the next leader has made that follower remove. Only a
-// leader that was not in sync may do that.
-func TestWitnessOfALateHighWatermark(t *testing.T) {
-	t.Parallel()
-	for _, unclean := range []bool{false, true} {
-		violations := 0
-		w := NewWitness(func(string) { violations++ })
-		id := log.PartitionID{Partition: 1}
-		old := &Replica{id: id, epoch: 1, manager: &Manager{ManagerConfig: ManagerConfig{Broker: 2}}}
-		old.isr.commit([]int32{3})
-		w.ends[replicaOf{id, 3}] = 0
-		w.leads(&Replica{id: id, manager: &Manager{ManagerConfig: ManagerConfig{Broker: 1}}}, Assignment{LeaderEpoch: 2, Unclean: unclean})
-		w.advancesLocked(old, 5)
-		if (violations == 0) != unclean {
-			t.Errorf("unclean %v: %d violations", unclean, violations)
-		}
 	}
 }

@@ -2,98 +2,181 @@ package replication
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/minikafka/minikafka/log"
 )
 
-// Witness watches all replicas of a cluster and reports violated invariants: an epoch
-// with two leaders, a high watermark above the log end of a member of the ISR, one that
-// rises while the ISR is below the minimum, and a log that would have a hole. Tests use it;
-// all brokers of a cluster share one value. A nil Witness reports nothing.
+// Witness watches all replicas of a cluster, and reports a violated invariant at the step that
+// violates it:
+//   - An epoch has one leader, and logs have no holes.
+//   - A leader's high watermark stands still while the ISR is below the minimum.
+//   - Every replica that can be elected has all committed records.
+//   - No replica truncates or resets its log below what is committed.
+//   - A follower's high watermark passes only records that are committed.
+//
+// An unclean election, or the election of a replica that has lost unsynced data, ends what was
+// committed before. Tests use the witness; all brokers of a cluster share one value. A nil Witness
+// reports nothing.
 type Witness struct {
 	report func(string)
 
-	mu      sync.Mutex
-	leaders map[epochOf]int32
-	ends    map[replicaOf]int64
-	// unclean are the latest epochs whose leaders were not in sync.
-	unclean map[log.PartitionID]int32
+	mu         sync.Mutex
+	partitions map[log.PartitionID]*witnessed
 }
 
-type epochOf struct {
-	id    log.PartitionID
-	epoch int32
-}
+// witnessed is what the witness knows of one partition.
+type witnessed struct {
+	leaders map[int32]int32          // by epoch
+	logs    map[int32]*log.Partition // by broker; that of a stopped broker stays as it was
 
-type replicaOf struct {
-	id     log.PartitionID
-	broker int32
+	partitionEpoch int32   // of the newest metadata
+	electable      []int32 // its ISR and ELR
+	// damaged are electable brokers that have restarted without some committed records.
+	damaged []int32
+
+	// since is the leader epoch with which the history of committed records begins.
+	since int32
+	// committed is the highest high watermark since then. The log source has those records, and
+	// was that of the leader in sourceEpoch.
+	committed   int64
+	source      *log.Partition
+	sourceEpoch int32
 }
 
 // NewWitness returns a witness that calls report for each violation. report may be called
 // on any goroutine, with locks held: it must not use the cluster.
 func NewWitness(report func(violation string)) *Witness {
-	return &Witness{report: report, leaders: map[epochOf]int32{}, ends: map[replicaOf]int64{}, unclean: map[log.PartitionID]int32{}}
+	return &Witness{report: report, partitions: map[log.PartitionID]*witnessed{}}
+}
+
+// with calls f with what is known of the replica's partition, unless w is nil.
+func (w *Witness) with(r *Replica, f func(p *witnessed)) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	p := w.partitions[r.id]
+	if p == nil {
+		p = &witnessed{leaders: map[int32]int32{}, logs: map[int32]*log.Partition{}, since: -1}
+		w.partitions[r.id] = p
+	}
+	f(p)
+}
+
+func (w *Witness) violation(r *Replica, format string, args ...any) {
+	w.report(r.name() + ": " + fmt.Sprintf(format, args...))
+}
+
+// assigned records metadata. It is called before the replica acts on it.
+func (w *Witness) assigned(r *Replica, a Assignment) {
+	w.with(r, func(p *witnessed) {
+		if p.since < 0 || a.Unclean && a.LeaderEpoch > p.since {
+			p.begin(a.LeaderEpoch)
+		}
+		if a.PartitionEpoch >= p.partitionEpoch {
+			p.partitionEpoch, p.electable = a.PartitionEpoch, slices.Concat(a.ISR, a.ELR)
+			p.damaged = slices.DeleteFunc(p.damaged, func(b int32) bool { return !slices.Contains(p.electable, b) })
+			w.checkElectable(r, p)
+		}
+		if broker := r.manager.Broker; p.logs[broker] != r.log {
+			p.logs[broker] = r.log
+			if slices.Contains(p.electable, broker) && !p.has(r.log, p.committed) {
+				p.damaged = append(p.damaged, broker)
+			}
+		}
+	})
 }
 
 // leads records the leader of an epoch. It is called before any follower hears of the epoch.
-func (w *Witness) leads(r *Replica, a Assignment) {
-	if w == nil {
-		return
-	}
-	broker := r.manager.Broker
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	key := epochOf{r.id, a.LeaderEpoch}
-	if other, taken := w.leaders[key]; taken {
-		w.report(fmt.Sprintf("%s: epoch %d has two leaders, brokers %d and %d", r.name(), a.LeaderEpoch, other, broker))
-	}
-	w.leaders[key] = broker
-	if a.Unclean {
-		w.unclean[r.id] = a.LeaderEpoch
-	}
+func (w *Witness) leads(r *Replica, epoch int32) {
+	w.with(r, func(p *witnessed) {
+		broker := r.manager.Broker
+		if other, taken := p.leaders[epoch]; taken {
+			w.violation(r, "epoch %d has two leaders, brokers %d and %d", epoch, other, broker)
+		}
+		p.leaders[epoch] = broker
+		if slices.Contains(p.damaged, broker) {
+			p.begin(epoch)
+		}
+		p.commit(r.log, epoch, r.log.HighWatermark())
+	})
 }
 
-// stored records a replica's log end. It is called before any other broker learns of it.
-func (w *Witness) stored(r *Replica) {
-	if w == nil {
-		return
-	}
-	end := r.log.LogEndOffset()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.ends[replicaOf{r.id, r.manager.Broker}] = end
+// advancesLocked checks a leader's next high watermark. The caller holds the leader's mu.
+func (w *Witness) advancesLocked(r *Replica, to int64) {
+	w.with(r, func(p *witnessed) {
+		if n, least := len(r.isr.committed), r.minISRLocked(); n < least {
+			w.violation(r, "high watermark rises to %d with %d in-sync replicas of %d required", to, n, least)
+		}
+		p.commit(r.log, r.epoch, to)
+		w.checkElectable(r, p)
+	})
+}
+
+// followsLocked checks a follower's next high watermark. The caller holds the follower's mu.
+func (w *Witness) followsLocked(r *Replica, to int64) {
+	w.with(r, func(p *witnessed) {
+		if r.epoch >= p.since && (to > p.committed || !p.has(r.log, to)) {
+			w.violation(r, "the high watermark of broker %d rises to %d in epoch %d, over records that are not committed",
+				r.manager.Broker, to, r.epoch)
+		}
+	})
+}
+
+// cuts checks a follower that is about to end its log at an offset, for the leader of an epoch.
+func (w *Witness) cuts(r *Replica, epoch int32, end int64) {
+	w.with(r, func(p *witnessed) {
+		// A log from before this history may have other records. A leader that has been replaced
+		// may lack those that were committed later.
+		if p.source == nil || r.log.Term() < termOf(p.since) || epoch < p.sourceEpoch {
+			return
+		}
+		first := max(end, p.source.LogStartOffset())
+		if first < p.committed && p.has(r.log, first+1) && p.source.EpochAt(first) >= 0 {
+			w.violation(r, "broker %d cuts its log from offset %d back to %d in epoch %d, though all below %d is committed",
+				r.manager.Broker, r.log.LogEndOffset(), end, epoch, p.committed)
+		}
+	})
 }
 
 // hole reports that a replica was sent entries that do not follow its log.
 func (w *Witness) hole(r *Replica, err error) {
 	if w != nil {
-		w.report(fmt.Sprintf("%s: broker %d cannot continue its log: %v", r.name(), r.manager.Broker, err))
+		w.violation(r, "broker %d cannot continue its log: %v", r.manager.Broker, err)
 	}
 }
 
-// advancesLocked checks a leader's next high watermark. The caller holds the leader's mu.
-func (w *Witness) advancesLocked(r *Replica, to int64) {
-	if w == nil {
-		return
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if n, m := len(r.isr.committed), r.minISRLocked(); n < m {
-		w.report(fmt.Sprintf("%s: high watermark rises to %d with %d in-sync replicas of %d required", r.name(), to, n, m))
-	}
-	if r.epoch < w.unclean[r.id] {
-		return // the next leader lacks records, and followers may have removed them
-	}
-	for _, b := range r.isr.committed {
-		end, known := w.ends[replicaOf{r.id, b}]
-		if b == r.manager.Broker {
-			end = r.log.LogEndOffset() // w.ends lags behind it during a slow sync
-		}
-		if known && end < to {
-			w.report(fmt.Sprintf("%s: high watermark of broker %d in epoch %d rises to %d, but the log of broker %d in the ISR ends at %d",
-				r.name(), r.manager.Broker, r.epoch, to, b, end))
+func (w *Witness) checkElectable(r *Replica, p *witnessed) {
+	for _, b := range p.electable {
+		if l := p.logs[b]; l != nil && !p.has(l, p.committed) && !slices.Contains(p.damaged, b) {
+			w.violation(r, "broker %d can be elected, but lacks committed records below offset %d; its log ends at %d",
+				b, p.committed, l.LogEndOffset())
+			p.damaged = append(p.damaged, b) // once is enough
 		}
 	}
+}
+
+// begin starts a new history with a leader epoch.
+func (p *witnessed) begin(epoch int32) {
+	p.since, p.committed, p.source, p.damaged = epoch, 0, nil, nil
+}
+
+// commit records the high watermark of an epoch's leader.
+func (p *witnessed) commit(l *log.Partition, epoch int32, highWatermark int64) {
+	if epoch >= p.since && highWatermark >= p.committed {
+		p.committed, p.source, p.sourceEpoch = highWatermark, l, max(p.sourceEpoch, epoch)
+	}
+}
+
+// has reports whether a log has reached an offset with the committed records. Two logs with the
+// same leader epoch at an offset are the same up to there; deleted records have no epoch.
+func (p *witnessed) has(l *log.Partition, end int64) bool {
+	if p.source == nil {
+		return true
+	}
+	got, want := l.EpochAt(end-1), p.source.EpochAt(end-1)
+	return l.LogEndOffset() >= end && (got == want || got < 0 || want < 0)
 }

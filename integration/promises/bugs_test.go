@@ -41,9 +41,9 @@ var bugs = []bug{
 		"leads := a.Leader == r.manager.Broker || BUG && a.Leader >= 0 && a.LeaderEpoch == 3\n",
 	},
 	{
-		"skip a truncation", "replication/raft_store.go",
-		"err := r.log.TruncateFrom(from)\n",
-		"var err error\n	if !BUG {\n		err = r.log.TruncateFrom(from)\n	}\n",
+		"skip a truncation", "replication/align.go",
+		"if !common || index == last {",
+		"if !common || index == last || BUG {",
 	},
 	{
 		"forget the producers on followers", "log/append.go",

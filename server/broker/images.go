@@ -148,7 +148,7 @@ func (b *Broker) assignment(m *election.Image, t *election.Topic, id log.Partiti
 	s.LeaderThrottle = b.throttle(m, id, settings.leaderThrottled, "leader.replication.throttled.rate")
 	s.FollowerThrottle = b.throttle(m, id, settings.followerThrottled, "follower.replication.throttled.rate")
 	return replication.Assignment{
-		ID: id, Topic: t.Name, Replicas: p.Replicas, ISR: p.ISR, Leader: p.Leader,
+		ID: id, Topic: t.Name, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR, Leader: p.Leader,
 		LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch, Unclean: p.Recovering, Settings: s,
 	}
 }
