@@ -49,6 +49,17 @@ func (f *consoleFlag) setTimers(timings string, configs map[string]string) {
 	maps.DeleteFunc(f.timers.Configs, func(name, _ string) bool { return !strings.HasSuffix(name, ".ms") })
 }
 
+// keepURL lets the next start over a data directory have the same URL, if the port is the same.
+func (f *consoleFlag) keepURL(dataDir string) error {
+	if f.server == nil || dataDir == "" || f.address == "0" || strings.HasSuffix(f.address, ":0") {
+		return nil
+	}
+	if err := f.server.KeepToken(dataDir); err != nil {
+		return fmt.Errorf("--console: %w", err)
+	}
+	return nil
+}
+
 // serve starts the console, and prints and returns its URL.
 func (f *consoleFlag) serve(c engine.Cluster, e *control.Executor, stderr io.Writer) (url string) {
 	if f.server == nil {

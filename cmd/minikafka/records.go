@@ -2,9 +2,15 @@ package main
 
 import (
 	"bufio"
+	"bytes"
+	"context"
+	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"io"
+	"strings"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -20,36 +26,76 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 		ctx = whileRead(ctx, cmd.OutOrStdout())
 	}
 	p := newRecordPrinter(cmd.OutOrStdout(), o.json, req.Reading.Follow)
+	search := progress{out: io.Discard}
+	if req.Contains != "" && !req.Reading.Follow && isTerminal(cmd.ErrOrStderr()) {
+		search = progress{out: cmd.ErrOrStderr(), total: countOffsets(ctx, o, req.Args[0])}
+	}
 	for {
 		var now control.Page
-		if _, err := o.call(ctx, req, &now); err != nil {
+		_, err := o.call(ctx, req, &now)
+		search.erase()
+		if err != nil {
 			return err
 		}
 		req.Reading = now.Reading
 		for _, r := range now.Records {
 			p.print(r)
 		}
-		ended := len(now.Records) == 0 && !now.Reading.Follow
-		if ended {
-			_, _ = p.out.WriteString(p.end)
+		if len(now.Records)+now.Searched == 0 && !now.Reading.Follow {
+			return p.finish(cmd.ErrOrStderr())
 		}
-		if err := p.out.Flush(); err != nil || ended {
+		if err := p.out.Flush(); err != nil {
 			return err
 		}
+		search.show(now)
+	}
+}
+
+// countOffsets returns how many offsets a topic or a partition has. Some may have no record.
+func countOffsets(ctx context.Context, o *clientOptions, where string) (total int64) {
+	topic, partition, _ := strings.Cut(where, "/")
+	var all []cluster.PartitionState
+	_, _ = o.call(ctx, control.Request{Version: control.Version, Verb: "topics describe", Args: []string{topic}}, &all) // the search reports errors
+	for _, p := range all {
+		if partition == "" || partition == fmt.Sprint(p.Partition) {
+			total += p.HighWatermark - p.LogStart
+		}
+	}
+	return total
+}
+
+// progress is a line of a terminal that shows how far a search has come.
+type progress struct {
+	out                    io.Writer
+	total, searched, found int64
+	width                  int // of the line on the screen
+}
+
+func (p *progress) show(page control.Page) {
+	p.searched += int64(page.Searched)
+	p.found += int64(len(page.Records))
+	p.width, _ = fmt.Fprintf(p.out, "searched %d of about %d records, found %d; Ctrl-C stops", p.searched, max(p.total, p.searched), p.found)
+}
+
+func (p *progress) erase() {
+	if p.width > 0 {
+		_, _ = fmt.Fprintf(p.out, "\r%*s\r", p.width, "")
 	}
 }
 
 // recordPrinter prints the values of records, or the records as JSON.
 type recordPrinter struct {
-	out  *bufio.Writer // its Flush returns all errors
-	json *json.Encoder // nil for values
+	out      *bufio.Writer // its Flush returns all errors
+	json     *json.Encoder // nil for values
+	terminal bool
 	// before and end are what an array needs before the next record, and at its end.
 	before, end string
+	unmarked    map[string]int // values that look committed and are not, by their state
 }
 
 // newRecordPrinter returns a printer. With lines, records are not in an array.
 func newRecordPrinter(out io.Writer, asJSON, lines bool) *recordPrinter {
-	p := &recordPrinter{out: bufio.NewWriter(out)}
+	p := &recordPrinter{out: bufio.NewWriter(out), terminal: isTerminal(out), unmarked: map[string]int{}}
 	if asJSON {
 		p.json = json.NewEncoder(p.out)
 		p.json.SetEscapeHTML(false)
@@ -60,19 +106,47 @@ func newRecordPrinter(out io.Writer, asJSON, lines bool) *recordPrinter {
 	return p
 }
 
-func (p *recordPrinter) print(r cluster.Record) {
-	switch {
-	case p.json != nil:
+func (p *recordPrinter) print(r control.Found) {
+	if p.json != nil {
 		_, _ = p.out.WriteString(p.before)
 		_ = p.json.Encode(newRecordResult(r))
 		if p.before != "" {
 			p.before, p.end = ",", "]\n"
 		}
-	case r.Value == nil:
-		_, _ = p.out.WriteString("null\n")
-	default:
-		_, _ = p.out.Write(append(r.Value, '\n'))
+		return
 	}
+	if r.Value == nil {
+		r.Value = []byte("null")
+	}
+	if p.terminal {
+		_, _ = p.out.WriteString(forPeople(r))
+		return
+	}
+	_, _ = p.out.Write(append(r.Value, '\n'))
+	p.unmarked[r.Transaction]++
+}
+
+// forPeople returns a record's lines for a terminal. Programs get the bare values.
+func forPeople(r control.Found) string {
+	mark := ""
+	if r.Transaction != "" {
+		mark = "[" + r.Transaction + "] "
+	}
+	unprintable := func(c rune) bool { return unicode.IsControl(c) && !strings.ContainsRune("\t\r\n", c) }
+	if !utf8.Valid(r.Value) || bytes.ContainsFunc(r.Value, unprintable) {
+		return fmt.Sprintf("%s[%d bytes]\n%s", mark, len(r.Value), hex.Dump(r.Value))
+	}
+	return mark + string(r.Value) + "\n"
+}
+
+// finish ends the output.
+func (p *recordPrinter) finish(stderr io.Writer) error {
+	_, _ = p.out.WriteString(p.end)
+	err := p.out.Flush()
+	if aborted, open := p.unmarked[control.Aborted], p.unmarked[control.Open]; aborted+open > 0 {
+		warn(stderr, "not all of these records are committed (aborted: %d, open: %d): --json marks them", aborted, open)
+	}
+	return err
 }
 
 // recordResult is a record in the result of records.
@@ -87,6 +161,8 @@ type recordResult struct {
 	Value       *string        `json:"value"`
 	ValueBase64 []byte         `json:"value_base64,omitempty"`
 	Headers     []headerResult `json:"headers,omitempty"`
+	// Transaction is aborted or open. A committed record has none.
+	Transaction string `json:"transaction,omitempty"`
 }
 
 type headerResult struct {
@@ -95,8 +171,8 @@ type headerResult struct {
 	ValueBase64 []byte  `json:"value_base64,omitempty"`
 }
 
-func newRecordResult(r cluster.Record) recordResult {
-	out := recordResult{Partition: r.Partition, Offset: r.Offset, Time: r.Timestamp.UTC()}
+func newRecordResult(r control.Found) recordResult {
+	out := recordResult{Partition: r.Partition, Offset: r.Offset, Time: r.Timestamp.UTC(), Transaction: r.Transaction}
 	out.Key, out.KeyBase64 = text(r.Key)
 	out.Value, out.ValueBase64 = text(r.Value)
 	for _, h := range r.Headers {

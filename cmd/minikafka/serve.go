@@ -92,7 +92,7 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 		return err
 	}
 	defer func() { err = errors.Join(err, failure(c.Close())) }()
-	if err := c.ClientFiles(clientFiles(c)); err != nil {
+	if err := cmp.Or(c.ClientFiles(clientFiles(c)), f.console.keepURL(f.dataDir)); err != nil {
 		return err
 	}
 	if f.readyFile != "" {

@@ -3,11 +3,14 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/escape"
 )
 
 // flagError says what is wrong with a flag.
@@ -58,3 +61,8 @@ var commandWords = strings.NewReplacer(
 	"Restart it", "restart it", "Resume it", "resume it", "Crash it", "crash it", "with Crash", "with crash",
 	" PowerOff", " power-off", "or Shutdown", "or shutdown", "with AddBroker", "with add", "Disk(Disk{})", "disk",
 )
+
+// warn prints a line about something that the command goes on with.
+func warn(stderr io.Writer, format string, args ...any) {
+	_, _ = fmt.Fprintln(stderr, "minikafka:", escape.Name(fmt.Sprintf(format, args...))) // there is nowhere else to report it
+}

@@ -57,10 +57,28 @@ func addVerbs(root *cobra.Command, o *clientOptions) {
 		parent, _, sub := strings.Cut(name, " ")
 		if !sub {
 			parent = ""
+		} else if parent == "groups" {
+			showGroupOfItsName(cmds[name], cmds[parent], o)
 		} else {
 			cmds[parent].Args = cobra.NoArgs // its error names an unknown subcommand
 		}
 		cmds[parent].AddCommand(cmds[name])
+	}
+}
+
+// showGroupOfItsName lets a subcommand of groups without arguments show the group that has its name: any word is the id
+// of a group.
+func showGroupOfItsName(sub, groups *cobra.Command, o *clientOptions) {
+	run := sub.RunE
+	sub.Args = cobra.ArbitraryArgs
+	sub.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return run(cmd, args)
+		}
+		if !o.json {
+			warn(cmd.ErrOrStderr(), "this shows the group %q; to %[1]s a group, use minikafka groups %s", cmd.Name(), cmd.Use)
+		}
+		return groups.RunE(cmd, []string{cmd.Name()})
 	}
 }
 

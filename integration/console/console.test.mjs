@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import './guide.mjs'
 import { browser, folder, open, run, start } from './harness.mjs'
 
 // No timer changes the ISR, however slow the machine is.
@@ -42,7 +43,6 @@ test('the copies repeat a duplicate, and write a record of the page once', async
   await ui.see('.in-force', 'repaired')
   await ui.arm('crash-before-replication')
   await ui.press('Write a record')
-  await ui.page.getByLabel('acks').selectOption('1')
   await ui.submit({ value: markup.padEnd(500, '.') })
   await ui.see('.finding', markup)
   assert.equal((await repeat(ui, /duplicated.*a book/s)).match(/<img/g)?.length, 1)

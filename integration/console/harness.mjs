@@ -32,7 +32,7 @@ export async function run(command, ...args) {
 /** Runs serve or proxy until the test ends. @param {Test} t @param {string[]} args */
 export async function start(t, ...args) {
   const control = `--control=${await mkdtemp(join(folder, 'cluster-'))}/socket`
-  const child = spawn('minikafka', [...args, control, '--console', '--json', '--listen=127.0.0.1:0', '--with-parent'])
+  const child = spawn('minikafka', [args[0], '--console', ...args.slice(1), control, '--json', '--listen=127.0.0.1:0', '--with-parent'])
   const ended = once(child, 'exit')
   const stop = () => child.kill() && ended
   t.after(stop)
@@ -78,6 +78,10 @@ export async function open(t, url) {
   const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor({ state: 'attached' })
   return {
     page, press, see,
+    /** Saves a picture of the page if SCREENSHOTS names a folder. @param {string} name */
+    async shoot(name) {
+      if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) })
+    },
     /** @param {string} kind */
     async arm(kind) {
       await Promise.all([page.waitForResponse(/api\/do/), page.locator('.accidents').getByText(kind, { exact: true }).click()])

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.*;
 import io.github.minikafka.*;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
 import java.util.List;
@@ -70,6 +71,23 @@ class WrapperTest {
         assertEquals(List.of("a pen"), kafka.report().lost().get(0).values());
         assertFails("a pen", kafka::requireNoLoss);
         kafka.accident(Accident.Kind.PAUSE, "group:readers", Accident.request("JoinGroup")).end();
+    }
+
+    @Test
+    void readingAgain() {
+        kafka.produce("orders", "a book", "a pen", "a lamp");
+        assertEquals(1, kafka.search("orders", "pen").get(0).offset());
+        kafka.resetGroupToEnd("readers", "orders/0");
+        assertEquals(3, kafka.groups().get(0).offset("orders", 0));
+        kafka.resetGroup("readers", Instant.EPOCH);
+        assertEquals(0, kafka.groups().get(0).offset("orders", 0));
+        kafka.resetGroup("readers", 1);
+        assertEquals(1, kafka.groups().get(0).offset("orders", 0));
+        kafka.resetGroupToStart("readers");
+        assertEquals(0, kafka.groups().get(0).offset("orders", 0));
+        kafka.deleteGroup("readers");
+        kafka.emptyTopic("orders");
+        assertEquals(List.of(0, 0), List.of(kafka.groups().size(), kafka.records("orders").size()));
     }
 
     @Test

@@ -2,6 +2,7 @@
 
 import os
 import signal
+from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
@@ -56,6 +57,21 @@ def test_accident(kafka: Cluster) -> None:
     with pytest.raises(ValueError, match="choose from"):
         kafka.audit().find("Lost")  # type: ignore[arg-type]
     kafka.accident("pause", "group:readers", request="JoinGroup").end()
+
+
+def test_reading_again(kafka: Cluster) -> None:
+    kafka.create_topic("orders")
+    kafka.produce("orders", "a book", "a pen", "a lamp")
+    assert [(r.offset, r.transaction) for r in kafka.records("orders", contains="pen")] == [(1, None)]
+    offsets = []
+    kafka.reset_group("readers", "orders", to="end")
+    for position in (1, datetime(2000, 1, 1, tzinfo=timezone.utc)):
+        offsets.append(kafka.groups()[0]["offsets"][0]["offset"])
+        kafka.reset_group("readers", to=position)
+    assert (offsets, kafka.groups()[0]["offsets"][0]["offset"]) == ([3, 1], 0)
+    kafka.delete_group("readers")
+    kafka.empty_topic("orders")
+    assert (kafka.groups(), kafka.records("orders")) == ([], [])
 
 
 def test_nodes(kafka: Cluster) -> None:

@@ -51,6 +51,18 @@ test('accident', withCluster(async (kafka) => {
   await (await kafka.accident('pause', 'group:readers', { request: 'JoinGroup' })).end()
 }, orders))
 
+test('reading again', withCluster(async (kafka) => {
+  await kafka.produce('orders', ['a book', 'a pen', 'a lamp'])
+  assert.deepEqual((await kafka.records('orders', { contains: 'pen' })).map((r) => r.offset), [1])
+  for (const [options, offset] of [[{ to: 'end', topics: ['orders'] }, 3], [{ to: new Date(0) }, 0], [{ to: 1 }, 1], [undefined, 0]]) {
+    await kafka.resetGroup('readers', options)
+    assert.equal((await kafka.groups())[0].offsets[0].offset, offset)
+  }
+  await kafka.deleteGroup('readers')
+  await kafka.emptyTopic('orders')
+  assert.deepEqual([await kafka.groups(), await kafka.records('orders')], [[], []])
+}, orders))
+
 test('nodes', withCluster(async (kafka) => {
   const first = await kafka.waitLeader('orders', 0)
   await first.pause()

@@ -14,7 +14,10 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"path"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -64,15 +67,33 @@ func Listen(address string) (*Server, error) {
 	return s, nil
 }
 
+// tokenFile keeps the token in a data directory.
+const tokenFile = "console-token"
+
+var wellFormed = regexp.MustCompile(`^[A-Z2-7]{26,}$`) // as rand.Text writes it
+
+// KeepToken takes the token of the last start over a data directory, or else stores its own. Call it before Serve.
+func (s *Server) KeepToken(dir string) error {
+	file := filepath.Join(dir, tokenFile)
+	if stored, err := os.ReadFile(file); err == nil && wellFormed.Match(stored) {
+		s.URL = strings.Replace(s.URL, s.token, string(stored), 1)
+		s.token = string(stored)
+		return nil
+	}
+	_ = os.Remove(file) // a new file is for its owner alone
+	return os.WriteFile(file, []byte(s.token), 0o600)
+}
+
 // Serve shows a cluster in the background, until Close. The executor is that of the control socket.
 func (s *Server) Serve(c engine.Cluster, e *control.Executor, t Timers) {
-	v := views{c, e, t}
+	v := views{c, e, t, rand.Text()}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{token}/{$}", serveFile)
 	mux.HandleFunc("GET /{token}/{file}", serveFile)
 	for name, handler := range map[string]http.Handler{
 		"about": answer(v.about), "status": answer(v.status), "picture": answer(v.picture), "records": answer(v.records),
 		"configs": answer(v.configs), "audit": answer(v.audit), "do": answer(v.do),
+		"search": answer(v.search), "value": answer(v.value), "transactions": answer(v.transactions),
 	} {
 		mux.Handle("POST /{token}/api/"+name, handler)
 	}

@@ -15,6 +15,7 @@ type views struct {
 	cluster  engine.Cluster
 	executor *control.Executor
 	timers   Timers
+	run      string // differs at each start, so that an open page notices a restart
 }
 
 // Timers are how long the cluster takes to notice failures. Copied tests get the same.
@@ -34,7 +35,7 @@ func (v views) about(context.Context, struct{}) (object, error) {
 			help[verb.Name+" --"+flag.Name] = flag.Help
 		}
 	}
-	return object{"verbs": verbs, "help": help, "timers": v.timers}, nil
+	return object{"verbs": verbs, "help": help, "timers": v.timers, "run": v.run}, nil
 }
 
 func (v views) do(ctx context.Context, req control.Request) (control.Response, error) {
@@ -43,7 +44,7 @@ func (v views) do(ctx context.Context, req control.Request) (control.Response, e
 
 // status has the time of the audit's clock, which may not be the browser's.
 func (v views) status(context.Context, struct{}) (object, error) {
-	return object{"status": v.cluster.Status(), "accidents": accidents(v.cluster), "time_ms": time.Now().UnixMilli()}, nil
+	return object{"status": v.cluster.Status(), "accidents": accidents(v.cluster), "time_ms": time.Now().UnixMilli(), "run": v.run}, nil
 }
 
 // configs returns a topic's configs, and again those that differ from Kafka's defaults.

@@ -34,8 +34,11 @@ type Request struct {
 	// Records and Acks are for produce.
 	Records []cluster.Record `json:"records,omitempty"`
 	Acks    string           `json:"acks,omitempty"`
-	// Reading is for records.
-	Reading *cluster.Reading `json:"reading,omitempty"`
+	// Reading and Contains are for records.
+	Reading  *cluster.Reading `json:"reading,omitempty"`
+	Contains string           `json:"contains,omitempty"`
+	// To is for groups reset.
+	To string `json:"to,omitempty"`
 	// Nth, At and Outage are for accidents.
 	Nth    int           `json:"nth,omitempty"`
 	At     string        `json:"request,omitempty"`

@@ -1,25 +1,45 @@
 package control
 
 import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 const recordsHelp = `Print the values of a topic's records, one in each line: partition after partition, or as they arrive with --follow.
 
-With --json, the result is an array of records; with --follow, each line is a record.`
+With --json, the result is an array of records; with --follow, each line is a record.
+
+A terminal also shows how far a search has come, marks aborted and open records, and shows binary values as a hex dump.
+Ctrl-C stops a search.`
 
 func recordsFlags(flags *pflag.FlagSet, req *Request) {
 	req.Reading = &cluster.Reading{}
 	flags.BoolVar(&req.Reading.Follow, "follow", false, "wait for new records, until Ctrl-C or until nobody reads standard output")
 	flags.BoolVar(&req.Reading.Uncommitted, "uncommitted", false, "also print records of open and aborted transactions")
+	flags.StringVar(&req.Contains, "contains", "", "print only records with this `text` in their key, value or headers")
 }
 
-// Page is a part of the result of records.
+// Found is a record that was read.
+type Found struct {
+	cluster.Record
+	// Transaction is [Aborted], [Open], or "" for a committed record.
+	Transaction string `json:",omitempty"`
+}
+
+// Page is a part of the result of records. Its records are of one partition.
 type Page struct {
-	Records []cluster.Record
+	Records []Found
 	Reading *cluster.Reading // for the next request
+	// Searched counts the records that were looked at. If none was, the reading has ended, unless it follows.
+	Searched int
 }
 
 // records reads the next page.
@@ -31,6 +51,53 @@ func (e *Executor) records(req Request) (string, any, error) {
 	if req.Reading.Topic, req.Reading.Partitions, err = parseTopicOrPartition(req.Args[0]); err != nil {
 		return "", nil, err
 	}
-	records, err := e.cluster.Read(req.Reading)
-	return "", Page{records, req.Reading}, err
+	page, err := e.Search(req.Context(), req.Reading, req.Contains, 0)
+	return "", page, err
+}
+
+// searchTurn is how long a search goes on without a match before it reports its progress.
+const searchTurn = 200 * time.Millisecond
+
+// Search continues a reading, and returns the next records that contain a text: at most limit, unless that is 0.
+func (e *Executor) Search(ctx context.Context, r *cluster.Reading, text string, limit int) (Page, error) {
+	page := Page{Reading: r}
+	for began := time.Now(); len(page.Records) == 0 && time.Since(began) < searchTurn && ctx.Err() == nil; {
+		records, err := e.cluster.Read(r)
+		if err != nil || len(records) == 0 {
+			return page, err
+		}
+		page.add(records, text, limit)
+	}
+	if !r.Uncommitted {
+		return page, ctx.Err()
+	}
+	return page, e.mark(ctx, r.Topic, page.Records)
+}
+
+// add keeps the records that contain a text. At the limit, it leaves the rest for the next page.
+func (p *Page) add(records []cluster.Record, text string, limit int) {
+	wanted := []byte(text)
+	inHeader := func(h cluster.Header) bool { return strings.Contains(h.Key, text) || bytes.Contains(h.Value, wanted) }
+	for _, r := range records {
+		if limit > 0 && len(p.Records) == limit {
+			p.Reading.Next[r.Partition] = r.Offset
+			return
+		}
+		p.Searched++
+		if bytes.Contains(r.Value, wanted) || bytes.Contains(r.Key, wanted) || slices.ContainsFunc(r.Headers, inHeader) {
+			p.Records = append(p.Records, Found{Record: r})
+		}
+	}
+}
+
+// mark sets the field Transaction of one partition's records, which are in the order of their offsets.
+func (e *Executor) mark(ctx context.Context, topic string, records []Found) error {
+	if len(records) == 0 {
+		return nil
+	}
+	states, err := e.Uncommitted(ctx, topic, records[0].Partition, lists.Map(records, func(r Found) int64 { return r.Offset }))
+	for i := range records {
+		records[i].Transaction = states[records[i].Offset]
+	}
+	return err
 }

@@ -40,7 +40,15 @@ var Verbs = withAccidents(map[string]Verb{
 	"status": {Group: OfState, Use: "status", Short: "Show nodes, links and partitions", do: (*Executor).status},
 	"groups": {
 		Group: OfState, Use: "groups [GROUP]", do: showing(engine.Cluster.Group, engine.Cluster.Groups),
-		Short: "Show consumer groups, or one of them: members, assignment, offsets",
+		Short: "Show consumer groups, or one of them: members, assignment, offsets; reset or delete them",
+	},
+	"groups reset": {
+		Use: "reset GROUP [TOPIC[/PARTITION]...]", Flags: resetFlags, do: (*Executor).resetGroup,
+		Short: "Let a group read again, or skip ahead: to the start, the end, an offset or a time", Long: resetHelp,
+	},
+	"groups delete": {
+		Use: "delete GROUP...", do: (*Executor).deleteGroups,
+		Short: "Delete groups that have no members, with their offsets",
 	},
 	"transactions": {
 		Group: OfState, Use: "transactions [ID]", do: showing(engine.Cluster.Transaction, engine.Cluster.Transactions),
@@ -82,7 +90,7 @@ var Verbs = withAccidents(map[string]Verb{
 		Short: "Wait until exactly these replicas of a partition are in sync, by default all",
 	},
 
-	"topics": {Group: OfRecords, Use: "topics", Short: "List, describe, create or delete topics", do: (*Executor).topics},
+	"topics": {Group: OfRecords, Use: "topics", Short: "List, describe, create, empty or delete topics", do: (*Executor).topics},
 	"topics create": {
 		Use: "create SPEC...", do: (*Executor).createTopics,
 		Short: "Create topics: name:partitions, name:partitions:replicas, or where each replica is",
@@ -98,6 +106,10 @@ var Verbs = withAccidents(map[string]Verb{
 		Use: "delete TOPIC...", do: (*Executor).deleteTopics,
 		Short: "Delete topics",
 	},
+	"topics empty": {
+		Use: "empty TOPIC...", do: (*Executor).emptyTopics,
+		Short: "Delete all records of topics", Long: emptyHelp,
+	},
 	"produce": {
 		Group: OfRecords, Use: "produce TOPIC[/PARTITION] [VALUE...]", Flags: produceFlags,
 		do:    (*Executor).produce,
@@ -107,7 +119,7 @@ var Verbs = withAccidents(map[string]Verb{
 	"records": {
 		Group: OfRecords, Use: "records TOPIC[/PARTITION]", Flags: recordsFlags,
 		do:    (*Executor).records,
-		Short: "Print the values of records",
+		Short: "Print the values of records, or search them",
 		Long:  recordsHelp,
 	},
 

@@ -54,7 +54,7 @@ func (e *Executor) TopicConfigs(topic string) (map[string]string, error) {
 	}).TopicConfigs(topic)
 }
 
-// topicsResult is the result of topics create and topics delete.
+// topicsResult is the result of topics create, empty and delete.
 type topicsResult struct {
 	Verb   string   `json:"verb"`
 	Topics []string `json:"topics"`
@@ -119,4 +119,19 @@ func (e *Executor) know(topics []string) error {
 		}
 	}
 	return nil
+}
+
+// knownPartitions returns the partitions that TOPIC or TOPIC/PARTITION stands for.
+func (e *Executor) knownPartitions(text string) (topic string, partitions []int32, err error) {
+	if topic, partitions, err = parseTopicOrPartition(text); err != nil {
+		return "", nil, err
+	}
+	if partitions != nil {
+		_, err = e.cluster.Partition(topic, partitions[0])
+		return topic, partitions, err
+	}
+	for p := range int32(e.partitions(topic)) {
+		partitions = append(partitions, p)
+	}
+	return topic, partitions, e.know([]string{topic})
 }

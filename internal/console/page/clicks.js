@@ -1,11 +1,11 @@
-// Carries out clicks, and remembers them until the browser's tab is closed.
+// Carries out clicks, and remembers them until the browser's tab is closed or the cluster is restarted.
 
 import { api, execute } from './api.js'
 import { toast } from './dom.js'
-import { loops, state, topicsOf } from './state.js'
+import { about, loops, state, topicsOf } from './state.js'
 
 /** @type {Recording} */
-export const recording = JSON.parse(sessionStorage.getItem(location.pathname) ?? 'null') ?? { brokers: [], controllers: 1, topics: [], clicks: [] }
+export const recording = JSON.parse(sessionStorage.getItem(about.run) ?? 'null') ?? { brokers: [], controllers: 1, topics: [], clicks: [] }
 
 /** Looks at the cluster, and notes the topics that are new. @returns {Promise<Moment>} */
 export async function moment() {
@@ -31,6 +31,13 @@ export async function click(command) {
   loops.status.restart()
 }
 
+/** Carries out a click that tests do not repeat. @param {Command} command */
+export async function tidy(command) {
+  toast((await execute(command)).text ?? '')
+  loops.status.restart()
+  loops.tab.restart()
+}
+
 export function forgetClicks() {
   recording.clicks = []
   save()
@@ -38,7 +45,7 @@ export function forgetClicks() {
 
 function save() {
   try {
-    sessionStorage.setItem(location.pathname, JSON.stringify(recording))
+    sessionStorage.setItem(about.run, JSON.stringify(recording))
   } catch {
     sessionStorage.clear() // Too large: the clicks last until the page is reloaded.
   }

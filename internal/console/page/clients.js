@@ -1,7 +1,8 @@
 // Consumer groups and producers.
 
 import { execute } from './api.js'
-import { badge, card, h, note, table } from './dom.js'
+import { tidy } from './clicks.js'
+import { ask, badge, button, card, field, h, note, patch, select, table } from './dom.js'
 import { acksOf, nameOf, number } from './format.js'
 import { state } from './state.js'
 
@@ -40,11 +41,31 @@ function groupCard(group) {
     badge(group.state || 'no coordinator', group.state === 'Stable' ? 'good' : ''),
     group.type && badge(`${group.type}, on broker ${group.coordinator}`),
     known.length > 0 && badge(`lag ${number(lag)}`, lag > 0 ? 'warn' : 'good'),
+    button('Reset offsets', () => resetOffsets(group)),
+    button('Delete the group', () => ask(`Delete ${group.id} with its offsets?`, 'Delete', [], () => tidy({ verb: 'groups delete', args: [group.id] }))),
   ], group.members.length === 0 ? note('No members.') : table(['Client', 'Member', 'Host', 'Partitions'], group.members.map(m => [
     m.client_id, h('code', {}, m.id), m.host, Object.entries(m.assigned ?? {}).map(([topic, some]) => h('div', {}, `${topic}: ${some.join(', ')}`)),
   ])),
   table(['Partition', 'Committed', 'High watermark', 'Lag'], all.slice(0, maxRows).map(p => [nameOf(p), ...[p.offset, p.end, p.lag].map(n => n < 0 ? '–' : number(n))])),
   all.length > maxRows && note(`These are the ${maxRows} partitions with the most lag.`))
+}
+
+/** @param {Group} group */
+function resetOffsets(group) {
+  const topics = [...new Set(group.offsets.map(o => o.topic))]
+  const where = h('div')
+  /** @type {Record<string, () => Child>} */
+  const inputs = {
+    offset: () => field('Offset', h('input', { name: 'at', type: 'number', min: 0, step: 1, required: true })),
+    time: () => field('Time', h('input', { name: 'at', type: 'datetime-local', step: 1, required: true })),
+  }
+  ask(`Reset the offsets of ${group.id}`, 'Reset', [
+    field('Topics', h('input', { name: 'topics', required: true, value: topics.join(' ') || state.topic }), 'topics, or partitions such as orders/1; separate several with spaces'),
+    select('To', ['start', 'end', 'offset', 'time'], 'start', to => patch(where, inputs[to]?.())),
+    where,
+  ], ({ topics, To, at }) => tidy({
+    verb: 'groups reset', args: [group.id, ...topics.split(/[\s,]+/).filter(Boolean)], flags: { to: To === 'time' ? new Date(at).toJSON() : at ?? To },
+  }))
 }
 
 export const producersTab = {

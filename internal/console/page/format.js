@@ -22,11 +22,28 @@ export function textOf(base64, cut = false) {
   }
 }
 
-/** @param {Bytes} bytes */
-export const show = (bytes, cut = false) => bytes === null ? 'null' : textOf(bytes, cut) ?? '0x' + Array.from(bytesOf(bytes), hex).join(' ')
+/** @param {Uint8Array} bytes */
+const hexOf = bytes => Array.from(bytes, hex).join(' ')
 
-/** Shows the first 78 bytes. @param {Bytes} bytes */
-export const preview = bytes => bytes && bytes.length > 104 ? show(bytes.slice(0, 104), true) + '…' : show(bytes)
+/** Replaces what is not printable ASCII with dots. @param {Uint8Array} bytes */
+const readable = bytes => Array.from(bytes, b => b >= 0x20 && b < 0x7f ? String.fromCharCode(b) : '.').join('')
+
+/** Shows binary data as rows of an offset, 16 bytes, and their readable parts. @param {Uint8Array} bytes */
+const dump = bytes => Array.from({ length: Math.ceil(bytes.length / 16) }, (_, i) => {
+  const row = bytes.subarray(16 * i, 16 * (i + 1))
+  return `${(16 * i).toString(16).padStart(4, '0')}  ${hexOf(row).padEnd(47)}  ${readable(row)}`
+}).join('\n')
+
+/** @param {Bytes} bytes */
+export const show = (bytes, cut = false) => bytes === null ? 'null' : textOf(bytes, cut) ?? dump(bytesOf(bytes))
+
+/** Shows the first 78 bytes: as text, or else their readable parts after eight of them in hexadecimal. @param {Bytes} bytes */
+export function preview(bytes) {
+  if (bytes === null) return 'null'
+  const start = bytes.slice(0, 104), cut = start !== bytes, binary = bytesOf(start)
+  const text = textOf(start, cut) ?? `0x${hexOf(binary.subarray(0, 8))}${binary.length > 8 ? ' …' : ''} | ${readable(binary).replace(/\.{4,}/g, '...')}`
+  return cut ? text + '…' : text
+}
 
 /** Indents JSON, and leaves other text alone. JSON.stringify would round large numbers. @param {string} text */
 export function indent(text) {

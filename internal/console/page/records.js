@@ -2,8 +2,10 @@
 
 import { api } from './api.js'
 import { click } from './clicks.js'
-import { ask, button, card, dialog, field, form, h, note, select, table } from './dom.js'
-import { base64Of, bytesOf, clock, count, indent, lines, nameOf, pair, preview, show } from './format.js'
+import { ask, button, card, field, form, h, note, select } from './dom.js'
+import { base64Of, lines, nameOf, pair } from './format.js'
+import { recordTable, refreshMarks } from './rows.js'
+import { endSearch, loadSearch, searchForm, searching, searchResults } from './search.js'
 import { block, loops, state } from './state.js'
 import { welcomeCard } from './topics.js'
 
@@ -17,6 +19,7 @@ let wantsPage = true
 function reset(change) {
   Object.assign(view, { paused: false }, change)
   page = { records: [], next: {}, offline: [] }
+  endSearch()
   nextPage()
 }
 
@@ -27,15 +30,20 @@ function nextPage() {
 
 const partitions = () => view.scope === 'all partitions' ? block().map(p => p.partition) : [state.partition]
 
+/** @param {number} partition */
+const logStart = partition => state.topics.get(state.topic)?.[partition]?.log_start ?? 0
+
 /** @param {AbortSignal} signal */
 async function load(signal) {
+  if (searching()) return loadSearch(signal)
+  await refreshMarks(page.records, signal)
   const tail = view.from === 'live tail'
   if (!state.topic || (tail ? view.paused : !wantsPage)) return 1000
   const next = Object.fromEntries(partitions().map(p => [p, page.next[p] ?? (view.from === 'offset' ? Number(view.start) : -1)]))
   const answer = await api('records', { topic: state.topic, next, tail, time_ms: view.from === 'time' && Date.parse(view.start) || 0 }, signal)
   const fresh = merge(answer.records)
-  // A tail goes back when its partition has lost records.
-  const kept = page.records.filter(r => r.Offset < Math.min(answer.next[r.Partition], fresh.find(f => f.Partition === r.Partition)?.Offset ?? Infinity))
+  // A tail goes back when its partition has lost records, and drops those that were deleted.
+  const kept = page.records.filter(r => r.Offset >= logStart(r.Partition) && r.Offset < Math.min(answer.next[r.Partition], fresh.find(f => f.Partition === r.Partition)?.Offset ?? Infinity))
   page = { ...answer, records: tail ? [...kept, ...fresh].slice(-tailRows) : fresh }
   wantsPage = false
   return fresh.length >= tailRows || !state.picture?.nodes ? 1000 : 150
@@ -50,12 +58,14 @@ function merge(records) {
 
 function draw() {
   if (!state.topic) return welcomeCard()
+  if (searching()) return card(`Records of ${state.topic}`, button('Write a record', writeRecord), searchForm(), searchResults())
   const tail = view.from === 'live tail', read = partitions()
   const pause = () => {
     view.paused = !view.paused
     loops.tab.restart()
   }
   return card(`Records of ${read.length === 1 ? nameOf(state) : `${state.topic}, partitions ${read[0]} to ${read.at(-1)}`}`, button('Write a record', writeRecord),
+    searchForm(),
     form('reading', ({ start }) => reset({ start }),
       select('Read', ['all partitions', 'this partition'], view.scope, scope => reset({ scope })),
       select('From', ['live tail', 'offset', 'time'], view.from, from => reset({ from, start: '' })),
@@ -65,27 +75,8 @@ function draw() {
         button('Next page', nextPage),
       ]),
     page.records.length === 0 ? note(tail ? 'Waiting for records.' : 'No more records.')
-      : table(['Partition', 'Offset', 'Time', 'Key', 'Value', 'Headers'], (tail ? page.records.toReversed() : page.records).map(row)),
+      : recordTable(tail ? page.records.toReversed() : page.records),
     page.offline.length > 0 && h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}.`))
-}
-
-/** @param {Stored} r */
-function row(r) {
-  const brief = (/** @type {Bytes} */ bytes) => h(bytes === null ? 'i.note' : 'code', {}, preview(bytes))
-  return [
-    r.Partition, button(r.Offset, () => inspect(r), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), clock(r.Timestamp),
-    brief(r.Key), brief(r.Value), [r.Headers?.slice(0, 3).map(x => h('div', {}, `${x.Key}: `, brief(x.Value))), r.Headers?.[3] && '…'],
-  ]
-}
-
-/** @param {Stored} r */
-function inspect(r) {
-  const shown = bytesOf(r.Value ?? '').length, cut = shown < r.Size
-  dialog(`${state.topic}/${r.Partition}, offset ${r.Offset}`, note(new Date(r.Timestamp).toJSON()),
-    h('h3', {}, 'Key'), h('pre', {}, indent(show(r.Key))),
-    h('h3', {}, `Value, ${count(r.Size, 'byte')}`), h('pre', {}, indent(show(r.Value, cut))),
-    cut && note(`These are the first ${count(shown, 'byte')}. minikafka records prints all.`),
-    r.Headers && table(['Header', 'Value'], r.Headers.map(x => [x.Key, h('code', {}, show(x.Value))])))
 }
 
 /** @type {Record<string, (text: string) => Bytes>} */
@@ -102,9 +93,9 @@ const encodings = {
 export function writeRecord() {
   const target = nameOf(state)
   ask(`Write a record to ${target}`, 'Write', [
-    h('div.wide', {}, field('Value', h('textarea', { name: 'value', rows: 4 }))),
+    h('div.wide', {}, field('Value', h('textarea', { name: 'value', rows: 4 }, 'a book'))),
     select('Format', Object.keys(encodings)),
-    select('acks', ['all', '1']),
+    h('div', {}, select('acks', ['1', 'all']), h('small', {}, 'with 1, an accident can lose the record')),
     field('Key', h('input', { name: 'key' })),
     field('Headers', h('textarea', { name: 'headers' }), 'name=value, one in each line'),
   ], values => click({

@@ -57,7 +57,8 @@ export const topicsOf = status => Map.groupBy(status.partitions ?? [], p => p.to
 
 /** @param {AbortSignal} [signal] */
 export async function loadStatus(signal) {
-  const { status } = await api('status', {}, signal)
+  const { status, run } = await api('status', {}, signal)
+  if (run !== about.run) location.reload() // The cluster was restarted: its events and accidents are numbered anew.
   state.nodes = state.picture?.nodes ?? status
   if (allDown(status)) return 1000
   state.topics = topicsOf(status)

@@ -1,7 +1,7 @@
 // Topics, their partitions and their configs.
 
 import { api } from './api.js'
-import { click } from './clicks.js'
+import { click, tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, table } from './dom.js'
 import { lines, number } from './format.js'
 import { block, bootstrap, go, isInternal, loadStatus, state } from './state.js'
@@ -57,7 +57,8 @@ function partitionsCard() {
   const { topic } = state
   const known = (/** @type {number} */ n) => n < 0 ? '–' : n
   const remove = () => ask(`Delete ${topic} with all its records?`, 'Delete', [], () => click({ verb: 'topics delete', args: [topic] }))
-  return card(`Partitions of ${topic}`, button('Delete the topic', remove),
+  const empty = () => ask(`Delete all records of ${topic}?`, 'Empty', [], () => tidy({ verb: 'topics empty', args: [topic] }))
+  return card(`Partitions of ${topic}`, [button('Empty the topic', empty), button('Delete the topic', remove)],
     table(['Partition', 'Leader', 'Replicas', 'ISR', 'Log start', 'High watermark', 'State'], block().map(p => [
       button(p.partition, () => go({ tab: 'Cluster', partition: p.partition }), { class: 'link' }),
       known(p.leader), p.replicas.join(', '), p.isr?.join(', '), known(p.log_start), known(p.high_watermark), health([p]),

@@ -30,7 +30,7 @@ interface Picture {
 }
 
 interface Message { Key: Bytes, Value: Bytes, Headers: { Key: string, Value: Bytes }[] | null }
-interface Stored extends Message { Partition: number, Offset: number, Timestamp: number, Size: number }
+interface Stored extends Message { Partition: number, Offset: number, Timestamp: number, Size: number, Transaction?: 'aborted' | 'open' }
 interface Group {
   id: string, type?: string, state: string, coordinator: number
   members: { id: string, client_id: string, host: string, assigned: Record<string, number[]> | null }[]
@@ -46,10 +46,13 @@ interface Finding {
 interface AuditReport { to: string, acknowledged: number, findings: Finding[] | null, producers?: { producer: Producer }[], limits?: string[] }
 
 interface Answers {
-  about: { verbs: Verb[], help: Strings, timers: Timers }
-  status: { status: Status, accidents: Accident[], time_ms: number }
+  about: { verbs: Verb[], help: Strings, timers: Timers, run: string }
+  status: { status: Status, accidents: Accident[], time_ms: number, run: string }
   picture: Picture
   records: { records: Stored[], next: Record<number, number>, offline: number[] }
+  search: { records: Stored[], reading: object, searched: number, offline: number[] }
+  value: Bytes
+  transactions: Record<number, Stored['Transaction']>
   configs: { all: Strings, changed: Strings }
   audit: { report: AuditReport, more: number, took_ms: number }
   do: { error?: string, text?: string, result: unknown }
@@ -63,3 +66,8 @@ interface Recording { brokers: number[], controllers: number, topics: [string, n
 /** A line of a test. It may fail if it is optional. */
 interface Step extends Command, Result { optional?: boolean, note?: string }
 interface Replay { brokers: number[], controllers: number, steps: Step[] }
+/** A search of a topic. Its records are the page of matches on the screen. */
+interface Search {
+  text: string, phase: 'running' | 'paused' | 'done', reading?: object, records: Stored[], offline: number[]
+  total: number, searched: number, found: number
+}

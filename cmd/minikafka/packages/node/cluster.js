@@ -91,6 +91,9 @@ class Cluster {
   /** @type {api.Cluster['deleteTopic']} */
   async deleteTopic(name) { await this.run('topics', 'delete', name) }
 
+  /** @type {api.Cluster['emptyTopic']} */
+  async emptyTopic(name) { await this.run('topics', 'empty', name) }
+
   /** @type {api.Cluster['partitions']} */
   partitions(topic) { return this.run('topics', 'describe', topic) }
 
@@ -101,6 +104,14 @@ class Cluster {
 
   /** @type {api.Cluster['records']} */
   async records(topic, options) { return (await this.run('records', ...placed(topic, options))).map(decode) }
+
+  /** @type {api.Cluster['resetGroup']} */
+  async resetGroup(group, { to, topics = [] } = {}) {
+    await this.run('groups', 'reset', ...flags({ to: to instanceof Date ? to.toISOString() : to }), '--', group, ...topics)
+  }
+
+  /** @type {api.Cluster['deleteGroup']} */
+  async deleteGroup(group) { await this.run('groups', 'delete', '--', group) }
 
   /** @type {api.Cluster['broker']} */
   broker(id) { return { ...node(this, id), id } }

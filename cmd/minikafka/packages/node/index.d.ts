@@ -40,11 +40,17 @@ export class Cluster {
   topics(): Promise<string[]>
   createTopic(name: string, partitions?: number, options?: { replicationFactor?: number; configs?: Options['configs'] }): Promise<void>
   deleteTopic(name: string): Promise<void>
+  /** Deletes all records of a topic. Offsets go on from where they were. */
+  emptyTopic(name: string): Promise<void>
   partitions(topic: string): Promise<Partition[]>
   /** Writes values or whole records without a Kafka client. */
   produce(topic: string, records: (Data | NewMessage)[], partitionOrOptions?: number | { partition?: number; acks?: 1 | 'all' }): Promise<void>
-  /** Reads a topic without a Kafka client. */
-  records(topic: string, partitionOrOptions?: number | { partition?: number; uncommitted?: boolean }): Promise<Message[]>
+  /** Reads a topic without a Kafka client: all records, or those that contain a text in their key, value or headers. */
+  records(topic: string, partitionOrOptions?: number | { partition?: number; uncommitted?: boolean; contains?: string }): Promise<Message[]>
+  /** Sets where a group without members continues, by default at the start: in all its partitions, or in some, such as 'orders/1'. */
+  resetGroup(group: string, options?: { to?: 'start' | 'end' | number | Date; topics?: string[] }): Promise<void>
+  /** Deletes a group without members, and its offsets. */
+  deleteGroup(group: string): Promise<void>
 
   broker(id: number): Broker
   controller(id?: number): Node
@@ -261,6 +267,8 @@ export interface Message extends Value {
   key_base64?: string
   readonly keyBytes: Uint8Array | null
   headers?: ({ key: string } & Value)[]
+  /** Only if the record is not committed. */
+  transaction?: 'aborted' | 'open'
 }
 
 export interface Value {

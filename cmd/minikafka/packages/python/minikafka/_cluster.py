@@ -6,6 +6,7 @@ import json
 import tempfile
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime
 from pathlib import Path
 from typing import Any, Literal, cast
 
@@ -124,6 +125,10 @@ class Cluster:
     def delete_topic(self, name: str) -> None:
         self.run("topics", "delete", name)
 
+    def empty_topic(self, name: str) -> None:
+        """Delete all records of a topic. Offsets go on from where they were."""
+        self.run("topics", "empty", name)
+
     def partitions(self, topic: str) -> list[Partition]:
         return list(self.run("topics", "describe", topic))
 
@@ -142,9 +147,21 @@ class Cluster:
         written = self.run("produce", _place(topic, partition), *flags(format="json", acks=acks), stdin=records)
         return int(written["first_offset"])
 
-    def records(self, topic: str, partition: int | None = None, *, uncommitted: bool = False) -> list[Record]:
-        """Read a topic without a Kafka client."""
-        return [Record(fields) for fields in self.run("records", _place(topic, partition), *flags(uncommitted=uncommitted))]
+    def records(
+        self, topic: str, partition: int | None = None, *, uncommitted: bool = False, contains: str | None = None
+    ) -> list[Record]:
+        """Read a topic without a Kafka client: all records, or those with a text in their key, value or headers."""
+        options = flags(uncommitted=uncommitted, contains=contains)
+        return [Record(fields) for fields in self.run("records", _place(topic, partition), *options)]
+
+    def reset_group(self, group: str, *topics: str, to: Literal["start", "end"] | int | datetime = "start") -> None:
+        """Set where a group without members continues: in all its partitions, or in some, such as "orders/1"."""
+        position = to.astimezone().isoformat() if isinstance(to, datetime) else to
+        self.run("groups", "reset", *flags(to=position), "--", group, *topics)
+
+    def delete_group(self, group: str) -> None:
+        """Delete a group without members, and its offsets."""
+        self.run("groups", "delete", "--", group)
 
     # Nodes. All but that of leader stay the same broker or controller.
 

@@ -16,6 +16,7 @@ class Record(dict[str, Any]):
         self.key = decode("key", fields)
         self.value = decode("value", fields)
         self.headers: list[tuple[str, bytes | None]] = [(h["key"], decode("value", h)) for h in fields.get("headers", [])]
+        self.transaction: str | None = fields.get("transaction")  # "aborted" or "open"; None if it is committed
 
 
 def decode(name: str, fields: dict[str, Any]) -> bytes | None:

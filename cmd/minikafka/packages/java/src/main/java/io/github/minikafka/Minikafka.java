@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +148,11 @@ public class Minikafka implements AutoCloseable {
         ask("topics", "delete", name);
     }
 
+    /** Deletes all records of a topic. Offsets go on from where they were. */
+    public void emptyTopic(String name) {
+        ask("topics", "empty", name);
+    }
+
     public List<Partition> partitions(String topic) {
         return ask("topics", "describe", topic).list(Partition::new);
     }
@@ -166,9 +172,43 @@ public class Minikafka implements AutoCloseable {
         return ask("records", topic).list(Message::new);
     }
 
+    /** Reads the records that have a text in their key, value or headers. */
+    public List<Message> search(String topic, String text) {
+        return ask("records", topic, "--contains=" + text).list(Message::new);
+    }
+
     /** The values of {@link #records} as text. */
     public List<String> values(String topic) {
         return records(topic).stream().map(Message::text).collect(Collectors.toList());
+    }
+
+    /** Lets a group without members read again from the start: all its partitions, or some, such as "orders/1". */
+    public void resetGroupToStart(String group, String... topics) {
+        resetGroupTo("start", group, topics);
+    }
+
+    /** Lets a group without members skip all records so far. */
+    public void resetGroupToEnd(String group, String... topics) {
+        resetGroupTo("end", group, topics);
+    }
+
+    /** Lets a group without members continue at an offset. */
+    public void resetGroup(String group, long offset, String... topics) {
+        resetGroupTo(Long.toString(offset), group, topics);
+    }
+
+    /** Lets a group without members continue with the first record at or after a time. */
+    public void resetGroup(String group, Instant time, String... topics) {
+        resetGroupTo(time.toString(), group, topics);
+    }
+
+    private void resetGroupTo(String position, String group, String[] topics) {
+        ask("groups", "reset", "--to=" + position, "--", group, List.of(topics));
+    }
+
+    /** Deletes a group without members, and its offsets. */
+    public void deleteGroup(String group) {
+        ask("groups", "delete", "--", group);
     }
 
     // Nodes. All but that of leader stay the same broker or controller.

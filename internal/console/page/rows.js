@@ -1,0 +1,55 @@
+// Shows records: as rows of a table, and one of them in full.
+
+import { api } from './api.js'
+import { badge, button, dialog, h, note, table } from './dom.js'
+import { bytesOf, clock, count, indent, preview, show } from './format.js'
+import { state } from './state.js'
+
+/** @param {Stored[]} records */
+export const recordTable = records => table(['Partition', 'Offset', 'Time', 'Key', 'Value', 'Headers'], records.map(row))
+
+/** @param {Stored} r */
+const mark = r => r.Transaction && badge(r.Transaction, r.Transaction === 'aborted' ? 'bad' : 'warn')
+
+/** @param {Stored} r */
+function row(r) {
+  const brief = (/** @type {Bytes} */ bytes) => h(bytes === null ? 'i.note' : 'code', {}, preview(bytes))
+  return [
+    r.Partition, [button(r.Offset, () => inspect(r), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], clock(r.Timestamp),
+    brief(r.Key), brief(r.Value), [r.Headers?.slice(0, 3).map(x => h('div', {}, `${x.Key}: `, brief(x.Value))), r.Headers?.[3] && '…'],
+  ]
+}
+
+const meanings = {
+  aborted: 'Its transaction was aborted: consumers with read_committed never get it.',
+  open: 'Its transaction has not ended: consumers with read_committed wait for that.',
+}
+
+/** @param {Stored} r */
+function inspect(r) {
+  const { topic } = state, shown = bytesOf(r.Value ?? '').length, cut = shown < r.Size
+  dialog(`${topic}/${r.Partition}, offset ${r.Offset}`, note(new Date(r.Timestamp).toJSON()),
+    r.Transaction && h('p', {}, mark(r), ' ', meanings[r.Transaction]),
+    h('h3', {}, 'Key'), h('pre', {}, indent(show(r.Key))),
+    h('div.title', {}, h('h3', {}, `Value, ${count(r.Size, 'byte')}`), r.Value !== null && button('Save the value', () => save(topic, r))),
+    h('pre', {}, indent(show(r.Value, cut))),
+    cut && note(`These are the first ${count(shown, 'byte')}. Save the value to get all.`),
+    r.Headers && table(['Header', 'Value'], r.Headers.map(x => [x.Key, h('pre', {}, show(x.Value))])))
+}
+
+/** Downloads a whole value. @param {string} topic @param {Stored} r */
+async function save(topic, r) {
+  const value = await api('value', { topic, partition: r.Partition, offset: r.Offset })
+  const href = URL.createObjectURL(new Blob([bytesOf(value ?? '')], { type: 'application/octet-stream' }))
+  h('a', { href, download: `${topic}-${r.Partition}-${r.Offset}.bin` }).dispatchEvent(new MouseEvent('click'))
+  setTimeout(() => URL.revokeObjectURL(href), 60000)
+}
+
+/** Asks whether the open transactions of records have ended. @param {Stored[]} records @param {AbortSignal} signal */
+export async function refreshMarks(records, signal) {
+  for (const [partition, open] of Map.groupBy(records.filter(r => r.Transaction === 'open'), r => r.Partition)) {
+    if ((state.topics.get(state.topic)?.[partition]?.leader ?? -1) < 0) continue
+    const states = await api('transactions', { topic: state.topic, partition, offsets: open.map(r => r.Offset) }, signal)
+    for (const r of open) r.Transaction = states[r.Offset]
+  }
+}

@@ -1,0 +1,93 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// This file sends Kafka's own requests, so that a verb works on every engine, and by Kafka's rules.
+
+// asker is a method that both engines have, but that their interface cannot gain.
+type asker interface {
+	Ask(ctx context.Context, broker int32, q kmsg.Request) (kmsg.Response, error)
+}
+
+// ask sends a request to the broker that find returns. It asks again while the broker is down, or while code finds a
+// retriable error in the response.
+func ask[R kmsg.Response](ctx context.Context, c engine.Cluster, find func() (engine.Node, error), q kmsg.Request, code func(R) int16) (resp R, err error) {
+	try := func() bool {
+		var broker engine.Node
+		var answer kmsg.Response
+		if broker, err = find(); err != nil {
+			return true
+		}
+		if answer, err = c.(asker).Ask(ctx, broker.ID(), q); err == nil {
+			resp = answer.(R)
+			err = kerr.ErrorForCode(code(resp))
+		}
+		again := kerr.IsRetriable(err) || errors.Is(err, cluster.ErrNotRunning)
+		return !again || ctx.Err() != nil
+	}
+	timeout := c.Wait("an answer to "+kmsg.NameForKey(q.Key()), try)
+	return resp, cmp.Or(err, timeout)
+}
+
+// leaderOf finds a partition's leader for [ask].
+func (e *Executor) leaderOf(ctx context.Context, topic string, partition int32) func() (engine.Node, error) {
+	return func() (engine.Node, error) {
+		limited, cancel := context.WithTimeout(ctx, backstage.Of(e.cluster).Patience)
+		defer cancel()
+		return e.cluster.WaitLeaderContext(limited, topic, partition)
+	}
+}
+
+// The times that stand for the ends of a log.
+const (
+	logEndMs   = -1
+	logStartMs = -2
+)
+
+// OffsetAt returns the offset of the first record at or after a time, or -1 if there is none.
+func (e *Executor) OffsetAt(ctx context.Context, topic string, partition int32, timeMs int64) (int64, error) {
+	q := &kmsg.ListOffsetsRequest{Version: 4, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{
+		Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: partition, CurrentLeaderEpoch: -1, Timestamp: timeMs}},
+	}}}
+	resp, err := ask(ctx, e.cluster, e.leaderOf(ctx, topic, partition), q, func(r *kmsg.ListOffsetsResponse) int16 {
+		return r.Topics[0].Partitions[0].ErrorCode
+	})
+	if err != nil {
+		return -1, err
+	}
+	return resp.Topics[0].Partitions[0].Offset, nil
+}
+
+const fetchBytes = 1 << 20
+
+// fetch returns the batches from an offset on, also those of aborted transactions and their markers. It does not wait
+// for records.
+func (e *Executor) fetch(ctx context.Context, topic string, partition int32, offset int64) ([]byte, error) {
+	q := kmsg.NewPtrFetchRequest()
+	q.Version = 12 // the last one with names of topics
+	q.MaxBytes = fetchBytes
+	of := kmsg.NewFetchRequestTopicPartition()
+	of.Partition, of.FetchOffset, of.PartitionMaxBytes = partition, offset, fetchBytes
+	q.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{of}}}
+	resp, err := ask(ctx, e.cluster, e.leaderOf(ctx, topic, partition), q, func(r *kmsg.FetchResponse) int16 {
+		if len(r.Topics) == 0 {
+			return cmp.Or(r.ErrorCode, kerr.ThrottlingQuotaExceeded.Code)
+		}
+		return r.Topics[0].Partitions[0].ErrorCode
+	})
+	if err != nil {
+		return nil, err
+	}
+	return resp.Topics[0].Partitions[0].RecordBatches, nil
+}

@@ -1,0 +1,146 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+func must(t testing.TB, errs ...error) {
+	t.Helper()
+	for _, err := range errs {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func clientOf(t testing.TB, e *Executor, options ...kgo.Opt) (context.Context, *kgo.Client) {
+	t.Helper()
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(e.cluster.Addrs()...), kgo.FetchMaxWait(50*time.Millisecond))...)
+	must(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	t.Cleanup(func() { cancel(); client.Close() })
+	return ctx, client
+}
+
+func write(t testing.TB, e *Executor, topic string, partition int32, records ...cluster.Record) {
+	t.Helper()
+	_, err := e.cluster.Produce(topic, partition, records...)
+	must(t, err)
+}
+
+// join lets a member of the group readers read and commit the records from one offset to another, and returns it.
+func join(t *testing.T, e *Executor, first, last int64) *kgo.Client {
+	t.Helper()
+	ctx, member := clientOf(t, e, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	for next := first; next <= last; next++ {
+		fetches := member.PollRecords(ctx, 1)
+		must(t, fetches.Err())
+		if got := fetches.Records()[0].Offset; got != next {
+			t.Fatalf("the member has read offset %d, not %d", got, next)
+		}
+	}
+	must(t, member.CommitUncommittedOffsets(ctx))
+	return member
+}
+
+func TestPositionsOfAReset(t *testing.T) {
+	e := newExecutor(t)
+	script(t, e, "topics create bills:2,retention.ms=-1")
+	for _, at := range []time.Time{time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2020, 1, 1, 12, 0, 0, 0, time.UTC), time.Now()} {
+		write(t, e, "bills", 1, cluster.Record{Timestamp: at})
+	}
+	script(t, e,
+		`groups reset readers -> bad-request: group "readers" has no offsets`,
+		`groups reset readers bills --to=end -> the new group "readers" continues with bills/0 at 0, bills/1 at 3`,
+		"groups readers -> bills/1: 3",
+		"groups reset readers -> bills/1 at 0",
+		"groups reset readers bills/1 --to=2 -> with bills/1 at 2",
+		"groups reset readers --to=9 -> bills/0 at 0, bills/1 at 3",
+		"groups reset readers --to=2020-01-01T12:00:00.000 -> bills/1 at 1",
+		"groups reset readers --to=2020-01-01T12:00:00-01:00 -> bills/1 at 2",
+		"groups reset readers --to=2020-01-01 -> bills/1 at 0",
+		"groups reset readers --to=2999-01-01 -> bills/1 at 3",
+		"groups reset readers --to=1h -> bills/1 at 2",
+		"groups reset readers --to=-1 -> bad-request: --to",
+		"groups reset readers bills nope -> bad-request: unknown topic",
+		"groups reset readers bills/2 -> unknown-topic",
+		"groups delete readers nope -> bad-request: unknown group",
+		"groups readers -> bills/1: 2",
+		"topics empty bills",
+		"groups reset readers --to=1 -> bills/1 at 3",
+		"groups delete readers",
+		"groups -> there are no groups",
+	)
+}
+
+func TestAResetCausesNoFinding(t *testing.T) {
+	e := newExecutor(t)
+	clean := func(after string) {
+		t.Helper()
+		if r := e.cluster.Audit(); len(r.Findings) > 0 {
+			t.Fatalf("after %s: %v", after, r)
+		}
+	}
+	write(t, e, "orders", 0, cluster.Values("a", "b", "c")...)
+	member := join(t, e, 0, 2)
+	script(t, e, `groups reset readers -> failed: group "readers" has members`, `groups delete readers -> failed: group "readers" has members`)
+	member.Close()
+	end := int64(2)
+	for _, step := range []struct {
+		line  string
+		first int64
+	}{{"groups reset readers", 0}, {"groups reset readers --to=1", 1}, {"groups reset readers --to=end", 11}, {"groups delete readers", 0}, {"groups reset readers --to=4", 4}} {
+		write(t, e, "orders", 0, cluster.Values("d", "e")...)
+		script(t, e, step.line)
+		clean(step.line)
+		write(t, e, "orders", 0, cluster.Values("f")...)
+		end += 3
+		join(t, e, step.first, end).Close()
+		clean(step.line + " and a member")
+	}
+	script(t, e, "topics empty orders")
+	clean("topics empty")
+}
+
+func TestSkippedRecordsOutliveAReset(t *testing.T) {
+	e := newExecutor(t)
+	write(t, e, "orders", 0, cluster.Values("a")...)
+	member := join(t, e, 0, 0)
+	must(t, member.CommitRecords(t.Context(), &kgo.Record{Topic: "orders", Offset: 2, LeaderEpoch: -1}))
+	member.Close()
+	write(t, e, "orders", 0, cluster.Values("b", "c", "d")...)
+	script(t, e, "groups reset readers --to=end")
+	if found := e.cluster.Audit().Findings; len(found) != 1 || found[0].Kind != audit.Skipped || found[0].First != 1 || found[0].Last != 2 {
+		t.Errorf("%+v", found)
+	}
+}
+
+func TestEmptyTopics(t *testing.T) {
+	e := newExecutor(t)
+	script(t, e, "topics create table:2:3:compact", "wait coordinator group:readers")
+	record := cluster.Record{Key: []byte("k"), Value: []byte("v")}
+	write(t, e, "table", 1, record)
+	write(t, e, "orders", 0, record)
+	count := func() string {
+		orders, err := e.cluster.Records("orders")
+		table, other := e.cluster.Records("table")
+		must(t, err, other)
+		return fmt.Sprint(len(orders), len(table))
+	}
+	script(t, e, "topics empty orders nope -> bad-request: unknown topic", "topics empty orders __consumer_offsets -> bad-request: __consumer_offsets is an internal")
+	if got := count(); got != "1 1" {
+		t.Errorf("records after refusals: %s", got)
+	}
+	script(t, e, "topics empty orders,table -> emptied orders, table")
+	if configs, err := e.TopicConfigs("table"); count() != "0 0" || configs[cleanupPolicy] != "compact" {
+		t.Errorf("records: %s; configs: %v, %v", count(), configs, err)
+	}
+}

@@ -1,0 +1,63 @@
+package audit
+
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// ResetOffset records that a user sets a group's offset. Records that the group jumps over are not skipped, and those
+// that it reads again are not redelivered. What it had skipped below the new offset stays a finding.
+func (l *Ledger) ResetOffset(group, topic string, partition int32, offset int64) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	p := l.find(topic, log.TopicID{}, partition)
+	if p == nil {
+		return
+	}
+	delete(l.floors[group], p.id)
+	g := p.groups[group]
+	if g == nil {
+		return
+	}
+	skipped := p.unread(g.spans(), g.from, min(g.latest.offset, offset))
+	g.from = min(g.from, offset)
+	past := &reader{from: g.from} // stands for all readers so far
+	next := g.from
+	for _, gap := range append(skipped, span{from: offset}) {
+		past.spans = append(past.spans, span{p.leader.Epoch, next, gap.from})
+		next = gap.to
+	}
+	p.dismiss(g)
+	g.members[past] = false
+	g.explained, g.latest.offset = offset, offset
+}
+
+// ForgetGroup records that a user deletes a group. A later group with its id begins anew.
+func (l *Ledger) ForgetGroup(group string) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.floors, group)
+	for _, p := range l.partitions {
+		if g := p.groups[group]; g != nil {
+			p.dismiss(g)
+			delete(p.groups, group)
+		}
+	}
+}
+
+// dismiss removes a group's readers, so that no later commit counts them as members again.
+func (p *account) dismiss(g *progress) {
+	for r := range g.members {
+		r.forgotten = true
+	}
+	p.readers = slices.DeleteFunc(p.readers, func(r *reader) bool { return r.forgotten })
+	clear(g.members)
+	clear(g.told)
+}
