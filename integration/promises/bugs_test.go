@@ -111,6 +111,6 @@ var bugs = []bug{
 	{
 		"delete a record above the log start", "log/trim.go",
 		"	s, err := v.at(keep - 1)\n",
-		"	if BUG && keep < last {\n		keep++\n	}\n	s, err := v.at(keep - 1)\n",
+		"	if BUG && keep < v.last {\n		keep++\n	}\n	s, err := v.at(keep - 1)\n",
 	},
 }
