@@ -44,7 +44,11 @@ func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, par
 	// Without a WriteTimeout: a step of a transaction waits until it is committed.
 	b.Transactions = coordinator.New(coordinator.Config[*transactions.Shard]{
 		Topic: TransactionState, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
-		NewShard:   func(ctx coordinator.Context) *transactions.Shard { return transactions.New(ctx, ofTransactions) },
+		NewEpochShard: func(ctx coordinator.Context, epoch int32) *transactions.Shard {
+			c := ofTransactions
+			c.CoordinatorEpoch = epoch
+			return transactions.New(ctx, c)
+		},
 		Linger:     -1,
 		LoadBuffer: int(v.Int("transaction.state.log.load.buffer.size")),
 	})

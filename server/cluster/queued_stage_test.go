@@ -92,6 +92,18 @@ func (s queueStage) reassign(topic string, replicas ...int32) {
 	s.t.Cleanup(func() { s.must(result()) })
 }
 
+// limitBatches sets max.message.bytes.
+func (s queueStage) limitBatches(topic, bytes string) {
+	a := askOnce[*kmsg.IncrementalAlterConfigsResponse](s, spareBroker, &kmsg.IncrementalAlterConfigsRequest{
+		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "max.message.bytes", Value: &bytes}},
+		}},
+	})
+	s.must(kerr.ErrorForCode(a.Resources[0].ErrorCode))
+	s.pass(time.Second)
+}
+
 func (s queueStage) wantState(id, want string) {
 	s.t.Helper()
 	if got := s.Transaction(id).State; got != want {

@@ -22,7 +22,7 @@ func (p *partition[S]) load() bool {
 	p.timeline = timeline.NewRegistry()
 	p.timers = newTimers()
 	p.writes = writes{}
-	p.shard = p.rt.config.NewShard(p)
+	p.shard = p.newShard()
 	var records int
 	err := p.try("loading", func() (err error) {
 		records, err = p.replayLog()
@@ -48,6 +48,13 @@ func (p *partition[S]) load() bool {
 	p.imageChanged() // during the loading
 	p.rt.change.Signal()
 	return true
+}
+
+func (p *partition[S]) newShard() S {
+	if ofEpoch := p.rt.config.NewEpochShard; ofEpoch != nil {
+		return ofEpoch(p, p.since)
+	}
+	return p.rt.config.NewShard(p)
 }
 
 // replayLog applies the log up to its current end. Above the high watermark the timeline

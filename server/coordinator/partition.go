@@ -30,6 +30,7 @@ const (
 type partition[S Shard] struct {
 	rt      *Runtime[S]
 	number  int32
+	since   int32 // the first epoch
 	epoch   int32 // under the runtime's mu
 	started bool  // its goroutine; under the runtime's mu
 	log     Log
@@ -70,7 +71,7 @@ type inbox struct {
 
 func newPartition[S Shard](rt *Runtime[S], number, epoch int32, l Log) *partition[S] {
 	p := &partition[S]{
-		rt: rt, number: number, epoch: epoch, log: l, ended: make(chan struct{}),
+		rt: rt, number: number, since: epoch, epoch: epoch, log: l, ended: make(chan struct{}),
 		inbox: inbox{signal: make(chan struct{}, 1)},
 	}
 	p.ctx, p.cancel = context.WithCancel(rt.ctx)
@@ -138,7 +139,7 @@ func (p *partition[S]) run() {
 	defer p.failEvents()
 	p.logger = p.rt.config.Logger.With("coordinator", fmt.Sprintf("%s-%d", p.rt.config.Topic, p.number))
 	if p.before != nil {
-		<-p.before // It ends soon: it has been closed, or has failed.
+		<-p.before // It has been closed, or has failed.
 	}
 	p.clock = time.NewTimer(time.Hour)
 	defer p.clock.Stop()
@@ -207,12 +208,19 @@ func (p *partition[S]) setClock() {
 func (p *partition[S]) unload() {
 	p.serving = false
 	p.timers = newTimers()
+	appending := p.writes.stored()
 	p.writes.failAll(kerr.NotCoordinator)
 	p.failEvents()
 	_ = p.guarded("unloading", p.shard.Unloaded)
 	var none S
 	p.shard, p.timeline = none, nil
 	p.rt.change.Signal()
+	if appending != nil { // The next shard has to load this batch.
+		select {
+		case <-appending:
+		case <-p.rt.ctx.Done():
+		}
+	}
 }
 
 func (p *partition[S]) failEvents() {

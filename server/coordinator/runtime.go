@@ -22,7 +22,10 @@ type Config[S Shard] struct {
 	Topic string
 	// NewShard returns the empty state of a partition.
 	NewShard func(Context) S
-	Logger   *slog.Logger
+	// NewEpochShard replaces NewShard for a state that belongs to one leader epoch. It is
+	// loaded again in each epoch, also if this broker stays the leader.
+	NewEpochShard func(ctx Context, epoch int32) S
+	Logger        *slog.Logger
 	// Linger is how long a batch waits for more records. If it is negative, a batch is
 	// appended as soon as no operation is queued (KIP-1217's adaptive linger). In any
 	// case a batch waits for the append before it.
@@ -84,8 +87,9 @@ func New[S Shard](c Config[S]) *Runtime[S] {
 }
 
 // Lead loads the partition's shard in the background: this broker leads the partition in
-// the epoch (CoordinatorRuntime.scheduleLoadOperation). A shard that is already loaded
-// stays. Update has been called before, so shards always have metadata.
+// the epoch (CoordinatorRuntime.scheduleLoadOperation). The shard of the epoch before
+// stays, unless it is of [Config].NewEpochShard. An older one is loaded again: another broker
+// may have led meanwhile. Update has been called before, so shards always have metadata.
 func (rt *Runtime[S]) Lead(number, epoch int32, l Log) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
@@ -93,9 +97,12 @@ func (rt *Runtime[S]) Lead(number, epoch int32, l Log) {
 	if rt.stopped || p != nil && p.epoch >= epoch {
 		return
 	}
-	if p != nil && !p.is(failed) {
-		p.epoch = epoch
-		return
+	if p != nil {
+		if epoch == p.epoch+1 && rt.config.NewEpochShard == nil && !p.is(failed) {
+			p.epoch = epoch
+			return
+		}
+		p.close()
 	}
 	p = newPartition(rt, number, epoch, l)
 	rt.partitions[number] = p

@@ -88,11 +88,11 @@ func (p *partition[S]) timerDone(t *timer, err error) {
 		delete(p.timers.running, t.key)
 	}
 	switch {
-	case err == nil, errors.Is(err, kerr.NotCoordinator), errors.Is(err, kerr.CoordinatorLoadInProgress):
-	case t.retry && last:
+	case err == nil:
+	case t.retry && last: // also after NOT_COORDINATOR: the shard may stay for the next epoch
 		p.logger.Info("a timer's operation failed and will run again", "timer", t.key, "error", err)
 		p.timers.set(t.key, time.Now().Add(RetryAfter), true, t.op)
-	default:
+	case !errors.Is(err, kerr.NotCoordinator) && !errors.Is(err, kerr.CoordinatorLoadInProgress):
 		p.logger.Warn("a timer's operation failed", "timer", t.key, "error", err)
 	}
 }

@@ -21,6 +21,8 @@ type Decision struct {
 	Commit     bool
 	Version    int16
 	Partitions []Partition
+	// CoordinatorEpoch is that of [Config]. A later coordinator's markers fence these.
+	CoordinatorEpoch int32
 }
 
 // Config configures a [Shard].
@@ -31,6 +33,8 @@ type Config struct {
 	// Decided starts writing the markers, after which [Shard.Complete] has to run. ctx
 	// ends when the shard is unloaded: the next coordinator starts again.
 	Decided func(ctx context.Context, partition int32, d Decision)
+	// CoordinatorEpoch is the leader epoch of the shard's partition.
+	CoordinatorEpoch int32
 }
 
 const versionFeature = "transaction.version"
@@ -87,20 +91,15 @@ func (s *Shard) Changed(*election.Image) {}
 // Loaded resumes the transactions that have been decided, once the loaded records are
 // sure to be committed.
 func (s *Shard) Loaded() {
+	// Those that are decided from now on are finished by their own step.
+	decided := s.List(func(t *Transaction) bool { return t.State.decided() })
 	s.ctx.ScheduleRetried("resume", 0, func() (coordinator.Outcome, error) {
-		var decided []*Transaction
-		for id, t := range s.ids.All() {
-			if t.State.decided() {
-				decided = append(decided, t)
-				s.pending[id] = t
-			}
-		}
 		return coordinator.Outcome{Done: func(err error) {
+			if err != nil {
+				return
+			}
 			for _, t := range decided {
-				delete(s.pending, t.ID)
-				if now, _ := s.ids.Get(t.ID); err == nil && now == t {
-					s.finish(t)
-				}
+				s.finish(t)
 			}
 		}}, nil
 	})
@@ -150,7 +149,7 @@ func (s *Shard) step(before, t *Transaction) coordinator.Outcome {
 func (s *Shard) finish(t *Transaction) {
 	s.config.Decided(s.life, s.ctx.Partition(), Decision{
 		ID: t.ID, ProducerID: t.ProducerID, Epoch: t.Epoch, Commit: t.State == PrepareCommit,
-		Version: t.Version, Partitions: t.sorted(),
+		Version: t.Version, Partitions: t.sorted(), CoordinatorEpoch: s.config.CoordinatorEpoch,
 	})
 }
 

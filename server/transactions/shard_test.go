@@ -319,6 +319,22 @@ func TestNextCoordinator(t *testing.T) {
 	}
 }
 
+// A transaction that is decided just after the load gets its markers once: a second set could end
+// the next transaction.
+func TestDecisionBeforeTheResumption(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	p := h.producer(id)
+	want(t, "add", h.add(p, 0, p0), nil)
+	h.Loaded()
+	_, err := h.endTxn(EndRequest{ID: id, ProducerID: p.ProducerID, Epoch: p.Epoch, Commit: true})
+	want(t, "commit", err, nil)
+	h.advance(0)
+	if len(h.decisions) != 1 {
+		t.Errorf("decided %+v", h.decisions)
+	}
+}
+
 func TestTimeout(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)

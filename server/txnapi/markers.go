@@ -19,38 +19,42 @@ import (
 // __transaction_state. When ctx ends, the next coordinator starts again.
 func FinishTransaction(ctx context.Context, b *broker.Broker, partition int32, d transactions.Decision) {
 	written := make([]bool, len(d.Partitions))
-	broker.Together(len(written), func(i int) { written[i] = finishPartition(ctx, b, partition, d, d.Partitions[i]) })
+	broker.Together(len(written), func(i int) { written[i] = finishPartition(ctx, b, d, d.Partitions[i]) })
 	if slices.Contains(written, false) {
 		return
 	}
 	b.Retry(ctx, func() bool {
-		err := b.Transactions.Write(ctx, partition, func(s *transactions.Shard) (coordinator.Outcome, error) { return s.Complete(d) })
-		if err == nil || errors.Is(err, kerr.NotCoordinator) || errors.Is(err, kerr.CoordinatorLoadInProgress) || ctx.Err() != nil {
+		err := b.Transactions.Write(ctx, partition, func(s *transactions.Shard) (coordinator.Outcome, error) {
+			// The next shard sends the markers again, and must not find the transaction complete
+			// while they are on their way.
+			if err := ctx.Err(); err != nil {
+				return coordinator.Outcome{}, err
+			}
+			return s.Complete(d)
+		})
+		if err == nil || ctx.Err() != nil {
 			return true
 		}
-		b.Logger.Warn("a transaction cannot be completed yet", "transactionalID", d.ID, "error", err)
+		if !errors.Is(err, kerr.NotCoordinator) && !errors.Is(err, kerr.CoordinatorLoadInProgress) {
+			b.Logger.Warn("a transaction cannot be completed yet", "transactionalID", d.ID, "error", err)
+		}
 		return false
 	})
 }
 
 // finishPartition writes the marker of one partition, and reports whether the partition has it or
-// has been deleted. After false the transaction stays as it is until another coordinator loads it.
-func finishPartition(ctx context.Context, b *broker.Broker, partition int32, d transactions.Decision, p transactions.Partition) (written bool) {
+// has been deleted. After false the transaction stays as it is until the next epoch of its coordinator.
+func finishPartition(ctx context.Context, b *broker.Broker, d transactions.Decision, p transactions.Partition) (written bool) {
 	b.Retry(ctx, func() bool {
-		if b.Pass(ctx) != nil {
+		if b.Pass(ctx) != nil || ctx.Err() != nil {
 			return true
 		}
-		m := b.Image()
-		self := broker.FindPartition(m, broker.TransactionState, partition)
-		if self == nil || self.Leader != b.Config.ID {
-			return true
-		}
-		if written = broker.FindPartition(m, p.Topic, p.Partition) == nil; written {
+		if written = broker.FindPartition(b.Image(), p.Topic, p.Partition) == nil; written {
 			return true
 		}
 		marker := kmsg.WriteTxnMarkersRequestMarker{
 			ProducerID: d.ProducerID, ProducerEpoch: d.Epoch, Committed: d.Commit,
-			CoordinatorEpoch: self.LeaderEpoch, TransactionVersion: int8(d.Version),
+			CoordinatorEpoch: d.CoordinatorEpoch, TransactionVersion: int8(d.Version),
 		}
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
