@@ -260,7 +260,7 @@ func (p *producer) checkSequence(b *ProducerBatch) error {
 }
 
 func (s *Producers) checkMarker(p *producer, b *ProducerBatch) error {
-	if b.Bumping {
+	if b.Bumping && b.ProducerEpoch < math.MaxInt16 { // No marker can have a later epoch.
 		if _, err := s.MarkerWritten(b.ProducerID, b.ProducerEpoch); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package replication_test
 
 import (
 	"errors"
+	"math"
 	"testing"
 
 	"github.com/minikafka/minikafka/log"
@@ -96,6 +97,8 @@ func TestCheckProducer(t *testing.T) {
 	marker := func(epoch int16, coordinatorEpoch int32) log.ProducerBatch {
 		return log.ProducerBatch{ProducerID: 7, ProducerEpoch: epoch, Base: -1, Control: true, Bumping: true, CoordinatorEpoch: coordinatorEpoch}
 	}
+	last := records(nil)
+	last.ProducerEpoch = math.MaxInt16
 	type queue = []log.ProducerBatch
 	for _, test := range []struct {
 		what    string
@@ -111,6 +114,7 @@ func TestCheckProducer(t *testing.T) {
 		{"records after their marker", queue{records(v), marker(2, 0)}, records(v), log.ErrInvalidProducerEpoch},
 		{"a repeated marker", queue{marker(1, 0)}, marker(1, 1), nil},
 		{"a marker whose epoch is in use", queue{records(v)}, marker(1, 0), log.ErrInvalidProducerEpoch},
+		{"a marker of the very last epoch, which is in use", queue{last}, marker(math.MaxInt16, 0), nil},
 		{"a marker of an earlier coordinator", queue{marker(1, 1)}, marker(1, 0), log.ErrCoordinatorFenced},
 	} {
 		if err := r.CheckProducer(test.batch, test.earlier); !errors.Is(err, test.want) {

@@ -1,8 +1,6 @@
 package transactions
 
 import (
-	"math"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/server/coordinator"
@@ -100,5 +98,5 @@ func (q *EndRequest) retries(t *Transaction) bool {
 	if q.ProducerID == t.ProducerID {
 		return int32(q.Epoch)+1 == int32(t.Epoch)
 	}
-	return q.ProducerID == t.PreviousID && q.Epoch == math.MaxInt16-1 && t.Epoch == 0
+	return q.ProducerID == t.PreviousID && exhausted(q.Epoch) && t.Epoch == 0
 }

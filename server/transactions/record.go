@@ -3,6 +3,7 @@ package transactions
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -63,6 +64,9 @@ func decodeValue(id string, value []byte) (*Transaction, error) {
 		ID: id, ProducerID: v.ProducerID, PreviousID: v.PreviousProducerID, NextID: v.NextProducerID,
 		Epoch: v.ProducerEpoch, LastEpoch: noEpoch, TimeoutMs: v.TimeoutMillis, State: State(v.State),
 		Started: v.StartTimestamp, Updated: v.LastUpdateTimestamp, Version: v.ClientTransactionVersion,
+	}
+	if t.Epoch == math.MinInt16 { // Earlier releases let it overflow.
+		t.Epoch = fencingEpoch
 	}
 	if len(v.Topics) > 0 {
 		t.Partitions = map[Partition]struct{}{}

@@ -47,7 +47,14 @@ const (
 
 // exhausted reports whether an epoch is the last that a client may have: one more is
 // reserved for fencing it (TransactionMetadata.isEpochExhausted).
-func exhausted(epoch int16) bool { return epoch >= math.MaxInt16-1 }
+func exhausted(epoch int16) bool { return epoch >= fencingEpoch-1 }
+
+// fencingEpoch is the epoch that no client is given. Its markers fence the last one.
+const fencingEpoch = math.MaxInt16
+
+// nextEpoch is the epoch of a transaction's markers. It never overflows, even if a client has
+// used the fencing epoch.
+func (t *Transaction) nextEpoch() int16 { return min(t.Epoch, fencingEpoch-1) + 1 }
 
 // created returns the state of a new transactional id.
 func created(id string, producerID int64) *Transaction {
@@ -108,7 +115,7 @@ func (t *Transaction) ended(s State, version int16, nextID, nowMs int64) *Transa
 	n := t.to(s, nowMs)
 	n.Version, n.NextID = version, nextID
 	if version >= bumping {
-		n.Epoch, n.LastEpoch = t.Epoch+1, t.Epoch
+		n.Epoch, n.LastEpoch = t.nextEpoch(), t.Epoch
 	}
 	if t.State != Ongoing { // an abort of nothing
 		n.Partitions, n.Started = nil, nowMs
@@ -120,7 +127,7 @@ func (t *Transaction) ended(s State, version int16, nextID, nowMs int64) *Transa
 // has timed out (prepareFenceProducerEpoch). The epoch is bumped with any version.
 func (t *Transaction) fenced(version int16, nowMs int64) *Transaction {
 	n := t.to(PrepareAbort, nowMs)
-	n.Version, n.Epoch, n.LastEpoch = version, t.Epoch+1, noEpoch
+	n.Version, n.Epoch, n.LastEpoch = version, t.nextEpoch(), noEpoch
 	if version >= bumping {
 		n.LastEpoch = t.Epoch
 	}

@@ -16,25 +16,32 @@ import (
 // (request.timeout.ms).
 const requestTimeout = 30 * time.Second
 
+// operation changes a transaction, and returns its new state. It gets a fresh producer id, or -1
+// until it needs one.
+type operation func(s *transactions.Shard, fresh int64) (*transactions.Transaction, coordinator.Outcome, error)
+
 // step runs op on the shard of a transactional id, and returns the new state once it is
-// replicated. op gets a fresh producer id, or -1 until it needs one.
-func step(
-	r *broker.Request, id string, op func(s *transactions.Shard, fresh int64) (*transactions.Transaction, coordinator.Outcome, error),
-) (*transactions.Transaction, error) {
+// replicated.
+func step(r *broker.Request, id string, op operation) (*transactions.Transaction, error) {
 	if id == "" {
 		return nil, kerr.InvalidRequest
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, requestTimeout)
 	defer cancel()
+	return stepIn(ctx, r.Broker, r.Broker.TransactionPartition(id), op)
+}
+
+// stepIn is step for a partition of __transaction_state, without a timeout.
+func stepIn(ctx context.Context, b *broker.Broker, partition int32, op operation) (*transactions.Transaction, error) {
 	for fresh := int64(-1); ; {
-		t, err := coordinator.Write(ctx, r.Broker.Transactions, r.Broker.TransactionPartition(id),
+		t, err := coordinator.Write(ctx, b.Transactions, partition,
 			func(s *transactions.Shard) (*transactions.Transaction, coordinator.Outcome, error) {
 				return op(s, fresh)
 			})
 		if !errors.Is(err, transactions.ErrNeedsProducerID) {
 			return t, err
 		}
-		if fresh, err = r.Broker.NextProducerID(ctx); err != nil {
+		if fresh, err = b.NextProducerID(ctx); err != nil {
 			return nil, err
 		}
 	}
