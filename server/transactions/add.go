@@ -41,9 +41,11 @@ func (s *Shard) AddPartitions(q AddRequest) (coordinator.Outcome, error) {
 // (TransactionCoordinator.handleVerifyPartitionsInTransaction). It changes nothing.
 func (s *Shard) Verify(q AddRequest) (errs []error, err error) {
 	t, err := s.find(q.ID)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	t = s.visible(t)
+	switch {
 	case t.ProducerID != q.ProducerID:
 		return nil, kerr.InvalidProducerIDMapping
 	case t.Epoch != q.Epoch:
@@ -51,7 +53,6 @@ func (s *Shard) Verify(q AddRequest) (errs []error, err error) {
 	case t.State.decided():
 		return nil, kerr.ConcurrentTransactions
 	}
-	t = s.visible(t)
 	errs = make([]error, len(q.Partitions))
 	for i, p := range q.Partitions {
 		if _, in := t.Partitions[p]; !in {

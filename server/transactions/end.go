@@ -43,6 +43,7 @@ func (q *EndRequest) outcome() State {
 // endPlain ends a transaction whose producer keeps its epoch (endTransactionWithTV1).
 func (s *Shard) endPlain(t *Transaction, q EndRequest) (*Transaction, coordinator.Outcome, error) {
 	var none coordinator.Outcome
+	t = s.visible(t) // A step that may still fail fences nobody.
 	switch {
 	case t.ProducerID != q.ProducerID:
 		return nil, none, kerr.InvalidProducerIDMapping
