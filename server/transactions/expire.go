@@ -7,26 +7,25 @@ import "github.com/minikafka/minikafka/server/coordinator"
 func (s *Shard) abortRepeatedly() {
 	s.ctx.Schedule("abort", s.config.AbortInterval, func() (coordinator.Outcome, error) {
 		s.abortRepeatedly()
-		now := s.nowMs()
-		var out coordinator.Outcome
-		var dones []func(error)
-		late := s.List(func(t *Transaction) bool {
-			return t.State == Ongoing && !s.waiting(t.ID) && t.Started+int64(t.TimeoutMs) < now
-		})
-		for _, t := range late {
-			s.ctx.Logger().Info("a transaction timed out and is aborted", "transactionalID", t.ID, "producerID", t.ProducerID)
-			one := s.step(t, t.fenced(s.version(), now))
-			out.Records, out.Applied = append(out.Records, one.Records...), true
-			dones = append(dones, one.Done)
+		// Each abort is an operation of its own: one may be stored and the next one not.
+		for _, t := range s.List(s.timedOut) {
+			s.ctx.Schedule("abort "+t.ID, 0, func() (coordinator.Outcome, error) { return s.abortIfTimedOut(t.ID), nil })
 		}
-		out.Splits = true
-		out.Done = func(err error) {
-			for _, done := range dones {
-				done(err)
-			}
-		}
-		return out, nil
+		return coordinator.Outcome{}, nil
 	})
+}
+
+func (s *Shard) timedOut(t *Transaction) bool {
+	return t.State == Ongoing && !s.waiting(t.ID) && t.Started+int64(t.TimeoutMs) < s.nowMs()
+}
+
+func (s *Shard) abortIfTimedOut(id string) coordinator.Outcome {
+	t, ok := s.ids.Get(id)
+	if !ok || !s.timedOut(t) {
+		return coordinator.Outcome{}
+	}
+	s.ctx.Logger().Info("a transaction timed out and is aborted", "transactionalID", id, "producerID", t.ProducerID)
+	return s.step(t, t.fenced(s.version(), s.nowMs()))
 }
 
 // expireRepeatedly deletes transactional ids that have not been used for long

@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -38,4 +39,22 @@ func TestQueuedFence(t *testing.T) {
 	h.release(nil)
 	_, err = h.endTxn(end)
 	want(t, "commit when the fence is stored", err, kerr.ProducerFenced)
+}
+
+// Of two transactions that time out together, the one whose abort is stored gets its markers.
+func TestOneOfTwoAbortsIsStored(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	want(t, "add", h.add(h.producer("a"), 2, p0), nil)
+	want(t, "add", h.add(h.producer("b"), 2, p0), nil)
+	h.holding = true
+	h.advance(2 * time.Minute)
+	if len(h.held) != 2 {
+		t.Fatalf("%d operations abort two transactions", len(h.held))
+	}
+	h.held[0](nil)
+	h.held[1](kerr.CoordinatorNotAvailable)
+	if len(h.decisions) != 1 || h.decisions[0].ID != "a" {
+		t.Errorf("decided %+v", h.decisions)
+	}
 }

@@ -39,14 +39,16 @@ type Config struct {
 
 const versionFeature = "transaction.version"
 
+// transition is a step from one state to the next. The state before it is the visible one.
+type transition struct{ before, after *Transaction }
+
 // Shard is the transactional ids of one partition of __transaction_state.
 type Shard struct {
 	ctx    coordinator.Context
 	config Config
 	ids    *timeline.Map[string, *Transaction]
-	// pending are the ids whose last step is not committed yet, with the state before
-	// it, which is the visible one.
-	pending map[string]*Transaction
+	// pending are the steps that are not committed yet, by id.
+	pending map[string]transition
 	life    context.Context // ends when the shard is unloaded
 	end     context.CancelFunc
 }
@@ -55,7 +57,7 @@ var _ coordinator.Shard = (*Shard)(nil)
 
 // New returns an empty shard.
 func New(ctx coordinator.Context, c Config) *Shard {
-	s := &Shard{ctx: ctx, config: c, ids: timeline.NewMap[string, *Transaction](ctx.Timeline()), pending: map[string]*Transaction{}}
+	s := &Shard{ctx: ctx, config: c, ids: timeline.NewMap[string, *Transaction](ctx.Timeline()), pending: map[string]transition{}}
 	s.life, s.end = context.WithCancel(context.Background())
 	return s
 }
@@ -68,6 +70,10 @@ func (s *Shard) Replay(_ coordinator.Position, r coordinator.Record) error {
 	}
 	if r.Value == nil {
 		s.ids.Delete(id)
+		return nil
+	}
+	if step, ok := s.pending[id]; ok {
+		s.ids.Set(id, step.after) // The record lacks LastEpoch.
 		return nil
 	}
 	t, err := decodeValue(id, r.Value)
@@ -111,7 +117,7 @@ func (s *Shard) Loaded() {
 func (s *Shard) Unloaded() { s.end() }
 
 // waiting reports whether the last step of an id is not committed yet.
-func (s *Shard) waiting(id string) bool { return s.pending[id] != nil }
+func (s *Shard) waiting(id string) bool { return s.pending[id].after != nil }
 
 // settled reports whether the last step is committed and no markers are being written.
 // Otherwise Kafka answers CONCURRENT_TRANSACTIONS.
@@ -131,11 +137,9 @@ func (s *Shard) nowMs() int64 { return s.ctx.Now().UnixMilli() }
 // step replaces a state by the next one, t. If that decides the transaction, its markers are
 // written once the step is committed.
 func (s *Shard) step(before, t *Transaction) coordinator.Outcome {
-	s.ids.Set(t.ID, t)
-	s.pending[t.ID] = before
+	s.pending[t.ID] = transition{before, t}
 	return coordinator.Outcome{
 		Records: []coordinator.Record{t.record(s.version() >= 1)},
-		Applied: true, // The record lacks LastEpoch.
 		Done: func(err error) {
 			delete(s.pending, t.ID)
 			if err == nil && t.State.decided() {
@@ -187,4 +191,4 @@ func (s *Shard) find(id string) (*Transaction, error) {
 }
 
 // visible returns the last committed state: a step that is not committed may be lost.
-func (s *Shard) visible(t *Transaction) *Transaction { return cmp.Or(s.pending[t.ID], t) }
+func (s *Shard) visible(t *Transaction) *Transaction { return cmp.Or(s.pending[t.ID].before, t) }
