@@ -18,7 +18,7 @@ const addsItself = 12
 // records yet (ReplicaManager.maybeStartTransactionVerificationForPartitions).
 func (p *producing) verifyTransactions() {
 	b := p.r.Broker
-	if !txnapi.VerificationEnabled(b, p.image) {
+	if p.q.Version < addsItself && !txnapi.VerificationEnabled(b, p.image) {
 		return
 	}
 	var asked []*producePart

@@ -15,6 +15,10 @@ import (
 	"github.com/minikafka/minikafka/server/transactions"
 )
 
+// addsItself is the first version of TxnOffsetCommit that adds its partition to the transaction,
+// even where verification is turned off.
+const addsItself = 5
+
 // TxnOffsetCommit serves TxnOffsetCommit (28), versions 0-6. It commits offsets that take effect
 // when a transaction commits.
 //
@@ -71,7 +75,8 @@ func commitInTransaction(r *broker.Request, q *kmsg.TxnOffsetCommitRequest, plai
 	if err != nil {
 		return nil, kerr.NotCoordinator
 	}
-	batch := log.ProducerBatch{ProducerID: q.ProducerID, ProducerEpoch: q.ProducerEpoch, MustVerify: VerificationEnabled(b, b.Image())}
+	batch := log.ProducerBatch{ProducerID: q.ProducerID, ProducerEpoch: q.ProducerEpoch}
+	batch.MustVerify = q.Version >= addsItself || VerificationEnabled(b, b.Image())
 	if batch.MustVerify {
 		if batch.Verification, err = verifyOffsets(r, q, replica, n); err != nil {
 			return nil, err
@@ -91,7 +96,7 @@ func commitInTransaction(r *broker.Request, q *kmsg.TxnOffsetCommitRequest, plai
 // verifyOffsets verifies the group's partition of __consumer_offsets, as Produce does other
 // partitions. It returns nil if the transaction has records there already.
 func verifyOffsets(r *broker.Request, q *kmsg.TxnOffsetCommitRequest, replica *replication.Replica, partition int32) (*log.Verification, error) {
-	add := q.Version >= 5
+	add := q.Version >= addsItself
 	for retry := AddRetries(r.Ctx, r.Broker); ; {
 		v, err := replica.Verify(log.Batch{ProducerID: q.ProducerID, ProducerEpoch: q.ProducerEpoch, BaseSequence: -1}, add)
 		if err != nil {
