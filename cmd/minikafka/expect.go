@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -44,16 +45,18 @@ func (x *expectations) add(text string) error {
 	return nil
 }
 
-// readExpected reads a value from each line, or from a file *.json what records --json prints.
+// readExpected reads a value from each line, or from a file *.json what records --json prints. Its warnings go to the
+// process's standard error, as a flag has no other.
 func readExpected(path string) (records []cluster.Record, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	read := fixtures.Lines{}.Read
-	if strings.HasSuffix(strings.ToLower(path), ".json") {
-		read = fixtures.ReadJSON
+	var ignored ignoredFields
+	read, isJSON := fixtures.Lines{}.Read, strings.HasSuffix(strings.ToLower(path), ".json")
+	if isJSON {
+		read = fixtures.JSON{Ignored: ignored.add}.Read
 	}
 	line, err := read(file, expectedBytes, func(_ int, r cluster.Record) error {
 		records = append(records, r)
@@ -61,6 +64,10 @@ func readExpected(path string) (records []cluster.Record, err error) {
 	})
 	if err != nil {
 		return nil, fmt.Errorf("line %d: %w", line, err)
+	}
+	ignored.warn(os.Stderr, "they are not compared; to expect whole objects, put one in each line of a file that is not named *.json")
+	for !isJSON && len(records) > 0 && len(bytes.TrimSpace(records[len(records)-1].Value)) == 0 {
+		records = records[:len(records)-1] // an editor has left the line
 	}
 	return records, nil
 }

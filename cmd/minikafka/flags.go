@@ -57,7 +57,7 @@ func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 	flags := cmd.Flags()
 	f.changed = flags.Changed
 	flags.StringVar(&f.config, "config", "", "server.properties `file` of a Kafka broker; other flags override it")
-	flags.BoolVar(&f.fromEnv, "from-env", false, "read the KAFKA_* and KAFKA_CFG_* variables of the Apache, Confluent and Bitnami images")
+	flags.BoolVar(&f.fromEnv, "from-env", false, "read the KAFKA_* and KAFKA_CFG_* variables of the Apache, Confluent, Bitnami and wurstmeister images")
 	flags.IntVar(&f.brokers, "brokers", 3, "number of brokers; their ids are 0, 1, 2 and so on")
 	flags.StringSliceVar(&f.listen, "listen", []string{listen},
 		"`host:port,...` of each broker, or of the first one: the others take the next ports, or free ones with port 0")
@@ -184,6 +184,7 @@ func (f *serveFlags) options() (cluster.Options, error) {
 	if err := f.addSettings(&o); err != nil {
 		return o, err
 	}
+	f.notes = append(f.notes, serverconfig.SpreadPorts(&o)...)
 	if name := "default.replication.factor"; o.Brokers > 1 && o.Configs[name] == "" {
 		// Topics that clients create by writing to them survive a crash, as those of --topic do.
 		o.Configs[name] = strconv.Itoa(min(3, o.Brokers))

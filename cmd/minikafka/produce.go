@@ -40,7 +40,8 @@ const maxRecordBytes = 4 << 20
 
 // send sends records to the cluster, from a stream as many at a time as are there.
 func (f *produceFlags) send(cmd *cobra.Command, o *clientOptions, req control.Request) error {
-	read, err := f.reader(req.Args[1:])
+	var ignored ignoredFields
+	read, err := f.reader(req.Args[1:], fixtures.JSON{Ignored: ignored.add})
 	if err != nil {
 		return err
 	}
@@ -61,7 +62,10 @@ func (f *produceFlags) send(cmd *cobra.Command, o *clientOptions, req control.Re
 		defer file.Close()
 		p.in = file
 	}
-	if err := p.run(req.Args[0], read); err != nil {
+	err = p.run(req.Args[0], read)
+	ignored.warn(cmd.ErrOrStderr(), `to store whole objects, leave out --format json, or put each into "value"`)
+	p.warnOfRetention(cmd.ErrOrStderr())
+	if err != nil {
 		return err
 	}
 	encoded, err := json.Marshal(p.total)
@@ -71,7 +75,7 @@ func (f *produceFlags) send(cmd *cobra.Command, o *clientOptions, req control.Re
 // reader passes on records. With an error it returns the number of the line.
 type reader func(in io.Reader, maxBytes int, sink fixtures.Sink) (line int, err error)
 
-func (f *produceFlags) reader(values []string) (reader, error) {
+func (f *produceFlags) reader(values []string, objects fixtures.JSON) (reader, error) {
 	lines, err := fixtures.NewLines(f.properties)
 	switch format := strings.ToLower(f.format); {
 	case err != nil:
@@ -79,7 +83,7 @@ func (f *produceFlags) reader(values []string) (reader, error) {
 	case f.file != "" && len(values) > 0:
 		return nil, errors.New("set either --file or values")
 	case format == "json" && len(values)+len(f.properties) == 0:
-		return fixtures.ReadJSON, nil
+		return objects.Read, nil
 	case format != "lines":
 		return nil, fmt.Errorf("--format %q: choose lines, or json without values and --property", f.format)
 	case f.file != "" && len(f.properties) == 0:

@@ -76,3 +76,31 @@ func TestProduceFailsIfTheClusterEnds(t *testing.T) {
 		t.Errorf("exit %d, %s", code, stderr)
 	}
 }
+
+func TestFixturesLoseNothingInSilence(t *testing.T) {
+	t.Parallel()
+	c, env := clusterControl(t)
+	c.CreateTopic("kept", 1, minikafka.TopicConfig("retention.ms", "-1"))
+	c.CreateTopic("stamped", 1, minikafka.TopicConfig("message.timestamp.type", "LogAppendTime"))
+	const old = `{"value":"new"}` + "\n" + `{"value":"old","time":"2020-01-01T00:00:00Z"}`
+	for _, step := range []struct{ topic, input, says string }{
+		{"orders", `{"value":1}` + "\n" + `{"sensor":"s1","value":42}` + "\n" + `{"value":43,"unit":"kg","sensor":"s2"}`, `"sensor", "unit" (2 records, the first in line 2)`},
+		{"orders", old, "retention.ms=604800000 of orders (the record in line 2)"},
+		{"kept", old, ""},
+		{"stamped", old, ""},
+	} {
+		code, _, stderr := command(t, env, "produce", step.topic, "--format", "json", "--file", textFile(t, step.input))
+		if code != 0 || !strings.Contains(stderr, step.says) || step.says == "" && stderr != "" {
+			t.Errorf("%+v: exit %d, %s", step, code, stderr)
+		}
+	}
+}
+
+func TestBlankLinesAtTheEndAreNotExpected(t *testing.T) {
+	t.Parallel()
+	c, env := clusterControl(t)
+	c.Produce("orders", 0, cluster.Values("a", "", "b")...)
+	if code, stdout, stderr := command(t, env, "audit", "--fail-on", "any", "--expect", "orders=@"+textFile(t, "a\r\n\r\nb\r\n\r\n \r\n")); code != 0 {
+		t.Errorf("exit %d, %s%s", code, stdout, stderr)
+	}
+}

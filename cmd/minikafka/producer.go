@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,6 +29,7 @@ type producer struct {
 	key    []byte // of records without one
 
 	total   control.Produced
+	expired lineCount // records that are older than the topic's retention
 	pending map[int32][]cluster.Record
 	bytes   int
 	// The lines of the pending records. After err they stay those of the write that failed.
@@ -55,6 +57,14 @@ func (p *producer) run(where string, read reader) error {
 	return nil
 }
 
+// warnOfRetention says if records will soon be gone.
+func (p *producer) warnOfRetention(stderr io.Writer) {
+	if p.expired.count > 0 && p.total.Count > 0 {
+		warn(stderr, "retention will soon delete records that are older than retention.ms=%d of %s (%v): "+
+			"create the topic with retention.ms=-1, or leave out their times", p.target.RetentionMs, p.target.Topic, p.expired)
+	}
+}
+
 // Read reads the input. It first writes the pending records, as more input may be long in coming.
 func (p *producer) Read(b []byte) (int, error) {
 	if err := p.flush(); err != nil {
@@ -75,6 +85,9 @@ func (p *producer) add(line int, r cluster.Record) error {
 	}
 	if p.err != nil || batchOverhead+p.bytes+size > p.target.MaxBatchBytes && p.flush() != nil {
 		return p.err
+	}
+	if limit := p.target.RetentionMs; limit > 0 && !r.Timestamp.IsZero() && time.Now().UnixMilli()-r.Timestamp.UnixMilli() > limit {
+		p.expired.add(line)
 	}
 	if p.bytes == 0 {
 		p.firstLine, p.pending = line, map[int32][]cluster.Record{}

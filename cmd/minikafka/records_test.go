@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 func TestRecordsFromAShell(t *testing.T) {
@@ -34,6 +37,10 @@ func TestRecordsFromAShell(t *testing.T) {
 		// Kafka's producers send this key to partition 2 of 6.
 		{[]string{"produce", "keyed", "--key", "k", "v"}, 0, "one record written to keyed/2, offset 0\n"},
 		{[]string{"records", "orders"}, 0, "a book\n<b>\n\x00\xff\n"},
+		{[]string{"records", "orders", "--contains", "oo"}, 0, "a book\n"},
+		{[]string{"records", "keyed", "--contains", "x", "--json"}, 0, "[]\n"},
+		{[]string{"groups", "reset"}, 0, "reset: Dead\n"},
+		{[]string{"groups", "other"}, 0, "other: Dead\n"},
 		{[]string{"records", "keyed/2"}, 0, "v\n"},
 		{[]string{"records", "placed"}, 0, ""},
 		{[]string{"records", "placed", "--json"}, 0, "[]\n"},
@@ -61,6 +68,25 @@ func TestRecordsFromAShell(t *testing.T) {
 			t.Errorf("%.80s: printed %q and %q, want %q", name, stdout, stderr, step.says)
 		case code == exitUsage && strings.Count(stderr, "\n") != 1:
 			t.Errorf("%.80s: more than a line: %q", name, stderr)
+		}
+	}
+}
+
+func TestRecordsInATerminal(t *testing.T) {
+	t.Parallel()
+	aborted := control.Found{Record: cluster.Record{Value: []byte("a book")}, Transaction: control.Aborted}
+	binary := control.Found{Record: cluster.Record{Value: []byte("\x1b[2JAlice")}}
+	for terminal, want := range map[bool]string{
+		true:  "[aborted] a book\n[9 bytes]\n00000000  1b 5b 32 4a 41 6c 69 63  65                       |.[2JAlice|\n",
+		false: "a book\n\x1b[2JAlice\nminikafka: not all of these records are committed (aborted: 1, open: 0): --json marks them\n",
+	} {
+		var out strings.Builder
+		p := newRecordPrinter(&out, false, false)
+		p.terminal = terminal
+		p.print(aborted)
+		p.print(binary)
+		if err := p.finish(&out); err != nil || out.String() != want {
+			t.Errorf("%q, %v", out.String(), err)
 		}
 	}
 }

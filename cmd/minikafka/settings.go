@@ -34,6 +34,7 @@ func (f *serveFlags) addSettings(o *cluster.Options) error {
 	if !f.changed("listen") {
 		o.Listen = nil
 	}
+	f.notes = append(f.notes, source.Notes(settings, o.DataDir)...)
 	notes, err := settings.Apply(o)
 	if o.Listeners == nil {
 		o.Listen = listen

@@ -62,6 +62,18 @@ num.io.threads=8`))
 	}
 }
 
+func TestAnAdvertisedNameStaysAName(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	s := p.start(p.command("serve", "--brokers", "2", "--config", textFile(t, "listeners=PLAINTEXT://localhost:0\nadvertised.listeners=PLAINTEXT://localhost:0")))
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	brokers, err := kadm.NewClient(kafkaClient(t, s.bootstrap)).ListBrokers(ctx)
+	if err != nil || len(brokers) != 2 || brokers[0].Host != "localhost" || brokers[1].Host != "localhost" {
+		t.Errorf("%+v, %v", brokers, err)
+	}
+}
+
 func TestVariablesWithoutTheFlag(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)

@@ -73,13 +73,21 @@ type Target struct {
 	Produced
 	Partitions, MaxBatchBytes int
 	Compacted                 bool
+	// RetentionMs is the age, by a record's own time, at which it is deleted; 0 if it never is.
+	RetentionMs int64
 }
 
 func (e *Executor) target(none Produced) Target {
 	all, _ := e.TopicConfigs(none.Topic) // the user of a proxy may lack the right
 	limit, _ := strconv.Atoi(all["max.message.bytes"])
 	const unknownLimit = 1 << 16
-	return Target{none, e.partitions(none.Topic), cmp.Or(limit, unknownLimit), strings.Contains(all["cleanup.policy"], "compact")}
+	t := Target{Produced: none, Partitions: e.partitions(none.Topic), MaxBatchBytes: cmp.Or(limit, unknownLimit)}
+	t.Compacted = strings.Contains(all[cleanupPolicy], "compact")
+	if strings.Contains(all[cleanupPolicy], "delete") && all["message.timestamp.type"] != "LogAppendTime" {
+		ms, _ := strconv.ParseInt(all["retention.ms"], 10, 64)
+		t.RetentionMs = max(0, ms)
+	}
+	return t
 }
 
 // produce writes records as one batch.

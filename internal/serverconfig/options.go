@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/properties"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
@@ -29,16 +30,18 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 	if s["process.roles"] == "controller" {
 		return nil, errors.New("process.roles=controller: remove this node, as minikafka runs its own controllers")
 	}
-	if strings.Contains(s["controller.quorum.voters"]+s["controller.quorum.bootstrap.servers"], ",") {
-		notes = append(notes, "this cluster does not join the other nodes: keep one node, and give it --brokers")
+	if signs := s.signsOfOtherNodes(o.Brokers); len(signs) > 0 {
+		notes = append(notes, "the settings suggest one of several nodes ("+strings.Join(signs, ", ")+
+			"), but this cluster does not join the other nodes: keep one node, and give it --brokers")
 	}
 	if strings.HasPrefix(s["authorizer.class.name"], "kafka.security.auth") { // those for ZooKeeper have the same rules
 		s["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	}
-	if err := cmp.Or(s.applyIDs(o), s.applyListeners(o), s.addUsers(o.Users), s.applyTopics(o)); err != nil {
+	lowered, err := s.applyTopics(o)
+	if err := cmp.Or(s.applyIDs(o), s.applyListeners(o), s.addUsers(o.Users), err); err != nil {
 		return nil, err
 	}
-	var unused, lowered []string
+	var unused []string
 	for _, name := range slices.Sorted(maps.Keys(s)) {
 		if _, set := o.Configs[name]; set || strings.HasPrefix(name, "config.providers") {
 			continue
@@ -53,6 +56,42 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 		o.Configs[name] = s[name]
 	}
 	return slices.Concat(notes, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note("settings without effect here: ", unused)), nil
+}
+
+// numberedHost is the end of a listener's host such as kafka-2 or broker1.
+var numberedHost = regexp.MustCompile(`(?i)(?:^|://)((?:[\w-]*(?:kafka|broker))[_-]?\d{1,2})(?:[.:]|$)`)
+
+// signsOfOtherNodes names the settings that only make sense beside other brokers or controllers. With several brokers,
+// only the addresses of other controllers count.
+func (s Settings) signsOfOtherNodes(brokers int) (signs []string) {
+	if strings.Contains(s["controller.quorum.voters"]+s["controller.quorum.bootstrap.servers"], ",") {
+		signs = append(signs, "several controllers")
+	}
+	if brokers > 1 {
+		return signs
+	}
+	if s["process.roles"] == "broker" {
+		signs = append(signs, "process.roles=broker")
+	}
+	if strings.Contains(s["zookeeper.connect"], ",") {
+		signs = append(signs, "several ZooKeeper servers")
+	}
+	if id, _ := strconv.Atoi(s["broker.id"]); id > 1 && s["zookeeper.connect"] != "" {
+		signs = append(signs, fmt.Sprint("broker.id=", id))
+	}
+	if m := numberedHost.FindStringSubmatch(cmp.Or(s["advertised.listeners"], s["advertised.host.name"])); m != nil && !s.isOnlyVoter() {
+		signs = append(signs, "the host "+m[1])
+	}
+	for name, value := range s {
+		if n, _ := strconv.Atoi(value); n > 1 && countsReplicas.MatchString(name) {
+			return append(signs, "several replicas")
+		}
+	}
+	return signs
+}
+
+func (s Settings) isOnlyVoter() bool {
+	return strings.Contains(s["process.roles"], "controller") && len(properties.List(s["controller.quorum.voters"])) == 1
 }
 
 func note(text string, names []string) []string {
@@ -89,6 +128,9 @@ func (s Settings) matters(name string, o *cluster.Options) bool {
 
 func (s Settings) applyIDs(o *cluster.Options) error {
 	o.ClusterID = s.take("cluster.id", "kraft.cluster.id")
+	if err := checkPlaceholder("broker.rack", s["broker.rack"]); err != nil && o.Racks == nil {
+		return err
+	}
 	if rack := s.take("broker.rack"); rack != "" && o.Racks == nil {
 		o.Racks = slices.Repeat([]string{rack}, max(0, o.Brokers))
 	}
@@ -125,21 +167,29 @@ func (s Settings) applyListeners(o *cluster.Options) error {
 		o.Listeners, o.Listen, o.Advertise = all, nil, nil
 	}
 	for _, l := range o.Listeners {
-		err = cmp.Or(err, s.secure(l))
+		err = cmp.Or(err, checkAddresses(l), s.secure(l))
 	}
 	s.take(loginConfig)
 	return err
 }
 
-func (s Settings) applyTopics(o *cluster.Options) error {
-	text := strings.NewReplacer(",\n", ",", cmp.Or(s.take("create.topics.separator"), "\n"), ",").Replace(s.take("create.topics"))
-	if text == "" {
-		return nil
+// applyTopics returns the topics whose replicas it has lowered.
+func (s Settings) applyTopics(o *cluster.Options) (lowered []string, err error) {
+	s.separateTopics()
+	words := properties.List(s.take("create.topics"))
+	if len(words) == 0 {
+		return nil, nil
 	}
-	topics, err := control.ParseTopics(text)
+	topics, err := control.ParseTopics(strings.Join(words, ","))
 	if err != nil {
-		return fmt.Errorf("KAFKA_CREATE_TOPICS: %w", err)
+		return nil, fmt.Errorf("KAFKA_CREATE_TOPICS: %w", err)
 	}
-	o.Topics = append(o.Topics, topics...)
-	return nil
+	for _, t := range topics {
+		if t.ReplicationFactor > o.Brokers {
+			t.ReplicationFactor = o.Brokers
+			lowered = append(lowered, "the replicas of "+printable(t.Name, t.Name))
+		}
+		o.Topics = append(o.Topics, t)
+	}
+	return lowered, nil
 }

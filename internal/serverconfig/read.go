@@ -1,12 +1,11 @@
 // Package serverconfig turns the settings of a Kafka broker into the options of a cluster. They come from a
-// server.properties, and from the variables of the Apache, Confluent and Bitnami images.
+// server.properties, and from the variables of the Apache, Confluent, Bitnami and wurstmeister images.
 package serverconfig
 
 import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -63,7 +62,7 @@ func (src Source) Variables() []string {
 // Read reads the settings; variables are stronger than the file. It returns nil if nothing describes a broker.
 func (src Source) Read() (s Settings, err error) {
 	if src.Image && src.File == "" {
-		src.File = src.find("/server.properties", "/mnt/shared/config", bitnamiConfig, "/opt"+bitnamiConfig)
+		src.File = cmp.Or(src.find("/server.properties", "/mnt/shared/config"), src.mounted("/server.properties"))
 	}
 	if s = (Settings{}); src.File != "" {
 		if s, err = properties.Read(src.File); err != nil {
@@ -75,16 +74,27 @@ func (src Source) Read() (s Settings, err error) {
 	} else if !src.Image || len(src.Variables()) == 0 && cmp.Or(src.Env["CLUSTER_ID"], src.Env["KAFKA_KRAFT_CLUSTER_ID"]) == "" {
 		return nil, nil
 	}
+	if err := src.readEnvironment(s); err != nil {
+		return nil, err
+	}
+	return s, properties.Resolve(s, func(name string) string { return src.Env[name] })
+}
+
+// readEnvironment adds what Java reads beside a file, and what an image does.
+func (src Source) readEnvironment(s Settings) error {
 	if src.Image {
-		if err := cmp.Or(src.readVariables(s), src.readSecrets(s)); err != nil {
-			return nil, err
+		if err := cmp.Or(src.readVariables(s), readFileVariables(s), src.readSecrets(s)); err != nil {
+			return err
 		}
 	}
 	if m := jaasFile.FindStringSubmatch(src.Env["KAFKA_OPTS"]); m != nil {
 		s.take("opts")
 		s[loginConfig] = m[1]
 	}
-	return s, properties.Resolve(s, func(name string) string { return src.Env[name] })
+	if src.Image {
+		src.findCopies(s)
+	}
+	return nil
 }
 
 func (src Source) readVariables(s Settings) (err error) {
@@ -98,48 +108,7 @@ func (src Source) readVariables(s Settings) (err error) {
 			return fmt.Errorf("%s: %w", variable, err)
 		}
 	}
+	s.separateTopics() // before blanks around the separator are removed
 	s.fill("listeners", hosts.ReplaceAllString(src.Env["KAFKA_ADVERTISED_LISTENERS"], "://:"))
 	return nil
-}
-
-const (
-	secrets       = "/etc/kafka/secrets/"
-	bitnamiConfig = "/bitnami/kafka/config"
-)
-
-// readSecrets adds the stores and passwords that are mounted into an image.
-func (src Source) readSecrets(s Settings) (err error) {
-	certs := func(file string) string { return src.find("/certs/kafka."+file, bitnamiConfig, "/opt"+bitnamiConfig) }
-	read := func(name, path string) {
-		if path != "" && err == nil {
-			s[name], err = properties.ReadText(path)
-		}
-	}
-	password := s.take("certificate.password")
-	for _, store := range []string{"ssl.keystore", "ssl.truststore", "ssl.key"} {
-		if file := s.take(store + ".filename"); file != "" {
-			s[store+".location"] = src.Root + secrets + file
-		}
-		if file := s.take(store + ".credentials"); file != "" {
-			read(store+".password", src.Root+secrets+file)
-		}
-		s.fill(store+".password", password)
-	}
-	s.fill("ssl.client.auth", s.take("tls.client.auth"))
-	s.fill("ssl.keystore.type", s.take("tls.type"))
-	s.fill("ssl.keystore.location", certs("keystore.jks"))
-	s.fill("ssl.truststore.location", cmp.Or(s.take("tls.truststore.file"), certs("truststore.jks"), certs("truststore.pem")))
-	read("ssl.keystore.certificate.chain", certs("keystore.pem"))
-	read("ssl.keystore.key", certs("keystore.key"))
-	return err
-}
-
-// find returns the path of a file in the first directory that has it, or "".
-func (src Source) find(file string, dirs ...string) string {
-	for _, dir := range dirs {
-		if _, err := os.Stat(src.Root + dir + file); err == nil {
-			return src.Root + dir + file
-		}
-	}
-	return ""
 }

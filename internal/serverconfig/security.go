@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"github.com/minikafka/minikafka/internal/properties"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -31,6 +32,9 @@ func (s Settings) secure(l cluster.Listener) error {
 			s[prefix+rest] = s.take(setting)
 		}
 	}
+	if l.Protocol.TLS() { // Bitnami's KAFKA_TLS_NAME_CLIENT_AUTH
+		s.fill(prefix+"ssl.client.auth", s.take(settingOf("KAFKA_TLS_"+l.Name+"_CLIENT_AUTH")))
+	}
 	if !l.Protocol.SASL() {
 		return nil
 	}
@@ -53,18 +57,31 @@ func (s Settings) secure(l cluster.Listener) error {
 	return nil
 }
 
+// defaultUser is the name for a password of Bitnami's variables that has none.
+const defaultUser = "user"
+
+func separatesUsers(c rune) bool { return c == ',' || c == ';' || unicode.IsSpace(c) }
+
 // addUsers adds the users of Bitnami's variables, and those as which the broker logs in with SCRAM: Kafka needs them
 // created before it starts.
 func (s Settings) addUsers(users map[string]string) error {
-	names := properties.List(s.take("client.users", "client.user"))
-	passwords := properties.List(s.take("client.passwords", "client.password"))
+	names := strings.FieldsFunc(s.take("client.users", "client.user"), separatesUsers)
+	text := s.take("client.passwords", "client.password")
+	passwords := properties.List(text)
+	if len(passwords) != len(names) { // otherwise semicolons and blanks are part of a password
+		passwords = strings.FieldsFunc(text, separatesUsers)
+	}
+	if len(names) == 0 && len(passwords) == 1 {
+		names = []string{defaultUser}
+	}
 	if len(names) != len(passwords) {
 		return errors.New("KAFKA_CLIENT_PASSWORDS must have a password for each of KAFKA_CLIENT_USERS")
 	}
 	for i, name := range names {
 		Settings(users).fill(name, passwords[i])
 	}
-	Settings(users).fill(cmp.Or(s.take("inter.broker.user"), "user"), s.take("inter.broker.password"))
+	Settings(users).fill(cmp.Or(s.take("inter.broker.user"), defaultUser), s.take("inter.broker.password"))
+	Settings(users).fill(cmp.Or(s.take("broker.user"), defaultUser), s.take("broker.password")) // of older images
 	for _, value := range s {
 		Settings(users).fill(security.ScramLogin(value))
 	}
@@ -75,7 +92,7 @@ func (s Settings) addUsers(users map[string]string) error {
 func withoutUsers(o *cluster.Options) (notes []string) {
 	for _, l := range o.Listeners {
 		if l.Protocol.SASL() && len(security.PlainUsers(configs.BrokerValues{Static: o.Configs}.Listener(l.Name).Static, o.Users)) == 0 {
-			notes = append(notes, "the listener "+l.Name+" has no users: add them with --user")
+			notes = append(notes, "the listener "+l.Name+" has no users: add them with --user, or with KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS")
 		}
 	}
 	return notes

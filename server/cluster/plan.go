@@ -150,7 +150,7 @@ func (l *layout) planAddresses(x Listener) error {
 			if b.Advertise = advertise[i]; b.Advertise == "" {
 				return badOption("advertised address %q is not host:port", b.Advertise)
 			}
-			if slices.Contains(advertise[:i], b.Advertise) {
+			if slices.Contains(advertise[:i], b.Advertise) && b.Advertise != b.Listen {
 				return badOption("duplicate advertised address %q", b.Advertise)
 			}
 		}
@@ -171,7 +171,7 @@ func checkAddresses(b *broker.Listener) error {
 	}
 	if b.Advertise != "" {
 		host, port, err := hostPort(b.Advertise)
-		if err == nil && (host == "" || port == 0) {
+		if err == nil && (host == "" || port == 0 && b.Advertise != b.Listen) { // a broker fills in the free port that it gets
 			err = badOption("advertised address %q: clients need a host and a port", b.Advertise)
 		}
 		return err
