@@ -2,8 +2,11 @@ package replication
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/minikafka/minikafka/log"
 )
 
 // The receiving side of a replica. It stands between the fabric and raft, and fences
@@ -53,12 +56,16 @@ func (r *Replica) copy(ctx context.Context, in *instance, m *appendMsg) (*append
 		return nil, nil
 	}
 	resp, err := in.deliver(ctx, req)
-	if resp == nil || !resp.Success && r.State().Offline {
+	switch {
+	case resp == nil:
 		return nil, err
-	}
-	if resp.Success {
+	case resp.Success:
 		r.countQuota(r.manager.Broker, req.Entries)
 		r.setWatermarks(ctx, m.watermarks)
+	case resp.LastLog == req.PrevLogEntry:
+		// An aligned log fits, so its store has failed already, or there is a bug.
+		r.failed(fmt.Errorf("%w: entry %d conflicts with the leader's", log.ErrHole, req.PrevLogEntry))
+		return nil, nil
 	}
 	return r.reply(*resp), nil
 }
