@@ -92,7 +92,7 @@ func (p *Pending) fail(err error) {
 // producerQueue is a producer's state with its queued batches (rule 7).
 type producerQueue struct {
 	state *log.Producers
-	// batches holds the queued batches, after up to sequenceWindow stored ones.
+	// batches holds the queued batches, after up to sequenceWindow stored ones that are no markers.
 	batches []*Pending
 	stored  int
 }
@@ -289,9 +289,13 @@ func (r *Replica) storedLocked(p *Pending, a Appended) {
 func (r *Replica) dequeueLocked(producerID int64) {
 	q := r.producers[producerID]
 	q.stored++
-	if q.stored == len(q.batches) {
+	switch {
+	case q.stored == len(q.batches):
 		delete(r.producers, producerID)
-	} else if q.stored > sequenceWindow {
+	case q.batches[q.stored-1].batch.Control:
+		q.batches = slices.Delete(q.batches, q.stored-1, q.stored)
+		q.stored--
+	case q.stored > sequenceWindow:
 		q.batches = slices.Delete(q.batches, 0, 1)
 		q.stored--
 	}

@@ -42,11 +42,11 @@ type ReadResult struct {
 }
 
 // lastStableLocked returns the last stable offset: the start of the first undecided
-// transaction, or the high watermark (UnifiedLog.lastStableOffset).
+// transaction, or the high watermark. It is never below the log start (UnifiedLog.lastStableOffset).
 func (r *Replica) lastStableLocked() int64 {
 	hw := r.log.HighWatermark()
 	if first := r.log.FirstUnstableOffset(); first >= 0 {
-		return min(first, hw)
+		return min(max(first, r.log.LogStartOffset()), hw)
 	}
 	return hw
 }
@@ -112,6 +112,9 @@ func (r *Replica) Read(q ReadRequest) (ReadResult, error) {
 	}
 	if q.Isolation == ReadCommitted {
 		res.Aborted = r.log.AbortedTxns(q.Offset, limit)
+		if q.Offset < r.log.LogStartOffset() { // deleted meanwhile, perhaps with their aborted transactions
+			return ReadResult{}, ErrOffsetOutOfRange
+		}
 	}
 	return res, nil
 }
