@@ -91,15 +91,22 @@ func lastCommon(follower []log.TermStart, last uint64, leader []log.TermStart) (
 }
 
 // continues reports whether the leader can continue an aligned log. It cannot if the log ends
-// before the leader's begins, or if an unclean election has lost a batch that was partly deleted:
-// only a reset can lower the log start.
+// before the leader's begins, or if an unclean election has lost a batch that was partly deleted.
+// One of the logs then starts within that batch, and only a reset can move this one to the other.
 func (r *Replica) continues(m *appendMsg) bool {
 	last := r.lastIndex()
 	if m.Start != nil && last < m.Start.Index {
 		return false
 	}
-	next := after(m.Request, last).Entries
-	return len(next) == 0 || fromRaft(next[0]).Last+1 >= r.log.LogStartOffset()
+	rest := after(m.Request, last).Entries
+	if len(rest) == 0 {
+		return true
+	}
+	next := fromRaft(rest[0])
+	if next.Kind == log.KindControl && next.Index == last+1 && next.Last+1 > r.log.LogEndOffset() {
+		return false
+	}
+	return next.Last+1 >= r.log.LogStartOffset()
 }
 
 // reset empties the log, and starts it where the leader's starts (Kafka's truncateFullyAndStartAt).

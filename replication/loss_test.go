@@ -3,6 +3,7 @@ package replication_test
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/minikafka/minikafka/replication"
@@ -183,26 +184,56 @@ func TestUncleanElectionLosesTheBatchWithTheLogStart(t *testing.T) {
 	})
 }
 
+// resetIntoABatch leaves broker 2 with a log that starts and ends at offset 4, within a batch that it
+// never got. The log of broker 1 ends before that batch, and broker 0 is down.
+func (c *cluster) resetIntoABatch() {
+	c.t.Helper()
+	c.must(0, -1, "a")
+	c.must(0, -1, "b")
+	c.crash(1)
+	c.powerOff(2)
+	c.change(func(a *replication.Assignment) { a.ISR = []int32{0} })
+	c.publish()
+	c.must(0, -1, "c", "d", "e")
+	if err := c.replica(0).RaiseLogStart(4); err != nil {
+		c.t.Fatal(err)
+	}
+	c.fabric.Delay(fabric.Broker(0), fabric.Broker(2), 10*time.Millisecond, 0)
+	c.start(2)
+	c.publish()
+	c.wait("the reset", func() bool { return c.replica(2).State().LogEndOffset == 4 })
+	c.crash(0)
+	c.start(1)
+}
+
 func TestUncleanElectionAfterAResetIntoABatch(t *testing.T) {
 	t.Parallel()
+	for leader, want := range map[int32]string{1: "0:0:a 1:0:b 2:2:f", 2: "4:2:f"} {
+		inBubble(t, func(_ *testing.T, c *cluster) {
+			c.resetIntoABatch()
+			c.electUnclean(leader)
+			c.wantISR(leader, "[1 2]")
+			c.elect(1, 1, 2)
+			c.must(1, -1, "f")
+			c.wantEverywhere(want)
+		})
+	}
+}
+
+// Broker 0 does not know that it was replaced. It counts a record on broker 1 that a power cut has taken since.
+func TestWitnessExcusesALossBeforeTheCommit(t *testing.T) {
+	t.Parallel()
 	inBubble(t, func(t *testing.T, c *cluster) {
-		c.must(0, -1, "a")
-		c.crash(1)
-		c.powerOff(2)
-		c.change(func(a *replication.Assignment) { a.ISR, a.Settings.MinInsyncReplicas = []int32{0}, 1 })
-		c.publish()
-		c.must(0, -1, "b", "c", "d")
-		if err := c.replica(0).RaiseLogStart(3); err != nil {
+		c.fabric.Cut(fabric.Broker(0), fabric.Broker(2))
+		p := c.queue(c.batch(plain(), "a"))
+		synctest.Wait()
+		c.powerOff(1)
+		c.change(func(a *replication.Assignment) { a.Leader, a.ISR, a.LeaderEpoch = 1, []int32{1}, 1 })
+		c.start(1)
+		c.publishTo(1)
+		c.fabric.Heal()
+		if _, err := c.outcome(p, -1); err != nil {
 			t.Fatal(err)
 		}
-		c.fabric.Delay(fabric.Broker(0), fabric.Broker(2), 10*time.Millisecond, 0)
-		c.start(2)
-		c.publish()
-		c.wait("the reset", func() bool { return c.replica(2).State().LogStartOffset == 3 })
-		c.crash(0)
-		c.start(1)
-		c.electUnclean(1)
-		c.must(1, 1, "e")
-		c.wantEverywhere("0:0:a 1:1:e")
 	})
 }

@@ -33,7 +33,8 @@ type witnessed struct {
 
 	partitionEpoch int32   // of the newest metadata
 	electable      []int32 // its ISR and ELR
-	// damaged are electable brokers that have restarted without some committed records.
+	// damaged are electable brokers that have restarted without some records. A leader may count
+	// those as committed even later.
 	damaged []int32
 
 	// since is the leader epoch with which the history of committed records begins.
@@ -81,9 +82,11 @@ func (w *Witness) assigned(r *Replica, a Assignment) {
 			p.damaged = slices.DeleteFunc(p.damaged, func(b int32) bool { return !slices.Contains(p.electable, b) })
 			w.checkElectable(r, p)
 		}
-		if broker := r.manager.Broker; p.logs[broker] != r.log {
+		broker := r.manager.Broker
+		if old := p.logs[broker]; old != r.log {
 			p.logs[broker] = r.log
-			if slices.Contains(p.electable, broker) && !p.has(r.log, p.committed) {
+			lost := !p.has(r.log, p.committed) || old != nil && !reaches(r.log, old, old.LogEndOffset())
+			if lost && slices.Contains(p.electable, broker) {
 				p.damaged = append(p.damaged, broker)
 			}
 		}
@@ -171,12 +174,14 @@ func (p *witnessed) commit(l *log.Partition, epoch int32, highWatermark int64) {
 	}
 }
 
-// has reports whether a log has reached an offset with the committed records. Two logs with the
-// same leader epoch at an offset are the same up to there; deleted records have no epoch.
+// has reports whether a log has reached an offset with the committed records.
 func (p *witnessed) has(l *log.Partition, end int64) bool {
-	if p.source == nil {
-		return true
-	}
-	got, want := l.EpochAt(end-1), p.source.EpochAt(end-1)
+	return p.source == nil || reaches(l, p.source, end)
+}
+
+// reaches reports whether a log has reached an offset with the records of another. Two logs with
+// the same leader epoch at an offset are the same up to there; deleted records have no epoch.
+func reaches(l, other *log.Partition, end int64) bool {
+	got, want := l.EpochAt(end-1), other.EpochAt(end-1)
 	return l.LogEndOffset() >= end && (got == want || got < 0 || want < 0)
 }
