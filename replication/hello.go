@@ -53,21 +53,19 @@ func (r *Replica) handleHello(ctx context.Context, from int32, m *helloMsg) erro
 	}
 	e, err := r.log.Entry(m.LastIndex)
 	matches := m.LastIndex > 0 && err == nil && e.Term == m.LastTerm
-	if !r.restarted(from, m, matches) {
-		return nil
-	}
-	if matches {
-		r.matched(m.Epoch, from, m.LastIndex, request{}, &appendReply{BrokerEpoch: m.BrokerEpoch, LogStart: m.LogStart})
+	r.mu.Lock() // over both steps: an answer to raft that came between them would be overwritten
+	defer r.mu.Unlock()
+	if r.restartedLocked(from, m, matches) && matches {
+		end := max(e.Last+1, r.log.LogStartOffset())
+		r.matchedLocked(from, m.LastIndex, end, request{}, &appendReply{BrokerEpoch: m.BrokerEpoch, LogStart: m.LogStart})
 		r.manager.watermarkSender.add(from, r)
 	}
 	return nil
 }
 
-// restarted forgets what was known of a follower before it restarted. It reports false
+// restartedLocked forgets what was known of a follower before it restarted. It reports false
 // if the hello says nothing new.
-func (r *Replica) restarted(from int32, m *helloMsg, matches bool) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (r *Replica) restartedLocked(from int32, m *helloMsg, matches bool) bool {
 	f := r.followers[from]
 	if !r.leading || r.epoch != m.Epoch || f == nil {
 		return false

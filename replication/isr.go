@@ -87,8 +87,15 @@ func (r *Replica) matched(epoch int32, broker int32, index uint64, q request, a 
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.tracked == epoch {
+		r.matchedLocked(broker, index, end, q, a)
+	}
+}
+
+// matchedLocked is [Replica.matched] in the tracked epoch, with the log end as of the index.
+func (r *Replica) matchedLocked(broker int32, index uint64, end int64, q request, a *appendReply) {
 	f := r.followers[broker]
-	if r.tracked != epoch || f == nil || r.manager.restartedSince(broker, a.BrokerEpoch) {
+	if f == nil || r.manager.restartedSince(broker, a.BrokerEpoch) {
 		return
 	}
 	first := f.end < 0
