@@ -264,6 +264,8 @@ func (k *compaction) rewrite() (changed bool, err error) {
 // flush writes the rewritten entries. The last call also stores how far the log is
 // clean.
 func (k *compaction) flush(last bool) error {
+	k.p.lockEnds() // a trim counts the bytes of the entries before it deletes them
+	defer k.p.unlockEnds()
 	err := k.p.change(request{low: true, bytes: k.bytes}, func(t *fileTx, d *draft) error { return k.write(t, d, last) })
 	k.batch, k.bytes, k.forget = nil, 0, nil
 	return k.p.wrap(err)
