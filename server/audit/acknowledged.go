@@ -18,6 +18,9 @@ type account struct {
 	cause    cause      // of the newest change of leaders
 	isr      Event      // its latest change
 	settings Settings
+	// compacted is set if its cleanup.policy ever had compact. deleteRetention is the shortest since then.
+	compacted       bool
+	deleteRetention time.Duration
 	// reaches are the offsets from which on the log lacks what earlier leaders wrote, by their epochs.
 	reaches map[int32]int64
 	// acked are the acknowledged records that the newest leader had when it began, or has

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -16,13 +17,20 @@ type Settings struct {
 	Replicas, MinInsyncReplicas int
 	// Clean is set if unclean.leader.election.enable is false, Synced if flush.messages is 1.
 	Clean, Synced bool
+	// Compacts is set if cleanup.policy has compact. DeleteRetention is delete.retention.ms.
+	Compacts        bool
+	DeleteRetention time.Duration
 }
 
 // Configure records the settings of a partition.
 func (l *Ledger) Configure(topic string, id log.PartitionID, s Settings) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.partition(topic, id).settings = s
+	p := l.partition(topic, id)
+	p.settings = s
+	if s.Compacts && (!p.compacted || s.DeleteRetention < p.deleteRetention) {
+		p.compacted, p.deleteRetention = true, s.DeleteRetention
+	}
 }
 
 // Settings and habits of clients, by Kafka's names.

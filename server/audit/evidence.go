@@ -161,7 +161,7 @@ func (e *evidence) scan(p *part, since time.Time, fn func(*log.Batch)) {
 	if e.logs.Partitions(p.id.Topic) == 0 || e.logs.Read(p.id, since, func(b *log.Batch) error { fn(b); return nil }) != nil {
 		p.readFrom = math.MaxInt64
 	} else if files, ok := e.logs.(Files); ok {
-		p.readFrom = max(p.readFrom, files.Whole(p.id))
+		p.readFrom = max(p.readFrom, e.whole(p, files))
 	}
 }
 

@@ -17,8 +17,8 @@ type Logs interface {
 	// those of open transactions, are among them.
 	Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error
 	// Scan calls fn for all committed batches from an offset on, also those of aborted
-	// transactions and their markers. All that is missing between start and end was lost. It
-	// fails if the log is changed meanwhile, or if a marker may still come.
+	// transactions and their markers. All that is missing between start and end was lost or
+	// compacted. It fails if the log is changed meanwhile, or if a marker may still come.
 	Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error)
 	// Committed are the offsets of a consumer group, as far as its coordinator is known.
 	Committed(group string) map[log.PartitionID]int64
@@ -71,6 +71,7 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 	for _, f := range l.promises(logs) {
 		d.add(f)
 	}
+	l.compareReplicas(logs, d)
 	return d.finish()
 }
 

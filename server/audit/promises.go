@@ -44,9 +44,13 @@ func (w *watch) see(b *log.Batch) {
 	if last >= limit {
 		w.report(b.BaseOffset, last, "a consumer was sent records above "+what)
 	}
-	if !w.committed || !b.Transactional() {
-		return
+	if w.committed && b.Transactional() {
+		w.follow(b, last)
 	}
+}
+
+// follow checks that a read_committed consumer is told of a batch's transaction if that is aborted.
+func (w *watch) follow(b *log.Batch, last int64) {
 	first, known := w.open[b.ProducerID]
 	switch {
 	case b.Control():
@@ -54,7 +58,7 @@ func (w *watch) see(b *log.Batch) {
 		if m, err := b.Producer(); known && err == nil && m != nil && !m.Commit && !w.aborted(b.ProducerID, first) {
 			w.report(first, last, "a read_committed consumer was not told that a transaction was aborted")
 		}
-	case !known:
+	case !known && b.NumRecords > 0: // the cleaner forgets an aborted transaction without records
 		if w.open == nil {
 			w.open = map[int64]int64{}
 		}
@@ -127,6 +131,9 @@ type comparison struct {
 	epoch   int32 // of the newest leader
 	batches map[int64]remembered
 	from    int64
+	// cleaned is set if the log may be compacted. Then [table] compares its records.
+	cleaned bool
+	expired time.Time // markers of earlier transactions may have been removed
 	// sequences are the latest ones of each producer and epoch.
 	sequences map[sequence]int32
 	undecided map[int64]remembered // transactions without a marker yet, by producer id
@@ -136,6 +143,14 @@ type comparison struct {
 type remembered struct {
 	try
 	ended, committed bool // its transaction
+}
+
+func (l *Ledger) remember(b *try) remembered {
+	r := remembered{try: *b}
+	if t := b.txn; t != nil && !t.unsure && !l.excused {
+		r.ended, r.committed = t.ended, t.committed
+	}
+	return r
 }
 
 // comparisons returns what can be compared with the logs of the newest leaders.
@@ -152,15 +167,14 @@ func (l *Ledger) comparisons() map[log.PartitionID]*comparison {
 				account: p, epoch: p.leader.Epoch, from: math.MaxInt64,
 				batches: map[int64]remembered{}, sequences: map[sequence]int32{}, undecided: map[int64]remembered{},
 			}
+			if p.compacted {
+				c.cleaned, c.expired = true, time.Now().Add(-p.deleteRetention)
+			}
 			all[p.id] = c
 		}
 		c.from = min(c.from, b.first)
-		r := remembered{try: *b}
-		if t := b.txn; t != nil && !t.unsure && !l.excused {
-			r.ended, r.committed = t.ended, t.committed
-		}
 		if _, known := c.batches[b.first]; !known || !b.duplicate {
-			c.batches[b.first] = r
+			c.batches[b.first] = l.remember(b)
 		}
 	}
 	return all
@@ -174,11 +188,11 @@ func (c *comparison) run(l *Ledger, logs Logs) []Finding {
 	start, end, err := logs.Scan(c.id, c.from, c.pass)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err != nil || c.leader.Epoch != c.epoch {
+	if err != nil || c.leader.Epoch != c.epoch || c.compacted != c.cleaned {
 		return nil // somebody has changed the log meanwhile
 	}
 	for first, b := range c.batches {
-		if b.last() >= start && b.last() < end {
+		if !c.cleaned && b.last() >= start && b.last() < end {
 			c.findings = append(c.findings, c.broken(first, b.last(), "acknowledged records are missing in the log"))
 		}
 	}
@@ -201,16 +215,19 @@ func (c *comparison) pass(b *log.Batch) {
 	last := b.BaseOffset + int64(b.LastOffset)
 	if known, ok := c.batches[b.BaseOffset]; ok {
 		delete(c.batches, b.BaseOffset)
-		if !known.is(b) {
+		if !c.cleaned && !known.is(b) {
 			c.findings = append(c.findings, c.broken(b.BaseOffset, last, "the log has other records than those that were acknowledged"))
 		}
-		if known.ended {
+		if known.ended && known.arrived.After(c.expired) {
 			c.undecided[b.ProducerID] = known
 		}
 	}
-	if b.ProducerID < 0 || b.BaseSequence < 0 || old(b) {
-		return
+	if b.ProducerID >= 0 && b.BaseSequence >= 0 && !old(b) {
+		c.checkSequence(b, last)
 	}
+}
+
+func (c *comparison) checkSequence(b *log.Batch, last int64) {
 	producer := sequence{id: b.ProducerID, epoch: b.ProducerEpoch}
 	before, known := c.sequences[producer]
 	if known && b.BaseSequence <= before && before < math.MaxInt32/2 { // it continues with 0 after MaxInt32

@@ -61,10 +61,43 @@ func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (st
 	}
 	s := r.State()
 	err = scan(r, max(from, s.LogStartOffset), s.HighWatermark, func(b *log.Batch) error { fn(b); return nil })
-	if err == nil && (r.Log().Compacted() || r.Log().LogStartOffset() != s.LogStartOffset) {
+	if err == nil && r.Log().LogStartOffset() != s.LogStartOffset {
 		err = errUnsettled
 	}
 	return s.LogStartOffset, s.HighWatermark, err
+}
+
+// Names returns the names of all topics, for the comparison of replicas.
+func (a auditLogs) Names() map[log.TopicID]string {
+	names := map[log.TopicID]string{}
+	if a.image != nil {
+		for id, t := range a.image.TopicsByID {
+			names[id] = t.Name
+		}
+	}
+	return names
+}
+
+// InSync returns the logs of a partition's leader and of its running in-sync followers. The leader is -1 if there is none,
+// or if its log has never had a record.
+func (a auditLogs) InSync(id log.PartitionID) (leader int32, logs map[int32]*log.Partition) {
+	if a.Partitions(id.Topic) == 0 {
+		return -1, nil
+	}
+	n, r := a.cluster.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
+	if r == nil || r.ID() != id || r.Log().LogEndOffset() == 0 {
+		return -1, nil
+	}
+	logs = map[int32]*log.Partition{n.ID(): r.Log()}
+	for _, broker := range r.State().ISR {
+		// A faulty disk could keep the audit waiting.
+		if other := a.cluster.node(broker); other != nil && other.up() && other.disk.now() == (Disk{}) {
+			if follower := other.replica(id); follower != nil {
+				logs[broker] = follower.Log()
+			}
+		}
+	}
+	return n.ID(), logs
 }
 
 // mayEnd reports whether a partition may still get a marker of a transaction that has ended.

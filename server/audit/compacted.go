@@ -1,0 +1,232 @@
+package audit
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// This file compares compacted logs with what was acknowledged, by the last value of each key.
+
+// table is what the ledger remembers of a compacted partition.
+type table struct {
+	account *account
+	epoch   int32 // of the newest leader
+	// batches are those that were stored, acknowledged or not, in the order of their offsets.
+	batches []remembered
+	// expired is the latest time of arrival at which a tombstone or a marker may have been removed by now.
+	expired time.Time
+	// lossy is set if a record may have replaced others, and was then lost.
+	lossy bool
+}
+
+func (l *Ledger) tables() map[log.PartitionID]*table {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := map[log.PartitionID]*table{}
+	for _, b := range l.journal.recent {
+		p := b.account
+		if !p.compacted || b.duplicate || b.first < 0 || b.last() >= p.reach(b.epoch) {
+			continue
+		}
+		if all[p.id] == nil {
+			all[p.id] = &table{account: p, epoch: p.leader.Epoch, expired: time.Now().Add(-p.deleteRetention), lossy: l.excused}
+		}
+		all[p.id].batches = append(all[p.id].batches, l.remember(b))
+	}
+	for _, t := range all {
+		slices.SortFunc(t.batches, func(a, b remembered) int { return cmp.Compare(a.first, b.first) })
+	}
+	return all
+}
+
+// compare looks at each replica that has all records.
+func (t *table) compare(l *Ledger, s replicaSet) (v verdict) {
+	for _, broker := range slices.Sorted(maps.Keys(s.logs)) {
+		c := cleaned{table: t, set: s, broker: broker, log: s.logs[broker], unknown: -1}
+		if c.findGone() == nil && c.judgeGone() == nil { // or the log has changed meanwhile
+			v.broken, v.notes = append(v.broken, c.broken...), append(v.notes, c.notes...)
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if t.account.leader.Epoch != t.epoch {
+		return verdict{}
+	}
+	return v
+}
+
+// cleaned is a look at one replica of a compacted partition.
+type cleaned struct {
+	*table
+	verdict
+	set    replicaSet
+	broker int32
+	log    *log.Partition
+
+	gone []goneRecord // in the order of their offsets
+	// unknown is the last offset that is gone, and that the ledger does not know. It may have been any tombstone.
+	unknown int64
+}
+
+// goneRecord is a record that was stored, and is not in the log.
+type goneRecord struct {
+	log.Record
+	of *remembered
+}
+
+// promised reports whether the record was acknowledged, and its transaction committed.
+func (r *goneRecord) promised() bool { return r.of.outcome == 0 && (r.of.txn == nil || r.of.committed) }
+
+// findGone walks along the remembered batches and the log.
+func (c *cleaned) findGone() error {
+	next := max(c.batches[0].first, c.log.LogStartOffset())
+	aborted, open := c.log.AbortedTxns(0, c.set.end), openTransactions(c.log)
+	rest := c.batches
+	// skipTo notes that the log has nothing from next up to an offset.
+	skipTo := func(offset int64) {
+		for ; len(rest) > 0 && rest[0].first < offset; rest = rest[1:] {
+			if rest[0].first > next {
+				c.unknown = rest[0].first - 1
+			}
+			c.compareRecords(&rest[0], nil)
+			next = max(next, rest[0].last()+1)
+		}
+		if next < offset {
+			c.unknown = offset - 1
+		}
+	}
+	for b, err := range c.log.Batches(next, c.set.end) {
+		if err != nil {
+			return err
+		}
+		skipTo(b.BaseOffset)
+		next = b.BaseOffset + int64(b.LastOffset) + 1
+		if len(rest) > 0 && rest[0].first == b.BaseOffset {
+			c.compareRecords(&rest[0], b)
+			c.compareOutcome(&rest[0], b, aborted, open)
+			rest = rest[1:]
+		} else if b.NumRecords <= b.LastOffset && !b.Control() {
+			c.unknown = next - 1
+		}
+	}
+	skipTo(c.set.end)
+	return nil
+}
+
+// compareRecords notes the records that the cleaner has removed from a batch. stored is nil if nothing is left.
+func (c *cleaned) compareRecords(known *remembered, stored *log.Batch) {
+	if stored != nil && stored.CRC == known.batch.CRC {
+		return
+	}
+	sent, err := log.Records(known.batch, maxDecodedBytes)
+	var have []log.Record
+	if err == nil && stored != nil {
+		have, err = log.Records(*stored, maxDecodedBytes)
+	}
+	if err != nil { // it is too large
+		c.unknown = known.last()
+		return
+	}
+	for i, r := range sent {
+		r.Offset = known.first + int64(i)
+		if len(have) == 0 || have[0].Offset != r.Offset {
+			c.gone = append(c.gone, goneRecord{r, known})
+			continue
+		}
+		if known.outcome == 0 && (!bytes.Equal(have[0].Key, r.Key) || !bytes.Equal(have[0].Value, r.Value)) {
+			c.blame(c.set, r.Offset, r.Offset, "broker %d has other records than those that were acknowledged", c.broker)
+		}
+		have = have[1:]
+	}
+}
+
+// compareOutcome finds records of an aborted transaction that consumers would get.
+func (c *cleaned) compareOutcome(known *remembered, b *log.Batch, aborted []log.AbortedTxn, open map[int64]int64) {
+	first, isOpen := open[b.ProducerID]
+	hidden := b.NumRecords == 0 || isOpen && first <= b.BaseOffset || log.Aborted(aborted, b.ProducerID, b.BaseOffset)
+	switch {
+	case hidden || !known.ended || known.committed:
+	case known.arrived.After(c.expired):
+		c.blame(c.set, known.first, known.last(), "broker %d serves records of an aborted transaction", c.broker)
+	default:
+		c.away(c.set, c.broker, "aborted records that count as committed")
+	}
+}
+
+// judgeGone checks that a later record has replaced each one that is gone, and that deleted keys stay deleted.
+func (c *cleaned) judgeGone() error {
+	if len(c.gone) == 0 || c.lossy {
+		return nil
+	}
+	latest, err := c.latest()
+	if err != nil {
+		return err
+	}
+	deleted := map[string]bool{}
+	for _, r := range slices.Backward(c.gone) {
+		key := string(r.Key)
+		kept, isKept := latest[key]
+		replaced := r.Key == nil || deleted[key] || isKept && kept.offset > r.Offset
+		if !replaced && r.promised() {
+			c.judgeLast(&r, isKept && !kept.tombstone)
+		}
+		if r.Value == nil {
+			deleted[key] = true
+		}
+	}
+	return nil
+}
+
+// judgeLast judges the last record of a key, which is gone. hasOlder is set if the log has an older value.
+func (c *cleaned) judgeLast(r *goneRecord, hasOlder bool) {
+	expired := r.Value == nil && !r.of.arrived.After(c.expired)
+	switch {
+	case r.Offset < c.log.LogStartOffset():
+	case expired && hasOlder:
+		c.away(c.set, c.broker, "keys that were deleted")
+	case !expired && r.Offset > c.unknown:
+		c.blame(c.set, r.Offset, r.Offset, "broker %d lacks the last value of a key, which was acknowledged", c.broker)
+	}
+}
+
+// keptRecord is a record that is in the log.
+type keptRecord struct {
+	offset    int64
+	tombstone bool
+}
+
+// latest returns the last records of the keys that have lost one, without aborted records.
+func (c *cleaned) latest() (map[string]keptRecord, error) {
+	wanted, from := map[string]bool{}, max(c.gone[0].Offset, c.log.LogStartOffset())
+	for _, r := range c.gone {
+		wanted[string(r.Key)] = true
+		if r.Value == nil { // an older value may be anywhere
+			from = c.log.LogStartOffset()
+		}
+	}
+	end := c.log.LogEndOffset()
+	latest, aborted := map[string]keptRecord{}, c.log.AbortedTxns(0, end)
+	for b, err := range c.log.Batches(from, end) {
+		if err != nil {
+			return nil, err
+		}
+		if b.Control() || b.NumRecords == 0 || log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
+			continue
+		}
+		records, err := log.Records(*b, maxDecodedBytes)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range records {
+			if wanted[string(r.Key)] {
+				latest[string(r.Key)] = keptRecord{r.Offset, r.Value == nil}
+			}
+		}
+	}
+	return latest, nil
+}

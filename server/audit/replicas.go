@@ -1,0 +1,185 @@
+package audit
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// This file compares the replicas of a partition with each other.
+
+// replicated is what [Logs] can know if the brokers run in this process.
+type replicated interface {
+	// InSync returns the logs of a partition's leader and of its running in-sync followers, by broker.
+	// The leader is -1 if there is none.
+	InSync(id log.PartitionID) (leader int32, logs map[int32]*log.Partition)
+	// Names returns the names of all topics, also of internal ones.
+	Names() map[log.TopicID]string
+}
+
+// replicaSet are the replicas of a partition that end with the same batch as the leader. Apart from
+// what each has deleted and compacted, they must be equal.
+type replicaSet struct {
+	topic  string
+	id     log.PartitionID
+	leader int32
+	end    int64
+	logs   map[int32]*log.Partition
+}
+
+func newReplicaSet(all replicated, topic string, id log.PartitionID) replicaSet {
+	s := replicaSet{topic: topic, id: id}
+	s.leader, s.logs = all.InSync(id)
+	if own := s.logs[s.leader]; own != nil {
+		s.end = own.LogEndOffset()
+		epoch := own.EpochAt(s.end - 1)
+		maps.DeleteFunc(s.logs, func(broker int32, other *log.Partition) bool {
+			return broker != s.leader && (other.LogEndOffset() != s.end || other.EpochAt(s.end-1) != epoch)
+		})
+	}
+	return s
+}
+
+// verdict is what a look at replicas has found.
+type verdict struct {
+	broken []Finding
+	notes  []string
+}
+
+func (v *verdict) blame(s replicaSet, first, last int64, format string, args ...any) {
+	v.broken = append(v.broken, Finding{
+		Kind: BrokenPromise, Topic: s.topic, Partition: s.id.Partition, First: first, Last: last, Count: last - first + 1,
+		Cause: fmt.Sprintf(format, args...), Time: time.Now(),
+	})
+}
+
+// away notes what follows if a replica never gets a tombstone or a marker, because the leader has removed it already.
+func (v *verdict) away(s replicaSet, broker int32, has string) {
+	v.notes = append(v.notes, fmt.Sprintf("In %s/%d, broker %d has %s, because a replica was away for longer than delete.retention.ms. "+
+		"Apache Kafka does the same. Raise delete.retention.ms above the longest outage.", s.topic, s.id.Partition, broker, has))
+}
+
+// confirm reports what a second look finds too: the first may have seen a log before and after a change.
+func (d *draft) confirm(look func() verdict) {
+	if v := look(); len(v.broken)+len(v.notes) == 0 {
+		return
+	}
+	v := look()
+	for _, f := range v.broken {
+		d.add(f)
+	}
+	for _, note := range v.notes {
+		d.note(note)
+	}
+}
+
+// compareReplicas compares the last stable offsets of all partitions, and compacted logs with what was acknowledged.
+func (l *Ledger) compareReplicas(logs Logs, d *draft) {
+	all, ok := logs.(replicated)
+	if !ok {
+		return
+	}
+	for topic, name := range all.Names() {
+		for p := range logs.Partitions(topic) {
+			id := log.PartitionID{Topic: topic, Partition: p}
+			d.confirm(func() verdict { return newReplicaSet(all, name, id).compareStable() })
+		}
+	}
+	for id, t := range l.tables() {
+		d.confirm(func() verdict { return t.compare(l, newReplicaSet(all, t.account.topic, id)) })
+	}
+}
+
+// compareStable finds transactions that are open on one replica and have ended on another. These
+// would have different last stable offsets as leaders.
+func (s replicaSet) compareStable() (v verdict) {
+	open, start := map[int32]map[int64]int64{}, int64(0)
+	for broker, replica := range s.logs {
+		open[broker] = openTransactions(replica)
+		start = max(start, replica.LogStartOffset())
+		if replica.LogEndOffset() != s.end {
+			return verdict{}
+		}
+	}
+	brokers := slices.Sorted(maps.Keys(s.logs))
+	for _, broker := range brokers {
+		for producer, first := range open[broker] {
+			// A replica knows only the part of a transaction that it has copied.
+			differs := func(other int32) bool {
+				at, isOpen := open[other][producer]
+				return first >= start && (!isOpen || at > first)
+			}
+			i := slices.IndexFunc(brokers, differs)
+			switch {
+			case i < 0:
+			case missedMarker(s.logs[broker], producer, first, s.end):
+				v.away(s, broker, "a transaction that stays open, or whose aborted records return")
+			default:
+				v.blame(s, first, first, "the last stable offsets differ: a transaction is open on broker %d, but not on broker %d", broker, brokers[i])
+			}
+		}
+	}
+	return v
+}
+
+// openTransactions returns their first offsets, by producer id.
+func openTransactions(replica *log.Partition) map[int64]int64 {
+	if replica.FirstUnstableOffset() < 0 {
+		return nil
+	}
+	open := map[int64]int64{}
+	for _, p := range replica.Producers() {
+		if p.TxnStart >= 0 {
+			open[p.ID] = p.TxnStart
+		}
+	}
+	return open
+}
+
+// missedMarker reports whether a log has batches of a transaction, and after them no marker, but a gap that
+// compaction has left. A log's own cleaner removes the records before their marker.
+func missedMarker(replica *log.Partition, producer, first, end int64) bool {
+	next, records, gap := first, false, false
+	for b, err := range replica.Batches(first, end) {
+		if err != nil {
+			return false
+		}
+		emptied := b.Control() && b.NumRecords == 0
+		gap = gap || records && (b.BaseOffset > next || emptied)
+		next = b.BaseOffset + int64(b.LastOffset) + 1
+		switch {
+		case b.ProducerID != producer || emptied:
+		case b.Control():
+			return false
+		default:
+			records = true
+		}
+	}
+	return gap || records && next < end
+}
+
+// whole returns the offset from which on the leader's log has all that was stored. A leader that has never compacted
+// may have copied a compacted log.
+func (e *evidence) whole(p *part, files Files) int64 {
+	from := files.Whole(p.id)
+	all, ok := e.logs.(replicated)
+	if !ok || !p.compacted || from == math.MaxInt64 {
+		return from
+	}
+	leader, logs := all.InSync(p.id)
+	if logs[leader] == nil {
+		return math.MaxInt64
+	}
+	next := from
+	for b, err := range logs[leader].Batches(from, logs[leader].LogEndOffset()) {
+		if err != nil || b.BaseOffset > next || b.NumRecords <= b.LastOffset {
+			return math.MaxInt64
+		}
+		next = b.BaseOffset + int64(b.LastOffset) + 1
+	}
+	return from
+}

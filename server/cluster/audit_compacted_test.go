@@ -1,0 +1,146 @@
+package cluster_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// prices is a compacted topic, whose tombstones and markers stay for five seconds.
+type prices struct {
+	*minikafka.Cluster
+	t      *testing.T
+	writer *kgo.Client
+}
+
+func withPrices(t *testing.T, f func(c prices)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Config("log.cleaner.backoff.ms", "100"),
+			minikafka.Config("transaction.state.log.num.partitions", "1"),
+			minikafka.Topic("prices", 1, minikafka.Replicas(0, 0, 1, 2), minikafka.TopicConfig("cleanup.policy", "compact"),
+				minikafka.TopicConfig("segment.ms", "100"), minikafka.TopicConfig("min.cleanable.dirty.ratio", "0"),
+				minikafka.TopicConfig("delete.retention.ms", "5000")))
+		c.MoveTransactionCoordinator("writer", 0)
+		writer, err := kgo.NewClient(kgo.SeedBrokers(c.Broker(0).Addr()), kgo.Dialer(c.DialContext), kgo.TransactionalID("writer"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer writer.Close()
+		f(prices{c, t, writer})
+	})
+}
+
+// tick replaces the value of another key once a second, so that the cleaner has work.
+func (c prices) tick(seconds int) {
+	for i := range seconds {
+		<-time.After(time.Second)
+		c.Produce("prices", 0, minikafka.Record{Key: []byte("clock"), Value: fmt.Append(nil, i)})
+	}
+}
+
+func (c prices) begin(value string) {
+	c.t.Helper()
+	err := c.writer.BeginTransaction()
+	if err == nil {
+		err = c.writer.ProduceSync(c.t.Context(), &kgo.Record{Topic: "prices", Key: []byte("pen"), Value: []byte(value)}).FirstErr()
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c prices) end(how kgo.TransactionEndTry) {
+	c.t.Helper()
+	if err := c.writer.EndTransaction(c.t.Context(), how); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// leaves stops broker 2. It gets none of the records that follow until it returns.
+func (c prices) leaves() {
+	c.Broker(2).Shutdown()
+	c.tick(1)
+}
+
+// returns lets broker 2 return, and lead.
+func (c prices) returns() {
+	c.Broker(2).Restart()
+	c.WaitHealthy()
+	c.MoveLeader("prices", 0, 2)
+}
+
+// noted fails unless the report has a note with this text, or none if it is empty. A broken promise fails the test anyway.
+func (c prices) noted(text string) {
+	c.t.Helper()
+	r := c.Audit()
+	says := func(note string) bool {
+		return strings.Contains(note, text) && strings.Contains(note, "delete.retention.ms")
+	}
+	if slices.ContainsFunc(r.Limits, says) != (text != "") || len(r.Find(audit.BrokenPromise, audit.Lost, audit.Missing)) > 0 {
+		c.t.Errorf("want a note %q and no loss:\n%v", text, r)
+	}
+}
+
+func TestAuditOfACopiedCompactedLog(t *testing.T) {
+	withPrices(t, func(c prices) {
+		c.leaves()
+		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen"), Value: []byte("2")}, minikafka.Record{Key: []byte("ink"), Value: []byte("3")})
+		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen")})
+		c.begin("aborted")
+		c.end(kgo.TryAbort)
+		c.tick(10)
+		c.ExpectCount("prices", 14)
+		c.returns()
+		c.noted("")
+	})
+}
+
+func TestDeletedKeysReturnAsInKafka(t *testing.T) {
+	withPrices(t, func(c prices) {
+		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen"), Value: []byte("deleted")})
+		c.leaves()
+		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen")})
+		c.tick(10)
+		c.returns()
+		if got := minikafka.Strings(c.Records("prices")); !slices.Contains(got, "deleted") {
+			c.t.Errorf("the records are %q", got)
+		}
+		c.noted("broker 2 has keys that were deleted")
+	})
+}
+
+func TestAbortedRecordsReturnAsInKafka(t *testing.T) {
+	withPrices(t, func(c prices) {
+		c.begin("aborted")
+		c.leaves()
+		c.end(kgo.TryAbort)
+		c.tick(1)
+		c.begin("committed")
+		c.end(kgo.TryCommit)
+		c.tick(10)
+		c.Broker(2).Restart()
+		c.WaitHealthy()
+		c.noted("broker 2 has aborted records")
+	})
+}
+
+func TestATransactionStaysOpenAsInKafka(t *testing.T) {
+	withPrices(t, func(c prices) {
+		c.begin("aborted")
+		c.leaves()
+		c.end(kgo.TryAbort)
+		c.tick(10)
+		c.Broker(2).Restart()
+		c.WaitHealthy()
+		c.noted("broker 2 has a transaction that stays open")
+	})
+}
