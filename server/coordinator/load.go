@@ -9,6 +9,10 @@ import (
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )
 
+// errStartMoved means that records were deleted before they were loaded. They may have ended
+// or removed what was loaded before them, so the loading starts again.
+var errStartMoved = errors.New("coordinator: the log start has moved")
+
 // load builds the shard from the log (CoordinatorLoaderImpl). It returns false if the
 // partition is closed meanwhile or cannot be loaded.
 func (p *partition[S]) load() bool {
@@ -19,15 +23,11 @@ func (p *partition[S]) load() bool {
 		return false
 	}
 	began := time.Now()
-	p.timeline = timeline.NewRegistry()
-	p.timers = newTimers()
-	p.writes = writes{}
-	p.shard = p.newShard()
-	var records int
-	err := p.try("loading", func() (err error) {
-		records, err = p.replayLog()
-		return err
-	})
+	records, err := p.build()
+	for errors.Is(err, errStartMoved) {
+		_ = p.guarded("unloading", p.shard.Unloaded)
+		records, err = p.build()
+	}
 	if err == nil {
 		p.image = p.Image()
 		err = p.guarded("loading", p.shard.Loaded)
@@ -50,6 +50,19 @@ func (p *partition[S]) load() bool {
 	return true
 }
 
+// build makes an empty shard, and replays the log into it.
+func (p *partition[S]) build() (records int, err error) {
+	p.timeline = timeline.NewRegistry()
+	p.timers = newTimers()
+	p.writes = writes{}
+	p.shard = p.newShard()
+	err = p.try("loading", func() (err error) {
+		records, err = p.replayLog()
+		return err
+	})
+	return records, err
+}
+
 func (p *partition[S]) newShard() S {
 	if ofEpoch := p.rt.config.NewEpochShard; ofEpoch != nil {
 		return ofEpoch(p, p.since)
@@ -67,9 +80,8 @@ func (p *partition[S]) replayLog() (records int, err error) {
 			return records, err
 		}
 		raw, err := p.log.Read(offset, end, p.rt.config.LoadBuffer)
-		if start, _ := p.log.Bounds(); errors.Is(err, log.ErrOffsetOutOfRange) && start > offset {
-			offset = start
-			continue
+		if start, _ := p.log.Bounds(); start > offset {
+			return records, errStartMoved
 		}
 		if err != nil {
 			return records, fmt.Errorf("offset %d: %w", offset, err)

@@ -379,19 +379,18 @@ func (r *randomTest) check() {
 	}
 }
 
-// TestTheLogStartMovesWhileLoading: deleted records are skipped.
+// TestTheLogStartMovesWhileLoading: deleted records are left out, also those that were read before.
 func TestTheLogStartMovesWhileLoading(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		d := newDisk()
-		d.fill(t, "a", "1", "b", "1", "c", "1")
-		moved := false
+		d.fill(t, "a", "1", "a", "2", "c", "1")
+		reads := 0
 		d.reading = func() {
-			if !moved {
-				moved = true
+			if reads++; reads == 2 {
 				d.change(func() { d.start, d.batches = 2, d.batches[2:] })
 			}
 		}
-		b := newBench(t, d)
+		b := newBench(t, d, func(c *coordinator.Config[*store]) { c.LoadBuffer = 1 })
 		b.lead(0)
 		b.has("a", "", "")
 		b.has("c", "1", "1")
