@@ -105,6 +105,18 @@ func markerRows() []row {
 			check(e, "a marker at a broker without the partition", e.writeMarker(e.C, marker{p: p, topic: t, coordinatorEpoch: 50}), unknownTopicOrPartition)
 			check(e, "a marker of an unknown topic", e.writeMarker(e.B, marker{p: p, topic: topic{name: "no-topic"}, coordinatorEpoch: 50}), unknownTopicOrPartition)
 		}},
+		{id: "T37", title: "a marker of transaction version 2 is repeated: it is written again; once its epoch has records: INVALID_PRODUCER_EPOCH", apis: []kmsg.Key{kmsg.WriteTxnMarkers}, run: func(e *env) {
+			p, t := e.txnProducer(), e.topic(on(e.A, e.B))
+			check(e, "Produce v12", p.produce(12, t, "a").code, none)
+			p.become(p.tryEnd(bumpingEnd, true))
+			p.waitState("CompleteCommit")
+			again := marker{p: p, topic: t, coordinatorEpoch: 50, bumping: true}
+			check(e, "the same marker", e.writeMarker(e.A, again), none)
+			check(e, "high watermark", e.readCommitted(t).highWatermark, 3)
+			check(e, "Produce v12 in the next epoch", p.produce(12, t, "b").code, none)
+			check(e, "the same marker in the next transaction", e.writeMarker(e.A, again), invalidProducerEpoch)
+			check(e, "the same marker at a follower", e.writeMarker(e.B, again), notLeaderOrFollower)
+		}},
 	}
 }
 
@@ -113,6 +125,7 @@ type marker struct {
 	p                *txnProducer
 	topic            topic
 	coordinatorEpoch int32
+	bumping          bool // of transaction version 2
 }
 
 // writeMarker sends a broker a marker and returns the answer.
@@ -122,6 +135,10 @@ func (e *env) writeMarker(broker int32, m marker) code {
 		ProducerID: m.p.id, ProducerEpoch: m.p.epoch, Committed: true, CoordinatorEpoch: m.coordinatorEpoch,
 		Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: m.topic.name, Partitions: []int32{0}}},
 	}}
+	if m.bumping {
+		req.Version = 2
+		req.Markers[0].TransactionVersion = 2
+	}
 	resp := ask[*kmsg.WriteTxnMarkersResponse](e, broker, req)
 	return code(resp.Markers[0].Topics[0].Partitions[0].ErrorCode)
 }

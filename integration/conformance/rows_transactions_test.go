@@ -272,6 +272,17 @@ func offsetRowsOfTransactions() []row {
 			p.commit()
 			e.wait("the offset to count", func() error { return is("offset", e.fetchOffset(g, t, offsetQuery{}).offset, 6) })
 		}},
+		{id: "T36", title: "TxnOffsetCommit after an abort: INVALID_TXN_STATE; of a producer that is fenced: INVALID_PRODUCER_EPOCH; the offset does not count", apis: []kmsg.Key{kmsg.OffsetCommit}, run: func(e *env) {
+			p, g, t := committing(e)
+			p.abort()
+			p.waitState("CompleteAbort")
+			check(e, "after the abort", p.commitOffset(g, t, simple(6)), invalidTxnState)
+			check(e, "AddOffsetsToTxn", p.addOffsets(g), none)
+			check(e, "TxnOffsetCommit", p.commitOffset(g, t, simple(7)), none)
+			e.namedTxnProducer(p.name).init()
+			check(e, "after a second producer", p.commitOffset(g, t, simple(8)), invalidProducerEpoch)
+			e.hasOffset(g, t, 4)
+		}},
 		{id: "T27", title: "OffsetFetch of stable offsets beside an open transaction: UNSTABLE_OFFSET_COMMIT, without an offset", apis: []kmsg.Key{kmsg.OffsetCommit}, run: func(e *env) {
 			p, g, t := committing(e)
 			got := e.fetchOffset(g, t, offsetQuery{stable: true})
