@@ -31,8 +31,9 @@ stress: ## Run the unit tests STRESS times, in random order, on 1, 2 and 4 proce
 chaos: ## Run 1,000 seeds of each test of clusters in chaos (500 with transactions)
 	MINIKAFKA_SEEDS=500 $(GO) test -count=1 -timeout 120m ./server/cluster -run 'TestChaos$$|TestChaosWithAnAdministrator|InChaos'
 
-damage: ## Open data directories after 2,000 flipped bits and 200 power cuts
-	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestDamage$$|TestPowerCut|TestMigrationInterrupted' -flips 2000 -cuts 200
+damage: ## Open and repair data directories after 2,000 flipped bits, count the losses, and try 200 power cuts
+	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestPowerCut|TestMigrationInterrupted' -cuts 200
+	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestDamage$$' -flips 2000 -v | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'
 
 fuzz: ## Run each fuzz target for FUZZTIME
 	@$(GO) list ./... | while read -r pkg; do \

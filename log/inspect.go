@@ -17,6 +17,8 @@ type Contents struct {
 	Logs   map[PartitionID]Progress
 	// Values are those of [DB.SetValue].
 	Values map[string]string
+	// Ends are the log end offsets.
+	Ends map[PartitionID]int64
 }
 
 // Progress is how far a replica has come: its last entry, and its log start offset.
@@ -47,13 +49,14 @@ func Inspect(path string) (c *Contents, err error) {
 		if _, _, err := d.loadPartitions(tx); err != nil {
 			return err
 		}
-		c = &Contents{tx.Bucket([]byte(bucketMeta)).Sequence(), map[PartitionID]Progress{}, map[string]string{}}
+		c = &Contents{tx.Bucket([]byte(bucketMeta)).Sequence(), map[PartitionID]Progress{}, map[string]string{}, map[PartitionID]int64{}}
 		t := fileTx{tx: tx}
 		for _, key := range t.stateKeys([]byte(stateValue)) {
 			c.Values[string(key[len(stateValue):])] = string(t.state().Get(key))
 		}
 		for id, p := range d.parts {
 			c.Logs[id] = Progress{p.tail.term, p.tail.index, p.meta.logStart}
+			c.Ends[id] = p.tail.end
 			v := view{c: tx.Bucket(p.name).Cursor(), first: p.meta.prevIndex + 1, last: p.tail.index}
 			if err := v.walk(v.first, func(s *stored) (bool, error) { return true, s.check() }); err != nil {
 				return p.wrap(err)

@@ -76,7 +76,7 @@ func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 	flags.IntVar(&f.controllers, "controllers", 1, "number of controllers; their ids are 0, 1, 2 and so on")
 	flags.StringVar(&f.dataDir, "data-dir", "", "`directory` that keeps topics and records (default: they are lost when the cluster ends)")
 	flags.BoolVar(&f.noSync, "no-sync", false, "do not sync each commit to --data-dir: faster, but a real power cut may destroy the directory")
-	flags.BoolVar(&f.acceptLoss, "accept-loss", false, "open --data-dir even if missing files or older copies have lost records")
+	flags.BoolVar(&f.acceptLoss, "accept-loss", false, "open --data-dir even if records are lost, and repair damaged files; a start without it says what would be lost")
 	flags.BoolVar(&f.tls, "tls", false, "encrypt connections; clients find certificates and their configuration in the folder clients of --data-dir")
 	flags.StringArrayVar(&f.users, "user", nil, "a user: `name:password`; clients must then authenticate with SASL; may be repeated")
 	flags.StringArrayVar(&f.listeners, "listener", nil,

@@ -34,21 +34,28 @@ var native = binary.NativeEndian
 // commit. The file must have at least tx.Size bytes.
 func CheckPages(tx *bolt.Tx, file io.ReaderAt) error {
 	size := int64(tx.DB().Info().PageSize)
-	var metas [2][metaChecksumAt + 8]byte
+	var metas [2][]byte
 	for i := range metas {
-		_, err := file.ReadAt(metas[i][:], int64(i)*size)
-		sum := fnv.New64a()
-		_, _ = sum.Write(metas[i][headerBytes:metaChecksumAt]) // never fails
-		if err != nil || sum.Sum64() != native.Uint64(metas[i][metaChecksumAt:]) {
+		var intact bool
+		if metas[i], intact = readMeta(file, int64(i)*size); !intact {
 			return fmt.Errorf("%w: page %d has a wrong checksum", ErrDamaged, i)
 		}
 	}
-	meta := metas[tx.ID()%2][:]
+	meta := metas[tx.ID()%2]
 	w := walk{file: file, size: size, used: make([]bool, tx.Size()/size)}
 	if !w.tree(w.read(native.Uint64(meta[metaRootAt:])), nil, nil) || !w.freelist(native.Uint64(meta[metaFreelistAt:])) {
 		return fmt.Errorf("%w: its pages do not fit together", ErrDamaged)
 	}
 	return nil
+}
+
+// readMeta returns the beginning of one of the first two pages, each of which describes a commit.
+func readMeta(file io.ReaderAt, at int64) (meta []byte, intact bool) {
+	meta = make([]byte, metaChecksumAt+8)
+	_, err := file.ReadAt(meta, at)
+	sum := fnv.New64a()
+	_, _ = sum.Write(meta[headerBytes:metaChecksumAt]) // never fails
+	return meta, err == nil && sum.Sum64() == native.Uint64(meta[metaChecksumAt:])
 }
 
 // walk visits each page once. Its methods report whether the pages are intact.

@@ -1,5 +1,6 @@
 // Package boltfile adds to bbolt what the files of brokers and controllers need to notice
-// damage: checksums of buckets, a check of pages, and numbered commits.
+// damage: checksums of buckets, a check of pages, and numbered commits. It also reads what is left in a
+// damaged file.
 //
 // A bucket's checksum is the sum of the CRCs of its items, so it also shows a missing item.
 // It is kept as the bucket's sequence, which bbolt writes with each change anyway.
@@ -76,15 +77,20 @@ func sum(b *bolt.Bucket) (total uint64) {
 
 // crc returns the checksum of one item. It includes where the key ends.
 func crc(b *bolt.Bucket, key, value []byte) uint64 {
-	add := func(n uint32, k, v []byte) uint32 {
-		return crc32.Update(crc32.Update(n+uint32(len(k)), castagnoli, k), castagnoli, v)
-	}
-	n := add(0, key, value)
+	n := addCRC(0, key, value)
 	if value == nil && b.Bucket(key) != nil {
 		c := b.Bucket(key).Cursor()
 		for k, v := c.First(); k != nil; k, v = c.Next() {
-			n = add(n, k, v[:min(len(v), nestedBytes)])
+			n = addNestedCRC(n, k, v)
 		}
 	}
 	return uint64(n)
+}
+
+func addCRC(n uint32, key, value []byte) uint32 {
+	return crc32.Update(crc32.Update(n+uint32(len(key)), castagnoli, key), castagnoli, value)
+}
+
+func addNestedCRC(n uint32, key, value []byte) uint32 {
+	return addCRC(n, key, value[:min(len(value), nestedBytes)])
 }

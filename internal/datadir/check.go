@@ -19,6 +19,7 @@ import (
 const (
 	acceptLoss = "start once with --accept-loss (AcceptLoss in Go)"
 	removeFile = "or remove it: the next start copies it from the other nodes"
+	useNewer   = "; but if a newer minikafka has written the file, use that version"
 	restoreAll = "or restore the whole directory from a backup, or delete the directory to start with an empty cluster"
 )
 
@@ -30,7 +31,7 @@ func refuse(err error, repair string) error {
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w: %w: run minikafka as the file's owner", ErrRefused, err)
 	case errors.Is(err, log.ErrFormat):
-		repair += "; but if a newer minikafka has written the file, use that version"
+		repair += useNewer
 	}
 	return fmt.Errorf("%w: %w. Nothing was changed. Put the good file back, %s", ErrRefused, err, repair)
 }
@@ -52,12 +53,17 @@ func (d *Dir) nodes(file func(int32) string) (ids []int32) {
 	return ids
 }
 
-// checkOrigin refuses a file of another cluster, and an older copy.
-func (d *Dir) checkOrigin(name, clusterID string, commit uint64) error {
+// checkOrigin refuses a file of another cluster.
+func (d *Dir) checkOrigin(name, clusterID string) error {
 	if clusterID != "" && d.ClusterID != "" && clusterID != d.ClusterID {
 		return d.damaged(name, "belongs to cluster %q, but %s to cluster %q", clusterID, identityFile, d.ClusterID)
 	}
-	if last := d.commits.get(name); commit < last && !d.options.AcceptLoss {
+	return nil
+}
+
+// checkAge refuses an older copy.
+func (d *Dir) checkAge(name string, commit uint64) error {
+	if last := d.commits.get(name); commit < last {
 		return d.damaged(name, "is an older copy: it lacks the last %d commits", last-commit)
 	}
 	return nil
@@ -67,7 +73,10 @@ func (d *Dir) checkOrigin(name, clusterID string, commit uint64) error {
 func (d *Dir) controller(id int32) (*election.Contents, error) {
 	c, err := election.Inspect(d.path(ControllerFile(id)), configs.Rules{})
 	if err == nil && c != nil {
-		err = d.checkOrigin(ControllerFile(id), c.Image.ClusterID, c.Commit)
+		err = d.checkOrigin(ControllerFile(id), c.Image.ClusterID)
+	}
+	if err == nil && c != nil && !d.options.AcceptLoss {
+		err = d.checkAge(ControllerFile(id), c.Commit)
 	}
 	switch {
 	case err == nil:
@@ -78,20 +87,25 @@ func (d *Dir) controller(id int32) (*election.Contents, error) {
 	return nil, refuse(err, restoreAll)
 }
 
-// broker checks a broker's file by itself. It returns nil if the file is missing.
-func (d *Dir) broker(id int32) (*log.Contents, error) {
+// broker checks a broker's file by itself. The contents are nil if the file is missing or damaged. harmed is what
+// AcceptLoss gets over: damage, or an older copy.
+func (d *Dir) broker(id int32) (c *log.Contents, harmed, refusal error) {
 	name := BrokerFile(id)
 	c, err := log.Inspect(d.path(name))
-	if err == nil && c != nil {
-		err = d.checkOrigin(name, c.Values["cluster.id"], c.Commit)
-		if owner := c.Values["broker.id"]; owner != "" && owner != fmt.Sprint(id) {
-			err = d.damaged(name, "belongs to broker %q", owner)
-		}
+	if errors.Is(err, log.ErrInUse) || errors.Is(err, fs.ErrPermission) {
+		return nil, nil, refuse(err, "")
+	}
+	if err != nil || c == nil {
+		return nil, err, nil
+	}
+	err = d.checkOrigin(name, c.Values["cluster.id"])
+	if owner := c.Values["broker.id"]; owner != "" && owner != fmt.Sprint(id) {
+		err = d.damaged(name, "belongs to broker %q", owner)
 	}
 	if err != nil {
-		return nil, refuse(err, removeFile+"; if they lack some of its records, "+acceptLoss)
+		return nil, nil, refuse(err, removeFile+", or says what they lack")
 	}
-	return c, nil
+	return c, d.checkAge(name, c.Commit), nil
 }
 
 // checkControllers finds the newest metadata. Half of the files are enough: a majority has each
@@ -131,14 +145,23 @@ func (d *Dir) Members() []int32 {
 func (d *Dir) checkBrokers() (err error) {
 	ids := slices.Sorted(slices.Values(append(d.Members(), d.nodes(BrokerFile)...)))
 	for _, id := range slices.Compact(ids) {
-		if d.brokers[id], err = d.broker(id); err != nil {
+		var harmed error
+		if d.brokers[id], harmed, err = d.broker(id); err != nil {
 			return err
+		}
+		if harmed != nil {
+			d.harms[id] = &harm{err: harmed}
+		}
+		if harmed != nil && d.brokers[id] == nil {
+			if d.harms[id].salvage, err = log.OpenSalvage(d.path(BrokerFile(id))); err != nil {
+				return refuse(err, restoreAll)
+			}
 		}
 		if c := d.brokers[id]; c != nil && !d.explains(id, c) {
 			return refuse(d.damaged(d.newest, "is damaged or an older copy: it does not fit the logs in %s", BrokerFile(id)), restoreAll)
 		}
 	}
-	return d.checkCopies(d.Image, d.Lost, func(p *election.Partition) []int32 { return slices.Concat(p.ISR, p.ELR) })
+	return d.checkLosses()
 }
 
 // explains reports whether the metadata can have led to a broker's logs. The broker would delete
@@ -152,20 +175,6 @@ func (d *Dir) explains(broker int32, c *log.Contents) bool {
 		}
 	}
 	return true
-}
-
-// checkCopies refuses a lost replica unless it can be copied from one of its partition's sources.
-func (d *Dir) checkCopies(m *election.Image, lost func(broker int32) bool, sources func(*election.Partition) []int32) error {
-	for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
-		for i, p := range m.Topics[name].Partitions {
-			at := slices.IndexFunc(p.Replicas, lost)
-			if at >= 0 && !d.options.AcceptLoss && !slices.ContainsFunc(sources(p), func(id int32) bool { return !lost(id) }) {
-				err := d.damaged(BrokerFile(p.Replicas[at]), "is missing or empty, and no other broker is known to have all records of %s/%d", name, i)
-				return refuse(err, "or "+acceptLoss+", which keeps what the other brokers have")
-			}
-		}
-	}
-	return nil
 }
 
 // largeFile is the size from which on a check would slow down the restart of a broker.
@@ -190,13 +199,26 @@ func (d *Dir) CheckBroker(id int32, m *election.Image) error {
 	if d.unchanged(BrokerFile(id)) {
 		return nil
 	}
-	if c, err := d.broker(id); c != nil || err != nil {
+	const restart = "or restart the whole cluster"
+	switch c, harmed, err := d.broker(id); {
+	case err != nil:
 		return err
+	case c != nil && (harmed == nil || d.options.AcceptLoss):
+		return nil
+	case harmed != nil:
+		return refuse(harmed, restart+", which says what a repair would lose")
 	}
+	missing := d.damaged(BrokerFile(id), "is missing or empty")
 	if m == nil {
-		return refuse(d.damaged(BrokerFile(id), "is missing or empty"), "or restart the whole cluster")
+		return refuse(missing, restart)
 	}
-	return d.checkCopies(m, func(b int32) bool { return b == id }, func(p *election.Partition) []int32 { return p.ISR })
+	others := func(broker int32, _ log.PartitionID, _ *election.Partition) log.Remnant {
+		return log.Remnant{Whole: broker != id, Exact: broker != id}
+	}
+	if o := foresee(m, others, func(p *election.Partition) []int32 { return p.ISR }); len(o.lost) > 0 && !d.options.AcceptLoss {
+		return refuse(missing, restart+" with --accept-loss (AcceptLoss in Go): no other broker is known to have all records of "+o.lost[0])
+	}
+	return nil
 }
 
 // CheckController checks the file of a controller that restarts in a running cluster.

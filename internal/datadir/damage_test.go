@@ -4,8 +4,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,24 +19,39 @@ import (
 
 var flips = flag.Int("flips", 30, "how many bits TestDamage flips")
 
-// TestDamage damages one file at a time. The cluster has all data, or refuses and names the file.
+// TestDamage damages one file at a time. The cluster has all data, or refuses and names the file. The repair that it
+// suggests then loses nothing that the refusal has not named.
 func TestDamage(t *testing.T) {
 	t.Parallel()
 	random := seed.Rand(t)
-	older, killed, closed := sample(t, 1)
+	older, killed, closed := sample(t, 1, fillSingles)
 	outcomes := map[string]int{}
 	try := func(how, name string, damaged files) {
+		kind, _, _ := strings.Cut(how, " ")
 		t.Run(name+" "+how, func(t *testing.T) {
-			dir := damaged.write(t, t.TempDir())
-			c, err := cluster.New(options(dir))
-			if err != nil {
-				outcomes["refused"]++
-				checkRefusal(t, err, damaged, dir, name, "Put the good file back")
+			o := options(damaged.write(t, t.TempDir()))
+			c, refusal := cluster.New(o)
+			if refusal == nil {
+				defer func() { must(t, c.Close()) }()
+				whole(t, c)
+				checkSingles(t, c, "")
+				outcomes[kind+": opened, whole"]++
 				return
 			}
-			defer func() { must(t, c.Close()) }()
-			outcomes["whole"]++
+			checkRefusal(t, refusal, damaged, o.DataDir, name, "Put the good file back")
+			if !strings.Contains(refusal.Error(), "--accept-loss") {
+				if name != datadir.ControllerFile(0) {
+					t.Errorf("no repair: %v", refusal)
+				}
+				outcomes[kind+": everything lost without a backup"]++
+				return
+			}
+			c = repair(t, o, name, refusal)
 			whole(t, c)
+			lost := checkSingles(t, c, refusal.Error())
+			outcomes[kind+": repaired"]++
+			outcomes[kind+": repaired with a loss"] += min(1, lost)
+			outcomes[kind+": records lost"] += lost
 		})
 	}
 	for _, good := range []files{killed, closed} {
@@ -53,10 +70,12 @@ func TestDamage(t *testing.T) {
 				at = at/page*page + at%96 // the structure of a page is at its front
 			}
 			data[at] ^= 1 << bit
-			try(fmt.Sprintf("byte %d bit %d", at, bit), name, good.with(name, string(data)))
+			try(fmt.Sprintf("flipped byte %d bit %d", at, bit), name, good.with(name, string(data)))
 		}
 	}
-	t.Log(outcomes)
+	for _, outcome := range slices.Sorted(maps.Keys(outcomes)) {
+		t.Log(outcome, outcomes[outcome])
+	}
 }
 
 // TestRepairs follows the advice of each refusal.
@@ -75,10 +94,7 @@ func TestRepairs(t *testing.T) {
 		t.Run(c.name+" "+c.words, func(t *testing.T) {
 			o := options(good.with(c.name, c.data).write(t, t.TempDir()))
 			o.Controllers = 3
-			refused(t, o, c.name, c.words, "remove it")
-			must(t, os.Remove(filepath.Join(o.DataDir, c.name)))
-			o.AcceptLoss = c.name == "cluster.json"
-			whole(t, start(t, o))
+			whole(t, repair(t, o, c.name, refused(t, o, c.name, c.words)))
 		})
 	}
 	o := options(good.without("controller-0.db", "controller-2.db").write(t, t.TempDir()))

@@ -35,13 +35,16 @@ type Dir struct {
 	Identity
 	// Image is the stored metadata. In a new directory it is empty.
 	Image *election.Image
+	// Repair says which files are bad, and what the start loses, if AcceptLoss lets it. Otherwise it is "".
+	Repair string
 
 	options Options
 	unlock  func()
 	commits *commits
 	left    sync.Map // by the name of a broker's file, its modification time when it was closed
 	// What Open has found.
-	brokers         map[int32]*log.Contents // nil: the file is missing
+	brokers         map[int32]*log.Contents // nil: the file is missing, or damaged and not repaired yet
+	harms           map[int32]*harm
 	lostControllers []string
 	newest          string // the controller's file with the longest log
 	removals        bool   // see election.Contents
@@ -66,7 +69,7 @@ func Open(o Options) (*Dir, error) {
 	if errors.Is(err, ErrInUse) { // after other errors the files' own locks must do
 		return nil, fmt.Errorf("%w: %s: %w", err, o.Path, log.ErrInUse)
 	}
-	d := &Dir{Image: &election.Image{}, options: o, unlock: unlock, brokers: map[int32]*log.Contents{}}
+	d := &Dir{Image: &election.Image{}, options: o, unlock: unlock, brokers: map[int32]*log.Contents{}, harms: map[int32]*harm{}}
 	d.commits = readCommits(d.path(commitsFile))
 	for _, check := range []func() error{d.checkIdentity, d.checkControllers, d.checkBrokers} {
 		if err := check(); err != nil {
@@ -96,6 +99,9 @@ func (d *Dir) Prepare() error {
 			return err
 		}
 	}
+	if err := d.repair(); err != nil {
+		return err
+	}
 	return d.commits.open(d.path(commitsFile))
 }
 
@@ -116,6 +122,11 @@ func (d *Dir) Progress(broker int32, id log.PartitionID) log.Progress {
 // Close releases the directory. No node may use it any more.
 func (d *Dir) Close() {
 	_ = d.commits.file.Close() // it may not be open
+	for _, h := range d.harms {
+		if h.salvage != nil {
+			_ = h.salvage.Close() // the repair may have closed it
+		}
+	}
 	d.unlock()
 }
 
@@ -123,7 +134,7 @@ func (d *Dir) path(name string) string { return filepath.Join(d.options.Path, na
 
 // write replaces a file atomically and durably. Only its owner can read it.
 func (d *Dir) write(name string, data []byte) error {
-	f, err := os.OpenFile(d.path(name+".new"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := os.OpenFile(d.path(name+newSuffix), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

@@ -87,7 +87,7 @@ func start(t testing.TB, o cluster.Options) *cluster.Cluster {
 }
 
 // refused checks that the start fails with these words, and changes nothing.
-func refused(t *testing.T, o cluster.Options, words ...string) {
+func refused(t *testing.T, o cluster.Options, words ...string) error {
 	t.Helper()
 	before := read(t, o.DataDir)
 	c, err := cluster.New(o)
@@ -95,6 +95,7 @@ func refused(t *testing.T, o cluster.Options, words ...string) {
 		t.Fatal("the cluster has started", c.Close())
 	}
 	checkRefusal(t, err, before, o.DataDir, words...)
+	return err
 }
 
 func checkRefusal(t *testing.T, err error, before files, dir string, words ...string) {
@@ -180,13 +181,16 @@ func running(t *testing.T, c *cluster.Cluster) (f files) {
 }
 
 // sample returns a directory before it was filled, and after: killed, and closed.
-func sample(t *testing.T, controllers int) (older, killed, closed files) {
+func sample(t *testing.T, controllers int, more ...func(*testing.T, *cluster.Cluster)) (older, killed, closed files) {
 	t.Helper()
 	o := options(t.TempDir())
 	o.Controllers = controllers
 	c := start(t, o)
 	older = running(t, c)
 	fill(t, c.Addrs())
+	for _, add := range more {
+		add(t, c)
+	}
 	whole(t, c)
 	killed = running(t, c)
 	must(t, c.Close())

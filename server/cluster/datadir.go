@@ -57,6 +57,9 @@ func (c *Cluster) adopt(o Options) ([]broker.Config, error) {
 		return nil, err
 	}
 	d.ClusterID, d.Controllers = c.id, c.layout.controller.Peers
+	if d.Repair != "" {
+		c.advice.Warn(d.Repair)
+	}
 	return brokers, d.Prepare()
 }
 

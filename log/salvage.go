@@ -1,0 +1,222 @@
+package log
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
+)
+
+// Salvage reads what is left in a damaged file, and copies it to a new one. It never writes to the damaged file.
+//
+// A log is copied entry by entry, as a follower copies it. So of the bucket state, which has one checksum for all
+// partitions, only the start of each log is needed, and that can be guessed.
+type Salvage struct {
+	// Commit is the number of the last commit that can be read.
+	Commit uint64
+
+	file  *os.File
+	logs  map[string]*boltfile.Remains // all buckets, by name
+	state map[string][]byte
+	// stateIntact is set if the state matches its checksum, listed if no partition can be unknown.
+	stateIntact, listed bool
+}
+
+// OpenSalvage opens a file, however damaged it is.
+func OpenSalvage(path string) (*Salvage, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	s := &Salvage{file: file, logs: map[string]*boltfile.Remains{}, state: map[string][]byte{}}
+	complete := boltfile.ReadRemains(file, info.Size()).Walk(func(item boltfile.Item) {
+		if s.logs[string(item.Key)] == nil { // a damaged count of items may bring stale ones
+			s.logs[string(item.Key)] = item.Bucket
+		}
+	})
+	if m := s.logs[bucketMeta]; m != nil {
+		s.Commit = m.Sequence
+	}
+	if state := s.logs[bucketState]; state != nil {
+		s.stateIntact = state.Verify(func(item boltfile.Item) { s.state[string(item.Key)] = item.Value })
+		s.listed = complete || s.stateIntact
+	}
+	return s, nil
+}
+
+// Close closes the damaged file.
+func (s *Salvage) Close() error { return s.file.Close() }
+
+// Remnant is what is left of a log: its entries up to the first damaged one.
+type Remnant struct {
+	Progress
+	End int64 // the offset after its records
+	// Whole is set if no entry is missing. Exact is set if the log's start is known too; otherwise deleted records
+	// may come back.
+	Whole, Exact bool
+
+	id            PartitionID
+	start         ResetState
+	highWatermark int64
+}
+
+// Survey finds out what is left of a log. lastTerm is the highest term that the partition has had.
+func (s *Salvage) Survey(id PartitionID, lastTerm uint64) Remnant {
+	encoded, stored := s.state[string(stateKey(id, stateMeta, nil))]
+	bucket := s.logs[string(bucketName(id))]
+	if bucket == nil {
+		unused := s.listed && !stored
+		return Remnant{Whole: unused, Exact: unused, id: id}
+	}
+	m, err := parseMeta(encoded)
+	known := err == nil && s.stateIntact
+	if m.prevTerm > lastTerm {
+		m, known = meta{}, false
+	}
+	r := Remnant{id: id, highWatermark: m.highWatermark}
+	r.begin(s.startOf(id, m, known))
+	guess, broken := !known, false
+	intact := bucket.Verify(func(item boltfile.Item) {
+		e, err := storedIn(item)
+		if err == nil && guess {
+			r.begin(startBefore(&e, m))
+			guess = false
+		}
+		if broken || err == nil && e.index <= r.start.Index { // deleted, but not erased yet
+			return
+		}
+		if broken = err != nil || e.term > lastTerm || !r.continuesWith(&e); broken {
+			return
+		}
+		r.Index, r.Term, r.End = e.index, e.term, max(r.End, e.end())
+		if e.index > m.highWatermarkAt {
+			r.highWatermark = e.highWatermark
+		}
+	})
+	r.Whole = intact && !broken
+	r.Exact = r.Whole && known
+	return r
+}
+
+func (r *Remnant) begin(start ResetState) {
+	r.start = start
+	r.Progress, r.End = Progress{start.Term, start.Index, start.LogStartOffset}, start.LogStartOffset
+}
+
+// startOf returns the stored start of a log, and if that can be trusted, its producers and epochs.
+func (s *Salvage) startOf(id PartitionID, m meta, known bool) ResetState {
+	start := ResetState{Index: m.prevIndex, Term: m.prevTerm, LogStartOffset: m.logStart}
+	if known {
+		epochs, _ := parseEpochs(s.state[string(stateKey(id, stateEpochs, nil))]) // the checksum is right
+		start.Epochs = epochsUpTo(epochs, m.prevTerm)
+		start.Producers = s.state[string(stateKey(id, stateSnapshot, entryKey(m.prevIndex)))]
+	}
+	return start
+}
+
+// startBefore guesses the start of a log from its first entry. A damaged log start must not delete records.
+func startBefore(first *stored, m meta) ResetState {
+	start := ResetState{Index: first.index - 1, Term: first.term, LogStartOffset: max(0, first.base)}
+	if m.prevIndex == start.Index {
+		start.Term = min(m.prevTerm, first.term)
+	}
+	return start
+}
+
+// storedIn is storedAt for a damaged file.
+func storedIn(item boltfile.Item) (stored, error) {
+	index, err := entryIndex(item.Key)
+	if err != nil || index == 0 {
+		return stored{}, fmt.Errorf("%w: the key of an entry", ErrCorruptFile)
+	}
+	if item.Bucket == nil {
+		return parseStored(index, item.Value)
+	}
+	parts := map[string][]byte{}
+	item.Bucket.Walk(func(part boltfile.Item) { parts[string(part.Key)] = part.Value })
+	e, err := parseStored(index, parts[keyHeader])
+	e.data = parts[keyBatch]
+	return e, err
+}
+
+// continuesWith reports whether an entry is sound, as far as it shows that itself, and can be appended.
+func (r *Remnant) continuesWith(s *stored) bool {
+	e := s.entry()
+	if s.index != r.Index+1 || s.term < r.Term || checkFraming(&e) != nil || s.check() != nil {
+		return false
+	}
+	if s.kind == KindControl {
+		return s.last == s.base-1
+	}
+	holdsStart := r.Index == r.start.Index && s.end() >= r.End
+	if s.kind == KindBatch {
+		if b := readBatch(s.data); b.Magic != 2 || int64(b.LeaderEpoch)+1 != int64(s.term) {
+			return false
+		}
+	}
+	return s.base >= r.End || holdsStart
+}
+
+// copyBytes is how much is appended at a time.
+const copyBytes = 4 << 20
+
+// Copy appends a remnant to a file that does not have its partition.
+func (s *Salvage) Copy(r Remnant, to *DB) error {
+	if r.Index == 0 && r.End == 0 {
+		return nil
+	}
+	p, err := to.Partition(r.id)
+	if err != nil {
+		return err
+	}
+	err = p.Reset(r.start)
+	var entries []Entry
+	size, next := 0, r.start.Index+1
+	s.logs[string(bucketName(r.id))].Walk(func(item boltfile.Item) {
+		e, unreadable := storedIn(item)
+		if err != nil || unreadable != nil || e.index != next || next > r.Index {
+			return
+		}
+		entries = append(entries, e.entry())
+		next++
+		if size += headerBytes + len(e.data); size >= copyBytes || e.index == r.Index {
+			err = p.Append(entries, false)
+			entries, size = nil, 0
+		}
+	})
+	if r.Exact {
+		p.SetHighWatermark(r.highWatermark)
+	}
+	if err != nil || r.Whole {
+		return err
+	}
+	return p.abortAll()
+}
+
+// abortAll aborts the open transactions of a log that has lost its end. Their markers may be lost too, and consumers
+// with read_committed would wait for them forever.
+func (p *Partition) abortAll() error {
+	for _, producer := range p.Producers() {
+		if producer.TxnStart < 0 {
+			continue
+		}
+		marker := MarkerRecord(max(0, producer.CoordinatorEpoch), false)
+		marker.Timestamp = time.Now().UnixMilli()
+		batch, err := BuildBatch([]Record{marker}, BatchOptions{
+			ProducerID: producer.ID, ProducerEpoch: producer.Epoch, BaseSequence: -1, Transactional: true, Control: true,
+		})
+		if err == nil {
+			err = p.Append([]Entry{{Index: p.LastIndex() + 1, Term: p.Term(), Data: batch}}, true)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
