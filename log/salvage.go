@@ -79,29 +79,48 @@ func (s *Salvage) Survey(id PartitionID, lastTerm uint64) Remnant {
 	if m.prevTerm > lastTerm {
 		m, known = meta{}, false
 	}
-	r := Remnant{id: id, highWatermark: m.highWatermark}
-	r.begin(s.startOf(id, m, known))
-	guess, broken := !known, false
-	intact := bucket.Verify(func(item boltfile.Item) {
-		e, err := storedIn(item)
-		if err == nil && guess {
-			r.begin(startBefore(&e, m))
-			guess = false
-		}
-		if broken || err == nil && e.index <= r.start.Index { // deleted, but not erased yet
-			return
-		}
-		if broken = err != nil || e.term > lastTerm || !r.continuesWith(&e); broken {
-			return
-		}
-		r.Index, r.Term, r.End = e.index, e.term, max(r.End, e.end())
-		if e.index > m.highWatermarkAt {
-			r.highWatermark = e.highWatermark
-		}
-	})
-	r.Whole = intact && !broken
-	r.Exact = r.Whole && known
-	return r
+	v := survey{Remnant: Remnant{id: id, highWatermark: m.highWatermark}, meta: m, lastTerm: lastTerm, guess: !known}
+	v.begin(s.startOf(id, m, known))
+	v.Whole = bucket.Verify(v.see) && !v.broken
+	v.Exact = v.Whole && known
+	if !v.Whole && v.beforeGap != nil {
+		return *v.beforeGap
+	}
+	return v.Remnant
+}
+
+// survey follows the entries of a log.
+type survey struct {
+	Remnant
+	meta     meta
+	lastTerm uint64
+	guess    bool // the start, from the first entry
+	broken   bool
+	// beforeGap is the log before its offsets first jump. In a damaged log, that may be where a wrong page was read.
+	beforeGap *Remnant
+}
+
+func (v *survey) see(item boltfile.Item) {
+	e, err := storedIn(item)
+	if err == nil && v.guess {
+		v.begin(startBefore(&e, v.meta))
+		v.guess = false
+	}
+	deleted := err == nil && e.index <= v.start.Index // but not erased yet
+	if v.broken || deleted {
+		return
+	}
+	if err != nil || e.term > v.lastTerm || !v.continuesWith(&e) {
+		v.broken = true
+		return
+	}
+	if e.base > v.End && v.beforeGap == nil {
+		v.beforeGap = new(v.Remnant)
+	}
+	v.Index, v.Term, v.End = e.index, e.term, max(v.End, e.end())
+	if e.index > v.meta.highWatermarkAt {
+		v.highWatermark = e.highWatermark
+	}
 }
 
 func (r *Remnant) begin(start ResetState) {

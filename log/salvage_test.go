@@ -41,6 +41,7 @@ func FuzzSalvage(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(uint32(0), byte(0))
+	f.Add(uint32(28728), byte(0x11)) // with pages of 4 KiB, one entry gets the page of another
 	for page := range uint32(12) {
 		f.Add(page*4096+8+page*2, byte(1))
 	}
