@@ -186,8 +186,11 @@ func (d *DB) snapshotAll(t *fileTx) error {
 			continue
 		}
 		p.mu.RLock()
-		state := p.producers.encode()
+		state, outdated := p.producers.encode(), p.truncating
 		p.mu.RUnlock()
+		if outdated {
+			continue
+		}
 		if err := t.touch(dr); err != nil {
 			return err
 		}

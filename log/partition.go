@@ -46,6 +46,7 @@ type Partition struct {
 	nextSnapshot int64
 	openedAt     uint64 // the log end at opening; see producersAt
 	loaded       bool   // its meta was read at opening
+	truncating   bool   // between two steps: producers still has the removed batches
 }
 
 func newPartition(d *DB, id PartitionID) *Partition {

@@ -153,6 +153,7 @@ func (tr *truncation) stepped(p *Partition) {
 	p.cache.truncate(p.tail.index)
 	p.hw = min(p.hw, p.tail.end)
 	p.generation++
+	p.truncating = !tr.done
 	if !tr.done {
 		return
 	}

@@ -18,9 +18,10 @@ import (
 const slowLink = 100 * time.Millisecond
 
 // strand gives the leader records that no follower gets. It stays cut off until the fabric is healed.
-func (c *cluster) strand(leader int32, values ...string) {
+func (c *cluster) strand(values ...string) {
 	c.t.Helper()
 	synctest.Wait()
+	leader := c.state.Leader
 	for _, id := range c.ids() {
 		if id != leader {
 			c.fabric.Split([]fabric.Node{fabric.Broker(leader)}, []fabric.Node{fabric.Broker(id)})
@@ -57,7 +58,7 @@ func TestFollowerServesNothingThatItMustTruncate(t *testing.T) {
 		for i := range 600 { // more than raft sends at once
 			c.must(0, -1, fmt.Sprint(i))
 		}
-		c.strand(0, "stranded", "stranded")
+		c.strand("stranded", "stranded")
 		c.elect(1, 1, 2)
 		for range 5 {
 			c.must(1, -1, "committed")
@@ -75,7 +76,7 @@ func TestFollowerTruncatesAgainAfterAPowerCut(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, c *cluster) {
 		c.must(0, -1, "a")
-		c.strand(0, "stranded", "stranded")
+		c.strand("stranded", "stranded")
 		if err := c.brokers[0].db.Sync(); err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +119,7 @@ func TestMemberOfTheISRKeepsItsLogWhenALogStartHasMoved(t *testing.T) {
 			for i := range 600 {
 				c.must(0, -1, fmt.Sprint(i))
 			}
-			c.strand(0, "stranded")
+			c.strand("stranded")
 			c.elect(1, 0, 1, 2)
 			synctest.Wait()
 			c.elect(2, 0, 1, 2)
@@ -135,7 +136,7 @@ func TestEmptyEntriesAreNoReasonToLowerTheLogEnd(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, c *cluster) {
 		c.must(0, -1, "a", "b")
-		c.strand(0)
+		c.strand()
 		c.elect(2, 0, 1, 2)
 		if err := c.replica(2).RaiseLogStart(2); err != nil {
 			t.Fatal(err)
@@ -151,7 +152,7 @@ func TestLeaderStopsWhileTheDiskOfAFollowerHangs(t *testing.T) {
 	for _, name := range []string{"truncation", "deletion"} {
 		inBubble(t, func(t *testing.T, c *cluster) {
 			c.must(0, -1, "a")
-			c.strand(0, "stranded")
+			c.strand("stranded")
 			c.elect(1, 1, 2)
 			if name == "deletion" {
 				c.fabric.Heal()
