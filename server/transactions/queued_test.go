@@ -53,7 +53,8 @@ func TestOneOfTwoAbortsIsStored(t *testing.T) {
 		t.Fatalf("%d operations abort two transactions", len(h.held))
 	}
 	h.held[0](nil)
-	h.held[1](kerr.CoordinatorNotAvailable)
+	h.held = h.held[1:]
+	h.release(kerr.CoordinatorNotAvailable)
 	if len(h.decisions) != 1 || h.decisions[0].ID != "a" {
 		t.Errorf("decided %+v", h.decisions)
 	}

@@ -23,16 +23,15 @@ func FinishTransaction(ctx context.Context, b *broker.Broker, partition int32, d
 	if slices.Contains(written, false) {
 		return
 	}
-	complete := func(s *transactions.Shard, fresh int64) (_ *transactions.Transaction, o coordinator.Outcome, err error) {
-		// The next shard sends the markers again, and must not find the transaction complete
-		// while they are on their way.
-		if err = ctx.Err(); err == nil {
-			o, err = s.CompleteWith(d, fresh)
-		}
-		return nil, o, err
-	}
 	b.Retry(ctx, func() bool {
-		_, err := stepIn(ctx, b, partition, complete)
+		_, err := stepIn(ctx, b, partition, func(s *transactions.Shard, fresh int64) (_ *transactions.Transaction, o coordinator.Outcome, err error) {
+			// The next shard sends the markers again, and must not find the transaction complete
+			// while they are on their way.
+			if err = ctx.Err(); err == nil {
+				o, err = s.CompleteWith(d, fresh)
+			}
+			return nil, o, err
+		})
 		if err == nil || ctx.Err() != nil {
 			return true
 		}
