@@ -1,10 +1,6 @@
 package log
 
-import (
-	"slices"
-
-	bolt "go.etcd.io/bbolt"
-)
+import bolt "go.etcd.io/bbolt"
 
 // Replaying a compacted log does not give the producer state that the whole log gave: a
 // transaction whose marker is gone would stay open. So the cleaner first replaces the snapshots
@@ -51,19 +47,15 @@ func (c *cleanedSnapshots) prepare(p *Partition, tx *bolt.Tx, offset int64) erro
 	atLast.onHighWatermarkUpdated(offset)
 	c.atLast = atLast.encode()
 
-	// Followers begin with the state at the log start. A transaction that ends in the cleaned
-	// part needs no entry there: its first record that is left opens it again.
+	// Followers begin with the state at the log start. The transactions that are open there have
+	// ended, as the last stable offset has passed them. They need no entry: the first record that
+	// is left of one opens it again.
 	atStart, _, err := p.producersAt(tx, v.first-1)
-	if err != nil {
-		return err
+	if err == nil && len(atStart.ongoing) > 0 {
+		atStart.forgetTransactions()
+		c.atStart = atStart.encode()
 	}
-	for _, t := range slices.Clone(atStart.ongoing) {
-		if !slices.Contains(atLast.ongoing, t) {
-			atStart.forgetTransaction(t)
-			c.atStart = atStart.encode()
-		}
-	}
-	return nil
+	return err
 }
 
 func (c *cleanedSnapshots) write(t *fileTx, d *draft) error {
@@ -81,10 +73,12 @@ func (c *cleanedSnapshots) write(t *fileTx, d *draft) error {
 	return t.putSnapshotAt(d, c.last, c.atLast)
 }
 
-// forgetTransaction removes an ongoing transaction from the state.
-func (s *Producers) forgetTransaction(t txnSpan) {
-	s.ongoing = slices.DeleteFunc(s.ongoing, func(o txnSpan) bool { return o == t })
-	p := s.byID[t.producerID]
-	p.inTxn, p.txnStart = false, -1
-	s.byID[t.producerID] = p
+// forgetTransactions removes the ongoing transactions from the state.
+func (s *Producers) forgetTransactions() {
+	for _, t := range s.ongoing {
+		p := s.byID[t.producerID]
+		p.inTxn, p.txnStart = false, -1
+		s.byID[t.producerID] = p
+	}
+	s.ongoing = nil
 }
