@@ -28,36 +28,45 @@ func Exploring(x ExploreOptions) Option { return func(o *cluster.Options) { o.Ex
 // Records of [Cluster.Produce] are input, and get no accidents. test must not call t.Parallel.
 func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) {
 	t.Helper()
-	opts = append(append([]Option{Brokers(3)}, opts...), explore.Tune)
+	opts = append([]Option{Brokers(3)}, opts...)
 	x := options(opts).Explore
-	plan := explore.Options{Runs: x.Runs, Budget: x.Budget, Outage: x.Outage, Timeout: x.Timeout, Parallel: x.Parallel, FailOn: x.FailOn, InTest: true}
+	plan := explore.Options{
+		Runs: x.Runs, Budget: x.Budget, Outage: x.Outage, Timeout: x.Timeout, Parallel: x.Parallel, FailOn: x.FailOn,
+		Unlike: explore.Unlike(options(opts)),
+	}
+	opts = append(opts, explore.Tune)
 	plan.Replay = func(name string) string {
 		return fmt.Sprintf("go test -run '^%s$'", strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSuffix(t.Name()+"/"+name, "/")), "'", "."))
 	}
 	report, err := explore.Explore(t.Context(), plan, func(_ context.Context, trial *explore.Trial) error {
 		chosen := false
 		run := func(t *testing.T) (judge func()) {
-			if chosen = true; !x.VirtualTime {
+			chosen = true
+			if !x.VirtualTime {
 				return try(t, trial, test, opts)
 			}
 			synctest.Test(t, func(t *testing.T) { try(t, trial, test, opts) })
 			return func() {}
 		}
-		if t.Run(trial.Name(), func(t *testing.T) { run(t) }); !chosen && trial.Faultless() {
+		t.Run(trial.Name(), func(t *testing.T) { run(t) })
+		if !chosen && trial.Faultless() {
 			run(t)() // -run has chosen other subtests, which need this one
 		}
 		return nil
 	})
 	check(t, err)
-	if t.Logf("\n%v", report); len(report.Runs) > 0 {
+	t.Logf("\n%v", report)
+	if len(report.Runs) > 0 {
 		check(t, report.Err())
 	}
 }
 
 // try runs a trial. It is judged after the test's own cleanups, which may flush a producer, unless judge is called earlier.
 func try(t *testing.T, trial *explore.Trial, test func(*testing.T, *Cluster), opts []Option) (judge func()) {
-	c, returned, hung := Start(t, opts...), make(chan struct{}), false
+	c := Start(t, opts...)
 	check(t, trial.Begin(c.cluster))
+	returned := make(chan struct{})
+	hung := false
 	late := func() bool {
 		select {
 		case <-returned:
@@ -68,7 +77,8 @@ func try(t *testing.T, trial *explore.Trial, test func(*testing.T, *Cluster), op
 	}
 	judge = sync.OnceFunc(func() {
 		run := trial.EndTest(t.Failed(), t.Skipped(), hung)
-		if _, _ = fmt.Fprintln(t.Output(), run.Verdict()); run.Fails() {
+		_, _ = fmt.Fprintln(t.Output(), run.Verdict())
+		if run.Fails() {
 			t.Fail()
 		}
 		late() // a test that hangs may notice the end of its context

@@ -1,41 +1,32 @@
 package main
 
 import (
-	"bytes"
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/control/accident"
-	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/explore"
-	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
 const exploreHelp = `Find out whether a program can lose or duplicate records.
 
 The program runs without faults, and then on a fresh cluster for each accident at each record and request. One that
 consumes in a group is also killed and started again. One that never exits gets SIGTERM when it is done.
-It finds its cluster in $KAFKA_BOOTSTRAP_SERVERS or at localhost:9092, and an empty folder in $MINIKAFKA_RUN_DIR.
+It finds its cluster in $KAFKA_BOOTSTRAP_SERVERS or at localhost:9092, an empty folder in $MINIKAFKA_RUN_DIR,
+and a free port in $MINIKAFKA_PORT. Give a consumer work with --input, and a service with --drive.
 
 Exit codes:
 
     0      no finding
-    1      the program fails without faults or never connects, or no accident took place
+    1      could not tell, as when the program fails without faults or has no work; the message says what to add
     2      the options are wrong, or the cluster cannot start
     3      a finding
     126    the command cannot be started
@@ -58,13 +49,21 @@ func newExplore(o *clientOptions) *cobra.Command {
 		Short: "Try all accidents on a program, and find out whether it can lose records",
 		Long:  exploreHelp,
 		Example: `  minikafka explore --topic orders:2 -- python shop.py
-  minikafka explore --topic orders:1 --setup 'minikafka produce orders a b c' --fail-on lost -- ./billing
+  minikafka explore --input orders=a,b,c --results 'cat $MINIKAFKA_RUN_DIR/bills' -- ./billing
+  minikafka explore --drive 'curl -f -X POST localhost:$MINIKAFKA_PORT/orders/$MINIKAFKA_CALL' -- ./shop
   minikafka explore --topic orders:2 --only no-leader@orders/1#3 -- python shop.py`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, o, args) },
 	}
 	f.register(cmd, "127.0.0.1:0")
 	flags := cmd.Flags()
-	flags.StringVar(&f.program.Setup, "setup", "", "shell `command` before each run, such as one that fills input topics")
+	flags.StringVar(&f.program.Setup, "setup", "", "shell `command` before each run, such as one that empties a database")
+	flags.Func("input", "records for the program to read: `TOPIC=a,b,c` or TOPIC=@FILE; may be repeated", f.addInput)
+	flags.StringVar(&f.program.Drive, "drive", "", "shell `command` that makes call number $MINIKAFKA_CALL, and exits with 0 if the service accepts it")
+	flags.IntVar(&f.program.Calls, "calls", explore.DefaultCalls, "calls of --drive in each run")
+	flags.StringVar(&f.program.Results, "results", "", "shell `command` that prints results outside Kafka, one in each line")
+	flags.StringSliceVar(&f.plan.Ignore, "ignore-topic", nil, "`topic` that gets no accidents and is not judged; may be repeated")
+	flags.BoolVar(&f.program.Job, "job", false, "the program ends by itself: wait for that")
+	flags.BoolVar(&f.program.Service, "service", false, "the program does not end by itself: stop it when it is done")
 	flags.StringVar(&f.program.Check, "check", "", "shell `command` after each run in which the program succeeds; it is a finding if it fails")
 	flags.DurationVar(&f.program.Quiet, "quiet-for", explore.DefaultQuiet, "how long a program that never exits does nothing when it is done")
 	flags.IntVar(&f.plan.Runs, "runs", explore.DefaultRuns, "most runs with an accident")
@@ -72,7 +71,7 @@ func newExplore(o *clientOptions) *cobra.Command {
 	flags.StringSliceVar(&f.plan.Only, "only", nil, "replay this run: `ACCIDENT@POINT`; may be repeated")
 	flags.DurationVar(&f.plan.Outage, "outage", accident.DefaultOutage, "how long a partition is without a leader or followers, or a broker is down or frozen")
 	flags.DurationVar(&f.plan.Timeout, "timeout", 0, "time after which a run hangs (default: 1m for the first run; that of the others follows from it)")
-	flags.IntVar(&f.plan.Parallel, "parallel", 0, "runs at a time (default: four for each processor; one with --check or Apache Kafka)")
+	flags.IntVar(&f.plan.Parallel, "parallel", 0, "runs at a time (default: four for each processor; one with --check, a fixed port or Apache Kafka)")
 	flags.Func("fail-on", "exit with 3 for these `kinds` of findings: hung, or those of run (default lost,duplicated,skipped,hung)", f.addKinds)
 	flags.StringVar(&f.junit, "junit", "", "`file` to write the runs to, as JUnit's XML")
 	pageFlag(flags, &f.page)
@@ -87,10 +86,10 @@ func newExplore(o *clientOptions) *cobra.Command {
 
 func (f *exploreFlags) addKinds(list string) error {
 	for name := range strings.SplitSeq(strings.ReplaceAll(list, "any", "any,hung"), ",") {
-		if name == string(explore.Hung) {
-			f.plan.FailOn = append(f.plan.FailOn, explore.Hung)
+		if name == string(judge.Hung) {
+			f.plan.FailOn = append(f.plan.FailOn, judge.Hung)
 		} else if err := (*kindsFlag)(&f.plan.FailOn).Set(name); err != nil {
-			return fmt.Errorf("%w,%s", err, explore.Hung)
+			return fmt.Errorf("%w,%s", err, judge.Hung)
 		}
 	}
 	return nil
@@ -100,58 +99,52 @@ func (f *exploreFlags) run(cmd *cobra.Command, o *clientOptions, args []string) 
 	if err := f.check(o, args); err != nil {
 		return err
 	}
+	report, err := f.explore(cmd, o, args)
+	switch {
+	case f.forWrapper:
+		return err
+	case err == nil, errors.Is(err, explore.ErrUndecided):
+		return f.tell(report, o.json, cmd.OutOrStdout())
+	}
+	// The files of an earlier exploration must not stay.
+	report = explore.NewReport()
+	report.Undecided = err.Error()
+	_ = f.save(report, cmd.OutOrStdout()) // the first error says more
+	return err
+}
+
+func (f *exploreFlags) explore(cmd *cobra.Command, o *clientOptions, args []string) (*explore.Report, error) {
 	options, err := f.optionsWithLog(cmd.ErrOrStderr())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !f.changed("log-level") {
 		options.Logger = nil // nodes warn of each accident
 	}
+	f.plan.Unlike = explore.Unlike(options)
 	explore.Tune(&options)
 	clusters := &clusters{options, o.env}
 	ctx := lifetime(cmd.Context(), f.withParent)
 	if f.forWrapper {
-		return f.serveWrapper(ctx, cmd, clusters)
+		return nil, f.serveWrapper(ctx, cmd, clusters)
 	}
 	if _, err := exec.LookPath(args[0]); err != nil {
-		return cannotStart(err)
+		return nil, cannotStart(err)
 	}
-	f.program.Args, f.program.Input, f.plan.Replay = args, repeatable(os.Stdin), replayCommand(os.Args, args, cmd.Flags())
-	runner, erase := f.runner(clusters), f.showProgress(cmd.ErrOrStderr())
-	report, err := explore.Explore(ctx, f.plan, runner)
-	erase()
-	if errors.Is(err, explore.ErrProgram) {
-		return failure(err)
+	for i := range f.program.Inputs {
+		partitions, _ := strconv.Atoi(options.Configs["num.partitions"]) // the cluster checks it
+		f.program.Inputs[i].Partitions = max(1, partitions)
 	}
-	if err != nil {
-		return err
+	stdin := repeatable(os.Stdin)
+	f.program.Args = args
+	f.program.Stdin = stdin
+	f.plan.Program = &f.program
+	f.plan.Replay = replayCommand(os.Args, args, stdin, cmd.Flags())
+	runner := f.runner(clusters)
+	if !o.json {
+		defer f.showProgress(cmd.ErrOrStderr())()
 	}
-	return f.tell(report, o.json, cmd.OutOrStdout())
-}
-
-// repeatable returns the input for all runs: a file, or what comes through a pipe that ends within a second. Test runners
-// leave a pipe open for ever.
-func repeatable(in *os.File) io.ReaderAt {
-	info, err := in.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice != 0 {
-		return nil
-	}
-	if info.Mode().IsRegular() {
-		return in
-	}
-	const most = 64 << 20
-	read := make(chan io.ReaderAt, 1)
-	go func() {
-		if all, err := io.ReadAll(io.LimitReader(in, most)); err == nil && len(all) < most {
-			read <- bytes.NewReader(all)
-		}
-	}()
-	select {
-	case all := <-read:
-		return all
-	case <-time.After(time.Second):
-		return nil
-	}
+	return explore.Explore(ctx, f.plan, runner)
 }
 
 // check refuses a wrong command line before the first run.
@@ -164,6 +157,9 @@ func (f *exploreFlags) check(o *clientOptions, args []string) error {
 	case f.plan.Runs < 1 || min(f.plan.Budget, f.plan.Outage, f.program.Quiet) <= 0:
 		return errors.New("--runs, --budget, --outage and --quiet-for must be positive")
 	}
+	if err := f.checkWork(); err != nil {
+		return err
+	}
 	for _, path := range []string{f.page, f.junit} {
 		if _, err := os.Stat(filepath.Dir(path)); err != nil {
 			return fmt.Errorf("cannot write %s: %w", path, err)
@@ -172,66 +168,20 @@ func (f *exploreFlags) check(o *clientOptions, args []string) error {
 	return nil
 }
 
-// runner decides where the clusters listen, and so how many can run at a time.
-func (f *exploreFlags) runner(c *clusters) explore.Runner {
-	run := func(ctx context.Context, t *explore.Trial, listen string) error {
-		return c.with(listen, func(c engine.Cluster, s started, dir string) error {
-			self, _ := os.Executable() // without it, scripts need minikafka on their PATH
-			return f.program.Run(ctx, t, c, append(s.environ(),
-				"MINIKAFKA_RUN_DIR="+dir, "PATH="+os.Getenv("PATH")+string(os.PathListSeparator)+filepath.Dir(self)))
-		})
+// checkWork refuses options about the program's work that contradict each other.
+func (f *exploreFlags) checkWork() error {
+	p := &f.program
+	switch {
+	case p.Job && p.Service:
+		return errors.New("set either --job or --service")
+	case p.Job && p.Drive != "":
+		return errors.New("--drive calls a service: leave out --job")
+	case p.Calls < 1:
+		return errors.New("--calls must be positive")
+	case f.changed("calls") && p.Drive == "":
+		return errors.New("--calls needs --drive 'COMMAND', which makes a call")
+	case f.forWrapper && (len(p.Inputs) > 0 || p.Drive != "" || p.Results != ""):
+		return errors.New("a test makes its own work: leave out --input, --drive and --results")
 	}
-	if f.program.Check != "" || cmp.Or(f.engine, c.env("MINIKAFKA_ENGINE")) == "kafka" {
-		f.plan.Parallel = cmp.Or(f.plan.Parallel, 1)
-	}
-	f.plan.Parallel = cmp.Or(f.plan.Parallel, 4*runtime.GOMAXPROCS(0))
-	if !c.fixed() {
-		return explore.OrAt(cmp.Or(c.env(listenEnv), "127.0.0.1:9092"), run)
-	}
-	f.plan.Parallel = 1
-	return func(ctx context.Context, t *explore.Trial) error { return run(ctx, t, "") }
-}
-
-// clusters starts a fresh cluster for each run.
-type clusters struct {
-	options cluster.Options
-	env     environment
-}
-
-// fixed reports whether the user has chosen ports.
-func (c *clusters) fixed() bool {
-	all := slices.Clone(c.options.Listen)
-	for _, l := range c.options.Listeners {
-		all = append(all, l.Listen...)
-	}
-	return slices.ContainsFunc(all, func(address string) bool { return !strings.HasSuffix(address, ":0") })
-}
-
-// with runs a cluster until use returns, which also gets an empty folder. listen may replace the address.
-func (c *clusters) with(listen string, use func(c engine.Cluster, s started, dir string) error) error {
-	temp, remove, err := datadir.Temporary()
-	if err != nil {
-		return err
-	}
-	defer func() { _ = remove() }() // or a later start does it
-	socket, err := control.Listen(c.env, filepath.Join(temp, "control.sock"), "")
-	if err != nil {
-		return err
-	}
-	defer socket.Close()
-	fresh, err := minikafka.New(func(o *cluster.Options) {
-		if *o = c.options; listen != "" {
-			o.Listen = []string{listen}
-		}
-	})
-	if err != nil {
-		return err
-	}
-	defer socket.Serve(control.NewExecutor(fresh).Do)()
-	defer fresh.Close() // the audit has reported broken promises
-	s, dir := started{BootstrapServers: fresh.Bootstrap(), Control: socket.Path, ClientFiles: filepath.Join(temp, "clients")}, filepath.Join(temp, "run")
-	if err := errors.Join(fresh.ClientFiles(s.ClientFiles), os.Mkdir(dir, 0o700)); err != nil {
-		return err
-	}
-	return use(fresh, s, dir)
+	return nil
 }

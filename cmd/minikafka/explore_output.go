@@ -5,10 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/spf13/pflag"
 
@@ -21,6 +27,7 @@ func (f *exploreFlags) tell(r *explore.Report, asJSON bool, stdout io.Writer) er
 	case f.page == stdoutPage || f.junit == stdoutPage:
 	case asJSON:
 		_ = json.NewEncoder(stdout).Encode(r) // the exit code counts even if nobody reads
+	case len(r.Runs) == 0 && r.Undecided != "": // the error says it all
 	case len(f.plan.Only) == 1 && len(r.Runs) == 1:
 		_, _ = fmt.Fprintf(stdout, "%v\n\n%s\n", r, r.Runs[0].Details())
 	default:
@@ -41,21 +48,25 @@ func (f *exploreFlags) save(r *explore.Report, stdout io.Writer) error {
 	return errors.Join(writeReport("--html", f.page, r.WriteHTML, stdout), writeReport("--junit", f.junit, r.WriteJUnit, stdout))
 }
 
-// showProgress keeps a line of a terminal up to date.
+// showProgress prints findings as they come, and keeps the last line of a terminal up to date.
 func (f *exploreFlags) showProgress(out io.Writer) (erase func()) {
-	if !isTerminal(out) {
-		return func() {}
+	begun := time.Now()
+	status := func(string) {}
+	if isTerminal(out) {
+		status = func(line string) { _, _ = fmt.Fprint(out, "\r\x1b[K", line) }
 	}
-	show := func(line string) { _, _ = fmt.Fprintf(out, "\r\x1b[K%.79s", line) }
-	show("Running without faults")
-	f.plan.Progress = func(r *explore.Report, planned int) {
-		line := fmt.Sprintf("%d of %d runs. ", len(r.Runs), planned)
-		if i := slices.IndexFunc(r.Runs, (*explore.Run).Fails); i >= 0 {
-			line += strings.Split(r.Runs[i].Verdict(), "\n")[0]
+	status("Running without faults")
+	f.plan.Progress = func(p explore.Progress) {
+		status("")
+		if p.Done < p.Planned { // or the summary follows at once
+			for _, found := range p.New {
+				title, _, _ := strings.Cut(found.String(), "\n")
+				_, _ = fmt.Fprintf(out, "After %v, in %s: %s\n", time.Since(begun).Round(time.Second), found.Runs[0], title)
+			}
 		}
-		show(line)
+		status(fmt.Sprintf("%d of %d runs", p.Done, p.Planned))
 	}
-	return func() { show("") }
+	return func() { status("") }
 }
 
 var (
@@ -65,7 +76,7 @@ var (
 )
 
 // replayCommand returns a function that makes the command line for one run out of this one, which ends with program.
-func replayCommand(line, program []string, flags *pflag.FlagSet) func(name string) string {
+func replayCommand(line, program []string, stdin io.ReaderAt, flags *pflag.FlagSet) func(name string) string {
 	kept := []string{"minikafka", "explore"}
 	own := line[slices.Index(line, "explore")+1:]
 	_ = flags.ParseAll(own, func(flag *pflag.Flag, value string) error { // it has been parsed before
@@ -85,10 +96,40 @@ func replayCommand(line, program []string, flags *pflag.FlagSet) func(name strin
 		}
 		words = append(append(words, "--"), program...)
 		for i, word := range words {
-			if !plainWord.MatchString(word) {
-				words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-			}
+			words[i] = shellWord(word)
 		}
-		return strings.Join(words, " ")
+		return withStdin(strings.Join(words, " "), stdin)
 	}
+}
+
+func shellWord(word string) string {
+	switch {
+	case plainWord.MatchString(word):
+		return word
+	case runtime.GOOS == "windows":
+		return `"` + strings.ReplaceAll(word, `"`, `\"`) + `"`
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// withStdin gives a command line its standard input: the file, or a short text itself.
+func withStdin(line string, stdin io.ReaderAt) string {
+	if stdin == nil {
+		return line
+	}
+	if file, is := stdin.(*os.File); is {
+		if path, err := filepath.EvalSymlinks(file.Name()); err == nil && !strings.HasPrefix(path, "/dev/") {
+			return line + " < " + shellWord(path)
+		}
+	}
+	const short = 200
+	text, _ := io.ReadAll(io.NewSectionReader(stdin, 0, short+1)) // the program has read it before
+	escaped := strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\t", `\t`, "\r", `\r`).Replace(string(text))
+	switch {
+	case len(text) == 0:
+		return line
+	case len(text) > short || !utf8.Valid(text) || strings.ContainsFunc(escaped, unicode.IsControl):
+		return line + " < THE_SAME_INPUT"
+	}
+	return "printf %b " + shellWord(escaped) + " | " + line
 }

@@ -31,7 +31,11 @@ func newExploring(t *testing.T) *exploring {
 	t.Helper()
 	x := &exploring{newPlace(t), "127.0.0.1:0"}
 	exe := x.command().Path
-	for name, line := range map[string]string{"minikafka": "exec '" + exe + "'", "shop": asCommand + "=" + asProducer + " exec '" + exe + "' orders"} {
+	for name, line := range map[string]string{
+		"minikafka": "exec '" + exe + "'",
+		"shop":      asCommand + "=" + asProducer + " exec '" + exe + "' orders",
+		"program":   asCommand + "= " + programEnv + "=$1 exec '" + exe + "' -test.run=TestExploredProgram",
+	} {
 		syscall.ForkLock.RLock() // or another test's child keeps the file busy
 		err := os.WriteFile(filepath.Join(x.dir, name), []byte("#!/bin/sh\n"+line+` "$@"`), 0o700)
 		if syscall.ForkLock.RUnlock(); err != nil {
@@ -84,7 +88,10 @@ func TestExplore(t *testing.T) {
 		"accepted":           {"--runs 1 --fail-on duplicated -- shop a", 0, `Lost \(accepted\)`},
 		"budget":             {"--budget 1ns -- shop a", 3, "7 of 8 runs, over the budget"},
 		"expected":           {"--expect orders=2 -- shop a", 3, "there is no fault.*flush before exit"},
-		"input":              {"--runs 1 -- xargs shop <<END\na b\nEND", 3, `Lost: "b"`},
+		"input":              {"--runs 1 -- xargs shop <<END\na b\nEND", 3, `Lost: "b".*replay  printf %b 'a b\\n' \| minikafka explore`},
+		"job that pauses":    {"--job --runs 1 --quiet-for 1ms -- sh -c 'shop a; sleep 1; exit 7'", 1, "exited with 7"},
+		"calls alone":        {"--calls 3 -- true", 2, "needs --drive"},
+		"ignored":            {"--ignore-topic orders -- shop a", 1, "could not tell"},
 		"shared file":        {"--runs 1 -- sh -c 'mkdir lock && shop a && rmdir lock'", 3, "disturb each other"},
 		"service":            {"--runs 1 --quiet-for 200ms -- sh -c 'shop a; exec sleep 600'", 3, `Lost: "a", though the program ran until SIGTERM`},
 		"setup and check": {
@@ -119,6 +126,16 @@ func TestExploreReportsAndReplays(t *testing.T) {
 	}
 }
 
+func TestFailedExploreReplacesItsJUnitFile(t *testing.T) {
+	t.Parallel()
+	x := newExploring(t)
+	for command, code := range map[string]int{"false": 1, "./nothing": 127} {
+		x.expect("echo old >xml", 0, "")
+		x.expect(exploreOrders+"--junit xml -- "+command, code, "")
+		x.expect("cat xml", 0, `errors="1".*<error message="could not tell">`)
+	}
+}
+
 func TestInterruptedExploreLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	x := newExploring(t)
@@ -131,7 +148,7 @@ func TestInterruptedExploreLeavesNothingBehind(t *testing.T) {
 	defer alive.Close()
 	cmd.ExtraFiles = []*os.File{held}
 	out, _ := cmd.CombinedOutput()
-	if held.Close(); cmd.ProcessState.ExitCode() != exitFound || !strings.Contains(string(out), "Interrupted. 1 run with an accident: 1 lost") {
+	if held.Close(); cmd.ProcessState.ExitCode() != exitFound || !strings.Contains(string(out), "Interrupted. 1 run with an accident: 1 run lost") {
 		t.Errorf("%v:\n%s", cmd.ProcessState, out)
 	}
 	_ = alive.SetReadDeadline(time.Now().Add(patience))

@@ -43,7 +43,8 @@ func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clu
 			answers <- in.Text()
 		}
 	}()
-	f.plan.InTest, f.plan.Parallel, f.plan.Only = true, 1, append(f.plan.Only, strings.Fields(os.Getenv(onlyEnv))...)
+	f.plan.Parallel = 1
+	f.plan.Only = append(f.plan.Only, strings.Fields(os.Getenv(onlyEnv))...)
 	f.plan.Replay = func(name string) string { return "this test with " + onlyEnv + "=" + name }
 	report, err := explore.Explore(ctx, f.plan, func(ctx context.Context, t *explore.Trial) error {
 		return clusters.with("", func(c engine.Cluster, s started, _ string) error {
@@ -60,8 +61,8 @@ func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clu
 			}
 		})
 	})
-	if err == nil {
-		err = cmp.Or(f.save(report, cmd.ErrOrStderr()), report.Err())
+	if report != nil {
+		err = cmp.Or(err, f.save(report, cmd.ErrOrStderr()), report.Err())
 	}
 	if err != nil {
 		return err

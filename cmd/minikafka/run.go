@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/process"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -87,7 +87,7 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 	}
 	code := 0
 	err := f.withCluster(&o, io.Discard, child.Stderr, func(c engine.Cluster, s started) (err error) {
-		child.Env = s.environ()
+		child.Env = programEnviron(s)
 		if code, err = execute(cmd.Context(), child); err != nil {
 			return err
 		}
@@ -102,6 +102,19 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 		return err
 	})
 	return conclude(code, err)
+}
+
+// frameworkVariables are those from which frameworks take their brokers: Spring Boot and Quix Streams. Quarkus and
+// Micronaut read KAFKA_BOOTSTRAP_SERVERS.
+var frameworkVariables = []string{"SPRING_KAFKA_BOOTSTRAP_SERVERS", "Quix__Broker__Address"}
+
+// programEnviron is the environment of a program that run or explore starts.
+func programEnviron(s started) []string {
+	env := s.environ()
+	for _, name := range frameworkVariables {
+		env = append(env, name+"="+s.BootstrapServers)
+	}
+	return env
 }
 
 // conclude returns the error that gives run its exit code. A cluster that has broken a
@@ -153,7 +166,7 @@ func execute(ctx context.Context, child *exec.Cmd) (code int, err error) {
 				_ = child.Process.Signal(s) // it may have ended
 			}
 		case <-ended:
-			return explore.ExitCode(child.ProcessState), nil
+			return process.ExitCode(child.ProcessState), nil
 		}
 	}
 }

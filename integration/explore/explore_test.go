@@ -15,6 +15,7 @@ import (
 
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
 var (
@@ -22,6 +23,9 @@ var (
 	runs    = flag.Int("runs", 10, "most runs of each correct program")
 	replays = flag.Int("replays", 0, "how often to replay the finding of each careless program")
 )
+
+// noBuiltInAddress keeps explore away from localhost:9092.
+const noBuiltInAddress = "MINIKAFKA_LISTEN=127.0.0.1:0"
 
 // program is a function in a file of the folder programs.
 type program struct {
@@ -60,19 +64,41 @@ func (p program) explorer(t testing.TB, bin string) func(flags ...string) *explo
 		t.Helper()
 		line := slices.Concat([]string{"explore", "--json", "--with-parent", "--topic=" + cmp.Or(p.topic, "orders:2"), "--set=min.insync.replicas=2"}, flags, p.flags, args)
 		cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "minikafka"), line...)
-		cmd.Env, cmd.Stderr = slices.Concat(os.Environ(), env, []string{"MINIKAFKA_LISTEN=127.0.0.1:0"}), t.Output()
+		cmd.Env, cmd.Stderr = slices.Concat(os.Environ(), env, []string{noBuiltInAddress}), t.Output()
 		out, err := cmd.Output()
 		if json.Unmarshal(out, &r) != nil || r.Fails() != (err != nil) {
 			t.Fatalf("%v: %s", err, out)
 		}
-		t.Logf("%s %s (%v)", r.Normal(), r.Tally(), r.Took)
-		for _, f := range r.Findings {
-			t.Logf("%s; %s; fix: %s; %v", f.Title, f.Why, f.Fix, f.Runs)
-		}
-		if len(r.Notes) > 0 {
-			t.Log(strings.Join(r.Notes, "\n"))
-		}
+		logReport(t, r)
 		return r
+	}
+}
+
+func logReport(t testing.TB, r *explore.Report) {
+	t.Helper()
+	t.Logf("%s %s (%v) %v", r.Normal(), r.Tally(), r.Took, r.Outputs)
+	for _, f := range r.Findings {
+		t.Logf("%s; %s; fix: %s; %v", f.Title, f.Why, f.Fix, f.Runs)
+	}
+	if len(r.Notes) > 0 {
+		t.Log(strings.Join(r.Notes, "\n"))
+	}
+}
+
+// expectNoFinding checks the report about a correct program. Runs that gave up or were not reached prove nothing.
+func expectNoFinding(t *testing.T, r *explore.Report) {
+	t.Helper()
+	completed := 0
+	for _, run := range r.Runs {
+		if run.Fails() {
+			t.Errorf("%s\n%s", run.Verdict(), run.Details())
+		} else if run.Happened() && run.Outcome != judge.GaveUp {
+			completed++
+		}
+	}
+	t.Logf("%d runs have completed their work in spite of an accident", completed)
+	if completed == 0 {
+		t.Error("no run has completed its work")
 	}
 }
 
@@ -106,18 +132,15 @@ func TestPrograms(t *testing.T) {
 			t.Fatalf("no finding matches %s", p.want)
 		}
 		if t.Logf("found by run %d", first+1); *replays > 0 {
-			again := try(slices.Repeat([]string{"--only=" + r.Runs[first].Name}, *replays)...)
-			if missed := len(slices.DeleteFunc(again.Runs, p.shownBy)); missed*100 > *replays {
+			again := try(append(slices.Repeat([]string{"--only=" + r.Runs[first].Name}, *replays), "--budget=1h")...)
+			shown := slices.DeleteFunc(again.Runs, func(r *explore.Run) bool { return !p.shownBy(r) })
+			if missed := *replays - len(shown); missed*100 > *replays {
 				t.Errorf("%d of %d replays have missed it", missed, *replays)
 			}
 		}
 	})
 	each("correct", correct, func(t *testing.T, p program) {
-		for _, r := range p.explorer(t, bin)(fmt.Sprint("--runs=", *runs)).Runs {
-			if r.Fails() {
-				t.Errorf("%s\n%s", r.Verdict(), r.Details())
-			}
-		}
+		expectNoFinding(t, p.explorer(t, bin)(fmt.Sprint("--runs=", *runs)))
 	})
 	each("defects", defects, func(t *testing.T, p program) {
 		if !slices.ContainsFunc(p.explorer(t, bin)().Runs, p.shownBy) {

@@ -6,35 +6,40 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
 // errElsewhere ends a run whose program looks for its cluster at another address.
 var errElsewhere = errors.New("the program has an address built in")
 
-// OrAt returns a runner that uses free ports, unless the program ignores them and connects to a built-in address.
+// FindAddress returns a runner that uses free ports, unless the program ignores them and connects to a built-in address.
 // run gets the address for its cluster, or "" for free ports.
-func OrAt(builtIn string, run func(ctx context.Context, t *Trial, listen string) error) Runner {
+func FindAddress(builtIn string, run func(ctx context.Context, t *Trial, listen string) error) Runner {
 	listen := ""
 	return func(ctx context.Context, t *Trial) error {
 		if t.normal != nil {
 			return run(ctx, t, listen)
 		}
 		first, cancel := context.WithCancelCause(ctx)
-		called := make(chan bool)
+		dialed := make(chan bool)
 		go func() {
-			is := t.calls(first, builtIn)
+			is := t.dials(first, builtIn)
 			if is {
 				cancel(errElsewhere)
 			}
-			called <- is
+			dialed <- is
 		}()
 		err := run(first, t, "")
 		cancel(nil)
-		if !<-called && (err != nil || t.observed.connected || t.run.Hung) {
+		if !<-dialed && (err != nil || t.observed.connected || t.run.end == judge.TimedOut) {
 			return err
 		}
-		listen, t.options.Parallel, t.note = builtIn, 1, "One run at a time: the program has the address "+builtIn+" built in."
-		if err = run(ctx, t, listen); errors.Is(err, syscall.EADDRINUSE) && t.run != nil {
+		listen = builtIn
+		t.options.Parallel = 1
+		t.note = "One run at a time: the program has the address " + builtIn + " built in."
+		err = run(ctx, t, listen)
+		if errors.Is(err, syscall.EADDRINUSE) && t.run != nil {
 			t.run.How += " (another process has the ports from " + builtIn + ")"
 			return nil
 		}
@@ -42,9 +47,9 @@ func OrAt(builtIn string, run func(ctx context.Context, t *Trial, listen string)
 	}
 }
 
-// calls reports whether somebody connects to an address while the program has not found its cluster. Most programs
+// dials reports whether somebody connects to an address while the program has not found its cluster. Most programs
 // have found it before the address is taken.
-func (t *Trial) calls(ctx context.Context, address string) bool {
+func (t *Trial) dials(ctx context.Context, address string) bool {
 	select {
 	case <-ctx.Done():
 	case <-time.After(2 * time.Second):

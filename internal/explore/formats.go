@@ -26,10 +26,15 @@ type row struct {
 }
 
 func (r *Report) grid() (g grid) {
-	g.Kinds = slices.DeleteFunc(slices.Clone(kinds), func(k accident.Kind) bool {
-		return !slices.ContainsFunc(r.Runs, func(run *Run) bool { return run.step.kind == k })
-	})
+	for _, k := range kinds {
+		if slices.ContainsFunc(r.Runs, func(run *Run) bool { return run.step.kind == k }) {
+			g.Kinds = append(g.Kinds, k.name)
+		}
+	}
 	for n, run := range r.Runs {
+		if run.step.kind == nil {
+			continue
+		}
 		i, found := slices.BinarySearchFunc(g.Rows, run.step.point, func(r row, b point) int {
 			a := r.Point
 			return cmp.Or(cmp.Compare(a.Request, b.Request), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), a.nth-b.nth)
@@ -37,7 +42,8 @@ func (r *Report) grid() (g grid) {
 		if !found {
 			g.Rows = slices.Insert(g.Rows, i, row{run.step.point, map[accident.Kind][]int{}})
 		}
-		g.Rows[i].Cells[run.step.kind] = append(g.Rows[i].Cells[run.step.kind], n)
+		name := run.step.kind.name
+		g.Rows[i].Cells[name] = append(g.Rows[i].Cells[name], n)
 	}
 	return g
 }
@@ -52,6 +58,7 @@ type junitSuite struct {
 	Name     string      `xml:"name,attr"`
 	Tests    int         `xml:"tests,attr"`
 	Failures int         `xml:"failures,attr"`
+	Errors   int         `xml:"errors,attr"`
 	Skipped  int         `xml:"skipped,attr"`
 	Seconds  float64     `xml:"time,attr"`
 	Cases    []junitCase `xml:"testcase"`
@@ -63,21 +70,22 @@ type junitCase struct {
 	Name    string        `xml:"name,attr"`
 	Seconds float64       `xml:"time,attr"`
 	Failure *junitMessage `xml:"failure"`
+	Error   *junitMessage `xml:"error"`
 	Skipped *junitMessage `xml:"skipped"`
 	Output  string        `xml:"system-out,omitempty"`
 }
 
 type junitMessage struct {
-	Message Outcome `xml:"message,attr"`
-	Text    string  `xml:",chardata"`
+	Message string `xml:"message,attr"`
+	Text    string `xml:",chardata"`
 }
 
-// WriteJUnit writes the report as JUnit's XML, with a test case for each run.
+// WriteJUnit writes the report as JUnit's XML, with a test case for each run. An exploration that could not tell is an error.
 func (r *Report) WriteJUnit(w io.Writer) error {
 	suite := junitSuite{Name: "minikafka explore", Tests: len(r.Runs), Seconds: r.Took.Seconds(), Summary: r.String()}
 	for _, run := range r.Runs {
 		c := junitCase{Class: "minikafka.explore", Name: run.Name, Seconds: run.Took.Seconds(), Output: printable(run.Output)}
-		if message := (&junitMessage{run.Outcome, run.Verdict()}); run.Fails() {
+		if message := (&junitMessage{string(run.Outcome), run.Verdict()}); run.Fails() {
 			c.Failure = message
 			suite.Failures++
 		} else if !run.Happened() {
@@ -85,6 +93,12 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 			suite.Skipped++
 		}
 		suite.Cases = append(suite.Cases, c)
+	}
+	if r.Undecided != "" || r.Interrupted {
+		why := &junitMessage{ErrUndecided.Error(), printable(cmp.Or(r.Undecided, "interrupted"))}
+		suite.Cases = append(suite.Cases, junitCase{Class: "minikafka.explore", Name: "verdict", Error: why})
+		suite.Tests++
+		suite.Errors++
 	}
 	text, err := xml.MarshalIndent(suite, "", "  ")
 	if err == nil {

@@ -1,124 +1,184 @@
 package explore
 
 import (
+	"context"
 	"maps"
 	"slices"
-	"strings"
+	"time"
 
-	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// observation is what a run has done.
+// askWithin limits a request that explore sends itself.
+const askWithin = 10 * time.Second
+
+// observation is what a run has done: the history for the judge, and what the plan needs.
 type observation struct {
+	judge.History
 	trace
-	outputs   map[string]output // by the topics that the program has written to
-	replicas  map[string]int
-	brokers   int
-	groups    int
-	committed int64
+	layouts map[string]layout // by the topics that the program has written to
+	brokers int
 }
 
-// output is what a consumer with read_committed finds in a topic. Keys and headers are left out, as they often have random ids.
-type output struct {
-	values map[string]int
-	count  int64
+// layout is where the records of a topic are.
+type layout struct {
+	partitions, replicas int
 	// placement counts the records by partition.
 	placement map[int32]int
-	// spare is set if all records are in one of several partitions, which a sticky partitioner chooses at random.
-	spare bool
-	// thinned is set if records were deleted.
-	thinned bool
 }
 
-func (t *Trial) observe() error {
-	o := observation{
-		trace: t.watch.snapshot(), outputs: map[string]output{}, replicas: map[string]int{}, brokers: len(t.cluster.Brokers()), committed: t.committed(),
+// observe asks the cluster what the program has done so far.
+func (t *Trial) observe() (o observation, err error) {
+	o.trace = t.watch.snapshot()
+	o.brokers = len(t.cluster.Brokers())
+	o.Clients = o.clients
+	o.Requests = map[string]int{}
+	for _, name := range requests {
+		o.Requests[name] = o.count(name)
 	}
+	o.OpenTransaction = len(t.openTransactions()) > 0
+	groups, err := t.cluster.Groups()
+	if err != nil {
+		return o, err
+	}
+	o.Groups = len(groups)
+	inputTimes, err := t.observeInput(&o, committedOffsets(groups, o.groups))
+	if err != nil {
+		return o, err
+	}
+	if err := t.observeOutputs(&o, inputTimes); err != nil {
+		return o, err
+	}
+	o.Audit = *t.cluster.AuditExpecting(t.options.Expect...)
+	return o, nil
+}
+
+// observeInput counts the records of the topics that the program reads, and returns their timestamps.
+func (t *Trial) observeInput(o *observation, committed offsets) (times map[int64]bool, err error) {
+	times = map[int64]bool{}
+	o.Input.Delivered = !o.delivered.IsZero()
 	for _, topic := range t.cluster.Topics() {
-		if all := wholeTopic(topic); o.seen[all] == o.prepared[all] {
+		reads := o.reads[topic] || t.normal != nil && t.normal.reads[topic]
+		// A program reads its own changelog only when it starts.
+		if !reads || o.written(topic) > 0 && t.compacted(topic) {
+			continue
+		}
+		records, err := t.cluster.Records(topic)
+		if err != nil {
+			return nil, err
+		}
+		o.Input.Records += len(records)
+		o.Input.Foreign += max(0, len(records)-o.written(topic))
+		for _, r := range records {
+			times[r.Timestamp.UnixMilli()] = true
+			p := accident.Target{Topic: topic, Partition: r.Partition}
+			if r.Offset < max(committed[p], o.starts[p]) {
+				continue
+			}
+			o.Input.Uncommitted++
+			if r.Offset >= o.positions[p] {
+				o.Input.Unread++
+			}
+		}
+	}
+	return times, nil
+}
+
+// committedOffsets returns the lowest offset of each partition among the groups in use. Other groups are those of dead instances.
+func committedOffsets(groups []cluster.GroupState, inUse map[string]bool) offsets {
+	anyInUse := slices.ContainsFunc(groups, func(g cluster.GroupState) bool { return inUse[g.ID] })
+	lowest := offsets{}
+	for _, g := range groups {
+		if anyInUse && !inUse[g.ID] {
+			continue
+		}
+		for _, o := range g.Offsets {
+			p := accident.Target{Topic: o.Topic, Partition: o.Partition}
+			if other, known := lowest[p]; o.Offset >= 0 && (!known || o.Offset < other) {
+				lowest[p] = o.Offset
+			}
+		}
+	}
+	return lowest
+}
+
+func (t *Trial) observeOutputs(o *observation, inputTimes map[int64]bool) error {
+	o.Outputs = map[string]judge.Output{}
+	o.layouts = map[string]layout{}
+	partitions := t.cluster.Status().Partitions
+	for _, topic := range t.cluster.Topics() {
+		if o.written(topic) == 0 {
 			continue
 		}
 		records, err := t.cluster.Records(topic)
 		if err != nil {
 			return err
 		}
-		out := output{values: map[string]int{}, count: int64(len(records)), placement: map[int32]int{}}
+		out := judge.Output{Compacted: t.compacted(topic)}
+		l := layout{placement: map[int32]int{}}
+		early := 0
 		for _, r := range records {
-			out.values[string(r.Value)]++
-			out.placement[r.Partition]++
+			out.Records = append(out.Records, judge.Record{Key: string(r.Key), Value: string(r.Value)})
+			l.placement[r.Partition]++
+			// Stream processors give their output the time of its input.
+			if ms := r.Timestamp.UnixMilli(); ms >= t.begun.UnixMilli() && ms < o.delivered.UnixMilli() && !inputTimes[ms] {
+				early++
+			}
 		}
-		o.outputs[topic] = out
-	}
-	for _, p := range t.cluster.Status().Partitions {
-		if out, is := o.outputs[p.Topic]; is {
-			out.spare = out.spare || p.Partition > 0 && len(out.placement) == 1
-			out.thinned = out.thinned || p.LogStart > 0
-			o.outputs[p.Topic], o.replicas[p.Topic] = out, len(p.Replicas)
+		firstBeat := early == 1 && t.program != nil && o.Input.Foreign > 0 && !o.reads[topic]
+		out.Unprompted = firstBeat || t.watch.ignores(topic)
+		for _, p := range partitions {
+			if p.Topic == topic {
+				l.partitions++
+				l.replicas = len(p.Replicas)
+				out.Trimmed = out.Trimmed || p.LogStart > 0
+			}
 		}
+		o.Outputs[topic] = out
+		o.layouts[topic] = l
 	}
-	groups, err := t.cluster.Groups()
-	o.groups = len(groups)
-	t.observed = o
-	return err
+	return nil
 }
 
-// committed is the sum of the offsets of all groups.
-func (t *Trial) committed() (sum int64) {
-	groups, _ := t.cluster.Groups() // a closed cluster has none
-	for _, g := range groups {
-		for _, o := range g.Offsets {
-			sum += max(0, o.Offset)
-		}
+// compacted reports whether a topic keeps only the last value of each key. It is false if no broker answers.
+func (t *Trial) compacted(topic string) bool {
+	q := &kmsg.DescribeConfigsRequest{Version: 1, Resources: []kmsg.DescribeConfigsRequestResource{
+		{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: []string{"cleanup.policy"}},
+	}}
+	answer, _ := t.ask(t.cluster.Brokers()[0].ID(), q).(*kmsg.DescribeConfigsResponse)
+	if answer == nil || len(answer.Resources) == 0 {
+		return false
 	}
-	return sum
+	return slices.ContainsFunc(answer.Resources[0].Configs, func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
+		return c.Value != nil && *c.Value != "delete"
+	})
 }
 
-// openTransaction reports whether records wait for a commit.
-func (t *Trial) openTransaction() bool {
+// ask returns nil if the broker does not answer.
+func (t *Trial) ask(broker int32, q kmsg.Request) kmsg.Response {
+	ctx, cancel := context.WithTimeout(context.Background(), askWithin)
+	defer cancel()
+	answer, err := t.cluster.Ask(ctx, broker, q)
+	if err != nil {
+		return nil
+	}
+	return answer
+}
+
+// openTransactions returns those whose records wait for a commit.
+func (t *Trial) openTransactions() []cluster.TransactionState {
 	all, _ := t.cluster.Transactions() // a closed cluster has none
-	return slices.ContainsFunc(all, func(s cluster.TransactionState) bool { return s.State == "Ongoing" })
+	return slices.DeleteFunc(all, func(s cluster.TransactionState) bool { return s.State != "Ongoing" })
 }
 
-// expected returns what the user expects, and for other topics what they got without faults.
-func (t *Trial) expected() []audit.Expectation {
-	all := slices.Clone(t.options.Expect)
-	if t.Faultless() {
-		return all
-	}
-	for topic, want := range t.normal.outputs {
-		if t.options.expects(topic) || t.normal.erratic[topic] {
-			continue
-		}
-		x := audit.Expectation{Topic: topic, Count: want.count}
-		// New values mean a clock that was too coarse to differ between the runs without faults.
-		if got := t.observed.outputs[topic]; !t.normal.random[topic] && !maps.Equal(want.values, got.values) && want.covers(got) {
-			x.Count, x.Records = 0, want.records()
-		}
-		all = append(all, x)
-	}
-	return all
-}
-
-// covers reports whether the other output has no new values.
-func (o output) covers(other output) bool {
-	for value := range other.values {
-		if o.values[value] == 0 {
-			return false
-		}
-	}
-	return true
-}
-
-func (o output) records() (all []log.Record) {
-	for _, value := range slices.Sorted(maps.Keys(o.values)) {
-		all = append(all, slices.Repeat([]log.Record{{Value: []byte(value)}}, o.values[value])...)
-	}
-	return all
-}
-
-// ofStreams reports whether a topic has the state of Kafka Streams, whose records depend on its caches.
-func ofStreams(topic string) bool {
-	return strings.HasSuffix(topic, "-changelog") || strings.HasSuffix(topic, "-repartition")
+// effects returns the outputs that can show the program's work.
+func (o *observation) effects() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(o.Outputs)), func(name string) bool {
+		out := o.Outputs[name]
+		return len(out.Records) == 0 || out.Unprompted && out.Alike()
+	})
 }

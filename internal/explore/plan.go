@@ -8,29 +8,36 @@ import (
 	"github.com/minikafka/minikafka/internal/control/accident"
 )
 
-// strongKinds is how many of the kinds find nearly all mistakes.
-const strongKinds = 4
-
 // series is one accident at all points of a topic, or of a kind of request.
 type series struct {
-	kind   accident.Kind
+	kind   *kind
 	points []point
-	strong bool
+}
+
+func (s series) strong() bool { return s.kind.strong && s.points[0].writes() }
+
+// step returns the step of a turn. Strong series begin with the last point, where a program has the least time to
+// recover, and the others with the first.
+func (s series) step(turn int) step {
+	if !s.strong() && turn < 2 && len(s.points) > 1 {
+		turn = 1 - turn
+	}
+	return step{s.kind, s.points[turn]}
 }
 
 // plan returns up to limit steps, and how many there are in all. Each series has a turn before any has its next one.
 func (e *explorer) plan(limit int) (steps []step, total int) {
 	var strong, weak []series
 	for _, points := range e.normal.points() {
-		writes := points[0].Topic != "" || slices.Contains(commits, points[0].Request)
-		for i, kind := range kinds {
-			if s := (step{kind, points[0]}); s.kills() && (!writes || !e.normal.inGroup()) || !e.possible(s) {
+		for _, k := range kinds {
+			if !k.applies(e.normal, points[0]) || !e.possible(k, points[0]) {
 				continue
 			}
-			if total += len(points); writes && i < strongKinds {
-				strong = append(strong, series{kind, points, true})
+			total += len(points)
+			if s := (series{k, points}); s.strong() {
+				strong = append(strong, s)
 			} else {
-				weak = append(weak, series{kind, points, false})
+				weak = append(weak, s)
 			}
 		}
 	}
@@ -44,22 +51,13 @@ func (e *explorer) plan(limit int) (steps []step, total int) {
 	return steps[:min(limit, total)], total
 }
 
-// step returns the step of a turn. Strong series begin with the last point, where a program has the least time to
-// recover, and the others with the first.
-func (s series) step(turn int) step {
-	if !s.strong && turn < 2 && len(s.points) > 1 {
-		turn = 1 - turn
-	}
-	return step{s.kind, s.points[turn]}
-}
-
-// possible reports whether a step can be staged, and notes why not.
-func (e *explorer) possible(s step) bool {
+// possible reports whether an accident can be staged, and notes why not.
+func (e *explorer) possible(k *kind, p point) bool {
 	switch {
-	case s.kills() && e.InTest:
+	case k.needsProgram && e.Program == nil:
 		e.report.note("Left out: a test is not killed and started again. The command minikafka explore does that.")
-	case accident.StoryOf(s.kind).Replicas > cmp.Or(e.normal.replicas[s.Topic], e.normal.brokers):
-		e.report.note("Left out: accidents that need a second replica of %s.", cmp.Or(s.Topic, "a coordinator"))
+	case k.replicas > cmp.Or(e.normal.replicas[p.Topic], e.normal.brokers):
+		e.report.note("Left out: accidents that need a second replica of %s.", cmp.Or(p.Topic, "a coordinator"))
 	default:
 		return true
 	}
@@ -67,10 +65,12 @@ func (e *explorer) possible(s step) bool {
 }
 
 // points returns the points of each topic, and then those of each kind of request.
-func (n *normal) points() (all [][]point) {
+func (n *baseline) points() (all [][]point) {
 	byTopic := map[string][]point{}
-	for _, t := range slices.SortedFunc(maps.Keys(n.seen), func(a, b accident.Target) int { return cmp.Compare(a.Partition, b.Partition) }) {
-		if t.Topic != "" && (t.Partition == accident.AnyPartition) == n.scattered[t.Topic] {
+	byPartition := func(a, b accident.Target) int { return cmp.Compare(a.Partition, b.Partition) }
+	for _, t := range slices.SortedFunc(maps.Keys(n.last), byPartition) {
+		anywhere := t.Partition == accident.AnyPartition
+		if t.Topic != "" && anywhere == n.scattered[t.Topic] && !n.noise[t.Topic] {
 			byTopic[t.Topic] = append(byTopic[t.Topic], n.pointsOf(t)...)
 		}
 	}
@@ -83,8 +83,8 @@ func (n *normal) points() (all [][]point) {
 	return slices.DeleteFunc(all, func(points []point) bool { return len(points) == 0 })
 }
 
-func (n *normal) pointsOf(t accident.Target) (points []point) {
-	for nth := n.prepared[t] + 1; nth <= n.seen[t]; nth++ {
+func (n *baseline) pointsOf(t accident.Target) (points []point) {
+	for nth := n.skipped[t] + 1; nth <= n.last[t]; nth++ {
 		points = append(points, point{t, nth})
 	}
 	return points
@@ -98,8 +98,10 @@ func spread(points []point) []point {
 	}
 	out := []point{points[last], points[0]}
 	for gaps := [][]point{points[1:last]}; len(gaps) > 0; gaps = gaps[1:] {
-		if gap, middle := gaps[0], len(gaps[0])/2; len(gap) > 0 {
-			out, gaps = append(out, gap[middle]), append(gaps, gap[:middle], gap[middle+1:])
+		if gap := gaps[0]; len(gap) > 0 {
+			middle := len(gap) / 2
+			out = append(out, gap[middle])
+			gaps = append(gaps, gap[:middle], gap[middle+1:])
 		}
 	}
 	return out

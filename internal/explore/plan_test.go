@@ -10,9 +10,8 @@ import (
 
 func TestPlanSamplesManyRecords(t *testing.T) {
 	t.Parallel()
-	n := &normal{}
-	n.brokers, n.seen = 3, map[accident.Target]int{{Topic: "orders"}: 100_000, {Request: "OffsetCommit"}: 2, {Request: "JoinGroup"}: 1}
-	steps, total := (&explorer{normal: n, report: &Report{}}).plan(100)
+	n := &baseline{brokers: 3, inGroup: true, last: counts{{Topic: "orders"}: 100_000, {Request: "OffsetCommit"}: 2, {Request: "JoinGroup"}: 1}}
+	steps, total := (&explorer{Options: Options{Program: &Program{}}, normal: n, report: &Report{}}).plan(100)
 	if len(steps) != 100 || total != 100_002*10+8 {
 		t.Fatalf("%d of %d steps", len(steps), total)
 	}
@@ -21,7 +20,7 @@ func TestPlanSamplesManyRecords(t *testing.T) {
 		if distinct[s] = true; i < 28 {
 			pairs[fmt.Sprint(s.kind, s.Request)] = true
 		}
-		if s.kind == accident.NoLeader && s.Topic != "" {
+		if s.kind.name == accident.NoLeader && s.Topic != "" {
 			sample = append(sample, s.nth)
 		}
 	}
@@ -35,8 +34,7 @@ func TestPlanSamplesManyRecords(t *testing.T) {
 
 func TestPlanSaysWhatOneBrokerLeavesOut(t *testing.T) {
 	t.Parallel()
-	e := &explorer{normal: &normal{}, report: &Report{}}
-	e.normal.brokers, e.normal.seen = 1, map[accident.Target]int{{Topic: "orders"}: 1}
+	e := &explorer{normal: &baseline{brokers: 1, last: counts{{Topic: "orders"}: 1}}, report: &Report{}}
 	if steps, _ := e.plan(100); len(steps) != 4 || len(e.report.Notes) != 1 {
 		t.Errorf("steps %v, notes %q", steps, e.report.Notes)
 	}
@@ -45,7 +43,7 @@ func TestPlanSaysWhatOneBrokerLeavesOut(t *testing.T) {
 func TestEachAccidentIsTried(t *testing.T) {
 	t.Parallel()
 	for _, s := range accident.Stories {
-		if !slices.Contains(kinds, s.Kind) {
+		if kindNamed(s.Kind) == nil {
 			t.Errorf("add %s to kinds", s.Kind)
 		}
 	}

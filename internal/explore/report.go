@@ -7,41 +7,50 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// Outcome is the result of a run in a word: one of the constants, or the kind of its worst finding.
-type Outcome string
-
-// The outcomes without a finding.
+// The sorts of outputs that the user has chosen.
 const (
-	Fine       Outcome = "fine"
-	GaveUp     Outcome = "gave-up"     // the program has reported a failure
-	Unfinished Outcome = "unfinished"  // it has left input for its next start
-	NotReached Outcome = "not-reached" // it has not come to the point
-	NotStaged  Outcome = "not-staged"  // the cluster could not play or repair the accident
+	expected judge.Sort = "expected"
+	ignored  judge.Sort = "ignored"
 )
 
 // Report is the result of an exploration.
 type Report struct {
-	// WithoutFaults are the numbers of records in the topics that the program writes to.
+	// WithoutFaults are the numbers of records in the topics that the program writes to, and of the lines of --results.
 	WithoutFaults map[string]int64 `json:"without_faults"`
-	// Findings has one entry for each cause.
-	Findings    []Finding     `json:"findings"`
+	// Outputs says how each of them is compared.
+	Outputs map[string]judge.Sort `json:"outputs"`
+	// Findings has one entry for each mistake.
+	Findings []Finding `json:"findings"`
+	// Undecided is why the lack of findings means nothing; "" if it does.
+	Undecided   string        `json:"could_not_tell,omitempty"`
 	Runs        []*Run        `json:"runs"`
 	LeftOut     int           `json:"left_out"`
 	Notes       []string      `json:"notes"`
 	Interrupted bool          `json:"interrupted"`
 	Outage      time.Duration `json:"outage_ns"`
 	Took        time.Duration `json:"took_ns"`
+
+	unlike []string
+	shown  []string // the mistakes that were reported as progress
+}
+
+// NewReport returns a report without runs.
+func NewReport() *Report {
+	return &Report{
+		WithoutFaults: map[string]int64{}, Outputs: map[string]judge.Sort{}, Runs: []*Run{}, Findings: []Finding{}, Notes: []string{},
+	}
 }
 
 // Run is the result of a trial.
 type Run struct {
-	Name     string    `json:"name"`
-	Story    string    `json:"story"`
-	Outcome  Outcome   `json:"outcome"`
-	Findings []Finding `json:"findings"`
+	Name     string        `json:"name"`
+	Story    string        `json:"story"`
+	Outcome  judge.Outcome `json:"outcome"`
+	Findings []Finding     `json:"findings"`
 	Ending
 	Audit string        `json:"audit,omitempty"`
 	Error string        `json:"error,omitempty"`
@@ -49,11 +58,13 @@ type Run struct {
 
 	step     step
 	unjudged []string
+	deviates bool
 }
 
 // Finding is a mistake, as the first of its runs shows it.
 type Finding struct {
-	Kind audit.Kind `json:"kind"`
+	Kind  audit.Kind  `json:"kind"`
+	Cause judge.Cause `json:"cause"`
 	// Fails is false if the user accepts the kind.
 	Fails  bool     `json:"fails"`
 	Title  string   `json:"title"`
@@ -69,6 +80,31 @@ type Finding struct {
 	mistake string
 }
 
+// record puts a verdict into words.
+func (r *Run) record(v judge.Verdict, h *judge.History, replay string) {
+	r.Outcome = v.Outcome
+	r.unjudged = v.Unjudged
+	r.deviates = v.Deviates
+	when := r.Story
+	if r.step.kind != nil && !h.Accident.Happened {
+		when = "there is no fault: the program does not reach the point of the accident"
+	}
+	for _, f := range v.Findings {
+		r.Findings = append(r.Findings, Finding{
+			Kind: f.Kind, Cause: f.Cause, Fails: f.Fails, Title: title(f, r.Ending, h),
+			Topic: f.Topic, Count: f.Count, Values: shortened(f.Values),
+			When: when, Why: f.Why, Fix: f.Fix, Replay: replay, Runs: []string{r.Name}, mistake: f.Mistake,
+		})
+	}
+}
+
+func shortened(values []string) (short []string) {
+	for _, v := range values {
+		short = append(short, fmt.Sprintf("%.200s", v))
+	}
+	return short
+}
+
 func fails(f Finding) bool { return f.Fails }
 
 // Fails reports whether there is a finding that the user does not accept.
@@ -78,20 +114,43 @@ func (r *Run) Fails() bool { return slices.ContainsFunc(r.Findings, fails) }
 func (r *Report) Fails() bool { return slices.ContainsFunc(r.Findings, fails) }
 
 // Happened reports whether the accident took place.
-func (r *Run) Happened() bool { return r.Outcome != NotReached && r.Outcome != NotStaged }
+func (r *Run) Happened() bool { return r.Outcome != judge.NotReached && r.Outcome != judge.NotStaged }
 
-// Err returns an error if no accident took place, so that the report shows nothing.
+// Err returns an error if the exploration could not tell.
 func (r *Report) Err() error {
-	if slices.ContainsFunc(r.Runs, (*Run).Happened) {
+	if r.Undecided == "" {
 		return nil
 	}
-	return errors.New("no accident took place: no point was reached, or none could be staged")
+	return errors.New(r.Undecided)
+}
+
+func (r *Report) count(outcome judge.Outcome) (n int) {
+	for _, run := range r.Runs {
+		if run.Outcome == outcome {
+			n++
+		}
+	}
+	return n
 }
 
 func (r *Report) note(format string, args ...any) {
 	if note := fmt.Sprintf(format, args...); !slices.Contains(r.Notes, note) {
 		r.Notes = append(r.Notes, note)
 	}
+}
+
+// firstSeen returns the failing findings of a run that no earlier run had. run may be nil.
+func (r *Report) firstSeen(run *Run) (first []Finding) {
+	if run == nil {
+		return nil
+	}
+	for _, f := range run.Findings {
+		if f.Fails && !slices.Contains(r.shown, f.mistake) {
+			r.shown = append(r.shown, f.mistake)
+			first = append(first, f)
+		}
+	}
+	return first
 }
 
 // conclude sums up the runs.
@@ -104,14 +163,14 @@ func (r *Report) conclude() {
 		for _, what := range run.unjudged {
 			r.note("Not judged in some runs: %s.", what)
 		}
-		if at := run.step.point.String(); run.Outcome == NotReached && !slices.Contains(unreached, at) {
+		if at := run.step.point.String(); run.Outcome == judge.NotReached && !slices.Contains(unreached, at) {
 			unreached = append(unreached, at)
 		}
 		if why, _, _ := strings.Cut(run.Error, "\n"); why != "" {
 			r.note("Not staged: %s: %s", run.Name, why)
 		}
 	}
-	if i := slices.IndexFunc(r.Runs, func(run *Run) bool { return run.Outcome == GaveUp }); i >= 0 {
+	if i := slices.IndexFunc(r.Runs, func(run *Run) bool { return run.Outcome == judge.GaveUp }); i >= 0 {
 		r.note("A failure that the program reports is no finding. To see one, replay %s.", r.Runs[i].Name)
 	}
 	if unreached != nil {
@@ -126,8 +185,10 @@ func (r *Report) merge(f Finding) {
 		return
 	}
 	sum := &r.Findings[i]
-	sum.Runs, sum.Fails = slices.Compact(slices.Concat(sum.Runs, f.Runs)), sum.Fails || f.Fails
-	if f.Fix == checkError { // this run has ruled out the other explanation
+	sum.Runs = slices.Compact(slices.Concat(sum.Runs, f.Runs))
+	sum.Fails = sum.Fails || f.Fails
+	if f.Cause == judge.IgnoredError { // this run has ruled out a missing flush
+		sum.Cause = f.Cause
 		sum.Fix = f.Fix
 	}
 }

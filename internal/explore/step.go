@@ -6,24 +6,12 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
 )
 
-// The accidents that happen to the program.
-const (
-	killBeforeWrite  accident.Kind = "kill-before-write"
-	killBeforeAnswer accident.Kind = "kill-before-answer"
-)
-
-// kinds are all accidents, with those first that find most.
-var kinds = []accident.Kind{
-	accident.CrashBeforeReplication, accident.CrashBeforeAnswer, accident.NoLeader, killBeforeAnswer,
-	killBeforeWrite, accident.LeaderMoves, accident.CrashBeforeWrite, accident.TooFewReplicas, accident.Pause, accident.UncleanElection,
-}
-
-// The requests to coordinators that are points. The number of heartbeats depends on the clock, so only those count with which a member joins.
+// The requests to coordinators that are points. The number of heartbeats depends on the clock, so only those count
+// with which a member joins.
 var (
 	commits  = []string{"EndTxn", "OffsetCommit", "TxnOffsetCommit"}
 	joins    = []string{"JoinGroup", "ConsumerGroupHeartbeat", "StreamsGroupHeartbeat", "ShareGroupHeartbeat"}
@@ -44,19 +32,33 @@ func (p point) String() string {
 	return fmt.Sprintf("%s#%d", cmp.Or(p.Request, p.Target.String()), p.nth)
 }
 
+func (p point) inWords() string {
+	if p.Request != "" {
+		return fmt.Sprintf("%s request %d", p.Request, p.nth)
+	}
+	return fmt.Sprintf("record %d of %v", p.nth, p.Target)
+}
+
+// writes reports whether the point is a record or a commit.
+func (p point) writes() bool { return p.Topic != "" || slices.Contains(commits, p.Request) }
+
+func wholeTopic(name string) accident.Target {
+	return accident.Target{Topic: name, Partition: accident.AnyPartition}
+}
+
 // step is an accident at a point. The zero value is a run without faults.
 type step struct {
-	kind accident.Kind
+	kind *kind
 	point
 }
 
 const withoutFaults = "without-faults"
 
 func (s step) String() string {
-	if s.kind == "" {
+	if s.kind == nil {
 		return withoutFaults
 	}
-	return fmt.Sprintf("%s@%v", s.kind, s.point)
+	return fmt.Sprintf("%v@%v", s.kind, s.point)
 }
 
 var stepSyntax = regexp.MustCompile(`^([a-z-]+)@([\w.-]+)(?:/(any|\d{1,9}))?#([1-9]\d{0,8})$`)
@@ -66,46 +68,18 @@ func parseStep(name string) (s step, err error) {
 	if m == nil {
 		return s, fmt.Errorf("%q names no run: write ACCIDENT@POINT, such as pause@orders/0#3 or no-leader@OffsetCommit#1", name)
 	}
-	if s.kind = accident.Kind(m[1]); !slices.Contains(kinds, s.kind) {
-		return s, fmt.Errorf("unknown accident %q: choose one of %v", s.kind, kinds)
+	s.kind = kindNamed(accident.Kind(m[1]))
+	if s.kind == nil {
+		return s, fmt.Errorf("unknown accident %q: choose one of %v", m[1], kinds)
 	}
 	s.nth, _ = strconv.Atoi(m[4]) // the syntax has checked it
 	switch partition, err := strconv.Atoi(m[3]); {
 	case m[3] == "" && slices.Contains(requests, m[2]):
 		s.Request = m[2]
 	case err == nil:
-		s.Topic, s.Partition = m[2], int32(partition)
+		s.Target = accident.Target{Topic: m[2], Partition: int32(partition)}
 	default:
 		s.Target = wholeTopic(m[2])
 	}
 	return s, nil
-}
-
-func wholeTopic(name string) accident.Target {
-	return accident.Target{Topic: name, Partition: accident.AnyPartition}
-}
-
-func (s step) kills() bool { return s.kind == killBeforeWrite || s.kind == killBeforeAnswer }
-
-func (s step) accident(outage time.Duration) accident.Accident {
-	return accident.Accident{Kind: s.kind, Target: s.Target, Nth: s.nth, Outage: outage, Early: true}
-}
-
-// tell says in a sentence what happens.
-func (s step) tell(outage time.Duration) string {
-	what := fmt.Sprintf("record %d of %v", s.nth, s.Target)
-	if s.Request != "" {
-		what = fmt.Sprintf("%s request %d", s.Request, s.nth)
-	}
-	switch {
-	case s.kind == "":
-		return "there is no fault"
-	case s.kind == killBeforeWrite:
-		return "the program is killed before " + what + " is stored, and starts again"
-	case s.kind == killBeforeAnswer:
-		return "the program is killed as soon as " + what + " is stored, and starts again"
-	case s.Request != "":
-		return accident.StoryOf(s.kind).Tell("the coordinator", what, outage.String())
-	}
-	return s.accident(outage).String()
 }

@@ -65,7 +65,7 @@ var subjects = map[string]struct {
 	passes bool
 	want   string
 }{
-	"careless": {test: careless, want: `(?s)Without faults: 3 records in orders.\s+3 runs with an accident each: 1 lost records, 1 duplicated records, 1 was fine.` +
+	"careless": {test: careless, want: `(?s)Without faults: 3 records in orders.\s+3 runs with an accident each: 1 run lost records, 1 run duplicated records, 1 was fine.` +
 		`\s+Lost: "order-2", though.*acks=all.*Left out: 21 of 24 runs`},
 	"accepting": {test: careless, failOn: []audit.Kind{audit.Skipped}, passes: true, want: `Duplicated \(accepted\)`},
 	"honest": {passes: true, want: "1 reported a failure, 2 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
@@ -76,7 +76,7 @@ var subjects = map[string]struct {
 	"silent": {want: `(?s)Lost: "order-2".*no broker takes over for 3s.*flush before exit`, test: func(t *testing.T, c *minikafka.Cluster) {
 		_ = hurry(t, c, "order-")
 	}},
-	"random": {want: `(?s)1 lost records, 2 were fine.*Lost: 1 record of orders.*only their numbers`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"random": {want: `(?s)1 run lost records, 2 were fine.*Lost: 1 record of orders.*only their numbers`, test: func(t *testing.T, c *minikafka.Cluster) {
 		_ = hurry(t, c, t.Name())
 	}},
 	"clock": {passes: true, want: "3 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
@@ -139,7 +139,7 @@ func TestRunReplaysOneSubtest(t *testing.T) {
 	t.Parallel()
 	const run = "^TestSubject/no-leader@orders/0#3$"
 	out, passed := goTest(t, "silent", run)
-	if passed || !strings.Contains(out, "1 run with an accident: 1 lost records") || !strings.Contains(out, "go test -run '"+run+"'") {
+	if passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") || !strings.Contains(out, "go test -run '"+run+"'") {
 		t.Errorf("passed: %v\n%s", passed, out)
 	}
 }

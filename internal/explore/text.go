@@ -9,20 +9,47 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
 const (
-	valuesShown = 3
-	linesShown  = 15
+	linesShown = 15
+	runesShown = 40
 )
 
 // phrases complete "9 runs ...".
-var phrases = map[Outcome]string{
-	"lost": "lost records", "duplicated": "duplicated records", "reordered": "reordered records", "skipped": "skipped records",
-	"hung": "hung", "check": "failed the check", "redelivered": "processed input again", "broken-promise": "met a bug of minikafka",
-	GaveUp: "reported a failure", Unfinished: "left input for the next start", NotReached: "did not reach the point",
-	NotStaged: "could not be staged", Fine: "were fine",
+var phrases = map[judge.Outcome]string{
+	"lost":           "lost records",
+	"duplicated":     "duplicated records",
+	"reordered":      "reordered records",
+	"skipped":        "skipped records",
+	"hung":           "hung",
+	"check":          "failed the check",
+	"redelivered":    "processed input again",
+	"broken-promise": "met a bug of minikafka",
+	judge.GaveUp:     "reported a failure",
+	judge.Unfinished: "left input for the next start",
+	judge.NotReached: "did not reach the point",
+	judge.NotStaged:  "could not be staged",
+	judge.Fine:       "were fine",
+}
+
+// comparisons say what is judged in an output of each sort.
+var comparisons = map[judge.Sort]string{
+	judge.Events:  "each value in %s",
+	judge.Masked:  "the values in %s without their random parts",
+	judge.Counted: "of the values in %s, which are random, only their numbers",
+	judge.Table:   "the last value of each key in %s",
+	expected:      "what is expected in %s",
+}
+
+// omissions say why an output is not compared.
+var omissions = map[judge.Sort]string{
+	judge.Noise:   "Not judged: %s, whose records come without work, like heartbeats. If they matter, say what to expect.",
+	judge.State:   "Not compared: %s, which belongs to the framework.",
+	judge.Varying: "Not compared: %s varies without faults. If it should not, flush before exit, and say what to expect.",
+	ignored:       "Not judged: %s, as asked.",
 }
 
 // String is the summary.
@@ -31,7 +58,8 @@ func (r *Report) String() string {
 	for _, f := range r.Findings {
 		parts = append(parts, f.String())
 	}
-	return strings.TrimSpace(strings.Join(append(parts, printable(strings.Join(r.Scope(), "\n"))), "\n\n"))
+	parts = append(parts, printable(strings.Join(r.Scope(), "\n")))
+	return strings.TrimSpace(strings.Join(parts, "\n\n"))
 }
 
 // untried reports whether the exploration has ended before the first accident.
@@ -40,32 +68,68 @@ func (r *Report) untried() bool { return len(r.Runs) == 0 || r.Runs[0].Name == w
 // Normal says what the program writes without faults.
 func (r *Report) Normal() string {
 	var parts []string
-	for _, topic := range slices.Sorted(maps.Keys(r.WithoutFaults)) {
-		parts = append(parts, plural(r.WithoutFaults[topic], "record")+" in "+topic)
+	for _, name := range slices.Sorted(maps.Keys(r.WithoutFaults)) {
+		parts = append(parts, plural(r.WithoutFaults[name], unitOf(name))+" in "+name)
 	}
-	return only(parts != nil || !r.untried(), "Without faults: "+cmp.Or(strings.Join(parts, ", "), "no records")+".")
+	if parts == nil && r.untried() {
+		return ""
+	}
+	return "Without faults: " + cmp.Or(strings.Join(parts, ", "), "no records") + "."
+}
+
+func unitOf(output string) string {
+	if output == judge.Results {
+		return "line"
+	}
+	return "record"
 }
 
 // Tally counts the runs by outcome.
 func (r *Report) Tally() string {
-	interrupted := only(r.Interrupted, "Interrupted. ")
-	if r.untried() {
-		return interrupted + "No accident was tried."
+	prefix := ""
+	if r.Interrupted {
+		prefix = "Interrupted. "
 	}
-	counts, ranks := map[Outcome]int{}, map[Outcome]int{Fine: 1}
-	for _, run := range r.Runs {
-		if counts[run.Outcome]++; run.Fails() {
-			ranks[run.Outcome] = -1
-		}
+	switch {
+	case r.untried():
+		return prefix + "No accident was tried."
+	case len(r.Runs) == 1:
+		return prefix + "1 run with an accident: " + r.outcomes() + "."
 	}
-	var parts []string
-	for _, o := range slices.SortedFunc(maps.Keys(counts), func(a, b Outcome) int { return cmp.Or(ranks[a]-ranks[b], cmp.Compare(b, a)) }) {
-		parts = append(parts, fmt.Sprint(counts[o], " ", cmp.Or(only(o == Fine && counts[o] == 1, "was fine"), phrases[o], "had "+string(o)+" records")))
-	}
-	return fmt.Sprintf("%s%s with an accident%s: %s.", interrupted, plural(len(r.Runs), "run"), only(len(r.Runs) > 1, " each"), strings.Join(parts, ", "))
+	return fmt.Sprintf("%s%d runs with an accident each: %s.", prefix, len(r.Runs), r.outcomes())
 }
 
-// Scope says what was tried, and what was not.
+// outcomes lists the outcomes that fail first, and the fine ones last.
+func (r *Report) outcomes() string {
+	ranks := map[judge.Outcome]int{}
+	for _, run := range r.Runs {
+		switch {
+		case run.Fails():
+			ranks[run.Outcome] = -1
+		case run.Outcome == judge.Fine:
+			ranks[run.Outcome] = 1
+		default:
+			ranks[run.Outcome] = min(0, ranks[run.Outcome])
+		}
+	}
+	byRank := func(a, b judge.Outcome) int { return cmp.Or(ranks[a]-ranks[b], cmp.Compare(b, a)) }
+	var parts []string
+	for _, outcome := range slices.SortedFunc(maps.Keys(ranks), byRank) {
+		n := r.count(outcome)
+		phrase := cmp.Or(phrases[outcome], "had "+string(outcome)+" records")
+		switch {
+		case strings.HasSuffix(phrase, "records"): // the number is not one of records
+			parts = append(parts, plural(n, "run")+" "+phrase)
+		case outcome == judge.Fine && n == 1:
+			parts = append(parts, "1 was fine")
+		default:
+			parts = append(parts, fmt.Sprint(n, " ", phrase))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Scope says what was tried and judged, and what was not.
 func (r *Report) Scope() []string {
 	if r.untried() {
 		return r.Notes
@@ -75,9 +139,22 @@ func (r *Report) Scope() []string {
 	for _, row := range g.Rows {
 		places = append(places, cmp.Or(row.Point.Request, "records of "+row.Point.Topic))
 	}
-	tried := fmt.Sprintf("Tried: %s at %s (%s), with outages of %v, in %v.",
-		plural(len(g.Kinds), "accident"), plural(len(g.Rows), "point"), strings.Join(slices.Compact(places), ", "), r.Outage, r.Took.Round(100*time.Millisecond))
-	return append([]string{tried}, r.Notes...)
+	tried := fmt.Sprintf("Tried: %s at %s (%s), with outages of %v, in %v.", plural(len(g.Kinds), "accident"),
+		plural(len(g.Rows), "point"), strings.Join(slices.Compact(places), ", "), r.Outage, r.Took.Round(100*time.Millisecond))
+	judged := []string{"each acknowledged record"}
+	var omitted []string
+	for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
+		if format, is := comparisons[r.Outputs[name]]; is {
+			judged = append(judged, fmt.Sprintf(format, name))
+		} else {
+			omitted = append(omitted, fmt.Sprintf(omissions[r.Outputs[name]], name))
+		}
+	}
+	lines := slices.Concat([]string{tried, "Judged: " + strings.Join(judged, "; ") + "."}, omitted, r.Notes)
+	if len(r.unlike) > 0 && !r.Fails() {
+		lines = append(lines, "Unlike Kafka's defaults: "+strings.Join(r.unlike, "; ")+".")
+	}
+	return lines
 }
 
 // Verdict is the findings of a run, or else its outcome.
@@ -93,41 +170,69 @@ func (r *Run) Verdict() string {
 func (r *Run) Details() string { return r.Audit + "\nThe program " + r.How + "." + quote(r.Output) }
 
 func (f Finding) String() string {
+	when := f.When
+	if len(f.Runs) > 1 {
+		when += " (and in " + plural(len(f.Runs)-1, "more run") + ")"
+	}
 	text := f.Title
-	for _, line := range [][2]string{
-		{"when", f.When + only(len(f.Runs) > 1, " (and in "+plural(len(f.Runs)-1, "more run")+")")}, {"why", f.Why}, {"fix", f.Fix}, {"replay", f.Replay},
-	} {
-		text += only(line[1] != "", fmt.Sprintf("\n  %-7s %s", line[0], line[1]))
+	for _, line := range [][2]string{{"when", when}, {"why", f.Why}, {"fix", f.Fix}, {"replay", f.Replay}} {
+		if line[1] != "" {
+			text += fmt.Sprintf("\n  %-7s %s", line[0], line[1])
+		}
 	}
 	return printable(text)
 }
 
-func (f Finding) title(e Ending) string {
-	what := plural(f.Count, "record") + " of " + f.Topic
-	if len(f.Values) > 0 {
-		var quoted []string
-		for _, v := range f.Values {
-			quoted = append(quoted, fmt.Sprintf("%.40q", v)+only(len([]rune(v)) > 40, "…"))
-		}
-		more := f.Count - int64(len(quoted))
-		what = strings.Join(quoted, ", ") + only(more > 0, fmt.Sprintf(" and %d more", more))
+// title is the first line of a finding.
+func title(f judge.Finding, e Ending, h *judge.History) string {
+	kind := string(judge.KnownAs(f.Kind))
+	kind = strings.ToUpper(kind[:1]) + kind[1:]
+	if !f.Fails {
+		kind += " (accepted)"
 	}
 	switch {
-	case f.Kind == Hung:
-		what = "the program " + e.How
-	case f.Kind == FailedCheck:
-		what = e.Objection
-	case f.Kind != audit.BrokenPromise && !e.GaveUp && !e.Hung:
-		what += ", though the program " + e.How
+	case f.Kind == judge.Hung:
+		return kind + ": the program " + e.How
+	case f.Kind == judge.FailedCheck:
+		return kind + ": " + e.objection
+	case f.Total != "":
+		return fmt.Sprintf("%s: %s has %s", kind, f.Topic, f.Total)
+	case f.Kind == audit.Missing && len(h.Calls) > 0:
+		return kind + ": " + subject(f) + ", though the service accepted the call"
+	case f.Kind == audit.BrokenPromise || e.end == judge.Failed || e.end == judge.TimedOut:
+		return kind + ": " + subject(f)
 	}
-	kind := string(cmp.Or(includedIn[f.Kind], f.Kind))
-	return strings.ToUpper(kind[:1]) + kind[1:] + only(!f.Fails, " (accepted)") + ": " + what
+	return kind + ": " + subject(f) + ", though the program " + e.How
+}
+
+// subject names the records of a finding.
+func subject(f judge.Finding) string {
+	if len(f.Values) == 0 {
+		return plural(f.Count, unitOf(f.Topic)) + " of " + f.Topic
+	}
+	var quoted []string
+	for _, v := range f.Values {
+		text := fmt.Sprintf("%.*q", runesShown, v)
+		if len([]rune(v)) > runesShown {
+			text += "…"
+		}
+		quoted = append(quoted, text)
+	}
+	text := strings.Join(quoted, ", ")
+	if more := f.Count - int64(len(quoted)); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }
 
 // quote returns the last lines of a program's output, for the end of a message.
 func quote(output string) string {
-	lines := strings.Split(printable(strings.TrimSpace(output)), "\n")
-	return only(lines[0] != "", "\n  | "+strings.Join(lines[max(0, len(lines)-linesShown):], "\n  | "))
+	output = strings.TrimSpace(output)
+	if output == "" {
+		return ""
+	}
+	lines := strings.Split(printable(output), "\n")
+	return "\n  | " + strings.Join(lines[max(0, len(lines)-linesShown):], "\n  | ")
 }
 
 // printable escapes what a terminal would obey, except line ends and tabs.
@@ -140,13 +245,8 @@ func printable(text string) string {
 }
 
 func plural[N int | int64](n N, noun string) string {
-	return fmt.Sprint(n, " ", noun, only(n != 1, "s"))
-}
-
-// only returns the text if cond holds.
-func only(cond bool, text string) string {
-	if cond {
-		return text
+	if n == 1 {
+		return "1 " + noun
 	}
-	return ""
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -1,25 +1,31 @@
 package explore
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"sync"
-	"sync/atomic"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/control/accident"
-	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
-// moment is how far apart requests arrive that a client sends together.
-const moment = 40 * time.Millisecond
+// ownClient is the client id of the records that a cluster writes itself.
+const ownClient = "minikafka"
+
+// Cluster is what a trial needs of an engine. All of minikafka's engines have it.
+type Cluster interface {
+	engine.Cluster
+	engine.Expecter
+	// Ask lets a broker answer a request, without a connection and without faults.
+	Ask(ctx context.Context, broker int32, q kmsg.Request) (kmsg.Response, error)
+}
 
 // Ending is how a program has ended.
 type Ending struct {
@@ -27,48 +33,64 @@ type Ending struct {
 	How string `json:"ending"`
 	// Output is the end of what it has printed.
 	Output string `json:"output,omitempty"`
-	// GaveUp is set if it has reported a failure, and Hung if it has not ended in time.
-	GaveUp, Hung bool `json:"-"`
-	// Objection is why the user's own check has failed.
-	Objection string `json:"-"`
+
+	end judge.End
+	// objection is why the user's own check has failed.
+	objection string
 }
 
-// Trial is one run of the program. A [Runner] calls Begin, runs the program, and calls End.
+// Trial is one run. A [Runner] calls Run for a command. For a test it calls Begin, runs the test, and calls EndTest.
 type Trial struct {
 	// Limit is the time after which the program hangs.
 	Limit time.Duration
 
 	step    step
 	options *Options
-	normal  *normal // nil in the first run
-	meet    func()  // waits for the other one of two runs that must overlap
+	normal  *baseline // nil in the first run
+	meet    func()    // waits for the other one of two runs that must overlap
 
-	cluster  engine.Cluster
+	cluster  Cluster
+	program  *supervisor // nil for a test
 	watch    *watch
 	trap     *faults.Handle
-	accident *accident.Handle // nil without faults, and for a kill
-	begun    time.Time
-	kill     chan chan struct{} // asks for the program's death, and gets the inner channel closed
-	killed   atomic.Bool
-	exited   chan struct{} // closed when it is too late for that
-	stopped  *service      // set if the program did not end by itself
+	accident injection
+	// strike gets the requests at and after the point, if the accident has no trap of its own.
+	strike func(*faults.Request) (kmsg.Response, error)
+	begun  time.Time
 
 	note     string // for the report
 	observed observation
-	run      *Run // nil until End
+	run      *Run // nil until the trial has ended
 }
 
 // Name is such as "pause@orders/0#3".
 func (t *Trial) Name() string { return t.step.String() }
 
 // Faultless reports whether this is one of the runs that the others are compared with.
-func (t *Trial) Faultless() bool { return t.step.kind == "" }
+func (t *Trial) Faultless() bool { return t.step.kind == nil }
+
+// noise returns the topics whose records are no sign of work.
+func (t *Trial) noise() map[string]bool {
+	noise := map[string]bool{}
+	for _, topic := range t.options.Ignore {
+		noise[topic] = true
+	}
+	if t.normal != nil {
+		maps.Copy(noise, t.normal.noise)
+	}
+	return noise
+}
 
 // Begin arms the accident in a fresh cluster.
 func (t *Trial) Begin(c engine.Cluster) (err error) {
-	t.cluster, t.begun, t.kill, t.exited = c, time.Now(), make(chan chan struct{}), make(chan struct{})
-	if !t.Faultless() && !t.step.kills() {
-		if t.accident, err = accident.Arm(c, t.step.accident(t.options.Outage)); err != nil {
+	full, is := c.(Cluster)
+	if !is {
+		return fmt.Errorf("%w: explore needs one of minikafka's engines", engine.ErrUnsupported)
+	}
+	t.cluster = full
+	t.begun = time.Now()
+	if !t.Faultless() {
+		if t.accident, err = t.step.kind.arm(t); err != nil {
 			return err
 		}
 	}
@@ -76,103 +98,107 @@ func (t *Trial) Begin(c engine.Cluster) (err error) {
 	return err
 }
 
-func (t *Trial) reached() bool { return t.killed.Load() || t.accident != nil && t.accident.Happened() }
+// ownerOf tells the workload's requests from the program's. A script may write its output with minikafka produce too.
+func (t *Trial) ownerOf(q *faults.Request) owner {
+	if q.ClientID != ownClient {
+		return ofProgram
+	}
+	if t.program == nil || slices.ContainsFunc(accident.Points(q), func(p accident.Point) bool { return t.program.feeds(p.Topic) }) {
+		return ofWorkload
+	}
+	return ofProgram
+}
 
 // intercept sees each request before the accident does.
 func (t *Trial) intercept(q *faults.Request) (kmsg.Response, error) {
-	work, due := t.watch.see(q, t.step.point, t.options.InTest && q.ClientID == ownClient)
-	if due && t.step.kills() && !t.killed.Swap(true) {
-		return t.killAt(q)
+	from := t.ownerOf(q)
+	s := t.watch.see(q, from, t.step.point)
+	if s.due && t.strike != nil && from == ofProgram && !t.accident.Happened() {
+		return t.strike(q)
 	}
-	if due && !t.reached() {
-		t.watch.settle(moment) // or the client's other requests would race with the accident
+	if s.due && !t.accident.Happened() {
+		t.watch.settle(together) // or the client's other requests would race with the accident
 	}
-	if work {
-		t.watch.busy(1)
-		defer t.watch.busy(-1)
+	if s.work {
+		defer t.watch.begin(s.topics...)()
 		if t.meet != nil {
 			t.meet()
 		}
 	}
-	return q.Work()
-}
-
-func (t *Trial) killAt(q *faults.Request) (kmsg.Response, error) {
-	work, dead := sync.OnceValues(q.Work), make(chan struct{})
-	if t.step.kind == killBeforeAnswer {
-		_, _ = work() // nobody will hear of it
-	}
-	select {
-	case t.kill <- dead:
-		backstage.Of(t.cluster).Note(string(t.step.kind), -1, "the program is killed")
-		<-dead
-		return nil, errors.New("the program was killed")
-	case <-t.exited:
-		t.killed.Store(false)
-		return work()
-	}
-}
-
-// evict removes the members of a killed program from their groups, as the end of their sessions would do later.
-func (t *Trial) evict(ctx context.Context) {
-	asker := t.cluster.(interface {
-		Ask(context.Context, int32, kmsg.Request) (kmsg.Response, error)
-	})
-	groups, _ := t.cluster.Groups() // if anything fails, the sessions do end
-	for _, g := range groups {
-		q := &kmsg.LeaveGroupRequest{Version: 3, Group: g.ID}
-		for _, m := range g.Members {
-			q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: m.ID})
+	if t.program != nil && len(s.fetched) > 0 {
+		// A consumer has its position before it fetches, but a share group gets one by its first fetch.
+		if q.Body.Key() == kmsg.ShareFetch.Int16() {
+			defer t.program.feeder.ready(s.fetched)
+		} else {
+			t.program.feeder.ready(s.fetched)
 		}
-		_, _ = asker.Ask(ctx, g.Coordinator, q)
 	}
+	answer, err := q.Work()
+	t.watch.answered(answer)
+	return answer, err
 }
 
-// End repairs the cluster, and judges the run. check may be nil, or add an objection after the repair.
-func (t *Trial) End(ending Ending, check func(*Ending)) *Run {
+// EndTest judges the run of a test. By skipping, a test says that its code has reported a failure.
+func (t *Trial) EndTest(failed, skipped, hung bool) *Run {
+	ending := Ending{How: "reported no error"}
+	switch {
+	case hung:
+		ending = t.overdue()
+	case failed:
+		ending = Ending{How: "failed its test", end: judge.Failed, objection: "the test failed"}
+	case skipped:
+		ending = Ending{How: "skipped its test", end: judge.Failed}
+	}
 	took := time.Since(t.begun)
-	if t.watch.settle(moment); t.watch.snapshot().unacknowledged {
-		t.watch.settle(5 * moment)
+	err := t.repair()
+	if err == nil {
+		t.observed, err = t.observe()
 	}
-	t.trap.Remove()
-	var err error
-	if t.accident != nil {
-		t.accident.End()
-		err = t.accident.Wait(context.Background())
-	}
-	if t.accident != nil && !t.options.InTest {
-		err = cmp.Or(err, t.cluster.WaitHealthy())
-	}
-	t.run = &Run{Name: t.Name(), Story: t.step.tell(t.options.Outage), Took: took, Ending: ending, Findings: []Finding{}, step: t.step}
-	if err = cmp.Or(err, t.observe()); err != nil {
-		t.run.Outcome, t.run.Error = NotStaged, err.Error()
-		return t.run
-	}
-	report := t.audit(t.expected()...)
-	if check != nil && !ending.GaveUp && !ending.Hung {
-		check(&t.run.Ending)
-	}
-	t.judge(report)
+	t.conclude(ending, took, err)
 	return t.run
 }
 
-func (t *Trial) audit(expected ...audit.Expectation) *audit.Report {
-	return t.cluster.(engine.Expecter).AuditExpecting(expected...)
-}
-
-// EndTest is End for a test. By skipping, a test says that its code has reported a failure.
-func (t *Trial) EndTest(failed, skipped, hung bool) *Run {
-	switch {
-	case hung:
-		return t.End(t.overdue(), nil)
-	case failed:
-		return t.End(Ending{How: "failed its test", GaveUp: true, Objection: "the test failed"}, nil)
-	case skipped:
-		return t.End(Ending{How: "skipped its test", GaveUp: true}, nil)
-	}
-	return t.End(Ending{How: "reported no error"}, nil)
-}
-
 func (t *Trial) overdue() Ending {
-	return Ending{How: fmt.Sprint("was not done after ", t.Limit.Round(time.Second)), Hung: true}
+	return Ending{How: fmt.Sprint("was not done after ", t.Limit.Round(time.Second)), end: judge.TimedOut}
+}
+
+// repair waits for the last requests of the program, and ends the accident.
+func (t *Trial) repair() error {
+	t.watch.settle(together)
+	if t.watch.snapshot().unacknowledged {
+		t.watch.settle(5 * together)
+	}
+	t.trap.Remove()
+	t.accident.End()
+	return t.accident.Await(context.Background())
+}
+
+// conclude judges what was observed. With an error, the run was not staged.
+func (t *Trial) conclude(ending Ending, took time.Duration, err error) {
+	t.run = &Run{Name: t.Name(), Story: "there is no fault", Took: took, Ending: ending, Findings: []Finding{}, step: t.step}
+	h := &t.observed.History
+	h.End = ending.end
+	h.Objection = ending.objection
+	var normal *judge.Normal
+	replay := ""
+	if k := t.step.kind; k != nil {
+		t.run.Story = k.story(t.step.point, t.options.Outage)
+		h.Accident = judge.Accident{Name: k.String(), Request: t.step.Request, Happened: t.accident.Happened(), Redelivers: k.redelivers}
+		normal = t.normal.Normal
+		replay = t.Name()
+	}
+	if err != nil {
+		t.run.Outcome = judge.NotStaged
+		t.run.Error = err.Error()
+		return
+	}
+	t.run.Audit = h.Audit.String()
+	t.run.record(judge.Judge(h, normal, t.options.rules()), h, t.options.Replay(replay))
+}
+
+// doubtful reports whether a busy machine may have caused the result.
+func (t *Trial) doubtful() bool {
+	r := t.run
+	unsure := r.end == judge.TimedOut || !t.accident.Happened()
+	return r.Outcome == judge.NotStaged || r.deviates || r.Fails() && unsure
 }

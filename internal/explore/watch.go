@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -13,25 +12,40 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
+// modernSession is Kafka's session timeout for members that do not choose one.
+const modernSession = 45 * time.Second
+
+// owner is who has sent a request.
+type owner int
+
 const (
-	// ownClient is the client id of the records that a cluster writes itself.
-	ownClient = "minikafka"
-	// modernSession is Kafka's session timeout for members that do not choose one.
-	modernSession = 45 * time.Second
+	ofProgram  owner = iota
+	ofWorkload       // --input, --drive, or a test that fills a topic
 )
+
+// counts are numbers of records by partition and by topic, and of requests by name.
+type counts map[accident.Target]int
+
+// offsets has an offset for each partition.
+type offsets map[accident.Target]int64
 
 // trace is what a program has asked of its cluster.
 type trace struct {
 	connected bool
-	// seen counts the records of partitions and topics, and requests. Of those, a test has prepared some as its input.
-	seen, prepared map[accident.Target]int
-	// positions are the offsets at which the program reads.
-	positions      map[accident.Target]int64
+	// greetings counts the requests with which clients begin.
+	greetings int
+	clients   []string
+	// seen counts as accidents do, whoever the owner is. workload is the part that is not the program's.
+	seen, workload counts
+	// reads has the topics that the program has fetched from. delivered is when it first got records.
+	reads     map[string]bool
+	delivered time.Time
+	// The current instance began to read at starts, has come to positions, and uses these groups.
+	starts, positions offsets
+	groups            map[string]bool
+
 	session        time.Duration // the longest session timeout of its members
 	unacknowledged bool          // it uses acks=0
-
-	active  time.Time // when it last wrote, joined, or read something new
-	pending int       // such requests that wait for their answers
 }
 
 func (t trace) count(requests ...string) (n int) {
@@ -41,29 +55,38 @@ func (t trace) count(requests ...string) (n int) {
 	return n
 }
 
-func (t trace) inGroup() bool {
-	return t.count(joins...)+t.count("OffsetCommit", "TxnOffsetCommit") > 0
+// written returns the number of records that the program has sent to a topic.
+func (t trace) written(topic string) int {
+	return t.seen[wholeTopic(topic)] - t.workload[wholeTopic(topic)]
 }
 
-// quiet returns for how long the program has done nothing, after it did something.
-func (t trace) quiet() time.Duration {
-	if t.pending > 0 || t.active.IsZero() {
-		return 0
-	}
-	return time.Since(t.active)
-}
-
-// watch keeps the trace of a run.
+// watch keeps the trace of a run, and knows for how long the program has been quiet.
 type watch struct {
 	mu        sync.Mutex
 	trace     trace
-	committed map[accident.Target]int64
+	committed offsets // by group and partition
+
+	noise   map[string]bool  // topics whose records are no sign of work
+	pending int              // requests and calls that wait for their answers
+	active  time.Time        // the last sign of work, other than a write; zero until an instance gives one
+	writes  map[string]burst // by topic, since active
 }
 
-func newWatch() *watch {
+// burst is a number of writes, and the time of the last.
+type burst struct {
+	count int
+	last  time.Time
+}
+
+func newWatch(noise map[string]bool) *watch {
 	return &watch{
-		trace:     trace{seen: map[accident.Target]int{}, prepared: map[accident.Target]int{}, positions: map[accident.Target]int64{}},
-		committed: map[accident.Target]int64{},
+		trace: trace{
+			seen: counts{}, workload: counts{}, reads: map[string]bool{},
+			starts: offsets{}, positions: offsets{}, groups: map[string]bool{},
+		},
+		committed: offsets{},
+		noise:     noise,
+		writes:    map[string]burst{},
 	}
 }
 
@@ -71,15 +94,26 @@ func (w *watch) snapshot() trace {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t := w.trace
-	t.seen, t.prepared, t.positions = maps.Clone(t.seen), maps.Clone(t.prepared), maps.Clone(t.positions)
+	t.clients = slices.Clone(t.clients)
+	t.seen, t.workload = maps.Clone(t.seen), maps.Clone(t.workload)
+	t.starts, t.positions = maps.Clone(t.starts), maps.Clone(t.positions)
+	t.reads, t.groups = maps.Clone(t.reads), maps.Clone(t.groups)
 	return t
 }
 
-// see adds a request to the trace. It reports whether the request is work, and whether it is at or after a point.
-func (w *watch) see(q *faults.Request, at point, prepares bool) (work, due bool) {
+// sighting is what the watch has made of a request.
+type sighting struct {
+	// work is set if the request shows progress, and due if it is at or after the trial's point.
+	work, due bool
+	// topics are those that it writes to, and fetched the partitions that it reads.
+	topics  []string
+	fetched []accident.Target
+}
+
+// see adds a request to the trace.
+func (w *watch) see(q *faults.Request, from owner, at point) (s sighting) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.trace.connected = true
 	for _, p := range accident.Points(q) {
 		targets := []accident.Target{p.Target, wholeTopic(p.Topic)}
 		if p.Request != "" {
@@ -87,15 +121,23 @@ func (w *watch) see(q *faults.Request, at point, prepares bool) (work, due bool)
 				continue
 			}
 			targets = []accident.Target{{Request: p.Request}}
+			w.trace.groups[p.Group] = true
+			s.work = true
+		} else if !w.noise[p.Topic] {
+			s.topics = append(s.topics, p.Topic)
+			s.work = true
 		}
 		for _, t := range targets {
-			if w.trace.seen[t] += p.Count; prepares {
-				w.trace.prepared[t] += p.Count
+			w.trace.seen[t] += p.Count
+			if from == ofWorkload {
+				w.trace.workload[t] += p.Count
 			}
-			work, due = true, due || t == at.Target && w.trace.seen[t] >= at.nth
+			s.due = s.due || t == at.Target && w.trace.seen[t] >= at.nth
 		}
 	}
-	return w.follow(q) && work, due
+	w.trace.connected = true
+	w.follow(q, &s)
+	return s
 }
 
 // isHeartbeat reports whether a request only keeps a member in its group. It notes the session of one that joins.
@@ -117,57 +159,105 @@ func (w *watch) isHeartbeat(body kmsg.Request) bool {
 	return epoch != 0
 }
 
-// follow notes how far the program has come. It returns false for a commit that repeats the last one.
-func (w *watch) follow(q *faults.Request) (news bool) {
-	move := func(offsets map[accident.Target]int64, t accident.Target, to int64) {
-		if from, known := offsets[t]; !known || from != to {
-			offsets[t], w.trace.active, news = to, time.Now(), true
-		}
-	}
+// follow notes how far the program has come.
+func (w *watch) follow(q *faults.Request, s *sighting) {
 	switch body := q.Body.(type) {
+	case *kmsg.ApiVersionsRequest:
+		w.greet(q.ClientID, body.ClientSoftwareName)
+	case *kmsg.MetadataRequest:
+		w.greet(q.ClientID)
 	case *kmsg.ProduceRequest:
-		w.trace.unacknowledged = cmp.Or(w.trace.unacknowledged, body.Acks == 0)
+		w.trace.unacknowledged = w.trace.unacknowledged || body.Acks == 0
 	case *kmsg.FetchRequest:
 		for _, t := range body.Topics {
 			for _, p := range t.Partitions {
-				at := accident.Target{Topic: q.TopicName(t.Topic, t.TopicID), Partition: p.Partition}
-				move(w.trace.positions, at, max(p.FetchOffset, w.trace.positions[at]))
+				s.fetched = append(s.fetched, w.read(q.TopicName(t.Topic, t.TopicID), p.Partition, p.FetchOffset))
+			}
+		}
+	case *kmsg.ShareFetchRequest:
+		for _, t := range body.Topics {
+			for _, p := range t.Partitions {
+				s.fetched = append(s.fetched, w.read(q.TopicName("", t.TopicID), p.Partition, 0))
 			}
 		}
 	case *kmsg.OffsetCommitRequest:
-		for _, t := range body.Topics {
-			for _, p := range t.Partitions {
-				move(w.committed, accident.Target{Group: body.Group, Topic: q.TopicName(t.Topic, t.TopicID), Partition: p.Partition}, p.Offset)
+		s.work = w.commit(q, body)
+	}
+}
+
+func (w *watch) greet(names ...string) {
+	const namesKept = 32
+	w.trace.greetings++
+	for _, name := range names {
+		if len(w.trace.clients) < namesKept && !slices.Contains(w.trace.clients, name) {
+			w.trace.clients = append(w.trace.clients, name)
+		}
+	}
+}
+
+func (w *watch) read(topic string, partition int32, offset int64) accident.Target {
+	at := accident.Target{Topic: topic, Partition: partition}
+	position, known := w.trace.positions[at]
+	if !known {
+		w.trace.starts[at] = offset
+		w.trace.reads[topic] = true
+	}
+	if !known || offset > position {
+		w.trace.positions[at] = offset
+		w.touchLocked()
+	}
+	return at
+}
+
+// commit reports whether a commit differs from the last one. Some clients repeat theirs for ever.
+func (w *watch) commit(q *faults.Request, body *kmsg.OffsetCommitRequest) (differs bool) {
+	for _, t := range body.Topics {
+		for _, p := range t.Partitions {
+			at := accident.Target{Group: body.Group, Topic: q.TopicName(t.Topic, t.TopicID), Partition: p.Partition}
+			if last, known := w.committed[at]; !known || last != p.Offset {
+				w.committed[at] = p.Offset
+				differs = true
 			}
 		}
-		return news
 	}
-	return true
+	return differs
 }
 
-// busy notes that work begins (1) or ends (-1), or only that something has happened (0).
-func (w *watch) busy(change int) {
+// answered notes an answer that has records for the program.
+func (w *watch) answered(answer kmsg.Response) {
+	delivers, shared := false, false
+	switch a := answer.(type) {
+	case *kmsg.FetchResponse:
+		for _, t := range a.Topics {
+			for _, p := range t.Partitions {
+				delivers = delivers || len(p.RecordBatches) > 0
+			}
+		}
+	case *kmsg.ShareFetchResponse:
+		for _, t := range a.Topics {
+			for _, p := range t.Partitions {
+				shared = shared || len(p.AcquiredRecords) > 0
+			}
+		}
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.trace.pending += change
-	w.trace.active = time.Now()
+	if (delivers || shared) && w.trace.delivered.IsZero() {
+		w.trace.delivered = time.Now()
+	}
+	if shared { // share groups have no position that would show progress
+		w.touchLocked()
+	}
 }
 
-// restart forgets where a killed program has read.
+// restart forgets what only a dead instance has known.
 func (w *watch) restart() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	clear(w.trace.starts)
 	clear(w.trace.positions)
-	w.trace.active = time.Time{}
-}
-
-// settle waits until the program has been quiet for a while, or ten times as long. No event says that no more
-// requests are on their way.
-func (w *watch) settle(while time.Duration) {
-	for range 10 {
-		<-time.After(while)
-		if t := w.snapshot(); t.active.IsZero() || t.quiet() >= while {
-			return
-		}
-	}
+	clear(w.trace.groups)
+	clear(w.committed)
+	clear(w.writes)
+	w.active = time.Time{}
 }

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// The variables that differ from run to run.
+const (
+	runDirEnv = "MINIKAFKA_RUN_DIR"
+	portEnv   = "MINIKAFKA_PORT"
+)
+
+// runner decides where the clusters listen, and so how many can run at a time.
+func (f *exploreFlags) runner(c *clusters) explore.Runner {
+	ports := newPorts()
+	run := func(ctx context.Context, t *explore.Trial, listen string) error {
+		port, err := ports.free()
+		if err != nil {
+			return err
+		}
+		return c.with(listen, func(c engine.Cluster, s started, dir string) error {
+			self, _ := os.Executable() // without it, scripts need minikafka on their PATH
+			path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + filepath.Dir(self)
+			return t.Run(ctx, c, append(programEnviron(s), runDirEnv+"="+dir, fmt.Sprint(portEnv, "=", port), path))
+		})
+	}
+	shares := f.program.Check != "" || isShared(f.program.Drive) || isShared(f.program.Results)
+	if shares || cmp.Or(f.engine, c.env("MINIKAFKA_ENGINE")) == "kafka" {
+		f.plan.Parallel = cmp.Or(f.plan.Parallel, 1)
+	}
+	f.plan.Parallel = cmp.Or(f.plan.Parallel, 4*runtime.GOMAXPROCS(0))
+	if !c.fixed() {
+		return explore.FindAddress(cmp.Or(c.env(listenEnv), "127.0.0.1:9092"), run)
+	}
+	f.plan.Parallel = 1
+	return func(ctx context.Context, t *explore.Trial) error { return run(ctx, t, "") }
+}
+
+// isShared reports whether a line for the shell is the same in all runs, so that it would reach the port or data of another.
+func isShared(line string) bool {
+	return line != "" && !strings.Contains(line, portEnv) && !strings.Contains(line, runDirEnv)
+}
+
+// These ports are below those that systems hand out, so no cluster or connection takes one while a program starts.
+const firstPort, portCount = 20000, 12000
+
+// ports gives each run another port.
+type ports struct{ next atomic.Uint32 }
+
+func newPorts() *ports {
+	p := &ports{}
+	p.next.Store(rand.Uint32N(portCount))
+	return p
+}
+
+func (p *ports) free() (port uint32, err error) {
+	for range 100 {
+		port = firstPort + p.next.Add(1)%portCount
+		var l net.Listener
+		if l, err = net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)); err == nil {
+			return port, l.Close()
+		}
+	}
+	return 0, fmt.Errorf("no free port for $%s: %w", portEnv, err)
+}
+
+// clusters starts a fresh cluster for each run.
+type clusters struct {
+	options cluster.Options
+	env     environment
+}
+
+// fixed reports whether the user has chosen ports.
+func (c *clusters) fixed() bool {
+	all := slices.Clone(c.options.Listen)
+	for _, l := range c.options.Listeners {
+		all = append(all, l.Listen...)
+	}
+	return slices.ContainsFunc(all, func(address string) bool { return !strings.HasSuffix(address, ":0") })
+}
+
+// with runs a cluster until use returns, which also gets an empty folder. listen may replace the address.
+func (c *clusters) with(listen string, use func(c engine.Cluster, s started, dir string) error) error {
+	temp, remove, err := datadir.Temporary()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = remove() }() // or a later start does it
+	socket, err := control.Listen(c.env, filepath.Join(temp, "control.sock"), "")
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	fresh, err := minikafka.New(func(o *cluster.Options) {
+		*o = c.options
+		if listen != "" {
+			o.Listen = []string{listen}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	defer socket.Serve(control.NewExecutor(fresh).Do)()
+	defer fresh.Close() // the audit has reported broken promises
+	s := started{BootstrapServers: fresh.Bootstrap(), Control: socket.Path, ClientFiles: filepath.Join(temp, "clients")}
+	dir := filepath.Join(temp, "run")
+	if err := errors.Join(fresh.ClientFiles(s.ClientFiles), os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
+	return use(fresh, s, dir)
+}

@@ -1,0 +1,170 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+const programEnv = "MINIKAFKA_TEST_PROGRAM"
+
+// TestExploredProgram is the command "program NAME" of TestExploreServices.
+func TestExploredProgram(t *testing.T) {
+	ctx := t.Context()
+	connect := func(options ...kgo.Opt) *kgo.Client {
+		client, _ := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(os.Getenv("SPRING_KAFKA_BOOTSTRAP_SERVERS"), ",")...),
+			kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))...)
+		return client
+	}
+	consume := func(start kgo.Offset, handle func(c *kgo.Client, r *kgo.Record)) {
+		c := connect(kgo.ConsumerGroup("g"), kgo.ConsumeTopics("in"), kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(start))
+		for {
+			c.PollFetches(ctx).EachRecord(func(r *kgo.Record) { handle(c, r) })
+		}
+	}
+	careful := func(c *kgo.Client, r *kgo.Record) {
+		c.ProduceSync(ctx, kgo.SliceRecord(r.Value))
+		_ = c.CommitRecords(ctx, r)
+	}
+	// serve tries to send once. Unless it is honest, it answers 200 in any case.
+	serve := func(honest bool) {
+		c := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
+		t.Fatal(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			if c.ProduceSync(ctx, kgo.StringRecord(q.URL.Path)).FirstErr() != nil && honest {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		})))
+	}
+	switch os.Getenv(programEnv) {
+	case "careful":
+		consume(kgo.NewOffset().AtStart(), careful)
+	case "latest":
+		consume(kgo.NewOffset().AtEnd(), careful)
+	case "sink":
+		rows, _ := os.OpenFile(filepath.Join(os.Getenv(runDirEnv), "rows"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+		consume(kgo.NewOffset().AtStart(), func(c *kgo.Client, r *kgo.Record) {
+			_ = c.CommitRecords(ctx, r)
+			_, _ = fmt.Fprintf(rows, "row %s\n", r.Value)
+		})
+	case "honest":
+		serve(true)
+	case "silent":
+		serve(false)
+	case "call":
+		answer, err := http.Get("http://127.0.0.1:" + os.Getenv(portEnv) + "/" + os.Getenv("MINIKAFKA_CALL"))
+		if err != nil || answer.StatusCode != http.StatusOK {
+			t.Fatal(answer, err)
+		}
+	default:
+		t.Skip("other tests run this one in a process of its own")
+	}
+}
+
+func TestExploreServices(t *testing.T) {
+	t.Parallel()
+	const (
+		calls = "--drive 'program call' --calls 3 --only no-leader@orders/0#2 -- program "
+		kill  = "--input in=a,b,c --only kill-before-write@orders/0#1 -- "
+	)
+	for name, c := range map[string]struct {
+		line string
+		code int
+		want string
+	}{
+		"careful":      {kill + "program careful", 0, "3 records in orders.*1 was fine.*Judged: .*each value in orders.*has 3 replicas"},
+		"latest":       {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*auto.offset.reset=earliest`},
+		"honest 503":   {calls + "honest", 0, "1 reported a failure"},
+		"false 200":    {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
+		"no input":     {"--topic in:1 -- program careful", 1, "could not tell: .*no input.*--input in=a,b,c"},
+		"input unread": {"--setup 'minikafka produce in a' --topic in:1 -- program latest", 1, "begins at the end: use --input"},
+		"other input":  {"--input other=a --topic in:1 -- program careful", 1, "has not read its input in other/0; it reads in"},
+		"unseen":       {"--input in=a -- program sink", 1, "nobody sees.*--results"},
+		"results": {
+			"--input in=a,b,c --results 'cat $MINIKAFKA_RUN_DIR/rows' --only kill-before-answer@OffsetCommit#2 -- program sink",
+			3, `3 lines in --results.*Lost: "row b".*commit after processing`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			newExploring(t).expect(exploreOrders+"--quiet-for 3s "+c.line, c.code, c.want)
+		})
+	}
+}
+
+func TestExploreNoticesAKillThatMisses(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("setsid"); err != nil || runtime.GOOS != "linux" {
+		t.Skip("needs setsid")
+	}
+	// The client has a session of its own. It ends when the cluster's folder has gone.
+	const daemon = `setsid sh -c "program careful & while test -d $MINIKAFKA_RUN_DIR; do sleep 0.1; done; kill \$!" >/dev/null 2>&1 & wait`
+	newExploring(t).expect(exploreOrders+"--quiet-for 3s --input in=a --only kill-before-write@orders/0#1 -- sh -c '"+daemon+"'", 1, "the kill has missed")
+}
+
+func TestKilledExploreLeavesNoProgram(t *testing.T) {
+	t.Parallel()
+	cmd := newExploring(t).shell(exploreOrders + `-- sh -c 'shop a; sleep 600 & kill -KILL $PPID; wait'`)
+	alive, held, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer alive.Close()
+	cmd.ExtraFiles = []*os.File{held}
+	_ = cmd.Run()
+	held.Close()
+	_ = alive.SetReadDeadline(time.Now().Add(patience))
+	if _, err := io.ReadAll(alive); err != nil {
+		t.Errorf("a process is left: %v", err)
+	}
+}
+
+func TestInputFormats(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, c := range []struct {
+		file, text string
+		want       []string
+	}{
+		{"", "a,b", []string{"=a", "=b"}},
+		{"", `{"id":1,"n":2},{"id":2}`, []string{`={"id":1,"n":2}`, `={"id":2}`}},
+		{"lines.txt", "a,b\r\nc", []string{"=a,b", "=c"}},
+		{"values.jsonl", `{"id":1,"value":2}`, []string{`={"id":1,"value":2}`}},
+		{"records.jsonl", `{"key":"k","value":"v"}`, []string{"k=v"}},
+		{"records.json", `[{"key":"k","value":"v"}]`, []string{"k=v"}},
+		{"empty.txt", "", nil},
+	} {
+		arg := c.text
+		if c.file != "" {
+			arg = "@" + filepath.Join(dir, c.file)
+			if err := os.WriteFile(arg[1:], []byte(c.text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var f exploreFlags
+		var records []cluster.Record
+		if f.addInput("in="+arg) == nil {
+			records = f.program.Inputs[0].Records
+		}
+		var got []string
+		for _, r := range records {
+			got = append(got, string(r.Key)+"="+string(r.Value))
+		}
+		if !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%s %q gives %q, want %q", c.file, c.text, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,210 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+)
+
+// baseline is what the program does without faults.
+type baseline struct {
+	*judge.Normal
+	took time.Duration
+	// service is set if the program does not end by itself. Then stopCode is its exit code after SIGTERM.
+	service  bool
+	stopCode int
+	// commitsOnStop is set if it commits only when it gets SIGTERM, and commitsAtWork if it does so earlier.
+	commitsOnStop, commitsAtWork bool
+	// leftovers are the lines that --results printed before the first run.
+	leftovers []string
+
+	// The points of a target are those after skipped, up to last.
+	skipped, last counts
+	// scattered topics have their records in other partitions from run to run, and noise topics get no accidents.
+	scattered, noise map[string]bool
+	reads            map[string]bool
+	inGroup          bool
+	session          time.Duration
+	replicas         map[string]int
+	brokers          int
+}
+
+// learn runs the program without faults: alone, and then again to see what varies.
+func (e *explorer) learn(ctx context.Context) error {
+	first := e.trial(step{})
+	if err := e.faultless(ctx, first, "without faults"); err != nil {
+		return err
+	}
+	if first.note != "" {
+		e.report.note("%s", first.note)
+	}
+	e.normal = newBaseline(first)
+	if err := e.checkEvidence(first); err != nil {
+		return err
+	}
+	others, err := e.repeat(ctx)
+	if err != nil {
+		return err
+	}
+	e.normal = newBaseline(first, others...)
+	e.describe()
+	return cmp.Or(e.checkLeftovers(others), e.checkEvidence(first))
+}
+
+func newBaseline(first *Trial, others ...*Trial) *baseline {
+	o := first.observed
+	histories := []judge.History{o.History}
+	for _, t := range others {
+		histories = append(histories, t.observed.History)
+	}
+	n := &baseline{
+		Normal:    judge.Learn(histories...),
+		took:      first.run.Took,
+		scattered: map[string]bool{},
+		noise:     first.noise(),
+		reads:     o.reads,
+		inGroup:   o.count(joins...)+o.count("OffsetCommit", "TxnOffsetCommit") > 0,
+		session:   o.session,
+		replicas:  map[string]int{},
+		brokers:   o.brokers,
+	}
+	if s := first.program; s != nil {
+		n.service = o.End == judge.Stopped || s.Service
+		n.stopCode = s.exitCode
+		n.commitsOnStop = s.uncommittedAtStop > o.Input.Uncommitted
+		n.commitsAtWork = n.Commits() && !n.commitsOnStop
+		n.leftovers = s.results.before
+	}
+	for topic, l := range o.layouts {
+		n.replicas[topic] = l.replicas
+		n.noise[topic] = n.noise[topic] || n.Sorts[topic] == judge.Noise
+		// A sticky partitioner puts all records into one partition, which it chooses at random.
+		sticky := l.partitions > 1 && len(l.placement) == 1
+		random := n.Sorts[topic] == judge.Masked || n.Sorts[topic] == judge.Counted
+		moves := slices.ContainsFunc(others, func(t *Trial) bool { return !maps.Equal(l.placement, t.observed.layouts[topic].placement) })
+		n.scattered[topic] = sticky || random || moves
+	}
+	n.skipped, n.last = first.span()
+	for _, t := range others {
+		n.narrow(t.span())
+	}
+	return n
+}
+
+// span returns the numbers of the records and requests that can have an accident: those after skipped, up to last.
+func (t *Trial) span() (skipped, last counts) {
+	skipped, last = maps.Clone(t.observed.workload), maps.Clone(t.observed.seen)
+	if t.program != nil {
+		t.program.driver.exclude(skipped, last)
+	}
+	return skipped, last
+}
+
+// narrow keeps the points that another run has too.
+func (n *baseline) narrow(skipped, last counts) {
+	for target, count := range n.last {
+		n.skipped[target] = max(n.skipped[target], skipped[target])
+		n.last[target] = min(count, last[target])
+		if target.Request == "OffsetCommit" { // later runs do not wait for a commit that comes by the clock
+			n.last[target] = max(n.last[target], min(count, 1))
+		}
+	}
+}
+
+// repeat returns further runs without faults. It finds out whether runs can share the machine.
+func (e *explorer) repeat(ctx context.Context) ([]*Trial, error) {
+	var pair []*Trial
+	failed := false
+	if e.Parallel > 1 {
+		pair = []*Trial{e.trial(step{}), e.trial(step{})}
+		failed = !e.overlap(ctx, pair)
+		if !failed && e.normal.distance(pair...) == sameValues {
+			return pair, nil
+		}
+	}
+	alone := e.trial(step{})
+	if err := e.faultless(ctx, alone, "when it runs again without faults (does it keep state that must be reset?)"); err != nil {
+		return nil, err
+	}
+	if failed || e.normal.distance(pair...) > e.normal.distance(alone) {
+		e.Parallel = 1
+		e.report.note("One run at a time: runs without faults disturb each other, as by a port or a file that they share.")
+		return []*Trial{alone}, nil
+	}
+	return append(pair, alone), nil
+}
+
+// overlap runs two trials, and reports whether both succeed. Neither gets its first work done before the other has
+// come as far, or has ended.
+func (e *explorer) overlap(ctx context.Context, pair []*Trial) bool {
+	var wg sync.WaitGroup
+	var errs [2]error
+	there := [2]chan struct{}{make(chan struct{}), make(chan struct{})}
+	for i, t := range pair {
+		arrive := sync.OnceFunc(func() { close(there[i]) })
+		if e.Program != nil {
+			t.meet = func() {
+				arrive()
+				<-there[1-i]
+			}
+		}
+		wg.Go(func() {
+			defer arrive()
+			errs[i] = e.faultless(ctx, t, "beside another run")
+		})
+	}
+	wg.Wait()
+	return cmp.Or(errs[:]...) == nil
+}
+
+// The distances of runs from the first one.
+const (
+	sameValues = iota
+	otherValues
+	otherNumbers
+)
+
+func (n *baseline) distance(trials ...*Trial) int {
+	distance := sameValues
+	for _, t := range trials {
+		for name, sort := range judge.Learn(n.History, t.observed.History).Sorts {
+			switch sort {
+			case judge.Varying:
+				distance = otherNumbers
+			case judge.Masked, judge.Counted:
+				distance = max(distance, otherValues)
+			default:
+			}
+			if len(t.observed.Outputs[name].Records) == 0 && len(n.Outputs[name].Records) > 0 && !n.noise[name] {
+				distance = otherNumbers
+			}
+		}
+	}
+	return distance
+}
+
+// describe adds to the report what is normal, and what follows from it.
+func (e *explorer) describe() {
+	n, r := e.normal, e.report
+	rules := e.rules()
+	for _, name := range slices.Sorted(maps.Keys(n.Outputs)) {
+		r.WithoutFaults[name] = int64(len(n.Outputs[name].Records))
+		switch {
+		case slices.Contains(rules.Ignored, name):
+			r.Outputs[name] = ignored
+		case slices.Contains(rules.Expected, name):
+			r.Outputs[name] = expected
+		default:
+			r.Outputs[name] = n.Sorts[name]
+		}
+	}
+	r.unlike = e.Unlike
+	if n.service {
+		r.note("The program is a service: it gets SIGTERM when its work is done.")
+	}
+}

@@ -1,0 +1,218 @@
+package explore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+)
+
+// callAgain is the pause before a call is repeated.
+const callAgain = 250 * time.Millisecond
+
+// driver makes the calls of --drive, one after the other. The first is repeated until the service is ready. The last is
+// kept until no accident is under way, and is repeated until the service works again.
+type driver struct {
+	*supervisor
+	// afterwards gets a value when the last call may be made.
+	afterwards chan struct{}
+	seen       map[string]map[string]int // values by output, up to the last call
+
+	mu       sync.Mutex // guards the following
+	calls    []judge.Call
+	accepted time.Time // when a call last was
+	failure  string    // of the last call that has failed, with its output
+	over     bool
+	// afterFirst and beforeLast are the counts of the watch.
+	afterFirst, beforeLast counts
+}
+
+func newDriver(s *supervisor) *driver {
+	d := &driver{supervisor: s, afterwards: make(chan struct{}), seen: map[string]map[string]int{}}
+	if s.Drive != "" {
+		d.calls = make([]judge.Call, s.Calls)
+	}
+	d.over = len(d.calls) == 0
+	return d
+}
+
+func (d *driver) run(ctx context.Context) {
+	t := d.trial
+	for i := range len(d.calls) {
+		first, last := i == 0, i == len(d.calls)-1
+		if last && !first {
+			d.awaitLast(ctx)
+		}
+		repeat := first || last && !t.Faultless()
+		for ctx.Err() == nil && !d.call(ctx, i) && repeat {
+			pause(ctx, callAgain)
+		}
+		if first || t.Faultless() {
+			d.collect(ctx, i)
+		}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.over = true
+}
+
+func (d *driver) awaitLast(ctx context.Context) {
+	if !d.trial.Faultless() {
+		select {
+		case <-d.afterwards:
+		case <-ctx.Done():
+		}
+	}
+	seen := d.trial.watch.snapshot().seen
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.beforeLast = seen
+}
+
+// release lets the last call be made, if it is waiting.
+func (d *driver) release() {
+	select {
+	case d.afterwards <- struct{}{}:
+	default:
+	}
+}
+
+// call makes a call, and reports whether it was accepted.
+func (d *driver) call(ctx context.Context, i int) bool {
+	if i > 0 { // attempts at a service that is not ready are no work
+		defer d.trial.watch.begin()()
+	}
+	failure, output := d.script(ctx, d.Drive, fmt.Sprint("MINIKAFKA_CALL=", i+1))
+	if failure == "" {
+		d.trial.watch.touch()
+	} else if i > 0 {
+		_, _ = fmt.Fprintf(&d.output, "[call %d of --drive %s]\n", i+1, failure)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.calls[i].Attempts++
+	if failure == "" {
+		d.calls[i].Accepted = true
+		d.accepted = time.Now()
+	} else if ctx.Err() == nil {
+		d.failure = fmt.Sprintf("call %d %s%s", i+1, failure, quote(output))
+	}
+	return failure == ""
+}
+
+// collect waits for what a call has caused, and notes it. A service may answer before it sends.
+func (d *driver) collect(ctx context.Context, i int) {
+	within := d.Quiet / 3
+	if i == 0 { // the producer may still have to connect
+		within = d.Quiet
+	}
+	var caused map[string][]string
+	for end := time.Now().Add(within); pause(ctx, glance); {
+		quiet, _ := d.trial.watch.quiet()
+		overdue := time.Now().After(end)
+		if quiet < glance && !overdue {
+			continue
+		}
+		caused = d.fresh(ctx)
+		if overdue || len(caused) > 0 && (d.Results == "" || len(caused[judge.Results]) > 0) {
+			break
+		}
+	}
+	for name, values := range caused {
+		for _, v := range values {
+			d.seen[name][v]++
+		}
+	}
+	seen := d.trial.watch.snapshot().seen
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.calls[i].Caused = caused
+	if i == 0 {
+		d.afterFirst = seen
+	}
+}
+
+// fresh returns the values that no earlier call has caused. What cannot be read now is left to a later call.
+func (d *driver) fresh(ctx context.Context) map[string][]string {
+	o := observation{trace: d.trial.watch.snapshot()}
+	_ = d.trial.observeOutputs(&o, nil)
+	if d.Results != "" {
+		o.Outputs[judge.Results], _ = d.results.read(ctx)
+	}
+	fresh := map[string][]string{}
+	for name, out := range o.Outputs {
+		if d.seen[name] == nil {
+			d.seen[name] = map[string]int{}
+		}
+		if values := without(out.Values(), d.seen[name]); len(values) > 0 && !out.Unprompted {
+			fresh[name] = values
+		}
+	}
+	return fresh
+}
+
+// exclude takes the records of the first and last call from the points of a run, if others remain.
+func (d *driver) exclude(skipped, last counts) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for target := range last {
+		if len(d.calls) > 1 {
+			skipped[target] = max(skipped[target], d.afterFirst[target])
+		}
+		if len(d.calls) > 2 && target.Topic != "" && d.beforeLast[target] > skipped[target] {
+			last[target] = d.beforeLast[target]
+		}
+	}
+}
+
+func (d *driver) history() []judge.Call {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.calls)
+}
+
+func (d *driver) finished() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.over
+}
+
+// awaitsFirstAnswer reports whether the very first attempt is under way.
+func (d *driver) awaitsFirstAnswer() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.calls) > 0 && d.calls[0].Attempts == 0
+}
+
+func (d *driver) sinceAccepted() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return time.Since(d.accepted)
+}
+
+// trouble says why not all calls were accepted in a run without faults.
+func (d *driver) trouble(when string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	how := d.trial.run.How
+	switch {
+	case d.failure == "":
+		return fmt.Sprintf("the program %s before all calls of --drive were answered", how)
+	case !d.calls[0].Accepted:
+		return fmt.Sprintf("--drive never succeeded, and the program %s: does it listen where the call goes, as on $MINIKAFKA_PORT? Its %s", how, d.failure)
+	}
+	return fmt.Sprintf("--drive fails %s: %s", when, d.failure)
+}
+
+// pause waits, and reports whether ctx has outlasted that.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,114 @@
+package judge
+
+import (
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+var (
+	// clockOrID matches dates, times of day, seconds since 1970 or finer, and UUIDs.
+	clockOrID = regexp.MustCompile(
+		`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|\d{4}-\d\d-\d\d|\d\d:\d\d(:\d\d([.,]\d+)?)?|\b[12]\d{9}(\d{3}){0,3}(\.\d+)?\b`)
+	word   = regexp.MustCompile(`[\pL\pN]+`)
+	number = regexp.MustCompile(`\d+(\.\d+)?`)
+	// total splits a line before its last number.
+	total = regexp.MustCompile(`^(|.*[^\w.-])(-?\d+(?:\.\d+)?)(\W*)$`)
+)
+
+// withoutClocks hides the parts of a value that differ in the next run, even if they have not differed so far.
+func withoutClocks(value string) string { return clockOrID.ReplaceAllString(value, "*") }
+
+func withoutNumbers(value string) string { return number.ReplaceAllString(withoutClocks(value), "*") }
+
+// Alike reports whether the values differ in nothing but numbers, as heartbeats do.
+func (o Output) Alike() bool {
+	return len(tally(o.Values(), withoutNumbers)) == 1
+}
+
+// tally counts values by their shapes.
+func tally(values []string, shape func(string) string) map[string]int {
+	counts := map[string]int{}
+	for _, v := range values {
+		counts[shape(v)]++
+	}
+	return counts
+}
+
+func verbatim(value string) string { return value }
+
+// agree reports whether all runs have the same shapes equally often.
+func agree(runs []Output, shape func(string) string) bool {
+	first := tally(runs[0].Values(), shape)
+	return !slices.ContainsFunc(runs[1:], func(o Output) bool { return !maps.Equal(first, tally(o.Values(), shape)) })
+}
+
+// commonWords returns the words that each run has in some value.
+func commonWords(runs []Output) map[string]bool {
+	var common map[string]bool
+	for _, o := range runs {
+		found := map[string]bool{}
+		for _, r := range o.Records {
+			for _, w := range word.FindAllString(withoutClocks(r.Value), -1) {
+				if common == nil || common[w] {
+					found[w] = true
+				}
+			}
+		}
+		common = found
+	}
+	return common
+}
+
+// keepWords hides all words of a value that are not stable.
+func keepWords(value string, stable map[string]bool) string {
+	return word.ReplaceAllStringFunc(withoutClocks(value), func(w string) string {
+		if stable[w] {
+			return w
+		}
+		return "*"
+	})
+}
+
+// lastValues returns the last value of each key.
+func (o Output) lastValues() map[string]string {
+	last := map[string]string{}
+	for _, r := range o.Records {
+		last[r.Key] = r.Value
+	}
+	return last
+}
+
+// readable returns a value as text. Serializers of the JVM write a long as eight bytes.
+func readable(value string) string {
+	if len(value) == 8 && value[0] == 0 {
+		return strconv.FormatUint(binary.BigEndian.Uint64([]byte(value)), 10)
+	}
+	return value
+}
+
+// compareTotals compares two values by the first number in which they differ. It returns 0 if they differ in other ways.
+func compareTotals(a, b string) int {
+	a, b = withoutClocks(readable(a)), withoutClocks(readable(b))
+	if withoutNumbers(a) != withoutNumbers(b) {
+		return 0
+	}
+	return slices.CompareFunc(number.FindAllString(a, -1), number.FindAllString(b, -1), func(x, y string) int {
+		first, _ := strconv.ParseFloat(x, 64) // the pattern has checked both
+		second, _ := strconv.ParseFloat(y, 64)
+		return cmp.Compare(first, second)
+	})
+}
+
+// labelOf returns a line without the total at its end, such as "pears|" for "pears|3".
+func labelOf(line string) (label string, hasTotal bool) {
+	parts := total.FindStringSubmatch(withoutClocks(line))
+	if parts == nil {
+		return "", false
+	}
+	return strings.TrimSpace(parts[1]), true
+}

@@ -1,0 +1,111 @@
+package explore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// The defaults of [Options] and [Program].
+const (
+	DefaultRuns   = 200
+	DefaultBudget = 5 * time.Minute
+	// DefaultQuiet is longer than the interval at which clients commit by themselves.
+	DefaultQuiet = 6 * time.Second
+	// DefaultCalls leaves three calls for accidents, between the first and the last.
+	DefaultCalls = 5
+)
+
+// Options say what is tried, and what fails. Zero values mean the defaults.
+type Options struct {
+	// Program is nil for a test, which cannot be killed, and whose runs are judged at once.
+	Program *Program
+	// Runs is the most runs with an accident. None begins when the Budget is spent.
+	Runs   int
+	Budget time.Duration
+	// Only are the names of runs that replace the plan.
+	Only   []string
+	Outage time.Duration
+	// Timeout replaces the time limit of a run, which by default follows from the first one.
+	Timeout  time.Duration
+	Parallel int
+	FailOn   []audit.Kind
+	// Expect replaces what its topics get without faults. Ignore are topics that get no accidents, and are not judged.
+	Expect []audit.Expectation
+	Ignore []string
+	// Unlike says which defaults of the clusters are not Kafka's.
+	Unlike []string
+	// Replay returns the command that repeats a run, or all for "".
+	Replay func(name string) string
+	// Progress is called when the plan is made, and after each run. It may be nil.
+	Progress func(Progress)
+}
+
+// Progress is how far an exploration has come.
+type Progress struct {
+	Done, Planned int
+	// New are the failing findings that the last run has shown for the first time.
+	New []Finding
+}
+
+// Program is a command that is explored, and its work.
+type Program struct {
+	Args []string
+	// Stdin is the standard input of each start. It may be nil.
+	Stdin io.ReaderAt
+	// Setup, Drive, Results and Check are lines for the shell. Each may be empty.
+	Setup, Drive, Results, Check string
+	// Calls is how often Drive is called.
+	Calls  int
+	Inputs []Input
+	// Job says that the program ends by itself, and Service that it does not. Without either, the first run shows it.
+	Job, Service bool
+	// Quiet is the time without work after which a service is done, if nothing else shows that.
+	Quiet time.Duration
+}
+
+// complete checks the options, fills in the defaults, and returns the steps of Only.
+func (o *Options) complete() (steps []step, err error) {
+	if min(o.Runs, o.Parallel) < 0 || min(o.Budget, o.Outage, o.Timeout) < 0 {
+		return nil, errors.New("runs, parallel, budget, outage and timeout cannot be negative")
+	}
+	o.Runs = cmp.Or(o.Runs, DefaultRuns)
+	o.Budget = cmp.Or(o.Budget, DefaultBudget)
+	o.Parallel = max(1, o.Parallel)
+	o.Outage = cmp.Or(o.Outage, accident.DefaultOutage)
+	if len(o.FailOn) == 0 {
+		o.FailOn = []audit.Kind{audit.Lost, audit.Duplicated, audit.Skipped, judge.Hung}
+	}
+	for _, kind := range o.FailOn {
+		if known := append(audit.Kinds(), judge.Hung); !slices.Contains(known, kind) {
+			return nil, fmt.Errorf("unknown kind of finding %q: choose some of %v", kind, known)
+		}
+	}
+	for _, name := range o.Only {
+		s, err := parseStep(name)
+		if err != nil {
+			return nil, err
+		}
+		if s.kind.needsProgram && o.Program == nil {
+			return nil, fmt.Errorf("%v: a test cannot be killed: use the command minikafka explore", s)
+		}
+		steps = append(steps, s)
+		o.Parallel = min(o.Parallel, len(o.Only))
+	}
+	return steps, nil
+}
+
+func (o *Options) rules() judge.Rules {
+	rules := judge.Rules{FailOn: o.FailOn, Ignored: o.Ignore}
+	for _, x := range o.Expect {
+		rules.Expected = append(rules.Expected, x.Topic)
+	}
+	return rules
+}

@@ -1,0 +1,156 @@
+// Package process runs a command together with all that it starts, and knows when all of it has ended.
+package process
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+const (
+	// lingering is how long children may outlive a command that has ended by itself.
+	lingering = 5 * time.Second
+	// poll is the time between two looks at processes that are not our children. Their end is no event.
+	poll = 25 * time.Millisecond
+)
+
+// Command says what to run.
+type Command struct {
+	// Args are the program and its arguments. Line is a line for the shell instead.
+	Args []string
+	Line string
+	Env  []string
+	// Stdin may be nil. Without Stderr, Stdout gets both streams.
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+}
+
+// Instance is a command that was started. It is killed when its context ends, and on Unix when this process dies.
+type Instance struct {
+	cmd     *exec.Cmd
+	copied  chan struct{} // closed when no process holds the output any more
+	done    chan struct{}
+	stopped atomic.Bool
+	killed  chan struct{}
+	kill    func() // closes killed
+}
+
+// Start starts a command.
+func Start(ctx context.Context, c Command) (*Instance, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	p := &Instance{cmd: command(c), copied: make(chan struct{}), done: make(chan struct{}), killed: make(chan struct{})}
+	p.kill = sync.OnceFunc(func() {
+		close(p.killed)
+		p.signal(syscall.SIGKILL)
+	})
+	// With a pipe of our own, Wait returns when the command ends, whatever its children do.
+	output, input, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer input.Close()
+	p.cmd.Env, p.cmd.Stdin = c.Env, c.Stdin
+	p.cmd.Stdout, p.cmd.Stderr = input, input
+	if c.Stderr != nil {
+		p.cmd.Stderr = c.Stderr
+	}
+	p.cmd.WaitDelay = time.Second
+	if err := p.cmd.Start(); err != nil {
+		_ = output.Close()
+		return nil, err
+	}
+	dismiss := p.guard()
+	forget := context.AfterFunc(ctx, p.kill)
+	go func() {
+		defer close(p.copied)
+		_, _ = io.Copy(c.Stdout, output) // it ends when the pipe is closed
+	}()
+	go func() {
+		defer close(p.done)
+		p.await()
+		forget()
+		dismiss()
+		_ = output.Close()
+		<-p.copied
+	}()
+	return p, nil
+}
+
+// await returns when the command and its children have ended.
+func (p *Instance) await() {
+	_ = p.cmd.Wait() // the exit code is in cmd.ProcessState
+	if !p.stopped.Load() {
+		select {
+		case <-p.copied:
+		case <-p.killed:
+		case <-time.After(lingering):
+		}
+	}
+	// A shell dies of SIGTERM at once, while the service behind it is still shutting down.
+	for p.stopped.Load() && !closed(p.killed) && p.alive() {
+		<-time.After(poll)
+	}
+	for end := time.Now().Add(lingering); p.alive() && time.Now().Before(end); <-time.After(poll) {
+		p.signal(syscall.SIGKILL)
+	}
+	select {
+	case <-p.copied:
+	case <-time.After(time.Second): // a process that has escaped holds the pipe
+	}
+}
+
+// Done is closed when the command and its children have ended.
+func (p *Instance) Done() <-chan struct{} { return p.done }
+
+// Stop sends SIGTERM, and SIGKILL after grace. It does not wait.
+func (p *Instance) Stop(grace time.Duration) {
+	p.stopped.Store(true)
+	p.signal(syscall.SIGTERM)
+	go func() {
+		select {
+		case <-p.done:
+		case <-time.After(grace):
+			p.kill()
+		}
+	}()
+}
+
+// Kill kills the instance, and waits for its end. It reports whether the instance was still running.
+func (p *Instance) Kill() bool {
+	if closed(p.done) {
+		return false
+	}
+	p.kill()
+	<-p.done
+	return true
+}
+
+// Wait waits for the end, and returns the command's [ExitCode].
+func (p *Instance) Wait() int {
+	<-p.done
+	return ExitCode(p.cmd.ProcessState)
+}
+
+// ExitCode returns the exit code of a process as a shell does: after a signal, 128 plus its number.
+func ExitCode(s *os.ProcessState) int {
+	if status, is := s.Sys().(syscall.WaitStatus); is && status.Signaled() {
+		return 128 + int(status.Signal())
+	}
+	return s.ExitCode()
+}
+
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,62 @@
+package process
+
+import (
+	"bufio"
+	"io"
+	"strings"
+	"testing"
+	"time"
+)
+
+const patience = time.Minute
+
+// started runs a line, and returns when it has printed its first line. rest waits for what it prints later.
+func started(t *testing.T, line string) (p *Instance, rest func() string) {
+	t.Helper()
+	r, w := io.Pipe()
+	p, err := Start(t.Context(), Command{Line: line, Stdout: w})
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		<-p.Done()
+		w.Close()
+	}()
+	out := bufio.NewReader(r)
+	if _, err := out.ReadString('\n'); err != nil {
+		t.Fatal(err)
+	}
+	return p, func() string {
+		text, _ := io.ReadAll(out)
+		return string(text)
+	}
+}
+
+func TestKillReachesOtherProcessGroups(t *testing.T) {
+	t.Parallel()
+	p, _ := started(t, `timeout 60 sh -c 'echo ready; exec sleep 60'; exit`)
+	before := p.members()
+	if !p.Kill() || len(before) != 3 || p.alive() || p.Kill() {
+		t.Errorf("processes before the kill: %v, after it: %v", before, p.members())
+	}
+}
+
+func TestStopWaitsForTheServiceBehindAShell(t *testing.T) {
+	t.Parallel()
+	// The service needs several steps to shut down, after its parent has gone.
+	const service = `trap "while kill -0 $PPID; do :; done; sleep 0.2; echo flushed; exit" TERM; echo ready; while :; do sleep 0.1; done`
+	p, rest := started(t, "sh -c '"+service+"'; exit")
+	p.Stop(patience)
+	if out := rest(); !strings.Contains(out, "flushed") || p.Wait() != 143 {
+		t.Errorf("exit code %d, output %q", p.Wait(), out)
+	}
+}
+
+func TestStopKillsAfterItsGrace(t *testing.T) {
+	t.Parallel()
+	p, _ := started(t, `trap "" TERM; echo ready; exec sleep 60`)
+	p.Stop(time.Millisecond)
+	if code := p.Wait(); code != 137 {
+		t.Errorf("exit code %d", code)
+	}
+}

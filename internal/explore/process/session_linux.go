@@ -1,0 +1,90 @@
+package process
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// tick is the unit of times in /proc.
+const tick = 10 * time.Millisecond
+
+// member is a living process of an instance's session. Commands such as timeout leave the process group, but not the session.
+type member struct {
+	pid, group int
+	cpu        time.Duration
+}
+
+func (p *Instance) members() (all []member) {
+	entries, _ := os.ReadDir("/proc") // without it, only the process group gets signals
+	for _, e := range entries {
+		pid, err := strconv.Atoi(e.Name())
+		if err != nil {
+			continue
+		}
+		if session, err := unix.Getsid(pid); err != nil || session != p.cmd.Process.Pid {
+			continue
+		}
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // it may have ended
+		// After the name come state, parent and group; later the times in user and system mode, and the threads: see proc_pid_stat(5).
+		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+		if len(fields) < 18 || fields[0] == "Z" && fields[17] == "1" {
+			continue
+		}
+		group, _ := strconv.Atoi(fields[2])
+		user, _ := strconv.Atoi(fields[11])
+		system, _ := strconv.Atoi(fields[12])
+		all = append(all, member{pid, group, time.Duration(user+system) * tick})
+	}
+	return all
+}
+
+func (p *Instance) alive() bool { return len(p.members()) > 0 }
+
+// signal signals each process once. Any of them may have ended.
+func (p *Instance) signal(s syscall.Signal) {
+	_ = syscall.Kill(-p.cmd.Process.Pid, s)
+	for _, m := range p.members() {
+		if m.group != p.cmd.Process.Pid {
+			_ = syscall.Kill(m.pid, s)
+		}
+	}
+}
+
+// CPU returns the processor time that the living processes have used. Outside Linux it is 0.
+func (p *Instance) CPU() (sum time.Duration) {
+	for _, m := range p.members() {
+		sum += m.cpu
+	}
+	return sum
+}
+
+// Listens reports whether the instance waits for connections on a TCP port. Outside Linux it is false.
+func (p *Instance) Listens() bool {
+	var sockets []string
+	for _, m := range p.members() {
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", m.pid)) // the pattern is valid
+		for _, file := range files {
+			target, _ := os.Readlink(file) // it may have been closed
+			sockets = append(sockets, target)
+		}
+	}
+	const state, inode, listening = 3, 9, "0A"
+	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		text, _ := os.ReadFile(table) // IPv6 may be turned off
+		for line := range strings.Lines(string(text)) {
+			fields := strings.Fields(line)
+			if len(fields) > inode && fields[state] == listening && slices.Contains(sockets, "socket:["+fields[inode]+"]") {
+				return true
+			}
+		}
+	}
+	return false
+}

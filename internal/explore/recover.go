@@ -1,0 +1,108 @@
+package explore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+)
+
+// maxRestarts is how often a program is started again in one run.
+const maxRestarts = 3
+
+// recover does what production would do after the end of an instance, and reports whether another one should start.
+func (s *supervisor) recover(ctx context.Context, ending *Ending) (again bool, err error) {
+	t := s.trial
+	if t.Faultless() || ending.end == judge.TimedOut || ctx.Err() != nil {
+		return false, ctx.Err()
+	}
+	killed := s.wasKilled()
+	if !killed && !t.normal.service && t.normal.Work() == 0 {
+		return false, nil // nobody repeats a job
+	}
+	if err := t.accident.Await(ctx); err != nil {
+		return false, err
+	}
+	t.watch.settle(together)
+	if !killed && !s.needsRestart(ctx, ending) {
+		return false, nil
+	}
+	if killed {
+		_, _ = fmt.Fprintln(&s.output, "[minikafka kills the program, and starts it again]")
+	} else {
+		_, _ = fmt.Fprintf(&s.output, "[the program %s, and minikafka starts it again]\n", ending.How)
+	}
+	s.bury()
+	s.restarts++
+	return true, nil
+}
+
+// needsRestart reports whether an instance has failed or has left work. A service that does so each time has hung.
+func (s *supervisor) needsRestart(ctx context.Context, ending *Ending) bool {
+	n := s.trial.normal
+	o, err := s.observe(ctx)
+	if err != nil {
+		return false
+	}
+	workLeft := !s.driver.finished() || s.feeder.unwritten() != "" || n.LeavesInput(&o.History)
+	if s.restarts == maxRestarts {
+		if n.service && workLeft && ending.end == judge.Failed {
+			ending.How = fmt.Sprintf("%s, also after %d restarts", ending.How, maxRestarts)
+			ending.end = judge.TimedOut
+		}
+		return false
+	}
+	// Without visible output, only --check can say whether the work was done.
+	incomplete := !n.Complete(&o.History, s.trial.options.rules())
+	if ending.end == judge.Failed {
+		return workLeft || incomplete || s.Check != ""
+	}
+	return !s.driver.finished() || workLeft && incomplete
+}
+
+// bury ends the sessions and transactions of a dead instance, as their timeouts would do later. If a request fails, they do.
+func (s *supervisor) bury() {
+	t := s.trial
+	t.abortTransactions()
+	trace := t.watch.snapshot()
+	groups, _ := t.cluster.Groups()
+	for _, g := range groups {
+		if !trace.groups[g.ID] {
+			continue
+		}
+		q := &kmsg.LeaveGroupRequest{Version: 3, Group: g.ID}
+		for _, m := range g.Members {
+			q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: m.ID})
+		}
+		t.ask(g.Coordinator, q)
+	}
+	s.reset = s.reset || s.skips(trace.starts)
+	s.resumes = trace.starts
+	for p, offset := range committedOffsets(groups, trace.groups) {
+		s.resumes[p] = max(s.resumes[p], offset)
+	}
+	t.watch.restart()
+}
+
+// skips reports whether an instance has begun behind the offsets at which it should have.
+func (s *supervisor) skips(starts offsets) bool {
+	for p, resume := range s.resumes {
+		if starts[p] > resume {
+			return true
+		}
+	}
+	return false
+}
+
+// abortTransactions aborts the open transactions of a dead program, which hide later records. It reports whether there were any.
+func (t *Trial) abortTransactions() bool {
+	open := t.openTransactions()
+	for _, txn := range open {
+		t.ask(txn.Coordinator, &kmsg.InitProducerIDRequest{
+			Version: 1, TransactionalID: &txn.ID, TransactionTimeoutMillis: int32(txn.Timeout.Milliseconds()), ProducerID: -1, ProducerEpoch: -1,
+		})
+	}
+	return len(open) > 0
+}

@@ -1,0 +1,252 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+const (
+	// grace is the time between SIGTERM and SIGKILL, beyond an outage.
+	grace = 10 * time.Second
+	// glance is the time between two looks at the watch. That a program has been quiet is no event.
+	glance = 100 * time.Millisecond
+)
+
+// supervisor takes a command through the phases of a trial.
+type supervisor struct {
+	*Program
+	trial   *Trial
+	env     []string
+	output  process.Tail
+	feeder  *feeder
+	driver  *driver
+	results *results
+
+	mu       sync.Mutex // guards the next two
+	instance *process.Instance
+	killed   bool // by an accident
+
+	restarts int
+	// resumes are the offsets at which the current instance should begin.
+	resumes offsets
+	reset   bool // an instance has begun behind them
+	// exitCode and uncommittedAtStop are about the last instance.
+	exitCode, uncommittedAtStop int
+}
+
+// Run runs the command of the options on a fresh cluster. env leads it there.
+func (t *Trial) Run(ctx context.Context, c engine.Cluster, env []string) error {
+	s := &supervisor{Program: t.options.Program, trial: t, env: env}
+	s.feeder = newFeeder(ctx, t, s.Inputs)
+	s.driver = newDriver(s)
+	s.results = &results{supervisor: s}
+	if failure, output := s.script(ctx, s.Setup); failure != "" {
+		return undecided("--setup %s%s", failure, quote(output))
+	}
+	if err := s.feeder.prepare(c); err != nil {
+		return err
+	}
+	s.results.begin(ctx)
+	t.program = s
+	if err := t.Begin(c); err != nil {
+		return err
+	}
+	ending, err := s.work(ctx)
+	if err = cmp.Or(context.Cause(ctx), err); err != nil {
+		return err
+	}
+	took := time.Since(t.begun)
+	err = s.finish(ctx)
+	succeeded := ending.end == judge.Succeeded || ending.end == judge.Stopped
+	if err == nil && succeeded && t.observed.AllAccepted() {
+		ending.objection = s.check(ctx)
+	}
+	ending.Output = s.output.String()
+	t.conclude(ending, took, err)
+	return context.Cause(ctx)
+}
+
+// work runs instances of the program, one after the other, until one has done the work or none will.
+func (s *supervisor) work(ctx context.Context) (Ending, error) {
+	calling, stopCalls := context.WithCancel(ctx)
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	defer stopCalls()
+	for {
+		instance, err := s.start(ctx)
+		if err != nil {
+			return Ending{}, err
+		}
+		if s.restarts == 0 {
+			calls.Go(func() { s.driver.run(calling) })
+		}
+		ending := s.attend(ctx, instance)
+		again, err := s.recover(ctx, &ending)
+		if errors.Is(err, ErrUndecided) {
+			return ending, err
+		}
+		if !again {
+			return ending, nil
+		}
+	}
+}
+
+func (s *supervisor) start(ctx context.Context) (*process.Instance, error) {
+	c := process.Command{Args: s.Args, Env: s.env, Stdout: &s.output}
+	if s.Stdin != nil {
+		c.Stdin = io.NewSectionReader(s.Stdin, 0, math.MaxInt64)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	instance, err := process.Start(ctx, c)
+	if err == nil {
+		s.instance = instance
+		s.killed = false
+	}
+	return instance, err
+}
+
+// kill kills the current instance for an accident. It reports whether one was running.
+func (s *supervisor) kill() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.killed = s.instance.Kill()
+	return s.killed
+}
+
+func (s *supervisor) wasKilled() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.killed
+}
+
+// attend waits for the end of an instance. It stops one that is done, and kills one that is late.
+func (s *supervisor) attend(ctx context.Context, instance *process.Instance) Ending {
+	ticker := time.NewTicker(glance)
+	defer ticker.Stop()
+	l := newLookout(s, instance)
+	for {
+		select {
+		case <-instance.Done():
+			s.exitCode = instance.Wait()
+			if s.exitCode != 0 {
+				return Ending{How: fmt.Sprint("exited with ", s.exitCode), end: judge.Failed}
+			}
+			return Ending{How: "exited with 0"}
+		case <-ticker.C:
+		}
+		switch l.look(ctx) {
+		case working:
+		case done:
+			s.uncommittedAtStop = l.latest.Input.Uncommitted
+			return s.stop(instance)
+		case idle:
+			instance.Kill()
+			return Ending{How: "only waited for connections", end: judge.TimedOut}
+		case late:
+			instance.Kill()
+			return s.trial.overdue()
+		}
+	}
+}
+
+// stop ends a service. It has failed if it exits in another way than without faults.
+func (s *supervisor) stop(instance *process.Instance) Ending {
+	t := s.trial
+	instance.Stop(t.options.Outage + grace)
+	s.exitCode = instance.Wait()
+	if t.Faultless() || slices.Contains([]int{0, 128 + int(syscall.SIGTERM), t.normal.stopCode}, s.exitCode) {
+		return Ending{How: "ran until SIGTERM", end: judge.Stopped}
+	}
+	return Ending{How: fmt.Sprintf("exited with %d after SIGTERM", s.exitCode), end: judge.Failed}
+}
+
+// finish repairs the cluster after the last instance, and observes the result.
+func (s *supervisor) finish(ctx context.Context) error {
+	t := s.trial
+	err := cmp.Or(t.repair(), s.feeder.failure())
+	if err == nil && !t.Faultless() {
+		err = t.cluster.WaitHealthy()
+	}
+	if err != nil {
+		return err
+	}
+	leftOpen := t.abortTransactions()
+	t.observed, err = s.observe(ctx)
+	t.observed.OpenTransaction = leftOpen
+	return err
+}
+
+// observe adds the calls and results to what the cluster knows.
+func (s *supervisor) observe(ctx context.Context) (observation, error) {
+	o, err := s.trial.observe()
+	o.Calls = s.driver.history()
+	o.Restarts = s.restarts
+	o.Input.Reset = s.reset || s.skips(o.starts)
+	if err != nil || s.Results == "" {
+		return o, err
+	}
+	o.Outputs[judge.Results], err = s.results.read(ctx)
+	return o, err
+}
+
+// feeds reports whether the workload writes to a topic.
+func (s *supervisor) feeds(topic string) bool {
+	if slices.ContainsFunc(s.Inputs, func(in Input) bool { return in.Topic == topic }) {
+		return true
+	}
+	return s.Drive != "" && s.trial.watch.snapshot().reads[topic]
+}
+
+// check runs the user's check, and returns its objection.
+func (s *supervisor) check(ctx context.Context) string {
+	failure, output := s.script(ctx, s.Check)
+	if output != "" {
+		_, _ = io.WriteString(&s.output, "[--check]\n"+output) // a tail takes everything
+	}
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	switch {
+	case failure == "":
+		return ""
+	case lines[0] == "":
+		return "--check " + failure
+	}
+	return fmt.Sprintf("--check %s (%.200s)", failure, lines[len(lines)-1])
+}
+
+// script runs a line in the shell. failure is "" if it succeeds.
+func (s *supervisor) script(ctx context.Context, line string, env ...string) (failure, output string) {
+	var out process.Tail
+	failure = s.shell(ctx, process.Command{Line: line, Env: env, Stdout: &out})
+	return failure, out.String()
+}
+
+func (s *supervisor) shell(ctx context.Context, c process.Command) (failure string) {
+	if c.Line == "" {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(s.trial.Limit, firstLimit))
+	defer cancel()
+	c.Env = slices.Concat(s.env, c.Env)
+	child, err := process.Start(ctx, c)
+	if err != nil {
+		return "did not start: " + err.Error()
+	}
+	if code := child.Wait(); code != 0 {
+		return fmt.Sprint("exited with ", code)
+	}
+	return ""
+}

@@ -1,0 +1,186 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+)
+
+// ErrUndecided means that there is no evidence either way. Its message names the cause, and the option that helps.
+var ErrUndecided = errors.New("could not tell")
+
+func undecided(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrUndecided, fmt.Sprintf(format, args...))
+}
+
+const (
+	addDrive   = "if it waits for requests, add --drive 'COMMAND' that makes one"
+	addResults = "add --results 'COMMAND' that prints them, or --check 'COMMAND'"
+)
+
+// foundAtOnce ends an exploration whose program has a finding without faults.
+type foundAtOnce struct{ *Run }
+
+func (f foundAtOnce) Error() string { return f.Verdict() }
+
+// faultless runs a trial that must succeed.
+func (e *explorer) faultless(ctx context.Context, t *Trial, when string) error {
+	if err := cmp.Or(e.runner(ctx, t), ctx.Err()); err != nil {
+		return err
+	}
+	if t.run == nil {
+		return undecided("the test did not run %s", when)
+	}
+	if why := t.trouble(when); why != "" {
+		return undecided("%s%s", why, quote(t.run.Output))
+	}
+	if t.run.Fails() {
+		return foundAtOnce{t.run}
+	}
+	return nil
+}
+
+// trouble returns why a run without faults is of no use, or "".
+func (t *Trial) trouble(when string) string {
+	r, o := t.run, &t.observed
+	timedOut := r.end == judge.TimedOut
+	switch {
+	case r.end == judge.Failed && !o.connected:
+		return fmt.Sprintf("the program fails %s: it %s, and never connected to its cluster", when, r.How)
+	case r.end == judge.Failed:
+		return fmt.Sprintf("the program fails %s: it %s", when, r.How)
+	case !o.AllAccepted():
+		return t.program.driver.trouble(when)
+	case r.Error != "":
+		return r.Error
+	case !o.connected && (timedOut || !r.Fails() || r.objection != ""):
+		return t.neverConnected()
+	case t.program != nil && t.program.idleness(o) != "":
+		return t.program.idleness(o)
+	case r.objection != "":
+		return r.objection + " " + when
+	case timedOut:
+		return fmt.Sprintf("the program %s %s%s", r.How, when, t.howToEnd())
+	}
+	return ""
+}
+
+func (t *Trial) neverConnected() string {
+	why := "the program never connected to its cluster, and " + t.run.How
+	const address = "let it use $KAFKA_BOOTSTRAP_SERVERS or give its address to --listen"
+	switch {
+	case t.program == nil:
+		return why
+	case t.run.end == judge.TimedOut && t.program.Drive == "":
+		return why + ": " + addDrive + "; otherwise " + address
+	}
+	return why + ": " + address + ", and let it flush before it exits"
+}
+
+func (t *Trial) howToEnd() string {
+	switch {
+	case t.program == nil:
+		return ""
+	case t.program.Job:
+		return ": raise --timeout"
+	}
+	return ", and was not quiet: raise --timeout, leave out heartbeats with --ignore-topic TOPIC, " +
+		"or say with --expect TOPIC=N when it is done"
+}
+
+// idleness returns why the program has not done the work that would show a mistake, or "".
+func (s *supervisor) idleness(o *observation) string {
+	reads := slices.Sorted(maps.Keys(o.reads))
+	topics := strings.Join(reads, ", ")
+	if unread := s.feeder.unwritten(); unread != "" {
+		return fmt.Sprintf("the program has not read its input in %s; it reads %s: name those topics in --input", unread, cmp.Or(topics, "nothing"))
+	}
+	switch {
+	case o.Input.Delivered || len(o.effects()) > 0:
+		return ""
+	case len(reads) > 0 && o.Input.Records > 0:
+		return fmt.Sprintf("the program has not read its input in %s, as it begins at the end: use --input %s=a,b,c, which waits for it", topics, reads[0])
+	case len(reads) > 0:
+		return fmt.Sprintf("the program has no input in %s: add --input %s=a,b,c or %[2]s=@FILE; "+
+			"if its results are not in Kafka, also --results 'COMMAND'; %s", topics, reads[0], addDrive)
+	case s.Drive != "":
+		return "the calls of --drive have caused no record: let them do what makes the program send"
+	case o.End != judge.Succeeded:
+		return "the program has sent no record and read none: " + addDrive
+	}
+	return ""
+}
+
+// checkEvidence fails if the program works on input, and nothing shows what becomes of it.
+func (e *explorer) checkEvidence(first *Trial) error {
+	n, p := e.normal, e.Program
+	if p == nil || p.Check != "" || len(e.Expect) > 0 {
+		return nil
+	}
+	if p.Results != "" && len(n.Outputs[judge.Results].Records) == 0 {
+		return undecided("--results has printed no new line after a run without faults: "+
+			"let it print what the program has done, and remove old results with --setup 'COMMAND'%s", quote(first.run.Output))
+	}
+	if n.Work() == 0 || len(n.Compared(e.rules())) > 0 {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(n.Sorts)) {
+		if n.Sorts[name] == judge.Varying && !n.noise[name] {
+			return undecided("%s differs between runs without faults: if the program keeps state, reset it with --setup 'COMMAND'; "+
+				"otherwise add --expect TOPIC=N or --check 'COMMAND'", name)
+		}
+	}
+	return undecided("nobody sees the program's results, as they are not in Kafka: " + addResults)
+}
+
+// checkLeftovers fails if the results of one run change those of the next.
+func (e *explorer) checkLeftovers(others []*Trial) error {
+	for _, t := range others {
+		left := t.program != nil && !slices.Equal(t.program.results.before, e.normal.leftovers)
+		if left && e.normal.Sorts[judge.Results] != judge.Events {
+			return undecided("--results still prints the results of the last run: remove them with --setup 'COMMAND'")
+		}
+	}
+	return nil
+}
+
+func (e *explorer) nothingToTry() error {
+	if len(e.Ignore) > 0 {
+		return undecided("the program writes only to ignored topics, and joins no group: leave out --ignore-topic")
+	}
+	if e.Program != nil && e.Program.Drive != "" {
+		return undecided("only the first or last call of --drive has caused records: raise --calls, and use $MINIKAFKA_CALL to vary them")
+	}
+	return undecided("the program connected, but sent no record and joined no group: does it flush before it exits?")
+}
+
+// doubt returns why runs without a finding are no all-clear, or nil.
+func (e *explorer) doubt() error {
+	runs := e.report.Runs
+	if !slices.ContainsFunc(runs, (*Run).Happened) {
+		return undecided("no accident took place: no point was reached, or none could be staged")
+	}
+	if i := slices.IndexFunc(runs, func(r *Run) bool { return r.deviates }); i >= 0 {
+		return undecided("the run %s hung or had other output, though its accident did not take place: "+
+			"let the program do the same each time, or say what to expect", runs[i].Name)
+	}
+	if e.Program == nil || e.normal == nil {
+		return nil
+	}
+	if unstaged := e.report.count(judge.NotStaged); 2*unstaged > len(runs) {
+		return undecided("%d of %d accidents could not be staged: lower --parallel", unstaged, len(runs))
+	}
+	n, p := e.normal, e.Program
+	said := p.Service || p.Quiet != DefaultQuiet || len(e.Expect) > 0
+	if n.service && n.Work() == 0 && n.stopCode != 0 && !said {
+		return undecided("the program has no input, and died of SIGTERM when it had been quiet: " +
+			"add --job if it would have ended by itself, as a test suite does, or else --service")
+	}
+	return nil
+}
