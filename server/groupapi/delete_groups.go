@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/groups"
@@ -16,7 +17,6 @@ import (
 func DeleteGroups(r *broker.Request, q *kmsg.DeleteGroupsRequest) (kmsg.Response, error) {
 	b := r.Broker
 	resp := q.ResponseKind().(*kmsg.DeleteGroupsResponse)
-	shareapi.DeleteStates(r, q.Groups)
 	var partitions []int32
 	ids := map[int32][]string{}
 	for _, id := range q.Groups {
@@ -35,15 +35,29 @@ func DeleteGroups(r *broker.Request, q *kmsg.DeleteGroupsRequest) (kmsg.Response
 }
 
 // deleteGroups deletes groups that are stored in the same partition.
-func deleteGroups(r *broker.Request, partition int32, ids []string) []kmsg.DeleteGroupsResponseGroup {
+func deleteGroups(r *broker.Request, partition int32, ids []string) (answers []kmsg.DeleteGroupsResponseGroup) {
+	fail := func(id string, err error) {
+		answers = append(answers, kmsg.DeleteGroupsResponseGroup{Group: id, ErrorCode: broker.ErrorCode(err)})
+	}
+	var ready []string
+	for i, err := range lists.Parallel(ids, func(id string) error { return shareapi.DeleteState(r, id) }) {
+		if err != nil {
+			fail(ids[i], err)
+		} else {
+			ready = append(ready, ids[i])
+		}
+	}
+	if len(ready) == 0 {
+		return answers
+	}
 	deleted, err := coordinator.Write(r.Ctx, r.Broker.Groups, partition, func(s *groups.Shard) ([]kmsg.DeleteGroupsResponseGroup, coordinator.Outcome, error) {
-		return s.DeleteGroups(ids)
+		return s.DeleteGroups(ready)
 	})
 	if err == nil {
-		return deleted
+		return append(answers, deleted...)
 	}
-	for _, id := range ids {
-		deleted = append(deleted, kmsg.DeleteGroupsResponseGroup{Group: id, ErrorCode: broker.ErrorCode(err)})
+	for _, id := range ready {
+		fail(id, err)
 	}
-	return deleted
+	return answers
 }

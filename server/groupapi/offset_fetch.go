@@ -2,6 +2,7 @@ package groupapi
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -57,8 +58,12 @@ func fetchOffsets(r *broker.Request, q *kmsg.OffsetFetchRequest, g *kmsg.OffsetF
 	m := r.Broker.Image()
 	asked := *g
 	var refused []kmsg.OffsetFetchResponseGroupTopic
-	if q.Version >= fetchesByID && g.Topics != nil {
+	switch {
+	case g.Topics == nil:
+	case q.Version >= fetchesByID:
 		asked.Topics, refused = nameTopics(m, g.Topics)
+	default:
+		asked.Topics = identifyTopics(m, g.Topics)
 	}
 	resp, err := readOffsets(r, &asked, q.RequireStable)
 	if err != nil {
@@ -102,6 +107,18 @@ func nameTopics(m *election.Image, topics []kmsg.OffsetFetchRequestGroupTopic) (
 		refused = append(refused, fetchTopicError(&t, kerr.UnknownTopicID.Code))
 	}
 	return named, refused
+}
+
+// identifyTopics adds the ids of topics that are given by their names. The coordinator learns of
+// a new topic a moment later than clients can.
+func identifyTopics(m *election.Image, topics []kmsg.OffsetFetchRequestGroupTopic) []kmsg.OffsetFetchRequestGroupTopic {
+	topics = slices.Clone(topics)
+	for i := range topics {
+		if known := m.Topics[topics[i].Topic]; known != nil {
+			topics[i].TopicID = known.ID
+		}
+	}
+	return topics
 }
 
 // withTopicIDs adds the ids of topics, and leaves out deleted topics.

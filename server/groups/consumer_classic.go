@@ -19,7 +19,7 @@ import (
 // (classicGroupJoinToConsumerGroup).
 func (s *Shard) joinConsumer(g *modernGroup, j *join) coordinator.Outcome {
 	q := j.q
-	b := &beat{shard: s, group: g, now: s.ctx.Now()}
+	b := &beat{shard: s, group: g, now: s.ctx.Now(), mayDescribe: j.client.MayDescribe}
 	id := q.MemberID
 	if id == noMemberID {
 		id = newConsumerMemberID()

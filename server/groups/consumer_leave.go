@@ -89,10 +89,10 @@ func (b *beat) remove(member string) {
 		tombstone(g.types.member, g.groupID, member))
 }
 
-// replace puts a static member in the place of another (replaceMember).
+// replace puts a static member in the place of another (replaceMember). The timers of
+// the old one keep running, because the request may still be refused.
 func (b *beat) replace(old, m *modernMember) {
 	g := b.group
-	b.shard.cancelMember(g.groupID, old.id)
 	b.remove(old.id)
 	target, _ := g.target.Get(old.id)
 	b.add(g.memberRecord(m), g.targetMemberRecord(m.id, target), g.currentRecord(m))

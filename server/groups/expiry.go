@@ -24,6 +24,9 @@ func (s *Shard) scheduleExpiry() {
 func (s *Shard) expired() []coordinator.Record {
 	var records []coordinator.Record
 	for _, g := range s.groups.All() {
+		if g.kind() == share {
+			continue // It has no offsets, but the share coordinator keeps its place (Group.shouldExpire).
+		}
 		var all bool
 		records, all = s.expiredOffsets(g, records)
 		if all && g.empty() {

@@ -119,6 +119,8 @@ func (s *Shard) InitializedShares(group string, epoch int64) []SharePartition {
 
 // EmptySharePartitions are the SharePartitions of a group without members, and none of
 // other groups.
+//
+// Deprecated: Use [Shard.DeleteShareGroupOffsets].
 func (s *Shard) EmptySharePartitions(group string, epoch int64) ([]SharePartition, error) {
 	g, err := s.modern(group, share, epoch)
 	if err != nil || g.members.LenAt(epoch) > 0 {
@@ -188,6 +190,32 @@ func (s *Shard) DeleteShareOffsets(group string, topics []log.TopicID) (map[log.
 	}
 	if len(found) == 0 {
 		return nil, coordinator.Outcome{}, nil
+	}
+	return found, coordinator.Outcome{Records: []coordinator.Record{g.statesRecord(next)}}, nil
+}
+
+// DeleteShareGroupOffsets is [Shard.DeleteShareOffsets] for all topics, before a group is deleted
+// (shareGroupBuildPartitionDeleteRequest). It finds nothing in other groups, or one with members. If
+// the deletion fails, the next member initializes the partitions again.
+func (s *Shard) DeleteShareGroupOffsets(group string) ([]SharePartition, coordinator.Outcome, error) {
+	g, err := s.emptyShare(group)
+	if err != nil {
+		return nil, coordinator.Outcome{}, nil //nolint:nilerr // DeleteGroups answers for these.
+	}
+	image := s.ctx.Image()
+	states := g.states.Get().existing(image)
+	found := append(states.initialized.list(), states.initializing.list()...)
+	for id, name := range states.deleting { // The deletion is retried.
+		for p := range image.TopicsByID[id].Partitions {
+			found = append(found, SharePartition{id, name, int32(p), -1})
+		}
+	}
+	if len(found) == 0 {
+		return nil, coordinator.Outcome{}, nil
+	}
+	next := &shareStates{shareTopics{}, shareTopics{}, map[log.TopicID]string{}}
+	for _, p := range found {
+		next.deleting[p.Topic] = p.Name
 	}
 	return found, coordinator.Outcome{Records: []coordinator.Record{g.statesRecord(next)}}, nil
 }

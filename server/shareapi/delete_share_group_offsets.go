@@ -1,7 +1,10 @@
 package shareapi
 
 import (
+	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -94,15 +97,25 @@ func deleteStates(ctx context.Context, b *broker.Broker, group string, partition
 	return byTopic
 }
 
-// DeleteStates deletes the stored states of share groups that are about to be deleted
-// (GroupCoordinatorService.deleteGroups). It skips groups with members.
+// DeleteState deletes the stored state of a share group that is about to be deleted
+// (GroupCoordinatorService.deleteGroups). It skips other groups, and those with members. After an
+// error the group must stay: what is left of its state would fence the next group of its name.
+func DeleteState(r *broker.Request, group string) error {
+	b := r.Broker
+	found, err := coordinator.Write(r.Ctx, b.Groups, b.GroupPartition(group), func(s *groups.Shard) ([]groups.SharePartition, coordinator.Outcome, error) {
+		return s.DeleteShareGroupOffsets(group)
+	})
+	if err != nil {
+		return err
+	}
+	return cmp.Or(slices.Collect(maps.Values(deleteStates(r.Ctx, b, group, found)))...)
+}
+
+// DeleteStates is [DeleteState] for several groups, without the errors.
+//
+// Deprecated: Use [DeleteState].
 func DeleteStates(r *broker.Request, ids []string) {
 	for _, id := range ids {
-		found, err := broker.ReadGroups(r, r.Broker.GroupPartition(id), func(s *groups.Shard, committed int64) ([]groups.SharePartition, error) {
-			return s.EmptySharePartitions(id, committed)
-		})
-		if err == nil {
-			deleteStates(r.Ctx, r.Broker, id, found)
-		}
+		_ = DeleteState(r, id)
 	}
 }
