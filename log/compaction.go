@@ -92,7 +92,7 @@ func (p *Partition) planCompaction(c *Compaction) (*compaction, error) {
 			// This is too low after a pass that was interrupted, which is then repeated sooner.
 			cleanBytes = max(0, s.bytes-m.prevBytes-m.cleanedBytes)
 		}
-		scope := segmentScope{segmentRules{c.SegmentBytes, c.SegmentMs}, first, generation, m.cleanedBytes, m.cleanedTo}
+		scope := segmentScope{segmentRules{c.SegmentBytes, c.SegmentMs}, p.earlierRules.Load(), first, generation, m.cleanedBytes, m.cleanedTo}
 		return v.segments(&p.dirty, scope, end, dirt.add)
 	})
 	if err != nil || !dirt.enough(cleanBytes) {

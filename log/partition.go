@@ -20,6 +20,7 @@ type Partition struct {
 	name []byte
 	// The segments that retention and compaction have seen.
 	retained, dirty atomic.Pointer[segmentWalk]
+	earlierRules    atomic.Pointer[earlierRules] // the latest ones; nil if they never changed
 	// cutting is held while entries are removed from either end of the log, and by those who
 	// need its start to stand still. It is a channel, because it is held over writes.
 	cutting chan struct{}

@@ -27,7 +27,7 @@ func (p *Partition) Retain(r Retention) (int64, error) {
 	excess := size - r.Bytes
 	bySize := r.Bytes >= 0 && excess >= 0
 	err := p.read(func(v *view) error {
-		scope := segmentScope{segmentRules{r.SegmentBytes, r.SegmentMs}, v.first, generation, m.cleanedBytes, m.cleanedTo}
+		scope := segmentScope{segmentRules{r.SegmentBytes, r.SegmentMs}, p.earlierRules.Load(), v.first, generation, m.cleanedBytes, m.cleanedTo}
 		return v.segments(&p.retained, scope, end, func(s *segment) bool {
 			if r.Bound < s.end || s.bytes == 0 && s.active {
 				return false

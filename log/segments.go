@@ -8,7 +8,8 @@ import (
 // segment is a run of entries that Kafka would keep in one segment file. The log has
 // no such files: segments are worked out when retention or compaction needs them, by
 // Kafka's rules (LogSegment.shouldRoll), from the first entry on. They differ from
-// Kafka's where the log start lies within a segment, or settings have changed.
+// Kafka's where the log start lies within a segment, or its limits were changed
+// before the file was opened.
 type segment struct {
 	base, end  int64 // offsets; end is exclusive
 	bytes      int64 // 0 before the first batch
@@ -30,6 +31,26 @@ func (s *segment) age() int64 {
 // segmentRules limit a segment; limits that are not positive do not apply.
 type segmentRules struct {
 	bytes, ms int64
+}
+
+// earlierRules limited the segments below an offset.
+type earlierRules struct {
+	segmentRules
+	below  int64
+	before *earlierRules
+}
+
+// KeepSegments is called when the limits of segments change, with the old ones. They still
+// apply to the batches that the log has now, until the file is closed.
+func (p *Partition) KeepSegments(segmentBytes, segmentMs int64) {
+	before := p.earlierRules.Load()
+	end, start := p.LogEndOffset(), p.LogStartOffset()
+	if before != nil && before.below <= start {
+		before = nil // Their batches are gone.
+	}
+	if end > start && (before == nil || before.below != end) {
+		p.earlierRules.Store(&earlierRules{segmentRules{segmentBytes, segmentMs}, end, before})
+	}
 }
 
 // full reports whether e belongs to the next segment.
@@ -59,11 +80,21 @@ func (s *segment) add(e *stored) {
 
 // segmentScope is what segments depend on, apart from appends.
 type segmentScope struct {
-	rules segmentRules
-	first uint64 // the index at which they begin
+	rules   segmentRules
+	earlier *earlierRules
+	first   uint64 // the index at which they begin
 	// These change with truncations and with compaction.
 	generation              uint64
 	cleanedBytes, cleanedTo int64
+}
+
+// rulesAt returns the rules under which an offset was appended.
+func (s *segmentScope) rulesAt(offset int64) segmentRules {
+	rules := s.rules
+	for r := s.earlier; r != nil && offset < r.below; r = r.before {
+		rules = r.segmentRules
+	}
+	return rules
 }
 
 // segmentWalk holds the segments that were found so far. The next check of the log continues
@@ -89,7 +120,7 @@ func (v *view) segments(saved *atomic.Pointer[segmentWalk], scope segmentScope, 
 	}
 	more := true
 	err := v.walk(w.next, func(e *stored) (bool, error) {
-		if w.open != nil && w.open.full(e, scope.rules) {
+		if w.open != nil && w.open.full(e, scope.rulesAt(e.base)) {
 			w.open.end = e.base
 			more = fn(w.open)
 			w.closed, w.open = append(w.closed, *w.open), nil

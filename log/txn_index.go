@@ -95,11 +95,16 @@ func (p *Partition) AbortedTxns(from, to int64) []AbortedTxn {
 }
 
 // FirstUnstableOffset returns the first offset of the oldest transaction that is ongoing,
-// or whose marker is not below the high watermark. It is -1 if there is none.
+// or whose marker is not below the high watermark. It is -1 if there is none, and never
+// below the log start (UnifiedLog.maybeIncrementFirstUnstableOffset).
 func (p *Partition) FirstUnstableOffset() int64 {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	return p.producers.firstUnstable(p.clampedHW())
+	first := p.producers.firstUnstable(p.clampedHW())
+	if first < 0 {
+		return first
+	}
+	return max(first, p.meta.logStart)
 }
 
 // CheckProducer is [Producers.Check] of the stored state.

@@ -74,6 +74,8 @@ func (b *Broker) onImage(m *election.Image) {
 	b.Replicas.Apply(changed, nil, members{m})
 	if old == nil {
 		b.removeStrays(m)
+	} else {
+		b.keepSegments(old, m, changed, reconfigured)
 	}
 	b.noteNewTopics(old, m)
 	b.Publish(m)

@@ -80,7 +80,29 @@ func (b *Broker) TopicSettings(m *election.Image, t *election.Topic) *TopicSetti
 	return s
 }
 
+// keepSegments tells logs the limits that their segments had in the old image, if they are others now.
+func (b *Broker) keepSegments(old, m *election.Image, changed []replication.Assignment, reconfigured bool) {
+	limits := map[log.TopicID]log.Retention{}
+	for _, a := range changed {
+		was, t, r := old.TopicsByID[a.ID.Topic], m.TopicsByID[a.ID.Topic], b.Replicas.Replica(a.ID)
+		if was == nil || r == nil || !reconfigured && maps.Equal(was.Configs, t.Configs) {
+			continue
+		}
+		if _, known := limits[t.ID]; !known {
+			limits[t.ID] = newTopicSettings(b.Values(old).Topic(was.Configs).Settings()).retention
+		}
+		before, now := limits[t.ID], b.TopicSettings(m, t).retention
+		if before.SegmentBytes != now.SegmentBytes || before.SegmentMs != now.SegmentMs {
+			r.Log().KeepSegments(before.SegmentBytes, before.SegmentMs)
+		}
+	}
+}
+
 func newTopicSettings(c configs.TopicSettings) *TopicSettings {
+	segmentMs := c.SegmentMs
+	if c.Compact() { // The last segment is never compacted, so it has to end in time (LogConfig.maxSegmentMs).
+		segmentMs = min(segmentMs, c.MaxCompactionLagMs)
+	}
 	s := &TopicSettings{
 		Deletes:  c.Delete(),
 		compacts: c.Compact(),
@@ -88,24 +110,24 @@ func newTopicSettings(c configs.TopicSettings) *TopicSettings {
 		replication: replication.Settings{
 			MinInsyncReplicas: int(c.MinInsyncReplicas),
 			FlushMessages:     orNever(c.FlushMessages, math.MaxInt64),
-			FlushMs:           orNever(c.FlushMs, int64(math.MaxInt64/time.Millisecond)),
+			FlushMs:           orNever(max(c.FlushMs, 1), int64(math.MaxInt64/time.Millisecond)),
 		},
 		retention: log.Retention{
 			Ms: c.RetentionMs, Bytes: c.RetentionBytes,
-			SegmentBytes: int64(c.SegmentBytes), SegmentMs: c.SegmentMs,
+			SegmentBytes: int64(c.SegmentBytes), SegmentMs: segmentMs,
 		},
 		compaction: log.Compaction{
 			MinDirtyRatio: c.MinCleanableDirtyRatio,
 			MinLagMs:      c.MinCompactionLagMs, MaxLagMs: c.MaxCompactionLagMs,
 			DeleteRetention: c.DeleteRetentionMs,
-			SegmentBytes:    int64(c.SegmentBytes), SegmentMs: c.SegmentMs,
+			SegmentBytes:    int64(c.SegmentBytes), SegmentMs: segmentMs,
 		},
 		deadLetters:     c.DeadLetters,
 		leaderThrottled: c.LeaderThrottledReplicas, followerThrottled: c.FollowerThrottledReplicas,
 	}
 	codec, recompress := codecs[c.CompressionType]
 	s.Rules = log.Rules{
-		MaxMessageBytes:      int(c.MaxMessageBytes),
+		MaxMessageBytes:      max(int(c.MaxMessageBytes), 1), // 0 would mean no limit
 		MaxDecompressedBytes: int64(c.MaxDecompressedMessageBytes),
 		SegmentBytes:         int64(c.SegmentBytes),
 		Compacted:            s.compacts,
