@@ -77,16 +77,6 @@ type loss struct {
 	kind  Kind // in a report
 }
 
-// transaction is one transaction of a producer.
-type transaction struct {
-	epoch            int16 // of the producer
-	committed, ended bool
-	unsure           bool // its producer does not know how it has ended
-}
-
-// void reports whether records are in a transaction that is not committed.
-func (t *transaction) void() bool { return t != nil && !t.committed }
-
 // cause is what a change of leaders was about.
 type cause struct {
 	at       time.Time
@@ -128,7 +118,7 @@ func (l *Ledger) explain(p *account, s *Leadership) cause {
 
 // acknowledge records that a producer was told that a batch is stored.
 func (p *account) acknowledge(l *Ledger, r run) {
-	l.count(r.who, r.count)
+	l.count(p, r.who, r.count)
 	p.end = max(p.end, r.last+1)
 	if r.epoch < p.leader.Epoch {
 		// A late answer of an earlier leader.
@@ -305,6 +295,6 @@ func (r *run) has(t *try) bool { return r.epoch == t.epoch && t.first >= r.first
 func (l *Ledger) without(r run, t *try) (before, after run) {
 	before, rest := r.cut(t.first)
 	_, after = rest.cut(t.last() + 1)
-	l.count(t.who, before.count+after.count-r.count)
+	l.count(t.account, t.who, before.count+after.count-r.count)
 	return before, after
 }

@@ -42,6 +42,7 @@ const (
 	noResends    = "more " + longRetries + ", instead of sending again after an error"
 	earliest     = "auto.offset.reset=earliest"
 	flush        = "a flush before the producer ends"
+	sendAgain    = "a new transaction for the records of one that is aborted"
 	onePartition = "one partition in each call of send, chosen by a key or by its number"
 )
 
@@ -109,15 +110,21 @@ func (m *message) againstUnknown() string {
 
 func (m *message) againstGivingUp() string {
 	last := m.last()
-	switch s, e := last.part.settings, kerr.TypedErrorForCode(last.outcome); {
-	case last.outcome != noAnswer && !e.Retriable:
+	for _, s := range m.tries {
+		if s.outcome != noAnswer {
+			last = s // A later try without an answer does not hide the error.
+		}
+	}
+	retries := when(len(m.tries) > 1 || last.who.Idempotent, "more ") + longRetries
+	switch s := last.part.settings; {
+	case last.outcome == noAnswer:
+		return retries
+	case !kerr.TypedErrorForCode(last.outcome).Retriable:
 		return "a producer that handles " + errorName(last.outcome) + ": the client does not retry it"
 	case last.outcome == kerr.NotEnoughReplicas.Code && !last.forged && s.Replicas > 0 && s.MinInsyncReplicas >= s.Replicas:
 		return fmt.Sprintf("more replicas than min.insync.replicas, which is %d", s.MinInsyncReplicas)
-	case len(m.tries) > 1 || last.who.Idempotent:
-		return "more " + longRetries
 	}
-	return longRetries
+	return retries + " behind " + errorName(last.outcome)
 }
 
 func errorName(code int16) string {

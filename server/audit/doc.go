@@ -8,7 +8,8 @@
 // [Ledger.Report] does the rest in three steps. It collects the batches of a topic from the
 // ledger and from the logs (evidence.go). It decides which records in them are tries of one
 // message (resend.go). Then it counts the copies of each message (fate.go), and compares their
-// order (order.go).
+// order (order.go). Batches that cannot be read (unreadable.go), and those of transactions that failed
+// (aborted.go), are judged apart.
 //
 // The package knows no brokers. All it needs are requests, answers and changes of leaders.
 package audit

@@ -12,7 +12,6 @@ type draft struct {
 	*Report
 	index  map[findingKey]int // into Findings
 	blamed map[int64]Event
-	totals totals
 }
 
 // findingKey is what findings have in common that differ only in their records.
@@ -23,8 +22,14 @@ type findingKey struct {
 	producer                    Producer
 }
 
-// totals are the numbers of acknowledged records, by [Producer.kin].
-type totals map[Producer]int64
+// totals are the numbers of acknowledged records.
+type totals map[source]int64
+
+// source is a topic and the [Producer.kin] that writes to it. The zero Producer stands for all that had no room.
+type source struct {
+	topic    string
+	producer Producer
+}
 
 // kin is what stays the same when a producer connects again, or gets a new id.
 func (p *Producer) kin() Producer {
@@ -33,9 +38,8 @@ func (p *Producer) kin() Producer {
 	return kin
 }
 
-func (d *draft) count(who *Producer, acknowledged int64) {
-	d.Acknowledged += acknowledged
-	d.totals[who.kin()] += acknowledged
+func (d *draft) count(s sighting, acknowledged int64) {
+	d.totals[source{s.part.topic, s.who.kin()}] += acknowledged
 }
 
 // add adds a finding, or its records to one with the same cause.
@@ -91,15 +95,22 @@ func (d *draft) finish() *Report {
 	}
 	d.Timeline = slices.AppendSeq(d.Timeline[:0], maps.Values(d.blamed))
 	slices.SortFunc(d.Timeline, func(a, b Event) int { return cmp.Compare(a.Seq, b.Seq) })
-	d.total(d.totals)
+	d.total()
 	return d.Report
 }
 
-// total sets Producers. Those with the most kinds of findings come first.
-func (r *Report) total(acknowledged totals) {
+// total adds up the numbers of the topics, and sets Producers. The largest come first.
+func (r *Report) total() {
+	r.Acknowledged, r.Expected = 0, 0
+	for _, n := range r.expected {
+		r.Expected += n
+	}
 	all := map[Producer]Total{}
-	for who, n := range acknowledged {
-		all[who] = Total{who, n, map[Kind]int64{}}
+	for from, n := range r.totals {
+		r.Acknowledged += n
+		if who := from.producer; who != (Producer{}) {
+			all[who] = Total{who, all[who].Acknowledged + n, map[Kind]int64{}}
+		}
 	}
 	for _, f := range r.Findings {
 		if f.Producer != nil && all[f.Producer.kin()].Findings != nil {
@@ -107,6 +118,9 @@ func (r *Report) total(acknowledged totals) {
 		}
 	}
 	r.Producers = slices.SortedFunc(maps.Values(all), func(a, b Total) int {
-		return cmp.Or(cmp.Compare(len(b.Findings), len(a.Findings)), cmp.Compare(a.Producer.describe(), b.Producer.describe()))
+		return cmp.Or(
+			cmp.Compare(b.Acknowledged, a.Acknowledged), cmp.Compare(len(b.Findings), len(a.Findings)),
+			cmp.Compare(a.Producer.describe(), b.Producer.describe()),
+		)
 	})
 }

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"fmt"
 	"hash/maphash"
 	"maps"
 	"math"
@@ -51,6 +52,8 @@ type exhibit struct {
 	part *part
 	// void is set if its transaction is not known to be committed, undecided if it may be.
 	void, undecided bool
+	commit          *failedCommit // nil unless its producer has asked for a commit that is not known to be done
+	withdrawn       bool          // its producer has aborted its transaction
 	// mistaken is set if the broker took it for an earlier batch that has other records.
 	mistaken bool
 	followed bool // it failed, and other batches came before it was sent again
@@ -84,6 +87,9 @@ func (l *Ledger) collect(logs Logs, r *draft) map[log.TopicID]*evidence {
 		c := &part{account: *p, consumed: l.consumed(p), excused: map[place]bool{}}
 		c.acked = slices.DeleteFunc(slices.Clone(p.acked), func(r run) bool { return r.txn.void() })
 		slices.SortFunc(c.acked, byOffset)
+		if slices.ContainsFunc(p.acked, func(r run) bool { return r.txn.failed() && r.txn.forgotten }) {
+			r.Omit("aborted transactions in "+p.topic, fmt.Sprintf("only the last %d MiB of records are remembered", recentBytes>>20))
+		}
 		c.lost, c.reaches = p.losses(), maps.Clone(p.reaches)
 		e.parts[id.Partition] = c
 	}
@@ -92,6 +98,7 @@ func (l *Ledger) collect(logs Logs, r *draft) map[log.TopicID]*evidence {
 		x := &exhibit{try: *t, part: e.parts[t.account.id.Partition], void: t.txn.void()}
 		x.followed = t.failure != nil && t.failure.following > 0
 		x.undecided = x.void && t.txn.unsure && !t.txn.ended
+		x.commit, x.withdrawn = t.txn.failedCommit(), x.void && t.txn.ended
 		e.exhibits, x.part.exhibits = append(e.exhibits, x), append(x.part.exhibits, x)
 	}
 	return all

@@ -69,7 +69,7 @@ var explains = map[Kind]Kind{Lost: Missing, ReadThenLost: Missing, Abandoned: Mi
 // event that can have made a producer give up.
 func compare(x Expectation, topics []*evidence, outage Event) {
 	t := &tally{evidence: topics[len(topics)-1], Expectation: x, awaited: map[uint64]int{}, known: map[explained][]*Finding{}}
-	t.report.Expected += int64(len(x.Records)) + x.Count
+	t.report.expected[x.Topic] = int64(len(x.Records)) + x.Count
 	for i := range x.Records {
 		t.awaited[t.hash(&x.Records[i])]++
 	}
@@ -199,7 +199,7 @@ func (t *tally) unsent(outage Event) *Finding {
 	case len(t.parts) == 0:
 		f.Cause, f.Remedy = "the topic does not exist", ""
 	case n > 0 && t.exhibits[n-1].void:
-		f.Cause, f.Remedy = "the last transaction was not committed", "a new transaction for the records of one that is aborted"
+		f.Cause, f.Remedy = "the last transaction was not committed", sendAgain
 	case outage.Seq > 0:
 		f.Cause = fmt.Sprintf("%sthe producer may have given up after broker %d %s, or %s", never, outage.Broker, outage.Text, lingered)
 		f.Remedy, f.Time, f.Events = longRetries+", and "+flush, outage.Time, []int64{outage.Seq}

@@ -56,7 +56,7 @@ func (t *trace) excuse(m *message, survived bool) (acknowledged bool) {
 			s.part.excused[place{s.epoch, s.offset()}] = true
 		}
 		if again {
-			t.report.count(s.who, -1)
+			t.report.count(s, -1)
 		}
 		counted, acknowledged = s, true
 	}
@@ -107,7 +107,7 @@ func (t *trace) unanswered(m *message, copies []sighting) {
 func (t *trace) neverStored(m *message) {
 	switch s := m.tries[slices.IndexFunc(m.tries, sighting.told)]; {
 	case s.mistaken:
-		t.report.count(s.who, 1)
+		t.report.count(s, 1)
 		t.find(Lost, m, s, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
 			"for a resend, as Kafka does: this is a defect of the client", s.who.againstReusedSequences())
 	case s.who.Acks == 0:

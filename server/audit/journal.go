@@ -72,7 +72,7 @@ type try struct {
 	forgotten bool
 }
 
-func (t *try) count() int64 { return int64(t.batch.NumRecords) }
+func (t *try) count() int64 { return int64(max(t.batch.NumRecords, 0)) }
 func (t *try) last() int64  { return t.first + t.count() - 1 }
 func (t *try) size() int    { return len(t.batch.Raw) + tryBytes }
 
@@ -118,11 +118,14 @@ func (j *journal) add(t *try) {
 
 // retire keeps a try that is no longer recent, or forgets it. Half of the room is for failures and losses.
 func (j *journal) retire(t *try) {
-	failed := t.outcome != 0 || t.first >= 0 && t.last() >= t.account.reach(t.epoch)
+	failed := t.outcome != 0 || t.txn.failed() || t.first >= 0 && t.last() >= t.account.reach(t.epoch)
 	keep := failed && j.keptBytes < keptBytes || t.eventful() && j.keptBytes < keptBytes/2
 	if t.forgotten = !keep; t.forgotten {
 		t.account.forgotAt = t.answered
 		j.overflowed = j.overflowed || failed
+		if t.txn != nil {
+			t.txn.forgotten = true
+		}
 		return
 	}
 	t.batch.Raw = slices.Clone(t.batch.Raw) // without the rest of its request

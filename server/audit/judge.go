@@ -59,6 +59,8 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 			e.inspect(p, nodes[p.leader.Broker], powerCut)
 		}
 		e.trace()
+		e.unreadable()
+		e.aborted()
 		for _, p := range e.parts {
 			e.losses(p)
 			e.groups(p)
@@ -78,9 +80,10 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 // draft begins a report. The caller holds mu.
 func (l *Ledger) draft() *draft {
 	d := &draft{
-		Report: &Report{From: l.from, To: time.Now(), Acknowledged: l.acknowledged, Findings: []Finding{}, Timeline: l.timeline.since(0)},
-		index:  map[findingKey]int{}, blamed: map[int64]Event{}, totals: maps.Clone(l.totals),
+		Report: &Report{From: l.from, To: time.Now(), Findings: []Finding{}, Timeline: l.timeline.since(0)},
+		index:  map[findingKey]int{}, blamed: map[int64]Event{},
 	}
+	d.totals, d.expected = maps.Clone(l.totals), map[string]int64{}
 	for _, f := range l.broken {
 		d.add(f)
 	}

@@ -31,8 +31,8 @@ type Ledger struct {
 	excused bool
 
 	producers    map[Producer]*Producer
-	transactions map[int64]*transaction // the latest of each producer id
-	acknowledged int64
+	transactions map[producerEpoch]*transaction // those that may be open
+	owners       map[string]*owner              // by transactional id
 	totals       totals
 	journal      journal
 	links        map[linkKey]*link
@@ -57,7 +57,8 @@ func NewLedger() *Ledger {
 	return &Ledger{
 		from: time.Now(), seed: maphash.MakeSeed(),
 		partitions: map[log.PartitionID]*account{}, topics: map[string]log.TopicID{}, nodes: map[int32]ending{},
-		producers: map[Producer]*Producer{}, transactions: map[int64]*transaction{}, floors: map[string]map[log.PartitionID]floor{},
+		producers: map[Producer]*Producer{}, floors: map[string]map[log.PartitionID]floor{},
+		transactions: map[producerEpoch]*transaction{}, owners: map[string]*owner{},
 		totals: totals{}, links: map[linkKey]*link{}, libraries: map[string]string{},
 	}
 }
@@ -97,7 +98,7 @@ type Append struct {
 // Watches reports whether the ledger has to know of requests with this key.
 func Watches(key kmsg.Key) bool {
 	return key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.OffsetCommit || key == kmsg.TxnOffsetCommit || key == kmsg.EndTxn ||
-		key == kmsg.OffsetFetch
+		key == kmsg.OffsetFetch || key == kmsg.InitProducerID
 }
 
 // Answer records an exchange. It must be called before the answer is sent: then nobody knows
@@ -112,6 +113,8 @@ func (l *Ledger) Answer(x *Exchange) {
 		l.fetched(x, q)
 	case *kmsg.OffsetFetchRequest:
 		l.offsetsFetched(x, q)
+	case *kmsg.InitProducerIDRequest:
+		l.initialized(x, q)
 	case *kmsg.EndTxnRequest:
 		l.ended(x, q)
 	case *kmsg.OffsetCommitRequest:
@@ -283,6 +286,7 @@ func (l *Ledger) producer(d Producer) *Producer {
 // What the ledger remembers at most.
 const (
 	producersKept   = 1 << 14
+	totalsKept      = 1 << 16  // of a producer in a topic
 	runsKept        = 1 << 12  // of acknowledged offsets, for each partition
 	recentBytes     = 16 << 20 // of the latest batches
 	keptBytes       = 64 << 20 // of older ones that are eventful

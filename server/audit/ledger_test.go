@@ -111,8 +111,8 @@ func TestLateRefusal(t *testing.T) {
 	book := log.Record{Value: []byte("a book")}
 	s.sell(1, 0, 7, 0, book)
 	s.Unsent(s.sell(0, kerr.NotLeaderForPartition.Code, 7, 0, book))
-	if p := s.partitions[s.id]; len(p.acked) != 1 || s.acknowledged != 1 {
-		t.Errorf("%d records are acknowledged, %+v; want 1", s.acknowledged, p.acked)
+	if p, n := s.partitions[s.id], s.Report(s).Acknowledged; len(p.acked) != 1 || n != 1 {
+		t.Errorf("%d records are acknowledged, %+v; want 1", n, p.acked)
 	}
 }
 

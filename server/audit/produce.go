@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"slices"
 	"time"
@@ -23,40 +24,42 @@ func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 		t := &q.Topics[i]
 		for j := range t.Partitions {
 			number := t.Partitions[j].Partition
-			a := l.appended(x, t, number, t.Partitions[j].Records, n)
+			for _, a := range l.appended(x, t, number, t.Partitions[j].Records, n) {
+				outcome := noAnswer
+				if resp != nil {
+					outcome = code(resp, t, number, i, j)
+				} else if q.Acks == 0 && a.First >= 0 {
+					outcome = 0
+				}
+				l.sent(x, q, &a, outcome, now)
+			}
 			n++
-			if a == nil {
-				continue
-			}
-			outcome := noAnswer
-			if resp != nil {
-				outcome = code(resp, t, number, i, j)
-			} else if q.Acks == 0 && a.First >= 0 {
-				outcome = 0
-			}
-			l.sent(x, q.Acks, a, outcome, now)
 		}
 	}
 }
 
-// appended finds what became of a batch; hint is where to look first. It returns nil for what
-// is no batch, and for unknown topics.
-func (l *Ledger) appended(x *Exchange, t *kmsg.ProduceRequestTopic, number int32, records []byte, hint int) *Append {
+// appended finds what became of the records for a partition; hint is where to look first. Brokers
+// store one batch, and refuse anything else. It returns nothing for unknown topics.
+func (l *Ledger) appended(x *Exchange, t *kmsg.ProduceRequestTopic, number int32, records []byte, hint int) (all []Append) {
 	for i := range x.Appends {
-		a := &x.Appends[(hint+i)%len(x.Appends)]
-		if a.ID.Partition == number && (a.Topic == t.Topic || a.ID.Topic == t.TopicID) {
-			return a
+		at := (hint + i) % len(x.Appends)
+		if a := &x.Appends[at]; a.ID.Partition == number && (a.Topic == t.Topic || a.ID.Topic == t.TopicID) {
+			return x.Appends[at : at+1]
 		}
 	}
 	p := l.find(t.Topic, t.TopicID, number)
-	if p == nil {
-		return nil
+	for p != nil && len(records) > 0 {
+		b, rest, err := log.ParseBatch(records)
+		if err != nil && len(all) > 0 {
+			break // as brokers, which ignore an incomplete second batch
+		}
+		if err != nil { // Without a header, all that is known is that it has a record.
+			b = log.Batch{Raw: records, CRC: crc32.ChecksumIEEE(records), NumRecords: 1, ProducerID: -1}
+		}
+		all = append(all, Append{Topic: p.topic, ID: p.id, Batch: b, First: -1, Last: -1, Refused: true})
+		records = rest
 	}
-	b, err := log.SplitProduced(records)
-	if err != nil {
-		return nil
-	}
-	return &Append{Topic: p.topic, ID: p.id, Batch: b, First: -1, Last: -1, Refused: true}
+	return all
 }
 
 // code is the error code with which a partition was answered.
@@ -90,15 +93,15 @@ func Answer(resp *kmsg.ProduceResponse, t *kmsg.ProduceRequestTopic, partition i
 const noAnswer int16 = math.MinInt16
 
 // sent records one batch, and the error code that its producer got.
-func (l *Ledger) sent(x *Exchange, acks int16, a *Append, outcome int16, now time.Time) {
+func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, a *Append, outcome int16, now time.Time) {
 	b := &a.Batch
 	who := l.producer(Producer{
-		ClientID: x.ClientID, Address: x.Address, Acks: acks, Library: l.libraries[x.ClientID],
+		ClientID: x.ClientID, Address: x.Address, Acks: q.Acks, Library: l.libraries[x.ClientID],
 		ID: b.ProducerID, Idempotent: b.ProducerID >= 0, Transactional: b.Transactional(),
 	})
 	p := l.partition(a.Topic, a.ID)
 	t := &try{
-		account: p, who: who, link: l.link(x), txn: l.transaction(b), batch: *b, arrived: cmp.Or(x.Arrived, now), answered: now,
+		account: p, who: who, link: l.link(x), txn: l.transaction(q, b, now), batch: *b, arrived: cmp.Or(x.Arrived, now), answered: now,
 		epoch: a.Epoch, first: a.First, end: p.end, duplicate: a.Duplicate, forged: x.Forged, outcome: outcome,
 	}
 	t.unplaced = a.First < 0 && l.mayBeStored(t, a)
@@ -114,7 +117,7 @@ func (l *Ledger) sent(x *Exchange, acks int16, a *Append, outcome int16, now tim
 	case a.First >= 0:
 		l.succeed(t)
 	case t.unplaced:
-		l.count(who, t.count())
+		l.count(p, who, t.count())
 	}
 	l.journal.add(t)
 }
@@ -158,7 +161,7 @@ func (l *Ledger) fail(t *try) {
 	if t.who.Acks == 0 {
 		t.why, believed = "the request failed", t.count()
 	}
-	l.count(t.who, believed)
+	l.count(p, t.who, believed)
 	switch {
 	case t.outcome == kerr.NotEnoughReplicas.Code && p.isr.Text != "":
 		t.why = fmt.Sprintf("the request was refused with %s (%s)", errorName(t.outcome), p.isr.Text)
@@ -198,35 +201,10 @@ func (l *Ledger) disturbed(now time.Time) bool {
 }
 
 // count adds to the number of acknowledged records.
-func (l *Ledger) count(who *Producer, n int64) {
-	l.acknowledged += n
-	if kin := who.kin(); len(l.totals) < producersKept || l.totals[kin] > 0 {
-		l.totals[kin] += n
+func (l *Ledger) count(p *account, who *Producer, n int64) {
+	key := source{p.topic, who.kin()}
+	if _, known := l.totals[key]; !known && len(l.totals) >= totalsKept {
+		key.producer = Producer{}
 	}
-}
-
-// transaction is the current one of a batch's producer, or nil.
-func (l *Ledger) transaction(b *log.Batch) *transaction {
-	if !b.Transactional() {
-		return nil
-	}
-	t := l.transactions[b.ProducerID]
-	if t == nil || t.ended || t.epoch != b.ProducerEpoch {
-		t = &transaction{epoch: b.ProducerEpoch}
-		l.transactions[b.ProducerID] = t
-	}
-	return t
-}
-
-// ended records the end of a transaction.
-func (l *Ledger) ended(x *Exchange, q *kmsg.EndTxnRequest) {
-	resp, _ := x.Response.(*kmsg.EndTxnResponse)
-	switch t := l.transactions[q.ProducerID]; {
-	case t == nil:
-	case resp != nil && resp.ErrorCode == 0 && !x.Forged:
-		t.committed, t.ended = q.Commit, true
-		delete(l.transactions, q.ProducerID)
-	default:
-		t.unsure = true
-	}
+	l.totals[key] += n
 }

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -17,8 +18,8 @@ const (
 	// Lost records were acknowledged, or sent with acks=0, and are not in the log. Records that
 	// were deleted on purpose, by retention or compaction, are not lost.
 	Lost Kind = "lost"
-	// Abandoned records were refused or not answered, were not sent again, and are not in
-	// the log.
+	// Abandoned records were refused or not answered, or their transaction was aborted though its
+	// producer asked to commit it. They were not sent again, and are not in the log.
 	Abandoned Kind = "abandoned"
 	// Missing records were expected, and are not in the log. Lost and abandoned ones are among them.
 	Missing Kind = "missing"
@@ -53,7 +54,7 @@ type Report struct {
 	Acknowledged int64 `json:"acknowledged"`
 	// Expected is the number of records that were said to be meant to arrive.
 	Expected int64 `json:"expected,omitempty"`
-	// Producers are the totals of the producers, by client id and settings.
+	// Producers are the totals of the producers, by client id and settings, the largest first.
 	Producers []Total `json:"producers,omitempty"`
 	// Findings are sorted by kind, the worst first, then by topic, partition and offset.
 	Findings []Finding `json:"findings"`
@@ -65,6 +66,10 @@ type Report struct {
 	Limits []string `json:"limits,omitempty"`
 	// Unjudged names in a few words what the verdict does not cover. Limits have the reasons.
 	Unjudged []string `json:"unjudged,omitempty"`
+
+	// The numbers by topic, for Only.
+	totals   totals
+	expected map[string]int64
 }
 
 // Total is what has become of the records of a producer, in all its connections.
@@ -150,7 +155,8 @@ const (
 	Leads        EventKind = "leads"
 	ISR          EventKind = "isr"
 	Truncated    EventKind = "truncated"
-	Fault        EventKind = "fault" // of links, disks or requests
+	Aborted      EventKind = "aborted" // a transaction
+	Fault        EventKind = "fault"   // of links, disks or requests
 )
 
 // Event is an entry of the timeline.
@@ -199,18 +205,19 @@ func (r *Report) Brief() *Report {
 	return &brief
 }
 
-// Only returns the report without the findings and events of other topics. Acknowledged is
-// still the number of records in all topics.
+// Only returns the report without the findings, events and numbers of other topics. A report
+// that was read from JSON keeps the numbers of all topics.
 func (r *Report) Only(topics ...string) *Report {
 	only := *r
 	only.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !slices.Contains(topics, f.Topic) })
 	only.Timeline = slices.DeleteFunc(slices.Clone(r.Timeline), func(e Event) bool {
 		return e.Topic != "" && !slices.Contains(topics, e.Topic)
 	})
-	acknowledged := totals{}
-	for _, t := range r.Producers {
-		acknowledged[t.Producer] = t.Acknowledged
+	if r.totals != nil {
+		only.totals, only.expected = maps.Clone(r.totals), maps.Clone(r.expected)
+		maps.DeleteFunc(only.totals, func(from source, _ int64) bool { return !slices.Contains(topics, from.topic) })
+		maps.DeleteFunc(only.expected, func(topic string, _ int64) bool { return !slices.Contains(topics, topic) })
+		only.total()
 	}
-	only.total(acknowledged)
 	return &only
 }

@@ -21,7 +21,7 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	BrokenPromise: {"Broken promise", "", "Kafka never does this. It is a bug of minikafka: please report it with this page."},
 	ReadThenLost:  {"Read, then lost", "lost", "A consumer has read records that no longer exist."},
 	Lost:          {"Lost", "lost", "The producer counts the records as stored, but they are gone."},
-	Abandoned:     {"Abandoned", "abandoned", "The records were refused or not answered, were not sent again, and are not in the log."},
+	Abandoned:     {"Abandoned", "abandoned", "The records were refused, not answered or aborted, were not sent again, and are not in the log."},
 	Duplicated:    {"Duplicated", "duplicated", "The records were sent once, but are in the log more than once."},
 	Reordered:     {"Reordered", "reordered", "The records are in the log behind records that were sent later."},
 	Missing:       {"Missing", "missing", "The records were expected, but are not in the log."},

@@ -8,6 +8,7 @@ import (
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/transactions"
 )
 
 // auditSettings tells the audit which settings of a partition are in force.
@@ -18,6 +19,11 @@ func (b *Broker) auditSettings(topic string, id log.PartitionID, replicas int, s
 			Compacts: s.compacts, DeleteRetention: time.Duration(min(s.compaction.DeleteRetention, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond,
 		})
 	}
+}
+
+// auditTimeout tells the audit of a transaction that was aborted for its timeout.
+func (b *Broker) auditTimeout(t *transactions.Transaction) {
+	b.Config.Audit.TimedOut(b.Config.ID, t.ID, t.ProducerID, t.Epoch)
 }
 
 // observe tells the audit of a change of a replica.

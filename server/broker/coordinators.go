@@ -37,6 +37,7 @@ func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, par
 		AbortInterval:  v.Ms("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
 		ExpireInterval: v.Ms("transaction.remove.expired.transaction.cleanup.interval.ms"),
 		Expiration:     v.Ms("transactional.id.expiration.ms"),
+		TimedOut:       b.auditTimeout,
 		Decided: func(ctx context.Context, partition int32, d transactions.Decision) {
 			b.Spawn(func() { finish(ctx, b, partition, d) })
 		},

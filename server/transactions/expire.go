@@ -25,7 +25,15 @@ func (s *Shard) abortIfTimedOut(id string) coordinator.Outcome {
 		return coordinator.Outcome{}
 	}
 	s.ctx.Logger().Info("a transaction timed out and is aborted", "transactionalID", id, "producerID", t.ProducerID)
-	return s.step(t, t.fenced(s.version(), s.nowMs()))
+	out := s.step(t, t.fenced(s.version(), s.nowMs()))
+	done := out.Done
+	out.Done = func(err error) {
+		if err == nil && s.config.TimedOut != nil {
+			s.config.TimedOut(t)
+		}
+		done(err)
+	}
+	return out
 }
 
 // expireRepeatedly deletes transactional ids that have not been used for long

@@ -35,6 +35,8 @@ type Config struct {
 	Decided func(ctx context.Context, partition int32, d Decision)
 	// CoordinatorEpoch is the leader epoch of the shard's partition.
 	CoordinatorEpoch int32
+	// TimedOut, if set, is called with a transaction as it was, once its abort for its timeout is stored.
+	TimedOut func(*Transaction)
 }
 
 const versionFeature = "transaction.version"

@@ -1,0 +1,109 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// aborted reports the records of transactions that were aborted though their producers asked to
+// commit them, unless they were sent again. Any producer may do that: often it is the one that
+// has fenced the first.
+func (e *evidence) aborted() {
+	payloads := map[uint64]*payload{}
+	var order []*payload
+	for _, x := range e.exhibits {
+		if x.commit == nil {
+			continue
+		}
+		for _, r := range x.records() {
+			if h := e.hash(&r); payloads[h] == nil {
+				payloads[h] = &payload{Record: shown(&r, -1)}
+				order = append(order, payloads[h])
+			}
+		}
+	}
+	if len(order) == 0 {
+		return
+	}
+	e.sight(payloads)
+	aborted := e.abortedTransactions()
+	for _, p := range order {
+		for _, s := range p.unsent(aborted) {
+			e.reportAborted(p, s)
+		}
+	}
+}
+
+// sight finds all records that have the payloads, in the journal and in the logs.
+func (e *evidence) sight(payloads map[uint64]*payload) {
+	see := func(x *exhibit) {
+		for i, r := range x.records() {
+			if p := payloads[e.hash(&r)]; p != nil {
+				p.sightings = append(p.sightings, sighting{x, i, r.Timestamp})
+			}
+		}
+	}
+	for _, p := range e.parts {
+		doubtful := slices.ContainsFunc(p.exhibits, func(x *exhibit) bool { return x.commit != nil && !x.commit.certain })
+		if !doubtful && p.forgotAt.IsZero() {
+			continue
+		}
+		e.read(p, time.UnixMilli(0), func(x *exhibit) {
+			x.arrived = cmp.Or(x.arrived, e.report.To) // Rather miss a finding than invent one.
+			see(x)
+			x.batch.Raw = nil
+		})
+	}
+	for _, x := range e.exhibits {
+		see(x)
+	}
+}
+
+// abortedTransactions returns the failed transactions that are known to be aborted: from the
+// coordinator, or because the log does not show their batches.
+func (e *evidence) abortedTransactions() map[*transaction]bool {
+	aborted := map[*transaction]bool{}
+	for _, x := range e.exhibits {
+		if x.commit != nil && (x.commit.certain || x.present(0) && x.first >= x.part.readFrom) {
+			aborted[x.txn] = true
+		}
+	}
+	for _, x := range e.exhibits {
+		if x.commit != nil && !x.commit.certain && !x.void {
+			delete(aborted, x.txn)
+		}
+	}
+	return aborted
+}
+
+// unsent returns the last try of each record of aborted transactions that no later record replaces.
+func (p *payload) unsent(aborted map[*transaction]bool) (owed []sighting) {
+	slices.SortStableFunc(p.sightings, byArrival)
+	for _, m := range p.bySequence(p.sightings) {
+		s := m.last()
+		if s.void && !s.withdrawn && !aborted[s.txn] {
+			continue // Its transaction is open.
+		}
+		if len(owed) > 0 && owed[0].txn != s.txn {
+			owed = owed[1:]
+		}
+		if aborted[s.txn] {
+			owed = append(owed, s)
+		}
+	}
+	return owed
+}
+
+func (e *evidence) reportAborted(p *payload, s sighting) {
+	offset := int64(-1)
+	if s.first >= 0 {
+		offset = s.offset()
+	}
+	e.report.add(Finding{
+		Kind: Abandoned, Topic: e.name, Partition: s.part.id.Partition, First: offset, Last: offset, Count: 1,
+		All:      []Record{{Offset: offset, Time: time.UnixMilli(s.stamp), Key: p.Key, Value: p.Value}},
+		Producer: s.who, Time: cmp.Or(s.commit.event.Time, s.answered), Remedy: s.commit.remedy,
+		Cause: "the producer asked to commit a transaction that was aborted because " + s.commit.why + ", and did not send the records again",
+	}, s.commit.event)
+}

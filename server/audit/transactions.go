@@ -1,0 +1,206 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// transaction is one transaction of a producer, from its first batch on.
+type transaction struct {
+	owner            *owner
+	began            time.Time
+	committed, ended bool
+	unsure           bool // its producer does not know how it has ended
+	forgotten        bool // the journal lacks some of its batches
+	// abort is set if the coordinator has aborted it without being asked, or may have.
+	abort *abort
+	// asked is set if its producer has asked for the commit, and saw no success.
+	asked bool
+	// doubtful is set if a request for the commit may have been carried out.
+	doubtful bool
+}
+
+// producerEpoch identifies an instance of a producer. It has one open transaction at most.
+type producerEpoch struct {
+	id    int64
+	epoch int16
+}
+
+// owner is a transactional id.
+type owner struct {
+	name    string
+	timeout time.Duration // 0 if it is not known
+	latest  *transaction
+}
+
+// abort is why a transaction was aborted for its producer.
+type abort struct {
+	why, remedy string
+	event       Event
+}
+
+// void reports whether records are in a transaction that is not committed.
+func (t *transaction) void() bool { return t != nil && !t.committed }
+
+// failed reports whether the producer has asked for a commit that is not known to be done.
+func (t *transaction) failed() bool { return t.void() && t.asked }
+
+func (l *Ledger) owner(name string) *owner {
+	if l.owners[name] == nil {
+		if len(l.owners) >= producersKept {
+			clear(l.owners)
+		}
+		l.owners[name] = &owner{name: name}
+	}
+	return l.owners[name]
+}
+
+// transaction is the current one of a batch's producer, or nil.
+func (l *Ledger) transaction(q *kmsg.ProduceRequest, b *log.Batch, now time.Time) *transaction {
+	if !b.Transactional() {
+		return nil
+	}
+	key := producerEpoch{b.ProducerID, b.ProducerEpoch}
+	if l.transactions[key] == nil {
+		o := &owner{}
+		if q.TransactionID != nil {
+			o = l.owner(*q.TransactionID)
+		}
+		o.latest = &transaction{owner: o, began: now}
+		l.transactions[key] = o.latest
+	}
+	return l.transactions[key]
+}
+
+// initialized records that a producer takes a transactional id. That aborts its open transaction.
+func (l *Ledger) initialized(x *Exchange, q *kmsg.InitProducerIDRequest) {
+	resp, _ := x.Response.(*kmsg.InitProducerIDResponse)
+	if q.TransactionalID == nil || resp == nil || x.Forged || resp.ErrorCode != 0 && resp.ErrorCode != kerr.ConcurrentTransactions.Code {
+		return
+	}
+	o := l.owner(*q.TransactionalID)
+	switch t := o.latest; {
+	case t == nil || t.ended || t.abort != nil:
+	case l.Outside && t.overdue():
+		l.timeOut(t, x.Broker)
+	case q.ProducerID >= 0 && q.Version >= 3: // The producer names itself: it recovers from an error (KIP-360).
+		t.abort = &abort{why: "its producer began a new epoch", remedy: sendAgain}
+		l.noteAbort(t, x.Broker)
+	default:
+		t.abort = &abort{why: "another producer with its transactional id fenced it", remedy: "one producer at a time for each transactional.id, or " + sendAgain}
+		l.noteAbort(t, x.Broker)
+	}
+	o.timeout = time.Duration(q.TransactionTimeoutMillis) * time.Millisecond
+}
+
+// overdue reports whether the transaction is older than its timeout.
+func (t *transaction) overdue() bool {
+	return t.owner.timeout > 0 && time.Since(t.began) > t.owner.timeout
+}
+
+// TimedOut records that a coordinator has aborted a transaction for its timeout. A ledger that is not
+// told so finds out from the producer's next requests.
+func (l *Ledger) TimedOut(broker int32, transactionalID string, producerID int64, epoch int16) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t := l.transactions[producerEpoch{producerID, epoch}]
+	if t == nil { // It has no records.
+		t = &transaction{owner: l.owner(transactionalID)}
+	}
+	if t.abort == nil {
+		t.doubtful = false
+		l.timeOut(t, broker)
+	}
+}
+
+func (l *Ledger) timeOut(t *transaction, broker int32) {
+	t.abort = &abort{
+		why:    "it took longer than its timeout" + when(t.owner.timeout > 0, " of "+t.owner.timeout.String()),
+		remedy: "a transaction.timeout.ms that outlasts the transaction and the fault, or " + sendAgain,
+	}
+	l.noteAbort(t, broker)
+}
+
+// noteAbort adds the abort of a transaction to the timeline, unless it may have been committed before.
+func (l *Ledger) noteAbort(t *transaction, broker int32) {
+	if !t.doubtful {
+		t.abort.event = l.abortEvent(broker, t.owner.name, t.abort.why)
+	}
+}
+
+func (l *Ledger) abortEvent(broker int32, name, why string) Event {
+	text := fmt.Sprintf(`aborts the transaction of "%s": %s`, visible(name, 60), why)
+	return l.timeline.add(Event{Time: time.Now(), Broker: broker, Kind: Aborted, Text: text})
+}
+
+// finalErrors are the answers to a commit which say that the transaction is over.
+var finalErrors = []int16{
+	kerr.ProducerFenced.Code, kerr.InvalidProducerEpoch.Code, kerr.InvalidTxnState.Code, kerr.InvalidProducerIDMapping.Code,
+}
+
+// ended records a request to end a transaction.
+func (l *Ledger) ended(x *Exchange, q *kmsg.EndTxnRequest) {
+	key := producerEpoch{q.ProducerID, q.ProducerEpoch}
+	t := l.transactions[key]
+	if t == nil {
+		return
+	}
+	resp, _ := x.Response.(*kmsg.EndTxnResponse)
+	answered := resp != nil && !x.Forged
+	switch {
+	case answered && resp.ErrorCode == 0:
+		t.committed, t.ended = q.Commit, true
+		delete(l.transactions, key)
+		if !q.Commit && t.abort == nil {
+			t.asked = false // The producer has changed its mind.
+			l.abortEvent(x.Broker, q.TransactionalID, "its producer asks for that")
+		}
+	case answered && q.Commit && slices.Contains(finalErrors, resp.ErrorCode):
+		t.unsure, t.asked = true, true
+		delete(l.transactions, key)
+		l.explainRefusal(t, x.Broker, resp.ErrorCode)
+	default:
+		t.unsure = true
+		t.asked = t.asked || q.Commit
+		t.doubtful = t.doubtful || q.Commit && t.abort == nil
+	}
+}
+
+// explainRefusal finds out why a commit was refused, if the ledger has not seen the abort.
+func (l *Ledger) explainRefusal(t *transaction, broker int32, code int16) {
+	switch {
+	case t.abort != nil:
+	case t.overdue():
+		l.timeOut(t, broker)
+	default:
+		t.abort = &abort{why: "its commit was refused with " + errorName(code), remedy: sendAgain}
+		l.noteAbort(t, broker)
+	}
+}
+
+// failedCommit is a transaction that has failed, at the time of a report.
+type failedCommit struct {
+	abort
+	// certain is set if it was aborted. Otherwise only the log shows that.
+	certain bool
+}
+
+// failedCommit returns nil unless the transaction has failed.
+func (t *transaction) failedCommit() *failedCommit {
+	switch {
+	case !t.failed():
+		return nil
+	case t.abort == nil:
+		return &failedCommit{abort: abort{why: "no request to commit it succeeded", remedy: sendAgain}}
+	}
+	return &failedCommit{abort: *t.abort, certain: !t.doubtful}
+}
