@@ -70,6 +70,8 @@ type Config struct {
 	Witness *replication.Witness
 	Faults  *faults.Set
 	Audit   *audit.Ledger
+	// Unwarned reports whether a warning about a client is new to the cluster.
+	Unwarned func(warning string) bool
 	// Batches is called with the batches of each Produce request.
 	Batches func(clientID string, arrived time.Time, batches []audit.Append)
 }

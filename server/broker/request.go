@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/groups"
 	"github.com/minikafka/minikafka/server/security"
@@ -73,6 +74,8 @@ type Request struct {
 	Conn any
 	// Body is the decoded request with its version. It may be kept, its bytes too.
 	Body kmsg.Request
+	// Unread are partitions of a share session that a fault or an ACL answers instead of ShareFetch.
+	Unread []log.PartitionID
 	// Appends are set by Produce: what became of the batches.
 	Appends []audit.Append
 	// Forged is set if a fault has answered instead of the broker.
@@ -93,6 +96,16 @@ func (r *Request) Endpoint(b *election.Broker) (host string, port int32) {
 // before the request is handled.
 func (r *Request) May(op kmsg.ACLOperation, of kmsg.ACLResourceType, name string) bool {
 	return r.ACLs == nil || r.ACLs(op, of, name)
+}
+
+// Warn logs why a client cannot work, once for each client id, kind of request and message.
+func (r *Request) Warn(message string, args ...any) {
+	const longestID = 100
+	id := r.ClientID[:min(len(r.ClientID), longestID)]
+	if unwarned := r.Broker.Config.Unwarned; unwarned == nil || unwarned(id+"\x00"+r.Key.Name()+message) {
+		about := []any{"clientID", id, "host", r.Host, "request", r.Key.Name(), "version", r.Version}
+		r.Broker.Logger.Warn(message, append(about, args...)...)
+	}
 }
 
 // Client is the sender of the request as groups know it.

@@ -19,6 +19,7 @@ import (
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/once"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
@@ -58,6 +59,7 @@ type Cluster struct {
 	advice *slog.Logger
 	// highMinISR is for what checkMinISR says once.
 	highMinISR sync.Once
+	warned     once.Set // what the brokers have said about clients
 
 	controllers []*Node
 	membership  sync.Mutex // held while a broker is added or removed

@@ -67,7 +67,7 @@ func (c *Cluster) newBroker(config broker.Config) *Node {
 	}
 	config.Network, config.Fabric, config.Disk = c.network, c.fabric, n.disk.use
 	config.Holds, config.Witness, config.Faults, config.Batches = c.holds, c.witness, c.faults, c.batches.Note
-	config.Audit = c.ledger
+	config.Audit, config.Unwarned = c.ledger, c.warned.First
 	config.Logger = c.logger.With("broker", config.ID)
 	n.config = config
 	return n
