@@ -7,8 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/faults"
+	"github.com/minikafka/minikafka/server/share"
 )
 
 // fault handles a request with the faults that apply to it. Handlers know nothing of them.
@@ -63,6 +65,14 @@ func (c *conn) parts(r *broker.Request, handle func(*broker.Request) (kmsg.Respo
 		Wait: func(d time.Duration, removed <-chan struct{}, answer bool) error {
 			return c.delay(r, d, removed, answer)
 		},
+		Shared: c.server.sharedPartitions,
+		Unread: func(topics []kmsg.ShareFetchResponseTopic) {
+			for _, t := range topics {
+				for _, p := range t.Partitions {
+					r.Unread = append(r.Unread, log.PartitionID{Topic: t.TopicID, Partition: p.Partition})
+				}
+			}
+		},
 		Fetched:  c.server.sessions.Fetched,
 		Untold:   c.server.sessions.Untold,
 		Ended:    c.server.Ctx.Done(),
@@ -88,6 +98,38 @@ func (c *conn) delay(r *broker.Request, d time.Duration, removed <-chan struct{}
 		return context.Cause(c.ctx)
 	}
 	return c.server.Pass(c.ctx)
+}
+
+// sharedPartitions returns the partitions of a ShareFetch request, and those of its session that it reads.
+func (s *Server) sharedPartitions(q *kmsg.ShareFetchRequest) []kmsg.ShareFetchRequestTopic {
+	reads := q.ShareSessionEpoch > share.InitialEpoch && !q.IsRenewAck
+	if !reads || q.GroupID == nil || q.MemberID == nil {
+		return q.Topics
+	}
+	named := map[log.PartitionID]bool{}
+	for _, t := range q.Topics {
+		for _, p := range t.Partitions {
+			named[log.PartitionID{Topic: t.TopicID, Partition: p.Partition}] = true
+		}
+	}
+	for _, t := range q.ForgottenTopicsData {
+		for _, p := range t.Partitions {
+			named[log.PartitionID{Topic: t.TopicID, Partition: p}] = true
+		}
+	}
+	topics := slices.Clone(q.Topics)
+	for _, id := range s.Shares.Sessions.Partitions(share.Member{Group: *q.GroupID, ID: *q.MemberID}) {
+		if named[id] {
+			continue
+		}
+		i := slices.IndexFunc(topics, func(t kmsg.ShareFetchRequestTopic) bool { return t.TopicID == id.Topic })
+		if i < 0 {
+			i = len(topics)
+			topics = append(topics, kmsg.ShareFetchRequestTopic{TopicID: id.Topic})
+		}
+		topics[i].Partitions = append(slices.Clip(topics[i].Partitions), kmsg.ShareFetchRequestTopicPartition{Partition: id.Partition})
+	}
+	return topics
 }
 
 // nameTopic completes the name or the id of a topic, if the topic is known.

@@ -37,7 +37,6 @@ func TestDenied(t *testing.T) {
 	compareDenied(t, target, "denied", calls, answers, append(
 		deniedExceptions(),
 		exception{"minikafka", "Metadata v10 by an id before v12", anywhere(), late},
-		exception{"minikafka", "DescribeTopicPartitions v0 with a cursor", anywhere(), late},
 		exception{"minikafka", "DeleteTopics v6 by name and id", anywhere(), late},
 		exception{"minikafka", "DescribeUserSCRAMCredentials v0 of an unknown user", []string{"Results"}, "clients do not need it beside the error code"},
 	))

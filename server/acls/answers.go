@@ -35,7 +35,7 @@ func (c *client) trim(answer kmsg.Response, topics faults.Topics) {
 		return
 	}
 	faults.Filter(answer, topics, func(entry reflect.Value, of faults.Kind, name string) bool {
-		if of == 0 || failed(entry) {
+		if of == 0 || refused(entry) {
 			return true
 		}
 		c.limitOperations(entry, of, name)
@@ -71,13 +71,16 @@ func (c *client) hides(v reflect.Value) bool {
 	return false
 }
 
-// failed reports whether an entry of an answer, or the first that it has, has an error.
-func failed(entry reflect.Value) bool {
+// refused reports whether an entry of an answer, or the first that it has, says that the client
+// lacks a right. Then the client has named it.
+func refused(entry reflect.Value) bool {
 	if code := entry.FieldByName("ErrorCode"); code.IsValid() {
-		return code.Int() != 0
+		return slices.ContainsFunc([]faults.Kind{topic, group, txn}, func(of faults.Kind) bool {
+			return code.Int() == int64(kinds[of].err.Code)
+		})
 	}
 	parts := entry.FieldByName("Partitions")
-	return parts.IsValid() && parts.Len() > 0 && parts.Index(0).Kind() == reflect.Struct && failed(parts.Index(0))
+	return parts.IsValid() && parts.Len() > 0 && parts.Index(0).Kind() == reflect.Struct && refused(parts.Index(0))
 }
 
 // limitOperations removes operations that the client may not use from the set that an entry of

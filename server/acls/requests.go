@@ -43,6 +43,7 @@ var needs = map[kmsg.Key][]need{
 	kmsg.DescribeCluster:         {},
 	kmsg.ListGroups:              {}, // the answer depends on the client's rights
 	kmsg.ListTransactions:        {}, // as above
+	kmsg.DescribeTopicPartitions: {}, // as above, and so do its pages
 	kmsg.CreateDelegationToken:   {}, // everyone has tokens
 	kmsg.RenewDelegationToken:    {},
 	kmsg.ExpireDelegationToken:   {},
@@ -95,7 +96,6 @@ var needs = map[kmsg.Key][]need{
 	kmsg.ReadShareGroupStateSummary: {{cluster, clusterAction}},
 
 	kmsg.Metadata:                     {{topic, describe}},
-	kmsg.DescribeTopicPartitions:      {{topic, describe}},
 	kmsg.CreateTopics:                 {{topic, create}},
 	kmsg.DeleteTopics:                 {{topic, remove}},
 	kmsg.CreatePartitions:             {{topic, alter}},
@@ -133,6 +133,10 @@ func needsOf(q kmsg.Request) []need {
 		case q.TransactionID == nil:
 			return nil // the handler refuses it
 		}
+	case *kmsg.FetchRequest:
+		if fromReplica(q) {
+			return nil // see checks
+		}
 	case *kmsg.FindCoordinatorRequest:
 		if q.CoordinatorType != shareCoordinator || q.Version < 6 {
 			return all[:2]
@@ -166,6 +170,8 @@ func (c *client) checks(q kmsg.Request) []faults.Check {
 		checks = append(checks, faults.Check{Error: err.Code, Denied: func(string) bool { return denied() }})
 	}
 	switch q := q.(type) {
+	case *kmsg.FetchRequest: // replicas read above the high watermark
+		whole(kerr.TopicAuthorizationFailed, func() bool { return fromReplica(q) && !c.mayCluster(clusterAction) })
 	case *kmsg.InitProducerIDRequest:
 		whole(kerr.ClusterAuthorizationFailed, func() bool {
 			return q.TransactionalID == nil && !c.mayCluster(kmsg.ACLOperationIdempotentWrite) && !c.mayWriteSomewhere()
@@ -180,6 +186,14 @@ func (c *client) checks(q kmsg.Request) []faults.Check {
 		}})
 	}
 	return checks
+}
+
+// fromReplica reports whether a fetch names a replica.
+func fromReplica(q *kmsg.FetchRequest) bool {
+	if q.Version >= 15 {
+		return q.ReplicaState.ID >= 0
+	}
+	return q.ReplicaID >= 0
 }
 
 // subscribed returns the topics of a member of a group.

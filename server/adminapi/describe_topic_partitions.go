@@ -28,6 +28,7 @@ func DescribeTopicPartitions(r *broker.Request, q *kmsg.DescribeTopicPartitionsR
 		}
 		return resp, nil
 	}
+	names, closed := describable(r, names)
 	limit := int32(r.Broker.Values(image).Int("max.request.partition.size.limit"))
 	left := max(min(q.ResponsePartitionLimit, limit), 1)
 	for _, name := range names {
@@ -47,7 +48,24 @@ func DescribeTopicPartitions(r *broker.Request, q *kmsg.DescribeTopicPartitionsR
 		}
 		left -= int32(len(answer.Partitions))
 	}
+	if len(q.Topics) > 0 {
+		resp.Topics = append(resp.Topics, closed...)
+	}
 	return resp, nil
+}
+
+// describable returns the topics that the client may describe, and refusals for the others.
+func describable(r *broker.Request, names []string) (open []string, closed []kmsg.DescribeTopicPartitionsResponseTopic) {
+	for _, name := range names {
+		if r.May(kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, name) {
+			open = append(open, name)
+			continue
+		}
+		answer := kmsg.NewDescribeTopicPartitionsResponseTopic()
+		answer.Topic, answer.ErrorCode = &name, kerr.TopicAuthorizationFailed.Code
+		closed = append(closed, answer)
+	}
+	return open, closed
 }
 
 // describedTopics returns the names from the cursor on, or false if no answer can have had such

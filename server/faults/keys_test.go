@@ -88,7 +88,8 @@ func TestEveryKey(t *testing.T) {
 // reads reports whether a request is carried out in spite of an error before the work:
 // it changes nothing, and the rest of the answer is needed.
 func reads(key kmsg.Key, version int16) bool {
-	return key == kmsg.Fetch || key == kmsg.ShareFetch || key == kmsg.Metadata || key == kmsg.DescribeLogDirs && version < 3
+	return key == kmsg.Fetch || key == kmsg.ShareFetch || key == kmsg.ShareAcknowledge || key == kmsg.Metadata ||
+		key == kmsg.DescribeLogDirs && version < 3
 }
 
 func TestLogDirs(t *testing.T) {

@@ -381,7 +381,7 @@ func blank(r reflect.Value) {
 			f.SetInt(-1)
 		}
 	}
-	for _, name := range []string{"RecordBatches", "AbortedTransactions", "Configs", "Status"} { // not null
+	for _, name := range []string{"RecordBatches", "Records", "AbortedTransactions", "Configs", "Status"} { // not null
 		if f := r.FieldByName(name); f.Kind() == reflect.Slice {
 			f.Set(reflect.MakeSlice(f.Type(), 0, 0))
 		}

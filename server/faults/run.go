@@ -39,6 +39,10 @@ type Server struct {
 	// its session. Untold makes the session answer partitions again.
 	Fetched func(*kmsg.FetchRequest) []kmsg.FetchRequestTopic
 	Untold  func(session int32, topics []kmsg.FetchResponseTopic)
+	// Shared returns the partitions that a ShareFetch request is about, including those of its
+	// session. Unread keeps Work from reading partitions. Both are nil if sessions are not known.
+	Shared func(*kmsg.ShareFetchRequest) []kmsg.ShareFetchRequestTopic
+	Unread func([]kmsg.ShareFetchResponseTopic)
 	// Ended is closed when the broker ends; nil if its end waits for no request.
 	Ended <-chan struct{}
 	// Finished is closed when the answer has been sent, or the request has ended without one.
@@ -94,13 +98,8 @@ type plan struct {
 // newPlan asks the faults in their order, until one closes the connection, has a
 // function that answers, or leaves nothing that could fail.
 func newPlan(q *Request, faults []*installed) *plan {
-	p := &plan{q: q, open: q.Body}
-	body := q.Body
-	if f, is := body.(*kmsg.FetchRequest); is {
-		all := *f
-		all.Topics = q.server.Fetched(f)
-		body, p.open = &all, &all
-	}
+	body := withSession(q)
+	p := &plan{q: q, open: body}
 	for i, f := range faults {
 		if p.open == nil || p.end != "" || p.handle != nil {
 			break
@@ -120,6 +119,23 @@ func newPlan(q *Request, faults []*installed) *plan {
 		p.later = faults[i+1:]
 	}
 	return p
+}
+
+// withSession returns a request with the partitions that only its session names.
+func withSession(q *Request) kmsg.Request {
+	switch body := q.Body.(type) {
+	case *kmsg.FetchRequest:
+		all := *body
+		all.Topics = q.server.Fetched(body)
+		return &all
+	case *kmsg.ShareFetchRequest:
+		if q.server.Shared != nil {
+			all := *body
+			all.Topics = q.server.Shared(body)
+			return &all
+		}
+	}
+	return q.Body
 }
 
 func (p *plan) apply(f *installed, found *found) {
@@ -242,7 +258,9 @@ func (p *plan) todo() kmsg.Request {
 		now.MaxWaitMillis = 0
 		return &now
 	case *kmsg.ShareFetchRequest:
-		// The session begins, or continues, even if every topic fails.
+		return p.shareFetch(q)
+	case *kmsg.ShareAcknowledgeRequest:
+		// The session continues, or ends, even if every topic fails.
 		if p.open == nil {
 			rest := *q
 			rest.Topics = nil

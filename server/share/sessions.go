@@ -122,6 +122,16 @@ func (e *session) add(ids []log.PartitionID, answered bool) {
 	}
 }
 
+// Partitions returns the partitions of a member's session, if it has one.
+func (s *Sessions) Partitions(m Member) []log.PartitionID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.byID[m]; e != nil {
+		return slices.Clone(e.partitions)
+	}
+	return nil
+}
+
 // Acknowledge continues a session with a ShareAcknowledge request. Such a request cannot
 // begin one (SharePartitionManager.acknowledgeSessionUpdate).
 func (s *Sessions) Acknowledge(m Member, epoch int32) error {

@@ -34,10 +34,19 @@ func ShareFetch(r *broker.Request, q *kmsg.ShareFetchRequest) (kmsg.Response, er
 	acks.apply(r, m, q.ShareSessionEpoch)
 	var fetched []*fetchedPart
 	if q.ShareSessionEpoch != share.FinalEpoch && !acks.renew {
-		fetched = fetchShares(r, q, m, ids)
+		fetched = fetchShares(r, q, m, readable(r, m, ids))
 	}
 	answerShares(r, q, m, resp, fetched, &acks)
 	return resp, nil
+}
+
+// readable returns the partitions of a session that the request may read. The others are answered
+// with errors, so the next answer names them too.
+func readable(r *broker.Request, m share.Member, ids []log.PartitionID) []log.PartitionID {
+	for _, id := range r.Unread {
+		r.Broker.Shares.Sessions.Answer(m, id, false, true)
+	}
+	return slices.DeleteFunc(ids, func(id log.PartitionID) bool { return slices.Contains(r.Unread, id) })
 }
 
 // requestedIDs returns the partitions of a request, and collects its acknowledgements.
