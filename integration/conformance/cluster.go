@@ -66,6 +66,8 @@ type Config struct {
 	Defaults bool
 	// Secure asks for Listeners, Users and ACLs. Clients of the listener PLAINTEXT may do everything.
 	Secure bool
+	// Cleaning asks for retention, compaction and the expiry of groups several times a second, and permits short sessions.
+	Cleaning bool
 }
 
 // properties are what the cluster is started with.
@@ -73,6 +75,9 @@ func (c Config) properties() (map[string]string, error) {
 	properties := map[string]string{}
 	if !c.Defaults {
 		properties = Properties()
+	}
+	if c.Cleaning {
+		maps.Copy(properties, cleaningProperties())
 	}
 	if c.Secure {
 		more, err := secureProperties()
@@ -98,6 +103,20 @@ func Properties() map[string]string {
 		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "1000",
 		"transaction.state.log.num.partitions":                        "3",
 		"unclean.leader.election.interval.ms":                         "1000",
+	}
+}
+
+// cleaningProperties are what Config.Cleaning adds.
+func cleaningProperties() map[string]string {
+	return map[string]string{
+		"group.consumer.min.heartbeat.interval.ms": "100",
+		"group.consumer.min.session.timeout.ms":    "1000",
+		"group.streams.min.heartbeat.interval.ms":  "100",
+		"group.streams.min.session.timeout.ms":     "1000",
+		"log.cleaner.backoff.ms":                   "200",
+		"log.initial.task.delay.ms":                "0",
+		"log.retention.check.interval.ms":          "200",
+		"offsets.retention.check.interval.ms":      "200",
 	}
 }
 

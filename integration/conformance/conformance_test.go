@@ -38,6 +38,8 @@ type row struct {
 	defaults bool
 	// secure asks for a cluster with TLS, SASL and ACLs.
 	secure bool
+	// cleaning asks for a cluster whose logs and groups expire quickly.
+	cleaning bool
 	// tuned says that with Kafka's own defaults the row would take too long.
 	tuned bool
 	// apis are what the row asks that a target may not offer. It is pending until they are all offered.
@@ -50,12 +52,12 @@ type row struct {
 }
 
 func (r row) config() conformance.Config {
-	return conformance.Config{WithoutELR: r.withoutELR, Defaults: r.defaults, Secure: r.secure}
+	return conformance.Config{WithoutELR: r.withoutELR, Defaults: r.defaults, Secure: r.secure, Cleaning: r.cleaning}
 }
 
 // rows returns the whole table, in the order of the ids.
 func rows() []row {
-	all := slices.Concat(produceRows(), idempotenceRows(), electionRows(), lastReplicaRows(), fetchRows(), metadataRows(), groupRows(), securityRows(), aclRows(), quotaRows(), shareRows(), streamsRows(), transactionRows(), edgeRows())
+	all := slices.Concat(produceRows(), idempotenceRows(), electionRows(), lastReplicaRows(), fetchRows(), metadataRows(), groupRows(), securityRows(), aclRows(), quotaRows(), shareRows(), streamsRows(), transactionRows(), edgeRows(), expiryRows(), cleaningRows())
 	slices.SortStableFunc(all, func(a, b row) int { return cmp.Compare(a.id, b.id) })
 	return all
 }
@@ -127,13 +129,16 @@ func (g rowGroup) name() string {
 	if g.config.Secure {
 		name += ", with TLS and SASL"
 	}
+	if g.config.Cleaning {
+		name += ", with frequent cleaning"
+	}
 	return name
 }
 
 // groups sorts the rows that the target can run into groups: those on one cluster together, the harmless ones first.
 func groups(target conformance.Target) []rowGroup {
 	var out []rowGroup
-	for _, config := range []conformance.Config{{}, {WithoutELR: true}, {Defaults: true}, {Secure: true}} {
+	for _, config := range []conformance.Config{{}, {WithoutELR: true}, {Defaults: true}, {Secure: true}, {Cleaning: true}} {
 		for _, s := range append([]situation{{}}, situations()...) {
 			g := rowGroup{situation: s, config: config}
 			for _, r := range rows() {
@@ -181,7 +186,7 @@ func notApplicable(target conformance.Target, r row, s situation) string {
 	if r.secure && !target.Configs {
 		return "it cannot be started with the listeners that the row needs"
 	}
-	if r.tuned && target.Found {
+	if r.tuned && target.Found || r.cleaning && !target.Configs {
 		return "it would take minutes with the properties of a cluster that is there already"
 	}
 	if why := target.Unable[s.name]; why != "" {

@@ -86,6 +86,7 @@ func parts() []part {
 		{"I", "Idempotent producers"},
 		{"E", "ISR, high watermark, elections"},
 		{"F", "Fetch, ListOffsets, OffsetForLeaderEpoch"},
+		{"R", "Retention and compaction"},
 		{"T", "Transactions"},
 		{"G", "Groups and offsets"},
 		{"S", "Share groups"},

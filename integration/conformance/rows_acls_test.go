@@ -23,7 +23,7 @@ const (
 
 // aclRows is part L of the table.
 func aclRows() []row {
-	rows := slices.Concat(aclRuleRows(), aclRecordRows(), aclGroupRows(), aclAdminRows())
+	rows := slices.Concat(aclRuleRows(), aclRecordRows(), aclGroupRows(), aclAdminRows(), aclHiddenRows())
 	for i := range rows {
 		rows[i].secure = true
 	}

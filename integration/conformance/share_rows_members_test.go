@@ -9,7 +9,7 @@ import (
 // shareRows are about share groups (KIP-932).
 func shareRows() []row {
 	var all []row
-	for _, rows := range [][]row{shareMemberRows(), shareFetchRows(), shareAckRows(), deadLetterRows(), shareLeaderRows(), shareOffsetRows(), shareStateRows()} {
+	for _, rows := range [][]row{shareMemberRows(), shareFetchRows(), shareAckRows(), deadLetterRows(), shareLeaderRows(), shareOffsetRows(), shareStateRows(), shareDefectRows()} {
 		all = append(all, rows...)
 	}
 	for i := range all {

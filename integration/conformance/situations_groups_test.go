@@ -45,6 +45,23 @@ func groupSituations() []situation {
 			}},
 			{"C is back", func(e *env) { e.startAgain(e.C) }},
 		}},
+		{name: noShareCoordinator, needs: []conformance.Verb{conformance.Stop, conformance.Start}, steps: []step{
+			{"only C has the state of share groups", func(e *env) {
+				e.coordinate([]int32{e.A, e.B, e.C}, []int32{e.B, e.C, e.A}, []int32{e.A, e.B, e.C})
+				e.coordinateShares([]int32{e.C})
+			}},
+			{"C is shut down", func(e *env) {
+				e.do(conformance.Stop, e.C)
+				e.waitLive(e.A, e.B)
+			}},
+			{"C is back", func(e *env) {
+				e.startAgain(e.C)
+				for partition := range int32(3) { // Kafka cannot reassign a partition that has no leader yet.
+					e.waitLed(topic{name: shareStatesTopic}, partition, []int32{e.C})
+				}
+				e.coordinateShares([]int32{e.C, e.A, e.B})
+			}},
+		}},
 		{name: aNewCluster, needs: verbs, steps: []step{
 			{"B and C are gone for good", func(e *env) {
 				for _, broker := range []int32{e.B, e.C} {
@@ -61,6 +78,14 @@ func groupSituations() []situation {
 			{"the offsets topic is there", func(*env) {}},
 		}},
 	}
+}
+
+const shareStatesTopic = "__share_group_state"
+
+// coordinateShares puts all partitions of the share coordinator's topic on these brokers, the first as the leader.
+func (e *env) coordinateShares(replicas []int32) {
+	e.sharePart(e.group(), e.topic()) // Creates the topic.
+	e.lead(topic{name: shareStatesTopic}, replicas, replicas, replicas)
 }
 
 // unregister makes the cluster forget a dead broker.

@@ -27,6 +27,7 @@ const (
 
 	aTransactionCoordinatorIsKilled = "a coordinator of transactions is killed"
 	aCrashIsUnnoticed               = "a crash is not noticed yet"
+	noShareCoordinator              = "there is no share coordinator"
 	transactionsAreShort            = "the transactions topic cannot be replicated"
 )
 
