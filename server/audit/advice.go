@@ -124,7 +124,7 @@ func (m *message) againstGivingUp() string {
 	case last.outcome == kerr.NotEnoughReplicas.Code && !last.forged && s.Replicas > 0 && s.MinInsyncReplicas >= s.Replicas:
 		return fmt.Sprintf("more replicas than min.insync.replicas, which is %d", s.MinInsyncReplicas)
 	}
-	return retries + " behind " + errorName(last.outcome)
+	return retries + ": the answer was " + errorName(last.outcome)
 }
 
 func errorName(code int16) string {

@@ -172,6 +172,7 @@ func (s *stage) audit() (remedy string) {
 	s.printf("\nAudit: %s", strings.TrimSpace(strings.Join(paragraphs[:1+len(report.Findings)], "\n")))
 	for _, f := range report.Findings {
 		remedy, _, _ = strings.Cut(f.Remedy, " (in ") // without the names of franz-go
+		remedy, _, _ = strings.Cut(remedy, ":")       // and without details
 	}
 	return remedy
 }
