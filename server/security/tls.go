@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/asn1"
 	"errors"
 	"fmt"
 	"strings"
@@ -78,7 +76,5 @@ func TLSClient(state tls.ConnectionState) Client {
 	if len(state.PeerCertificates) == 0 {
 		return Client{Principal: Anonymous}
 	}
-	var subject pkix.RDNSequence
-	_, _ = asn1.Unmarshal(state.PeerCertificates[0].RawSubject, &subject) // x509 has parsed it
-	return User(subject.String())
+	return User(distinguishedName(state.PeerCertificates[0].RawSubject))
 }
