@@ -2,6 +2,7 @@ package groups
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -194,10 +195,15 @@ func (r *rig) group(k kind) *modernGroup {
 // replayed returns a shard that is loaded from the log.
 func (r *rig) replayed() *Shard {
 	r.t.Helper()
+	return r.loadedFrom(r.log)
+}
+
+func (r *rig) loadedFrom(log []coordinator.Record) *Shard {
+	r.t.Helper()
 	s := New(coordinatortest.New(r.Clock, r.Metadata), r.shard.config)
-	for i, rec := range r.log {
+	for i, rec := range log {
 		if err := s.Replay(coordinator.Position{Offset: int64(i), ProducerID: -1, ProducerEpoch: -1}, rec); err != nil {
-			r.t.Fatalf("record %d of %d: %v", i, len(r.log), err)
+			r.t.Fatalf("record %d of %d: %v", i, len(log), err)
 		}
 	}
 	return s
@@ -237,6 +243,28 @@ func (r *rig) checkReplay() {
 	if got, want := dump(r.replayed()), dump(r.shard); got != want {
 		r.t.Fatalf("the log gives\n%s\nbut the shard has\n%s", got, want)
 	}
+	// The cleaner may work before the loading, or when a part has been read. It stops at the last segment.
+	random := rand.New(rand.NewPCG(uint64(len(r.log)), 0))
+	to := random.IntN(len(r.log) + 1)
+	for _, cleaned := range [][2]int{{0, len(r.log)}, {0, to}, {to, len(r.log)}, {random.IntN(to + 1), to}} {
+		if got, want := dump(r.loadedFrom(compacted(r.log, cleaned[0], cleaned[1]))), dump(r.shard); got != want {
+			r.t.Fatalf("with records %v compacted, the log gives\n%s\nbut the shard has\n%s", cleaned, got, want)
+		}
+	}
+}
+
+// compacted returns a log that has only the last record of each key in a range.
+func compacted(log []coordinator.Record, from, to int) (left []coordinator.Record) {
+	last := map[string]int{}
+	for i, r := range log[:to] {
+		last[string(r.Key)] = i
+	}
+	for i, r := range log {
+		if i < from || i >= to || last[string(r.Key)] == i {
+			left = append(left, r)
+		}
+	}
+	return left
 }
 
 func outcomeOf(r coordinator.Record) coordinator.Outcome {
