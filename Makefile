@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress chaos damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore report-card books outdated
+.PHONY: help check test virtual race stress chaos damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore report-card books durability outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -64,6 +64,9 @@ report-card: ## Test all clients through failovers, and write docs/REPORT-CARD.m
 
 books: ## Compare the audit with the books of ten clients in chaos, for 100 seeds (needs the same)
 	cd integration && MINIKAFKA_SEEDS=100 $(GO) test -count=1 -timeout 120m -parallel 6 ./reportcard -run TestBooks
+
+durability: ## Let ten clients write to compacted and expiring topics through failovers on slow links (needs the same)
+	cd integration && MINIKAFKA_SEEDS=3 $(GO) test -count=1 -v -timeout 60m -parallel 6 ./reportcard -run TestDurability -client=all
 
 outdated: ## List newer releases of the clients that are tested
 	$(GO) list -C integration/reportcard/programs/golang -m -u -f '{{if and .Update (not .Indirect)}}{{.}}{{end}}' all

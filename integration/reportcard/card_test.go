@@ -69,6 +69,8 @@ type run struct {
 	consumers []*process
 	sent      int
 	stuck     bool // the producer was killed
+	// key, if set, returns the key of a record that is being sent.
+	key func(value int) string
 }
 
 // run starts a cluster and a client, lets the failover happen, and returns what came of it.
@@ -115,7 +117,11 @@ func (r *run) consume() {
 
 // send sends the next record, to each partition in turn.
 func (r *run) send() {
-	fmt.Fprintln(r.producer.in, r.sent%partitions, r.sent)
+	words := []any{r.sent % partitions, r.sent}
+	if r.key != nil {
+		words = append(words, r.key(r.sent))
+	}
+	fmt.Fprintln(r.producer.in, words...)
 	r.sent++
 }
 

@@ -31,7 +31,7 @@ public class Client {
 
     static ProducerRecord<String, String> record(String line) {
         String[] words = line.split(" ");
-        return new ProducerRecord<>("orders", Integer.parseInt(words[0]), null, words[1]);
+        return new ProducerRecord<>("orders", Integer.parseInt(words[0]), words.length > 2 ? words[2] : null, words[1]);
     }
 
     static void sent(ProducerRecord<String, String> record, Exception e) {

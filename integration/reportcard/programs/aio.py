@@ -10,8 +10,8 @@ from aiokafka.errors import KafkaError
 
 async def lines():
     while line := await asyncio.to_thread(sys.stdin.readline):
-        partition, value = line.split()
-        yield int(partition), value
+        partition, value, *key = line.split()
+        yield int(partition), value, key[0].encode() if key else None
 
 
 async def tell(value, future):
@@ -29,9 +29,9 @@ async def produce(config):
     if acks := os.getenv("ACKS"):
         config |= {"acks": int(acks)}  # it has no setting for retries
     async with AIOKafkaProducer(**config, enable_idempotence=not acks) as producer:
-        async for partition, value in lines():
+        async for partition, value, key in lines():
             try:
-                future = await producer.send("orders", value.encode(), partition=partition)
+                future = await producer.send("orders", value.encode(), key, partition=partition)
             except KafkaError as e:
                 print(value, f"failed: {e!r}", flush=True)
                 continue
@@ -42,12 +42,12 @@ async def produce(config):
 async def transact(config):
     """Sends each record in a transaction of its own, until it is committed."""
     async with AIOKafkaProducer(**config, transactional_id="writer") as producer:
-        async for partition, value in lines():
+        async for partition, value, key in lines():
             committed = False
             while not committed:
                 try:
                     async with producer.transaction():
-                        await producer.send_and_wait("orders", value.encode(), partition=partition)
+                        await producer.send_and_wait("orders", value.encode(), key, partition=partition)
                     committed = True
                 except KafkaError as e:
                     print(repr(e), file=sys.stderr)

@@ -19,8 +19,8 @@ def produce(config):
         config |= {"enable.idempotence": False, "acks": acks, "retries": os.environ["RETRIES"]}
     producer = Producer(config)
     for line in sys.stdin:
-        partition, value = line.split()
-        producer.produce("orders", value, partition=int(partition), on_delivery=sent)
+        partition, value, *key = line.split()
+        producer.produce("orders", value, key[0] if key else None, partition=int(partition), on_delivery=sent)
         producer.poll(0)
     producer.flush()
 

@@ -20,9 +20,9 @@ def produce(config):
         config |= {"enable_idempotence": False, "acks": int(acks), "retries": int(os.environ["RETRIES"])}
     producer = KafkaProducer(**config)  # idempotent by default
     for line in sys.stdin:
-        partition, value = line.split()
+        partition, value, *key = line.split()
         try:
-            future = producer.send("orders", value.encode(), partition=int(partition))
+            future = producer.send("orders", value.encode(), key[0].encode() if key else None, partition=int(partition))
         except KafkaError as e:
             tell(value, f"failed: {e!r}")
             continue

@@ -3,7 +3,7 @@ const { createInterface } = require('node:readline')
 const { Kafka } = require('kafkajs')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, RETRIES, TIMEOUT_MS } = process.env
+const { ACKS, ONE_PARTITION, RETRIES, TIMEOUT_MS } = process.env
 const kafka = new Kafka({
   ...(TIMEOUT_MS && { requestTimeout: Number(TIMEOUT_MS), enforceRequestTimeout: true }),
   brokers: bootstrap.split(','),
@@ -12,8 +12,8 @@ const kafka = new Kafka({
 })
 
 const record = line => {
-  const [partition, value] = line.split(' ')
-  return { partition: Number(partition), value }
+  const [partition, value, key] = line.split(' ')
+  return { partition: Number(partition), key, value }
 }
 
 // One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together.
@@ -23,8 +23,9 @@ async function produce () {
   let waiting = []
   let sending = Promise.resolve()
   const send = async () => {
-    const messages = waiting
-    waiting = []
+    const together = m => !ONE_PARTITION || m.partition === waiting[0].partition
+    const messages = waiting.filter(together)
+    waiting = waiting.filter(m => !together(m))
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {

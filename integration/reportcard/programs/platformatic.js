@@ -19,8 +19,8 @@ const config = {
 }
 
 const record = line => {
-  const [partition, value] = line.split(' ')
-  return { topic: 'orders', partition: Number(partition), value }
+  const [partition, value, key] = line.split(' ')
+  return { topic: 'orders', partition: Number(partition), key, value }
 }
 
 // One request at a time. Records that come meanwhile are sent together.

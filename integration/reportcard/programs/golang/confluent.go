@@ -23,7 +23,7 @@ func confluentConfig(addrs []string, more kafka.ConfigMap) *kafka.ConfigMap {
 
 func confluentMessage(r record) *kafka.Message {
 	name := topic
-	return &kafka.Message{TopicPartition: kafka.TopicPartition{Topic: &name, Partition: r.partition}, Value: []byte(r.value)}
+	return &kafka.Message{TopicPartition: kafka.TopicPartition{Topic: &name, Partition: r.partition}, Key: r.key, Value: []byte(r.value)}
 }
 
 func confluentProduce(addrs []string, records <-chan record) error {

@@ -34,7 +34,7 @@ func franzProduce(addrs []string, records <-chan record) error {
 }
 
 func franzRecord(r record) *kgo.Record {
-	return &kgo.Record{Topic: topic, Partition: r.partition, Value: []byte(r.value)}
+	return &kgo.Record{Topic: topic, Partition: r.partition, Key: r.key, Value: []byte(r.value)}
 }
 
 func franzTransact(addrs []string, records <-chan record) error {

@@ -26,7 +26,7 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 		writer.RequiredAcks, writer.MaxAttempts = kafka.RequiredAcks(acks), retries+1
 	}
 	for r := range records {
-		if err := writer.WriteMessages(context.Background(), kafka.Message{Value: []byte(r.value), WriterData: r}); err != nil {
+		if err := writer.WriteMessages(context.Background(), kafka.Message{Key: r.key, Value: []byte(r.value), WriterData: r}); err != nil {
 			sent(r.value, err)
 		}
 	}

@@ -37,6 +37,7 @@ var (
 type record struct {
 	partition int32
 	value     string
+	key       []byte // nil without one
 }
 
 // client is a client library.
@@ -63,7 +64,7 @@ func main() {
 	go func() {
 		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 			var r record
-			if _, err := fmt.Sscan(lines.Text(), &r.partition, &r.value); err != nil {
+			if n, err := fmt.Sscan(lines.Text(), &r.partition, &r.value, &r.key); n < 2 {
 				panic(err)
 			}
 			records <- r

@@ -29,7 +29,7 @@ func saramaConfig() *sarama.Config {
 }
 
 func saramaMessage(r record) *sarama.ProducerMessage {
-	return &sarama.ProducerMessage{Topic: topic, Partition: r.partition, Value: sarama.StringEncoder(r.value), Metadata: r.value}
+	return &sarama.ProducerMessage{Topic: topic, Partition: r.partition, Key: sarama.ByteEncoder(r.key), Value: sarama.StringEncoder(r.value), Metadata: r.value}
 }
 
 func saramaProduce(addrs []string, records <-chan record) error {
