@@ -7,6 +7,10 @@ const { join } = require('node:path')
 const { clusterFlags, execute, flags, pairs, serve } = require('./command.js')
 const { accident, fault, node } = require('./handles.js')
 const { Report, decode, encode } = require('./results.js')
+const { withParameters } = require('./runner.js')
+
+/** @type {Set<Cluster>} those that this process has started, and not closed */
+const started = new Set()
 
 /** @type {(topic: string, partition?: number) => string} */
 const place = (topic, partition) => partition === undefined ? topic : `${topic}/${partition}`
@@ -33,13 +37,18 @@ class Cluster {
 
   /** @param {api.Options} options */
   static async start(options = {}) {
-    return new Cluster(await serve(clusterFlags(options)))
+    const cluster = new Cluster(await serve(clusterFlags(options)))
+    started.add(cluster)
+    return cluster
   }
 
   /** @param {unknown[]} command */
   run(...command) { return execute(['--control', this.control, ...command]) }
 
-  close() { return this.finishAccidents().finally(this.#server.stop) }
+  close() {
+    started.delete(this)
+    return this.finishAccidents().finally(this.#server.stop)
+  }
 
   [Symbol.asyncDispose]() { return this.close() }
 
@@ -195,10 +204,10 @@ class Cluster {
 }
 
 /** @type {typeof api.withCluster} */
-const withCluster = (test, options) => async () => {
+const withCluster = (test, options) => withParameters(async (/** @type {any[]} */ ...args) => {
   const cluster = await Cluster.start(options)
   try {
-    await test(cluster)
+    await test(cluster, ...args)
   } catch (error) {
     console.error(`Audit of Kafka: ${await cluster.audit().catch(String)}`)
     await cluster.finishAccidents().catch(() => {}) // the first error explains more
@@ -206,6 +215,6 @@ const withCluster = (test, options) => async () => {
   } finally {
     await cluster.close()
   }
-}
+}, test, 1)
 
-module.exports = { Cluster, withCluster }
+module.exports = { Cluster, started, withCluster }

@@ -4,31 +4,59 @@ const { spawn } = require('node:child_process')
 const { once } = require('node:events')
 const { createInterface } = require('node:readline')
 const { text } = require('node:stream/consumers')
-const { Cluster } = require('./cluster.js')
+const { clearTimeout, setTimeout } = require('node:timers') // which fake timers leave alone
+const { Cluster, started } = require('./cluster.js')
 const { binary, clusterFlags } = require('./command.js')
+const { timeoutMs, withParameters } = require('./runner.js')
+
+/** How long before the runner's timeout explore says what to set. */
+const warningMs = 250
 
 /**
  * Runs the test, and leaves it behind if it hangs.
  * @param {api.Explored} test
  * @param {import('./command.js').Server & { limit_ms: number }} run
+ * @param {unknown[]} args
  * @returns {Promise<{ answer: string, cause?: unknown }>}
  */
-function attempt(test, run) {
+function attempt(test, run, args) {
   let answer = 'passed'
-  const body = async () => test(new Cluster({ ...run, stop: async () => {} }), () => { answer = 'skipped' })
+  const body = async () => test(new Cluster({ ...run, stop: async () => {} }), () => { answer = 'skipped' }, ...args)
   return new Promise((resolve) => {
-    const late = setTimeout(resolve, run.limit_ms, { answer: 'hung' })
+    const late = setTimeout(() => resolve({ answer: 'hung' }), run.limit_ms).unref() // the command keeps Node alive
     body().then(() => resolve({ answer }), (cause) => resolve({ answer: 'failed', cause })).finally(() => clearTimeout(late))
   })
 }
 
-/** @type {typeof api.explore} */
-const explore = (test, options) => async (...[t]) => { // jest would take a parameter for a callback
-  const child = spawn(binary, ['explore', '--for-wrapper', ...clusterFlags(options)])
-  const closed = once(child, 'close')
+/**
+ * Notes what the clusters of vitest's fixtures have received. The result fails if one has received more: no accident would
+ * reach these records.
+ * @param {unknown[]} args of the test
+ */
+async function watchFixtures(args) {
+  const context = /** @type {any} */ (args.at(-1))
+  // Other tests may be using theirs at the same time.
+  const others = context?.task && !context.task.concurrent ? [...started] : []
+  const received = () => Promise.all(others.map((cluster) => cluster.stats().then(JSON.stringify, () => 'ended')))
+  const before = await received()
+  return async () => {
+    const other = others[(await received()).findIndex((now, i) => now !== before[i] && now !== 'ended')]
+    if (!other) return
+    throw new Error(`the test writes to another cluster, at ${other.bootstrapServers}, where explore stages no accidents: ` +
+      "make its clients from the test's first argument")
+  }
+}
+
+/**
+ * Makes the runs that the command asks for.
+ * @param {import('node:child_process').ChildProcessWithoutNullStreams} child
+ * @param {api.Explored} test
+ * @param {any[]} args
+ */
+async function converse(child, test, args) {
   const log = text(child.stderr)
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-  child.stdin.on('error', () => {}) // its log says why it has ended
+  const t = typeof args[0]?.diagnostic === 'function' ? args[0] : undefined // the context of node's runner
   /** @type {unknown} */
   let firstCause
   const next = async () => {
@@ -36,23 +64,39 @@ const explore = (test, options) => async (...[t]) => { // jest would take a para
     if (!value) throw new Error((await log).trim(), { cause: firstCause })
     return JSON.parse(value)
   }
-  try {
-    let message
-    while ((message = await next()).run) {
-      const { answer, cause } = await attempt(test, message)
-      firstCause ??= cause
-      child.stdin.write(`${answer}\n`)
-      const verdict = await next()
-      await t?.test?.(message.run, { skip: verdict.skipped && verdict.text }, () => {
-        if (verdict.fails) throw new Error(verdict.text, { cause })
-      })
-    }
-    if (message.fails) throw new Error(message.text, { cause: firstCause })
-    t?.diagnostic?.(message.text)
-  } finally {
+  const refuseOthers = await watchFixtures(args)
+  let message
+  while ((message = await next()).run && child.stdin.writable) {
+    const { answer, cause } = await attempt(test, message, args)
+    await refuseOthers()
+    firstCause ??= cause
+    child.stdin.write(`${answer}\n`)
+    const verdict = await next()
+    await t?.test(message.run, { skip: verdict.skipped && verdict.text }, () => {
+      if (verdict.fails) throw new Error(verdict.text, { cause })
+    })
+  }
+  if (message.fails) throw new Error(message.text, { cause: firstCause })
+  t?.diagnostic(message.text)
+}
+
+/** @type {typeof api.explore} */
+const explore = (test, options) => withParameters((/** @type {any[]} */ ...args) => new Promise((resolve, reject) => {
+  const limit = timeoutMs(args) ?? 0
+  const giveUp = () => {
+    reject(new Error(`explore runs the test many times, and needs more than its timeout of ${limit} ms: ` +
+      'give the test a longer one, as in test(name, explore(...), 600_000)'))
+    child.stdin.end()
+  }
+  const late = limit > 0 && limit < 2 ** 31 ? setTimeout(giveUp, Math.max(1, limit - warningMs)) : undefined
+  const child = spawn(binary, ['explore', '--for-wrapper', ...clusterFlags(options)])
+  const closed = once(child, 'close')
+  child.stdin.on('error', () => {}) // its log says why it has ended
+  converse(child, test, args).finally(async () => {
+    clearTimeout(late)
     child.stdin.end()
     await closed
-  }
-}
+  }).then(resolve, reject)
+}), test, 2)
 
 module.exports = { explore }

@@ -106,8 +106,11 @@ export class Cluster {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** Returns a test with a cluster of its own, for node:test, vitest and jest. If it fails, it prints the audit. */
-export function withCluster(test: (kafka: Cluster) => unknown, options?: Options): () => Promise<void>
+/**
+ * Returns a test with a cluster of its own, for node:test, vitest and jest. If it fails, it prints the audit. The runner's
+ * arguments follow the cluster: a row of test.each, or the fixtures of test.extend.
+ */
+export function withCluster(test: (kafka: Cluster, ...args: any[]) => unknown, options?: Options): (...args: any[]) => Promise<void>
 
 /** A broker or a controller. Its methods return when the work is done. */
 export interface Node {
@@ -321,11 +324,11 @@ export type Verb =
   | 'wait' | `-${string}`
 
 /** A test for explore. If its code throws an error that the caller would handle, it calls gaveUp: records may be missing then. */
-export type Explored = (kafka: Cluster, gaveUp: () => void) => unknown
+export type Explored = (kafka: Cluster, gaveUp: () => void, ...args: any[]) => unknown
 
 /**
  * Makes a test that runs without faults, and then with each accident, each time on a fresh cluster. With node's runner,
- * each run is a subtest. For `options.options` see `minikafka explore --help`.
+ * each run is a subtest. The runner's arguments follow gaveUp. For `options.options` see `minikafka explore --help`.
  */
 export function explore(test: Explored, options?: Options): (...context: any[]) => Promise<void>
 

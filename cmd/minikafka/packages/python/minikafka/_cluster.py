@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 import tempfile
 import warnings
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import Any, Literal, cast
+from typing import Any, ClassVar, Literal, cast
+from weakref import WeakSet
 
 from ._command import Server, duration, execute, flags
 from ._handles import Accident, AccidentKind, Effect, Fault, Node
@@ -21,6 +22,9 @@ __tracebackhide__ = True
 class Cluster:
     """A cluster of its own on free ports. It ends with this process, if it is not closed before. Times are seconds."""
 
+    _start: ClassVar[Callable[..., Server]] = Server  # explore replaces it while the fixture `kafka` is set up
+    _open: ClassVar[WeakSet[Cluster]] = WeakSet()
+
     def __init__(
         self,
         *options: str,
@@ -32,10 +36,12 @@ class Cluster:
     ) -> None:
         """Start a cluster. A topic is "name:partitions", users have passwords; for the options see `minikafka serve --help`."""
         logins = [f"{name}:{password}" for name, password in users.items()]
-        self._attach(Server(*flags(brokers=brokers, topic=list(topics), set=configs, user=logins, tls=tls or None), *options))
+        settings = flags(brokers=brokers, topic=list(topics), set=configs, user=logins, tls=tls or None)
+        self._attach(Cluster._start(*settings, *options))
 
     def _attach(self, server: Server) -> None:
         self._server = server
+        Cluster._open.add(self)
         self._accidents: list[int] = []  # that are not finished
         self.bootstrap_servers = self._server.started["bootstrap_servers"]
         self.client_files = Path(self._server.started["client_files"])
@@ -52,6 +58,7 @@ class Cluster:
         try:
             self.finish_accidents()
         finally:
+            Cluster._open.discard(self)
             self._server.stop()
 
     def __enter__(self) -> Cluster:

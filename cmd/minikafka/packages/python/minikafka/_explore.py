@@ -1,4 +1,4 @@
-"""Runs a test of pytest with each accident. The command has the plan and the verdict."""
+"""Runs a test with each accident. The command has the plan and the verdict."""
 
 from __future__ import annotations
 
@@ -7,7 +7,9 @@ import functools
 import inspect
 import json
 import threading
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import ExitStack, closing
+from dataclasses import dataclass
 from subprocess import PIPE, Popen
 from tempfile import TemporaryFile
 from typing import Any
@@ -18,29 +20,51 @@ from ._command import BINARY, Server, flags
 __tracebackhide__ = True
 
 
+@dataclass
+class Plan:
+    """What the decorator leaves on a test for the plugin of pytest."""
+
+    options: list[str]
+    test: Callable[..., Any]
+    decorated: Callable[..., None]
+    in_pytest: bool = False
+    """The plugin is making the runs."""
+
+
 def explore(
     *options: str, topics: Iterable[str] = (), configs: Mapping[str, Any] = {}
 ) -> Callable[[Callable[..., object]], Callable[..., None]]:
-    """Run the decorated test without faults, and then with each accident. Its argument `kafka` is a fresh cluster each time.
+    """Run the decorated test without faults, and then with each accident. Each run has a fresh `kafka`, and fresh fixtures.
 
     If the code raises an error that its caller would handle, call pytest.skip: records may be missing then.
     For the options see `minikafka explore --help`.
     """
-    command = [BINARY, "explore", "--for-wrapper", *flags(topic=list(topics), set=configs), *options]
+    all_options = [*flags(topic=list(topics), set=configs), *options]
 
     def decorate(test: Callable[..., object]) -> Callable[..., None]:
         @functools.wraps(test)
         def explored(*args: object, **fixtures: object) -> None:
-            _explore(command, functools.partial(test, *args, **fixtures))
+            call = functools.partial(_call, test, *args, **fixtures)
+            if plan.in_pytest:
+                call()
+            elif "kafka" in fixtures:
+                raise RuntimeError("explore starts a cluster for each run: do not call this test with a `kafka` of your own")
+            else:
+                _explore_without_fixtures(all_options, call)
 
-        others = [p for p in inspect.signature(test).parameters.values() if p.name != "kafka"]
-        vars(explored)["__signature__"] = inspect.Signature(others)  # the fixtures that pytest provides
+        plan = Plan(all_options, test, explored)
+        vars(explored)["_minikafka_plan"] = plan
         return explored
 
     return decorate
 
 
-class _Borrowed(Server):
+def _call(test: Callable[..., object], /, *args: object, **fixtures: object) -> None:
+    if inspect.iscoroutine(result := test(*args, **fixtures)):
+        asyncio.run(result)
+
+
+class Borrowed(Server):
     """A cluster that the command starts and ends."""
 
     def __init__(self, started: dict[str, str]) -> None:
@@ -50,36 +74,65 @@ class _Borrowed(Server):
         pass
 
 
-def _explore(command: list[str], test: Callable[..., object]) -> None:
-    first_error = None
-    with TemporaryFile() as log, Popen(command, stdin=PIPE, stdout=PIPE, stderr=log, encoding="utf-8") as process:
-        assert process.stdin and process.stdout
-        while "run" in (message := json.loads(process.stdout.readline() or "{}")):
-            answer, error = _attempt(test, message)
-            first_error = first_error or error
-            print(answer, file=process.stdin, flush=True)
-            process.stdout.readline()  # the summary repeats this verdict
-        if not message:
-            log.seek(0)
-            raise RuntimeError(log.read().decode(errors="replace").strip()) from first_error
-    if message["fails"]:
-        raise AssertionError(message["text"]) from first_error
-    print(message["text"])
+class Exploration:
+    """The process of minikafka explore. It announces a run, is told how the test has ended, and gives its verdict."""
+
+    def __init__(self, options: Sequence[str]) -> None:
+        with ExitStack() as stack:
+            self._log = stack.enter_context(TemporaryFile())
+            command = [BINARY, "explore", "--for-wrapper", *options]
+            self._process = stack.enter_context(Popen(command, stdin=PIPE, stdout=PIPE, stderr=self._log, encoding="utf-8"))
+            self._first_error: BaseException | None = None
+            self.message = self._read()
+            """The next run, or at the end the summary."""
+            self.close = stack.pop_all().close
+
+    def _read(self) -> Any:
+        assert self._process.stdout
+        if line := self._process.stdout.readline():
+            return json.loads(line)
+        self._log.seek(0)
+        raise RuntimeError(self._log.read().decode(errors="replace").strip()) from self._first_error
+
+    def end_run(self, answer: str, error: BaseException | None) -> Any:
+        """Answer "passed", "failed", "skipped" or "hung", and return the verdict."""
+        self._first_error = self._first_error or error
+        print(answer, file=self._process.stdin, flush=True)
+        return self._read()
+
+    def next_run(self) -> bool:
+        self.message = self._read()
+        return "run" in self.message
+
+    def summary(self) -> str:
+        """Return the summary, or raise it if there is a finding."""
+        if self.message["fails"]:
+            raise AssertionError(self.message["text"]) from self._first_error
+        return str(self.message["text"])
 
 
-def _attempt(test: Callable[..., object], run: dict[str, Any]) -> tuple[str, BaseException | None]:
+def _explore_without_fixtures(options: list[str], test: Callable[..., None]) -> None:
+    """Explore a method of unittest, or a function that is called directly."""
+    with closing(Exploration(options)) as exploration:
+        more = "run" in exploration.message
+        while more:
+            exploration.end_run(*_attempt(test, exploration.message))
+            more = exploration.next_run()
+        print(exploration.summary())
+
+
+def _attempt(test: Callable[..., None], run: dict[str, Any]) -> tuple[str, BaseException | None]:
     """Run the test on a thread, which is left behind if it hangs."""
     import pytest
 
     kafka = Cluster.__new__(Cluster)
-    kafka._attach(_Borrowed(run))
+    kafka._attach(Borrowed(run))
     outcome: tuple[str, BaseException | None] = "hung", None
 
     def body() -> None:
         nonlocal outcome
         try:
-            if inspect.iscoroutine(result := test(kafka=kafka)):
-                asyncio.run(result)
+            test(kafka=kafka)
             outcome = "passed", None
         except pytest.skip.Exception:
             outcome = "skipped", None

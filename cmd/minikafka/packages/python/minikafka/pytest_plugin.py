@@ -10,6 +10,8 @@ import pytest
 
 from minikafka import Cluster
 
+pytest_plugins = ["minikafka._pytest_explore"]
+
 
 @pytest.fixture
 def kafka() -> Iterator[Cluster]:
@@ -50,4 +52,4 @@ def pytest_runtest_makereport(item: pytest.Function, call: pytest.CallInfo[None]
 
 
 def _clusters(item: pytest.Item) -> list[Cluster]:
-    return [fixture for fixture in getattr(item, "funcargs", {}).values() if isinstance(fixture, Cluster)]
+    return [fixture for fixture in (getattr(item, "funcargs", None) or {}).values() if isinstance(fixture, Cluster)]

@@ -1,0 +1,200 @@
+"""The runs of one explored test of pytest. Each has the usual setup, call and teardown."""
+
+from __future__ import annotations
+
+import copy
+import signal
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import Any, cast
+
+import pytest
+from _pytest.runner import runtestprotocol
+
+from ._cluster import Cluster
+from ._command import Server, execute
+from ._explore import Borrowed, Exploration, Plan
+
+__tracebackhide__ = True
+
+INTERRUPT_AGAIN_SECONDS = 10
+
+
+class Runs:
+    """The command starts when the fixture `kafka` first asks for a cluster, so that it gets the fixture's options."""
+
+    def __init__(self, item: pytest.Function, plan: Plan) -> None:
+        self.item = item
+        self.plan = plan
+        self.exploration: Exploration | None = None
+        self.cluster_options: tuple[str, ...] = ()
+        self.setup: pytest.TestReport | None = None  # of the first run
+        self.sections: list[tuple[str, str]] = []  # the output of the first run that fails
+        # Of the current run:
+        self.lent = False
+        self.hung = False
+        self.error: BaseException | None = None
+
+    def report(self, nextitem: pytest.Item | None) -> None:
+        """Make all runs, and report them as one test."""
+        item, hook = self.item, self.item.ihook
+        _narrow_kafka(item)
+        self.plan.in_pytest = True
+        try:
+            call = pytest.CallInfo.from_call(self._run_all, "call", reraise=(KeyboardInterrupt, pytest.exit.Exception))
+        finally:
+            self.plan.in_pytest = False
+            if self.exploration:
+                self.exploration.close()
+        item._report_sections[:] = []
+        if self.setup:
+            hook.pytest_runtest_logreport(report=self.setup)
+        if not self.setup or self.setup.passed:
+            report = hook.pytest_runtest_makereport(item=item, call=call)
+            report.sections += self.sections
+            hook.pytest_runtest_logreport(report=report)
+        teardown = pytest.CallInfo.from_call(lambda: item.session._setupstate.teardown_exact(nextitem), "teardown")
+        hook.pytest_runtest_logreport(report=hook.pytest_runtest_makereport(item=item, call=teardown))
+
+    def _run_all(self) -> None:
+        reports = self._run()
+        self.setup = reports[0]
+        if not self.setup.passed:  # a mark skips the test, or a fixture is broken
+            return
+        if not self.exploration:
+            raise RuntimeError(
+                "explore needs a fresh cluster for each run: the test must use the fixture `kafka`, "
+                "and your own fixture of that name must call minikafka.Cluster(...) itself"
+            )
+        while True:
+            self._judge(self.exploration, reports)
+            if not self.exploration.next_run():
+                break
+            reports = self._run()
+        self.sections.append(("Captured stdout call", self.exploration.summary()))
+
+    def _run(self) -> list[pytest.TestReport]:
+        self.lent = False
+        self.hung = False
+        self.error = None
+        self.item._report_sections[:] = []
+        if self.item.cls:  # pytest makes another instance
+            vars(self.item).pop("_instance", None)
+            self.item._obj = None
+        # With the parent as the next item, only fixtures of the function's scope end.
+        return runtestprotocol(self.item, log=False, nextitem=cast(pytest.Item, self.item.parent))
+
+    def _judge(self, exploration: Exploration, reports: list[pytest.TestReport]) -> None:
+        if isinstance(self.error, OtherCluster):
+            raise self.error
+        name = exploration.message["run"]
+        if self.hung:
+            verdict = exploration.end_run("hung", self.error)
+        elif isinstance(self.error, pytest.skip.Exception):
+            verdict = exploration.end_run("skipped", None)
+        else:
+            verdict = exploration.end_run("failed" if self.error else "passed", self.error)
+        if (verdict["fails"] or self.error) and not self.sections:
+            sections = dict(section for report in reports for section in report.sections)
+            self.sections = [(f"{title} of {name}", text) for title, text in sections.items()]
+
+        # The outcome is none of pytest's, so that the test counts once. xdist needs the test's own id.
+        word = "failed" if verdict["fails"] else "skipped" if verdict["skipped"] else "passed"
+        line = pytest.TestReport(
+            self.item.nodeid, self.item.location, {}, cast(Any, "run"), None, "call", minikafka_run=f"{name} {word}"
+        )
+        self.item.ihook.pytest_runtest_logreport(report=line)
+
+    def note(self, error: BaseException) -> None:
+        """Keep the first error of the run. A skip does not excuse a later one."""
+        if self.error is None or isinstance(self.error, pytest.skip.Exception):
+            self.error = error
+
+    def lend(self, *options: str) -> Server:
+        """Give the fixture `kafka` the run's cluster instead of a new one."""
+        if self.lent:
+            return Server(*options)
+        if not self.exploration:
+            self.cluster_options = options
+            own = {_topic(option) for option in self.plan.options} - {None}
+            self.exploration = Exploration([*(o for o in options if _topic(o) not in own), *self.plan.options])
+        if options != self.cluster_options:
+            raise OtherCluster(f"the fixture `kafka` must ask for the same cluster in each run, not now for {' '.join(options)}")
+        if "run" not in self.exploration.message:
+            raise RuntimeError(self.exploration.message["text"])
+        self.lent = True
+        return Borrowed(self.exploration.message)
+
+    @contextmanager
+    def time_limit(self) -> Iterator[None]:
+        """Interrupt a setup, call or teardown that hangs. It takes a signal, which only the main thread can get."""
+        main = threading.main_thread()
+        if not self.exploration or not hasattr(signal, "pthread_kill") or threading.current_thread() is not main:
+            yield
+            return
+        limit = self.exploration.message["limit_ms"] / 1000
+        done = threading.Event()
+
+        def watch() -> None:
+            wait = limit
+            while not done.wait(wait):
+                self.hung = True
+                signal.pthread_kill(main.ident or 0, signal.SIGUSR2)
+                wait = INTERRUPT_AGAIN_SECONDS
+
+        def interrupt(*_: object) -> None:
+            if not done.is_set():
+                pytest.fail("the test hangs here")
+
+        previous = signal.signal(signal.SIGUSR2, interrupt)
+        watcher = threading.Thread(target=watch, daemon=True)
+        watcher.start()
+        try:
+            yield
+        finally:
+            done.set()
+            watcher.join()
+            signal.signal(signal.SIGUSR2, previous)
+
+    @contextmanager
+    def only_own_cluster(self) -> Iterator[None]:
+        """Refuse a first run that writes to another cluster of this process. No accident would reach these records."""
+        others = [] if self.setup else [c for c in Cluster._open if not isinstance(c._server, Borrowed)]
+        before = [_stats(cluster) for cluster in others]
+        yield
+        for cluster, old in zip(others, before):
+            if _stats(cluster) not in (old, None):
+                self.error = OtherCluster(
+                    f"the test writes to another cluster, at {cluster.bootstrap_servers}, where explore stages no accidents: "
+                    "make its clients from `kafka`, in fixtures of the function's scope"
+                )
+
+
+class OtherCluster(RuntimeError):
+    """The test needs a cluster that is not that of its run."""
+
+
+def _stats(cluster: Cluster) -> object:
+    with suppress(RuntimeError):  # it has ended
+        return execute("--control", cluster.control, "stats")["producers"] or []
+    return None
+
+
+def _topic(option: str) -> str | None:
+    return option.partition(":")[0] if option.startswith("--topic=") else None
+
+
+def _narrow_kafka(item: pytest.Function) -> None:
+    """Give this test a copy of the fixture `kafka` with the function's scope. Other tests keep sharing theirs."""
+    definitions = item._fixtureinfo.name2fixturedefs
+    narrowed = []
+    for definition in definitions.get("kafka", ()):
+        own: Any = copy.copy(definition)
+        own._scope = type(own._scope)("function")
+        own._finalizers = []
+        own.cached_result = None
+        narrowed.append(own)
+    if narrowed:
+        definitions["kafka"] = narrowed
+        item._initrequest()

@@ -1,0 +1,26 @@
+// A suite for jest. The careless shop must fail, and the careful one pass.
+const { expect, test } = require('@jest/globals')
+const { explore, withCluster } = require('minikafka')
+const { openShop } = require('./shop.js')
+
+const options = { topics: ['orders:1'], options: ['--runs=2'] }
+
+async function sell(kafka, acks) {
+  const shop = await openShop(kafka.bootstrapServers, { acks })
+  await shop.sell('a book').finally(shop.close)
+}
+
+test.each([1, -1])('an order arrives with acks=%i', withCluster(async (kafka, acks) => {
+  expect([1, -1]).toContain(acks)
+  await sell(kafka, acks)
+  await kafka.waitHealthy()
+  expect((await kafka.audit()).acknowledged).toBe(1)
+}, { topics: ['orders:1'] }), 600_000)
+
+const explored = explore((kafka, gaveUp, acks) => sell(kafka, acks), options)
+
+test.each([-1])('the careful shop, acks=%i', explored, 600_000)
+
+test('the careless shop', () => expect(explored(1)).rejects.toThrow('Lost: "a book"'), 600_000)
+
+test('the default timeout', () => expect(explore(() => new Promise(() => {}))()).rejects.toThrow('timeout of 5000 ms'))

@@ -1,0 +1,126 @@
+"""explore with the fixtures and plugins of pytest. Each test runs a small suite."""
+
+import pytest
+
+pytest_plugins = ["pytester"]
+
+HEAD = """
+import asyncio, threading, minikafka, pytest, pytest_asyncio
+from confluent_kafka import Producer
+
+explore = minikafka.explore("--runs=1", topics=["orders:1"])
+
+def connect(kafka, acks="all"):
+    return Producer({"bootstrap.servers": kafka.bootstrap_servers, "acks": acks, "enable.idempotence": acks == "all"})
+
+def sell(producer):
+    producer.produce("orders", "a book")
+    producer.flush()
+"""
+
+
+def run(pytester, source, *options):
+    pytester.makepyfile(HEAD + source)
+    return pytester.runpytest_subprocess("-v", *options, timeout=600)
+
+
+@pytest.mark.parametrize("options", [[], ["--numprocesses=1"]])
+def test_producer_of_a_fixture_meets_accidents(pytester, options):
+    result = run(pytester, """
+@pytest.fixture
+def producer(kafka):
+    producer = connect(kafka, acks="1")
+    yield producer
+    producer.flush()
+
+@explore
+def test_shop(producer):
+    producer.produce("orders", "a book")
+""", *options)
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["*crash-before-replication@orders/0#1 failed*", '*Lost: "a book"*'])
+
+
+def test_own_kafka_is_fresh_in_each_run_and_shared_by_other_tests(pytester):
+    run(pytester, """
+@pytest.fixture(scope="module")
+def kafka():
+    with minikafka.Cluster(brokers=4, topics=["orders:2", "stock:1"]) as cluster:
+        cluster.produce("stock", "a book")
+        yield cluster
+
+def test_before(kafka):
+    kafka.produce("stock", "a pen")
+
+class TestShop:
+    @explore
+    def test_shop(self, kafka):
+        assert not vars(self)
+        self.used = True
+        assert threading.current_thread() is threading.main_thread()
+        assert len(kafka.bootstrap_servers.split(",")) == 4
+        assert len(kafka.partitions("orders")) == 1
+        assert len(kafka.records("stock")) == 1
+        sell(connect(kafka))
+
+def test_after(kafka):
+    assert len(kafka.records("stock")) == 2
+""").assert_outcomes(passed=3)
+
+
+def test_async(pytester):
+    run(pytester, """
+@pytest_asyncio.fixture
+async def loop():
+    return asyncio.get_running_loop()
+
+@pytest.mark.asyncio
+@explore
+async def test_in_the_loop_of_its_fixtures(kafka, loop):
+    assert loop is asyncio.get_running_loop()
+    sell(connect(kafka))
+
+@explore
+async def test_without_a_plugin(kafka):
+    sell(connect(kafka))
+""").assert_outcomes(passed=2)
+
+
+def test_what_cannot_be_explored(pytester):
+    result = run(pytester, """
+@pytest.fixture(scope="module")
+def elsewhere():
+    with minikafka.Cluster(topics=["orders:1"]) as cluster:
+        yield connect(cluster)
+
+@pytest.fixture(scope="module")
+def wide(kafka):
+    return connect(kafka)
+
+@explore
+def test_wider_scope(wide): pass
+
+@explore
+def test_other_cluster(kafka, elsewhere):
+    sell(connect(kafka))
+    sell(elsewhere)
+
+@explore
+def test_no_cluster(): pass
+
+@minikafka.explore("--timeout=1s")
+def test_hangs(kafka):
+    threading.Event().wait()
+
+@pytest.mark.skip
+@explore
+def test_skipped(kafka): pass
+""")
+    result.assert_outcomes(errors=1, failed=3, skipped=1)
+    result.stdout.fnmatch_lines([
+        "*must have the function's scope*",
+        "*writes to another cluster*",
+        "*must use the fixture `kafka`*",
+        "*the test hangs here*",
+        "*was not done*",
+    ])
