@@ -16,7 +16,8 @@ type claim struct {
 // Controllers replay their log, so a stored command must keep its effect. A changed rule
 // therefore gets a revision, and applies from the first claim that names it.
 const (
-	// revisionLists keeps the lists of a repeated reassignment, and clears old ELRs when ELR is turned on.
+	// revisionLists keeps the lists of a repeated reassignment, clears old ELRs when ELR is turned on, and
+	// marks the election as unclean if a cancelled reassignment leaves no replica in sync.
 	revisionLists  = 1
 	latestRevision = revisionLists
 )

@@ -250,6 +250,11 @@ func TestReassignment(t *testing.T) {
 		{
 			name: "cancel may lose all where unclean elections are allowed", replicas: two[:1],
 			script: "allow-unclean true; reassign 2 3; isr 1 2; fence 1; unfence 1; cancel",
+			on:     "1 e2 p4 isr[1] recovering", off: "1 e2 p4 isr[1] recovering",
+		},
+		{
+			name: "stored by a release, such a cancellation keeps its effect", replicas: two[:1],
+			script: "released; allow-unclean true; reassign 2 3; isr 1 2; fence 1; unfence 1; cancel",
 			on:     "1 e2 p4 isr[1]", off: "1 e2 p4 isr[1]",
 		},
 		both("empty", "reassign", "1 e0 p0 isr[1 2]", ErrInvalidAssignment),

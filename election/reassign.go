@@ -81,6 +81,8 @@ func (e *edit) cancelReassignment(t *Topic, i int, p *Partition) error {
 				"it would require an unclean leader election.", t.Name, i)
 		}
 		c.isr = c.replicas[:1:1]
+		// Kafka does not mark this election as unclean. Witness and audit must know what explains a loss.
+		c.recovering = c.recovering || e.Revision >= revisionLists
 	}
 	e.change(t, i, c)
 	return nil
