@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -60,6 +61,27 @@ func TestTimerBetweenEpochs(t *testing.T) {
 		b.disk.change(func() { b.disk.refuse = nil })
 		b.lead(1)
 		after(coordinator.RetryAfter)
+		b.has("a", "1", "1")
+	})
+}
+
+// A replica can lose its role, or go offline, before its coordinator has been loaded.
+func TestNothingIsReadWithoutALeadersHighWatermark(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b := newBench(t, newDisk())
+		b.disk.fill(t, "a", "1")
+		b.disk.change(func() { b.disk.deposed = true })
+		b.lead(0)
+		var value string
+		err := b.Read(t.Context(), 0, func(s *store, at int64) error {
+			value, _ = s.values.GetAt(at, "a")
+			return nil
+		})
+		if !errors.Is(err, kerr.CoordinatorLoadInProgress) {
+			t.Errorf("read %q with the error %v", value, err)
+		}
+		b.disk.change(func() { b.disk.deposed = false })
+		b.lead(1)
 		b.has("a", "1", "1")
 	})
 }

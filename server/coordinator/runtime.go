@@ -257,6 +257,10 @@ func (rt *Runtime[S]) Run(ctx context.Context, number int32, op func(S) (Outcome
 // state as of that offset.
 func (rt *Runtime[S]) Read(ctx context.Context, number int32, op func(s S, committed int64) error) error {
 	return rt.await(ctx, number, reads, func(p *partition[S], answer func(error)) {
+		if !p.writes.led {
+			answer(kerr.CoordinatorLoadInProgress)
+			return
+		}
 		answer(p.try("running an operation", func() error { return op(p.shard, p.writes.committed) }))
 	})
 }

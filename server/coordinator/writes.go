@@ -59,6 +59,7 @@ type writes struct {
 	next      int64 // offset of the next record
 	written   int64 // end of what is in the log
 	committed int64 // a snapshot
+	led       bool  // committed has followed a leader's high watermark; it says nothing before
 	// A batch passes through these fields, in this order.
 	open      *batch
 	queued    []*batch
@@ -135,6 +136,7 @@ func (p *partition[S]) commit() (moved bool) {
 	if !leads || p.closed() {
 		return false
 	}
+	moved, w.led = !w.led, true
 	if at, ok := p.timeline.Floor(min(offset, w.written)); ok && at > w.committed {
 		w.committed, moved = at, true
 		p.timeline.Release(at)
