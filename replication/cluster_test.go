@@ -224,7 +224,7 @@ func (c *cluster) AlterISR(_ context.Context, ch replication.ISRChange) (replica
 	}
 	c.state.ISR = isr
 	c.state.PartitionEpoch++
-	return replication.ISRState{ISR: isr, LeaderEpoch: c.state.LeaderEpoch, PartitionEpoch: c.state.PartitionEpoch}, nil
+	return replication.ISRState{ISR: isr, ELR: c.state.ELR, LeaderEpoch: c.state.LeaderEpoch, PartitionEpoch: c.state.PartitionEpoch}, nil
 }
 
 // ReportOffline implements replication.ISRChanger.

@@ -323,7 +323,7 @@ func (r *Replica) decided(c ISRChange, s ISRState, err error) bool {
 		return false
 	}
 	if r.leading && s.PartitionEpoch >= c.PartitionEpoch {
-		r.manager.Witness.assigned(r, Assignment{ISR: s.ISR, LeaderEpoch: r.epoch, PartitionEpoch: s.PartitionEpoch})
+		r.manager.Witness.decidedLocked(r, s)
 		r.partitionEpoch = s.PartitionEpoch
 		r.commitLocked(s.ISR)
 		r.advanceLocked()

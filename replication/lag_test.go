@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -42,5 +43,35 @@ func TestWatermarksAreNotRepeatedToAShorterLog(t *testing.T) {
 		if n := c.brokers[0].calls.Load() - before; n > 5 {
 			t.Errorf("the leader has sent %d messages", n)
 		}
+	})
+}
+
+// The controller has raised min.insync.replicas, and so puts those that leave the ISR into the ELR.
+func TestWitnessExcusesALeaderWithAnOldMinimum(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.must(0, -1, "a")
+		c.mu.Lock()
+		c.state.Settings.MinInsyncReplicas = 2
+		c.refuse = func(replication.ISRChange) error {
+			c.state.ELR = []int32{1, 2}
+			return nil
+		}
+		c.mu.Unlock()
+		release := c.holds.Hold(c.id)
+		c.must(0, 1, "b")
+		<-time.After(2 * c.timing.LagTime)
+		c.publish()
+		c.wantISR(0, "[0]")
+		if hw := c.replica(0).State().HighWatermark; hw != 2 {
+			t.Errorf("the high watermark is %d, want 2", hw)
+		}
+		c.change(func(a *replication.Assignment) { a.ELR = nil })
+		c.mu.Lock()
+		c.refuse = nil
+		c.mu.Unlock()
+		c.elect(1, 1)
+		release()
+		c.wantEverywhere("0:0:a")
 	})
 }

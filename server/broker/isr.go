@@ -39,7 +39,7 @@ func (i isrChanger) AlterISR(ctx context.Context, c replication.ISRChange) (repl
 		return replication.ISRState{}, fmt.Errorf("server: the controller answered an ISR change with %T", answer)
 	}
 	return replication.ISRState{
-		ISR: r.Partition.ISR, LeaderEpoch: r.Partition.LeaderEpoch, PartitionEpoch: r.Partition.PartitionEpoch,
+		ISR: r.Partition.ISR, ELR: r.Partition.ELR, LeaderEpoch: r.Partition.LeaderEpoch, PartitionEpoch: r.Partition.PartitionEpoch,
 	}, nil
 }
 
