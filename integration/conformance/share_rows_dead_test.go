@@ -53,6 +53,15 @@ func deadLetterRows() []row {
 			s.acknowledges(e.A, t, acking(ackReject, 0, 3))
 			check(e, "the first", e.deadLetters(queue, 4)[0], "="+long+" "+headers(t, 0, 1, s.group.name, rejected))
 		}},
+		{id: "S66", title: "a record that was deleted before its rejection gets a dead letter without a copy", run: func(e *env) {
+			queue := e.topicCalled("dlq."+e.freshName(), on(e.B), with(allowed, "true"))
+			s, t := e.shared(queueOf(queue), [2]string{"errors.deadletterqueue.copy.record.enable", "true"})
+			e.put(t, "a")
+			s.gets(e.A, shareFetch{topic: t}, "0-0 x1")
+			check(e, "DeleteRecords", e.deleteRecords(e.A, t, 1, e.target.Timing.Patience).code, none)
+			s.acknowledges(e.A, t, acking(ackReject, 0, 0))
+			check(e, "the letter", e.deadLetters(queue, 1)[0], "= "+headers(t, 0, 1, s.group.name, rejected))
+		}},
 		{id: "S38", title: "a dead-letter queue can be created when it is needed, and must allow groups; without copies it has only headers", run: func(e *env) {
 			const create = "errors.deadletterqueue.auto.create.topics.enable"
 			set := func(value *string, op kmsg.IncrementalAlterConfigOp) {

@@ -96,7 +96,8 @@ func (p *SharePartition) letters(dead share.DeadRecords, whole bool) ([]log.Reco
 	if !whole {
 		return letters, nil
 	}
-	for b, err := range p.Replica.Log().Batches(dead.First, p.Replica.Log().HighWatermark()) {
+	l := p.Replica.Log() // A record that has been deleted meanwhile gets a letter without a copy.
+	for b, err := range l.Batches(max(dead.First, l.LogStartOffset()), l.HighWatermark()) {
 		if err != nil {
 			return nil, err
 		}
