@@ -43,6 +43,9 @@ func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
 	}
 	x := c.exchange(r.ClientID, r.Body)
 	x.Appends, x.Forged = r.Appends, r.Forged
+	if r.ClientID == broker.AdminClientID { // It may write to internal topics, whose leaders and cleaning the audit does not follow.
+		x.Appends = slices.DeleteFunc(slices.Clone(x.Appends), func(a audit.Append) bool { return broker.InternalTopic(a.Topic) })
+	}
 	// The client may hang up while the broker is paused.
 	if resp != nil && !cut && c.open() && c.ctx.Err() == nil && (r.Key != kmsg.Produce || !c.socket.HungUp()) {
 		x.Response = resp

@@ -90,6 +90,30 @@ func (c prices) noted(text string) {
 	}
 }
 
+// What an administrator writes to an internal topic is compacted too, and is not lost by that.
+func TestAuditOfAWriteToAnInternalTopic(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Config("offsets.topic.num.partitions", "1"), minikafka.Config("log.roll.ms", "100"))
+		c.Coordinator("any")
+		admin, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.ClientID("__admin_client"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer admin.Close()
+		for range 3 {
+			if err := admin.ProduceSync(t.Context(), &kgo.Record{Topic: "__consumer_offsets", Key: []byte("key")}).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+			<-time.After(time.Second)
+		}
+		c.Wait("compaction", func() bool { return len(c.Records("__consumer_offsets")) < 3 })
+		if r := c.Audit(); len(r.Findings) > 0 {
+			t.Errorf("a false alarm:\n%v", r)
+		}
+	})
+}
+
 func TestAuditOfACopiedCompactedLog(t *testing.T) {
 	withPrices(t, func(c prices) {
 		c.leaves()
