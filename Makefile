@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress chaos damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore report-card books durability outdated
+.PHONY: help check test virtual race stress swarm swarm-bugs chaos damage fuzz integration bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore report-card books durability outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -28,8 +28,14 @@ race: ## Run the unit tests with the race detector
 stress: ## Run the unit tests STRESS times, in random order, on 1, 2 and 4 processors
 	$(GO) test -count=$(STRESS) -shuffle=on -cpu=1,2,4 -timeout=60m ./...
 
-chaos: ## Run 1,000 seeds of each test of clusters in chaos (500 with transactions)
-	MINIKAFKA_SEEDS=500 $(GO) test -count=1 -timeout 120m ./server/cluster -run 'TestChaos$$|TestChaosWithAnAdministrator|InChaos'
+swarm: ## Run 10,000 seeds of the swarm test, and count its rare paths
+	GOGC=400 MINIKAFKA_SEEDS=1000 $(GO) test -C internal/swarm -count=1 -timeout 6h -first 1
+
+swarm-bugs: ## Put former bugs back, one at a time: the swarm must find each within 300 seeds
+	cd integration && $(GO) test -count=1 -v -timeout 60m ./promises -run TestSwarm -swarm
+
+chaos: ## Run 1,000 seeds of the tests of Chaos, and of the audit in chaos
+	MINIKAFKA_SEEDS=500 $(GO) test -count=1 -timeout 120m ./server/cluster -run 'TestChaos$$|InChaos'
 
 damage: ## Open and repair data directories after 2,000 flipped bits, count the losses, and try 200 power cuts
 	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestPowerCut|TestMigrationInterrupted' -cuts 200

@@ -25,7 +25,7 @@ func TestBugsAreBrokenPromises(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles all brokers")
 	}
-	program := compile(t)
+	program := compile(t, bugs, ".")
 	for _, b := range bugs {
 		t.Run(b.name, func(t *testing.T) {
 			t.Parallel()
@@ -46,13 +46,12 @@ func TestBugsAreBrokenPromises(t *testing.T) {
 	}
 }
 
-// compile builds this package's tests with all bugs.
-func compile(t *testing.T) (program string) {
+// root is the root of the repository.
+const root = "../.."
+
+// plant returns the source files with the bugs, by path.
+func plant(t *testing.T, bugs []bug) map[string]string {
 	t.Helper()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
 	sources := map[string]string{"internal/bug/bug.go": switched}
 	for _, b := range bugs {
 		if sources[b.path] == "" {
@@ -68,9 +67,19 @@ func compile(t *testing.T) (program string) {
 		on := fmt.Sprintf("(bug.Active == %q)", b.name)
 		sources[b.path] = strings.Replace(sources[b.path], b.old, strings.ReplaceAll(b.new, "BUG", on), 1)
 	}
+	return sources
+}
+
+// compile builds a package's tests with the bugs.
+func compile(t *testing.T, bugs []bug, pkg string) (program string) {
+	t.Helper()
+	root, err := filepath.Abs(root)
+	if err != nil {
+		t.Fatal(err)
+	}
 	dir := t.TempDir()
 	replace := map[string]string{}
-	for path, text := range sources {
+	for path, text := range plant(t, bugs) {
 		changed := filepath.Join(dir, strings.ReplaceAll(path, "/", "_"))
 		replace[filepath.Join(root, path)] = changed
 		write(t, changed, []byte(text))
@@ -81,7 +90,7 @@ func compile(t *testing.T) (program string) {
 	}
 	write(t, filepath.Join(dir, "overlay.json"), overlay)
 	program = filepath.Join(dir, "promises.test")
-	out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-o", program, "-overlay", filepath.Join(dir, "overlay.json"), ".").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-o", program, "-overlay", filepath.Join(dir, "overlay.json"), pkg).CombinedOutput()
 	if err != nil {
 		t.Fatalf("the brokers do not compile with the bugs: %v\n%s", err, out)
 	}

@@ -1,0 +1,18 @@
+// Package swarm has one randomised test of whole clusters, in virtual time, and no other code.
+//
+// Each seed turns on its own subset of clients, configs and faults (features_test.go). A run has a
+// few rounds (run_test.go). In each, clients work while faults happen (faults_test.go,
+// stories_test.go). Then everything is repaired, and what the cluster serves is compared with what
+// it has promised (model_test.go, judge_test.go). The cluster's own checks and its audit run too.
+//
+// The faults stay within what Kafka tolerates with acks=all and min.insync.replicas=2: elections
+// are clean, and only one broker ends uncleanly in a round.
+//
+// A seed fixes the choices, but not the order of goroutines. Repeat a seed until it fails again:
+//
+//	MINIKAFKA_SEED=7 go test ./internal/swarm -count 50 -failfast -requests
+//
+// A range of seeds, here 1 to 300, prints how often each rare path was taken (paths_test.go):
+//
+//	MINIKAFKA_SEEDS=30 go test -C internal/swarm -first 1
+package swarm
