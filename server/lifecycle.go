@@ -67,6 +67,9 @@ func (s *Server) end(how ending) (err error) {
 		} else {
 			s.conns.abort()
 		}
+		if how == shutdown {
+			s.FinishWrites()
+		}
 		s.Stop()
 		switch how {
 		case crash, halt:

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -24,6 +25,7 @@ const (
 type diskState struct {
 	failing sync.Once
 	failed  atomic.Bool // the broker is about to be halted
+	closing atomic.Bool // the broker shuts down cleanly
 	// hung receives a channel for each write that hangs; the channel is closed when the
 	// write has ended.
 	hung chan (<-chan struct{})
@@ -47,6 +49,10 @@ func (b *Broker) OpenFile() error {
 	b.DB = db
 	return nil
 }
+
+// FinishWrites prepares a clean shutdown: when the broker stops, what waits for a slow disk
+// is written at once. In a crash it is lost.
+func (b *Broker) FinishWrites() { b.disk.closing.Store(true) }
 
 // CloseFile closes the broker's file after a clean shutdown.
 func (b *Broker) CloseFile() error {
@@ -111,6 +117,9 @@ func (b *Broker) useDisk(use DiskUse, bytes int) error {
 		}).Stop()
 	}
 	err := b.Config.Disk(b.Ctx, use, bytes)
+	if errors.Is(err, context.Canceled) && b.disk.closing.Load() {
+		return nil
+	}
 	if err != nil && b.Ctx.Err() != nil {
 		return log.ErrClosed
 	}

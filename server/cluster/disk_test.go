@@ -55,6 +55,24 @@ func TestSlowDisk(t *testing.T) {
 	}, minikafka.Config("log.flush.interval.messages", "1"))
 }
 
+// A shutdown is clean on a slow disk too: the broker stays eligible to lead.
+func TestShutdownWithASlowDisk(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
+		c.CreateTopic("payments", 1, minikafka.Replicas(0, 0, 1), minikafka.TopicConfig("min.insync.replicas", "2"))
+		c.Produce("payments", 0, minikafka.Values("x")...)
+		slow := c.Broker(1)
+		slow.Disk(cluster.Disk{SlowWrites: 100 * time.Millisecond})
+		slow.Shutdown()
+		c.Broker(0).PowerOff()
+		slow.Disk(cluster.Disk{})
+		slow.Restart()
+		if got := values(c.Records("payments")); got != "x" {
+			t.Errorf("the partition has %q", got)
+		}
+	})
+}
+
 // consumeOnPipes reads n records of the topic orders.
 func consumeOnPipes(t *testing.T, c *minikafka.Cluster, n int) (values []string) {
 	t.Helper()
