@@ -28,7 +28,7 @@ func (c *cluster) strand(values ...string) {
 		}
 	}
 	for _, v := range values {
-		c.must(leader, 1, v)
+		c.must(0, 1, v)
 	}
 }
 

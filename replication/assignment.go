@@ -67,7 +67,7 @@ type ISRMember struct {
 // ISRState is a partition's committed state.
 type ISRState struct {
 	ISR            []int32
-	ELR            []int32 // only the Witness needs it
+	ELR            []int32
 	LeaderEpoch    int32
 	PartitionEpoch int32
 }

@@ -86,7 +86,7 @@ func after(req *raft.AppendEntriesRequest, index uint64) *raft.AppendEntriesRequ
 }
 
 func (r *Replica) reply(resp raft.AppendEntriesResponse) *appendReply {
-	return &appendReply{Response: resp, BrokerEpoch: r.manager.BrokerEpoch(), LogStart: r.log.LogStartOffset()}
+	return &appendReply{Response: resp, BrokerEpoch: r.manager.BrokerEpoch(), LogStart: r.log.LogStartOffset(), LogEnd: r.log.LogEndOffset()}
 }
 
 // follower waits until the replica follows in the epoch, or has reached a later one. It

@@ -17,6 +17,7 @@ func (r *Replica) greet(in *instance, a Assignment) {
 	r.manager.spawn(func() {
 		m.LogStart, m.BrokerEpoch = r.log.LogStartOffset(), r.manager.BrokerEpoch()
 		m.LastIndex, m.LastTerm, _ = r.lastEntry()
+		m.LogEnd = r.log.LogEndOffset()
 		_, _ = (&transport{in}).call(a.Leader, m)
 	})
 }
@@ -57,7 +58,7 @@ func (r *Replica) handleHello(ctx context.Context, from int32, m *helloMsg) erro
 	defer r.mu.Unlock()
 	if r.restartedLocked(from, m, matches) && matches {
 		end := max(e.Last+1, r.log.LogStartOffset())
-		r.matchedLocked(from, m.LastIndex, end, request{}, &appendReply{BrokerEpoch: m.BrokerEpoch, LogStart: m.LogStart})
+		r.matchedLocked(from, m.LastIndex, end, request{}, &appendReply{BrokerEpoch: m.BrokerEpoch, LogStart: m.LogStart, LogEnd: m.LogEnd})
 		r.manager.watermarkSender.add(from, r)
 	}
 	return nil

@@ -98,6 +98,7 @@ func (r *Replica) matchedLocked(broker int32, index uint64, end int64, q request
 	if f == nil || r.manager.restartedSince(broker, a.BrokerEpoch) {
 		return
 	}
+	end = min(end, a.LogEnd) // it is lower if this log starts within the next batch
 	first := f.end < 0
 	f.matchIndex, f.end, f.brokerEpoch, f.heard = index, end, a.BrokerEpoch, true
 	switch {
@@ -321,9 +322,13 @@ func (r *Replica) decided(c ISRChange, s ISRState, err error) bool {
 		return true
 	case err != nil:
 		return false
+	case len(s.ELR) > 0 && len(s.ISR) >= r.minISRLocked():
+		// The controller has a higher minimum. Nothing is committed without the ELR until the
+		// metadata brings that minimum, and this ISR with it.
+		return true
 	}
 	if r.leading && s.PartitionEpoch >= c.PartitionEpoch {
-		r.manager.Witness.decidedLocked(r, s)
+		r.manager.Witness.assigned(r, Assignment{ISR: s.ISR, ELR: s.ELR, LeaderEpoch: r.epoch, PartitionEpoch: s.PartitionEpoch})
 		r.partitionEpoch = s.PartitionEpoch
 		r.commitLocked(s.ISR)
 		r.advanceLocked()

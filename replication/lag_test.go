@@ -47,7 +47,7 @@ func TestWatermarksAreNotRepeatedToAShorterLog(t *testing.T) {
 }
 
 // The controller has raised min.insync.replicas, and so puts those that leave the ISR into the ELR.
-func TestWitnessExcusesALeaderWithAnOldMinimum(t *testing.T) {
+func TestLeaderWithAnOldMinimumCommitsNothingWithoutTheELR(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, c *cluster) {
 		c.must(0, -1, "a")
@@ -58,20 +58,13 @@ func TestWitnessExcusesALeaderWithAnOldMinimum(t *testing.T) {
 			return nil
 		}
 		c.mu.Unlock()
-		release := c.holds.Hold(c.id)
+		defer c.holds.Hold(c.id)()
 		c.must(0, 1, "b")
 		<-time.After(2 * c.timing.LagTime)
 		c.publish()
 		c.wantISR(0, "[0]")
-		if hw := c.replica(0).State().HighWatermark; hw != 2 {
-			t.Errorf("the high watermark is %d, want 2", hw)
+		if hw := c.replica(0).State().HighWatermark; hw != 1 {
+			t.Errorf("the high watermark is %d, want 1", hw)
 		}
-		c.change(func(a *replication.Assignment) { a.ELR = nil })
-		c.mu.Lock()
-		c.refuse = nil
-		c.mu.Unlock()
-		c.elect(1, 1)
-		release()
-		c.wantEverywhere("0:0:a")
 	})
 }

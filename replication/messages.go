@@ -30,6 +30,7 @@ type appendReply struct {
 	Response    raft.AppendEntriesResponse
 	BrokerEpoch int64
 	LogStart    int64
+	LogEnd      int64
 	// NeedStart asks for the message again, with Start.
 	NeedStart bool
 	Dormant   bool
@@ -43,6 +44,7 @@ type helloMsg struct {
 	LastIndex   uint64
 	LastTerm    uint64
 	LogStart    int64
+	LogEnd      int64
 	BrokerEpoch int64
 	Dormant     bool
 }

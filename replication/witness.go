@@ -16,9 +16,9 @@ import (
 //   - No replica truncates or resets its log below what is committed.
 //   - A follower's high watermark passes only records that are committed.
 //
-// An unclean election ends what was committed before. So does the election of a replica that has
-// lost unsynced data, or left the ISR before its leader heard of a higher minimum. Tests use the
-// witness; all brokers of a cluster share one value. A nil Witness reports nothing.
+// An unclean election, or the election of a replica that has lost unsynced data, ends what was
+// committed before. Tests use the witness; all brokers of a cluster share one value. A nil Witness
+// reports nothing.
 type Witness struct {
 	report func(string)
 
@@ -33,8 +33,8 @@ type witnessed struct {
 
 	partitionEpoch int32   // of the newest metadata
 	electable      []int32 // its ISR and ELR
-	// damaged are electable brokers that have restarted without some records, which a leader may
-	// count as committed even later, or that a leader with an old minimum has left behind.
+	// damaged are electable brokers that have restarted without some records. A leader may count
+	// those as committed even later.
 	damaged []int32
 
 	// since is the leader epoch with which the history of committed records begins.
@@ -93,16 +93,6 @@ func (w *Witness) assigned(r *Replica, a Assignment) {
 	})
 }
 
-// decidedLocked records the controller's answer to a leader. The caller holds the leader's mu.
-func (w *Witness) decidedLocked(r *Replica, s ISRState) {
-	w.assigned(r, Assignment{ISR: s.ISR, ELR: s.ELR, LeaderEpoch: r.epoch, PartitionEpoch: s.PartitionEpoch})
-	if len(s.ISR) >= r.minISRLocked() {
-		// If there is an ELR, min.insync.replicas has been raised. Like Kafka's, the leader commits
-		// without the ELR until its metadata says so.
-		w.with(r, func(p *witnessed) { p.damaged = append(p.damaged, s.ELR...) })
-	}
-}
-
 // leads records the leader of an epoch. It is called before any follower hears of the epoch.
 func (w *Witness) leads(r *Replica, epoch int32) {
 	w.with(r, func(p *witnessed) {
@@ -111,7 +101,7 @@ func (w *Witness) leads(r *Replica, epoch int32) {
 			w.violation(r, "epoch %d has two leaders, brokers %d and %d", epoch, other, broker)
 		}
 		p.leaders[epoch] = broker
-		if slices.Contains(p.damaged, broker) {
+		if epoch >= p.since && slices.Contains(p.damaged, broker) {
 			p.begin(epoch)
 		}
 		p.commit(r.log, epoch, r.log.HighWatermark())
