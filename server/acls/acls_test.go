@@ -174,12 +174,9 @@ func TestEveryRequest(t *testing.T) {
 
 // state returns all that the requests could change.
 func (s *stage) state() string {
-	all := []any{s.Groups(), s.Transactions(), s.Status().Brokers}
-	for _, topic := range s.Topics() {
-		all = append(all, topic, s.Partition(topic, 0))
-	}
-	for _, topic := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
-		all = append(all, s.Partition(topic, 0).HighWatermark)
+	all := []any{s.Status().Brokers}
+	for _, topic := range []string{"secret-topic", "public-topic", "__consumer_offsets", "__transaction_state", "__share_group_state"} {
+		all = append(all, s.Partition(topic, 0)) // Each change of a group or a transaction is a record.
 	}
 	for _, q := range []kmsg.Request{
 		&kmsg.MetadataRequest{Version: 12},

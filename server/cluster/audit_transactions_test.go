@@ -140,7 +140,8 @@ func TestAuditOfAbortedTransactions(t *testing.T) {
 					if len(r.Findings) > 0 && !strings.Contains(r.Findings[0].Cause, test.reasons[0]) {
 						t.Errorf("the cause is %q, want %q", r.Findings[0].Cause, test.reasons[0])
 					}
-				}, minikafka.Brokers(1), minikafka.Feature("transaction.version", version), minikafka.Config("transaction.state.log.num.partitions", "1"))
+				}, minikafka.Brokers(1), minikafka.Config("transaction.state.log.num.partitions", "1"),
+					func(o *minikafka.Options) { o.Features = map[string]int16{"transaction.version": version} })
 			})
 		}
 	}

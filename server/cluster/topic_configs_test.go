@@ -99,9 +99,10 @@ func TestTopicConfigs(t *testing.T) {
 						}
 					}
 				}
-			}, minikafka.Brokers(max(test.brokers, 1)), minikafka.Feature("share.version", 2), minikafka.Config("replica.fetch.max.bytes", "10000"),
+			}, minikafka.Brokers(max(test.brokers, 1)), minikafka.Config("replica.fetch.max.bytes", "10000"),
 				minikafka.Config("log.retention.check.interval.ms", "100"), minikafka.Config("log.cleaner.backoff.ms", "100"),
-				minikafka.Config("offsets.topic.num.partitions", "1"), minikafka.Config("share.coordinator.state.topic.num.partitions", "1"))
+				minikafka.Config("offsets.topic.num.partitions", "1"), minikafka.Config("share.coordinator.state.topic.num.partitions", "1"),
+				func(o *minikafka.Options) { o.Features = map[string]int16{"share.version": 2} })
 		})
 	}
 }
@@ -110,7 +111,7 @@ const refusedValue = "INVALID_CONFIG"
 
 // try probes a new topic that has a value.
 func (test configCase) try(c trial, name, value string, later bool) string {
-	topic := configured{trial: c, test: test, name: fmt.Sprint("dlq.", len(c.Topics()))}
+	topic := configured{trial: c, test: test, name: fmt.Sprintf("dlq.%x.%t", value, later)}
 	set := test.with
 	if value != "default" && !later {
 		set = append([]string{name + "=" + value}, set...)
