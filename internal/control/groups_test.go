@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -121,6 +122,27 @@ func TestSkippedRecordsOutliveAReset(t *testing.T) {
 	if found := e.cluster.Audit().Findings; len(found) != 1 || found[0].Kind != audit.Skipped || found[0].First != 1 || found[0].Last != 2 {
 		t.Errorf("%+v", found)
 	}
+}
+
+func TestAShareGroupIsReset(t *testing.T) {
+	e := newExecutor(t)
+	write(t, e, "orders", 0, cluster.Values("a", "b")...)
+	beat := &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: "workers", MemberID: "m", SubscribedTopicNames: []string{"orders"}}
+	send := func(epoch int32) {
+		beat.MemberEpoch = epoch
+		_, err := ask(t.Context(), e.cluster, e.coordinatorOf("workers"), beat, func(r *kmsg.ShareGroupHeartbeatResponse) int16 { return r.ErrorCode })
+		must(t, err)
+	}
+	send(0)
+	script(t, e, `groups reset workers orders -> failed: group "workers" has members`)
+	send(-1)
+	script(t, e, "groups reset workers orders --to=1 -> orders/0 at 1")
+	q := &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "workers"}}}
+	resp, err := ask(t.Context(), e.cluster, e.coordinatorOf("workers"), q, func(r *kmsg.DescribeShareGroupOffsetsResponse) int16 { return r.Groups[0].ErrorCode })
+	if err != nil || resp.Groups[0].Topics[0].Partitions[0].StartOffset != 1 {
+		t.Errorf("%+v, %v", resp, err)
+	}
+	script(t, e, "groups delete workers", "groups -> there are no groups")
 }
 
 func TestEmptyTopics(t *testing.T) {

@@ -167,7 +167,7 @@ func (s Settings) applyListeners(o *cluster.Options) error {
 		o.Listeners, o.Listen, o.Advertise = all, nil, nil
 	}
 	for _, l := range o.Listeners {
-		err = cmp.Or(err, checkAddresses(l), s.secure(l))
+		err = cmp.Or(err, checkAddresses(l), s.secure(l, o.Users))
 	}
 	s.take(loginConfig)
 	return err

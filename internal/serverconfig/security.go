@@ -24,7 +24,7 @@ var (
 )
 
 // secure rewrites the settings so that a listener admits the clients that Kafka's would.
-func (s Settings) secure(l cluster.Listener) error {
+func (s Settings) secure(l cluster.Listener, users Settings) error {
 	name := strings.ToLower(l.Name)
 	prefix := "listener.name." + name + "."
 	for setting := range s { // a variable for SASL_SSL has become sasl.ssl
@@ -53,7 +53,12 @@ func (s Settings) secure(l cluster.Listener) error {
 	for _, m := range jaasSection.FindAllStringSubmatch(text, -1) {
 		sections[m[1]] = m[2]
 	}
-	s.fill(prefix+"plain.sasl.jaas.config", cmp.Or(sections[name+".KafkaServer"], sections["KafkaServer"]))
+	section := cmp.Or(sections[name+".KafkaServer"], sections["KafkaServer"])
+	if strings.Contains(strings.ToUpper(cmp.Or(s[prefix+"sasl.enabled.mechanisms"], s["sasl.enabled.mechanisms"])), "PLAIN") {
+		s.fill(prefix+"plain.sasl.jaas.config", section)
+	} else {
+		users.fill(security.ScramLogin(section))
+	}
 	return nil
 }
 

@@ -118,6 +118,11 @@ func TestSettings(t *testing.T) {
 		{sasl + "KAFKA_CLIENT_PASSWORDS_FILE=ROOT/p", nil, "KAFKA_CLIENT_PASSWORDS_FILE: "},
 		{sasl + generated + "KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=1", nil, "Users:map[a:1]"},
 		{sasl + generated, map[string]string{"/bitnami/kafka/config/kafka_jaas.conf": "KafkaServer {x};"}, "plain.sasl.jaas.config:x"},
+		{
+			sasl + "KAFKA_SASL_ENABLED_MECHANISMS=SCRAM-SHA-256",
+			map[string]string{"/bitnami/kafka/config/kafka_jaas.conf": "KafkaServer {a.ScramLoginModule required username=a password=1;};"},
+			"Users:map[a:1]",
+		},
 		{sasl + "KAFKA_MOUNTED_CONF_DIR=/c", map[string]string{"/c/kafka_jaas.conf": "KafkaServer {x};"}, "plain.sasl.jaas.config:x"},
 		{sasl + "KAFKA_OPTS=-Djava.security.auth.login.config=ROOT/jaas", nil, "the JAAS file in KAFKA_OPTS"},
 		{sasl + "KAFKA_TLS_SASL_SSL_CLIENT_AUTH=required", nil, "listener.name.sasl_ssl.ssl.client.auth:required"},
