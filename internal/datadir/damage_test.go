@@ -46,7 +46,7 @@ func TestDamage(t *testing.T) {
 				outcomes[kind+": everything lost without a backup"]++
 				return
 			}
-			c = repair(t, o, name, refusal)
+			c = repair(t, o, name, refusal.Error())
 			whole(t, c)
 			lost := checkSingles(t, c, refusal.Error())
 			outcomes[kind+": repaired"]++

@@ -17,15 +17,15 @@ import (
 )
 
 // repair does what a refusal suggests about a file, and checks that a damaged one is kept.
-func repair(t *testing.T, o cluster.Options, name string, refusal error) *cluster.Cluster {
+func repair(t *testing.T, o cluster.Options, name, refusal string) *cluster.Cluster {
 	t.Helper()
 	before := read(t, o.DataDir)
-	if strings.Contains(refusal.Error(), "remove it") {
+	if strings.Contains(refusal, "remove it") {
 		must(t, os.RemoveAll(filepath.Join(o.DataDir, name)))
 	}
-	o.AcceptLoss = strings.Contains(refusal.Error(), "--accept-loss")
+	o.AcceptLoss = strings.Contains(refusal, "--accept-loss")
 	c := start(t, o)
-	if strings.Contains(refusal.Error(), ".damaged") {
+	if strings.Contains(refusal, ".damaged") {
 		if kept, err := os.ReadFile(filepath.Join(o.DataDir, name+".damaged")); err != nil || string(kept) != before[name] {
 			t.Errorf("the damaged file is not kept: %v", err)
 		}
@@ -106,7 +106,7 @@ func TestARepairCostsOnlyWhatIsDamaged(t *testing.T) {
 			refusal := refused(t, o, c.says, ".damaged")
 			repaired := repair(t, o, name, refusal)
 			whole(t, repaired)
-			if lost := checkSingles(t, repaired, refusal.Error()); lost != c.lost {
+			if lost := checkSingles(t, repaired, refusal); lost != c.lost {
 				t.Errorf("%d records are lost", lost)
 			}
 			must(t, repaired.Close())

@@ -87,7 +87,7 @@ func start(t testing.TB, o cluster.Options) *cluster.Cluster {
 }
 
 // refused checks that the start fails with these words, and changes nothing.
-func refused(t *testing.T, o cluster.Options, words ...string) error {
+func refused(t *testing.T, o cluster.Options, words ...string) (message string) {
 	t.Helper()
 	before := read(t, o.DataDir)
 	c, err := cluster.New(o)
@@ -95,7 +95,7 @@ func refused(t *testing.T, o cluster.Options, words ...string) error {
 		t.Fatal("the cluster has started", c.Close())
 	}
 	checkRefusal(t, err, before, o.DataDir, words...)
-	return err
+	return err.Error()
 }
 
 func checkRefusal(t *testing.T, err error, before files, dir string, words ...string) {
