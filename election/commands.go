@@ -178,6 +178,8 @@ type AlterReassignments struct {
 type Reassignment struct {
 	PartitionRef
 	Replicas []int32
+	// NewEpoch raises the leader epoch even if nothing else changes. Kafka has no such request.
+	NewEpoch bool `json:",omitempty"`
 }
 
 // AllocateProducerIDs leases a block of producer ids. Result: ProducerIDBlock.

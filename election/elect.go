@@ -32,6 +32,8 @@ type change struct {
 	// unclean are replicas that restarted after an unclean shutdown. They may have lost
 	// records, so they leave the ELR.
 	unclean []int32
+	// newEpoch raises the leader epoch in any case.
+	newEpoch bool
 }
 
 // unchanged is a change that only elects.
@@ -70,7 +72,7 @@ func (r rules) apply(p *Partition, c change) *Partition {
 		// Without ELR, the last ISR stays: its members may lead next.
 		isr = p.ISR
 	}
-	if !containsAll(c.replicas, p.Replicas) {
+	if c.newEpoch || !containsAll(c.replicas, p.Replicas) {
 		named = true
 	}
 	next.Leader, next.ISR, next.ELR = leader, isr, elr

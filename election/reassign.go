@@ -46,6 +46,7 @@ func (e *edit) reassign(r Reassignment, allowRFChange bool) error {
 		return fail(ErrInvalidReplicationFactor, "The replication factor is changed from %d to %d", size, len(r.Replicas))
 	}
 	c := unchanged(p, electOnline)
+	c.newEpoch = r.NewEpoch
 	c.removing = without(p.Replicas, r.Replicas...)
 	slices.Sort(c.removing)
 	c.adding = without(r.Replicas, p.Replicas...)

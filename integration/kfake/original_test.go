@@ -10,21 +10,27 @@ import (
 	_ "github.com/twmb/franz-go/pkg/kfake" // which the suite imports
 )
 
+const ours, original = "github.com/minikafka/minikafka/server/kfake", "github.com/twmb/franz-go/pkg/kfake"
+
 func TestSuiteOnOriginal(t *testing.T) {
 	t.Parallel()
-	suite, err := os.ReadFile("../../server/kfake/suite_test.go")
-	if err != nil {
-		t.Fatal(err)
+	dir, args := t.TempDir(), []string{"test", "-timeout=2m"}
+	for _, name := range []string{"suite_test.go", "suite_state_test.go"} {
+		suite, err := os.ReadFile("../../server/kfake/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		changed := bytes.Replace(suite, []byte(`"`+ours+`"`), []byte(`"`+original+`"`), 1)
+		if bytes.Equal(suite, changed) {
+			t.Fatal(name, "does not import server/kfake")
+		}
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, changed, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		args = append(args, path)
 	}
-	changed := bytes.Replace(suite, []byte(`"github.com/minikafka/minikafka/server/kfake"`), []byte(`"github.com/twmb/franz-go/pkg/kfake"`), 1)
-	if bytes.Equal(suite, changed) {
-		t.Fatal("the suite does not import server/kfake")
-	}
-	path := filepath.Join(t.TempDir(), "suite_test.go")
-	if err := os.WriteFile(path, changed, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.CommandContext(t.Context(), "go", "test", "-timeout=2m", path).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 }

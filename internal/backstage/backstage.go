@@ -25,6 +25,10 @@ type Stage struct {
 	// Peek returns a replica's log, or nil if the broker is down or a read might meet a fault of
 	// its disk. Only minikafka's own engine has it.
 	Peek func(broker int32, topic string, partition int32) *log.Partition
+	// NewEpoch raises a partition's leader epoch, and keeps its leader. Propagate waits until all
+	// brokers have the controller's metadata. Only minikafka's own engine has them.
+	NewEpoch  func(topic string, partition int32) error
+	Propagate func() error
 	// Patience is the time limit of the cluster's waits.
 	Patience time.Duration
 

@@ -39,6 +39,7 @@ func CreateTopics(r *broker.Request, q *kmsg.CreateTopicsRequest) (kmsg.Response
 		answer(t.Topic, err)
 	}
 	if len(places) > 0 {
+		r.Broker.FitReplicas(command.Topics)
 		results, err := do[[]election.CreateTopicResult](ctx, r.Broker, &command)
 		var created []string
 		for i, place := range places {

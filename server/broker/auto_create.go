@@ -55,6 +55,7 @@ func (b *Broker) createTopics(ctx context.Context, names []string) {
 // CreateMissing creates topics that may exist already. It returns when this broker knows them,
 // with the errors of those that it could not create.
 func (b *Broker) CreateMissing(ctx context.Context, topics ...election.NewTopic) (failed []election.CreateTopicResult) {
+	b.FitReplicas(topics)
 	answer, err := b.Controller.Do(ctx, &election.CreateTopics{Topics: topics, KeepExisting: true})
 	results, _ := answer.([]election.CreateTopicResult)
 	if err != nil {

@@ -54,6 +54,8 @@ type Config struct {
 	Path, LogDir string
 	// Commits is set by clusters with a data directory.
 	Commits *boltfile.Commits
+	// FitReplicas turns on [Broker.FitReplicas].
+	FitReplicas bool
 	// Temporary says that nobody needs the file after this process, which makes appends cheaper.
 	Temporary bool
 	// Disk, if set, simulates slow, full, hung and broken disks. It is called before each use of

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"cmp"
+
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/log"
@@ -12,6 +14,7 @@ func (c *Cluster) Backstage() *backstage.Stage { return c.stage }
 func (c *Cluster) newStage() *backstage.Stage {
 	s := backstage.New(c.faults, c.ledger, c.layout.wait)
 	s.Stall, s.Reassign, s.Peek = c.stall, c.reassign, c.peek
+	s.NewEpoch, s.Propagate = c.newEpoch, c.propagate
 	return s
 }
 
@@ -33,12 +36,39 @@ func (c *Cluster) stall(topic string, partition int32) (release func(), err erro
 }
 
 func (c *Cluster) reassign(topic string, partition int32, replicas []int32) error {
+	return c.move(election.Reassignment{PartitionRef: election.PartitionRef{Topic: topic, Partition: partition}, Replicas: replicas})
+}
+
+func (c *Cluster) move(move election.Reassignment) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	move := election.Reassignment{PartitionRef: election.PartitionRef{Topic: topic, Partition: partition}, Replicas: replicas}
 	answer, err := c.do(ctx, &election.AlterReassignments{Partitions: []election.Reassignment{move}, AllowReplicationFactorChange: true})
 	if err != nil {
 		return err
 	}
 	return answer.([]election.ElectResult)[0].Err
+}
+
+func (c *Cluster) newEpoch(topic string, partition int32) error {
+	p, err := c.Partition(topic, partition)
+	if err != nil {
+		return err
+	}
+	place := election.PartitionRef{Topic: topic, Partition: partition}
+	if err := c.move(election.Reassignment{PartitionRef: place, Replicas: p.Replicas, NewEpoch: true}); err != nil {
+		return err
+	}
+	if err := c.propagate(); err != nil {
+		return err
+	}
+	_, err = c.WaitLeader(topic, partition)
+	return err
+}
+
+func (c *Cluster) propagate() error {
+	var image *election.Image
+	return c.await("all brokers to have the metadata", func() bool {
+		image = cmp.Or(image, c.image())
+		return image != nil && c.seen(image.Index)
+	})
 }

@@ -56,6 +56,9 @@ type Options struct {
 	Configs           map[string]string
 	BrokerConfigs     map[int32]map[string]string
 	ControllerConfigs map[string]string
+	// FitReplicas gives internal topics, and those with the default replication factor, no more
+	// replicas than there are brokers. Kafka refuses to create them.
+	FitReplicas bool
 	// Features are the levels of features that differ from Apache Kafka 4.4.0.
 	Features map[string]int16
 	// Timings are the timers.

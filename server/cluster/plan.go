@@ -273,6 +273,7 @@ func (l *layout) planStatic(o Options, layers []map[string]string) error {
 	for i := range l.brokers {
 		b := &l.brokers[i]
 		b.Static = merged(common, o.BrokerConfigs[b.ID])
+		b.FitReplicas = o.FitReplicas
 		if err := configs.CheckTogether(b.Static); err != nil {
 			return badOption("broker %d: %v", b.ID, err)
 		}
@@ -280,7 +281,7 @@ func (l *layout) planStatic(o Options, layers []map[string]string) error {
 			return err
 		}
 	}
-	l.added = broker.Config{Users: o.Users, Tokens: l.tokens, Static: common}
+	l.added = broker.Config{Users: o.Users, Tokens: l.tokens, Static: common, FitReplicas: o.FitReplicas}
 	if l.added.Timing, err = o.Timings.timing(common); err != nil {
 		return err
 	}

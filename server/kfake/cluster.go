@@ -5,6 +5,9 @@ package kfake
 
 import (
 	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
 	"github.com/minikafka/minikafka/server/broker"
@@ -33,7 +36,8 @@ func NewCluster(opts ...Opt) (*Cluster, error) {
 		c.config.network.Close()
 		return nil, err
 	}
-	if _, err := c.cluster.Fault(c.interceptor()); err != nil {
+	_, err = c.cluster.Fault(c.interceptor())
+	if err = errors.Join(err, c.createACLs()); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -94,9 +98,49 @@ func idOf(n *cluster.Node, err error) int32 {
 	return n.ID()
 }
 
-// MoveTopicPartition makes a broker the leader of a partition.
+// MoveTopicPartition makes a broker the leader of a partition. The leader epoch grows even if it leads already.
 func (c *Cluster) MoveTopicPartition(topic string, partition, nodeID int32) error {
+	if nodeID >= 0 && c.LeaderFor(topic, partition) == nodeID {
+		return c.cluster.Backstage().NewEpoch(topic, partition)
+	}
 	return accident.Move(engine.Own{Cluster: c.cluster}, accident.Target{Topic: topic, Partition: partition}, nodeID)
+}
+
+// ShufflePartitionLeaders moves each partition to a random broker.
+func (c *Cluster) ShufflePartitionLeaders() {
+	running := c.runningIDs()
+	for _, p := range c.cluster.Status().Partitions {
+		if !broker.InternalTopic(p.Topic) && len(running) > 0 {
+			c.must(c.MoveTopicPartition(p.Topic, p.Partition, running[rand.IntN(len(running))]))
+		}
+	}
+}
+
+// RehashCoordinators moves the coordinators of all groups and transactions to the next broker.
+func (c *Cluster) RehashCoordinators() {
+	running := c.runningIDs()
+	for _, p := range c.cluster.Status().Partitions {
+		if broker.InternalTopic(p.Topic) && len(running) > 1 {
+			next := running[(slices.Index(running, p.Leader)+1)%len(running)]
+			c.must(c.MoveTopicPartition(p.Topic, p.Partition, next))
+		}
+	}
+}
+
+func (c *Cluster) runningIDs() (ids []int32) {
+	for _, n := range c.cluster.Brokers() {
+		if n.State() == cluster.Running {
+			ids = append(ids, n.ID())
+		}
+	}
+	return ids
+}
+
+// must is for kfake's methods that return no error. A test must not continue as if they had worked.
+func (c *Cluster) must(err error) {
+	if err != nil && c.closed.Err() == nil {
+		panic(err)
+	}
 }
 
 // AddNode starts another broker, and returns its id and port. A negative id means the next

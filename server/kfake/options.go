@@ -6,10 +6,12 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/minikafka/minikafka/server/cluster"
@@ -24,6 +26,7 @@ type config struct {
 	network  listeners
 	seeds    map[string]int32 // the number of partitions, by topic
 	sasl     bool
+	acls     []kmsg.CreateACLsRequestCreation
 	versions *kversion.Versions
 	err      error
 }
@@ -38,8 +41,12 @@ func newConfig(opts []Opt) *config {
 		"group.consumer.min.heartbeat.interval.ms": "1", "group.consumer.min.session.timeout.ms": "1",
 		"group.share.min.heartbeat.interval.ms": "1", "group.share.min.session.timeout.ms": "1",
 	}
+	c.FitReplicas = true
 	for _, opt := range opts {
 		opt(c)
+	}
+	if files, _ := os.ReadDir(c.DataDir); c.ClusterID == "" && len(files) == 0 { // stored data keeps its id
+		c.ClusterID = "kfake"
 	}
 	if len(c.Listen) > 0 {
 		c.Brokers = len(c.Listen)
@@ -70,7 +77,7 @@ func (c *config) topic(name string, partitions int32, configs map[string]string)
 // NumBrokers sets the number of brokers.
 func NumBrokers(n int) Opt { return func(c *config) { c.Brokers = n } }
 
-// ClusterID sets the id of the cluster.
+// ClusterID sets the id of the cluster; the default is "kfake".
 func ClusterID(id string) Opt { return func(c *config) { c.ClusterID = id } }
 
 // Ports starts one broker on each of these ports of 127.0.0.1, whatever [NumBrokers] says.
@@ -97,17 +104,23 @@ func EnableSASL() Opt { return func(c *config) { c.sasl = true } }
 // Superuser adds a user whom ACLs do not limit. The password works with every method.
 func Superuser(method, user, pass string) Opt {
 	return func(c *config) {
-		if methods := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}; !slices.Contains(methods, method) {
-			c.err = fmt.Errorf("%w: unknown SASL method %q: use one of %v", cluster.ErrOption, method, methods)
-		}
-		c.Users[user] = pass
+		c.addUser(method, user, pass)
 		c.Configs["super.users"] += "User:" + user + ";"
 	}
 }
 
+func (c *config) addUser(method, user, pass string) {
+	if methods := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}; !slices.Contains(methods, method) {
+		c.err = fmt.Errorf("%w: unknown SASL method %q: use one of %v", cluster.ErrOption, method, methods)
+	}
+	c.Users[user] = pass
+}
+
+const authorizer = "authorizer.class.name"
+
 // EnableACLs refuses what no ACL allows.
 func EnableACLs() Opt {
-	return set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+	return set(authorizer, "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 }
 
 // SeedTopics creates topics. Fewer partitions than 1 mean [DefaultNumPartitions].
