@@ -33,8 +33,8 @@ func (x *expectations) add(text string) error {
 	topic, what, _ := strings.Cut(text, "=")
 	topic, what = strings.TrimSpace(topic), strings.TrimSpace(what)
 	if path, is := strings.CutPrefix(what, "@"); is && topic != "" {
-		records, err := readExpected(path)
-		*x = append(*x, engine.Expectation(topic, records...))
+		expected, err := readExpected(topic, path)
+		*x = append(*x, expected)
 		return err
 	}
 	count, err := strconv.ParseInt(what, 10, 64)
@@ -47,10 +47,11 @@ func (x *expectations) add(text string) error {
 
 // readExpected reads a value from each line, or from a file *.json what records --json prints. Its warnings go to the
 // process's standard error, as a flag has no other.
-func readExpected(path string) (records []cluster.Record, err error) {
+func readExpected(topic, path string) (audit.Expectation, error) {
+	x := audit.Expectation{Topic: topic}
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return x, err
 	}
 	defer file.Close()
 	var ignored ignoredFields
@@ -58,18 +59,24 @@ func readExpected(path string) (records []cluster.Record, err error) {
 	if isJSON {
 		read = fixtures.JSON{Ignored: ignored.add}.Read
 	}
+	end := 0 // of the lines, without blank ones that an editor has left after them
 	line, err := read(file, expectedBytes, func(_ int, r cluster.Record) error {
-		records = append(records, r)
+		if r.Key != nil || len(r.Headers) > 0 || bytes.Contains(r.Value, []byte("\n")) {
+			x.Records = append(x.Records, engine.Expectation(topic, r).Records...)
+			return nil
+		}
+		x.Lines = append(append(x.Lines, r.Value...), '\n')
+		if isJSON || len(bytes.TrimSpace(r.Value)) > 0 {
+			end = len(x.Lines)
+		}
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("line %d: %w", line, err)
+		return x, fmt.Errorf("line %d: %w", line, err)
 	}
 	ignored.warn(os.Stderr, "they are not compared; to expect whole objects, put one in each line of a file that is not named *.json")
-	for !isJSON && len(records) > 0 && len(bytes.TrimSpace(records[len(records)-1].Value)) == 0 {
-		records = records[:len(records)-1] // an editor has left the line
-	}
-	return records, nil
+	x.Lines = x.Lines[:end]
+	return x, nil
 }
 
 // askExpect is ask, after it has read the files that the arguments name.

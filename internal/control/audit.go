@@ -24,7 +24,7 @@ func (e *Executor) expect(req Request) (string, any, error) {
 		if err := e.cluster.(engine.Expecter).Expect(x); err != nil {
 			return "", nil, badRequest("%v", err)
 		}
-		total += x.Count + int64(len(x.Records))
+		total += x.Total()
 	}
 	return fmt.Sprintf("expecting %d more", total), map[string]int64{"expected": total}, nil
 }

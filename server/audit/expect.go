@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,6 +17,30 @@ type Expectation struct {
 	Records []log.Record `json:"records,omitempty"`
 	// Count is a number of further records, with any contents.
 	Count int64 `json:"count,omitempty"`
+	// Lines are further records that have only a value. Each ends with a newline. They need a small
+	// part of the memory of Records.
+	Lines []byte `json:"lines,omitempty"`
+}
+
+// Total is the number of records that are meant to arrive.
+func (x Expectation) Total() int64 {
+	return int64(len(x.Records)+bytes.Count(x.Lines, newline)) + x.Count
+}
+
+var newline = []byte{'\n'}
+
+// named yields the records of Records and Lines.
+func (x Expectation) named(yield func(log.Record) bool) {
+	for _, r := range x.Records {
+		if !yield(r) {
+			return
+		}
+	}
+	for line := range bytes.Lines(x.Lines) {
+		if !yield(log.Record{Value: bytes.TrimSuffix(line, newline)}) {
+			return
+		}
+	}
 }
 
 // ErrExpectation is the error of an expectation that cannot be checked.
@@ -28,6 +53,8 @@ func (l *Ledger) Expect(x Expectation) error {
 		return fmt.Errorf("%w: the audit is turned off", ErrExpectation)
 	case x.Topic == "" || x.Count < 0:
 		return fmt.Errorf("%w: topic %q, count %d: name a topic, and a count of 0 or more", ErrExpectation, x.Topic, x.Count)
+	case len(x.Lines) > 0 && !bytes.HasSuffix(x.Lines, newline):
+		return fmt.Errorf("%w: topic %q: end the last line with a newline", ErrExpectation, x.Topic)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -40,7 +67,7 @@ func byTopic(all []Expectation) map[string]Expectation {
 	sums := map[string]Expectation{}
 	for _, x := range all {
 		sum := sums[x.Topic]
-		sums[x.Topic] = Expectation{x.Topic, append(sum.Records, x.Records...), sum.Count + x.Count}
+		sums[x.Topic] = Expectation{x.Topic, append(sum.Records, x.Records...), sum.Count + x.Count, append(sum.Lines, x.Lines...)}
 	}
 	return sums
 }
@@ -68,10 +95,11 @@ var explains = map[Kind]Kind{Lost: Missing, ReadThenLost: Missing, Abandoned: Mi
 // compare reports the records that are missing in the topics of a name, or extra. outage is the latest
 // event that can have made a producer give up.
 func compare(x Expectation, topics []*evidence, outage Event) {
-	t := &tally{evidence: topics[len(topics)-1], Expectation: x, awaited: map[uint64]int{}, known: map[explained][]*Finding{}}
-	t.report.expected[x.Topic] = int64(len(x.Records)) + x.Count
-	for i := range x.Records {
-		t.awaited[t.hash(&x.Records[i])]++
+	t := &tally{evidence: topics[len(topics)-1], Expectation: x, known: map[explained][]*Finding{}}
+	t.awaited = make(map[uint64]int, x.Total()-x.Count)
+	t.report.expected[x.Topic] = x.Total()
+	for r := range x.named {
+		t.awaited[t.hash(&r)]++
 	}
 	whole, surplus := true, int64(0)
 	for _, e := range topics {
@@ -107,7 +135,7 @@ func (t *tally) count(e *evidence, p *part) (whole bool) {
 }
 
 func (t *tally) see(x *exhibit) {
-	if len(t.Records) == 0 && t.Count > 0 {
+	if len(t.awaited) == 0 && t.Count > 0 {
 		t.others += x.count()
 		return
 	}
@@ -176,7 +204,7 @@ func (t *tally) reportExtra(count int64, causes []*Finding) {
 
 func (t *tally) reportMissing(count int64, causes []*Finding, outage Event) {
 	unsent := t.unsent(outage)
-	for _, r := range t.Records {
+	for r := range t.named {
 		h, like := t.hash(&r), unsent
 		if t.awaited[h] == 0 {
 			continue

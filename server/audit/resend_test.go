@@ -155,6 +155,10 @@ func TestExpect(t *testing.T) {
 	for v := range strings.FieldsSeq("a b b b c") {
 		records = append(records, log.Record{Value: []byte(v)})
 	}
+	mixed := Expectation{Topic: "orders", Records: records[:2], Lines: []byte("b\nb\nc\n")}
+	if r := m.ReportExpecting(m, mixed); named(r) != "abandoned c; missing b; missing c; duplicated a; extra a" || r.Expected != 5 {
+		t.Errorf("with lines:\n%v", r)
+	}
 	for want, x := range map[string]Expectation{
 		"abandoned c; missing b; missing c; duplicated a; extra a": {Topic: "orders", Records: records},
 		"abandoned c; missing 1; duplicated a; extra 1":            {Topic: "orders", Count: 4}, // the copy hides nothing
