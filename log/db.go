@@ -49,6 +49,8 @@ type Options struct {
 	// Temporary says that nobody needs the file after this process. Small appends then share a
 	// transaction of bbolt, and return before it is committed. Crash keeps them all the same.
 	Temporary bool
+	// Memory is set if the file is in memory. It then moves to disk when it gets large.
+	Memory *boltfile.Memory
 }
 
 // DB is one broker's file: the logs of its partitions, and a few values of the broker.

@@ -17,7 +17,7 @@ func (c *Cluster) openDir(o Options) (brokers []broker.Config, err error) {
 	if o.DataDir == "" {
 		c.id = cmp.Or(c.id, datadir.NewID())
 		if !o.OnDisk {
-			c.memory = newMemory(c.id)
+			c.memory = newMemory(c.id, c.advice)
 		}
 		if c.memory != nil {
 			c.closeDir = c.memory.close

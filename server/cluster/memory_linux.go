@@ -2,26 +2,29 @@ package cluster
 
 import (
 	"errors"
-	"fmt"
+	"log/slog"
 	"os"
-	"strconv"
 	"sync"
 
-	"golang.org/x/sys/unix"
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
-// memory holds the nodes' files in memory (memfd_create). They need no disk, and
+// memoryBudget is for the brokers' files of all clusters, since they share the machine.
+var memoryBudget = &boltfile.Budget{Bytes: 256 << 20}
+
+// memory holds the nodes' files in memory, as far as the budget allows. They need no disk, and
 // disappear with the process.
 type memory struct {
 	cluster string // its id, which is part of the files' names
+	advice  *slog.Logger
 
 	mu    sync.Mutex
-	files map[string]*os.File
+	files map[string]*boltfile.Memory
 }
 
 // newMemory returns nil if the operating system does not support it.
-func newMemory(clusterID string) *memory {
-	m := &memory{cluster: clusterID, files: map[string]*os.File{}}
+func newMemory(clusterID string, advice *slog.Logger) *memory {
+	m := &memory{cluster: clusterID, advice: advice, files: map[string]*boltfile.Memory{}}
 	path, err := m.path("probe")
 	if err == nil {
 		_, err = os.Stat(path) // needs /proc
@@ -36,16 +39,26 @@ func newMemory(clusterID string) *memory {
 func (m *memory) path(name string) (string, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f := m.files[name]
-	if f == nil {
-		fd, err := unix.MemfdCreate("minikafka-"+m.cluster+"-"+name, unix.MFD_CLOEXEC)
+	if m.files[name] == nil {
+		f, err := boltfile.NewMemory("minikafka-"+m.cluster+"-"+name, memoryBudget, func(err error) {
+			m.advice.Warn("a large file stays in memory: set TMPDIR to a directory on a disk with room", "file", name, "error", err)
+		})
 		if err != nil {
-			return "", fmt.Errorf("minikafka: create a file in memory: %w", err)
+			return "", err
 		}
-		f = os.NewFile(uintptr(fd), name)
 		m.files[name] = f
 	}
-	return "/proc/self/fd/" + strconv.Itoa(int(f.Fd())), nil
+	return m.files[name].Path(), nil
+}
+
+// file returns a file that path has created, or nil if m is nil.
+func (m *memory) file(name string) *boltfile.Memory {
+	if m == nil {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.files[name]
 }
 
 // close closes the files. No node may use them any more.

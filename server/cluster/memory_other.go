@@ -2,12 +2,19 @@
 
 package cluster
 
-import "errors"
+import (
+	"errors"
+	"log/slog"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
+)
 
 // memory is for Linux alone; elsewhere files are in a temporary directory.
 type memory struct{}
 
-func newMemory(string) *memory { return nil }
+func newMemory(string, *slog.Logger) *memory { return nil }
+
+func (m *memory) file(string) *boltfile.Memory { return nil }
 
 func (m *memory) path(string) (string, error) { return "", errors.ErrUnsupported }
 

@@ -333,6 +333,7 @@ func (n *Node) startBroker() error {
 	config := n.config
 	config.Path, config.Listeners, config.DiskFailed = path, listeners, n.diskFailed(life)
 	config.Commits, config.Temporary = c.commits(datadir.BrokerFile(n.ID())), c.data == nil
+	config.Memory = c.memory.file(datadir.BrokerFile(n.ID()))
 	b, err := server.Start(config)
 	if err != nil {
 		return err

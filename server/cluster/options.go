@@ -43,7 +43,7 @@ type Options struct {
 	// with protocols that differ from those above. The first one is that of [Cluster.Addrs].
 	Listeners []Listener
 	// DataDir keeps the nodes' files. Without it they are lost with the cluster: they are
-	// in memory on Linux, and in a temporary directory elsewhere.
+	// in memory on Linux, up to 256 MiB for the process, and otherwise in a temporary directory.
 	DataDir string
 	// SafeCommits syncs each commit to DataDir, so that it survives a real power cut.
 	SafeCommits bool

@@ -1,0 +1,144 @@
+package boltfile
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"unsafe"
+
+	bolt "go.etcd.io/bbolt"
+	"golang.org/x/sys/unix"
+)
+
+// Budget bounds the size of all files in memory that share it.
+type Budget struct {
+	Bytes int64
+	used  atomic.Int64
+}
+
+// Memory is a bbolt file in memory (memfd_create), which moves to disk when it grows beyond its
+// budget. It has no name in any directory, so it disappears with the process.
+type Memory struct {
+	name   string
+	file   *os.File
+	budget *Budget
+	warn   func(error)
+
+	// Only the holder of a transaction that writes uses these fields.
+	counted int64 // its share of the budget
+	settled bool  // it is on disk, or no disk has room
+}
+
+// NewMemory creates an empty file. warn is called if the file must stay in memory.
+func NewMemory(name string, budget *Budget, warn func(error)) (*Memory, error) {
+	fd, err := unix.MemfdCreate(name, unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("minikafka: create a file in memory: %w", err)
+	}
+	return &Memory{name: name, file: os.NewFile(uintptr(fd), name), budget: budget, warn: warn}, nil
+}
+
+// Path opens the file, wherever it is.
+func (m *Memory) Path() string { return "/proc/self/fd/" + strconv.Itoa(int(m.file.Fd())) }
+
+// Close removes the file. Nobody may use it any more.
+func (m *Memory) Close() error {
+	m.count(0)
+	return m.file.Close()
+}
+
+func (m *Memory) count(bytes int64) (total int64) {
+	total = m.budget.used.Add(bytes - m.counted)
+	m.counted = bytes
+	return total
+}
+
+// Begun moves the file to disk if it has grown, and the budget is used up. tx must be a new
+// transaction that writes, and opened is bbolt's own descriptor. m may be nil.
+func (m *Memory) Begun(tx *bolt.Tx, opened *os.File) {
+	if m == nil || m.settled || tx.Size() <= m.counted || m.count(tx.Size()) <= m.budget.Bytes {
+		return
+	}
+	m.settled = true
+	if err := m.moveToDisk(tx, opened); err != nil {
+		m.warn(err)
+		return
+	}
+	m.count(0)
+}
+
+// moveToDisk puts a copy behind bbolt's descriptor and mapping. The transaction keeps all writes
+// away, so readers see the same bytes before and after, and need not wait.
+func (m *Memory) moveToDisk(tx *bolt.Tx, opened *os.File) error {
+	address := tx.DB().Info().Data
+	length, err := mappedBytes(address)
+	if err != nil {
+		return err
+	}
+	info, err := opened.Stat()
+	if err != nil {
+		return err
+	}
+	disk, err := createOnDisk(m.name)
+	if err != nil {
+		return err
+	}
+	defer disk.Close()
+	if _, err := io.Copy(disk, io.NewSectionReader(opened, 0, tx.Size())); err != nil {
+		return err
+	}
+	if err := disk.Truncate(info.Size()); err != nil {
+		return err
+	}
+	fd := int(disk.Fd())
+	start := unsafe.Add(unsafe.Pointer(nil), address) // not Go's memory
+	if _, err := unix.MmapPtr(fd, 0, start, length, unix.PROT_READ, unix.MAP_SHARED|unix.MAP_FIXED); err != nil {
+		return err
+	}
+	err = errors.Join(unix.Dup3(fd, int(opened.Fd()), unix.O_CLOEXEC), unix.Dup3(fd, int(m.file.Fd()), unix.O_CLOEXEC))
+	if err != nil {
+		panic(err) // both descriptors are open; bbolt would write to one file and read the other
+	}
+	_ = unix.Madvise(unsafe.Slice((*byte)(start), length), unix.MADV_RANDOM) // bbolt's own advice
+	return nil
+}
+
+// mappedBytes returns the length of the mapping that begins at an address. bbolt does not export it.
+func mappedBytes(address uintptr) (uintptr, error) {
+	maps, err := os.Open("/proc/self/maps")
+	if err != nil {
+		return 0, err
+	}
+	defer maps.Close()
+	for lines := bufio.NewScanner(maps); lines.Scan(); {
+		var from, to uintptr
+		if _, err := fmt.Sscanf(lines.Text(), "%x-%x", &from, &to); err == nil && from == address {
+			return to - from, nil
+		}
+	}
+	return 0, errors.New("the file's mapping is not in /proc/self/maps")
+}
+
+// createOnDisk creates a file without a name, in the first temporary directory that is not itself in memory.
+func createOnDisk(name string) (*os.File, error) {
+	var errs []error
+	for _, dir := range []string{os.TempDir(), "/var/tmp"} {
+		var fs unix.Statfs_t
+		if unix.Statfs(dir, &fs) == nil && fs.Type == unix.TMPFS_MAGIC {
+			errs = append(errs, fmt.Errorf("%s is in memory", dir))
+			continue
+		}
+		f, err := os.CreateTemp(dir, "*-"+strings.ReplaceAll(name, "/", "-"))
+		if err == nil {
+			_ = os.Remove(f.Name()) // or it stays behind, and works all the same
+			return f, nil
+		}
+		errs = append(errs, err)
+	}
+	return nil, errors.Join(errs...)
+}
