@@ -3,11 +3,14 @@ package io.github.minikafka;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
@@ -17,16 +20,20 @@ import org.opentest4j.TestAbortedException;
 
 /** Runs a test with each accident. The command has the plan and the verdict. */
 public final class Explore {
+    private static final String TOPIC = "--topic=";
+
     private final ThrowingConsumer<Minikafka> test;
     private final Process process;
     private final Iterator<String> messages;
     private final PrintStream answers;
     private final CompletableFuture<String> log;
+    private final Consumer<Server> onRun;
     private boolean ended;
 
-    private Explore(ThrowingConsumer<Minikafka> test, String... options) {
+    private Explore(ThrowingConsumer<Minikafka> test, Consumer<Server> onRun, List<String> options) {
+        this.onRun = onRun;
         this.test = test;
-        process = Server.start(List.of("explore", "--for-wrapper", List.of(options)));
+        process = Server.start(List.of("explore", "--for-wrapper", options));
         messages = Server.lines(process.getInputStream()).iterator();
         answers = new PrintStream(process.getOutputStream(), true, UTF_8);
         log = CompletableFuture.supplyAsync(() -> Server.lines(process.getErrorStream()).collect(Collectors.joining("\n")), Explore::spawn);
@@ -38,10 +45,46 @@ public final class Explore {
      * missing then. Options come from {@link Options}, or are those of {@code minikafka explore}.
      */
     public static Stream<DynamicTest> explore(ThrowingConsumer<Minikafka> test, String... options) {
-        Explore runs = new Explore(test, options);
-        return Stream.generate(runs::next).takeWhile(Objects::nonNull).onClose(() -> {
-            runs.answers.close();
-            runs.process.onExit().join();
+        return new Explore(test, server -> {}, List.of(options)).runs();
+    }
+
+    /**
+     * Explores clients that keep their address, such as the beans of a cached Spring context. The cluster ends, and that of
+     * each run takes its place: its address, its options and its topics, without their records and configs. When the stream is
+     * closed, the cluster starts again, with empty topics.
+     */
+    public static Stream<DynamicTest> explore(Minikafka shared, ThrowingConsumer<Minikafka> test, String... options) {
+        if (shared.options.stream().anyMatch(option -> option.matches("--(tls|data-dir|listener).*"))) {
+            throw new IllegalArgumentException("a cluster with TLS, listeners or a data directory cannot be replaced for each run: "
+                    + "leave these options out, or make the clients in the test");
+        }
+        List<String> same = new ArrayList<>(shared.options);
+        if (same.stream().noneMatch(Server::isListen)) {
+            same.add("--listen=" + shared.bootstrapServers());
+        }
+        for (String topic : shared.topics()) {
+            if (!topic.startsWith("__") && !declares(same, topic)) {
+                same.add(Options.topic(topic, shared.partitions(topic).size()));
+            }
+        }
+        List<String> all = new ArrayList<>(same);
+        all.removeIf(option -> option.startsWith(TOPIC) && declares(List.of(options), option.substring(TOPIC.length()).split(":")[0]));
+        all.addAll(List.of(options));
+
+        shared.close();
+        return new Explore(test, server -> shared.server = server, all).runs()
+                .onClose(() -> shared.server = new Server(same.toArray(String[]::new)));
+    }
+
+    private static boolean declares(List<String> options, String topic) {
+        String words = " " + String.join(" ", options) + " ";
+        return Pattern.compile(" --topic[= ]" + Pattern.quote(topic) + "[: ]").matcher(words).find();
+    }
+
+    private Stream<DynamicTest> runs() {
+        return Stream.generate(this::next).takeWhile(Objects::nonNull).onClose(() -> {
+            answers.close();
+            process.onExit().join();
         });
     }
 
@@ -65,7 +108,9 @@ public final class Explore {
         CompletableFuture<Throwable> thrown = new CompletableFuture<>();
         Thread thread = spawn(() -> {
             try {
-                test.accept(new Minikafka(new Server(run)));
+                Server server = new Server(run);
+                onRun.accept(server);
+                test.accept(new Minikafka(server));
                 thrown.complete(null);
             } catch (Throwable e) {
                 thrown.complete(e);
@@ -81,7 +126,10 @@ public final class Explore {
 
     private Json read() {
         if (!messages.hasNext()) {
-            throw new IllegalStateException(log.join());
+            String advice = "\nIf its clients belong to another Minikafka, as the beans of a Spring context do, "
+                    + "name that one first: Explore.explore(kafka, test)";
+            String message = log.join();
+            throw new IllegalStateException(message.contains("never connected") ? message + advice : message);
         }
         return Json.parse(messages.next());
     }

@@ -19,16 +19,18 @@ import java.util.stream.Collectors;
  * its work throws an AssertionError with the message of the command.
  */
 public class Minikafka implements AutoCloseable {
-    private final Server server;
+    volatile Server server; // Explore replaces it
+    final List<String> options;
     private final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
     private volatile List<Object> timeout = List.of();
 
     /** Starts three brokers. Options come from {@link Options}, or are those of {@code minikafka serve}. */
     public Minikafka(String... options) {
-        this(new Server(options));
+        this(new Server(options), options);
     }
 
-    Minikafka(Server server) {
+    Minikafka(Server server, String... options) {
+        this.options = List.of(options);
         this.server = server;
     }
 

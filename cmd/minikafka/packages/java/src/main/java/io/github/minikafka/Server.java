@@ -32,7 +32,8 @@ final class Server {
     }
 
     Server(String... options) {
-        process = start(List.of("serve", "--json", "--with-parent", "--stop-on-input", "--listen=127.0.0.1:0", List.of(options)));
+        List<String> freePorts = Stream.of(options).anyMatch(Server::isListen) ? List.of() : List.of("--listen=127.0.0.1:0");
+        process = start(List.of("serve", "--json", "--with-parent", "--stop-on-input", freePorts, List.of(options)));
         StringBuilder log = new StringBuilder(); // its beginning
         Thread logger = new Thread(() -> lines(process.getErrorStream()).forEach(line -> {
             System.err.println(line);
@@ -52,6 +53,10 @@ final class Server {
             throw new IllegalStateException("minikafka has not started:" + log);
         }
         started = Json.parse(line.get());
+    }
+
+    static boolean isListen(String option) {
+        return option.equals("--listen") || option.startsWith("--listen=");
     }
 
     /** Runs a command, and returns what it prints. An AssertionError has its message. */
