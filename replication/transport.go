@@ -45,6 +45,9 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 				return err
 			}
 		}
+		if err := t.refresh(follower, req.Entries); err != nil {
+			return err
+		}
 		// Followers apply nothing, so they need no commit index. raft still uses req.
 		sent := *req
 		sent.LeaderCommitIndex = 0
@@ -63,6 +66,28 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 		resp.NoRetryBackoff = true
 		return nil
 	})
+}
+
+// refresh waits for the follower, and then reads the entries again that the cleaner may have changed
+// since raft read them. Otherwise a follower could get a record whose tombstone is long gone.
+func (t *transport) refresh(follower int32, entries []*raft.Log) error {
+	r := t.in.replica
+	if port, ok := r.manager.Call.(*fabric.Port); ok && port.AwaitReachable(t.in.ctx, fabric.Broker(follower)) != nil {
+		return t.in.stopped()
+	}
+	if !r.log.Compacted() {
+		return nil
+	}
+	highWatermark := r.log.HighWatermark()
+	for _, l := range entries {
+		if fromRaft(l).Last >= highWatermark {
+			break
+		}
+		if e, err := r.log.Entry(l.Index); err == nil { // otherwise it is deleted, and the follower skips it
+			toRaft(e, l)
+		}
+	}
+	return nil
 }
 
 // InstallSnapshot sends the log start to a follower that needs deleted entries. raft's

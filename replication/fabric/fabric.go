@@ -285,6 +285,24 @@ func (p *Port) Undisturbed(to Node) bool {
 	return f.ports[to] != nil && len(f.links) == 0 && len(f.paused) == 0
 }
 
+// AwaitReachable waits while a call to the node would wait for it to join, or for a link or a pause.
+// Errors are ctx's and ErrLeft.
+func (p *Port) AwaitReachable(ctx context.Context, to Node) error {
+	f := p.fabric
+	for {
+		f.mu.Lock()
+		if f.ports[to] != nil && !f.blocked(p.node, to) {
+			f.mu.Unlock()
+			return nil
+		}
+		changed := f.changed.Next()
+		f.mu.Unlock()
+		if err := p.wait(ctx, changed); err != nil {
+			return err
+		}
+	}
+}
+
 // IsCut reports whether the link is cut. Pausing a node cuts no links.
 func (f *Fabric) IsCut(from, to Node) bool {
 	f.mu.Lock()

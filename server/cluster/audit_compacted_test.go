@@ -65,12 +65,6 @@ func (c prices) end(how kgo.TransactionEndTry) {
 	}
 }
 
-// leaves stops broker 2. It gets none of the records that follow until it returns.
-func (c prices) leaves() {
-	c.Broker(2).Shutdown()
-	c.tick(1)
-}
-
 // returns lets broker 2 return, and lead.
 func (c prices) returns() {
 	c.Broker(2).Restart()
@@ -88,6 +82,21 @@ func (c prices) noted(text string) {
 	if slices.ContainsFunc(r.Limits, says) != (text != "") || len(r.Find(audit.BrokenPromise, audit.Lost, audit.Missing)) > 0 {
 		c.t.Errorf("want a note %q and no loss:\n%v", text, r)
 	}
+}
+
+// raft reads the first batch for an absent follower at once, long before it can send it.
+func TestReturningFollowerCopiesTheLogAsItIsNow(t *testing.T) {
+	withPrices(t, func(c prices) {
+		c.tick(1)
+		c.Broker(2).Shutdown()
+		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen"), Value: []byte("deleted")})
+		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen")})
+		c.tick(20)
+		c.returns()
+		if got := minikafka.Strings(c.Records("prices")); slices.Contains(got, "deleted") {
+			c.t.Errorf("broker 2 has copied a record that was compacted away: %q", got)
+		}
+	})
 }
 
 // What an administrator writes to an internal topic is compacted too, and is not lost by that.
@@ -116,13 +125,13 @@ func TestAuditOfAWriteToAnInternalTopic(t *testing.T) {
 
 func TestAuditOfACopiedCompactedLog(t *testing.T) {
 	withPrices(t, func(c prices) {
-		c.leaves()
+		c.Broker(2).Shutdown()
 		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen"), Value: []byte("2")}, minikafka.Record{Key: []byte("ink"), Value: []byte("3")})
 		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen")})
 		c.begin("aborted")
 		c.end(kgo.TryAbort)
 		c.tick(10)
-		c.ExpectCount("prices", 14)
+		c.ExpectCount("prices", 13)
 		c.returns()
 		c.noted("")
 	})
@@ -131,7 +140,7 @@ func TestAuditOfACopiedCompactedLog(t *testing.T) {
 func TestDeletedKeysReturnAsInKafka(t *testing.T) {
 	withPrices(t, func(c prices) {
 		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen"), Value: []byte("deleted")})
-		c.leaves()
+		c.Broker(2).Shutdown()
 		c.Produce("prices", 0, minikafka.Record{Key: []byte("pen")})
 		c.tick(10)
 		c.returns()
@@ -145,7 +154,7 @@ func TestDeletedKeysReturnAsInKafka(t *testing.T) {
 func TestAbortedRecordsReturnAsInKafka(t *testing.T) {
 	withPrices(t, func(c prices) {
 		c.begin("aborted")
-		c.leaves()
+		c.Broker(2).Shutdown()
 		c.end(kgo.TryAbort)
 		c.tick(1)
 		c.begin("committed")
@@ -160,7 +169,7 @@ func TestAbortedRecordsReturnAsInKafka(t *testing.T) {
 func TestATransactionStaysOpenAsInKafka(t *testing.T) {
 	withPrices(t, func(c prices) {
 		c.begin("aborted")
-		c.leaves()
+		c.Broker(2).Shutdown()
 		c.end(kgo.TryAbort)
 		c.tick(10)
 		c.Broker(2).Restart()
