@@ -75,6 +75,7 @@ func readExpected(topic, path string) (audit.Expectation, error) {
 		return x, fmt.Errorf("line %d: %w", line, err)
 	}
 	ignored.warn(os.Stderr, "they are not compared; to expect whole objects, put one in each line of a file that is not named *.json")
+	x.Blanks = int64(bytes.Count(x.Lines[end:], []byte("\n")))
 	x.Lines = x.Lines[:end]
 	return x, nil
 }

@@ -96,11 +96,14 @@ func TestFixturesLoseNothingInSilence(t *testing.T) {
 	}
 }
 
-func TestBlankLinesAtTheEndAreNotExpected(t *testing.T) {
+func TestBlankLinesAtTheEndAreOptional(t *testing.T) {
 	t.Parallel()
-	c, env := clusterControl(t)
-	c.Produce("orders", 0, cluster.Values("a", "", "b")...)
-	if code, stdout, stderr := command(t, env, "audit", "--fail-on", "any", "--expect", "orders=@"+textFile(t, "a\r\n\r\nb\r\n\r\n \r\n")); code != 0 {
-		t.Errorf("exit %d, %s%s", code, stdout, stderr)
+	file := textFile(t, "a\r\n\r\nb\r\n\r\n \r\n")
+	for sent, passes := range map[string]bool{"a,,b": true, "a,,b,, ": true, "a,b": false, "a,,b,,,": false} {
+		c, env := clusterControl(t)
+		c.Produce("orders", 0, cluster.Values(strings.Split(sent, ",")...)...)
+		if code, stdout, stderr := command(t, env, "audit", "--fail-on", "any", "--expect", "orders=@"+file); (code == 0) != passes {
+			t.Errorf("%q: exit %d, %s%s", sent, code, stdout, stderr)
+		}
 	}
 }

@@ -20,6 +20,8 @@ type Expectation struct {
 	// Lines are further records that have only a value. Each ends with a newline. They need a small
 	// part of the memory of Records.
 	Lines []byte `json:"lines,omitempty"`
+	// Blanks is a number of further records with blank values, which may arrive or not.
+	Blanks int64 `json:"blanks,omitempty"`
 }
 
 // Total is the number of records that are meant to arrive.
@@ -67,7 +69,10 @@ func byTopic(all []Expectation) map[string]Expectation {
 	sums := map[string]Expectation{}
 	for _, x := range all {
 		sum := sums[x.Topic]
-		sums[x.Topic] = Expectation{x.Topic, append(sum.Records, x.Records...), sum.Count + x.Count, append(sum.Lines, x.Lines...)}
+		sums[x.Topic] = Expectation{
+			Topic: x.Topic, Records: append(sum.Records, x.Records...), Lines: append(sum.Lines, x.Lines...),
+			Count: sum.Count + x.Count, Blanks: sum.Blanks + x.Blanks,
+		}
 	}
 	return sums
 }
@@ -157,6 +162,10 @@ func (t *tally) take(r log.Record) bool {
 			t.awaited[h]--
 			return true
 		}
+	}
+	if t.Blanks > 0 && len(bytes.TrimSpace(r.Value)) == 0 {
+		t.Blanks--
+		return true
 	}
 	return false
 }

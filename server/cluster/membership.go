@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -29,7 +30,7 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 	if len(brokers) >= maxBrokers {
 		return nil, fmt.Errorf("%w: a cluster has at most %d brokers", ErrArgument, maxBrokers)
 	}
-	config := c.layout.after(brokers[len(brokers)-1].config)
+	config := c.layout.after(lists.Map(brokers, func(n *Node) broker.Config { return n.config }))
 	config.ID = max(config.ID, slices.Max(nodeIDs(brokers))+1)
 	config.Rack = c.layout.brokers[len(brokers)%len(c.layout.brokers)].Rack
 	if id >= 0 {
@@ -50,24 +51,36 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 	return n, nil
 }
 
-// after returns the config of an added broker, with the ports after those of the last one.
-func (l *layout) after(last broker.Config) broker.Config {
+// after returns the config of an added broker, with the first ports after those of the last one
+// that no broker has.
+func (l *layout) after(brokers []broker.Config) broker.Config {
+	used := map[string]bool{}
+	for _, b := range brokers {
+		for _, x := range b.Listeners {
+			used[x.Listen] = laterPort(x.Listen, 1) != x.Listen // unless any port will do
+		}
+	}
+	last := brokers[len(brokers)-1].Listeners
+	step := 1
+	for slices.ContainsFunc(last, func(x broker.Listener) bool { return used[laterPort(x.Listen, step)] }) {
+		step++
+	}
 	config := l.added
-	for _, x := range last.Listeners {
+	for _, x := range last {
 		config.Listeners = append(config.Listeners, broker.Listener{
-			Name: x.Name, Protocol: x.Protocol, Listen: nextPort(x.Listen), Advertise: nextPort(x.Advertise),
+			Name: x.Name, Protocol: x.Protocol, Listen: laterPort(x.Listen, step), Advertise: laterPort(x.Advertise, step),
 		})
 	}
 	return config
 }
 
-// nextPort leaves "" and port 0 as they are.
-func nextPort(address string) string {
+// laterPort leaves "" and port 0 as they are.
+func laterPort(address string, step int) string {
 	host, port, err := hostPort(address)
 	if err != nil || port == 0 {
 		return address
 	}
-	return net.JoinHostPort(host, strconv.Itoa(port+1))
+	return net.JoinHostPort(host, strconv.Itoa(port+step))
 }
 
 // RemoveBroker moves the replicas of a broker to others, shuts it down, and unregisters it.

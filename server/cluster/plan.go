@@ -205,7 +205,7 @@ func (l *layout) oneEach(what string, addresses []string) ([]string, error) {
 	}
 	all := []string{net.JoinHostPort(host, strconv.Itoa(port))}
 	for i := range n - 1 {
-		all = append(all, nextPort(all[i]))
+		all = append(all, laterPort(all[i], 1))
 	}
 	return all, nil
 }

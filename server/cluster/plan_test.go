@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/minikafka/minikafka/server/broker"
 )
 
 // options are the defaults with edits.
@@ -221,5 +223,14 @@ func TestOptionsDefaults(t *testing.T) {
 	t.Parallel()
 	if o := NewOptions(); o.LogLevel != slog.LevelError || o.Brokers != 1 || o.Controllers != 1 {
 		t.Errorf("defaults: %+v", o)
+	}
+}
+
+func TestAddedBrokerTakesNoPortOfAnotherListener(t *testing.T) {
+	t.Parallel()
+	first := broker.Config{Listeners: []broker.Listener{{Listen: ":9092", Advertise: "kafka:9092"}, {Listen: ":9093"}, {Listen: ":0"}}}
+	got := new(layout).after([]broker.Config{first}).Listeners
+	if got[0].Listen != ":9094" || got[0].Advertise != "kafka:9094" || got[1].Listen != ":9095" || got[2].Listen != ":0" {
+		t.Errorf("listeners %+v, want the ports 9094, 9095 and 0", got)
 	}
 }

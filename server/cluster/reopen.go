@@ -35,7 +35,7 @@ func (c *Cluster) members() ([]broker.Config, error) {
 			return nil, fmt.Errorf("%w: %s holds the brokers %v, not %v: set the option BrokerIDs to %s, and remove brokers while the cluster runs",
 				ErrDataDir, c.dir, stored, asked, ids(stored))
 		}
-		added := c.layout.after(all[len(all)-1])
+		added := c.layout.after(all)
 		added.ID = id
 		all = append(all, added)
 	}
