@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,9 +13,11 @@ import (
 	"reflect"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka/server/cluster"
@@ -32,6 +35,11 @@ func TestExploredProgram(t *testing.T) {
 	}
 	consume := func(start kgo.Offset, handle func(c *kgo.Client, r *kgo.Record)) {
 		c := connect(kgo.ConsumerGroup("g"), kgo.ConsumeTopics("in"), kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(start))
+		go func() { // as metrics of lag do
+			for range time.Tick(200 * time.Millisecond) {
+				_, _ = kadm.NewClient(c).FetchOffsets(ctx, "g")
+			}
+		}()
 		for {
 			c.PollFetches(ctx).EachRecord(func(r *kgo.Record) { handle(c, r) })
 		}
@@ -60,6 +68,9 @@ func TestExploredProgram(t *testing.T) {
 			_ = c.CommitRecords(ctx, r)
 			_, _ = fmt.Fprintf(rows, "row %s\n", r.Value)
 		})
+	case "no-source": // as Kafka Streams does when its topic is missing
+		joined := func(context.Context, *kgo.Client, map[string][]int32) { syscall.Exit(0) }
+		connect(kgo.ConsumerGroup("g"), kgo.ConsumeTopics("orders"), kgo.OnPartitionsAssigned(joined)).PollFetches(ctx)
 	case "honest":
 		serve(true)
 	case "silent":
@@ -92,6 +103,7 @@ func TestExploreServices(t *testing.T) {
 		"no input":     {"--topic in:1 -- program careful", 1, "could not tell: .*no input.*--input in=a,b,c"},
 		"input unread": {"--setup 'minikafka produce in a' --topic in:1 -- program latest", 1, "begins at the end: use --input"},
 		"other input":  {"--input other=a --topic in:1 -- program careful", 1, "has not read its input in other/0; it reads in"},
+		"only joins":   {"-- program no-source", 1, "sent no record and read none.*--input"},
 		"unseen":       {"--input in=a -- program sink", 1, "nobody sees.*--results"},
 		"results": {
 			"--input in=a,b,c --results 'cat $MINIKAFKA_RUN_DIR/rows' --only kill-before-answer@OffsetCommit#2 -- program sink",

@@ -16,7 +16,7 @@ type state int
 const (
 	working state = iota
 	done          // a service has done all that it will do
-	idle          // it waits for requests that never come
+	idle          // it waits for work that never comes
 	late
 )
 
@@ -64,7 +64,7 @@ func (l *lookout) look(ctx context.Context) state {
 	}
 	switch {
 	case !mayWait:
-	case !begun && l.waitsForRequests():
+	case !begun && l.waitsForWork():
 		return idle
 	case begun && l.driver.finished() && l.isDone(ctx, overdue):
 		return done
@@ -88,9 +88,13 @@ func (l *lookout) sampleCPU() {
 	l.cpu = cpu
 }
 
-// waitsForRequests reports whether a program that has shown no work in its first run has long been ready for some.
-func (l *lookout) waitsForRequests() bool {
-	return l.trial.normal == nil && time.Since(l.busy) > 2*max(l.Quiet, DefaultQuiet) && !l.driver.awaitsFirstAnswer() && l.instance.Listens()
+// waitsForWork reports whether a program that has shown no work in its first run has long been ready for some.
+func (l *lookout) waitsForWork() bool {
+	if l.trial.normal != nil || time.Since(l.busy) < 2*max(l.Quiet, DefaultQuiet) || l.driver.awaitsFirstAnswer() {
+		return false
+	}
+	lacksTopic := l.trial.watch.snapshot().seeksGroup && len(l.Inputs) == 0 && l.Setup == ""
+	return lacksTopic || l.instance.Listens()
 }
 
 // silence is for how long the instance has been quiet. While it computes, or waits for a busy machine, time passes more slowly.

@@ -155,7 +155,7 @@ func (s *supervisor) attend(ctx context.Context, instance *process.Instance) End
 			return s.stop(instance)
 		case idle:
 			instance.Kill()
-			return Ending{How: "only waited for connections", end: judge.TimedOut}
+			return Ending{How: "only waited for work", end: judge.TimedOut}
 		case late:
 			instance.Kill()
 			return s.trial.overdue()

@@ -20,8 +20,10 @@ func undecided(format string, args ...any) error {
 }
 
 const (
-	addDrive   = "if it waits for requests, add --drive 'COMMAND' that makes one"
-	addResults = "add --results 'COMMAND' that prints them, or --check 'COMMAND'"
+	addDrive    = "if it waits for requests, add --drive 'COMMAND' that makes one"
+	alsoResults = "and --results 'COMMAND' if its results are not in Kafka"
+	addInput    = "if it consumes, add --input TOPIC=a,b,c, which creates the topic, " + alsoResults
+	addResults  = "add --results 'COMMAND' that prints them, or --check 'COMMAND'"
 )
 
 // foundAtOnce ends an exploration whose program has a finding without faults.
@@ -51,10 +53,8 @@ func (t *Trial) trouble(when string) string {
 	r, o := t.run, &t.observed
 	timedOut := r.end == judge.TimedOut
 	switch {
-	case r.end == judge.Failed && !o.connected:
-		return fmt.Sprintf("the program fails %s: it %s, and never connected to its cluster", when, r.How)
 	case r.end == judge.Failed:
-		return fmt.Sprintf("the program fails %s: it %s", when, r.How)
+		return fmt.Sprintf("the program fails %s: it %s%s", when, r.How, t.whyItFails())
 	case !o.AllAccepted():
 		return t.program.driver.trouble(when)
 	case r.Error != "":
@@ -67,6 +67,17 @@ func (t *Trial) trouble(when string) string {
 		return r.objection + " " + when
 	case timedOut:
 		return fmt.Sprintf("the program %s %s%s", r.How, when, t.howToEnd())
+	}
+	return ""
+}
+
+func (t *Trial) whyItFails() string {
+	o := &t.observed
+	switch {
+	case !o.connected:
+		return ", and never connected to its cluster"
+	case t.program != nil && len(t.program.Inputs) == 0 && !o.Input.Delivered && len(o.layouts) == 0:
+		return ", before it sent or read a record; " + addInput
 	}
 	return ""
 }
@@ -98,6 +109,10 @@ func (t *Trial) howToEnd() string {
 func (s *supervisor) idleness(o *observation) string {
 	reads := slices.Sorted(maps.Keys(o.reads))
 	topics := strings.Join(reads, ", ")
+	example := "TOPIC"
+	if len(reads) == 1 {
+		example = reads[0]
+	}
 	if unread := s.feeder.unwritten(); unread != "" {
 		return fmt.Sprintf("the program has not read its input in %s; it reads %s: name those topics in --input", unread, cmp.Or(topics, "nothing"))
 	}
@@ -105,14 +120,13 @@ func (s *supervisor) idleness(o *observation) string {
 	case o.Input.Delivered || len(o.effects()) > 0:
 		return ""
 	case len(reads) > 0 && o.Input.Records > 0:
-		return fmt.Sprintf("the program has not read its input in %s, as it begins at the end: use --input %s=a,b,c, which waits for it", topics, reads[0])
+		return fmt.Sprintf("the program has not read its input in %s, as it begins at the end: use --input %s=a,b,c, which waits for it", topics, example)
 	case len(reads) > 0:
-		return fmt.Sprintf("the program has no input in %s: add --input %s=a,b,c or %[2]s=@FILE; "+
-			"if its results are not in Kafka, also --results 'COMMAND'; %s", topics, reads[0], addDrive)
+		return fmt.Sprintf("the program has no input in %s: add --input %s=a,b,c or %[2]s=@FILE, %s; %s", topics, example, alsoResults, addDrive)
 	case s.Drive != "":
 		return "the calls of --drive have caused no record: let them do what makes the program send"
-	case o.End != judge.Succeeded:
-		return "the program has sent no record and read none: " + addDrive
+	case o.End != judge.Succeeded || o.count(joins...) > 0:
+		return "the program has sent no record and read none: " + addInput + "; " + addDrive
 	}
 	return ""
 }

@@ -32,6 +32,8 @@ type offsets map[accident.Target]int64
 // trace is what a program has asked of its cluster.
 type trace struct {
 	connected bool
+	// seeksGroup is set if it has asked for a group's coordinator. Some clients join only when their topic exists.
+	seeksGroup bool
 	// greetings counts the requests with which clients begin.
 	greetings int
 	clients   []string
@@ -166,22 +168,16 @@ func (w *watch) follow(q *faults.Request, s *sighting) {
 		w.greet(q.ClientID, body.ClientSoftwareName)
 	case *kmsg.MetadataRequest:
 		w.greet(q.ClientID)
+	case *kmsg.FindCoordinatorRequest:
+		w.trace.seeksGroup = w.trace.seeksGroup || body.CoordinatorType == 0
 	case *kmsg.ProduceRequest:
 		w.trace.unacknowledged = w.trace.unacknowledged || body.Acks == 0
-	case *kmsg.FetchRequest:
-		for _, t := range body.Topics {
-			for _, p := range t.Partitions {
-				s.fetched = append(s.fetched, w.read(q.TopicName(t.Topic, t.TopicID), p.Partition, p.FetchOffset))
-			}
-		}
-	case *kmsg.ShareFetchRequest:
-		for _, t := range body.Topics {
-			for _, p := range t.Partitions {
-				s.fetched = append(s.fetched, w.read(q.TopicName("", t.TopicID), p.Partition, 0))
-			}
-		}
+	case *kmsg.FetchRequest, *kmsg.ShareFetchRequest:
+		s.fetched = w.fetch(q)
 	case *kmsg.OffsetCommitRequest:
 		s.work = w.commit(q, body)
+	case *kmsg.OffsetFetchRequest: // metrics of lag ask again and again
+		s.work = s.work && len(w.trace.positions) == 0
 	}
 }
 
@@ -193,6 +189,25 @@ func (w *watch) greet(names ...string) {
 			w.trace.clients = append(w.trace.clients, name)
 		}
 	}
+}
+
+// fetch returns the partitions that a request reads.
+func (w *watch) fetch(q *faults.Request) (fetched []accident.Target) {
+	switch body := q.Body.(type) {
+	case *kmsg.FetchRequest:
+		for _, t := range body.Topics {
+			for _, p := range t.Partitions {
+				fetched = append(fetched, w.read(q.TopicName(t.Topic, t.TopicID), p.Partition, p.FetchOffset))
+			}
+		}
+	case *kmsg.ShareFetchRequest:
+		for _, t := range body.Topics {
+			for _, p := range t.Partitions {
+				fetched = append(fetched, w.read(q.TopicName("", t.TopicID), p.Partition, 0))
+			}
+		}
+	}
+	return fetched
 }
 
 func (w *watch) read(topic string, partition int32, offset int64) accident.Target {
