@@ -62,8 +62,8 @@ kafka: ## Run the tests of the Go API and those of defects on the Apache Kafka i
 	MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -p 1 -parallel 1 -timeout 60m . ./server/engine ./internal/control/accident
 	cd integration && MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -parallel 1 -timeout 60m ./defects
 
-explore: ## Explore all programs of integration/explore, and replay their findings (needs Java, Python and Node)
-	cd integration && $(GO) test -count=1 -v -timeout 3h -bench . ./explore -all -runs 1000 -replays 100
+explore: ## Explore all programs and frameworks of integration/explore (needs Java, Python, Node, curl and PostgreSQL)
+	cd integration && $(GO) test -count=1 -v -timeout 5h -bench . ./explore -all -runs 1000 -replays 100
 
 report-card: ## Test all clients through failovers, and write docs/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
 	cd integration && $(GO) test -count=1 -timeout 30m -parallel 6 ./reportcard -run TestReportCard -client=all -update

@@ -22,6 +22,8 @@ var (
 	all     = flag.Bool("all", false, "explore all programs, not only a sample")
 	runs    = flag.Int("runs", 10, "most runs of each correct program")
 	replays = flag.Int("replays", 0, "how often to replay the finding of each careless program")
+	built   = flag.String("built", "", "folder with a minikafka to test instead of this one")
+	more    = flag.String("more", "", "further flags for the frameworks, such as --parallel=2")
 )
 
 // noBuiltInAddress keeps explore away from localhost:9092.
@@ -107,10 +109,19 @@ func (p program) shownBy(r *explore.Run) bool {
 	return regexp.MustCompile("(?s)" + p.want).MatchString(r.Verdict() + "\n" + r.Output)
 }
 
-// build returns a folder with the command and the programs in Go.
-func build(t testing.TB) string {
+// buildCommand returns a folder with the command.
+func buildCommand(t testing.TB) string {
+	if *built != "" {
+		return *built
+	}
 	bin := t.TempDir()
 	install.Output(t, "go", "build", "-C", "../..", "-o", bin, "./cmd/minikafka")
+	return bin
+}
+
+// build returns a folder with the command and the programs in Go.
+func build(t testing.TB) string {
+	bin := buildCommand(t)
 	install.Output(t, "go", "build", "-o", bin, "./programs/golang")
 	return bin
 }

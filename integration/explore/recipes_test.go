@@ -40,7 +40,7 @@ func follow(t testing.TB, bin, recipe, flags string) (r *explore.Report) {
 }
 
 func TestRecipes(t *testing.T) {
-	bin := build(t)
+	bin := buildCommand(t)
 	for i, want := range []string{
 		`Lost: "c".*acks=all`,
 		`Lost: "bill for c".*commit after processing`,

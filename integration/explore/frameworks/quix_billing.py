@@ -1,0 +1,25 @@
+"""Numbers the orders of each key, and sends them on. The argument is the guarantee. The brokers come from the environment."""
+
+import os
+import sys
+from typing import Any
+
+from quixstreams import Application, State
+
+app = Application(
+    consumer_group="billing",
+    auto_offset_reset="earliest",
+    processing_guarantee=sys.argv[1],
+    state_dir=os.environ["MINIKAFKA_RUN_DIR"],
+)
+
+
+def count(_order: str, state: State) -> dict[str, Any]:
+    total = state.get("total", 0) + 1
+    state.set("total", total)
+    return {"total": total}
+
+
+orders = app.dataframe(app.topic("orders", value_deserializer="str"))
+orders.apply(count, stateful=True).to_topic(app.topic("totals"))
+app.run()
