@@ -120,7 +120,7 @@ func randomCommand(r *rand.Rand, m *Image) Command {
 		return &ElectLeaders{Unclean: r.IntN(2) == 0}
 	case 10:
 		return &AlterReassignments{AllowReplicationFactorChange: true, Partitions: []Reassignment{
-			{PartitionRef{name, r.Int32N(2)}, someBrokers(r)},
+			{PartitionRef: PartitionRef{name, r.Int32N(2)}, Replicas: someBrokers(r)},
 		}}
 	default:
 		return randomChange(r, m, name)

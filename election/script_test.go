@@ -196,7 +196,7 @@ func (w *world) step(step string) error {
 		return w.alterISR(numbers(rest))
 	case "reassign":
 		return w.must(&AlterReassignments{AllowReplicationFactorChange: true, Partitions: []Reassignment{
-			{PartitionRef{"t", 0}, numbers(rest)},
+			{PartitionRef: PartitionRef{"t", 0}, Replicas: numbers(rest)},
 		}}).([]ElectResult)[0].Err
 	case "cancel":
 		return w.must(&AlterReassignments{Partitions: []Reassignment{{PartitionRef: PartitionRef{"t", 0}}}}).([]ElectResult)[0].Err

@@ -348,7 +348,7 @@ func TestReassignmentCodes(t *testing.T) {
 		{"t", 0, []int32{2, 3}, false, nil},
 	} {
 		r := w.must(&AlterReassignments{AllowReplicationFactorChange: c.allow, Partitions: []Reassignment{
-			{PartitionRef{c.topic, c.partition}, c.replicas},
+			{PartitionRef: PartitionRef{c.topic, c.partition}, Replicas: c.replicas},
 		}}).([]ElectResult)[0]
 		if !errors.Is(r.Err, c.want) {
 			t.Errorf("%s-%d %v: %v, want %v", c.topic, c.partition, c.replicas, r.Err, c.want)
