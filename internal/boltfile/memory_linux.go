@@ -1,7 +1,6 @@
 package boltfile
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -108,20 +107,31 @@ func (m *Memory) moveToDisk(tx *bolt.Tx, opened *os.File) error {
 	return nil
 }
 
-// mappedBytes returns the length of the mapping that begins at an address. bbolt does not export it.
-func mappedBytes(address uintptr) (uintptr, error) {
-	maps, err := os.Open("/proc/self/maps")
+// mappedBytes returns the length of the mapping that begins at an address. bbolt does not export it. The system
+// lists a mapping in several pieces after advice on a part of it, such as that of [ReadAhead].
+func mappedBytes(address uintptr) (length uintptr, err error) {
+	maps, err := os.ReadFile("/proc/self/maps")
 	if err != nil {
 		return 0, err
 	}
-	defer maps.Close()
-	for lines := bufio.NewScanner(maps); lines.Scan(); {
-		var from, to uintptr
-		if _, err := fmt.Sscanf(lines.Text(), "%x-%x", &from, &to); err == nil && from == address {
-			return to - from, nil
+	mapped := "" // the file's inode
+	for line := range strings.Lines(string(maps)) {
+		var from, to, offset uintptr
+		var access, device, inode string
+		if _, err := fmt.Sscanf(line, "%x-%x %s %x %s %s", &from, &to, &access, &offset, &device, &inode); err != nil {
+			continue
+		}
+		if from == address {
+			mapped = inode
+		}
+		if inode == mapped && from-offset == address {
+			length = max(length, to-address)
 		}
 	}
-	return 0, errors.New("the file's mapping is not in /proc/self/maps")
+	if length == 0 {
+		return 0, errors.New("the file's mapping is not in /proc/self/maps")
+	}
+	return length, nil
 }
 
 // createOnDisk creates a file without a name, in the first temporary directory that is not itself in memory.
