@@ -66,6 +66,7 @@ func foresee(m *election.Image, has holding, sources func(*election.Partition) [
 
 // add decides about one partition. A replica that is not exact is kept only if no other can replace it.
 func (o *outcome) add(name string, replicas map[int32]log.Remnant, sources []int32) {
+	sources = withoutEmptied(sources, replicas)
 	exactSource := slices.ContainsFunc(sources, func(broker int32) bool { return replicas[broker].Exact })
 	wholeSource := slices.ContainsFunc(sources, func(broker int32) bool { return replicas[broker].Whole })
 	longest := slices.MaxFunc(slices.Sorted(maps.Keys(replicas)), func(a, b int32) int {
@@ -87,6 +88,15 @@ func (o *outcome) add(name string, replicas map[int32]log.Remnant, sources []int
 	default:
 		o.lost = append(o.lost, name)
 	}
+}
+
+// withoutEmptied leaves out the sources that have no log, if another one has records. A repair that was interrupted
+// may have replaced their files, and not yet the one that keeps the partition.
+func withoutEmptied(sources []int32, replicas map[int32]log.Remnant) []int32 {
+	if !slices.ContainsFunc(sources, func(broker int32) bool { return replicas[broker].End > replicas[broker].LogStart }) {
+		return sources
+	}
+	return slices.DeleteFunc(slices.Clone(sources), func(broker int32) bool { return replicas[broker].Index == 0 })
 }
 
 func rank(r log.Remnant) int {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -112,6 +113,36 @@ func TestARepairCostsOnlyWhatIsDamaged(t *testing.T) {
 			must(t, repaired.Close())
 			whole(t, start(t, o))
 		})
+	}
+}
+
+// TestAnInterruptedRepairGoesOn ends a repair of three files after any one was replaced. Two of the new files
+// lack the damaged partition, and must not pass for whole copies of it.
+func TestAnInterruptedRepairGoesOn(t *testing.T) {
+	t.Parallel()
+	o := options(t.TempDir())
+	o.Topics = []cluster.Topic{{Name: "orders", Partitions: 1}}
+	c := start(t, o)
+	produce(t, c, "before")
+	produce(t, c, "DAMAGED")
+	must(t, c.Close())
+	damaged := read(t, o.DataDir)
+	for name, data := range damaged {
+		damaged[name] = strings.ReplaceAll(data, "DAMAGED", "EAMAGED")
+	}
+	d, err := datadir.Open(datadir.Options{Path: damaged.write(t, o.DataDir), Controllers: 1, AcceptLoss: true})
+	must(t, err)
+	must(t, d.Prepare())
+	d.Close()
+	repaired := read(t, o.DataDir)
+	for id := range int32(3) {
+		name := datadir.BrokerFile(id)
+		o.DataDir = damaged.with(name, repaired[name]).write(t, t.TempDir())
+		c = repair(t, o, datadir.BrokerFile((id+1)%3), refused(t, o))
+		must(t, c.WaitHealthy())
+		if got, err := c.Records("orders"); err != nil || !slices.Equal(cluster.Strings(got), []string{"before"}) {
+			t.Errorf("after %s was replaced: %q, %v", name, cluster.Strings(got), err)
+		}
 	}
 }
 
