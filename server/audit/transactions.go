@@ -171,8 +171,13 @@ func (l *Ledger) ended(x *Exchange, q *kmsg.EndTxnRequest) {
 	default:
 		t.unsure = true
 		t.asked = t.asked || q.Commit
-		t.doubtful = t.doubtful || q.Commit && t.abort == nil
+		t.doubtful = t.doubtful || q.Commit && !t.abortedBefore(x.Arrived)
 	}
+}
+
+// abortedBefore reports whether a request came too late to commit. The ledger learns of a request only when it ends.
+func (t *transaction) abortedBefore(arrived time.Time) bool {
+	return t.abort != nil && t.abort.event.Time.Before(arrived)
 }
 
 // explainRefusal finds out why a commit was refused, if the ledger has not seen the abort.

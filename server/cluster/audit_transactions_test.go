@@ -147,6 +147,26 @@ func TestAuditOfAbortedTransactions(t *testing.T) {
 	}
 }
 
+// The commit is done, but its producer ends while the answer is on its way, and after its successor has begun.
+func TestAuditOfACommitThatASuccessorOvertakes(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, cluster *minikafka.Cluster) {
+		c := till{trial{cluster, t}}
+		first := c.begin("first", "a")
+		c.Fault(faults.Fault{APIs: []string{"EndTxn"}, DelayAnswer: 5 * time.Second})
+		go func() { _ = first.EndTransaction(t.Context(), kgo.TryCommit) }()
+		<-time.After(time.Second)
+		second := c.begin("second", "b")
+		first.Close()
+		c.commit(second, true)
+		c.outlast()
+		if records := c.Records("orders"); len(records) != 2 {
+			t.Fatalf("%d records are committed", len(records))
+		}
+		c.finds("")
+	}, minikafka.Brokers(1), minikafka.Config("transaction.state.log.num.partitions", "1"))
+}
+
 func TestAuditOfOneTopic(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
