@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -21,6 +22,9 @@ import (
 
 // askRecords prints records page by page.
 func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error {
+	if !utf8.ValidString(req.Contains) { // JSON would change it, and the search would find nothing
+		return fmt.Errorf("--contains %q: write the text in UTF-8", req.Contains)
+	}
 	ctx := cmd.Context()
 	if req.Reading.Follow {
 		ctx = whileRead(ctx, cmd.OutOrStdout())
@@ -126,6 +130,9 @@ func (p *recordPrinter) print(r control.Found) {
 	p.unmarked[r.Transaction]++
 }
 
+// returnAlone lets a value overwrite its own beginning, and its mark.
+var returnAlone = regexp.MustCompile(`\r[^\r\n]`)
+
 // forPeople returns a record's lines for a terminal. Programs get the bare values.
 func forPeople(r control.Found) string {
 	mark := ""
@@ -133,7 +140,7 @@ func forPeople(r control.Found) string {
 		mark = "[" + r.Transaction + "] "
 	}
 	unprintable := func(c rune) bool { return unicode.IsControl(c) && !strings.ContainsRune("\t\r\n", c) }
-	if !utf8.Valid(r.Value) || bytes.ContainsFunc(r.Value, unprintable) {
+	if !utf8.Valid(r.Value) || bytes.ContainsFunc(r.Value, unprintable) || returnAlone.Match(r.Value) {
 		return fmt.Sprintf("%s[%d bytes]\n%s", mark, len(r.Value), hex.Dump(r.Value))
 	}
 	return mark + string(r.Value) + "\n"

@@ -52,6 +52,7 @@ func TestRecordsFromAShell(t *testing.T) {
 		{[]string{"produce", "nope", "x"}, exitUsage, "nope/0: see minikafka topics"},
 		{[]string{"produce", "orders/x", "x"}, exitUsage, "write TOPIC/PARTITION"},
 		{[]string{"records", "orders/1", "--follow"}, exitUsage, "orders/1: see minikafka topics"},
+		{[]string{"records", "orders", "--contains", "\xff"}, exitUsage, "write the text in UTF-8"},
 		{[]string{"topics", "create", "t:1", "t:x"}, exitUsage, "write name:partitions"},
 		{[]string{"topics", "create", "t:1", "--set", "x"}, exitUsage, "write key=value"},
 		{[]string{"topics", "create", "orders:1"}, exitFailed, "already exists"},
@@ -87,6 +88,16 @@ func TestRecordsInATerminal(t *testing.T) {
 		p.print(binary)
 		if err := p.finish(&out); err != nil || out.String() != want {
 			t.Errorf("%q, %v", out.String(), err)
+		}
+	}
+}
+
+func TestAValueCannotOverwriteItsMark(t *testing.T) {
+	t.Parallel()
+	for value, dumped := range map[string]bool{"\rcommitted": true, "one\r\ntwo\r": false} {
+		shown := forPeople(control.Found{Record: cluster.Record{Value: []byte(value)}, Transaction: control.Aborted})
+		if strings.Contains(shown, "\r") == dumped {
+			t.Errorf("%q is shown as %q", value, shown)
 		}
 	}
 }

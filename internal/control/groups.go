@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -170,7 +171,10 @@ func (e *Executor) deleteGroups(req Request) (string, any, error) {
 			return "", nil, badRequest("unknown group %q: see minikafka groups", id)
 		}
 	}
-	for _, id := range req.Args {
+	for i, id := range req.Args {
+		if slices.Contains(req.Args[:i], id) {
+			continue
+		}
 		backstage.Of(e.cluster).Ledger.ForgetGroup(id)
 		q := &kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{id}}
 		_, err := ask(req.Context(), e.cluster, e.coordinatorOf(id), q, func(r *kmsg.DeleteGroupsResponse) int16 { return r.Groups[0].ErrorCode })

@@ -77,7 +77,7 @@ func TestPositionsOfAReset(t *testing.T) {
 		"groups readers -> bills/1: 2",
 		"topics empty bills",
 		"groups reset readers --to=1 -> bills/1 at 3",
-		"groups delete readers",
+		"groups delete readers readers",
 		"groups -> there are no groups",
 	)
 }
