@@ -134,7 +134,7 @@ func (m *modelLog) unstable(highWatermark int64) int64 {
 	first := int64(math.MaxInt64)
 	for _, o := range slices.Concat(m.producers.ongoing, m.producers.completed) {
 		if o.last < 0 || (o.last >= highWatermark && o.last >= m.logStart) {
-			first = min(first, o.first)
+			first = min(first, max(o.first, m.logStart))
 		}
 	}
 	return first

@@ -46,7 +46,7 @@ type ReadResult struct {
 func (r *Replica) lastStableLocked() int64 {
 	hw := r.log.HighWatermark()
 	if first := r.log.FirstUnstableOffset(); first >= 0 {
-		return min(max(first, r.log.LogStartOffset()), hw)
+		return min(first, hw)
 	}
 	return hw
 }

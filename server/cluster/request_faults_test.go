@@ -70,8 +70,15 @@ func TestEveryServedRequestCanFail(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			conn := dialWire(t, c, c.Broker(0))
+			if ack, is := q.(*kmsg.ShareAcknowledgeRequest); is { // the error of a missing session would come first
+				ack.ShareSessionEpoch = 1
+				if _, err := conn.Request(&kmsg.ShareFetchRequest{Version: version, GroupID: ack.GroupID, MemberID: ack.MemberID}); err != nil {
+					t.Fatal(err)
+				}
+			}
 			h := c.Fault(faults.Fault{APIs: []string{api}, Error: "STALE_CONTROLLER_EPOCH"})
-			resp, err := dialWire(t, c, c.Broker(0)).Request(q)
+			resp, err := conn.Request(q)
 			if err != nil {
 				t.Errorf("%s %d: %v", api, version, err)
 				h.Remove()

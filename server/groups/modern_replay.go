@@ -9,25 +9,26 @@ import (
 
 // replayModern applies a record of a consumer, share or streams group. A tombstone of an
 // unknown group, or of one that has become a classic group, changes nothing.
+//
+// The cleaner can remove a tombstone after the value before it was loaded, if the key has a later
+// record. So a part of a group, or a group of another kind, may still be there when it should not.
 func (s *Shard) replayModern(types recordTypes, typ int16, r coordinator.Record) error {
 	id, name, err := types.readKey(r.Key)
 	if err != nil {
 		return err
 	}
-	known, ok := s.groups.Get(id)
+	known, _ := s.groups.Get(id)
 	g := modern(known)
-	switch c, isClassic := known.(*classicGroup); {
-	case g != nil && g.kind() == types.kind:
-	case r.Value == nil:
-		return nil
-	case ok && (!isClassic || !c.simple()):
-		return fmt.Errorf("%w: group %s is not a %s group", ErrRecord, id, types.kind)
-	default:
+	if g == nil || g.kind() != types.kind {
+		if r.Value == nil {
+			return nil
+		}
 		g = s.newModern(id, types.kind)
 		s.groups.Set(id, g.group())
 	}
 	if r.Value == nil {
-		return s.replayTombstone(g, typ, name)
+		s.replayTombstone(g, typ, name)
+		return nil
 	}
 	// The group is discarded when a record is unreadable, so it may change before all
 	// of the record is read.
@@ -85,16 +86,12 @@ func (g *modernGroup) replay(c *codec, typ int16, name string) {
 	}
 }
 
-// replayTombstone removes a part of a group. As in Kafka, what refers to a member has to
-// be removed before the member, and the group last.
-func (s *Shard) replayTombstone(g *modernGroup, typ int16, name string) error {
-	tooEarly := false
+// replayTombstone removes a part of a group.
+func (s *Shard) replayTombstone(g *modernGroup, typ int16, name string) {
 	switch typ {
 	case g.types.group:
-		tooEarly = g.members.Len() > 0 || g.target.Len() > 0 || g.targetOf.Get().epoch != -1
 		s.groups.Delete(g.groupID)
 	case g.types.target:
-		tooEarly = g.target.Len() > 0
 		g.targetOf.Set(targetMetadata{epoch: -1})
 	case g.types.targetMember:
 		g.target.Delete(name)
@@ -105,9 +102,6 @@ func (s *Shard) replayTombstone(g *modernGroup, typ int16, name string) error {
 			g.members.Set(name, &c)
 		}
 	case g.types.member:
-		m, ok := g.members.Get(name)
-		_, hasTarget := g.target.Get(name)
-		tooEarly = ok && (m.epoch != leaveEpoch || hasTarget)
 		g.members.Delete(name)
 	case g.types.other:
 		g.oldMetadata.Set(false)
@@ -116,8 +110,4 @@ func (s *Shard) replayTombstone(g *modernGroup, typ int16, name string) error {
 	case consumerRegex:
 		g.regexes.Delete(name)
 	}
-	if tooEarly {
-		return fmt.Errorf("%w: tombstone of type %d for group %s, which still has members or assignments", ErrRecord, typ, g.groupID)
-	}
-	return nil
 }
