@@ -35,6 +35,9 @@ func (s *supervisor) recover(ctx context.Context, ending *Ending) (again bool, e
 		_, _ = fmt.Fprintf(&s.output, "[the program %s, and minikafka starts it again]\n", ending.How)
 	}
 	s.bury()
+	if s.Drive != "" && len(t.normal.reads) == 0 {
+		t.watch.touch() // the next instance may show no work until it gets the last call, which waits for a sign of work
+	}
 	s.restarts++
 	return true, nil
 }
