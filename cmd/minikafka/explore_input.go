@@ -50,6 +50,7 @@ func splitValues(list string) (values []string) {
 }
 
 // readInput reads a value from each line. A file *.json or *.jsonl may instead have what records --json or kcat -J print.
+// Its warnings go to the process's standard error, as a flag has no other.
 func readInput(path string) (records []cluster.Record, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -59,16 +60,21 @@ func readInput(path string) (records []cluster.Record, err error) {
 		records = append(records, r)
 		return nil
 	}
+	var ignored ignoredFields
 	read := fixtures.Lines{}.Read
 	if extension := strings.ToLower(filepath.Ext(path)); extension == ".json" || extension == ".jsonl" && hasRecords(text) {
-		read = fixtures.ReadJSON
+		read = fixtures.JSON{Ignored: ignored.add}.Read
 	}
-	if line, err := read(bytes.NewReader(text), maxRecordBytes, keep); err != nil {
+	const wholeObjects = `to send whole objects, put each into "value", or one in each line of a file *.txt`
+	switch line, err := read(bytes.NewReader(text), maxRecordBytes, keep); {
+	case errors.Is(err, fixtures.ErrNoValue):
+		return nil, fmt.Errorf("line %d: %w: %s", line, fixtures.ErrNoValue, wholeObjects)
+	case err != nil:
 		return nil, fmt.Errorf("line %d: %w", line, err)
-	}
-	if len(records) == 0 {
+	case len(records) == 0:
 		return nil, errors.New("the file has no records")
 	}
+	ignored.warn(os.Stderr, wholeObjects)
 	return records, nil
 }
 
