@@ -48,12 +48,12 @@ func TestExploredProgram(t *testing.T) {
 		c.ProduceSync(ctx, kgo.SliceRecord(r.Value))
 		_ = c.CommitRecords(ctx, r)
 	}
-	// serve tries to send once. Unless it is honest, it answers 200 in any case.
-	serve := func(honest bool) {
+	// serve tries to send once.
+	serve := func(failed func(http.ResponseWriter)) {
 		c := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
 		t.Fatal(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
-			if c.ProduceSync(ctx, kgo.StringRecord(q.URL.Path)).FirstErr() != nil && honest {
-				w.WriteHeader(http.StatusServiceUnavailable)
+			if c.ProduceSync(ctx, kgo.StringRecord(q.URL.Path)).FirstErr() != nil {
+				failed(w)
 			}
 		})))
 	}
@@ -72,9 +72,11 @@ func TestExploredProgram(t *testing.T) {
 		joined := func(context.Context, *kgo.Client, map[string][]int32) { syscall.Exit(0) }
 		connect(kgo.ConsumerGroup("g"), kgo.ConsumeTopics("orders"), kgo.OnPartitionsAssigned(joined)).PollFetches(ctx)
 	case "honest":
-		serve(true)
+		serve(func(w http.ResponseWriter) { w.WriteHeader(http.StatusServiceUnavailable) })
 	case "silent":
-		serve(false)
+		serve(func(http.ResponseWriter) {})
+	case "dying":
+		serve(func(http.ResponseWriter) { syscall.Exit(1) })
 	case "call":
 		answer, err := http.Get("http://127.0.0.1:" + os.Getenv(portEnv) + "/" + os.Getenv("MINIKAFKA_CALL"))
 		if err != nil || answer.StatusCode != http.StatusOK {
@@ -96,15 +98,19 @@ func TestExploreServices(t *testing.T) {
 		code int
 		want string
 	}{
-		"careful":      {kill + "program careful", 0, "3 records in orders.*1 was fine.*Judged: .*each value in orders.*has 3 replicas"},
-		"latest":       {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*auto.offset.reset=earliest`},
-		"honest 503":   {calls + "honest", 0, "1 reported a failure"},
-		"false 200":    {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
-		"no input":     {"--topic in:1 -- program careful", 1, "could not tell: .*no input.*--input in=a,b,c"},
-		"input unread": {"--setup 'minikafka produce in a' --topic in:1 -- program latest", 1, "begins at the end: use --input"},
-		"other input":  {"--input other=a --topic in:1 -- program careful", 1, "has not read its input in other/0; it reads in"},
-		"only joins":   {"-- program no-source", 1, "sent no record and read none.*--input"},
-		"unseen":       {"--input in=a -- program sink", 1, "nobody sees.*--results"},
+		"careful":       {kill + "program careful", 0, "3 records in orders.*1 was fine.*Judged: .*each value in orders.*has 3 replicas"},
+		"latest":        {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*auto.offset.reset=earliest`},
+		"honest 503":    {calls + "honest", 0, "1 reported a failure"},
+		"false 200":     {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
+		"dies in call":  {calls + "dying", 0, "1 reported a failure.*starts it again"},
+		"no input":      {"--topic in:1 -- program careful", 1, "could not tell: .*no input.*--input in=a,b,c"},
+		"input unread":  {"--setup 'minikafka produce in a' --topic in:1 -- program latest", 1, "begins at the end: use --input"},
+		"other input":   {"--input other=a --topic in:1 -- program careful", 1, "has not read its input in other/0; it reads in"},
+		"only joins":    {"-- program no-source", 1, "sent no record and read none.*--input"},
+		"unseen":        {"--input in=a -- program sink", 1, "nobody sees.*--results"},
+		"expects input": {"--input in=a --expect in=1 --runs 1 -- program sink", 1, "nobody sees.*--results"},
+		"empty results": {"--input in=a --results true --check true --runs 1 -- program sink", 1, "--results has printed no new line"},
+		"only greets":   {"--input in=a --runs 1 -- sh -c 'shop starting ready; program sink'", 1, "nobody sees.*--results"},
 		"results": {
 			"--input in=a,b,c --results 'cat $MINIKAFKA_RUN_DIR/rows' --only kill-before-answer@OffsetCommit#2 -- program sink",
 			3, `3 lines in --results.*Lost: "row b".*commit after processing`,
@@ -142,6 +148,14 @@ func TestKilledExploreLeavesNoProgram(t *testing.T) {
 	if _, err := io.ReadAll(alive); err != nil {
 		t.Errorf("a process is left: %v", err)
 	}
+}
+
+func TestInputNamesWhatItDrops(t *testing.T) {
+	t.Parallel()
+	x := newExploring(t)
+	const line = `sh -c 'cat >in.json; minikafka explore --input in=@in.json' <<END` + "\n%s\nEND"
+	x.expect(fmt.Sprintf(line, `[{"value":"v","trace":1}]`), 2, `ignored fields: "trace" .the record in line 1`)
+	x.expect(fmt.Sprintf(line, `[{"id":1}]`), 2, `line 1: "value" or "payload" is missing: to send whole objects`)
 }
 
 func TestInputFormats(t *testing.T) {

@@ -113,10 +113,12 @@ func (s *supervisor) idleness(o *observation) string {
 	if len(reads) == 1 {
 		example = reads[0]
 	}
-	if unread := s.feeder.unwritten(); unread != "" {
-		return fmt.Sprintf("the program has not read its input in %s; it reads %s: name those topics in --input", unread, cmp.Or(topics, "nothing"))
-	}
-	switch {
+	switch unread := s.feeder.unwritten(); {
+	case unread != "" && len(reads) == 0:
+		return fmt.Sprintf("the program has not read its input in %s; it reads nothing: --input waits for its first fetch, "+
+			"so write records that must be there before with --setup 'minikafka produce TOPIC a b c'", unread)
+	case unread != "":
+		return fmt.Sprintf("the program has not read its input in %s; it reads %s: name those topics in --input", unread, topics)
 	case o.Input.Delivered || len(o.effects()) > 0:
 		return ""
 	case len(reads) > 0 && o.Input.Records > 0:
@@ -134,14 +136,14 @@ func (s *supervisor) idleness(o *observation) string {
 // checkEvidence fails if the program works on input, and nothing shows what becomes of it.
 func (e *explorer) checkEvidence(first *Trial) error {
 	n, p := e.normal, e.Program
-	if p == nil || p.Check != "" || len(e.Expect) > 0 {
+	if p == nil {
 		return nil
 	}
 	if p.Results != "" && len(n.Outputs[judge.Results].Records) == 0 {
 		return undecided("--results has printed no new line after a run without faults: "+
 			"let it print what the program has done, and remove old results with --setup 'COMMAND'%s", quote(first.run.Output))
 	}
-	if n.Work() == 0 || len(n.Compared(e.rules())) > 0 {
+	if p.Check != "" || n.Work() == 0 || e.seesWork(&first.observed) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(n.Sorts)) {
@@ -151,6 +153,16 @@ func (e *explorer) checkEvidence(first *Trial) error {
 		}
 	}
 	return undecided("nobody sees the program's results, as they are not in Kafka: " + addResults)
+}
+
+// seesWork reports whether an output is judged that shows the program's work. What a consumer sends as it starts shows none.
+func (e *explorer) seesWork(o *observation) bool {
+	rules := e.rules()
+	consumes := e.normal.Commits() && len(o.Calls) == 0
+	return slices.ContainsFunc(slices.Concat(e.normal.Compared(rules), rules.Expected), func(name string) bool {
+		greeting := consumes && o.precedesInput(name)
+		return len(o.Outputs[name].Records) > 0 && !greeting
+	})
 }
 
 // checkLeftovers fails if the results of one run change those of the next.

@@ -39,9 +39,11 @@ type trace struct {
 	clients   []string
 	// seen counts as accidents do, whoever the owner is. workload is the part that is not the program's.
 	seen, workload counts
-	// reads has the topics that the program has fetched from. delivered is when it first got records.
-	reads     map[string]bool
-	delivered time.Time
+	// reads has the topics that the program has fetched from. delivered is when it first got records, and
+	// seenByThen is what seen was at that time.
+	reads      map[string]bool
+	delivered  time.Time
+	seenByThen counts
 	// The current instance began to read at starts, has come to positions, and uses these groups.
 	starts, positions offsets
 	groups            map[string]bool
@@ -60,6 +62,12 @@ func (t trace) count(requests ...string) (n int) {
 // written returns the number of records that the program has sent to a topic.
 func (t trace) written(topic string) int {
 	return t.seen[wholeTopic(topic)] - t.workload[wholeTopic(topic)]
+}
+
+// precedesInput reports whether a topic had all its records before the program got any.
+func (t trace) precedesInput(topic string) bool {
+	early := t.seenByThen[wholeTopic(topic)]
+	return early > 0 && early == t.seen[wholeTopic(topic)]
 }
 
 // watch keeps the trace of a run, and knows for how long the program has been quiet.
@@ -259,6 +267,7 @@ func (w *watch) answered(answer kmsg.Response) {
 	defer w.mu.Unlock()
 	if (delivers || shared) && w.trace.delivered.IsZero() {
 		w.trace.delivered = time.Now()
+		w.trace.seenByThen = maps.Clone(w.trace.seen)
 	}
 	if shared { // share groups have no position that would show progress
 		w.touchLocked()
