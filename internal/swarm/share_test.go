@@ -3,6 +3,7 @@ package swarm
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -151,9 +152,13 @@ func (r *run) judgeShareGroup() {
 		}
 		return err
 	})
-	for offset := range r.read(r.state(data[0]).Leader, data[0]).offsets {
-		if offset < start && !r.deliveries.delivered[offset] {
+	served := r.read(r.state(data[0]).Leader, data[0]).offsets
+	replaced := map[string]bool{} // an earlier leader may have compacted these keys, unlike this one
+	for _, offset := range slices.Backward(slices.Sorted(maps.Keys(served))) {
+		key := r.model.logs[data[0]][offset].key
+		if offset < start && !r.deliveries.delivered[offset] && !replaced[key] {
 			r.fail("a share group skips a record", "it starts at %d, and nobody has got offset %d", start, offset)
 		}
+		replaced[key] = r.on[compaction]
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -117,7 +118,7 @@ func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
 	g := GroupState{ID: group}
-	if n, _ := a.cluster.coordinator(consumerOffsets, group); n != nil {
+	if n, partition := a.cluster.coordinator(consumerOffsets, group); n != nil && a.knowsCommitted(partition) {
 		g.committed(ctx, n.ask)
 	}
 	offsets := map[log.PartitionID]int64{}
@@ -127,6 +128,17 @@ func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
 		}
 	}
 	return offsets
+}
+
+// knowsCommitted reports whether the high watermark of a coordinator's partition has reached the start of its
+// epoch. Until then the coordinator answers with older offsets, though it has the newer ones.
+func (a auditLogs) knowsCommitted(partition int32) bool {
+	_, r := a.cluster.leading(consumerOffsets, partition)
+	if r == nil {
+		return false
+	}
+	_, err := r.LookupOffset(replication.OffsetRequest{Time: replication.TimeLatest, LeaderEpoch: -1})
+	return err == nil
 }
 
 // Whole implements [audit.Files].
