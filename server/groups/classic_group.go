@@ -88,11 +88,6 @@ func (g *classicGroup) all() []*classicMember {
 	return all
 }
 
-// simple reports whether the group only commits offsets (isSimpleGroup).
-func (g *classicGroup) simple() bool {
-	return g.protocolType == "" && g.empty() && len(g.pending) == 0
-}
-
 // enter changes the state.
 func (g *classicGroup) enter(next classicState) {
 	g.previous, g.current = g.current, next
