@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	first = flag.Uint64("first", 0, "the first seed, instead of a random one")
+	first = flag.Uint64("first", 1, "the first seed of a range; 0 for a random one")
 	trace = flag.Bool("requests", false, "add the requests of clients to the story of a failure")
 )
 
@@ -33,7 +33,7 @@ func TestSwarm(t *testing.T) {
 	var running sync.WaitGroup
 	processors := make(chan struct{}, runtime.GOMAXPROCS(0))
 	for i, n := range seeds {
-		if *first > 0 {
+		if *first > 0 && len(seeds) > 1 { // a single one is MINIKAFKA_SEED
 			n = *first + uint64(i)
 		}
 		processors <- struct{}{}
