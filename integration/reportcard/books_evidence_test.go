@@ -16,12 +16,12 @@ import (
 // This file decides whether a difference between the audit and the books is one of those in docs/AUDIT.md. The evidence
 // is what the brokers have read and answered, and never what the audit says.
 
-// sighting is what brokers have seen of a record. It is zero if no broker has read the record.
-type sighting struct {
+// recordHistory is what brokers have seen of a record. It is zero if no broker has read the record.
+type recordHistory struct {
 	arrival int // numbers the records in the order in which brokers first read them, from 1
-	// acknowledged means that a broker had a success for it, and had not noticed an end of the connection.
-	acknowledged bool
-	writers      []writer // of each try, if its producer is idempotent
+	// acknowledged is how often a broker had a success for it, and had not noticed an end of the connection.
+	acknowledged int
+	writers      []writer // of each attempt, if its producer is idempotent
 }
 
 // writer is an epoch of an idempotent producer on one partition.
@@ -34,12 +34,12 @@ type writer struct {
 // requests watches the Produce requests of a run.
 type requests struct {
 	mu      sync.Mutex // guards the maps
-	byValue map[string]sighting
+	byValue map[string]recordHistory
 	latest  map[writer]int // the arrival of the latest record that was acknowledged
 }
 
 func newRequests() *requests {
-	return &requests{byValue: map[string]sighting{}, latest: map[writer]int{}}
+	return &requests{byValue: map[string]recordHistory{}, latest: map[writer]int{}}
 }
 
 // handle carries out a request, and notes its records and their answers. The programs write to one topic.
@@ -94,20 +94,20 @@ func (r *requests) acknowledge(records []*kgo.Record) {
 	defer r.mu.Unlock()
 	for _, record := range records {
 		s := r.byValue[string(record.Value)]
-		s.acknowledged = true
+		s.acknowledged++
 		r.byValue[string(record.Value)] = s
 		r.latest[writerOf(record)] = max(r.latest[writerOf(record)], s.arrival)
 	}
 }
 
-func (r *requests) of(value string) sighting {
+func (r *requests) of(value string) recordHistory {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.byValue[value]
 }
 
 // confirmed reports whether a later record of the same idempotent producer was acknowledged.
-func (r *requests) confirmed(s sighting) bool {
+func (r *requests) confirmed(s recordHistory) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.ContainsFunc(s.writers, func(w writer) bool { return r.latest[w] > s.arrival })
@@ -122,6 +122,7 @@ const (
 	answerInvented   excuse = "the client has reported a delivery without an acknowledgement"
 	laterConfirmed   excuse = "a later sequence number was acknowledged"
 	arrivedLate      excuse = "the order has changed before any broker has read the record"
+	timedOutUnseen   excuse = "kafka-go has sent a record again although each copy was acknowledged"
 	proxyWithoutAcks excuse = "a proxy does not judge acks=0"
 )
 
@@ -150,6 +151,8 @@ func (b *books) whyMissed(kind audit.Kind, value string) excuse {
 		return neverArrived
 	case kind == audit.Reordered && b.arrivedLate(value):
 		return arrivedLate
+	case kind == audit.Duplicated && b.timedOutUnseen(value):
+		return timedOutUnseen
 	case kind == audit.UnknownStored && b.told(value):
 		return answerIgnored
 	case kind == audit.UnknownStored && b.seen.confirmed(s):
@@ -177,13 +180,25 @@ func (b *books) whyInvented(kind audit.Kind, value string) excuse {
 
 // told reports whether the producer had reason to count the record as delivered. With acks=0, writing it to
 // a socket is one, even if the broker crashes before it reads the record.
-func (b *books) told(value string) bool { return b.noAcks || b.seen.of(value).acknowledged }
+func (b *books) told(value string) bool { return b.noAcks || b.seen.of(value).acknowledged > 0 }
 
 // claimed reports whether kafkajs has reported the record as delivered without a reason: see KafkajsLosesRecords in
 // integration/defects. No other client is known to do that.
 func (b *books) claimed(value string) bool {
 	failed := b.has(audit.Abandoned, value) || b.has(audit.UnknownStored, value)
 	return b.client == "kafkajs" && !failed && !b.told(value)
+}
+
+// timedOutUnseen reports whether kafka-go has repeated a record although the brokers saw nothing fail. On a busy machine
+// its timeout can fire after it has read the response. It keeps the connection, and gives the retry a new timestamp.
+func (b *books) timedOutUnseen(value string) bool {
+	copies := 0
+	for _, record := range b.stored {
+		if string(record.Value) == value {
+			copies++
+		}
+	}
+	return b.client == "kafka-go" && !b.noAcks && b.seen.of(value).acknowledged >= copies
 }
 
 func (b *books) has(kind audit.Kind, value string) bool { return slices.Contains(b.truth[kind], value) }

@@ -149,8 +149,10 @@ func (b *books) report(kind audit.Kind) *audit.Report {
 }
 
 // named returns the values of the records that the audit has found to be of a kind.
-func (b *books) named(kind audit.Kind) (values []string) {
-	for _, f := range b.report(kind).Find(kind) {
+func (b *books) named(kind audit.Kind) []string { return valuesOf(b.report(kind), kind) }
+
+func valuesOf(report *audit.Report, kind audit.Kind) (values []string) {
+	for _, f := range report.Find(kind) {
 		for _, record := range f.All {
 			values = append(values, record.Value)
 		}

@@ -56,7 +56,7 @@
 //
 //   - "got no response", "was refused with": resendsFailed. The next equal record of the client is the resend.
 //   - "was sent after one that failed": resentBehindFailure.
-//   - "was acknowledged, but was part of a call that failed": repeatsFailedCall.
+//   - "was acknowledged, but was part of a call that failed": repeatsFailedRequest or repeatsFailedCall.
 //   - "got its response too late for the client": resentOnNewConnection, resentWholeBatch or repeatsTimedOutCall.
 //
 // In the last three cases a broker has acknowledged the first copy. resendable.go has all reasons for which the
@@ -71,5 +71,5 @@
 //
 // Any other rule is a method of evidence that adds findings to the report, as in unreadable.go. Call it in
 // [Ledger.ReportExpecting]. The journal keeps only the latest batches, so such a rule misses older ones unless
-// it reads the logs. A new kind of finding goes into the lists of kinds.go.
+// it reads the logs with [Logs.Read]. A new kind of finding goes into the lists of kinds.go.
 package audit

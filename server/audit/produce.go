@@ -36,6 +36,7 @@ func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 			n++
 		}
 	}
+	markBesideFailure(x.attempts)
 }
 
 // appended finds what became of the records for a partition; hint is where to look first. Brokers

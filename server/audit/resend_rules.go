@@ -11,7 +11,7 @@ func (a *resolvedAttempt) resendReason() string {
 	switch {
 	case a.errorCode != 0:
 		return a.failureText
-	case a.producer.library().resendsCalls && !a.mayHaveTimedOut(a.respondedAt):
+	case a.producer.library().resendsCalls && (a.besideFailure || !a.mayHaveTimedOut(a.respondedAt)):
 		return "the request was acknowledged, but was part of a call that failed"
 	case a.behindFailure != nil:
 		return "the request was sent after one that failed"
@@ -62,13 +62,17 @@ func (m *message) resendsAcknowledged(next occurrence, mostlyDistinct bool) bool
 		case acked.errorCode != 0 || acked.producer.Acks == 0:
 			return false
 		case acked.producer.library().resendsCalls:
-			return repeatsFailedCall(acked, mostlyDistinct) || repeatsTimedOutCall(acked, next)
+			return repeatsFailedRequest(acked) || repeatsFailedCall(acked, mostlyDistinct) || repeatsTimedOutCall(acked, next)
 		case !sameRecord(acked, next):
 			return false
 		}
 		return resentOnNewConnection(acked, next) || resentBehindFailure(acked, next) || resentWholeBatch(acked, next, mostlyDistinct)
 	})
 }
+
+// repeatsFailedRequest reports whether kafkajs or platformatic has seen the request of an acknowledged attempt fail, because
+// another partition was refused. Their retry has all partitions again, so it does not matter how often payloads are equal.
+func repeatsFailedRequest(acked occurrence) bool { return acked.besideFailure }
 
 // repeatsFailedCall reports whether kafkajs or platformatic may repeat the call of an acknowledged attempt. They give
 // the records new timestamps, so only the payload shows the resend, and only if payloads are seldom equal.
@@ -85,7 +89,7 @@ func repeatsTimedOutCall(acked, next occurrence) bool {
 }
 
 // sameRecord reports whether the timestamp shows that next is the acknowledged record, and not an equal new one. The
-// three rules below depend on it.
+// three rules below depend on it. They cannot apply to sarama and kafka-go, which give a retry a new timestamp.
 func sameRecord(acked, next occurrence) bool {
 	sameTime := acked.timestampMs == next.timestampMs && acked.isSendTime(acked.timestampMs)
 	sameProducer := acked.partition == next.partition && acked.batch.ProducerID == next.batch.ProducerID
@@ -94,7 +98,8 @@ func sameRecord(acked, next occurrence) bool {
 }
 
 // clockStoodStill reports whether a record was created, sent and acknowledged at one instant, as in a synctest
-// bubble. Then the application can create a record with the same timestamp after it has seen the response.
+// bubble, where franz-go is the usual client. Then the application can create a record with the same timestamp after
+// it has seen the response.
 func clockStoodStill(acked occurrence) bool {
 	instant := acked.respondedAt.Equal(acked.arrivedAt) && acked.respondedAt.UnixMilli() == acked.timestampMs
 	return instant && acked.behindFailure == nil

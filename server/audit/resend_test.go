@@ -57,6 +57,17 @@ type sentBatch struct {
 	then            string        // "close", "reset" or "election"
 	took            time.Duration // from its arrival to its response; zero means a microsecond, and negative no time at all
 	deposed         bool          // the previous leader responds
+	refusedBeside   string        // the values of a batch for partition 1 in the same request, which is refused
+}
+
+func (m *fakeCluster) batch(s sentBatch, values string) log.Batch {
+	var records []log.Record
+	for i, v := range strings.Fields(values) {
+		records = append(records, log.Record{Offset: int64(i), Timestamp: m.from.UnixMilli() + s.ms, Value: []byte(v)})
+	}
+	raw, _ := log.BuildBatch(records, log.BatchOptions{ProducerID: s.id - 1, BaseSequence: s.sequence})
+	batch, _ := log.SplitProduced(raw)
+	return batch
 }
 
 func (m *fakeCluster) produce(s sentBatch) {
@@ -65,12 +76,7 @@ func (m *fakeCluster) produce(s sentBatch) {
 		arrived = time.Now()
 		<-time.After(s.took)
 	}
-	var records []log.Record
-	for i, v := range strings.Fields(s.values) {
-		records = append(records, log.Record{Offset: int64(i), Timestamp: m.from.UnixMilli() + s.ms, Value: []byte(v)})
-	}
-	raw, _ := log.BuildBatch(records, log.BatchOptions{ProducerID: s.id - 1, BaseSequence: s.sequence})
-	batch, _ := log.SplitProduced(raw)
+	batch := m.batch(s, s.values)
 	a := Append{Topic: "orders", ID: log.PartitionID{Partition: s.partition}, Batch: batch, First: -1, Last: -1, Refused: true}
 	q := &kmsg.ProduceRequest{Acks: -1, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: s.partition}}}}}
 	resp := &kmsg.ProduceResponse{Topics: []kmsg.ProduceResponseTopic{{Topic: "orders", Partitions: []kmsg.ProduceResponseTopicPartition{{Partition: s.partition}}}}}
@@ -87,8 +93,14 @@ func (m *fakeCluster) produce(s sentBatch) {
 		x.Response = nil
 	}
 	if end := &m.ends[s.partition]; s.fate != "refused" && s.fate != "dropped" {
-		a.First, a.Last, batch.BaseOffset = *end, *end+int64(len(records))-1, *end
+		a.First, a.Last, batch.BaseOffset = *end, *end+int64(batch.NumRecords)-1, *end
 		m.stored[s.partition], *end = append(m.stored[s.partition], batch), a.Last+1
+	}
+	if s.refusedBeside != "" {
+		beside := kmsg.ProduceRequestTopicPartition{Partition: 1, Records: m.batch(s, s.refusedBeside).Raw}
+		refusal := kmsg.ProduceResponseTopicPartition{Partition: 1, ErrorCode: kerr.NotLeaderForPartition.Code}
+		q.Topics[0].Partitions = append(q.Topics[0].Partitions, beside)
+		resp.Topics[0].Partitions = append(resp.Topics[0].Partitions, refusal)
 	}
 	x.Appends = []Append{a}
 	m.Answer(x)
@@ -150,6 +162,9 @@ func TestResends(t *testing.T) {
 		"repeatsFailedCall, markCallsBeforeDisruption": {"kafkajs", "duplicated b", []sentBatch{{values: "x y"}, {values: "b", partition: 1}, refused, {values: "a", ms: 3}, {values: "b", partition: 1, ms: 3}}},
 		"repeatsFailedCall, inFailingCall":             {"kafkajs", "duplicated b", []sentBatch{refused, {values: "a x", ms: 1}, {values: "b", partition: 1, ms: 2}, {values: "b", partition: 1, ms: 3}}},
 		"repeatsFailedCall needs distinct payloads":    {"kafkajs", "", []sentBatch{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
+		"repeatsFailedRequest, markBesideFailure":      {"platformatic", "abandoned b; duplicated a", []sentBatch{{values: "a", refusedBeside: "b"}, {values: "a", refusedBeside: "b", ms: 1}}},
+		"repeatsFailedRequest needs such a client":     {"kgo", "abandoned b", []sentBatch{{values: "a", refusedBeside: "b"}, {values: "a", ms: 1}}},
+		"repeatsFailedRequest, applicationRepeats":     {"kafkajs", "abandoned b", []sentBatch{{values: "a"}, {values: "a", refusedBeside: "b", ms: 1}, {values: "a", ms: 2}}},
 		"repeatsTimedOutCall":                          {"kafkajs", "duplicated a", []sentBatch{{values: "a", took: 500 * time.Millisecond}, {values: "a", ms: 300}}},
 		"sameRecord":                                   {"", "", []sentBatch{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
 		"clockStoodStill":                              {"", "", []sentBatch{{values: "a", ms: 1, took: -1, then: "reset"}, {values: "a", ms: 1, conn: 1}}},

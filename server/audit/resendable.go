@@ -1,6 +1,9 @@
 package audit
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // This file has the reasons for which a client may resend a batch although a broker has acknowledged it.
 // They mark attempts while clients work, and a mark alone is no finding: resend_rules.go decides later
@@ -68,6 +71,17 @@ func (c *connection) markBehindFailure(a *attempt) {
 	}
 }
 
+// markBesideFailure marks the attempts of a request if one of them has failed. kafkajs and platformatic
+// cannot retry a part of a request.
+func markBesideFailure(request []*attempt) {
+	if !slices.ContainsFunc(request, func(a *attempt) bool { return a.errorCode != 0 }) {
+		return
+	}
+	for _, a := range request {
+		a.besideFailure = a.errorCode == 0
+	}
+}
+
 // markAfterReset marks the last attempts of a connection that has broken. The responses may still have
 // been in a socket, and every client that retries resends the requests whose responses it has not read.
 func (l *Ledger) markAfterReset(c *connection) {
@@ -94,8 +108,8 @@ func (l *Ledger) markAfterHangUp(c *connection) {
 	}
 }
 
-// markAfterLeaderChange marks the last attempts for a partition that has a new leader. Clients also
-// resend batches that the old leader acknowledged a moment before. This is not tied to one library.
+// markAfterLeaderChange marks the last attempts for a partition that has a new leader. A client that hears of
+// the new leader first may resend batches that the old one has just acknowledged. Any library that retries may do so.
 func (l *Ledger) markAfterLeaderChange(p *partitionLedger) {
 	p.lastDisruption = p.cause.at
 	for a := range l.journal.latest(unreadFor) {

@@ -1,0 +1,42 @@
+package reportcard_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/faults"
+)
+
+// A broker stores one partition of a request and refuses the other. kafkajs and platformatic then send both again, with new
+// timestamps. The audit must name the duplicates, even though they are most of what the producer has ever sent.
+func TestPartlyRefusedRequest(t *testing.T) {
+	t.Parallel()
+	for _, c := range clients {
+		if c.name != "kafkajs" && c.name != "platformatic" {
+			continue
+		}
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			p := c.install(t)
+			p.env = append(p.env, "ACKS=-1", "RETRIES=1000")
+			cluster := minikafka.Start(t, minikafka.Topic(topic, 3), minikafka.WaitTimeout(starting))
+			cluster.Fault(faults.Fault{APIs: []string{"Produce"}, Topic: topic, Partitions: []int32{1}, Error: "NOT_LEADER_OR_FOLLOWER", Count: 2})
+			producer := start(t, p, "produce", cluster.Bootstrap())
+
+			// The records that arrive while the first one is being sent go into one call.
+			fmt.Fprint(producer.in, "2 first\n0 a\n0 b\n0 c\n1 refused\n")
+			cluster.Wait("the producer to report all records", func() bool { return producer.count() == 5 })
+
+			if stored := minikafka.Strings(cluster.Records(topic, 0)); len(stored) != 9 {
+				t.Fatalf("partition 0 has %q, want three copies of each record", stored)
+			}
+			duplicated := valuesOf(cluster.Audit(), audit.Duplicated)
+			if want := []string{"a", "b", "c"}; !slices.Equal(duplicated, want) {
+				t.Errorf("the audit calls %q duplicated, want %q", duplicated, want)
+			}
+		})
+	}
+}
