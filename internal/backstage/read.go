@@ -44,6 +44,9 @@ func (s *Stage) Read(reading *Reading) (Page, error) {
 	defer cancel()
 	if reading.Next == nil {
 		reading.Next = map[int32]int64{}
+		reading.Ends = nil
+	}
+	if reading.Ends == nil {
 		reading.Ends = map[int32]int64{}
 	}
 	r := reader{Reading: reading, stage: s}

@@ -51,9 +51,15 @@ func (s *Stage) Until(ctx context.Context, what string, check func() error) erro
 	return s.WithState(s.watch(ctx, what, byChanges, check))
 }
 
-// Unfinished returns the error of a wait that has ended without success: [ErrClosed] if the cluster
+// AskUntil is like [Stage.Until] for a check that sends requests. Its timeout does not show the state of the
+// cluster: callers add that with [Stage.WithState] if the error reaches the user.
+func (s *Stage) AskUntil(ctx context.Context, what string, ask func() error) error {
+	return s.watch(ctx, what, byRequests, ask)
+}
+
+// unfinished returns the error of a wait that has ended without success: [ErrClosed] if the cluster
 // is closed, and otherwise [ErrTimeout]. The reason may be nil.
-func (s *Stage) Unfinished(what string, reason error) error {
+func (s *Stage) unfinished(what string, reason error) error {
 	err := fmt.Errorf("%w for %s", ErrTimeout, what)
 	if notify.Closed(s.ended) {
 		err = fmt.Errorf("%w: waiting for %s", ErrClosed, what)
@@ -85,20 +91,21 @@ func withoutReason(cond func() bool) func() error {
 	}
 }
 
-// waking says when a wait checks again.
-type waking int
-
+// A wait checks again after each change of the cluster. These say whether it also does when time has passed, and how much at least.
 const (
-	byChanges waking = iota // after each change of the cluster
-	byPolling               // also when time has passed
+	byChanges  time.Duration = 0
+	byPolling                = 10 * time.Millisecond
+	byRequests               = 50 * time.Millisecond
 )
 
-// shortestPoll is the time between two checks in the first second of a wait.
-const shortestPoll = 10 * time.Millisecond
-
-func (s *Stage) watch(ctx context.Context, what string, wake waking, check func() error) error {
-	polls := wake == byPolling || !s.Can(SeeInside)
+// watch is the loop of all waits, on both engines.
+func (s *Stage) watch(ctx context.Context, what string, interval time.Duration, check func() error) error {
+	if interval == byChanges && !s.Can(SeeInside) {
+		interval = byRequests // Nobody reports the changes, so the check asks for them.
+	}
+	polls := interval != byChanges
 	begin := time.Now()
+	var reason error
 	for {
 		// The channels are taken before the check, so that no change is missed.
 		changes := []<-chan struct{}{s.Changed.Next(), s.ended}
@@ -108,20 +115,24 @@ func (s *Stage) watch(ctx context.Context, what string, wake waking, check func(
 		var tick <-chan time.Time
 		if polls {
 			// The ticks get rarer, because a day of virtual time must not take millions of them.
-			tick = time.After(max(shortestPoll, time.Since(begin)/100))
+			tick = time.After(max(interval, time.Since(begin)/100))
 		}
-		reason := check()
-		if reason == nil {
+		err := check()
+		if err == nil {
 			return nil
 		}
+		// A check that the deadline has cut short explains less than the one before.
+		if reason == nil || ctx.Err() == nil {
+			reason = err
+		}
 		if notify.Closed(s.ended) {
-			return s.Unfinished(what, nil)
+			return s.unfinished(what, nil)
 		}
 		if first(ctx, tick, changes) {
 			continue
 		}
 		if check() != nil {
-			return s.Unfinished(what, reason)
+			return s.unfinished(what, reason)
 		}
 		if !polls {
 			s.logger.Error("a wait was over before its deadline, but nothing woke it", "what", what)

@@ -44,7 +44,8 @@ func Listen(env Environment, path, dataDir string) (*Socket, error) {
 		return nil, err
 	}
 	c := &Socket{ready: make(chan struct{}), closed: make(chan struct{})}
-	switch path = cmp.Or(path, env(SocketEnv)); {
+	path = cmp.Or(path, env(SocketEnv))
+	switch {
 	case path != "":
 		if err := c.listen(path); err != nil {
 			return nil, fmt.Errorf("--control %s: %w", path, err)

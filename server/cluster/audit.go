@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -81,8 +80,6 @@ func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report 
 	}
 	return r
 }
-
-func (c *Cluster) knownImage() *election.Image { return cmp.Or(c.image(), c.lastImage.Load()) }
 
 // settled reports whether a partition has a leader that serves clients, or no replica that could become one.
 func (c *Cluster) settled(topic string, n int32, p *election.Partition) bool {

@@ -96,12 +96,21 @@ func (c *Cluster) unknownPartition(topic string, partition int32) error {
 	return fmt.Errorf("%w: %s/%d", ErrUnknownTopic, topic, partition)
 }
 
-// missing returns an error if the newest metadata does not have the partition.
-func (c *Cluster) missing(topic string, partition int32) error {
-	if c.image() == nil || c.partition(topic, partition) != nil {
-		return nil
+// partitionCount returns the number of a topic's partitions, also while all nodes are down. It is 0 for an unknown topic.
+func (c *Cluster) partitionCount(topic string) int {
+	image := c.knownImage()
+	if image == nil || image.Topics[topic] == nil {
+		return 0
 	}
-	return c.unknownPartition(topic, partition)
+	return len(image.Topics[topic].Partitions)
+}
+
+// missing returns an error if the partition does not exist.
+func (c *Cluster) missing(topic string, partition int32) error {
+	if partition < 0 || int(partition) >= c.partitionCount(topic) {
+		return c.unknownPartition(topic, partition)
+	}
+	return nil
 }
 
 // find finds a partition in the newest metadata. p is nil if it does not exist.

@@ -30,13 +30,9 @@ func (c *Cluster) Read(r *Reading) ([]Record, error) {
 	return publicRecords(page), err
 }
 
-// PartitionCount counts at least one, so that LeaderLog reports an unknown topic, or is waited for while all nodes are down.
+// PartitionCount counts at least one, so that LeaderLog reports an unknown topic.
 func (e ownEngine) PartitionCount(_ context.Context, topic string) (int, error) {
-	count := 1
-	for e.cluster.partition(topic, int32(count)) != nil {
-		count++
-	}
-	return count, nil
+	return max(1, e.cluster.partitionCount(topic)), nil
 }
 
 func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (backstage.LeaderLog, error) {

@@ -122,3 +122,40 @@ func TestReadAfterFailover(t *testing.T) {
 		}
 	})
 }
+
+// While all nodes are down there is no metadata, and a controller that starts has only the beginning of it at first.
+func TestReadWhileAllNodesRestart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Topic("orders", 3), minikafka.InMemory())
+		c.Produce("orders", 2, minikafka.Values("paid")...)
+		nodes := append(c.Controllers(), c.Brokers()...)
+		for _, n := range nodes {
+			n.Crash()
+		}
+		read := make(chan string)
+		go func() {
+			records, err := c.Unchecked().Records("orders")
+			if err != nil {
+				t.Error(err)
+			}
+			read <- values(records)
+		}()
+		synctest.Wait()
+		for _, n := range nodes {
+			n.Restart()
+		}
+		if got := <-read; got != "paid" {
+			t.Errorf("read %q", got)
+		}
+	})
+}
+
+func TestReadFromAnOffset(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	c.Produce("orders", 0, minikafka.Values("placed", "paid")...)
+	if got := readOn(t, c, &cluster.Reading{Topic: "orders", Next: map[int32]int64{0: 1}}); got != "paid" {
+		t.Errorf("read %q", got)
+	}
+}

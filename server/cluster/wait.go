@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -216,4 +217,18 @@ func (c *Cluster) image() *election.Image {
 		offer(life.Image())
 	}
 	return newest
+}
+
+// knownImage is [Cluster.image], unless newer metadata has ended with its nodes. A controller that has
+// restarted replays its log, and has all of it only when it becomes active.
+func (c *Cluster) knownImage() *election.Image {
+	current := c.image()
+	last := c.lastImage.Load()
+	if last == nil || (current != nil && current.Index >= last.Index) {
+		return current
+	}
+	if c.active() != nil {
+		return cmp.Or(c.image(), last)
+	}
+	return last
 }

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -73,6 +74,9 @@ func (c *Cluster) WaitHealthy() error {
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
 	return c.await(ctx, backstage.Healthy, func(ctx context.Context) error {
 		up := c.running()
+		if len(up) == 0 {
+			return errors.New("no broker is running")
+		}
 		for _, id := range up {
 			m, err := c.MetadataOf(ctx, id)
 			if err != nil {

@@ -52,6 +52,8 @@ func TestWaitsFromOutside(t *testing.T) {
 		t.Fatal(err)
 	}
 	waits := hopelessWaits(t, outside)
+	waits["WaitHealthy"] = outside.WaitHealthy
+	brokers.Broker(0).Crash()
 	wantAll := func(want error) {
 		var all sync.WaitGroup
 		for name, wait := range waits {

@@ -47,34 +47,20 @@ func (p *Proxy) WaitISR(ctx context.Context, topic string, partition int32, ids 
 
 var errNotYet = errors.New("not yet")
 
-// The time between two tries, and the longest one: a paused broker answers nothing.
-const (
-	askAgain  = 50 * time.Millisecond
-	tryWithin = 10 * time.Second
-)
+// tryWithin is how long one request of a wait may take. A paused broker never responds.
+const tryWithin = 10 * time.Second
 
 // Await asks the cluster until there is no error. The last one is part of the timeout's.
 func (p *Proxy) Await(ctx context.Context, what string, ask func(context.Context) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(p.ctx, cancel)()
-	var last error
-	for {
-		try, end := context.WithTimeout(ctx, tryWithin)
-		err := ask(try)
-		end()
-		if err == nil {
-			return nil
+	return p.stage.AskUntil(ctx, what, func() error {
+		ctx, cancel := context.WithTimeout(ctx, tryWithin)
+		defer cancel()
+		defer context.AfterFunc(p.ctx, cancel)()
+		if err := p.ctx.Err(); err != nil {
+			return err
 		}
-		if ctx.Err() == nil {
-			last = err
-		}
-		select {
-		case <-time.After(askAgain):
-		case <-ctx.Done():
-			return p.stage.Unfinished(what, errors.Join(last, p.ctx.Err()))
-		}
-	}
+		return ask(ctx)
+	})
 }
 
 type partitionState = kmsg.MetadataResponseTopicPartition

@@ -250,7 +250,10 @@ type FaultHandle struct {
 // Fault makes requests of clients fail that arrive from now on.
 func (p *Proxy) Fault(all ...faults.Fault) (*FaultHandle, error) {
 	h, err := p.stage.Faults.Add(all...)
-	return &FaultHandle{h, p}, err
+	if err != nil {
+		return nil, err
+	}
+	return &FaultHandle{h, p}, nil
 }
 
 // Faults returns the handles of all faults that have not been removed.

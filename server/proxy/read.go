@@ -107,7 +107,8 @@ func (r *reading) fetch(ctx context.Context) (*kmsg.FetchResponseTopicPartition,
 		return nil, errThrottled
 	}
 	a := &f.Topics[0].Partitions[0]
-	switch err = kerr.ErrorForCode(a.ErrorCode); {
+	err = kerr.ErrorForCode(a.ErrorCode)
+	switch {
 	case errors.Is(err, kerr.OffsetOutOfRange):
 		start, asked := r.proxy.offset(ctx, r.leader, r.topic, r.partition, offsetSpec{time: earliest, replica: consumer})
 		r.next = max(r.next, start)
