@@ -266,6 +266,8 @@ func (p *Partition) Term() uint64 {
 
 // SetTerm stores the term as durably as an append. Term returns it at once. A lower term
 // than the stored one changes nothing.
+//
+// Deprecated: Replicas do not use it, because the term of a log follows from its entries.
 func (p *Partition) SetTerm(term uint64) error {
 	p.mu.Lock()
 	p.setTerm = max(p.setTerm, term)

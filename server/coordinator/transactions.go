@@ -43,6 +43,8 @@ func (rt *host) awaitChecked(
 
 // WriteTransactional is Write for records of a producer's transaction: they count when
 // EndTransaction commits them. They get a batch of their own.
+//
+// Deprecated: Use [Runtime.WriteOfProducer].
 func (rt *Runtime[S]) WriteTransactional(
 	ctx context.Context, number int32, producerID int64, producerEpoch int16, op func(S) (Outcome, error),
 ) error {
@@ -50,6 +52,8 @@ func (rt *Runtime[S]) WriteTransactional(
 }
 
 // EndTransaction is [Runtime.WriteMarker] for a producer that keeps its epoch.
+//
+// Deprecated: Use [Runtime.WriteMarker].
 func (rt *Runtime[S]) EndTransaction(
 	ctx context.Context, number int32, producerID int64, producerEpoch int16, coordinatorEpoch int32, commit bool,
 ) error {
