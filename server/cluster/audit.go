@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/nodechange"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
@@ -21,7 +20,7 @@ func (c *Cluster) Expect(x audit.Expectation) error {
 	if c.isClosed() {
 		return ErrClosed
 	}
-	return c.ledger.Expect(x)
+	return c.stage.Ledger.Expect(x)
 }
 
 // AuditExpecting is [Cluster.Audit] with expectations that replace those of their topics, for this report.
@@ -49,7 +48,7 @@ const requestsWithin = 2 * time.Second
 // settle waits until every partition has a leader that can have one, and until the ledger knows the records that
 // came before some time. If that takes too long, the report says what it could not judge.
 func (c *Cluster) settle(before time.Time) {
-	_ = c.await("elections", c.everyPartition(c.settled))
+	_ = c.await("elections", c.nodes.everyPartition(c.nodes.settled))
 	end := time.Now().Add(requestsWithin)
 	_ = c.Wait("requests in progress", func() bool {
 		return time.Now().After(end) || !slices.ContainsFunc(c.Brokers(), func(n *Node) bool { return n.up() && n.producing(before) })
@@ -63,7 +62,7 @@ func (n *Node) producing(before time.Time) bool {
 
 func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report {
 	began := time.Now()
-	if wait && c.image() != nil {
+	if wait && c.nodes.image() != nil {
 		c.settle(began)
 	}
 	var busy []*Node
@@ -73,23 +72,12 @@ func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report 
 			busy = append(busy, n)
 		}
 	}
-	r := c.ledger.ReportExpecting(auditLogs{c, c.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
+	r := c.stage.Ledger.ReportExpecting(auditLogs{c, c.nodes.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
 	r.Brokers = append(r.Brokers, nodeIDs(c.Brokers())...)
 	for _, n := range busy {
 		r.Omit(fmt.Sprintf("requests in progress on %v", n), "audit again when producers have finished")
 	}
 	return r
-}
-
-// settled reports whether a partition has a leader that serves clients, or no replica that could become one.
-func (c *Cluster) settled(topic string, n int32, p *election.Partition) bool {
-	_, r := c.leading(topic, n)
-	return r != nil || !slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), c.isUp)
-}
-
-func (c *Cluster) isUp(broker int32) bool {
-	n := c.node(broker)
-	return n != nil && n.up()
 }
 
 // audit records that a broker is about to change its state.
@@ -102,5 +90,5 @@ func (n *Node) audit(to State) {
 		change = nodechange.Running
 		n.noteReplaced()
 	}
-	n.cluster.ledger.NodeChanged(n.ID(), change) // checkKept finds the partitions that a power cut has harmed
+	n.cluster.stage.Ledger.NodeChanged(n.ID(), change) // checkKept finds the partitions that a power cut has harmed
 }

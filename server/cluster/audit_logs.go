@@ -34,7 +34,7 @@ var errNoLeader = errors.New("it has no leader")
 // Read implements [audit.Logs].
 func (a auditLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error {
 	t := a.image.TopicsByID[id.Topic]
-	_, r := a.cluster.leading(t.Name, id.Partition)
+	_, r := a.cluster.nodes.leading(t.Name, id.Partition)
 	if r == nil {
 		return errNoLeader
 	}
@@ -54,11 +54,13 @@ var errUnsettled = errors.New("the log has been changed on purpose, or will be")
 // Scan implements [audit.Logs].
 func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
 	t := a.image.TopicsByID[id.Topic]
-	_, r := a.cluster.leading(t.Name, id.Partition)
+	_, r := a.cluster.nodes.leading(t.Name, id.Partition)
 	if r == nil {
 		return 0, 0, errNoLeader
 	}
-	if s := r.State(); s.LastStable < s.HighWatermark && a.cluster.mayEnd(t.Name, id.Partition) {
+	ctx, cancel := a.cluster.deadline()
+	defer cancel()
+	if s := r.State(); s.LastStable < s.HighWatermark && a.cluster.coordinators.mayEnd(ctx, t.Name, id.Partition) {
 		return 0, 0, errUnsettled
 	}
 	s := r.State()
@@ -86,14 +88,14 @@ func (a auditLogs) InSync(id log.PartitionID) (leader int32, logs map[int32]*log
 	if a.Partitions(id.Topic) == 0 {
 		return -1, nil
 	}
-	n, r := a.cluster.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
+	n, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
 	if r == nil || r.ID() != id || r.Log().LogEndOffset() == 0 {
 		return -1, nil
 	}
 	logs = map[int32]*log.Partition{n.ID(): r.Log()}
 	for _, broker := range r.State().ISR {
 		// A faulty disk could keep the audit waiting.
-		if other := a.cluster.node(broker); other != nil && other.up() && other.disk.now() == (Disk{}) {
+		if other := a.cluster.nodes.broker(broker); other != nil && other.up() && other.disk.now() == (Disk{}) {
 			if follower := other.replica(id); follower != nil {
 				logs[broker] = follower.Log()
 			}
@@ -120,24 +122,12 @@ func (a auditLogs) coordinatorPartition(topic, key string) log.PartitionID {
 	return log.PartitionID{Topic: t.ID, Partition: broker.CoordinatorPartition(key, int32(len(t.Partitions)))}
 }
 
-// mayEnd reports whether a partition may still get a marker of a transaction that has ended.
-func (c *Cluster) mayEnd(topic string, partition int32) bool {
-	for p := int32(0); c.partition(transactionState, p) != nil; p++ {
-		if n, _ := c.leading(transactionState, p); n == nil || !n.coordinates(transactionState, p) {
-			return true
-		}
-	}
-	ctx, cancel := c.deadline()
-	defer cancel()
-	return c.ending(ctx, topic, partition)
-}
-
 // Committed implements [audit.Logs].
 func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
 	g := GroupState{ID: group}
-	if n, partition := a.cluster.coordinator(consumerOffsets, group); n != nil && a.knowsCommitted(partition) {
+	if n, partition := a.cluster.coordinators.find(consumerOffsets, group); n != nil && a.knowsCommitted(partition) {
 		g.committed(ctx, n.ask)
 	}
 	offsets := map[log.PartitionID]int64{}
@@ -152,7 +142,7 @@ func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
 // knowsCommitted reports whether the high watermark of a coordinator's partition has reached the start of its
 // epoch. Until then the coordinator answers with older offsets, though it has the newer ones.
 func (a auditLogs) knowsCommitted(partition int32) bool {
-	_, r := a.cluster.leading(consumerOffsets, partition)
+	_, r := a.cluster.nodes.leading(consumerOffsets, partition)
 	if r == nil {
 		return false
 	}
@@ -162,7 +152,7 @@ func (a auditLogs) knowsCommitted(partition int32) bool {
 
 // Whole implements [audit.Files].
 func (a auditLogs) Whole(id log.PartitionID) int64 {
-	_, r := a.cluster.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
+	_, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
 	if r == nil || r.Log().Compacted() {
 		return math.MaxInt64
 	}
@@ -172,11 +162,11 @@ func (a auditLogs) Whole(id log.PartitionID) int64 {
 // Copies implements [audit.Files].
 func (a auditLogs) Copies(id log.PartitionID) (copies []audit.Copy, err error) {
 	p := a.image.Partition(id)
-	if _, r := a.cluster.leading(a.image.TopicsByID[id.Topic].Name, id.Partition); r != nil || p == nil {
+	if _, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition); r != nil || p == nil {
 		return nil, nil
 	}
 	for _, broker := range p.Replicas {
-		n := a.cluster.node(broker)
+		n := a.cluster.nodes.broker(broker)
 		if n == nil {
 			continue // removed
 		}
@@ -201,7 +191,7 @@ func (a auditLogs) extent(n *Node, id log.PartitionID) (e log.Extent, err error)
 			e = life.DB.Extents()[id]
 			return nil
 		}
-		path, err := a.cluster.file(datadir.BrokerFile(n.ID()))
+		path, err := a.cluster.files.path(datadir.BrokerFile(n.ID()))
 		if err == nil && a.files[n] == nil {
 			a.files[n], err = log.Extents(path)
 		}

@@ -46,15 +46,15 @@ func (e ownEngine) AuditExpecting(expected ...audit.Expectation) *audit.Report {
 
 func (e ownEngine) Changes() []<-chan struct{} {
 	c := e.cluster
-	sources := []<-chan struct{}{c.fabric.Changed()}
-	for _, life := range c.runningBrokers {
+	sources := []<-chan struct{}{c.nodes.fabric.Changed()}
+	for _, life := range c.nodes.runningBrokers {
 		sources = append(sources, life.Changed(), life.Replicas.Changed())
 		sources = append(sources, life.CoordinatorsChanged()...)
 		if ready := life.Ready(); !notify.Closed(ready) {
 			sources = append(sources, ready)
 		}
 	}
-	for _, n := range c.controllers {
+	for _, n := range c.nodes.controllers {
 		if life := n.controlling(); life != nil {
 			sources = append(sources, life.Changed())
 		}
@@ -67,7 +67,7 @@ func (e ownEngine) Describe() string { return e.cluster.Status().String() }
 func (e ownEngine) NodeStatus() any { return e.cluster.NodeStatus() }
 
 func (e ownEngine) Peek(broker int32, topic string, partition int32) *log.Partition {
-	n := e.cluster.node(broker)
+	n := e.cluster.nodes.broker(broker)
 	if n == nil || n.disk.now() != (Disk{}) {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (e ownEngine) Propagate() error {
 	c := e.cluster
 	var image *election.Image
 	return c.await("all brokers to have the metadata", func() bool {
-		image = cmp.Or(image, c.image())
-		return image != nil && c.seen(image.Index)
+		image = cmp.Or(image, c.nodes.image())
+		return image != nil && c.nodes.seen(image.Index)
 	})
 }

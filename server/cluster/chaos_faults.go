@@ -27,21 +27,21 @@ func (r *chaosRunner) cause(s ChaosStep) (end func() error, err error) {
 
 func (r *chaosRunner) breakLinks(s ChaosStep) (end func() error) {
 	c := r.cluster
-	links := s.links(c.nodes())
-	c.fabric.Break(links, fabric.Quality{
+	links := s.links(c.nodes.names())
+	c.nodes.fabric.Break(links, fabric.Quality{
 		Cut:    s.Kind != MishapDelay && s.Kind != MishapLoss,
 		Delay:  s.Delay,
 		Jitter: s.Delay / 2,
 		Loss:   s.Share,
 	})
 	return func() error {
-		c.fabric.Mend(links)
+		c.nodes.fabric.Mend(links)
 		return nil
 	}
 }
 
 func (r *chaosRunner) breakController(s ChaosStep) (end func() error, err error) {
-	n := r.cluster.controllers[s.Node] // Controllers are numbered from 0.
+	n := r.cluster.nodes.controllers[s.Node] // Controllers are numbered from 0.
 	if s.Kind == MishapPauseController {
 		return n.Resume, n.Pause()
 	}
@@ -53,7 +53,7 @@ func (r *chaosRunner) breakController(s ChaosStep) (end func() error, err error)
 }
 
 func (r *chaosRunner) breakBroker(s ChaosStep) (end func() error, err error) {
-	n := r.cluster.node(s.Node)
+	n := r.cluster.nodes.broker(s.Node)
 	nothing := func() error { return nil }
 	switch s.Kind {
 	case MishapPause:

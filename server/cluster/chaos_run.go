@@ -103,7 +103,7 @@ func newChaosRunner(c *Cluster, seed uint64, o ChaosOptions) *chaosRunner {
 	r.ChaosRun = ChaosRun{
 		seed:   seed,
 		opts:   o,
-		steps:  schedule(seed, o, brokers, nodeIDs(c.controllers)),
+		steps:  schedule(seed, o, brokers, nodeIDs(c.nodes.controllers)),
 		done:   make(chan struct{}),
 		result: r.conclude,
 	}
@@ -231,7 +231,7 @@ func (r *chaosRunner) recover(s ChaosStep) (again bool, err error) {
 	c := r.cluster
 	err = c.await(fmt.Sprintf("the recovery from %v", s), func() bool {
 		if s.Kind == MishapBadDisk {
-			n := c.node(s.Node)
+			n := c.nodes.broker(s.Node)
 			halting := n.halting.Load() > 0 // This comes first, because a halt may end meanwhile.
 			again = n.State() == Halted
 			if again || halting {
@@ -261,13 +261,13 @@ func (r *chaosRunner) finish(s ChaosStep, err error) {
 func (r *chaosRunner) recovered(s ChaosStep) bool {
 	c := r.cluster
 	if s.Kind.ofController() {
-		active := c.active()
+		active := c.nodes.activeController()
 		return active != nil && active.up()
 	}
-	image := c.image()
+	image := c.nodes.image()
 	for _, id := range s.brokers() {
 		// The metadata may be older than the broker's restart, so the broker itself must be ready too.
-		n := c.node(id)
+		n := c.nodes.broker(id)
 		life := n.running()
 		ready := life != nil && n.up() && notify.Closed(life.Ready())
 		if !ready || image == nil || !inSyncEverywhere(image, id) {

@@ -7,13 +7,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
@@ -29,52 +29,44 @@ import (
 
 // Cluster is a running cluster. Its methods can be used from any goroutine.
 type Cluster struct {
-	layout   *layout
-	id       string
-	dir      string           // "" when the files have no names
-	unnamed  *datadir.Unnamed // nil when they have
-	data     *datadir.Dir     // nil when the files are removed with the cluster
-	closeDir func() error
-	// failStart ends the start of the cluster with an error; later it does nothing.
-	failStart context.CancelCauseFunc
-	network   broker.Network
-	tcp       *network.TCP // network, unless it is another one
-	fabric    *fabric.Fabric
+	// The type itself starts and ends the nodes, and gives users their methods. It leaves all
+	// other work to these parts, each of which takes care of its own locking.
+	nodes        nodeSet
+	coordinators coordinators
+	files        files
+	holds        *holds
+	chaos        chaosRuns
+	violations   violations
+	advice       adviser
+	// stage has the faults of requests, the waits and the audit's ledger. Its notifier is also
+	// signalled when a node starts or ends.
+	stage *backstage.Stage
+
+	// The following is what all brokers are started with.
+	layout  *layout
+	id      string
+	logger  *slog.Logger
+	network broker.Network
+	tcp     *network.TCP // network, unless it is another one
 	// witness watches the invariants of replication; it may be nil.
 	witness *replication.Witness
 	batches batches.Counter
-	ledger  *audit.Ledger // nil with NoAudit
-	// lastImage is the metadata when a node last ended, for an audit while all are down.
-	lastImage atomic.Pointer[election.Image]
-	audited   *audit.Report // the last one, made by Close; read after ended
-	// requireNoLoss is Options.RequireNoLoss.
-	requireNoLoss bool
-	logger        *slog.Logger
-	// advice is for what users should know; see Options.Advice.
-	advice *slog.Logger
-	// highMinISR is for what checkMinISR says once.
-	highMinISR sync.Once
-	warned     once.Set // what the brokers have said about clients
+	warned  once.Set // what the brokers have said about clients
 
-	controllers []*Node
-	membership  sync.Mutex // held while a broker is added or removed
-	brokers     atomic.Pointer[[]*Node]
-
-	// stage has the faults of requests, and the waits. Its notifier is also signalled when a node starts or ends.
-	stage *backstage.Stage
-
-	// Each of these has its own lock.
-	holds      *holds
-	chaos      chaosRuns
-	violations violations
-
+	// failStart ends the start of the cluster with an error; later it does nothing.
+	failStart  context.CancelCauseFunc
+	membership sync.Mutex // held while a broker is added or removed
 	// halting are the goroutines that halt brokers.
 	halting sync.WaitGroup
 
-	ctx      context.Context // ends when Close begins
-	cancel   context.CancelFunc
-	closing  atomic.Bool
-	ended    chan struct{} // closed when Close has ended
+	// requireNoLoss is Options.RequireNoLoss.
+	requireNoLoss bool
+	ctx           context.Context // ends when Close begins
+	cancel        context.CancelFunc
+	closing       atomic.Bool
+	ended         chan struct{} // closed when Close has ended
+	// These are the results of Close, and are read after ended.
+	audited  *audit.Report
 	closeErr error
 }
 
@@ -92,22 +84,21 @@ func New(o Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		layout:        l,
-		id:            o.ClusterID,
 		network:       o.Network,
-		fabric:        fabric.New(),
+		nodes:         nodeSet{fabric: fabric.New()},
 		holds:         newHolds(),
 		requireNoLoss: o.RequireNoLoss,
 		logger:        cmp.Or(o.Logger, slog.New(slog.DiscardHandler)),
 		ended:         make(chan struct{}),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	if !o.NoAudit {
-		c.ledger = audit.NewLedger()
-	}
-	c.violations.ledger = c.ledger
+	c.coordinators = coordinators{&c.nodes}
 	c.stage = backstage.New(ownEngine{c}, server.Keys(), l.wait, c.ctx.Done(), c.logger)
-	c.stage.Ledger = c.ledger
-	c.fabric.Seed(o.Seed)
+	if !o.NoAudit {
+		c.stage.Ledger = audit.NewLedger()
+	}
+	c.violations.ledger = c.stage.Ledger
+	c.nodes.fabric.Seed(o.Seed)
 	if o.CheckInvariants {
 		c.witness = replication.NewWitness(c.violations.add)
 	}
@@ -117,15 +108,15 @@ func New(o Options) (*Cluster, error) {
 		c.tcp = network.NewTCP()
 		c.network = c.tcp
 	}
-	c.advice = cmp.Or(o.Advice, c.logger)
-	c.advise(o)
-	members, err := c.openDir(o)
+	c.advice.Logger = cmp.Or(o.Advice, c.logger)
+	c.advice.explain(o, l)
+	members, err := c.openFiles(o)
 	if err != nil {
 		return nil, err
 	}
-	c.brokers.Store(new(lists.Map(members, c.newBroker)))
+	c.nodes.members.Store(new(lists.Map(members, c.newBroker)))
 	for _, id := range l.controller.Peers {
-		c.controllers = append(c.controllers, newNode(c, fabric.Controller(id)))
+		c.nodes.controllers = append(c.nodes.controllers, newNode(c, fabric.Controller(id)))
 	}
 	if err := c.start(o.AcceptLoss); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -133,19 +124,25 @@ func New(o Options) (*Cluster, error) {
 	return c, nil
 }
 
-// advise logs what the options mean where that may surprise.
-func (c *Cluster) advise(o Options) {
-	if o.Network == nil && c.tcp == nil {
-		c.advice.Info("in a synctest bubble connections are in memory: give clients the cluster's DialContext as their dialer")
+// openFiles sets the cluster's files and its id, and returns the brokers to start.
+func (c *Cluster) openFiles(o Options) (brokers []broker.Config, err error) {
+	if o.DataDir == "" {
+		c.id = cmp.Or(o.ClusterID, datadir.NewID())
+		c.files, err = temporaryFiles(c.id, o.OnDisk, c.advice.Logger)
+		return c.layout.brokers, err
 	}
-	if len(o.Advertise) > 0 {
-		c.advice.Info("clients must be able to reach the advertised addresses: if they cannot, they only time out",
-			"advertised", strings.Join(o.Advertise, ","))
+	c.files, err = storedFiles(o, c.advice.Logger, func(err error) {
+		c.logger.Error("cannot write to the data directory: make room or repair the disk, and restart the cluster", "error", err)
+		c.failStart(fmt.Errorf("%w: %w", ErrDataDir, err))
+	})
+	if err != nil {
+		return nil, err
 	}
-	for _, warning := range c.layout.warnings {
-		c.advice.Warn(warning)
+	c.id, brokers, err = c.stored().adopt(o)
+	if err != nil {
+		c.files.data.Close()
 	}
-	c.checkMinISR(c.layout.brokers[0].Static[minISR], len(c.layout.brokers))
+	return brokers, err
 }
 
 // start starts all nodes and waits until clients can use them.
@@ -158,19 +155,19 @@ func (c *Cluster) start(acceptLoss bool) (err error) {
 			err = cause
 		}
 	}()
-	for _, n := range c.controllers {
+	for _, n := range c.nodes.controllers {
 		if err := n.start(); err != nil {
 			return err
 		}
 	}
-	if c.data != nil && len(c.data.Members()) > 0 {
+	if c.files.data != nil && len(c.files.data.Members()) > 0 {
 		err = c.reopen(ctx, acceptLoss)
 	} else {
 		err = c.startBrokers(ctx)
 	}
-	if err == nil && c.data != nil {
-		c.data.Brokers = c.layout.ids()
-		err = c.data.Save()
+	if err == nil && c.files.data != nil {
+		c.files.data.Brokers = c.layout.ids()
+		err = c.files.data.Save()
 	}
 	if err != nil {
 		return err
@@ -186,7 +183,7 @@ func (c *Cluster) startBrokers(ctx context.Context) error {
 	if err := cmp.Or(lists.Parallel(c.Brokers(), (*Node).start)...); err != nil {
 		return err // one is enough: the others mostly say the same
 	}
-	return c.stage.Await(ctx, "all brokers to join the cluster", c.allJoined)
+	return c.stage.Await(ctx, "all brokers to join the cluster", c.nodes.allJoined)
 }
 
 // Close ends all nodes and removes their files if they are temporary. With a data
@@ -207,20 +204,20 @@ func (c *Cluster) Close() error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	how := ShutDown
-	if c.data == nil {
+	if c.files.data == nil {
 		how = Crashed
 	} else {
 		c.endFaults(ctx)
 	}
-	for _, n := range c.controllers {
-		c.fabric.Pause(n.name) // no failovers: the stored ISRs keep saying who has all records
+	for _, n := range c.nodes.controllers {
+		c.nodes.fabric.Pause(n.name) // no failovers: the stored ISRs keep saying who has all records
 	}
 	errs := lists.Parallel(c.Brokers(), func(n *Node) error { return n.finally(ctx, how) })
 	c.halting.Wait() // no broker is left that could begin another
-	for _, n := range c.controllers {
+	for _, n := range c.nodes.controllers {
 		errs = append(errs, n.finally(ctx, how))
 	}
-	errs = append(errs, c.closeDir())
+	errs = append(errs, c.files.close())
 	c.tcp.Close()
 	errs = append(errs, c.violations.all()...)
 	errs = append(errs, brokenPromises(c.audited)...)
@@ -230,7 +227,7 @@ func (c *Cluster) Close() error {
 
 // endFaults ends what would keep nodes from shutting down cleanly.
 func (c *Cluster) endFaults(ctx context.Context) {
-	c.fabric.Heal()
+	c.nodes.fabric.Heal()
 	for _, n := range c.Brokers() {
 		n.disk.set(Disk{})
 	}
@@ -269,4 +266,4 @@ func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn,
 func (c *Cluster) ID() string { return c.id }
 
 // DataDir is the directory with the nodes' files; "" when they are temporary and have no names.
-func (c *Cluster) DataDir() string { return c.dir }
+func (c *Cluster) DataDir() string { return c.files.dir }

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/escape"
-	"github.com/minikafka/minikafka/server/broker"
 )
 
 // The topics that groups and transactions live in.
@@ -96,8 +95,8 @@ func (c *Cluster) Groups() ([]GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	list := []GroupState{}
-	for _, id := range c.groupIDs(ctx) {
-		if g := c.group(ctx, id); g.State != DeadGroup {
+	for _, id := range c.coordinators.groupIDs(ctx) {
+		if g := c.coordinators.group(ctx, id); g.State != DeadGroup {
 			list = append(list, g)
 		}
 	}
@@ -111,7 +110,7 @@ func (c *Cluster) Group(id string) (GroupState, error) {
 	}
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.group(ctx, id), nil
+	return c.coordinators.group(ctx, id), nil
 }
 
 // Coordinator is the broker that coordinates a group, which need not exist. It
@@ -131,61 +130,18 @@ func (c *Cluster) TransactionCoordinator(transactionalID string) (*Node, error) 
 func (c *Cluster) waitCoordinator(of, topic, key string) (*Node, error) {
 	var n *Node
 	err := c.await("a coordinator of "+of, func() bool {
-		c.needInternal(topic)
+		c.coordinators.createTopic(topic)
 		var p int32
-		n, p = c.coordinator(topic, key)
+		n, p = c.coordinators.find(topic, key)
 		return n != nil && n.coordinates(topic, p)
 	})
 	return n, err
-}
-
-// needInternal makes a broker create an internal topic unless it exists.
-func (c *Cluster) needInternal(topic string) {
-	if image := c.image(); image == nil || image.Topics[topic] != nil {
-		return
-	}
-	for n, life := range c.runningBrokers {
-		if n.up() && life.Image() != nil {
-			life.AutoCreate([]string{topic})
-			return
-		}
-	}
-}
-
-// coordinator is the leader of a key's partition of an internal topic; nil if there is
-// none.
-func (c *Cluster) coordinator(topic, key string) (n *Node, partition int32) {
-	image := c.image()
-	if image == nil || image.Topics[topic] == nil {
-		return nil, -1
-	}
-	partition = broker.CoordinatorPartition(key, int32(len(image.Topics[topic].Partitions)))
-	n, _ = c.leading(topic, partition)
-	return n, partition
 }
 
 // coordinates reports whether the broker has loaded the state of a partition.
 func (n *Node) coordinates(topic string, partition int32) bool {
 	life := n.running()
 	return life != nil && life.Coordinates(topic, partition)
-}
-
-// groupIDs are the ids of all groups whose coordinators can be reached, sorted.
-func (c *Cluster) groupIDs(ctx context.Context) []string {
-	var ids []string
-	for _, n := range c.Brokers() {
-		resp, ok := ask[*kmsg.ListGroupsResponse](ctx, n.ask, &kmsg.ListGroupsRequest{Version: 5})
-		if !ok {
-			continue
-		}
-		for _, g := range resp.Groups {
-			if by, _ := c.coordinator(consumerOffsets, g.Group); by == n {
-				ids = append(ids, g.Group)
-			}
-		}
-	}
-	slices.Sort(ids)
-	return ids
 }
 
 // Ask sends a request to one broker.
@@ -205,24 +161,6 @@ func (n *Node) ask(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
 		return nil, n.notRunning()
 	}
 	return life.Answer(ctx, q)
-}
-
-// askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
-// internal topic does not exist, and fails if its partition has no leader.
-func (c *Cluster) askCoordinator(topic, key string) (Ask, int32) {
-	if image := c.image(); image != nil && image.Topics[topic] == nil {
-		return nil, -1
-	}
-	if n, _ := c.coordinator(topic, key); n != nil {
-		return n.ask, n.ID()
-	}
-	return func(context.Context, kmsg.Request) (kmsg.Response, error) { return nil, ErrNoLeader }, -1
-}
-
-// group describes a group.
-func (c *Cluster) group(ctx context.Context, id string) GroupState {
-	of, coordinator := c.askCoordinator(consumerOffsets, id)
-	return DescribeGroup(ctx, of, coordinator, id)
 }
 
 // DescribeGroup asks the coordinator of a group for its state. Without one, there is no group.

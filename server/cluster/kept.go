@@ -32,7 +32,7 @@ var errUnchecked = errors.New("cluster: the file was not checked")
 // The caller has the node's turn.
 func (n *Node) checkKept(db *log.DB, how State) {
 	c := n.cluster
-	if c.isClosed() || (c.witness == nil && c.ledger == nil) {
+	if c.isClosed() || (c.witness == nil && c.stage.Ledger == nil) {
 		return
 	}
 	had := db.Extents()
@@ -43,12 +43,12 @@ func (n *Node) checkKept(db *log.DB, how State) {
 		switch {
 		case sameExtent(before, after):
 		case how == PoweredOff:
-			c.ledger.Interference().Add(interference.PowerCut, interference.Partition(id))
+			c.stage.Ledger.Interference().Add(interference.PowerCut, interference.Partition(id))
 		case replaced:
-			c.ledger.Interference().Add(interference.ReplacedFile, interference.Partition(id))
+			c.stage.Ledger.Interference().Add(interference.ReplacedFile, interference.Partition(id))
 		case err == nil && (before.Start != after.Start || before.End != after.End):
 			c.violations.add(fmt.Sprintf("%s-%d: %v had the offsets %d to %d and has not lost power, but its file has %d to %d",
-				c.knownImage().TopicName(id.Topic), id.Partition, n, before.Start, before.End, after.Start, after.End))
+				c.nodes.knownImage().TopicName(id.Topic), id.Partition, n, before.Start, before.End, after.Start, after.End))
 		}
 	}
 }
@@ -90,13 +90,13 @@ func (n *Node) noteReplaced() {
 	}
 	for id, before := range kept.logs {
 		if !sameExtent(before, has[id]) {
-			c.ledger.Interference().Add(interference.ReplacedFile, interference.Partition(id))
+			c.stage.Ledger.Interference().Add(interference.ReplacedFile, interference.Partition(id))
 		}
 	}
 }
 
 func (n *Node) statFile() (string, fs.FileInfo, error) {
-	path, err := n.cluster.file(datadir.BrokerFile(n.ID()))
+	path, err := n.cluster.files.path(datadir.BrokerFile(n.ID()))
 	if err != nil {
 		return "", nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -16,7 +15,7 @@ func (c *Cluster) Split(nodes ...*Node) error {
 		return err
 	}
 	var side, others []fabric.Node
-	for _, n := range c.nodes() {
+	for _, n := range c.nodes.names() {
 		if slices.ContainsFunc(nodes, func(s *Node) bool { return s.name == n }) {
 			side = append(side, n)
 		} else {
@@ -27,7 +26,7 @@ func (c *Cluster) Split(nodes ...*Node) error {
 		return fmt.Errorf("%w: Split: name some of the nodes, not %d of %d", ErrArgument, len(side), len(side)+len(others))
 	}
 	c.stage.NoteSplit(nodes)
-	c.fabric.Split(side, others)
+	c.nodes.fabric.Split(side, others)
 	return nil
 }
 
@@ -38,7 +37,7 @@ func (c *Cluster) Cut(from, to *Node) error {
 		return err
 	}
 	c.stage.NoteCut(from, to)
-	c.fabric.Cut(from.name, to.name)
+	c.nodes.fabric.Cut(from.name, to.name)
 	return nil
 }
 
@@ -53,7 +52,7 @@ func (c *Cluster) Delay(from, to *Node, d, jitter time.Duration) error {
 		return fmt.Errorf("%w: Delay: %v and %v must not be negative", ErrArgument, d, jitter)
 	}
 	c.stage.NoteDelay(from, to, d)
-	c.fabric.Delay(from.name, to.name, d, jitter)
+	c.nodes.fabric.Delay(from.name, to.name, d, jitter)
 	return nil
 }
 
@@ -70,7 +69,7 @@ func (c *Cluster) Lose(from, to *Node, share float64) error {
 		return fmt.Errorf("%w: Lose: the share must be between 0 and 1, not %v", ErrArgument, share)
 	}
 	c.stage.NoteLose(from, to, share)
-	c.fabric.Lose(from.name, to.name, share)
+	c.nodes.fabric.Lose(from.name, to.name, share)
 	return nil
 }
 
@@ -81,7 +80,7 @@ func (c *Cluster) Heal() error {
 		return ErrClosed
 	}
 	c.stage.NoteHeal()
-	c.fabric.Heal()
+	c.nodes.fabric.Heal()
 	return nil
 }
 
@@ -110,9 +109,4 @@ func (c *Cluster) ours(nodes ...*Node) error {
 		}
 	}
 	return nil
-}
-
-// nodes are all nodes of the cluster.
-func (c *Cluster) nodes() []fabric.Node {
-	return lists.Map(append(c.Brokers(), c.controllers...), func(n *Node) fabric.Node { return n.name })
 }

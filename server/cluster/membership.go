@@ -23,7 +23,7 @@ func (c *Cluster) AddBroker() (*Node, error) { return c.AddBrokerAt(-1, "") }
 func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 	c.membership.Lock()
 	defer c.membership.Unlock()
-	if c.node(id) != nil {
+	if c.nodes.broker(id) != nil {
 		return nil, fmt.Errorf("%w: duplicate broker id %d", ErrArgument, id)
 	}
 	brokers := c.Brokers()
@@ -41,12 +41,12 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 		config.Listeners[0].Advertise = ""
 	}
 	n := c.newBroker(config)
-	c.brokers.Store(new(append(slices.Clone(brokers), n)))
+	c.nodes.members.Store(new(append(slices.Clone(brokers), n)))
 	if err := n.Restart(); err != nil {
 		ctx, cancel := c.deadline()
 		defer cancel()
 		err = errors.Join(err, n.finally(ctx, Crashed)) // it may run, though it has not joined
-		c.brokers.Store(&brokers)
+		c.nodes.members.Store(&brokers)
 		return nil, err
 	}
 	return n, nil
@@ -105,7 +105,7 @@ func (c *Cluster) RemoveBroker(id int32) error {
 	if err := n.finally(ctx, ShutDown); err != nil {
 		return err
 	}
-	c.brokers.Store(&rest)
+	c.nodes.members.Store(&rest)
 	if _, err := c.do(ctx, &election.UnregisterBroker{Broker: id}); err != nil {
 		return fmt.Errorf("minikafka: unregister %v: %w", n, err)
 	}
@@ -117,7 +117,7 @@ func (c *Cluster) RemoveBroker(id int32) error {
 func (c *Cluster) evacuate(ctx context.Context, n *Node) error {
 	for {
 		var m *election.Image
-		if err := c.stage.Await(ctx, "metadata", func() bool { m = c.image(); return m != nil }); err != nil {
+		if err := c.stage.Await(ctx, "metadata", func() bool { m = c.nodes.image(); return m != nil }); err != nil {
 			return err
 		}
 		moves := moves(m, n.ID())
@@ -134,7 +134,7 @@ func (c *Cluster) evacuate(ctx context.Context, n *Node) error {
 			}
 		}
 		err = c.stage.Await(ctx, fmt.Sprintf("the replicas of %v on other brokers", n), func() bool {
-			m := c.image()
+			m := c.nodes.image()
 			return m != nil && !slices.ContainsFunc(moves, func(r election.Reassignment) bool {
 				t := m.Topics[r.Topic]
 				return t != nil && slices.Contains(t.Partitions[r.Partition].Replicas, n.ID())

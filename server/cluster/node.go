@@ -67,17 +67,17 @@ func (c *Cluster) newBroker(config broker.Config) *Node {
 	n.listeners = config.Listeners
 	config.Controllers = c.layout.controller.Peers
 	config.ClusterID = c.id
-	if c.unnamed != nil { // otherwise clients see the path of the file
+	if c.files.unnamed != nil { // otherwise clients see the path of the file
 		config.LogDir = "/temporary/" + datadir.BrokerFile(config.ID)
 	}
 	config.Network = c.network
-	config.Fabric = c.fabric
+	config.Fabric = c.nodes.fabric
 	config.Disk = n.disk.use
 	config.Holds = c.holds.shared
 	config.Witness = c.witness
 	config.Faults = c.stage.Faults
 	config.Batches = c.batches.Note
-	config.Audit = c.ledger
+	config.Audit = c.stage.Ledger
 	config.Unwarned = c.warned.First
 	config.Logger = c.logger.With("broker", config.ID)
 	n.config = config
@@ -89,34 +89,27 @@ func newNode(c *Cluster, name fabric.Node) *Node {
 }
 
 // Brokers are all brokers in the order of the options, running or not.
-func (c *Cluster) Brokers() []*Node { return slices.Clone(*c.brokers.Load()) }
-
-// runningBrokers iterates over the brokers that are running or paused, with their lives.
-func (c *Cluster) runningBrokers(yield func(*Node, *liveBroker) bool) {
-	for _, n := range *c.brokers.Load() {
-		if life := n.running(); life != nil && !yield(n, life) {
-			return
-		}
-	}
-}
+func (c *Cluster) Brokers() []*Node { return slices.Clone(c.nodes.brokers()) }
 
 // Broker finds a broker by its id.
 func (c *Cluster) Broker(id int32) (*Node, error) {
-	if n := c.node(id); n != nil {
+	if n := c.nodes.broker(id); n != nil {
 		return n, nil
 	}
 	ids := lists.Map(c.Brokers(), func(n *Node) string { return fmt.Sprint(n.ID()) })
 	return nil, fmt.Errorf("%w: broker %d: the brokers are %s", ErrUnknownNode, id, strings.Join(ids, ", "))
 }
 
-// node finds a broker by its id, or returns nil.
-func (c *Cluster) node(id int32) *Node {
-	for _, n := range c.Brokers() {
-		if n.ID() == id {
-			return n
-		}
-	}
-	return nil
+// Controllers are all controllers, running or not.
+func (c *Cluster) Controllers() []*Node { return append([]*Node(nil), c.nodes.controllers...) }
+
+// Controller waits for an active controller and returns it.
+func (c *Cluster) Controller() (active *Node, err error) {
+	err = c.await("an active controller", func() bool {
+		active = c.nodes.activeController()
+		return active != nil
+	})
+	return active, err
 }
 
 // ID is the node's id. Brokers and controllers are numbered separately.
@@ -202,13 +195,13 @@ func (n *Node) Restart() error {
 	c := n.cluster
 	if n.IsController() {
 		return c.stage.Await(ctx, fmt.Sprintf("an active controller after the restart of %v", n), func() bool {
-			return c.active() != nil || !c.quorum()
+			return c.nodes.activeController() != nil || !c.nodes.quorum()
 		})
 	}
 	life := n.running()
 	err := c.stage.Await(ctx, n.String()+" to join the cluster", func() bool {
 		ended := life == nil || n.running() != life
-		return ended || notify.Closed(life.Ready()) || !c.reachesController(n.name)
+		return ended || notify.Closed(life.Ready()) || !c.nodes.reachesController(n.name)
 	})
 	if err == nil && n.State() == Halted {
 		err = fmt.Errorf("%w: %v: its disk has failed again: repair it with Disk(Disk{})", ErrNotRunning, n)

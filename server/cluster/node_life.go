@@ -15,6 +15,22 @@ import (
 
 // This file starts, pauses and ends the lives of a node.
 
+// restart starts a node after a check of its file, which may have changed while the node was down.
+func (n *Node) restart() (err error) {
+	c := n.cluster
+	switch data := c.files.data; {
+	case data == nil || n.up() || n.isPaused():
+	case n.IsController():
+		err = data.CheckController(n.ID())
+	default:
+		err = data.CheckBroker(n.ID(), c.nodes.image())
+	}
+	if err != nil {
+		return err
+	}
+	return n.start()
+}
+
 // start begins a life of the node. It does not wait until clients can use it.
 func (n *Node) start() error {
 	c := n.cluster
@@ -25,7 +41,7 @@ func (n *Node) start() error {
 		return fmt.Errorf("%w: %v: end it first with Crash, PowerOff or Shutdown", ErrRunning, n)
 	case c.isClosed():
 		return ErrClosed
-	case !n.IsController() && c.node(n.ID()) != n:
+	case !n.IsController() && c.nodes.broker(n.ID()) != n:
 		return fmt.Errorf("%w: %v was removed: add another with AddBroker", ErrUnknownNode, n)
 	}
 	start := n.startBroker
@@ -44,7 +60,7 @@ func (n *Node) start() error {
 
 func (n *Node) startBroker() error {
 	c := n.cluster
-	path, err := c.file(datadir.BrokerFile(n.ID()))
+	path, err := c.files.path(datadir.BrokerFile(n.ID()))
 	if err != nil {
 		return err
 	}
@@ -60,8 +76,8 @@ func (n *Node) startBroker() error {
 	config.Path = path
 	config.Listeners = listeners
 	config.DiskFailed = n.diskFailed(life)
-	config.Commits = c.commits(datadir.BrokerFile(n.ID()))
-	config.Temporary = c.data == nil
+	config.Commits = c.files.commits(datadir.BrokerFile(n.ID()))
+	config.Temporary = c.files.data == nil
 	b, err := startLiveBroker(config)
 	if err != nil {
 		return err
@@ -77,7 +93,7 @@ func (n *Node) startBroker() error {
 
 func (n *Node) startController() error {
 	c := n.cluster
-	path, err := c.file(datadir.ControllerFile(n.ID()))
+	path, err := c.files.path(datadir.ControllerFile(n.ID()))
 	if err != nil {
 		return err
 	}
@@ -85,10 +101,10 @@ func (n *Node) startController() error {
 	config.ID = n.ID()
 	config.Path = path
 	config.Logger = c.logger.With("controller", n.ID())
-	config.Fabric = c.fabric
+	config.Fabric = c.nodes.fabric
 	config.Rules = configs.Rules{}
 	config.ClusterID = c.id
-	config.Commits = c.commits(datadir.ControllerFile(n.ID()))
+	config.Commits = c.files.commits(datadir.ControllerFile(n.ID()))
 	life, err := election.StartController(config)
 	if err != nil {
 		return err
@@ -106,7 +122,7 @@ func (n *Node) ending(how State) func(context.Context) error {
 
 // end ends the node's life as the state says.
 func (n *Node) end(ctx context.Context, how State) error {
-	n.cluster.lastImage.Store(n.cluster.knownImage())
+	n.cluster.nodes.lastImage.Store(n.cluster.nodes.knownImage())
 	n.mu.Lock()
 	if n.state == Paused && how == ShutDown {
 		n.mu.Unlock()
@@ -131,7 +147,7 @@ func (n *Node) end(ctx context.Context, how State) error {
 	var err error
 	if controller != nil {
 		err = endController(controller, how)
-		n.cluster.fabric.Resume(n.name) // for the next life
+		n.cluster.nodes.fabric.Resume(n.name) // for the next life
 	} else {
 		err = n.endBroker(ctx, broker, how)
 		n.checkKept(broker.DB, how)
@@ -155,7 +171,7 @@ func endController(c *election.Controller, how State) error {
 }
 
 func (n *Node) endBroker(ctx context.Context, b *liveBroker, how State) error {
-	if d := n.cluster.data; d != nil {
+	if d := n.cluster.files.data; d != nil {
 		defer d.BrokerEnded(n.ID())
 	}
 	switch how {
@@ -194,9 +210,9 @@ func (n *Node) pause(paused bool) error {
 		n.audit(Running)
 		broker.Resume()
 	case controller != nil && paused:
-		n.cluster.fabric.Pause(n.name)
+		n.cluster.nodes.fabric.Pause(n.name)
 	case controller != nil:
-		n.cluster.fabric.Resume(n.name)
+		n.cluster.nodes.fabric.Resume(n.name)
 	default:
 		return n.notRunning()
 	}

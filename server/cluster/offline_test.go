@@ -23,8 +23,8 @@ func TestFailedLeaderIsReplacedWhenAControllerReturns(t *testing.T) {
 		c, err := New(o)
 		must(err)
 		defer func() { must(c.Close()) }()
-		id := log.PartitionID{Topic: c.knownImage().Topics["orders"].ID}
-		leader := c.node(c.knownImage().Partition(id).Leader)
+		id := log.PartitionID{Topic: c.nodes.knownImage().Topics["orders"].ID}
+		leader := c.nodes.broker(c.nodes.knownImage().Partition(id).Leader)
 		for _, n := range c.Controllers() {
 			must(n.Crash())
 		}
@@ -37,7 +37,7 @@ func TestFailedLeaderIsReplacedWhenAControllerReturns(t *testing.T) {
 			must(n.Restart())
 		}
 		<-time.After(time.Minute)
-		if p := c.knownImage().Partition(id); p.Leader == leader.ID() {
+		if p := c.nodes.knownImage().Partition(id); p.Leader == leader.ID() {
 			t.Fatalf("%v is offline, and still leads: %+v", leader, *p)
 		}
 		_, err = c.Produce("orders", 0, Record{Value: []byte("x")})

@@ -7,7 +7,6 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/replication"
 )
 
 // PartitionState is a partition in the newest metadata, and the log of each replica.
@@ -54,7 +53,7 @@ func (s PartitionState) Log(broker int32) ReplicaState {
 
 // Partition returns the state of a partition.
 func (c *Cluster) Partition(topic string, partition int32) (PartitionState, error) {
-	id, p := c.find(topic, partition)
+	id, p := c.nodes.find(topic, partition)
 	if p == nil {
 		return PartitionState{}, c.unknownPartition(topic, partition)
 	}
@@ -64,11 +63,11 @@ func (c *Cluster) Partition(topic string, partition int32) (PartitionState, erro
 // Leader is the broker that leads a partition. It fails when the partition has no
 // leader that is running: after a fault, [Cluster.WaitLeader] waits for the next.
 func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
-	p := c.partition(topic, partition)
+	p := c.nodes.partition(topic, partition)
 	if p == nil {
 		return nil, c.unknownPartition(topic, partition)
 	}
-	n := c.node(p.Leader)
+	n := c.nodes.broker(p.Leader)
 	switch {
 	case p.Leader < 0:
 		return nil, fmt.Errorf("%w: %s/%d", ErrNoLeader, topic, partition)
@@ -80,7 +79,7 @@ func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
 
 // Topics are the names of all topics, including internal ones, sorted.
 func (c *Cluster) Topics() []string {
-	image := c.image()
+	image := c.nodes.image()
 	if image == nil {
 		return nil
 	}
@@ -96,72 +95,19 @@ func (c *Cluster) unknownPartition(topic string, partition int32) error {
 	return fmt.Errorf("%w: %s/%d", ErrUnknownTopic, topic, partition)
 }
 
-// partitionCount returns the number of a topic's partitions, also while all nodes are down. It is 0 for an unknown topic.
-func (c *Cluster) partitionCount(topic string) int {
-	image := c.knownImage()
-	if image == nil || image.Topics[topic] == nil {
-		return 0
-	}
-	return len(image.Topics[topic].Partitions)
-}
-
 // missing returns an error if the partition does not exist.
 func (c *Cluster) missing(topic string, partition int32) error {
-	if partition < 0 || int(partition) >= c.partitionCount(topic) {
+	if partition < 0 || int(partition) >= c.nodes.partitionCount(topic) {
 		return c.unknownPartition(topic, partition)
 	}
 	return nil
 }
 
-// find finds a partition in the newest metadata. p is nil if it does not exist.
-func (c *Cluster) find(topic string, partition int32) (id log.PartitionID, p *election.Partition) {
-	image := c.image()
-	if image == nil || image.Topics[topic] == nil {
-		return id, nil
-	}
-	id = log.PartitionID{Topic: image.Topics[topic].ID, Partition: partition}
-	return id, image.Partition(id)
-}
-
-func (c *Cluster) partition(topic string, partition int32) *election.Partition {
-	_, p := c.find(topic, partition)
-	return p
-}
-
 func (c *Cluster) partitionID(topic string, partition int32) (log.PartitionID, error) {
-	if id, p := c.find(topic, partition); p != nil {
+	if id, p := c.nodes.find(topic, partition); p != nil {
 		return id, nil
 	}
 	return log.PartitionID{}, c.unknownPartition(topic, partition)
-}
-
-// leading is the partition's leader and its replica, once the leader serves clients in
-// the newest epoch.
-func (c *Cluster) leading(topic string, partition int32) (*Node, *replication.Replica) {
-	id, p := c.find(topic, partition)
-	if p == nil {
-		return nil, nil
-	}
-	n := c.node(p.Leader)
-	if n == nil || n.isPaused() {
-		return nil, nil
-	}
-	life := n.running()
-	if life == nil {
-		return nil, nil
-	}
-	r := life.Replicas.Replica(id)
-	if r == nil {
-		return nil, nil
-	}
-	if s := r.State(); !s.Leading || s.LeaderEpoch != p.LeaderEpoch {
-		return nil, nil
-	}
-	// It leads a moment before it says so to clients.
-	if own := life.Image(); own == nil || own.Partition(id) == nil || own.Partition(id).LeaderEpoch != p.LeaderEpoch {
-		return nil, nil
-	}
-	return n, r
 }
 
 func (c *Cluster) partitionState(topic string, id log.PartitionID, p *election.Partition) PartitionState {
@@ -174,7 +120,7 @@ func (c *Cluster) partitionState(topic string, id log.PartitionID, p *election.P
 	}
 	for _, broker := range p.Replicas {
 		l := ReplicaState{Broker: broker, LogStart: -1, LogEnd: -1, HighWatermark: -1}
-		if n := c.node(broker); n != nil {
+		if n := c.nodes.broker(broker); n != nil {
 			if r := n.replica(id); r != nil {
 				now := r.State()
 				l.Leading = now.Leading

@@ -32,7 +32,7 @@ func (c *Cluster) Read(r *Reading) ([]Record, error) {
 
 // PartitionCount counts at least one, so that LeaderLog reports an unknown topic.
 func (e ownEngine) PartitionCount(_ context.Context, topic string) (int, error) {
-	return max(1, e.cluster.partitionCount(topic)), nil
+	return max(1, e.cluster.nodes.partitionCount(topic)), nil
 }
 
 func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (backstage.LeaderLog, error) {
@@ -40,7 +40,7 @@ func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (
 	if err := c.missing(topic, partition); err != nil {
 		return backstage.LeaderLog{}, err
 	}
-	_, replica := c.leading(topic, partition)
+	_, replica := c.nodes.leading(topic, partition)
 	if replica == nil {
 		return backstage.LeaderLog{}, noLeader{c, topic, partition}
 	}
@@ -50,7 +50,7 @@ func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (
 			aborted = replica.Log().AbortedTxns(0, to)
 		}
 		err := readBatches(replica, from, to, aborted, fn)
-		_, leading := c.leading(topic, partition)
+		_, leading := c.nodes.leading(topic, partition)
 		if err != nil && leading != replica {
 			return ErrNoLeader // The broker has just crashed.
 		}
@@ -68,7 +68,7 @@ func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (
 }
 
 func (e ownEngine) MarkersWritten(ctx context.Context, topic string, partition int32) error {
-	if e.cluster.ending(ctx, topic, partition) {
+	if e.cluster.coordinators.ending(ctx, topic, partition) {
 		return errors.New("a transaction has no marker yet")
 	}
 	return nil

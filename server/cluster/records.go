@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -146,20 +145,6 @@ func (n *Node) produce(ctx context.Context, topic string, partition int32, acks 
 func (c *Cluster) Records(topic string, partitions ...int32) ([]Record, error) {
 	r := Reading{Topic: topic, Partitions: partitions}
 	return backstage.ReadAll(func() ([]Record, error) { return c.Read(&r) })
-}
-
-// ending reports whether a transaction with records in a partition was committed or
-// aborted, and may not have its marker there yet.
-func (c *Cluster) ending(ctx context.Context, topic string, partition int32) bool {
-	for _, id := range c.transactionalIDs(ctx) {
-		s := c.transaction(ctx, id)
-		if strings.HasPrefix(s.State, "Prepare") && slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool {
-			return p.Topic == topic && p.Partition == partition
-		}) {
-			return true
-		}
-	}
-	return false
 }
 
 // Records returns all records in this broker's replica of a partition up to its log

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/security"
 )
 
 // This file is about a cluster that starts over the directory of an earlier one.
@@ -21,33 +24,72 @@ func (l *layout) ids() []int32 {
 	return lists.Map(l.brokers, func(b broker.Config) int32 { return b.ID })
 }
 
+// storedCluster is what an earlier cluster has left in the data directory, with the options of this start.
+type storedCluster struct {
+	dir    string
+	data   *datadir.Dir
+	layout *layout
+	advice *slog.Logger
+}
+
+func (c *Cluster) stored() storedCluster {
+	return storedCluster{dir: c.files.dir, data: c.files.data, layout: c.layout, advice: c.advice.Logger}
+}
+
+// adopt takes the id, the TLS authority and the brokers from the data directory. It writes to the directory
+// only if the options fit.
+func (s storedCluster) adopt(o Options) (id string, brokers []broker.Config, err error) {
+	d := s.data
+	id = cmp.Or(o.ClusterID, d.ClusterID, datadir.NewID())
+	if d.ClusterID != "" && d.ClusterID != id {
+		return "", nil, fmt.Errorf("%w: %s holds the cluster with id %s, not %s", ErrDataDir, s.dir, d.ClusterID, id)
+	}
+	s.layout.stored, d.Authority, err = security.KeepAuthority(d.Authority)
+	if err != nil {
+		return "", nil, fmt.Errorf("%w: %s: %w", ErrDataDir, s.dir, err)
+	}
+	if err := s.layout.planConfigs(o); err != nil { // again, for certificates of this authority
+		return "", nil, err
+	}
+	brokers, err = s.members()
+	if err != nil {
+		return "", nil, err
+	}
+	d.ClusterID = id
+	d.Controllers = s.layout.controller.Peers
+	if d.Repair != "" {
+		s.advice.Warn(d.Repair)
+	}
+	return id, brokers, d.Prepare()
+}
+
 // members returns the brokers to start. With the options of the last start, these are the stored
 // ones: also those that were added since, and not those that were removed. Other options must name
 // all stored brokers.
-func (c *Cluster) members() ([]broker.Config, error) {
-	all := slices.Clone(c.layout.brokers)
-	asked := c.layout.ids()
-	stored := c.data.Members()
-	same := sameSet(asked, c.data.Brokers) && len(stored) > 0
+func (s storedCluster) members() ([]broker.Config, error) {
+	all := slices.Clone(s.layout.brokers)
+	asked := s.layout.ids()
+	stored := s.data.Members()
+	same := sameSet(asked, s.data.Brokers) && len(stored) > 0
 	for _, id := range stored {
 		if slices.Contains(asked, id) {
 			continue
 		}
 		if !same {
 			return nil, fmt.Errorf("%w: %s holds the brokers %v, not %v: set the option BrokerIDs to %s, and remove brokers while the cluster runs",
-				ErrDataDir, c.dir, stored, asked, ids(stored))
+				ErrDataDir, s.dir, stored, asked, ids(stored))
 		}
-		added := c.layout.after(all)
+		added := s.layout.after(all)
 		added.ID = id
 		all = append(all, added)
 	}
 	if same {
 		all = slices.DeleteFunc(all, func(b broker.Config) bool { return !slices.Contains(stored, b.ID) })
 	} else if len(stored) > 0 && len(asked) > len(stored) {
-		c.advice.Warn("the data directory has fewer brokers: the others are added, but stored topics get no replicas on them", "stored", stored, "asked", asked)
+		s.advice.Warn("the data directory has fewer brokers: the others are added, but stored topics get no replicas on them", "stored", stored, "asked", asked)
 	}
 	for i, b := range all {
-		if old := c.data.Image.Brokers[b.ID]; old != nil {
+		if old := s.data.Image.Brokers[b.ID]; old != nil {
 			all[i].Rack = cmp.Or(b.Rack, old.Rack)
 		}
 	}
@@ -57,35 +99,36 @@ func (c *Cluster) members() ([]broker.Config, error) {
 // progress returns how far a stored replica has come. A leader without records writes nothing in
 // its epoch, so the log of an earlier leader would seem to be ahead of it. If all replicas that
 // can be elected are empty, empty logs therefore count as logs of the latest epoch.
-func (c *Cluster) progress(broker int32, id log.PartitionID) log.Progress {
-	written := func(replica int32) bool { return c.data.Progress(replica, id).Index > 0 }
-	p := c.data.Image.Partition(id)
+func (s storedCluster) progress(broker int32, id log.PartitionID) log.Progress {
+	written := func(replica int32) bool { return s.data.Progress(replica, id).Index > 0 }
+	p := s.data.Image.Partition(id)
 	if p == nil || written(broker) {
-		return c.data.Progress(broker, id)
+		return s.data.Progress(broker, id)
 	}
 	electable := slices.Concat(p.ISR, p.ELR, p.LastKnownELR)
-	electable = slices.DeleteFunc(electable, c.data.Lost)
+	electable = slices.DeleteFunc(electable, s.data.Lost)
 	if len(electable) == 0 || slices.ContainsFunc(electable, written) {
-		return c.data.Progress(broker, id)
+		return s.data.Progress(broker, id)
 	}
 	return log.Progress{Term: uint64(p.LeaderEpoch) + 1}
 }
 
 // reopen starts the brokers of a stored cluster.
 func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
-	progress := c.progress
+	stored := c.stored()
+	progress := stored.progress
 	if acceptLoss { // a log may be empty because its file is missing or old
-		progress = c.data.Progress
+		progress = stored.data.Progress
 	}
 	err := c.stage.Await(ctx, "an active controller", func() bool {
-		n := c.active()
+		n := c.nodes.activeController()
 		return n != nil && n.controlling().Reopen(ctx, progress) == nil
 	})
 	if err != nil {
 		return err
 	}
 	for _, n := range c.Brokers() {
-		if c.data.Lost(n.ID()) {
+		if stored.data.Lost(n.ID()) {
 			c.advice.Warn("the broker's file is missing or empty: it copies from the others", "broker", n.ID())
 		}
 	}
@@ -95,7 +138,7 @@ func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
 	if err := c.startBrokers(ctx); err != nil {
 		return err
 	}
-	c.warnOfStored()
+	stored.warnOfOptions(c.nodes.image(), c.TopicConfigs)
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()
 	_ = c.WaitHealthyContext(ctx) // large logs are copied while clients work

@@ -23,9 +23,9 @@ import (
 // It runs before the brokers start. The controller has already stored this start's options, so if a broker then found
 // its port in use, the next start would take the value for that of the last one.
 func (c *Cluster) applyMinISR(ctx context.Context) error {
-	stored, isStored := c.data.Image.ClusterConfigs[minISR]
+	stored, isStored := c.files.data.Image.ClusterConfigs[minISR]
 	asked := c.layout.controller.Static[minISR]
-	last := c.data.StaticMinISR
+	last := c.files.data.StaticMinISR
 	if !isStored || asked == "" || asked == last || asked == stored {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (c *Cluster) applyMinISR(ctx context.Context) error {
 	}}}
 	var results []error
 	err := c.stage.Await(ctx, "an active controller", func() bool {
-		n := c.active()
+		n := c.nodes.activeController()
 		if n == nil {
 			return false
 		}
@@ -52,25 +52,26 @@ func (c *Cluster) applyMinISR(ctx context.Context) error {
 	return nil
 }
 
-// warnOfStored warns of options that the stored cluster overrides, and of protection that it no longer has.
-func (c *Cluster) warnOfStored() {
-	stored := c.data.Image
-	if now := c.image(); now != nil { // with the effect of applyMinISR
-		stored = now
-	}
+// warnOfOptions warns of options that the stored cluster overrides, and of protection that it no longer has.
+// current is the metadata with the effect of applyMinISR, or nil.
+func (s storedCluster) warnOfOptions(current *election.Image, topicConfigs func(string) (map[string]string, error)) {
+	stored := cmp.Or(current, s.data.Image)
 	warnings := slices.Concat(
-		c.layout.hiddenConfigs(stored),
-		c.layout.omittedMinISR(stored, c.data.StaticMinISR),
-		c.layout.keptInternalTopics(stored),
-		c.layout.keptFeatures(stored),
-		c.layout.keptAccess(stored),
+		s.layout.hiddenConfigs(stored),
+		s.layout.omittedMinISR(stored, s.data.StaticMinISR),
+		s.layout.keptInternalTopics(stored),
+		s.layout.keptFeatures(stored),
+		s.layout.keptAccess(stored),
 	)
-	for _, t := range c.layout.topics {
-		warnings = append(warnings, c.keptTopic(t, stored.Topics[t.Name])...)
+	for _, t := range s.layout.topics {
+		if kept := stored.Topics[t.Name]; kept != nil {
+			actual, _ := topicConfigs(t.Name) // If it fails, all configs differ.
+			warnings = append(warnings, keptTopic(t, kept, actual)...)
+		}
 	}
 	slices.Sort(warnings)
 	for _, warning := range slices.Compact(warnings) {
-		c.advice.Warn(warning)
+		s.advice.Warn(warning)
 	}
 }
 
@@ -175,11 +176,8 @@ func (l *layout) keptAccess(stored *election.Image) (warnings []string) {
 	return warnings
 }
 
-// keptTopic describes how a topic of the options differs from the stored one, which may be nil.
-func (c *Cluster) keptTopic(t Topic, stored *election.Topic) (warnings []string) {
-	if stored == nil {
-		return nil
-	}
+// keptTopic describes how a topic of the options differs from the stored one, which has the configs actual.
+func keptTopic(t Topic, stored *election.Topic, actual map[string]string) (warnings []string) {
 	partitions := len(stored.Partitions)
 	replicas := len(stored.Partitions[0].Replicas)
 	askedReplicas := cmp.Or(t.ReplicationFactor, len(t.Replicas[0]), replicas)
@@ -194,7 +192,6 @@ func (c *Cluster) keptTopic(t Topic, stored *election.Topic) (warnings []string)
 		warnings = append(warnings, fmt.Sprintf("topic %s keeps the replicas that it has in the data directory: partition %d is on the brokers %s, not %s",
 			t.Name, p, ids(stored.Partitions[p].Replicas), ids(t.Replicas[p])))
 	}
-	actual, _ := c.TopicConfigs(t.Name) // if it fails, all configs differ
 	asked := configs.BrokerValues{}.Topic(t.Configs)
 	for name, value := range t.Configs {
 		switch config := configs.Lookup(configs.Topic, name); {

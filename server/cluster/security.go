@@ -88,5 +88,5 @@ func (c *Cluster) createUsers(ctx context.Context, users map[string]string) erro
 	if err != nil {
 		return fmt.Errorf("minikafka: create users: %w", err)
 	}
-	return c.stage.Await(ctx, "the users", func() bool { return c.seen(index.(uint64)) })
+	return c.stage.Await(ctx, "the users", func() bool { return c.nodes.seen(index.(uint64)) })
 }

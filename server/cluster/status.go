@@ -11,7 +11,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -85,12 +84,12 @@ func (l SlowLink) String() string {
 
 // NodeStatus is [Cluster.Status] without the partitions.
 func (c *Cluster) NodeStatus() Status {
-	s := Status{ClusterID: c.id, Cut: c.cuts(), Slow: c.slow(), Faults: c.stage.Faults.Status()}
-	active := c.active()
-	for _, n := range c.controllers {
+	s := Status{ClusterID: c.id, Cut: c.nodes.cuts(), Slow: c.nodes.slow(), Faults: c.stage.Faults.Status()}
+	active := c.nodes.activeController()
+	for _, n := range c.nodes.controllers {
 		s.Controllers = append(s.Controllers, ControllerStatus{ID: n.ID(), State: n.State(), Active: n == active})
 	}
-	image := c.image()
+	image := c.nodes.image()
 	for _, n := range c.Brokers() {
 		b := BrokerStatus{ID: n.ID(), Addr: n.Addr(), Rack: n.config.Rack, State: n.State(), Epoch: -1}
 		if image != nil && image.Brokers[b.ID] != nil {
@@ -110,7 +109,7 @@ func (c *Cluster) NodeStatus() Status {
 // Status returns the state of all nodes and partitions.
 func (c *Cluster) Status() Status {
 	s := c.NodeStatus()
-	image := c.image()
+	image := c.nodes.image()
 	if image == nil {
 		return s
 	}
@@ -130,38 +129,6 @@ func (c *Cluster) Batches() batches.Report { return c.batches.Report() }
 
 // ResetBatches forgets what [Cluster.Batches] has counted.
 func (c *Cluster) ResetBatches() { c.batches.Reset() }
-
-// cuts are the links that are cut between nodes that are running.
-func (c *Cluster) cuts() []CutLink {
-	var running []fabric.Node
-	for _, n := range append(c.Brokers(), c.controllers...) {
-		if n.running() != nil || n.controlling() != nil {
-			running = append(running, n.name)
-		}
-	}
-	var cut []CutLink
-	for _, from := range running {
-		for _, to := range running {
-			if from != to && c.fabric.IsCut(from, to) {
-				cut = append(cut, CutLink{from.String(), to.String()})
-			}
-		}
-	}
-	return cut
-}
-
-// slow are the links that delay or lose messages, sorted.
-func (c *Cluster) slow() []SlowLink {
-	links := c.fabric.Slow()
-	slices.SortFunc(links, func(a, b fabric.SlowLink) int {
-		return cmp.Or(cmp.Compare(a.From.String(), b.From.String()), cmp.Compare(a.To.String(), b.To.String()))
-	})
-	out := make([]SlowLink, len(links))
-	for i, l := range links {
-		out[i] = SlowLink{From: l.From.String(), To: l.To.String(), Delay: l.Delay, Jitter: l.Jitter, Loss: l.Loss}
-	}
-	return out
-}
 
 // String is the status as a table.
 func (s Status) String() string {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/lists"
@@ -39,7 +38,7 @@ func (c *Cluster) DeleteTopic(name string) error {
 	if r.Err != nil {
 		return fmt.Errorf("minikafka: delete topic %s: %w", name, r.Err)
 	}
-	return c.stage.Await(ctx, "topic "+name+" to be gone", func() bool { return c.seen(r.Index) })
+	return c.stage.Await(ctx, "topic "+name+" to be gone", func() bool { return c.nodes.seen(r.Index) })
 }
 
 // Elect asks the controller for an election (Kafka's ElectLeaders): of the
@@ -63,10 +62,10 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (*Node, err
 	}
 	var elected *Node
 	err = c.stage.Await(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func() bool {
-		elected, _ = c.leading(topic, partition)
+		elected, _ = c.nodes.leading(topic, partition)
 		if elected == nil {
 			n, err := c.Leader(topic, partition)
-			if err == nil && (n.isPaused() || !c.reachesController(n.name)) {
+			if err == nil && (n.isPaused() || !c.nodes.reachesController(n.name)) {
 				elected = n
 			}
 		}
@@ -81,8 +80,8 @@ func (c *Cluster) do(ctx context.Context, cmd election.Command) (any, error) {
 		return nil, ErrClosed
 	}
 	var via *liveBroker
-	for n, life := range c.runningBrokers {
-		if c.reachesController(n.name) {
+	for n, life := range c.nodes.runningBrokers {
+		if c.nodes.reachesController(n.name) {
 			via = life
 			break
 		}
@@ -112,7 +111,7 @@ func (c *Cluster) createTopics(ctx context.Context, topics []Topic, keep bool) e
 		index = max(index, r.Index)
 	}
 	return c.stage.Await(ctx, "the leaders of new topics", func() bool {
-		return c.seen(index) && !slices.ContainsFunc(topics, func(t Topic) bool { return !c.served(t.Name) })
+		return c.nodes.seen(index) && !slices.ContainsFunc(topics, func(t Topic) bool { return !c.nodes.served(t.Name) })
 	})
 }
 
@@ -120,60 +119,17 @@ func (c *Cluster) newTopic(t Topic) election.NewTopic {
 	n := election.NewTopic{Name: t.Name, Configs: t.Configs}
 	value := cmp.Or(t.Configs[minISR], c.layout.brokers[0].Static[minISR])
 	if len(t.Replicas) > 0 {
-		c.checkMinISR(value, len(t.Replicas[0]))
+		c.advice.checkMinISR(value, len(t.Replicas[0]))
 		n.Partitions = -1
 		n.ReplicationFactor = -1
 		n.Assignment = t.Replicas
 		return n
 	}
 	replicas := cmp.Or(t.ReplicationFactor, min(maxDefaultReplicas, len(c.Brokers())))
-	c.checkMinISR(value, replicas)
+	c.advice.checkMinISR(value, replicas)
 	n.Partitions = int32(t.Partitions)
 	n.ReplicationFactor = int16(replicas)
 	return n
 }
 
 const minISR = "min.insync.replicas"
-
-// checkMinISR warns once of a min.insync.replicas above the number of replicas. Kafka
-// accepts it, and then requires only as many as there are.
-func (c *Cluster) checkMinISR(value string, replicas int) {
-	if n, _ := strconv.Atoi(value); n > replicas {
-		c.highMinISR.Do(func() {
-			c.advice.Warn("acks=all requires fewer replicas than min.insync.replicas, because the topic has no more: "+
-				"start more brokers, or create topics with more replicas", minISR, n, "replicas", replicas)
-		})
-	}
-}
-
-// seen reports whether every live broker that can be reached has the metadata of an index.
-func (c *Cluster) seen(index uint64) bool {
-	image := c.image()
-	active := c.active()
-	if image == nil || active == nil {
-		return false
-	}
-	for n, life := range c.runningBrokers {
-		if !image.Brokers[n.ID()].Alive() || !c.linked(n.name, active.name) {
-			continue
-		}
-		if own := life.Image(); own == nil || own.Index < index {
-			return false
-		}
-	}
-	return true
-}
-
-// served reports whether the leaders of a topic's partitions serve clients.
-func (c *Cluster) served(topic string) bool {
-	image := c.image()
-	if image == nil || image.Topics[topic] == nil {
-		return false
-	}
-	for p, registered := range image.Topics[topic].Partitions {
-		if n, _ := c.leading(topic, int32(p)); n == nil && registered.Leader >= 0 {
-			return false
-		}
-	}
-	return true
-}

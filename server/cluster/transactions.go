@@ -65,8 +65,8 @@ func (c *Cluster) Transactions() ([]TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	list := []TransactionState{}
-	for _, id := range c.transactionalIDs(ctx) {
-		if s := c.transaction(ctx, id); s.State != DeadTransaction {
+	for _, id := range c.coordinators.transactionalIDs(ctx) {
+		if s := c.coordinators.transaction(ctx, id); s.State != DeadTransaction {
 			list = append(list, s)
 		}
 	}
@@ -81,36 +81,7 @@ func (c *Cluster) Transaction(id string) (TransactionState, error) {
 	}
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.transaction(ctx, id), nil
-}
-
-// transactionalIDs are the ids whose coordinators can be reached, sorted.
-func (c *Cluster) transactionalIDs(ctx context.Context) []string {
-	var ids []string
-	for _, n := range c.Brokers() {
-		resp, ok := ask[*kmsg.ListTransactionsResponse](ctx, n.ask, kmsg.NewPtrListTransactionsRequest())
-		if !ok {
-			continue
-		}
-		for _, s := range resp.TransactionStates {
-			if by, _ := c.coordinator(transactionState, s.TransactionalID); by == n {
-				ids = append(ids, s.TransactionalID)
-			}
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}
-
-// transaction describes a transactional id.
-func (c *Cluster) transaction(ctx context.Context, id string) TransactionState {
-	of, coordinator := c.askCoordinator(transactionState, id)
-	return DescribeTransaction(ctx, of, coordinator, id, func(topic string, partition int32) Ask {
-		if leader, _ := c.leading(topic, partition); leader != nil {
-			return leader.ask
-		}
-		return nil
-	})
+	return c.coordinators.transaction(ctx, id), nil
 }
 
 // DescribeTransaction asks the coordinator of a transactional id for its state, and the leaders

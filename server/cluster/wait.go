@@ -1,15 +1,12 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/notify"
 )
 
 // Wait returns when cond is true. It fails, with the state of the cluster, when
@@ -38,7 +35,7 @@ func (c *Cluster) WaitLeader(topic string, partition int32) (*Node, error) {
 func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (*Node, error) {
 	var leader *Node
 	err := c.stage.Until(ctx, backstage.LeaderOf(topic, partition), func() error {
-		leader, _ = c.leading(topic, partition)
+		leader, _ = c.nodes.leading(topic, partition)
 		if leader == nil {
 			return noLeader{c, topic, partition}
 		}
@@ -60,18 +57,18 @@ func (e noLeader) Error() string {
 	switch {
 	case err != nil:
 		return "the partition does not exist"
-	case c.active() == nil:
+	case c.nodes.activeController() == nil:
 		return "no controller is active to elect one"
 	}
 	var why []string
 	for _, id := range p.Replicas {
 		is := "waiting for the controller"
-		switch n := c.node(id); {
+		switch n := c.nodes.broker(id); {
 		case n == nil:
 			is = "removed"
 		case !n.up():
 			is = string(n.State())
-		case !c.reachesController(n.name):
+		case !c.nodes.reachesController(n.name):
 			is = "cut off from the controller"
 		case !slices.Contains(p.ISR, id):
 			is = "not in sync"
@@ -94,7 +91,7 @@ func (c *Cluster) WaitISR(topic string, partition int32, ids ...int32) error {
 // WaitISRContext is WaitISR until ctx ends.
 func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition int32, ids ...int32) error {
 	return c.stage.Await(ctx, backstage.ISROf(topic, partition, ids), func() bool {
-		p := c.partition(topic, partition)
+		p := c.nodes.partition(topic, partition)
 		if p == nil {
 			return false
 		}
@@ -102,19 +99,8 @@ func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition in
 		if len(want) == 0 {
 			want = p.Replicas
 		}
-		return sameSet(p.ISR, want) && c.knows(topic, partition, p, want)
+		return sameSet(p.ISR, want) && c.nodes.knows(topic, partition, p, want)
 	})
-}
-
-// knows reports whether the leader has this ISR, if it can have heard of it from the
-// controller.
-func (c *Cluster) knows(topic string, partition int32, p *election.Partition, isr []int32) bool {
-	n := c.node(p.Leader)
-	if n == nil || n.running() == nil || !c.reachesController(n.name) {
-		return true
-	}
-	_, r := c.leading(topic, partition)
-	return r != nil && sameSet(r.State().ISR, isr)
 }
 
 // WaitHealthy waits until everything works as far as nodes are running: the
@@ -129,106 +115,11 @@ func (c *Cluster) WaitHealthy() error {
 
 // WaitHealthyContext is WaitHealthy until ctx ends.
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
-	return c.stage.Await(ctx, backstage.Healthy, c.healthy())
+	return c.stage.Await(ctx, backstage.Healthy, c.nodes.healthy())
 }
 
 func sameSet(a, b []int32) bool {
 	a = slices.Sorted(slices.Values(a))
 	b = slices.Sorted(slices.Values(b))
 	return slices.Equal(a, b)
-}
-
-// allJoined reports whether all running brokers know each other as alive.
-func (c *Cluster) allJoined() bool {
-	newest := c.image()
-	if newest == nil {
-		return false
-	}
-	for n, life := range c.runningBrokers {
-		if n.isPaused() {
-			continue
-		}
-		if !notify.Closed(life.Ready()) || !newest.Brokers[n.ID()].Alive() {
-			return false
-		}
-		if own := life.Image(); own == nil || own.Index < newest.Index {
-			return false
-		}
-	}
-	return true
-}
-
-// healthy returns the condition of one WaitHealthy.
-func (c *Cluster) healthy() func() bool {
-	working := c.everyPartition(func(topic string, n int32, p *election.Partition) bool {
-		if slices.ContainsFunc(p.Replicas, func(id int32) bool { return !slices.Contains(p.ISR, id) && c.isUp(id) }) {
-			return false
-		}
-		leader, _ := c.leading(topic, n)
-		return leader != nil && leader.coordinates(topic, n)
-	})
-	return func() bool { return c.active() != nil && c.allJoined() && working() }
-}
-
-// everyPartition returns the condition that ok is true for all partitions. It remembers those
-// that failed, and looks at the others again only when these have passed.
-func (c *Cluster) everyPartition(ok func(topic string, n int32, p *election.Partition) bool) func() bool {
-	type partition struct {
-		topic string
-		n     int32
-	}
-	var failed []partition
-	return func() bool {
-		for ; len(failed) > 0; failed = failed[1:] {
-			f := failed[0]
-			if p := c.partition(f.topic, f.n); p != nil && !ok(f.topic, f.n, p) {
-				return false
-			}
-		}
-		image := c.image()
-		if image == nil {
-			return false
-		}
-		for name, topic := range image.Topics {
-			for n, p := range topic.Partitions {
-				if !ok(name, int32(n), p) {
-					failed = append(failed, partition{name, int32(n)})
-				}
-			}
-		}
-		return len(failed) == 0
-	}
-}
-
-// image is the newest metadata that any node has, or nil.
-func (c *Cluster) image() *election.Image {
-	var newest *election.Image
-	offer := func(m *election.Image) {
-		if m != nil && (newest == nil || m.Index > newest.Index) {
-			newest = m
-		}
-	}
-	for _, n := range c.controllers {
-		if life := n.controlling(); life != nil {
-			offer(life.Image())
-		}
-	}
-	for _, life := range c.runningBrokers {
-		offer(life.Image())
-	}
-	return newest
-}
-
-// knownImage is [Cluster.image], unless newer metadata has ended with its nodes. A controller that has
-// restarted replays its log, and has all of it only when it becomes active.
-func (c *Cluster) knownImage() *election.Image {
-	current := c.image()
-	last := c.lastImage.Load()
-	if last == nil || (current != nil && current.Index >= last.Index) {
-		return current
-	}
-	if c.active() != nil {
-		return cmp.Or(c.image(), last)
-	}
-	return last
 }

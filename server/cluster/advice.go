@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"log/slog"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/minikafka/minikafka/server/network"
+)
+
+// adviser logs what users should know; see Options.Advice.
+type adviser struct {
+	*slog.Logger
+	highMinISR sync.Once
+}
+
+// explain logs what the options mean where that may surprise.
+func (a *adviser) explain(o Options, l *layout) {
+	if o.Network == nil && network.InBubble() {
+		a.Info("in a synctest bubble connections are in memory: give clients the cluster's DialContext as their dialer")
+	}
+	if len(o.Advertise) > 0 {
+		a.Info("clients must be able to reach the advertised addresses: if they cannot, they only time out",
+			"advertised", strings.Join(o.Advertise, ","))
+	}
+	for _, warning := range l.warnings {
+		a.Warn(warning)
+	}
+	a.checkMinISR(l.brokers[0].Static[minISR], len(l.brokers))
+}
+
+// checkMinISR warns once of a min.insync.replicas above the number of replicas. Kafka
+// accepts it, and then requires only as many as there are.
+func (a *adviser) checkMinISR(value string, replicas int) {
+	if n, _ := strconv.Atoi(value); n > replicas {
+		a.highMinISR.Do(func() {
+			a.Warn("acks=all requires fewer replicas than min.insync.replicas, because the topic has no more: "+
+				"start more brokers, or create topics with more replicas", minISR, n, "replicas", replicas)
+		})
+	}
+}

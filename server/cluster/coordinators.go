@@ -1,0 +1,128 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/server/broker"
+)
+
+// coordinators finds the brokers that coordinate groups and transactions, and asks them as a client would.
+type coordinators struct{ nodes *nodeSet }
+
+// find returns the leader of a key's partition of an internal topic; nil if there is
+// none.
+func (co coordinators) find(topic, key string) (n *Node, partition int32) {
+	image := co.nodes.image()
+	if image == nil || image.Topics[topic] == nil {
+		return nil, -1
+	}
+	partition = broker.CoordinatorPartition(key, int32(len(image.Topics[topic].Partitions)))
+	n, _ = co.nodes.leading(topic, partition)
+	return n, partition
+}
+
+// createTopic makes a broker create an internal topic unless it exists.
+func (co coordinators) createTopic(topic string) {
+	if image := co.nodes.image(); image == nil || image.Topics[topic] != nil {
+		return
+	}
+	for n, life := range co.nodes.runningBrokers {
+		if n.up() && life.Image() != nil {
+			life.AutoCreate([]string{topic})
+			return
+		}
+	}
+}
+
+// ask returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
+// internal topic does not exist, and fails if its partition has no leader.
+func (co coordinators) ask(topic, key string) (Ask, int32) {
+	if image := co.nodes.image(); image != nil && image.Topics[topic] == nil {
+		return nil, -1
+	}
+	if n, _ := co.find(topic, key); n != nil {
+		return n.ask, n.ID()
+	}
+	return func(context.Context, kmsg.Request) (kmsg.Response, error) { return nil, ErrNoLeader }, -1
+}
+
+// groupIDs returns the ids of all groups whose coordinators can be reached, sorted.
+func (co coordinators) groupIDs(ctx context.Context) []string {
+	var ids []string
+	for _, n := range co.nodes.brokers() {
+		resp, ok := ask[*kmsg.ListGroupsResponse](ctx, n.ask, &kmsg.ListGroupsRequest{Version: 5})
+		if !ok {
+			continue
+		}
+		for _, g := range resp.Groups {
+			if by, _ := co.find(consumerOffsets, g.Group); by == n {
+				ids = append(ids, g.Group)
+			}
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// group describes a group.
+func (co coordinators) group(ctx context.Context, id string) GroupState {
+	of, coordinator := co.ask(consumerOffsets, id)
+	return DescribeGroup(ctx, of, coordinator, id)
+}
+
+// transactionalIDs returns the ids whose coordinators can be reached, sorted.
+func (co coordinators) transactionalIDs(ctx context.Context) []string {
+	var ids []string
+	for _, n := range co.nodes.brokers() {
+		resp, ok := ask[*kmsg.ListTransactionsResponse](ctx, n.ask, kmsg.NewPtrListTransactionsRequest())
+		if !ok {
+			continue
+		}
+		for _, s := range resp.TransactionStates {
+			if by, _ := co.find(transactionState, s.TransactionalID); by == n {
+				ids = append(ids, s.TransactionalID)
+			}
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// transaction describes a transactional id.
+func (co coordinators) transaction(ctx context.Context, id string) TransactionState {
+	of, coordinator := co.ask(transactionState, id)
+	return DescribeTransaction(ctx, of, coordinator, id, func(topic string, partition int32) Ask {
+		if leader, _ := co.nodes.leading(topic, partition); leader != nil {
+			return leader.ask
+		}
+		return nil
+	})
+}
+
+// ending reports whether a transaction with records in a partition was committed or
+// aborted, and may not have its marker there yet.
+func (co coordinators) ending(ctx context.Context, topic string, partition int32) bool {
+	for _, id := range co.transactionalIDs(ctx) {
+		s := co.transaction(ctx, id)
+		if strings.HasPrefix(s.State, "Prepare") && slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool {
+			return p.Topic == topic && p.Partition == partition
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayEnd reports whether a partition may still get a marker of a transaction that has ended.
+func (co coordinators) mayEnd(ctx context.Context, topic string, partition int32) bool {
+	for p := int32(0); co.nodes.partition(transactionState, p) != nil; p++ {
+		if n, _ := co.nodes.leading(transactionState, p); n == nil || !n.coordinates(transactionState, p) {
+			return true
+		}
+	}
+	return co.ending(ctx, topic, partition)
+}

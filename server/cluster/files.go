@@ -1,0 +1,67 @@
+package cluster
+
+import (
+	"log/slog"
+	"path/filepath"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/datadir"
+)
+
+// files is where the nodes of a cluster keep their data: in a data directory, or in files that end with the cluster.
+type files struct {
+	dir     string           // "" when the files have no names
+	unnamed *datadir.Unnamed // nil when they have
+	data    *datadir.Dir     // nil when the files are removed with the cluster
+	close   func() error
+	// diskFailed is called with the first error of the data directory's real disk.
+	diskFailed func(error)
+}
+
+// temporaryFiles chooses the place of files that end with the cluster.
+func temporaryFiles(clusterID string, onDisk bool, advice *slog.Logger) (f files, err error) {
+	if !onDisk {
+		f.unnamed = datadir.NewUnnamed(clusterID)
+	}
+	if f.unnamed == nil {
+		f.dir, f.close, err = datadir.Temporary()
+		return f, err
+	}
+	if f.unnamed.InMemory() {
+		advice.Info("all records stay in memory: to write more than fits there, set TMPDIR to a directory on a disk")
+	}
+	f.close = f.unnamed.Close
+	return f, nil
+}
+
+// storedFiles locks and checks the data directory of the options.
+func storedFiles(o Options, advice *slog.Logger, diskFailed func(error)) (files, error) {
+	data, err := datadir.Open(datadir.Options{
+		Path: o.DataDir, Controllers: o.Controllers, SafeCommits: o.SafeCommits, AcceptLoss: o.AcceptLoss,
+		Warn: func(message string) { advice.Warn(message) },
+	})
+	if err != nil {
+		return files{}, err
+	}
+	unlock := func() error {
+		data.Close()
+		return nil
+	}
+	return files{dir: o.DataDir, data: data, close: unlock, diskFailed: diskFailed}, nil
+}
+
+// path returns the path of a node's file.
+func (f *files) path(name string) (string, error) {
+	if f.unnamed != nil {
+		return f.unnamed.Path(name)
+	}
+	return filepath.Join(f.dir, name), nil
+}
+
+// commits returns how a node's file commits.
+func (f *files) commits(name string) *boltfile.Commits {
+	if f.data == nil {
+		return nil
+	}
+	return f.data.Commits(name, f.diskFailed)
+}
