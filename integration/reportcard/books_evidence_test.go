@@ -189,8 +189,8 @@ func (b *books) claimed(value string) bool {
 	return b.client == "kafkajs" && !failed && !b.told(value)
 }
 
-// timedOutUnseen reports whether kafka-go has repeated a record although the brokers saw nothing fail. On a busy machine
-// its timeout can fire after it has read the response. It keeps the connection, and gives the retry a new timestamp.
+// timedOutUnseen reports whether kafka-go has repeated a record although brokers acknowledged every copy. On a busy
+// machine its timeout can fire after it has read the response. It keeps the connection, and gives the retry a new timestamp.
 func (b *books) timedOutUnseen(value string) bool {
 	copies := 0
 	for _, record := range b.stored {

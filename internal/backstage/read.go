@@ -151,7 +151,7 @@ func (r reader) awaitReadable(ctx context.Context, partition int32) (LeaderLog, 
 	var leader LeaderLog
 	var err error
 	what := LeaderOf(r.Topic, partition) + " with its high watermark, and the markers of ended transactions"
-	unfinished := r.stage.watch(ctx, what, byPolling, func() error {
+	unfinished := r.stage.watch(ctx, what, r.stage.unlessOutside(byPolling), func() error {
 		leader, err = r.readable(ctx, partition)
 		if errors.Is(err, ErrUnknownTopic) {
 			return nil
@@ -185,7 +185,7 @@ func (r reader) awaitUnread(ctx context.Context) (*unread, error) {
 		return nil, err
 	}
 	var most *unread
-	unfinished := r.stage.watch(ctx, "new records of "+r.Topic, byChanges, withoutReason(func() bool {
+	unfinished := r.stage.watch(ctx, "new records of "+r.Topic, r.stage.unlessOutside(byChanges), withoutReason(func() bool {
 		// The topic may have grown. If no broker responds at the moment, the known partitions remain.
 		if now, failed := r.partitions(ctx); failed == nil {
 			partitions = now

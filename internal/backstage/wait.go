@@ -48,7 +48,7 @@ func (s *Stage) Await(ctx context.Context, what string, cond func() bool) error 
 
 // Until is like [Stage.Await], but waits until check returns nil. Its last error explains a timeout.
 func (s *Stage) Until(ctx context.Context, what string, check func() error) error {
-	return s.WithState(s.watch(ctx, what, byChanges, check))
+	return s.WithState(s.watch(ctx, what, s.unlessOutside(byChanges), check))
 }
 
 // AskUntil is like [Stage.Until] for a check that sends requests. Its timeout does not show the state of the
@@ -91,54 +91,84 @@ func withoutReason(cond func() bool) func() error {
 	}
 }
 
-// A wait checks again after each change of the cluster. These say whether it also does when time has passed, and how much at least.
+// waking says when a wait checks again.
+type waking int
+
 const (
-	byChanges  time.Duration = 0
-	byPolling                = 10 * time.Millisecond
-	byRequests               = 50 * time.Millisecond
+	byChanges  waking = iota // after each change of the cluster
+	byPolling                // also when time has passed
+	byRequests               // only when time has passed, because each check sends requests
 )
 
-// watch is the loop of all waits, on both engines.
-func (s *Stage) watch(ctx context.Context, what string, interval time.Duration, check func() error) error {
-	if interval == byChanges && !s.Can(SeeInside) {
-		interval = byRequests // Nobody reports the changes, so the check asks for them.
+// These are the pauses between two checks at the beginning of a wait.
+const (
+	pollingPause = 10 * time.Millisecond
+	requestPause = 50 * time.Millisecond
+)
+
+// tick returns the timer for the next check, or nil. The ticks get rarer, because a day of virtual
+// time must not take millions of them.
+func (w waking) tick(waited time.Duration) <-chan time.Time {
+	switch w {
+	case byPolling:
+		return time.After(max(pollingPause, waited/100))
+	case byRequests:
+		return time.After(max(requestPause, waited/100))
+	default:
+		return nil
 	}
-	polls := interval != byChanges
+}
+
+// unlessOutside returns how to wake a wait for the cluster's state. If the stage cannot see inside, that state takes requests.
+func (s *Stage) unlessOutside(wake waking) waking {
+	if s.Can(SeeInside) {
+		return wake
+	}
+	return byRequests
+}
+
+// wakers returns the channels of which one is closed when a wait must check again.
+func (s *Stage) wakers(wake waking) []<-chan struct{} {
+	if wake == byRequests {
+		return []<-chan struct{}{s.ended}
+	}
+	all := []<-chan struct{}{s.Changed.Next(), s.ended}
+	if s.Can(SeeInside) {
+		all = append(all, s.Changes()...)
+	}
+	return all
+}
+
+// watch is the loop of all waits, on both engines.
+func (s *Stage) watch(ctx context.Context, what string, wake waking, check func() error) error {
 	begin := time.Now()
 	var reason error
 	for {
 		// The channels are taken before the check, so that no change is missed.
-		changes := []<-chan struct{}{s.Changed.Next(), s.ended}
-		if s.Can(SeeInside) {
-			changes = append(changes, s.Changes()...)
-		}
-		var tick <-chan time.Time
-		if polls {
-			// The ticks get rarer, because a day of virtual time must not take millions of them.
-			tick = time.After(max(interval, time.Since(begin)/100))
-		}
+		wakers := s.wakers(wake)
 		err := check()
 		if err == nil {
 			return nil
 		}
-		// A check that the deadline has cut short explains less than the one before.
-		if reason == nil || ctx.Err() == nil {
+		// The error of a request that the deadline has cut short explains nothing.
+		if wake != byRequests || ctx.Err() == nil {
 			reason = err
 		}
 		if notify.Closed(s.ended) {
 			return s.unfinished(what, nil)
 		}
-		if first(ctx, tick, changes) {
-			continue
+		if ctx.Err() != nil || !first(ctx, wake.tick(time.Since(begin)), wakers) {
+			break
 		}
-		if check() != nil {
-			return s.unfinished(what, reason)
-		}
-		if !polls {
-			s.logger.Error("a wait was over before its deadline, but nothing woke it", "what", what)
-		}
-		return nil
 	}
+	// The condition may have come true at the last moment. There is no time left to send requests for that.
+	if wake == byRequests || check() != nil {
+		return s.unfinished(what, reason)
+	}
+	if wake == byChanges {
+		s.logger.Error("a wait was over before its deadline, but nothing woke it", "what", what)
+	}
+	return nil
 }
 
 // first waits for one of the channels. It returns false if ctx ends first.

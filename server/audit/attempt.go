@@ -43,7 +43,7 @@ type attempt struct {
 	// behindFailure is set instead if it was in flight behind such an attempt.
 	failure       *failure
 	behindFailure *failure
-	// besideFailure is set if another batch of its request has failed.
+	// besideFailure is set if another batch of its request was refused with an error that clients retry.
 	besideFailure bool
 	// resendableFrom is set if the client may have missed or ignored the response. It is the earliest
 	// time at which a resend can arrive. The rules that set it are in resendable.go.

@@ -1,6 +1,9 @@
 package audit
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // This file has the rules that decide whether an occurrence is the resend of an earlier one. Both always
 // have the same payload, client id and acks. Each rule has a row in TestResends. The comments name the
@@ -62,7 +65,7 @@ func (m *message) resendsAcknowledged(next occurrence, mostlyDistinct bool) bool
 		case acked.errorCode != 0 || acked.producer.Acks == 0:
 			return false
 		case acked.producer.library().resendsCalls:
-			return repeatsFailedRequest(acked) || repeatsFailedCall(acked, mostlyDistinct) || repeatsTimedOutCall(acked, next)
+			return repeatsFailedRequest(acked, next) || repeatsFailedCall(acked, mostlyDistinct) || repeatsTimedOutCall(acked, next)
 		case !sameRecord(acked, next):
 			return false
 		}
@@ -70,9 +73,15 @@ func (m *message) resendsAcknowledged(next occurrence, mostlyDistinct bool) bool
 	})
 }
 
-// repeatsFailedRequest reports whether kafkajs or platformatic has seen the request of an acknowledged attempt fail, because
-// another partition was refused. Their retry has all partitions again, so it does not matter how often payloads are equal.
-func repeatsFailedRequest(acked occurrence) bool { return acked.besideFailure }
+// maxRetryBackoff is the longest pause before a retry that kafkajs makes by default. That of platformatic is shorter.
+const maxRetryBackoff = 30 * time.Second
+
+// repeatsFailedRequest reports whether next can be in the retry of a request of which another partition was refused. kafkajs
+// and platformatic send all partitions of the request again. That is certain, so it does not matter how often payloads are equal.
+func repeatsFailedRequest(acked, next occurrence) bool {
+	backoff := next.arrivedAt.Sub(acked.respondedAt)
+	return acked.besideFailure && backoff > 0 && backoff <= maxRetryBackoff
+}
 
 // repeatsFailedCall reports whether kafkajs or platformatic may repeat the call of an acknowledged attempt. They give
 // the records new timestamps, so only the payload shows the resend, and only if payloads are seldom equal.

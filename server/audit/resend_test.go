@@ -2,6 +2,7 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"runtime"
 	"strconv"
@@ -57,7 +58,9 @@ type sentBatch struct {
 	then            string        // "close", "reset" or "election"
 	took            time.Duration // from its arrival to its response; zero means a microsecond, and negative no time at all
 	deposed         bool          // the previous leader responds
-	refusedBeside   string        // the values of a batch for partition 1 in the same request, which is refused
+	pause           time.Duration // before it is sent
+	beside          string        // the values of a batch for partition 1 in the same request, which is refused
+	besideError     *kerr.Error   // nil means NOT_LEADER_OR_FOLLOWER
 }
 
 func (m *fakeCluster) batch(s sentBatch, values string) log.Batch {
@@ -96,9 +99,9 @@ func (m *fakeCluster) produce(s sentBatch) {
 		a.First, a.Last, batch.BaseOffset = *end, *end+int64(batch.NumRecords)-1, *end
 		m.stored[s.partition], *end = append(m.stored[s.partition], batch), a.Last+1
 	}
-	if s.refusedBeside != "" {
-		beside := kmsg.ProduceRequestTopicPartition{Partition: 1, Records: m.batch(s, s.refusedBeside).Raw}
-		refusal := kmsg.ProduceResponseTopicPartition{Partition: 1, ErrorCode: kerr.NotLeaderForPartition.Code}
+	if s.beside != "" {
+		beside := kmsg.ProduceRequestTopicPartition{Partition: 1, Records: m.batch(s, s.beside).Raw}
+		refusal := kmsg.ProduceResponseTopicPartition{Partition: 1, ErrorCode: cmp.Or(s.besideError, kerr.NotLeaderForPartition).Code}
 		q.Topics[0].Partitions = append(q.Topics[0].Partitions, beside)
 		resp.Topics[0].Partitions = append(resp.Topics[0].Partitions, refusal)
 	}
@@ -162,9 +165,11 @@ func TestResends(t *testing.T) {
 		"repeatsFailedCall, markCallsBeforeDisruption": {"kafkajs", "duplicated b", []sentBatch{{values: "x y"}, {values: "b", partition: 1}, refused, {values: "a", ms: 3}, {values: "b", partition: 1, ms: 3}}},
 		"repeatsFailedCall, inFailingCall":             {"kafkajs", "duplicated b", []sentBatch{refused, {values: "a x", ms: 1}, {values: "b", partition: 1, ms: 2}, {values: "b", partition: 1, ms: 3}}},
 		"repeatsFailedCall needs distinct payloads":    {"kafkajs", "", []sentBatch{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
-		"repeatsFailedRequest, markBesideFailure":      {"platformatic", "abandoned b; duplicated a", []sentBatch{{values: "a", refusedBeside: "b"}, {values: "a", refusedBeside: "b", ms: 1}}},
-		"repeatsFailedRequest needs such a client":     {"kgo", "abandoned b", []sentBatch{{values: "a", refusedBeside: "b"}, {values: "a", ms: 1}}},
-		"repeatsFailedRequest, applicationRepeats":     {"kafkajs", "abandoned b", []sentBatch{{values: "a"}, {values: "a", refusedBeside: "b", ms: 1}, {values: "a", ms: 2}}},
+		"repeatsFailedRequest, markBesideFailure":      {"platformatic", "abandoned b; duplicated a", []sentBatch{{values: "a", beside: "b"}, {values: "a", beside: "b", ms: 1}}},
+		"repeatsFailedRequest needs such a client":     {"kgo", "abandoned b", []sentBatch{{values: "a", beside: "b"}, {values: "a", ms: 1}}},
+		"repeatsFailedRequest, applicationRepeats":     {"kafkajs", "abandoned b", []sentBatch{{values: "a"}, {values: "a", beside: "b", ms: 1}, {values: "a", ms: 2}}},
+		"repeatsFailedRequest needs a retriable error": {"kafkajs", "abandoned b", []sentBatch{{values: "a", beside: "b", besideError: kerr.MessageTooLarge}, {values: "a", ms: 1}}},
+		"repeatsFailedRequest, maxRetryBackoff":        {"kafkajs", "abandoned b", []sentBatch{{values: "a", beside: "b"}, {values: "a", ms: 60_000, pause: time.Minute}}},
 		"repeatsTimedOutCall":                          {"kafkajs", "duplicated a", []sentBatch{{values: "a", took: 500 * time.Millisecond}, {values: "a", ms: 300}}},
 		"sameRecord":                                   {"", "", []sentBatch{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
 		"clockStoodStill":                              {"", "", []sentBatch{{values: "a", ms: 1, took: -1, then: "reset"}, {values: "a", ms: 1, conn: 1}}},
@@ -183,7 +188,7 @@ func TestResends(t *testing.T) {
 				m := newFakeCluster()
 				m.Greeted("", &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: tc.software})
 				for _, s := range tc.batches {
-					<-time.After(time.Millisecond)
+					<-time.After(time.Millisecond + s.pause)
 					m.produce(s)
 				}
 				if r := m.Report(m); named(r) != tc.want || len(r.Limits) > 0 {

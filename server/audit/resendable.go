@@ -3,6 +3,8 @@ package audit
 import (
 	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // This file has the reasons for which a client may resend a batch although a broker has acknowledged it.
@@ -71,10 +73,11 @@ func (c *connection) markBehindFailure(a *attempt) {
 	}
 }
 
-// markBesideFailure marks the attempts of a request if one of them has failed. kafkajs and platformatic
+// markBesideFailure marks the attempts of a request if the client will retry one of them. kafkajs and platformatic
 // cannot retry a part of a request.
 func markBesideFailure(request []*attempt) {
-	if !slices.ContainsFunc(request, func(a *attempt) bool { return a.errorCode != 0 }) {
+	retriable := func(a *attempt) bool { return a.errorCode != 0 && kerr.IsRetriable(kerr.ErrorForCode(a.errorCode)) }
+	if !slices.ContainsFunc(request, retriable) {
 		return
 	}
 	for _, a := range request {

@@ -55,9 +55,9 @@ func (e noLeader) Error() string {
 	c := e.cluster
 	p, err := c.Partition(e.topic, e.partition)
 	switch {
-	case err != nil:
+	case c.missing(e.topic, e.partition) != nil:
 		return "the partition does not exist"
-	case c.nodes.activeController() == nil:
+	case err != nil || c.nodes.activeController() == nil:
 		return "no controller is active to elect one"
 	}
 	var why []string

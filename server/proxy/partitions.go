@@ -52,7 +52,7 @@ const tryWithin = 10 * time.Second
 
 // Await asks the cluster until there is no error. The last one is part of the timeout's.
 func (p *Proxy) Await(ctx context.Context, what string, ask func(context.Context) error) error {
-	return p.stage.AskUntil(ctx, what, func() error {
+	err := p.stage.AskUntil(ctx, what, func() error {
 		ctx, cancel := context.WithTimeout(ctx, tryWithin)
 		defer cancel()
 		defer context.AfterFunc(p.ctx, cancel)()
@@ -61,6 +61,10 @@ func (p *Proxy) Await(ctx context.Context, what string, ask func(context.Context
 		}
 		return ask(ctx)
 	})
+	if errors.Is(err, backstage.ErrClosed) {
+		return fmt.Errorf("%w: %w", err, p.ctx.Err())
+	}
+	return err
 }
 
 type partitionState = kmsg.MetadataResponseTopicPartition
