@@ -60,36 +60,17 @@ func bySending(a, b occurrence) int {
 func (t *trace) messages() (all []*message) {
 	// Each element has the equal messages of one client, of which some may be resends of others.
 	var groups [][]*message
-	deliveredAgain := map[string]int{} // the number of payloads that were delivered more than once, by client id
 	for _, p := range t.payloads {
 		for _, occurrences := range p.byClient() {
-			equal := p.bySequence(occurrences)
-			groups = append(groups, equal)
-			clientID := occurrences[0].producer.ClientID
-			if countDelivered(equal) > 1 {
-				deliveredAgain[clientID]++
-			} else {
-				t.distinct[clientID]++
-			}
+			groups = append(groups, p.bySequence(occurrences))
 		}
 	}
+	t.countRepetitions(groups)
 	for _, equal := range groups {
-		clientID := equal[0].first().producer.ClientID
-		// Resends are rare. So if more than a third of a client's payloads come again, its application repeats them.
-		// The share is a judgment, and no property of any client.
-		mostlyDistinct := t.distinct[clientID] >= 2*deliveredAgain[clientID]
+		mostlyDistinct := t.repetitionOf(equal[0].first().producer).mostlyDistinct()
 		all = append(all, t.joinResends(equal, mostlyDistinct)...)
 	}
 	return all
-}
-
-func countDelivered(messages []*message) (n int) {
-	for _, m := range messages {
-		if m.countsAsDelivered() {
-			n++
-		}
-	}
-	return n
 }
 
 // byClient returns the occurrences of each client, in the order in which they were sent.

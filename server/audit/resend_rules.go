@@ -58,7 +58,7 @@ func gaveUp(client library, failed, next occurrence) bool {
 }
 
 // resendsAcknowledged reports whether next is a resend although the message was acknowledged. By default it is not.
-// mostlyDistinct is set if the client seldom repeats a payload, which makes an equal record a stronger hint.
+// mostlyDistinct is set if the client seldom repeats a payload, which makes an equal record a stronger hint (repetition.go).
 func (m *message) resendsAcknowledged(next occurrence, mostlyDistinct bool) bool {
 	return slices.ContainsFunc(m.attempts, func(acked occurrence) bool {
 		switch {

@@ -30,8 +30,8 @@ type trace struct {
 	payloads []*payload
 	// untraced are the last records of batches that are of interest only for the order.
 	untraced []occurrence
-	// distinct counts the records of each client id that were sent once, as far as is known.
-	distinct map[string]int
+	// repetitions count how much each client id has sent once or again, as far as is known.
+	repetitions map[string]*repetition
 	// eventTime is positive for the client ids whose timestamps are not in the order of their records.
 	eventTime map[string]int64
 	// lastTimestamps are the latest timestamps of the connections.
@@ -46,7 +46,7 @@ type trace struct {
 // such batch. A rule about all records belongs in a step of its own in [Ledger.ReportExpecting].
 func (e *evidence) trace() {
 	t := &trace{
-		evidence: e, byHash: map[uint64]*payload{}, distinct: map[string]int{}, remaining: occurrencesKept,
+		evidence: e, byHash: map[uint64]*payload{}, repetitions: map[string]*repetition{}, remaining: occurrencesKept,
 		eventTime: map[string]int64{}, lastTimestamps: map[writer]int64{}, confirmed: map[sequence]int32{},
 	}
 	for _, p := range e.partitions {
@@ -133,7 +133,11 @@ func (t *trace) addBatch(a *resolvedAttempt) {
 	if others == 0 || a.producer == nil {
 		return
 	}
-	t.distinct[a.producer.ClientID] += others
+	counts := t.repetitionOf(a.producer)
+	counts.payloads.once += others
+	if others == len(records) {
+		counts.batches.once++
+	}
 	if a.inLog(lastUntraced.index) && len(t.untraced) < untracedKept {
 		t.untraced = append(t.untraced, lastUntraced)
 	}
