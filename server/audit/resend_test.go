@@ -203,6 +203,18 @@ func TestResends(t *testing.T) {
 	}
 }
 
+// An application sends one payload to two partitions, and a third partition of that request is refused.
+func TestRequestIsNotItsOwnRetry(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	batch := attempt{besideFailure: true, arrivedAt: now, respondedAt: now.Add(time.Millisecond)}
+	first := occurrence{resolvedAttempt: &resolvedAttempt{attempt: batch}}
+	second := occurrence{resolvedAttempt: &resolvedAttempt{attempt: batch}}
+	if repeatsFailedRequest(first, second) {
+		t.Error("the second record counts as a resend")
+	}
+}
+
 func TestExpect(t *testing.T) {
 	t.Parallel()
 	m := newFakeCluster()
