@@ -80,19 +80,19 @@ func TestCommitSurvivesACrash(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	for read := 0; read < 2; {
+	var read []*kgo.Record
+	for len(read) < 2 {
 		fetches := consumer.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
 			t.Fatal(err)
 		}
-		read += fetches.NumRecords()
+		read = append(read, fetches.Records()...)
 	}
 
-	// The group's coordinator crashes when the commit arrives, so the client must retry.
+	// The group's coordinator crashes when the commit arrives. The client retries, but it gives up
+	// if it cannot connect, so the application must try again too.
 	c.GroupAccident(minikafka.CrashBeforeWrite, "billing")
-	if err := consumer.CommitUncommittedOffsets(ctx); err != nil {
-		t.Fatal(err)
-	}
+	c.Wait("the commit", func() bool { return consumer.CommitRecords(ctx, read...) == nil })
 
 	if got := c.Group("billing").Offset("orders", 0); got != 2 {
 		t.Errorf("the committed offset is %d, want 2", got)
