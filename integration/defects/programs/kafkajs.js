@@ -4,7 +4,8 @@ const { Kafka } = require('kafkajs')
 
 async function main () {
   const kafka = new Kafka({ brokers: process.argv[2].split(','), logCreator: () => entry => console.error(entry.log.message) })
-  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
+  // The default of five retries can end before a failover of Apache Kafka does.
+  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1, retry: { retries: 8 } })
   await producer.connect()
   for await (const line of createInterface({ input: process.stdin })) {
     const messages = line.split(' ').map(record => {
