@@ -10,8 +10,8 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
-// A broker stores one partition of a request and refuses the other. kafkajs and platformatic then send both again, with new
-// timestamps. The audit must name the duplicates, even though they are most of what the producer has ever sent.
+// A broker stores two partitions of a request and refuses the third. kafkajs and platformatic then send all three again, with new
+// timestamps. The audit must name the duplicates, even though they are at least half of the producer's payloads and batches.
 func TestPartlyRefusedRequest(t *testing.T) {
 	t.Parallel()
 	for _, c := range clients {
@@ -27,11 +27,11 @@ func TestPartlyRefusedRequest(t *testing.T) {
 			producer := start(t, p, "produce", cluster.Bootstrap())
 
 			// The records that arrive while the first one is being sent go into one call.
-			fmt.Fprint(producer.in, "2 first\n0 a\n0 b\n0 c\n1 refused\n")
+			fmt.Fprint(producer.in, "2 first\n0 a\n0 b\n2 c\n1 refused\n")
 			cluster.Wait("the producer to report all records", func() bool { return producer.count() == 5 })
 
-			if stored := minikafka.Strings(cluster.Records(topic, 0)); len(stored) != 9 {
-				t.Fatalf("partition 0 has %q, want three copies of each record", stored)
+			if stored := minikafka.Strings(cluster.Records(topic)); len(stored) != 11 {
+				t.Fatalf("the topic has %q, want three copies each of a, b and c", stored)
 			}
 			duplicated := valuesOf(cluster.Audit(), audit.Duplicated)
 			if want := []string{"a", "b", "c"}; !slices.Equal(duplicated, want) {
