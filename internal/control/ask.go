@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -46,44 +47,26 @@ func (e *Executor) leaderOf(ctx context.Context, topic string, partition int32) 
 	}
 }
 
-// The times that stand for the ends of a log.
-const (
-	logEndMs   = -1
-	logStartMs = -2
-)
-
 // OffsetAt returns the offset of the first record at or after a time, or -1 if there is none.
 func (e *Executor) OffsetAt(ctx context.Context, topic string, partition int32, timeMs int64) (int64, error) {
-	q := &kmsg.ListOffsetsRequest{Version: 4, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{
-		Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: partition, CurrentLeaderEpoch: -1, Timestamp: timeMs}},
-	}}}
+	q := fetched.OffsetRequest(fetched.Consumer, topic, partition, timeMs)
+	q.Version = 4
 	resp, err := ask(ctx, e.cluster, e.leaderOf(ctx, topic, partition), q, func(r *kmsg.ListOffsetsResponse) int16 {
 		return r.Topics[0].Partitions[0].ErrorCode
 	})
 	if err != nil {
 		return -1, err
 	}
-	return resp.Topics[0].Partitions[0].Offset, nil
+	return fetched.Offset(resp)
 }
-
-const fetchBytes = 1 << 20
 
 // fetch returns the batches from an offset on, also those of aborted transactions and their markers. It does not wait
 // for records.
 func (e *Executor) fetch(ctx context.Context, topic string, partition int32, offset int64) ([]byte, error) {
-	q := kmsg.NewPtrFetchRequest()
-	q.Version = 12 // the last one with names of topics
-	q.MaxBytes = fetchBytes
-	of := kmsg.NewFetchRequestTopicPartition()
-	of.Partition = partition
-	of.FetchOffset = offset
-	of.PartitionMaxBytes = fetchBytes
-	q.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{of}}}
+	q := fetched.Request(topic, partition, offset)
 	resp, err := ask(ctx, e.cluster, e.leaderOf(ctx, topic, partition), q, func(r *kmsg.FetchResponse) int16 {
-		if len(r.Topics) == 0 {
-			return cmp.Or(r.ErrorCode, kerr.ThrottlingQuotaExceeded.Code)
-		}
-		return r.Topics[0].Partitions[0].ErrorCode
+		_, code := fetched.Partition(r)
+		return code
 	})
 	if err != nil {
 		return nil, err

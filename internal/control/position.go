@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/fetched"
 )
 
 // position is a place in each partition: an offset, or else the first record at or after a time.
@@ -20,9 +22,9 @@ func parsePosition(text string, now time.Time) (position, error) {
 	text = strings.TrimSpace(text)
 	switch strings.ToLower(text) {
 	case "start", "earliest":
-		return position{-1, logStartMs}, nil
+		return position{-1, fetched.Earliest}, nil
 	case "end", "latest":
-		return position{-1, logEndMs}, nil
+		return position{-1, fetched.Latest}, nil
 	}
 	if offset, err := strconv.ParseInt(text, 10, 64); err == nil && offset >= 0 {
 		return position{offset: offset}, nil
@@ -56,12 +58,12 @@ func (e *Executor) locate(ctx context.Context, topic string, partition int32, p 
 		if err != nil || offset >= 0 {
 			return offset, err
 		}
-		return e.OffsetAt(ctx, topic, partition, logEndMs)
+		return e.OffsetAt(ctx, topic, partition, fetched.Latest)
 	}
-	start, err := e.OffsetAt(ctx, topic, partition, logStartMs)
+	start, err := e.OffsetAt(ctx, topic, partition, fetched.Earliest)
 	if err != nil {
 		return -1, err
 	}
-	end, err := e.OffsetAt(ctx, topic, partition, logEndMs)
+	end, err := e.OffsetAt(ctx, topic, partition, fetched.Latest)
 	return min(max(p.offset, start), end), err
 }

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 )
 
 //go:embed page.html

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/partitioner"
 	"github.com/minikafka/minikafka/server/cluster"

@@ -3,7 +3,7 @@ package explore
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 )
 
 // rejoin notes that a member of a classic group may give up its positions.

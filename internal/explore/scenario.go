@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 )
 
 // The requests to coordinators that are points. The number of heartbeats depends on the clock, so only those count

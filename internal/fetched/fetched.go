@@ -1,4 +1,5 @@
-// Package fetched reads the record batches in a response to Fetch.
+// Package fetched builds the Fetch and ListOffsets requests that minikafka sends itself, and reads the record batches
+// in a response to Fetch.
 package fetched
 
 import (

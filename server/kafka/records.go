@@ -106,52 +106,26 @@ func (n *Node) Records(topic string, partition int32) ([]cluster.Record, error) 
 	}
 }
 
-// fetchBytes is how many bytes of batches a replica is asked for at a time.
-const fetchBytes = 1 << 20
-
 // fetch returns batches of a replica, of which the first is whole.
 func (n *Node) fetch(ctx context.Context, topic string, partition int32, from int64) ([]byte, error) {
-	// Replicas that Kafka moves between the directories of a broker read to the log end, from any replica.
-	const moving = -3
-	q := kmsg.NewPtrFetchRequest()
-	q.Version = 12 // the last one with names of topics
-	q.ReplicaID = moving
-	q.MaxBytes = fetchBytes
-	of := kmsg.NewFetchRequestTopicPartition()
-	of.Partition = partition
-	of.FetchOffset = from
-	of.PartitionMaxBytes = fetchBytes
-	q.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{of}}}
+	q := fetched.Request(topic, partition, from)
+	q.ReplicaID = fetched.Moving
 	resp, err := n.cluster.Ask(ctx, n.id, q)
 	if err != nil {
 		return nil, err
 	}
-	r := resp.(*kmsg.FetchResponse)
-	if r.ErrorCode != 0 {
-		return nil, kerr.ErrorForCode(r.ErrorCode)
-	}
-	if len(r.Topics) == 0 {
-		return nil, errors.New("the response has no partition")
-	}
-	p := &r.Topics[0].Partitions[0]
-	if p.ErrorCode != 0 {
-		return nil, known(p.ErrorCode, topic)
+	p, code := fetched.Partition(resp.(*kmsg.FetchResponse))
+	if code != 0 {
+		return nil, known(code, topic)
 	}
 	return p.RecordBatches, fetched.Check(p.RecordBatches)
 }
 
 // logStart asks a replica, which need not be the leader, for the start of its log.
 func (n *Node) logStart(ctx context.Context, topic string, partition int32) (int64, error) {
-	q := kmsg.NewPtrListOffsetsRequest()
-	q.ReplicaID = debugging
-	of := kmsg.NewListOffsetsRequestTopicPartition()
-	of.Partition = partition
-	of.Timestamp = earliest
-	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{of}}}
-	resp, err := n.cluster.Ask(ctx, n.id, q)
+	resp, err := n.cluster.Ask(ctx, n.id, fetched.OffsetRequest(fetched.Debugging, topic, partition, fetched.Earliest))
 	if err != nil {
 		return -1, err
 	}
-	p := resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
-	return p.Offset, kerr.ErrorForCode(p.ErrorCode)
+	return fetched.Offset(resp.(*kmsg.ListOffsetsResponse))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -123,22 +124,14 @@ func (c *Cluster) partitions(ctx context.Context, m *kmsg.MetadataResponse) []cl
 	return all
 }
 
-// The special timestamps and replica ids of ListOffsets.
-const (
-	latest    int64 = -1
-	earliest  int64 = -2
-	consumer  int32 = -1
-	debugging int32 = -2
-)
-
 // logs asks a broker for the offsets of its replicas.
 func (c *Cluster) logs(ctx context.Context, broker int32, all []cluster.PartitionState) {
 	ctx, cancel := context.WithTimeout(ctx, soon)
 	defer cancel()
 	// Any replica tells Kafka's debugging tools its log end, and leaders tell consumers the rest.
-	c.offsets(ctx, broker, all, debugging, latest, func(l *cluster.ReplicaState, offset int64) { l.LogEnd = offset })
-	c.offsets(ctx, broker, all, consumer, latest, func(l *cluster.ReplicaState, offset int64) { l.HighWatermark = offset })
-	c.offsets(ctx, broker, all, consumer, earliest, func(l *cluster.ReplicaState, offset int64) { l.LogStart = offset })
+	c.offsets(ctx, broker, all, fetched.Debugging, fetched.Latest, func(l *cluster.ReplicaState, offset int64) { l.LogEnd = offset })
+	c.offsets(ctx, broker, all, fetched.Consumer, fetched.Latest, func(l *cluster.ReplicaState, offset int64) { l.HighWatermark = offset })
+	c.offsets(ctx, broker, all, fetched.Consumer, fetched.Earliest, func(l *cluster.ReplicaState, offset int64) { l.LogStart = offset })
 }
 
 // offsets asks a broker for one offset of each of its replicas, or of those that lead if a consumer
@@ -156,19 +149,12 @@ func (c *Cluster) offsets(
 	for i := range all {
 		s := &all[i]
 		at := slices.Index(s.Replicas, broker) // the logs of other brokers may be changing
-		consumerAsksFollower := asking == consumer && s.Leader != broker
+		consumerAsksFollower := asking == fetched.Consumer && s.Leader != broker
 		if at < 0 || consumerAsksFollower {
 			continue
 		}
 		replicas[id{s.Topic, s.Partition}] = &s.Logs[at]
-		if n := len(q.Topics); n == 0 || q.Topics[n-1].Topic != s.Topic {
-			q.Topics = append(q.Topics, kmsg.ListOffsetsRequestTopic{Topic: s.Topic})
-		}
-		of := kmsg.NewListOffsetsRequestTopicPartition()
-		of.Partition = s.Partition
-		of.Timestamp = timestamp
-		t := &q.Topics[len(q.Topics)-1]
-		t.Partitions = append(t.Partitions, of)
+		fetched.AddPartition(q, s.Topic, s.Partition, timestamp)
 	}
 	if len(replicas) == 0 {
 		return

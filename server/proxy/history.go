@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -58,7 +59,7 @@ const epochsAsked = 100
 
 // askEpochs asks a leader where the epochs in its logs end.
 func (p *Proxy) askEpochs(ctx context.Context, leader int32, claims []*claim) error {
-	q := &kmsg.OffsetForLeaderEpochRequest{ReplicaID: consumer}
+	q := &kmsg.OffsetForLeaderEpochRequest{ReplicaID: fetched.Consumer}
 	byTopic(claims, func(topic string, claims []*claim) {
 		t := kmsg.OffsetForLeaderEpochRequestTopic{Topic: topic}
 		for _, c := range claims {
@@ -87,15 +88,9 @@ func (p *Proxy) askEpochs(ctx context.Context, leader int32, claims []*claim) er
 func (p *Proxy) askStarts(ctx context.Context, leader int32, claims []*claim) error {
 	q := kmsg.NewPtrListOffsetsRequest()
 	byTopic(claims, func(topic string, claims []*claim) {
-		t := kmsg.ListOffsetsRequestTopic{Topic: topic}
 		for _, c := range claims {
-			of := kmsg.NewListOffsetsRequestTopicPartition()
-			of.Partition = c.id.Partition
-			of.CurrentLeaderEpoch = c.epoch
-			of.Timestamp = earliest
-			t.Partitions = append(t.Partitions, of)
+			fetched.AddPartition(q, topic, c.id.Partition, fetched.Earliest).CurrentLeaderEpoch = c.epoch
 		}
-		q.Topics = append(q.Topics, t)
 	})
 	resp, err := p.Ask(ctx, leader, q)
 	if err != nil {

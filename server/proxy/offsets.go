@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/fetched"
 )
 
 // Offsets are where the log of a partition's leader begins and ends.
@@ -26,10 +28,10 @@ func (p *Proxy) Offsets(ctx context.Context, topic string, partition int32) (o O
 			to *int64
 			offsetSpec
 		}{
-			{&o.Start, offsetSpec{time: earliest, replica: consumer}},
-			{&o.LastStable, offsetSpec{time: latest, replica: consumer, isolation: 1}},
-			{&o.HighWatermark, offsetSpec{time: latest, replica: consumer}},
-			{&o.End, offsetSpec{time: latest, replica: debugging}},
+			{&o.Start, offsetSpec{time: fetched.Earliest, replica: fetched.Consumer}},
+			{&o.LastStable, offsetSpec{time: fetched.Latest, replica: fetched.Consumer, isolation: 1}},
+			{&o.HighWatermark, offsetSpec{time: fetched.Latest, replica: fetched.Consumer}},
+			{&o.End, offsetSpec{time: fetched.Latest, replica: fetched.Debugging}},
 		} {
 			*x.to, err = p.offset(ctx, m.Leader, topic, partition, x.offsetSpec)
 			if err != nil {
@@ -43,14 +45,14 @@ func (p *Proxy) Offsets(ctx context.Context, topic string, partition int32) (o O
 
 // LogEnd asks a replica, which need not be the leader, for the end of its log.
 func (p *Proxy) LogEnd(ctx context.Context, broker int32, topic string, partition int32) (int64, error) {
-	return p.offset(ctx, broker, topic, partition, offsetSpec{time: latest, replica: debugging})
+	return p.offset(ctx, broker, topic, partition, offsetSpec{time: fetched.Latest, replica: fetched.Debugging})
 }
 
 // offsetAt returns the offset of the first record that is not older, -1 if there is none.
 func (p *Proxy) offsetAt(ctx context.Context, topic string, partition int32, at time.Time) (offset int64, err error) {
 	what := fmt.Sprintf("the offset of a time in %s/%d", topic, partition)
 	err = p.awaitPartition(ctx, what, topic, partition, func(ctx context.Context, m *partitionState) (err error) {
-		offset, err = p.offset(ctx, m.Leader, topic, partition, offsetSpec{time: at.UnixMilli(), replica: consumer})
+		offset, err = p.offset(ctx, m.Leader, topic, partition, offsetSpec{time: at.UnixMilli(), replica: fetched.Consumer})
 		return err
 	})
 	return offset, err
@@ -63,30 +65,16 @@ type offsetSpec struct {
 	isolation int8
 }
 
-// Special timestamps and replica ids of ListOffsets.
-const (
-	latest    int64 = -1
-	earliest  int64 = -2
-	consumer  int32 = -1
-	debugging int32 = -2 // any replica answers, with its own log end
-)
-
 // offset asks a broker for an offset.
 func (p *Proxy) offset(ctx context.Context, broker int32, topic string, partition int32, s offsetSpec) (int64, error) {
 	if broker < 0 {
 		return -1, kerr.LeaderNotAvailable
 	}
-	q := kmsg.NewPtrListOffsetsRequest()
-	q.ReplicaID = s.replica
+	q := fetched.OffsetRequest(s.replica, topic, partition, s.time)
 	q.IsolationLevel = s.isolation
-	of := kmsg.NewListOffsetsRequestTopicPartition()
-	of.Partition = partition
-	of.Timestamp = s.time
-	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{of}}}
 	resp, err := p.Ask(ctx, broker, q)
 	if err != nil {
 		return -1, err
 	}
-	a := &resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0]
-	return a.Offset, kerr.ErrorForCode(a.ErrorCode)
+	return fetched.Offset(resp.(*kmsg.ListOffsetsResponse))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/fetched"
 )
 
 // WaitLeader waits until a partition has a leader that serves clients, and returns its id.
@@ -21,7 +22,7 @@ func (p *Proxy) WaitLeader(ctx context.Context, topic string, partition int32) (
 			return fmt.Errorf("none of the replicas %v is both running and in sync", m.Replicas)
 		}
 		// It may be gone, though the cluster has not noticed that yet, or may not know yet that it leads.
-		_, err = p.offset(ctx, leader, topic, partition, offsetSpec{time: latest, replica: consumer})
+		_, err = p.offset(ctx, leader, topic, partition, offsetSpec{time: fetched.Latest, replica: fetched.Consumer})
 		return err
 	})
 	return leader, err

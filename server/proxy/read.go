@@ -63,11 +63,8 @@ func (r *reading) run(ctx context.Context, to int64, fn func(*log.Batch) error) 
 	return nil
 }
 
-// How much a request reads at most, and how long it waits for new records.
-const (
-	readAtOnce = 1 << 20
-	readWaitMs = 500
-)
+// readWaitMs is how long a request waits for new records.
+const readWaitMs = 500
 
 // fetch asks the leader for the next batches.
 func (r *reading) fetch(ctx context.Context) (*kmsg.FetchResponseTopicPartition, error) {
@@ -81,36 +78,23 @@ func (r *reading) fetch(ctx context.Context) (*kmsg.FetchResponseTopicPartition,
 		}
 		r.leader = m.Leader
 	}
-	q := kmsg.NewPtrFetchRequest()
-	q.Version = 12 // the last one with names of topics
+	q := fetched.Request(r.topic, r.partition, r.next)
 	q.MaxWaitMillis = readWaitMs
 	q.MinBytes = 1
-	q.MaxBytes = readAtOnce
 	if r.committed {
 		q.IsolationLevel = 1
 	}
-	of := kmsg.NewFetchRequestTopicPartition()
-	of.Partition = r.partition
-	of.FetchOffset = r.next
-	of.PartitionMaxBytes = readAtOnce
-	q.Topics = []kmsg.FetchRequestTopic{{Topic: r.topic, Partitions: []kmsg.FetchRequestTopicPartition{of}}}
 	resp, err := r.proxy.Ask(ctx, r.leader, q)
 	if err != nil {
 		r.leader = -1
 		return nil, err
 	}
 	f := resp.(*kmsg.FetchResponse)
-	switch {
-	case f.ErrorCode != 0:
-		return nil, kerr.ErrorForCode(f.ErrorCode)
-	case len(f.Topics) != 1 || len(f.Topics[0].Partitions) != 1:
-		return nil, errThrottled
-	}
-	a := &f.Topics[0].Partitions[0]
-	err = kerr.ErrorForCode(a.ErrorCode)
+	a, code := fetched.Partition(f)
+	err = kerr.ErrorForCode(code)
 	switch {
 	case errors.Is(err, kerr.OffsetOutOfRange):
-		start, asked := r.proxy.offset(ctx, r.leader, r.topic, r.partition, offsetSpec{time: earliest, replica: consumer})
+		start, asked := r.proxy.offset(ctx, r.leader, r.topic, r.partition, offsetSpec{time: fetched.Earliest, replica: fetched.Consumer})
 		r.next = max(r.next, start)
 		return nil, errors.Join(err, asked)
 	case err != nil:
