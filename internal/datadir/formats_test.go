@@ -18,7 +18,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// The command of commit 7181557 wrote format 2, that of ae25f0b format 3, and those of ed5f4ff and 6046289 further
+// The command of commit 7181557 wrote format 2, that of ae25f0b format 3, and those of the later releases further
 // directories of format 4. To add a format or a release, add its name to the list:
 //
 //	go test -run TestFormats/NAME -write-with /path/to/minikafka
@@ -27,7 +27,7 @@ var writeWith = flag.String("write-with", "", "the command with which TestFormat
 // TestFormats opens a directory of each format.
 func TestFormats(t *testing.T) {
 	t.Parallel()
-	for _, format := range []string{"2", "3", "4", "4-ed5f4ff", "4-6046289"} {
+	for _, format := range []string{"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4"} {
 		t.Run(format, func(t *testing.T) {
 			path, o := fmt.Sprintf("testdata/format-%s.zip", format), options(t.TempDir())
 			var login []kgo.Opt
