@@ -113,7 +113,6 @@ func (c *Controller) raftConfig() *raft.Config {
 	conf.NotifyCh = c.leadership
 	conf.Logger = raftLogger(c.cfg.Logger)
 	conf.BatchApplyCh = true
-	conf.NoLegacyTelemetry = true
 	conf.MaxAppendEntries = 256
 	conf.SnapshotInterval = 30 * time.Second
 	conf.SnapshotThreshold = 2048

@@ -2,12 +2,12 @@ package log
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"sync"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
-	bolterrors "go.etcd.io/bbolt/errors"
 )
 
 // committed counts the entries that bbolt has committed.
@@ -95,12 +95,13 @@ func TestLostBufferEndsTheFile(t *testing.T) {
 	t.Parallel()
 	d := testDB(t, Options{Temporary: true})
 	p := testPartition(t, d, 0)
-	d.bolt.MaxSize = 1
+	if err := d.file.Close(); err != nil { // makes the commit fail, as a full disk does
+		t.Fatal(err)
+	}
 	appendBatches(t, p, 1, batchOf(t, 10_000, BatchOptions{}))
 	first := d.Sync()
-	d.bolt.MaxSize = 0
 	for _, err := range []error{first, p.Append([]Entry{{Index: 2, Term: 1, Kind: KindControl}}, true), d.Close()} {
-		if !errors.Is(err, ErrDisk) || !errors.Is(err, bolterrors.ErrMaxSizeReached) {
+		if !errors.Is(err, ErrDisk) || !errors.Is(err, os.ErrClosed) {
 			t.Errorf("got %v, want the error of the commit", err)
 		}
 	}

@@ -96,7 +96,7 @@ func readFile(path string, fn func(*bolt.Tx, *os.File) error) error {
 
 // openBolt is bolt.Open, which may panic.
 func openBolt(path string, o *bolt.Options) (b *bolt.DB, file *os.File, err error) {
-	o.Timeout, o.NoStatistics = lockWait, true
+	o.Timeout = lockWait
 	o.OpenFile = func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
 		file, err = os.OpenFile(name, flag, mode)
 		return file, err

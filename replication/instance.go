@@ -51,7 +51,6 @@ func raftConfig(id raft.ServerID) *raft.Config {
 	c.MaxAppendEntries = maxAppendEntries
 	c.BatchApplyCh = true
 	c.NoSnapshotRestoreOnStart = true
-	c.NoLegacyTelemetry = true
 	c.PreVoteDisabled = true
 	return c
 }
@@ -125,8 +124,9 @@ func (in *instance) campaign() error {
 	case <-in.ctx.Done():
 		return ErrStopped
 	}
-	if term := in.raft.CurrentTerm(); term != termOf(in.epoch) {
-		return fmt.Errorf("replication: leads at term %d, appointed for %d", term, termOf(in.epoch))
+	// The oldest raft that go.mod allows has no method CurrentTerm.
+	if term := in.raft.Stats()["term"]; term != strconv.FormatUint(termOf(in.epoch), 10) {
+		return fmt.Errorf("replication: leads at term %s, appointed for %d", term, termOf(in.epoch))
 	}
 	return nil
 }
