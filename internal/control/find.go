@@ -31,7 +31,7 @@ func Find(env Environment, path string) (string, error) {
 	}
 	dir, err := userDir(env)
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("cannot look for running clusters: %w: name the socket with --control", err)
 	}
 	sockets, err := filepath.Glob(filepath.Join(dir, "*.sock"))
 	if err != nil {

@@ -24,6 +24,8 @@ type Socket struct {
 	listener *net.UnixListener
 	Path     string
 	links    []string // lead to it, from the user's directory or the data directory
+	// inUserDir is set if commands find the socket without a link.
+	inUserDir bool
 
 	do      func(Request) Response // read it after ready
 	ready   chan struct{}          // closed by Serve
@@ -35,31 +37,25 @@ type Socket struct {
 // Listen listens on the socket given by flag or environment, or else in the data directory, or else in the user's
 // directory. Requests wait until [Socket.Serve] is called.
 func Listen(env Environment, path, dataDir string) (*Socket, error) {
-	dir, err := userDir(env)
-	if err != nil {
-		return nil, err
-	}
-	own, err := filepath.Abs(filepath.Join(dir, fmt.Sprintf("%d-%04x.sock", os.Getpid(), rand.N(1<<16))))
-	if err != nil {
-		return nil, err
-	}
 	c := &Socket{ready: make(chan struct{}), closed: make(chan struct{})}
 	path = cmp.Or(path, env(SocketEnv))
+	var err error
 	switch {
 	case path != "":
 		if err := c.listen(path); err != nil {
 			return nil, fmt.Errorf("--control %s: %w", path, err)
 		}
 	case dataDir != "":
-		err = c.listenInDataDir(dataDir, own)
+		err = c.listenInDataDir(env, dataDir)
 	default:
-		err = c.listenInUserDir(own)
+		err = c.listenInUserDir(env)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if c.Path != own {
-		c.addLink(link(c.Path, own))
+	// The link lets commands find the cluster without --control. The cluster also runs without it.
+	if name, err := nameInUserDir(env); err == nil && !c.inUserDir {
+		c.addLink(link(c.Path, name))
 	}
 	c.serving.Go(c.accept)
 	return c, nil
@@ -74,17 +70,31 @@ func (c *Socket) listen(path string) (err error) {
 	return err
 }
 
-func (c *Socket) listenInUserDir(own string) error {
-	if err := c.listen(own); err != nil {
-		return fmt.Errorf("cannot create the control socket %s: %w: choose another place with --control", own, err)
+// nameInUserDir returns a new path for a socket or a link in the user's directory.
+func nameInUserDir(env Environment) (string, error) {
+	dir, err := userDir(env)
+	if err != nil {
+		return "", err
 	}
+	return filepath.Abs(filepath.Join(dir, fmt.Sprintf("%d-%04x.sock", os.Getpid(), rand.N(1<<16))))
+}
+
+func (c *Socket) listenInUserDir(env Environment) error {
+	name, err := nameInUserDir(env)
+	if err == nil {
+		err = c.listen(name)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot create the control socket: %w: choose another place with --control", err)
+	}
+	c.inUserDir = true
 	return nil
 }
 
 // listenInDataDir listens on control.sock in a data directory. Where that fails, as on a file system without sockets,
 // it listens in the user's directory, and control.sock is a file with that path. If the directory cannot be used at
 // all, the cluster reports why.
-func (c *Socket) listenInDataDir(dataDir, own string) error {
+func (c *Socket) listenInDataDir(env Environment, dataDir string) error {
 	path := filepath.Join(dataDir, "control.sock")
 	if alive(followFile(path)) {
 		return datadir.InUse(dataDir)
@@ -94,12 +104,12 @@ func (c *Socket) listenInDataDir(dataDir, own string) error {
 	if c.listen(path) == nil {
 		return nil
 	}
-	if err := c.listenInUserDir(own); err != nil {
+	if err := c.listenInUserDir(env); err != nil {
 		return err
 	}
 	removeLeftover(path)
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-		c.addLink(linkWithFile(own, path))
+		c.addLink(linkWithFile(c.Path, path))
 	}
 	return nil
 }

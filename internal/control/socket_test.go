@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,5 +78,28 @@ func TestFileInPlaceOfASocketLeadsToIt(t *testing.T) {
 	}
 	if _, err := Listen(env, "", dataDir); !errors.Is(err, cluster.ErrInUse) {
 		t.Errorf("a second cluster in the directory: %v", err)
+	}
+}
+
+// In a container, often only the data directory can be written.
+func TestListensWithoutATemporaryDirectory(t *testing.T) {
+	t.Parallel()
+	if wine.Running() {
+		t.Skip("Wine has no Unix sockets")
+	}
+	writable := testEnv(t)("XDG_RUNTIME_DIR")
+	unusable := filepath.Join(writable, "file") // Permissions would not stop root.
+	must(t, os.WriteFile(unusable, nil, 0o600))
+	env := func(name string) string { return map[string]string{"TMPDIR": unusable}[name] }
+	for _, place := range []struct{ socket, dataDir string }{{socket: filepath.Join(writable, "c.sock")}, {dataDir: writable}} {
+		c, err := Listen(env, place.socket, place.dataDir)
+		must(t, err)
+		if !alive(c.Path) {
+			t.Errorf("nobody listens on %s", c.Path)
+		}
+		c.Close()
+	}
+	if _, err := Listen(env, "", ""); err == nil || !strings.Contains(err.Error(), "--control") {
+		t.Errorf("without any place for the socket: got %v, want an error that names --control", err)
 	}
 }
