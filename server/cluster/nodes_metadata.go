@@ -44,8 +44,16 @@ func (ns *nodeSet) knownImage() *election.Image {
 }
 
 // find finds a partition in the newest metadata. p is nil if it does not exist.
-func (ns *nodeSet) find(topic string, partition int32) (id log.PartitionID, p *election.Partition) {
-	image := ns.image()
+func (ns *nodeSet) find(topic string, partition int32) (log.PartitionID, *election.Partition) {
+	return findIn(ns.image(), topic, partition)
+}
+
+// findKnown is like [nodeSet.find], but also finds a partition while all nodes are down.
+func (ns *nodeSet) findKnown(topic string, partition int32) (log.PartitionID, *election.Partition) {
+	return findIn(ns.knownImage(), topic, partition)
+}
+
+func findIn(image *election.Image, topic string, partition int32) (id log.PartitionID, p *election.Partition) {
 	if image == nil || image.Topics[topic] == nil {
 		return id, nil
 	}

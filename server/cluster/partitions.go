@@ -53,7 +53,7 @@ func (s PartitionState) Log(broker int32) ReplicaState {
 
 // Partition returns the state of a partition.
 func (c *Cluster) Partition(topic string, partition int32) (PartitionState, error) {
-	id, p := c.nodes.find(topic, partition)
+	id, p := c.nodes.findKnown(topic, partition)
 	if p == nil {
 		return PartitionState{}, c.unknownPartition(topic, partition)
 	}
@@ -63,7 +63,7 @@ func (c *Cluster) Partition(topic string, partition int32) (PartitionState, erro
 // Leader is the broker that leads a partition. It fails when the partition has no
 // leader that is running: after a fault, [Cluster.WaitLeader] waits for the next.
 func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
-	p := c.nodes.partition(topic, partition)
+	_, p := c.nodes.findKnown(topic, partition)
 	if p == nil {
 		return nil, c.unknownPartition(topic, partition)
 	}
@@ -79,7 +79,7 @@ func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
 
 // Topics are the names of all topics, including internal ones, sorted.
 func (c *Cluster) Topics() []string {
-	image := c.nodes.image()
+	image := c.nodes.knownImage()
 	if image == nil {
 		return nil
 	}
@@ -104,7 +104,7 @@ func (c *Cluster) missing(topic string, partition int32) error {
 }
 
 func (c *Cluster) partitionID(topic string, partition int32) (log.PartitionID, error) {
-	if id, p := c.nodes.find(topic, partition); p != nil {
+	if id, p := c.nodes.findKnown(topic, partition); p != nil {
 		return id, nil
 	}
 	return log.PartitionID{}, c.unknownPartition(topic, partition)

@@ -159,3 +159,23 @@ func TestReadFromAnOffset(t *testing.T) {
 		t.Errorf("read %q", got)
 	}
 }
+
+func TestTopicsAreKnownWhileAllNodesAreDown(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	for _, n := range append(c.Controllers(), c.Brokers()...) {
+		n.Crash()
+	}
+	if _, err := c.Unchecked().Leader("orders", 0); !errors.Is(err, cluster.ErrNoLeader) {
+		t.Errorf("Leader: got %v, want %v", err, cluster.ErrNoLeader)
+	}
+	if _, err := c.Unchecked().Leader("oders", 0); !errors.Is(err, cluster.ErrUnknownTopic) {
+		t.Errorf("Leader of a misspelt topic: got %v, want %v", err, cluster.ErrUnknownTopic)
+	}
+	if p := c.Partition("orders", 0); len(p.Replicas) != 1 || p.HighWatermark != -1 {
+		t.Errorf("the partition is %+v, want one replica without a log", p)
+	}
+	if topics := c.Topics(); len(topics) != 1 {
+		t.Errorf("the topics are %q", topics)
+	}
+}
