@@ -77,6 +77,7 @@ func (c *conn) parts(r *broker.Request, handle func(*broker.Request) (kmsg.Respo
 		Changed:  func(q kmsg.Request) { c.server.interfere(interference.Handle, q) },
 		Fetched:  c.server.sessions.Fetched,
 		Untold:   c.server.sessions.Untold,
+		HungUp:   c.socket.HungUp,
 		Ended:    c.server.Ctx.Done(),
 		Finished: c.finished,
 	}

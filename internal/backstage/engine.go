@@ -40,8 +40,9 @@ type Engine interface {
 	Capabilities() Capability
 	// CheckBroker returns an error if the cluster has no such broker.
 	CheckBroker(id int32) error
-	// Describe returns the state of the cluster for the message of a timeout.
-	Describe() string
+	// Describe returns the state of the cluster for the message of a timeout. It leaves out what
+	// brokers have not said when ctx ends.
+	Describe(ctx context.Context) string
 
 	// Ask lets a broker respond to a request, without a connection and without faults.
 	Ask(ctx context.Context, broker int32, q kmsg.Request) (kmsg.Response, error)

@@ -110,6 +110,28 @@ func (r reader) partitions(ctx context.Context) ([]int32, error) {
 	return all, err
 }
 
+// awaitPartitions is like [reader.partitions], but waits until a broker responds.
+func (r reader) awaitPartitions(ctx context.Context) (partitions []int32, err error) {
+	err = r.awaitKnown(ctx, "a broker that knows the partitions of "+r.Topic, func() (err error) {
+		partitions, err = r.partitions(ctx)
+		return err
+	})
+	return partitions, err
+}
+
+// awaitKnown waits until check returns nil. It fails at once if the topic is unknown.
+func (r reader) awaitKnown(ctx context.Context, what string, check func() error) error {
+	var err error
+	unfinished := r.stage.watch(ctx, what, r.stage.unlessOutside(byPolling), func() error {
+		err = check()
+		if errors.Is(err, ErrUnknownTopic) {
+			return nil
+		}
+		return err
+	})
+	return cmp.Or(unfinished, err)
+}
+
 // visibleEnd returns the offset up to which a consumer can read.
 func (r reader) visibleEnd(leader LeaderLog) int64 {
 	if r.Uncommitted {
@@ -121,7 +143,7 @@ func (r reader) visibleEnd(leader LeaderLog) int64 {
 // findUnread returns the first partition that has not been read to its end, or nil. A partition ends
 // where it ended when the reading reached it.
 func (r reader) findUnread(ctx context.Context) (*unread, error) {
-	partitions, err := r.partitions(ctx)
+	partitions, err := r.awaitPartitions(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -147,18 +169,13 @@ func (r reader) findUnread(ctx context.Context) (*unread, error) {
 }
 
 // awaitReadable waits for a leader that shows all that producers were told is committed.
-func (r reader) awaitReadable(ctx context.Context, partition int32) (LeaderLog, error) {
-	var leader LeaderLog
-	var err error
+func (r reader) awaitReadable(ctx context.Context, partition int32) (leader LeaderLog, err error) {
 	what := LeaderOf(r.Topic, partition) + " with its high watermark, and the markers of ended transactions"
-	unfinished := r.stage.watch(ctx, what, r.stage.unlessOutside(byPolling), func() error {
+	err = r.awaitKnown(ctx, what, func() (err error) {
 		leader, err = r.readable(ctx, partition)
-		if errors.Is(err, ErrUnknownTopic) {
-			return nil
-		}
 		return err
 	})
-	return leader, cmp.Or(unfinished, err)
+	return leader, err
 }
 
 // readable is one check of [reader.awaitReadable].
@@ -180,7 +197,10 @@ func (r reader) readable(ctx context.Context, partition int32) (LeaderLog, error
 // awaitUnread waits for new records, and returns the partition with the most. It returns nil if there
 // were none until ctx ended.
 func (r reader) awaitUnread(ctx context.Context) (*unread, error) {
-	partitions, err := r.partitions(ctx)
+	partitions, err := r.awaitPartitions(ctx)
+	if errors.Is(err, ErrTimeout) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}

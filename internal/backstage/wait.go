@@ -70,13 +70,28 @@ func (s *Stage) unfinished(what string, reason error) error {
 	return fmt.Errorf("%w: %w", err, reason)
 }
 
+// waitError is the error of a wait, with the time that the wait took.
+type waitError struct {
+	error
+	waited time.Duration
+}
+
+func (e waitError) Unwrap() error { return e.error }
+
+// leastToDescribe is the time that brokers get to describe their state after a short wait.
+const leastToDescribe = 200 * time.Millisecond
+
 // WithState adds the state of the cluster to a timeout, and returns other errors as they are. Finding
-// out the state can take seconds, so this is a step of its own for errors that reach the user.
+// out the state can take requests, so this is a step of its own for errors that reach the user. A paused
+// broker never responds, so the requests may prolong the wait only by a tenth.
 func (s *Stage) WithState(err error) error {
 	if s.Engine == nil || !errors.Is(err, ErrTimeout) {
 		return err
 	}
-	return fmt.Errorf("%w; the cluster now:\n%s", err, s.Describe())
+	wait, _ := errors.AsType[waitError](err)
+	ctx, cancel := context.WithTimeout(context.Background(), max(leastToDescribe, wait.waited/10))
+	defer cancel()
+	return fmt.Errorf("%w; the cluster now:\n%s", err, s.Describe(ctx))
 }
 
 // errNotYet is the result of a check that has no reason to give.
@@ -163,7 +178,7 @@ func (s *Stage) watch(ctx context.Context, what string, wake waking, check func(
 	}
 	// The condition may have come true at the last moment. There is no time left to send requests for that.
 	if wake == byRequests || check() != nil {
-		return s.unfinished(what, reason)
+		return waitError{s.unfinished(what, reason), time.Since(begin)}
 	}
 	if wake == byChanges {
 		s.logger.Error("a wait was over before its deadline, but nothing woke it", "what", what)

@@ -36,3 +36,28 @@ func TestAskUntil(t *testing.T) {
 		}
 	})
 }
+
+// pausedEngine is a cluster whose brokers never describe their state.
+type pausedEngine struct{ Engine }
+
+func (pausedEngine) Describe(ctx context.Context) string {
+	<-ctx.Done()
+	return "unknown"
+}
+
+func TestPausedBrokerHardlyProlongsAWait(t *testing.T) {
+	t.Parallel()
+	for limit, want := range map[time.Duration]time.Duration{100 * time.Millisecond: 300 * time.Millisecond, 30 * time.Second: 33 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			s := New(nil, nil, limit, nil, slog.New(slog.DiscardHandler))
+			s.Engine = pausedEngine{}
+			ctx, cancel := s.Deadline()
+			defer cancel()
+			begin := time.Now()
+			err := s.WithState(s.AskUntil(ctx, Healthy, func() error { return errNotYet }))
+			if took := time.Since(begin); took != want || !errors.Is(err, ErrTimeout) {
+				t.Errorf("a wait of %v ended after %v with %v, want a timeout after %v", limit, took, err, want)
+			}
+		})
+	}
+}

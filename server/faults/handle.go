@@ -27,7 +27,7 @@ func (p *plan) handled() (kmsg.Response, error) {
 		inner.Work = copies.carryOut
 	}
 	key, version := p.q.Body.Key(), p.q.Body.GetVersion()
-	answer, err := detach(p.q, p.handle)
+	answer, err := detach(p.q, watchingClient(p.handle, outer.HungUp))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrClosed, err)

@@ -11,7 +11,7 @@ import (
 
 // Request is one request of a client.
 type Request struct {
-	// Context ends with the connection, or with the broker.
+	// Context ends with the connection or with the broker, and when the client hangs up.
 	Context  context.Context
 	Broker   int32 // the id of the broker
 	ClientID string
@@ -44,6 +44,8 @@ type Server struct {
 	Unread func([]kmsg.ShareFetchResponseTopic)
 	// Changed is told of a request that a Handle has changed, or whose response it has changed or made up. It may be nil.
 	Changed func(kmsg.Request)
+	// HungUp reports whether the client has closed the connection. It may be nil.
+	HungUp func() bool
 	// Ended is closed when the broker ends; nil if its end waits for no request.
 	Ended <-chan struct{}
 	// Finished is closed when the answer has been sent, or the request has ended without one.

@@ -38,7 +38,7 @@ func (e kafkaEngine) CheckBroker(id int32) error {
 	return err
 }
 
-func (e kafkaEngine) Describe() string { return e.cluster.Status().String() }
+func (e kafkaEngine) Describe(ctx context.Context) string { return e.cluster.status(ctx).String() }
 
 func (e kafkaEngine) Ask(ctx context.Context, broker int32, q kmsg.Request) (kmsg.Response, error) {
 	return e.cluster.Ask(ctx, broker, q)

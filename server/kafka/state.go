@@ -20,8 +20,10 @@ import (
 const soon = 2 * time.Second
 
 // Status implements [engine.Cluster].
-func (c *Cluster) Status() cluster.Status {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*soon)
+func (c *Cluster) Status() cluster.Status { return c.status(context.Background()) }
+
+func (c *Cluster) status(ctx context.Context) cluster.Status {
+	ctx, cancel := context.WithTimeout(ctx, 2*soon)
 	defer cancel()
 	s := cluster.Status{Faults: lists.Map(c.Faults(), engine.FaultHandle.Status)}
 	s.Cut, s.Slow = c.badLinks()

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
@@ -53,6 +57,10 @@ func TestWaitsFromOutside(t *testing.T) {
 	}
 	waits := hopelessWaits(t, outside)
 	waits["WaitHealthy"] = outside.WaitHealthy
+	waits["Records"] = func() error {
+		_, err := outside.Records("orders")
+		return err
+	}
 	brokers.Broker(0).Crash()
 	wantAll := func(want error) {
 		var all sync.WaitGroup
@@ -121,5 +129,40 @@ func TestRequestEndsWithItsBrokerFromOutside(t *testing.T) {
 	outside.Wait("the context of the request to end", func() bool { return len(afterCrash) > 0 })
 	if err := <-afterCrash; !errors.Is(err, faults.ErrClosed) {
 		t.Errorf("Work after the crash: got %v, want %v", err, faults.ErrClosed)
+	}
+}
+
+func TestHandleNoticesThatItsClientHasGone(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not show that a client has closed a connection with unread requests")
+	}
+	for name, side := range bothSides(t, minikafka.Start(t)) {
+		for _, requests := range []int{1, 3} {
+			t.Run(fmt.Sprintf("%s/%d requests", name, requests), func(t *testing.T) {
+				var noticed atomic.Bool
+				held, err := side.Fault(minikafka.Fault{APIs: []string{"ListGroups"}, ClientID: t.Name(), Handle: func(q *faults.Request) (kmsg.Response, error) {
+					<-q.Context.Done()
+					noticed.Store(true)
+					return nil, q.Context.Err()
+				}})
+				conn, dialErr := net.Dial("tcp", side.Addrs()[0])
+				if err := errors.Join(err, dialErr); err != nil {
+					t.Fatal(err)
+				}
+				client := rawclient.New(conn, t.Name())
+				for range requests {
+					if err := errors.Join(client.Send(kmsg.NewPtrListGroupsRequest()), held.Wait(1)); err != nil {
+						t.Fatal(err)
+					}
+				}
+				if noticed.Load() {
+					t.Fatal("the context has ended while the client is waiting")
+				}
+				if err := errors.Join(client.Close(), side.Wait("the context of the request to end", noticed.Load)); err != nil {
+					t.Fatal(err)
+				}
+			})
+		}
 	}
 }

@@ -209,6 +209,7 @@ func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
 		},
 		Topics:   c.proxy.topic,
 		Wait:     c.wait,
+		HungUp:   c.socket.HungUp,
 		Finished: finished,
 		Fetched:  func(q *kmsg.FetchRequest) []kmsg.FetchRequestTopic { return q.Topics },
 		Untold:   func(int32, []kmsg.FetchResponseTopic) {}, // there are no sessions
