@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress swarm swarm-bugs chaos damage fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card books books-bugs durability outdated
+.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card books books-bugs durability outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -33,6 +33,10 @@ swarm: ## Run 10,000 seeds of the swarm test, and count its rare paths
 
 swarm-bugs: ## Put former bugs back, one at a time: the swarm must find each within 300 seeds
 	cd integration && $(GO) test -count=1 -v -timeout 60m ./promises -run TestSwarm -swarm
+
+starved: ## Run clusters without faults on a starved processor: no leader or ISR may change
+	$(GO) test -count=1 -race -v -timeout 20m ./internal/testkit/starved -run TestManyClusters -starve
+	$(GO) test -count=1 -v -timeout 20m ./internal/testkit/starved -skip TestManyClusters -starve
 
 chaos: ## Run 1,000 seeds of the tests of Chaos, and of the audit in chaos
 	MINIKAFKA_SEEDS=500 $(GO) test -count=1 -timeout 120m ./server/cluster -run 'TestChaos$$|InChaos'

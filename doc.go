@@ -35,8 +35,10 @@
 // # Time
 //
 // Timeouts are short by default, so a crashed leader is replaced within about 50 ms.
-// [KafkaTimings] restores Kafka's defaults. In a [testing/synctest] bubble, hours of
-// timeouts pass in milliseconds; clients must connect through [Cluster.DialContext] there.
+// Unless you set them yourself, they apply only to nodes with a fault, so a busy machine
+// changes no leader. [KafkaTimings] restores Kafka's defaults. In a [testing/synctest]
+// bubble, hours of timeouts pass in milliseconds; clients must connect through
+// [Cluster.DialContext] there.
 //
 // # Caveats
 //

@@ -88,9 +88,12 @@ type ControllerConfig struct {
 type Timing struct {
 	SessionTimeout    time.Duration // broker.session.timeout.ms
 	HeartbeatInterval time.Duration // broker.heartbeat.interval.ms
-	// ElectionTimeout is raft's heartbeat and election timeout. It matters only if
+	// ElectionTimeout is how long controllers wait for a silent leader. It matters only if
 	// there are several controllers and the active one is paused or cut off.
 	ElectionTimeout time.Duration
+	// SessionNeedsFault and ElectionNeedsFault limit these two timeouts to nodes that are impaired
+	// ([fabric.Fabric.Impaired]). Other nodes may take as long as they need.
+	SessionNeedsFault, ElectionNeedsFault bool
 	// ForwardTimeout is how long [Client.Do] looks for an active controller.
 	ForwardTimeout       time.Duration
 	LeaderImbalanceCheck time.Duration // leader.imbalance.check.interval.seconds; 0: never
@@ -114,8 +117,10 @@ type ClientConfig struct {
 	PreviousEpoch int64
 	Controllers   []int32
 	Call          Caller
-	Logger        *slog.Logger
-	Timing        Timing
+	// Fabric knows which controllers are impaired. If it is nil, the client takes a slow controller for an impaired one.
+	Fabric *fabric.Fabric
+	Logger *slog.Logger
+	Timing Timing
 	// OnImage receives new images in order, one at a time. Some may be skipped. An
 	// image counts as applied when OnImage returns.
 	OnImage func(*Image)

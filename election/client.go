@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
@@ -161,15 +161,31 @@ func (c *Client) request(ctx context.Context, msg any) (any, error) {
 	}
 }
 
-// askSoon is ask for messages that are answered at once: a controller that takes longer
-// is paused or cut off, and is abandoned.
+// askSoon is ask for messages that are answered at once. An impaired controller that takes
+// longer is abandoned.
 func (c *Client) askSoon(msg any) (answer any, again bool, err error) {
 	t, err := c.current(c.ctx)
 	if err != nil {
 		return nil, false, err
 	}
-	defer time.AfterFunc(c.cfg.Timing.SessionTimeout/2, func() { c.abandon(t) }).Stop()
+	impaired := func() bool { return c.impaired(t.node, fabric.Broker(c.cfg.BrokerID)) }
+	defer afterFault(c.cfg.Timing.SessionTimeout/2, impaired, func() { c.abandon(t) })()
 	return c.ask(c.ctx, msg)
+}
+
+func (c *Client) impaired(controller, peer fabric.Node) bool {
+	return c.cfg.Fabric == nil || c.cfg.Fabric.Impaired(controller, peer)
+}
+
+// mayLackController reports whether the active controller is unknown, or a fault may keep it from deciding.
+func (c *Client) mayLackController() bool {
+	c.mu.Lock()
+	t := c.active
+	c.mu.Unlock()
+	if t == nil || c.impaired(t.node, fabric.Broker(c.cfg.BrokerID)) {
+		return true
+	}
+	return slices.ContainsFunc(c.cfg.Controllers, func(id int32) bool { return c.impaired(fabric.Controller(id), t.node) })
 }
 
 // Do sends a command to the active controller and returns its result once it is
@@ -179,10 +195,11 @@ func (c *Client) Do(ctx context.Context, cmd Command) (any, error) {
 	if create, ok := cmd.(*CreateTopics); ok {
 		cmd = create.withIDs()
 	}
-	limited, cancel := context.WithTimeout(ctx, c.cfg.Timing.ForwardTimeout)
+	limited, cancel := context.WithCancel(ctx)
 	defer cancel()
+	defer afterFault(c.cfg.Timing.ForwardTimeout, c.mayLackController, cancel)()
 	answer, err := c.request(limited, cmd)
-	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+	if errors.Is(err, context.Canceled) && limited.Err() != nil && ctx.Err() == nil {
 		return nil, fmt.Errorf("%w: %v", ErrTimedOut, c.cfg.Timing.ForwardTimeout)
 	}
 	return answer, err

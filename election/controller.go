@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,7 +27,8 @@ type Controller struct {
 	sessions   *sessions
 	reign      atomic.Pointer[context.Context] // the latest reign; its context ends with it
 
-	stopping chan struct{}
+	started  chan struct{}      // closed when raft is set
+	cancel   context.CancelFunc // ends the goroutines of wg
 	stopOnce sync.Once
 	stopErr  error
 	wg       sync.WaitGroup
@@ -45,10 +45,12 @@ func StartController(cfg ControllerConfig) (*Controller, error) {
 	}
 	c := &Controller{
 		cfg: cfg, fsm: newFSM(cfg.Rules, cfg.Logger), store: s,
-		trans: newTransport(cfg.ID, cfg.Timing.ElectionTimeout), leadership: make(chan bool, 16),
-		sessions: newSessions(cfg.Timing.SessionTimeout), stopping: make(chan struct{}),
+		leadership: make(chan bool, 16), sessions: newSessions(cfg.Timing.SessionTimeout), started: make(chan struct{}),
 	}
-	if err := c.run(fresh); err != nil {
+	c.trans = newTransport(cfg.ID, cfg.Timing.electionTimeout(), c.mayTimeOut)
+	ctx, cancel := context.WithCancel(context.Background())
+	c.cancel = cancel
+	if err := c.run(ctx, fresh); err != nil {
 		_ = c.stop(true)
 		return nil, err
 	}
@@ -56,7 +58,7 @@ func StartController(cfg ControllerConfig) (*Controller, error) {
 }
 
 // run joins the fabric and starts raft.
-func (c *Controller) run(fresh bool) error {
+func (c *Controller) run(ctx context.Context, fresh bool) error {
 	conf := c.raftConfig()
 	snaps := snapshots{c.store}
 	if fresh {
@@ -76,23 +78,15 @@ func (c *Controller) run(fresh bool) error {
 	if c.raft, err = raft.NewRaft(conf, c.fsm, cached, c.store, snaps, c.trans); err != nil {
 		return fmt.Errorf("election: start controller %d: %w", c.cfg.ID, err)
 	}
-	c.wg.Go(c.watch)
 	if len(c.cfg.Peers) == 1 || c.standsFirst(fresh) {
-		c.trans.campaign()
+		c.campaign()
+	}
+	close(c.started)
+	c.wg.Go(func() { c.watch(ctx) })
+	if len(c.cfg.Peers) > 1 {
+		c.wg.Go(func() { c.keepLeader(ctx) })
 	}
 	return nil
-}
-
-// standsFirst reports whether this controller stands for election at once instead of
-// waiting for a leader: it has the lowest id, and the cluster is new or no other
-// controller runs. Its requests wait until the others join.
-func (c *Controller) standsFirst(fresh bool) bool {
-	if c.cfg.ID != slices.Min(c.cfg.Peers) {
-		return false
-	}
-	return fresh || !slices.ContainsFunc(c.cfg.Peers, func(id int32) bool {
-		return id != c.cfg.ID && c.cfg.Fabric.Joined(fabric.Controller(id))
-	})
 }
 
 func (c *Controller) members() raft.Configuration {
@@ -105,7 +99,7 @@ func (c *Controller) members() raft.Configuration {
 	return m
 }
 
-// raftConfig sets raft's timers. A single controller needs none.
+// raftConfig turns raft's timers off: see campaign.go.
 func (c *Controller) raftConfig() *raft.Config {
 	const never = 10 * 365 * 24 * time.Hour
 	conf := raft.DefaultConfig()
@@ -117,12 +111,11 @@ func (c *Controller) raftConfig() *raft.Config {
 	conf.SnapshotInterval = 30 * time.Second
 	conf.SnapshotThreshold = 2048
 	conf.TrailingLogs = 512
-	timeout := max(c.cfg.Timing.ElectionTimeout, 10*time.Millisecond)
-	conf.HeartbeatTimeout, conf.ElectionTimeout = timeout, timeout
-	conf.LeaderLeaseTimeout, conf.CommitTimeout = timeout/2, timeout/4
-	if len(c.cfg.Peers) == 1 {
-		conf.HeartbeatTimeout, conf.ElectionTimeout = never, never
-		conf.LeaderLeaseTimeout, conf.CommitTimeout = never, never
+	conf.PreVoteDisabled = true
+	conf.HeartbeatTimeout, conf.ElectionTimeout = never, never
+	conf.LeaderLeaseTimeout, conf.CommitTimeout = never, never
+	if len(c.cfg.Peers) > 1 {
+		conf.CommitTimeout = c.cfg.Timing.electionTimeout() / 10 // Its messages serve as heartbeats.
 	}
 	return conf
 }
@@ -140,7 +133,7 @@ func raftLogger(l *slog.Logger) hclog.Logger {
 }
 
 // watch follows raft's leadership.
-func (c *Controller) watch() {
+func (c *Controller) watch(ctx context.Context) {
 	end := func() {}
 	for {
 		changed := c.cfg.Fabric.Changed()
@@ -153,29 +146,8 @@ func (c *Controller) watch() {
 			if won {
 				end = c.begin()
 			}
-		case <-c.stopping:
+		case <-ctx.Done():
 			end()
-			return
-		}
-	}
-}
-
-// replaceLeader stands for election if the active controller has left the fabric
-// and this one has the lowest id of the others. If its log is too short to win,
-// another controller stands after the election timeout.
-func (c *Controller) replaceLeader() {
-	if !c.cfg.Timing.FenceOnDisconnect || len(c.cfg.Peers) == 1 || c.paused() {
-		return
-	}
-	leader, _ := c.raft.LeaderWithID()
-	if leader == "" || leader == c.trans.self || c.cfg.Fabric.Joined(node(leader)) {
-		return
-	}
-	for _, id := range slices.Sorted(slices.Values(c.cfg.Peers)) {
-		if c.cfg.Fabric.Joined(fabric.Controller(id)) {
-			if id == c.cfg.ID {
-				c.trans.campaign()
-			}
 			return
 		}
 	}
@@ -247,7 +219,7 @@ func (c *Controller) Crash() error { return c.stop(true) }
 
 func (c *Controller) stop(crash bool) error {
 	c.stopOnce.Do(func() {
-		close(c.stopping)
+		c.cancel()
 		c.wg.Wait()
 		if c.port != nil {
 			c.port.Leave()

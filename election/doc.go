@@ -22,8 +22,8 @@
 //
 // Only the active controller knows when it last heard from a broker and which
 // metadata the broker has applied (sessions). A broker is fenced when its session
-// expires or when it leaves the fabric. If the controller's timer fires late, all
-// sessions are extended by the delay: a slow machine does not fence brokers.
+// expires or when it leaves the fabric. With [Timing.SessionNeedsFault], only the
+// session of an impaired broker expires: a slow machine does not fence brokers.
 //
 // A reign is the time during which a controller is the active one.
 //
@@ -31,6 +31,7 @@
 //
 //	controller  watch: follows raft's leadership; stands for election when the
 //	            active controller has left the fabric
+//	            keepLeader: one of several stands for election or resigns after timeouts
 //	            rule: during a reign, fences brokers and elects periodically
 //	            raft's own
 //	client      live: registers the broker and sends heartbeats

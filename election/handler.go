@@ -12,6 +12,8 @@ func (c *Controller) handle(ctx context.Context, _ fabric.Node, msg any) (any, e
 	switch msg := msg.(type) {
 	case *raftCall:
 		return c.trans.handle(ctx, msg)
+	case *canvass:
+		return c.answerCanvass(ctx)
 	case *findActive:
 		return nil, c.await(ctx, c.Active)
 	}
@@ -79,6 +81,7 @@ func (c *Controller) register(ctx context.Context, msg *registerBroker) (any, er
 	old := c.Image().Brokers[msg.ID]
 	if old != nil && old.Incarnation != msg.Incarnation && c.cfg.Timing.WaitForOldSession &&
 		c.sessions.valid(old.ID, old.Epoch, time.Now()) {
+		c.sessions.replace(old.ID, old.Epoch, time.Now())
 		return nil, fail(ErrDuplicateRegistration, "Another broker is registered with that broker id. If the broker "+
 			"was recently restarted this should self-resolve once the heartbeat manager expires the broker's session.")
 	}

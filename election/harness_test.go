@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/boltfile"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
@@ -23,6 +24,7 @@ func fast() election.Timing {
 	return election.Timing{
 		SessionTimeout: time.Second, HeartbeatInterval: 200 * time.Millisecond,
 		ElectionTimeout: 200 * time.Millisecond, ForwardTimeout: 10 * time.Second, FenceOnDisconnect: true,
+		SessionNeedsFault: true, ElectionNeedsFault: true,
 	}
 }
 
@@ -31,7 +33,7 @@ func kafka() election.Timing {
 		SessionTimeout: 9 * time.Second, HeartbeatInterval: 2 * time.Second,
 		ElectionTimeout: time.Second, ForwardTimeout: 60 * time.Second,
 		LeaderImbalanceCheck: 300 * time.Second, UncleanInterval: 300 * time.Second,
-		WaitForOldSession: true,
+		WaitForOldSession: true, SessionNeedsFault: true, ElectionNeedsFault: true,
 	}
 }
 
@@ -76,6 +78,7 @@ type cluster struct {
 	brokers     map[int32]*broker
 	logger      *slog.Logger
 	incarnation int
+	commits     *boltfile.Commits // of all controllers
 }
 
 // broker is a client with its port.
@@ -113,7 +116,7 @@ func (c *cluster) startController(id int32) {
 	c.t.Helper()
 	n, err := election.StartController(election.ControllerConfig{
 		ID: id, Peers: c.peers, Fabric: c.fabric, Path: c.path(id), Logger: c.logger,
-		Rules: catalogue{}, ClusterID: "test", Timing: c.timing, Static: c.static, Features: c.features,
+		Rules: catalogue{}, ClusterID: "test", Timing: c.timing, Static: c.static, Features: c.features, Commits: c.commits,
 	})
 	if err != nil {
 		c.t.Fatal(err)
@@ -148,7 +151,7 @@ func (c *cluster) startBroker(id int32, edit ...func(*election.ClientConfig)) *b
 	c.incarnation++
 	cfg := election.ClientConfig{
 		BrokerID: id, Endpoints: []election.Endpoint{{Listener: "PLAINTEXT", Host: "localhost", Port: 9092 + id}}, PreviousEpoch: -1,
-		Controllers: c.peers, Call: port, Logger: c.logger, Timing: c.timing,
+		Controllers: c.peers, Call: port, Fabric: c.fabric, Logger: c.logger, Timing: c.timing,
 		OnImage: func(m *election.Image) { b.seen = append(b.seen, m.Index) },
 	}
 	copy(cfg.Incarnation[:], fmt.Sprint(c.incarnation))

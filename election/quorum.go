@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -44,10 +43,8 @@ func (c *Client) Quorum(ctx context.Context) (*Quorum, error) {
 func (c *Controller) describeQuorum() *Quorum {
 	now := time.Now()
 	end := int64(c.raft.LastIndex()) + 1
-	// The oldest raft that go.mod allows has no method CurrentTerm.
-	term, _ := strconv.ParseInt(c.raft.Stats()["term"], 10, 32)
 	q := &Quorum{
-		Leader: c.cfg.ID, Epoch: int32(term), HighWatermark: int64(c.raft.CommitIndex()) + 1,
+		Leader: c.cfg.ID, Epoch: int32(c.term()), HighWatermark: int64(c.raft.CommitIndex()) + 1,
 		Observers: c.sessions.observers(c.Image(), end, now),
 	}
 	for _, id := range slices.Sorted(slices.Values(c.cfg.Peers)) {

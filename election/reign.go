@@ -61,7 +61,9 @@ func (c *Controller) paused() bool {
 // fenceExpired fences brokers whose sessions have expired, one at a time as Kafka
 // does, and returns when to check again.
 func (c *Controller) fenceExpired(ctx context.Context) time.Duration {
-	expired, next := c.sessions.check(c.Image(), time.Now())
+	expired, next := c.sessions.check(c.Image(), time.Now(), func(broker int32) bool {
+		return !c.cfg.Timing.SessionNeedsFault || c.impaired(broker)
+	})
 	slices.Sort(expired)
 	for _, id := range expired {
 		c.fence(ctx, id, "its session has expired")

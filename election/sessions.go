@@ -11,47 +11,35 @@ import (
 // log: when it last heard from each one, and which metadata the broker has applied
 // (BrokerHeartbeatManager and BrokerHeartbeatTracker). Each reign starts with new
 // sessions.
-//
-// A session expires after its timeout and a few short periods, and only if the timer
-// for each of them fires on time. If a timer fires late, because the process or the
-// machine was slow, all sessions are extended by the delay.
 type sessions struct {
 	timeout time.Duration
-	// grace is the length of a short period, and by how much a timer may be late.
-	grace time.Duration
 
 	mu      sync.Mutex
 	brokers map[int32]*session
-	due     time.Time       // when to call check next; zero if no session can expire
 	moved   notify.Notifier // a broker has applied newer metadata
-	wake    bell            // asks for a call of check, because a broker was unfenced
+	wake    bell            // asks for a call of check, because another session can expire
 }
-
-// confirmations is how many short periods follow a missed deadline.
-const confirmations = 2
 
 type session struct {
 	epoch   int64
 	contact time.Time
-	strikes int
-	applied uint64
+	// replaced is set when the broker's next incarnation waits for the end of this session.
+	replaced bool
+	applied  uint64
 	// shutdownAt is the index of the image that all brokers must have applied before
 	// this one may shut down; 0 if it does not shut down.
 	shutdownAt uint64
 }
 
 func newSessions(timeout time.Duration) *sessions {
-	return &sessions{
-		timeout: timeout, grace: timeout / 20,
-		brokers: map[int32]*session{}, wake: make(bell, 1),
-	}
+	return &sessions{timeout: timeout, brokers: map[int32]*session{}, wake: make(bell, 1)}
 }
 
 // restart begins a reign: all unfenced brokers get a new session.
 func (s *sessions) restart(m *Image, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.brokers, s.due = map[int32]*session{}, time.Time{}
+	s.brokers = map[int32]*session{}
 	for id, b := range m.Brokers {
 		if !b.Fenced {
 			s.brokers[id] = &session{epoch: b.Epoch, contact: now}
@@ -63,9 +51,8 @@ func (s *sessions) restart(m *Image, now time.Time) {
 func (s *sessions) resume(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.due = time.Time{}
 	for _, b := range s.brokers {
-		b.contact, b.strikes = now, 0
+		b.contact = now
 	}
 }
 
@@ -83,8 +70,15 @@ func (s *sessions) at(id int32, epoch int64, now time.Time) *session {
 func (s *sessions) touch(id int32, epoch int64, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	b := s.at(id, epoch, now)
-	b.contact, b.strikes = now, 0
+	s.at(id, epoch, now).contact = now
+}
+
+// replace lets a session expire although its broker is running again.
+func (s *sessions) replace(id int32, epoch int64, now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.at(id, epoch, now).replaced = true
+	s.wake.ring()
 }
 
 // applied records which image a broker has applied.
@@ -108,34 +102,23 @@ func (s *sessions) valid(id int32, epoch int64, now time.Time) bool {
 }
 
 // check returns the unfenced brokers whose sessions have expired, and when to check
-// next. next is zero if no session can expire.
-func (s *sessions) check(m *Image, now time.Time) (expired []int32, next time.Time) {
+// next. next is zero if no session can expire. A broker keeps its session unless mayExpire returns true.
+func (s *sessions) check(m *Image, now time.Time, mayExpire func(broker int32) bool) (expired []int32, next time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if late := now.Sub(s.due); !s.due.IsZero() && late > s.grace {
-		for _, b := range s.brokers {
-			b.contact = b.contact.Add(late)
-		}
-	}
 	for id, registered := range m.Brokers {
 		if registered.Fenced {
 			continue
 		}
 		b := s.at(id, registered.Epoch, now)
-		deadline := b.contact.Add(s.timeout + time.Duration(b.strikes)*s.grace)
-		if !now.Before(deadline) {
-			if b.strikes == confirmations {
-				expired = append(expired, id)
-				continue
-			}
-			b.strikes++
-			deadline = deadline.Add(s.grace)
-		}
-		if next.IsZero() || deadline.Before(next) {
+		switch deadline := b.contact.Add(s.timeout); {
+		case !b.replaced && !mayExpire(id):
+		case !now.Before(deadline):
+			expired = append(expired, id)
+		case next.IsZero() || deadline.Before(next):
 			next = deadline
 		}
 	}
-	s.due = next
 	return expired, next
 }
 

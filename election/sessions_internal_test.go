@@ -18,6 +18,8 @@ func alive(ids ...int32) *Image {
 	return m
 }
 
+func always(int32) bool { return true }
+
 // TestSessionEnds calls check whenever it asks to be called, until the session of a silent
 // broker has expired.
 func TestSessionEnds(t *testing.T) {
@@ -29,9 +31,9 @@ func TestSessionEnds(t *testing.T) {
 		s.touch(2, 1, clock(timeout/2))
 		now := clock(0)
 		for range 100 {
-			ended, next := s.check(m, now)
+			ended, next := s.check(m, now, always)
 			if len(ended) > 0 {
-				if took := now.Sub(clock(0)); !reflect.DeepEqual(ended, []int32{1}) || took < timeout || took > timeout+timeout/8 {
+				if took := now.Sub(clock(0)); !reflect.DeepEqual(ended, []int32{1}) || took != timeout {
 					t.Errorf("session %v: %v ended after %v", timeout, ended, took)
 				}
 				break
@@ -47,67 +49,6 @@ func TestSessionEnds(t *testing.T) {
 	}
 }
 
-// TestLateTimer simulates a slow process: the timer fires late, and heartbeats arrive only
-// afterwards. No broker may be fenced.
-func TestLateTimer(t *testing.T) {
-	t.Parallel()
-	const timeout = time.Second
-	stalled := func(phase, begins, stall time.Duration) {
-		m := alive(1)
-		s := newSessions(timeout)
-		s.restart(m, clock(0))
-		_, due := s.check(m, clock(0))
-		beat := clock(phase)
-		awake := func(at time.Time) time.Time {
-			if at.After(clock(begins)) && at.Before(clock(begins+stall)) {
-				return clock(begins + stall)
-			}
-			return at
-		}
-		for due.Before(clock(5 * time.Second)) {
-			// The timer fires before a heartbeat of the same time.
-			if tick := awake(due); !tick.After(awake(beat)) {
-				var ended []int32
-				if ended, due = s.check(m, tick); len(ended) > 0 {
-					t.Fatalf("heartbeats from %v, stall of %v at %v: fenced at %v", phase, stall, begins, tick.Sub(clock(0)))
-				}
-				continue
-			}
-			s.touch(1, 1, awake(beat))
-			beat = awake(beat).Add(200 * time.Millisecond)
-		}
-	}
-	const ms = time.Millisecond
-	for phase := 10 * ms; phase <= 200*ms; phase += 38 * ms {
-		for begins := 700 * ms; begins < 1300*ms; begins += 47 * ms {
-			for stall := 0 * ms; stall < 2500*ms; stall += 17 * ms {
-				stalled(phase, begins, stall)
-			}
-		}
-	}
-}
-
-// TestHeartbeatResetsConfirmations checks that a heartbeat during the short periods renews
-// the session.
-func TestHeartbeatResetsConfirmations(t *testing.T) {
-	t.Parallel()
-	m := alive(1)
-	s := newSessions(time.Second)
-	s.restart(m, clock(0))
-	now := clock(0)
-	for round := range 3 {
-		deadline := now.Add(time.Second)
-		s.check(m, now)
-		for at := deadline; at.Before(deadline.Add(confirmations * s.grace)); at = at.Add(s.grace) {
-			if ended, next := s.check(m, at); len(ended) > 0 || !next.Equal(at.Add(s.grace)) {
-				t.Fatalf("round %d at %v: %v, next %v", round, at.Sub(deadline), ended, next.Sub(deadline))
-			}
-		}
-		now = deadline.Add(confirmations*s.grace - 1)
-		s.touch(1, 1, now)
-	}
-}
-
 func TestSessionsOfAReign(t *testing.T) {
 	t.Parallel()
 	m := alive(1, 2)
@@ -118,7 +59,7 @@ func TestSessionsOfAReign(t *testing.T) {
 	if !s.valid(1, 1, clock(time.Hour+time.Second)) || s.valid(1, 1, clock(time.Hour+time.Second+1)) {
 		t.Error("the session is not a second long")
 	}
-	if ended, _ := s.check(m, clock(time.Hour)); len(ended) > 0 {
+	if ended, _ := s.check(m, clock(time.Hour), always); len(ended) > 0 {
 		t.Errorf("%v ended at the beginning of a reign", ended)
 	}
 	if s.valid(1, 2, clock(time.Hour)) || s.valid(2, 1, clock(time.Hour)) {

@@ -67,19 +67,35 @@ func TestSilentBrokerIsFenced(t *testing.T) {
 	}
 }
 
-// TestHungBrokerIsFenced checks that a broker is fenced if only its heartbeats stop.
-func TestHungBrokerIsFenced(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, fast(), 1).run()
-		defer c.stop()
-		c.startBrokers(1)
-		c.brokers[1].Stop()
-		<-time.After(1200 * time.Millisecond)
-		if !c.controllers[1].Image().Brokers[1].Fenced {
-			t.Error("not fenced")
-		}
-	})
+// TestSlowBrokerIsFencedOnlyIfImpaired stops the heartbeats of a broker that has no fault.
+func TestSlowBrokerIsFencedOnlyIfImpaired(t *testing.T) {
+	asWritten := fast()
+	asWritten.SessionNeedsFault = false
+	slow, other, controller := fabric.Broker(1), fabric.Broker(3), fabric.Controller(1)
+	for _, test := range []struct {
+		name   string
+		timing election.Timing
+		fault  func(*fabric.Fabric)
+		fenced bool
+	}{
+		{"no fault", fast(), func(*fabric.Fabric) {}, false},
+		{"a fault of another broker", fast(), func(f *fabric.Fabric) { f.Split([]fabric.Node{other}, []fabric.Node{slow, controller}) }, false},
+		{"a delay", fast(), func(f *fabric.Fabric) { f.Delay(controller, slow, time.Millisecond, 0) }, true},
+		{"a timeout that the user has set", asWritten, func(*fabric.Fabric) {}, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			virtual(t, test.timing, func(c *cluster) {
+				c.brokers[1].Stop()
+				test.fault(c.fabric)
+				for _, wait := range []time.Duration{1200 * time.Millisecond, time.Minute} {
+					<-time.After(wait)
+					if fenced := c.controllers[1].Image().Brokers[1].Fenced; fenced != test.fenced {
+						c.t.Errorf("fenced is %v after %v", fenced, wait)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestHealthyBrokerIsNeverFenced(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
-// settlePatience is how long Settle waits for brokers that do not lead the topics, and
+// settlePatience is how long Settle waits for impaired brokers that do not lead the topics, and
 // for leaders that are paused or cut off.
 const settlePatience = 100 * time.Millisecond
 
@@ -17,8 +17,8 @@ const settlePatience = 100 * time.Millisecond
 type awaitSettled struct{ Topics []string }
 
 // Settle returns when the brokers have applied the metadata that is current at the time
-// of the call. Use it after Do, which returns earlier. Settle waits for all leaders of
-// the topics that can be reached; for other brokers it waits only a short time.
+// of the call. Use it after Do, which returns earlier. Settle waits for all brokers that are not
+// impaired, and for all leaders of the topics that can be reached. For the others it waits only a short time.
 func (c *Client) Settle(ctx context.Context, topics []string) error {
 	_, err := c.request(ctx, &awaitSettled{topics})
 	return err
@@ -37,7 +37,8 @@ func (c *Controller) awaitSettled(ctx context.Context, msg *awaitSettled) error 
 			maps.DeleteFunc(behind, func(id int32, _ bool) bool { return !c.reaches(id) })
 		}
 		leads := func(topic string) bool { return m.Topics[topic] != nil && m.Topics[topic].ledBy(behind) }
-		if len(behind) == 0 || !patient && !slices.ContainsFunc(msg.Topics, leads) {
+		mustWait := patient || slices.ContainsFunc(msg.Topics, leads) || c.anyOnlySlow(behind)
+		if len(behind) == 0 || !mustWait {
 			return nil
 		}
 		select {
@@ -50,6 +51,20 @@ func (c *Controller) awaitSettled(ctx context.Context, msg *awaitSettled) error 
 			return ctx.Err()
 		}
 	}
+}
+
+// anyOnlySlow reports whether one of the brokers is not impaired.
+func (c *Controller) anyOnlySlow(brokers map[int32]bool) bool {
+	for id := range brokers {
+		if !c.impaired(id) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Controller) impaired(broker int32) bool {
+	return c.cfg.Fabric.Impaired(fabric.Broker(broker), fabric.Controller(c.cfg.ID))
 }
 
 // reaches reports whether messages pass between this controller and a broker.

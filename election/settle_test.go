@@ -24,10 +24,11 @@ func slowBroker(slow *time.Duration) func(*election.ClientConfig) {
 	}
 }
 
-// TestSettle checks that Settle waits for a slow leader until its context ends, and only a
-// short time for other brokers and for leaders that are paused or cut off.
+// TestSettle checks that Settle waits for a slow broker until its context ends, and only a
+// short time for impaired brokers that do not lead, and for leaders that are paused or cut off.
 func TestSettle(t *testing.T) {
 	t.Parallel()
+	badDisk := func(f *fabric.Fabric, broker fabric.Node) { f.SetBadDisk(broker, true) }
 	for _, c := range []struct {
 		what     string
 		topic    string
@@ -39,7 +40,9 @@ func TestSettle(t *testing.T) {
 		link     func(f *fabric.Fabric, broker fabric.Node)
 	}{
 		{"a leader", "led", 400 * time.Millisecond, time.Second, 400 * time.Millisecond, 401 * time.Millisecond, nil, nil},
-		{"another broker", "other", 400 * time.Millisecond, time.Second, 100 * time.Millisecond, 101 * time.Millisecond, nil, nil},
+		{"a leader on a bad disk", "led", 400 * time.Millisecond, time.Second, 400 * time.Millisecond, 401 * time.Millisecond, nil, badDisk},
+		{"another broker", "other", 400 * time.Millisecond, time.Second, 400 * time.Millisecond, 401 * time.Millisecond, nil, nil},
+		{"another broker on a bad disk", "other", 400 * time.Millisecond, time.Second, 100 * time.Millisecond, 101 * time.Millisecond, nil, badDisk},
 		{"another broker that is fast", "other", 40 * time.Millisecond, time.Second, 40 * time.Millisecond, 41 * time.Millisecond, nil, nil},
 		{"no broker", "led", 0, time.Second, 0, time.Millisecond, nil, nil},
 		{"a leader that is too slow", "led", time.Minute, 300 * time.Millisecond, 300 * time.Millisecond, 301 * time.Millisecond, context.DeadlineExceeded, nil},

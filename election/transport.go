@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -30,16 +31,22 @@ type transport struct {
 	self     raft.ServerAddress
 	requests chan raft.RPC
 	voteTime time.Duration
-	port     *fabric.Port // set before raft starts
+	// mayTimeOut reports whether voteTime applies to a controller.
+	mayTimeOut func(fabric.Node) bool
+	port       *fabric.Port // set before raft starts
 
 	mu        sync.Mutex
 	reign     context.Context
 	end       context.CancelFunc
 	followers map[raft.ServerAddress]QuorumReplica // what they answered in this reign
+	// voters have not yet responded in this controller's last election.
+	voters []fabric.Node
+	// lastVote is when a voter last responded or timed out.
+	lastVote time.Time
 }
 
-func newTransport(id int32, voteTime time.Duration) *transport {
-	t := &transport{self: address(id), requests: make(chan raft.RPC, 64), voteTime: voteTime, end: func() {}}
+func newTransport(id int32, voteTime time.Duration, mayTimeOut func(fabric.Node) bool) *transport {
+	t := &transport{self: address(id), requests: make(chan raft.RPC, 64), voteTime: voteTime, mayTimeOut: mayTimeOut, end: func() {}}
 	t.newReign()
 	return t
 }
@@ -105,9 +112,19 @@ func callInReign[T any](t *transport, target raft.ServerAddress, c *raftCall, re
 
 // callInElection is call for as long as an election may take.
 func callInElection[T any](t *transport, target raft.ServerAddress, request any, resp *T) error {
-	ctx, cancel := context.WithTimeout(context.Background(), t.voteTime)
+	ctx, cancel := t.limit(context.Background(), node(target))
 	defer cancel()
 	return call(ctx, t, target, &raftCall{request: request}, resp)
+}
+
+// limit returns a context that ends when a controller has had its time to vote.
+func (t *transport) limit(ctx context.Context, voter fabric.Node) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := afterFault(t.voteTime, func() bool { return t.mayTimeOut(voter) }, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }
 
 // Consumer is where raft receives messages.
@@ -145,12 +162,41 @@ func (t *transport) InstallSnapshot(_ raft.ServerID, target raft.ServerAddress, 
 
 // RequestVote asks for a vote.
 func (t *transport) RequestVote(_ raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return callInElection(t, target, args, resp)
+	err := callInElection(t, target, args, resp)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.voters = slices.DeleteFunc(t.voters, func(voter fabric.Node) bool { return voter == node(target) })
+	t.lastVote = time.Now()
+	return err
 }
 
-// RequestPreVote asks whether the target would vote for this controller.
-func (t *transport) RequestPreVote(_ raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return callInElection(t, target, args, resp)
+// expectVotes notes that an election begins. It returns false if the last one is not over.
+func (t *transport) expectVotes(voters []fabric.Node) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.awaitsVotesLocked() {
+		return false
+	}
+	t.voters = voters
+	return true
+}
+
+// awaitsVotes reports whether a voter that is only slow has yet to respond.
+func (t *transport) awaitsVotes() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.awaitsVotesLocked()
+}
+
+func (t *transport) awaitsVotesLocked() bool {
+	return slices.ContainsFunc(t.voters, func(voter fabric.Node) bool { return !t.mayTimeOut(voter) })
+}
+
+// silence returns how long a leader has not heard from a follower, at most since its election.
+func (t *transport) silence(a raft.ServerAddress) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return min(time.Since(t.followers[a].LastFetch), time.Since(t.lastVote))
 }
 
 // TimeoutNow makes the target stand for election.
@@ -158,12 +204,14 @@ func (t *transport) TimeoutNow(_ raft.ServerID, target raft.ServerAddress, args 
 	return callInElection(t, target, args, resp)
 }
 
-// campaign makes this controller stand for election.
-func (t *transport) campaign() {
-	t.requests <- raft.RPC{
-		Command:  &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}},
-		RespChan: make(chan raft.RPCResponse, 1),
-	}
+// resign makes a leader or a candidate of the term a follower, with a message of the next term that names no leader.
+func (t *transport) resign(term uint64) {
+	t.inject(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term + 1})
+}
+
+// inject gives raft a message, and does not wait for the response.
+func (t *transport) inject(request any) {
+	t.requests <- raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}
 }
 
 // EncodePeer returns an address as it is.

@@ -76,6 +76,9 @@ type ISRState struct {
 type Timing struct {
 	// LagTime is replica.lag.time.max.ms; the ISR is checked at least every half of it.
 	LagTime time.Duration
+	// LagNeedsFault keeps followers in the ISR, however far they lag, unless a fault holds them back.
+	// It needs ManagerConfig.Fabric.
+	LagNeedsFault bool
 	// RetryISR is the wait before an ISR change is tried again after an error.
 	RetryISR time.Duration
 	// CheckpointInterval is replica.high.watermark.checkpoint.interval.ms.

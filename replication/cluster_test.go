@@ -60,7 +60,7 @@ type node struct {
 func newCluster(t testing.TB, brokers int, min int) *cluster {
 	c := &cluster{
 		t: t, fabric: fabric.New(), holds: replication.NewHolds(), witness: replication.NewWitness(func(v string) { t.Error(v) }), dir: t.TempDir(),
-		timing:  replication.Timing{LagTime: time.Hour, RetryISR: time.Millisecond, CheckpointInterval: time.Hour},
+		timing:  replication.Timing{LagTime: time.Hour, LagNeedsFault: true, RetryISR: time.Millisecond, CheckpointInterval: time.Hour},
 		id:      log.PartitionID{Topic: log.TopicID{1}, Partition: 0},
 		brokers: map[int32]*node{}, epochs: map[int32]int64{},
 	}
@@ -106,7 +106,7 @@ func (c *cluster) start(id int32) {
 	c.epochs[id] = c.next
 	c.mu.Unlock()
 	n.manager = replication.NewManager(replication.ManagerConfig{
-		Broker: id, DB: db, Call: n, ISR: c, Holds: c.holds, Witness: c.witness, Timing: c.timing,
+		Broker: id, DB: db, Call: n, Fabric: c.fabric, ISR: c, Holds: c.holds, Witness: c.witness, Timing: c.timing,
 		Logger: slog.New(slog.DiscardHandler), BrokerEpoch: n.epoch.Load, FetchMaxBytes: fetchMaxBytes,
 	})
 	n.port, err = c.fabric.Join(fabric.Broker(id), func(ctx context.Context, from fabric.Node, msg any) (any, error) {

@@ -42,6 +42,12 @@ func (h *Holds) Stall(id log.PartitionID) (release func()) {
 	})
 }
 
+func (h *Holds) isHeld(id log.PartitionID) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.held[id] > 0
+}
+
 func (h *Holds) isStalled(id log.PartitionID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -219,12 +219,10 @@ func (r *Replica) askFollowersLocked() {
 	})
 }
 
-// tick is called at least every half of replica.lag.time.max.ms. late is how much later than
-// planned it is: the followers must not pay for a slow process.
-func (r *Replica) tick(now time.Time, late time.Duration) {
+// tick is called at least every half of replica.lag.time.max.ms.
+func (r *Replica) tick(now time.Time) {
 	r.mu.Lock()
 	for id, f := range r.followers {
-		f.caughtUp = f.caughtUp.Add(late)
 		// An idle follower is not asked, so its last answer may be old. It must not leave the ISR
 		// at the next tick for a record that was appended a moment before.
 		if recent := now.Add(-r.manager.Timing.LagTime / 4); r.isr.has(id) && f.end == r.log.LogEndOffset() && f.caughtUp.Before(recent) {
@@ -267,7 +265,10 @@ func (r *Replica) shrinkISRLocked(now time.Time) {
 	}
 	r.proposeLocked(slices.DeleteFunc(slices.Clone(r.isr.committed), func(b int32) bool {
 		f := r.followers[b]
-		return f != nil && !r.caughtUp(f, now)
+		if f == nil || r.caughtUp(f, now) {
+			return false
+		}
+		return !r.manager.Timing.LagNeedsFault || r.manager.HeldBack(r.id, b)
 	}))
 }
 

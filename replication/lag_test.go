@@ -27,6 +27,36 @@ func TestFollowersGetTimeForARecordAfterAPause(t *testing.T) {
 	})
 }
 
+func TestSlowFollowerLeavesTheISROnlyIfImpaired(t *testing.T) {
+	t.Parallel()
+	leader, slow, other := fabric.Broker(0), fabric.Broker(1), fabric.Broker(2)
+	for _, test := range []struct {
+		name  string
+		fault func(*fabric.Fabric)
+		isr   string
+	}{
+		{"no fault", func(*fabric.Fabric) {}, "[0 1 2]"},
+		{"the leader's disk is bad", func(f *fabric.Fabric) { f.SetBadDisk(leader, true) }, "[0 1 2]"},
+		{"another follower is cut off", func(f *fabric.Fabric) { f.Split([]fabric.Node{other}, []fabric.Node{leader, slow}) }, "[0 1]"},
+		{"its disk is bad", func(f *fabric.Fabric) { f.SetBadDisk(slow, true) }, "[0 2]"},
+		{"its link is slow", func(f *fabric.Fabric) { f.Delay(slow, leader, time.Millisecond, 0) }, "[0 2]"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			inBubble(t, func(_ *testing.T, c *cluster) {
+				c.must(0, -1, "a")
+				synctest.Wait()
+				late := make(chan struct{})
+				defer close(late)
+				c.brokers[0].late.Store(&late)
+				test.fault(c.fabric)
+				c.must(0, 1, "b")
+				<-time.After(3 * c.timing.LagTime)
+				c.wantISR(0, test.isr)
+			})
+		})
+	}
+}
+
 // A follower's log is shorter than its leader believes while the answer to a reset is on its way.
 func TestWatermarksAreNotRepeatedToAShorterLog(t *testing.T) {
 	t.Parallel()

@@ -22,7 +22,9 @@ type ManagerConfig struct {
 	DB     *log.DB
 	// Call sends messages to other nodes; it is a *fabric.Port.
 	Call Caller
-	ISR  ISRChanger
+	// Fabric knows which followers are impaired.
+	Fabric *fabric.Fabric
+	ISR    ISRChanger
 	// Holds and Witness are shared by all brokers of a cluster. Witness may be nil.
 	Holds   *Holds
 	Witness *Witness
@@ -75,7 +77,9 @@ func NewManager(c ManagerConfig) *Manager {
 	m := &Manager{ManagerConfig: c, replicas: map[log.PartitionID]*Replica{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.watermarkSender = watermarkSender{manager: m, queues: map[int32]*watermarkQueue{}}
-	m.spawn(m.tick)
+	ticks := make(chan time.Time, 1)
+	m.spawn(func() { m.tick(ticks) })
+	m.spawn(func() { m.flush(ticks) })
 	return m
 }
 
@@ -212,6 +216,12 @@ func (m *Manager) member(broker int32) (epoch int64, eligible bool) {
 	return (*m.members.Load()).Member(broker)
 }
 
+// HeldBack reports whether a fault may keep a follower from copying a partition that this broker leads:
+// the partition is held, or the follower is impaired. Any other follower catches up, if only slowly.
+func (m *Manager) HeldBack(id log.PartitionID, follower int32) bool {
+	return m.Holds.isHeld(id) || m.Fabric.Impaired(fabric.Broker(follower), fabric.Broker(m.Broker))
+}
+
 // restartedSince reports whether a broker has a later epoch. It may have lost its log then
 // (KIP-903).
 func (m *Manager) restartedSince(broker int32, epoch int64) bool {
@@ -303,12 +313,11 @@ func (t Timing) tickInterval() time.Duration {
 	return min(t.LagTime/2, max(t.CheckpointInterval, withKafkaDefaults))
 }
 
-// tick maintains ISRs, writes checkpoints and flushes, until the manager stops.
-func (m *Manager) tick() {
-	every := m.Timing.tickInterval()
-	ticker := time.NewTicker(every)
+// tick maintains the ISRs until the manager stops. It passes its ticks on, and never waits for the disk.
+func (m *Manager) tick(ticks chan<- time.Time) {
+	defer close(ticks)
+	ticker := time.NewTicker(m.Timing.tickInterval())
 	defer ticker.Stop()
-	last, checkpointed, flushed := time.Now(), time.Now(), time.Now()
 	for {
 		select {
 		case <-ticker.C:
@@ -316,20 +325,25 @@ func (m *Manager) tick() {
 			return
 		}
 		now := time.Now()
-		late := now.Sub(last) - every
-		if late <= every/4 {
-			late = 0
-		}
-		last = now
-		flush := false
 		for _, r := range m.Replicas() {
-			r.tick(now, late)
-			interval := durations.Millis(r.topicSettings().FlushMs)
-			if interval > 0 && now.Sub(flushed) >= interval {
-				flush = true
-			}
+			r.tick(now)
 		}
-		if flush {
+		select {
+		case ticks <- now:
+		default:
+		}
+	}
+}
+
+// flush syncs the file and writes checkpoints when they are due.
+func (m *Manager) flush(ticks <-chan time.Time) {
+	checkpointed, flushed := time.Now(), time.Now()
+	for now := range ticks {
+		due := func(r *Replica) bool {
+			interval := durations.Millis(r.topicSettings().FlushMs)
+			return interval > 0 && now.Sub(flushed) >= interval
+		}
+		if slices.ContainsFunc(m.Replicas(), due) {
 			flushed = now
 			m.report("cannot sync", m.DB.Sync())
 		}

@@ -4,5 +4,5 @@
 //     requests, requests makes one for every API key, coordinatortest runs a coordinator without a broker,
 //     and wine knows whether Wine runs the tests.
 //   - Suites: scenario runs failures with every client library, swarm combines random clients and
-//     faults, and robust counts goroutines and open files after bad input.
+//     faults, robust counts goroutines and open files after bad input, and starved runs clusters on a busy processor.
 package testkit

@@ -61,9 +61,10 @@ type Fabric struct {
 	ports map[Node]*Port
 	links map[link]*linkState
 	// paused nodes neither send nor receive.
-	paused map[Node]bool
-	calls  map[*call]struct{}
-	seed   uint64
+	paused   map[Node]bool
+	badDisks map[Node]bool
+	calls    map[*call]struct{}
+	seed     uint64
 	// changed is signalled when a waiting call may be able to continue.
 	changed notify.Notifier
 }
@@ -78,7 +79,10 @@ type call struct {
 
 // New returns a fabric without nodes, with all links open.
 func New() *Fabric {
-	return &Fabric{ports: map[Node]*Port{}, links: map[link]*linkState{}, paused: map[Node]bool{}, calls: map[*call]struct{}{}}
+	return &Fabric{
+		ports: map[Node]*Port{}, links: map[link]*linkState{}, calls: map[*call]struct{}{},
+		paused: map[Node]bool{}, badDisks: map[Node]bool{},
+	}
 }
 
 // Port is one incarnation of a node on the fabric.

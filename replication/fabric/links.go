@@ -139,6 +139,8 @@ type linkState struct {
 	Quality
 	random *rand.Rand
 	healed chan struct{} // closed by Heal
+	// lastArrival is when the last of the delayed messages arrives.
+	lastArrival time.Time
 }
 
 // link returns the state of a link, a new one if needed. The caller holds f.mu.
@@ -170,6 +172,14 @@ func (f *Fabric) drawTrip(l link) trip {
 	if s == nil {
 		return trip{}
 	}
+	t := s.drawTrip()
+	if arrival := time.Now().Add(t.takes); arrival.After(s.lastArrival) {
+		s.lastArrival = arrival
+	}
+	return t
+}
+
+func (s *linkState) drawTrip() trip {
 	takes := s.Delay
 	if s.Jitter > 0 {
 		takes += time.Duration(s.random.Int64N(int64(s.Jitter) + 1))

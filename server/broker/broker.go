@@ -124,14 +124,15 @@ func (b *Broker) Join(accepting <-chan struct{}) error {
 		return fmt.Errorf("server: broker %d: %w", b.Config.ID, err)
 	}
 	b.Replicas = replication.NewManager(replication.ManagerConfig{
-		Broker: b.Config.ID, DB: b.DB, Call: b.port, ISR: isrChanger{b}, Holds: b.Config.Holds, Witness: b.Config.Witness,
+		Broker: b.Config.ID, DB: b.DB, Call: b.port, Fabric: b.Config.Fabric,
+		ISR: isrChanger{b}, Holds: b.Config.Holds, Witness: b.Config.Witness,
 		Logger: b.Logger, Timing: b.Config.Timing.Replication, BrokerEpoch: b.epoch.Load, BeforeRead: b.beforeRead,
 		FetchMaxBytes: int64(b.Settings.ReplicaFetchMaxBytes), Observe: b.observe,
 	})
 	b.client = election.StartClient(election.ClientConfig{
 		BrokerID: b.Config.ID, Rack: b.Config.Rack, Endpoints: endpoints,
 		Incarnation: newUUID(), PreviousEpoch: b.cleanEpoch,
-		Controllers: b.Config.Controllers, Call: b.port, Logger: b.Logger, Timing: b.Config.Timing.Election,
+		Controllers: b.Config.Controllers, Call: b.port, Fabric: b.Config.Fabric, Logger: b.Logger, Timing: b.Config.Timing.Election,
 		OnImage: b.onImage, OnRegistered: b.onRegistered, Ready: accepting,
 	})
 	b.Controller = b.client

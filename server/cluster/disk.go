@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -97,6 +98,9 @@ func (n *Node) Disk(d Disk) error {
 // disk is the disk of a broker. It outlives the broker's crashes.
 type disk struct {
 	path string
+	// fabric learns when the broker is impaired by its disk.
+	fabric *fabric.Fabric
+	broker fabric.Node
 	// bad is whether is has faults, without the lock.
 	bad atomic.Bool
 
@@ -110,6 +114,7 @@ type disk struct {
 func (d *disk) set(is Disk) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.fabric.SetBadDisk(d.broker, is != Disk{})
 	d.is = is
 	d.written = 0
 	d.uses = map[broker.DiskUse]int{}

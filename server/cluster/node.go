@@ -63,7 +63,8 @@ type Node struct {
 
 func (c *Cluster) newBroker(config broker.Config) *Node {
 	n := newNode(c, fabric.Broker(config.ID))
-	n.disk = &disk{path: datadir.BrokerFile(config.ID)}
+	n.disk = &disk{path: datadir.BrokerFile(config.ID), fabric: c.nodes.fabric, broker: n.name}
+	n.disk.set(Disk{}) // A removed broker may have had the same id.
 	n.listeners = config.Listeners
 	config.Controllers = c.layout.controller.Peers
 	config.ClusterID = c.id

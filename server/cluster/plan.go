@@ -281,18 +281,18 @@ func (l *layout) planStatic(o Options, layers []map[string]string) error {
 		if err := configs.CheckTogether(b.Static); err != nil {
 			return badOption("broker %d: %v", b.ID, err)
 		}
-		b.Timing, err = o.Timings.timing(b.Static)
+		b.Timing, err = o.Timings.timing(b.Static, merged(o.Configs, o.BrokerConfigs[b.ID]))
 		if err != nil {
 			return err
 		}
 	}
 	l.added = broker.Config{Users: o.Users, Tokens: l.tokens, Static: common, FitReplicas: o.FitReplicas}
-	l.added.Timing, err = o.Timings.timing(common)
+	l.added.Timing, err = o.Timings.timing(common, o.Configs)
 	if err != nil {
 		return err
 	}
 	l.controller.Static = merged(common, o.ControllerConfigs)
-	timing, err := o.Timings.timing(l.controller.Static)
+	timing, err := o.Timings.timing(l.controller.Static, merged(o.Configs, o.ControllerConfigs))
 	l.controller.Timing = timing.Election
 	return err
 }

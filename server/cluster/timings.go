@@ -15,6 +15,11 @@ import (
 
 // Timings are the timers of a cluster: [FastTimings], [KafkaTimings], or one of them
 // with changes.
+//
+// With both, a follower leaves the ISR, a broker is fenced, and a controller is replaced only
+// if a fault affects it, and never because the machine is busy. If you set or change
+// replica.lag.time.max.ms, broker.session.timeout.ms or controller.quorum.election.timeout.ms,
+// that timeout applies to all nodes, as in Kafka.
 type Timings struct {
 	// Configs are the timers for which Kafka has a config. Options.Configs override them.
 	Configs map[string]string
@@ -34,8 +39,8 @@ type Timings struct {
 }
 
 // FastTimings are the default. A crashed leader is replaced within some 50 ms, and a
-// silent broker is fenced after 1 s. New groups do not wait for more members, and
-// members of the new protocol and of share groups get assignments within 200 ms.
+// broker that is paused or cut off is fenced after 1 s. New groups do not wait for more members,
+// and members of the new protocol and of share groups get assignments within 200 ms.
 func FastTimings() Timings {
 	return Timings{
 		Configs: map[string]string{
@@ -119,8 +124,17 @@ func (t Timings) following(layers []map[string]string, warn func(string, ...any)
 	return out
 }
 
-// timing reads a node's timers from its static configs.
-func (t Timings) timing(static map[string]string) (broker.Timing, error) {
+// needsFault reports whether a timeout applies only to impaired nodes, because the user has not chosen it.
+// set are the configs that the user has set for the node.
+func (t Timings) needsFault(name string, set map[string]string) bool {
+	_, isSet := set[name]
+	value, inTimings := t.Configs[name]
+	isChanged := inTimings && value != FastTimings().Configs[name]
+	return !isSet && !isChanged
+}
+
+// timing reads a node's timers from its static configs, of which the user has set those in set.
+func (t Timings) timing(static, set map[string]string) (broker.Timing, error) {
 	var out broker.Timing
 	const ms = time.Millisecond
 	for _, timer := range []struct {
@@ -150,6 +164,9 @@ func (t Timings) timing(static map[string]string) (broker.Timing, error) {
 	if !(configs.BrokerValues{Static: static}).Bool("auto.leader.rebalance.enable") {
 		out.Election.LeaderImbalanceCheck = 0
 	}
+	out.Election.SessionNeedsFault = t.needsFault("broker.session.timeout.ms", set)
+	out.Election.ElectionNeedsFault = t.needsFault("controller.quorum.election.timeout.ms", set)
+	out.Replication.LagNeedsFault = t.needsFault("replica.lag.time.max.ms", set)
 	out.Election.FenceOnDisconnect = t.FenceOnDisconnect
 	out.Election.WaitForOldSession = t.WaitForOldSession
 	out.Election.ForwardTimeout = t.Forward

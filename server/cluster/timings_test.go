@@ -28,3 +28,30 @@ func TestTimersFollowThoseThatAreSet(t *testing.T) {
 		t.Errorf("a session that ends between heartbeats gets no warning: %v", err)
 	}
 }
+
+func TestTimeoutsThatAreSetNeedNoFault(t *testing.T) {
+	t.Parallel()
+	const lag, session = "replica.lag.time.max.ms", "broker.session.timeout.ms"
+	for name, c := range map[string]struct {
+		set  func(*Options)
+		want [3]bool // the lag of brokers 0 and 1, and the session
+	}{
+		"defaults":        {func(*Options) {}, [3]bool{true, true, true}},
+		"Kafka's timings": {func(o *Options) { o.Timings = KafkaTimings() }, [3]bool{true, true, true}},
+		"a config":        {func(o *Options) { o.Configs = map[string]string{session: "1000"} }, [3]bool{true, true, false}},
+		"of one broker":   {func(o *Options) { o.BrokerConfigs = map[int32]map[string]string{1: {lag: "500"}} }, [3]bool{true, false, true}},
+		"changed timings": {func(o *Options) { o.Timings.Configs[lag] = "100" }, [3]bool{false, false, true}},
+	} {
+		o := NewOptions()
+		o.Brokers = 2
+		c.set(&o)
+		l, err := plan(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lags := func(broker int) bool { return l.brokers[broker].Timing.Replication.LagNeedsFault }
+		if got := [3]bool{lags(0), lags(1), l.controller.Timing.SessionNeedsFault}; got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,78 @@
+//go:build unix
+
+package starved
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"os/signal"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const childVariable = "MINIKAFKA_STARVED_CHILD"
+
+func isChild() bool { return os.Getenv(childVariable) != "" }
+
+// throttle runs the test again in a child process. From the child's call of [beginThrottle] on, it stops the child
+// and lets it run in turns, as a container's CPU quota does.
+func throttle(t *testing.T, stopped, running time.Duration) {
+	begin := make(chan os.Signal, 1)
+	signal.Notify(begin, syscall.SIGUSR1)
+	defer signal.Stop(begin)
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout="+patience.String(), "-starve")
+	child.Env = append(os.Environ(), childVariable+"=1", "GOMAXPROCS=1")
+	var output bytes.Buffer
+	child.Stdout, child.Stderr = &output, &output
+	must(t, child.Start())
+	ended := make(chan error, 1)
+	go func() { ended <- child.Wait() }()
+	var turn <-chan time.Time
+	for {
+		select {
+		case <-begin:
+		case <-turn:
+		case err := <-ended:
+			if err != nil {
+				t.Fatalf("%v\n%s", err, &output)
+			}
+			return
+		}
+		_ = child.Process.Signal(syscall.SIGSTOP) // It may have ended.
+		<-time.After(stopped)
+		_ = child.Process.Signal(syscall.SIGCONT)
+		turn = time.After(running)
+	}
+}
+
+func beginThrottle() { _ = syscall.Kill(os.Getppid(), syscall.SIGUSR1) }
+
+// TestStoppedProcess is like a breakpoint in a debugger.
+func TestStoppedProcess(t *testing.T) {
+	const stopped = 2 * time.Second
+	if !isChild() {
+		throttle(t, stopped, time.Second)
+		return
+	}
+	var end time.Time
+	work{
+		controllers: 3, partitions: 10,
+		ready: func() {
+			end = time.Now().Add(stopped + time.Second/2)
+			beginThrottle()
+		},
+		more: func(int) bool { return time.Now().Before(end) },
+	}.run(t)
+}
+
+func TestTenthOfACore(t *testing.T) {
+	needFlag(t)
+	if !isChild() {
+		throttle(t, 90*time.Millisecond, 10*time.Millisecond)
+		return
+	}
+	beginThrottle()
+	work{controllers: 1, partitions: 500, more: rounds(5)}.run(t)
+}

@@ -1,0 +1,26 @@
+package fabric
+
+import "time"
+
+// A busy machine makes a node as slow as a fault does. But all nodes are in one process, and the fabric
+// knows their faults, so timers need not guess: they ask whether the node that they wait for is impaired.
+
+// Impaired reports whether a fault may keep a node from responding to a peer in time: the node is down, paused
+// or on a bad disk, or a link between the two is cut, slow or lossy. Faults of the peer itself do not count.
+// A node that is not impaired will respond, however long that takes on a busy machine.
+func (f *Fabric) Impaired(n, peer Node) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.ports[n] == nil || f.paused[n] || f.badDisks[n] {
+		return true
+	}
+	return f.links[link{n, peer}].impaired() || f.links[link{peer, n}].impaired()
+}
+
+// SetBadDisk records whether the node's disk has a fault. It only affects [Fabric.Impaired].
+func (f *Fabric) SetBadDisk(n Node, bad bool) { f.change(func() { f.badDisks[n] = bad }) }
+
+// impaired reports whether the link has a fault, or still delays a message because of an earlier one. s may be nil.
+func (s *linkState) impaired() bool {
+	return s != nil && (s.Quality != Quality{} || time.Now().Before(s.lastArrival))
+}
