@@ -199,8 +199,8 @@ func ExampleCluster_Chaos() {
 	c := threeBrokers()
 	defer c.Close()
 
-	wait := c.Chaos(7, cluster.ChaosOptions{For: 300 * time.Millisecond, Kinds: []cluster.Mishap{cluster.MishapCrash}})
 	c.Produce("orders", 0, minikafka.Values("kept")...)
+	wait := c.Chaos(7, cluster.ChaosOptions{For: 300 * time.Millisecond, Kinds: []cluster.Mishap{cluster.MishapCrash}})
 	wait()
 	fmt.Println(len(c.Records("orders")))
 
