@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
@@ -115,6 +116,10 @@ func (s storedCluster) progress(broker int32, id log.PartitionID) log.Progress {
 
 // reopen starts the brokers of a stored cluster.
 func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
+	// This comes first, because it clears the last known leaders, which Reopen sets.
+	if err := c.applyMinISR(ctx); err != nil {
+		return err
+	}
 	stored := c.stored()
 	progress := stored.progress
 	if acceptLoss { // a log may be empty because its file is missing or old
@@ -132,9 +137,6 @@ func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
 			c.advice.Warn("the broker's file is missing or empty: it copies from the others", "broker", n.ID())
 		}
 	}
-	if err := c.applyMinISR(ctx); err != nil {
-		return err
-	}
 	if err := c.startBrokers(ctx); err != nil {
 		return err
 	}
@@ -142,5 +144,26 @@ func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()
 	_ = c.WaitHealthyContext(ctx) // large logs are copied while clients work
+	stored.warnOfLeaderless(c.nodes.image())
 	return nil
+}
+
+// warnOfLeaderless names the partitions that have no leader although all brokers have joined. The start
+// continues, because the remedy may be to delete a topic.
+func (s storedCluster) warnOfLeaderless(m *election.Image) {
+	if m == nil {
+		return
+	}
+	var leaderless []string
+	for name, t := range m.Topics {
+		for i, p := range t.Partitions {
+			if p.Leader < 0 {
+				leaderless = append(leaderless, fmt.Sprintf("%s/%d", name, i))
+			}
+		}
+	}
+	if len(leaderless) > 0 {
+		s.advice.Warn("some partitions have no leader, because the replica with the longest log is offline or may no longer be elected: "+
+			"check the disk and start again, or elect an unclean leader", "partitions", len(leaderless), "first", slices.Min(leaderless))
+	}
 }
