@@ -2,11 +2,12 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -51,7 +52,7 @@ func readExpected(topic, path string) (audit.Expectation, error) {
 	if err != nil {
 		return audit.Expectation{}, err
 	}
-	if file.IsJSON && strings.EqualFold(filepath.Ext(path), ".jsonl") {
+	if file.IsJSON && fixtures.IsJSONLines(path) {
 		return expectRecordsOrLines(topic, path, file, os.Stderr)
 	}
 	return expectFile(topic, file, fixtures.JSON{}, os.Stderr)
@@ -71,6 +72,7 @@ func expectRecordsOrLines(topic, path string, file fixtures.File, stderr io.Writ
 		warn(stderr, "%s: each whole line is expected as a value, because the file cannot be read as records: %v", path, err)
 		return expectFile(topic, lines, fixtures.JSON{}, stderr)
 	}
+	maps.Copy(aliases, x.Aliases)
 	x.Aliases = aliases
 	// JSON skips the space around an object, and blank lines, but a program that sends lines does not.
 	// A line that is too long to be read cannot have been sent whole.
@@ -92,6 +94,7 @@ func expectFile(topic string, file fixtures.File, objects fixtures.JSON, stderr 
 	x := audit.Expectation{Topic: topic}
 	var ignored ignoredFields
 	objects.Ignored = ignored.add
+	objects.Plain = func(r cluster.Record) { allowOtherSpacing(&x, r.Value) }
 	end := 0 // of the lines, without blank ones that an editor has left after them
 	line, err := file.Read(fixtures.Lines{}, objects, fixtures.MaxLineBytes, func(_ int, r cluster.Record) error {
 		if r.Key != nil || len(r.Headers) > 0 || bytes.Contains(r.Value, []byte("\n")) {
@@ -111,6 +114,24 @@ func expectFile(topic string, file fixtures.File, objects fixtures.JSON, stderr 
 	x.Blanks = int64(bytes.Count(x.Lines[end:], []byte("\n")))
 	x.Lines = x.Lines[:end]
 	return x, nil
+}
+
+// allowOtherSpacing lets an expected object also arrive as JSON libraries write it: without spaces, or as in Python with
+// one after each comma and colon.
+func allowOtherSpacing(x *audit.Expectation, value []byte) {
+	var compact, indented bytes.Buffer
+	if !bytes.HasPrefix(value, []byte("{")) || json.Compact(&compact, value) != nil || json.Indent(&indented, value, "", "") != nil {
+		return
+	}
+	if x.Aliases == nil {
+		x.Aliases = map[string]log.Record{}
+	}
+	spaced := strings.ReplaceAll(strings.ReplaceAll(indented.String(), ",\n", ", "), "\n", "")
+	for _, form := range []string{compact.String(), spaced} {
+		if form != string(value) {
+			x.Aliases[form] = log.Record{Value: value}
+		}
+	}
 }
 
 // askExpect is ask, after it has read the files that the arguments name.

@@ -266,7 +266,7 @@ func TestInputNamesWhatItDrops(t *testing.T) {
 	x := newExploring(t)
 	const line = `sh -c 'cat >in.json; minikafka explore --input in=@in.json' <<END` + "\n%s\nEND"
 	x.expect(fmt.Sprintf(line, `[{"value":"v","trace":1}]`), 2, `ignored fields: "trace" .the record in line 1`)
-	x.expect(fmt.Sprintf(line, `[{"id":1}]`), 2, `line 1: "value" or "payload" is missing: to send whole objects`)
+	x.expect(fmt.Sprintf(line, `[{"value":"v"},{"id":1}]`), 2, `line 1: "value" or "payload" is missing: to send whole objects`)
 }
 
 func TestInputFormats(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 )
 
 // wholeObjects is the advice for a file whose objects are values, but are read as records.
-const wholeObjects = `to send whole objects, put each into "value", or one in each line of a file *.txt`
+const wholeObjects = fixtures.WholeObjects
 
 // loadFile loads a file of records, and warns if it may be misread.
 func loadFile(path string, stderr io.Writer) (fixtures.File, error) {

@@ -43,6 +43,9 @@ func TestAllOptionsReadAFileAlike(t *testing.T) {
 		"lists.jsonl":          {"[1]\n[2]", "=[1] =[2]"},
 		"bad-value.jsonl":      {`{"id":` + "\n" + `{"id":2}`, `={"id": ={"id":2}`},
 		"only-a-brace.jsonl":   {"{\n" + `{"id":2}`, `={ ={"id":2}`},
+		"records.ndjson":       {book + "\n" + pen + "\n", both},
+		"values.json":          {"[\n {\"id\": 1},\n {\n  \"id\": 2\n }\n]", `={"id": 1} ={"id":2}`},
+		"strings.json":         {`["book", "pen"]`, "=book =pen"},
 		"records.txt":          {book, "=" + book},
 	} {
 		path := namedFile(t, name, row.text)
@@ -108,7 +111,6 @@ func TestABadRecordIsNamed(t *testing.T) {
 	t.Parallel()
 	_, env := clusterControl(t)
 	for text, says := range map[string]string{
-		"[\n {\"id\": 1}\n]":          `line 2: "value" or "payload" is missing`,
 		"{\"value\": 1}\n{\"id\": 1}": `line 2: "value" or "payload" is missing`,
 		"[\n {\"value\": 1},\n]":      "a comma before the end",
 	} {
@@ -137,9 +139,9 @@ func TestAllOptionsRefuseAFileAlike(t *testing.T) {
 	t.Parallel()
 	_, env := clusterControl(t)
 	files := map[string]string{
-		namedFile(t, "values.json", "[\n {\"id\": 1}\n]"):       `line 2: "value" or "payload" is missing`,
-		namedFile(t, "comma.json", "[\n {\"value\": 1},\n]"):    "a comma before the end",
-		namedFile(t, "long.txt", strings.Repeat("x", 16<<20+1)): "at most 16 MiB",
+		namedFile(t, "mixed.json", "[{\"value\": 1},\n {\"id\": 1}\n]"): `line 2: "value" or "payload" is missing`,
+		namedFile(t, "comma.json", "[\n {\"value\": 1},\n]"):            "a comma before the end",
+		namedFile(t, "long.txt", strings.Repeat("x", 16<<20+1)):         "at most 16 MiB",
 	}
 	if runtime.GOOS != "windows" {
 		files["/dev/zero"] = "at most 16 MiB"
@@ -169,16 +171,38 @@ func TestProduceWarnsOfLinesInOneValue(t *testing.T) {
 func TestDoubtfulLinesAreNamed(t *testing.T) {
 	t.Parallel()
 	for text, says := range map[string]string{
-		"// exported\n" + `{"value":"a"}`:    "line 2 looks like a record",
-		`{"key":"1","value":"a","note":"b"}`: "line 1 looks like a record",
-		`{"id":1}` + "\n\n":                  "line 2 is blank",
-		`{"id":1,"value":2}` + "\n":          "",
+		"// exported\n" + `{"value":"a"}`:              "line 2 looks like a record",
+		`{"key":"1","value":"a","note":"b"}`:           "line 1 looks like a record",
+		`{"id":1}` + "\n\n":                            "line 2 is blank",
+		`{"time":"2026-01-31T12:00:00Z","value":21.5}`: `only its field "value"`,
+		`{"ts":1,"payload":"on"}`:                      `only its field "payload"`,
+		`{"value":21.5}`:                               `only its field "value"`,
+		`{"key":null,"ts":1,"value":21.5}`:             "",
+		`{"value":"a"}`:                                "",
+		"[\n" + `{"key":"1","vaule":"a"}]`:             "each whole element is a value",
+		`{"id":1,"value":2}` + "\n":                    "",
 	} {
 		var said strings.Builder
 		f := exploreFlags{inputs: []string{"in=@" + namedFile(t, "in.jsonl", text)}}
 		err := f.readInputs(&said)
 		if err != nil || !strings.Contains(said.String(), says) || (says == "") != (said.Len() == 0) {
 			t.Errorf("%q: %v, %s", text, err, &said)
+		}
+	}
+}
+
+func TestExpectedObjectsMayArriveWithOtherSpacing(t *testing.T) {
+	t.Parallel()
+	path := namedFile(t, "orders.json", `[{ "id": 1, "tags": ["a, b", {}] }]`)
+	for sent, want := range map[string]int{
+		`{"id":1,"tags":["a, b",{}]}`:     0,
+		`{"id": 1, "tags": ["a, b", {}]}`: 0,
+		`{"id":1,"tags":["a,b",{}]}`:      exitFound,
+	} {
+		c, env := clusterControl(t)
+		c.Produce("orders", 0, cluster.Values(sent)...)
+		if code, stdout, _ := command(t, env, "audit", "--fail-on", "any", "--expect", "orders=@"+path); code != want {
+			t.Errorf("%s: exit %d, %s", sent, code, stdout)
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,16 +23,32 @@ type produceFlags struct {
 	file       string // with the value
 	format     string
 	properties []string
+	headers    []cluster.Header
 }
 
 func produceSender(flags *pflag.FlagSet) sender {
 	var f produceFlags
 	flags.StringVar(&f.key, "key", "", "key of the records (default: none)")
+	flags.FuncP("header", "H", "a header for each record: `name=value` or name:value; may be repeated", f.addHeader)
 	flags.StringVar(&f.file, "file", "", "`file` with the value of one record, which may be binary; with --format json or auto, or with --property, the input")
 	flags.StringVar(&f.format, "format", "lines", "lines; json, as records --json and kcat -J print it; or auto, which reads --file as --input and --expect do")
 	flags.StringArrayVar(&f.properties, "property", nil, "a property of Kafka's console producer: `name=value`, such as parse.key=true; may be repeated")
 	flags.Var(flags.Lookup("property").Value, "reader-property", "the same as --property `name=value`")
 	return f.send
+}
+
+// addHeader adds name=value or name:value. The first of the two signs ends the name.
+func (f *produceFlags) addHeader(text string) error {
+	end := strings.IndexAny(text, "=:")
+	if end < 1 {
+		return errors.New("write name=value")
+	}
+	name, value := text[:end], text[end+1:]
+	if text[end] == ':' {
+		value = strings.TrimPrefix(value, " ")
+	}
+	f.headers = append(f.headers, cluster.Header{Key: name, Value: []byte(value)})
+	return nil
 }
 
 // send sends records to the cluster, from a stream as many at a time as are there.
@@ -43,7 +58,7 @@ func (f *produceFlags) send(cmd *cobra.Command, o *clientOptions, req control.Re
 	if err != nil {
 		return err
 	}
-	p := producer{in: cmd.InOrStdin(), fixed: strings.Contains(req.Args[0], "/")}
+	p := producer{in: cmd.InOrStdin(), fixed: strings.Contains(req.Args[0], "/"), headers: f.headers}
 	p.ask = func(where string, records []cluster.Record, result any) error {
 		req.Args, req.Records = []string{where}, records
 		_, err := o.call(cmd.Context(), req, result)
@@ -82,6 +97,7 @@ func (f *produceFlags) reader(values []string, objects fixtures.JSON, stderr io.
 	case f.file != "" && len(values) > 0:
 		return nil, errors.New("set either --file or values")
 	case format == "json" && len(values)+len(f.properties) == 0:
+		objects.Doubt = func(warning string) { warn(stderr, "%s", warning) }
 		return objects.Read, nil
 	case format == "auto" && f.file != "":
 		file, err := loadFile(f.file, stderr)
@@ -105,7 +121,7 @@ func (f *produceFlags) fileIsOneValue() bool {
 
 // warnOfOneValue warns if a file that seems to have many records was written as one.
 func (f *produceFlags) warnOfOneValue(cmd *cobra.Command) {
-	meansLines := cmd.Flags().Changed("format") || strings.EqualFold(filepath.Ext(f.file), ".jsonl")
+	meansLines := cmd.Flags().Changed("format") || fixtures.IsJSONLines(f.file)
 	if f.fileIsOneValue() && meansLines {
 		warn(cmd.ErrOrStderr(), "all of %s is the value of one record: to write the records in it, set --format auto", f.file)
 	}

@@ -21,11 +21,12 @@ const batchOverhead, recordOverhead, headerOverhead = 61, 36, 10
 
 // producer collects records, and writes them in batches that fit the topic.
 type producer struct {
-	ask    func(where string, records []cluster.Record, result any) error
-	in     io.Reader
-	target control.Target
-	fixed  bool   // the command line names the partition
-	key    []byte // of records without one
+	ask     func(where string, records []cluster.Record, result any) error
+	in      io.Reader
+	target  control.Target
+	fixed   bool             // the command line names the partition
+	key     []byte           // of records without one
+	headers []cluster.Header // follow those of each record
 
 	total   control.Produced
 	expired lineCount // records that are older than the topic's retention
@@ -79,6 +80,7 @@ func (p *producer) add(line int, r cluster.Record) error {
 	if err := p.place(&r); err != nil {
 		return err
 	}
+	r.Headers = append(r.Headers, p.headers...)
 	size := recordOverhead + len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
 		if size += headerOverhead + len(h.Key) + len(h.Value); !utf8.ValidString(h.Key) {
