@@ -20,6 +20,9 @@ func RequireNoLoss() Option { return func(o *cluster.Options) { o.RequireNoLoss 
 // [Cluster.Audit] then reports extra records and missing ones, including those that never reached a
 // broker. It compares values, and also keys and headers if the expected record has them. Several
 // calls add up.
+//
+// If records are missing when the cluster's test ends, the test fails. A test that calls
+// [Cluster.Audit] after its last expectation decides for itself.
 func (c *Cluster) Expect(topic string, records ...cluster.Record) {
 	c.t.Helper()
 	check(c.t, backstage.Of(c.cluster).Expect(engine.Expectation(topic, records...)))
@@ -31,6 +34,27 @@ func (c *Cluster) ExpectCount(topic string, count int) {
 	check(c.t, backstage.Of(c.cluster).Expect(audit.Expectation{Topic: topic, Count: int64(count)}))
 }
 
+// endTest closes the cluster of a test, and fails the test for what it has not checked itself.
+func endTest(log *guarded, c engine.Cluster, requireNoLoss bool) {
+	var unchecked backstage.Unchecked
+	if !log.over() {
+		unchecked = backstage.Of(c).Unchecked()
+	}
+	err := c.Close()
+	log.end()
+	t, r := log.TB, c.Audit()
+	for _, warning := range unchecked.Warnings {
+		t.Logf("%s", warning)
+	}
+	if requireNoLoss && len(r.Producers)+len(r.Findings) == 0 {
+		t.Logf("minikafka: %s", backstage.NothingAudited)
+	}
+	conclude(t, r, err, requireNoLoss)
+	if unchecked.Unmet != "" {
+		t.Fatalf("%s%s", unchecked.Unmet, savePage(t, r))
+	}
+}
+
 // conclude ends a test with the last audit of its cluster, and the error of its Close.
 func conclude(t TB, r *audit.Report, err error, requireNoLoss bool) {
 	broken := errors.Is(err, cluster.ErrInvariant)
@@ -39,7 +63,7 @@ func conclude(t TB, r *audit.Report, err error, requireNoLoss bool) {
 	fails := broken || lossy || (test != nil && test.Failed())
 	if fails && len(r.Findings) > 0 {
 		t.Logf("%v%s", r, savePage(t, r))
-	} else if requireNoLoss && len(r.Unjudged)+len(r.Find(audit.Unavailable)) > 0 {
+	} else if requireNoLoss && len(r.Unjudged)+len(r.Limits)+len(r.Find(audit.Unavailable)) > 0 {
 		t.Logf("%v", r)
 	}
 	switch {

@@ -52,11 +52,7 @@ func Start(t TB, opts ...Option) *Cluster {
 	}
 	c, err := startCluster(o)
 	check(t, err)
-	t.Cleanup(func() {
-		err := c.Close()
-		log.end()
-		conclude(t, c.Audit(), err, o.RequireNoLoss)
-	})
+	t.Cleanup(func() { endTest(log, c, o.RequireNoLoss) })
 	return view(c, t) // whose end comes before that cleanup
 }
 
@@ -132,7 +128,10 @@ func (c *Cluster) Close() { c.t.Helper(); check(c.t, c.cluster.Close()) }
 
 // Audit reports which records were lost, duplicated or reordered since the cluster
 // started, what caused it, and which setting prevents it.
-func (c *Cluster) Audit() *audit.Report { return c.cluster.Audit() }
+func (c *Cluster) Audit() *audit.Report {
+	backstage.Of(c.cluster).NoteAudit() // a closed cluster makes no new report
+	return c.cluster.Audit()
+}
 
 // ID returns the cluster id that the brokers report to clients.
 func (c *Cluster) ID() string { return c.cluster.ID() }

@@ -46,6 +46,12 @@ func (n *Node) Shutdown() { n.t.Helper(); check(n.t, n.faults.Shutdown()) }
 // when clients can use it.
 func (n *Node) Restart() { n.t.Helper(); check(n.t, n.faults.Restart()) }
 
+// Stop is another name for [Node.Shutdown].
+func (n *Node) Stop() { n.t.Helper(); n.Shutdown() }
+
+// Start is another name for [Node.Restart].
+func (n *Node) Start() { n.t.Helper(); n.Restart() }
+
 // Pause freezes the node, as SIGSTOP or a long garbage collection does, until
 // [Node.Resume]. Its connections stay open, but it sends no responses.
 func (n *Node) Pause() { n.t.Helper(); check(n.t, n.faults.Pause()) }

@@ -25,10 +25,6 @@ func ConnectWith(t TB, config proxy.Config) *Cluster {
 	}
 	c, err := kafka.Connect(kafka.Config{Config: config, Wait: proxy.Patience})
 	check(t, err)
-	t.Cleanup(func() {
-		err := c.Close()
-		log.end()
-		conclude(t, c.Audit(), err, false)
-	})
+	t.Cleanup(func() { endTest(log, c, false) })
 	return view(c, t)
 }

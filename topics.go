@@ -1,6 +1,9 @@
 package minikafka
 
 import (
+	"context"
+
+	"github.com/minikafka/minikafka/internal/topicconfig"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -9,6 +12,12 @@ import (
 func (c *Cluster) CreateTopic(name string, partitions int, opts ...TopicOption) {
 	c.t.Helper()
 	check(c.t, c.cluster.CreateTopic(newTopic(name, partitions, opts)))
+}
+
+// SetTopicConfig changes a Kafka config of a topic, such as min.insync.replicas or unclean.leader.election.enable.
+func (c *Cluster) SetTopicConfig(topic, name, value string) {
+	c.t.Helper()
+	check(c.t, topicconfig.Set(context.Background(), c.cluster, topic, map[string]string{name: value}))
 }
 
 // DeleteTopic deletes a topic.
@@ -45,6 +54,18 @@ func (c *Cluster) Partition(topic string, partition int32) cluster.PartitionStat
 	c.t.Helper()
 	s, err := c.cluster.Partition(topic, partition)
 	return must(c.t, s, err)
+}
+
+// Followers returns the brokers that have a replica of a partition and do not lead it, whether they are running or not.
+func (c *Cluster) Followers(topic string, partition int32) (followers []*Node) {
+	c.t.Helper()
+	state := c.Partition(topic, partition)
+	for _, id := range state.Replicas {
+		if id != state.Leader {
+			followers = append(followers, c.Broker(id))
+		}
+	}
+	return followers
 }
 
 // Elect starts an election as Kafka's ElectLeaders request does, and returns the new leader.

@@ -53,10 +53,16 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 	if err == nil && f.page != stdoutPage {
 		err = ignoreClosedPipe(o.print(cmd, resp))
 	}
-	if err == nil && len(r.Find(f.failOn...)) > 0 {
+	if err == nil && f.fails(&r) {
 		err = &exitError{code: exitFound}
 	}
 	return err
+}
+
+// fails reports whether a report has a finding that --fail-on names. Expected records that are missing count as lost.
+func (f *auditFlags) fails(r *audit.Report) bool {
+	missing := slices.Contains(f.failOn, audit.Lost) && len(r.Find(audit.Missing)) > 0
+	return missing || len(r.Find(f.failOn...)) > 0
 }
 
 // writeReport writes a report to the file that a flag names, if it names one.

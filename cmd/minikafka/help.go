@@ -23,7 +23,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	b.WriteString(reflow(cmp.Or(cmd.Long, cmd.Short+".")))
 
 	b.WriteString("\nUsage:\n")
-	if cmd.Runnable() {
+	if cmd.Runnable() && cmd.HasParent() {
 		fmt.Fprintf(&b, "  %s\n", cmd.UseLine())
 	}
 	if cmd.HasAvailableSubCommands() {

@@ -61,6 +61,7 @@ var unusableFlags = map[string]string{
 	"accident write-refused": "outage",
 	"demo":                   "control json",
 	"verbs":                  "control",
+	"version":                "control json",
 	"help":                   "control json",
 	"completion":             "control json",
 	"completion bash":        "control json",

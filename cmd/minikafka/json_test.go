@@ -23,14 +23,14 @@ var update = flag.Bool("update", false, "write the examples of --json into docs/
 
 // jsonCommands are the examples, in an order in which they work.
 var jsonCommands = []string{
-	"topics create payments:2", "topics", "topics list", "topics describe payments", "events", "topics empty payments", "topics delete payments",
+	"topics create payments:2", "topics", "topics list", "topics describe payments", "events", "topics alter payments --set retention.ms=-1", "topics empty payments", "topics delete payments",
 	"produce orders book --key 7", "records orders",
 	"wait healthy", "wait leader orders/0", "wait isr orders/0",
 	"fault add --api Metadata --effect observe", "fault wait 1", "fault list", "fault remove 1",
 	"wait coordinator group:readers", "groups readers", "groups reset writers orders --to end", "groups delete writers", "transactions copy", "stats", "stats reset",
 	"pause 2", "resume 2", "disk 2 slow-writes=1ms", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "status", "heal", "split 2", "isolate 2", "heal", "disk 2",
 	// A loss for the audit.
-	"wait healthy", "hold orders/0", "produce orders pen --acks 1", "crash orders/0", "release orders/0", "expect orders=9", "audit --all-records",
+	"wait healthy", "hold orders/0", "produce orders pen --acks 1", "crash orders/0", "release orders/0", "expect orders=9", "audit --all-records", "unchecked",
 	"restart orders/0", "wait isr orders/0", "elect orders/0", "move orders/0 1", "disconnect 1",
 	"accident leader-moves orders/0", "accident list", "accident end 1", "accident wait 1", "accident check",
 	"shutdown 2", "power-off 1", "restart 1 2", "chaos 10s 7", "chaos 0", "add", "remove 0",

@@ -68,7 +68,7 @@ func run(ctx context.Context, env environment, args []string, stdout, stderr io.
 	if exit == nil || exit.err != nil {
 		message := err.Error()
 		if code == exitUsage {
-			message = usageMessage(err)
+			message = strings.ReplaceAll(message, "\n", "; ")
 		}
 		if !strings.HasPrefix(message, "minikafka: ") {
 			message = "minikafka: " + message
@@ -115,6 +115,8 @@ func newRoot(env environment) *cobra.Command {
 		Long:          rootHelp,
 		Example:       rootExample,
 		Version:       version(),
+		Args:          noSubcommand,
+		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
@@ -132,6 +134,13 @@ func newRoot(env environment) *cobra.Command {
 		root.AddCommand(cmd)
 	}
 	addVerbs(root, &o)
+	root.AddCommand(&cobra.Command{
+		Use: "version", Short: "Print the version", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "minikafka version", root.Version)
+			return failure(err)
+		},
+	})
 	return root
 }
 

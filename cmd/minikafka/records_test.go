@@ -33,7 +33,7 @@ func TestRecordsFromAShell(t *testing.T) {
 		{[]string{"wait", "leader", "nope/0", "--timeout", "1ms"}, exitFailed, "timed out waiting for a leader of nope/0"},
 		{[]string{"wait", "isr", "orders/0", "0", "--timeout", "1ms"}, exitFailed, "timed out waiting for the ISR of orders/0 to be [0]"},
 		{[]string{"wait", "isr", "orders/0", "9"}, exitUsage, "the brokers are 0, 1"},
-		{[]string{"wait", "isr", "orders/0", "x"}, exitUsage, `"x" is not a broker id`},
+		{[]string{"wait", "isr", "orders/0", "x"}, exitUsage, `"x" is not a node: write a broker id`},
 		{[]string{"wait", "healthy", "--timeout", "soon"}, exitUsage, "soon"},
 		{[]string{"wait"}, exitUsage, "choose coordinator, healthy, isr, leader"},
 
@@ -104,7 +104,7 @@ func TestAnUnknownIDIsNamed(t *testing.T) {
 	t.Parallel()
 	_, env := clusterControl(t)
 	command(t, env, "groups", "reset", "readers", "orders")
-	for line, warns := range map[string]bool{"groups list": true, "transactions list": true, "groups readers": false, "groups list --json": false} {
+	for line, warns := range map[string]bool{"groups raeders": true, "transactions copy": true, "groups readers": false, "groups raeders --json": false} {
 		code, _, stderr := command(t, env, strings.Fields(line)...)
 		if code != 0 || strings.Contains(stderr, "does not know the id") != warns {
 			t.Errorf("%s: exit %d, %q", line, code, stderr)

@@ -40,7 +40,7 @@ The exit code is the command's. If a signal ended the command, it is 128 plus th
     126    the command cannot be started
     127    the command is not found
 
-For --fail-on, lost includes read-then-lost, and any stands for all kinds but unavailable and redelivered.`
+For --fail-on, lost includes read-then-lost and missing, and any stands for all kinds but unavailable and redelivered.`
 
 // runFlags are the flags of run.
 type runFlags struct {
@@ -93,16 +93,32 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 			return err
 		}
 		r := backstage.Of(c).AuditExpecting(f.expected...)
-		if len(r.Find(f.failOn...)) > 0 {
+		if f.fails(r) {
 			code = exitFound
 		}
 		err = f.tell(r, o.json, child.Stdout, child.Stderr)
+		if !o.json && code == 0 {
+			f.warnOfEmptySuccess(c, r, child.Stderr)
+		}
 		if missed := accident.Check(c); err == nil && code == 0 && missed != nil {
 			return failure(missed)
 		}
 		return err
 	})
 	return conclude(code, err)
+}
+
+// warnOfEmptySuccess says why the exit code 0 may prove nothing.
+func (f *runFlags) warnOfEmptySuccess(c engine.Cluster, r *audit.Report, stderr io.Writer) {
+	for _, warning := range backstage.Of(c).Unchecked().Warnings {
+		warn(stderr, "%s", strings.TrimPrefix(warning, "minikafka: "))
+	}
+	switch {
+	case len(r.Find(audit.Missing)) > 0:
+		warn(stderr, "expected records are missing: to exit with %d in this case, add --fail-on missing", exitFound)
+	case len(f.failOn) > 0 && len(f.expected)+len(r.Producers)+len(r.Findings) == 0:
+		warn(stderr, backstage.NothingAudited)
+	}
 }
 
 // frameworkVariables are those from which frameworks take their brokers: Spring Boot and Quix Streams. Quarkus and

@@ -39,7 +39,8 @@ func TestRun(t *testing.T) {
 		code   int
 		says   string // "" for nothing
 	}{
-		"a success":               {"--fail-on any", `test "$(cat)" = ''`, 0, ""},
+		"a success":               {"--fail-on any", `test "$(cat)" = '' && "$0" produce orders a >/dev/null`, 0, ""},
+		"missing counts as lost":  {"--fail-on lost --expect orders=3", "true", exitFound, "3 missing"},
 		"a failure":               {"--fail-on any", "exit 7", 7, ""},
 		"a signal":                {"--fail-on any", "kill -KILL $$", 128 + int(syscall.SIGKILL), ""},
 		"a loss":                  {"", loss, 0, "a book"},
@@ -125,6 +126,23 @@ func TestRunPassesSignalsOn(t *testing.T) {
 		}
 		if left, _ := os.ReadDir(p.temp); len(left) != 0 {
 			t.Errorf("%v: left behind: %v", sig, left)
+		}
+	}
+}
+
+func TestRunSaysWhyASuccessProvesNothing(t *testing.T) {
+	t.Parallel()
+	needUnix(t)
+	for _, row := range []struct{ flag, script, lastLine string }{
+		{"--expect=orders=3", "true", "add --fail-on missing"},
+		{"--fail-on=any", "true", "the audit has seen no records"},
+		{"--brokers=1", `"$0" fault add --topic ordres --effect lose-answer`, "never applied"},
+	} {
+		p := newPlace(t)
+		out, err := p.command("run", "--topic=orders", row.flag, "--", "sh", "-c", row.script, p.command().Path).CombinedOutput()
+		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
+		if err != nil || !strings.Contains(lines[len(lines)-1], row.lastLine) {
+			t.Errorf("%s %s: %v, %s", row.flag, row.script, err, out)
 		}
 	}
 }

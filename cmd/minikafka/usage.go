@@ -20,6 +20,13 @@ func flagError(cmd *cobra.Command, err error) error {
 		if s := unknown.GetSpecifiedShortnames(); s != "" && (s[0] == '.' || '0' <= s[0] && s[0] <= '9') {
 			return fmt.Errorf("-%s: %s takes no negative numbers", s, cmd.Name())
 		}
+		// The flag may be one of the subcommand that was meant.
+		if cmd.HasSubCommands() && cmd.Args != nil {
+			if err := cmd.Args(cmd, cmd.Flags().Args()); err != nil {
+				return err
+			}
+		}
+		return fmt.Errorf("%w: %s", err, adviseOnFlag(cmd, unknown.GetSpecifiedName()))
 	}
 	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
 		cause := errors.Unwrap(invalid)
@@ -37,20 +44,6 @@ func flagError(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("--%s %q: %w", invalid.GetFlag().Name, invalid.GetValue(), cause)
 	}
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
-}
-
-// usageMessage is the message of a wrong command line, in one line. It shortens cobra's
-// message about an unknown command, which ends with the names of similar ones.
-func usageMessage(err error) string {
-	message := err.Error()
-	if what, rest, is := strings.Cut(message, ` for "`); is && strings.HasPrefix(what, "unknown command ") {
-		path, rest, _ := strings.Cut(rest, `"`)
-		if _, similar, is := strings.Cut(rest, "Did you mean this?"); is {
-			return what + ": did you mean " + strings.Join(strings.Fields(similar), " or ") + "?"
-		}
-		return what + ": see " + path + " --help"
-	}
-	return strings.ReplaceAll(message, "\n", "; ")
 }
 
 // commandWords replaces the names of Go's options and methods in messages.

@@ -63,7 +63,7 @@ func addVerbs(root *cobra.Command, o *clientOptions) {
 		} else if parent == "groups" {
 			showGroupOfItsName(cmds[name], cmds[parent], o)
 		} else {
-			cmds[parent].Args = cobra.NoArgs // its error names an unknown subcommand
+			cmds[parent].Args = noSubcommand
 		}
 		cmds[parent].AddCommand(cmds[name])
 	}
@@ -89,7 +89,7 @@ func showGroupOfItsName(sub, groups *cobra.Command, o *clientOptions) {
 func newVerb(name string, v control.Verb, o *clientOptions) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: v.Use, Short: v.Short, Long: v.Long, GroupID: v.Group,
-		Args: func(_ *cobra.Command, args []string) error { return v.CheckArgs(name, args) },
+		Args: func(_ *cobra.Command, args []string) error { return v.CheckArgs(name, withoutDescribe(name, args)) },
 	}
 	req := control.Request{Version: control.Version, Verb: name}
 	if v.Flags != nil {
@@ -105,10 +105,19 @@ func newVerb(name string, v control.Verb, o *clientOptions) *cobra.Command {
 			return fmt.Errorf("%s: choose %s, or see %s --help", name, strings.Join(names, ", "), cmd.CommandPath())
 		}
 		signal.Reset(endSignals()...) // there is nothing to clean up
-		req.Args = args
+		req.Args = withoutDescribe(name, args)
 		return send(cmd, o, req)
 	}
 	return cmd
+}
+
+// withoutDescribe turns "groups describe ID" into "groups ID", and does the same for transactions.
+func withoutDescribe(verb string, args []string) []string {
+	takesID := verb == "groups" || verb == "transactions"
+	if takesID && len(args) == 2 && args[0] == "describe" {
+		return args[1:]
+	}
+	return args
 }
 
 // ask sends a request to the running cluster and prints the result.
@@ -121,9 +130,9 @@ func ask(cmd *cobra.Command, o *clientOptions, req control.Request) error {
 }
 
 // askByID is ask, but warns if the group or the transactional id is unknown. Kafka describes such an id as Dead, which
-// would make a typing error, or the word in "groups list", look like a group.
+// would make a typing error look like a group. The word list shows all ids, unless it is one itself.
 func askByID(cmd *cobra.Command, o *clientOptions, req control.Request) error {
-	if len(req.Args) == 0 || o.json {
+	if len(req.Args) == 0 {
 		return ask(cmd, o, req)
 	}
 	var described struct{ State string }
@@ -131,7 +140,12 @@ func askByID(cmd *cobra.Command, o *clientOptions, req control.Request) error {
 	if err != nil {
 		return err
 	}
-	if described.State == cluster.DeadGroup { // the same as DeadTransaction
+	unknown := described.State == cluster.DeadGroup // the same as DeadTransaction
+	if unknown && req.Args[0] == "list" {
+		req.Args = nil
+		return ask(cmd, o, req)
+	}
+	if unknown && !o.json {
 		warn(cmd.ErrOrStderr(), "the cluster does not know the id %q: minikafka %s lists all", req.Args[0], req.Verb)
 	}
 	return o.print(cmd, resp)

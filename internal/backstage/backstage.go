@@ -42,6 +42,7 @@ type Stage struct {
 
 	ended  <-chan struct{} // closed with the cluster; it ends all waits
 	logger *slog.Logger
+	setups setups
 
 	mu        sync.Mutex // guards accidents
 	accidents []Accident
@@ -106,6 +107,7 @@ func (s *Stage) Settle() bool {
 
 // Audit makes a report after [Stage.Settle].
 func (s *Stage) Audit(report func() *audit.Report) *audit.Report {
+	s.NoteAudit()
 	settled := s.Settle()
 	r := report()
 	if !settled {

@@ -23,6 +23,7 @@ func (s *Stage) AddFault(all ...faults.Fault) (*faults.Handle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrArgument, err)
 	}
+	s.setups.watch(h, all)
 	return h, nil
 }
 

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -43,4 +44,9 @@ func (e *Executor) audit(req Request) (string, any, error) {
 	}
 	story := r.String()
 	return story, auditResult{r, story}, nil
+}
+
+func (e *Executor) unchecked(Request) (string, any, error) {
+	u := e.stage.Unchecked()
+	return cmp.Or(u.String(), "nothing is unchecked"), u, nil
 }

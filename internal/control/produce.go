@@ -22,8 +22,9 @@ Lines may have keys, headers and tombstones, with the properties of Kafka's cons
 
 With --format json, the input is what records --json or kcat -J print.
 
-Without a PARTITION, records with a key go where Kafka's producers send them, and others to partition 0. There are no
-retries: if the leader crashes meanwhile, the command fails, although the records may have been written.`
+Without a PARTITION, records with a key go where Kafka's producers send them, and others to partition 0. With
+--acks all, records are sent again if a crash of the leader has left no copy of them. With --acks 1 they are not, so a
+crash can lose them. If the command fails, its last records may have been written nevertheless.`
 
 func produceFlags(flags *pflag.FlagSet, req *Request) {
 	flags.StringVar(&req.Acks, "acks", acksAll, "all, or 1 to wait for the leader only")

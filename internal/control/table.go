@@ -67,6 +67,12 @@ var Verbs = withAccidents(map[string]Verb{
 		Group: OfState, Use: "expect RECORDS...", do: (*Executor).expect,
 		Short: "Tell the audit which records must arrive: TOPIC=N for a number of records, or TOPIC=@FILE",
 	},
+	"unchecked": {
+		Group: OfState, Use: "unchecked", do: (*Executor).unchecked,
+		Short: "Show what a test has not noticed: missing records that it expected, and faults that never applied",
+		Long: "Show the expected records that are missing, unless an audit was made after the last expectation, and the faults\n" +
+			"that never applied to a request. Each is shown once. The packages for other languages ask this at the end of a test.",
+	},
 	"stats": {
 		Group: OfState, Use: "stats [reset]", do: (*Executor).stats,
 		Short: "Show how many records and bytes producers put into a batch, or reset the numbers",
@@ -93,12 +99,16 @@ var Verbs = withAccidents(map[string]Verb{
 		Short: "Wait until exactly these replicas of a partition are in sync, by default all",
 	},
 
-	"topics": {Group: OfRecords, Use: "topics", Short: "List, describe, create, empty or delete topics", do: (*Executor).topics},
+	"topics": {Group: OfRecords, Use: "topics", Short: "List, describe, create, alter, empty or delete topics", do: (*Executor).topics},
 	"topics create": {
 		Use: "create SPEC...", do: (*Executor).createTopics,
 		Short: "Create topics: name:partitions, name:partitions:replicas, or where each replica is",
 		Long:  "Create topics.\n\n" + topicHelp,
 		Flags: createFlags,
+	},
+	"topics alter": {
+		Use: "alter TOPIC", Flags: configFlags, do: (*Executor).alterTopic,
+		Short: "Change configs of a topic, such as min.insync.replicas",
 	},
 	"topics list": {Use: "list", Short: "List topics", do: (*Executor).topics},
 	"topics describe": {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/topicconfig"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -49,28 +50,40 @@ func (e *Executor) partitions(topic string) int {
 	}
 }
 
-// topicsResult is the result of topics create, empty and delete.
+// topicsResult is the result of topics create, alter, empty and delete.
 type topicsResult struct {
 	Verb   string   `json:"verb"`
 	Topics []string `json:"topics"`
 }
 
-func createFlags(flags *pflag.FlagSet, req *Request) {
+func configFlags(flags *pflag.FlagSet, req *Request) {
 	flags.StringArrayVar(&req.Configs, "set", nil, "a config of the topics: `key=value`; may be repeated")
 	flags.Var(flags.Lookup("set").Value, "config", "the same as --set `key=value`")
+}
+
+func parseConfigs(pairs []string) (map[string]string, error) {
+	configs := map[string]string{}
+	for _, text := range pairs {
+		key, value, ok := strings.Cut(text, "=")
+		if !ok || key == "" {
+			return nil, badRequest("--set %q: write key=value", text)
+		}
+		configs[strings.TrimSpace(key)] = strings.TrimSpace(value)
+	}
+	return configs, nil
+}
+
+func createFlags(flags *pflag.FlagSet, req *Request) {
+	configFlags(flags, req)
 	flags.IntVar(&req.Partitions, "partitions", 1, "partitions of the topics that name no number")
 	flags.IntVar(&req.Replicas, "replication-factor", 0, "replicas of the topics that name no number (default: one on each broker, up to three)")
 }
 
 // createTopics creates topics. If one of them is written in a wrong way, it creates none.
 func (e *Executor) createTopics(req Request) (string, any, error) {
-	configs := map[string]string{}
-	for _, text := range req.Configs {
-		key, value, ok := strings.Cut(text, "=")
-		if !ok || key == "" {
-			return "", nil, badRequest("--set %q: write key=value", text)
-		}
-		configs[strings.TrimSpace(key)] = strings.TrimSpace(value)
+	configs, err := parseConfigs(req.Configs)
+	if err != nil {
+		return "", nil, err
 	}
 	var topics []cluster.Topic
 	done := topicsResult{Verb: req.Verb}
@@ -91,6 +104,19 @@ func (e *Executor) createTopics(req Request) (string, any, error) {
 		}
 	}
 	return "created " + strings.Join(done.Topics, ", "), done, nil
+}
+
+// alterTopic changes configs of a topic.
+func (e *Executor) alterTopic(req Request) (string, any, error) {
+	configs, err := parseConfigs(req.Configs)
+	if err != nil {
+		return "", nil, err
+	}
+	if len(configs) == 0 {
+		return "", nil, badRequest("topics alter: name a config, as in --set min.insync.replicas=2")
+	}
+	err = topicconfig.Set(req.Context(), e.cluster, req.Args[0], configs)
+	return "changed " + req.Args[0], topicsResult{req.Verb, req.Args}, err
 }
 
 // deleteTopics deletes topics. If one of them is unknown, it deletes none.

@@ -2,12 +2,13 @@ package control
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -73,20 +74,17 @@ type isrResult struct {
 // waitISR waits for the in-sync replicas of a partition.
 func (e *Executor) waitISR(req Request) (string, any, error) {
 	topic, partition, err := ParsePartition(req.Args[0])
-	var ids []int32
-	for _, arg := range req.Args[1:] {
-		id, wrong := ParseID(arg)
-		ids = append(ids, id)
-		err = errors.Join(err, wrong)
-	}
 	if err != nil {
 		return "", nil, err
 	}
-	for _, id := range ids {
-		if _, err := e.cluster.Broker(id); err != nil {
-			return "", nil, err
-		}
+	brokers, err := findNodes(e.cluster, req.Args[1:], isActive)
+	if err != nil {
+		return "", nil, err
 	}
+	if slices.ContainsFunc(brokers, engine.Node.IsController) {
+		return "", nil, badRequest("a controller has no replicas: name brokers")
+	}
+	ids := lists.Map(brokers, engine.Node.ID)
 	if err := e.cluster.WaitISRContext(req.Context(), topic, partition, ids...); err != nil {
 		return "", nil, err
 	}

@@ -18,6 +18,8 @@ var update = flag.Bool("update", false, "write the code that is generated from t
 
 const updateCommand = "go test ./cmd/minikafka/packages -update"
 
+const javaDir = "java/src/main/java/io/github/minikafka/"
+
 // part is a generated part of a file whose rest is written by hand.
 type part struct {
 	path string
@@ -32,15 +34,12 @@ func between(path, name, text string) part {
 	return part{path, place, text}
 }
 
-// inGuide returns the list of a node's plain methods in the guide to a language.
-func inGuide(name string, spell func(verb string) string) part {
-	list := forEach(control.OnNode, func(e control.Entry) string { return "`" + spell(e.Name) + "`, " })
-	place := regexp.MustCompile(`\| methods of a node \| (.*)<!-- End of the list that`)
-	return part{"../../../docs/" + name, place, list}
+// reference returns the page with the signatures of a language, after its introduction.
+func reference(name, text string) part {
+	return part{"../../../docs/reference/" + name, regexp.MustCompile(`(?s)<!-- The rest of this page is written by [^\n]*\n(.*)`), text}
 }
 
 func parts() []part {
-	const javaDir = "java/src/main/java/io/github/minikafka/"
 	return []part{
 		between("python/minikafka/_handles.py", "node methods", "\n"+forEach(control.OnNode, pythonMethod)),
 		between("python/minikafka/_cluster.py", "cluster methods", "\n"+forEach(control.OnCluster, pythonMethod)),
@@ -52,9 +51,8 @@ func parts() []part {
 		between(javaDir+"Node.java", "node methods", "\n"+forEach(control.OnNode, javaMethod)),
 		between(javaDir+"Minikafka.java", "cluster methods", "\n"+forEach(control.OnCluster, javaMethod)),
 		between("../../../internal/console/page/golang.js", "calls", consoleCalls()),
-		inGuide("PYTHON.md", snakeCase),
-		inGuide("NODE.md", camelCase),
-		inGuide("JAVA.md", camelCase),
+		between("python/minikafka/_guesses.py", "usual words", usualWords(`    "%s": ["%s"],`, `", "`)),
+		between("node/guesses.js", "usual words", usualWords(`  %s: ['%s'],`, `', '`)),
 	}
 }
 
@@ -69,13 +67,24 @@ func forEach(receiver control.Receiver, write func(control.Entry) string) string
 	return all.String()
 }
 
-// TestGeneratedCode fails if the generated parts do not follow the table of verbs. It is not parallel,
+// TestGeneratedCode fails if the generated parts do not follow their sources. It is not parallel,
 // because with -update it writes files that other tests read.
 func TestGeneratedCode(t *testing.T) {
 	if err := checkPlainVerbs(); err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range parts() {
+	checkParts(t, parts())
+	// These come second, because they are made from the code that -update has just written.
+	checkParts(t, []part{
+		reference("PYTHON.md", pythonReference(t)),
+		reference("NODE.md", nodeReference(t)),
+		reference("JAVA.md", javaReference(t)),
+	})
+}
+
+func checkParts(t *testing.T, all []part) {
+	t.Helper()
+	for _, p := range all {
 		content, err := os.ReadFile(p.path)
 		if err != nil {
 			t.Fatal(err)
@@ -89,7 +98,7 @@ func TestGeneratedCode(t *testing.T) {
 			continue
 		}
 		if !*update {
-			t.Errorf("%s does not follow the table of verbs: run %s", p.path, updateCommand)
+			t.Errorf("%s does not follow the code that it is generated from: run %s", p.path, updateCommand)
 			continue
 		}
 		if err := os.WriteFile(p.path, slices.Concat(content[:begin], []byte(p.text), content[end:]), 0o644); err != nil {

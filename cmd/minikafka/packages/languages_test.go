@@ -196,3 +196,12 @@ func consoleCall(e control.Entry) string {
 	passed = slices.Compact(passed)
 	return fmt.Sprintf("s => onCluster(%s)", list("'"+e.Go+"'", passed))
 }
+
+// usualWords returns the entries of a table with the words of control.UsualWords.
+func usualWords(entry, separator string) string {
+	var table strings.Builder
+	for _, word := range slices.Sorted(maps.Keys(control.UsualWords)) {
+		fmt.Fprintf(&table, entry+"\n", word, strings.Join(control.UsualWords[word], separator))
+	}
+	return table.String()
+}

@@ -5,6 +5,7 @@ const { mkdtempSync, rmSync, writeFileSync } = require('node:fs')
 const { tmpdir } = require('node:os')
 const { join } = require('node:path')
 const { clusterFlags, execute, flags, pairs, serve } = require('./command.js')
+const { explainArguments, warnOfUnknown } = require('./guesses.js')
 const { accident, fault, node } = require('./handles.js')
 const { Report, decode, encode } = require('./results.js')
 const { withParameters } = require('./runner.js')
@@ -17,6 +18,7 @@ const place = (topic, partition) => partition === undefined ? topic : `${topic}/
 
 /** @type {(topic: string, options?: number | { partition?: number }) => string[]} */
 function placed(topic, options = {}) {
+  if (typeof options === 'string' && options) throw new TypeError(`minikafka: got '${options}' in the place of a partition or of options`)
   const { partition, ...rest } = typeof options === 'number' ? { partition: options } : options
   return [place(topic, partition), ...flags(rest)]
 }
@@ -47,7 +49,7 @@ class Cluster {
 
   close() {
     started.delete(this)
-    return this.finishAccidents().finally(this.#server.stop)
+    return this.finishTest().finally(this.#server.stop)
   }
 
   [Symbol.asyncDispose]() { return this.close() }
@@ -64,8 +66,16 @@ class Cluster {
     if (ids.length) await this.run('accident', 'check', ...ids).finally(() => this.run('accident', 'end', ...ids))
   }
 
+  async finishTest() {
+    await this.finishAccidents()
+    if (this.#server.limit_ms) return // explore judges its runs itself
+    const { unmet, warnings = [] } = await this.run('unchecked').catch(() => ({})) // the cluster has ended
+    for (const warning of warnings) console.warn(warning)
+    if (unmet) throw new AssertionError({ message: unmet })
+  }
+
   /** @type {api.Cluster['expect']} */
-  async expect(topic, records) {
+  async expect(topic, records, ...more) {
     if (typeof records === 'number') {
       await this.run('expect', `${topic}=${records}`)
       return
@@ -73,7 +83,7 @@ class Cluster {
     const folder = mkdtempSync(join(tmpdir(), 'expected-'))
     try {
       const file = join(folder, 'records.json')
-      writeFileSync(file, encode(records))
+      writeFileSync(file, encode([records, ...more].flat()))
       await this.run('expect', `${topic}=@${file}`)
     } finally {
       rmSync(folder, { recursive: true })
@@ -87,14 +97,24 @@ class Cluster {
     const report = await this.audit()
     if (report.find('lost', 'read-then-lost', 'duplicated', 'missing', 'extra').length) throw new AssertionError({ message: report.story })
     if (report.limits.length || report.find('unavailable').length) console.warn(report.story)
+    else if (!report.producers.length) console.warn('minikafka: the audit has seen no records: check that the producer uses this cluster')
   }
 
   /** @type {api.Cluster['topics']} */
   async topics() { return (await this.run('topics', 'list')).map((/** @type {{ name: string }} */ topic) => topic.name) }
 
   /** @type {api.Cluster['createTopic']} */
-  async createTopic(name, partitions = 1, { configs, ...options } = {}) {
-    await this.run('topics', 'create', name, ...flags({ ...options, partitions, set: pairs(configs) }))
+  async createTopic(name, partitions = 1, options = {}) {
+    const first = typeof partitions === 'object' ? partitions : { partitions }
+    const second = typeof options === 'object' ? options : { replicationFactor: options }
+    /** @type {Record<string, any>} also with other usual names */
+    const { config, configs = config, numPartitions, replicas, ...rest } = { ...first, ...second }
+    await this.run('topics', 'create', name, ...flags({ partitions: numPartitions, replicationFactor: replicas, ...rest, set: pairs(configs) }))
+  }
+
+  /** @type {api.Cluster['setTopicConfig']} */
+  async setTopicConfig(topic, configs, value) {
+    await this.run('topics', 'alter', topic, ...flags({ set: pairs(typeof configs === 'string' ? { [configs]: value } : configs) }))
   }
 
   /** @type {api.Cluster['deleteTopic']} */
@@ -106,9 +126,17 @@ class Cluster {
   /** @type {api.Cluster['partitions']} */
   partitions(topic) { return this.run('topics', 'describe', topic) }
 
+  /** @type {api.Cluster['partition']} */
+  async partition(topic, partition) {
+    const state = (await this.partitions(topic))[partition]
+    if (!state) throw new TypeError(`minikafka: ${topic} has no partition ${partition}`)
+    return state
+  }
+
   /** @type {api.Cluster['produce']} */
   async produce(topic, records, options) {
-    await execute(['--control', this.control, 'produce', '--format=json', ...placed(topic, options)], encode(records))
+    if (records === undefined) throw new TypeError('minikafka: the records are missing')
+    await execute(['--control', this.control, 'produce', '--format=json', ...placed(topic, options)], encode([records].flat()))
   }
 
   /** @type {api.Cluster['records']} */
@@ -123,7 +151,7 @@ class Cluster {
   async deleteGroup(group) { await this.run('groups', 'delete', '--', group) }
 
   /** @type {api.Cluster['broker']} */
-  broker(id) { return { ...node(this, id), id } }
+  broker(id) { return Object.assign(node(this, id), { id }) }
 
   /** @type {api.Cluster['controller']} */
   controller(id = 0) { return node(this, `controller:${id}`) }
@@ -137,6 +165,12 @@ class Cluster {
   /** @type {api.Cluster['waitLeader']} */
   waitLeader(topic, partition, options) { return this.#chosen('wait', 'leader', place(topic, partition), ...flags(options)) }
 
+  /** @type {api.Cluster['followers']} */
+  async followers(topic, partition) {
+    const { replicas, leader } = await this.partition(topic, partition)
+    return replicas.filter((id) => id !== leader).map((id) => this.broker(id))
+  }
+
   /** @type {api.Cluster['coordinator']} */
   coordinator(group) { return this.#chosen('wait', 'coordinator', `group:${group}`) }
 
@@ -144,7 +178,9 @@ class Cluster {
   transactionCoordinator(id) { return this.#chosen('wait', 'coordinator', `transaction:${id}`) }
 
   /** @type {api.Cluster['elect']} */
-  elect(topic, partition, options) { return this.#chosen('elect', place(topic, partition), ...flags(options)) }
+  async elect(topic, partition, options) {
+    return this.#chosen('elect', place(topic, partition), ...flags(typeof options === 'boolean' ? { unclean: options } : options))
+  }
 
   /** @type {api.Cluster['moveLeader']} */
   async moveLeader(topic, partition, broker) { await this.run('move', place(topic, partition), broker) }
@@ -195,7 +231,10 @@ class Cluster {
   async waitHealthy(options) { await this.run('wait', 'healthy', ...flags(options)) }
 
   /** @type {api.Cluster['waitIsr']} */
-  async waitIsr(topic, partition, brokers = [], options) { await this.run('wait', 'isr', place(topic, partition), ...brokers, ...flags(options)) }
+  async waitIsr(topic, partition, brokers = [], options) {
+    if (typeof options === 'number') throw new TypeError('minikafka: put the brokers into an array')
+    await this.run('wait', 'isr', place(topic, partition), ...(brokers instanceof Set ? brokers : [brokers]), ...flags(options))
+  }
 
   status() { return this.run('status') }
 
@@ -208,8 +247,15 @@ class Cluster {
   async events(since = 0) { return await this.run('events', ...flags({ since })) ?? [] }
 }
 
+explainArguments(Cluster.prototype, 'Cluster')
+warnOfUnknown(Cluster.prototype, 'Cluster')
+
 /** @type {typeof api.withCluster} */
-const withCluster = (test, options) => withParameters(async (/** @type {any[]} */ ...args) => {
+const withCluster = (/** @type {any} */ first, /** @type {any} */ second) =>
+  typeof second === 'function' ? testWithCluster(second, first) : testWithCluster(first, second)
+
+/** @type {(test: api.Test, options?: api.Options) => (...args: any[]) => Promise<void>} */
+const testWithCluster = (test, options) => withParameters(async (/** @type {any[]} */ ...args) => {
   const cluster = await Cluster.start(options)
   try {
     await test(cluster, ...args)

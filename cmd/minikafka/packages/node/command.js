@@ -3,6 +3,7 @@ const { execFile, spawn } = require('node:child_process')
 const { once } = require('node:events')
 const { join } = require('node:path')
 const { createInterface } = require('node:readline')
+const { warnOfOptions } = require('./guesses.js')
 
 const name = process.platform === 'win32' ? 'minikafka.exe' : 'minikafka'
 const binary = join(__dirname, 'bin', `${process.platform}-${process.arch}`, name)
@@ -15,7 +16,7 @@ const binary = join(__dirname, 'bin', `${process.platform}-${process.arch}`, nam
 function execute(command, input = '') {
   const { stack = '' } = new Error()
   return new Promise((resolve, reject) => {
-    const child = execFile(binary, ['--json', ...command.map(String)], { maxBuffer: Infinity }, (error, stdout, stderr) => {
+    const child = execFile(binary, ['--json', ...command.flat().map(word)], { maxBuffer: Infinity }, (error, stdout, stderr) => {
       if (!error) return resolve(stdout)
       const message = stderr.trim() || error.message
       reject(Object.assign(error, { message, stdout, stderr, stack: stack.replace(/.*/, () => `Error: ${message}`) }))
@@ -25,25 +26,48 @@ function execute(command, input = '') {
 }
 
 /**
+ * Writes an argument as the command reads it.
+ * @param {unknown} value
+ */
+function word(value) {
+  if (value instanceof Promise) throw new TypeError('minikafka: an argument is a promise: await it first')
+  if (value === undefined) throw new TypeError('minikafka: an argument is missing')
+  if (typeof value === 'object' && String(value) === '[object Object]') {
+    throw new TypeError(`minikafka: got ${JSON.stringify(value)} in the place of a text or a number`)
+  }
+  return String(value)
+}
+
+/**
  * Turns { clientId: 'a', outageMs: 5 } into --client-id=a --outage=5ms. An array repeats the flag.
  * @param {object} values
  */
 function flags(values = {}, prefix = '--') {
+  const isOptions = typeof values === 'object' && !Array.isArray(values)
+  if (!isOptions && Object.keys(values).length) throw new TypeError(`minikafka: got ${JSON.stringify(values)} in the place of options`)
   return Object.entries(values).flatMap(([key, value]) => {
     const flag = key.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
     const unit = key.endsWith('Ms') && typeof value === 'number' ? 'ms' : ''
-    return [value ?? []].flat().map((item) => `${prefix}${flag}=${item}${unit}`)
+    return [value ?? []].flat().map((item) => `${prefix}${flag}=${word(item)}${unit}`)
   })
 }
 
 /** @param {object} values */
 const pairs = (values = {}, separator = '=') => Object.entries(values).map((pair) => pair.join(separator))
 
-/** @param {import('./index').Options} options */
-const clusterFlags = ({ brokers = 3, topics, configs, users, tls, options = [] } = {}) =>
-  [...flags({ brokers, topic: topics, set: pairs(configs), user: pairs(users, ':'), tls }), ...options]
+/** @param {import('./index').Options} all */
+function clusterFlags(all = {}) {
+  warnOfOptions(all, ['brokers', 'topics', 'configs', 'users', 'tls', 'options'])
+  const { brokers = 3, topics = [], configs, users, tls, options = [] } = all
+  const hasCounts = typeof topics === 'object' && !Array.isArray(topics)
+  const specs = hasCounts ? Object.entries(topics ?? {}).map(([name, partitions]) => `${name}:${word(partitions)}`) : [topics].flat()
+  if (specs.some((spec) => typeof spec === 'object')) {
+    throw new TypeError("minikafka: write topics as ['orders:6'], or with replicas and configs as ['orders:6:3,min.insync.replicas=2']")
+  }
+  return [...flags({ brokers, topic: specs, set: pairs(configs), user: pairs(users, ':'), tls }), ...options]
+}
 
-/** @typedef {{ bootstrap_servers: string, control: string, client_files: string, stop(): Promise<void> }} Server */
+/** @typedef {{ bootstrap_servers: string, control: string, client_files: string, limit_ms?: number, stop(): Promise<void> }} Server */
 
 /**
  * Starts minikafka serve.

@@ -4,15 +4,23 @@ export interface Options {
   /** By default 3. */
   brokers?: number
   /** Topics to create, such as "orders:6" with six partitions. */
-  topics?: string[]
+  topics?: string | string[] | Record<string, number>
   /** Apache Kafka's configs, such as { 'min.insync.replicas': 2 }. */
-  configs?: Record<string, string | number | boolean>
+  configs?: Configs
   /** Names and passwords. Clients must then authenticate with SASL. */
   users?: Record<string, string>
   /** Encrypts connections. Clients find the certificates in clientFiles. */
   tls?: boolean
   /** Other options of `minikafka serve`. */
   options?: string[]
+}
+
+export type Configs = Record<string, string | number | boolean>
+
+export interface TopicOptions {
+  partitions?: number
+  replicationFactor?: number
+  configs?: Configs
 }
 
 /** A cluster of its own on free ports. It ends with this process, if it is not closed before. */
@@ -28,23 +36,30 @@ export class Cluster {
 
   /** Arms an accident for the next record of a topic, or the next request of 'group:ID' or 'transaction:ID'. */
   accident(kind: AccidentKind, target: string, partitionOrOptions?: number | AccidentOptions): Promise<Accident>
-  /** Ends the accidents, and fails if one never happened. For tests that share a cluster. */
+  /** Ends the accidents, and fails if one never happened. */
   finishAccidents(): Promise<void>
-  /** Says how many records, or which ones, are meant to arrive. Audits then report missing and extra ones. */
-  expect(topic: string, records: number | (Data | NewMessage)[]): Promise<void>
+  /** Calls finishAccidents, fails if an expectation is unmet, and warns of unused faults. For tests that share a cluster. */
+  finishTest(): Promise<void>
+  /** Says how many records, or which ones, must arrive. If some are missing, the test fails unless it calls audit later. */
+  expect(topic: string, records: number | Records, ...more: Data[]): Promise<void>
   /** Reports which records were lost, duplicated or reordered, and why. */
   audit(...topics: string[]): Promise<Report>
   /** Fails with the audit if records were lost or duplicated, or are not as expected. Warns of what was not judged. */
   requireNoLoss(): Promise<void>
 
   topics(): Promise<string[]>
-  createTopic(name: string, partitions?: number, options?: { replicationFactor?: number; configs?: Options['configs'] }): Promise<void>
+  /** Creates a topic. By default it has one partition, with a replica on every broker, but at most three. */
+  createTopic(name: string, partitionsOrOptions?: number | TopicOptions, options?: { replicationFactor?: number; configs?: Configs }): Promise<void>
+  /** Changes configs of a topic: pass an object, or a name such as 'min.insync.replicas' and a value. */
+  setTopicConfig(topic: string, configs: Configs | string, value?: string | number | boolean): Promise<void>
   deleteTopic(name: string): Promise<void>
   /** Deletes all records of a topic. Offsets go on from where they were. */
   emptyTopic(name: string): Promise<void>
   partitions(topic: string): Promise<Partition[]>
+  /** The state of a partition, with its leader, its replicas and its isr. */
+  partition(topic: string, partition: number): Promise<Partition>
   /** Writes values or whole records without a Kafka client. */
-  produce(topic: string, records: (Data | NewMessage)[], partitionOrOptions?: number | { partition?: number; acks?: 1 | 'all' }): Promise<void>
+  produce(topic: string, records: Records, partitionOrOptions?: number | { partition?: number; acks?: 1 | 'all' }): Promise<void>
   /** Reads a topic without a Kafka client: all records, or those that contain a text in their key, value or headers. */
   records(topic: string, partitionOrOptions?: number | { partition?: number; uncommitted?: boolean; contains?: string }): Promise<Message[]>
   /** Sets where a group without members continues, by default at the start: in all its partitions, or in some, such as 'orders/1'. */
@@ -52,12 +67,15 @@ export class Cluster {
   /** Deletes a group without members, and its offsets. */
   deleteGroup(group: string): Promise<void>
 
+  /** The broker with this id, which you can crash, restart and so on. Ids begin at 0. */
   broker(id: number): Broker
   controller(id?: number): Node
   /** The broker that leads a partition when a method is called. After a crash or pause, restart and resume find it too. */
   leader(topic: string, partition: number): Node
   /** Waits until a partition has a leader, and returns that broker. */
   waitLeader(topic: string, partition: number, options?: WaitOptions): Promise<Broker>
+  /** The brokers that have a replica of a partition and do not lead it, whether they are running or not. */
+  followers(topic: string, partition: number): Promise<Broker[]>
   coordinator(group: string): Promise<Broker>
   transactionCoordinator(transactionalId: string): Promise<Broker>
   /** Elects the preferred leader, or with unclean any running replica of a partition without a leader. */
@@ -104,7 +122,7 @@ export class Cluster {
 
   /** Runs a command from `minikafka help`, such as run('split', 0, 1), and returns its result. */
   run<T extends (string | number)[]>(...command: string extends T[0] ? T : [Verb, ...(string | number)[]]): Promise<any>
-  /** Ends the cluster. Like finishAccidents, it fails if an accident never happened. */
+  /** Ends the cluster. It first calls finishTest, and so it can fail. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -113,7 +131,10 @@ export class Cluster {
  * Returns a test with a cluster of its own, for node:test, vitest and jest. If it fails, it prints the audit. The runner's
  * arguments follow the cluster: a row of test.each, or the fixtures of test.extend.
  */
-export function withCluster(test: (kafka: Cluster, ...args: any[]) => unknown, options?: Options): (...args: any[]) => Promise<void>
+export function withCluster(test: Test, options?: Options): (...args: any[]) => Promise<void>
+export function withCluster(options: Options, test: Test): (...args: any[]) => Promise<void>
+
+export type Test = (kafka: Cluster, ...args: any[]) => unknown
 
 /** A broker or a controller. Its methods return when the work is done. */
 export interface Node {
@@ -135,6 +156,10 @@ export interface Node {
   /** Shut a node down cleanly: other brokers lead before it ends. To undo this, call restart. */
   shutdown(): Promise<void>
   // End of generated node methods.
+  /** Another name for shutdown. */
+  stop(): Promise<void>
+  /** Another name for restart. */
+  start(): Promise<void>
   /** Slows its disk, fails the nth use, or fills it after some bytes. Without faults the disk works again. */
   disk(faults?: Partial<Record<`slow${'Writes' | 'Syncs' | 'Reads'}Ms` | `fail${'Write' | 'Sync' | 'Read'}` | 'fullAfter', number>>): Promise<void>
   /** Its name in commands. */
@@ -263,8 +288,11 @@ export type Data = string | Uint8Array | null
 export interface NewMessage {
   key?: Data
   value: Data
-  headers?: { key: string; value: Data }[]
+  headers?: { key: string; value: Data }[] | Record<string, Data>
 }
+
+/** One value or record to write, or several. */
+export type Records = Data | NewMessage | (Data | NewMessage)[]
 
 /** A record as it is stored. key and value are text; keyBytes and valueBytes are exact. */
 export interface Message extends Value {
@@ -329,7 +357,7 @@ export type Verb =
   | 'accident' | 'add' | 'audit' | 'chaos' | 'crash' | 'cut' | 'delay' | 'disconnect' | 'disk' | 'elect'
   | 'events' | 'expect' | 'fault' | 'groups' | 'heal' | 'hold' | 'isolate' | 'lose' | 'move' | 'pause'
   | 'power-off' | 'produce' | 'records' | 'release' | 'remove' | 'restart' | 'resume' | 'shutdown' | 'split' | 'stats'
-  | 'status' | 'topics' | 'transactions' | 'wait'
+  | 'status' | 'topics' | 'transactions' | 'unchecked' | 'wait'
   // End of generated verbs.
   | 'demo' | 'verbs' | `-${string}`
 

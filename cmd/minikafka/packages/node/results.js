@@ -1,5 +1,6 @@
 // Records and reports. index.d.ts says what they have.
 /** @import * as api from './index' */
+const { warnOfUnknown } = require('./guesses.js')
 
 /** @type {api.FindingKind[]} */
 const findingKinds = [
@@ -38,6 +39,8 @@ class Report {
   }
 }
 
+warnOfUnknown(Report.prototype, 'Report')
+
 /**
  * Gives a record and its headers keyBytes and valueBytes. They are not enumerable, so records compare as their JSON does.
  * @param {any} printed
@@ -61,8 +64,19 @@ function encode(records) {
   /** @type {(name: string, data?: api.Data) => object} */
   const field = (name, data = null) => ArrayBuffer.isView(data) ? { [`${name}_base64`]: Buffer.from(data).toString('base64') } : { [name]: data }
   /** @type {(record: api.NewMessage) => object} */
-  const fields = ({ key, value, headers }) => ({ ...field('key', key), ...field('value', value), headers: headers?.map(fields) })
-  return JSON.stringify(records.map((r) => fields(r && typeof r === 'object' && !ArrayBuffer.isView(r) ? r : { value: r })))
+  const fields = ({ key, value, headers }) => ({ ...field('key', key), ...field('value', value), headers: headerList(headers).map(fields) })
+  return JSON.stringify(records.map((r) => fields(asMessage(r))))
+}
+
+/** @type {(headers: api.NewMessage['headers']) => api.NewMessage[]} */
+const headerList = (headers) => Array.isArray(headers) ? headers : Object.entries(headers ?? {}).map(([key, value]) => ({ key, value }))
+
+/** @type {(record: api.Data | api.NewMessage) => api.NewMessage} */
+function asMessage(record) {
+  if (!record || typeof record !== 'object' || ArrayBuffer.isView(record)) return { value: record }
+  const isMessage = ['key', 'value', 'headers'].some((name) => name in record)
+  if (!isMessage) throw new TypeError(`minikafka: ${JSON.stringify(record)} has no 'value': to write it as JSON, use JSON.stringify`)
+  return record
 }
 
 module.exports = { Report, decode, encode }

@@ -6,19 +6,22 @@ import json
 import tempfile
 import warnings
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 from typing import Any, ClassVar, Literal, cast
 from weakref import WeakSet
 
-from ._command import Server, duration, execute, flags
+from ._command import Borrowed, Server, duration, execute, flags, flatten, topic_specs
+from ._guesses import guiding
 from ._handles import Accident, AccidentKind, Effect, Fault, Node
 from ._report import Report
-from ._state import Batches, Event, Group, Partition, Record, Status, Transaction, encode
+from ._state import Batches, Data, Event, Group, Partition, Record, Status, Transaction, encode
 
 __tracebackhide__ = True
 
 
+@guiding(broker=Node)
 class Cluster:
     """A cluster of its own on free ports. It ends with this process, if it is not closed before. Times are seconds."""
 
@@ -29,24 +32,29 @@ class Cluster:
         self,
         *options: str,
         brokers: int = 3,
-        topics: Iterable[str] = (),
+        topics: Iterable[str] | Mapping[str, int] = (),
         configs: Mapping[str, Any] = {},
         users: Mapping[str, str] = {},
         tls: bool = False,
     ) -> None:
         """Start a cluster. A topic is "name:partitions", users have passwords; for the options see `minikafka serve --help`."""
+        if not all(isinstance(option, (str, Path)) for option in options):
+            raise TypeError('minikafka: name the arguments, as in Cluster(brokers=3, topics=["orders:1"], configs={...})')
         logins = [f"{name}:{password}" for name, password in users.items()]
-        settings = flags(brokers=brokers, topic=list(topics), set=configs, user=logins, tls=tls or None)
+        settings = flags(brokers=brokers, topic=topic_specs(topics), set=configs, user=logins, tls=tls or None)
         self._attach(Cluster._start(*settings, *options))
 
     def _attach(self, server: Server) -> None:
         self._server = server
         Cluster._open.add(self)
         self._accidents: list[int] = []  # that are not finished
-        self.bootstrap_servers = self._server.started["bootstrap_servers"]
-        self.client_files = Path(self._server.started["client_files"])
+        self._judged = not isinstance(server, Borrowed)  # explore judges its runs itself
+        self._set_up = False  # the running test has added an expectation or a fault
+        self.bootstrap_servers: str = self._server.started["bootstrap_servers"]
+        """The value for bootstrap.servers."""
+        self.client_files: Path = Path(self._server.started["client_files"])
         """The directory with ca.pem, client.pem, librdkafka.properties and kafka-python.json."""
-        self.control = self._server.started["control"]
+        self.control: str = self._server.started["control"]
         """The socket for `minikafka --control`."""
 
     def run(self, *command: object, stdin: str = "") -> Any:
@@ -54,9 +62,9 @@ class Cluster:
         return execute("--control", self.control, *command, stdin=stdin)
 
     def close(self) -> None:
-        """End the cluster. Like finish_accidents, it fails if an accident never happened."""
+        """End the cluster. It first calls finish_test, and so it can fail."""
         try:
-            self.finish_accidents()
+            self.finish_test()
         finally:
             Cluster._open.discard(self)
             self._server.stop()
@@ -67,6 +75,7 @@ class Cluster:
     def __exit__(self, failure: object = None, *_: object) -> None:
         if failure:
             self._accidents.clear()  # the first error explains more
+            self._judged = False
         self.close()
 
     # Accidents, and the audit
@@ -95,12 +104,29 @@ class Cluster:
             finally:
                 self.run("accident", "end", *ids)
 
-    def expect(self, topic: str, records: int | Iterable[str | bytes | None]) -> None:
-        """Say how many records, or which values, are meant to arrive. Audits then report missing and extra ones."""
-        if isinstance(records, int):
+    def finish_test(self) -> None:
+        """Call finish_accidents, fail if an expectation is unmet, and warn of unused faults. pytest does so after each test."""
+        self.finish_accidents()
+        self._report_unchecked()
+
+    def _report_unchecked(self) -> None:
+        self._set_up = False
+        if not self._judged:
+            return
+        with suppress(RuntimeError):  # the cluster has ended
+            unchecked = self.run("unchecked")
+            for warning in unchecked["warnings"]:
+                _warn(warning)
+            if unchecked["unmet"]:
+                raise AssertionError(unchecked["unmet"])
+
+    def expect(self, topic: str, records: int | Data | Iterable[Data], *more: Data) -> None:
+        """Say how many records, or which values, must arrive. If some are missing, the test fails unless it calls audit later."""
+        self._set_up = True
+        if isinstance(records, int) and not more:
             self.run("expect", f"{topic}={records}")
             return
-        values: Iterable[str | bytes | None] = [records] if isinstance(records, (str, bytes)) else records
+        values = flatten([records, *more])
         with tempfile.TemporaryDirectory() as folder:
             file = Path(folder, "expected.json")
             file.write_text(json.dumps([encode("value", value) for value in values]))
@@ -117,17 +143,27 @@ class Cluster:
         if report.find("lost", "read-then-lost", "duplicated", "missing", "extra"):
             raise AssertionError(report.story)
         if report.limits or report.find("unavailable"):
-            warnings.warn(report.story, stacklevel=2)
+            warnings.warn(report.story, stacklevel=3)
+        elif not report.producers:
+            _warn("minikafka: the audit has seen no records: check that the producer uses this cluster, and flush it")
 
     # Topics and records
 
     def topics(self) -> list[str]:
+        """The names of all topics."""
         return [topic["name"] for topic in self.run("topics", "list")]
 
     def create_topic(
-        self, name: str, partitions: int = 1, *, replication_factor: int | None = None, configs: Mapping[str, Any] = {}
+        self, name: str, partitions: int = 1, replication_factor: int | None = None, configs: Mapping[str, Any] = {}
     ) -> None:
+        """Create a topic. By default each partition has a replica on every broker, but at most three."""
         self.run("topics", "create", name, *flags(partitions=partitions, replication_factor=replication_factor, set=configs))
+
+    def set_topic_config(self, topic: str, configs: Mapping[str, Any] | str, value: Any = None) -> None:
+        """Change configs of a topic: pass a dict, or a name such as "min.insync.replicas" and a value."""
+        if isinstance(configs, str) and value is not None:
+            configs = {configs: value}
+        self.run("topics", "alter", topic, *flags(set=configs))
 
     def delete_topic(self, name: str) -> None:
         self.run("topics", "delete", name)
@@ -137,20 +173,31 @@ class Cluster:
         self.run("topics", "empty", name)
 
     def partitions(self, topic: str) -> list[Partition]:
+        """The state of each partition of a topic."""
         return list(self.run("topics", "describe", topic))
+
+    def partition(self, topic: str, partition: int) -> Partition:
+        """The state of a partition, with its leader (-1 if there is none), its replicas and its isr."""
+        for state in self.partitions(topic):
+            if state["partition"] == partition:
+                return state
+        raise RuntimeError(f"minikafka: {topic} has no partition {partition!r}")
 
     def produce(
         self,
         topic: str,
-        *values: str | bytes | None,
-        key: str | bytes | None = None,
-        headers: Iterable[tuple[str, str | bytes | None]] = (),
+        *values: Data | Iterable[Data],
+        key: Data = None,
+        headers: Mapping[str, Data] | Iterable[tuple[str, Data]] = (),
         partition: int | None = None,
         acks: Literal[1, "1", "all"] = "all",
     ) -> int:
         """Write a record for each value without a Kafka client, and return the first offset."""
-        common = {**encode("key", key), "headers": [{"key": name, **encode("value", value)} for name, value in headers]}
-        records = json.dumps([{**common, **encode("value", value)} for value in values])
+        if values and isinstance(values[0], int):
+            raise TypeError(f'minikafka: a value is str or bytes: for a partition, call produce({topic!r}, "a", partition=0)')
+        pairs = headers.items() if isinstance(headers, Mapping) else headers
+        common = {**encode("key", key), "headers": [{"key": name, **encode("value", value)} for name, value in pairs]}
+        records = json.dumps([{**common, **encode("value", value)} for value in flatten(values)])
         written = self.run("produce", _place(topic, partition), *flags(format="json", acks=acks), stdin=records)
         return int(written["first_offset"])
 
@@ -173,6 +220,7 @@ class Cluster:
     # Nodes. All but that of leader stay the same broker or controller.
 
     def broker(self, id: int) -> Node:
+        """The broker with this id, which you can crash, restart and so on. Ids begin at 0."""
         return Node(self, str(id))
 
     def controller(self, id: int = 0) -> Node:
@@ -186,13 +234,18 @@ class Cluster:
         """Wait until a partition has a leader, and return that broker."""
         return self.broker(self.run("wait", "leader", _place(topic, partition), *flags(timeout=duration(timeout)))["leader"])
 
+    def followers(self, topic: str, partition: int) -> list[Node]:
+        """The brokers that have a replica of a partition and do not lead it, whether they are running or not."""
+        state = self.partition(topic, partition)
+        return [self.broker(id) for id in state["replicas"] if id != state["leader"]]
+
     def coordinator(self, group: str) -> Node:
         return self.broker(self.run("wait", "coordinator", f"group:{group}")["leader"])
 
     def transaction_coordinator(self, transactional_id: str) -> Node:
         return self.broker(self.run("wait", "coordinator", f"transaction:{transactional_id}")["leader"])
 
-    def elect(self, topic: str, partition: int, *, unclean: bool = False) -> Node:
+    def elect(self, topic: str, partition: int, unclean: bool = False) -> Node:
         """Elect the preferred leader, or with unclean any running replica of a partition without a leader."""
         return self.broker(self.run("elect", _place(topic, partition), *flags(unclean=unclean))["leader"])
 
@@ -271,6 +324,7 @@ class Cluster:
         resource: str | None = None,
     ) -> Fault:
         """Let requests such as "Produce" fail. `minikafka fault add --help` explains the arguments."""
+        self._set_up = True
         what = flags(error=error, effect=effect, top_level=top_level)
         delays = flags(delay_request=duration(delay_request), delay_answer=duration(delay_answer))
         when = flags(count=count, skip=skip, probability=probability, seed=seed)
@@ -284,14 +338,18 @@ class Cluster:
         """Wait until every partition has a leader, and all replicas on running brokers are in sync."""
         self.run("wait", "healthy", *flags(timeout=duration(timeout)))
 
-    def wait_isr(self, topic: str, partition: int, *brokers: Node | int, timeout: float | None = None) -> None:
-        """Wait until exactly these replicas are in sync, by default all."""
+    def wait_isr(
+        self, topic: str, partition: int, *brokers: Node | int | Iterable[Node | int], timeout: float | None = None
+    ) -> None:
+        """Wait until exactly the brokers with these ids are in sync, by default all replicas."""
         self.run("wait", "isr", _place(topic, partition), *brokers, *flags(timeout=duration(timeout)))
 
     def status(self) -> Status:
+        """The state of all brokers, controllers and partitions."""
         return cast(Status, self.run("status"))
 
     def groups(self) -> list[Group]:
+        """All consumer groups, with their members, committed offsets and lag."""
         return self.run("groups") or []
 
     def transactions(self) -> list[Transaction]:
@@ -304,6 +362,13 @@ class Cluster:
     def events(self, since: int = 0) -> list[Event]:
         """What has happened in the cluster after the event with this seq."""
         return self.run("events", *flags(since=since)) or []
+
+
+def _warn(message: str) -> None:
+    """Show a warning, which no filter turns into an error."""
+    with warnings.catch_warnings():
+        warnings.simplefilter("always")
+        warnings.warn(message, stacklevel=2)
 
 
 def _place(topic: str, partition: int | None) -> str:

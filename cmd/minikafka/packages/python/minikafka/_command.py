@@ -7,7 +7,7 @@ import os
 import subprocess
 import threading
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -19,10 +19,36 @@ BINARY = str(Path(__file__).with_name("minikafka.exe" if os.name == "nt" else "m
 
 def execute(*command: object, stdin: str = "") -> Any:
     """Run a command, and return its result. A RuntimeError has its message."""
-    done = subprocess.run([BINARY, "--json", *map(str, command)], input=stdin, capture_output=True, encoding="utf-8")
+    words = map(str, flatten(command))
+    done = subprocess.run([BINARY, "--json", *words], input=stdin, capture_output=True, encoding="utf-8")
     if done.returncode != 0:
         raise RuntimeError(done.stderr.strip() or done.stdout.strip() or f"minikafka: exit code {done.returncode}")
-    return json.loads(done.stdout)
+    return json.loads(done.stdout, object_hook=Fields)
+
+
+class Fields(dict[str, Any]):
+    """An object of a result. Its keys can also be read as attributes."""
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in self:
+            raise AttributeError(f"minikafka: this result has no field {name!r}, but {', '.join(self)}")
+        return self[name]
+
+
+def flatten(items: Iterable[object]) -> list[Any]:
+    """Replace each list, set or generator with its elements."""
+    result: list[Any] = []
+    for item in items:
+        is_one = isinstance(item, (str, bytes, bytearray, memoryview, Mapping))
+        result += item if isinstance(item, Iterable) and not is_one else [item]
+    return result
+
+
+def topic_specs(topics: Iterable[str] | Mapping[str, int]) -> list[str]:
+    """Turn one topic, several, or a dict of their numbers of partitions into the values of --topic."""
+    if isinstance(topics, Mapping):
+        return [f"{name}:{partitions}" for name, partitions in topics.items()]
+    return flatten([topics])
 
 
 def flags(prefix: str = "--", /, **values: object) -> list[str]:
@@ -77,3 +103,13 @@ class Server:
             stdin.write(b"\n")
         self.process.wait()
         self._logger.join()
+
+
+class Borrowed(Server):
+    """A cluster that minikafka explore starts and ends."""
+
+    def __init__(self, started: dict[str, str]) -> None:
+        self.started = started
+
+    def stop(self) -> None:
+        pass

@@ -15,7 +15,7 @@ from tempfile import TemporaryFile
 from typing import Any
 
 from ._cluster import Cluster
-from ._command import BINARY, Server, flags
+from ._command import BINARY, Borrowed, flags, topic_specs
 
 __tracebackhide__ = True
 
@@ -32,14 +32,14 @@ class Plan:
 
 
 def explore(
-    *options: str, topics: Iterable[str] = (), configs: Mapping[str, Any] = {}
+    *options: str, topics: Iterable[str] | Mapping[str, int] = (), configs: Mapping[str, Any] = {}
 ) -> Callable[[Callable[..., object]], Callable[..., None]]:
     """Run the decorated test without faults, and then with each accident. Each run has a fresh `kafka`, and fresh fixtures.
 
     If the code raises an error that its caller would handle, call pytest.skip: records may be missing then.
     For the options see `minikafka explore --help`.
     """
-    all_options = [*flags(topic=list(topics), set=configs), *options]
+    all_options = [*flags(topic=topic_specs(topics), set=configs), *options]
 
     def decorate(test: Callable[..., object]) -> Callable[..., None]:
         @functools.wraps(test)
@@ -62,16 +62,6 @@ def explore(
 def _call(test: Callable[..., object], /, *args: object, **fixtures: object) -> None:
     if inspect.iscoroutine(result := test(*args, **fixtures)):
         asyncio.run(result)
-
-
-class Borrowed(Server):
-    """A cluster that the command starts and ends."""
-
-    def __init__(self, started: dict[str, str]) -> None:
-        self.started = started
-
-    def stop(self) -> None:
-        pass
 
 
 class Exploration:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 
 from ._command import duration, flags
+from ._guesses import guiding
 
 if TYPE_CHECKING:
     from ._cluster import Cluster
@@ -19,6 +20,7 @@ AccidentKind = Literal[
 Effect = Literal["error-before-work", "error-after-work", "close-before-work", "lose-answer", "cut-answer", "observe"]
 
 
+@guiding()
 @dataclass(frozen=True)
 class Node:
     """A broker or a controller. Its methods return when the work is done."""
@@ -28,6 +30,15 @@ class Node:
 
     def __str__(self) -> str:
         return self.name
+
+    def __eq__(self, other: object) -> bool:
+        """A node also equals its id, as in `[id for id in (0, 1, 2) if id != leader]`."""
+        if isinstance(other, int):
+            return self.id == other
+        return isinstance(other, Node) and (self.cluster, self.name) == (other.cluster, other.name)
+
+    def __hash__(self) -> int:
+        return hash(int(self.name) if self.name.isdigit() else self.name)
 
     @property
     def id(self) -> int:
@@ -72,6 +83,14 @@ class Node:
 
     # End of generated node methods.
 
+    def stop(self) -> None:
+        """Another name for shutdown."""
+        self.shutdown()
+
+    def start(self) -> None:
+        """Another name for restart."""
+        self.restart()
+
     def disk(
         self,
         *,
@@ -89,6 +108,7 @@ class Node:
         self.cluster.run("disk", self.name, *slow, *faulty)
 
 
+@guiding()
 @dataclass(frozen=True)
 class Accident:
     """An accident that was armed."""
@@ -109,6 +129,7 @@ class Accident:
         return any(a["id"] == self.id and a["state"] not in ("armed", "disarmed") for a in self.cluster.run("accident", "list"))
 
 
+@guiding()
 @dataclass(frozen=True)
 class Fault:
     """A fault of requests."""

@@ -14,8 +14,8 @@ from _pytest.runner import runtestprotocol
 from _pytest.scope import Scope
 
 from ._cluster import Cluster
-from ._command import Server, execute
-from ._explore import Borrowed, Exploration, Plan
+from ._command import Borrowed, Server, execute
+from ._explore import Exploration, Plan
 
 __tracebackhide__ = True
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal, TypedDict, get_args
 
+from ._guesses import guiding
+
 __tracebackhide__ = True
 
 FindingKind = Literal[
@@ -60,6 +62,7 @@ class Finding(_Details):
     time: str
 
 
+@guiding()
 @dataclass(frozen=True, repr=False)
 class Report:
     """What has happened to the records. As a string, it is a story with the causes."""

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 from base64 import b64decode, b64encode
-from typing import Any, TypedDict
+from typing import Any, TypedDict, Union
+
+__tracebackhide__ = True
+
+Data = Union[str, bytes, None]
 
 
 class Record(dict[str, Any]):
@@ -13,8 +17,8 @@ class Record(dict[str, Any]):
         super().__init__(fields)
         self.partition: int = fields["partition"]
         self.offset: int = fields["offset"]
-        self.key = decode("key", fields)
-        self.value = decode("value", fields)
+        self.key: bytes | None = decode("key", fields)
+        self.value: bytes | None = decode("value", fields)
         self.headers: list[tuple[str, bytes | None]] = [(h["key"], decode("value", h)) for h in fields.get("headers", [])]
         self.transaction: str | None = fields.get("transaction")  # "aborted" or "open"; None if it is committed
 
@@ -25,8 +29,14 @@ def decode(name: str, fields: dict[str, Any]) -> bytes | None:
     return None if fields[name] is None else str(fields[name]).encode()
 
 
-def encode(name: str, data: str | bytes | None) -> dict[str, str | None]:
-    return {name: data} if data is None or isinstance(data, str) else {name + "_base64": b64encode(data).decode()}
+def encode(name: str, data: Data) -> dict[str, str | None]:
+    if data is None or isinstance(data, str):
+        return {name: data}
+    try:
+        return {name + "_base64": b64encode(data).decode()}
+    except TypeError:
+        advice = "use json.dumps for an object, and key= for a key"
+        raise TypeError(f"minikafka: a {name} is str, bytes or None, not {type(data).__name__}: {advice}") from None
 
 
 class Partition(TypedDict):

@@ -2,6 +2,7 @@ package io.github.minikafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -64,6 +65,22 @@ public final class Message {
 
     static List<Message> of(String... values) {
         return Stream.of(values).map(text -> new Message(null, text == null ? null : text.getBytes(UTF_8))).collect(Collectors.toList());
+    }
+
+    static List<Message> from(Iterable<?> values) {
+        List<Message> all = new ArrayList<>();
+        for (Object value : values) {
+            if (value instanceof Message) {
+                all.add((Message) value);
+            } else if (value instanceof String) {
+                all.addAll(of((String) value));
+            } else if (value == null || value instanceof byte[]) {
+                all.add(new Message(null, (byte[]) value));
+            } else {
+                throw new IllegalArgumentException("minikafka: a value is a String, a byte[] or a Message, not " + value.getClass());
+            }
+        }
+        return all;
     }
 
     /** Writes records as the command reads them. */

@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -22,6 +24,7 @@ public class Minikafka implements AutoCloseable {
     volatile Server server; // Explore replaces it
     final List<String> options;
     private final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
+    volatile boolean setUp; // the running test has added an expectation or a fault
     private volatile List<Object> timeout = List.of();
 
     /** Starts three brokers. Options come from {@link Options}, or are those of {@code minikafka serve}. */
@@ -37,6 +40,11 @@ public class Minikafka implements AutoCloseable {
     /** The value for {@code bootstrap.servers}. */
     public String bootstrapServers() {
         return server.started.get("bootstrap_servers").text();
+    }
+
+    /** Another name for {@link #bootstrapServers}, as in Testcontainers. */
+    public String getBootstrapServers() {
+        return bootstrapServers();
     }
 
     /** The directory with ca.pem, client.pem and java.properties. */
@@ -85,8 +93,26 @@ public class Minikafka implements AutoCloseable {
         }
     }
 
-    /** Says how many records are meant to arrive. Audits then report missing and extra ones. */
+    /**
+     * Calls {@link #finishAccidents}, fails if an expectation is unmet, and warns of unused faults. With
+     * {@link MinikafkaExtension}, this follows each test.
+     */
+    public void finishTest() {
+        finishAccidents();
+        setUp = false;
+        if (!server.isOwnAndRunning()) {
+            return; // explore judges its runs itself
+        }
+        Json unchecked = ask("unchecked");
+        unchecked.get("warnings").list(Json::text).forEach(System.err::println);
+        if (!unchecked.get("unmet").text().isEmpty()) {
+            throw new AssertionError(unchecked.get("unmet").text());
+        }
+    }
+
+    /** Says how many records must arrive. If some are missing, the test fails unless it calls report or audit later. */
     public void expect(String topic, int count) {
+        setUp = true;
         ask("expect", topic + "=" + count);
     }
 
@@ -95,8 +121,14 @@ public class Minikafka implements AutoCloseable {
         expect(topic, Message.of(values));
     }
 
+    /** Says which values, as String or byte[], are meant to arrive. */
+    public void expect(String topic, Iterable<?> values) {
+        expect(topic, Message.from(values));
+    }
+
     /** Says which records are meant to arrive. */
     public void expect(String topic, List<Message> records) {
+        setUp = true;
         try {
             Path file = Files.createTempFile("expected-", ".json");
             try {
@@ -127,6 +159,8 @@ public class Minikafka implements AutoCloseable {
         }
         if (!report.limits().isEmpty() || !report.find(Finding.Kind.UNAVAILABLE).isEmpty()) {
             System.err.println(report);
+        } else if (report.producers().isEmpty()) {
+            System.err.println("minikafka: the audit has seen no records: check that the producer uses this cluster, and flush it");
         }
     }
 
@@ -136,14 +170,40 @@ public class Minikafka implements AutoCloseable {
         return ask("topics", "list").list(topic -> topic.get("name").text());
     }
 
+    /** Creates a topic with one partition. By default it has a replica on every broker, but at most three. */
+    public void createTopic(String name) {
+        createTopic(name, 1);
+    }
+
     public void createTopic(String name, int partitions) {
-        ask("topics", "create", name + ":" + partitions);
+        createTopic(name, partitions, Map.of());
+    }
+
+    public void createTopic(String name, int partitions, Map<String, ?> configs) {
+        ask("topics", "create", name + ":" + partitions, flags(configs));
+    }
+
+    public void createTopic(String name, int partitions, int replicationFactor) {
+        createTopic(name, partitions, replicationFactor, Map.of());
     }
 
     public void createTopic(String name, int partitions, int replicationFactor, Map<String, ?> configs) {
+        ask("topics", "create", name + ":" + partitions + ":" + replicationFactor, flags(configs));
+    }
+
+    /** Changes a config of a topic, such as min.insync.replicas or unclean.leader.election.enable. */
+    public void setTopicConfig(String topic, String name, Object value) {
+        setTopicConfig(topic, Map.of(name, value));
+    }
+
+    public void setTopicConfig(String topic, Map<String, ?> configs) {
+        ask("topics", "alter", topic, flags(configs));
+    }
+
+    private static List<String> flags(Map<String, ?> configs) {
         List<String> flags = new ArrayList<>();
         configs.forEach((config, value) -> flags.add(Options.config(config, value)));
-        ask("topics", "create", name + ":" + partitions + ":" + replicationFactor, flags);
+        return flags;
     }
 
     public void deleteTopic(String name) {
@@ -159,9 +219,24 @@ public class Minikafka implements AutoCloseable {
         return ask("topics", "describe", topic).list(Partition::new);
     }
 
+    /** The state of a partition, with its leader, its replicas and its ISR. */
+    public Partition partition(String topic, int partition) {
+        return partitions(topic).stream().filter(state -> state.partition() == partition).findFirst()
+                .orElseThrow(() -> new AssertionError("minikafka: " + topic + " has no partition " + partition));
+    }
+
     /** Writes a record for each value, without a Kafka client. */
     public void produce(String topic, String... values) {
         produce(topic, Message.of(values));
+    }
+
+    public void produce(String topic, int partition, String... values) {
+        produce(topic + "/" + partition, values);
+    }
+
+    /** Writes a record for each String or byte[]. */
+    public void produce(String topic, Iterable<?> values) {
+        produce(topic, Message.from(values));
     }
 
     /** Writes records to a topic, or to a partition such as "orders/1". */
@@ -172,6 +247,10 @@ public class Minikafka implements AutoCloseable {
     /** Reads a topic, or a partition such as "orders/1", without a Kafka client. */
     public List<Message> records(String topic) {
         return ask("records", topic).list(Message::new);
+    }
+
+    public List<Message> records(String topic, int partition) {
+        return records(topic + "/" + partition);
     }
 
     /** Reads the records that have a text in their key, value or headers. */
@@ -215,6 +294,7 @@ public class Minikafka implements AutoCloseable {
 
     // Nodes. All but that of leader stay the same broker or controller.
 
+    /** The broker with this id, which you can crash, restart and so on. Ids begin at 0. */
     public Node broker(int id) {
         return new Node(this, Integer.toString(id));
     }
@@ -233,12 +313,23 @@ public class Minikafka implements AutoCloseable {
         return broker(leader(topic, partition).id());
     }
 
+    /** The brokers that have a replica of a partition and do not lead it, whether they are running or not. */
+    public List<Node> followers(String topic, int partition) {
+        Partition state = partition(topic, partition);
+        return state.replicas().stream().filter(id -> id != state.leader()).map(this::broker).collect(Collectors.toList());
+    }
+
     public Node coordinator(String group) {
         return chosen(await("wait", "coordinator", "group:" + group));
     }
 
     public Node transactionCoordinator(String transactionalId) {
         return chosen(await("wait", "coordinator", "transaction:" + transactionalId));
+    }
+
+    /** Elects the preferred leader. */
+    public Node elect(String topic, int partition) {
+        return elect(topic, partition, false);
     }
 
     /** Elects the preferred leader, or with unclean any running replica of a partition without a leader. */
@@ -317,6 +408,7 @@ public class Minikafka implements AutoCloseable {
     @SafeVarargs
     @SuppressWarnings("varargs")
     public final Fault fault(Flag<Fault>... options) {
+        setUp = true;
         return new Fault(this, ask("fault", "add", List.of(options)).get("id").integer());
     }
 
@@ -335,6 +427,16 @@ public class Minikafka implements AutoCloseable {
     /** Waits until exactly these replicas are in sync, by default all. */
     public void waitIsr(String topic, int partition, Node... brokers) {
         await("wait", "isr", topic + "/" + partition, List.of(brokers));
+    }
+
+    /** Waits until exactly the brokers with these ids are in sync. */
+    public void waitIsr(String topic, int partition, int id, int... more) {
+        await("wait", "isr", topic + "/" + partition, id, Arrays.stream(more).boxed().collect(Collectors.toList()));
+    }
+
+    /** Waits until exactly these brokers, as Node or Integer, are in sync. */
+    public void waitIsr(String topic, int partition, Collection<?> brokers) {
+        await("wait", "isr", topic + "/" + partition, brokers);
     }
 
     public Status status() {
@@ -364,11 +466,11 @@ public class Minikafka implements AutoCloseable {
         return server.run("", List.of(arguments));
     }
 
-    /** Ends the cluster. Like {@link #finishAccidents}, it fails if an accident never happened. */
+    /** Ends the cluster. It first calls {@link #finishTest}, and so it can fail. */
     @Override
     public void close() {
         try {
-            finishAccidents();
+            finishTest();
         } finally {
             server.stop();
         }

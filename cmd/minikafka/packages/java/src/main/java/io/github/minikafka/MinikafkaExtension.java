@@ -1,5 +1,6 @@
 package io.github.minikafka;
 
+import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -7,10 +8,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * A cluster for JUnit 5: in a static field with {@code @RegisterExtension} for a class, in another field for each test.
- * If a test fails, it prints the audit. A test fails if an accident of it never happened.
+ * If a test fails, it prints the audit. A test fails if an accident of it never happened, or an expectation is unmet.
  */
 public final class MinikafkaExtension extends Minikafka
-        implements BeforeAllCallback, BeforeEachCallback, AfterTestExecutionCallback {
+        implements BeforeAllCallback, BeforeEachCallback, AfterTestExecutionCallback, AfterEachCallback {
 
     /** Starts three brokers. Options are those of {@code minikafka serve}, such as {@code --topic=orders:6}. */
     public MinikafkaExtension(String... options) {
@@ -27,6 +28,7 @@ public final class MinikafkaExtension extends Minikafka
     @Override
     public void beforeEach(ExtensionContext context) {
         beforeAll(context);
+        setUp = false;
     }
 
     @Override
@@ -35,6 +37,14 @@ public final class MinikafkaExtension extends Minikafka
             System.err.println("Audit of Kafka: " + audit());
         }
         finishAccidents();
+    }
+
+    /** This follows the test's {@code @AfterEach} methods, which may flush a producer, or look at the audit. */
+    @Override
+    public void afterEach(ExtensionContext context) {
+        if (setUp) {
+            finishTest();
+        }
     }
 
     /** JUnit closes the first kind until 5.12, and asks for the second since 5.13. */

@@ -56,6 +56,16 @@ public final class Node {
 
     // End of generated node methods.
 
+    /** Another name for {@link #shutdown}. */
+    public void stop() {
+        shutdown();
+    }
+
+    /** Another name for {@link #restart}. */
+    public void start() {
+        restart();
+    }
+
     /** Makes its disk slow, full or faulty. Without faults the disk works again. */
     @SafeVarargs
     @SuppressWarnings("varargs")

@@ -12,6 +12,10 @@ public final class Options {
         return "--topic=" + name + ":" + partitions;
     }
 
+    public static String topic(String name, int partitions, int replicationFactor) {
+        return topic(name, partitions) + ":" + replicationFactor;
+    }
+
     /** One of Apache Kafka's configs, such as min.insync.replicas. */
     public static String config(String name, Object value) {
         return "--set=" + name + "=" + value;

@@ -21,6 +21,10 @@ public final class Partition extends Result {
         return json.get("leader").integer();
     }
 
+    public int leaderEpoch() {
+        return json.get("leader_epoch").integer();
+    }
+
     public List<Integer> replicas() {
         return json.get("replicas").list(Json::integer);
     }

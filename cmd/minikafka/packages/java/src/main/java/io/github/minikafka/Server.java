@@ -55,6 +55,10 @@ final class Server {
         started = Json.parse(line.get());
     }
 
+    boolean isOwnAndRunning() {
+        return process != null && process.isAlive();
+    }
+
     static boolean isListen(String option) {
         return option.equals("--listen") || option.startsWith("--listen=");
     }

@@ -1,0 +1,69 @@
+package minikafka
+
+import (
+	"strings"
+	"testing"
+)
+
+// skippedRecorder is the TB of a test that was skipped.
+type skippedRecorder struct{ recorder }
+
+func (*skippedRecorder) Failed() bool  { return false }
+func (*skippedRecorder) Skipped() bool { return true }
+
+func TestTheEndOfATest(t *testing.T) {
+	t.Parallel()
+	expect := func(c *Cluster) { c.Expect("orders", Values("a book")...) }
+	produce := func(c *Cluster) { c.Produce("orders", 0, Values("a book")...) }
+	look := func(c *Cluster) { c.Audit() }
+	type steps []func(*Cluster)
+	for name, row := range map[string]struct {
+		steps       steps
+		option      Option
+		fails, logs string // "" for nothing
+	}{
+		"an unmet expectation":   {steps: steps{expect}, fails: "a book"},
+		"an unmet count":         {steps: steps{produce, func(c *Cluster) { c.ExpectCount("orders", 2) }}, fails: "1 missing"},
+		"a misspelt topic":       {steps: steps{func(c *Cluster) { c.ExpectCount("ordres", 1) }}, fails: "does not exist"},
+		"a met expectation":      {steps: steps{expect, produce}},
+		"a look":                 {steps: steps{expect, look}},
+		"a look before":          {steps: steps{look, expect}, fails: "a book"},
+		"a look without checks":  {steps: steps{expect, func(c *Cluster) { c.Unchecked().Audit() }}},
+		"an early close":         {steps: steps{expect, (*Cluster).Close}, fails: "a book"},
+		"a look after the close": {steps: steps{expect, (*Cluster).Close, look}},
+		"extra records":          {steps: steps{expect, produce, produce}, logs: "more records than expected"},
+		"no records":             {option: RequireNoLoss(), logs: "has seen no records"},
+		"no loss":                {steps: steps{produce}, option: RequireNoLoss()},
+		"an observer":            {steps: steps{func(c *Cluster) { c.Fault(Fault{Effect: Observe}) }}},
+		"an unused fault": {
+			steps: steps{func(c *Cluster) { c.Fault(Fault{Topic: "ordres", Error: "NOT_LEADER_OR_FOLLOWER"}).Remove() }},
+			logs:  "of topic ordres",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := &recorder{}
+			onGoroutine(func() {
+				c := Start(r, Topic("orders", 1), row.option)
+				for _, step := range row.steps {
+					step(c)
+				}
+			})
+			onGoroutine(r.end)
+			says := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
+			if !says(r.failed, row.fails) || !says(strings.Join(r.logs, "\n"), row.logs) {
+				t.Errorf("failed with %q and logged %q, want %q and %q", r.failed, r.logs, row.fails, row.logs)
+			}
+		})
+	}
+}
+
+func TestASkippedTestMayLeaveExpectationsUnmet(t *testing.T) {
+	t.Parallel()
+	r := &skippedRecorder{}
+	onGoroutine(func() { Start(r, Topic("orders", 1)).ExpectCount("orders", 1) })
+	onGoroutine(r.end)
+	if r.failed != "" {
+		t.Error(r.failed)
+	}
+}

@@ -1,0 +1,104 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/lists"
+)
+
+// usualFlags are flags of Kafka's tools and of kcat, with what to do instead.
+var usualFlags = map[string]string{
+	"bootstrap-server": "commands find the running cluster by themselves, or with --control",
+	"from-beginning":   "records always begins at the start",
+	"topic":            "name the topic as an argument",
+	"group":            "name the group as an argument",
+	"partition":        "name the partition as an argument, such as orders/0",
+	"port":             "use --listen 127.0.0.1:PORT",
+}
+
+// noSubcommand checks the arguments of a command that takes only subcommands: an argument is a name that none of them has.
+func noSubcommand(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	var names []string
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			names = append(names, sub.Name())
+		}
+	}
+	advice := "see " + cmd.CommandPath() + " --help"
+	if meant := similar(args[0], names); len(meant) > 0 {
+		advice = "did you mean " + strings.Join(meant, " or ") + "?"
+	} else if cmd.HasParent() {
+		advice += ", or choose from " + strings.Join(names, ", ")
+	}
+	if !cmd.HasParent() && slices.Contains([]string{"stop", "down"}, args[0]) {
+		advice += " These stop one node. To stop the whole cluster, send SIGINT (Ctrl-C) or SIGTERM to minikafka serve."
+	}
+	return fmt.Errorf("unknown command %q: %s", args[0], advice)
+}
+
+// adviseOnFlag says what to write instead of an unknown flag.
+func adviseOnFlag(cmd *cobra.Command, name string) string {
+	var names []string
+	for _, f := range offeredFlags(cmd) {
+		names = append(names, f.Name)
+	}
+	help := "see " + cmd.CommandPath() + " --help"
+	if meant := similar(name, names); len(meant) > 0 {
+		flags := lists.Map(meant, func(name string) string { return "--" + name })
+		return "did you mean " + strings.Join(flags, " or ") + "? Otherwise " + help
+	}
+	if advice := usualFlags[name]; advice != "" {
+		return advice + "; " + help
+	}
+	return help
+}
+
+// similar returns the names that a word may stand for: minikafka's words for a usual one, or else the names that it
+// nearly spells, or else those that contain it.
+func similar(word string, names []string) (meant []string) {
+	word = strings.ReplaceAll(strings.ToLower(word), "_", "-")
+	for _, name := range control.UsualWords[word] {
+		if slices.Contains(names, name) {
+			meant = append(meant, name)
+		}
+	}
+	typos := min(len(word)/3, 3)
+	for distance := 0; distance <= typos && len(meant) == 0; distance++ {
+		meant = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return editDistance(word, name) > distance })
+	}
+	if len(meant) == 0 && len(word) >= 3 {
+		meant = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+			return !strings.Contains(name, word) && !strings.HasPrefix(word, name+"-")
+		})
+	}
+	return meant
+}
+
+// editDistance is the number of letters to insert, delete, replace or swap with a neighbour to turn a into b.
+func editDistance(a, b string) int {
+	d := make([][]int, len(a)+1)
+	for i := range d {
+		d[i] = make([]int, len(b)+1)
+		for j := range d[i] {
+			switch {
+			case i == 0 || j == 0:
+				d[i][j] = i + j
+			case a[i-1] == b[j-1]:
+				d[i][j] = d[i-1][j-1]
+			case i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1]:
+				d[i][j] = 1 + min(d[i-2][j-2], d[i-1][j], d[i][j-1])
+			default:
+				d[i][j] = 1 + min(d[i-1][j-1], d[i-1][j], d[i][j-1])
+			}
+		}
+	}
+	return d[len(a)][len(b)]
+}

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestAWrongWordLeadsToTheRightOne(t *testing.T) {
+	t.Parallel()
+	env := testEnv(t)
+	for line, says := range map[string]string{
+		"start":                           "serve or restart?",
+		"start --brokers 3":               "serve or restart?",
+		"stop":                            "Ctrl-C",
+		"stop 1":                          "shutdown or crash?",
+		"kill 1":                          "mean crash?",
+		"consume orders --from-beginning": "mean records?",
+		"topic list":                      "mean topics?",
+		"stauts":                          "status",
+		"accident crash-before-replicaton orders --nth 2": "mean crash-before-replication?",
+		"accident CRASH_BEFORE_WRITE orders":              "mean crash-before-write?",
+		"accident unclean orders":                         "mean unclean-election?",
+		"accident earthquake orders":                      "choose from all-brokers-down, ",
+		"serve --broker 3":                                "mean --brokers?",
+		"records --topic orders":                          "name the topic as an argument",
+		"produce orders a --header source":                "write name=value",
+		"topics alter orders --sett a=b":                  "mean --set?",
+	} {
+		if code, _, stderr := command(t, env, strings.Fields(line)...); code != exitUsage || !strings.Contains(stderr, says) {
+			t.Errorf("%s: exit %d, %q, want %q", line, code, stderr, says)
+		}
+	}
+}
+
+func TestUsualWordsWork(t *testing.T) {
+	t.Parallel()
+	_, env := clusterControl(t)
+	same := func(line, other string) {
+		t.Helper()
+		code, got, stderr := command(t, env, strings.Fields(line)...)
+		if _, want, _ := command(t, env, strings.Fields(other)...); code != 0 || got != want || stderr != "" {
+			t.Errorf("%s: exit %d, %q, %q; %s prints %q", line, code, got, stderr, other, want)
+		}
+	}
+	command(t, env, "groups", "reset", "readers", "orders")
+	same("version", "--version")
+	same("groups list", "groups")
+	same("groups list --json", "groups --json")
+	same("groups describe readers", "groups readers")
+	same("transactions list", "transactions")
+
+	command(t, env, "groups", "reset", "list", "orders")
+	same("groups list", "groups describe list")
+	if _, stdout, _ := command(t, env, "groups", "list"); strings.Contains(stdout, "readers") {
+		t.Errorf("the group named list is not shown by itself: %s", stdout)
+	}
+}
+
+func TestProduceSetsHeaders(t *testing.T) {
+	t.Parallel()
+	c, env := clusterControl(t)
+	command(t, env, "produce", "orders", "a", "b", "--header", "url=http://a?b=c", "-H", "type: text", "--header", "url=")
+	records := c.Records("orders")
+	if len(records) != 2 {
+		t.Fatalf("got %v, want two records", records)
+	}
+	for _, r := range records {
+		if got := fmt.Sprintf("%s", r.Headers); got != "[{url http://a?b=c} {type text} {url }]" {
+			t.Errorf("%s has the headers %s", r.Value, got)
+		}
+	}
+}
+
+func TestTopicsAlterNamesABadConfig(t *testing.T) {
+	t.Parallel()
+	_, env := clusterControl(t)
+	for line, says := range map[string]string{
+		"topics alter orders --set min.isr=2":       "min.isr",
+		"topics alter orders":                       "name a config",
+		"topics alter ordres --set retention.ms=-1": "ordres",
+	} {
+		if code, _, stderr := command(t, env, strings.Fields(line)...); code == 0 || !strings.Contains(stderr, says) {
+			t.Errorf("%s: exit %d, %q", line, code, stderr)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+import static org.junit.jupiter.api.Assertions.*;
+
+import io.github.minikafka.*;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What the first tests of a user meet in the package for Java: .ci/packages java. */
+class FirstTest {
+    @RegisterExtension
+    MinikafkaExtension kafka = new MinikafkaExtension();
+
+    @Test
+    void tooFewReplicas() {
+        kafka.createTopic("orders", 1, Map.of("min.insync.replicas", 2));
+        kafka.followers("orders", 0).forEach(Node::stop);
+        kafka.waitIsr("orders", 0, kafka.leader("orders", 0).id());
+        WrapperTest.assertFails("NOT_ENOUGH_REPLICAS", () -> kafka.produce("orders", 0, "a book"));
+    }
+
+    @Test
+    void uncleanElection() {
+        kafka.createTopic("orders", 1, 2);
+        Node leader = kafka.waitLeader("orders", 0);
+        Node follower = kafka.followers("orders", 0).get(0);
+        follower.stop();
+        kafka.waitIsr("orders", 0, List.of(leader));
+        kafka.produce("orders", "a book");
+        leader.crash();
+        follower.start();
+        WrapperTest.assertFails("unclean.leader.election.enable=true", () -> kafka.elect("orders", 0));
+        assertEquals(-1, kafka.partition("orders", 0).leader());
+        kafka.setTopicConfig("orders", "unclean.leader.election.enable", true);
+        assertEquals(follower.id(), kafka.waitLeader("orders", 0).id());
+        assertEquals(1, kafka.report().lost().size());
+    }
+
+    @Test
+    void lists() {
+        kafka.createTopic("orders");
+        kafka.expect("orders", List.of("a", "b"));
+        kafka.produce("orders", List.of());
+        kafka.produce("orders", List.of("a", new byte[] {'b'}));
+        assertEquals(List.of("a", "b"), kafka.values("orders"));
+        WrapperTest.assertFails("a value is a String", () -> kafka.produce("orders", List.of(1)));
+    }
+
+    @Test
+    void theEndOfATest() {
+        kafka.createTopic("orders");
+        kafka.expect("orders", "a book");
+        WrapperTest.assertFails("a book", () -> kafka.afterEach(null));
+        kafka.expect("orders", 1);
+        kafka.report();
+        kafka.finishTest();
+
+        Minikafka other = new Minikafka(Options.brokers(1));
+        other.expect("orders", 1);
+        WrapperTest.assertFails("missing", other::close);
+    }
+}

@@ -1,0 +1,78 @@
+// What the first tests of a user meet in the package for Node: .ci/packages node.
+const assert = require('node:assert/strict')
+const { test } = require('node:test')
+const { withCluster } = require('minikafka')
+
+/** Returns a function that returns what was printed with console.warn since its last call. */
+function warnings(t) {
+  const said = []
+  t.mock.method(console, 'warn', (text) => said.push(text))
+  return () => said.splice(0).join('\n')
+}
+
+test('too few replicas', withCluster({ brokers: 3 }, async (kafka) => {
+  await kafka.createTopic('orders', { numPartitions: 1, replicas: 3, config: { 'min.insync.replicas': 2 } })
+  for (const follower of await kafka.followers('orders', 0)) await follower.stop()
+  await kafka.waitIsr('orders', 0, kafka.leader('orders', 0))
+  await assert.rejects(kafka.produce('orders', 'a book'), /NOT_ENOUGH_REPLICAS/)
+}))
+
+test('an unclean election', withCluster(async (kafka) => {
+  const leader = await kafka.waitLeader('orders', 0), [follower] = await kafka.followers('orders', 0)
+  await follower.stop()
+  await kafka.waitIsr('orders', 0, [leader])
+  await kafka.produce('orders', 'a book')
+  await leader.crash()
+  await follower.start()
+  await assert.rejects(kafka.elect('orders', 0), /unclean.leader.election.enable=true/)
+  assert.equal((await kafka.partition('orders', 0)).leader, -1)
+  await kafka.setTopicConfig('orders', { 'unclean.leader.election.enable': true })
+  assert.equal((await kafka.waitLeader('orders', 0)).id, follower.id)
+  assert.equal((await kafka.audit()).lost.length, 1)
+}, { brokers: 2, topics: { orders: 1 } }))
+
+test('single records', withCluster(async (kafka) => {
+  await kafka.createTopic('orders', 1, 2)
+  assert.equal((await kafka.partition('orders', 0)).replicas.length, 2)
+  await kafka.expect('orders', 'a', 'b')
+  await kafka.produce('orders', 'a')
+  await kafka.produce('orders', { value: 'b', headers: { source: 'shop' } })
+  assert.deepEqual((await kafka.records('orders'))[1].headers, [{ key: 'source', value: 'shop' }])
+}))
+
+test('wrong arguments lead to the right ones', withCluster(async (kafka) => {
+  await assert.rejects(kafka.produce('orders', 'a', 'b'), /The method is produce\(topic: string/)
+  await assert.rejects(kafka.produce('orders', [{ id: 1 }]), /JSON.stringify/)
+  await assert.rejects(kafka.produce({ topic: 'orders', messages: [] }), /The method is produce/)
+  await assert.rejects(kafka.createTopic({ topic: 'bills' }), /The method is createTopic/)
+  await assert.rejects(kafka.waitLeader('orders'), /The method is waitLeader/)
+  await assert.rejects(kafka.waitIsr('orders', 0, [kafka.waitLeader('orders', 0)]), /await it first/)
+  assert.deepEqual(await kafka.records('orders'), [])
+}, { topics: 'orders' }))
+
+test('wrong names lead to the right ones', async (t) => {
+  const said = warnings(t)
+  await withCluster((kafka) => {
+    assert.match(said(), /'config' is ignored. Did you mean 'configs'[^]*'topic' is ignored. Did you mean 'topics'/)
+    for (const [object, guess, says] of [
+      [kafka, 'killBroker', /mean:\n {2}broker\(id\).crash\(\)/],
+      [kafka, 'alterTopicConfig', /mean:\n {2}setTopicConfig\(/],
+      [kafka, 'consume', /mean:\n {2}records\(/],
+      [kafka.broker(1), 'kill', /mean:\n {2}crash\(\)/],
+      [kafka.leader('orders', 0), 'id', /waitLeader/],
+      [kafka, 'then', /^$/],
+    ]) {
+      assert.equal(object[guess], undefined)
+      assert.match(said(), says)
+    }
+  }, { config: {}, topic: 'orders' })()
+})
+
+test('the end of a test', async (t) => {
+  const said = warnings(t)
+  await assert.rejects(withCluster((kafka) => kafka.expect('orders', 'a book'), { topics: 'orders' }), /missing[^]*a book/)
+  await withCluster((kafka) => kafka.expect('orders', 1).then(() => kafka.audit()))()
+  assert.equal(said(), '')
+  await withCluster((kafka) => kafka.fault({ topic: 'ordres', effect: 'lose-answer' }).then(() => kafka.requireNoLoss()))()
+  assert.match(said(), /has seen no records[^]*ordres.*never applied/)
+})

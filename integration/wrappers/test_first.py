@@ -1,0 +1,112 @@
+"""What the first tests of a user meet in the package for Python: .ci/packages python."""
+
+import pytest
+
+from minikafka import Cluster
+
+pytest_plugins = ["pytester"]
+
+
+def test_too_few_replicas():
+    with Cluster(num_brokers=3, topic="bills", config={"min.insync.replicas": 2}) as kafka:
+        kafka.create_topic("orders", 1, 3)
+        leader = kafka.leader("orders", 0)
+        for id in (id for id in range(3) if id != leader):
+            kafka.broker(id).stop()
+        kafka.wait_isr("orders", 0, [leader])
+        with pytest.raises(RuntimeError, match="NOT_ENOUGH_REPLICAS"):
+            kafka.produce("orders", "a book")
+        assert kafka.topics() == ["bills", "orders"]
+
+
+def test_unclean_election():
+    with Cluster(brokers=2, topics={"orders": 1}) as kafka:
+        leader, (follower,) = kafka.wait_leader("orders", 0), kafka.followers("orders", 0)
+        follower.stop()
+        kafka.wait_isr("orders", 0, leader)
+        kafka.produce("orders", "a book")
+        leader.crash()
+        follower.start()
+        with pytest.raises(RuntimeError, match="unclean.leader.election.enable=true"):
+            kafka.elect("orders", 0)
+        assert kafka.partition("orders", 0).leader == -1
+        kafka.set_topic_config("orders", "unclean.leader.election.enable", True)
+        assert kafka.wait_leader("orders", 0) == follower
+        assert kafka.audit().lost[0].count == 1
+
+
+def test_lists_and_dicts(kafka):
+    kafka.create_topic("orders", num_partitions=1, replicas=2)
+    kafka.expect("orders", "a", "b", "c")
+    kafka.produce("orders", ["a", b"b"], "c", headers={"source": "shop"})
+    assert [(r.value, r.headers) for r in kafka.records("orders")] == [(v, [("source", b"shop")]) for v in (b"a", b"b", b"c")]
+
+
+@pytest.mark.parametrize(
+    "guess, says",
+    [
+        (lambda k: k.kill_broker(1), r"mean:\n  broker\(...\).crash\(\)"),
+        (lambda k: k.broker(1).kill(), r"mean:\n  crash\(\)"),
+        (lambda k: k.alter_topic_config("orders", {}), r"mean:\n  set_topic_config\(topic, configs"),
+        (lambda k: k.wait_for_isr("orders", 0), r"mean:\n  wait_isr\("),
+        (lambda k: k.consume("orders"), r"mean:\n  records\("),
+        (lambda k: k.audit().duplicates, r"mean:\n  duplicated"),
+        (lambda k: k.status().nodes, "but .*brokers"),
+        (lambda k: k.create_topic("orders", min_isr=2), "min_isr.*\n.*configs="),
+        (lambda k: k.produce("orders", {"id": 1}), "json.dumps"),
+        (lambda k: k.produce("orders", 0, "a"), "partition=0"),
+        (lambda k: Cluster(3), "brokers=3"),
+    ],
+)
+def test_a_wrong_guess_leads_to_the_right_call(kafka, guess, says):
+    with pytest.raises((AttributeError, TypeError), match=says):
+        guess(kafka)
+
+
+def test_the_end_of_a_test(pytester):
+    pytester.makepyfile(
+        test_shop="""
+        import minikafka, pytest
+
+        @pytest.fixture
+        def flushing(kafka):
+            kafka.create_topic("orders")
+            yield
+            kafka.produce("orders", "a book")
+
+        @pytest.fixture(scope="module")
+        def shared():
+            with minikafka.Cluster(topics=["orders"]) as cluster:
+                cluster.expect("orders", 1)
+                yield cluster
+
+        def test_unmet(kafka):
+            kafka.expect("orders", ["a book"])
+
+        def test_looks(kafka):
+            kafka.expect("orders", 1)
+            kafka.audit()
+
+        def test_skips(kafka):
+            kafka.expect("orders", 1)
+            pytest.skip("no reason")
+
+        def test_met_in_teardown(kafka, flushing):
+            kafka.expect("orders", "a book")
+
+        def test_unmet_after_teardown(kafka, flushing):
+            kafka.expect("orders", 2)
+
+        def test_before_the_fixtures_expectation_is_met(shared):
+            pass
+
+        def test_unmet_in_shared(shared):
+            shared.expect("bills", 1)
+
+        def test_unused_fault(kafka):
+            kafka.fault("Produce", topic="ordres", effect="lose-answer")
+        """
+    )
+    result = pytester.runpytest_subprocess("-p", "no:sugar", "-W", "error::UserWarning")
+    result.assert_outcomes(passed=6, failed=1, errors=2, skipped=1)
+    result.stdout.fnmatch_lines(["*ordres*never applied*", "FAILED *test_unmet*", "ERROR *after_teardown*", "ERROR *in_shared*"])
