@@ -176,6 +176,8 @@ func TestDoubtfulLinesAreNamed(t *testing.T) {
 		`{"id":1}` + "\n\n":                            "line 2 is blank",
 		`{"time":"2026-01-31T12:00:00Z","value":21.5}`: `only its field "value"`,
 		`{"ts":1,"payload":"on"}`:                      `only its field "payload"`,
+		`{"id":1}` + "\n" + `{"id":2,}`:                "line 2 is not JSON",
+		"{\n" + `"orders":[{"id":1}]}`:                 "save only the list",
 		`{"value":21.5}`:                               `only its field "value"`,
 		`{"key":null,"ts":1,"value":21.5}`:             "",
 		`{"value":"a"}`:                                "",

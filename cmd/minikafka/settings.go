@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -24,6 +25,9 @@ func (f *serveFlags) addSettings(o *cluster.Options) error {
 		f.notes = append(f.notes, "ignored without --from-env: "+strings.Join(unread, ", "))
 	}
 	settings, err := source.Read()
+	if errors.Is(err, os.ErrNotExist) && strings.Contains(f.config, "=") {
+		return fmt.Errorf("%w: --config takes a file; for one config, write --set=%s", err, f.config)
+	}
 	if err != nil || settings == nil {
 		return err
 	}

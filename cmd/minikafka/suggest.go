@@ -18,6 +18,7 @@ var usualFlags = map[string]string{
 	"topic":            "name the topic as an argument",
 	"group":            "name the group as an argument",
 	"partition":        "name the partition as an argument, such as orders/0",
+	"replicas":         "write the topic as name:partitions:replicas",
 	"port":             "use --listen 127.0.0.1:PORT",
 }
 
@@ -57,6 +58,9 @@ func adviseOnFlag(cmd *cobra.Command, name string) string {
 	}
 	if advice := usualFlags[name]; advice != "" {
 		return advice + "; " + help
+	}
+	if slices.Contains(names, "set") {
+		return "for a Kafka config, write --set=NAME=VALUE; " + help
 	}
 	return help
 }

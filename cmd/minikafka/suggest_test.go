@@ -22,6 +22,8 @@ func TestAWrongWordLeadsToTheRightOne(t *testing.T) {
 		"accident CRASH_BEFORE_WRITE orders":              "mean crash-before-write?",
 		"accident unclean orders":                         "mean unclean-election?",
 		"accident earthquake orders":                      "choose from all-brokers-down, ",
+		"serve --min.insync.replicas=2":                   "--set=NAME=VALUE",
+		"serve --config min.insync.replicas=2":            "--set=min.insync.replicas=2",
 		"serve --broker 3":                                "mean --brokers?",
 		"records --topic orders":                          "name the topic as an argument",
 		"produce orders a --header source":                "write name=value",

@@ -49,6 +49,7 @@ def test_lists_and_dicts(kafka):
         (lambda k: k.broker(1).kill(), r"mean:\n  crash\(\)"),
         (lambda k: k.alter_topic_config("orders", {}), r"mean:\n  set_topic_config\(topic, configs"),
         (lambda k: k.wait_for_isr("orders", 0), r"mean:\n  wait_isr\("),
+        (lambda k: k.describe_topic("orders"), r"mean:\n  partition\("),
         (lambda k: k.consume("orders"), r"mean:\n  records\("),
         (lambda k: k.audit().duplicates, r"mean:\n  duplicated"),
         (lambda k: k.status().nodes, "but .*brokers"),

@@ -30,7 +30,8 @@ var UsualWords = map[string][]string{
 	"configure": {"config", "topics"},
 	"config":    {"topics"},
 	"create":    {"topics"},
-	"describe":  {"partition", "status", "topics", "groups"},
+	"describe":  {"partition", "status", "groups"},
+	"topic":     {"topics", "partition"},
 	"list":      {"topics", "groups", "status"},
 	"metadata":  {"partition", "status"},
 	"isr":       {"partition", "status"},
@@ -44,5 +45,7 @@ var UsualWords = map[string][]string{
 	"unclean":   {"elect", "config"},
 	"report":    {"audit"},
 	"lost":      {"audit"},
+	"missing":   {"find", "audit"},
+	"admin":     {"config", "bootstrap"},
 	"assert":    {"require", "expect"},
 }

@@ -5,6 +5,7 @@ const { join } = require('node:path')
 /** @type {Record<string, string[]>} */
 const usualWords = {
   // Generated usual words: go test ./cmd/minikafka/packages -update
+  admin: ['config', 'bootstrap'],
   alter: ['config', 'topics'],
   assert: ['require', 'expect'],
   brokers: ['status', 'bootstrap'],
@@ -14,7 +15,7 @@ const usualWords = {
   consume: ['records'],
   consumer: ['records', 'groups', 'bootstrap'],
   create: ['topics'],
-  describe: ['partition', 'status', 'topics', 'groups'],
+  describe: ['partition', 'status', 'groups'],
   down: ['shutdown', 'crash', 'close'],
   election: ['elect'],
   fail: ['fault', 'crash'],
@@ -28,6 +29,7 @@ const usualWords = {
   lost: ['audit'],
   messages: ['records'],
   metadata: ['partition', 'status'],
+  missing: ['find', 'audit'],
   network: ['isolate', 'split'],
   offline: ['partition', 'status'],
   offsets: ['groups'],
@@ -42,6 +44,7 @@ const usualWords = {
   start: ['serve', 'restart'],
   stop: ['shutdown', 'crash', 'close'],
   tail: ['records'],
+  topic: ['topics', 'partition'],
   unclean: ['elect', 'config'],
   unpause: ['resume'],
   up: ['serve', 'restart'],

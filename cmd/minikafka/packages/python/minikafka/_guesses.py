@@ -15,6 +15,7 @@ Class = TypeVar("Class", bound=type)
 
 USUAL_WORDS = {
     # Generated usual words: go test ./cmd/minikafka/packages -update
+    "admin": ["config", "bootstrap"],
     "alter": ["config", "topics"],
     "assert": ["require", "expect"],
     "brokers": ["status", "bootstrap"],
@@ -24,7 +25,7 @@ USUAL_WORDS = {
     "consume": ["records"],
     "consumer": ["records", "groups", "bootstrap"],
     "create": ["topics"],
-    "describe": ["partition", "status", "topics", "groups"],
+    "describe": ["partition", "status", "groups"],
     "down": ["shutdown", "crash", "close"],
     "election": ["elect"],
     "fail": ["fault", "crash"],
@@ -38,6 +39,7 @@ USUAL_WORDS = {
     "lost": ["audit"],
     "messages": ["records"],
     "metadata": ["partition", "status"],
+    "missing": ["find", "audit"],
     "network": ["isolate", "split"],
     "offline": ["partition", "status"],
     "offsets": ["groups"],
@@ -52,6 +54,7 @@ USUAL_WORDS = {
     "start": ["serve", "restart"],
     "stop": ["shutdown", "crash", "close"],
     "tail": ["records"],
+    "topic": ["topics", "partition"],
     "unclean": ["elect", "config"],
     "unpause": ["resume"],
     "up": ["serve", "restart"],
