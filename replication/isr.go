@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 // followerState is what a leader knows of one follower in its epoch (Replica's
@@ -265,11 +267,18 @@ func (r *Replica) shrinkISRLocked(now time.Time) {
 	}
 	r.proposeLocked(slices.DeleteFunc(slices.Clone(r.isr.committed), func(b int32) bool {
 		f := r.followers[b]
-		if f == nil || r.caughtUp(f, now) {
-			return false
-		}
-		return !r.manager.Timing.LagNeedsFault || r.manager.HeldBack(r.id, b)
+		return f != nil && !r.caughtUp(f, now) && r.mayTimeOut(b, f)
 	}))
+}
+
+// mayTimeOut reports whether replica.lag.time.max.ms applies to a follower.
+func (r *Replica) mayTimeOut(broker int32, f *followerState) bool {
+	m := r.manager
+	if !m.Timing.LagNeedsFault || m.HeldBack(r.id, broker) {
+		return true
+	}
+	// A follower does not respond until it has heard of the leader's epoch.
+	return f.end < 0 && m.Fabric.MayLackMetadata(fabric.Broker(broker))
 }
 
 // proposeLocked asks the controller for another ISR, in the background.

@@ -57,6 +57,20 @@ func TestSlowFollowerLeavesTheISROnlyIfImpaired(t *testing.T) {
 	}
 }
 
+func TestFollowerThatCannotHearOfItsLeaderLeavesTheISR(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		c.change(func(a *replication.Assignment) { a.LeaderEpoch++ })
+		c.publishTo(0)
+		c.publishTo(1)
+		<-time.After(3 * c.timing.LagTime)
+		c.wantISR(0, "[0 1 2]")
+		c.fabric.Cut(fabric.Controller(0), fabric.Broker(2))
+		<-time.After(c.timing.LagTime)
+		c.wantISR(0, "[0 1]")
+	})
+}
+
 // A follower's log is shorter than its leader believes while the answer to a reset is on its way.
 func TestWatermarksAreNotRepeatedToAShorterLog(t *testing.T) {
 	t.Parallel()

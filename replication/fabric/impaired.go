@@ -17,6 +17,20 @@ func (f *Fabric) Impaired(n, peer Node) bool {
 	return f.links[link{n, peer}].impaired() || f.links[link{peer, n}].impaired()
 }
 
+// MayLackMetadata reports whether a link between the broker and a controller is cut, slow or lossy.
+func (f *Fabric) MayLackMetadata(broker Node) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for l, s := range f.links {
+		toController := l.from == broker && l.to.Role == RoleController
+		fromController := l.to == broker && l.from.Role == RoleController
+		if (toController || fromController) && s.impaired() {
+			return true
+		}
+	}
+	return false
+}
+
 // SetBadDisk records whether the node's disk has a fault. It only affects [Fabric.Impaired].
 func (f *Fabric) SetBadDisk(n Node, bad bool) { f.change(func() { f.badDisks[n] = bad }) }
 
