@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card books books-bugs durability outdated
+.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage lives fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card books books-bugs durability outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -44,6 +44,9 @@ chaos: ## Run 1,000 seeds of the tests of Chaos, and of the audit in chaos
 damage: ## Open and repair data directories after 2,000 flipped bits, count the losses, and try 200 power cuts
 	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestPowerCut|Interrupted$$' -cuts 200
 	$(GO) test -count=1 -timeout 30m ./internal/datadir -run 'TestDamage$$' -flips 2000 -v | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'
+
+lives: ## Run 2,000 generated lives of a data directory: writes, faults, kills, and starts with other options
+	GOGC=400 MINIKAFKA_SEED=1 MINIKAFKA_SEEDS=200 $(GO) test -count=1 -timeout 60m ./internal/testkit/lives
 
 fuzz: ## Run each fuzz target for FUZZTIME
 	@$(GO) list ./... | while read -r pkg; do \

@@ -4,5 +4,6 @@
 //     requests, requests makes one for every API key, coordinatortest runs a coordinator without a broker,
 //     and wine knows whether Wine runs the tests.
 //   - Suites: scenario runs failures with every client library, swarm combines random clients and
-//     faults, robust counts goroutines and open files after bad input, and starved runs clusters on a busy processor.
+//     faults, robust counts goroutines and open files after bad input, starved runs clusters on a busy processor,
+//     and lives restarts a data directory after random faults and kills.
 package testkit
