@@ -10,6 +10,7 @@ import (
 	"testing/synctest" //nolint:depguard // and runs them in bubbles
 	"time"
 
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -82,6 +83,7 @@ func try(t *testing.T, run *explore.Run, test func(*testing.T, *Cluster), opts [
 		}
 	}
 	judge = sync.OnceFunc(func() {
+		backstage.Of(c.cluster).NoteAudit() // the verdict decides about expectations, even if the run cannot be judged
 		report := run.EndTest(t.Failed(), t.Skipped(), hung)
 		_, _ = fmt.Fprintln(t.Output(), report.Verdict())
 		if report.Fails() {

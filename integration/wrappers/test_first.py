@@ -108,6 +108,6 @@ def test_the_end_of_a_test(pytester):
             kafka.fault("Produce", topic="ordres", effect="lose-answer")
         """
     )
-    result = pytester.runpytest_subprocess("-p", "no:sugar", "-W", "error::UserWarning")
+    result = pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio", "-W", "error::UserWarning")
     result.assert_outcomes(passed=6, failed=1, errors=2, skipped=1)
     result.stdout.fnmatch_lines(["*ordres*never applied*", "FAILED *test_unmet*", "ERROR *after_teardown*", "ERROR *in_shared*"])
