@@ -2,25 +2,26 @@ module github.com/minikafka/minikafka
 
 go 1.26.0
 
+// These are the oldest versions that work: see "Libraries" in CONTRIBUTING.md.
 require (
-	github.com/golang-jwt/jwt/v5 v5.2.2
+	github.com/golang-jwt/jwt/v5 v5.2.2 // Older ones allocate too much for a hostile token (CVE-2025-30204).
 	github.com/hashicorp/go-hclog v1.6.2
-	github.com/hashicorp/raft v1.7.1
+	github.com/hashicorp/raft v1.7.1 // Later ones need a hashicorp/go-metrics that breaks either memberlist 0.6 or 0.7.
 	github.com/klauspost/compress v1.18.0
 	github.com/mattn/go-isatty v0.0.14
-	github.com/pavlo-v-chernykh/keystore-go/v4 v4.5.0
+	github.com/pavlo-v-chernykh/keystore-go/v4 v4.5.0 // 4.6.0 would raise testify.
 	github.com/pierrec/lz4/v4 v4.1.22
 	github.com/spf13/cobra v1.8.1
-	github.com/spf13/pflag v1.0.7
-	github.com/twmb/franz-go v1.19.5
+	github.com/spf13/pflag v1.0.7 // The first with types for its errors.
+	github.com/twmb/franz-go v1.19.5 // The oldest that works. It decides compress, lz4, x/crypto, x/sys and x/text.
 	github.com/twmb/franz-go/pkg/kadm v1.16.1
-	github.com/twmb/franz-go/pkg/kmsg v1.15.0
-	github.com/xdg-go/scram v1.1.2
+	github.com/twmb/franz-go/pkg/kmsg v1.15.0 // The first with the requests of Kafka 4.4. It needs Go 1.26.
+	github.com/xdg-go/scram v1.2.0 // Older ones refuse an authorization id, and panic on a malformed first message.
 	github.com/youmark/pkcs8 v0.0.0-20240726163527-a2c0da244d78
-	go.etcd.io/bbolt v1.4.3
+	go.etcd.io/bbolt v1.4.3 // 1.4.0 is the first with MoveBucket. 1.4.1 to 1.4.3 fix a crash and two kinds of corruption.
 	golang.org/x/sys v0.33.0
 	golang.org/x/text v0.25.0
-	software.sslmate.com/src/go-pkcs12 v0.5.0
+	software.sslmate.com/src/go-pkcs12 v0.6.0 // The first that reads stores with PBMAC1.
 )
 
 require (

@@ -25,8 +25,12 @@ const (
 	zstdUsualWindow = 8 << 20
 )
 
-// lz4Independent is the flag of independent blocks, in the byte after a frame's magic number.
-const lz4Independent = 0x20
+// Flags in the byte after the magic number of an lz4 frame.
+const (
+	lz4ContentSize    = 0x08
+	lz4BlockChecksums = 0x10
+	lz4Independent    = 0x20
+)
 
 var (
 	errUnknownCodec = errors.New("unknown compression codec")
@@ -50,12 +54,39 @@ func payloadReader(codec Codec, data []byte, produced bool) (io.ReadCloser, erro
 		if len(data) > 4 && data[4]&lz4Independent == 0 && produced {
 			return nil, errLinkedLz4
 		}
+		if produced && !lz4HasEndMark(data) {
+			return nil, io.ErrUnexpectedEOF
+		}
 		return io.NopCloser(lz4.NewReader(bytes.NewReader(data))), nil
 	case CodecZstd:
 		return zstdReader(data)
 	default:
 		return nil, errUnknownCodec
 	}
+}
+
+// lz4HasEndMark reports whether the blocks of a frame end as they must. The oldest lz4 that go.mod
+// allows takes the end of the data for the end of the frame.
+func lz4HasEndMark(frame []byte) bool {
+	const header, uncompressed = 7, 1 << 31
+	if len(frame) < header {
+		return false
+	}
+	at, checksum := int64(header), int64(0)
+	if frame[4]&lz4ContentSize != 0 {
+		at += 8
+	}
+	if frame[4]&lz4BlockChecksums != 0 {
+		checksum = 4
+	}
+	for at+4 <= int64(len(frame)) {
+		size := int64(binary.LittleEndian.Uint32(frame[at:]) &^ uncompressed)
+		if size == 0 {
+			return true
+		}
+		at += 4 + size + checksum
+	}
+	return false
 }
 
 // zstdReader decodes a small frame with a large window at once: a stream allocates the whole window.

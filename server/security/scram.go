@@ -63,6 +63,7 @@ type ScramUsers func(mechanism int8, name string, byToken bool) (c election.SCRA
 // scramExchange is an exchange of SCRAM with one client (ScramSaslServer).
 type scramExchange struct {
 	*scram.ServerConversation
+	user    string // as the first message names it
 	byToken bool
 	client  Client // who the credential belongs to
 }
@@ -70,8 +71,8 @@ type scramExchange struct {
 // NewScram begins an exchange.
 func NewScram(mechanism int8, users ScramUsers) Mechanism {
 	s := &scramExchange{}
-	find := func(name string) (scram.StoredCredentials, error) {
-		c, client, known := users(mechanism, name, s.byToken)
+	find := func(string) (scram.StoredCredentials, error) {
+		c, client, known := users(mechanism, s.user, s.byToken)
 		if !known {
 			return scram.StoredCredentials{}, errUnknownUser
 		}
@@ -89,6 +90,7 @@ func NewScram(mechanism int8, users ScramUsers) Mechanism {
 // delegation token (ScramExtensions).
 func (s *scramExchange) Next(token []byte) ([]byte, *Client, error) {
 	s.byToken = strings.Contains(string(token)+",", ",tokenauth=true,")
+	s.user = scramUser(string(token))
 	answer, err := s.Step(string(token))
 	switch {
 	case err != nil:
@@ -99,4 +101,14 @@ func (s *scramExchange) Next(token []byte) ([]byte, *Client, error) {
 		return []byte(answer), nil, nil
 	}
 	return []byte(answer), &s.client, nil
+}
+
+// scramUser returns the user of a client's first message (RFC 5802, section 5.1). Package scram
+// decodes the name only from version 1.3.0 on.
+func scramUser(first string) string {
+	fields := strings.SplitN(first, ",", 4)
+	if len(fields) < 4 {
+		return ""
+	}
+	return strings.NewReplacer("=2C", ",", "=3D", "=").Replace(strings.TrimPrefix(fields[2], "n="))
 }
