@@ -57,8 +57,15 @@ func Start(t TB, opts ...Option) *Cluster {
 }
 
 // New starts a cluster that belongs to no test: its methods return errors, and the
-// caller must close it.
-func New(opts ...Option) (engine.Cluster, error) { return startCluster(options(opts)) }
+// caller must close it. Without the option [Logger], it explains on standard error why it
+// refuses a request, and logs nothing else.
+func New(opts ...Option) (engine.Cluster, error) {
+	o := options(opts)
+	if cmp.Or(o.Refusals, o.Advice, o.Logger) == nil {
+		o.Refusals = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("from", "minikafka")
+	}
+	return startCluster(o)
+}
 
 // startCluster starts a cluster with the engine that the options or the environment name.
 func startCluster(o cluster.Options) (engine.Cluster, error) {

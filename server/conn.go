@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -199,6 +198,7 @@ func (c *conn) finish() {
 
 func (c *conn) logEnd(err error) {
 	if err != io.EOF && c.ctx.Err() == nil { //nolint:errorlint // ReadFrame returns it bare.
+		c.explainEnd(err)
 		c.server.Logger.Debug("connection closed", "client", c.net.RemoteAddr(), "clientID", c.clientID, "reason", err)
 	}
 }
@@ -275,12 +275,12 @@ func (c *conn) answer(frame []byte) error {
 		}
 		return c.send(h.CorrelationID, unsupportedApiVersions(a), false)
 	}
+	if c.clientID != string(h.ClientID) {
+		c.clientID = string(h.ClientID)
+	}
 	q, err := wire.Decode(h, body)
 	if err != nil {
 		return err
-	}
-	if c.clientID != string(h.ClientID) {
-		c.clientID = string(h.ClientID)
 	}
 	if cap(frame) <= keepFrame && !wire.Retains(h.Key, h.Version) {
 		c.frame = frame
@@ -302,22 +302,6 @@ func (c *conn) answer(frame []byte) error {
 		return err
 	}
 	return c.session.Failure()
-}
-
-// unserved tells the user why a request ends its connection: the client only sees the end. The API
-// is nil if no version is served.
-func (c *conn) unserved(h wire.Header, a *broker.API) error {
-	r := &broker.Request{Broker: c.server.Broker, Key: kmsg.Key(h.Key), Version: h.Version, ClientID: string(h.ClientID), Host: c.host}
-	switch {
-	case a != nil && h.Version < a.Served:
-		r.Warn("a client's request is too old for Kafka 4, so its connection is closed: upgrade the client, or set a newer protocol version in it",
-			"oldestVersion", a.Served)
-	case a != nil:
-		r.Warn("a client's request is too new, so its connection is closed: let the client ask for the versions", "newestVersion", a.Max)
-	case kmsg.RequestForKey(h.Key) != nil:
-		r.Warn("a client's request is not served, so its connection is closed")
-	}
-	return fmt.Errorf("%w: key %d version %d is not served", wire.ErrUnknownRequest, h.Key, h.Version)
 }
 
 // run calls the handler, with the faults that the user has set; cut is set when one cuts off

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -139,7 +140,7 @@ func (f *exploreFlags) explore(cmd *cobra.Command, o *clientOptions, args []stri
 		return nil, err
 	}
 	if !f.changed("log-level") {
-		options.Logger = nil // nodes warn of each accident
+		options.Logger = slog.New(slog.DiscardHandler) // nodes warn of each accident
 	}
 	f.plan.Unlike = explore.Unlike(options)
 	explore.Tune(&options)

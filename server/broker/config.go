@@ -76,6 +76,8 @@ type Config struct {
 	Witness *replication.Witness
 	Faults  *faults.Set
 	Audit   *audit.Ledger
+	// Refusals gets the warnings of [Request.Warn]; nil means Logger.
+	Refusals *slog.Logger
 	// Unwarned reports whether a warning about a client is new to the cluster.
 	Unwarned func(warning string) bool
 	// Batches is called with the batches of each Produce request.
@@ -102,4 +104,7 @@ type Timing struct {
 	// so that others lead instead. 0 means replica.lag.time.max.ms, but at least 5 s. Kafka's
 	// brokers wait for ever.
 	HungDisk time.Duration
+	// Reassign is how long a leader waits before it asks for an ISR with a replica that a
+	// reassignment adds.
+	Reassign time.Duration
 }

@@ -98,13 +98,18 @@ func (r *Request) May(op kmsg.ACLOperation, of kmsg.ACLResourceType, name string
 	return r.ACLs == nil || r.ACLs(op, of, name)
 }
 
-// Warn logs why a client cannot work, once for each client id, kind of request and message.
+// Warn logs why a request is refused, once for each client id, kind of request and message.
 func (r *Request) Warn(message string, args ...any) {
+	about := []any{"host", r.Host, "request", r.Key.Name(), "version", r.Version}
+	r.Broker.WarnOfClient(r.ClientID, r.Key.Name(), message, append(about, args...)...)
+}
+
+// WarnOfClient logs why a client is refused, once for each client id, occasion and message.
+func (b *Broker) WarnOfClient(clientID, occasion, message string, args ...any) {
 	const longestID = 100
-	id := r.ClientID[:min(len(r.ClientID), longestID)]
-	if unwarned := r.Broker.Config.Unwarned; unwarned == nil || unwarned(id+"\x00"+r.Key.Name()+message) {
-		about := []any{"clientID", id, "host", r.Host, "request", r.Key.Name(), "version", r.Version}
-		r.Broker.Logger.Warn(message, append(about, args...)...)
+	id := clientID[:min(len(clientID), longestID)]
+	if unwarned := b.Config.Unwarned; unwarned == nil || unwarned(id+"\x00"+occasion+message) {
+		cmp.Or(b.Config.Refusals, b.Logger).Warn(message, append([]any{"clientID", id}, args...)...)
 	}
 }
 

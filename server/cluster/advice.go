@@ -12,6 +12,7 @@ import (
 // adviser logs what users should know; see Options.Advice.
 type adviser struct {
 	*slog.Logger
+	refusals   *slog.Logger // see Options.Refusals
 	highMinISR sync.Once
 }
 

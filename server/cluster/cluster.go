@@ -109,6 +109,7 @@ func New(o Options) (*Cluster, error) {
 		c.network = c.tcp
 	}
 	c.advice.Logger = cmp.Or(o.Advice, c.logger)
+	c.advice.refusals = cmp.Or(o.Refusals, c.advice.Logger)
 	c.advice.explain(o, l)
 	members, err := c.openFiles(o)
 	if err != nil {

@@ -79,6 +79,7 @@ func (c *Cluster) newBroker(config broker.Config) *Node {
 	config.Faults = c.stage.Faults
 	config.Batches = c.batches.Note
 	config.Audit = c.stage.Ledger
+	config.Refusals = c.advice.refusals.With("broker", config.ID)
 	config.Unwarned = c.warned.First
 	config.Logger = c.logger.With("broker", config.ID)
 	n.config = config

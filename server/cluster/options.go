@@ -78,6 +78,9 @@ type Options struct {
 	// Advice gets what users should know of their options and of [Cluster.Chaos]; nil
 	// means Logger.
 	Advice *slog.Logger
+	// Refusals gets a warning for each kind of request that a client must not send, with the
+	// remedy; nil means Advice.
+	Refusals *slog.Logger
 	// NoAudit turns off what [Cluster.Audit] needs; its reports are empty then.
 	NoAudit bool
 	// RequireNoLoss makes a test fail if the audit finds that acknowledged records were lost

@@ -37,7 +37,7 @@ func NewCluster(opts ...Opt) (*Cluster, error) {
 		return nil, err
 	}
 	_, err = c.cluster.Fault(c.interceptor())
-	if err = errors.Join(err, c.createACLs()); err != nil {
+	if err = errors.Join(err, c.bindUsers(), c.createACLs()); err != nil {
 		c.Close()
 		return nil, err
 	}

@@ -46,10 +46,14 @@ func (b basicLogger) Logf(level LogLevel, format string, args ...any) {
 	}
 }
 
-// WithLogger sets the logger. By default nothing is logged.
+// WithLogger sets the logger. By default the cluster only explains on standard error why it
+// refuses a request. With a logger, these messages have the level [LogLevelWarn].
 func WithLogger(logger Logger) Opt {
 	handler := slog.NewTextHandler(logLines{logger}, &slog.HandlerOptions{Level: slog.LevelDebug})
-	return func(c *config) { c.Logger = slog.New(handler) }
+	return func(c *config) {
+		c.Logger = slog.New(handler)
+		c.Refusals = c.Logger
+	}
 }
 
 // logLines passes the lines of slog's text handler to a Logger.

@@ -1,6 +1,8 @@
 package kfake_test
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -44,4 +46,34 @@ func TestCrashWhileAFunctionSleeps(t *testing.T) {
 	})
 	equal(t, "answer", answerer(patient(t), connect(t, c), 1), "nobody")
 	equal(t, "crash", receive(t, "the crash", crashed), nil)
+}
+
+// The test is not parallel, because it replaces standard error.
+func TestRefusalIsExplained(t *testing.T) { //nolint:paralleltest // See above.
+	file, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
+	equal(t, "create", err, nil)
+	defer file.Close()
+	defer func(original *os.File) { os.Stderr = original }(os.Stderr)
+	os.Stderr = file
+	written := func() string {
+		text, err := os.ReadFile(file.Name())
+		equal(t, "read", err, nil)
+		return string(text)
+	}
+	sendTooMuch := func(opts ...kfake.Opt) {
+		c := start(t, append(opts, kfake.SeedTopics(1, "orders"), kfake.BrokerConfigs(map[string]string{"message.max.bytes": "200"}))...)
+		defer c.Close()
+		cl := connect(t, c, kgo.ProducerBatchCompression(kgo.NoCompression()))
+		produce(t, cl)
+		equal(t, "standard error of a healthy test", written(), "")
+		for range 2 {
+			equal(t, "refused", cl.ProduceSync(patient(t), &kgo.Record{Topic: "orders", Value: make([]byte, 300)}).FirstErr() != nil, true)
+		}
+	}
+
+	var log strings.Builder
+	sendTooMuch(kfake.WithLogger(kfake.BasicLogger(&log, kfake.LogLevelWarn)))
+	equal(t, "explanations in the logger", strings.Count(log.String(), "batch is too large"), 1)
+	sendTooMuch()
+	equal(t, "explanations on standard error", strings.Count(written(), "batch is too large"), 1)
 }

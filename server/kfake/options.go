@@ -26,6 +26,7 @@ type config struct {
 	network  listeners
 	seeds    map[string]int32 // the number of partitions, by topic
 	sasl     bool
+	logins   map[login]string // passwords
 	acls     []kmsg.CreateACLsRequestCreation
 	versions *kversion.Versions
 	err      error
@@ -34,7 +35,7 @@ type config struct {
 // newConfig applies options to kfake's defaults.
 func newConfig(opts []Opt) *config {
 	c := &config{Options: cluster.NewOptions(), network: listeners{TCP: network.NewTCP()}, seeds: map[string]int32{}}
-	c.Brokers, c.Network, c.Users, c.Logger = 3, &c.network, map[string]string{}, slog.New(slog.DiscardHandler)
+	c.Brokers, c.Network, c.logins, c.Logger = 3, &c.network, map[login]string{}, slog.New(slog.DiscardHandler)
 	c.Configs = map[string]string{
 		"num.partitions": "10", "auto.create.topics.enable": "false", "group.max.session.timeout.ms": "300000",
 		// kfake has no lower limits for these timers.
@@ -42,6 +43,7 @@ func newConfig(opts []Opt) *config {
 		"group.share.min.heartbeat.interval.ms": "1", "group.share.min.session.timeout.ms": "1",
 	}
 	c.FitReplicas = true
+	c.Refusals = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("from", "minikafka")
 	for _, opt := range opts {
 		opt(c)
 	}
@@ -55,10 +57,8 @@ func newConfig(opts []Opt) *config {
 	if c.Configs["default.replication.factor"] == "" {
 		c.Configs["default.replication.factor"] = strconv.Itoa(min(3, c.Brokers))
 	}
-	if !c.sasl {
-		c.Users = nil
-	} else if len(c.Users) == 0 {
-		Superuser("SCRAM-SHA-256", "admin", "admin")(c)
+	if c.sasl {
+		c.requireSASL()
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.seeds)) {
 		c.Topics = append(c.Topics, c.topic(name, c.seeds[name], nil))
@@ -98,22 +98,16 @@ func ListenFn(fn func(network, address string) (net.Listener, error)) Opt {
 // TLS encrypts the connections of clients.
 func TLS(server *tls.Config) Opt { return func(c *config) { c.network.tls = server } }
 
-// EnableSASL makes clients authenticate. Without a [Superuser], name and password are "admin".
+// EnableSASL makes clients authenticate. Without a [Superuser], name and password are "admin",
+// and the method is SCRAM-SHA-256.
 func EnableSASL() Opt { return func(c *config) { c.sasl = true } }
 
-// Superuser adds a user whom ACLs do not limit. The password works with every method.
+// Superuser adds a user whom ACLs do not limit. The password works only with this SASL method.
 func Superuser(method, user, pass string) Opt {
 	return func(c *config) {
 		c.addUser(method, user, pass)
 		c.Configs["super.users"] += "User:" + user + ";"
 	}
-}
-
-func (c *config) addUser(method, user, pass string) {
-	if methods := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}; !slices.Contains(methods, method) {
-		c.err = fmt.Errorf("%w: unknown SASL method %q: use one of %v", cluster.ErrOption, method, methods)
-	}
-	c.Users[user] = pass
 }
 
 const authorizer = "authorizer.class.name"

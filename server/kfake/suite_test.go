@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -255,6 +256,25 @@ func TestSecurity(t *testing.T) {
 	equal(t, "default user", answerer(patient(t), connect(t, start(t, kfake.EnableSASL()), admin), 0), "broker")
 	_, err := kfake.NewCluster(kfake.EnableSASL(), kfake.Superuser("MAGIC", "ann", "secret"))
 	equal(t, "an unknown method is refused", err != nil, true)
+}
+
+func TestUserIsBoundToItsMethods(t *testing.T) {
+	t.Parallel()
+	c := start(t, kfake.NumBrokers(1), kfake.EnableSASL(),
+		kfake.Superuser("SCRAM-SHA-256", "ann", "a"), kfake.User("SCRAM-SHA-512", "bob", "a"), kfake.Superuser("PLAIN", "eve", "a"),
+		kfake.Superuser("PLAIN", "joe", "a"), kfake.Superuser("SCRAM-SHA-512", "joe", "b"))
+	var accepted []string
+	for _, user := range []string{"ann", "bob", "eve", "joe"} {
+		for _, password := range []string{"a", "b"} {
+			auth := scram.Auth{User: user, Pass: password}
+			for _, m := range []sasl.Mechanism{plain.Auth{User: user, Pass: password}.AsMechanism(), auth.AsSha256Mechanism(), auth.AsSha512Mechanism()} {
+				if answerer(patient(t), connect(t, c, kgo.SASL(m), kgo.RequestRetries(0)), 0) == "broker" {
+					accepted = append(accepted, user+":"+password+" "+m.Name())
+				}
+			}
+		}
+	}
+	equal(t, "logins", strings.Join(accepted, ", "), "ann:a SCRAM-SHA-256, bob:a SCRAM-SHA-512, eve:a PLAIN, joe:a PLAIN, joe:b SCRAM-SHA-512")
 }
 
 func TestConfigsAndVersions(t *testing.T) {

@@ -19,7 +19,7 @@ type ACL struct {
 	Host string
 }
 
-// User adds a user, who may do what the ACLs allow if [EnableACLs] is set. The password works with every method.
+// User adds a user, who may do what the ACLs allow if [EnableACLs] is set. The password works only with this SASL method.
 func User(method, user, pass string, acls ...ACL) Opt {
 	return func(c *config) {
 		c.addUser(method, user, pass)

@@ -2,7 +2,6 @@ package recordapi
 
 import (
 	"errors"
-	"slices"
 	"strconv"
 	"time"
 
@@ -298,21 +297,6 @@ func (p *producing) firstError() (err error) {
 	}
 	return nil
 }
-
-// warn tells the user of batches that cannot be read. The client only gets a code, or not even that.
-func (p *producing) warn() {
-	for i := range p.parts {
-		part := &p.parts[i]
-		refusal, is := errors.AsType[*log.ValidationError](part.err)
-		if is && len(refusal.Records) == 0 && slices.Contains(unreadable, refusal.Err) {
-			p.r.Warn("a client's batch cannot be read, so it is refused: try another compression or another client",
-				"topic", part.topic, "reason", refusal.Message)
-		}
-	}
-}
-
-// unreadable are the errors of a batch that is not encoded correctly, unless they name single records.
-var unreadable = []error{log.ErrUndecodableRecords, log.ErrCorruptMessage, log.ErrWholeRequestCorrupt, log.ErrInvalidRecord}
 
 // note sets the request's Appends, except for records that are no batch and unknown
 // partitions.

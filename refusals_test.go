@@ -1,0 +1,103 @@
+package minikafka
+
+import (
+	"crypto/tls"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+)
+
+// TestRefusalsAreExplained sends each request twice to a cluster without log options. The test's log has one line about it.
+func TestRefusalsAreExplained(t *testing.T) {
+	t.Parallel()
+	send := func(requests ...kmsg.Request) func(net.Conn) {
+		return func(conn net.Conn) {
+			for _, q := range requests {
+				_, _ = rawclient.New(conn, "shop").Request(q) // Some end their connections.
+			}
+		}
+	}
+	produce := func(version, acks int16, batch []byte) func(net.Conn) {
+		return send(&kmsg.ProduceRequest{Version: version, Acks: acks, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
+			Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}},
+		}}})
+	}
+	write := func(bytes string) func(net.Conn) { return func(conn net.Conn) { _, _ = conn.Write([]byte(bytes)) } }
+	useTLS := func(conn net.Conn) { _ = tls.Client(conn, &tls.Config{ServerName: "localhost"}).Handshake() }
+	past := rawclient.NewBatch("a book").At(1)
+	corrupt, zstd := past.Bytes(), past
+	corrupt[len(corrupt)-1]++
+	zstd.Attributes = rawclient.Zstd
+	future := past.At(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()).Bytes()
+	handshake := func(mechanism string) kmsg.Request {
+		return &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism}
+	}
+	wrongPassword := &kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte("\x00ann\x00guess")}
+	failing := func(c *Cluster) { c.Fault(Fault{APIs: []string{"Produce"}, Error: "MESSAGE_TOO_LARGE", Count: Always}) }
+
+	for name, test := range map[string]struct {
+		option  Option
+		prepare func(*Cluster)
+		client  func(net.Conn)
+		want    string // "" means an empty log
+	}{
+		"a healthy producer":  {client: produce(9, -1, past.Bytes())},
+		"a check of the port": {option: TLS(), client: func(net.Conn) {}},
+		"an injected error":   {prepare: failing, client: produce(9, -1, past.Bytes())},
+
+		"a dropped version":  {client: send(&kmsg.DescribeConfigsRequest{}), want: "request=DescribeConfigs version=0 oldestVersion=1"},
+		"a large request":    {option: Config("socket.request.max.bytes", "50"), client: produce(9, 1, past.Bytes()), want: "socket.request.max.bytes"},
+		"a malformed body":   {client: write("\x00\x00\x00\x0b\x00\x03\x00\x01\x00\x00\x00\x01\x00\x00\x00"), want: "request is malformed"},
+		"unexpected TLS":     {client: useTLS, want: "uses TLS only if"},
+		"missing TLS":        {option: TLS(), client: send(&kmsg.MetadataRequest{}), want: "configure TLS"},
+		"missing SASL":       {option: User("ann", "secret"), client: send(&kmsg.MetadataRequest{}), want: "configure SASL"},
+		"a wrong mechanism":  {option: User("ann", "secret"), client: send(handshake("GSSAPI")), want: "sasl.enabled.mechanisms"},
+		"a wrong password":   {option: User("ann", "secret"), client: send(handshake("PLAIN"), wrongPassword), want: "credentials are wrong"},
+		"a large batch":      {option: Config("message.max.bytes", "50"), client: produce(9, 1, past.Bytes()), want: "max.message.bytes"},
+		"a corrupt batch":    {client: produce(9, 1, corrupt), want: "error=CORRUPT_MESSAGE"},
+		"a future timestamp": {client: produce(9, 0, future), want: "brokerTime=2000-01-01"},
+		"a missing key":      {option: Config("log.cleanup.policy", "compact"), client: produce(9, 1, past.Bytes()), want: "without key"},
+		"invalid acks":       {client: produce(9, 2, past.Bytes()), want: "set acks"},
+		"zstd too early":     {client: produce(6, 1, zstd.Bytes()), want: "uses zstd"},
+		"a short session":    {client: send(&kmsg.JoinGroupRequest{Group: "g", SessionTimeoutMillis: 100}), want: "timeoutMs=100 minMs=6000"},
+		"a long transaction": {
+			client: send(&kmsg.InitProducerIDRequest{TransactionalID: new("t"), TransactionTimeoutMillis: 3_600_000}), want: "transaction.max.timeout.ms",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				opts := []Option{Topic("orders", 1), InMemory()}
+				if test.option != nil {
+					opts = append(opts, test.option)
+				}
+				r := &recorder{}
+				c := Start(r, opts...)
+				defer r.end()
+				if test.prepare != nil {
+					test.prepare(c)
+				}
+				for range 2 {
+					conn, err := c.DialContext(t.Context(), "tcp", c.Addrs()[0])
+					if err != nil {
+						t.Fatal(err)
+					}
+					test.client(conn)
+					synctest.Wait()
+					_ = conn.Close()
+				}
+				synctest.Wait()
+				explained := len(r.logs) == 1 && strings.Contains(r.logs[0], test.want) && strings.Contains(r.logs[0], "as Kafka does")
+				if (test.want == "" && len(r.logs) > 0) || (test.want != "" && !explained) {
+					t.Errorf("want %q, got the log %q", test.want, r.logs)
+				}
+			})
+		})
+	}
+}
