@@ -2,6 +2,7 @@ package adminapi
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -264,4 +265,18 @@ func TestListConfigResources(t *testing.T) {
 			t.Errorf("v%d %v: %s, want %s", c.version, c.types, got, c.want)
 		}
 	}
+}
+
+func TestDescribeConfigsOrder(t *testing.T) {
+	t.Parallel()
+	f := newFakeController(noController)
+	var got []string
+	for _, q := range []*kmsg.DescribeConfigsRequest{describeRequest(2, "a"), describeRequest(32, "g"), describeRequest(4, "1")} {
+		r := ask[*kmsg.DescribeConfigsResponse](f, DescribeConfigs, q).Resources[0]
+		for _, c := range r.Configs {
+			got = append(got, fmt.Sprint(r.ResourceType, " ", c.Name))
+		}
+	}
+	compare(t, "the first config", got[:1], []string{"TOPIC compression.type"})
+	compare(t, "configs", got, strings.Split(strings.TrimSpace(configOrder), "\n")[1:])
 }

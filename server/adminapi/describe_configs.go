@@ -41,6 +41,7 @@ func DescribeConfigs(r *broker.Request, q *kmsg.DescribeConfigsRequest) (kmsg.Re
 				a.Configs = append(a.Configs, configAnswer(q, &entries[j]))
 			}
 		}
+		sortAsKafka(resource.ResourceType, a.Configs)
 		resp.Resources = append(resp.Resources, a)
 	}
 	return resp, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
@@ -22,6 +23,9 @@ func (i isrChanger) AlterISR(ctx context.Context, c replication.ISRChange) (repl
 	}
 	for _, m := range c.ISR {
 		cmd.NewISR = append(cmd.NewISR, election.ISRMember{ID: m.Broker, Epoch: m.Epoch})
+	}
+	if delay := i.b.Config.Timing.Reassign; delay > 0 && i.addsReplica(c) {
+		Wait(ctx, delay)
 	}
 	answer, err := i.b.Controller.Do(ctx, cmd)
 	switch {
@@ -50,5 +54,13 @@ func (i isrChanger) ReportOffline(ctx context.Context, id log.PartitionID) error
 	}
 	return i.b.reportOffline(ctx, &election.ReportOffline{
 		Broker: i.b.Config.ID, BrokerEpoch: i.b.epoch.Load(), Partitions: []log.PartitionID{id},
+	})
+}
+
+// addsReplica reports whether a change takes a new replica of a reassignment into the ISR.
+func (i isrChanger) addsReplica(c replication.ISRChange) bool {
+	p := i.b.Image().Partition(c.ID)
+	return p != nil && slices.ContainsFunc(c.ISR, func(m replication.ISRMember) bool {
+		return slices.Contains(p.Adding, m.Broker) && !slices.Contains(p.ISR, m.Broker)
 	})
 }

@@ -31,6 +31,9 @@ type Timings struct {
 	WaitForOldSession bool
 	// RetryISR is how long a leader waits before it repeats a failed change of the ISR.
 	RetryISR time.Duration
+	// Reassign is the least time that a reassignment to another broker takes. In Kafka, even
+	// that of an empty partition lasts long enough to be listed.
+	Reassign time.Duration
 	// Forward is how long a broker looks for an active controller before it answers a
 	// client with REQUEST_TIMED_OUT.
 	Forward time.Duration
@@ -80,6 +83,7 @@ func KafkaTimings() Timings {
 		Configs:           map[string]string{},
 		WaitForOldSession: true,
 		RetryISR:          50 * time.Millisecond,
+		Reassign:          200 * time.Millisecond,
 		Forward:           time.Minute,
 		Wait:              3 * time.Minute,
 	}
@@ -171,5 +175,6 @@ func (t Timings) timing(static, set map[string]string) (broker.Timing, error) {
 	out.Election.WaitForOldSession = t.WaitForOldSession
 	out.Election.ForwardTimeout = t.Forward
 	out.Replication.RetryISR = t.RetryISR
+	out.Reassign = t.Reassign
 	return out, nil
 }

@@ -1,12 +1,14 @@
 package configs_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 )
 
@@ -24,8 +26,9 @@ func document(t *testing.T) string {
 minikafka knows every config of Apache Kafka 4.4.0. The ones in these tables have an effect. The others are only validated, stored and shown by
 ` + "`DescribeConfigs`" + `. Ids, racks, addresses and directories are set by options such as ` + "`minikafka.Racks`" + `.
 
-The defaults are Kafka's, except that some timeouts and intervals are shorter unless you use ` + "`KafkaTimings`" + ` or ` + "`--timings kafka`" + `.
-` + "`server/cluster/timings.go`" + ` lists them.
+The defaults are Kafka's, except that some timeouts and intervals are shorter, so that tests are fast. For these, the tables show
+both defaults. ` + "`KafkaTimings`" + ` and ` + "`--timings kafka`" + ` choose Kafka's.
+Unless you set them, the timeouts of nodes [apply only after a fault](GO.md#timeouts).
 
 A duration of more than a hundred years counts as a hundred years, so you can write the largest integer to mean "never". The log
 cleaner, and the checks of retention and of producer ids, run at most every 10 ms.
@@ -62,8 +65,12 @@ This page is written by ` + "`go test ./server/configs -run TestDocument -update
 	return b.String()
 }
 
+// defaultOf also shows minikafka's default, if it differs. A group inherits that of the broker.
 func defaultOf(c *configs.Config) string {
+	fast, differs := cluster.FastTimings().Configs[cmp.Or(c.Broker, c.Name)]
 	switch {
+	case differs:
+		return "`" + fast + "` (Kafka: `" + *c.Default + "`)"
 	case c.Default == nil:
 		return "null"
 	case *c.Default == "":
