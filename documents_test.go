@@ -100,6 +100,7 @@ func TestReadme(t *testing.T) {
 	shows(t, "README.md", "example", standaloneTest(t, "TestAcksOneLosesAnOrder"))
 	shows(t, "docs/GO.md", "producer", standaloneTest(t, "TestOrderSurvivesACrash"))
 	shows(t, "docs/GO.md", "consumer", standaloneTest(t, "TestCommitSurvivesACrash"))
+	shows(t, "docs/GO.md", "shared", "```go\n"+read(t, "internal/testkit/sharedsuite/main_test.go")+"```\n")
 	shows(t, "docs/SCHEMAS.md", "registry", "```go\n"+read(t, "integration/registry/main.go")+"```\n")
 	shows(t, "docs/SCHEMAS.md", "client", "```python\n"+read(t, "integration/registry/orders.py")+"```\n")
 }

@@ -1,0 +1,63 @@
+package shop
+
+import (
+	"log"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+var kafka engine.Cluster
+
+func TestMain(m *testing.M) {
+	var err error
+	kafka, err = minikafka.New(minikafka.Brokers(3), minikafka.Config("default.replication.factor", "3"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer kafka.Close()
+	m.Run()
+}
+
+func TestProduce(t *testing.T) {
+	t.Parallel()
+	send(t, "payments", "10 EUR")
+}
+
+// This test is not parallel, so no other test runs while the broker is down.
+func TestProduceAfterACrash(t *testing.T) {
+	send(t, "orders", "a book")
+	leader, err := kafka.Leader("orders", 0)
+	check(t, err)
+	check(t, leader.Crash())
+	t.Cleanup(func() { // The next test gets a healthy cluster.
+		check(t, leader.Restart())
+		check(t, kafka.WaitHealthy())
+	})
+	send(t, "orders", "a pen")
+}
+
+func send(t *testing.T, topic, value string) {
+	t.Helper()
+	producer, err := kgo.NewClient(
+		kgo.SeedBrokers(kafka.Addrs()...),
+		kgo.AllowAutoTopicCreation(),
+		kgo.MetadataMinAge(10*time.Millisecond),
+		kgo.RecordDeliveryTimeout(time.Minute),
+		kgo.UnknownTopicRetries(-1),
+	)
+	check(t, err)
+	defer producer.Close()
+	check(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
