@@ -121,7 +121,7 @@ func TestReadmeQuotesTheConformanceTable(t *testing.T) {
 func TestTroubleshootingHasEveryMessage(t *testing.T) {
 	t.Parallel()
 	page, source := read(t, "docs/TROUBLESHOOTING.md"), ""
-	for _, pattern := range []string{"internal/explore/*.go", "internal/explore/judge/*.go", "internal/explore/match/*.go"} {
+	for _, pattern := range []string{"internal/explore/*.go", "internal/explore/*/*.go"} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)
@@ -141,7 +141,7 @@ func TestTroubleshootingHasEveryMessage(t *testing.T) {
 		}
 	}
 	// The first words of a message end at its advice, or at a part that varies.
-	for _, message := range regexp.MustCompile(`undecided\("(?:%\w )?([^"%:]+)`).FindAllStringSubmatch(source, -1) {
+	for _, message := range regexp.MustCompile(`Undecided\("(?:%\w )?([^"%:]+)`).FindAllStringSubmatch(source, -1) {
 		if !strings.Contains(page, strings.TrimSpace(message[1])) {
 			t.Errorf("docs/TROUBLESHOOTING.md has no row for the message %q", message[1])
 		}

@@ -45,7 +45,7 @@ func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) 
 	plan.Replay = func(name string) string {
 		return fmt.Sprintf("go test -run '^%s$'", strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSuffix(t.Name()+"/"+name, "/")), "'", "."))
 	}
-	report, err := explore.Explore(t.Context(), plan, func(_ context.Context, run *explore.Run) error {
+	program := explore.Test(func(_ context.Context, run *explore.TestRun) error {
 		chosen := false
 		subtest := func(t *testing.T) (judge func()) {
 			chosen = true
@@ -61,6 +61,7 @@ func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) 
 		}
 		return nil
 	})
+	report, err := explore.Explore(t.Context(), program, plan)
 	check(t, err)
 	t.Logf("\n%v", report)
 	if len(report.Runs) > 0 {
@@ -69,7 +70,7 @@ func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) 
 }
 
 // try runs the test once. The run is judged after the test's own cleanups, which may flush a producer, unless judge is called earlier.
-func try(t *testing.T, run *explore.Run, test func(*testing.T, *Cluster), opts []Option) (judge func()) {
+func try(t *testing.T, run *explore.TestRun, test func(*testing.T, *Cluster), opts []Option) (judge func()) {
 	c := Start(t, opts...)
 	check(t, run.Begin(c.cluster))
 	returned := make(chan struct{})
@@ -84,7 +85,7 @@ func try(t *testing.T, run *explore.Run, test func(*testing.T, *Cluster), opts [
 	}
 	judge = sync.OnceFunc(func() {
 		backstage.Of(c.cluster).NoteAudit() // the verdict decides about expectations, even if the run cannot be judged
-		report := run.EndTest(t.Failed(), t.Skipped(), hung)
+		report := run.End(t.Failed(), t.Skipped(), hung)
 		_, _ = fmt.Fprintln(t.Output(), report.Verdict())
 		if report.Fails() {
 			t.Fail()

@@ -14,7 +14,11 @@ import (
 
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/done"
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -42,7 +46,7 @@ Exit codes:
 type exploreFlags struct {
 	serveFlags
 	plan               explore.Options
-	program            explore.Program
+	program            supervisor.Command
 	inputs, properties []string
 	page, junit        string
 	saved              string
@@ -67,17 +71,17 @@ func newExplore(o *clientOptions) *cobra.Command {
 	flags.StringArrayVar(&f.inputs, "input", nil, "records for the program to read: `TOPIC=a,b,c` or TOPIC=@FILE; may be repeated")
 	flags.StringArrayVar(&f.properties, "property", nil, "how to parse the lines of --input: a `name=value` property of Kafka's console producer, such as parse.key=true")
 	flags.StringVar(&f.program.Drive, "drive", "", "shell `command` that calls the service once, and exits with 0 if the service accepts the call; $MINIKAFKA_CALL is the number of the call")
-	flags.IntVar(&f.program.Calls, "calls", explore.DefaultCalls, "`number` of --drive calls in each run")
+	flags.IntVar(&f.program.Calls, "calls", supervisor.DefaultCalls, "`number` of --drive calls in each run")
 	flags.StringVar(&f.program.Results, "results", "", "shell `command` that prints the results that the program stores outside Kafka, one per line")
 	flags.StringSliceVar(&f.plan.Ignore, "ignore-topic", nil, "inject no accidents into this `topic`, and do not check its records; may be repeated")
 	flags.BoolVar(&f.program.Job, "job", false, "the program exits by itself, so wait until it does")
 	flags.BoolVar(&f.program.Service, "service", false, "the program does not exit by itself, so stop it when it has finished its work")
 	flags.StringVar(&f.program.Check, "check", "", "your own check: a shell `command` that runs after each run in which the program succeeds; its failure is a finding")
-	flags.DurationVar(&f.program.Quiet, "quiet-for", explore.DefaultQuiet, "idle time after which a service counts as finished")
+	flags.DurationVar(&f.program.Quiet, "quiet-for", done.DefaultQuiet, "idle time after which a service counts as finished")
 	flags.IntVar(&f.plan.Runs, "runs", explore.DefaultRuns, "largest `number` of runs with an accident")
 	flags.DurationVar(&f.plan.Budget, "budget", explore.DefaultBudget, "start no further run after this time")
 	flags.StringSliceVar(&f.plan.Only, "only", nil, "replay one run by the name that its finding shows: `ACCIDENT@POINT`; may be repeated")
-	flags.StringSliceVar(&f.plan.Also, "also", nil, "further `accidents` to try: bad-record, slow-member, or all")
+	flags.StringSliceVar(&f.plan.Also, "also", nil, "further `accidents` to try: "+strings.Join(scenario.NamesOnRequest(), ", ")+", or all")
 	flags.StringSliceVar(&f.plan.Skip, "skip", nil, "`accidents` to leave out: everywhere, or at one moment, as in rebalance@work")
 	flags.StringVar(&f.program.Break, "break", "", "shell `command` for an accident of your own, such as one that stops a database")
 	flags.StringVar(&f.program.Mend, "mend", "", "shell `command` that undoes --break after the outage")
@@ -120,21 +124,21 @@ func (f *exploreFlags) run(cmd *cobra.Command, o *clientOptions, args []string) 
 	if err := f.prepareSave(); err != nil {
 		return err
 	}
-	report, err := f.explore(cmd, o, args)
+	r, err := f.explore(cmd, o, args)
 	switch {
 	case f.forWrapper:
 		return err
-	case err == nil, errors.Is(err, explore.ErrUndecided):
-		return f.tell(report, o.json, cmd.OutOrStdout())
+	case err == nil, errors.Is(err, judge.ErrUndecided):
+		return f.tell(r, o.json, cmd.OutOrStdout())
 	}
 	// The files of an earlier exploration must not stay.
-	report = explore.NewReport()
-	report.Undecided = err.Error()
-	_ = f.save(report, cmd.OutOrStdout()) // the first error says more
+	r = report.New()
+	r.Undecided = err.Error()
+	_ = f.save(r, cmd.OutOrStdout()) // the first error says more
 	return err
 }
 
-func (f *exploreFlags) explore(cmd *cobra.Command, o *clientOptions, args []string) (*explore.Report, error) {
+func (f *exploreFlags) explore(cmd *cobra.Command, o *clientOptions, args []string) (*report.Report, error) {
 	options, err := f.optionsWithLog(cmd.ErrOrStderr())
 	if err != nil {
 		return nil, err
@@ -159,15 +163,14 @@ func (f *exploreFlags) explore(cmd *cobra.Command, o *clientOptions, args []stri
 	stdin := repeatable(os.Stdin)
 	f.program.Args = args
 	f.program.Stdin = stdin
-	f.plan.Program = &f.program
 	f.plan.Replay = replayCommand(os.Args, args, stdin, cmd.Flags())
-	runner := f.runner(clusters)
+	f.placeClusters(clusters)
 	if !o.json {
 		update, end := showProgress(cmd.ErrOrStderr())
 		defer end()
 		f.plan.Progress = update
 	}
-	return explore.Explore(ctx, f.plan, runner)
+	return explore.Explore(ctx, &f.program, f.plan)
 }
 
 // check refuses a wrong command line before the first run.
@@ -204,6 +207,8 @@ func (f *exploreFlags) checkWork() error {
 		return errors.New("--drive calls a service: leave out --job")
 	case p.Calls < 1:
 		return errors.New("--calls must be positive")
+	case p.Calls > supervisor.MaxCalls:
+		return fmt.Errorf("--calls is %d, but the limit is %d: a few calls are enough to find most mistakes", p.Calls, supervisor.MaxCalls)
 	case f.changed("calls") && p.Drive == "":
 		return errors.New("--calls needs --drive 'COMMAND', which makes a call")
 	case (p.Break == "") != (p.Mend == ""):

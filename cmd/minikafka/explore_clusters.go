@@ -17,7 +17,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/datadir"
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -28,16 +28,16 @@ const (
 	portEnv   = "MINIKAFKA_PORT"
 )
 
-// runner decides where the clusters listen, and so how many can run at a time.
-func (f *exploreFlags) runner(c *clusters) explore.Runner {
+// placeClusters decides where the clusters listen, and so how many can run at a time.
+func (f *exploreFlags) placeClusters(c *clusters) {
 	ports := newPorts()
-	run := func(ctx context.Context, r *explore.Run, listen string) error {
+	f.program.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
 		port, lock, err := ports.reserve()
 		if err != nil {
 			return err
 		}
 		defer lock.Close()
-		return c.with(listen, func(c engine.Cluster, s started, dir string) error {
+		return c.with(r.Listen, func(c engine.Cluster, s started, dir string) error {
 			self, _ := os.Executable() // without it, scripts need minikafka on their PATH
 			path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + filepath.Dir(self)
 			return r.Execute(ctx, c, append(programEnviron(s), runDirEnv+"="+dir, fmt.Sprint(portEnv, "=", port), path))
@@ -49,11 +49,11 @@ func (f *exploreFlags) runner(c *clusters) explore.Runner {
 	}
 	f.plan.ParallelIsDefault = f.plan.Parallel == 0
 	f.plan.Parallel = cmp.Or(f.plan.Parallel, 4*runtime.GOMAXPROCS(0))
-	if !c.fixed() {
-		return explore.FindAddress(cmp.Or(c.env(listenEnv), "127.0.0.1:9092"), run)
+	if c.fixed() {
+		f.plan.Parallel = 1
+	} else {
+		f.program.BuiltInAddress = cmp.Or(c.env(listenEnv), "127.0.0.1:9092")
 	}
-	f.plan.Parallel = 1
-	return func(ctx context.Context, r *explore.Run) error { return run(ctx, r, "") }
 }
 
 // isShared reports whether a line for the shell is the same in all runs, so that it would reach the port or data of another.

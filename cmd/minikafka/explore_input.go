@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/fixtures"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -35,7 +35,7 @@ func (f *exploreFlags) readInputs(warnings io.Writer) error {
 type source func(sink fixtures.Sink) (line int, err error)
 
 // readInput checks TOPIC=a,b,c or TOPIC=@FILE.
-func readInput(text string, lines fixtures.Lines, warnings io.Writer) (in explore.Input, err error) {
+func readInput(text string, lines fixtures.Lines, warnings io.Writer) (in supervisor.Input, err error) {
 	topic, what, _ := strings.Cut(text, "=")
 	in.Topic = strings.TrimSpace(topic)
 	if in.Topic == "" || what == "" {

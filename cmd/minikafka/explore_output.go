@@ -19,11 +19,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/export"
 	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // tell prints and saves the report. Its error has the exit code.
-func (f *exploreFlags) tell(r *explore.Report, asJSON bool, stdout io.Writer) error {
+func (f *exploreFlags) tell(r *report.Report, asJSON bool, stdout io.Writer) error {
 	switch {
 	case f.page == stdoutPage || f.junit == stdoutPage:
 	case asJSON:
@@ -64,16 +66,18 @@ func (f *exploreFlags) judgeSaved(cmd *cobra.Command, o *clientOptions, args []s
 	if others {
 		return errors.New("a saved run has its own program and options: use --judge FILE only with --json, --html or --junit")
 	}
-	report, err := explore.JudgeSaved(f.saved)
+	r, err := explore.JudgeSaved(f.saved)
 	if err != nil {
 		return err
 	}
-	return f.tell(report, o.json, cmd.OutOrStdout())
+	return f.tell(r, o.json, cmd.OutOrStdout())
 }
 
 // save writes the files that were asked for.
-func (f *exploreFlags) save(r *explore.Report, stdout io.Writer) error {
-	return errors.Join(writeReport("--html", f.page, r.WriteHTML, stdout), writeReport("--junit", f.junit, r.WriteJUnit, stdout))
+func (f *exploreFlags) save(r *report.Report, stdout io.Writer) error {
+	html := func(w io.Writer) error { return export.HTML(w, r) }
+	junit := func(w io.Writer) error { return export.JUnit(w, r) }
+	return errors.Join(writeReport("--html", f.page, html, stdout), writeReport("--junit", f.junit, junit, stdout))
 }
 
 var (

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // exploring is a place where the shell finds minikafka, and shop: a producer with acks=1.
@@ -137,7 +137,7 @@ func TestExplore(t *testing.T) {
 func TestExploreReportsAndReplays(t *testing.T) {
 	t.Parallel()
 	x := newExploring(t)
-	var r explore.Report
+	var r report.Report
 	out := x.expect(exploreOrders+`--runs 1 --json --html page --junit=xml --save runs -- sh -c 'echo "<i>"; shop a "$0"' "<b>it's"`, 3, "")
 	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Findings) != 1 || r.LeftOut != 22 {
 		t.Fatalf("%v: %s", err, out)

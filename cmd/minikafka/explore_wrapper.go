@@ -46,7 +46,7 @@ func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clu
 	f.plan.Parallel = 1
 	f.plan.Only = append(f.plan.Only, strings.Fields(os.Getenv(onlyEnv))...)
 	f.plan.Replay = func(name string) string { return "this test with " + onlyEnv + "=" + name }
-	report, err := explore.Explore(ctx, f.plan, func(ctx context.Context, r *explore.Run) error {
+	test := explore.Test(func(ctx context.Context, r *explore.TestRun) error {
 		return clusters.with("", func(c engine.Cluster, s started, _ string) error {
 			if err := r.Begin(c); err != nil {
 				return err
@@ -56,11 +56,12 @@ func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clu
 			case <-ctx.Done():
 				return ctx.Err()
 			case answer := <-answers:
-				ended := r.EndTest(answer == "failed", answer == "skipped", answer == "hung")
+				ended := r.End(answer == "failed", answer == "skipped", answer == "hung")
 				return out.Encode(wrapperVerdict{ended.Verdict(), ended.Fails(), !ended.Happened()})
 			}
 		})
 	})
+	report, err := explore.Explore(ctx, test, f.plan)
 	if report != nil {
 		err = cmp.Or(err, f.save(report, cmd.ErrOrStderr()), report.Err())
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -45,7 +45,7 @@ func TestReleased(t *testing.T) {
 	// What reports contain depends on what has happened, so their types are compared.
 	for name, report := range map[string]any{
 		"audit": audit.Report{}, "status": cluster.Status{}, "stats": batches.Report{},
-		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{}, "explore": explore.Report{},
+		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{}, "explore": report.Report{},
 	} {
 		have.addType("report "+name+": ", reflect.TypeOf(report))
 	}

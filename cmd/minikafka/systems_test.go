@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // These tests need no sh, so that run and explore are also tested on Windows.
@@ -47,7 +47,7 @@ func TestReplayKeepsQuotes(t *testing.T) {
 	}
 	_, stdout, stderr := p.run("explore", "--json", "--topic", "orders:1", "--setup", setup, "--expect", "orders=@"+expected,
 		"--", exe, "produce", "orders", "sent")
-	var report explore.Report
+	var report report.Report
 	if err := json.Unmarshal([]byte(stdout), &report); err != nil || len(report.Findings) != 1 {
 		t.Fatalf("%v: %s%s", err, stdout, stderr)
 	}

@@ -94,6 +94,10 @@ func TestRootPackageImportsNothingOfTheCommand(t *testing.T) {
 		"golang.org/x/text/encoding",
 		root + "/internal/console",
 		root + "/internal/control",
+		root + "/internal/explore/done",
+		root + "/internal/explore/export",
+		root + "/internal/explore/process",
+		root + "/internal/explore/supervisor",
 	}
 	for edge := range strings.SplitSeq(edges, "\n") {
 		if _, imported, _ := strings.Cut(edge, " imports "); slices.Contains(unwanted, imported) {

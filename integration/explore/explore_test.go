@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 var (
@@ -64,9 +64,9 @@ func (p program) command(t testing.TB, bin string) (args, env []string) {
 }
 
 // explorer returns a function that explores the program with further flags.
-func (p program) explorer(t testing.TB, bin string) func(flags ...string) *explore.Report {
+func (p program) explorer(t testing.TB, bin string) func(flags ...string) *report.Report {
 	args, env := p.command(t, bin)
-	return func(flags ...string) (r *explore.Report) {
+	return func(flags ...string) (r *report.Report) {
 		t.Helper()
 		line := slices.Concat([]string{"explore", "--json", "--with-parent", "--topic=" + cmp.Or(p.topic, "orders:2"), "--set=min.insync.replicas=2"}, flags, p.flags, args, p.args)
 		cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "minikafka"), line...)
@@ -80,7 +80,7 @@ func (p program) explorer(t testing.TB, bin string) func(flags ...string) *explo
 	}
 }
 
-func logReport(t testing.TB, r *explore.Report) {
+func logReport(t testing.TB, r *report.Report) {
 	t.Helper()
 	t.Logf("%s %s (%v) %v %s", r.Normal(), r.Tally(), r.Took, r.Outputs, r.Undecided)
 	for _, f := range r.Findings {
@@ -92,7 +92,7 @@ func logReport(t testing.TB, r *explore.Report) {
 }
 
 // expectNoFinding checks the report about a correct program. Runs that gave up or were not reached prove nothing.
-func expectNoFinding(t *testing.T, r *explore.Report) {
+func expectNoFinding(t *testing.T, r *report.Report) {
 	t.Helper()
 	var completed, gaveUp int
 	for _, run := range r.Runs {
@@ -129,7 +129,7 @@ func newTally(t *testing.T, percent int64) *tally {
 }
 
 // replay repeats a run n times, and counts the replays that show its finding.
-func (c *tally) replay(t *testing.T, try func(...string) *explore.Report, run *explore.RunReport, n int, shows func(*explore.RunReport) bool) {
+func (c *tally) replay(t *testing.T, try func(...string) *report.Report, run *report.Run, n int, shows func(*report.Run) bool) {
 	t.Helper()
 	if n == 0 {
 		return
@@ -149,7 +149,7 @@ func (c *tally) replay(t *testing.T, try func(...string) *explore.Report, run *e
 }
 
 // shownBy reports whether a run has the program's finding.
-func (p program) shownBy(r *explore.RunReport) bool {
+func (p program) shownBy(r *report.Run) bool {
 	return regexp.MustCompile("(?s)" + p.want).MatchString(r.Name + " " + r.Verdict() + "\n" + r.Output)
 }
 

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -32,7 +32,7 @@ var tableLock sync.Mutex
 type measured struct{ versions, runs, results string }
 
 // updateTable writes the row of a service. The other rows keep what they have measured.
-func updateTable(t *testing.T, s service, r *explore.Report) {
+func updateTable(t *testing.T, s service, r *report.Report) {
 	tableLock.Lock()
 	defer tableLock.Unlock()
 	page := readFile(t, tablePage)
@@ -43,13 +43,13 @@ func updateTable(t *testing.T, s service, r *explore.Report) {
 	}
 }
 
-func measure(t *testing.T, s service, r *explore.Report) measured {
-	happened := slices.DeleteFunc(slices.Clone(r.Runs), func(run *explore.RunReport) bool { return !run.Happened() })
+func measure(t *testing.T, s service, r *report.Report) measured {
+	happened := slices.DeleteFunc(slices.Clone(r.Runs), func(run *report.Run) bool { return !run.Happened() })
 	return measured{versions: s.versions(t), runs: fmt.Sprint(len(happened)), results: results(happened)}
 }
 
 // results says which accidents have led to which outcome, the worst first.
-func results(all []*explore.RunReport) string {
+func results(all []*report.Run) string {
 	var parts []string
 	for _, outcome := range []struct {
 		kind  audit.Kind
@@ -75,8 +75,8 @@ func results(all []*explore.RunReport) string {
 }
 
 // accidentsWith returns the kinds of accidents whose runs have an outcome, or such a finding beside a worse one.
-func accidentsWith(all []*explore.RunReport, kind audit.Kind) (accidents []string) {
-	isKind := func(f explore.Finding) bool { return judge.KnownAs(f.Kind) == kind }
+func accidentsWith(all []*report.Run, kind audit.Kind) (accidents []string) {
+	isKind := func(f report.Finding) bool { return judge.KnownAs(f.Kind) == kind }
 	for _, run := range all {
 		name, _, _ := strings.Cut(run.Name, "@")
 		shows := run.Outcome == judge.Outcome(kind) || slices.ContainsFunc(run.Findings, isKind)

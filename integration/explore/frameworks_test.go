@@ -18,7 +18,7 @@ import (
 
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -75,7 +75,7 @@ func TestFailingMavenSuite(t *testing.T) {
 }
 
 // expectTruth checks that the runs show each mistake of the service, or none if it is correct.
-func (s service) expectTruth(t *testing.T, r *explore.Report) {
+func (s service) expectTruth(t *testing.T, r *report.Report) {
 	t.Helper()
 	if r.Undecided != "" {
 		t.Fatal(r.Undecided)
@@ -91,7 +91,7 @@ func (s service) expectTruth(t *testing.T, r *explore.Report) {
 		}
 	}
 	for _, mistake := range s.truth {
-		shows := func(run *explore.RunReport) bool {
+		shows := func(run *report.Run) bool {
 			return run.Fails() && regexp.MustCompile("(?s)"+mistake).MatchString(run.Name+" "+run.Verdict())
 		}
 		if !slices.ContainsFunc(r.Runs, shows) {
@@ -101,10 +101,10 @@ func (s service) expectTruth(t *testing.T, r *explore.Report) {
 }
 
 // explorer returns a function that explores the service with flags.
-func (s service) explorer(t testing.TB, bin string) func(t testing.TB, flags ...string) *explore.Report {
+func (s service) explorer(t testing.TB, bin string) func(t testing.TB, flags ...string) *report.Report {
 	install.Need(t, "curl")
 	args, env := s.command(t)
-	return func(t testing.TB, flags ...string) (r *explore.Report) {
+	return func(t testing.TB, flags ...string) (r *report.Report) {
 		t.Helper()
 		line := slices.Concat([]string{"explore", "--json", "--with-parent"}, flags, strings.Fields(*more), args)
 		cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "minikafka"), line...)

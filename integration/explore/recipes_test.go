@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // recipes returns the commands of the five recipes in docs/EXPLORE.md.
@@ -24,14 +24,14 @@ func recipes(t testing.TB) []string {
 }
 
 // follow runs a recipe for a program in the directory recipes, with further flags.
-func follow(t testing.TB, bin, recipe, flags string) *explore.Report {
+func follow(t testing.TB, bin, recipe, flags string) *report.Report {
 	t.Helper()
 	install.Need(t, "curl")
 	return followIn(t, "recipes", install.Python(t), bin, recipe, flags)
 }
 
 // followIn runs a recipe in a directory, with further variables and flags.
-func followIn(t testing.TB, dir string, env []string, bin, recipe, flags string) (r *explore.Report) {
+func followIn(t testing.TB, dir string, env []string, bin, recipe, flags string) (r *report.Report) {
 	t.Helper()
 	line := "exec" + strings.Replace(recipe, " explore ", " explore --json --with-parent "+flags+" ", 1)
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", line)
@@ -67,7 +67,7 @@ func TestRecipesForFrameworks(t *testing.T) {
 		t.Skip("make explore runs this")
 	}
 	bin := buildCommand(t)
-	wantLoss := func(t *testing.T, r *explore.Report) {
+	wantLoss := func(t *testing.T, r *report.Report) {
 		t.Helper()
 		if !strings.Contains(fmt.Sprint(r.Findings), "Lost: ") {
 			t.Error("no record was lost")

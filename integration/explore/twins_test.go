@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // pair is a program in the folder twins. It has the mistake of a public report, unless it is told to be careful.
@@ -159,13 +159,13 @@ func (p pair) program(args ...string) program {
 }
 
 // isMistake reports whether a finding has the true outcome and the right advice.
-func (p pair) isMistake(f explore.Finding) bool {
+func (p pair) isMistake(f report.Finding) bool {
 	return f.Fails && string(judge.KnownAs(f.Kind)) == p.outcome && regexp.MustCompile(p.fix).MatchString(f.Fix)
 }
 
-func (p pair) shownBy(r *explore.RunReport) bool { return slices.ContainsFunc(r.Findings, p.isMistake) }
+func (p pair) shownBy(r *report.Run) bool { return slices.ContainsFunc(r.Findings, p.isMistake) }
 
-func (p pair) meetsDefect(r *explore.RunReport) bool {
+func (p pair) meetsDefect(r *report.Run) bool {
 	return r.Outcome == "hung" && strings.HasPrefix(r.Name, p.hangsAfter+"@")
 }
 

@@ -4,237 +4,129 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/internal/explore/watch"
 )
 
-// baseline is what the program does without faults.
-type baseline struct {
-	*judge.Normal
-	// histories are those of the runs without faults, if runs are saved.
-	histories []judge.History
-	// took is the time of the first run.
-	took time.Duration
-	// inputs is the number of records of --input.
-	inputs int
-	// service is set if the program does not end by itself. Then stopCode is its exit code after SIGTERM.
-	service  bool
-	stopCode int
-	// commitsOnStop is set if it commits only when it gets SIGTERM, and commitsAtWork if it does so earlier.
-	commitsOnStop, commitsAtWork bool
-	// endless is set if it takes no work, and never stops sending.
-	endless bool
-	// longestSilence is the longest after which it goes on with its work.
-	longestSilence time.Duration
-	// untilCommit is the time from each landmark to its first commit.
-	untilCommit [landmarkCount]time.Duration
-	// callsFeed is set if the calls of --drive write its input.
-	callsFeed bool
-	// unread is the number of records that it leaves unread.
-	unread int
-	// leftovers are what --results printed before the first run.
-	leftovers []byte
+// foundWithoutFaults ends an exploration whose program has a finding without any accident.
+type foundWithoutFaults struct{ *report.Run }
 
-	// The points of a target are those after skipped, up to last.
-	skipped, last counts
-	batches       map[accident.Target][]batch
-	// scattered topics have their records in other partitions from run to run, and noise topics get no accidents.
-	scattered, noise map[string]bool
-	reads            map[string]bool
-	// inGroup is set if it joins a group or commits, and subscribes if its group rebalances.
-	inGroup, subscribes bool
-	// session is the timeout of its members. evictedAfter is their poll interval instead, if that can be waited for.
-	session, evictedAfter time.Duration
-	replicas              map[string]int
-	brokers               int
-	// unsupported are the accidents that the engine cannot stage.
-	unsupported []accident.Kind
-}
+func (f foundWithoutFaults) Error() string { return f.Verdict() }
 
 // learn runs the program without faults: alone, and then again to see what varies.
 func (e *explorer) learn(ctx context.Context) error {
-	first := e.newRun(scenario{})
-	if err := e.faultless(ctx, first, "without faults"); err != nil {
+	spec := e.faultless("without faults")
+	spec.First = true
+	spec.Limit = cmp.Or(e.Timeout, firstLimit)
+	first, err := e.runFaultless(ctx, spec)
+	if err != nil {
 		return err
 	}
-	if first.note != "" {
-		e.report.note("%s", first.note)
-	}
-	e.saveMemory(&first.observed.History)
-	e.normal = newBaseline(first)
-	if err := e.checkEvidence(first); err != nil {
+	e.limitParallel(&first)
+	runs := []run.Result{first}
+	e.baseline = newBaseline(judge.Learn(first.History), spec.Noise(), runs)
+	if err := e.program.CheckBaseline(e.baseline, e.rules, runs); err != nil {
 		return err
 	}
+
 	others, err := e.repeat(ctx)
 	if err != nil {
 		return err
 	}
-	e.normal = newBaseline(first, others...)
+	runs = append(runs, others...)
+	var histories []judge.History
+	for _, r := range runs {
+		histories = append(histories, r.History)
+	}
+	if e.Save != "" {
+		e.withoutFaults = histories
+	}
+	e.baseline = newBaseline(relearn(e.baseline.Normal, histories), spec.Noise(), runs)
 	e.describe()
-	return cmp.Or(e.checkLeftovers(others), e.checkEvidence(first), e.checkEyesight())
+	return cmp.Or(e.program.CheckBaseline(e.baseline, e.rules, runs), e.report.CheckSensitivity(e.baseline.Normal, e.rules))
 }
 
-func newBaseline(first *Run, others ...*Run) *baseline {
-	o := first.observed
-	histories := []judge.History{o.History}
-	for _, r := range others {
-		histories = append(histories, r.observed.History)
-	}
-	n := &baseline{
-		Normal:       relearn(others, histories),
-		took:         first.report.Took,
-		scattered:    map[string]bool{},
-		noise:        first.noise(),
-		reads:        o.reads,
-		inGroup:      o.count(joins...)+o.count("OffsetCommit", "TxnOffsetCommit") > 0,
-		session:      o.session,
-		batches:      o.batches,
-		subscribes:   len(o.joins) > 0,
-		evictedAfter: o.session,
-		replicas:     map[string]int{},
-		brokers:      o.brokers,
-	}
-	if o.pollInterval <= time.Minute {
-		n.evictedAfter = max(o.session, o.pollInterval)
-	}
-	for _, story := range accident.Stories {
-		if story.Supported(first.cluster) != nil {
-			n.unsupported = append(n.unsupported, story.Kind)
-		}
-	}
-	if first.options.Save != "" {
-		n.histories = histories
-	}
-	if first.program != nil {
-		n.learnProgram(first.program)
-	}
-	for topic, l := range o.layouts {
-		n.replicas[topic] = l.replicas
-		n.noise[topic] = n.noise[topic] || n.Sorts[topic] == judge.Noise
-		// A sticky partitioner puts all records into one partition, which it chooses at random.
-		sticky := l.partitions > 1 && len(l.placement) == 1
-		random := n.Sorts[topic] == judge.Masked || n.Sorts[topic] == judge.Counted
-		moves := slices.ContainsFunc(others, func(r *Run) bool { return !maps.Equal(l.placement, r.observed.layouts[topic].placement) })
-		n.scattered[topic] = sticky || random || moves
-	}
-	n.skipped, n.last = first.pointRange()
-	for _, r := range others {
-		n.narrow(r.pointRange())
-	}
-	return n
+// faultless returns a run without faults. occasion is for its messages.
+func (e *explorer) faultless(occasion string) run.Spec {
+	spec := e.spec(scenario.Scenario{})
+	spec.Occasion = occasion
+	return spec
 }
 
-// relearn learns from all runs, unless the later ones add nothing to the first. Large runs take seconds to learn.
-func relearn(later []*Run, all []judge.History) *judge.Normal {
-	differs := func(h judge.History) bool { return len(h.Calls) > 0 || !maps.Equal(h.Outputs, all[0].Outputs) }
-	if len(later) == 0 || slices.ContainsFunc(all, differs) {
-		return judge.Learn(all...)
+// runFaultless carries out a run that must succeed.
+func (e *explorer) runFaultless(ctx context.Context, spec run.Spec) (run.Result, error) {
+	result, err := e.program.Run(ctx, spec)
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return result, err
 	}
-	return later[0].normal.Normal
+	if result.Report.Fails() {
+		return result, foundWithoutFaults{result.Report}
+	}
+	return result, nil
 }
 
-func (n *baseline) learnProgram(s *supervisor) {
-	n.service = n.End == judge.Stopped || s.Service
-	n.stopCode = s.last.exitCode
-	n.endless = s.last.endless
-	n.longestSilence = s.last.longestSilence
-	n.unread = s.last.unread
-	n.untilCommit = s.landmarks.untilCommit()
-	n.callsFeed = s.callers.fed.Load()
-	n.commitsOnStop = s.last.uncommitted > n.Input.Uncommitted
-	n.commitsAtWork = n.Commits() && !n.commitsOnStop
-	n.leftovers = s.results.before
-	n.inputs = s.feeder.total
-}
-
-// pointRange returns the numbers of the records and requests that can have an accident: those after skipped, up to last.
-func (r *Run) pointRange() (skipped, last counts) {
-	skipped = maps.Clone(r.observed.workload)
-	last = maps.Clone(r.observed.seen)
-	if r.program != nil {
-		r.program.driver.exclude(skipped, last)
+// limitParallel makes fewer runs at a time if the first one needs its address for itself, or has many records.
+func (e *explorer) limitParallel(first *run.Result) {
+	if first.Exclusive != "" {
+		e.Parallel = 1
+		e.report.Note("One run at a time: %s.", first.Exclusive)
 	}
-	return skipped, last
-}
-
-// narrow keeps the points that another run has too.
-func (n *baseline) narrow(skipped, last counts) {
-	for target, count := range n.last {
-		n.skipped[target] = max(n.skipped[target], skipped[target])
-		n.last[target] = min(count, last[target])
-		if target.Request == "OffsetCommit" { // later runs do not wait for a commit that comes by the clock
-			n.last[target] = max(n.last[target], min(count, 1))
-		}
-	}
-}
-
-// saveMemory makes fewer runs at a time if each has many records, and collects their garbage sooner.
-func (e *explorer) saveMemory(first *judge.History) {
-	const recordsAtOnce, gcPercent = 500_000, 10
-	records := first.Input.Records
-	for _, out := range first.Outputs {
-		records += out.Records.Len()
-	}
-	if fits := max(1, recordsAtOnce/max(1, records)); fits < e.Parallel && e.ParallelIsDefault {
+	if fits := max(1, run.LargeRun/max(1, first.Size())); fits < e.Parallel && e.ParallelIsDefault {
 		e.Parallel = fits
-		e.report.note("At most %s at a time, to save memory: each has %d records.", plural(fits, "run"), records)
-	}
-	if records > recordsAtOnce && e.Program != nil { // the process of a test is the user's
-		debug.SetGCPercent(gcPercent)
+		e.report.Note("At most %s at a time, to save memory: each has %d records.", report.Plural(fits, "run"), first.Size())
 	}
 }
 
 // repeat returns further runs without faults. It finds out whether runs can share the machine.
-func (e *explorer) repeat(ctx context.Context) ([]*Run, error) {
-	var pair []*Run
-	failed := false
+func (e *explorer) repeat(ctx context.Context) ([]run.Result, error) {
+	var pair []run.Result
+	var pairErr error
 	if e.Parallel > 1 {
-		pair = []*Run{e.newRun(scenario{}), e.newRun(scenario{})}
-		e.beginHeadStart(ctx)
-		failed = !e.overlap(ctx, pair)
-		if !failed && e.normal.distance(pair...) == sameValues {
+		pair, pairErr = e.overlap(ctx)
+		if pairErr == nil && distance(e.baseline, pair...) == sameValues {
 			return pair, nil
 		}
 	}
-	e.abandonHeadStart()
-	alone := e.newRun(scenario{})
-	if err := e.faultless(ctx, alone, "when it runs again without faults (does it keep state that must be reset?)"); err != nil {
+	alone, err := e.runFaultless(ctx, e.faultless("when it runs again without faults (does it keep state that must be reset?)"))
+	if err != nil {
 		return nil, err
 	}
-	if failed || e.normal.distance(pair...) > e.normal.distance(alone) {
+	if pairErr != nil || distance(e.baseline, pair...) > distance(e.baseline, alone) {
 		e.Parallel = 1
-		e.report.note("One run at a time: runs without faults disturb each other, as by a port or a file that they share.")
-		return []*Run{alone}, nil
+		e.report.Note("One run at a time: runs without faults disturb each other, as by a port or a file that they share.")
+		return []run.Result{alone}, nil
 	}
 	return append(pair, alone), nil
 }
 
-// overlap runs two runs, and reports whether both succeed. Neither gets its first work done before the other has
-// come as far, or has ended.
-func (e *explorer) overlap(ctx context.Context, pair []*Run) bool {
+// overlap carries out two runs at once. A command does not get its first work done before the other has come as far, or
+// has ended.
+func (e *explorer) overlap(ctx context.Context) ([]run.Result, error) {
 	var wg sync.WaitGroup
+	var pair [2]run.Result
 	var errs [2]error
 	there := [2]chan struct{}{make(chan struct{}), make(chan struct{})}
-	for i, r := range pair {
+	for i := range pair {
 		arrive := sync.OnceFunc(func() { close(there[i]) })
-		if e.Program != nil {
-			r.meet = func() {
-				arrive()
-				<-there[1-i]
-			}
+		spec := e.faultless("beside another run")
+		spec.Meet = func() {
+			arrive()
+			<-there[1-i]
 		}
 		wg.Go(func() {
 			defer arrive()
-			errs[i] = e.faultless(ctx, r, "beside another run")
+			pair[i], errs[i] = e.runFaultless(ctx, spec)
 		})
 	}
 	wg.Wait()
-	return cmp.Or(errs[:]...) == nil
+	return pair[:], cmp.Or(errs[:]...)
 }
 
 // The distances of runs from the first one.
@@ -244,36 +136,97 @@ const (
 	otherNumbers
 )
 
-func (n *baseline) distance(runs ...*Run) int {
-	distance := sameValues
+// distance says how much the outputs of some runs differ from those of the first.
+func distance(b *scenario.Baseline, runs ...run.Result) int {
+	furthest := sameValues
 	for _, r := range runs {
-		if maps.Equal(n.Outputs, r.observed.Outputs) {
+		if maps.Equal(b.Outputs, r.Outputs) {
 			continue
 		}
-		both := judge.Learn(n.History, r.observed.History)
+		both := judge.Learn(b.History, r.History)
 		for name, sort := range both.Sorts {
 			switch {
 			case sort != judge.Noise && sort != judge.State && both.Varies(name):
-				distance = otherNumbers
+				furthest = otherNumbers
 			case sort == judge.Masked || sort == judge.Counted:
-				distance = max(distance, otherValues)
+				furthest = max(furthest, otherValues)
 			}
-			if r.observed.Outputs[name].Records.Len() == 0 && n.Outputs[name].Records.Len() > 0 && !n.noise[name] {
-				distance = otherNumbers
+			if r.Outputs[name].Records.Len() == 0 && b.Outputs[name].Records.Len() > 0 && !b.Noise[name] {
+				furthest = otherNumbers
 			}
 		}
 	}
-	return distance
+	return furthest
+}
+
+// relearn learns from all runs, unless the later ones add nothing to the first. Large runs take seconds to learn.
+func relearn(first *judge.Normal, all []judge.History) *judge.Normal {
+	differs := func(h judge.History) bool { return len(h.Calls) > 0 || !maps.Equal(h.Outputs, all[0].Outputs) }
+	if slices.ContainsFunc(all, differs) {
+		return judge.Learn(all...)
+	}
+	return first
+}
+
+// newBaseline returns what some runs without faults have in common. noise has the topics that the user ignores.
+func newBaseline(normal *judge.Normal, noise map[string]bool, runs []run.Result) *scenario.Baseline {
+	first, others := &runs[0], runs[1:]
+	t := first.Trace
+	b := &scenario.Baseline{
+		Normal:       normal,
+		Behavior:     first.Behavior,
+		Took:         first.Report.Took,
+		Skipped:      maps.Clone(first.Skipped),
+		Last:         maps.Clone(first.Last),
+		Batches:      t.Batches,
+		Scattered:    map[string]bool{},
+		Noise:        noise,
+		Reads:        t.Reads,
+		Replicas:     map[string]int{},
+		InGroup:      t.Count(watch.Joins...)+t.Count("OffsetCommit", "TxnOffsetCommit") > 0,
+		Subscribes:   len(t.Joins) > 0,
+		Session:      t.Session,
+		EvictedAfter: t.Session,
+		Brokers:      first.Brokers,
+		Unsupported:  first.Unsupported,
+	}
+	if t.PollInterval <= time.Minute {
+		b.EvictedAfter = max(t.Session, t.PollInterval)
+	}
+	for topic, l := range first.Layouts {
+		b.Replicas[topic] = l.Replicas
+		b.Noise[topic] = b.Noise[topic] || b.Sorts[topic] == judge.Noise
+		// A sticky partitioner puts all records into one partition, which it chooses at random.
+		sticky := l.Partitions > 1 && len(l.Placement) == 1
+		random := b.Sorts[topic] == judge.Masked || b.Sorts[topic] == judge.Counted
+		moves := slices.ContainsFunc(others, func(r run.Result) bool { return !maps.Equal(l.Placement, r.Layouts[topic].Placement) })
+		b.Scattered[topic] = sticky || random || moves
+	}
+	for i := range others {
+		keepCommonPoints(b, &others[i])
+	}
+	return b
+}
+
+// keepCommonPoints leaves the baseline only those points that another run has too.
+func keepCommonPoints(b *scenario.Baseline, other *run.Result) {
+	for target, count := range b.Last {
+		b.Skipped[target] = max(b.Skipped[target], other.Skipped[target])
+		b.Last[target] = min(count, other.Last[target])
+		if target.Request == "OffsetCommit" { // later runs do not wait for a commit that comes by the clock
+			b.Last[target] = max(b.Last[target], min(count, 1))
+		}
+	}
 }
 
 // describe adds to the report what is normal, and what follows from it.
 func (e *explorer) describe() {
-	n, r := e.normal, e.report
-	r.describe(n.Normal, e.rules())
-	r.unlike = e.Unlike
-	if n.endless {
-		r.note("The program keeps sending, so it gets SIGTERM after each accident. If it would end by itself, add --job and raise --timeout.")
-	} else if n.service {
-		r.note("The program is a service: it gets SIGTERM when its work is done.")
+	r := e.report
+	r.Describe(e.baseline.Normal, e.rules)
+	r.Unlike = e.Unlike
+	if e.baseline.Endless {
+		r.Note("The program keeps sending, so it gets SIGTERM after each accident. If it would end by itself, add --job and raise --timeout.")
+	} else if e.baseline.Service {
+		r.Note("The program is a service: it gets SIGTERM when its work is done.")
 	}
 }

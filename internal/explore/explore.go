@@ -1,19 +1,3 @@
-// Package explore finds out whether a program can lose records. It runs the program without faults, then once for each
-// accident at each point, and compares.
-//
-// Each [Run] has a fresh cluster. A command goes through the phases start, ready, work, recover and stop
-// (supervisor.go); a test runs between [Run.Begin] and [Run.EndTest]. The run then writes down its history, and
-// package judge gives the verdict.
-//
-// The parts, in the order in which they come into play:
-//
-//   - The baseline (baseline.go) is what the runs without faults have shown. The plan (plan.go) combines its points
-//     (points.go) with the kinds of accidents (accidents.go).
-//   - The watch (watch.go) sees each request of a run. It counts the points, and knows for how long the program has been quiet.
-//   - The supervisor (supervisor.go) starts and restarts a command. Its feeder (input.go) writes --input, and its
-//     driver (drive.go) makes the calls of --drive.
-//   - The lookout (lookout.go) takes snapshots of an instance, and done.go decides from them whether it has finished.
-//   - Package accident stages the accidents of a cluster. An act (act.go) stages the others, by a play from a file play_*.go.
 package explore
 
 import (
@@ -21,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/plan"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 
 const (
@@ -34,63 +21,50 @@ const (
 	recovery   = time.Minute // for a client to find its way after the outage, on a busy machine too
 )
 
-// Runner runs the program on a fresh cluster. A run that it does not end is left out; an error ends the exploration.
-type Runner func(context.Context, *Run) error
-
-// Tune changes defaults of a cluster that is one of many on a busy machine.
-func Tune(o *cluster.Options) {
-	configs := map[string]string{
-		"offsets.topic.num.partitions":                 "1",
-		"transaction.state.log.num.partitions":         "1",
-		"share.coordinator.state.topic.num.partitions": "1",
-		"replica.lag.time.max.ms":                      "30000",
-		"default.replication.factor":                   fmt.Sprint(min(3, max(1, o.Brokers))),
-	}
-	maps.Copy(configs, o.Configs)
-	o.Configs = configs
+// Program is what is explored: a [Test], or a command of package supervisor.
+type Program interface {
+	// Traits returns what is known about the program before it runs.
+	Traits() scenario.Traits
+	// Run runs the program once on a fresh cluster. Several runs may be under way at a time. An error ends the exploration.
+	// It wraps [judge.ErrUndecided] if a run without faults is of no use, and says why.
+	Run(context.Context, run.Spec) (run.Result, error)
+	// CheckBaseline returns an error if the runs without faults so far would not show a mistake.
+	CheckBaseline(*scenario.Baseline, judge.Rules, []run.Result) error
+	// Doubt returns an error if the runs in a report without findings are not enough for a clean result.
+	Doubt(*scenario.Baseline, judge.Rules, *report.Report) error
 }
 
-// Unlike says which defaults of a cluster are not Kafka's, and can change a verdict.
-func Unlike(o cluster.Options) (differences []string) {
-	if replicas := cmp.Or(o.Configs["default.replication.factor"], fmt.Sprint(min(3, o.Brokers))); replicas != "1" {
-		differences = append(differences, "a topic that names no replication factor has "+replicas+" replicas, not 1")
-	}
-	if o.Timings.FenceOnDisconnect {
-		differences = append(differences, "timers are short, so a crashed broker is replaced at once")
-	}
-	return differences
-}
-
+// explorer is one exploration.
 type explorer struct {
 	Options
-	runner Runner
-	normal *baseline
-	// planned has the kinds of accidents in the plan.
-	planned []*kind
-	// ahead is the run that has begun before the plan was made, or nil.
-	ahead *headStart
+	program  Program
+	rules    judge.Rules
+	baseline *scenario.Baseline
+	// withoutFaults are the histories behind the baseline, if runs are saved.
+	withoutFaults []judge.History
 
 	mu     sync.Mutex // guards report while runs are under way
-	report *Report
+	report *report.Report
 }
 
-// Explore explores a program. When ctx ends, it returns what is known. An error that wraps [ErrUndecided] comes with a report.
-func Explore(ctx context.Context, o Options, runner Runner) (*Report, error) {
-	scenarios, err := o.complete()
+// Explore explores a program. When ctx ends, it returns what is known. An error that wraps [judge.ErrUndecided] comes with
+// a report.
+func Explore(ctx context.Context, program Program, o Options) (*report.Report, error) {
+	only, err := o.complete(program.Traits())
 	if err != nil {
 		return nil, err
 	}
 	begun := time.Now()
-	r := NewReport()
+	r := report.New()
 	r.Outage = o.Outage
-	e := &explorer{Options: o, runner: runner, report: r}
-	defer e.abandonHeadStart()
+	e := &explorer{Options: o, program: program, rules: o.rules(program.Traits()), baseline: scenario.NoBaseline(), report: r}
+
 	err = e.learn(ctx)
 	if err == nil {
-		err = e.explore(ctx, scenarios, begun.Add(o.Budget))
+		err = e.tryAccidents(ctx, only, begun.Add(o.Budget))
 	}
-	if found, is := errors.AsType[foundAtOnce](err); is {
-		r.Runs = []*RunReport{found.RunReport}
+	if found, is := errors.AsType[foundWithoutFaults](err); is {
+		r.Runs = []*report.Run{found.Run}
 		err = nil
 	}
 	r.Interrupted = ctx.Err() != nil
@@ -98,7 +72,7 @@ func Explore(ctx context.Context, o Options, runner Runner) (*Report, error) {
 		err = nil
 	}
 	r.Took = time.Since(begun)
-	r.conclude()
+	r.Conclude()
 	if err != nil {
 		r.Undecided = err.Error()
 	} else if doubt := e.doubt(); doubt != nil && !r.Fails() && !r.Interrupted {
@@ -107,43 +81,36 @@ func Explore(ctx context.Context, o Options, runner Runner) (*Report, error) {
 	return r, err
 }
 
-func (e *explorer) explore(ctx context.Context, scenarios []scenario, deadline time.Time) error {
-	total := len(scenarios)
-	if total == 0 {
-		defer e.noteUntried()
-		scenarios, total = e.plan(e.Runs)
+// tryAccidents tries the scenarios that the user has named, or else those of a plan.
+func (e *explorer) tryAccidents(ctx context.Context, only []scenario.Scenario, deadline time.Time) error {
+	if len(only) > 0 {
+		return e.tryAll(ctx, only, len(only), deadline)
 	}
-	if total == 0 || (len(e.Only) == 0 && !e.hasPoints()) {
-		return e.nothingToTry()
-	}
-	e.checkHeadStart(scenarios[0])
-	err := e.tryAll(ctx, scenarios, deadline)
-	r := e.report
-	r.LeftOut = total - len(r.Runs)
+	traits := e.program.Traits()
+	p := plan.New(e.forPlan(traits), e.baseline, e.Runs)
+	e.note(p.Notes...)
+	defer e.noteUntried(p)
 	switch {
-	case r.LeftOut == 0:
-	case len(r.Runs) == len(scenarios):
-		r.note("Left out: %d of %d runs, over the limit of %d. The points are a sample.", r.LeftOut, total, e.Runs)
-	case time.Now().After(deadline):
-		r.note("Left out: %d of %d runs, over the budget of %v.", r.LeftOut, total, e.Budget)
-	default:
-		r.note("Left out: %d of %d runs.", r.LeftOut, total)
+	case !plan.HasPoints(traits, e.baseline):
+		return e.noPoints(traits)
+	case p.Total == 0:
+		return judge.Undecided("no accident is left to try: leave out --skip")
 	}
-	return err
+	return e.tryAll(ctx, p.Scenarios, p.Total, deadline)
 }
 
-// tryAll tries scenarios, several at a time. The first one begins even after the deadline.
-func (e *explorer) tryAll(ctx context.Context, scenarios []scenario, deadline time.Time) error {
+// tryAll tries some of a total of scenarios, several at a time. The first one begins even after the deadline.
+func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, total int, deadline time.Time) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	runs := make([]*RunReport, len(scenarios))
-	record := func(i int, run *RunReport) {
+	runs := make([]*report.Run, len(scenarios))
+	record := func(i int, ended *report.Run) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		runs[i] = run
-		e.report.Runs = slices.DeleteFunc(slices.Clone(runs), func(r *RunReport) bool { return r == nil })
+		runs[i] = ended
+		e.report.Runs = slices.DeleteFunc(slices.Clone(runs), func(r *report.Run) bool { return r == nil })
 		if e.Progress != nil {
-			e.Progress(Progress{Done: len(e.report.Runs), Planned: len(scenarios), New: e.report.firstSeen(run)})
+			e.Progress(Progress{Done: len(e.report.Runs), Planned: len(scenarios), New: e.report.FirstSeen(ended)})
 		}
 	}
 	record(0, nil)
@@ -156,62 +123,87 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario, deadline ti
 		}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			if run, err := e.try(ctx, s); err != nil {
+			if ended, err := e.try(ctx, s); err != nil {
 				cancel(err)
 			} else if ctx.Err() == nil {
-				record(i, run)
+				record(i, ended)
 			}
 		})
 	}
 	wg.Wait()
+	e.noteLeftOut(len(scenarios), total, deadline)
 	return context.Cause(ctx)
 }
 
-// try runs a scenario. A program gets a second run if a busy machine may have kept the accident from happening.
-func (e *explorer) try(ctx context.Context, s scenario) (*RunReport, error) {
-	r, err := e.carryOutOrAwait(ctx, s)
-	if err != nil || e.Program == nil || !r.doubtful() {
-		return r.report, err
+// try runs a scenario. It gets a second run if a busy machine may have kept the accident from happening.
+func (e *explorer) try(ctx context.Context, s scenario.Scenario) (*report.Run, error) {
+	result, err := e.run(ctx, e.spec(s))
+	if err != nil || !result.Doubtful {
+		return result.Report, err
 	}
-	failed := r.report.Fails() || r.report.deviates
-	r, err = e.carryOut(ctx, s)
-	if err == nil && failed && !r.report.Fails() && !r.report.deviates {
-		e.note("Not confirmed: %v failed once without its accident, but not in a second run.", s)
+	failed := func(r *report.Run) bool { return r.Fails() || r.Deviates }
+	first := result.Report
+	result, err = e.run(ctx, e.spec(s))
+	if err == nil && failed(first) && !failed(result.Report) {
+		e.note(fmt.Sprintf("Not confirmed: %v failed once without its accident, but not in a second run.", s))
 	}
-	return r.report, err
+	return result.Report, err
 }
 
-// carryOutOrAwait carries out a run, unless that has had a head start.
-func (e *explorer) carryOutOrAwait(ctx context.Context, s scenario) (*Run, error) {
-	if e.ahead != nil && e.ahead.run.scenario == s {
-		return e.ahead.await(ctx)
+// spec returns the run for a scenario. Its time limit follows from the baseline.
+func (e *explorer) spec(s scenario.Scenario) run.Spec {
+	spec := run.Spec{Scenario: s, Baseline: e.baseline, Outage: e.Outage, Rules: e.rules, Expect: e.Expect}
+	spec.Limit = cmp.Or(e.Timeout, 3*e.baseline.Took+spec.AccidentOutage()+e.baseline.Session+recovery)
+	if s.Faultless() {
+		spec.Replay = e.Replay("")
+	} else {
+		spec.Replay = e.Replay(s.String())
 	}
-	return e.carryOut(ctx, s)
+	return spec
 }
 
-// carryOut calls the runner. A run that is interrupted has no report, so it notes if the user's accident was not undone.
-func (e *explorer) carryOut(ctx context.Context, s scenario) (*Run, error) {
-	r := e.newRun(s)
-	err := e.runner(ctx, r)
-	if unmended := r.accident.Aftermath().unmended; ctx.Err() != nil && unmended != "" {
-		e.note("Not undone: --break has run, but --mend %s", unmended)
+// run carries out a run with an accident, and saves it if that is wanted.
+func (e *explorer) run(ctx context.Context, spec run.Spec) (run.Result, error) {
+	result, err := e.program.Run(ctx, spec)
+	if result.Warning != "" {
+		e.note(result.Warning)
 	}
-	return r, err
+	if e.Save != "" && result.Report != nil && result.Report.Outcome != judge.NotStaged {
+		result.Report.Unsaved = e.save(&result)
+	}
+	return result, err
 }
 
-func (e *explorer) note(format string, args ...any) {
+func (e *explorer) note(notes ...string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.report.note(format, args...)
+	for _, note := range notes {
+		e.report.Note("%s", note)
+	}
 }
 
-func (e *explorer) newRun(s scenario) *Run {
-	r := &Run{scenario: s, options: &e.Options, normal: e.normal, accident: noAccident{}}
-	limit := firstLimit
-	if n := e.normal; n != nil {
-		limit = 3*n.took + r.outage() + n.session + recovery
+// noteLeftOut says how many of a total of scenarios had no run, and why.
+func (e *explorer) noteLeftOut(planned, total int, deadline time.Time) {
+	r := e.report
+	r.LeftOut = total - len(r.Runs)
+	switch {
+	case r.LeftOut == 0:
+	case len(r.Runs) == planned:
+		r.Note("Left out: %d of %d runs, over the limit of %d. The points are a sample.", r.LeftOut, total, e.Runs)
+	case time.Now().After(deadline):
+		r.Note("Left out: %d of %d runs, over the budget of %v.", r.LeftOut, total, e.Budget)
+	default:
+		r.Note("Left out: %d of %d runs.", r.LeftOut, total)
 	}
-	r.Limit = cmp.Or(e.Timeout, limit)
-	r.watch = newWatch(r.noise(), &r.events)
-	return r
+}
+
+// noteUntried names each accident that has not happened in any run.
+func (e *explorer) noteUntried(p *plan.Plan) {
+	happened := map[*scenario.Accident]bool{}
+	for _, r := range e.report.Runs {
+		happened[r.Scenario.Accident] = happened[r.Scenario.Accident] || r.Happened()
+	}
+	names, notes := p.Untried(happened)
+	e.report.NotTried = append(e.report.NotTried, names...)
+	e.note(notes...)
 }

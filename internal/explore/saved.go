@@ -8,24 +8,24 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/run"
 )
 
 // save writes a run with an accident to the directory of the options. It replaces an earlier run of the same name.
-func (r *Run) save() error {
-	name := strings.NewReplacer("/", "_", "#", "_").Replace(r.Name()) + ".json"
-	file, err := os.Create(filepath.Join(r.options.Save, name))
+func (e *explorer) save(result *run.Result) error {
+	r := result.Report
+	name := strings.NewReplacer("/", "_", "#", "_").Replace(r.Name) + ".json"
+	file, err := os.Create(filepath.Join(e.Save, name))
 	if err != nil {
 		return err
 	}
-	saved := judge.Saved{
-		Name: r.Name(), Story: r.report.Story, Ending: r.report.How,
-		Rules: r.options.rules(), WithoutFaults: r.normal.histories, Run: r.observed.History,
-	}
+	saved := judge.Saved{Name: r.Name, Story: r.Story, Ending: r.How, Rules: e.rules, WithoutFaults: e.withoutFaults, Run: result.History}
 	return errors.Join(saved.Write(file), file.Close())
 }
 
 // JudgeSaved judges a saved run again, without a cluster.
-func JudgeSaved(path string) (*Report, error) {
+func JudgeSaved(path string) (*report.Report, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -36,16 +36,16 @@ func JudgeSaved(path string) (*Report, error) {
 		return nil, fmt.Errorf("cannot judge %s: %w", path, err)
 	}
 	normal := judge.Learn(saved.WithoutFaults...)
-	run := &RunReport{Name: saved.Name, Story: saved.Story, Findings: []Finding{}, Audit: saved.Run.Audit.String()}
-	run.Ending = Ending{How: saved.Ending, end: saved.Run.End, objection: saved.Run.Objection}
-	run.record(judge.Judge(&saved.Run, normal, saved.Rules), &saved.Run, saved.Rules, "")
+	judged := &report.Run{Name: saved.Name, Story: saved.Story, Findings: []report.Finding{}, Audit: saved.Run.Audit.String()}
+	judged.Ending = report.Ending{How: saved.Ending, End: saved.Run.End, Objection: saved.Run.Objection}
+	judged.SetVerdict(judge.Judge(&saved.Run, normal, saved.Rules), &saved.Run, saved.Rules, "")
 
-	r := NewReport()
-	r.Runs = []*RunReport{run}
-	r.describe(normal, saved.Rules)
-	r.conclude()
-	if run.doubt != nil && !r.Fails() {
-		r.Undecided = run.doubt.Error()
+	r := report.New()
+	r.Runs = []*report.Run{judged}
+	r.Describe(normal, saved.Rules)
+	r.Conclude()
+	if judged.Doubt != nil && !r.Fails() {
+		r.Undecided = judged.Doubt.Error()
 	}
 	return r, nil
 }

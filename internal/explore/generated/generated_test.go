@@ -18,6 +18,8 @@ import (
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/fixtures"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/audit"
@@ -61,11 +63,13 @@ func trySeed(t *testing.T, n uint64, total *score) {
 	s := choose(n)
 	t.Logf("MINIKAFKA_SEED=%d: %v, in %v", n, s, s.runs)
 	truths := map[string]truth{}
-	report, err := explore.Explore(t.Context(), s.options(t, n), func(ctx context.Context, r *explore.Run) (err error) {
+	command := s.command()
+	command.WithCluster = func(ctx context.Context, r *supervisor.Run) (err error) {
 		truths[r.Name()], err = s.run(ctx, r, n)
 		return err
-	})
-	if err != nil && !errors.Is(err, explore.ErrUndecided) {
+	}
+	report, err := explore.Explore(t.Context(), command, s.options(t, n))
+	if err != nil && !errors.Is(err, judge.ErrUndecided) {
 		t.Fatal(err)
 	}
 	showing := false
@@ -91,7 +95,7 @@ func trySeed(t *testing.T, n uint64, total *score) {
 }
 
 // disagreement returns how a verdict is wrong, or "". shows is set if the run has met the planted mistake.
-func (s switches) disagreement(run *explore.RunReport, books truth, shows bool) string {
+func (s switches) disagreement(run *report.Run, books truth, shows bool) string {
 	if !run.Happened() || run.Outcome == judge.Unclear || books[judge.Unfinished] {
 		return ""
 	}
@@ -122,23 +126,28 @@ func (s switches) disagreement(run *explore.RunReport, books truth, shows bool) 
 	return ""
 }
 
-// options make every repeat and every change of order a finding, so that the verdict has to be exact.
-func (s switches) options(t *testing.T, n uint64) explore.Options {
+// command returns the program with its work.
+func (s switches) command() *supervisor.Command {
 	self := must(os.Executable())
-	p := &explore.Program{Args: []string{self, "run"}, Quiet: 3 * time.Second, Job: s.shape == job, Service: s.shape != job}
+	p := &supervisor.Command{Args: []string{self, "run"}, Quiet: 3 * time.Second, Job: s.shape == job, Service: s.shape != job}
 	switch s.shape {
 	case job:
 	case service:
 		p.Calls = orders
 		p.Drive = process.Quote(self) + " call " + s.id(1)[:len(s.id(1))-1] + "$MINIKAFKA_CALL"
 	default:
-		p.Inputs = []explore.Input{{Topic: "in", Partitions: 1, Records: s.inputs}}
+		p.Inputs = []supervisor.Input{{Topic: "in", Partitions: 1, Records: s.inputs}}
 	}
 	if s.shape == table {
 		p.Results = `cat "$` + dirEnv + `/rows"`
 	}
+	return p
+}
+
+// options make every repeat and every change of order a finding, so that the verdict has to be exact.
+func (s switches) options(t *testing.T, n uint64) explore.Options {
 	o := explore.Options{
-		Program: p, Only: s.runs, Outage: 200 * time.Millisecond, Budget: time.Hour, Replay: func(string) string { return "" },
+		Only: s.runs, Outage: 200 * time.Millisecond, Budget: time.Hour, Replay: func(string) string { return "" },
 		FailOn: []audit.Kind{audit.Lost, audit.Duplicated, audit.Redelivered, audit.Reordered, audit.Skipped, judge.Hung},
 	}
 	if *save != "" {
@@ -163,7 +172,7 @@ func (s switches) inputs(yield func(cluster.Record) bool) {
 }
 
 // run carries out a run on a fresh cluster, and reads its books.
-func (s switches) run(ctx context.Context, r *explore.Run, n uint64) (truth, error) {
+func (s switches) run(ctx context.Context, r *supervisor.Run, n uint64) (truth, error) {
 	dir, err := os.MkdirTemp("", "books") // the path of a socket must be short
 	if err != nil {
 		return nil, err

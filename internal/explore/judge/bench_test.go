@@ -13,8 +13,8 @@ func BenchmarkMillionLines(b *testing.B) {
 	}
 	h := history(reads(lines...), wrote(Results, lines...))
 	for b.Loop() {
-		if sight := Learn(h).CheckEyesight(Results); !sight.Replaced {
-			b.Fatalf("%+v", sight)
+		if noticed := Learn(h).CheckSensitivity(Results); !noticed.Replaced {
+			b.Fatalf("%+v", noticed)
 		}
 	}
 }
@@ -27,8 +27,8 @@ func BenchmarkLargeJob(b *testing.B) {
 	}
 	h := history(out(records...))
 	for b.Loop() {
-		if sight := Learn(h, h).CheckEyesight("out"); !sight.Replaced {
-			b.Fatalf("%+v", sight)
+		if noticed := Learn(h, h).CheckSensitivity("out"); !noticed.Replaced {
+			b.Fatalf("%+v", noticed)
 		}
 	}
 }

@@ -68,8 +68,8 @@ func (j *judge) causesWithoutInput() []Cause {
 // causesByEffect returns what may make a group pass a record after the accident has begun.
 func (j *judge) causesByEffect() []Cause {
 	switch a := j.Accident; {
-	case a.Name == "frozen-member":
-		return []Cause{Overwritten, DroppedOnRevoke}
+	case len(a.Causes) > 0:
+		return slices.Clone(a.Causes)
 	case a.does(Rebalances):
 		return []Cause{DroppedOnRevoke, EarlyCommit}
 	case a.does(Stops):

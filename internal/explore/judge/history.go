@@ -52,6 +52,8 @@ type Accident struct {
 	AtStart  bool   `json:"at_start,omitempty"`
 	Happened bool   `json:"happened"`
 	Effect   Effect `json:"effect"`
+	// Causes are why a consumer in a group may lose a record in it, if they are not the usual ones for the Effect.
+	Causes []Cause `json:"causes,omitempty"`
 }
 
 // Effect is what an accident does to a program. After all but the first, a correct program may do work again.
@@ -190,6 +192,9 @@ const (
 
 // Work is the number of input records and calls that the program was given.
 func (h *History) Work() int { return h.Input.Foreign + len(h.Calls) }
+
+// Commits reports whether the program has committed any of its input.
+func (h *History) Commits() bool { return h.Input.Uncommitted < h.Input.Records }
 
 func (h *History) count(requests ...string) (n int) {
 	for _, name := range requests {

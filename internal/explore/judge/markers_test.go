@@ -231,25 +231,25 @@ func TestRandomBytesAreOnlyCounted(t *testing.T) {
 	}
 }
 
-func TestEyesight(t *testing.T) {
+func TestSensitivity(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		program, second change
-		want            Eyesight
+		want            Sensitivity
 	}{
-		"markers": {program: consumer, want: Eyesight{Missing: true, Repeated: true, Replaced: true, Marker: `"a"`}},
-		"number":  {program: out("x1", "x2"), second: out("x3", "x4"), want: Eyesight{Missing: true, Repeated: true}},
-		"table":   {program: all(reads("a", "a"), out("a:2"), compacted("out")), want: Eyesight{Missing: true, Replaced: true}},
+		"markers": {program: consumer, want: Sensitivity{Missing: true, Repeated: true, Replaced: true, Marker: `"a"`}},
+		"number":  {program: out("x1", "x2"), second: out("x3", "x4"), want: Sensitivity{Missing: true, Repeated: true}},
+		"table":   {program: all(reads("a", "a"), out("a:2"), compacted("out")), want: Sensitivity{Missing: true, Replaced: true}},
 		"binary total with a time": {
-			program: all(reads("a", "a"), out("a:\x04\x81"), compacted("out")), second: out("a:\x04\x82"), want: Eyesight{Replaced: true},
+			program: all(reads("a", "a"), out("a:\x04\x81"), compacted("out")), second: out("a:\x04\x82"), want: Sensitivity{Replaced: true},
 		},
 		"beside heartbeats": {
 			program: all(consumer, out("a", "b", "c", "x1")), second: job,
-			want: Eyesight{Missing: true, Repeated: true, Replaced: true, OnlyMarked: true, Marker: `"a"`},
+			want: Sensitivity{Missing: true, Repeated: true, Replaced: true, OnlyMarked: true, Marker: `"a"`},
 		},
-		"partly": {program: all(consumer, out("a", "b", "c")), second: out("a", "b"), want: Eyesight{Marker: `"a"`}},
+		"partly": {program: all(consumer, out("a", "b", "c")), second: out("a", "b"), want: Sensitivity{Marker: `"a"`}},
 	} {
-		if got := Learn(history(c.program), history(c.program, c.second)).CheckEyesight("out"); got != c.want {
+		if got := Learn(history(c.program), history(c.program, c.second)).CheckSensitivity("out"); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}

@@ -97,9 +97,6 @@ func (n *Normal) modelOf(name string) *model {
 // Varies reports whether the runs without faults differ in an output in a way that markers do not explain.
 func (n *Normal) Varies(name string) bool { return n.Sorts[name] == Varying || n.models[name].Varies }
 
-// Commits reports whether the program commits its input.
-func (n *Normal) Commits() bool { return n.Input.Uncommitted < n.Input.Records }
-
 // commitsOneLess reports whether the program commits the offset of its last record in each partition, and not the next one.
 func (n *Normal) commitsOneLess() bool {
 	for _, s := range n.Sources {

@@ -20,9 +20,6 @@ func command(c Command) *exec.Cmd {
 	return cmd
 }
 
-// CanFreeze reports whether [Instance.Freeze] works on this system.
-const CanFreeze = true
-
 // Freeze stops all processes of the instance until Thaw. They cannot notice it, except by the clock.
 func (p *Instance) Freeze() { p.signal(syscall.SIGSTOP) }
 

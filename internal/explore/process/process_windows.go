@@ -122,9 +122,6 @@ func (p *Instance) signal(s syscall.Signal) {
 // terminate ends all processes at once.
 func (p *Instance) terminate(map[int]bool) { p.signal(syscall.SIGTERM) }
 
-// CanFreeze reports whether [Instance.Freeze] works on this system.
-const CanFreeze = false
-
 // Freeze does nothing, as Windows has no SIGSTOP.
 func (p *Instance) Freeze() {}
 

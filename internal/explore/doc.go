@@ -1,0 +1,15 @@
+// Package explore finds out whether a program can lose records.
+//
+// [Explore] takes these steps.
+//
+//  1. It runs the [Program] two to four times without faults. What these runs have in common is the baseline
+//     (baseline.go): the points at which an accident can begin, the outputs, and what varies by itself.
+//  2. Package plan combines the points with the accidents of package scenario, and orders these scenarios.
+//  3. Each scenario gets a run on a fresh cluster (package run). Package watch follows its requests, and package inject
+//     lets the accident happen. A [Test] runs by itself. Package supervisor starts and restarts a command, and package
+//     done decides when that has finished.
+//  4. Package judge compares the history of the run with the baseline.
+//  5. Package report merges the findings, and says what was tried and what was not.
+//
+// A lack of findings counts only if there is evidence for it. Otherwise the result is "could not tell" (undecided.go).
+package explore

@@ -1,0 +1,73 @@
+package inject
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/notify"
+)
+
+// CanFreeze reports whether this system has SIGSTOP.
+const CanFreeze = runtime.GOOS != "windows"
+
+// Command is the hold that an accident has on a command. Package supervisor provides it.
+type Command struct {
+	Instances Instances
+	Input     Input
+	// OnlyLastCallLeft reports whether all calls of --drive have returned, except the last one, which is held back.
+	OnlyLastCallLeft func() bool
+	// Outputs returns what the program has written so far, and reports whether that is all it writes without faults.
+	Outputs func(context.Context) (_ map[string]judge.Output, complete bool, _ error)
+	// Break and Mend run the user's --break and --mend.
+	Break, Mend func() error
+	Timeouts    Timeouts
+}
+
+// Timeouts are how long an accident waits for a command.
+type Timeouts struct {
+	// QuietFor is --quiet-for.
+	QuietFor time.Duration
+	// Work is the time for a running instance to do its work, and Restart the time for a new instance.
+	Work, Restart time.Duration
+	// Shutdown is the time between SIGTERM and SIGKILL.
+	Shutdown time.Duration
+}
+
+// Instances are the starts of a command in one run.
+type Instances interface {
+	// Current returns the latest instance, which may have ended.
+	Current() Instance
+	// Replace returns the current instance to an accident that is about to end it. It reports false if that has ended already.
+	Replace() (_ Instance, running bool)
+	// StartNext ends the sessions of the instance that an accident has ended, and starts its successor.
+	StartNext() error
+	// StartBeside starts a second instance, which does not become the current one.
+	StartBeside() (Instance, error)
+}
+
+// Instance is one start of a command, with its child processes. Package process documents the methods.
+type Instance interface {
+	Done() <-chan struct{}
+	Wait() (exitCode int)
+	Stop(grace time.Duration)
+	Kill() bool
+	Freeze()
+	Thaw()
+}
+
+// Input is the --input of a command. The last record of each partition is held back until the end of the run.
+type Input interface {
+	// WritePart writes the first of several equal parts of the pending input, and returns its size.
+	WritePart(parts int) (records int)
+	// WritePending writes all input but the last records, and WriteRest those too.
+	WritePending()
+	WriteRest()
+	// FirstPartition is where the first record goes.
+	FirstPartition() accident.Target
+}
+
+// Ended reports whether an instance has ended.
+func Ended(i Instance) bool { return notify.Closed(i.Done()) }

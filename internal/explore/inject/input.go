@@ -1,0 +1,59 @@
+package inject
+
+import (
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// WriteInput writes the first of several equal parts of the held input, or lets the first call of --drive write its
+// record. It reports whether there was any.
+func (s *Steps) WriteInput(parts int) bool {
+	first := s.releaseFirstCall()
+	return s.env.Command.Input.WritePart(parts) > 0 || first
+}
+
+// releaseFirstCall reports whether the first call had not been released before.
+func (s *Steps) releaseFirstCall() bool {
+	if notify.Closed(s.inputDue) {
+		return false
+	}
+	close(s.inputDue)
+	return true
+}
+
+// WriteRestOfInput writes all input that is left, whether or not the program has a position for it.
+func (s *Steps) WriteRestOfInput() { s.env.Command.Input.WriteRest() }
+
+// WriteBadRecord is the fault that a record which no program expects comes before the held input.
+func (s *Steps) WriteBadRecord(bad cluster.Record) error {
+	p := s.env.Command.Input.FirstPartition()
+	if _, err := s.env.Cluster.Produce(p.Topic, p.Partition, bad); err != nil {
+		return err
+	}
+	s.fault(s.env.Point + " was written to " + p.String())
+	return nil
+}
+
+// AwaitDelivery waits until the current instance has received records to work on, and reports whether that was in time.
+func (s *Steps) AwaitDelivery(within time.Duration) bool {
+	return s.Until(within, func() bool { return s.Watch().Passed(watch.InstanceDelivery) })
+}
+
+// OnlyLastCallLeft reports whether all calls of --drive have returned, except the last one, which is held back.
+func (s *Steps) OnlyLastCallLeft() bool { return s.env.Command.OnlyLastCallLeft() }
+
+// Outputs returns what the program has written so far.
+func (s *Steps) Outputs() (map[string]judge.Output, error) {
+	outputs, _, err := s.env.Command.Outputs(s.ctx)
+	return outputs, err
+}
+
+// HasAllOutput reports whether the program has written all that it writes without faults.
+func (s *Steps) HasAllOutput() bool {
+	_, complete, err := s.env.Command.Outputs(s.ctx)
+	return err == nil && complete
+}

@@ -1,0 +1,134 @@
+package inject
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+)
+
+const (
+	// hangUpWithin is how long the connection of a dead program may seem open.
+	hangUpWithin = time.Second
+	// reconnectWithin is how long a client that has survived needs to ask again.
+	reconnectWithin = 2 * time.Second
+)
+
+// Timeouts returns how long to wait for the command.
+func (s *Steps) Timeouts() Timeouts { return s.env.Command.Timeouts }
+
+// ProgramEnded reports whether the current instance has ended.
+func (s *Steps) ProgramEnded() bool { return Ended(s.env.Command.Instances.Current()) }
+
+// Kill kills the current instance, and drops the held request.
+func (s *Steps) Kill() error {
+	instance, running := s.env.Command.Instances.Replace()
+	if !running {
+		return s.miss("the program was not running when it was to be killed")
+	}
+	return s.kill(instance)
+}
+
+// KillIfRunning is like Kill, for an accident during which the program may exit by itself.
+func (s *Steps) KillIfRunning() error {
+	instance, running := s.env.Command.Instances.Replace()
+	if !running {
+		s.Drop()
+		return nil
+	}
+	return s.kill(instance)
+}
+
+func (s *Steps) kill(instance Instance) error {
+	instance.Kill()
+	s.fault("the program was killed")
+	if !s.HoldsRequest() {
+		return nil
+	}
+	select {
+	case <-s.request.hungUp:
+		s.Drop()
+		return nil
+	case <-time.After(hangUpWithin):
+	}
+	// Unread requests can hide the end of a connection from the broker. A client that has survived connects again.
+	s.Drop()
+	before := s.Watch().Trace().Handshakes
+	s.Sleep(reconnectWithin)
+	if s.Watch().Trace().Handshakes > before {
+		return judge.Undecided("the kill has missed: the program's client is still running, as in a container or a daemon. " +
+			"Stop it, and give explore a command that runs the client as its own child, or leave out the kills with --skip")
+	}
+	return nil
+}
+
+// Terminate sends SIGTERM to the current instance, and waits for its end. The held request gets a slow response if the
+// instance waits for that.
+func (s *Steps) Terminate() error {
+	instance, running := s.env.Command.Instances.Replace()
+	if !running {
+		return s.miss("the program was not running when it was to get SIGTERM")
+	}
+	s.fault("the program got SIGTERM")
+	signaled := time.Now()
+	instance.Stop(s.Timeouts().Shutdown)
+	if s.HoldsRequest() {
+		endedFirst := s.Until(SlowResponse, func() bool { return Ended(instance) })
+		s.letGo(endedFirst)
+	}
+	code := instance.Wait()
+	if time.Since(signaled) >= s.Timeouts().Shutdown {
+		s.result.Killed = true
+		s.Note("the program did not end in time, and was killed")
+	} else {
+		s.Note(fmt.Sprint("the program exited with ", code))
+	}
+	return nil
+}
+
+// StartNext starts the successor of the instance that Kill or Terminate has ended, for an accident that goes on with it.
+// The sessions and transactions of the dead instance end first.
+func (s *Steps) StartNext() error {
+	switch {
+	case s.RunEnded():
+		return s.miss("the run had ended when the next instance was to start")
+	case !s.ProgramEnded():
+		return s.miss("the program was still running when the next instance was to start")
+	}
+	return s.env.Command.Instances.StartNext()
+}
+
+// Freeze stops the current instance with SIGSTOP, and returns the function that lets it continue. text is for the history.
+func (s *Steps) Freeze(text string) (thaw func(), _ error) {
+	instance := s.env.Command.Instances.Current()
+	switch {
+	case !CanFreeze:
+		return nil, s.miss("this system has no SIGSTOP")
+	case Ended(instance):
+		return nil, s.miss("the program was not running when it was to be frozen")
+	}
+	instance.Freeze()
+	s.fault(text)
+	return instance.Thaw, nil
+}
+
+// StartSecond is the fault that a second instance runs beside the current one. End it with StopSecond.
+func (s *Steps) StartSecond() (Instance, error) {
+	second, err := s.StartStandby()
+	if err == nil {
+		s.fault("a second instance started")
+	}
+	return second, err
+}
+
+// StartStandby starts a second instance that takes over after a fault, and is no fault itself. End it with StopSecond.
+func (s *Steps) StartStandby() (Instance, error) { return s.env.Command.Instances.StartBeside() }
+
+// StopSecond sends SIGTERM to a second instance, and waits for its end.
+func (s *Steps) StopSecond(second Instance) {
+	if s.RunEnded() {
+		second.Kill()
+	}
+	second.Stop(s.Timeouts().Shutdown)
+	s.Note(fmt.Sprint("the second instance exited with ", second.Wait()))
+}

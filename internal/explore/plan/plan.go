@@ -1,0 +1,149 @@
+// Package plan chooses the scenarios of an exploration, and their order.
+//
+// There are far more scenarios than there is time for, so the plan puts first what finds most:
+//
+//  1. The points of each topic and of each type of request are sampled evenly: the last, the first, the middle, and so
+//     on. Each moment is a sample of one point.
+//  2. Each accident forms a series with each sample where it applies.
+//  3. The series are ranked: strong accidents at records and commits, then those that only hit a coordinator or a
+//     framework's state, then the rest.
+//  4. The series take turns, one point each. Further records of a request that has had its turn come last.
+//
+// A plan is a pure function of the options and the baseline.
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+)
+
+// Plan is the scenarios of an exploration, in the order in which they are tried.
+type Plan struct {
+	Scenarios []scenario.Scenario
+	// Total is the number of scenarios without the limit.
+	Total int
+	// Notes say which accidents cannot be staged.
+	Notes []string
+
+	options  Options
+	baseline *scenario.Baseline
+	// accidents are those that have a point, even if the limit leaves them out.
+	accidents []*scenario.Accident
+}
+
+// New returns a plan with up to limit scenarios.
+func New(o Options, b *scenario.Baseline, limit int) *Plan {
+	p := &Plan{options: o, baseline: b}
+	all := p.allSeries(limit)
+	slices.SortStableFunc(all, func(a, b series) int { return a.rank() - b.rank() })
+	for _, s := range all {
+		p.Total += s.total
+		p.accidents = append(p.accidents, s.accident)
+	}
+	scenarios := append(takeTurns(all, series.ordered), takeTurns(all, func(s series) []scenario.Point { return s.repeats })...)
+	p.Scenarios = scenarios[:min(limit, len(scenarios))]
+	return p
+}
+
+// HasPoints reports whether a program has work that an accident can meet: a record, a request, or input for a command.
+func HasPoints(t scenario.Traits, b *scenario.Baseline) bool {
+	return len(samples(b, 1, false)) > 0 || (t.Command && b.Input.Delivered)
+}
+
+// series is one accident at all points of a sample.
+type series struct {
+	accident *scenario.Accident
+	sample
+}
+
+// The ranks of series, with those first that find most.
+const (
+	rankStrong   = iota
+	rankIndirect // it happens to a coordinator or to a framework's state
+	rankWeak
+)
+
+func (s series) rank() int {
+	switch p := s.distinct[0]; {
+	case !s.accident.Strong || (p.Request != "" && !p.Writes()):
+		return rankWeak
+	case s.state || (p.Request != "" && s.accident.Effect == judge.BreaksCluster):
+		return rankIndirect
+	}
+	return rankStrong
+}
+
+// ordered returns the distinct points. A strong series begins where its accident does most harm: by default at the last
+// scenario.Point, where a program has the least time to recover. The others begin with the first.
+func (s series) ordered() []scenario.Point {
+	begins := s.accident.Begins
+	if s.rank() == rankWeak {
+		begins = scenario.FirstPoint
+	}
+	i := min(int(begins), len(s.distinct)-1)
+	return slices.Concat(s.distinct[i:i+1], s.distinct[:i], s.distinct[i+1:])
+}
+
+// takeTurns gives each series a turn before any has its next one.
+func takeTurns(all []series, pointsOf func(series) []scenario.Point) (scenarios []scenario.Scenario) {
+	var turns [][]scenario.Scenario
+	for _, s := range all {
+		for turn, p := range pointsOf(s) {
+			if turn == len(turns) {
+				turns = append(turns, nil)
+			}
+			turns[turn] = append(turns[turn], scenario.Scenario{Accident: s.accident, Point: p})
+		}
+	}
+	return slices.Concat(turns...)
+}
+
+// allSeries returns each accident at each sample where it is wanted and can happen.
+func (p *Plan) allSeries(limit int) (all []series) {
+	o := p.options
+	add := func(a *scenario.Accident, s sample) {
+		if at := s.distinct[0]; o.wants(a) && a.Applies(p.baseline, at) && p.possible(a, at) {
+			all = append(all, series{a, s})
+		}
+	}
+	// A test that asks for nothing new keeps the order of its runs.
+	for _, s := range samples(p.baseline, limit, o.Traits.Command || len(o.Also) > 0) {
+		for _, a := range scenario.Accidents {
+			add(a, s)
+		}
+	}
+	for _, a := range scenario.Accidents {
+		for _, m := range a.Moments {
+			if o.Traits.Command && !o.skipsAt(a, m) {
+				add(a, sample{distinct: []scenario.Point{{Moment: m}}, total: 1})
+			}
+		}
+	}
+	return all
+}
+
+// possible reports whether an accident can be staged, and notes why not.
+func (p *Plan) possible(a *scenario.Accident, at scenario.Point) bool {
+	b := p.baseline
+	var why string
+	switch {
+	case a.NeedsCommand && !p.options.Traits.Command:
+		why = "a test is not killed and started again. The command minikafka explore does that"
+	case accident.StoryOf(a.Name).Replicas > cmp.Or(b.Replicas[at.Topic], b.Brokers):
+		why = "accidents that need a second replica of " + cmp.Or(at.Topic, "a coordinator")
+	case a.LacksSIGSTOP():
+		why = a.String() + " needs SIGSTOP"
+	case slices.Contains(b.Unsupported, a.Name):
+		why = a.String() + " needs minikafka's own brokers"
+	default:
+		return true
+	}
+	if note := "Left out: " + why + "."; !slices.Contains(p.Notes, note) {
+		p.Notes = append(p.Notes, note)
+	}
+	return false
+}

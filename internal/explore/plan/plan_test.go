@@ -1,0 +1,153 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/explore/inject"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/internal/explore/watch"
+)
+
+var ofCommand = scenario.Traits{Command: true}
+
+// planOf plans for a consumer that writes records to orders, in requests of a size.
+func planOf(o Options, records, perRequest, limit int) (scenarios []scenario.Scenario, total int) {
+	orders := accident.Target{Topic: "orders"}
+	n := &scenario.Baseline{
+		Normal: &judge.Normal{}, Brokers: 3, InGroup: true, Subscribes: true,
+		Behavior: scenario.Behavior{Service: true, Inputs: records},
+		Last:     watch.Counts{orders: records, {Request: "OffsetCommit"}: 2, {Request: "JoinGroup"}: 1},
+		Batches:  map[accident.Target][]watch.Batch{},
+	}
+	for last := perRequest; last <= records; last += perRequest {
+		n.Batches[orders] = append(n.Batches[orders], watch.Batch{Request: last, Last: last})
+	}
+	p := New(o, n, limit)
+	return p.Scenarios, p.Total
+}
+
+// recordsOf returns the records at which a plan has an accident.
+func recordsOf(scenarios []scenario.Scenario, name accident.Kind) (records []int) {
+	for _, s := range scenarios {
+		if s.Accident.Name == name && s.Topic != "" {
+			records = append(records, s.Nth)
+		}
+	}
+	return records
+}
+
+func TestPlanSamplesManyRecords(t *testing.T) {
+	t.Parallel()
+	scenarios, total := planOf(Options{Traits: ofCommand}, 100_000, 1, 150)
+	const atRecords, atCommits, atJoins, atMoments = 15, 12, 8, 5
+	if len(scenarios) != 150 || total != 100_000*atRecords+2*atCommits+atJoins+atMoments {
+		t.Fatalf("%d of %d scenarios", len(scenarios), total)
+	}
+	const firstTurn = atRecords + atCommits + atJoins + atMoments
+	pairs, distinct := map[string]bool{}, map[scenario.Scenario]bool{}
+	for i, s := range scenarios {
+		distinct[s] = true
+		if i < firstTurn {
+			pairs[fmt.Sprint(s.Accident, s.Request, s.Moment)] = true
+		}
+	}
+	if len(pairs) != firstTurn || len(distinct) != len(scenarios) {
+		t.Errorf("the plan repeats itself: %v", scenarios)
+	}
+	for name, want := range map[accident.Kind][]int{
+		accident.NoLeader: {100_000, 1, 50_001, 25_001, 75_001},
+		"rebalance":       {1, 100_000, 50_001},
+		"deploy":          {50_001, 100_000, 1},
+	} {
+		if got := recordsOf(scenarios, name); !slices.Equal(got[:len(want)], want) {
+			t.Errorf("%s comes at the records %v, want %v first", name, got, want)
+		}
+	}
+}
+
+func TestPlanTriesOtherRequestsFirst(t *testing.T) {
+	t.Parallel()
+	scenarios, total := planOf(Options{Traits: ofCommand}, 6, 3, 1000)
+	if got := recordsOf(scenarios, accident.NoLeader); len(scenarios) != total || !slices.Equal(got, []int{6, 3, 1, 4, 5, 2}) {
+		t.Errorf("%d of %d scenarios, with the records %v", len(scenarios), total, got)
+	}
+	repeat := slices.IndexFunc(scenarios, func(s scenario.Scenario) bool { return s.Topic != "" && s.Nth%3 != 0 })
+	if slices.ContainsFunc(scenarios[repeat:], func(s scenario.Scenario) bool { return s.Topic == "" || s.Nth%3 == 0 }) {
+		t.Errorf("a request is repeated before the rest is tried: %v", scenarios)
+	}
+}
+
+func TestPlanOfATestStaysAsReleased(t *testing.T) {
+	t.Parallel()
+	const want = "[crash-before-replication@orders/0#6 crash-before-answer@orders/0#6 no-leader@orders/0#6 " +
+		"crash-before-replication@OffsetCommit#2 crash-before-answer@OffsetCommit#2 no-leader@OffsetCommit#2 leader-moves@orders/0#1]"
+	if scenarios, total := planOf(Options{}, 6, 3, 7); fmt.Sprint(scenarios) != want || total != 9*8 {
+		t.Errorf("%d scenarios, first %v", total, scenarios)
+	}
+	scenarios, _ := planOf(Options{Also: []string{"write-refused"}, Skip: []string{"no-leader"}}, 6, 3, 1000)
+	if len(recordsOf(scenarios, accident.WriteRefused)) != 6 || len(recordsOf(scenarios, accident.NoLeader)) != 0 {
+		t.Errorf("asked for other accidents: %v", scenarios)
+	}
+}
+
+// docs/UPGRADING.md names these options.
+func TestSkipRestoresThePlanOfTheLastRelease(t *testing.T) {
+	t.Parallel()
+	options := Options{Traits: ofCommand, Skip: []string{"kill-after-commit", "frozen-member", "rebalance@work", "kill-before-write@work"}}
+	scenarios, total := planOf(options, 3, 3, 1000)
+	atMoments := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario.Scenario) bool { return s.Moment == "" })
+	const want = "[deploy@ready rebalance@idle all-brokers-down@start all-brokers-down@idle]"
+	if fmt.Sprint(atMoments) != want || len(recordsOf(scenarios, "rebalance")) != 3 || total != len(scenarios) {
+		t.Errorf("%d scenarios: %v", total, scenarios)
+	}
+}
+
+func TestPlanInterruptsWorkInProgress(t *testing.T) {
+	t.Parallel()
+	if !inject.CanFreeze {
+		t.Skip("needs SIGSTOP")
+	}
+	member := scenario.Baseline{InGroup: true, Subscribes: true, Behavior: scenario.Behavior{Service: true, CommitsAtWork: true, Inputs: 3}}
+	timed := member
+	timed.UntilCommit[watch.FirstDelivery] = 4 * time.Second
+	worker := timed
+	worker.Inputs = 0
+	worker.CallsFeed = true
+	prefilled := timed
+	prefilled.Inputs = 0
+	for name, c := range map[string]struct {
+		scenario.Baseline
+		traits scenario.Traits
+		want   string
+	}{
+		"commits at once":      {member, ofCommand, "[rebalance@work frozen-member@work]"},
+		"commits by the clock": {timed, ofCommand, "[kill-after-commit@timer rebalance@work frozen-member@work]"},
+		"task queue":           {worker, ofCommand, "[kill-after-commit@timer rebalance@work frozen-member@work]"},
+		"input from --setup":   {prefilled, ofCommand, "[frozen-member@work]"},
+		"own offsets":          {scenario.Baseline{Behavior: scenario.Behavior{Service: true, Inputs: 3}}, ofCommand, "[kill-before-write@work]"},
+		"a test":               {timed, scenario.Traits{}, "[]"},
+	} {
+		c.Normal = &judge.Normal{}
+		c.Input.Delivered = true
+		c.Brokers = 3
+		options := Options{Traits: c.traits, Also: []string{allAccidents}, Skip: []string{"deploy"}}
+		scenarios := New(options, &c.Baseline, 200).Scenarios
+		scenarios = slices.DeleteFunc(scenarios, func(s scenario.Scenario) bool { return s.Moment != scenario.AtWork && s.Moment != scenario.AtTimer })
+		if got := fmt.Sprint(scenarios); got != c.want {
+			t.Errorf("%s: the plan has %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestPlanSaysWhatOneBrokerLeavesOut(t *testing.T) {
+	t.Parallel()
+	p := New(Options{}, &scenario.Baseline{Normal: &judge.Normal{}, Brokers: 1, Last: watch.Counts{{Topic: "orders"}: 1}}, 100)
+	if len(p.Scenarios) != 4 || len(p.Notes) != 1 {
+		t.Errorf("scenarios %v, notes %q", p.Scenarios, p.Notes)
+	}
+}

@@ -1,0 +1,60 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+)
+
+// namesPerLine keeps the lines of a list of accidents short.
+const namesPerLine = 5
+
+// Untried returns the names of the accidents that have not happened in any run, and a note for each reason. happened has
+// an entry for each accident that had a run.
+func (p *Plan) Untried(happened map[*scenario.Accident]bool) (names, notes []string) {
+	var reasons []string
+	byReason := map[string][]string{}
+	for _, a := range scenario.Accidents {
+		didHappen, hadRun := happened[a]
+		if didHappen {
+			continue
+		}
+		why := p.whyUntried(a, hadRun)
+		if byReason[why] == nil {
+			reasons = append(reasons, why)
+		}
+		byReason[why] = append(byReason[why], a.String())
+		names = append(names, a.String())
+	}
+	for _, why := range reasons {
+		var lines []string
+		for line := range slices.Chunk(byReason[why], namesPerLine) {
+			lines = append(lines, strings.Join(line, ", "))
+		}
+		notes = append(notes, fmt.Sprintf("Not tried %s: %s.", why, strings.Join(lines, ",\n  ")))
+	}
+	return names, notes
+}
+
+// whyUntried completes "Not tried ...".
+func (p *Plan) whyUntried(a *scenario.Accident, hadRun bool) string {
+	o := p.options
+	skipsMoment := func(m scenario.Moment) bool { return o.skipsAt(a, m) }
+	switch {
+	case hadRun:
+		return "because the point was not reached, or staging failed"
+	case slices.Contains(p.accidents, a):
+		return "within the limit of runs or time"
+	case slices.Contains(o.Skip, a.String()) || slices.ContainsFunc(a.Moments, skipsMoment):
+		return "because of --skip"
+	case a.NeedsCommand && !o.Traits.Command:
+		return "in a test"
+	case a.LacksOption(o.Traits):
+		return "without " + a.Option.Name
+	case o.wants(a):
+		return "for lack of a suitable point"
+	}
+	return "without --also"
+}

@@ -1,0 +1,292 @@
+// Package report sums up the runs of an exploration, and puts them into words.
+//
+// Each [Run] gets its findings from the judge's verdict. Many runs usually show the same mistake, so [Report.Conclude]
+// merges their findings, and lets the run that leaves the fewest causes explain it. The summary ends with its scope: what
+// was tried, what was judged, and what was not. It claims for each output only what [judge.Sensitivity] has confirmed.
+//
+// The exported fields are the JSON of minikafka explore --json. Package export writes the other formats.
+package report
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// The types of outputs that the user has chosen.
+const (
+	expected judge.Sort = "expected"
+	ignored  judge.Sort = "ignored"
+)
+
+// Report is the result of an exploration.
+type Report struct {
+	// WithoutFaults are the numbers of records in the topics that the program writes to, and of the lines of --results.
+	WithoutFaults map[string]int64 `json:"without_faults"`
+	// Outputs says how each of them is compared.
+	Outputs map[string]judge.Sort `json:"outputs"`
+	// Noticed says which changes explore has noticed in each compared output, when it made them in a run without faults.
+	Noticed map[string]judge.Sensitivity `json:"noticed"`
+	// Findings has one entry for each mistake.
+	Findings []Finding `json:"findings"`
+	// Undecided is why the lack of findings means nothing; "" if it does.
+	Undecided   string        `json:"could_not_tell,omitempty"`
+	Runs        []*Run        `json:"runs"`
+	LeftOut     int           `json:"left_out"`
+	NotTried    []string      `json:"not_tried"` // kinds of accidents
+	Notes       []string      `json:"notes"`
+	Interrupted bool          `json:"interrupted"`
+	Outage      time.Duration `json:"outage_ns"`
+	Took        time.Duration `json:"took_ns"`
+
+	// Unlike says which defaults of the clusters are not Kafka's.
+	Unlike []string `json:"-"`
+
+	shown []string // the mistakes that were reported as progress
+}
+
+// New returns a report without runs.
+func New() *Report {
+	return &Report{
+		WithoutFaults: map[string]int64{}, Outputs: map[string]judge.Sort{}, Noticed: map[string]judge.Sensitivity{},
+		Runs: []*Run{}, Findings: []Finding{},
+		NotTried: []string{}, Notes: []string{},
+	}
+}
+
+// Run says how a run went.
+type Run struct {
+	Name     string        `json:"name"`
+	Story    string        `json:"story"`
+	Outcome  judge.Outcome `json:"outcome"`
+	Findings []Finding     `json:"findings"`
+	Ending
+	Audit string        `json:"audit,omitempty"`
+	Error string        `json:"error,omitempty"`
+	Took  time.Duration `json:"took_ns"`
+
+	// Scenario is zero in a saved run.
+	Scenario scenario.Scenario `json:"-"`
+	// Unjudged are the things that the run could not show.
+	Unjudged []string `json:"-"`
+	// Deviates is set if the run hung or had other output, though its accident did not happen.
+	Deviates bool `json:"-"`
+	// Doubt is why the run is no evidence for a clean result.
+	Doubt error `json:"-"`
+	// Unsaved is why the run could not be saved.
+	Unsaved error `json:"-"`
+}
+
+// Ending is how a program has ended.
+type Ending struct {
+	// How completes the sentence "the program ...".
+	How string `json:"ending"`
+	// Output is the end of what it has printed.
+	Output string `json:"output,omitempty"`
+
+	End judge.End `json:"-"`
+	// Objection is why the user's own check has failed.
+	Objection string `json:"-"`
+}
+
+// Finding is a mistake, as the first of its runs shows it.
+type Finding struct {
+	Kind  audit.Kind  `json:"kind"`
+	Cause judge.Cause `json:"cause"`
+	// Causes are all that fit the history of the record. Cause is the first.
+	Causes []judge.Cause `json:"causes"`
+	// Fails is false if the user accepts the kind.
+	Fails  bool     `json:"fails"`
+	Title  string   `json:"title"`
+	Topic  string   `json:"topic,omitempty"`
+	Count  int64    `json:"count"`
+	Values []string `json:"values,omitempty"` // of the first records
+	Work   string   `json:"work,omitempty"`   // the call or input record behind the first one
+	When   string   `json:"when"`
+	Seen   []string `json:"seen,omitempty"` // the history of the first one
+	Why    string   `json:"why,omitempty"`
+	Fix    string   `json:"fix,omitempty"`
+	Replay string   `json:"replay"`
+	Runs   []string `json:"runs"`
+
+	mistake string
+}
+
+// SetVerdict puts a verdict into words.
+func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, replay string) {
+	r.Outcome = v.Outcome
+	r.Unjudged = append(r.Unjudged, v.Unjudged...)
+	r.Deviates = v.Deviates
+	when := r.Story
+	if h.Accident.Name != "" && !h.Accident.Happened {
+		when = "there is no fault: the program does not reach the point of the accident"
+	}
+	for _, f := range v.Findings {
+		r.Findings = append(r.Findings, Finding{
+			Kind: f.Kind, Cause: f.Causes[0], Causes: f.Causes, Fails: f.Fails, Title: title(f, r.Ending, h),
+			Topic: f.Topic, Count: f.Count, Values: shortened(f.Values), Work: f.Work, Seen: f.Story,
+			When: when, Why: f.Why, Fix: f.Fix, Replay: replay, Runs: []string{r.Name}, mistake: f.Mistake,
+		})
+	}
+	if len(v.Doubts) > 0 {
+		d := v.Doubts[0]
+		r.Doubt = judge.Undecided("in the run %s, %s: %s", Printable(r.Name), Printable(d.Difference), Printable(howToSettle(d.Output, rules)))
+	}
+}
+
+// Describe says how each output is judged, and checks what the judge notices in it.
+func (r *Report) Describe(n *judge.Normal, rules judge.Rules) {
+	for _, name := range slices.Sorted(maps.Keys(n.Outputs)) {
+		r.WithoutFaults[name] = int64(n.Outputs[name].Records.Len())
+		switch {
+		case slices.Contains(rules.Ignored, name):
+			r.Outputs[name] = ignored
+		case slices.Contains(rules.Expected, name):
+			r.Outputs[name] = expected
+		default:
+			r.Outputs[name] = n.Sorts[name]
+		}
+		if r.Outputs[name] == n.Sorts[name] && n.Sorts[name].Compared() && r.WithoutFaults[name] > 0 {
+			r.Noticed[name] = n.CheckSensitivity(name)
+		}
+	}
+}
+
+func shortened(values []string) (short []string) {
+	for _, v := range values {
+		short = append(short, fmt.Sprintf("%.200s", v))
+	}
+	return short
+}
+
+func fails(f Finding) bool { return f.Fails }
+
+// Fails reports whether there is a finding that the user does not accept.
+func (r *Run) Fails() bool { return slices.ContainsFunc(r.Findings, fails) }
+
+// Fails reports whether a run fails.
+func (r *Report) Fails() bool { return slices.ContainsFunc(r.Findings, fails) }
+
+// Happened reports whether the accident took place.
+func (r *Run) Happened() bool {
+	return r.Outcome != judge.NotReached && r.Outcome != judge.NotStaged
+}
+
+// Err returns an error if the exploration could not tell.
+func (r *Report) Err() error {
+	if r.Undecided == "" {
+		return nil
+	}
+	return errors.New(r.Undecided)
+}
+
+// Count returns the number of runs with an outcome.
+func (r *Report) Count(outcome judge.Outcome) (n int) {
+	for _, run := range r.Runs {
+		if run.Outcome == outcome {
+			n++
+		}
+	}
+	return n
+}
+
+// Note adds a note, unless the report has it already.
+func (r *Report) Note(format string, args ...any) {
+	if note := fmt.Sprintf(format, args...); !slices.Contains(r.Notes, note) {
+		r.Notes = append(r.Notes, note)
+	}
+}
+
+// FirstSeen returns the failing findings of a run that no earlier run had. run may be nil.
+func (r *Report) FirstSeen(run *Run) (first []Finding) {
+	if run == nil {
+		return nil
+	}
+	for _, f := range run.Findings {
+		if f.Fails && !slices.Contains(r.shown, f.mistake) {
+			r.shown = append(r.shown, f.mistake)
+			first = append(first, f)
+		}
+	}
+	return first
+}
+
+// Conclude sums up the runs.
+func (r *Report) Conclude() {
+	var unreached []string
+	var doubt error
+	for _, run := range r.Runs {
+		for _, f := range run.Findings {
+			r.merge(f)
+		}
+		for _, what := range run.Unjudged {
+			r.Note("Not judged in some runs: %s.", what)
+		}
+		if at := run.Scenario.Point.String(); run.Outcome == judge.NotReached && !slices.Contains(unreached, at) {
+			unreached = append(unreached, at)
+		}
+		if run.Doubt != nil && doubt == nil {
+			doubt = run.Doubt
+		}
+		if run.Unsaved != nil {
+			r.Note("Not saved: %v.", run.Unsaved)
+		}
+		if why, _, _ := strings.Cut(run.Error, "\n"); why != "" {
+			r.Note("Not staged: %s: %s", run.Name, why)
+		}
+	}
+	r.blameTheFlush()
+	if doubt != nil && r.Fails() { // without a finding, it is the result
+		r.Note("Besides, explore %v.", doubt)
+	}
+	r.explainOutcomes()
+	if unreached != nil {
+		r.Note("Not reached: %s.", strings.Join(unreached, ", "))
+	}
+}
+
+// explainOutcomes says what the outcomes without a finding mean.
+func (r *Report) explainOutcomes() {
+	if i := slices.IndexFunc(r.Runs, func(run *Run) bool { return run.Outcome == judge.GaveUp }); i >= 0 {
+		r.Note("A failure that the program reports is no finding. To see one, replay %s.", r.Runs[i].Name)
+	}
+	repeats := func(run *Run) bool { return run.Outcome == judge.Outcome(audit.Redelivered) && !run.Fails() }
+	if i := slices.IndexFunc(r.Runs, repeats); i >= 0 {
+		r.Note("Repeated work means that results were written twice, which at-least-once processing allows. "+
+			"If they must be written once, add --fail-on lost,duplicated,skipped,hung,redelivered; %s shows it.", r.Runs[i].Name)
+	}
+}
+
+func (r *Report) merge(f Finding) {
+	i := slices.IndexFunc(r.Findings, func(other Finding) bool { return other.mistake == f.mistake })
+	if i < 0 {
+		r.Findings = append(r.Findings, f)
+		return
+	}
+	sum := &r.Findings[i]
+	rulesOutFlush := sum.Cause == judge.NeverStored && f.Cause == judge.IgnoredError
+	if rulesOutFlush || len(f.Causes) < len(sum.Causes) { // the run that leaves the fewest causes explains best
+		*sum, f = f, *sum
+	}
+	sum.Runs = slices.Compact(slices.Concat(sum.Runs, f.Runs))
+	sum.Fails = sum.Fails || f.Fails
+}
+
+// blameTheFlush adds losses that have two possible causes to a missing flush, if no run has shown an ignored error.
+func (r *Report) blameTheFlush() {
+	index := func(cause judge.Cause) int {
+		return slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Cause == cause })
+	}
+	flush, either := index(judge.NoFlush), index(judge.NeverStored)
+	if flush >= 0 && either >= 0 {
+		r.Findings[flush].Runs = append(r.Findings[flush].Runs, r.Findings[either].Runs...)
+		r.Findings = slices.Delete(r.Findings, either, either+1)
+	}
+}

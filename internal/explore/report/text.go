@@ -1,0 +1,284 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+const linesShown = 15
+
+// phrases complete "9 runs ...".
+var phrases = map[judge.Outcome]string{
+	"lost":                   "lost records",
+	"duplicated":             "duplicated records",
+	"reordered":              "reordered records",
+	"skipped":                "skipped records",
+	"hung":                   "hung",
+	"check":                  "failed the check",
+	"redelivered":            "repeated work",
+	"redelivered-after-stop": "repeated work after a clean stop",
+	"broken-promise":         "met a bug of minikafka",
+	judge.Unclear:            "differed in a way that nothing explains",
+	judge.GaveUp:             "reported a failure",
+	judge.Unfinished:         "left input for the next start",
+	judge.NotReached:         "did not reach the point",
+	judge.NotStaged:          "could not be staged",
+	judge.Fine:               "were fine",
+}
+
+// omissions say why an output is not compared.
+var omissions = map[judge.Sort]string{
+	judge.Noise:   "Not judged: %s, whose records come without work, like heartbeats. If they matter, say what to expect.",
+	judge.State:   "Not compared: %s, which holds the program's own state or status.",
+	judge.Varying: "Not compared: %s varies without faults. If it should not, flush before exit, and say what to expect.",
+	ignored:       "Not judged: %s, as asked.",
+}
+
+// String is the summary.
+func (r *Report) String() string {
+	parts := []string{strings.TrimSpace(r.Normal() + "\n" + r.Tally())}
+	for _, f := range r.Findings {
+		parts = append(parts, f.String())
+	}
+	parts = append(parts, Printable(strings.Join(r.Scope(), "\n")))
+	return strings.TrimSpace(strings.Join(parts, "\n\n"))
+}
+
+// untried reports whether the exploration has ended before the first accident.
+func (r *Report) untried() bool { return len(r.Runs) == 0 || r.Runs[0].Name == scenario.WithoutFaults }
+
+// Normal says what the program writes without faults.
+func (r *Report) Normal() string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(r.WithoutFaults)) {
+		parts = append(parts, Plural(r.WithoutFaults[name], unitOf(name))+" in "+name)
+	}
+	if parts == nil && r.untried() {
+		return ""
+	}
+	return "Without faults: " + cmp.Or(strings.Join(parts, ", "), "no records") + "."
+}
+
+func unitOf(output string) string {
+	if output == judge.Results {
+		return "line"
+	}
+	return "record"
+}
+
+// Tally counts the runs by outcome.
+func (r *Report) Tally() string {
+	prefix := ""
+	if r.Interrupted {
+		prefix = "Interrupted. "
+	}
+	switch {
+	case r.untried():
+		return prefix + "No accident was tried."
+	case len(r.Runs) == 1:
+		return prefix + "1 run with an accident: " + r.outcomes() + "."
+	}
+	return fmt.Sprintf("%s%d runs with an accident each: %s.", prefix, len(r.Runs), r.outcomes())
+}
+
+// outcomes lists the outcomes that fail first, and the fine ones last.
+func (r *Report) outcomes() string {
+	ranks := map[judge.Outcome]int{}
+	for _, run := range r.Runs {
+		switch {
+		case run.Fails():
+			ranks[run.Outcome] = -1
+		case run.Outcome == judge.Fine:
+			ranks[run.Outcome] = 1
+		default:
+			ranks[run.Outcome] = min(0, ranks[run.Outcome])
+		}
+	}
+	byRank := func(a, b judge.Outcome) int { return cmp.Or(ranks[a]-ranks[b], cmp.Compare(b, a)) }
+	var parts []string
+	for _, outcome := range slices.SortedFunc(maps.Keys(ranks), byRank) {
+		n := r.Count(outcome)
+		phrase := cmp.Or(phrases[outcome], "had "+string(outcome)+" records")
+		switch {
+		case strings.HasSuffix(phrase, "records"): // the number is not one of records
+			parts = append(parts, Plural(n, "run")+" "+phrase)
+		case outcome == judge.Fine && n == 1:
+			parts = append(parts, "1 was fine")
+		default:
+			parts = append(parts, fmt.Sprint(n, " ", phrase))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Scope says what was tried and judged, and what was not.
+func (r *Report) Scope() []string {
+	if r.untried() {
+		return r.Notes
+	}
+	lines := slices.Concat(r.tried(), r.judged(), r.Notes)
+	if len(r.Unlike) > 0 && !r.Fails() {
+		lines = append(lines, "Unlike Kafka's defaults: "+strings.Join(r.Unlike, "; ")+".")
+	}
+	return lines
+}
+
+// tried names the accidents and points. A saved run has none.
+func (r *Report) tried() []string {
+	g := r.Grid()
+	if len(g.Rows) == 0 {
+		return nil
+	}
+	var places []string
+	for _, row := range g.Rows {
+		places = append(places, cmp.Or(string(row.Point.Moment), row.Point.Request, "records of "+row.Point.Topic))
+	}
+	return []string{fmt.Sprintf("Tried: %s at %s (%s), with outages of %v, in %v.", Plural(len(g.Accidents), "accident"),
+		Plural(len(g.Rows), "point"), strings.Join(slices.Compact(places), ", "), r.Outage, r.Took.Round(100*time.Millisecond))}
+}
+
+// judged claims for each output only what the check of the judge's sensitivity has confirmed.
+func (r *Report) judged() []string {
+	claims := []string{"each acknowledged record"}
+	var omitted []string
+	for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
+		sort, noticed := r.Outputs[name], r.Noticed[name]
+		switch {
+		case sort == expected:
+			claims = append(claims, "what is expected in "+name)
+		case omissions[sort] != "":
+			omitted = append(omitted, fmt.Sprintf(omissions[sort], name))
+		case !noticed.Missing:
+			omitted = append(omitted, fmt.Sprintf("Not judged: %s, in which a missing %s can go unnoticed.", name, unitOf(name)))
+		default:
+			claims = append(claims, claim(name, sort, noticed))
+		}
+	}
+	return append([]string{"Judged: " + strings.Join(claims, "; ") + "."}, omitted...)
+}
+
+func claim(output string, sort judge.Sort, noticed judge.Sensitivity) string {
+	units := unitOf(output) + "s"
+	text := fmt.Sprintf("missing and repeated %s in %s", units, output)
+	switch {
+	case sort == judge.Table:
+		return "the last value of each key in " + output
+	case !noticed.Replaced && sort != judge.Counted:
+		return text + ", but some look alike, so a repeated one can hide a missing one"
+	case !noticed.Replaced:
+		return fmt.Sprintf("only the number of %s in %s, so a repeated one can hide a missing one", units, output)
+	case !noticed.Repeated:
+		text = fmt.Sprintf("missing %s in %s, but not repeated ones", units, output)
+	}
+	if noticed.OnlyMarked {
+		text += ", except those that name no input record or call"
+	}
+	if noticed.Marker != "" {
+		text += " (by markers, as in " + noticed.Marker + ")"
+	}
+	return text
+}
+
+// Verdict is the findings of a run, or else its outcome.
+func (r *Run) Verdict() string {
+	var parts []string
+	for _, f := range r.Findings {
+		parts = append(parts, f.String())
+	}
+	return cmp.Or(strings.Join(parts, "\n\n"), fmt.Sprintf("%s: %s", r.Outcome, cmp.Or(r.Error, r.Story)))
+}
+
+// Details are the audit of a run, and the end of its output.
+func (r *Run) Details() string {
+	return "Audit of the records in Kafka:\n" + r.Audit + "\nThe program " + r.How + "." + Quote(r.Output)
+}
+
+func (f Finding) String() string {
+	when := f.When
+	if len(f.Runs) > 1 {
+		when += " (and in " + Plural(len(f.Runs)-1, "more run") + ")"
+	}
+	text := f.Title
+	lines := [][2]string{{"work", f.Work}, {"when", when}, {"seen", strings.Join(f.Seen, "\n")}, {"why", f.Why}, {"fix", f.Fix}}
+	for _, line := range lines {
+		if line[1] != "" {
+			text += fmt.Sprintf("\n  %-7s %s", line[0], strings.ReplaceAll(line[1], "\n", "\n          "))
+		}
+	}
+	if f.Replay != "" {
+		text += "\n  replay  " + f.Replay
+	}
+	return Printable(text)
+}
+
+// title is the first line of a finding.
+func title(f judge.Finding, e Ending, h *judge.History) string {
+	kind := string(judge.KnownAs(f.Kind))
+	if kind != "" { // a saved run may be damaged
+		kind = strings.ToUpper(kind[:1]) + kind[1:]
+	}
+	if !f.Fails {
+		kind += " (accepted)"
+	}
+	switch {
+	case f.Kind == judge.Hung:
+		return kind + ": the program " + e.How
+	case f.Kind == judge.FailedCheck:
+		return kind + ": " + e.Objection
+	case f.Total != "":
+		return fmt.Sprintf("%s: %s has %s", kind, f.Topic, f.Total)
+	case f.Kind == audit.Missing && len(h.Calls) > 0:
+		return kind + ": " + subject(f) + ", though the service accepted the call"
+	case f.Kind == audit.BrokenPromise || e.End == judge.Failed || e.End == judge.TimedOut:
+		return kind + ": " + subject(f)
+	}
+	return kind + ": " + subject(f) + ", though the program " + e.How
+}
+
+// subject names the records of a finding.
+func subject(f judge.Finding) string {
+	if len(f.Quotes) == 0 {
+		return Plural(f.Count, unitOf(f.Topic)) + " of " + f.Topic
+	}
+	text := strings.Join(f.Quotes, ", ")
+	if more := f.Count - int64(len(f.Quotes)); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// Quote returns the last lines of a program's output, for the end of a message.
+func Quote(output string) string {
+	output = strings.TrimSpace(output)
+	if output == "" {
+		return ""
+	}
+	lines := strings.Split(Printable(output), "\n")
+	return "\n  | " + strings.Join(lines[max(0, len(lines)-linesShown):], "\n  | ")
+}
+
+// Printable escapes what a terminal would obey, except line ends and tabs.
+func Printable(text string) string {
+	parts := strings.Split(text, "\t")
+	for i, part := range parts {
+		parts[i] = escape.Lines(part)
+	}
+	return strings.Join(parts, "\t")
+}
+
+// Plural returns a number with its noun, such as "3 runs".
+func Plural[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

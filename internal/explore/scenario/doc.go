@@ -1,0 +1,26 @@
+// Package scenario says which accidents explore has, where each applies, and what happens in it.
+//
+// A [Scenario] is an [Accident] at a [Point], and has a name such as "pause@orders/0#3". A point is the nth record of a
+// partition, the nth request to a coordinator, or a [Moment] in the life of a command. The [Baseline] is what the runs
+// without faults have shown: which points there are, and what kind of program this is.
+//
+// All that explore knows about an accident is in its entry in [Accidents]. To add one:
+//
+//  1. Add the entry. Its place in the table is its place in the plan.
+//  2. Write its function, like those in restarts.go. It takes the steps of package inject, which explains their order.
+//  3. Add a test to cmd/minikafka/explore_work_test.go, and a row to docs/EXPLORE-REFERENCE.md.
+//
+// An accident may span restarts. This one kills the program twice, each time when it has just received records:
+//
+//	func killTwice(s Script) error {
+//		if err := s.Kill(); err != nil {
+//			return err
+//		}
+//		if err := s.StartNext(); err != nil {
+//			return err
+//		}
+//		s.WriteRestOfInput()
+//		s.AwaitDelivery(s.Timeouts().Restart)
+//		return s.Kill()
+//	}
+package scenario

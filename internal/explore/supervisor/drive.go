@@ -1,0 +1,248 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/inject"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/internal/explore/watch"
+)
+
+// callAgain is the pause before a call is repeated.
+const callAgain = 250 * time.Millisecond
+
+// callVariable matches the number of a call in a line for sh or cmd.
+var callVariable = regexp.MustCompile(`\$MINIKAFKA_CALL\b|\$\{MINIKAFKA_CALL\}|%MINIKAFKA_CALL%`)
+
+// driver makes the calls of --drive, one after the other. The first is repeated until the service is ready. The last is
+// kept until no accident is under way, and is repeated until the service works again. So are calls to a new instance.
+type driver struct {
+	command   *Command
+	faultless bool
+	shell     shell
+	output    *process.Tail
+	cluster   run.Observer
+	results   *results
+	callers   *callers
+	instances *instances
+
+	// afterwards gets a value when the last call may be made.
+	afterwards chan struct{}
+	outputs    map[string]judge.Output // up to the last call
+
+	mu       sync.Mutex // guards the following
+	calls    []judge.Call
+	accepted time.Time // when a call last was
+	failure  error     // of the last call that has failed
+	over     bool
+	resting  bool // only the last call is left
+	// afterFirst and beforeLast are the counts of the watch.
+	afterFirst, beforeLast watch.Counts
+}
+
+// prepare lists the calls.
+func (d *driver) prepare() {
+	d.afterwards = make(chan struct{})
+	if d.command.Drive != "" {
+		d.calls = make([]judge.Call, d.command.Calls)
+	}
+	for i := range d.calls {
+		d.calls[i].Text = callVariable.ReplaceAllLiteralString(d.command.Drive, strconv.Itoa(i+1))
+		if d.calls[i].Text == d.command.Drive { // a script reads the variable
+			d.calls[i].Text = strconv.Itoa(i + 1)
+		}
+	}
+	d.over = len(d.calls) == 0
+}
+
+// callAll makes all calls. Without --input, the program is ready for its accident when it has accepted the first.
+func (d *driver) callAll(ctx context.Context, s scenario.Scenario, accident inject.Injection) {
+	for i := range len(d.calls) {
+		first := i == 0
+		last := i == len(d.calls)-1
+		if last && !first {
+			d.awaitLast(ctx)
+		}
+		repeat := first || (last && !d.faultless) || d.instances.anyReplaced()
+		for ctx.Err() == nil && !d.call(ctx, i) && repeat {
+			inject.Sleep(ctx, callAgain)
+		}
+		if first || d.faultless {
+			d.collect(ctx, i)
+		}
+		if first && len(d.command.Inputs) == 0 && s.Moment == scenario.AtReady {
+			select {
+			case <-accident.Begin().Resumed:
+			case <-ctx.Done():
+			}
+		}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.over = true
+}
+
+func (d *driver) awaitLast(ctx context.Context) {
+	if !d.faultless {
+		d.rest(true)
+		defer d.rest(false)
+		select {
+		case <-d.afterwards:
+		case <-ctx.Done():
+		}
+	}
+	seen := d.cluster.Watch.Trace().Seen
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.beforeLast = seen
+}
+
+func (d *driver) rest(resting bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.resting = resting
+}
+
+// onlyLastLeft reports whether the last call is waiting.
+func (d *driver) onlyLastLeft() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.resting
+}
+
+// release lets the last call be made, if it is waiting.
+func (d *driver) release() {
+	select {
+	case d.afterwards <- struct{}{}:
+	default:
+	}
+}
+
+// call makes a call, and reports whether it was accepted.
+func (d *driver) call(ctx context.Context, i int) bool {
+	if i > 0 { // attempts at a service that is not ready are no work
+		defer d.cluster.Watch.Begin()()
+	}
+	var output process.Tail
+	err := d.shell.run(ctx, d.callers.start, process.Command{Line: d.command.Drive, Env: []string{fmt.Sprint("MINIKAFKA_CALL=", i+1)}, Stdout: &output})
+	d.cluster.Watch.Events().Call(i+1, err == nil)
+	if err == nil {
+		d.cluster.Watch.Touch()
+	} else if i > 0 {
+		_, _ = fmt.Fprintf(d.output, "[call %d of --drive %v]\n", i+1, err)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.calls[i].Attempts++
+	if err == nil {
+		d.calls[i].Accepted = true
+		d.accepted = time.Now()
+	} else if ctx.Err() == nil {
+		d.failure = fmt.Errorf("call %d %w", i+1, withOutput(err, output.String()))
+	}
+	return err == nil
+}
+
+// collect waits for what a call has caused, and notes it. A service may answer before it sends.
+func (d *driver) collect(ctx context.Context, i int) {
+	within := d.command.Quiet / 3
+	if i == 0 { // the producer may still have to connect
+		within = d.command.Quiet
+	}
+	var caused map[string]match.Records
+	outputs := d.outputs
+	for end := time.Now().Add(within); inject.Sleep(ctx, inject.PollInterval); {
+		quiet, _ := d.cluster.Watch.Quiet()
+		overdue := time.Now().After(end)
+		if quiet < inject.PollInterval && !overdue {
+			continue
+		}
+		outputs, caused = d.fresh(ctx)
+		hasResults := d.command.Results == "" || caused[judge.Results].Len() > 0
+		if overdue || (len(caused) > 0 && hasResults) {
+			break
+		}
+	}
+	d.outputs = outputs
+	seen := d.cluster.Watch.Trace().Seen
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.calls[i].Caused = caused
+	if i == 0 {
+		d.afterFirst = seen
+	}
+}
+
+// fresh returns the outputs, and their records that no earlier call has caused. What cannot be read now is left to a later call.
+func (d *driver) fresh(ctx context.Context) (map[string]judge.Output, map[string]match.Records) {
+	o := run.Observation{Trace: d.cluster.Watch.Trace()}
+	err := d.cluster.AddOutputs(&o)
+	if err == nil && d.command.Results != "" {
+		o.Outputs[judge.Results], _ = d.results.read(ctx) // there may be no results yet
+	}
+	fresh := map[string]match.Records{}
+	if err != nil {
+		return d.outputs, fresh
+	}
+	for name, out := range o.Outputs {
+		if records := out.Records.Without(d.outputs[name].Records); records.Len() > 0 && !out.Unprompted {
+			fresh[name] = records
+		}
+	}
+	return o.Outputs, fresh
+}
+
+// exclude takes the records of the first and last call from the points of a run, if others remain.
+func (d *driver) exclude(skipped, last watch.Counts) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for target := range last {
+		if len(d.calls) > 1 {
+			skipped[target] = max(skipped[target], d.afterFirst[target])
+		}
+		if len(d.calls) > 2 && target.Topic != "" && d.beforeLast[target] > skipped[target] {
+			last[target] = d.beforeLast[target]
+		}
+	}
+}
+
+func (d *driver) history() []judge.Call {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.calls)
+}
+
+func (d *driver) finished() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.over
+}
+
+// awaitsFirstCall reports whether the very first attempt is under way.
+func (d *driver) awaitsFirstCall() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.calls) > 0 && d.calls[0].Attempts == 0
+}
+
+func (d *driver) sinceAccepted() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return time.Since(d.accepted)
+}
+
+func (d *driver) lastFailure() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.failure
+}
