@@ -33,7 +33,7 @@ func (t Totals) Gaps() []Gap { return []Gap{{Item: NoItem, Records: t.Count, Cer
 type Difference struct {
 	Missing, Extra  []Gap
 	TooLow, TooHigh Totals
-	// Changed describes contents that differ although their signs are there, and Unknown a record that may stand for
+	// Changed describes contents that differ although their fingerprints are there, and Unknown a record that may stand for
 	// other work than usual. Each may hide a loss, and completes a sentence about the output.
 	Changed, Unknown string
 
@@ -49,7 +49,7 @@ func (p *Pattern) Compare(records Records, due Due) *Difference {
 		records = records.lastOfEachKey()
 	}
 	d := &Difference{pattern: p, records: records}
-	d.findGaps(d.countSigns(), due)
+	d.findGaps(d.countFingerprints(), due)
 	d.weighGaps(due)
 	d.compareRows()
 	// A wrong total has another shape. So may the steps by which a running total reaches the right value.
@@ -71,10 +71,10 @@ func (p *Pattern) Compare(records Records, due Due) *Difference {
 	return d
 }
 
-// countSigns counts the records with each sign. Equal shapes are counted at the first.
-func (d *Difference) countSigns() []int32 {
+// countFingerprints counts the records with each fingerprint. Equal shapes are counted at the first.
+func (d *Difference) countFingerprints() []int32 {
 	p := d.pattern
-	counts := make([]int32, len(p.signs))
+	counts := make([]int32, len(p.fingerprints))
 	f := finder{Pattern: p}
 	for _, r := range d.records.All() {
 		hits := f.allMarkers(r)
@@ -100,13 +100,13 @@ func (d *Difference) countSigns() []int32 {
 	return counts
 }
 
-// findGaps finds the items whose signs are too rare or too frequent.
+// findGaps finds the items whose fingerprints are too rare or too frequent.
 func (d *Difference) findGaps(counts []int32, due Due) {
 	p := d.pattern
 	// These are the records with one hash that are left once the least, or the most, for each item is taken away.
 	var overLeast, overMost int
-	for i, s := range p.signs {
-		if i == 0 || p.signs.isLast(i-1) {
+	for i, s := range p.fingerprints {
+		if i == 0 || p.fingerprints.isLast(i-1) {
 			overLeast = int(counts[i])
 			overMost = int(counts[i])
 		}
@@ -117,7 +117,7 @@ func (d *Difference) findGaps(counts []int32, due Due) {
 		if least > 0 && overLeast < 0 {
 			d.Missing = append(d.Missing, Gap{Item: s.item, Records: int32(min(least, -overLeast)), rank: s.rank})
 		}
-		if p.signs.isLast(i) && overMost > 0 {
+		if p.fingerprints.isLast(i) && overMost > 0 {
 			d.Extra = append(d.Extra, Gap{Item: s.item, Records: int32(overMost), rank: s.rank})
 		}
 	}
@@ -146,12 +146,12 @@ func (p *Pattern) weigh(gaps []Gap, numberAgrees, mayHaveChanged bool) []Gap {
 	if len(gaps) == 0 {
 		return nil
 	}
-	intactSigns := make([]int32, p.work.Len()+p.Records.Len()) // those of each item that have no gap
-	for _, s := range p.signs {
-		intactSigns[s.item]++
+	intactFingerprints := make([]int32, p.work.Len()+p.Records.Len()) // those of each item that have no gap
+	for _, s := range p.fingerprints {
+		intactFingerprints[s.item]++
 	}
 	for _, g := range gaps {
-		intactSigns[g.Item]--
+		intactFingerprints[g.Item]--
 	}
 	slices.SortFunc(gaps, func(a, b Gap) int { return cmp.Or(cmp.Compare(a.Item, b.Item), cmp.Compare(b.Records, a.Records)) })
 	gaps = slices.CompactFunc(gaps, func(a, b Gap) bool { return a.Item == b.Item })
@@ -162,7 +162,7 @@ func (p *Pattern) weigh(gaps []Gap, numberAgrees, mayHaveChanged bool) []Gap {
 		case mayHaveChanged:
 			gaps[i].Certain = false
 		case g.rank == weakNumber: // It may be a serial id, and a service may only count its calls.
-			gaps[i].Certain = intactSigns[g.Item] == 0 && (numberAgrees || p.work.Topic(g.Item) != "")
+			gaps[i].Certain = intactFingerprints[g.Item] == 0 && (numberAgrees || p.work.Topic(g.Item) != "")
 		default:
 			gaps[i].Certain = g.rank != wholeRecord || p.shapesShowWork()
 		}

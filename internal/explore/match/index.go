@@ -5,16 +5,16 @@ import (
 	"slices"
 )
 
-// sign is a word or a shape that stands for an item.
-type sign struct {
+// fingerprint is a word or a shape that stands for an item.
+type fingerprint struct {
 	hash uint64
 	item Item
-	// count is the number of records that have the sign because of that item, in a run without faults.
+	// count is the number of records that have the fingerprint because of that item, in a run without faults.
 	count uint16
 	rank  rank
 }
 
-// rank says how safely a sign stands for its item. Lower is safer.
+// rank says how safely a fingerprint stands for its item. Lower is safer.
 type rank uint8
 
 const (
@@ -26,11 +26,11 @@ const (
 	wholeRecord        // the shape of a record
 )
 
-// index finds signs by their hashes. It is a sorted list, as a map would take three times the memory.
-type index []sign
+// index finds fingerprints by their hashes. It is a sorted list, as a map would take three times the memory.
+type index []fingerprint
 
-// add adds a sign. Until tidy is called, the index cannot be searched.
-func (x *index) add(s sign) {
+// add adds a fingerprint. Until tidy is called, the index cannot be searched.
+func (x *index) add(s fingerprint) {
 	const small = 1024
 	if len(*x) == cap(*x) && len(*x) >= small {
 		x.tidy()
@@ -39,7 +39,7 @@ func (x *index) add(s sign) {
 	*x = append(*x, s)
 }
 
-// tidy sorts the signs, and leaves one for each hash. A sign of several items then belongs to NoItem.
+// tidy sorts the fingerprints, and leaves one for each hash. A fingerprint of several items then belongs to NoItem.
 func (x *index) tidy() {
 	x.sort()
 	kept := (*x)[:0]
@@ -55,12 +55,12 @@ func (x *index) tidy() {
 }
 
 func (x index) sort() {
-	slices.SortFunc(x, func(a, b sign) int { return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.item, b.item)) })
+	slices.SortFunc(x, func(a, b fingerprint) int { return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.item, b.item)) })
 }
 
-// find returns the position of the first sign with a hash.
+// find returns the position of the first fingerprint with a hash.
 func (x index) find(hash uint64) (int, bool) {
-	return slices.BinarySearchFunc(x, hash, func(s sign, hash uint64) int { return cmp.Compare(s.hash, hash) })
+	return slices.BinarySearchFunc(x, hash, func(s fingerprint, hash uint64) int { return cmp.Compare(s.hash, hash) })
 }
 
 func (x index) has(hash uint64) bool {
@@ -68,10 +68,10 @@ func (x index) has(hash uint64) bool {
 	return found
 }
 
-// isLast reports whether no later sign has the same hash as the one at a position. Only shapes can have equal hashes.
+// isLast reports whether no later fingerprint has the same hash as the one at a position. Only shapes can have equal hashes.
 func (x index) isLast(i int) bool { return i+1 == len(x) || x[i+1].hash != x[i].hash }
 
-// keep removes the signs for whose position wanted is false.
+// keep removes the fingerprints for whose position wanted is false.
 func (x *index) keep(wanted func(i int) bool) {
 	kept := 0
 	for i, s := range *x {

@@ -9,13 +9,13 @@ import (
 // learnMarkers finds the words of calls and input records that are markers in this output.
 func (p *Pattern) learnMarkers(runs []Records) {
 	own := p.work.itemWords()
-	p.signs = make(index, 0, min(len(own), p.Records.Len())+1)
+	p.fingerprints = make(index, 0, min(len(own), p.Records.Len())+1)
 	var words []word
 	for _, r := range p.Records.All() {
 		words = p.work.words(r, words)
 		for _, w := range words {
-			if s, found := own.signOf(w); found {
-				p.signs.add(s)
+			if s, found := own.fingerprintOf(w); found {
+				p.fingerprints.add(s)
 			}
 		}
 	}
@@ -28,18 +28,18 @@ func (p *Pattern) learnMarkers(runs []Records) {
 	}
 	// A total may equal the number of an order by chance, but that does not happen to all orders.
 	mayHaveTotals := p.layout != Log || p.running
-	onlyNumbers := !slices.ContainsFunc(p.signs, func(s sign) bool { return s.rank != weakNumber })
+	onlyNumbers := !slices.ContainsFunc(p.fingerprints, func(s fingerprint) bool { return s.rank != weakNumber })
 	if mayHaveTotals && onlyNumbers && p.Untraced() > 0 {
-		p.signs = nil
+		p.fingerprints = nil
 		p.Traced = 0
 	}
 }
 
 // keepStable counts the records with each marker, and keeps the markers on whose counts all runs agree.
 func (p *Pattern) keepStable(runs []Records) {
-	p.signs.tidy()
+	p.fingerprints.tidy()
 	for run, records := range runs {
-		counts := make([]int32, len(p.signs))
+		counts := make([]int32, len(p.fingerprints))
 		f := finder{Pattern: p}
 		for _, r := range records.All() {
 			for _, h := range f.markers(r) {
@@ -48,10 +48,10 @@ func (p *Pattern) keepStable(runs []Records) {
 		}
 		if run == 0 {
 			for i, count := range counts {
-				p.signs[i].count = uint16(min(count, math.MaxUint16))
+				p.fingerprints[i].count = uint16(min(count, math.MaxUint16))
 			}
 		}
-		p.signs.keep(func(i int) bool { return counts[i] == int32(p.signs[i].count) })
+		p.fingerprints.keep(func(i int) bool { return counts[i] == int32(p.fingerprints[i].count) })
 	}
 }
 
@@ -59,7 +59,7 @@ func (p *Pattern) keepStable(runs []Records) {
 func (p *Pattern) dropCoincidences() {
 	// An item needs only its safest markers. The quantity 2 of the order "o-7" is also the serial id of another row.
 	best := p.bestRanks()
-	p.signs.keep(func(i int) bool { return p.signs[i].rank == best[p.signs[i].item] })
+	p.fingerprints.keep(func(i int) bool { return p.fingerprints[i].rank == best[p.fingerprints[i].item] })
 	// A record belongs to the item with the rarest and safest marker. So "attempt 1" beside "order 2" is no marker.
 	p.dropBeside(func(h, other hit) bool {
 		return other.item != h.item && cmp.Or(cmp.Compare(other.count, h.count), cmp.Compare(other.rank, h.rank)) < 0
@@ -71,7 +71,7 @@ func (p *Pattern) dropCoincidences() {
 // dropBeside removes each marker that shares a record with another one that beats it.
 func (p *Pattern) dropBeside(beaten func(h, other hit) bool) {
 	const mostCompared = 64 // so that a large batch does not take quadratic time
-	dropped := make([]bool, len(p.signs))
+	dropped := make([]bool, len(p.fingerprints))
 	f := finder{Pattern: p}
 	for _, r := range p.Records.All() {
 		hits := f.allMarkers(r)
@@ -83,13 +83,13 @@ func (p *Pattern) dropBeside(beaten func(h, other hit) bool) {
 			}
 		}
 	}
-	p.signs.keep(func(i int) bool { return !dropped[i] })
+	p.fingerprints.keep(func(i int) bool { return !dropped[i] })
 }
 
 // bestRanks returns the best rank among the markers of each call and input record, or wholeRecord if it has none.
 func (p *Pattern) bestRanks() []rank {
 	best := slices.Repeat([]rank{wholeRecord}, p.work.Len())
-	for _, s := range p.signs {
+	for _, s := range p.fingerprints {
 		best[s.item] = min(best[s.item], s.rank)
 	}
 	return best
@@ -97,7 +97,7 @@ func (p *Pattern) bestRanks() []rank {
 
 // unmarked returns the records of each run that have no marker.
 func (p *Pattern) unmarked(runs []Records) (rest []Records) {
-	if len(p.signs) == 0 {
+	if len(p.fingerprints) == 0 {
 		return runs
 	}
 	f := finder{Pattern: p}
@@ -118,13 +118,13 @@ func (p *Pattern) learnOwnMarkers(runs []Records) {
 	if rest[0].Len() == 0 {
 		return
 	}
-	own := &Pattern{work: p.work, Records: rest[0], signs: p.identifyingWords()}
+	own := &Pattern{work: p.work, Records: rest[0], fingerprints: p.identifyingWords()}
 	own.keepStable(rest)
 	own.keepLongestSeries()
 	allMarked := !slices.ContainsFunc(own.unmarked(rest), func(left Records) bool { return left.Len() > 0 })
 	if allMarked {
-		p.signs = append(p.signs, own.signs...)
-		p.signs.sort()
+		p.fingerprints = append(p.fingerprints, own.fingerprints...)
+		p.fingerprints.sort()
 	}
 }
 
@@ -140,11 +140,11 @@ func (p *Pattern) identifyingWords() (words index) {
 		inClock := false
 		for _, w := range f.words {
 			inClock = w.isClock() || (inClock && w.part)
-			s, found := unique.signOf(w)
+			s, found := unique.fingerprintOf(w)
 			identifies := s.rank == plainWord || (s.rank == labeledNumber && p.work.Len() == 0)
 			byChance := len(w.text) < shortWord && isBinary(r.field(w.field))
 			if found && identifies && !inClock && !byChance {
-				words.add(sign{hash: s.hash, item: s.item, rank: ownWord})
+				words.add(fingerprint{hash: s.hash, item: s.item, rank: ownWord})
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func (p *Pattern) keepLongestSeries() {
 	longer := func(a, b hit) int {
 		return cmp.Or(lengths[b.word.series()]-lengths[a.word.series()], clearer(a, b))
 	}
-	kept := make([]bool, len(p.signs))
+	kept := make([]bool, len(p.fingerprints))
 	for _, r := range p.Records.All() {
 		hits := f.markers(r)
 		slices.SortFunc(hits, longer)
@@ -174,7 +174,7 @@ func (p *Pattern) keepLongestSeries() {
 			kept[h.position] = h.word.series() == hits[0].word.series()
 		}
 	}
-	p.signs.keep(func(i int) bool { return kept[i] })
+	p.fingerprints.keep(func(i int) bool { return kept[i] })
 }
 
 // clearer orders markers by how well a reader would recognize them: ids such as "o-1", then numbers, then other words.

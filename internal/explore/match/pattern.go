@@ -2,7 +2,7 @@ package match
 
 import "slices"
 
-// mostInMaps limits the memory for rows and shared words. Larger outputs are compared only by their signs.
+// mostInMaps limits the memory for rows and shared words. Larger outputs are compared only by their fingerprints.
 const mostInMaps = 100_000
 
 // Layout says what the records of an output are.
@@ -29,8 +29,8 @@ type Pattern struct {
 
 	work   *Work
 	layout Layout
-	// signs has the markers, and a shape for each record without one.
-	signs index
+	// fingerprints has the markers, and a shape for each record without one.
+	fingerprints index
 	// stable has the words that make up shapes, and distinct is set if there are different shapes.
 	stable   vocabulary
 	distinct bool
@@ -83,14 +83,14 @@ func (p *Pattern) OnlyCounted() bool { return !p.HasMarkers() && !p.distinct }
 // Untraced returns the number of calls and input records that have no markers in this output.
 func (p *Pattern) Untraced() int { return p.work.Len() - p.Traced }
 
-// hit is a sign that a record has.
+// hit is a fingerprint that a record has.
 type hit struct {
-	sign
+	fingerprint
 	position int  // in the index
 	word     word // of a marker
 }
 
-// finder finds the signs of records. It reuses its memory, so a result is valid only until the next call.
+// finder finds the fingerprints of records. It reuses its memory, so a result is valid only until the next call.
 type finder struct {
 	*Pattern
 	words []word
@@ -102,8 +102,8 @@ func (f *finder) allMarkers(r Record) []hit {
 	f.words = f.work.words(r, f.words)
 	f.hits = f.hits[:0]
 	for _, w := range f.words {
-		if i, found := f.signs.find(w.hash); found {
-			f.hits = append(f.hits, hit{f.signs[i], i, w})
+		if i, found := f.fingerprints.find(w.hash); found {
+			f.hits = append(f.hits, hit{f.fingerprints[i], i, w})
 		}
 	}
 	slices.SortStableFunc(f.hits, func(a, b hit) int { return a.position - b.position })
@@ -122,8 +122,8 @@ func (f *finder) identify(r Record) []hit {
 		return hits
 	}
 	i, known := f.findShape(r)
-	if known && f.signs.isLast(i) {
-		return []hit{{sign: f.signs[i], position: i}}
+	if known && f.fingerprints.isLast(i) {
+		return []hit{{fingerprint: f.fingerprints[i], position: i}}
 	}
 	return nil
 }

@@ -117,7 +117,7 @@ func (f *finder) quoteWord(r Record, marker word, whole bool) string {
 // Example quotes the marker of the first item, or returns "" if there are no markers.
 func (p *Pattern) Example() string {
 	first := NoItem
-	for _, s := range p.signs {
+	for _, s := range p.fingerprints {
 		if s.rank != wholeRecord && (first == NoItem || s.item < first) {
 			first = s.item
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// table has the rows of the first run. A row is a record whose contents matter, and not only its signs: a line of
+// table has the rows of the first run. A row is a record whose contents matter, and not only its fingerprints: a line of
 // results, the last record of a key, or one of the several records of an item, such as its bill and its mail.
 type table struct {
 	// ids are in the order of the first run.
@@ -83,7 +83,7 @@ func HasRunningTotals(records Records) bool {
 
 // learnTable learns nothing unless the other runs pass the comparison.
 func (p *Pattern) learnTable(runs []Records) {
-	hasFanOut := slices.ContainsFunc(p.signs, func(s sign) bool { return s.count > 1 })
+	hasFanOut := slices.ContainsFunc(p.fingerprints, func(s fingerprint) bool { return s.count > 1 })
 	hasRows := p.layout != Log || p.running || hasFanOut
 	if !hasRows || p.Records.Len() > mostInMaps {
 		return
@@ -204,7 +204,7 @@ func (t *table) withoutTotals(cells []string) string {
 	return strings.Join(words[:end], " ")
 }
 
-// compareRows finds wrong totals and changed rows. A row that is missing or new shows in its signs instead.
+// compareRows finds wrong totals and changed rows. A row that is missing or new shows in its fingerprints instead.
 func (d *Difference) compareRows() {
 	p := d.pattern
 	if p.table == nil {

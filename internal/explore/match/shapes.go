@@ -25,17 +25,17 @@ func (p *Pattern) learnShapes(runs []Records) {
 	f := finder{Pattern: p}
 	for i, r := range p.Records.All() {
 		if len(f.markers(r)) == 0 {
-			shapes = append(shapes, sign{hash: p.stable.shape(r), item: Item(p.work.Len() + i), count: 1, rank: wholeRecord})
+			shapes = append(shapes, fingerprint{hash: p.stable.shape(r), item: Item(p.work.Len() + i), count: 1, rank: wholeRecord})
 			p.distinct = p.distinct || shapes[0].hash != shapes[len(shapes)-1].hash
 		}
 	}
-	p.signs = append(shapes, p.signs...)
-	p.signs.sort()
+	p.fingerprints = append(shapes, p.fingerprints...)
+	p.fingerprints.sort()
 }
 
-// findShape returns the position of the first sign with the shape of a record.
+// findShape returns the position of the first fingerprint with the shape of a record.
 func (p *Pattern) findShape(r Record) (position int, known bool) {
-	return p.signs.find(p.stable.shape(r))
+	return p.fingerprints.find(p.stable.shape(r))
 }
 
 // vocabulary has the ingredients of shapes that all runs have.
@@ -75,7 +75,7 @@ func collect(records Records, pick func(word) (hash uint64, wanted bool)) (hashe
 	for _, r := range records.All() {
 		for _, w := range ingredients(r) {
 			if hash, wanted := pick(w); wanted {
-				hashes.add(sign{hash: hash})
+				hashes.add(fingerprint{hash: hash})
 			}
 		}
 	}

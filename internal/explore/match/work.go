@@ -36,7 +36,7 @@ func NewWork(sources ...Source) *Work {
 		var keys index
 		for i, r := range s.Records.All() {
 			if r.Key != "" {
-				keys.add(sign{hash: hashOf(r.Key), item: Item(i)})
+				keys.add(fingerprint{hash: hashOf(r.Key), item: Item(i)})
 			}
 		}
 		keys.tidy()
@@ -150,9 +150,9 @@ func (w *Work) uniqueWords(records Records, first Item) index {
 	for i, r := range records.All() {
 		words = w.words(r, words)
 		for _, x := range words {
-			own.add(sign{hash: x.bare, item: first + Item(i)})
+			own.add(fingerprint{hash: x.bare, item: first + Item(i)})
 			if x.hash != x.bare {
-				own.add(sign{hash: x.hash, item: first + Item(i)})
+				own.add(fingerprint{hash: x.hash, item: first + Item(i)})
 			}
 		}
 	}
@@ -161,9 +161,9 @@ func (w *Work) uniqueWords(records Records, first Item) index {
 	return own
 }
 
-// signOf returns the sign that a word of some record would be, if it is among these unique words.
-func (x index) signOf(w word) (s sign, found bool) {
-	s = sign{hash: w.hash, rank: weakNumber}
+// fingerprintOf returns the fingerprint that a word of some record would be, if it is among these unique words.
+func (x index) fingerprintOf(w word) (s fingerprint, found bool) {
+	s = fingerprint{hash: w.hash, rank: weakNumber}
 	hasLabel := w.hash != w.bare
 	i, found := x.find(w.hash)
 	switch {
@@ -186,7 +186,7 @@ func (x index) signOf(w word) (s sign, found bool) {
 // topic, a short word between spaces may be part of any sentence, and a number may count anything.
 func (w *Work) mentions(topic string, r Record) (items []Item) {
 	for _, x := range w.words(r, nil) {
-		s, found := w.keptWords().signOf(x)
+		s, found := w.keptWords().fingerprintOf(x)
 		if !found || slices.Contains(items, s.item) {
 			continue
 		}
