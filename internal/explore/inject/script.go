@@ -93,6 +93,7 @@ func (s *script) Await(ctx context.Context) error {
 func (s *script) End() {
 	s.cancel()
 	if !s.begun.Swap(true) {
+		s.steps.releaseFirstCall()
 		close(s.over)
 	}
 	<-s.over
