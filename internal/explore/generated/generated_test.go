@@ -53,9 +53,12 @@ func TestVerdictsAgreeWithTheBooks(t *testing.T) {
 	}
 	running.Wait()
 	t.Logf("%d seeds: %d could not tell; the books show %d of %d planted mistakes", len(seeds), total.undecided, total.showing, total.planted)
-	const enoughForShares = 100
-	if len(seeds) >= enoughForShares && (total.undecided*10 > len(seeds) || total.showing*10 < total.planted*8) {
-		t.Error("more than one seed in ten could not tell, or too few accidents have shown their mistake")
+	const sampleOfCI, longSearch = 40, 100
+	if len(seeds) >= sampleOfCI && total.showing*10 < total.planted*8 {
+		t.Error("too few accidents have shown their mistake")
+	}
+	if len(seeds) >= longSearch && total.undecided*10 > len(seeds) {
+		t.Error("more than one seed in ten could not tell")
 	}
 }
 
@@ -96,8 +99,13 @@ func trySeed(t *testing.T, n uint64, total *score) {
 
 // disagreement returns how a verdict is wrong, or "". shows is set if the run has met the planted mistake.
 func (s switches) disagreement(run *report.Run, books truth, shows bool) string {
-	if !run.Happened() || run.Outcome == judge.Unclear || books[judge.Unfinished] {
+	switch {
+	case !run.Happened() || books[judge.Unfinished]:
 		return ""
+	case run.Outcome == judge.Unclear && s.mayBeUnclear():
+		return ""
+	case run.Outcome == judge.Unclear:
+		return "the judge could not tell, although each record names its order"
 	}
 	found := map[judge.Outcome][]judge.Cause{}
 	for _, f := range run.Findings {

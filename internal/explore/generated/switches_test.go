@@ -163,6 +163,12 @@ func (s switches) fits() bool {
 	return true
 }
 
+// mayBeUnclear reports whether "could not tell" is an honest verdict: the program changes its rows, or no word of its
+// output can only be the id of an order.
+func (s switches) mayBeUnclear() bool {
+	return s.edits || s.encoding == hashed || s.encoding == compressed || s.encoding == numeric
+}
+
 func (s switches) String() string {
 	return fmt.Sprintf("%s, %s, %s, keyed %v, compacted %v, edits %v", s.shape, s.encoding, s.mistake, s.keyed, s.compacted, s.edits)
 }

@@ -52,9 +52,8 @@ func (p *Pattern) Compare(records Records, due Due) *Difference {
 	d.findGaps(d.countFingerprints(), due)
 	d.weighGaps(due)
 	d.compareRows()
-	// A wrong total has another shape. So may the steps by which a running total reaches the right value.
-	hasOtherSteps := p.layout == Log && p.running && p.table != nil && d.unknown != nil
-	if d.TooLow.Count+d.TooHigh.Count > 0 || hasOtherSteps {
+	// A wrong total has another shape.
+	if d.TooLow.Count+d.TooHigh.Count > 0 {
 		isShape := func(g Gap) bool { return g.rank == wholeRecord }
 		d.Missing = slices.DeleteFunc(d.Missing, isShape)
 		d.Extra = slices.DeleteFunc(d.Extra, isShape)
