@@ -62,7 +62,7 @@ func (e ownEngine) Changes() []<-chan struct{} {
 	return sources
 }
 
-func (e ownEngine) Describe(context.Context) string { return e.cluster.Status().String() }
+func (e ownEngine) Describe(context.Context) string { return e.cluster.statusNow().String() }
 
 func (e ownEngine) NodeStatus() any { return e.cluster.NodeStatus() }
 

@@ -51,8 +51,9 @@ func (s PartitionState) Log(broker int32) ReplicaState {
 	return ReplicaState{Broker: broker, LogStart: -1, LogEnd: -1, HighWatermark: -1}
 }
 
-// Partition returns the state of a partition.
+// Partition returns the state of a partition. It first lets replication finish, unless a fault holds it back.
 func (c *Cluster) Partition(topic string, partition int32) (PartitionState, error) {
+	c.finishReplication(election.PartitionRef{Topic: topic, Partition: partition})
 	id, p := c.nodes.findKnown(topic, partition)
 	if p == nil {
 		return PartitionState{}, c.unknownPartition(topic, partition)

@@ -26,6 +26,9 @@ type Reading struct {
 // large for [Cluster.Records]. It returns none at the end, and with Follow if there were no
 // new ones for as long as methods wait: then call it again.
 func (c *Cluster) Read(r *Reading) ([]Record, error) {
+	if !r.Follow && len(r.Ends) == 0 {
+		c.finishReplication(c.nodes.partitionRefs(r.Topic, r.Partitions...)...)
+	}
 	page, err := c.stage.Read((*backstage.Reading)(r))
 	return publicRecords(page), err
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
@@ -139,9 +140,9 @@ func (n *Node) produce(ctx context.Context, topic string, partition int32, acks 
 // Records returns what a consumer with isolation.level=read_committed can read now:
 // the records of all partitions of a topic, one partition after the other, or of
 // those that are named. For the records of open and aborted transactions, and those
-// that are not replicated yet, see [Node.Records]. Records waits for leaders, and for
-// the markers of transactions that have just ended. It fails at once when the topic
-// is unknown.
+// that are not replicated yet, see [Node.Records]. Records waits for leaders, for the
+// markers of transactions that have just ended, and for replication unless a fault holds
+// it back. It fails at once when the topic is unknown.
 func (c *Cluster) Records(topic string, partitions ...int32) ([]Record, error) {
 	r := Reading{Topic: topic, Partitions: partitions}
 	return backstage.ReadAll(func() ([]Record, error) { return c.Read(&r) })
@@ -151,6 +152,7 @@ func (c *Cluster) Records(topic string, partitions ...int32) ([]Record, error) {
 // end, including those of open and aborted transactions, and those that are not
 // replicated yet and may be lost.
 func (n *Node) Records(topic string, partition int32) ([]Record, error) {
+	n.cluster.finishReplication(election.PartitionRef{Topic: topic, Partition: partition})
 	r, err := n.needReplica(topic, partition)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"
@@ -108,6 +109,16 @@ func (c *Cluster) NodeStatus() Status {
 
 // Status returns the state of all nodes and partitions.
 func (c *Cluster) Status() Status {
+	var all []election.PartitionRef
+	for _, topic := range c.Topics() {
+		all = append(all, c.nodes.partitionRefs(topic)...)
+	}
+	c.finishReplication(all...)
+	return c.statusNow()
+}
+
+// statusNow is [Cluster.Status] without its wait for replication.
+func (c *Cluster) statusNow() Status {
 	s := c.NodeStatus()
 	image := c.nodes.image()
 	if image == nil {

@@ -2,7 +2,9 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +22,9 @@ func (c *Cluster) Records(topic string, partitions ...int32) ([]cluster.Record, 
 
 // Read implements [engine.Topics].
 func (c *Cluster) Read(r *cluster.Reading) ([]cluster.Record, error) {
+	if !r.Follow && len(r.Ends) == 0 {
+		c.finishReplication(r.Topic, r.Partitions)
+	}
 	page, err := c.Backstage().Read((*backstage.Reading)(r))
 	var records []cluster.Record
 	for _, r := range page.Records {
@@ -33,6 +38,34 @@ func (c *Cluster) Read(r *cluster.Reading) ([]cluster.Record, error) {
 		})
 	}
 	return records, err
+}
+
+// finishReplication waits until consumers can read what the leaders of some partitions have now, or of all if none
+// is given. Not every fault is known from outside, so it gives up soon.
+func (c *Cluster) finishReplication(topic string, partitions []int32) {
+	ctx, cancel := context.WithTimeout(context.Background(), min(soon, c.config.Wait))
+	defer cancel()
+	m, err := c.described(ctx, topic)
+	if err != nil {
+		return // The reading waits for a broker, or reports the error.
+	}
+	for _, p := range m.Topics[0].Partitions {
+		wanted := len(partitions) == 0 || slices.Contains(partitions, p.Partition)
+		if !wanted || p.Leader < 0 || len(p.ISR) < 2 || c.isHeld(topic, p.Partition) {
+			continue
+		}
+		first, err := c.Offsets(ctx, topic, p.Partition)
+		if err != nil || first.HighWatermark >= first.End {
+			continue
+		}
+		_ = c.Await(ctx, "replication", func(ctx context.Context) error {
+			now, err := c.Offsets(ctx, topic, p.Partition)
+			if err == nil && now.HighWatermark < first.End {
+				return errors.New("the followers lack records")
+			}
+			return err
+		})
+	}
 }
 
 func (e kafkaEngine) PartitionCount(ctx context.Context, topic string) (int, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/faults"
 )
 
 // bothSides returns a cluster as its own engine sees it, and as it is seen through a proxy.
@@ -110,5 +111,23 @@ func TestNodesRefuseTheSameFromOutside(t *testing.T) {
 		if _, err := side.Brokers()[0].Records("nope", 0); !errors.Is(err, cluster.ErrUnknownTopic) {
 			t.Errorf("%s: Records of an unknown topic: got %v, want %v", name, err, cluster.ErrUnknownTopic)
 		}
+	}
+}
+
+func TestRecordsWaitsForReplicationFromOutside(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1)),
+		minikafka.Config("replica.lag.time.max.ms", "60000"))
+	outside := minikafka.Connect(t, c.Addrs()...)
+	release := c.HoldReplication("orders", 0)
+	c.Broker(0).Produce("orders", 0, minikafka.Values("a")...)
+	// One look at the partition takes four requests. The follower continues when Records looks again.
+	c.Fault(minikafka.Fault{APIs: []string{"ListOffsets"}, Topic: "orders", Skip: 4, Handle: func(q *faults.Request) (kmsg.Response, error) {
+		release()
+		c.Wait("the follower", func() bool { return c.Partition("orders", 0).HighWatermark == 1 })
+		return q.Work()
+	}})
+	if got := outside.Records("orders"); len(got) != 1 {
+		t.Errorf("got %v, want the record", got)
 	}
 }
