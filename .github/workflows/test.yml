@@ -23,6 +23,14 @@ jobs:
           go-version-file: go.mod
       - run: go test -timeout 20m ./...
 
+  all:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/languages
+      - run: .ci/run
+
   image:
     runs-on: ubuntu-latest
     timeout-minutes: 15
