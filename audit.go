@@ -84,6 +84,9 @@ func savePage(t TB, r *audit.Report) string {
 	}
 	path := filepath.Join(test.ArtifactDir(), "audit.html")
 	f, err := os.Create(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return "" // Without -artifacts, the directory has ended with the test's previous cluster.
+	}
 	if err == nil {
 		err = errors.Join(r.WriteHTML(f), f.Close())
 	}
