@@ -101,6 +101,9 @@ func TestReadme(t *testing.T) {
 	shows(t, "docs/GO.md", "producer", standaloneTest(t, "TestOrderSurvivesACrash"))
 	shows(t, "docs/GO.md", "consumer", standaloneTest(t, "TestCommitSurvivesACrash"))
 	shows(t, "docs/GO.md", "shared", "```go\n"+read(t, "internal/testkit/sharedsuite/main_test.go")+"```\n")
+	for _, function := range regexp.MustCompile(`(?ms)^func (\w+)\(.*?^}\n`).FindAllStringSubmatch(read(t, "integration/losses/losses_test.go"), -1) {
+		shows(t, "docs/LOSSES.md", function[1], "```go\n"+function[0]+"```\n")
+	}
 	shows(t, "docs/SCHEMAS.md", "registry", "```go\n"+read(t, "integration/registry/main.go")+"```\n")
 	shows(t, "docs/SCHEMAS.md", "client", "```python\n"+read(t, "integration/registry/orders.py")+"```\n")
 }
