@@ -16,7 +16,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/control/accident"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 )

@@ -1,7 +1,7 @@
 package scenario
 
 import (
-	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/control/accident"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
