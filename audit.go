@@ -6,14 +6,16 @@ import (
 	"path/filepath"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
 // RequireNoLoss fails the test at its end if acknowledged records were lost, if records were
-// duplicated, or if a topic differs from what [Cluster.Expect] says. It logs anything that the audit
-// could not check. By default, [Cluster.Audit] only reports such findings, because Kafka permits them.
+// duplicated, if aborted ones can be read, or if a topic differs from what [Cluster.Expect] says. It logs the
+// audit's notes, such as what it could not check. By default, [Cluster.Audit] only reports such findings,
+// because Kafka permits them.
 func RequireNoLoss() Option { return func(o *cluster.Options) { o.RequireNoLoss = true } }
 
 // Expect tells the audit which records must arrive in a topic, in any order and any partition.
@@ -57,13 +59,13 @@ func endTest(log *guarded, c engine.Cluster, requireNoLoss bool) {
 
 // conclude ends a test with the last audit of its cluster, and the error of its Close.
 func conclude(t TB, r *audit.Report, err error, requireNoLoss bool) {
-	broken := errors.Is(err, cluster.ErrInvariant)
-	lossy := requireNoLoss && len(r.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.Missing, audit.Extra)) > 0
+	broken := errors.Is(err, cluster.ErrInvariant) || errors.Is(err, datadir.ErrTemporaryDisk)
+	lossy := requireNoLoss && len(r.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.AbortedRead, audit.Missing, audit.Extra)) > 0
 	test, _ := t.(interface{ Failed() bool })
 	fails := broken || lossy || (test != nil && test.Failed())
 	if fails && len(r.Findings) > 0 {
 		t.Logf("%v%s", r, savePage(t, r))
-	} else if requireNoLoss && len(r.Unjudged)+len(r.Limits)+len(r.Find(audit.Unavailable)) > 0 {
+	} else if requireNoLoss && len(r.Limits)+len(r.Find(audit.Unavailable)) > 0 {
 		t.Logf("%v", r)
 	}
 	switch {

@@ -42,6 +42,9 @@ func (d *DB) updateLater(bytes int, fn func(*bolt.Tx) error) error {
 	})
 }
 
+// Flush writes the appends that a Temporary file has buffered. The error is ErrDisk if they are lost.
+func (d *DB) Flush() error { return d.flush() }
+
 // flush commits the buffer.
 func (d *DB) flush() error { return d.withBuffer(d.buffer.commit) }
 
@@ -76,6 +79,9 @@ func (d *DB) withBuffer(fn func() error) error {
 	b.lost = fmt.Errorf("%w: the latest appends to %s are lost: %w", ErrDisk, d.file.Name(), err)
 	if b.tx != nil {
 		_ = guard(b.tx.Rollback)
+	}
+	if d.opts.Lost != nil {
+		d.opts.Lost(err)
 	}
 	return b.lost
 }

@@ -42,7 +42,8 @@ func (h *Holds) Stall(id log.PartitionID) (release func()) {
 	})
 }
 
-func (h *Holds) isHeld(id log.PartitionID) bool {
+// IsHeld reports whether the followers of a partition must not copy.
+func (h *Holds) IsHeld(id log.PartitionID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.held[id] > 0

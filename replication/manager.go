@@ -219,7 +219,7 @@ func (m *Manager) member(broker int32) (epoch int64, eligible bool) {
 // HeldBack reports whether a fault may keep a follower from copying a partition that this broker leads:
 // the partition is held, or the follower is impaired. Any other follower catches up, if only slowly.
 func (m *Manager) HeldBack(id log.PartitionID, follower int32) bool {
-	return m.Holds.isHeld(id) || m.Fabric.Impaired(fabric.Broker(follower), fabric.Broker(m.Broker))
+	return m.Holds.IsHeld(id) || m.Fabric.Impaired(fabric.Broker(follower), fabric.Broker(m.Broker))
 }
 
 // restartedSince reports whether a broker has a later epoch. It may have lost its log then

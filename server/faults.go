@@ -20,14 +20,18 @@ func (c *conn) fault(a *broker.API, r *broker.Request) (resp kmsg.Response, cut 
 	c.finished = make(chan struct{})
 	var own kmsg.Response
 	defer func() { r.Forged = resp != own }()
-	return c.server.Config.Faults.Run(q, c.parts(r, func(r *broker.Request) (kmsg.Response, error) {
+	server := c.parts(r, func(r *broker.Request) (kmsg.Response, error) {
 		if produce, is := r.Body.(*kmsg.ProduceRequest); is {
 			r.Body = copyBatches(*produce)
 		}
 		resp, err := c.handle(a, r)
 		own = resp
 		return resp, err
-	}))
+	})
+	server.Held = func(held time.Duration, closed bool) {
+		c.server.Config.Audit.Held(c.exchange(r.ClientID, r.Body), held, closed)
+	}
+	return c.server.Config.Faults.Run(q, server)
 }
 
 // copyBatches returns the request with batches of its own. The log changes and keeps the bytes

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -123,6 +124,7 @@ const (
 	laterConfirmed   excuse = "a later sequence number was acknowledged"
 	arrivedLate      excuse = "the order has changed before any broker has read the record"
 	timedOutUnseen   excuse = "kafka-go has sent a record again although each copy was acknowledged"
+	onlyPossibly     excuse = "every copy was acknowledged, and the audit only notes that records are possibly duplicated"
 	proxyWithoutAcks excuse = "a proxy does not judge acks=0"
 )
 
@@ -151,8 +153,8 @@ func (b *books) whyMissed(kind audit.Kind, value string) excuse {
 		return neverArrived
 	case kind == audit.Reordered && b.arrivedLate(value):
 		return arrivedLate
-	case kind == audit.Duplicated && b.timedOutUnseen(value):
-		return timedOutUnseen
+	case kind == audit.Duplicated:
+		return b.whyDuplicateMissed(value)
 	case kind == audit.UnknownStored && b.told(value):
 		return answerIgnored
 	case kind == audit.UnknownStored && b.seen.confirmed(s):
@@ -189,16 +191,25 @@ func (b *books) claimed(value string) bool {
 	return b.client == "kafkajs" && !failed && !b.told(value)
 }
 
-// timedOutUnseen reports whether kafka-go has repeated a record although brokers acknowledged every copy. On a busy
-// machine its timeout can fire after it has read the response. It keeps the connection, and gives the retry a new timestamp.
-func (b *books) timedOutUnseen(value string) bool {
+// whyDuplicateMissed excuses a duplicate only if brokers have acknowledged every copy. On a busy machine, a client's timeout
+// can fire without a fault, and the audit must then have a note. kafka-go is the exception: its timeout can fire after
+// it has read the response. It keeps the connection, and gives the retry a new timestamp.
+func (b *books) whyDuplicateMissed(value string) excuse {
 	copies := 0
 	for _, record := range b.stored {
 		if string(record.Value) == value {
 			copies++
 		}
 	}
-	return b.client == "kafka-go" && !b.noAcks && b.seen.of(value).acknowledged >= copies
+	switch {
+	case b.noAcks || b.seen.of(value).acknowledged < copies:
+		return ""
+	case b.client == "kafka-go":
+		return timedOutUnseen
+	case strings.Contains(strings.Join(b.plain.Limits, " "), "possibly duplicated"):
+		return onlyPossibly
+	}
+	return ""
 }
 
 func (b *books) has(kind audit.Kind, value string) bool { return slices.Contains(b.truth[kind], value) }

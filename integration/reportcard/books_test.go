@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -95,20 +96,27 @@ func (b *books) keep(t *testing.T, p program, seed uint64) {
 	finish()
 	await(5*time.Second, r.produced) // some get stuck: see the report card
 	r.producer.kill()
-	r.Audit() // waits for the last requests
-	r.Wait("what is stored to be replicated", func() bool {
-		return !slices.ContainsFunc(r.Status().Partitions, func(p cluster.PartitionState) bool {
-			return p.Leader < 0 || p.HighWatermark < p.Log(p.Leader).LogEnd
-		})
-	})
+	r.Audit()                         // waits for the last requests
+	for settled := false; !settled; { // On a busy machine, brokers can store the last requests during the audit.
+		r.Wait("what is stored to be replicated", r.replicated)
+		b.stored = r.Records(topic)
+		b.plain = front.Audit()
+		inProgress := slices.ContainsFunc(r.Audit().Unjudged, func(what string) bool { return strings.HasPrefix(what, "requests in progress") })
+		settled = !inProgress && r.replicated() && len(r.Records(topic)) == len(b.stored)
+	}
 	b.sent = r.sent
-	b.stored = r.Records(topic)
 	b.truth = r.truth(b.stored)
-	b.plain = front.Audit()
 	for i := range r.sent {
 		front.Expect(topic, minikafka.Values(strconv.Itoa(i))...)
 	}
 	b.expected = front.Audit()
+}
+
+// replicated reports whether consumers can read all that is stored.
+func (r *run) replicated() bool {
+	return !slices.ContainsFunc(r.Status().Partitions, func(p cluster.PartitionState) bool {
+		return p.Leader < 0 || p.HighWatermark < p.Log(p.Leader).LogEnd
+	})
 }
 
 // truth finds out what has happened to each record, without the audit.

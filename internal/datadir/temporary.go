@@ -14,6 +14,9 @@ const (
 	temporaryFile = "temporary"
 )
 
+// ErrTemporaryDisk means that the real disk has lost records of a cluster without a data directory.
+var ErrTemporaryDisk = errors.New("minikafka: the disk under the temporary files has failed")
+
 // Temporary makes a directory that is locked until it is removed. It also removes those whose
 // processes were killed. It prefers a disk to a temporary directory that is in memory.
 func Temporary() (dir string, remove func() error, err error) {

@@ -108,6 +108,9 @@ func (u *Unnamed) create(name string) (f *os.File, err error) {
 // InMemory reports whether no directory on a disk was usable.
 func (u *Unnamed) InMemory() bool { return u.dir == "" }
 
+// Dir returns the directory on whose disk the files are, or "" if they are in memory.
+func (u *Unnamed) Dir() string { return u.dir }
+
 // Path returns a path by which a file can be opened. The first call creates the file.
 func (u *Unnamed) Path(name string) (string, error) {
 	u.mu.Lock()

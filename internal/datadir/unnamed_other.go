@@ -16,6 +16,9 @@ func NewUnnamed(string) *Unnamed { return nil }
 // InMemory is never called.
 func (*Unnamed) InMemory() bool { return false }
 
+// Dir is never called.
+func (*Unnamed) Dir() string { return "" }
+
 // Path is never called.
 func (*Unnamed) Path(string) (string, error) { return "", errors.ErrUnsupported }
 

@@ -34,6 +34,8 @@ const (
 	ReusedSequence
 	// Unverified is a transactional batch that a broker stored without asking the coordinator (KIP-890).
 	Unverified
+	// FailedDisk is a failure of the real disk under a broker's temporary file, which loses its latest appends.
+	FailedDisk
 	kinds
 )
 
@@ -48,6 +50,7 @@ func (k Kind) String() string {
 		Bypass:          "a write that the audit does not follow",
 		ReusedSequence:  "a client's reuse of a sequence number from its previous transaction",
 		Unverified:      "a write with transaction.partition.verification.enable=false",
+		FailedDisk:      "a failure of the disk under the temporary files",
 	}[k]
 }
 

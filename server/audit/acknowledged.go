@@ -28,15 +28,17 @@ type partitionLedger struct {
 	epochEnds map[int32]int64
 	// acked are the acknowledged records that the newest leader had when it began, or has
 	// written since. lost are the others.
-	acked   []offsetRange
-	lost    []loss
-	start   int64 // the log start, as consumers were told
-	end     int64 // after the last offset that is known
-	readers []*reader
-	groups  map[string]*progress
-	// resendWindow is how many of the next batches may be resends.
-	resendWindow   int
-	lastDisruption time.Time // the latest failure, end of a connection, or change of leaders
+	acked        []offsetRange
+	lost         []loss
+	start        int64 // the log start, as consumers were told
+	end          int64 // after the last offset that is known
+	readers      []*reader
+	groups       map[string]*progress
+	lastFailover time.Time // the latest change of leaders while it had records
+	// leaderGone is when its leader last went down, and leaderBack when it had one again.
+	leaderGone, leaderBack time.Time
+	// lastObstruction is when a fault of its replicas last held up a request.
+	lastObstruction time.Time
 	// forgotAt is the time of the latest attempt that was forgotten, forgotReads the end of what forgotten readers have read.
 	forgotAt    time.Time
 	forgotReads int64

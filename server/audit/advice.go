@@ -90,7 +90,7 @@ func (m *message) pipelined() bool {
 
 func (m *message) againstDuplicates(stored occurrence) remedy {
 	producer := stored.producer
-	acknowledgedInTime := stored.errorCode == 0 && !stored.mayHaveTimedOut(stored.respondedAt)
+	acknowledgedInTime := stored.errorCode == 0 && !stored.delayed
 	switch {
 	case producer.library().resendsCalls && (producer.Idempotent || acknowledgedInTime):
 		return onePartition

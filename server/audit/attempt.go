@@ -10,6 +10,7 @@ import (
 type attempt struct {
 	partition *partitionLedger
 	producer  *Producer
+	client    *client
 	conn      *connection
 	txn       *transaction // nil without one
 	batch     log.Batch
@@ -43,11 +44,16 @@ type attempt struct {
 	// behindFailure is set instead if it was in flight behind such an attempt.
 	failure       *failure
 	behindFailure *failure
-	// besideFailure is set if another batch of its request was refused with an error that clients retry.
-	besideFailure bool
 	// resendableFrom is set if the client may have missed or ignored the response. It is the earliest
 	// time at which a resend can arrive. The rules that set it are in resendable.go.
 	resendableFrom time.Time
+	// disruptedAt is set if its client had a disruption before it was done with the attempt. A resend arrives after that
+	// time. priorDisruption is the client's latest one before the attempt. The rules that set them are in disruption.go.
+	disruptedAt, priorDisruption time.Time
+	// delayed is set if a fault has held up the response for so long that the client may have timed out.
+	delayed bool
+	// uncertain is set if the client may have timed out without a disruption. A resend then only causes a note.
+	uncertain bool
 	// mayBeResend is set if the attempt may itself be the resend of an earlier one.
 	mayBeResend bool
 	// forgotten is set when the journal has dropped the attempt.
@@ -55,7 +61,7 @@ type attempt struct {
 }
 
 // attemptBytes is what an attempt costs in memory, without its batch.
-const attemptBytes = 320
+const attemptBytes = 384
 
 func (a *attempt) count() int64 { return int64(max(a.batch.NumRecords, 0)) }
 func (a *attempt) last() int64  { return a.first + a.count() - 1 }
@@ -67,13 +73,18 @@ func (a *attempt) countsAsDelivered() bool { return a.errorCode == 0 || a.produc
 // resendable reports whether the client may have missed or ignored the response.
 func (a *attempt) resendable() bool { return !a.resendableFrom.IsZero() }
 
-// needsTracing reports whether more than an ordinary acknowledgement has happened to the batch. Only
-// the records of such batches are followed through the logs.
-func (a *attempt) needsTracing() bool {
+// disrupted reports whether the client had a disruption before it was done with the attempt.
+func (a *attempt) disrupted() bool { return !a.disruptedAt.IsZero() }
+
+// nearFailure reports whether more than an ordinary acknowledgement is known to have happened to the batch.
+func (a *attempt) nearFailure() bool {
 	unusualResponse := a.errorCode != 0 || a.offsetUnknown || a.duplicate
-	mayBeResent := a.behindFailure != nil || a.resendable()
+	mayBeResent := a.behindFailure != nil || a.resendable() || a.disrupted()
 	return unusualResponse || mayBeResent || a.mayBeResend
 }
+
+// needsTracing reports whether the records of the batch are followed through the logs.
+func (a *attempt) needsTracing() bool { return a.nearFailure() || a.uncertain }
 
 // A timestamp counts as the time of sending if it is this close to the arrival of its batch.
 const (

@@ -24,8 +24,8 @@ func (l *Ledger) Interference() *interference.Record {
 
 // breach is a rule of Kafka that does not hold.
 type breach struct {
-	// Finding is what the report gets if interference explains the breach. It has no Kind unless records are
-	// lost, and then becomes a note.
+	// Finding is what the report gets if interference explains the breach. Without a Kind it becomes a note,
+	// which is for breaches that leave consumers with the right records.
 	Finding
 	id log.PartitionID
 	// transactionalID is set if the rule relies on how a transaction has ended.
@@ -34,7 +34,9 @@ type breach struct {
 	since time.Time
 	// inexcusable is set if the rule depends on nothing that a test or a client can do.
 	inexcusable bool
-	blamed      []Event
+	// inferred is set if the ledger can be wrong about the breach. It is then dropped, unless interference explains it.
+	inferred bool
+	blamed   []Event
 }
 
 func newBreach(topic string, id log.PartitionID, first, last int64, what string) breach {
@@ -58,9 +60,12 @@ func (b *remembered) breach(what string) breach {
 }
 
 // loss returns a breach in which consumers do not get the records of a remembered batch.
-func (b *remembered) loss(what string) breach {
+func (b *remembered) loss(what string) breach { return b.finding(Lost, what) }
+
+// finding returns a breach that names the records of a remembered batch.
+func (b *remembered) finding(kind Kind, what string) breach {
 	out := b.breach(what)
-	out.Kind = Lost
+	out.Kind = kind
 	records, _ := log.Records(b.batch, maxDecodedBytes) // A batch that is too large is only counted.
 	for i := range records {
 		out.All = append(out.All, reportRecord(&records[i], b.first+int64(i)))
@@ -114,6 +119,7 @@ func (l *Ledger) blame(logs Logs, d *draft) {
 		}
 		after := ", after " + strings.Join(causes, " and ")
 		switch {
+		case len(causes) == 0 && b.inferred:
 		case len(causes) == 0:
 			b.Kind = BrokenPromise
 			d.add(b.Finding, b.blamed...)
@@ -138,6 +144,7 @@ func (l *Ledger) againstInterference(b *breach, kinds []interference.Kind) remed
 			interference.UncleanElection: s.againstUnclean(b.Producer, false),
 			interference.PowerCut:        s.againstPowerCuts(b.Producer),
 			interference.ReplacedFile:    s.replicated(b.Producer),
+			interference.FailedDisk:      roomOnDisk,
 			interference.Marker:          phrase("aborting only transactions that hang"),
 			interference.ReusedSequence:  phrase("a new producer after a transaction with a failed request"),
 			interference.Unverified:      phrase("transaction.partition.verification.enable=true"),

@@ -1,8 +1,13 @@
 package audit
 
+import "time"
+
 // connection is a connection of a client to a broker.
 type connection struct {
 	broker int32
+	client *client // nil until it has sent records
+	// lastHeld is when a fault last held up one of its requests.
+	lastHeld time.Time
 	// failed has the first batch of each partition that has failed and has not been resent.
 	failed  map[*partitionLedger]*failure
 	readers map[*partitionLedger]*reader
@@ -38,6 +43,7 @@ func (l *Ledger) Closed(broker int32, address string, orderly bool) {
 		l.markAfterHangUp(c)
 	} else {
 		l.markAfterReset(c)
+		l.disruptByReset(c)
 	}
 	c.failed = nil
 	c.readers = nil

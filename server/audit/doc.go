@@ -19,7 +19,7 @@
 //     offsets beyond those ends are lost.
 //   - A journal of the latest attempts (journal.go). An attempt is one batch in one Produce request,
 //     with what became of it (attempt.go). A failed attempt may be resent. So may an acknowledged one,
-//     if the client had a reason to miss or ignore the response (resendable.go).
+//     if the client had a reason to miss or ignore the response (resendable.go), or had a disruption (disruption.go).
 //
 // # When a report is made
 //
@@ -56,17 +56,19 @@
 //
 //   - "got no response", "was refused with": resendsFailed. The next equal record of the client is the resend.
 //   - "was sent after one that failed": resentBehindFailure.
-//   - "was acknowledged, but was part of a call that failed": repeatsFailedRequest or repeatsFailedCall.
-//   - "got its response too late for the client": resentOnNewConnection, resentWholeBatch or repeatsTimedOutCall.
+//   - "was acknowledged, but was part of a call that failed": repeatsFailedCall.
+//   - "got its response too late for the client": resentOnNewConnection, resentWholeBatch or repeatsFailedCall.
 //
-// In the last three cases a broker has acknowledged the first copy. resendable.go has all reasons for which the
-// audit then expects a resend, such as a reset connection or a new leader. libraries.go says which clients
-// repeat whole calls.
+// In the last three cases a broker has acknowledged the first copy. Then each rule needs evidence that this client had a
+// reason to retry between the two copies: an error, a response that a fault has lost or delayed, or a connection that has
+// broken or could not be made. resendable.go and disruption.go collect it. Without evidence, a report at most notes
+// that records are possibly duplicated. libraries.go says which clients repeat whole calls.
 //
 // # Adding a rule
 //
-// Write a rule about resends as a function in resend_rules.go or resendable.go that says which client needs it, and add a
-// row to TestResends. "make books" compares the audit with the reports of real clients. docs/AUDIT.md
+// Write a rule about resends as a function in resend_rules.go that says which client needs it, and add a
+// row to TestResends. TestFindingsNeedEvidence checks that it blames no client that no fault has touched.
+// "make books" compares the audit with the reports of real clients. docs/AUDIT.md
 // lists the cases that cannot be decided.
 //
 // Any other rule is a method of evidence that adds findings to the report, as in unreadable.go. Call it in

@@ -53,6 +53,7 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 	sums := byTopic(l.expected)
 	nodes := maps.Clone(l.nodes)
 	outage := l.lastOutage
+	disk := l.disk
 	l.mu.Unlock()
 
 	named := map[string][]*evidence{}
@@ -65,7 +66,7 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 		e.unreadable()
 		e.aborted()
 		for _, p := range e.partitions {
-			e.losses(p)
+			e.losses(p, disk)
 			e.groups(p)
 		}
 	}
@@ -93,6 +94,9 @@ func (l *Ledger) draft() *draft {
 	}
 	if l.journal.overflowed {
 		d.Omit("some failed requests", fmt.Sprintf("only %d MiB of them are remembered", keptBytes>>20))
+	}
+	if l.disk.text != "" {
+		d.Omit("a failed disk", l.disk.text+", so it may have lost acknowledged records")
 	}
 	if l.merged {
 		d.note("Many producers have written to one partition in turn: old records are not told apart by producer.")

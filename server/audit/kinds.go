@@ -22,6 +22,9 @@ const (
 	Missing Kind = "missing"
 	// Duplicated records were sent once, and are in the log more than once.
 	Duplicated Kind = "duplicated"
+	// AbortedRead records were in a transaction that was aborted, but read_committed consumers get them. That happens
+	// if the abort marker is lost, and the producer's next transaction commits.
+	AbortedRead Kind = "aborted-read"
 	// Extra records are in the log, and were not expected. The copies of duplicated ones are among them.
 	Extra Kind = "extra"
 	// Reordered records are in the log behind records that their producer sent later.
@@ -39,7 +42,10 @@ const (
 
 // Kinds are all kinds, the worst first.
 func Kinds() []Kind {
-	return []Kind{BrokenPromise, ReadThenLost, Lost, Abandoned, Missing, Duplicated, Extra, Reordered, Skipped, UnknownStored, Unavailable, Redelivered}
+	return []Kind{
+		BrokenPromise, ReadThenLost, Lost, Abandoned, Missing, Duplicated, AbortedRead, Extra, Reordered, Skipped,
+		UnknownStored, Unavailable, Redelivered,
+	}
 }
 
 // kindTexts are the words for a kind: its title, what was done to the records, and what that means.
@@ -49,6 +55,7 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	Lost:          {"Lost", "lost", "The producer counts the records as stored, but they are gone."},
 	Abandoned:     {"Abandoned", "abandoned", "The records were refused, were aborted or got no response. They were not sent again, and are not in the log."},
 	Duplicated:    {"Duplicated", "duplicated", "The records were sent once, but are in the log more than once."},
+	AbortedRead:   {"Aborted, but readable", "readable though aborted", "The transaction was aborted, but read_committed consumers get its records."},
 	Reordered:     {"Reordered", "reordered", "The records are in the log behind records that were sent later."},
 	Missing:       {"Missing", "missing", "The records were expected, but are not in the log."},
 	Extra:         {"Extra", "extra", "The records are in the log, but were not expected, or not so often."},
@@ -58,4 +65,4 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 }
 
 // countedInSummary are the kinds whose numbers follow that of lost records in the first sentence of a report, in that order.
-var countedInSummary = []Kind{Duplicated, Reordered, Abandoned, Skipped, UnknownStored, Unavailable}
+var countedInSummary = []Kind{Duplicated, AbortedRead, Reordered, Abandoned, Skipped, UnknownStored, Unavailable}

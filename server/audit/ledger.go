@@ -22,14 +22,13 @@ type Ledger struct {
 
 	interference interference.Record // has its own lock
 
-	mu             sync.Mutex // guards the following
-	from           time.Time
-	seed           maphash.Seed
-	partitions     map[log.PartitionID]*partitionLedger
-	topics         map[string]log.TopicID // the newest of each name
-	nodes          map[int32]outage
-	lastOutage     Event     // the last broker that went down
-	lastDisruption time.Time // the last failure of a request, or change of a broker
+	mu         sync.Mutex // guards the following
+	from       time.Time
+	seed       maphash.Seed
+	partitions map[log.PartitionID]*partitionLedger
+	topics     map[string]log.TopicID // the newest of each name
+	nodes      map[int32]outage
+	lastOutage Event // the last broker that went down
 	// inherited are the log ends with which partitions began, also those of internal topics. They are above 0 if
 	// an earlier cluster has written to the data directory.
 	inherited map[log.PartitionID]int64
@@ -40,13 +39,15 @@ type Ledger struct {
 	totals       totals
 	journal      journal
 	conns        map[connectionKey]*connection
-	libraries    map[string]string // by client id
+	clients      map[string]*client // by client id
+	libraries    map[string]string  // by client id
 	expected     []Expectation
 	floors       map[string]map[log.PartitionID]floor // by group
 	timeline     eventQueue
 	violations   []Finding // that others have found
 	breaches     []breach  // in responses to consumers
-	merged       bool      // ranges of several producers
+	disk         diskFailure
+	merged       bool // ranges of several producers
 }
 
 // outage is how a broker was last taken out of service.
@@ -65,7 +66,7 @@ func NewLedger() *Ledger {
 		producers: map[Producer]*Producer{}, floors: map[string]map[log.PartitionID]floor{},
 		transactions: map[producerEpoch]*transaction{}, owners: map[string]*owner{},
 		totals: totals{}, conns: map[connectionKey]*connection{}, libraries: map[string]string{},
-		inherited: map[log.PartitionID]int64{},
+		inherited: map[log.PartitionID]int64{}, clients: map[string]*client{},
 	}
 }
 
@@ -228,7 +229,9 @@ func (l *Ledger) Lead(s Leadership) {
 	}))
 	if len(p.acked) > 0 {
 		l.markAfterLeaderChange(p)
+		l.noteReplicasChanged(p)
 	}
+	p.noteLeaderBack(p.cause.at)
 	p.check(l, previous)
 }
 
@@ -254,13 +257,14 @@ func (l *Ledger) NodeChanged(broker int32, c nodechange.Change) {
 		e.Kind = NodeDown
 		l.lastOutage = l.timeline.add(e)
 		l.nodes[broker] = outage{Event: l.lastOutage}
+		l.disruptByOutage(broker, now)
 	} else {
 		l.timeline.add(e)
 		ended := l.nodes[broker]
 		ended.until = now
 		l.nodes[broker] = ended
+		l.endOutage(broker, now)
 	}
-	l.noteDisruption(now)
 }
 
 // Note adds an event to the timeline.
@@ -274,6 +278,7 @@ func (l *Ledger) Note(e Event) {
 	e = l.timeline.add(e)
 	if p := l.find(e.Topic, log.TopicID{}, e.Partition); p != nil && e.Kind == ISR {
 		p.isr = e
+		l.noteReplicasChanged(p)
 	}
 }
 

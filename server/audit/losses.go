@@ -72,7 +72,7 @@ func (e *evidence) inspect(p *partitionEvidence, down outage, powerCut time.Time
 }
 
 // losses reports the acknowledged records that a partition's log does not have.
-func (e *evidence) losses(p *partitionEvidence) {
+func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 	lost := slices.DeleteFunc(p.lost, loss.empty)
 	if len(lost) == 0 {
 		return
@@ -92,7 +92,7 @@ func (e *evidence) losses(p *partitionEvidence) {
 		if int64(len(f.All)) < f.Count && !p.forgotAt.IsZero() {
 			e.report.note(fmt.Sprintf("The keys and values of some records are not known: only those of the last %d MiB are remembered.", recentBytes>>20))
 		}
-		if f.Kind == Unavailable || x.cause.explains(&f, &x.offsetRange, p.settings) {
+		if f.Kind == Unavailable || disk.explains(&f, &x) || x.cause.explains(&f, &x.offsetRange, p.settings) {
 			e.report.add(f, x.cause.events...)
 			continue
 		}

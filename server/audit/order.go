@@ -116,8 +116,9 @@ func (t *trace) judgeOrder(messages []*message) {
 			fronts[w] = &front{e, e}
 			continue
 		}
-		// Equal messages cannot be told apart, so their order is unknown.
-		identifiable := e.payload != nil && !e.repeated
+		// Equal messages cannot be told apart, so their order is unknown. So is that of messages far from
+		// a failure, because an application's timestamps can go back.
+		identifiable := e.payload != nil && !e.repeated && slices.ContainsFunc(e.attempts, occurrence.nearFailure)
 		if identifiable && (t.sentBefore(e, f.newest) || t.sentBefore(e, f.latest)) {
 			t.reordered(e)
 		}

@@ -36,7 +36,7 @@ func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 			n++
 		}
 	}
-	markBesideFailure(x.attempts)
+	l.noteRequest(x.attempts)
 }
 
 // appended finds what became of the records for a partition; hint is where to look first. Brokers
@@ -101,9 +101,10 @@ func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, erro
 		ID: b.ProducerID, Idempotent: b.ProducerID >= 0, Transactional: b.Transactional(),
 	})
 	p := l.partition(outcome.Topic, outcome.ID)
+	arrived := cmp.Or(x.Arrived, now)
 	a := &attempt{
-		partition: p, producer: producer, conn: l.connection(x), txn: l.transaction(q, b, now), batch: *b,
-		arrivedAt: cmp.Or(x.Arrived, now), respondedAt: now,
+		partition: p, producer: producer, client: l.client(x.ClientID, arrived), conn: l.connection(x), txn: l.transaction(q, b, now), batch: *b,
+		arrivedAt: arrived, respondedAt: now,
 		epoch: outcome.Epoch, first: outcome.First, logEnd: p.end,
 		duplicate: outcome.Duplicate, injected: x.Forged, errorCode: errorCode,
 	}
@@ -151,7 +152,8 @@ func (l *Ledger) recallEpoch(a *attempt) bool {
 // recordSuccess records that a producer was told the offsets of a batch.
 func (l *Ledger) recordSuccess(a *attempt) {
 	p := a.partition
-	p.resendWindow = max(p.resendWindow-1, 0)
+	route := a.client.routes[p]
+	route.resendWindow = max(route.resendWindow-1, 0)
 	l.timeline.batch(a.event(Acknowledged), a.first, a.last(), a.count())
 	if a.duplicate && a.epoch < 0 && !l.recallEpoch(a) { // What it repeats is deleted, and cannot be lost.
 		l.count(p, a.producer, a.count())
@@ -171,8 +173,7 @@ func (l *Ledger) recordSuccess(a *attempt) {
 func (l *Ledger) recordFailure(a *attempt) {
 	p := a.partition
 	down := l.nodes[a.conn.broker]
-	p.expectResends()
-	l.noteDisruption(a.respondedAt)
+	l.disruptByFailure(a)
 	a.events = []Event{l.timeline.batch(a.event(Refused), a.first, a.last(), a.count()).event()}
 	a.failureText = "the request got no response"
 	believed := int64(0)

@@ -151,6 +151,8 @@ type numbered struct {
 type remembered struct {
 	attempt
 	ended, committed bool // its transaction
+	// abortedBecause is set if the coordinator has aborted its transaction without being asked.
+	abortedBecause string
 }
 
 func remember(b *attempt) remembered {
@@ -158,6 +160,9 @@ func remember(b *attempt) remembered {
 	if t := b.txn; t != nil && t.unambiguous() && t.encloses(b) {
 		r.ended = t.ended
 		r.committed = t.committed
+	}
+	if t := b.txn; t != nil && t.abortedAfter(b) {
+		r.abortedBecause = t.abort.why
 	}
 	return r
 }
@@ -210,7 +215,9 @@ func (c *comparison) run(l *Ledger, logs Logs) []breach {
 		}
 	}
 	for _, batches := range c.undecided {
-		c.breaches = append(c.breaches, batches[0].breach("the transaction has ended, but not in this partition"))
+		if i := slices.IndexFunc(batches, func(b remembered) bool { return b.ended }); i >= 0 {
+			c.breaches = append(c.breaches, batches[i].breach("the transaction has ended, but not in this partition"))
+		}
 	}
 	return c.breaches
 }
@@ -226,7 +233,8 @@ func (c *comparison) pass(b *log.Batch) {
 		if !c.cleaned && !known.is(b) {
 			c.breaches = append(c.breaches, known.loss("the log has other records than those that were acknowledged"))
 		}
-		if known.ended && known.arrivedAt.After(c.expired) {
+		decided := known.ended || known.abortedBecause != ""
+		if decided && known.arrivedAt.After(c.expired) {
 			c.undecided[b.ProducerID] = append(c.undecided[b.ProducerID], known)
 		}
 	}
@@ -247,8 +255,13 @@ func (c *comparison) checkMarker(b *log.Batch) {
 		switch {
 		case known.committed && !marker.Commit:
 			c.breaches = append(c.breaches, known.loss("the transaction was aborted though its producer was told that it is committed"))
-		case !known.committed && marker.Commit:
-			c.breaches = append(c.breaches, known.breach("the transaction was committed though its producer was told that it is aborted"))
+		case known.committed || !marker.Commit:
+		case known.ended:
+			c.breaches = append(c.breaches, known.finding(AbortedRead, "the transaction was committed though its producer was told that it is aborted"))
+		default:
+			read := known.finding(AbortedRead, "the transaction was committed though it had been aborted because "+known.abortedBecause)
+			read.inferred = true
+			c.breaches = append(c.breaches, read)
 		}
 	}
 }

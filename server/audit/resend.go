@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 )
 
@@ -58,17 +59,10 @@ func bySending(a, b occurrence) int {
 
 // messages groups all occurrences into messages.
 func (t *trace) messages() (all []*message) {
-	// Each element has the equal messages of one client, of which some may be resends of others.
-	var groups [][]*message
 	for _, p := range t.payloads {
 		for _, occurrences := range p.byClient() {
-			groups = append(groups, p.bySequence(occurrences))
+			all = append(all, t.joinResends(p.bySequence(occurrences))...)
 		}
-	}
-	t.countRepetitions(groups)
-	for _, equal := range groups {
-		mostlyDistinct := t.repetitionOf(equal[0].first().producer).mostlyDistinct()
-		all = append(all, t.joinResends(equal, mostlyDistinct)...)
 	}
 	return all
 }
@@ -109,11 +103,11 @@ func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 
 // joinResends joins those equal messages of a client that are really one. Each is either the resend of the oldest
 // message that has failed, or the resend of the previous message, or new.
-func (t *trace) joinResends(equal []*message, mostlyDistinct bool) (all []*message) {
+func (t *trace) joinResends(equal []*message) (all []*message) {
 	if len(equal) == 1 {
 		return equal
 	}
-	repeated := applicationRepeats(equal, mostlyDistinct)
+	repeated := applicationRepeats(equal)
 	client := equal[0].first().producer.library()
 	var failed []*message // a queue of those that may be sent again
 	for _, m := range equal {
@@ -126,10 +120,13 @@ func (t *trace) joinResends(equal []*message, mostlyDistinct bool) (all []*messa
 		case len(failed) > 0 && resendsFailed(failed[0].last(), next):
 			original = failed[0]
 			failed = failed[1:]
-		case len(all) > 0 && !repeated && all[len(all)-1].resendsAcknowledged(next, mostlyDistinct):
+		case len(all) > 0 && !repeated && all[len(all)-1].resendsAcknowledged(next):
 			original = all[len(all)-1]
 		}
 		if original == nil {
+			if len(all) > 0 {
+				t.noteIfPossiblyResent(all[len(all)-1], next)
+			}
 			m.repeated = repeated
 			all = append(all, m)
 		} else {
@@ -151,9 +148,18 @@ func (t *trace) admitGuess(m *message, resend occurrence) {
 	}
 }
 
+// noteIfPossiblyResent says in the report that a new message can also be a resend, for which there is no evidence.
+func (t *trace) noteIfPossiblyResent(previous *message, next occurrence) {
+	acked := previous.last()
+	if possiblyResent(acked, next) && acked.inLog(acked.index) && next.inLog(next.index) {
+		t.report.note(fmt.Sprintf("Records of %s are possibly duplicated: %s sent equal records again, and may have timed out. "+
+			"But no broker saw a reason for a retry, so the application may have meant to. To be sure, use Expect.", t.name, next.producer.describe()))
+	}
+}
+
 // applicationRepeats reports whether the application has sent a payload more than once: it is twice in a batch, or it
 // is delivered again after an acknowledgement that the client had no reason to ignore.
-func applicationRepeats(equal []*message, mostlyDistinct bool) bool {
+func applicationRepeats(equal []*message) bool {
 	var delivered *message // the latest one
 	batches := map[*resolvedAttempt]bool{}
 	for _, m := range equal {
@@ -165,7 +171,7 @@ func applicationRepeats(equal []*message, mostlyDistinct bool) bool {
 		if !m.countsAsDelivered() {
 			continue
 		}
-		if delivered != nil && !delivered.resendsAcknowledged(next, mostlyDistinct) {
+		if delivered != nil && !delivered.resendsAcknowledged(next) && !possiblyResent(delivered.last(), next) {
 			return true
 		}
 		delivered = m

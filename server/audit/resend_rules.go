@@ -14,7 +14,7 @@ func (a *resolvedAttempt) resendReason() string {
 	switch {
 	case a.errorCode != 0:
 		return a.failureText
-	case a.producer.library().resendsCalls && (a.besideFailure || !a.mayHaveTimedOut(a.respondedAt)):
+	case a.producer.library().resendsCalls && !a.delayed:
 		return "the request was acknowledged, but was part of a call that failed"
 	case a.behindFailure != nil:
 		return "the request was sent after one that failed"
@@ -58,44 +58,44 @@ func gaveUp(client library, failed, next occurrence) bool {
 }
 
 // resendsAcknowledged reports whether next is a resend although the message was acknowledged. By default it is not.
-// mostlyDistinct is set if the client seldom repeats a payload, which makes an equal record a stronger hint (repetition.go).
-func (m *message) resendsAcknowledged(next occurrence, mostlyDistinct bool) bool {
+// Each rule needs evidence: a mark that resendable.go or disruption.go has set.
+func (m *message) resendsAcknowledged(next occurrence) bool {
 	return slices.ContainsFunc(m.attempts, func(acked occurrence) bool {
 		switch {
 		case acked.errorCode != 0 || acked.producer.Acks == 0:
 			return false
 		case acked.producer.library().resendsCalls:
-			return repeatsFailedRequest(acked, next) || repeatsFailedCall(acked, mostlyDistinct) || repeatsTimedOutCall(acked, next)
+			return repeatsFailedCall(acked, next)
 		case !sameRecord(acked, next):
 			return false
 		}
-		return resentOnNewConnection(acked, next) || resentBehindFailure(acked, next) || resentWholeBatch(acked, next, mostlyDistinct)
+		return resentOnNewConnection(acked, next) || resentBehindFailure(acked, next) || resentWholeBatch(acked, next)
 	})
+}
+
+// possiblyResent reports whether next would be a resend if the client had timed out without a disruption.
+func possiblyResent(acked, next occurrence) bool {
+	if !acked.uncertain || acked.errorCode != 0 || acked.producer.Acks == 0 || !next.arrivedAt.After(acked.arrivedAt) {
+		return false
+	}
+	return acked.producer.library().resendsCalls || (sameRecord(acked, next) && acked.conn != next.conn)
 }
 
 // maxRetryBackoff is the longest pause before a retry that kafkajs makes by default. That of platformatic is shorter.
 const maxRetryBackoff = 30 * time.Second
 
-// repeatsFailedRequest reports whether next can be in the retry of a request of which another partition was refused. kafkajs
-// and platformatic send all partitions of the request again. That is certain, so it does not matter how often payloads are equal.
-func repeatsFailedRequest(acked, next occurrence) bool {
-	backoff := next.arrivedAt.Sub(acked.respondedAt)
-	return acked.besideFailure && backoff > 0 && backoff <= maxRetryBackoff
+// disruptedBetween reports whether the client had a disruption after it sent the acknowledged attempt, and before next.
+func disruptedBetween(acked, next occurrence) bool {
+	if !acked.disrupted() || !next.arrivedAt.After(acked.disruptedAt) {
+		return false
+	}
+	return next.arrivedAt.Sub(later(acked.disruptedAt, next.priorDisruption)) <= maxRetryBackoff
 }
 
-// repeatsFailedCall reports whether kafkajs or platformatic may repeat the call of an acknowledged attempt. They give
-// the records new timestamps, so only the payload shows the resend, and only if payloads are seldom equal.
-func repeatsFailedCall(acked occurrence, mostlyDistinct bool) bool {
-	return acked.resendable() && mostlyDistinct
-}
-
-// repeatsTimedOutCall reports whether kafkajs or platformatic created next after a timeout, while the broker
-// had yet to respond to the acknowledged attempt. This also holds for a client whose payloads are all equal.
-func repeatsTimedOutCall(acked, next occurrence) bool {
-	afterTimeout := next.timestampMs-acked.timestampMs >= minRequestTimeout.Milliseconds()
-	beforeResponse := next.timestampMs < acked.respondedAt.UnixMilli()
-	return acked.resendable() && afterTimeout && beforeResponse
-}
+// repeatsFailedCall reports whether kafkajs or platformatic may repeat the call of an acknowledged attempt. If a part of
+// a call is refused, times out or cannot be sent, they send the other parts again too. They give the records new
+// timestamps and perhaps new partitions, so only the payload shows the resend.
+func repeatsFailedCall(acked, next occurrence) bool { return disruptedBetween(acked, next) }
 
 // sameRecord reports whether the timestamp shows that next is the acknowledged record, and not an equal new one. The
 // three rules below depend on it. They cannot apply to sarama and kafka-go, which give a retry a new timestamp.
@@ -117,7 +117,8 @@ func clockStoodStill(acked occurrence) bool {
 // resentOnNewConnection reports whether next came on another connection after the client may have missed the response.
 // The Java client, librdkafka, franz-go and kafka-python resend like this.
 func resentOnNewConnection(acked, next occurrence) bool {
-	return acked.resendable() && acked.conn != next.conn && !next.arrivedAt.Before(acked.resendableFrom)
+	missed := acked.resendable() && !next.arrivedAt.Before(acked.resendableFrom)
+	return acked.conn != next.conn && (missed || disruptedBetween(acked, next))
 }
 
 // resentBehindFailure reports whether the acknowledged attempt was in flight behind a failed one, and next was not behind
@@ -127,12 +128,11 @@ func resentBehindFailure(acked, next occurrence) bool {
 	return acked.behindFailure != nil && acked.behindFailure != next.behindFailure
 }
 
-// resentWholeBatch reports whether the very same batch came again near a disruption, even on the same connection.
-// After timeouts, a client may repeat acknowledged batches before any broker has noticed a failure. franz-go, the Java
-// client and librdkafka resend batches unchanged.
-func resentWholeBatch(acked, next occurrence, mostlyDistinct bool) bool {
-	nearDisruption := acked.mayBeResend || acked.resendable()
-	return nearDisruption && mostlyDistinct && acked.batch.CRC == next.batch.CRC
+// resentWholeBatch reports whether the very same batch came again after a disruption, even on the same connection.
+// A client that is still recovering from its own failure may also repeat batches that were acknowledged after it.
+// franz-go, the Java client and librdkafka resend batches unchanged.
+func resentWholeBatch(acked, next occurrence) bool {
+	return (acked.mayBeResend || disruptedBetween(acked, next)) && acked.batch.CRC == next.batch.CRC
 }
 
 // overtakenByResend reports whether a failed attempt is the original of one that was acknowledged before it, with

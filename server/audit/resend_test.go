@@ -14,10 +14,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/nodechange"
 	"github.com/minikafka/minikafka/log"
 )
 
-// fakeCluster is a ledger with two partitions, and their logs.
+// fakeCluster is a ledger with two partitions, and their logs. At first, each is led by the broker with its number.
 type fakeCluster struct {
 	noLogs
 	*Ledger
@@ -30,7 +31,7 @@ type fakeCluster struct {
 func newFakeCluster() *fakeCluster {
 	m := &fakeCluster{Ledger: NewLedger()}
 	for n := range int32(2) {
-		m.Lead(Leadership{Topic: "orders", ID: log.PartitionID{Partition: n}})
+		m.Lead(Leadership{Topic: "orders", ID: log.PartitionID{Partition: n}, Broker: n})
 	}
 	return m
 }
@@ -55,7 +56,8 @@ type sentBatch struct {
 	id              int64 // of an idempotent producer, from 1
 	sequence        int32
 	fate            string        // "" (acknowledged), "acks=1", "refused", "unanswered" but stored, or "dropped"
-	then            string        // "close", "reset" or "election"
+	then            string        // "close", "reset", "election", or "pause" or "resume" of broker 1
+	cause           string        // of the time that it takes: "fault" of the request, a "replica" with a fault, or "" for a busy machine
 	took            time.Duration // from its arrival to its response; zero means a microsecond, and negative no time at all
 	deposed         bool          // the previous leader responds
 	pause           time.Duration // before it is sent
@@ -83,7 +85,7 @@ func (m *fakeCluster) produce(s sentBatch) {
 	a := Append{Topic: "orders", ID: log.PartitionID{Partition: s.partition}, Batch: batch, First: -1, Last: -1, Refused: true}
 	q := &kmsg.ProduceRequest{Acks: -1, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: s.partition}}}}}
 	resp := &kmsg.ProduceResponse{Topics: []kmsg.ProduceResponseTopic{{Topic: "orders", Partitions: []kmsg.ProduceResponseTopicPartition{{Partition: s.partition}}}}}
-	x := &Exchange{ClientID: s.client, Address: fmt.Sprint(s.conn), Request: q, Response: resp, Arrived: arrived}
+	x := &Exchange{Broker: s.partition, ClientID: s.client, Address: fmt.Sprint(s.conn), Request: q, Response: resp, Arrived: arrived}
 	if s.partition == 0 && !s.deposed {
 		a.Epoch = m.epoch
 	}
@@ -106,10 +108,25 @@ func (m *fakeCluster) produce(s sentBatch) {
 		resp.Topics[0].Partitions = append(resp.Topics[0].Partitions, refusal)
 	}
 	x.Appends = []Append{a}
+	switch s.cause {
+	case "fault":
+		m.Held(x, s.took, false)
+	case "replica":
+		m.Obstructed(a.ID)
+	}
 	m.Answer(x)
-	switch s.then {
+	m.happen(s.then, x)
+}
+
+// happen stages what follows a request.
+func (m *fakeCluster) happen(what string, x *Exchange) {
+	switch what {
 	case "close", "reset":
-		m.Closed(0, x.Address, s.then == "close")
+		m.Closed(x.Broker, x.Address, what == "close")
+	case "pause":
+		m.NodeChanged(1, nodechange.Paused)
+	case "resume":
+		m.NodeChanged(1, nodechange.Running)
 	case "election":
 		m.epoch++
 		m.Lead(Leadership{Topic: "orders", Broker: 1, Epoch: m.epoch, Log: History{End: m.ends[0], Epochs: []log.EpochStart{{}}}})
@@ -158,33 +175,40 @@ func TestResends(t *testing.T) {
 		"other acks":              {"", "unknown-stored a", []sentBatch{lost, {values: "a", fate: "acks=1"}}},
 
 		// These rows are named after the rules that they need.
-		"retriesWholeCall": {"kafkajs", "duplicated a", []sentBatch{{values: "a", fate: "unanswered"}, {values: "a", ms: 1}}},
-		"stillAwaited":     {"", "unknown-stored a", []sentBatch{{values: "a", fate: "unanswered"}, {values: "a", ms: 1}}},
-		"numberedAnew":     {"", "abandoned a", []sentBatch{{values: "a", id: 1, fate: "refused"}, {values: "a", id: 1, sequence: 1}}},
-		"gaveUp":           {"kgo", "unknown-stored a", []sentBatch{lost, {values: "a", ms: 1}, {values: "a", ms: 2}}},
-		"repeatsFailedCall, markCallsBeforeDisruption":  {"kafkajs", "duplicated b", []sentBatch{{values: "x y"}, {values: "b", partition: 1}, refused, {values: "a", ms: 3}, {values: "b", partition: 1, ms: 3}}},
-		"repeatsFailedCall, inFailingCall":              {"kafkajs", "duplicated b", []sentBatch{refused, {values: "a x", ms: 1}, {values: "b", partition: 1, ms: 2}, {values: "b", partition: 1, ms: 3}}},
-		"repeatsFailedCall needs distinct payloads":     {"kafkajs", "", []sentBatch{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
-		"repeatsFailedRequest, markBesideFailure":       {"platformatic", "abandoned b; duplicated a", []sentBatch{{values: "a", beside: "b"}, {values: "a", beside: "b", ms: 1}}},
-		"repeatsFailedRequest needs such a client":      {"kgo", "abandoned b", []sentBatch{{values: "a", beside: "b"}, {values: "a", ms: 1}}},
-		"repeatsFailedRequest, applicationRepeats":      {"kafkajs", "abandoned b", []sentBatch{{values: "a"}, {values: "a", beside: "b", ms: 1}, {values: "a", ms: 2}}},
-		"repeatsFailedRequest needs a retriable error":  {"kafkajs", "abandoned b", []sentBatch{{values: "a", beside: "b", besideError: kerr.MessageTooLarge}, {values: "a", ms: 1}}},
-		"repeatsFailedRequest, maxRetryBackoff":         {"kafkajs", "abandoned b", []sentBatch{{values: "a", beside: "b"}, {values: "a", ms: 60_000, pause: time.Minute}}},
-		"mostlyDistinct by batches":                     {"kafkajs", "duplicated a b c", []sentBatch{{values: "x"}, {values: "y"}, {values: "a b c", then: "reset"}, {values: "a b c", ms: 1, conn: 1}}},
-		"mostlyDistinct by batches that are not traced": {"kafkajs", "duplicated a b c", []sentBatch{{values: "x", conn: 2}, {values: "y", conn: 2}, {values: "a b c", ms: 60_000, pause: time.Minute, then: "reset"}, {values: "a b c", ms: 60_001, conn: 1}}},
-		"mostlyDistinct by payloads":                    {"kafkajs", "duplicated a", []sentBatch{{values: "x y"}, {values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
-		"mostlyDistinct, a program runs twice":          {"kafkajs", "", []sentBatch{{values: "a b c run-1", then: "reset"}, {values: "a b c run-2", ms: 1, conn: 1}}},
-		"repeatsTimedOutCall":                           {"kafkajs", "duplicated a", []sentBatch{{values: "a", took: 500 * time.Millisecond}, {values: "a", ms: 300}}},
-		"sameRecord":                                    {"", "", []sentBatch{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
-		"clockStoodStill":                               {"", "", []sentBatch{{values: "a", ms: 1, took: -1, then: "reset"}, {values: "a", ms: 1, conn: 1}}},
-		"resentOnNewConnection, markAfterReset":         {"", "duplicated a", []sentBatch{{values: "a", then: "reset"}, {values: "a", conn: 1}}},
-		"resentOnNewConnection, markAfterHangUp":        {"", "duplicated a", []sentBatch{{values: "a", took: 300 * time.Millisecond, then: "close"}, {values: "a", conn: 1}}},
-		"resentOnNewConnection, markAfterLeaderChange":  {"", "duplicated a", []sentBatch{{values: "a", then: "election"}, {values: "a", conn: 1}}},
-		"resentOnNewConnection, fromDeposedLeader":      {"", "", []sentBatch{{values: "x", then: "election"}, {values: "a", deposed: true}, {values: "a", conn: 1}}},
-		"resentBehindFailure":                           {"kgo", "duplicated b; reordered a", []sentBatch{refused, {values: "b"}, {values: "a"}, {values: "b c"}}},
-		"resentWholeBatch, followsDisruption":           {"", "duplicated b", []sentBatch{{values: "x"}, refused, {values: "a"}, {values: "b"}, {values: "b"}}},
-		"resentWholeBatch before a reset":               {"", "duplicated b", []sentBatch{{values: "x y z"}, {values: "b"}, {values: "b", then: "reset"}}},
-		"overtakenByResend":                             {"", "duplicated a", []sentBatch{{values: "a"}, lost}},
+		"retriesWholeCall":                  {"kafkajs", "duplicated a", []sentBatch{{values: "a", fate: "unanswered"}, {values: "a", ms: 1}}},
+		"stillAwaited":                      {"", "unknown-stored a", []sentBatch{{values: "a", fate: "unanswered"}, {values: "a", ms: 1}}},
+		"numberedAnew":                      {"", "abandoned a", []sentBatch{{values: "a", id: 1, fate: "refused"}, {values: "a", id: 1, sequence: 1}}},
+		"gaveUp":                            {"kgo", "unknown-stored a", []sentBatch{lost, {values: "a", ms: 1}, {values: "a", ms: 2}}},
+		"repeatsFailedCall after a refusal": {"kafkajs", "duplicated b", []sentBatch{{values: "b", partition: 1}, refused, {values: "a", ms: 3}, {values: "b", partition: 1, ms: 3}}},
+		"repeatsFailedCall, isFailing":      {"kafkajs", "duplicated b", []sentBatch{refused, {values: "b", partition: 1, ms: 1}, {values: "a", ms: 3}, {values: "b", partition: 1, ms: 3}}},
+		"repeatsFailedCall, the retry ends the disruption": {"kafkajs", "", []sentBatch{refused, {values: "a x", ms: 1}, {values: "b", partition: 1, ms: 2}, {values: "b", partition: 1, ms: 3}}},
+		"repeatsFailedCall, a disruption after both":       {"kafkajs", "", []sentBatch{{values: "a"}, {values: "a", ms: 1, conn: 1, then: "reset"}}},
+		"repeatsFailedCall, the second call is refused":    {"kafkajs", "", []sentBatch{{values: "a"}, {values: "a", ms: 1, fate: "refused"}, {values: "a", ms: 2}}},
+		"repeatsFailedCall, a partly refused request":      {"platformatic", "abandoned b; duplicated a", []sentBatch{{values: "a", beside: "b"}, {values: "a", beside: "b", ms: 1}}},
+		"repeatsFailedCall needs such a client":            {"kgo", "abandoned b", []sentBatch{{values: "a", beside: "b"}, {values: "a", ms: 1}}},
+		"repeatsFailedCall, applicationRepeats":            {"kafkajs", "abandoned b", []sentBatch{{values: "a"}, {values: "a", beside: "b", ms: 1}, {values: "a", ms: 2}}},
+		"repeatsFailedCall needs a retriable error":        {"kafkajs", "abandoned b", []sentBatch{{values: "a", beside: "b", besideError: kerr.MessageTooLarge}, {values: "a", ms: 1}}},
+		"repeatsFailedCall, maxRetryBackoff":               {"kafkajs", "abandoned b", []sentBatch{{values: "a", beside: "b"}, {values: "a", ms: 60_000, pause: time.Minute}}},
+		"repeatsFailedCall, disruptByReset":                {"kafkajs", "duplicated a b c", []sentBatch{{values: "a b c", then: "reset"}, {values: "a b c", ms: 1, conn: 1}}},
+		"repeatsFailedCall, disruptByOutage":               {"kafkajs", "duplicated a", []sentBatch{{values: "x", partition: 1, then: "pause"}, {values: "a", pause: time.Minute}, {values: "a", ms: 1}}},
+		"repeatsFailedCall, noteRoute":                     {"kafkajs", "duplicated a", []sentBatch{{values: "a", then: "pause"}, {values: "a", ms: 1, then: "resume"}, {values: "b", partition: 1}}},
+		"repeatsFailedCall, noteIfDelayed":                 {"kafkajs", "duplicated a", []sentBatch{{values: "a", took: 500 * time.Millisecond, cause: "fault"}, {values: "a", ms: 300}}},
+		"repeatsFailedCall, Obstructed":                    {"kafkajs", "duplicated a", []sentBatch{{values: "a", took: 500 * time.Millisecond, cause: "replica"}, {values: "a", ms: 300}}},
+		"repeatsFailedCall, a short delay":                 {"kafkajs", "", []sentBatch{{values: "a", took: 100 * time.Millisecond, cause: "fault"}, {values: "a", ms: 102}}},
+		"possiblyResent after a slow response":             {"kafkajs", "possibly", []sentBatch{{values: "a", took: 500 * time.Millisecond}, {values: "a", ms: 300}}},
+		"possiblyResent hides no other resend":             {"kafkajs", "duplicated a possibly", []sentBatch{{values: "a", took: 500 * time.Millisecond}, {values: "a", ms: 600, pause: 2 * time.Second, then: "reset"}, {values: "a", ms: 2600, conn: 1}}},
+		"possiblyResent while another broker is down":      {"kafkajs", "possibly", []sentBatch{{values: "x", then: "pause"}, {values: "a"}, {values: "a", ms: 1}}},
+		"possiblyResent, markAfterHangUp":                  {"", "possibly", []sentBatch{{values: "a", took: 300 * time.Millisecond, then: "close"}, {values: "a", conn: 1}}},
+		"sameRecord":                                       {"", "", []sentBatch{{values: "a", then: "reset"}, {values: "a", ms: 1, conn: 1}}},
+		"clockStoodStill":                                  {"", "", []sentBatch{{values: "a", ms: 1, took: -1, then: "reset"}, {values: "a", ms: 1, conn: 1}}},
+		"resentOnNewConnection, markAfterReset":            {"", "duplicated a", []sentBatch{{values: "a", then: "reset"}, {values: "a", conn: 1}}},
+		"resentOnNewConnection after a delay":              {"", "duplicated a", []sentBatch{{values: "a", took: 300 * time.Millisecond, cause: "fault", then: "close"}, {values: "a", conn: 1}}},
+		"resentOnNewConnection, markAfterLeaderChange":     {"", "duplicated a", []sentBatch{{values: "a", then: "election"}, {values: "a", conn: 1}}},
+		"resentOnNewConnection, fromDeposedLeader":         {"", "", []sentBatch{{values: "x", then: "election"}, {values: "a", deposed: true}, {values: "a", conn: 1}}},
+		"resentBehindFailure":                              {"kgo", "duplicated b; reordered a", []sentBatch{refused, {values: "b"}, {values: "a"}, {values: "b c"}}},
+		"resentWholeBatch":                                 {"", "duplicated b", []sentBatch{{values: "b", partition: 1}, refused, {values: "a"}, {values: "b", partition: 1}}},
+		"resentWholeBatch, followsDisruption":              {"", "duplicated b", []sentBatch{refused, {values: "a"}, {values: "b"}, {values: "b"}}},
+		"overtakenByResend":                                {"", "duplicated a", []sentBatch{{values: "a"}, lost}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -195,8 +219,16 @@ func TestResends(t *testing.T) {
 					<-time.After(time.Millisecond + s.pause)
 					m.produce(s)
 				}
-				if r := m.Report(m); named(r) != tc.want || len(r.Limits) > 0 {
-					t.Errorf("found %q, want %q:\n%v", named(r), tc.want, r)
+				r := m.Report(m)
+				found := named(r)
+				for _, note := range r.Limits {
+					if strings.Contains(note, "possibly duplicated") {
+						note = "possibly"
+					}
+					found = list(" ", found, note)
+				}
+				if found != tc.want {
+					t.Errorf("found %q, want %q:\n%v", found, tc.want, r)
 				}
 			})
 		})
@@ -206,12 +238,13 @@ func TestResends(t *testing.T) {
 // An application sends one payload to two partitions, and a third partition of that request is refused.
 func TestRequestIsNotItsOwnRetry(t *testing.T) {
 	t.Parallel()
-	now := time.Now()
-	batch := attempt{besideFailure: true, arrivedAt: now, respondedAt: now.Add(time.Millisecond)}
-	first := occurrence{resolvedAttempt: &resolvedAttempt{attempt: batch}}
-	second := occurrence{resolvedAttempt: &resolvedAttempt{attempt: batch}}
-	if repeatsFailedRequest(first, second) {
-		t.Error("the second record counts as a resend")
+	m := newFakeCluster()
+	m.Greeted("", &kmsg.ApiVersionsRequest{Version: 2})
+	m.produce(sentBatch{values: "a", beside: "b"})
+	first := occurrence{resolvedAttempt: &resolvedAttempt{attempt: *m.journal.recent[0]}}
+	second := occurrence{resolvedAttempt: &resolvedAttempt{attempt: first.attempt}}
+	if !first.disrupted() || repeatsFailedCall(first, second) {
+		t.Error("the refusal is no disruption, or the second record counts as a resend")
 	}
 }
 

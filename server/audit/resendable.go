@@ -1,15 +1,10 @@
 package audit
 
-import (
-	"slices"
-	"time"
+import "time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-)
-
-// This file has the reasons for which a client may resend a batch although a broker has acknowledged it.
-// They mark attempts while clients work, and a mark alone is no finding: resend_rules.go decides later
-// whether an equal record is the resend.
+// This file has the reasons for which a client may miss or ignore the very response that acknowledges a batch.
+// Like the disruptions of disruption.go, they mark attempts while clients work. A mark alone is no finding:
+// resend_rules.go decides later whether an equal record is the resend.
 
 const (
 	// unreadFor is how long the audit assumes that a client may not have handled a response yet.
@@ -18,19 +13,19 @@ const (
 	unreadBeforeCloseFor = 5 * time.Second
 )
 
-// minRequestTimeout is the shortest time after which the audit believes that a client stops waiting
-// for a response. Requests do not name the client's own timeout.
-const minRequestTimeout = 200 * time.Millisecond
+// sentAt returns when the client may have begun to wait for the response. A broker reads a request late if it is
+// paused, or busy with an earlier one. Then only the timestamp shows how long the client has waited.
+func (a *attempt) sentAt() time.Time {
+	newest := time.UnixMilli(a.batch.MaxTimestamp)
+	if a.isSendTime(a.batch.MaxTimestamp) && newest.Before(a.arrivedAt) {
+		return newest
+	}
+	return a.arrivedAt
+}
 
 // mayHaveTimedOut reports whether the client may have stopped waiting for the response by some time.
-func (a *attempt) mayHaveTimedOut(at time.Time) bool {
-	if at.Sub(a.arrivedAt) >= minRequestTimeout {
-		return true
-	}
-	// A paused broker reads a request late. Then only the timestamp shows how long the client has waited.
-	newest := a.batch.MaxTimestamp
-	return a.isSendTime(newest) && at.Sub(time.UnixMilli(newest)) >= minRequestTimeout
-}
+// That is no evidence of a retry, because the client or the machine may just be slow.
+func (a *attempt) mayHaveTimedOut(at time.Time) bool { return at.Sub(a.sentAt()) >= MinDelay }
 
 // markResendable notes that the client may send the batch again from some time on.
 func (a *attempt) markResendable(from time.Time) {
@@ -41,8 +36,9 @@ func (a *attempt) markResendable(from time.Time) {
 
 // markNew marks an attempt with the reasons that are known when it ends.
 func (l *Ledger) markNew(a *attempt) {
+	l.noteRoute(a)
 	a.mayBeResend = a.followsDisruption()
-	if a.fromDeposedLeader() || l.inFailingCall(a) {
+	if a.fromDeposedLeader() {
 		a.markResendable(a.arrivedAt)
 	}
 	a.conn.markBehindFailure(a)
@@ -73,48 +69,20 @@ func (c *connection) markBehindFailure(a *attempt) {
 	}
 }
 
-// markBesideFailure marks the attempts of a request if the client will retry one of them. kafkajs and platformatic
-// cannot retry a part of a request.
-func markBesideFailure(request []*attempt) {
-	retriable := func(a *attempt) bool { return a.errorCode != 0 && kerr.IsRetriable(kerr.ErrorForCode(a.errorCode)) }
-	if !slices.ContainsFunc(request, retriable) {
-		return
-	}
-	for _, a := range request {
-		a.besideFailure = a.errorCode == 0
-	}
-}
-
 // markAfterReset marks the last attempts of a connection that has broken. The responses may still have
 // been in a socket, and every client that retries resends the requests whose responses it has not read.
 func (l *Ledger) markAfterReset(c *connection) {
 	for a := range l.journal.latest(unreadBeforeCloseFor) {
 		if a.conn == c {
 			a.markResendable(a.respondedAt)
-			a.partition.lastDisruption = time.Now()
 		}
-	}
-}
-
-// markAfterHangUp marks the slow attempts of a connection that its client has closed. A client may close a
-// connection because a request has timed out, just before it would have handled the response. kafkajs and
-// platformatic do not close it for that.
-func (l *Ledger) markAfterHangUp(c *connection) {
-	now := time.Now()
-	for a := range l.journal.latest(unreadBeforeCloseFor) {
-		if a.conn != c || a.producer.library().resendsCalls || !a.mayHaveTimedOut(now) {
-			continue
-		}
-		// The timeout came shortly before the close. An equal record that arrived earlier is no resend.
-		waited := max(minRequestTimeout, now.Sub(a.arrivedAt)-unreadFor)
-		a.markResendable(a.arrivedAt.Add(waited))
 	}
 }
 
 // markAfterLeaderChange marks the last attempts for a partition that has a new leader. A client that hears of
 // the new leader first may resend batches that the old one has just acknowledged. Any library that retries may do so.
 func (l *Ledger) markAfterLeaderChange(p *partitionLedger) {
-	p.lastDisruption = p.cause.at
+	p.lastFailover = p.cause.at
 	for a := range l.journal.latest(unreadFor) {
 		if a.partition == p {
 			a.markResendable(a.respondedAt)
@@ -126,58 +94,42 @@ func (l *Ledger) markAfterLeaderChange(p *partitionLedger) {
 // the case of [Ledger.markAfterLeaderChange] in which the response comes after the change.
 func (a *attempt) fromDeposedLeader() bool { return a.epoch < a.partition.leader.Epoch }
 
-// markCallsBeforeDisruption marks the last attempts of clients that resend whole calls, because something has
-// failed. When one partition of a call fails, kafkajs and platformatic also resend the other partitions.
-func (l *Ledger) markCallsBeforeDisruption() {
-	for a := range l.journal.latest(unreadFor) {
-		if a.producer.library().resendsCalls {
-			a.markResendable(a.respondedAt)
+// markAfterHangUp marks the last attempts of a connection that its client has closed. A client may do that because
+// a request has timed out, just before it would have handled the response. But a program that ends does the same.
+func (l *Ledger) markAfterHangUp(c *connection) {
+	now := time.Now()
+	for a := range l.journal.latest(unreadBeforeCloseFor) {
+		if a.conn == c && !a.producer.library().resendsCalls && a.mayHaveTimedOut(now) {
+			a.uncertain = true
 		}
 	}
 }
 
-// inFailingCall reports whether a new attempt of kafkajs or platformatic may be part of a call that fails:
-// its response is slow, a broker is down, or something else has just failed.
-func (l *Ledger) inFailingCall(a *attempt) bool {
-	if !a.producer.library().resendsCalls {
-		return false
+// markUncertainCalls marks the last attempts of kafkajs or platformatic if a call may have failed without a sign: a response
+// was slow, or a broker is down that the client is not known to use. They do not close a connection after a timeout.
+func (l *Ledger) markUncertainCalls(latest *attempt) {
+	if !latest.producer.library().resendsCalls {
+		return
 	}
-	return a.mayHaveTimedOut(a.respondedAt) || l.disrupted(a.respondedAt)
-}
-
-// noteDisruption notes that a request has failed, or that a broker has changed its state.
-func (l *Ledger) noteDisruption(now time.Time) {
-	// During a disruption, inFailingCall has marked the attempts as they came.
-	if now.Sub(l.lastDisruption) > unreadFor {
-		l.markCallsBeforeDisruption()
+	waited := latest.respondedAt.Sub(latest.arrivedAt)
+	lastDown := l.nodes[l.lastOutage.Broker]
+	if waited < MinDelay && !lastDown.ongoing() {
+		return
 	}
-	l.lastDisruption = now
-}
-
-// disrupted reports whether something has just failed, or a broker is down.
-func (l *Ledger) disrupted(now time.Time) bool {
-	for _, n := range l.nodes {
-		if n.ongoing() {
-			return true
+	for a := range l.journal.latest(waited + unreadFor) {
+		if a.client == latest.client {
+			a.uncertain = true
 		}
 	}
-	return now.Sub(l.lastDisruption) <= unreadFor
 }
 
-// expectResends notes a failed attempt. The next batches for the partition may be resends: at least two
-// rounds of requests in flight, and two more batches for each further failure.
-func (p *partitionLedger) expectResends() {
-	p.resendWindow = min(max(p.resendWindow+2, 2*maxInFlight), maxResendable)
-	p.lastDisruption = time.Now()
-}
-
-// followsDisruption reports whether an attempt may be a resend: it comes soon after a failure in its
-// partition, or its records were created before the client could have noticed the last disruption.
+// followsDisruption reports whether an attempt may be a resend: it comes soon after a failure of its client in the
+// partition, or its records were created before the client could have noticed its last disruption or a new leader.
 func (a *attempt) followsDisruption() bool {
-	if a.partition.resendWindow > 0 {
+	if a.client.routes[a.partition].resendWindow > 0 {
 		return true
 	}
 	created := a.batch.BaseTimestamp
-	noticed := a.partition.lastDisruption.Add(minRequestTimeout)
+	noticed := later(a.client.lastDisruption, a.partition.lastFailover).Add(MinDelay)
 	return a.isSendTime(created) && time.UnixMilli(created).Before(noticed)
 }

@@ -60,7 +60,7 @@ func (r *Report) verdict() []string {
 		sentences = slices.Insert(sentences, 0, fmt.Sprintf("%s %s expected: %s.", records(r.Expected), were(r.Expected), differs))
 	case r.Expected > 0 && len(r.Unjudged) == 0:
 		sentences[len(sentences)-1] += " All expected records arrived."
-	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, Reordered)) == 0:
+	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, AbortedRead, Reordered)) == 0:
 		sentences[len(sentences)-1] += " This covers what reached a broker."
 	}
 	if len(r.Unjudged) > 0 {
@@ -110,7 +110,7 @@ func (r *Report) summary() []string {
 	if last := len(parts) - 1; last > 0 {
 		found = strings.Join(parts[:last], ", ") + " and " + parts[last]
 	}
-	if len(sentences) == 0 && r.Count(ReadThenLost, Lost, Duplicated, Reordered) == 0 {
+	if len(sentences) == 0 && r.Count(ReadThenLost, Lost, Duplicated, AbortedRead, Reordered) == 0 {
 		none := "No acknowledged record was lost, duplicated or reordered"
 		if r.Acknowledged == 0 {
 			none = "No record was acknowledged"

@@ -30,8 +30,6 @@ type trace struct {
 	payloads []*payload
 	// untraced are the last records of batches that are of interest only for the order.
 	untraced []occurrence
-	// repetitions count how much each client id has sent once or again, as far as is known.
-	repetitions map[string]*repetition
 	// eventTime is positive for the client ids whose timestamps are not in the order of their records.
 	eventTime map[string]int64
 	// lastTimestamps are the latest timestamps of the connections.
@@ -46,7 +44,7 @@ type trace struct {
 // such batch. A rule about all records belongs in a step of its own in [Ledger.ReportExpecting].
 func (e *evidence) trace() {
 	t := &trace{
-		evidence: e, byHash: map[uint64]*payload{}, repetitions: map[string]*repetition{}, remaining: occurrencesKept,
+		evidence: e, byHash: map[uint64]*payload{}, remaining: occurrencesKept,
 		eventTime: map[string]int64{}, lastTimestamps: map[writer]int64{}, confirmed: map[sequence]int32{},
 	}
 	for _, p := range e.partitions {
@@ -112,7 +110,6 @@ func (t *trace) addBatch(a *resolvedAttempt) {
 	}
 	var lastUntraced occurrence
 	records := a.records()
-	others := 0
 	t.checkTimestamps(a, records)
 	for i := range records {
 		o := occurrence{a, int(records[i].Offset - a.batch.BaseOffset), records[i].Timestamp}
@@ -122,7 +119,6 @@ func (t *trace) addBatch(a *resolvedAttempt) {
 		switch p := t.byHash[t.hash(&records[i])]; {
 		case p == nil:
 			lastUntraced = o
-			others++
 		case a.producer == nil:
 			p.unattributed = true
 		default:
@@ -130,13 +126,8 @@ func (t *trace) addBatch(a *resolvedAttempt) {
 			t.remaining--
 		}
 	}
-	if others == 0 || a.producer == nil {
+	if lastUntraced.resolvedAttempt == nil || a.producer == nil {
 		return
-	}
-	counts := t.repetitionOf(a.producer)
-	counts.payloads.once += others
-	if others == len(records) {
-		counts.batches.once++
 	}
 	if a.inLog(lastUntraced.index) && len(t.untraced) < untracedKept {
 		t.untraced = append(t.untraced, lastUntraced)

@@ -109,6 +109,12 @@ func (t *transaction) encloses(b *attempt) bool {
 	return !b.arrivedAt.Before(t.after) && !b.respondedAt.After(t.closing)
 }
 
+// abortedAfter reports whether the coordinator has aborted the transaction for its producer, with a batch in it.
+func (t *transaction) abortedAfter(b *attempt) bool {
+	aborted := t.abort != nil && !t.doubtful && !t.committed
+	return aborted && !b.arrivedAt.Before(t.after) && !b.respondedAt.After(t.abort.event.Time)
+}
+
 // noteInterference records what may put a stored batch into another transaction than its producer thinks.
 func (l *Ledger) noteInterference(b *attempt) {
 	t := b.txn

@@ -2,11 +2,14 @@ package broker
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/durations"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
+	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/transactions"
 )
@@ -25,6 +28,36 @@ func (b *Broker) auditSettings(m *election.Image, topic string, id log.Partition
 		Compacts: s.compacts, DeleteRetention: durations.Millis(s.compaction.DeleteRetention),
 		ProducerExpiration: durations.Millis(expirationMs), Unverified: !values.Bool("transaction.partition.verification.enable"),
 	})
+}
+
+// WatchDelay tells the audit if appends to these partitions take long because of a fault, until stop is called.
+// Appends that take as long on a busy machine are no reason to expect a retry.
+func (b *Broker) WatchDelay(ids []log.PartitionID, acks int16) (stop func() bool) {
+	if b.Config.Audit == nil {
+		return func() bool { return false }
+	}
+	return time.AfterFunc(audit.MinDelay, func() {
+		for _, id := range ids {
+			if b.obstructed(id, acks) {
+				b.Config.Audit.Obstructed(id)
+			}
+		}
+	}).Stop
+}
+
+// obstructed reports whether a fault affects this broker, or a follower for which an append has to wait.
+func (b *Broker) obstructed(id log.PartitionID, acks int16) bool {
+	self := fabric.Broker(b.Config.ID)
+	impaired := func(broker int32) bool { return b.Config.Fabric.Impaired(fabric.Broker(broker), self) }
+	if impaired(b.Config.ID) {
+		return true
+	}
+	t := b.Image().TopicsByID[id.Topic]
+	if acks != AcksAll || t == nil {
+		return false
+	}
+	held := b.Config.Holds != nil && b.Config.Holds.IsHeld(id)
+	return held || slices.ContainsFunc(t.Partitions[id.Partition].ISR, impaired)
 }
 
 // auditTimeout tells the audit of a transaction that was aborted for its timeout.

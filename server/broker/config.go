@@ -70,6 +70,9 @@ type Config struct {
 	// halts the broker, as Kafka's broker halts when its only log directory has failed
 	// (LogManager.handleLogDirFailure). If it is nil, the replicas with an error go offline.
 	DiskFailed func(err error)
+	// AppendsLost, if set, is called once if the real disk loses appends to a Temporary file, and must not
+	// block. DiskFailed is called next.
+	AppendsLost func(err error)
 
 	// The instruments of tests, which a cluster's brokers share. Each may be nil.
 	Holds   *replication.Holds

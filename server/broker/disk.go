@@ -36,7 +36,7 @@ type diskState struct {
 func (b *Broker) OpenFile() error {
 	db, err := log.Open(b.Config.Path, log.Options{
 		BeforeCommit: b.beforeCommit, BeforeSync: b.beforeSync, ProducerExpiration: b.Static.Ms("producer.id.expiration.ms"),
-		Commits: b.Config.Commits, Temporary: b.Config.Temporary,
+		Commits: b.Config.Commits, Temporary: b.Config.Temporary, Lost: b.appendsLost,
 	})
 	if err == nil {
 		if err = b.checkFile(db); err != nil {
@@ -123,14 +123,29 @@ func (b *Broker) useDisk(use DiskUse, bytes int) error {
 	if err != nil && b.Ctx.Err() != nil {
 		return log.ErrClosed
 	}
-	if err != nil && b.Config.DiskFailed != nil {
-		b.disk.failing.Do(func() {
-			b.disk.failed.Store(true)
-			b.Logger.Error("the log directory has failed", "error", err)
-			b.Config.DiskFailed(err)
-		})
+	if err != nil {
+		b.failDisk(err)
 	}
 	return err
+}
+
+func (b *Broker) appendsLost(err error) {
+	if b.Config.AppendsLost != nil {
+		b.Config.AppendsLost(err)
+	}
+	b.failDisk(err)
+}
+
+// failDisk halts the broker after the first error of its disk.
+func (b *Broker) failDisk(err error) {
+	if b.Config.DiskFailed == nil {
+		return
+	}
+	b.disk.failing.Do(func() {
+		b.disk.failed.Store(true)
+		b.Logger.Error("the log directory has failed", "error", err)
+		b.Config.DiskFailed(err)
+	})
 }
 
 // leastHungDisk is the least default of [Timing.HungDisk]: a busy machine is no hung disk.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -60,8 +61,25 @@ func (n *Node) producing(before time.Time) bool {
 	return life != nil && life.Producing(before)
 }
 
+// flushBrokers writes what brokers have buffered, so that a full disk shows before the audit and not during it. It waits
+// for the brokers that have to halt because of that, and reports whether there were any.
+func (c *Cluster) flushBrokers() (halted bool) {
+	for _, n := range c.Brokers() {
+		life := n.running()
+		if life == nil || !errors.Is(life.DB.Flush(), log.ErrDisk) {
+			continue
+		}
+		halted = true
+		_ = c.Wait(fmt.Sprintf("%v to halt", n), func() bool { return n.halting.Load() == 0 }) // the report names the disk anyway
+	}
+	return halted
+}
+
 func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report {
 	began := time.Now()
+	if c.flushBrokers() {
+		wait = true
+	}
 	if wait && c.nodes.image() != nil {
 		c.settle(began)
 	}

@@ -132,6 +132,43 @@ func TestAdministratorAbortsATransaction(t *testing.T) {
 	})
 }
 
+// The only replica with the abort marker loses an unclean election. The next commit then commits the aborted record too.
+func TestAbortMarkerIsLost(t *testing.T) {
+	for name, abort := range map[string]func(m meddler) (epoch int16){
+		"the producer aborts": func(m meddler) int16 {
+			m.end(false)
+			return 0
+		},
+		"the transaction times out": func(m meddler) int16 {
+			<-time.After(2 * time.Minute)
+			init := &kmsg.InitProducerIDRequest{Version: 2, TransactionalID: kmsg.StringPtr("payer"), TransactionTimeoutMillis: 60_000}
+			return m.succeed(2, init).(*kmsg.InitProducerIDResponse).ProducerEpoch
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			meddle(t, func(m meddler) {
+				m.begin()
+				m.succeed(0, m.payment(0, "aborted"))
+				m.Broker(1).Shutdown()
+				epoch := abort(m)
+				m.Broker(0).Shutdown()
+				m.Broker(1).Restart()
+				m.Elect("orders", 0, true)
+				m.succeed(2, &kmsg.AddPartitionsToTxnRequest{
+					Version: 3, TransactionalID: "payer", ProducerID: m.producer, ProducerEpoch: epoch,
+					Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "orders", Partitions: []int32{0}}},
+				})
+				m.succeed(2, &kmsg.EndTxnRequest{Version: 3, TransactionalID: "payer", ProducerID: m.producer, ProducerEpoch: epoch, Commit: true})
+				m.Wait("the aborted record to be readable", func() bool { return len(m.Records("orders")) == 1 })
+				m.reports("aborted-read aborted", "after an unclean election")
+				if headline, _, _ := strings.Cut(m.Audit().String(), "\n"); headline != "1 record was readable though aborted." {
+					m.t.Errorf("the headline is %q", headline)
+				}
+			})
+		})
+	}
+}
+
 // kafkajs gives the sequence number of a failed batch to the first batch of its next transaction.
 func TestSequenceNumberIsReused(t *testing.T) {
 	for value, cause := range map[string]string{"first": "reuse of a sequence number", "second": "sequence numbers of earlier ones"} {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/broker"
@@ -200,6 +202,25 @@ func (n *Node) diskFailed(life int) func(error) {
 			}
 		})
 	}
+}
+
+// appendsLost records that the real disk has lost what a broker had buffered for its temporary file.
+func (n *Node) appendsLost(cause error) {
+	c := n.cluster
+	if c.isClosed() {
+		return // The audit is over, and the file is about to be removed.
+	}
+	if onPath, is := errors.AsType[*fs.PathError](cause); is {
+		cause = onPath.Err // The path of a file without a name says nothing.
+	}
+	err := fmt.Errorf("%w: %v cannot write its file in %s: %w: make room there, or set TMPDIR to another directory",
+		datadir.ErrTemporaryDisk, n, c.files.place(), cause)
+	c.logger.Error(err.Error())
+	n.mu.Lock()
+	n.lostAppends = cause
+	n.mu.Unlock()
+	c.violations.addError(err)
+	c.stage.Ledger.DiskFailed(n.ID(), c.files.place(), cause)
 }
 
 // lifeNow is the number of the current life, or 0.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"log/slog"
 	"path/filepath"
 
@@ -56,6 +57,14 @@ func (f *files) path(name string) (string, error) {
 		return f.unnamed.Path(name)
 	}
 	return filepath.Join(f.dir, name), nil
+}
+
+// place names the directory of the files for users.
+func (f *files) place() string {
+	if f.unnamed != nil {
+		return cmp.Or(f.unnamed.Dir(), "memory")
+	}
+	return f.dir
 }
 
 // commits returns how a node's file commits.

@@ -28,10 +28,17 @@ type keptFile struct {
 // errUnchecked means that a file was not read.
 var errUnchecked = errors.New("cluster: the file was not checked")
 
-// checkKept looks at the file of a broker that has ended. Only a power cut may leave it without some records.
-// The caller has the node's turn.
+// checkKept looks at the file of a broker that has ended. Only a power cut or a failure of the real disk may leave
+// it without some records. The caller has the node's turn.
 func (n *Node) checkKept(db *log.DB, how State) {
 	c := n.cluster
+	n.mu.Lock()
+	lost := n.lostAppends
+	n.mu.Unlock()
+	if lost != nil { // Again, because responses may have left since the failure.
+		c.stage.Ledger.DiskFailed(n.ID(), c.files.place(), lost)
+		return
+	}
 	if c.isClosed() || (c.witness == nil && c.stage.Ledger == nil) {
 		return
 	}

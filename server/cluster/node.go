@@ -59,6 +59,8 @@ type Node struct {
 	controller *election.Controller
 	lives      int // how many were started
 	listeners  []broker.Listener
+	// lostAppends is the error of the real disk that has ended the latest life, or nil.
+	lostAppends error
 }
 
 func (c *Cluster) newBroker(config broker.Config) *Node {

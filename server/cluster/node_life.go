@@ -66,6 +66,7 @@ func (n *Node) startBroker() error {
 	}
 	n.mu.Lock()
 	n.lives++
+	n.lostAppends = nil
 	listeners := slices.Clone(n.listeners)
 	life := n.lives
 	n.mu.Unlock()
@@ -76,6 +77,7 @@ func (n *Node) startBroker() error {
 	config.Path = path
 	config.Listeners = listeners
 	config.DiskFailed = n.diskFailed(life)
+	config.AppendsLost = n.appendsLost
 	config.Commits = c.files.commits(datadir.BrokerFile(n.ID()))
 	config.Temporary = c.files.data == nil
 	b, err := startLiveBroker(config)

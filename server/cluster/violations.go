@@ -8,7 +8,7 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// violations are the invariants that the brokers have broken. [Cluster.Close] returns them.
+// violations are the invariants that the brokers have broken, and failures of the real disk. [Cluster.Close] returns them.
 type violations struct {
 	ledger *audit.Ledger // nil without an audit
 
@@ -18,10 +18,14 @@ type violations struct {
 
 // add records a broken invariant, also for the audit.
 func (v *violations) add(what string) {
+	v.addError(fmt.Errorf("%w: %s", ErrInvariant, what))
+	v.ledger.Break(what)
+}
+
+func (v *violations) addError(err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.errs = append(v.errs, fmt.Errorf("%w: %s", ErrInvariant, what))
-	v.ledger.Break(what)
+	v.errs = append(v.errs, err)
 }
 
 func (v *violations) all() []error {

@@ -2,8 +2,10 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -46,6 +48,9 @@ type Server struct {
 	Changed func(kmsg.Request)
 	// HungUp reports whether the client has closed the connection. It may be nil.
 	HungUp func() bool
+	// Held is told for how long faults have held up a request, without the time of Work, and whether they close
+	// its connection. It may be nil.
+	Held func(held time.Duration, closed bool)
 	// Ended is closed when the broker ends; nil if its end waits for no request.
 	Ended <-chan struct{}
 	// Finished is closed when the answer has been sent, or the request has ended without one.
@@ -55,7 +60,20 @@ type Server struct {
 // Run carries out a request with the faults that apply to it. cut means that only a
 // part of the answer is to be sent. An error closes the connection.
 func (s *Set) Run(q *Request, server *Server) (answer kmsg.Response, cut bool, err error) {
-	return run(q, server, s.current())
+	if server.Held == nil {
+		return run(q, server, s.current())
+	}
+	var worked atomic.Int64 // A Handle may call Work from any goroutine.
+	timed := *server
+	timed.Work = func(body kmsg.Request) (kmsg.Response, error) {
+		began := time.Now()
+		defer func() { worked.Add(int64(time.Since(began))) }()
+		return server.Work(body)
+	}
+	began := time.Now()
+	answer, cut, err = run(q, &timed, s.current())
+	server.Held(time.Since(began)-time.Duration(worked.Load()), cut || errors.Is(err, ErrClosed))
+	return answer, cut, err
 }
 
 func run(q *Request, server *Server, faults []*installed) (answer kmsg.Response, cut bool, err error) {

@@ -210,6 +210,7 @@ func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
 		Topics:   c.proxy.topic,
 		Wait:     c.wait,
 		HungUp:   c.socket.HungUp,
+		Held:     func(held time.Duration, closed bool) { c.observeHeld(x, held, closed) },
 		Finished: finished,
 		Fetched:  func(q *kmsg.FetchRequest) []kmsg.FetchRequestTopic { return q.Topics },
 		Untold:   func(int32, []kmsg.FetchResponseTopic) {}, // there are no sessions

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -42,6 +43,13 @@ func (c *conn) observe(x audit.Exchange) {
 		}
 	}
 	l.ledger.Answer(&x)
+}
+
+// observeHeld tells the audit what faults have done to a request.
+func (c *conn) observeHeld(x audit.Exchange, held time.Duration, closed bool) {
+	x.Broker = c.node.id
+	x.Address = c.address
+	c.proxy.stage.Ledger.Held(&x, held, closed)
 }
 
 // observeDropped records a request that the client has sent, and that no broker will get.

@@ -62,8 +62,11 @@ func Produce(r *broker.Request, q *kmsg.ProduceRequest) (kmsg.Response, error) {
 	if err := p.check(); err != nil {
 		p.refuse(err)
 	} else {
+		stopWatching := r.Broker.WatchDelay(p.partitions(), q.Acks)
 		p.append()
-		if err := p.wait(); err != nil {
+		err := p.wait()
+		stopWatching()
+		if err != nil {
 			p.note()
 			return nil, err
 		}
@@ -117,6 +120,13 @@ func (p *producing) live(f func(*producePart)) {
 			f(part)
 		}
 	}
+}
+
+// partitions returns the partitions that have no error yet.
+func (p *producing) partitions() []log.PartitionID {
+	ids := make([]log.PartitionID, 0, len(p.parts))
+	p.live(func(part *producePart) { ids = append(ids, part.id) })
+	return ids
 }
 
 // check makes the checks that come before all appends. An error refuses the whole request.

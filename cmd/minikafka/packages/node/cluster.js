@@ -95,7 +95,8 @@ class Cluster {
 
   async requireNoLoss() {
     const report = await this.audit()
-    if (report.find('lost', 'read-then-lost', 'duplicated', 'missing', 'extra').length) throw new AssertionError({ message: report.story })
+    const findings = report.find('lost', 'read-then-lost', 'duplicated', 'aborted-read', 'missing', 'extra')
+    if (findings.length) throw new AssertionError({ message: report.story })
     if (report.limits.length || report.find('unavailable').length) console.warn(report.story)
     else if (!report.producers.length) console.warn('minikafka: the audit has seen no records: check that the producer uses this cluster')
   }

@@ -248,8 +248,8 @@ export interface Report {
 }
 
 export type FindingKind =
-  | 'broken-promise' | 'read-then-lost' | 'lost' | 'abandoned' | 'missing' | 'duplicated' | 'extra' | 'reordered' | 'skipped'
-  | 'unknown-stored' | 'unavailable' | 'redelivered'
+  | 'broken-promise' | 'read-then-lost' | 'lost' | 'abandoned' | 'missing' | 'duplicated' | 'aborted-read' | 'extra'
+  | 'reordered' | 'skipped' | 'unknown-stored' | 'unavailable' | 'redelivered'
 
 export interface Finding {
   kind: FindingKind

@@ -4,8 +4,8 @@ const { warnOfUnknown } = require('./guesses.js')
 
 /** @type {api.FindingKind[]} */
 const findingKinds = [
-  'broken-promise', 'read-then-lost', 'lost', 'abandoned', 'missing', 'duplicated', 'extra', 'reordered', 'skipped',
-  'unknown-stored', 'unavailable', 'redelivered',
+  'broken-promise', 'read-then-lost', 'lost', 'abandoned', 'missing', 'duplicated', 'aborted-read', 'extra', 'reordered',
+  'skipped', 'unknown-stored', 'unavailable', 'redelivered',
 ]
 
 /** @implements {api.Report} */

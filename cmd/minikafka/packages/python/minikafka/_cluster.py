@@ -140,7 +140,7 @@ class Cluster:
     def require_no_loss(self) -> None:
         """Fail with the audit if records were lost or duplicated, or are not as expected. Warn of what was not judged."""
         report = self.audit()
-        if report.find("lost", "read-then-lost", "duplicated", "missing", "extra"):
+        if report.find("lost", "read-then-lost", "duplicated", "aborted-read", "missing", "extra"):
             raise AssertionError(report.story)
         if report.limits or report.find("unavailable"):
             warnings.warn(report.story, stacklevel=3)

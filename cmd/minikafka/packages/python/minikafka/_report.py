@@ -10,8 +10,8 @@ from ._guesses import guiding
 __tracebackhide__ = True
 
 FindingKind = Literal[
-    "broken-promise", "read-then-lost", "lost", "abandoned", "missing", "duplicated", "extra", "reordered", "skipped",
-    "unknown-stored", "unavailable", "redelivered",
+    "broken-promise", "read-then-lost", "lost", "abandoned", "missing", "duplicated", "aborted-read", "extra",
+    "reordered", "skipped", "unknown-stored", "unavailable", "redelivered",
 ]  # fmt: skip
 
 

@@ -7,8 +7,8 @@ import java.util.Locale;
 public final class Finding extends Result {
     /** What has happened, the worst first. */
     public enum Kind {
-        BROKEN_PROMISE, READ_THEN_LOST, LOST, ABANDONED, MISSING, DUPLICATED, EXTRA, REORDERED, SKIPPED, UNKNOWN_STORED,
-        UNAVAILABLE, REDELIVERED
+        BROKEN_PROMISE, READ_THEN_LOST, LOST, ABANDONED, MISSING, DUPLICATED, ABORTED_READ, EXTRA, REORDERED, SKIPPED,
+        UNKNOWN_STORED, UNAVAILABLE, REDELIVERED
     }
 
     Finding(Json json) {

@@ -154,7 +154,8 @@ public class Minikafka implements AutoCloseable {
     /** Fails with the audit if records were lost or duplicated, or are not as expected. Prints what was not judged. */
     public void requireNoLoss() {
         Report report = report();
-        if (!report.lost().isEmpty() || !report.find(Finding.Kind.DUPLICATED, Finding.Kind.MISSING, Finding.Kind.EXTRA).isEmpty()) {
+        Finding.Kind[] others = {Finding.Kind.DUPLICATED, Finding.Kind.ABORTED_READ, Finding.Kind.MISSING, Finding.Kind.EXTRA};
+        if (!report.lost().isEmpty() || !report.find(others).isEmpty()) {
             throw new AssertionError(report);
         }
         if (!report.limits().isEmpty() || !report.find(Finding.Kind.UNAVAILABLE).isEmpty()) {

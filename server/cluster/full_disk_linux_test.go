@@ -1,0 +1,83 @@
+package cluster_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// A limit on the size of files stands in for a full disk. It applies to the whole process, so the test that fills
+// the disk runs in another one. That test must fail, even though it has no RequireNoLoss.
+func TestFullTemporaryDisk(t *testing.T) {
+	t.Parallel()
+	const variable = "MINIKAFKA_TEST_FULL_DISK"
+	if how := os.Getenv(variable); how != "" {
+		fillDisk(t, how)
+		return
+	}
+	for _, how := range []string{"unnamed", "named", "replicated", "crash"} {
+		t.Run(how, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFullTemporaryDisk$")
+			child.Env = append(os.Environ(), variable+"="+how, "TMPDIR="+dir)
+			if inMemory(dir) {
+				dir = "/" // The cluster chooses another directory.
+			}
+			raw, err := child.CombinedOutput()
+			out := strings.Join(strings.Fields(string(raw)), " ")
+			namesDirectory := strings.Contains(out, "the disk under the temporary files has failed") && strings.Contains(out, "its file in "+dir)
+			blamesOthers := strings.Contains(out, "forcing an election") || strings.Contains(out, "please report")
+			if err == nil || !namesDirectory || blamesOthers || !strings.Contains(out, "the audit is right") {
+				t.Errorf("the test has ended with %v, and printed:\n%s", err, raw)
+			}
+		})
+	}
+}
+
+// fillDisk writes to a full disk, and compares the audit with what is left after a restart.
+func fillDisk(t *testing.T, how string) {
+	brokers := 1
+	if how == "replicated" {
+		brokers = 3
+	}
+	c := minikafka.Start(t, minikafka.Brokers(brokers), minikafka.Topic("orders", 1), func(o *cluster.Options) { o.OnDisk = how == "named" })
+	var unlimited unix.Rlimit
+	must := audited{c, t}.must
+	must(nil, unix.Getrlimit(unix.RLIMIT_FSIZE, &unlimited))
+	for range 4 { // The limit is below the size of the brokers' files, but leaves room for the controller's.
+		c.Produce("orders", 0, minikafka.Record{Value: make([]byte, halfMiB)})
+	}
+	record := minikafka.Record{Value: make([]byte, 20_000)}
+	must(nil, unix.Setrlimit(unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: 2 * halfMiB, Max: unlimited.Max}))
+	acknowledged := int64(4)
+	for range 10 { // They fit into the brokers' buffers.
+		if _, err := c.Unchecked().Produce("orders", 0, record); err != nil {
+			break
+		}
+		acknowledged++
+	}
+	if how == "crash" {
+		c.Broker(0).Crash()
+	}
+	before := c.Audit()
+	must(nil, unix.Setrlimit(unix.RLIMIT_FSIZE, &unlimited))
+	for _, b := range c.Brokers() {
+		b.Restart()
+	}
+	c.WaitHealthy()
+	gone := acknowledged - int64(len(c.Records("orders")))
+	after := c.Audit()
+	if gone == 0 || before.Count(audit.Lost) != gone || after.Count(audit.Kinds()...) != gone {
+		t.Fatalf("%d records are gone, and the audits say:\n%v\n%v", gone, before, after)
+	}
+	fmt.Println("the audit is right")
+}
