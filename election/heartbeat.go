@@ -3,6 +3,8 @@ package election
 import (
 	"errors"
 	"time"
+
+	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 // live registers the broker and sends its heartbeats (BrokerLifecycleManager). If the
@@ -25,6 +27,7 @@ func (c *Client) register() bool {
 		answer, again, err := c.askSoon(msg)
 		switch {
 		case err == nil:
+			c.setLockedOut(false)
 			epoch := answer.(int64)
 			c.brokerEpoch.Store(epoch)
 			if c.cfg.OnRegistered != nil {
@@ -36,11 +39,18 @@ func (c *Client) register() bool {
 			return false
 		default:
 			c.cfg.Logger.Warn("the controller refused to register the broker", "error", err)
+			c.setLockedOut(true)
 			select {
 			case <-time.After(c.cfg.Timing.HeartbeatInterval):
 			case <-c.ctx.Done():
 			}
 		}
+	}
+}
+
+func (c *Client) setLockedOut(lockedOut bool) {
+	if c.cfg.Fabric != nil {
+		c.cfg.Fabric.SetLockedOut(fabric.Broker(c.cfg.BrokerID), lockedOut)
 	}
 }
 

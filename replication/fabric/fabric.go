@@ -93,6 +93,8 @@ type Port struct {
 	ctx     context.Context
 	leave   context.CancelFunc
 	calls   sync.WaitGroup // handlers of this port that are running
+	// lockedOut is guarded by the fabric's mutex.
+	lockedOut bool
 }
 
 // Join adds a node. Its handler may be called before Join returns.

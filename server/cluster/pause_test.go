@@ -4,7 +4,9 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -202,4 +204,24 @@ func refused(t *testing.T, c *minikafka.Cluster, want error, says string, verb f
 	if err := try(c, verb); !errors.Is(err, want) || !strings.Contains(err.Error(), says) {
 		t.Errorf("%v: want %v, and %q in it", err, want, says)
 	}
+}
+
+// A broker that restarts before its old session has ended cannot register, so it cannot replicate either.
+func TestFollowerThatCannotRegisterLeavesTheISR(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.KafkaTimings(), minikafka.Config("broker.session.timeout.ms", "120000"),
+			minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1)))
+		c.Produce("orders", 0, minikafka.Values("placed")...)
+		c.Broker(1).Crash()
+		var restart sync.WaitGroup
+		restart.Go(c.Broker(1).Restart)
+		defer restart.Wait()
+		synctest.Wait()
+		begin := time.Now()
+		c.Produce("orders", 0, minikafka.Values("paid")...)
+		if took, limit := time.Since(begin), 45*time.Second; took > limit {
+			t.Errorf("the write took %v, want at most %v: replica.lag.time.max.ms and one check of the ISR", took, limit)
+		}
+	})
 }
