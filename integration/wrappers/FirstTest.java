@@ -32,7 +32,8 @@ class FirstTest {
         WrapperTest.assertFails("unclean.leader.election.enable=true", () -> kafka.elect("orders", 0));
         assertEquals(-1, kafka.partition("orders", 0).leader());
         kafka.setTopicConfig("orders", "unclean.leader.election.enable", true);
-        assertEquals(follower.id(), kafka.waitLeader("orders", 0).id());
+        assertEquals(follower, kafka.waitLeader("orders", 0));
+        assertEquals(List.of(true, false), List.of(follower.equals(kafka.leader("orders", 0)), leader.equals(kafka.leader("orders", 0))));
         assertEquals(1, kafka.report().lost().size());
     }
 

@@ -11,6 +11,7 @@ def test_too_few_replicas():
     with Cluster(num_brokers=3, topic="bills", config={"min.insync.replicas": 2}) as kafka:
         kafka.create_topic("orders", 1, 3)
         leader = kafka.leader("orders", 0)
+        assert leader == kafka.broker(leader.id) != kafka.controller(leader.id)
         for id in (id for id in range(3) if id != leader):
             kafka.broker(id).stop()
         kafka.wait_isr("orders", 0, [leader])

@@ -35,7 +35,13 @@ class Node:
         """A node also equals its id, as in `[id for id in (0, 1, 2) if id != leader]`."""
         if isinstance(other, int):
             return self.id == other
-        return isinstance(other, Node) and (self.cluster, self.name) == (other.cluster, other.name)
+        if not isinstance(other, Node) or self.cluster != other.cluster:
+            return False
+        if self.name == other.name:
+            return True
+        # The result of Cluster.leader equals the broker that leads now.
+        are_brokers = not any(name.startswith("controller:") for name in (self.name, other.name))
+        return are_brokers and self.id == other.id
 
     def __hash__(self) -> int:
         return hash(int(self.name) if self.name.isdigit() else self.name)

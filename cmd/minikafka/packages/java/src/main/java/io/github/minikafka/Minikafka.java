@@ -448,6 +448,12 @@ public class Minikafka implements AutoCloseable {
         return ask("groups").list(Group::new);
     }
 
+    /** The state of one group, with its committed offsets. */
+    public Group group(String id) {
+        return groups().stream().filter(group -> group.id().equals(id)).findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("unknown group \"" + id + "\": groups() returns those that exist"));
+    }
+
     public List<Transaction> transactions() {
         return ask("transactions").list(Transaction::new);
     }

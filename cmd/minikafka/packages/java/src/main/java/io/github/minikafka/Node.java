@@ -81,6 +81,27 @@ public final class Node {
         return Integer.parseInt(name.replace("controller:", ""));
     }
 
+    /** The result of {@link Minikafka#leader} equals the broker that leads now. */
+    @Override
+    public boolean equals(Object other) {
+        if (!(other instanceof Node)) {
+            return false;
+        }
+        Node node = (Node) other;
+        boolean sameKind = cluster == node.cluster && isController() == node.isController();
+        return sameKind && (name.equals(node.name) || id() == node.id());
+    }
+
+    /** It leaves out the id, because that of a leader changes. */
+    @Override
+    public int hashCode() {
+        return Boolean.hashCode(isController());
+    }
+
+    private boolean isController() {
+        return name.startsWith("controller:");
+    }
+
     /** Its name in commands. */
     @Override
     public String toString() {
