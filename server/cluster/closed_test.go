@@ -61,6 +61,8 @@ func TestUseAfterClose(t *testing.T) {
 		"Partition":                  func(c *minikafka.Cluster) { c.Partition("orders", 0) },
 		"Leader":                     func(c *minikafka.Cluster) { c.Leader("orders", 0) },
 		"WaitLeader":                 func(c *minikafka.Cluster) { c.WaitLeader("orders", 0) },
+		"Followers":                  func(c *minikafka.Cluster) { c.Followers("orders", 0) },
+		"SetTopicConfig":             func(c *minikafka.Cluster) { c.SetTopicConfig("orders", "retention.ms", "1") },
 		"WaitISR":                    func(c *minikafka.Cluster) { c.WaitISR("orders", 0) },
 		"WaitHealthy":                func(c *minikafka.Cluster) { c.WaitHealthy() },
 		"Wait":                       func(c *minikafka.Cluster) { c.Wait("nothing", func() bool { return false }) },

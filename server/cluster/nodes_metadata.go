@@ -48,11 +48,6 @@ func (ns *nodeSet) find(topic string, partition int32) (log.PartitionID, *electi
 	return findIn(ns.image(), topic, partition)
 }
 
-// findKnown is like [nodeSet.find], but also finds a partition while all nodes are down.
-func (ns *nodeSet) findKnown(topic string, partition int32) (log.PartitionID, *election.Partition) {
-	return findIn(ns.knownImage(), topic, partition)
-}
-
 func findIn(image *election.Image, topic string, partition int32) (id log.PartitionID, p *election.Partition) {
 	if image == nil || image.Topics[topic] == nil {
 		return id, nil

@@ -54,7 +54,7 @@ func (s PartitionState) Log(broker int32) ReplicaState {
 // Partition returns the state of a partition. It first lets replication finish, unless a fault holds it back.
 func (c *Cluster) Partition(topic string, partition int32) (PartitionState, error) {
 	c.finishReplication(election.PartitionRef{Topic: topic, Partition: partition})
-	id, p := c.nodes.findKnown(topic, partition)
+	id, p := findIn(c.metadata(), topic, partition)
 	if p == nil {
 		return PartitionState{}, c.unknownPartition(topic, partition)
 	}
@@ -64,14 +64,14 @@ func (c *Cluster) Partition(topic string, partition int32) (PartitionState, erro
 // Leader is the broker that leads a partition. It fails when the partition has no
 // leader that is running: after a fault, [Cluster.WaitLeader] waits for the next.
 func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
-	_, p := c.nodes.findKnown(topic, partition)
+	_, p := findIn(c.metadata(), topic, partition)
 	if p == nil {
 		return nil, c.unknownPartition(topic, partition)
 	}
 	n := c.nodes.broker(p.Leader)
 	switch {
 	case p.Leader < 0:
-		return nil, fmt.Errorf("%w: %s/%d", ErrNoLeader, topic, partition)
+		return nil, fmt.Errorf("%w: %s/%d: WaitLeader waits for one, and Partition shows the leader -1 instead of failing", ErrNoLeader, topic, partition)
 	case n == nil || n.running() == nil:
 		return nil, fmt.Errorf("%w: %s/%d: broker %d is not running", ErrNoLeader, topic, partition, p.Leader)
 	}
@@ -80,13 +80,21 @@ func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
 
 // Topics are the names of all topics, including internal ones, sorted.
 func (c *Cluster) Topics() []string {
-	image := c.nodes.knownImage()
+	image := c.metadata()
 	if image == nil {
 		return nil
 	}
 	names := slices.AppendSeq(make([]string, 0, len(image.Topics)), maps.Keys(image.Topics))
 	slices.Sort(names)
 	return names
+}
+
+// metadata returns the newest metadata, also while all nodes are down. It is nil after Close.
+func (c *Cluster) metadata() *election.Image {
+	if c.isClosed() {
+		return nil
+	}
+	return c.nodes.knownImage()
 }
 
 func (c *Cluster) unknownPartition(topic string, partition int32) error {
@@ -105,7 +113,7 @@ func (c *Cluster) missing(topic string, partition int32) error {
 }
 
 func (c *Cluster) partitionID(topic string, partition int32) (log.PartitionID, error) {
-	if id, p := c.nodes.findKnown(topic, partition); p != nil {
+	if id, p := findIn(c.metadata(), topic, partition); p != nil {
 		return id, nil
 	}
 	return log.PartitionID{}, c.unknownPartition(topic, partition)

@@ -4,7 +4,7 @@ import "github.com/minikafka/minikafka/server/configs"
 
 // TopicConfigs returns all configs of a topic. Defaults are those of the broker with its first replica.
 func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
-	m := c.nodes.knownImage()
+	m := c.metadata()
 	if m == nil || m.Topics[topic] == nil {
 		return nil, c.unknownPartition(topic, 0)
 	}
