@@ -76,7 +76,7 @@ explore: ## Explore all programs and frameworks of integration/explore (needs Ja
 verdicts: ## Compare the verdicts of explore with the books of 300 generated programs
 	MINIKAFKA_SEED=1 MINIKAFKA_SEEDS=75 $(GO) test -count=1 -v -timeout 60m ./internal/explore/generated | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'
 
-report-card: ## Test all clients through failovers, and write docs/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
+report-card: ## Test all clients through failovers, and write docs/evidence/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
 	cd integration && $(GO) test -count=1 -timeout 30m -parallel 6 ./reportcard -run TestReportCard -client=all -update
 
 books: ## Compare the audit with the books of ten clients in chaos, for 100 seeds (needs the same)

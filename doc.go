@@ -11,7 +11,7 @@
 //
 // The brokers replicate records and elect leaders, and acks, min.insync.replicas and
 // unclean elections follow the rules of Apache Kafka 4.4.0. In the repository,
-// docs/CONFORMANCE.md compares the two, and ARCHITECTURE.md lists the deliberate differences.
+// docs/evidence/CONFORMANCE.md compares the two, and ARCHITECTURE.md lists the deliberate differences.
 //
 // # Where to begin
 //

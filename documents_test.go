@@ -20,7 +20,11 @@ func TestDocumentsNameWhatIsThere(t *testing.T) {
 	t.Parallel()
 	tests := map[string]bool{}
 	declared := regexp.MustCompile(`(?m)^func (Test\w+|Benchmark\w+|Example\w+)\(`)
+	documents := []string{"ARCHITECTURE.md", "README.md", "CONTRIBUTING.md", "CHANGELOG.md"}
 	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		if strings.HasPrefix(filepath.ToSlash(path), "docs/") && strings.HasSuffix(path, ".md") {
+			documents = append(documents, path)
+		}
 		if err != nil || !strings.HasSuffix(path, "_test.go") {
 			return err
 		}
@@ -35,12 +39,8 @@ func TestDocumentsNameWhatIsThere(t *testing.T) {
 	}
 	test := regexp.MustCompile("`((?:Test|Benchmark)\\w+)`")
 	file := regexp.MustCompile("`([a-z0-9_/*]+\\.go)`")
-	link := regexp.MustCompile(`\]\(([^):]+)\)`)
-	documents, err := filepath.Glob("docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, document := range append(documents, "ARCHITECTURE.md", "README.md", "CONTRIBUTING.md", "CHANGELOG.md") {
+	link := regexp.MustCompile(`\]\(([^):\s]+)\)`) // a link has no spaces, unlike a call in a code block
+	for _, document := range documents {
 		text, err := os.ReadFile(document)
 		if err != nil {
 			t.Fatal(err)
@@ -111,19 +111,23 @@ func TestReadme(t *testing.T) {
 // TestReadmeQuotesTheConformanceTable keeps the README's figure equal to the generated one.
 func TestReadmeQuotesTheConformanceTable(t *testing.T) {
 	t.Parallel()
-	row := regexp.MustCompile(`\| minikafka \| (\d+) \| (\d+) \|`).FindStringSubmatch(read(t, "docs/CONFORMANCE.md"))
+	row := regexp.MustCompile(`\| minikafka \| (\d+) \| (\d+) \|`).FindStringSubmatch(read(t, "docs/evidence/CONFORMANCE.md"))
 	if row == nil {
-		t.Fatal("docs/CONFORMANCE.md has no totals for minikafka")
+		t.Fatal("docs/evidence/CONFORMANCE.md has no totals for minikafka")
 	}
 	if want := row[2] + " of the " + row[1] + " situations"; !strings.Contains(read(t, "README.md"), want) {
 		t.Errorf("README.md does not say %q", want)
 	}
 }
 
-// TestTroubleshootingHasEveryMessage compares docs/TROUBLESHOOTING.md with the messages in the source of explore.
+// TestTroubleshootingHasEveryMessage compares docs/reference/EXPLORE.md with the messages in the source of explore.
 func TestTroubleshootingHasEveryMessage(t *testing.T) {
 	t.Parallel()
-	page, source := read(t, "docs/TROUBLESHOOTING.md"), ""
+	_, page, found := strings.Cut(read(t, "docs/reference/EXPLORE.md"), "\n## When explore could not tell\n")
+	if !found {
+		t.Fatal("docs/reference/EXPLORE.md has no section for the messages")
+	}
+	source := ""
 	for _, pattern := range []string{"internal/explore/*.go", "internal/explore/*/*.go"} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil {
@@ -139,14 +143,14 @@ func TestTroubleshootingHasEveryMessage(t *testing.T) {
 	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)`").FindAllStringSubmatch(page, -1) {
 		for part := range strings.SplitSeq(row[1], "…") {
 			if !strings.Contains(source, strings.TrimSpace(part)) {
-				t.Errorf("docs/TROUBLESHOOTING.md quotes %q, which explore does not say", part)
+				t.Errorf("docs/reference/EXPLORE.md quotes %q, which explore does not say", part)
 			}
 		}
 	}
 	// The first words of a message end at its advice, or at a part that varies.
 	for _, message := range regexp.MustCompile(`Undecided\("(?:%\w )?([^"%:]+)`).FindAllStringSubmatch(source, -1) {
 		if !strings.Contains(page, strings.TrimSpace(message[1])) {
-			t.Errorf("docs/TROUBLESHOOTING.md has no row for the message %q", message[1])
+			t.Errorf("docs/reference/EXPLORE.md has no row for the message %q", message[1])
 		}
 	}
 }

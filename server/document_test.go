@@ -12,12 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-var updateReadme = flag.Bool("update", false, "write the list of requests into docs/REQUESTS.md")
+var updateReadme = flag.Bool("update", false, "write the list of requests into docs/reference/REQUESTS.md")
 
-// TestRequestsDocument compares the list in docs/REQUESTS.md with the table of APIs.
+// TestRequestsDocument compares the list in docs/reference/REQUESTS.md with the table of APIs.
 func TestRequestsDocument(t *testing.T) {
 	t.Parallel()
-	const path = "../docs/REQUESTS.md"
+	const path = "../docs/reference/REQUESTS.md"
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -56,13 +56,13 @@ func keysOfKafka() [][2]kmsg.Key {
 // TestMissingRequests compares the list of missing requests with the table of APIs.
 func TestMissingRequests(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../docs/REQUESTS.md")
+	text, err := os.ReadFile("../docs/reference/REQUESTS.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, list, found := strings.Cut(string(text), "\n## Missing\n")
 	if !found {
-		t.Fatal("docs/REQUESTS.md does not say what is missing")
+		t.Fatal("docs/reference/REQUESTS.md does not say what is missing")
 	}
 	for _, run := range keysOfKafka() {
 		for key := run[0]; key <= run[1]; key++ {

@@ -19,7 +19,7 @@ import (
 	"github.com/minikafka/minikafka/internal/control"
 )
 
-var update = flag.Bool("update", false, "write the examples of --json into docs/JSON.md")
+var update = flag.Bool("update", false, "write the examples of --json into docs/reference/JSON.md")
 
 // jsonCommands are the examples, in an order in which they work.
 var jsonCommands = []string{
@@ -36,7 +36,7 @@ var jsonCommands = []string{
 	"shutdown 2", "power-off 1", "restart 1 2", "chaos 10s 7", "chaos 0", "add", "remove 0",
 }
 
-// TestJSON compares the examples in docs/JSON.md with what the commands print: the fields
+// TestJSON compares the examples in docs/reference/JSON.md with what the commands print: the fields
 // and their types must be the same.
 func TestJSON(t *testing.T) {
 	t.Parallel()
@@ -69,7 +69,7 @@ func TestJSON(t *testing.T) {
 		}
 	}
 
-	const path, marker = "../../docs/JSON.md", "<!-- written by `go test ./cmd/minikafka -run TestJSON -update` -->\n"
+	const path, marker = "../../docs/reference/JSON.md", "<!-- written by `go test ./cmd/minikafka -run TestJSON -update` -->\n"
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

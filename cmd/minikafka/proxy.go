@@ -157,10 +157,10 @@ func (f *proxyFlags) clientTLS(c *kafka.Config, stderr io.Writer) (err error) {
 		key = strings.TrimSpace(key)
 		config := configs.Lookup(configs.Broker, key)
 		if !ok || !strings.HasPrefix(key, "ssl.") {
-			return errors.New("--set: write ssl.KEY=value, with a config of docs/CONFIGS.md")
+			return errors.New("--set: write ssl.KEY=value, with a config of docs/reference/CONFIGS.md")
 		}
 		if config == nil {
-			_, _ = fmt.Fprintf(stderr, "minikafka: --set %q is ignored: docs/CONFIGS.md lists no such config\n", key)
+			_, _ = fmt.Fprintf(stderr, "minikafka: --set %q is ignored: docs/reference/CONFIGS.md lists no such config\n", key)
 			continue
 		}
 		if set[key], err = config.Parse(value); err == nil {

@@ -23,7 +23,7 @@ var (
 	targetFlag = flag.String("target", os.Getenv("MINIKAFKA_TARGET"), "what to run against: minikafka (the default), serve, reference, kfake, or host:port,host:port of a running cluster")
 	rowsFlag   = flag.String("rows", "", "run only these rows: ids, separated by commas")
 	quickFlag  = flag.Bool("quick", false, "of the rows that break nodes run one of each kind")
-	updateFlag = flag.Bool("update", false, "write the results to testdata, and docs/CONFORMANCE.md")
+	updateFlag = flag.Bool("update", false, "write the results to testdata, and docs/evidence/CONFORMANCE.md")
 )
 
 // row is one line of the conformance table.

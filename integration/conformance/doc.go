@@ -15,7 +15,7 @@
 // by side on one cluster, and wait for each other before each step, so that one crash serves them all. Rows that need a
 // verb which the target does not have are left out.
 //
-// The folder testdata keeps the results of the last complete runs. With -update, docs/CONFORMANCE.md is written from them.
+// The folder testdata keeps the results of the last complete runs. With -update, docs/evidence/CONFORMANCE.md is written from them.
 //
 // TestAnswers also sends the requests in testdata/answers-4.4.0.jsonl, and compares the answers field by field. To add a
 // request, add a line with "call" and "ask"; -target=reference -update adds the answer of Apache Kafka.

@@ -12,7 +12,7 @@ import (
 )
 
 // document is where the table is written out.
-var document = filepath.Join("..", "..", "docs", "CONFORMANCE.md")
+var document = filepath.Join("..", "..", "docs", "evidence", "CONFORMANCE.md")
 
 // reasons says why minikafka differs where it does.
 func reasons() map[string]string {
@@ -23,7 +23,7 @@ func reasons() map[string]string {
 	}
 }
 
-// TestDocument holds docs/CONFORMANCE.md to the results in testdata. With -update it writes it.
+// TestDocument holds docs/evidence/CONFORMANCE.md to the results in testdata. With -update it writes it.
 func TestDocument(t *testing.T) {
 	if *updateFlag && *targetFlag != "" {
 		t.Cleanup(func() { writeDocument(t) }) // After the run.
@@ -108,7 +108,7 @@ Each row describes a situation and what Kafka does in it. A, B and C are three b
 - pending: it does not serve the requests yet.
 - not run: the row has no result, and is not counted. The reason is below the tables.
 
-Each row is a test in [integration/conformance](../integration/conformance). It checks error codes, offsets, epochs, in-sync replicas, what is
+Each row is a test in [integration/conformance](../../integration/conformance). It checks error codes, offsets, epochs, in-sync replicas, what is
 stored, and whether the connection stays open.
 
 This page is written from the results in integration/conformance/testdata by ` + "`go test ./conformance -target=... -update`" + `.

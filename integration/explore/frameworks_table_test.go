@@ -17,10 +17,10 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-var update = flag.Bool("update", false, "write the rows of the services that are explored into docs/FRAMEWORKS.md")
+var update = flag.Bool("update", false, "write the rows of the services that are explored into docs/evidence/FRAMEWORKS.md")
 
 const (
-	tablePage = "../../docs/FRAMEWORKS.md"
+	tablePage = "../../docs/evidence/FRAMEWORKS.md"
 	tableHead = "| service | versions | runs | what happens, and at which accident | settings |\n| --- | --- | --- | --- | --- |\n"
 	cellBreak = " | "
 )

@@ -46,7 +46,7 @@ func at(runs string, more ...string) []string { return append(more, "--only="+ru
 
 const oneLeader = "orders=0:1:2,0:1:2"
 
-// defects are correct programs that meet a defect of docs/FOUND.md.
+// defects are correct programs that meet a defect of docs/evidence/FOUND.md.
 var defects = []program{
 	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*not sent again", flags: at("leader-moves@orders/0#1")},
 	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*sequence numbers", flags: at("crash-before-answer@orders/0#1")},

@@ -20,7 +20,7 @@ type service struct {
 	atLeastOnce bool
 	// busyAlone is set if it sends and reads records of its own, so that explore cannot see that it lacks input.
 	busyAlone bool
-	// remark is the last column of docs/FRAMEWORKS.md.
+	// remark is the last column of docs/evidence/FRAMEWORKS.md.
 	remark string
 	sample bool
 }

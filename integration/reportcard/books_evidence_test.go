@@ -14,7 +14,7 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
-// This file decides whether a difference between the audit and the books is one of those in docs/AUDIT.md. The evidence
+// This file decides whether a difference between the audit and the books is one of those in docs/reference/AUDIT.md. The evidence
 // is what the brokers have read and answered, and never what the audit says.
 
 // recordHistory is what brokers have seen of a record. It is zero if no broker has read the record.

@@ -11,7 +11,7 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// totals say how often the audit differs from the books, over all runs. docs/AUDIT.md quotes them.
+// totals say how often the audit differs from the books, over all runs. docs/evidence/ACCURACY.md quotes them.
 type totals struct {
 	mu                     sync.Mutex // guards the rest
 	runs, differingRuns    int

@@ -10,7 +10,7 @@ import (
 )
 
 // document is where the report card is written.
-const document = "../../docs/REPORT-CARD.md"
+const document = "../../docs/evidence/REPORT-CARD.md"
 
 const introduction = `# Report card of Kafka clients
 
@@ -22,7 +22,7 @@ The settings are safe: ` + "`acks=all`" + `, an idempotent producer if the clien
 
 - lost: the client reports records as delivered that are not stored.
 - refused: the client reports an error, although the cluster was soon healthy again. Some of these records may be stored.
-- duplicated, reordered, skipped: as [the audit](AUDIT.md) calls it.
+- duplicated, reordered, skipped: as [the audit](../reference/AUDIT.md) calls it.
 - unread: the group has not read the records 30 seconds after the last one was sent.
 - stuck: the producer has not finished after these 30 seconds.
 - not run: the failover did not take place, because the client failed before it, or has no transactions.

@@ -1,5 +1,5 @@
 // Package datadir keeps the directory of a cluster. It checks all files before any is written,
-// and remembers what the nodes' files do not. docs/DATA.md describes the directory.
+// and remembers what the nodes' files do not. docs/reference/DATA.md describes the directory.
 package datadir
 
 import (

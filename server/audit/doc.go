@@ -68,7 +68,7 @@
 //
 // Write a rule about resends as a function in resend_rules.go that says which client needs it, and add a
 // row to TestResends. TestFindingsNeedEvidence checks that it blames no client that no fault has touched.
-// "make books" compares the audit with the reports of real clients. docs/AUDIT.md
+// "make books" compares the audit with the reports of real clients. docs/reference/AUDIT.md
 // lists the cases that cannot be decided.
 //
 // Any other rule is a method of evidence that adds findings to the report, as in unreadable.go. Call it in

@@ -302,7 +302,7 @@ func unknownConfig(name string) error {
 	if c := configs.Lookup(configs.Topic, name); c != nil {
 		return badOption("unknown broker config %q: set it on topics, or set %s for all topics", name, c.Broker)
 	}
-	return badOption("unknown broker config %q: see docs/CONFIGS.md", name)
+	return badOption("unknown broker config %q: see docs/reference/CONFIGS.md", name)
 }
 
 // sized are configs of internal topics for clusters with fewer than three brokers, as

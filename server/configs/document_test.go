@@ -12,11 +12,11 @@ import (
 	"github.com/minikafka/minikafka/server/configs"
 )
 
-var update = flag.Bool("update", false, "write docs/CONFIGS.md")
+var update = flag.Bool("update", false, "write docs/reference/CONFIGS.md")
 
-const documentPath = "../../docs/CONFIGS.md"
+const documentPath = "../../docs/reference/CONFIGS.md"
 
-// document returns docs/CONFIGS.md as catalogue and code have it.
+// document returns docs/reference/CONFIGS.md as catalogue and code have it.
 func document(t *testing.T) string {
 	t.Helper()
 	named := namedInCode(t, "../..")
@@ -28,7 +28,7 @@ minikafka knows every config of Apache Kafka 4.4.0. The ones in these tables hav
 
 The defaults are Kafka's, except that some timeouts and intervals are shorter, so that tests are fast. For these, the tables show
 both defaults. ` + "`KafkaTimings`" + ` and ` + "`--timings kafka`" + ` choose Kafka's.
-Unless you set them, the timeouts of nodes [apply only after a fault](GO.md#timeouts).
+Unless you set them, the timeouts of nodes [apply only after a fault](../GO.md#timeouts).
 
 A duration of more than a hundred years counts as a hundred years, so you can write the largest integer to mean "never". The log
 cleaner, and the checks of retention and of producer ids, run at most every 10 ms.
@@ -89,7 +89,7 @@ func marks(c *configs.Config) string {
 	return " (read-only)"
 }
 
-// TestDocument compares docs/CONFIGS.md with the catalogue.
+// TestDocument compares docs/reference/CONFIGS.md with the catalogue.
 func TestDocument(t *testing.T) {
 	t.Parallel()
 	want := document(t)

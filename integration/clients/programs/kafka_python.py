@@ -111,7 +111,7 @@ def member(bootstrap, group, _, topic, instance=None):
     consumer.partitions_for_topic(topic)
     consumer.subscribe([topic], listener=Listener())
     while not over.is_set():
-        # If poll ends while the consumer joins, it may never read: see docs/found/kafka-python-partitions.md.
+        # If poll ends while the consumer joins, it may never read: see docs/evidence/found/kafka-python-partitions.md.
         records = consumer.poll(timeout_ms=5000)
         for batch in records.values():
             for r in batch:

@@ -7,7 +7,7 @@ import (
 
 // hang is a defect of a client library that makes programs hang.
 type hang struct {
-	// title is its beginning in docs/FOUND.md.
+	// title is its beginning in docs/evidence/FOUND.md.
 	title string
 	// clients has parts of the library's names.
 	clients []string

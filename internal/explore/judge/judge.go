@@ -112,7 +112,7 @@ func (j *judge) addHang(f Finding) {
 	}
 	f = explain(f, Stuck)
 	if title := knownHang(j.History); title != "" {
-		f.Why += fmt.Sprintf("; or it is the known defect %q of minikafka's docs/FOUND.md", title)
+		f.Why += fmt.Sprintf("; or it is the known defect %q of minikafka's docs/evidence/FOUND.md", title)
 	}
 	if j.Accident.Request != "" && j.Accident.does(BreaksCluster) {
 		f.Mistake += " at a request"

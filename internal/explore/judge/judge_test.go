@@ -221,11 +221,11 @@ func TestHangNamesAKnownDefect(t *testing.T) {
 			t.Errorf("a hang at %s is explained by %q, want %q", request, why, want)
 		}
 	}
-	found, err := os.ReadFile("../../../docs/FOUND.md")
+	found, err := os.ReadFile("../../../docs/evidence/FOUND.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if i := slices.IndexFunc(hangs, func(h hang) bool { return !strings.Contains(string(found), "**"+h.title) }); i >= 0 {
-		t.Errorf("docs/FOUND.md has no defect %q", hangs[i].title)
+		t.Errorf("docs/evidence/FOUND.md has no defect %q", hangs[i].title)
 	}
 }

@@ -8,7 +8,7 @@
 //
 //  1. Add the entry. Its place in the table is its place in the plan.
 //  2. Write its function, like those in restarts.go. It takes the steps of package inject, which explains their order.
-//  3. Add a test to cmd/minikafka/explore_work_test.go, and a row to docs/EXPLORE-REFERENCE.md.
+//  3. Add a test to cmd/minikafka/explore_work_test.go, and a row to docs/reference/EXPLORE.md.
 //
 // An accident may span restarts. This one kills the program twice, each time when it has just received records:
 //

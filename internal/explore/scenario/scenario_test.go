@@ -78,7 +78,7 @@ func TestEntriesAreComplete(t *testing.T) {
 // TestReferenceHasEveryAccident compares the tables of accidents and points in the reference with [Accidents].
 func TestReferenceHasEveryAccident(t *testing.T) {
 	t.Parallel()
-	const page = "docs/EXPLORE-REFERENCE.md"
+	const page = "docs/reference/EXPLORE.md"
 	text, err := os.ReadFile("../../../" + page)
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestReferenceHasEveryAccident(t *testing.T) {
 	var want, got []string
 	for _, a := range Accidents {
 		switch {
-		case accident.StoryOf(a.Name).Kind != "": // docs/ACCIDENTS.md has it
+		case accident.StoryOf(a.Name).Kind != "": // docs/reference/ACCIDENTS.md has it
 		case a.Planned == OnRequest:
 			want = append(want, fmt.Sprintf("`%v`, only with `--also`", a))
 		case a.Option != nil:
