@@ -35,8 +35,10 @@ var endings = []struct {
 	err          error
 	what, remedy string
 }{
-	{wire.ErrFrameSize, "a client's request is too large, or is not in Kafka's protocol",
-		"check that the client uses TLS only if the listener does, and otherwise send less or raise socket.request.max.bytes"},
+	{
+		wire.ErrFrameSize, "a client's request is too large, or is not in Kafka's protocol",
+		"check that the client uses TLS only if the listener does, and otherwise send less or raise socket.request.max.bytes",
+	},
 	{wire.ErrHeader, "a client's request has a malformed header", "check how the client encodes it"},
 	{wire.ErrMalformed, "a client's request is malformed", "check how the client encodes it"},
 	{security.ErrState, "a client has sent a request before it has authenticated", "configure SASL in the client"},

@@ -101,7 +101,7 @@ func (e *explorer) repeat(ctx context.Context) ([]run.Result, error) {
 	if pairErr != nil || distance(e.baseline, pair...) > distance(e.baseline, alone) {
 		e.Parallel = 1
 		e.report.Note("One run at a time: runs without faults disturb each other, as by a port or a file that they share.")
-		return []run.Result{alone}, nil
+		return []run.Result{alone}, nil //nolint:nilerr // The pair has only failed because its runs overlapped.
 	}
 	return append(pair, alone), nil
 }

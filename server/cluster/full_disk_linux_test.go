@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -79,5 +78,5 @@ func fillDisk(t *testing.T, how string) {
 	if gone == 0 || before.Count(audit.Lost) != gone || after.Count(audit.Kinds()...) != gone {
 		t.Fatalf("%d records are gone, and the audits say:\n%v\n%v", gone, before, after)
 	}
-	fmt.Println("the audit is right")
+	t.Log("the audit is right") // The log is printed, because the full disk fails this test.
 }

@@ -67,6 +67,7 @@ func (d *driver) prepare() {
 
 // callAll makes all calls. Without --input, the program is ready for its accident when it has accepted the first.
 func (d *driver) callAll(ctx context.Context, s scenario.Scenario, accident inject.Injection) {
+	beginsAfterFirst := len(d.command.Inputs) == 0 && s.Moment == scenario.AtReady
 	for i := range len(d.calls) {
 		first := i == 0
 		last := i == len(d.calls)-1
@@ -74,13 +75,11 @@ func (d *driver) callAll(ctx context.Context, s scenario.Scenario, accident inje
 			d.awaitLast(ctx)
 		}
 		repeat := first || (last && !d.faultless) || d.instances.anyReplaced()
-		for ctx.Err() == nil && !d.call(ctx, i) && repeat {
-			inject.Sleep(ctx, callAgain)
-		}
+		d.attempt(ctx, i, repeat)
 		if first || d.faultless {
 			d.collect(ctx, i)
 		}
-		if first && len(d.command.Inputs) == 0 && s.Moment == scenario.AtReady {
+		if first && beginsAfterFirst {
 			select {
 			case <-accident.Begin().Resumed:
 			case <-ctx.Done():
@@ -90,6 +89,13 @@ func (d *driver) callAll(ctx context.Context, s scenario.Scenario, accident inje
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.over = true
+}
+
+// attempt makes a call once, or with repeat until it is accepted.
+func (d *driver) attempt(ctx context.Context, i int, repeat bool) {
+	for ctx.Err() == nil && !d.call(ctx, i) && repeat {
+		inject.Sleep(ctx, callAgain)
+	}
 }
 
 func (d *driver) awaitLast(ctx context.Context) {

@@ -15,7 +15,7 @@ import (
 func (s *supervisor) recover(ctx context.Context, ended *process.Instance) (again bool, _ error) {
 	b := s.spec.Baseline
 	if s.spec.Faultless() || s.last.End == judge.TimedOut || ctx.Err() != nil {
-		return false, nil
+		return false, nil //nolint:nilerr // The caller notices the end of ctx itself.
 	}
 	if !s.instances.wasReplaced(ended) {
 		s.run.Watch.Events().Note("the program " + s.last.How)
