@@ -23,24 +23,24 @@ func (s *Steps) ProgramEnded() bool { return Ended(s.env.Command.Instances.Curre
 // Kill kills the current instance, and drops the held request.
 func (s *Steps) Kill() error {
 	instance, running := s.env.Command.Instances.Replace()
-	if !running {
+	if !running || !instance.Kill() {
 		return s.miss("the program was not running when it was to be killed")
 	}
-	return s.kill(instance)
+	return s.killed()
 }
 
 // KillIfRunning is like Kill, for an accident during which the program may exit by itself.
 func (s *Steps) KillIfRunning() error {
 	instance, running := s.env.Command.Instances.Replace()
-	if !running {
+	if !running || !instance.Kill() {
 		s.Drop()
 		return nil
 	}
-	return s.kill(instance)
+	return s.killed()
 }
 
-func (s *Steps) kill(instance Instance) error {
-	instance.Kill()
+// killed records a kill, and checks that it has hit the client whose request is held.
+func (s *Steps) killed() error {
 	s.fault("the program was killed")
 	if !s.HoldsRequest() {
 		return nil

@@ -20,7 +20,9 @@
 //			return err
 //		}
 //		s.WriteRestOfInput()
-//		s.AwaitDelivery(s.Timeouts().Restart)
+//		if !s.AwaitDelivery(s.Timeouts().Restart) {
+//			s.Mistimed("a kill at work, as the second instance received no records")
+//		}
 //		return s.Kill()
 //	}
 package scenario
