@@ -57,7 +57,9 @@ num.io.threads=8`))
 		t.Errorf("a change that has no effect: %+v, %v", changed, err)
 	}
 	s.signal(syscall.SIGTERM)
-	if text := s.stderr.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "num.io.threads") {
+	// The other lines explain why the three clients were refused.
+	text := s.stderr.String()
+	if strings.Count(text, "\n")-strings.Count(text, "as Kafka does") != 1 || !strings.Contains(text, "num.io.threads") {
 		t.Errorf("standard error: %s", text)
 	}
 }
