@@ -53,8 +53,13 @@ func (ns *nodeSet) isReplicating(p election.PartitionRef, end int64) bool {
 	s := leader.State()
 	end = min(end, s.LogEndOffset) // Another leader may have fewer records.
 	heldBack := func(id int32) bool {
-		replica := ns.broker(id)
-		return replica == nil || life.Replicas.HeldBack(s.ID, id) || !ns.reachesController(replica.name)
+		follower := ns.broker(id)
+		if follower == nil || life.Replicas.HeldBack(s.ID, id) {
+			return true
+		}
+		replica := follower.replica(s.ID)
+		knowsLeader := replica != nil && replica.State().LeaderEpoch == s.LeaderEpoch
+		return !knowsLeader && !ns.reachesController(follower.name)
 	}
 	lags := func(id int32) bool { return id != n.ID() && s.Ends[id] < end }
 	return s.HighWatermark < end && slices.ContainsFunc(s.ISR, lags) && !slices.ContainsFunc(s.ISR, heldBack)

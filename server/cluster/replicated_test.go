@@ -27,6 +27,9 @@ func TestLookingInsideShowsWhatWasJustAcknowledged(t *testing.T) {
 					c.Broker(2).Crash()
 					c.WaitISR("orders", 0, 0, 1)
 				}
+				if sent == 150 { // Nor does a controller that is down.
+					c.Controller().Crash()
+				}
 				c.Broker(0).Produce("orders", 0, minikafka.Values("a book")...) // with acks=1
 				if got := count(c); got != sent {
 					t.Fatalf("got %d records after %d were acknowledged", got, sent)
