@@ -93,6 +93,9 @@ func (l *Ledger) noteRoute(a *attempt) {
 		if !p.leaderGone.IsZero() && wasThere {
 			l.disrupt(c, later(p.leaderGone, a.arrivedAt.Add(-maxRetryBackoff)), p.leaderGone)
 		}
+	} else if former := l.nodes[c.routes[p].broker]; former.ongoing() && c.routes[p].broker != a.conn.broker && a.producer.library().resendsCalls {
+		// The client may have learned of the new leader only now, from a call that has failed.
+		l.disrupt(c, later(former.Time, a.arrivedAt.Add(-maxRetryBackoff)), former.Time)
 	}
 	c.routes[p].broker = a.conn.broker
 	a.conn.client = c
@@ -126,12 +129,12 @@ func (l *Ledger) noteRequest(request []*attempt) {
 
 // disruptByFailure notes an attempt that got no response, or an error.
 func (l *Ledger) disruptByFailure(a *attempt) {
+	if !a.invitesRetry() {
+		return
+	}
 	// The next batches may be resends: at least two rounds of requests in flight, and two more for each further failure.
 	r := a.client.routes[a.partition]
 	r.resendWindow = min(max(r.resendWindow+2, 2*maxInFlight), maxResendable)
-	if a.errorCode != noResponse && !a.isRetriable() {
-		return
-	}
 	noticed := a.respondedAt
 	if timeout := a.arrivedAt.Add(MinDelay); timeout.Before(noticed) {
 		noticed = timeout
@@ -139,6 +142,9 @@ func (l *Ledger) disruptByFailure(a *attempt) {
 	a.client.awaitRetry(a.partition)
 	l.disrupt(a.client, a.arrivedAt, noticed)
 }
+
+// invitesRetry reports whether an attempt got no response, or an error after which clients retry.
+func (a *attempt) invitesRetry() bool { return a.errorCode == noResponse || a.isRetriable() }
 
 // isRetriable reports whether clients retry after the attempt's error. Idempotent producers also recover from a
 // sequence number or a producer id that the broker does not expect.
@@ -203,6 +209,17 @@ func (l *Ledger) endOutage(broker int32, now time.Time) {
 				c.failing[p] = now.Add(unreadFor)
 				c.lastDisruption = now
 			}
+		}
+	}
+}
+
+// noteNewLeader ends the outage of a partition, even if its former leader stays down.
+func (l *Ledger) noteNewLeader(p *partitionLedger, now time.Time) {
+	p.noteLeaderBack(now)
+	for _, c := range l.clients {
+		if until, failing := c.failing[p]; failing && until.IsZero() {
+			c.failing[p] = now.Add(unreadFor)
+			c.lastDisruption = now
 		}
 	}
 }

@@ -231,7 +231,7 @@ func (l *Ledger) Lead(s Leadership) {
 		l.markAfterLeaderChange(p)
 		l.noteReplicasChanged(p)
 	}
-	p.noteLeaderBack(p.cause.at)
+	l.noteNewLeader(p, p.cause.at)
 	p.check(l, previous)
 }
 

@@ -56,7 +56,7 @@ type sentBatch struct {
 	id              int64 // of an idempotent producer, from 1
 	sequence        int32
 	fate            string        // "" (acknowledged), "acks=1", "refused", "unanswered" but stored, or "dropped"
-	then            string        // "close", "reset", "election", or "pause" or "resume" of broker 1
+	then            string        // "close", "reset", "election", "failover" from broker 0, or "pause" or "resume" of broker 1
 	cause           string        // of the time that it takes: "fault" of the request, a "replica" with a fault, or "" for a busy machine
 	took            time.Duration // from its arrival to its response; zero means a microsecond, and negative no time at all
 	deposed         bool          // the previous leader responds
@@ -86,6 +86,9 @@ func (m *fakeCluster) produce(s sentBatch) {
 	q := &kmsg.ProduceRequest{Acks: -1, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: s.partition}}}}}
 	resp := &kmsg.ProduceResponse{Topics: []kmsg.ProduceResponseTopic{{Topic: "orders", Partitions: []kmsg.ProduceResponseTopicPartition{{Partition: s.partition}}}}}
 	x := &Exchange{Broker: s.partition, ClientID: s.client, Address: fmt.Sprint(s.conn), Request: q, Response: resp, Arrived: arrived}
+	if s.partition == 0 && m.nodes[0].Seq > 0 {
+		x.Broker = 1
+	}
 	if s.partition == 0 && !s.deposed {
 		a.Epoch = m.epoch
 	}
@@ -127,6 +130,9 @@ func (m *fakeCluster) happen(what string, x *Exchange) {
 		m.NodeChanged(1, nodechange.Paused)
 	case "resume":
 		m.NodeChanged(1, nodechange.Running)
+	case "failover":
+		m.NodeChanged(0, nodechange.ShutDown)
+		m.happen("election", x)
 	case "election":
 		m.epoch++
 		m.Lead(Leadership{Topic: "orders", Broker: 1, Epoch: m.epoch, Log: History{End: m.ends[0], Epochs: []log.EpochStart{{}}}})
@@ -209,6 +215,23 @@ func TestResends(t *testing.T) {
 		"resentWholeBatch":                                 {"", "duplicated b", []sentBatch{{values: "b", partition: 1}, refused, {values: "a"}, {values: "b", partition: 1}}},
 		"resentWholeBatch, followsDisruption":              {"", "duplicated b", []sentBatch{refused, {values: "a"}, {values: "b"}, {values: "b"}}},
 		"overtakenByResend":                                {"", "duplicated a", []sentBatch{{values: "a"}, lost}},
+
+		"a replay after a final error": {"kgo", "abandoned x", []sentBatch{
+			{values: "a", beside: "x", besideError: kerr.MessageTooLarge},
+			{values: "b", partition: 1, ms: 2000, pause: 2 * time.Second},
+			{values: "b", partition: 1, ms: 2000},
+		}},
+		"a replay long after a failover": {"kgo", "", []sentBatch{
+			{values: "a", then: "failover"},
+			{values: "b", partition: 1, conn: 1, ms: 7000, pause: 7 * time.Second},
+			{values: "b", partition: 1, conn: 1, ms: 7000},
+		}},
+		"a call that finds the former leader down": {"kafkajs", "duplicated b", []sentBatch{
+			{values: "a", then: "failover"},
+			{values: "b", partition: 1, conn: 1, ms: 7000, pause: 7 * time.Second},
+			{values: "b", partition: 1, conn: 1, ms: 7300, pause: 300 * time.Millisecond},
+			{values: "c", conn: 1, ms: 7300},
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

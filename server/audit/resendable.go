@@ -61,7 +61,7 @@ func (c *connection) markBehindFailure(a *attempt) {
 	case f != nil && f.crc != a.batch.CRC && f.following < maxInFlight:
 		f.following++
 		a.behindFailure = f
-	case a.errorCode != 0:
+	case a.invitesRetry():
 		a.failure = &failure{crc: a.batch.CRC}
 		c.failed[a.partition] = a.failure
 	case f != nil:
