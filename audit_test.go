@@ -1,8 +1,13 @@
 package minikafka
 
 import (
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/backstage"
 )
 
 // skippedRecorder is the TB of a test that was skipped.
@@ -29,9 +34,10 @@ func TestTheEndOfATest(t *testing.T) {
 		"a look":                 {steps: steps{expect, look}},
 		"a look before":          {steps: steps{look, expect}, fails: "a book"},
 		"a look without checks":  {steps: steps{expect, func(c *Cluster) { c.Unchecked().Audit() }}},
+		"a console's look":       {steps: steps{expect, func(c *Cluster) { backstage.Of(c.cluster).PeekAudit() }}, fails: "a book"},
 		"an early close":         {steps: steps{expect, (*Cluster).Close}, fails: "a book"},
 		"a look after the close": {steps: steps{expect, (*Cluster).Close, look}},
-		"extra records":          {steps: steps{expect, produce, produce}, logs: "more records than expected"},
+		"extra records":          {steps: steps{expect, produce, produce}, logs: `more records than expected in ["orders"]: the audit lists them`},
 		"no records":             {option: RequireNoLoss(), logs: "has seen no records"},
 		"no loss":                {steps: steps{produce}, option: RequireNoLoss()},
 		"an observer":            {steps: steps{func(c *Cluster) { c.Fault(Fault{Effect: Observe}) }}},
@@ -65,5 +71,31 @@ func TestASkippedTestMayLeaveExpectationsUnmet(t *testing.T) {
 	onGoroutine(r.end)
 	if r.failed != "" {
 		t.Error(r.failed)
+	}
+}
+
+// A producer with acks=0 is done before the broker has read its records.
+func TestExpectWaitsForRecordsWithoutAcks(t *testing.T) {
+	t.Parallel()
+	const count = 300
+	for _, first := range []string{"client", "cluster"} {
+		t.Run("the "+first+" closes first", func(t *testing.T) {
+			t.Parallel()
+			c := Start(t, Topic("orders", 1))
+			c.ExpectCount("orders", count)
+			client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck()))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer client.Close()
+			for i := range count {
+				if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte(strconv.Itoa(i))}).FirstErr(); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if first == "cluster" {
+				c.Close()
+			}
+		})
 	}
 }

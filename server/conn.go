@@ -161,7 +161,8 @@ func (c *conn) begin(frame []byte) {
 	defer c.mu.Unlock()
 	c.arrived, c.producing = time.Now(), len(frame) > 1 && kmsg.Key(binary.BigEndian.Uint16(frame)) == kmsg.Produce
 	c.working, c.produced = true, c.produced || c.producing
-	c.busy, c.unread, c.waitsFrom = true, c.in.Buffered() > 0 || c.server.Paused(), time.Time{}
+	c.backlog = c.in.Buffered() > 0
+	c.busy, c.unread, c.waitsFrom = true, c.backlog || c.server.Paused(), time.Time{}
 }
 
 // done notes that a request was answered, and reports whether it was the last.

@@ -19,6 +19,8 @@ type auditState struct {
 	working   bool      // its answer is not being written yet
 	produced  bool      // there has been a Produce request
 	answered  []answer  // the latest to Produce, which the client may not have read
+	backlog   bool      // the beginning of the next request was read with the latest
+	noAcksAt  time.Time // when the latest Produce request with acks=0 was handled
 	// written counts the bytes of all answers, and before those of all but the latest.
 	written, before int64
 }
@@ -61,6 +63,9 @@ func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
 	l.Answer(x)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if q, is := r.Body.(*kmsg.ProduceRequest); is && q.Acks == 0 {
+		c.noAcksAt = time.Now()
+	}
 	if c.producing = false; r.Key == kmsg.Produce && x.Response != nil {
 		c.answered = append(c.unreadLocked(), answer{Exchange: x})
 	}
@@ -129,5 +134,23 @@ func (s *Server) Producing(before time.Time) bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		return c.producing && !c.arrived.After(before) || (c.produced || !c.working) && (c.socket.Sealed() || c.socket.HungUp())
+	})
+}
+
+// quietAfter is how long after a request with acks=0 the next may still be on its way. TCP can hold back what a client
+// has written, and the end of its connection too, until a delayed acknowledgement comes.
+const quietAfter = 100 * time.Millisecond
+
+// Receiving reports whether clients may have sent records that the broker has not read yet. Producers with acks=0 do
+// not wait for that. It stays true for as long as such a producer keeps sending.
+func (s *Server) Receiving() bool {
+	return slices.ContainsFunc(s.conns.list(false), func(c *conn) bool {
+		readable := c.socket.Readable()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.working {
+			return !c.noAcksAt.IsZero() || (c.producing && (readable || c.backlog))
+		}
+		return readable || c.backlog || time.Since(c.noAcksAt) < quietAfter
 	})
 }

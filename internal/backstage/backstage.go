@@ -107,7 +107,6 @@ func (s *Stage) Settle() bool {
 
 // Audit makes a report after [Stage.Settle].
 func (s *Stage) Audit(report func() *audit.Report) *audit.Report {
-	s.NoteAudit()
 	settled := s.Settle()
 	r := report()
 	if !settled {

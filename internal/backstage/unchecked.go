@@ -50,6 +50,13 @@ func (s *Stage) NoteAudit() {
 	s.setups.expected = nil
 }
 
+// HasUnchecked reports whether there are expectations that [Stage.Unchecked] would have to judge.
+func (s *Stage) HasUnchecked() bool {
+	s.setups.mu.Lock()
+	defer s.setups.mu.Unlock()
+	return len(s.setups.expected) > 0
+}
+
 // watch remembers faults until they have applied. It leaves out those that only count requests, because a test may
 // want to show that there are none.
 func (s *setups) watch(h *faults.Handle, all []faults.Fault) {
@@ -86,7 +93,7 @@ func (s *Stage) Unchecked() Unchecked {
 	case len(r.Find(audit.Missing)) > 0:
 		u.Unmet = "minikafka: expected records are missing, and the test has not looked at the audit:\n" + strings.TrimSpace(r.String())
 	case len(r.Find(audit.Extra)) > 0:
-		u.warn("there are more records than expected in %q: to fail on that, require no loss, or look at the audit", topics)
+		u.warn("there are more records than expected in %q: the audit lists them as extra", topics)
 	case len(r.Unjudged) > 0:
 		u.warn("the audit could not check %s, so the expectations may be unmet", strings.Join(r.Unjudged, ", "))
 	}

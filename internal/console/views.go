@@ -66,7 +66,7 @@ const maxFindings = 100
 func (v views) audit(context.Context, struct{}) (object, error) {
 	v.stage.Settle()
 	began := time.Now()
-	r := v.cluster.Audit().Brief()
+	r := v.stage.PeekAudit().Brief()
 	more := max(0, len(r.Findings)-maxFindings)
 	r.Timeline, r.Findings = nil, r.Findings[:len(r.Findings)-more]
 	return object{"report": r, "more": more, "took_ms": time.Since(began).Milliseconds()}, nil

@@ -137,6 +137,9 @@ func (c *Conn) HungUp() bool {
 	return hungUp(c.Conn)
 }
 
+// Readable reports whether a TCP connection has received something that was not read yet.
+func (c *Conn) Readable() bool { return readable(c.Conn) }
+
 // pipe is a connection in memory.
 type pipe interface {
 	Drain() []byte

@@ -20,16 +20,24 @@ func readArrived(c net.Conn, p []byte) (n int, _ error) {
 	return n, nil
 }
 
+func readable(c net.Conn) bool { return poll(c, unix.POLLIN)&unix.POLLIN != 0 }
+
 func hungUp(c net.Conn) bool {
-	ask := []unix.PollFd{{Events: unix.POLLIN}}
+	events := int16(unix.POLLIN)
 	if runtime.GOOS == "linux" {
-		ask[0].Events = 0x2000 // POLLRDHUP; macOS says POLLHUP
+		events = 0x2000 // POLLRDHUP; macOS says POLLHUP
 	}
+	return poll(c, events)&^unix.POLLIN != 0
+}
+
+// poll returns the events that have happened to a connection, without waiting.
+func poll(c net.Conn, events int16) int16 {
+	ask := []unix.PollFd{{Events: events}}
 	control(c, func(fd uintptr) {
 		ask[0].Fd = int32(fd)
 		for err := error(unix.EINTR); errors.Is(err, unix.EINTR); {
 			_, err = unix.Poll(ask, 0)
 		}
 	})
-	return ask[0].Revents&^unix.POLLIN != 0
+	return ask[0].Revents
 }

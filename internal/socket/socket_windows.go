@@ -13,15 +13,19 @@ const fionread = 0x4004667f
 
 // readArrived reads what a connection has received, without waiting for more.
 func readArrived(c net.Conn, p []byte) (int, error) {
+	if !readable(c) {
+		return 0, io.EOF
+	}
+	return c.Read(p)
+}
+
+func readable(c net.Conn) bool {
 	var waiting, size uint32
 	control(c, func(fd uintptr) {
 		out := (*byte)(unsafe.Pointer(&waiting))
 		_ = windows.WSAIoctl(windows.Handle(fd), fionread, nil, 0, out, uint32(unsafe.Sizeof(waiting)), &size, nil, 0) // or it was reset
 	})
-	if waiting == 0 {
-		return 0, io.EOF
-	}
-	return c.Read(p)
+	return waiting > 0
 }
 
 // hungUp cannot know on Windows: only a failed read or write shows it.

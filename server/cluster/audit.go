@@ -21,11 +21,17 @@ func (c *Cluster) Expect(x audit.Expectation) error {
 	if c.isClosed() {
 		return ErrClosed
 	}
+	c.expecting.Store(true)
 	return c.stage.Ledger.Expect(x)
 }
 
 // AuditExpecting is [Cluster.Audit] with expectations that replace those of their topics, for this report.
 func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
+	c.Backstage().NoteAudit()
+	return c.report(expected...)
+}
+
+func (c *Cluster) report(expected ...audit.Expectation) *audit.Report {
 	if c.closing.Load() {
 		<-c.ended
 		return c.audited
@@ -48,12 +54,17 @@ const requestsWithin = 2 * time.Second
 
 // settle waits until every partition has a leader that can have one, and until the ledger knows the records that
 // came before some time. If that takes too long, the report says what it could not judge.
-func (c *Cluster) settle(before time.Time) {
+// Records that are expected may also be on their way.
+func (c *Cluster) settle(before time.Time, expecting bool) {
 	_ = c.await("elections", c.nodes.everyPartition(c.nodes.settled))
 	end := time.Now().Add(requestsWithin)
-	_ = c.Wait("requests in progress", func() bool {
-		return time.Now().After(end) || !slices.ContainsFunc(c.Brokers(), func(n *Node) bool { return n.up() && n.producing(before) })
-	})
+	busy := func(n *Node) bool { return n.up() && (n.producing(before) || (expecting && n.receiving())) }
+	_ = c.Wait("requests in progress", func() bool { return time.Now().After(end) || !slices.ContainsFunc(c.Brokers(), busy) })
+}
+
+func (n *Node) receiving() bool {
+	life := n.running()
+	return life != nil && life.Receiving()
 }
 
 func (n *Node) producing(before time.Time) bool {
@@ -81,7 +92,7 @@ func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report 
 		wait = true
 	}
 	if wait && c.nodes.image() != nil {
-		c.settle(began)
+		c.settle(began, len(expected) > 0 || c.expecting.Load())
 	}
 	var busy []*Node
 	for _, n := range c.Brokers() {

@@ -44,6 +44,8 @@ func (e ownEngine) AuditExpecting(expected ...audit.Expectation) *audit.Report {
 	return e.cluster.AuditExpecting(expected...)
 }
 
+func (e ownEngine) PeekAudit() *audit.Report { return e.cluster.report() }
+
 func (e ownEngine) Changes() []<-chan struct{} {
 	c := e.cluster
 	sources := []<-chan struct{}{c.nodes.fabric.Changed()}

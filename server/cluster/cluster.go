@@ -61,10 +61,12 @@ type Cluster struct {
 
 	// requireNoLoss is Options.RequireNoLoss.
 	requireNoLoss bool
-	ctx           context.Context // ends when Close begins
-	cancel        context.CancelFunc
-	closing       atomic.Bool
-	ended         chan struct{} // closed when Close has ended
+	// expecting is set by the first call of Expect.
+	expecting atomic.Bool
+	ctx       context.Context // ends when Close begins
+	cancel    context.CancelFunc
+	closing   atomic.Bool
+	ended     chan struct{} // closed when Close has ended
 	// These are the results of Close, and are read after ended.
 	audited  *audit.Report
 	closeErr error
@@ -197,7 +199,7 @@ func (c *Cluster) Close() error {
 	}
 	defer close(c.ended)
 	c.stage.Close()
-	c.audited = c.audit(c.requireNoLoss) // it waits for elections only if a test depends on the result
+	c.audited = c.audit(c.requireNoLoss || c.stage.HasUnchecked()) // it waits only if a test depends on the result
 	c.cancel()
 	c.chaos.close()
 	c.membership.Lock()

@@ -36,6 +36,7 @@ type brokerServer interface {
 	Coordinates(topic string, partition int32) bool
 	CoordinatorsChanged() []<-chan struct{}
 	Producing(before time.Time) bool
+	Receiving() bool
 
 	// Requests that need no connection.
 	Answer(ctx context.Context, q kmsg.Request) (kmsg.Response, error)

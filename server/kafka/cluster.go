@@ -125,6 +125,11 @@ func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
 
 // AuditExpecting implements [engine.Expecter].
 func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
+	c.Backstage().NoteAudit()
+	return c.report(expected...)
+}
+
+func (c *Cluster) report(expected ...audit.Expectation) *audit.Report {
 	select {
 	case <-c.closed:
 		return c.audited
