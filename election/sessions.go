@@ -111,7 +111,8 @@ func (s *sessions) check(m *Image, now time.Time, mayExpire func(broker int32) b
 			continue
 		}
 		b := s.at(id, registered.Epoch, now)
-		switch deadline := b.contact.Add(s.timeout); {
+		// As in Kafka, a heartbeat that arrives exactly at the timeout is in time.
+		switch deadline := b.contact.Add(s.timeout + time.Nanosecond); {
 		case !b.replaced && !mayExpire(id):
 		case !now.Before(deadline):
 			expired = append(expired, id)

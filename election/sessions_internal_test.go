@@ -33,7 +33,7 @@ func TestSessionEnds(t *testing.T) {
 		for range 100 {
 			ended, next := s.check(m, now, always)
 			if len(ended) > 0 {
-				if took := now.Sub(clock(0)); !reflect.DeepEqual(ended, []int32{1}) || took != timeout {
+				if took := now.Sub(clock(0)); !reflect.DeepEqual(ended, []int32{1}) || took != timeout+time.Nanosecond {
 					t.Errorf("session %v: %v ended after %v", timeout, ended, took)
 				}
 				break
