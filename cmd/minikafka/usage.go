@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,21 +29,26 @@ func flagError(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("%w: %s", err, adviseOnFlag(cmd, unknown.GetSpecifiedName()))
 	}
 	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
-		cause := errors.Unwrap(invalid)
-		switch number, isNumber := errors.AsType[*strconv.NumError](cause); {
-		case strings.HasPrefix(cause.Error(), "time: "):
-			cause = errors.New("write a time such as 500ms or 2m")
-		case !isNumber:
-		case number.Func == "ParseBool":
-			cause = errors.New("write true or false")
-		case errors.Is(number, strconv.ErrRange):
-			cause = errors.New("the number is too large or too small")
-		default:
-			cause = errors.New("this is not a number")
-		}
-		return fmt.Errorf("--%s %q: %w", invalid.GetFlag().Name, invalid.GetValue(), cause)
+		return fmt.Errorf("--%s %q: %w", invalid.GetFlag().Name, invalid.GetValue(), whyInvalid(invalid))
 	}
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
+}
+
+// whyInvalid explains the value of a flag by the flag's type, because each release of pflag has other words for it.
+func whyInvalid(invalid *pflag.InvalidValueError) error {
+	switch strings.TrimSuffix(invalid.GetFlag().Value.Type(), "Slice") {
+	case "duration":
+		return errors.New("write a time such as 500ms or 2m")
+	case "bool":
+		return errors.New("write true or false")
+	case "int", "int16", "int32", "int64", "uint", "uint64", "float64":
+		if regexp.MustCompile(`^-?\d+$`).MatchString(invalid.GetValue()) {
+			return errors.New("the number is too large or too small")
+		}
+		return errors.New("this is not a number")
+	default:
+		return errors.Unwrap(invalid)
+	}
 }
 
 // commandWords replaces the names of Go's options and methods in messages.
