@@ -65,6 +65,7 @@ func TestAuditPermits(t *testing.T) {
 			send(s, "a", "b")
 			s.c.DeleteTopic("orders")
 			s.c.CreateTopic("orders", 1)
+			s.client.PurgeTopicsFromClient("orders") // Newer releases of franz-go would keep the id of the old topic.
 			send(s, "c")
 		}},
 		"the time of the append": {configs: map[string]string{"message.timestamp.type": "LogAppendTime"}, do: func(s setting) {
