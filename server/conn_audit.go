@@ -45,17 +45,8 @@ func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
 		return
 	}
 	x := c.exchange(r.ClientID, r.Body)
-	x.Appends, x.Forged = r.Appends, r.Forged
-	if r.ClientID == broker.AdminClientID { // It may write to internal topics, whose leaders and cleaning the audit does not follow.
-		x.Appends = nil
-		for _, a := range r.Appends {
-			if broker.InternalTopic(a.Topic) {
-				l.Interference().Add(interference.Bypass, interference.Partition(a.ID))
-			} else {
-				x.Appends = append(x.Appends, a)
-			}
-		}
-	}
+	x.Appends = auditedAppends(l, r)
+	x.Forged = r.Forged
 	// The client may hang up while the broker is paused.
 	if resp != nil && !cut && c.open() && c.ctx.Err() == nil && (r.Key != kmsg.Produce || !c.socket.HungUp()) {
 		x.Response = resp
@@ -69,6 +60,22 @@ func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
 	if c.producing = false; r.Key == kmsg.Produce && x.Response != nil {
 		c.answered = append(c.unreadLocked(), answer{Exchange: x})
 	}
+}
+
+// auditedAppends returns the appends of a request that the audit follows. The admin client may write to internal
+// topics, whose leaders and cleaning it does not follow, so those count as interference instead.
+func auditedAppends(l *audit.Ledger, r *broker.Request) (appends []audit.Append) {
+	if r.ClientID != broker.AdminClientID {
+		return r.Appends
+	}
+	for _, a := range r.Appends {
+		if broker.InternalTopic(a.Topic) {
+			l.Interference().Add(interference.Bypass, interference.Partition(a.ID))
+		} else {
+			appends = append(appends, a)
+		}
+	}
+	return appends
 }
 
 // writing notes that the client may get its answer, and send records, at any moment.
