@@ -75,7 +75,9 @@ func fillDisk(t *testing.T, how string) {
 	c.WaitHealthy()
 	gone := acknowledged - int64(len(c.Records("orders")))
 	after := c.Audit()
-	if gone == 0 || before.Count(audit.Lost) != gone || after.Count(audit.Kinds()...) != gone {
+	// The write that meets the full disk may get no response, and is then abandoned.
+	found := after.Count(audit.Kinds()...) - after.Count(audit.Abandoned)
+	if gone == 0 || before.Count(audit.Lost) != gone || found != gone {
 		t.Fatalf("%d records are gone, and the audits say:\n%v\n%v", gone, before, after)
 	}
 	t.Log("the audit is right") // The log is printed, because the full disk fails this test.
