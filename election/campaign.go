@@ -18,7 +18,10 @@ import (
 
 // canvass asks another controller whether it would welcome an election, as raft's pre-vote does. It is
 // answered with an opinion.
-type canvass struct{}
+type canvass struct {
+	// lastEntry has the term and the index at which the log of the asking controller ends.
+	lastEntry []uint64
+}
 
 type opinion int
 
@@ -28,6 +31,8 @@ const (
 	lacksLeader
 	// leadsOrStands means that the controller is the leader, or waits for votes that will come.
 	leadsOrStands
+	// knowsMore means that the controller lacks a leader, but would refuse its vote because its log is newer.
+	knowsMore
 )
 
 func (t Timing) electionTimeout() time.Duration { return max(t.ElectionTimeout, 10*time.Millisecond) }
@@ -96,10 +101,25 @@ func (c *Controller) opinion() opinion {
 	return lacksLeader
 }
 
-func (c *Controller) answerCanvass(ctx context.Context) (any, error) {
+// lastEntry returns the term and the index of the last entry, which may be in a snapshot.
+func (c *Controller) lastEntry() []uint64 {
+	stats := c.raft.Stats()
+	var lastTerm uint64
+	for _, name := range []string{"last_log_term", "last_snapshot_term"} {
+		term, _ := strconv.ParseUint(stats[name], 10, 64) // raft has formatted it.
+		lastTerm = max(lastTerm, term)
+	}
+	return []uint64{lastTerm, c.raft.LastIndex()}
+}
+
+func (c *Controller) answerCanvass(ctx context.Context, msg *canvass) (any, error) {
 	select {
 	case <-c.started:
-		return c.opinion(), nil
+		own := c.opinion()
+		if own == lacksLeader && slices.Compare(c.lastEntry(), msg.lastEntry) > 0 {
+			return knowsMore, nil // An election that cannot be won only delays one that can.
+		}
+		return own, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -115,12 +135,13 @@ func (c *Controller) canvass(ctx context.Context) bool {
 		opinion any // nil after an error
 	}
 	awaited := c.others()
+	lastEntry := c.lastEntry()
 	responses := make(chan response, len(awaited))
 	for _, other := range awaited {
 		c.wg.Go(func() {
 			limited, cancel := c.trans.limit(ctx, other)
 			defer cancel()
-			answer, _ := c.port.Call(limited, other, &canvass{})
+			answer, _ := c.port.Call(limited, other, &canvass{lastEntry})
 			responses <- response{other, answer}
 		})
 	}

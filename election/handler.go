@@ -13,7 +13,7 @@ func (c *Controller) handle(ctx context.Context, _ fabric.Node, msg any) (any, e
 	case *raftCall:
 		return c.trans.handle(ctx, msg)
 	case *canvass:
-		return c.answerCanvass(ctx)
+		return c.answerCanvass(ctx, msg)
 	case *findActive:
 		return nil, c.await(ctx, c.Active)
 	}
