@@ -7,8 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// franz returns a client that retries. Without AlwaysRetryEOF, it would fail its records if a broker crashes before its first
+// response on a connection.
 func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(backoff),
+	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(backoff), kgo.AlwaysRetryEOF(),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))...)
 }
 
