@@ -3,6 +3,7 @@ package security
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha1"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
@@ -17,7 +18,10 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-const jksMagic = "\xfe\xed\xfe\xed"
+const (
+	jksMagic = "\xfe\xed\xfe\xed"
+	jksSalt  = "Mighty Aphrodite"
+)
 
 // store is the content of a key store or a trust store. The certificates of the key come first.
 type store struct {
@@ -48,7 +52,10 @@ func readStore(name, file, inline, password, keyPassword string) (s store, err e
 	return s, err
 }
 
-var errKeyPassword = errors.New("ssl.key.password does not decrypt the key")
+var (
+	errKeyPassword = errors.New("ssl.key.password does not decrypt the key")
+	errJKSDigest   = errors.New("the password is wrong, or the store is damaged")
+)
 
 // pemBlock also matches a block in one line, which is what continued lines of a properties file give.
 var pemBlock = regexp.MustCompile(`(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END [A-Z0-9 ]+-----`)
@@ -81,8 +88,11 @@ func (s *store) setKey(der []byte, err error) error {
 }
 
 func (s *store) readJKS(data []byte, password string, keyPassword []byte) (err error) {
-	jks := keystore.New(keystore.WithOrderedAliases())
 	// Without a password, Java does not check the digest that follows the entries.
+	if password != "" && !hasJKSDigest(data, password) {
+		return errJKSDigest
+	}
+	jks := keystore.New(keystore.WithOrderedAliases())
 	if err := jks.Load(bytes.NewReader(data), []byte(password)); err != nil && (password != "" || len(jks.Aliases()) == 0) {
 		return err
 	}
@@ -101,6 +111,23 @@ func (s *store) readJKS(data []byte, password string, keyPassword []byte) (err e
 	}
 	s.Certificate += others
 	return err
+}
+
+// hasJKSDigest reports whether a store has the digest of its content and password. The library checks that only after it
+// has allocated as much memory as the store asks for, which a damaged one can make fatal.
+func hasJKSDigest(data []byte, password string) bool {
+	digest := sha1.New()
+	for _, b := range []byte(password) {
+		digest.Write([]byte{0, b})
+	}
+	digest.Write([]byte(jksSalt))
+	for i := range data { // Java ignores whatever follows the digest.
+		if bytes.HasPrefix(data[i:], digest.Sum(nil)) {
+			return true
+		}
+		digest.Write(data[i : i+1])
+	}
+	return false
 }
 
 func (s *store) readPKCS12(data []byte, password string) error {

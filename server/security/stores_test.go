@@ -104,3 +104,21 @@ func TestVerifyBroker(t *testing.T) {
 		}
 	}
 }
+
+func TestDamagedJKS(t *testing.T) {
+	t.Parallel()
+	store, stored := keystore.New(), &bytes.Buffer{}
+	must(0, store.SetPrivateKeyEntry("shop", keystore.PrivateKeyEntry{
+		PrivateKey: []byte("a key"), CertificateChain: []keystore.Certificate{{Type: "X.509", Content: []byte("a certificate")}},
+	}, []byte("secret")))
+	must(0, store.Store(stored, []byte("secret")))
+	// The length of the chain comes before the type of its first certificate. It now asks for 160 GB.
+	damaged := bytes.Replace(stored.Bytes(), []byte("\x00\x00\x00\x01\x00\x05X.509"), []byte("\xff\x00\x00\x01\x00\x05X.509"), 1)
+	file := filepath.Join(t.TempDir(), "keystore.jks")
+	must(0, os.WriteFile(file, damaged, 0o600))
+
+	_, err := security.ClientConfigs{"security.protocol": "ssl", "ssl.keystore.location": file, "ssl.keystore.password": "secret"}.TLS()
+	if err == nil || !strings.Contains(err.Error(), "damaged") {
+		t.Errorf("got %v, want an error that calls the store damaged", err)
+	}
+}
