@@ -94,7 +94,7 @@ func TestCommitSurvivesACrash(t *testing.T) {
 	c.GroupAccident(minikafka.CrashBeforeWrite, "billing")
 	c.Wait("the commit", func() bool { return consumer.CommitRecords(ctx, read...) == nil })
 
-	if got := c.Group("billing").Offset("orders", 0); got != 2 {
+	if got := c.CommittedOffset("billing", "orders", 0); got != 2 {
 		t.Errorf("the committed offset is %d, want 2", got)
 	}
 }

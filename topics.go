@@ -84,6 +84,12 @@ func (c *Cluster) Group(id string) cluster.GroupState {
 	return must(c.t, g, err)
 }
 
+// CommittedOffset returns the offset that a group has committed for a partition, or -1 if it has committed none.
+func (c *Cluster) CommittedOffset(group, topic string, partition int32) int64 {
+	c.t.Helper()
+	return c.Group(group).Offset(topic, partition)
+}
+
 // Groups returns the state of every group, as [Cluster.Group] does for one.
 func (c *Cluster) Groups() []cluster.GroupState {
 	c.t.Helper()

@@ -38,6 +38,28 @@ class FirstTest {
     }
 
     @Test
+    void theLeaderBeforeAndAfterAnElection() {
+        kafka.createTopic("orders");
+        Node old = kafka.leader("orders", 0);
+        Node first = kafka.broker(old.id());
+        old.crash();
+        Node next = kafka.waitLeader("orders", 0);
+        assertEquals(List.of(first, next), List.of(old, kafka.leader("orders", 0)));
+        assertNotEquals(old, next);
+        assertEquals(next.id(), old.id());
+    }
+
+    @Test
+    void committedOffsets() {
+        kafka.createTopic("orders", 2);
+        kafka.produce("orders", 1, "a", "b");
+        assertEquals(-1, kafka.committedOffset("readers", "orders", 1));
+        kafka.resetGroupToEnd("readers", "orders/1");
+        assertEquals(-1, kafka.committedOffset("readers", "orders", 0));
+        assertEquals(2, kafka.committedOffset("readers", "orders", 1));
+    }
+
+    @Test
     void lists() {
         kafka.createTopic("orders");
         kafka.expect("orders", List.of("a", "b"));

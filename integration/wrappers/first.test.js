@@ -31,6 +31,15 @@ test('an unclean election', withCluster(async (kafka) => {
   assert.equal((await kafka.audit()).lost.length, 1)
 }, { brokers: 2, topics: { orders: 1 } }))
 
+test('committed offsets', withCluster(async (kafka) => {
+  await kafka.produce('orders', ['a', 'b'], 1)
+  assert.equal(await kafka.committedOffset('readers', 'orders', 1), -1)
+  await kafka.resetGroup('readers', { to: 'end', topics: ['orders/1'] })
+  assert.equal(await kafka.committedOffset('readers', 'orders', 0), -1)
+  assert.equal(await kafka.committedOffset('readers', 'orders', 1), 2)
+  await assert.rejects(kafka.committedOffset('readers', 'orders'), /The method is committedOffset/)
+}, { topics: { orders: 2 } }))
+
 test('single records', withCluster(async (kafka) => {
   await kafka.createTopic('orders', 1, 2)
   assert.equal((await kafka.partition('orders', 0)).replicas.length, 2)

@@ -36,6 +36,27 @@ def test_unclean_election():
         assert kafka.audit().lost[0].count == 1
 
 
+def test_the_leader_before_and_after_an_election(kafka):
+    assert kafka.leader("orders", 0) == -1
+    kafka.create_topic("orders")
+    old = kafka.leader("orders", 0)
+    first = kafka.broker(old.id)
+    old.crash()
+    new = kafka.wait_leader("orders", 0)
+    assert {old, first} == {first}
+    assert old != new == kafka.leader("orders", 0)
+    with pytest.warns(UserWarning, match="wait_leader"):
+        assert old.id == new.id
+
+
+def test_committed_offsets(kafka):
+    kafka.create_topic("orders", 2)
+    kafka.produce("orders", "a", "b", partition=1)
+    assert kafka.committed_offset("readers", "orders", 1) == -1
+    kafka.reset_group("readers", "orders/1", to="end")
+    assert [kafka.committed_offset("readers", "orders", partition) for partition in (0, 1)] == [-1, 2]
+
+
 def test_lists_and_dicts(kafka):
     kafka.create_topic("orders", num_partitions=1, replicas=2)
     kafka.expect("orders", "a", "b", "c")

@@ -241,6 +241,15 @@ class Cluster {
 
   async groups() { return await this.run('groups') ?? [] }
 
+  /** @type {api.Cluster['committedOffset']} */
+  async committedOffset(group, topic, partition) {
+    if (typeof partition !== 'number') throw new TypeError('minikafka: the partition is missing')
+    /** @type {api.Group[]} */
+    const groups = await this.groups()
+    const offsets = groups.find(({ id }) => id === group)?.offsets
+    return offsets?.find((o) => o.topic === topic && o.partition === partition)?.offset ?? -1
+  }
+
   async transactions() { return await this.run('transactions') ?? [] }
 
   async stats() { return (await this.run('stats')).producers ?? [] }

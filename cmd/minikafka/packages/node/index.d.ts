@@ -114,6 +114,8 @@ export class Cluster {
   waitIsr(topic: string, partition: number, brokers?: (Broker | number)[], options?: WaitOptions): Promise<void>
   status(): Promise<Status>
   groups(): Promise<Group[]>
+  /** The offset that a group has committed for a partition, or -1 if it has committed none. */
+  committedOffset(group: string, topic: string, partition: number): Promise<number>
   transactions(): Promise<Transaction[]>
   /** How many records and bytes each producer has put into how many batches. */
   stats(): Promise<{ client_id: string; requests: number; batches: number; records: number; bytes: number }[]>

@@ -13,7 +13,7 @@ from typing import Any, ClassVar, Literal, cast
 from weakref import WeakSet
 
 from ._command import Borrowed, Server, duration, execute, flags, flatten, topic_specs
-from ._guesses import guiding
+from ._guesses import guiding, warn
 from ._handles import Accident, AccidentKind, Effect, Fault, Node
 from ._report import Report
 from ._state import Batches, Data, Event, Group, Partition, Record, Status, Transaction, encode
@@ -116,7 +116,7 @@ class Cluster:
         with suppress(RuntimeError):  # the cluster has ended
             unchecked = self.run("unchecked")
             for warning in unchecked["warnings"]:
-                _warn(warning)
+                warn(warning)
             if unchecked["unmet"]:
                 raise AssertionError(unchecked["unmet"])
 
@@ -145,7 +145,7 @@ class Cluster:
         if report.limits or report.find("unavailable"):
             warnings.warn(report.story, stacklevel=3)
         elif not report.producers:
-            _warn("minikafka: the audit has seen no records: check that the producer uses this cluster, and flush it")
+            warn("minikafka: the audit has seen no records: check that the producer uses this cluster, and flush it")
 
     # Topics and records
 
@@ -228,7 +228,10 @@ class Cluster:
 
     def leader(self, topic: str, partition: int) -> Node:
         """The broker that leads a partition when a method is called. Its restart and resume find the one that is down."""
-        return Node(self, _place(topic, partition))
+        leader = -1
+        with suppress(RuntimeError):  # the topic may be created later
+            leader = self.partition(topic, partition)["leader"]
+        return Node(self, _place(topic, partition), leader)
 
     def wait_leader(self, topic: str, partition: int, *, timeout: float | None = None) -> Node:
         """Wait until a partition has a leader, and return that broker."""
@@ -352,6 +355,11 @@ class Cluster:
         """All consumer groups, with their members, committed offsets and lag."""
         return self.run("groups") or []
 
+    def committed_offset(self, group: str, topic: str, partition: int) -> int:
+        """The offset that a group has committed for a partition, or -1 if it has committed none."""
+        offsets = (offset for state in self.groups() if state["id"] == group for offset in state.get("offsets") or [])
+        return next((o["offset"] for o in offsets if (o["topic"], o["partition"]) == (topic, partition)), -1)
+
     def transactions(self) -> list[Transaction]:
         return self.run("transactions") or []
 
@@ -362,13 +370,6 @@ class Cluster:
     def events(self, since: int = 0) -> list[Event]:
         """What has happened in the cluster after the event with this seq."""
         return self.run("events", *flags(since=since)) or []
-
-
-def _warn(message: str) -> None:
-    """Show a warning, which no filter turns into an error."""
-    with warnings.catch_warnings():
-        warnings.simplefilter("always")
-        warnings.warn(message, stacklevel=2)
 
 
 def _place(topic: str, partition: int | None) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import inspect
 import re
+import warnings
 from collections.abc import Callable
 from difflib import SequenceMatcher
 from typing import Any, TypeVar
@@ -74,6 +75,13 @@ USUAL_PARAMETERS = {
 }
 
 MOST_SUGGESTIONS = 4
+
+
+def warn(message: str) -> None:
+    """Show a warning, which no filter turns into an error."""
+    with warnings.catch_warnings():
+        warnings.simplefilter("always")
+        warnings.warn(message, stacklevel=2)
 
 
 def guiding(**parts: type) -> Callable[[Class], Class]:

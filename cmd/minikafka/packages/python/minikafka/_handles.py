@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 
 from ._command import duration, flags
-from ._guesses import guiding
+from ._guesses import guiding, warn
 
 if TYPE_CHECKING:
     from ._cluster import Cluster
@@ -27,31 +27,42 @@ class Node:
 
     cluster: Cluster
     name: str
+    _first_leader: int | None = None  # only for Cluster.leader
 
     def __str__(self) -> str:
         return self.name
 
+    def __repr__(self) -> str:
+        if self._first_leader is None:
+            return f"<node {self.name}>"
+        return f"<the leader of {self.name}, which was {self._first_leader} when leader() was called; -1 means none>"
+
     def __eq__(self, other: object) -> bool:
-        """A node also equals its id, as in `[id for id in (0, 1, 2) if id != leader]`."""
-        if isinstance(other, int):
-            return self.id == other
-        if not isinstance(other, Node) or self.cluster != other.cluster:
-            return False
-        if self.name == other.name:
-            return True
-        # The result of Cluster.leader equals the broker that leads now.
-        are_brokers = not any(name.startswith("controller:") for name in (self.name, other.name))
-        return are_brokers and self.id == other.id
+        """A broker also equals its id. The result of Cluster.leader equals the broker that led when it was called."""
+        if isinstance(other, Node):
+            return self.cluster == other.cluster and self._identity() == other._identity()
+        return self._identity() == other
 
     def __hash__(self) -> int:
-        return hash(int(self.name) if self.name.isdigit() else self.name)
+        return hash(self._identity())
+
+    def _identity(self) -> int | str:
+        if self._first_leader is not None:
+            return self._first_leader
+        return int(self.name) if self.name.isdigit() else self.name
 
     @property
     def id(self) -> int:
         """Its id. For Cluster.leader, that of the broker that leads now."""
-        if "/" in self.name:
-            return int(self.cluster.run("wait", "leader", self.name)["leader"])
-        return int(self.name.removeprefix("controller:"))
+        if "/" not in self.name:
+            return int(self.name.removeprefix("controller:"))
+        now = int(self.cluster.run("wait", "leader", self.name)["leader"])
+        if self._first_leader not in (None, -1, now):
+            warn(
+                f"minikafka: the result of leader() follows elections, so its id is now {now} instead of {self._first_leader}. "
+                "For a broker that stays the same, call wait_leader."
+            )
+        return now
 
     # Generated node methods: go test ./cmd/minikafka/packages -update
 

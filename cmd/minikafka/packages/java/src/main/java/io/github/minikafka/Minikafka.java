@@ -226,7 +226,7 @@ public class Minikafka implements AutoCloseable {
                 .orElseThrow(() -> new AssertionError("minikafka: " + topic + " has no partition " + partition));
     }
 
-    /** Writes a record for each value, without a Kafka client. */
+    /** Writes a record without a key for each value, without a Kafka client. For keys, pass a list of {@link Message}. */
     public void produce(String topic, String... values) {
         produce(topic, Message.of(values));
     }
@@ -306,12 +306,18 @@ public class Minikafka implements AutoCloseable {
 
     /** The broker that leads a partition when a method is called. After a crash or pause, restart and resume find it too. */
     public Node leader(String topic, int partition) {
-        return new Node(this, topic + "/" + partition);
+        int leader;
+        try {
+            leader = partition(topic, partition).leader();
+        } catch (AssertionError unknownTopic) {
+            leader = -1; // The topic may be created later.
+        }
+        return new Node(this, topic + "/" + partition, leader);
     }
 
     /** Waits until a partition has a leader, and returns that broker. */
     public Node waitLeader(String topic, int partition) {
-        return broker(leader(topic, partition).id());
+        return chosen(await("wait", "leader", topic + "/" + partition));
     }
 
     /** The brokers that have a replica of a partition and do not lead it, whether they are running or not. */
@@ -452,6 +458,12 @@ public class Minikafka implements AutoCloseable {
     public Group group(String id) {
         return groups().stream().filter(group -> group.id().equals(id)).findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown group \"" + id + "\": groups() returns those that exist"));
+    }
+
+    /** The offset that a group has committed for a partition, or -1 if it has committed none. */
+    public long committedOffset(String group, String topic, int partition) {
+        return groups().stream().filter(state -> state.id().equals(group))
+                .mapToLong(state -> state.offset(topic, partition)).findFirst().orElse(-1);
     }
 
     public List<Transaction> transactions() {

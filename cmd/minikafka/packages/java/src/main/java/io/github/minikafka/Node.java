@@ -6,10 +6,17 @@ import java.util.List;
 public final class Node {
     private final Minikafka cluster;
     private final String name;
+    /** For {@link Minikafka#leader}, the broker that led when it was called, or -1. It is null for other nodes. */
+    private final Integer firstLeader;
 
     Node(Minikafka cluster, String name) {
+        this(cluster, name, null);
+    }
+
+    Node(Minikafka cluster, String name, Integer firstLeader) {
         this.cluster = cluster;
         this.name = name;
+        this.firstLeader = firstLeader;
     }
 
     // Generated node methods: go test ./cmd/minikafka/packages -update
@@ -75,31 +82,30 @@ public final class Node {
 
     /** Its id. For {@link Minikafka#leader}, that of the broker that leads now. */
     public int id() {
-        if (name.contains("/")) {
-            return cluster.await("wait", "leader", name).get("leader").integer();
+        if (firstLeader == null) {
+            return Integer.parseInt(name.replace("controller:", ""));
         }
-        return Integer.parseInt(name.replace("controller:", ""));
+        int now = cluster.await("wait", "leader", name).get("leader").integer();
+        if (firstLeader != -1 && firstLeader != now) {
+            System.err.println("minikafka: the result of leader() follows elections, so its id is now " + now + " instead of "
+                    + firstLeader + ". For a broker that stays the same, call waitLeader.");
+        }
+        return now;
     }
 
-    /** The result of {@link Minikafka#leader} equals the broker that leads now. */
+    /** The result of {@link Minikafka#leader} equals the broker that led when it was called. */
     @Override
     public boolean equals(Object other) {
-        if (!(other instanceof Node)) {
-            return false;
-        }
-        Node node = (Node) other;
-        boolean sameKind = cluster == node.cluster && isController() == node.isController();
-        return sameKind && (name.equals(node.name) || id() == node.id());
+        return other instanceof Node && cluster == ((Node) other).cluster && identity().equals(((Node) other).identity());
     }
 
-    /** It leaves out the id, because that of a leader changes. */
     @Override
     public int hashCode() {
-        return Boolean.hashCode(isController());
+        return identity().hashCode();
     }
 
-    private boolean isController() {
-        return name.startsWith("controller:");
+    private String identity() {
+        return firstLeader == null ? name : firstLeader.toString();
     }
 
     /** Its name in commands. */
