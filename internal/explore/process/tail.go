@@ -2,8 +2,8 @@ package process
 
 import "sync"
 
-// tailBytes is how much a [Tail] keeps.
-const tailBytes = 16 << 10
+// tailBytes is how much a [Tail] keeps. That is enough for a panic that is followed by the stacks of all goroutines.
+const tailBytes = 1 << 20
 
 // Tail keeps the end of what is written to it. It is safe for concurrent use.
 type Tail struct {

@@ -14,8 +14,6 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-const linesShown = 15
-
 // phrases complete "9 runs ...".
 var phrases = map[judge.Outcome]string{
 	"lost":                   "lost records",
@@ -254,16 +252,6 @@ func subject(f judge.Finding) string {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
-}
-
-// Quote returns the last lines of a program's output, for the end of a message.
-func Quote(output string) string {
-	output = strings.TrimSpace(output)
-	if output == "" {
-		return ""
-	}
-	lines := strings.Split(Printable(output), "\n")
-	return "\n  | " + strings.Join(lines[max(0, len(lines)-linesShown):], "\n  | ")
 }
 
 // Printable escapes what a terminal would obey, except line ends and tabs.

@@ -28,7 +28,7 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	if err == nil && succeeded && o.AllAccepted() {
 		ending.Objection = s.check(ctx)
 	}
-	ending.Output = s.output.String()
+	ending.Output = report.Shorten(s.output.String())
 	o.Endless = s.last.endless
 	if err == nil {
 		err = s.observer.complete(&o)
@@ -70,7 +70,7 @@ func (s *supervisor) observeEnd(ctx context.Context) (o run.Observation, unread 
 func (s *supervisor) check(ctx context.Context) string {
 	var tail process.Tail
 	err := s.shell.run(ctx, process.Start, process.Command{Line: s.command.Check, Stdout: &tail})
-	output := tail.String()
+	output := report.Shorten(tail.String())
 	if output != "" {
 		_, _ = io.WriteString(s.output, "[--check]\n"+output) // a tail takes everything
 	}

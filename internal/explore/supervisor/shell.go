@@ -79,5 +79,5 @@ func withOutput(err error, output string) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%w%s", err, report.Quote(output))
+	return fmt.Errorf("%w%s", err, report.Quote(report.Shorten(output)))
 }
