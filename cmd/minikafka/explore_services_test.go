@@ -173,6 +173,8 @@ func TestExploreServices(t *testing.T) {
 		"answers early": {
 			"--drive 'program call' --only kill-while-sending@orders/0#2 -- program hasty", 3, `Lost: "/2".*call 2 was accepted.*killed.*accept a call only when`,
 		},
+		"too many":      {"--quiet-for 1s --service --expect orders=1 -- sh -c 'shop a a; exec sleep 600'", 3, "Duplicated: .*there is no fault"},
+		"restless":      {"--timeout 10s --expect orders=1000 -- sh -c 'while shop a; do sleep 1; done'", 1, "kept writing to orders"},
 		"no input":      {"--topic in:1 -- program careful", 1, "could not tell: .*no input.*--input in=a,b,c"},
 		"input unread":  {"--setup 'minikafka produce in a' --topic in:1 -- program latest", 1, "starts at the end of the log: use --input"},
 		"other input":   {"--input other=a --topic in:1 -- program careful", 1, "has not read its input in other/0; it reads in"},

@@ -10,6 +10,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 
 // save writes a run with an accident to the directory of the options. It replaces an earlier run of the same name.
@@ -34,6 +35,10 @@ func JudgeSaved(path string) (*report.Report, error) {
 	saved, err := judge.ReadSaved(file)
 	if err != nil {
 		return nil, fmt.Errorf("cannot judge %s: %w", path, err)
+	}
+	if known, err := scenario.Named(saved.Run.Accident.Name); err == nil { // older files lack these fields
+		saved.Run.Accident.Causes = known.Causes
+		saved.Run.Accident.FreezesBroker = known.FreezesBroker
 	}
 	normal := judge.Learn(saved.WithoutFaults...)
 	judged := &report.Run{Name: saved.Name, Story: saved.Story, Findings: []report.Finding{}, Audit: saved.Run.Audit.String()}

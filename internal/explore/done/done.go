@@ -108,6 +108,8 @@ type Activity struct {
 	// Begun is set if it has shown any progress. Quiet is the time since the last progress.
 	Begun bool
 	Quiet time.Duration
+	// LongestSilence is the longest after which it went on with its work.
+	LongestSilence time.Duration
 	// Resting is the time since it last used the processor for more than waiting.
 	Resting time.Duration
 	// Ticking is set if a topic still gets records, long after all other work has ended.
@@ -137,8 +139,8 @@ type Progress struct {
 	Unread, Uncommitted, OpenTransaction bool
 	// Complete is set if no output of the first run is missing, or the missing records are known to be lost.
 	Complete bool
-	// SentExpected is set if all has arrived that the user expects.
-	SentExpected bool
+	// SentExpected is set if all has arrived that the user expects, and Surplus if more has.
+	SentExpected, Surplus bool
 }
 
 // State is how far an instance has come.
@@ -194,6 +196,8 @@ func (s Snapshot) lacksWork(w Waits) bool {
 
 func (s Snapshot) isDone(w Waits) bool {
 	switch {
+	case s.mayExceedExpected():
+		return s.Rests(w) || s.keepsSending(w)
 	case s.hasSentExpected() && s.Age > w.Quiet:
 		return true
 	case s.Endless:
@@ -224,6 +228,24 @@ func (s Snapshot) isEndless(w Waits) bool {
 // hasSentExpected reports whether a program that takes no work has sent all that the user expects.
 func (s Snapshot) hasSentExpected() bool { return s.SentExpected && !s.HasWork && !s.OpenTransaction }
 
+// mayExceedExpected reports whether the first run must show what the user has meant by the expected records: all that the
+// program sends, or the point at which to stop one that keeps sending.
+func (s Snapshot) mayExceedExpected() bool {
+	hasSurplus := s.HasWork && s.Surplus && !s.InputLeft && !s.OpenTransaction
+	return s.Run == FirstRun && (s.hasSentExpected() || hasSurplus)
+}
+
+// Rests reports whether the instance has been silent for so long that it will send no more than it has.
+func (s Snapshot) Rests(w Waits) bool { return s.silence() >= max(w.Pause, 2*s.LongestSilence) }
+
+// keepsSending reports whether a program still sends long after its work, or after its first record if it takes no work.
+func (s Snapshot) keepsSending(w Waits) bool {
+	if s.HasWork {
+		return (s.Ticking || s.Overdue) && s.silence() >= s.silenceInFirstRun(w)
+	}
+	return s.Overdue || s.Sending-s.Quiet >= w.Pause
+}
+
 // silenceInFirstRun returns the silence after which the first run is done.
 func (s Snapshot) silenceInFirstRun(w Waits) time.Duration {
 	mayCollectBatch := s.HasWork && !s.HasOutput && (s.Uncommitted || s.HasResults)
@@ -234,8 +256,6 @@ func (s Snapshot) silenceInFirstRun(w Waits) time.Duration {
 		return w.Flush
 	case s.OpenTransaction:
 		return w.Quiet
-	case s.hasSentExpected():
-		return w.Brief
 	case !s.HasWork && s.HasOutput && !s.Service:
 		return w.Pause // it may be a job
 	case s.HasWork && s.HasOutput && !s.Uncommitted && !s.HasCheck:

@@ -41,6 +41,7 @@ const (
 	NoCommitOnStop   Cause = "no-commit-on-stop"
 	Unexpected       Cause = "unexpected" // more than the user expects, without faults
 	Stuck            Cause = "stuck"
+	SlowBatch        Cause = "slow-batch"
 	Poisoned         Cause = "poisoned"
 	Objected         Cause = "objected"
 	ObjectedAfterEnd Cause = "objected-after-restart"
@@ -53,9 +54,11 @@ type advice struct {
 }
 
 const (
-	tooOften    = "the application has sent the records more often than expected"
-	exactlyOnce = "commit offsets and results in one transaction, or make processing idempotent"
-	checkErrors = "check the error of each send, and then send again or fail"
+	tooOften      = "the application has sent the records more often than expected"
+	exactlyOnce   = "commit offsets and results in one transaction, or make processing idempotent"
+	checkErrors   = "check the error of each send, and then send again or fail"
+	byID          = "give each piece of work an id, so that a repeat can be recognised and dropped"
+	recoverOrExit = "give each call a time limit, and recover or exit, also if a worker ends; if the program does so, suspect the client library"
 )
 
 var advices = map[Cause]advice{
@@ -164,10 +167,15 @@ var advices = map[Cause]advice{
 		why: "the program commits the offset of its last record, so each start gets that record again",
 		fix: "commit the offset after the last record: its offset plus one",
 	},
-	Unexpected: {why: tooOften},
+	Unexpected: {why: tooOften, fix: "send each record once; if all these records are right, expect more"},
 	Stuck: {
 		why: "a call waits or is retried forever, a worker has ended while its process lives on, or fetched records were dropped",
-		fix: "give each call a time limit, and recover or exit, also if a worker ends; if the program does so, suspect the client library",
+		fix: recoverOrExit,
+	},
+	SlowBatch: {
+		why: "the consumer needs longer for a batch than its group allows, so it loses its partitions before it can commit",
+		fix: "take fewer records at a time (max.poll.records), commit after each record, or raise max.poll.interval.ms " +
+			"(in kafkajs: call heartbeat, or raise sessionTimeout)",
 	},
 	Poisoned: {
 		why: "the program does not get past a record that it cannot process",
@@ -176,16 +184,49 @@ var advices = map[Cause]advice{
 	ObjectedAfterEnd: {fix: "commit only what is stored, and make processing idempotent", like: Objected},
 }
 
-// explain gives a finding its causes, and their advice.
+// adviceWithoutInput replaces the advice that speaks of input and offsets, for a program that consumes nothing.
+var adviceWithoutInput = map[Cause]advice{
+	SkippedOnError: {
+		why: "the program continued as if its work had succeeded, although something that it needs was broken",
+		fix: "retry the work, or report an error",
+	},
+	TotalTooLow: {
+		why: "work that the program had accepted is not included in the result",
+		fix: "store the state before the work counts as done, and restore it at each start",
+	},
+	TotalTooHigh:   {why: "work was counted again", fix: byID},
+	DeliveredAgain: {why: "the program has sent records again that were already stored", fix: byID},
+	BothInstances: {
+		why: "two instances have both done the same work",
+		fix: "let an instance claim its work before it begins, as with a lock on the rows, or run only one instance",
+	},
+	Stuck:            {why: "a call waits or is retried forever, or a worker has ended while its process lives on", fix: recoverOrExit},
+	ObjectedAfterEnd: {fix: "let work count as done only when it is stored, and make it safe to repeat"},
+}
+
+// explain gives a finding its causes.
 func explain(f Finding, causes ...Cause) Finding {
-	var whys, fixes []string
-	for _, cause := range causes {
-		whys = append(whys, advices[cause].why)
-		fixes = append(fixes, advices[cause].fix)
-	}
 	f.Causes = causes
+	f.Mistake = string(cmp.Or(advices[causes[0]].like, causes[0]))
+	return f
+}
+
+// advise gives a finding the advice for its causes that fits the kind of program. The audit has its own.
+func (h *History) advise(f Finding) Finding {
+	if f.Causes[0] == Audited {
+		return f
+	}
+	consumes := h.Input.Records > 0 || len(h.Sources) > 0
+	var whys, fixes []string
+	for _, cause := range f.Causes {
+		a, differs := adviceWithoutInput[cause]
+		if consumes || !differs {
+			a = advices[cause]
+		}
+		whys = append(whys, a.why)
+		fixes = append(fixes, a.fix)
+	}
 	f.Why = cmp.Or(f.Why, strings.Join(whys, "\nor: "))
 	f.Fix = strings.Join(fixes, "\nor: ")
-	f.Mistake = string(cmp.Or(advices[causes[0]].like, causes[0]))
 	return f
 }

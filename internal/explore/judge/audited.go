@@ -73,7 +73,9 @@ func (j *judge) checkExpected() {
 		case j.sort(a.Topic) == Noise:
 		case a.Kind == audit.Missing || j.isSilentlyDropped(a):
 			j.checkUnsent(a)
-		case a.Kind == audit.Extra && !j.endless(a.Topic) && !j.repeatsCalls():
+		case a.Kind == audit.Extra && j.endless(a.Topic):
+			j.omit("more records than expected in " + a.Topic + ", as the program may also send them without faults")
+		case a.Kind == audit.Extra && !j.repeatsCalls():
 			kind, cause := j.kindOfRepeat(a.Topic)
 			if kind != "" {
 				f := j.audited(a)
@@ -110,13 +112,25 @@ func (j *judge) checkUnsent(a audit.Finding) {
 	j.addCompared(explain(f, j.causesOfLoss(s)...))
 }
 
-// endless reports whether a service writes more than the user expects even without faults.
+// endless reports whether a correct service may write more than the user expects. It may never stop sending, even if
+// its pauses are long, or its group may have rebalanced by itself.
 func (j *judge) endless(topic string) bool {
-	if j.End != Stopped {
+	switch {
+	case j.End != Stopped:
 		return false
-	}
-	if j.normal == nil || j.normal.Work() == 0 {
-		return true
+	case j.normal == nil:
+		return !j.Rested || j.Outputs[topic].Unprompted || j.Audit.Count(audit.Redelivered) > 0
+	case j.normal.Work() == 0:
+		return !j.normal.Rested || hasRepeats(j.normal.Outputs[topic].Records) || !hasRepeats(j.Outputs[topic].Records)
 	}
 	return slices.ContainsFunc(j.normal.Audit.Find(audit.Extra), func(f audit.Finding) bool { return f.Topic == topic })
+}
+
+// hasRepeats reports whether two records have the same key and value.
+func hasRepeats(records match.Records) bool {
+	distinct := map[[2]string]bool{}
+	for _, r := range records.All() {
+		distinct[[2]string{r.Key, r.Value}] = true
+	}
+	return len(distinct) < records.Len()
 }

@@ -5,32 +5,78 @@ import (
 	"strings"
 )
 
+// addHang adds the finding for a program that was not done in time.
+func (j *judge) addHang(f Finding) {
+	f.Kind = Hung
+	f.MayHaveLost = j.missing && len(j.Calls) > 0 && len(j.Sources) == 0
+	if j.Accident.does(AddsBadInput) {
+		j.addCompared(explain(f, Poisoned))
+		return
+	}
+	f = explain(f, Stuck)
+	f.Defect = knownHang(j.History)
+	switch {
+	case f.Defect != "":
+		f.Mistake = f.Defect
+	case j.Accident.Request != "" && j.Accident.does(BreaksCluster):
+		f.Mistake += " at a request"
+	}
+	j.addCompared(f)
+}
+
+// hangsAt reports whether a program may hang in the work for a record that it has passed. It may have stored the record
+// elsewhere first, so only a further commit or another instance shows that no output will follow.
+func (j *judge) hangsAt(p place) bool {
+	passed := slices.IndexFunc(j.Events, func(e Event) bool {
+		return (e.Kind == Committed || e.Kind == Began) && e.Topic == p.topic && e.Partition == p.partition && e.Offset > p.offset
+	})
+	if passed < 0 {
+		return true
+	}
+	commitsAgain := slices.ContainsFunc(j.Events[passed+1:], func(e Event) bool {
+		return e.Kind == Committed && e.Topic == p.topic && e.Partition == p.partition
+	})
+	byLastInstance := j.Events[passed].Kind == Committed && j.Events[passed].Instance > j.Restarts
+	return byLastInstance && !commitsAgain
+}
+
 // hang is a defect of a client library that makes programs hang.
 type hang struct {
 	// title is its beginning in docs/evidence/FOUND.md.
 	title string
-	// clients has parts of the library's names.
+	// clients has parts of the library's names. Its version follows a name, after a space.
 	clients []string
-	matches func(h *History) bool
+	// fits must be strict, because a finding names the defect before the program's own mistakes.
+	fits func(h *History) bool
 }
 
 var librdkafka = []string{"rdkafka", "confluent-kafka"}
 
 var hangs = []hang{
-	{"librdkafka never starts to read", librdkafka, func(h *History) bool { return h.Accident.Request == "OffsetFetch" }},
-	{"librdkafka never sends the offsets of a transaction", librdkafka, func(h *History) bool { return h.count("AddOffsetsToTxn") > 0 }},
-	{"kafka-python forgets to commit", []string{"kafka-python"}, (*History).usesTransactions},
-	{"kafka-python forgets which partitions it got", []string{"kafka-python"}, func(h *History) bool { return h.count("JoinGroup") > 0 }},
-	{"aiokafka asks a former leader", []string{"aiokafka"}, func(h *History) bool { return h.count("JoinGroup") > 0 && !h.Input.Delivered }},
-	{"kafkajs never starts a transaction again", []string{"kafkajs"}, func(h *History) bool { return h.Accident.Request == "EndTxn" }},
-	{"@platformatic/kafka never finds a new leader", []string{"platformatic"}, func(h *History) bool { return h.Accident.Request == "" }},
-	{"sarama never sends a record", []string{"sarama"}, func(h *History) bool { return h.Accident.Request == "" }},
-	{"kafka-go waits for a broker that hangs", []string{"segmentio/kafka-go"}, func(h *History) bool { return h.Accident.Name == "pause" }},
+	{"aiokafka refuses to recover", []string{"aiokafka"}, func(h *History) bool {
+		return slices.ContainsFunc(h.Events, func(e Event) bool { return e.Text == "OUT_OF_ORDER_SEQUENCE_NUMBER" })
+	}},
+	{"kafka-python refuses to recover", []string{"kafka-python"}, func(h *History) bool {
+		return h.Accident.does(RefusesWrite) && h.count("InitProducerID") > 0 && !h.usesTransactions() && !h.sinceAccident(Stored)
+	}},
+	{"librdkafka never starts to read", librdkafka, func(h *History) bool { return h.brokeAt("OffsetFetch") && !h.sinceAccident(Fetched) }},
+	{"librdkafka never sends the offsets of a transaction", librdkafka, func(h *History) bool {
+		return h.Accident.does(BreaksCluster) && h.count("AddOffsetsToTxn") > h.count("EndTxn")
+	}},
+	{"kafka-python forgets to commit", []string{"kafka-python"}, func(h *History) bool { return h.Accident.does(BreaksCluster) && h.usesTransactions() }},
+	{"kafka-python forgets which partitions it got", []string{"kafka-python"}, (*History).joinsWithoutReading},
+	{"aiokafka asks a former leader", []string{"aiokafka"}, (*History).joinsWithoutReading},
+	{"kafkajs never starts a transaction again", []string{"kafkajs"}, func(h *History) bool { return h.brokeAt("EndTxn") }},
+	{"@platformatic/kafka never finds a new leader", []string{"platformatic"}, (*History).brokeAtRecord},
+	{"sarama never sends a record", []string{"sarama v1.60.0"}, (*History).brokeAtRecord},
+	{"kafka-go waits for a broker that hangs", []string{"segmentio/kafka-go"}, func(h *History) bool {
+		return h.Accident.does(BreaksCluster) && h.Accident.FreezesBroker && h.Input.Records > 0
+	}},
 }
 
-// knownHang returns the title of a defect that fits a run, or "".
+// knownHang returns the title of a defect that fits a run, or "". None of them outlasts a restart.
 func knownHang(h *History) string {
-	if !h.Accident.does(BreaksCluster) {
+	if h.Restarts > 0 {
 		return ""
 	}
 	for _, known := range hangs {
@@ -39,11 +85,32 @@ func knownHang(h *History) string {
 			client = strings.Replace(client, "confluent-kafka-python", "confluent-kafka", 1)
 			return slices.ContainsFunc(known.clients, func(name string) bool { return strings.Contains(client, name) })
 		})
-		if uses && known.matches(h) {
+		if uses && known.fits(h) {
 			return known.title
 		}
 	}
 	return ""
+}
+
+// brokeAt reports whether the cluster broke at a request.
+func (h *History) brokeAt(request string) bool {
+	return h.Accident.does(BreaksCluster) && h.Accident.Request == request
+}
+
+// brokeAtRecord reports whether the cluster broke for a producer, other than at a request to a coordinator.
+func (h *History) brokeAtRecord() bool {
+	return h.brokeAt("") && slices.ContainsFunc(h.Events, func(e Event) bool { return e.Kind == Sent })
+}
+
+// sinceAccident reports whether an event of some kind has followed the beginning of the accident.
+func (h *History) sinceAccident(kind EventKind) bool {
+	all := story{events: h.Events}
+	onset := max(0, all.find(0, Noted))
+	return slices.ContainsFunc(h.Events[onset:], func(e Event) bool { return e.Kind == kind })
+}
+
+func (h *History) joinsWithoutReading() bool {
+	return h.Accident.does(BreaksCluster) && h.count("JoinGroup") > 0 && !h.sinceAccident(Fetched)
 }
 
 func (h *History) usesTransactions() bool {

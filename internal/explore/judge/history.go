@@ -19,6 +19,8 @@ type History struct {
 	Restarts int `json:"restarts,omitempty"`
 	// Endless is set if the program takes no work, and was still sending when it was stopped.
 	Endless bool `json:"endless,omitempty"`
+	// Rested is set if a service had been idle for so long before SIGTERM that it would have sent nothing more.
+	Rested bool `json:"rested,omitempty"`
 	// Objection is why the user's own check has failed.
 	Objection string `json:"objection,omitempty"`
 
@@ -38,7 +40,10 @@ type History struct {
 	// Requests counts the requests to coordinators by their names.
 	Requests map[string]int `json:"requests,omitempty"`
 	Groups   int            `json:"groups,omitempty"`
-	// Clients are the names of the program's client libraries, and its client ids.
+	// Session and PollInterval are the longest timeouts of the program's group members.
+	Session      time.Duration `json:"session_ns,omitempty"`
+	PollInterval time.Duration `json:"poll_interval_ns,omitempty"`
+	// Clients are the names and versions of the program's client libraries, and its client ids.
 	Clients []string `json:"clients,omitempty"`
 	// Audit includes what the user expects.
 	Audit audit.Report `json:"audit,omitzero"`
@@ -52,6 +57,8 @@ type Accident struct {
 	AtStart  bool   `json:"at_start,omitempty"`
 	Happened bool   `json:"happened"`
 	Effect   Effect `json:"effect"`
+	// FreezesBroker is set if a broker still accepts connections, but does not respond.
+	FreezesBroker bool `json:"freezes_broker,omitempty"`
 	// Causes are why a consumer in a group may lose a record in it, if they are not the usual ones for the Effect.
 	Causes []Cause `json:"causes,omitempty"`
 }
@@ -177,8 +184,9 @@ type EventKind string
 
 // The kinds of events.
 const (
-	Noted        EventKind = "noted" // something that the accident does; the first note is its beginning
-	Began        EventKind = "began" // to read, after a restart or a reset
+	Noted        EventKind = "noted"  // something that the accident does; the first note is its beginning
+	Began        EventKind = "began"  // to read, after a restart or a reset
+	Joined       EventKind = "joined" // a group
 	Fetched      EventKind = "fetched"
 	Committed    EventKind = "committed"
 	Sent         EventKind = "sent" // one of the next three follows

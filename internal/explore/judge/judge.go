@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 
@@ -29,6 +28,7 @@ func Judge(h *History, normal *Normal, rules Rules) Verdict {
 	j.topicsBehind = sync.OnceValue(j.findTopicsBehind)
 	j.verdict.Unjudged = slices.Clone(h.Audit.Unjudged)
 	j.checkAcknowledged()
+	j.checkCircles()
 	if normal != nil {
 		for _, name := range normal.Compared(rules) {
 			j.checkOutput(normal.models[name])
@@ -94,6 +94,7 @@ func (j *judge) checkEnd() {
 	}
 	f := Finding{Kind: FailedCheck, Story: j.storyOfRun().lines()}
 	switch {
+	case j.verdict.has(Hung, ""):
 	case j.End == TimedOut:
 		j.addHang(f)
 	case j.Objection == "" || (j.unfinished() && j.End != Failed):
@@ -102,22 +103,6 @@ func (j *judge) checkEnd() {
 	default:
 		j.add(explain(f, Objected))
 	}
-}
-
-func (j *judge) addHang(f Finding) {
-	f.Kind = Hung
-	if j.Accident.does(AddsBadInput) {
-		j.addCompared(explain(f, Poisoned))
-		return
-	}
-	f = explain(f, Stuck)
-	if title := knownHang(j.History); title != "" {
-		f.Why += fmt.Sprintf("; or it is the known defect %q of minikafka's docs/evidence/FOUND.md", title)
-	}
-	if j.Accident.Request != "" && j.Accident.does(BreaksCluster) {
-		f.Mistake += " at a request"
-	}
-	j.addCompared(f)
 }
 
 // finding returns a finding about some gaps, with the story of the first.
@@ -153,7 +138,7 @@ func (j *judge) add(f Finding) {
 	i := slices.IndexFunc(all, func(other Finding) bool { return other.Mistake == f.Mistake && other.Topic == f.Topic })
 	if i < 0 {
 		f.Fails = j.rules.fails(f.Kind)
-		j.verdict.Findings = append(all, f)
+		j.verdict.Findings = append(all, j.advise(f))
 		return
 	}
 	room := valuesKept - len(all[i].Values)

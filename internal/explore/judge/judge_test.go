@@ -2,8 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -208,24 +206,5 @@ func TestRepeatsAfterAStopFailOnRequest(t *testing.T) {
 		if v := Judge(&run, Learn(history(consumer)), Rules{FailOn: []audit.Kind{kind}}); v.Fails() != want {
 			t.Errorf("with %s: %+v", kind, v)
 		}
-	}
-}
-
-func TestHangNamesAKnownDefect(t *testing.T) {
-	t.Parallel()
-	run := history(job, ended(TimedOut), asked("JoinGroup"))
-	run.Clients = []string{"confluent-kafka-python"}
-	for request, want := range map[string]string{"OffsetFetch": "librdkafka never starts to read", "JoinGroup": ""} {
-		run.Accident = Accident{Request: request, Happened: true}
-		if why := Judge(&run, Learn(history(job)), Rules{}).Findings[0].Why; !strings.Contains(why, want) || want == "" && strings.Contains(why, "FOUND") {
-			t.Errorf("a hang at %s is explained by %q, want %q", request, why, want)
-		}
-	}
-	found, err := os.ReadFile("../../../docs/evidence/FOUND.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if i := slices.IndexFunc(hangs, func(h hang) bool { return !strings.Contains(string(found), "**"+h.title) }); i >= 0 {
-		t.Errorf("docs/evidence/FOUND.md has no defect %q", hangs[i].title)
 	}
 }

@@ -42,8 +42,9 @@ func (j *judge) promiseOfInput(topic string, places []place) promise {
 	failedAsJob := j.End == Failed && j.Restarts == 0 && len(j.Calls) == 0
 	mayAwaitJoin := slices.ContainsFunc(j.topicsBehind(), func(other string) bool { return other != topic })
 	keepsOwnOffsets := !j.normal.Commits() && len(j.Calls) == 0
+	mayBeInHand := j.End == TimedOut && (!isPassed || j.hangsAt(places[len(places)-1]))
 	switch {
-	case j.End == TimedOut || failedAsJob || mayAwaitJoin:
+	case mayBeInHand || failedAsJob || mayAwaitJoin:
 		return excused
 	case isPassed:
 		return promised

@@ -146,7 +146,7 @@ func TestDeadLetters(t *testing.T) {
 		},
 		"that of another item": {program: job, run: all(out("a", "c"), wrote("dead", "a")), want: "unclear..."},
 		"bad record passed on": {program: consumer, run: all(out("?", "a", "b", "c"), had(AddsBadInput)), want: "fine"},
-		"bad record blocks":    {program: consumer, run: all(out(), had(AddsBadInput), ended(TimedOut)), want: "hung; poisoned 0 []"},
+		"bad record blocks":    {program: consumer, run: all(out(), committed(0), had(AddsBadInput), ended(TimedOut)), want: "hung; poisoned 0 []"},
 		"bad record shifts":    {program: all(consumer, out("0|a", "1|b")), run: all(out("1|a", "2|b"), had(AddsBadInput)), want: "fine"},
 		"bad record's own":     {program: consumer, run: all(out("?", "b", "c"), wrote("dead", "?"), had(AddsBadInput)), want: "lost; skipped-on-error 1 [a]"},
 	})

@@ -55,8 +55,5 @@ func ReadSaved(r io.Reader) (s Saved, err error) {
 	if s.Format < 1 || len(s.WithoutFaults) == 0 {
 		return s, errors.New("it is not a saved run: it has no format, or no run without faults")
 	}
-	if a := &s.Run.Accident; a.Name == "frozen-member" && a.Causes == nil { // older files have no causes
-		a.Causes = []Cause{Overwritten, DroppedOnRevoke}
-	}
 	return s, nil
 }

@@ -79,6 +79,10 @@ type Finding struct {
 	Work     string
 	Story    []string
 	Why, Fix string
+	// Defect is the title of a known defect of the program's client that fits a hang, or "".
+	Defect string
+	// MayHaveLost is set if a service hangs, and output of the calls that it has accepted is missing. It may have an outbox.
+	MayHaveLost bool
 }
 
 // Doubt is a difference that may be a finding or not.

@@ -117,6 +117,8 @@ type Finding struct {
 	Runs   []string `json:"runs"`
 
 	mistake string
+	// avoidance is set if a known defect of the client fits.
+	avoidance *avoidance
 }
 
 // SetVerdict puts a verdict into words.
@@ -129,11 +131,15 @@ func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, r
 		when = "there is no fault: the program does not reach the point of the accident"
 	}
 	for _, f := range v.Findings {
-		r.Findings = append(r.Findings, Finding{
+		found := Finding{
 			Kind: f.Kind, Cause: f.Causes[0], Causes: f.Causes, Fails: f.Fails, Title: title(f, r.Ending, h),
 			Topic: f.Topic, Count: f.Count, Values: shortened(f.Values), Work: f.Work, Seen: f.Story,
 			When: when, Why: f.Why, Fix: f.Fix, Replay: replay, Runs: []string{r.Name}, mistake: f.Mistake,
-		})
+		}
+		if f.Kind == judge.Hung {
+			found.explainHang(f, r, h, rules)
+		}
+		r.Findings = append(r.Findings, found)
 	}
 	if len(v.Doubts) > 0 {
 		d := v.Doubts[0]
@@ -277,6 +283,7 @@ func (r *Report) merge(f Finding) {
 	}
 	sum.Runs = slices.Compact(slices.Concat(sum.Runs, f.Runs))
 	sum.Fails = sum.Fails || f.Fails
+	sum.adviseSkip()
 }
 
 // blameTheFlush adds losses that have two possible causes to a missing flush, if no run has shown an ignored error.

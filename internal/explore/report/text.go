@@ -228,6 +228,10 @@ func title(f judge.Finding, e Ending, h *judge.History) string {
 		kind += " (accepted)"
 	}
 	switch {
+	case f.Defect != "":
+		return fmt.Sprintf("%s: this fits the known defect %q; the program %s", kind, f.Defect, e.How)
+	case f.Causes[0] == judge.SlowBatch:
+		return fmt.Sprintf("%s: the program gets the same records of %s again and again, and never commits them", kind, f.Topic)
 	case f.Kind == judge.Hung:
 		return kind + ": the program " + e.How
 	case f.Kind == judge.FailedCheck:

@@ -2,6 +2,7 @@ package run
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
@@ -110,9 +111,14 @@ func (r *Result) Unconnected() error {
 	return judge.Undecided("the program never connected to its cluster, and %s", r.Report.How)
 }
 
-// Timeout returns an error if the program was not done in time without faults.
+// Circles reports whether the program gets the same batch forever. More time would not help it.
+func (r *Result) Circles() bool {
+	return slices.ContainsFunc(r.Report.Findings, func(f report.Finding) bool { return f.Cause == judge.SlowBatch })
+}
+
+// Timeout returns an error if the program was not done in time without faults, for an unknown reason.
 func (r *Result) Timeout(occasion string) error {
-	if r.End != judge.TimedOut {
+	if r.End != judge.TimedOut || (r.Circles() && r.Report.Fails()) {
 		return nil
 	}
 	return judge.Undecided("the program %s %s", r.Report.How, occasion)

@@ -38,6 +38,8 @@ type Accident struct {
 	// Effect says what the accident excuses. By default it only breaks the cluster, and excuses nothing. After any other
 	// effect, a correct program may do work again.
 	Effect judge.Effect
+	// FreezesBroker is set if a broker still accepts connections, but does not respond. Some clients then hang.
+	FreezesBroker bool
 	// Causes are why a consumer in a group may lose a record in this accident, if they are not the usual ones for the Effect.
 	Causes []judge.Cause
 

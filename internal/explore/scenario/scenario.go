@@ -153,7 +153,7 @@ func (s Scenario) ForJudge(status inject.Status) judge.Accident {
 	}
 	a := judge.Accident{
 		Name: s.Accident.String(), Request: s.Request, AtStart: s.Moment == AtStart, Happened: status.Happened,
-		Effect: s.Accident.Effect, Causes: s.Accident.Causes,
+		Effect: s.Accident.Effect, Causes: s.Accident.Causes, FreezesBroker: s.Accident.FreezesBroker,
 	}
 	if status.Killed {
 		a.Effect = judge.Kills

@@ -73,7 +73,7 @@ var Accidents = []*Accident{
 	{Name: accident.LeaderMoves, Applies: anywhere},
 	{Name: accident.CrashBeforeWrite, Applies: anywhere},
 	{Name: accident.TooFewReplicas, Applies: anywhere},
-	{Name: accident.Pause, Applies: anywhere},
+	{Name: accident.Pause, Applies: anywhere, FreezesBroker: true},
 	{Name: accident.UncleanElection, Applies: anywhere},
 }
 

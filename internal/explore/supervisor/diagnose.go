@@ -38,6 +38,10 @@ type remains struct {
 	// failedCall is the last failure of --drive. callsConnect is set if a call has been a client of the cluster.
 	failedCall   error
 	callsConnect bool
+	// restless are the topics that the program still wrote to at the time limit. holdsBack is set if its last work was
+	// still waiting for it to become idle.
+	restless  []string
+	holdsBack bool
 }
 
 // diagnose returns why a run without faults is of no use, with the option that helps, or nil.
@@ -49,12 +53,19 @@ func (c *Command) diagnose(r *run.Result, left remains, occasion string) error {
 		}
 		return withOutput(err, r.Report.Output)
 	}
+	switch {
+	case r.Circles() && r.Report.Fails():
+		return nil
+	case r.Circles():
+		return judge.Undecided("the program gets the same records again and again %s: add hung to --fail-on to see why", occasion)
+	}
 	// --results fails without its file or table, so the reason why the program has not created that comes first.
 	var unobserved error
 	if left.err != nil && !errors.Is(left.err, errResults) {
 		unobserved = judge.Undecided("%v", left.err)
 	}
 	err := cmp.Or(
+		c.restlessness(r, left, occasion),
 		refusedCalls(r, left, occasion),
 		unobserved,
 		c.neverConnected(r, left),
@@ -63,7 +74,58 @@ func (c *Command) diagnose(r *run.Result, left remains, occasion string) error {
 		objection(r, occasion),
 		c.timeout(r, occasion),
 	)
-	return withOutput(err, r.Report.Output)
+	return withOutput(c.withFurtherOptions(err, r, left), r.Report.Output)
+}
+
+// withFurtherOptions adds to an error the options that the next try would ask for, unless it names them already.
+func (c *Command) withFurtherOptions(err error, r *run.Result, left remains) error {
+	if err == nil {
+		return nil
+	}
+	var further []string
+	lacks := func(option string) bool { return !strings.Contains(err.Error(), option) }
+	reads := slices.Sorted(maps.Keys(r.Trace.Reads))
+	if len(reads) > 0 && r.Input.Records == 0 && len(c.Inputs) == 0 && c.Drive == "" && lacks("--input") {
+		further = append(further, inputOptions(reads)+", because it has no input")
+	}
+	showsWork := slices.ContainsFunc(slices.Collect(maps.Keys(r.Outputs)), func(name string) bool { return !slices.Contains(left.restless, name) })
+	if len(reads) > 0 && !showsWork && !isAtWork(r) && c.Results == "" && c.Check == "" && lacks("--results") {
+		further = append(further, "--results 'COMMAND' if its results are not in Kafka")
+	}
+	if len(further) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; also add %s", err, strings.Join(further, ", and "))
+}
+
+// isAtWork reports whether the program has committed some of its input, but not all.
+func isAtWork(r *run.Result) bool { return r.Commits() && r.Input.Uncommitted > 0 }
+
+// inputOptions returns an example of --input for each topic.
+func inputOptions(topics []string) string {
+	return "--input " + strings.Join(topics, "=a,b,c --input ") + "=a,b,c"
+}
+
+// restlessness returns an error if the program kept writing until the time limit. That may also be why it has not got
+// its last work.
+func (c *Command) restlessness(r *run.Result, left remains, occasion string) error {
+	awaitsOtherWork := !left.holdsBack && (left.unwritten != "" || !r.AllAccepted())
+	if len(left.restless) == 0 || c.Job || awaitsOtherWork {
+		return nil
+	}
+	ignore := "leave out heartbeats with --ignore-topic " + left.restless[0]
+	if len(left.restless) > 1 {
+		ignore = "name those with heartbeats in --ignore-topic"
+	}
+	advice := ignore + ", or raise --timeout if that is its work"
+	if isAtWork(r) {
+		advice = fmt.Sprintf("raise --timeout, because it has committed only %d of %d records; if that does not help, %s",
+			r.Input.Records-r.Input.Uncommitted, r.Input.Records, ignore)
+	}
+	if r.Work() == 0 && len(r.Trace.Reads) == 0 {
+		advice += ", or use --expect " + left.restless[0] + "=N to say when it is done"
+	}
+	return judge.Undecided("the program kept writing to %s %s, and %s: %s", strings.Join(left.restless, ", "), occasion, r.Report.How, advice)
 }
 
 // refusedCalls returns why not all calls were accepted.
@@ -106,19 +168,15 @@ func (c *Command) neverConnected(r *run.Result, left remains) error {
 func (c *Command) idleness(r *run.Result, left remains) error {
 	reads := slices.Sorted(maps.Keys(r.Trace.Reads))
 	topics := strings.Join(reads, ", ")
-	example := "TOPIC"
-	if len(reads) == 1 {
-		example = reads[0]
-	}
 	switch {
 	case left.unwritten != "":
 		return judge.Undecided("the program has not read its input in %s; %s", left.unwritten, whyUnread(r.End, reads, left.atMarker))
 	case r.Input.Delivered || r.ShowsWork():
 		return nil
 	case len(reads) > 0 && r.Input.Records > 0:
-		return judge.Undecided("the program has not read its input in %s, because it starts at the end of the log: use --input %s=a,b,c, which waits for it", topics, example)
+		return judge.Undecided("the program has not read its input in %s, because it starts at the end of the log: use %s, which waits for it", topics, inputOptions(reads))
 	case len(reads) > 0:
-		return judge.Undecided("the program has no input in %s: add --input %s=a,b,c or %[2]s=@FILE, %s; %s", topics, example, alsoResults, addDrive)
+		return judge.Undecided("the program has no input in %s: add %s (or =@FILE), %s; %s", topics, inputOptions(reads), alsoResults, addDrive)
 	case c.Drive != "":
 		return judge.Undecided("the calls of --drive have caused no record: make a call that causes the program to send one")
 	case r.End != judge.Succeeded || r.Trace.Count(watch.Joins...) > 0:
@@ -179,8 +237,8 @@ func (c *Command) timeout(r *run.Result, occasion string) error {
 	case c.Job:
 		return fmt.Errorf("%w: raise --timeout", err)
 	}
-	return fmt.Errorf("%w, and never became idle: raise --timeout, leave out heartbeats with --ignore-topic TOPIC, "+
-		"or use --expect TOPIC=N to say when it is done", err)
+	return fmt.Errorf("%w, and never became idle: raise --timeout if it needs more time; "+
+		"otherwise see whether it retries a record forever, or --results keeps growing", err)
 }
 
 // CheckBaseline implements explore.Program. It fails if the program works on input, and nothing shows what becomes of it.

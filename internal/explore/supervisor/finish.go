@@ -30,6 +30,7 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	}
 	ending.Output = report.Shorten(s.output.String())
 	o.Endless = s.last.endless
+	o.Rested = s.last.rested
 	if err == nil {
 		err = s.observer.complete(&o)
 	}
@@ -115,6 +116,7 @@ func (s *supervisor) remains(o *run.Observation, err error) remains {
 	r := remains{
 		err: err, onlyWaited: s.last.onlyWaited, uncommitted: s.last.uncommitted, unwritten: s.feeder.unwritten(),
 		failedCall: s.driver.lastFailure(), callsConnect: s.callers.haveConnected(),
+		restless: s.last.restless, holdsBack: s.feeder.holdsBack() || s.driver.onlyLastLeft(),
 	}
 	if r.unwritten != "" {
 		r.atMarker = s.positions.topicWithMarker(o.Trace.Reads)

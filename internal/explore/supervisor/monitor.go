@@ -3,6 +3,8 @@ package supervisor
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/explore/done"
@@ -46,6 +48,11 @@ type monitor struct {
 	sendsSince time.Time
 	// quiet is that of the last look. longestSilence is the longest silence that progress has ended.
 	quiet, longestSilence time.Duration
+	// rests is set if the last look has found that the instance will send no more.
+	rests bool
+	// written has the number of records that the program has sent to each topic, and grown when that last changed.
+	written map[string]int
+	grown   map[string]time.Time
 }
 
 func newMonitor(spec run.Spec, instance *process.Instance, accident inject.Injection, f *feeder, v observer) *monitor {
@@ -54,6 +61,7 @@ func newMonitor(spec run.Spec, instance *process.Instance, accident inject.Injec
 	return &monitor{
 		command: v.command, spec: spec, instance: instance, accident: accident, watch: w, feeder: f, driver: v.driver, observer: v,
 		waits: waitsOf(v.command, spec), started: now, sampled: now, busy: now, sent: w.Trace().RecordsWritten(),
+		written: map[string]int{}, grown: map[string]time.Time{},
 	}
 }
 
@@ -80,6 +88,8 @@ func (m *monitor) look(ctx context.Context) done.State {
 		m.longestSilence = max(m.longestSilence, m.quiet)
 	}
 	m.quiet = s.Quiet
+	s.LongestSilence = m.longestSilence
+	m.rests = s.Rests(m.waits)
 	switch s.Release(m.waits) {
 	case done.ReleaseNothing:
 	case done.BeginAccident:
@@ -110,9 +120,16 @@ func (m *monitor) sampleCPU() {
 	m.cpu = cpu
 }
 
-// sampleSends notes when the instance sends its first record, or its first after the accident.
+// sampleSends notes when each topic gets records, and when the instance sends its first, or its first after the accident.
 func (m *monitor) sampleSends() {
-	sent := m.watch.Trace().RecordsWritten()
+	t := m.watch.Trace()
+	for target := range t.Seen {
+		if n := t.Written(target.Topic); target.Topic != "" && n > m.written[target.Topic] {
+			m.written[target.Topic] = n
+			m.grown[target.Topic] = time.Now()
+		}
+	}
+	sent := t.RecordsWritten()
 	accident := m.accident.Status()
 	switch {
 	case accident.UnderWay || (!m.spec.Faultless() && !accident.Happened):
@@ -121,6 +138,16 @@ func (m *monitor) sampleSends() {
 	case sent > m.sent && m.sendsSince.IsZero():
 		m.sendsSince = time.Now()
 	}
+}
+
+// restlessTopics returns the topics whose records keep the instance from becoming idle.
+func (m *monitor) restlessTopics() (topics []string) {
+	for _, topic := range slices.Sorted(maps.Keys(m.grown)) {
+		if time.Since(m.grown[topic]) < m.waits.Quiet && !m.watch.Ignores(topic) {
+			topics = append(topics, topic)
+		}
+	}
+	return topics
 }
 
 // snapshot returns all that is known without asking the cluster.
@@ -240,6 +267,7 @@ func (m *monitor) progress(unread int) done.Progress {
 		Uncommitted:     o.Input.Uncommitted > 0,
 		OpenTransaction: o.OpenTransaction && !b.OpenTransaction,
 		SentExpected:    o.Audit.Expected > 0 && o.Audit.Count(audit.Missing) == 0,
+		Surplus:         o.Audit.Count(audit.Extra) > 0,
 	}
 	if !m.spec.First {
 		p.Uncommitted = b.LeavesInput(&o.History)

@@ -58,6 +58,10 @@ type instanceEnd struct {
 	longestSilence time.Duration
 	// endless is set if it was stopped while it was still sending, and onlyWaited if it was killed because no work came.
 	endless, onlyWaited bool
+	// rested is set if it was stopped when it would have sent no more. restless are the topics that it still wrote to when
+	// it was late.
+	rested   bool
+	restless []string
 }
 
 // Execute runs the command on a fresh cluster. env leads it there.
@@ -179,13 +183,14 @@ func (s *supervisor) attend(ctx context.Context, instance *process.Instance) ins
 			end.uncommitted = m.latest.Input.Uncommitted
 			end.longestSilence = m.longestSilence
 			end.endless = state == done.Endless
+			end.rested = m.rests
 			return end
 		case done.Idle:
 			instance.Kill()
 			return instanceEnd{Ending: report.Ending{How: "only waited for work", End: judge.TimedOut}, onlyWaited: true}
 		case done.Late:
 			instance.Kill()
-			return instanceEnd{Ending: s.spec.Overdue()}
+			return instanceEnd{Ending: s.spec.Overdue(), restless: m.restlessTopics()}
 		}
 	}
 }

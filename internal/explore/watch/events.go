@@ -91,6 +91,8 @@ func (ev *Events) resume(at accident.Target, offset int64, how string) {
 	ev.record(judge.Event{Kind: judge.Began, Topic: at.Topic, Partition: at.Partition, Offset: offset, Text: how})
 }
 
+func (ev *Events) join() { ev.record(judge.Event{Kind: judge.Joined}) }
+
 func (ev *Events) restart() {
 	ev.mu.Lock()
 	defer ev.mu.Unlock()

@@ -137,8 +137,11 @@ func (w *Watch) count(t accident.Target, n int, from Sender) {
 	}
 }
 
-// join keeps a copy of the first request with which the program joins a group.
+// join notes that the program joins a group, and keeps a copy of the first such request.
 func (w *Watch) join(group string, body kmsg.Request, rebalanceTimeoutMs int32) {
+	if !keepsMember(body) {
+		w.events.join()
+	}
 	if w.trace.Joins[group] != nil {
 		return
 	}
@@ -185,7 +188,7 @@ func sessionOf(body kmsg.Request) time.Duration {
 func (w *Watch) follow(q *faults.Request, class *Class) {
 	switch body := q.Body.(type) {
 	case *kmsg.ApiVersionsRequest:
-		w.handshake(q.ClientID, body.ClientSoftwareName)
+		w.handshake(q.ClientID, body.ClientSoftwareName+" "+body.ClientSoftwareVersion)
 	case *kmsg.MetadataRequest:
 		w.handshake(q.ClientID)
 	case *kmsg.FindCoordinatorRequest:

@@ -1,0 +1,55 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/explore/judge"
+)
+
+// avoidance is what the advice for a known defect is made of, besides the names of its runs.
+type avoidance struct {
+	// option leaves out accidents. otherwise is the advice for a hang that is the program's own.
+	option, otherwise string
+}
+
+// explainHang adds to a hang what was missing at the end of its run, the last exception, and how to avoid a known defect.
+func (f *Finding) explainHang(verdict judge.Finding, r *Run, h *judge.History, rules judge.Rules) {
+	end := r.Took
+	if n := len(h.Events); n > 0 { // a saved run has no duration
+		end = max(end, h.Events[n-1].At)
+	}
+	seenAtEnd := func(text string) {
+		f.Seen = append(slices.Clip(f.Seen), fmt.Sprintf("%5.2fs  %s", end.Seconds(), text))
+	}
+	if verdict.MayHaveLost {
+		seenAtEnd("output of accepted calls was still missing; it is lost unless the service has stored these calls")
+	}
+	if crash := lastCrash(r.Output); crash != "" {
+		seenAtEnd(fmt.Sprintf("the last error in its output was: %.200s", crash))
+	}
+	if verdict.Defect == "" {
+		return
+	}
+	f.Why = "a defect of the client library, which minikafka's docs/evidence/FOUND.md describes\nor: " + f.Why
+	f.avoidance = &avoidance{option: "--skip", otherwise: f.Fix}
+	if rules.Test {
+		f.avoidance.option = "the option to skip"
+	}
+	f.adviseSkip()
+}
+
+// adviseSkip names the accidents of all runs in which a known defect has shown.
+func (f *Finding) adviseSkip() {
+	if f.avoidance == nil {
+		return
+	}
+	var accidents []string
+	for _, run := range f.Runs {
+		if name, _, _ := strings.Cut(run, "@"); !slices.Contains(accidents, name) {
+			accidents = append(accidents, name)
+		}
+	}
+	f.Fix = fmt.Sprintf("until the library is fixed, avoid the defect with %s %s\nor: %s", f.avoidance.option, strings.Join(accidents, ","), f.avoidance.otherwise)
+}
