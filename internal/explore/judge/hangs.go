@@ -3,6 +3,8 @@ package judge
 import (
 	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // addHang adds the finding for a program that was not done in time.
@@ -24,9 +26,13 @@ func (j *judge) addHang(f Finding) {
 	j.addCompared(f)
 }
 
-// hangsAt reports whether a program may hang in the work for a record that it has passed. It may have stored the record
-// elsewhere first, so only a further commit or another instance shows that no output will follow.
-func (j *judge) hangsAt(p place) bool {
+// mayHangBefore reports whether a program that hangs may not have come to the output of a record, whose copies are at some
+// places. It may have stored the record elsewhere before its commit, so only a further commit or another instance rules that out.
+func (j *judge) mayHangBefore(places []place) bool {
+	if len(places) == 0 || slices.ContainsFunc(places, j.isAhead) {
+		return true
+	}
+	p := places[len(places)-1]
 	passed := slices.IndexFunc(j.Events, func(e Event) bool {
 		return (e.Kind == Committed || e.Kind == Began) && e.Topic == p.topic && e.Partition == p.partition && e.Offset > p.offset
 	})
@@ -57,7 +63,8 @@ var hangs = []hang{
 		return slices.ContainsFunc(h.Events, func(e Event) bool { return e.Text == "OUT_OF_ORDER_SEQUENCE_NUMBER" })
 	}},
 	{"kafka-python refuses to recover", []string{"kafka-python"}, func(h *History) bool {
-		return h.Accident.does(RefusesWrite) && h.count("InitProducerID") > 0 && !h.usesTransactions() && !h.sinceAccident(Stored)
+		idempotent := slices.ContainsFunc(h.Audit.Find(audit.Abandoned), func(f audit.Finding) bool { return f.Producer != nil && f.Producer.Idempotent })
+		return h.Accident.does(RefusesWrite) && idempotent && !h.usesTransactions() && !h.sinceAccident(Stored)
 	}},
 	{"librdkafka never starts to read", librdkafka, func(h *History) bool { return h.brokeAt("OffsetFetch") && !h.sinceAccident(Fetched) }},
 	{"librdkafka never sends the offsets of a transaction", librdkafka, func(h *History) bool {

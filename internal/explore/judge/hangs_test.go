@@ -14,7 +14,8 @@ func TestHangNamesAKnownDefect(t *testing.T) {
 	at := func(request string) change { return func(h *History) { h.Accident.Request = request } }
 	frozen := func(h *History) { h.Accident.FreezesBroker = true }
 	outOfOrder := func(h *History) { h.Events = []Event{{Kind: Refused, Text: "OUT_OF_ORDER_SEQUENCE_NUMBER"}} }
-	refused := all(had(RefusesWrite), asked("InitProducerID"), saw(Stored, Noted, Refused))
+	refusedPlain := all(had(RefusesWrite), saw(Stored, Noted, Refused))
+	refused := all(refusedPlain, audited(audit.Finding{Kind: audit.Abandoned, Topic: "out", Producer: &audit.Producer{Idempotent: true}}))
 	for _, c := range []struct {
 		client string
 		run    change
@@ -28,6 +29,7 @@ func TestHangNamesAKnownDefect(t *testing.T) {
 		{"rdkafka", all(asked("AddOffsetsToTxn"), asked("EndTxn")), ""},
 		{"aiokafka-0.15.0", outOfOrder, "aiokafka refuses to recover"},
 		{"kafka-python 3.0.13", refused, "kafka-python refuses to recover"},
+		{"kafka-python 2.2.0", refusedPlain, ""},
 		{"kafka-python 3.0.13", all(refused, saw(Stored)), ""},
 		{"kafka-python 3.0.13", all(asked("JoinGroup"), saw(Noted, Fetched)), ""},
 		{"sarama v1.60.0", saw(Sent), "sarama never sends a record"},

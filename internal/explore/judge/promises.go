@@ -42,7 +42,7 @@ func (j *judge) promiseOfInput(topic string, places []place) promise {
 	failedAsJob := j.End == Failed && j.Restarts == 0 && len(j.Calls) == 0
 	mayAwaitJoin := slices.ContainsFunc(j.topicsBehind(), func(other string) bool { return other != topic })
 	keepsOwnOffsets := !j.normal.Commits() && len(j.Calls) == 0
-	mayBeInHand := j.End == TimedOut && (!isPassed || j.hangsAt(places[len(places)-1]))
+	mayBeInHand := j.End == TimedOut && j.mayHangBefore(places)
 	switch {
 	case mayBeInHand || failedAsJob || mayAwaitJoin:
 		return excused
