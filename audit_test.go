@@ -21,6 +21,7 @@ func TestTheEndOfATest(t *testing.T) {
 	expect := func(c *Cluster) { c.Expect("orders", Values("a book")...) }
 	produce := func(c *Cluster) { c.Produce("orders", 0, Values("a book")...) }
 	look := func(c *Cluster) { c.Audit() }
+	waitLeader := func(c *Cluster) { c.WaitLeader("orders", 0) }
 	type steps []func(*Cluster)
 	for name, row := range map[string]struct {
 		steps       steps
@@ -41,6 +42,11 @@ func TestTheEndOfATest(t *testing.T) {
 		"no records":             {option: RequireNoLoss(), logs: "has seen no records"},
 		"no loss":                {steps: steps{produce}, option: RequireNoLoss()},
 		"an observer":            {steps: steps{func(c *Cluster) { c.Fault(Fault{Effect: Observe}) }}},
+		"a wait for a leader":    {steps: steps{waitLeader}},
+		"a wait for an isolated leader": {
+			steps: steps{func(c *Cluster) { c.Isolate(c.Leader("orders", 0)) }, waitLeader}, option: KafkaTimings(),
+			logs: "broker 0, which was cut off",
+		},
 		"an unused fault": {
 			steps: steps{func(c *Cluster) { c.Fault(Fault{Topic: "ordres", Error: "NOT_LEADER_OR_FOLLOWER"}).Remove() }},
 			logs:  "of topic ordres",

@@ -1,5 +1,7 @@
 package minikafka
 
+import "github.com/minikafka/minikafka/internal/backstage"
+
 // Wait waits until cond returns true. cond may call the cluster's methods. After the
 // [WaitTimeout], Wait fails the test with the message "timed out waiting for " + what,
 // followed by the state of the cluster.
@@ -8,10 +10,13 @@ func (c *Cluster) Wait(what string, cond func() bool) {
 	check(c.t, c.cluster.Wait(what, cond))
 }
 
-// WaitLeader waits until a partition has a leader that serves clients, and returns it.
+// WaitLeader waits until a partition has a leader that serves clients, and returns it. An isolated
+// leader serves clients until it is fenced. To get its successor, first call [Cluster.WaitISR] with the other brokers.
 func (c *Cluster) WaitLeader(topic string, partition int32) *Node {
 	c.t.Helper()
-	return c.node(c.cluster.WaitLeader(topic, partition))
+	leader := c.node(c.cluster.WaitLeader(topic, partition))
+	backstage.Of(c.cluster).NoteLeader(leader.ID())
+	return leader
 }
 
 // WaitISR waits until the in-sync replicas of a partition are exactly the given brokers.

@@ -90,7 +90,7 @@ func TestLibrdkafkaDuplicatesRecords(t *testing.T) {
 
 	report := c.Audit()
 	t.Log(report)
-	if found := report.Find(audit.Duplicated); len(found) != 1 || found[0].Records[0].Value != "y" {
+	if found := report.Duplicated(); len(found) != 1 || found[0].Records[0].Value != "y" {
 		t.Error("the record was not duplicated")
 	}
 }

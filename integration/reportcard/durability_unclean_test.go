@@ -64,7 +64,7 @@ func (o *ordeal) compareWithAudit() {
 	report := o.Audit()
 	named := map[string]bool{}
 	lastOfKey := map[string]bool{} // named because compaction has removed them
-	for _, f := range report.Find(audit.Lost, audit.ReadThenLost) {
+	for _, f := range report.Lost() {
 		for _, r := range f.All {
 			named[r.Value] = true
 			lastOfKey[r.Value] = lastOfKey[r.Value] || strings.Contains(f.Cause, "the last value of a key")

@@ -3,6 +3,11 @@ import static org.junit.jupiter.api.Assertions.*;
 import io.github.minikafka.*;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -57,6 +62,18 @@ class FirstTest {
         kafka.resetGroupToEnd("readers", "orders/1");
         assertEquals(-1, kafka.committedOffset("readers", "orders", 0));
         assertEquals(2, kafka.committedOffset("readers", "orders", 1));
+    }
+
+    @Test
+    void aRequestFails() {
+        kafka.createTopic("orders");
+        Fault fault = kafka.fault("Produce", "TOPIC_AUTHORIZATION_FAILED");
+        Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers());
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            var failure = assertThrows(ExecutionException.class, producer.send(new ProducerRecord<>("orders", "a book"))::get);
+            assertInstanceOf(TopicAuthorizationException.class, failure.getCause());
+        }
+        assertEquals(1, fault.hits());
     }
 
     @Test

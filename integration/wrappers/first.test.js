@@ -56,6 +56,8 @@ test('wrong arguments lead to the right ones', withCluster(async (kafka) => {
   await assert.rejects(kafka.createTopic({ topic: 'bills' }), /The method is createTopic/)
   await assert.rejects(kafka.waitLeader('orders'), /The method is waitLeader/)
   await assert.rejects(kafka.waitIsr('orders', 0, [kafka.waitLeader('orders', 0)]), /await it first/)
+  await assert.rejects(kafka.fault({ api: 'Produce', times: 2 }), /FaultOptions has: .*count/)
+  await assert.rejects(kafka.waitIsr('orders', 0, [0], { timeout: 50 }), /timed out/)
   assert.deepEqual(await kafka.records('orders'), [])
 }, { topics: 'orders' }))
 

@@ -29,6 +29,8 @@ type Stage struct {
 	Engine
 	Faults *faults.Set
 	Ledger *audit.Ledger // nil without an audit
+	// IsCutOff reports whether a broker cannot reach the active controller. It is nil if the engine cannot tell.
+	IsCutOff func(broker int32) bool
 	// Patience is the time limit of the cluster's waits.
 	Patience time.Duration
 	// Changed wakes all waits. It is signalled when a fault applies to a request.

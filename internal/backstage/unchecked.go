@@ -28,6 +28,7 @@ type setups struct {
 	mu       sync.Mutex // guards the following
 	expected []string   // the topics with an expectation since the last audit
 	faults   []*faults.Handle
+	cutOff   []int32 // brokers that a wait for a leader has returned although they were cut off
 }
 
 // Expect tells the audit what is meant to arrive.
@@ -48,6 +49,19 @@ func (s *Stage) NoteAudit() {
 	s.setups.mu.Lock()
 	defer s.setups.mu.Unlock()
 	s.setups.expected = nil
+}
+
+// NoteLeader records the broker that a test's wait for a leader has returned. If it is cut off from the
+// controller, the test has probably meant to wait for its successor.
+func (s *Stage) NoteLeader(broker int32) {
+	if s.IsCutOff == nil || !s.IsCutOff(broker) {
+		return
+	}
+	s.setups.mu.Lock()
+	defer s.setups.mu.Unlock()
+	if !slices.Contains(s.setups.cutOff, broker) {
+		s.setups.cutOff = append(s.setups.cutOff, broker)
+	}
 }
 
 // HasUnchecked reports whether there are expectations that [Stage.Unchecked] would have to judge.
@@ -75,8 +89,10 @@ func (s *Stage) Unchecked() Unchecked {
 	s.setups.mu.Lock()
 	topics := s.setups.expected
 	unused := slices.DeleteFunc(s.setups.faults, hasApplied)
+	cutOff := s.setups.cutOff
 	s.setups.expected = nil
 	s.setups.faults = nil
+	s.setups.cutOff = nil
 	s.setups.mu.Unlock()
 
 	u := Unchecked{Warnings: []string{}}
@@ -84,6 +100,10 @@ func (s *Stage) Unchecked() Unchecked {
 		status := h.Status()
 		u.warn("fault %d (%s) never applied to a request: check its names, and add it before a Kafka client sends the request",
 			status.ID, status.Fault)
+	}
+	for _, broker := range cutOff {
+		u.warn("a wait for a leader returned broker %d, which was cut off from the controller but not yet fenced: "+
+			"to get the next leader, first wait until the ISR has only the other brokers", broker)
 	}
 	if len(topics) == 0 {
 		return u

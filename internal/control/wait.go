@@ -37,6 +37,7 @@ func (e *Executor) waitLeader(req Request, topic string, partition int32) (strin
 	if err != nil {
 		return "", nil, err
 	}
+	e.stage.NoteLeader(leader.ID())
 	return leads(req, leader.ID())
 }
 

@@ -167,7 +167,7 @@ type lostRecord struct {
 
 func (d *draft) lostRecords() lostRecords {
 	all := lostRecords{}
-	for _, f := range d.Find(Lost, ReadThenLost) {
+	for _, f := range d.Lost() {
 		for _, r := range f.All {
 			all[lostRecord{f.Topic, f.Partition, r}] = true
 		}

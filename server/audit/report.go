@@ -147,6 +147,12 @@ func (r *Report) Find(kinds ...Kind) []Finding {
 	return found
 }
 
+// Lost returns the findings of acknowledged records that were lost, whether or not a consumer had read them.
+func (r *Report) Lost() []Finding { return r.Find(Lost, ReadThenLost) }
+
+// Duplicated returns the findings of records that are stored more than once.
+func (r *Report) Duplicated() []Finding { return r.Find(Duplicated) }
+
 // Count is the number of records in the findings of these kinds.
 func (r *Report) Count(kinds ...Kind) int64 {
 	n := int64(0)

@@ -103,6 +103,12 @@ func (ns *nodeSet) reachesController(n fabric.Node) bool {
 	return active != nil && ns.linked(n, active.name)
 }
 
+// isCutOff reports whether a controller is active, and a broker cannot reach it.
+func (ns *nodeSet) isCutOff(broker int32) bool {
+	active := ns.activeController()
+	return active != nil && !ns.linked(fabric.Broker(broker), active.name)
+}
+
 // linked reports whether messages pass between two nodes in both directions.
 func (ns *nodeSet) linked(a, b fabric.Node) bool {
 	return ns.fabric.Reachable(a, b) && ns.fabric.Reachable(b, a)

@@ -98,7 +98,7 @@ func (r *run) judgeAudit() {
 	fates := map[partition]map[stored]fate{data[0]: r.fates(data[0]), data[1]: r.fates(data[1])}
 	report := r.cluster().Audit().Only(topic)
 	named := 0
-	for _, f := range report.Find(audit.Lost, audit.ReadThenLost) {
+	for _, f := range report.Lost() {
 		p := data[f.Partition]
 		if int64(len(f.All)) != f.Count && f.Producer != nil && f.Producer.ClientID != "" {
 			r.fail("the audit miscounts", "it counts %d lost records of %v, and names %d\n%v", f.Count, p, len(f.All), report)

@@ -39,7 +39,8 @@ function word(value) {
 }
 
 /**
- * Turns { clientId: 'a', outageMs: 5 } into --client-id=a --outage=5ms. An array repeats the flag.
+ * Turns { clientId: 'a', outageMs: 5 } into --client-id=a --outage=5ms. An array repeats the flag. The name of a time
+ * may lack its Ms.
  * @param {object} values
  */
 function flags(values = {}, prefix = '--') {
@@ -47,7 +48,7 @@ function flags(values = {}, prefix = '--') {
   if (!isOptions && Object.keys(values).length) throw new TypeError(`minikafka: got ${JSON.stringify(values)} in the place of options`)
   return Object.entries(values).flatMap(([key, value]) => {
     const flag = key.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
-    const unit = key.endsWith('Ms') && typeof value === 'number' ? 'ms' : ''
+    const unit = /Ms$|^(timeout|outage|delayRequest|delayAnswer)$/.test(key) && typeof value === 'number' ? 'ms' : ''
     return [value ?? []].flat().map((item) => `${prefix}${flag}=${word(item)}${unit}`)
   })
 }

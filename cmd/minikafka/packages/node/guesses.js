@@ -69,6 +69,15 @@ function members(type) {
   return new Map([...body.matchAll(/^ {2}(?:readonly )?((\w+)[(<?:].*)/gm)].map(([, declaration, name]) => [name, declaration]))
 }
 
+/**
+ * Adds the names of its options to the declaration of a method.
+ * @param {string} declaration
+ */
+function withOptions(declaration) {
+  const types = declaration.match(/\b[A-Z]\w+Options\b/g) ?? []
+  return [declaration, ...types.map((type) => `${type} has: ${[...members(type).keys()].join(', ')}`)].join('\n')
+}
+
 /** @param {string} name */
 const words = (name) => (name.match(/[A-Z]?[a-z]+|[A-Z]+/g) ?? []).map((word) => word.toLowerCase())
 
@@ -138,7 +147,7 @@ function explainArguments(prototype, type) {
     const explain = (error) => {
       const isUsage = error instanceof TypeError || error?.code === 2 // the command's exit code
       if (isUsage && !error.message.includes('\nThe method is ')) {
-        const message = `${error.message}\nThe method is ${members(type).get(name)}`
+        const message = `${error.message}\nThe method is ${withOptions(members(type).get(name) ?? name)}`
         Object.assign(error, { message, stack: error.stack.replace(error.message, () => message) })
       }
       throw error

@@ -419,6 +419,11 @@ public class Minikafka implements AutoCloseable {
         return new Fault(this, ask("fault", "add", List.of(options)).get("id").integer());
     }
 
+    /** Lets the next request of a kind, such as "Produce", fail with an error, such as "NOT_ENOUGH_REPLICAS". */
+    public Fault fault(String api, String error) {
+        return fault(Fault.api(api), Fault.error(error));
+    }
+
     // Waits, and a look inside
 
     /** Sets how long the waits for leaders, replicas and accidents take at most. */
