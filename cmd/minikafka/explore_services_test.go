@@ -216,6 +216,7 @@ func TestExploreAccidentsOfPrograms(t *testing.T) {
 		"dead letters":             {broken + " --topic alerts:1 -- env ALERT=failed:INPUT program fragile", 0, "1 reported a failure"},
 		"own position":             {"--only kill-while-sending@orders/0#1 -- program own-position", 3, `Lost: "a".*keeps its own position`},
 		"static member":            {"--only rebalance@idle,rebalance@orders/0#1 -- program static", 0, "same group.instance.id.*add --topic TOPIC:2"},
+		"full group":               {"--set group.max.size=1 --only rebalance@orders/0#1 -- program careful", 1, "no accident took place"},
 		"stricter":                 {broken + " --fail-on redelivered-after-stop -- program fragile", 3, `Lost: "a", "b"`},
 		"results destroyed": {
 			"--setup 'touch $MINIKAFKA_RUN_DIR/rows' --results 'cat $MINIKAFKA_RUN_DIR/rows' --break 'rm $MINIKAFKA_RUN_DIR/rows' --mend true " +

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
@@ -19,7 +20,7 @@ const RejoinWithin = 30 * time.Second
 // VisitGroups is the fault that another member joins each of the program's groups, and leaves again. That member has no
 // process, because one would take too long to start. The accident resumes after a while.
 func (s *Steps) VisitGroups(resumeAfter time.Duration) {
-	s.fault("another member joined the group")
+	joined := sync.OnceFunc(func() { s.fault("another member joined the group") })
 	var visits sync.WaitGroup
 	for group, join := range s.Watch().Trace().Joins {
 		g, err := s.env.Cluster.Group(group)
@@ -29,12 +30,14 @@ func (s *Steps) VisitGroups(resumeAfter time.Duration) {
 		if keepsPartitions(g) {
 			s.LeaveUnjudged("a revocation, as this group keeps a single partition where it is: add --topic TOPIC:2 for the input")
 		}
-		visits.Go(func() { s.visit(g, join) })
+		visits.Go(func() { s.visit(g, join, joined) })
 	}
 	s.Sleep(resumeAfter)
 	s.Resume()
 	visits.Wait()
-	s.Note("that member left")
+	if s.happened.Load() {
+		s.Note("that member left")
+	}
 }
 
 // keepsPartitions reports whether another member would take no partition away. Only eager assignors revoke all.
@@ -51,17 +54,17 @@ func keepsPartitions(g cluster.GroupState) bool {
 	return partitions == 1
 }
 
-// visit joins a group as the program has, and leaves when the program has given up partitions. If a request fails, the
-// program has only had a slow response.
-func (s *Steps) visit(g cluster.GroupState, like kmsg.Request) {
+// visit joins a group as the program has, and leaves when the program has given up partitions. It calls joined as soon as
+// the coordinator has admitted the member. Otherwise the program has only had a slow response.
+func (s *Steps) visit(g cluster.GroupState, like kmsg.Request, joined func()) {
 	ctx, cancel := context.WithTimeout(s.ctx, RejoinWithin)
 	defer cancel()
 	member := ""
 	switch like := like.(type) {
 	case *kmsg.JoinGroupRequest:
-		member = s.joinClassic(ctx, g, *like)
+		member = s.joinClassic(ctx, g, *like, joined)
 	case *kmsg.ConsumerGroupHeartbeatRequest:
-		member = s.joinConsumers(ctx, g, *like)
+		member = s.joinConsumers(ctx, g, *like, joined)
 	}
 	<-s.resumed
 	Sleep(ctx, SlowResponse)
@@ -69,27 +72,29 @@ func (s *Steps) visit(g cluster.GroupState, like kmsg.Request) {
 }
 
 // joinClassic returns when the other members have joined again. The leader among them assigns the partitions.
-func (s *Steps) joinClassic(ctx context.Context, g cluster.GroupState, q kmsg.JoinGroupRequest) (member string) {
+func (s *Steps) joinClassic(ctx context.Context, g cluster.GroupState, q kmsg.JoinGroupRequest, joined func()) (member string) {
 	q.Version = 5 // the first response names the member
 	q.MemberID = ""
 	q.InstanceID = nil
 	response, _ := backstage.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
-	joined, _ := response.(*kmsg.JoinGroupResponse)
-	if joined == nil {
+	first, _ := response.(*kmsg.JoinGroupResponse)
+	if first == nil || first.ErrorCode != kerr.MemberIDRequired.Code {
 		return ""
 	}
-	q.MemberID = joined.MemberID
+	joined()
+	q.MemberID = first.MemberID
 	_, _ = backstage.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
 	return q.MemberID
 }
 
 // joinConsumers returns when the other members have had a heartbeat.
-func (s *Steps) joinConsumers(ctx context.Context, g cluster.GroupState, q kmsg.ConsumerGroupHeartbeatRequest) (member string) {
+func (s *Steps) joinConsumers(ctx context.Context, g cluster.GroupState, q kmsg.ConsumerGroupHeartbeatRequest, joined func()) (member string) {
 	q.MemberID = rand.Text()
 	q.InstanceID = nil
 	response, _ := backstage.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
-	if joined, is := response.(*kmsg.ConsumerGroupHeartbeatResponse); is && joined != nil {
-		Sleep(ctx, time.Duration(joined.HeartbeatIntervalMillis)*time.Millisecond)
+	if first, _ := response.(*kmsg.ConsumerGroupHeartbeatResponse); first != nil && first.ErrorCode == 0 {
+		joined()
+		Sleep(ctx, time.Duration(first.HeartbeatIntervalMillis)*time.Millisecond)
 	}
 	return q.MemberID
 }

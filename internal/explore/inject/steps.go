@@ -39,7 +39,7 @@ func newSteps(ctx context.Context, env Env) *Steps {
 	return &Steps{env: env, ctx: ctx, gate: gate{barrier: newBarrier()}, inputDue: make(chan struct{}), resumed: make(chan struct{})}
 }
 
-// fault records that a step has caused a fault.
+// fault records that a step has caused a fault. Any goroutine may call it.
 func (s *Steps) fault(text string) {
 	s.happened.Store(true)
 	s.Note(text)
