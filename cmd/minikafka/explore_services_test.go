@@ -232,7 +232,7 @@ func TestMendAfterAnInterruption(t *testing.T) {
 	// The server that --mend starts answers through a named pipe, when explore has ended.
 	const mend = `sh -c "cat question >answer" >/dev/null 2>&1 & echo too late; exit 1`
 	x.expect("mkfifo question answer", 0, "")
-	x.expect(exploreOrders+"--break 'kill -INT $PPID' --mend '"+mend+"' --outage 1h --only break@orders/0#1 -- shop a",
+	x.expect(exploreOrders+"--break 'kill -INT $PPID; sleep 3600' --mend '"+mend+"' --timeout 1h --only break@orders/0#1 -- shop a",
 		128+int(syscall.SIGINT), "Not undone: .*--mend exited with 1.*too late")
 	x.expect("sh -c 'echo alive >question & exec cat answer'", 0, "alive")
 }

@@ -42,8 +42,6 @@ func (s *Steps) Mend() error {
 		s.Note("--mend ran")
 		return nil
 	}
-	if s.happened.Load() {
-		s.result.Unmended = err
-	}
+	s.result.Unmended = err
 	return judge.Undecided("--mend %v", err)
 }

@@ -112,7 +112,7 @@ func (s *supervisor) prepare(ctx context.Context, c engine.Cluster, w *watch.Wat
 	if err := s.results.begin(ctx); err != nil {
 		return err
 	}
-	s.run, err = run.Arm(s.spec, c, w, s.forAccident())
+	s.run, err = run.Arm(s.spec, c, w, s.forAccident(ctx))
 	if err != nil {
 		return err
 	}
@@ -125,8 +125,8 @@ func (s *supervisor) prepare(ctx context.Context, c engine.Cluster, w *watch.Wat
 	})
 }
 
-// forAccident returns the hold that the accident gets on the command.
-func (s *supervisor) forAccident() inject.Command {
+// forAccident returns the hold that the accident gets on the command. ctx ends --break, but not --mend.
+func (s *supervisor) forAccident(ctx context.Context) inject.Command {
 	command, shell, observer, spec := s.command, s.shell, s.observer, s.spec
 	waits := waitsOf(command, spec)
 	return inject.Command{
@@ -137,7 +137,7 @@ func (s *supervisor) forAccident() inject.Command {
 			o, err := observer.observe(ctx)
 			return o.Outputs, err == nil && spec.Baseline.Complete(&o.History, spec.Rules), err
 		},
-		Break:    func() error { return shell.script(context.Background(), command.Break) },
+		Break:    func() error { return shell.script(ctx, command.Break) },
 		Mend:     func() error { return shell.leave(command.Mend) },
 		Timeouts: inject.Timeouts{QuietFor: command.Quiet, Work: waits.Quiet, Restart: waits.Restart, Shutdown: s.grace()},
 	}
