@@ -40,7 +40,7 @@ type Timeouts struct {
 type Instances interface {
 	// Current returns the latest instance, which may have ended.
 	Current() Instance
-	// Replace returns the current instance to an accident that is about to end it. It reports false if that has ended already.
+	// Replace returns the current instance to an accident that is about to end it. It reports false if that has exited already.
 	Replace() (_ Instance, running bool)
 	// StartNext ends the sessions of the instance that an accident has ended, and starts its successor.
 	StartNext() error
@@ -51,6 +51,7 @@ type Instances interface {
 // Instance is one start of a command, with its child processes. Package process documents the methods.
 type Instance interface {
 	Done() <-chan struct{}
+	Exited() bool
 	Wait() (exitCode int)
 	Stop(grace time.Duration)
 	Kill() bool

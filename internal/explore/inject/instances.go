@@ -17,8 +17,8 @@ const (
 // Timeouts returns how long to wait for the command.
 func (s *Steps) Timeouts() Timeouts { return s.env.Command.Timeouts }
 
-// ProgramEnded reports whether the current instance has ended.
-func (s *Steps) ProgramEnded() bool { return Ended(s.env.Command.Instances.Current()) }
+// ProgramEnded reports whether the current instance has exited.
+func (s *Steps) ProgramEnded() bool { return s.env.Command.Instances.Current().Exited() }
 
 // Kill kills the current instance, and drops the held request.
 func (s *Steps) Kill() error {
@@ -104,7 +104,7 @@ func (s *Steps) Freeze(text string) (thaw func(), _ error) {
 	switch {
 	case !CanFreeze:
 		return nil, s.miss("this system has no SIGSTOP")
-	case Ended(instance):
+	case instance.Exited():
 		return nil, s.miss("the program was not running when it was to be frozen")
 	}
 	instance.Freeze()

@@ -112,6 +112,9 @@ func (p *Instance) await() {
 // Done is closed when the command and its children have ended.
 func (p *Instance) Done() <-chan struct{} { return p.done }
 
+// Exited reports whether the command itself has ended. Children that it has left behind may still be running.
+func (p *Instance) Exited() bool { return p.exited.Load() }
+
 // Stop sends SIGTERM to the main process, and SIGKILL to all after grace. It does not wait.
 //
 // As under an orchestrator, the workers of the main process get no signal: it ends them itself. A shell or launcher

@@ -91,7 +91,7 @@ func (in *instances) Current() inject.Instance { return in.latest() }
 func (in *instances) Replace() (inject.Instance, bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if inject.Ended(in.current) {
+	if in.current.Exited() {
 		return nil, false
 	}
 	in.replaced = append(in.replaced, in.current)
