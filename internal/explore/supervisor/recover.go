@@ -23,15 +23,14 @@ func (s *supervisor) recover(ctx context.Context, ended *process.Instance) (agai
 			return false, nil // nobody repeats a job
 		}
 	}
-	if err := s.run.Accident.Await(ctx); errors.Is(err, judge.ErrUndecided) {
+	switch err := s.run.Accident.Await(ctx); {
+	case errors.Is(err, judge.ErrUndecided):
 		return false, err
-	} else if err != nil {
-		return false, nil //nolint:nilerr // the repair meets this error again, and the run counts as not staged
-	}
-	if s.instances.latest() != ended {
+	case s.instances.latest() != ended:
 		return true, nil // the accident has started it
-	}
-	if s.instances.wasReplaced(ended) {
+	case err != nil:
+		return false, nil //nolint:nilerr // the repair meets this error again, and the run counts as not staged
+	case s.instances.wasReplaced(ended):
 		s.restarts++
 		return true, s.instances.StartNext()
 	}

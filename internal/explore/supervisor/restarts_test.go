@@ -43,6 +43,7 @@ var functions = map[accident.Kind]func(scenario.Script) error{
 		_ = s.Kill()
 		return nil
 	},
+	"start-twice": func(s scenario.Script) error { return cmp.Or(s.Kill(), s.StartNext(), s.StartNext()) },
 	"only-talk": func(s scenario.Script) error {
 		s.Note("the program was killed")
 		return nil
@@ -138,5 +139,12 @@ func TestAccidentCannotClaimToHaveHappened(t *testing.T) {
 				t.Errorf("want %s, got %s", want, r.Verdict())
 			}
 		})
+	}
+}
+
+func TestLatestInstanceEndsTheRunAfterAMissedStep(t *testing.T) {
+	t.Parallel()
+	if r := exploreConsumer(t, "start-twice"); r.Outcome != judge.NotStaged || r.End != judge.Stopped {
+		t.Errorf("the program %s; %s", r.How, r.Verdict())
 	}
 }
