@@ -244,7 +244,11 @@ func TestExploreNoticesAKillThatMisses(t *testing.T) {
 	}
 	// The client has a session of its own. It ends when the cluster's folder has gone.
 	const daemon = `setsid sh -c "program careful & while test -d $MINIKAFKA_RUN_DIR; do sleep 0.1; done; kill \$!" >/dev/null 2>&1 & wait`
-	newExploring(t).expect(exploreOrders+"--quiet-for 3s --input in=a --only kill-before-write@orders/0#1 -- sh -c '"+daemon+"'", 1, "the kill has missed")
+	const program = " -- sh -c '" + daemon + "'"
+	expectAll(t, exploreOrders+"--quiet-for 3s --input in=a ", map[string]exploration{
+		"at a request": {"--only kill-before-write@orders/0#1" + program, 1, "the kill has missed"},
+		"at a moment":  {"--only kill-before-write@work" + program, 1, "the kill has missed"},
+	})
 }
 
 func TestKilledExploreLeavesNoProgram(t *testing.T) {

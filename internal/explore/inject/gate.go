@@ -89,7 +89,7 @@ func (g *gate) open(drop bool) {
 // wait holds a request until the barrier is lifted, and then carries it out or drops it.
 func (b *barrier) wait(ctx context.Context, request *heldRequest) (kmsg.Response, error) {
 	<-b.lifted
-	if b.fetchesLast && request.body.Key() == kmsg.Fetch.Int16() {
+	if b.fetchesLast && isFetch(request.body) {
 		Sleep(ctx, SlowResponse)
 	}
 	if b.drops || notify.Closed(request.hungUp) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
@@ -12,6 +14,8 @@ const (
 	hangUpWithin = time.Second
 	// reconnectWithin is how long a client that has survived needs to ask again.
 	reconnectWithin = 2 * time.Second
+	// askWithin is how long a consumer that has survived needs for its next request. Most fetches wait for half a second.
+	askWithin = 600 * time.Millisecond
 )
 
 // Timeouts returns how long to wait for the command.
@@ -39,10 +43,12 @@ func (s *Steps) KillIfRunning() error {
 	return s.killed()
 }
 
-// killed records a kill, and checks that it has hit the client whose request is held.
+// killed records a kill, and checks that it has hit the program's client. Without a held request, only the first kill
+// of a run is checked, as that takes a while.
 func (s *Steps) killed() error {
+	isFirst := !s.happened.Load()
 	s.fault("the program was killed")
-	if !s.HoldsRequest() {
+	if !s.HoldsRequest() && (!isFirst || !s.holdNext(isFetch, askWithin)) {
 		return nil
 	}
 	select {
@@ -54,13 +60,18 @@ func (s *Steps) killed() error {
 	// Unread requests can hide the end of a connection from the broker. A client that has survived connects again.
 	s.Drop()
 	before := s.Watch().Trace().Handshakes
-	s.Sleep(reconnectWithin)
-	if s.Watch().Trace().Handshakes > before {
+	waited := Sleep(s.ctx, reconnectWithin)
+	switch {
+	case s.Watch().Trace().Handshakes > before:
 		return judge.Undecided("the kill has missed: the program's client is still running, as in a container or a daemon. " +
 			"Stop it, and give explore a command that runs the client as its own child, or leave out the kills with --skip")
+	case !waited:
+		return s.miss("the run ended before it was known whether the kill had hit the program's client")
 	}
 	return nil
 }
+
+func isFetch(q kmsg.Request) bool { return q.Key() == kmsg.Fetch.Int16() }
 
 // Terminate sends SIGTERM to the current instance, and waits for its end. The held request gets a slow response if the
 // instance waits for that.
@@ -92,7 +103,7 @@ func (s *Steps) StartNext() error {
 	switch {
 	case s.RunEnded():
 		return s.miss("the run had ended when the next instance was to start")
-	case !s.ProgramEnded():
+	case !Ended(s.env.Command.Instances.Current()):
 		return s.miss("the program was still running when the next instance was to start")
 	}
 	return s.env.Command.Instances.StartNext()

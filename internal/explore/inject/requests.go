@@ -65,6 +65,14 @@ func (s *Steps) Receive(x *Expectation, within time.Duration) bool {
 	return s.HoldsRequest()
 }
 
+// holdNext holds the next request that matches, and reports whether it has come in time. Otherwise nothing is held.
+func (s *Steps) holdNext(matches func(kmsg.Request) bool, within time.Duration) bool {
+	if !s.Receive(s.Expect(matches), within) {
+		s.gate.open(false)
+	}
+	return s.HoldsRequest()
+}
+
 // Resume lets the held requests and the held input continue. The accident may hold further requests afterwards.
 func (s *Steps) Resume() { s.letGo(false) }
 
