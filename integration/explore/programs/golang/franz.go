@@ -8,7 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// franz returns a client that also retries if a broker crashes before its first response on a connection.
 func franz(options ...kgo.Opt) *kgo.Client {
+	options = append(options, kgo.AlwaysRetryEOF())
 	return must(kgo.NewClient(append(options, kgo.SeedBrokers(servers...), kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(100*time.Millisecond))...))
 }
 

@@ -13,8 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// franz returns a client that also retries if a broker crashes before its first response on a connection.
 func franz(options ...kgo.Opt) *kgo.Client {
-	return must(kgo.NewClient(append(options, kgo.SeedBrokers(servers...))...))
+	return must(kgo.NewClient(append(options, kgo.SeedBrokers(servers...), kgo.AlwaysRetryEOF())...))
 }
 
 // franzMember commits the records that are marked: on a timer, at a rebalance, and when it is closed.
