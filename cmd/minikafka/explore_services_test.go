@@ -170,6 +170,7 @@ func TestExploreServices(t *testing.T) {
 		"honest when it ends": {
 			"--drive 'program call' --only kill-while-sending@orders/0#2,deploy@orders/0#3 -- program honest", 0, "2 runs with an accident each: [^.]*failure",
 		},
+		"honest in loops": {"--drive 'program call' --only crash-loop@busy,deploy-loop@busy -- program honest", 0, "2 runs with an accident each.*Tried: 2 accidents"},
 		"answers early": {
 			"--drive 'program call' --only kill-while-sending@orders/0#2 -- program hasty", 3, `Lost: "/2".*call 2 was accepted.*killed.*accept a call only when`,
 		},

@@ -36,6 +36,8 @@ var workers = map[string]func(w worker){
 	"skipping": worker.skipping,
 	"stalling": worker.stalling,
 	"beating":  worker.beating,
+	"marking":  worker.marking,
+	"hurried":  worker.hurried,
 }
 
 // TestExploredProgramAtWork runs one of the workers.
@@ -175,6 +177,38 @@ func (w worker) upload(records []*kgo.Record) {
 	_ = os.WriteFile(w.file(fmt.Sprint("rows", records[0].Offset)), text, 0o600)
 }
 
+// marking notes each record as seen before it writes its row, and skips those that it has seen.
+func (w worker) marking() {
+	c := w.join(kgo.DisableAutoCommit())
+	for {
+		c.PollFetches(w.ctx).EachRecord(func(r *kgo.Record) {
+			if os.Mkdir(w.file(string(r.Value)), 0o700) == nil {
+				if w.meetsAccident() && r.Offset == 0 {
+					<-w.ctx.Done()
+				}
+				w.write(r)
+			}
+			_ = c.CommitRecords(w.ctx, r)
+		})
+	}
+}
+
+// hurried leaves its batch at SIGTERM, and commits it all the same.
+func (w worker) hurried() {
+	running, stop := signal.NotifyContext(w.ctx, syscall.SIGTERM)
+	defer stop()
+	c := w.join(kgo.DisableAutoCommit())
+	for running.Err() == nil {
+		records := c.PollFetches(running).Records()
+		if w.meetsAccident() && len(records) > 0 && records[0].Offset == 0 {
+			<-running.Done()
+		} else {
+			w.write(records...)
+		}
+		_ = c.CommitRecords(w.ctx, records...)
+	}
+}
+
 // offset returns the worker's own offset, which is the size of a file.
 func (w worker) offset() int64 {
 	noted, err := os.Stat(w.file("offset"))
@@ -308,10 +342,13 @@ const exploreRows = "minikafka explore --topic in:1 --results 'cat $MINIKAFKA_RU
 func TestExploreInterruptsWork(t *testing.T) {
 	t.Parallel()
 	expectAll(t, exploreRows+"--quiet-for 3s --input in=ann,bob,cyd ", map[string]exploration{
-		"timed commit":  {"--only kill-after-commit@timer -- program pool", 3, `Lost: .*ann.*just before a timed commit`},
-		"rebalance":     {countRuns + "--only rebalance@work -- program spool", 3, `Lost: .*ann.*has just got its input`},
-		"frozen member": {countRuns + "--only frozen-member@work -- program uploader", 3, `Lost: .*cyd.*a second instance takes over`},
-		"careful":       {"--parallel 2 --only rebalance@work,frozen-member@work -- program in-order", 0, "2 runs with an accident each.*Tried: 2 accidents"},
+		"timed commit":     {"--only kill-after-commit@timer -- program pool", 3, `Lost: .*ann.*just before a timed commit`},
+		"rebalance":        {countRuns + "--only rebalance@work -- program spool", 3, `Lost: .*ann.*has just got its input`},
+		"frozen member":    {countRuns + "--only frozen-member@work -- program uploader", 3, `Lost: .*cyd.*a second instance takes over`},
+		"crash loop":       {countRuns + "--only crash-loop@busy -- program marking", 3, `Lost: "row ann".*killed again and again.*note a record as done`},
+		"deploy loop":      {countRuns + "--only deploy-loop@busy -- program hurried", 3, `Lost: "row ann".*got SIGTERM.*commit only what is finished`},
+		"careful in loops": {"--parallel 2 --only crash-loop@busy,deploy-loop@busy -- program in-order", 0, "2 runs with an accident each.*Tried: 2 accidents"},
+		"careful":          {"--parallel 2 --only rebalance@work,frozen-member@work -- program in-order", 0, "2 runs with an accident each.*Tried: 2 accidents"},
 	})
 }
 

@@ -151,6 +151,16 @@ var pairs = []pair{
 		report:  "https://github.com/eclipse-hono/hono/pull/2444",
 		outcome: "redelivered-after-stop", fix: "commit it, and close the consumer",
 	},
+	{
+		file: "golang", name: "seen_first", flags: sink(), sample: true,
+		report:  "https://github.com/sksmith/go-micro-example/pull/58",
+		outcome: "lost", fix: "note a record as done",
+	},
+	{
+		file: "golang", name: "commits_whole_batch", flags: sink(),
+		report:  "https://github.com/micronaut-projects/micronaut-kafka/issues/607",
+		outcome: "lost", fix: "commit only what is finished",
+	},
 }
 
 // program returns the careless program, or with the argument "careful" its twin.

@@ -17,8 +17,9 @@ const CanFreeze = runtime.GOOS != "windows"
 type Command struct {
 	Instances Instances
 	Input     Input
-	// OnlyLastCallLeft reports whether all calls of --drive have returned, except the last one, which is held back.
-	OnlyLastCallLeft func() bool
+	Calls     Calls
+	// HasBacklog reports whether the current instance has input to read, or will get some when it is ready.
+	HasBacklog func() bool
 	// Outputs returns what the program has written so far, and reports whether that is all it writes without faults.
 	Outputs func(context.Context) (_ map[string]judge.Output, complete bool, _ error)
 	// Break and Mend run the user's --break and --mend.
@@ -63,12 +64,47 @@ type Instance interface {
 type Input interface {
 	// WritePart writes the first of several equal parts of the pending input, and returns its size.
 	WritePart(parts int) (records int)
-	// WritePending writes all input but the last records, and WriteRest those too.
+	// WritePending writes all input but the last records.
 	WritePending()
-	WriteRest()
+	// WriteRest writes all input that is left, and reports whether there was any.
+	WriteRest() bool
 	// FirstPartition is where the first record goes.
 	FirstPartition() accident.Target
 }
+
+// Calls are the calls of --drive. [Steps.OnlyLastCallLeft] and [Steps.StartCall] document the methods.
+type Calls interface {
+	OnlyLastLeft() bool
+	Start(context.Context) *Call
+}
+
+// Call is the first attempt at a call of --drive.
+type Call struct {
+	ended    chan struct{}
+	accepted bool // set before ended is closed
+}
+
+// NewCall returns an attempt that is about to begin.
+func NewCall() *Call { return &Call{ended: make(chan struct{})} }
+
+// End notes the end of the attempt.
+func (c *Call) End(accepted bool) {
+	c.accepted = accepted
+	close(c.ended)
+}
+
+// Await waits for the end of the attempt, and reports whether that has come in time.
+func (c *Call) Await(within time.Duration) bool {
+	select {
+	case <-c.ended:
+		return true
+	case <-time.After(within):
+		return false
+	}
+}
+
+// Accepted reports whether the attempt has ended, and was accepted.
+func (c *Call) Accepted() bool { return notify.Closed(c.ended) && c.accepted }
 
 // Ended reports whether an instance has ended.
 func Ended(i Instance) bool { return notify.Closed(i.Done()) }

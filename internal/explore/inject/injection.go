@@ -34,6 +34,8 @@ type Serve func() (kmsg.Response, error)
 type Signals struct {
 	// InputDue is closed when the accident wants the first input, and Resumed when it first lets go of all that it holds.
 	InputDue, Resumed <-chan struct{}
+	// Over is closed when the accident is over.
+	Over <-chan struct{}
 }
 
 // Status says how far an accident is.

@@ -25,8 +25,9 @@ func (s *Steps) releaseFirstCall() bool {
 	return true
 }
 
-// WriteRestOfInput writes all input that is left, whether or not the program has a position for it.
-func (s *Steps) WriteRestOfInput() { s.env.Command.Input.WriteRest() }
+// WriteRestOfInput writes all input that is left, whether or not the program has a position for it. It reports whether
+// there was any.
+func (s *Steps) WriteRestOfInput() bool { return s.env.Command.Input.WriteRest() }
 
 // WriteBadRecord is the fault that a record which no program expects comes before the held input.
 func (s *Steps) WriteBadRecord(bad cluster.Record) error {
@@ -38,13 +39,33 @@ func (s *Steps) WriteBadRecord(bad cluster.Record) error {
 	return nil
 }
 
-// AwaitDelivery waits until the current instance has received records to work on, and reports whether that was in time.
-func (s *Steps) AwaitDelivery(within time.Duration) bool {
-	return s.Until(within, func() bool { return s.Watch().Passed(watch.InstanceDelivery) })
+// AwaitWork returns as soon as the current instance has passed [watch.InstanceWork], and reports whether that was in time.
+func (s *Steps) AwaitWork(within time.Duration) bool {
+	timeout := time.After(within)
+	for {
+		next := s.Watch().NextMilestone()
+		if s.Watch().Passed(watch.InstanceWork) {
+			return true
+		}
+		select {
+		case <-next:
+		case <-timeout:
+			return false
+		case <-s.ctx.Done():
+			return false
+		}
+	}
 }
 
+// HasBacklog reports whether the current instance has input to read, or will get some when it is ready.
+func (s *Steps) HasBacklog() bool { return s.env.Command.HasBacklog() }
+
 // OnlyLastCallLeft reports whether all calls of --drive have returned, except the last one, which is held back.
-func (s *Steps) OnlyLastCallLeft() bool { return s.env.Command.OnlyLastCallLeft() }
+func (s *Steps) OnlyLastCallLeft() bool { return s.env.Command.Calls.OnlyLastLeft() }
+
+// StartCall lets the next call of --drive begin, when the one before it is over. It returns nil if only the last one is
+// left, or if the program ends first.
+func (s *Steps) StartCall() *Call { return s.env.Command.Calls.Start(s.ctx) }
 
 // Outputs returns what the program has written so far.
 func (s *Steps) Outputs() (map[string]judge.Output, error) {

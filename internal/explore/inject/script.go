@@ -47,7 +47,7 @@ func (s *script) Intercept(q *faults.Request, class watch.Class, serve Serve) (k
 
 func (s *script) Begin() Signals {
 	s.start(nil)
-	return Signals{InputDue: s.steps.inputDue, Resumed: s.steps.resumed}
+	return Signals{InputDue: s.steps.inputDue, Resumed: s.steps.resumed, Over: s.over}
 }
 
 // start calls the function, and reports whether it had not begun before. request is nil at a moment.

@@ -36,14 +36,14 @@ func (j *judge) causesInGroup(s story) []Cause {
 	onset := s.find(0, Noted)
 	refusal := s.find(0, Refused)
 	failure := s.find(0, Refused, Interrupted)
-	refetch := s.find(max(s.find(0, Fetched), onset)+1, Fetched)
-	skippedRefetch := s.find(0, Fetched) < refetch && refetch < commit && s.find(refetch, Sent) < 0
 	switch {
 	case j.Accident.does(BreaksCluster, RefusesWrite) && commit >= 0 && commit < failure:
 		return []Cause{EarlyCommit, CommitAfterError}
 	case commit >= 0 && commit < onset:
 		return []Cause{EarlyCommit}
-	case skippedRefetch:
+	case s.wasSkipped() && j.mayHaveCommittedFirst(s):
+		return append(j.causesByEffect(), TakenForDone)
+	case s.wasSkipped():
 		return append([]Cause{TakenForDone}, j.causesByEffect()...)
 	case 0 <= refusal && refusal < commit:
 		return []Cause{CommitAfterError}
@@ -102,6 +102,8 @@ func (j *judge) causesOfSender(s story, consumes bool) []Cause {
 	switch {
 	case ended && j.Restarts == 0: // it has ended by itself first
 		return []Cause{NoFlush}
+	case j.Restarts > 0 && consumes && s.wasSkipped():
+		return []Cause{EarlyPosition, TakenForDone}
 	case j.Restarts > 0 && consumes:
 		return []Cause{EarlyPosition}
 	case ended:

@@ -41,7 +41,7 @@ func (j *judge) checkMissing(m *model, d *match.Difference, gaps []match.Gap) {
 }
 
 func (j *judge) addLoss(m *model, d *match.Difference, lost []match.Gap) {
-	s := j.storyOf(m, lost[0])
+	s := j.storyOf(m, lost[0]).aroundPass()
 	causes := j.causesOfLoss(s)
 	switch {
 	case s.overwritten && j.normal.readsSeveralPartitions(): // between which there is no order

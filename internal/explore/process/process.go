@@ -38,6 +38,7 @@ type Instance struct {
 	family  family        //nolint:unused // only Windows has one
 	copied  chan struct{} // closed when no process holds the output any more
 	done    chan struct{}
+	exited  atomic.Bool // the command itself has ended
 	stopped atomic.Bool
 	killed  chan struct{}
 	kill    func() // closes killed
@@ -89,6 +90,7 @@ func Start(ctx context.Context, c Command) (*Instance, error) {
 // await returns when the command and its children have ended.
 func (p *Instance) await() {
 	_ = p.cmd.Wait() // the exit code is in cmd.ProcessState
+	p.exited.Store(true)
 	if !p.stopped.Load() {
 		select {
 		case <-p.copied:

@@ -29,6 +29,8 @@ type Accident struct {
 	OnlyAtMoments bool
 	// TimesInputAt is the moment, if any, at which Stage begins as soon as the program is ready, and writes the input itself.
 	TimesInputAt Moment
+	// StartsCalls is set if Stage chooses the time of each call, for a service that works on calls.
+	StartsCalls bool
 
 	// NeedsCommand is set if the accident cannot happen to a test, and NeedsSIGSTOP if it cannot happen on Windows.
 	NeedsCommand, NeedsSIGSTOP bool

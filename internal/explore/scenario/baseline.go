@@ -50,6 +50,8 @@ type Behavior struct {
 	// Inputs is the number of records of --input. CallsFeed is set if the calls of --drive write its input.
 	Inputs    int
 	CallsFeed bool
+	// CallTime is how long a call takes.
+	CallTime time.Duration
 	// Unread is the number of records that it leaves unread.
 	Unread int
 	// Leftovers are what --results has printed before the run.
@@ -64,3 +66,6 @@ func (b *Baseline) keepsWork() bool { return b.Service && (b.Inputs > 1 || len(b
 
 // canTimeInput reports whether explore decides when the program gets its records.
 func (b *Baseline) canTimeInput() bool { return b.Service && (b.Inputs > 0 || b.CallsFeed) }
+
+// WorksOnCalls reports whether the program's work is to respond to calls, of which some are neither the first nor the last.
+func (b *Baseline) WorksOnCalls() bool { return len(b.Calls) > 2 && b.Inputs == 0 && !b.CallsFeed }

@@ -6,23 +6,9 @@
 //
 // All that explore knows about an accident is in its entry in [Accidents]. To add one:
 //
-//  1. Add the entry. Its place in the table is its place in the plan.
+//  1. Add the entry. If the accident belongs among the first runs, also name it in package plan.
 //  2. Write its function, like those in restarts.go. It takes the steps of package inject, which explains their order.
 //  3. Add a test to cmd/minikafka/explore_work_test.go, and a row to docs/reference/EXPLORE.md.
 //
-// An accident may span restarts. This one kills the program twice, each time when it has just received records:
-//
-//	func killTwice(s Script) error {
-//		if err := s.Kill(); err != nil {
-//			return err
-//		}
-//		if err := s.StartNext(); err != nil {
-//			return err
-//		}
-//		s.WriteRestOfInput()
-//		if !s.AwaitDelivery(s.Timeouts().Restart) {
-//			s.Mistimed("a kill at work, as the second instance received no records")
-//		}
-//		return s.Kill()
-//	}
+// An accident may span restarts: crash-loop is an example, with its entry in table.go and its function in loops.go.
 package scenario

@@ -60,7 +60,7 @@ func rebalanceAtWork(s Script) {
 		return
 	}
 	s.WriteInput(1)
-	s.AwaitDelivery(inject.SlowResponse) // a client that waits for its heartbeat fetches only afterwards
+	s.AwaitWork(inject.SlowResponse) // a client that waits for its heartbeat fetches only afterwards
 	s.VisitGroups(takeUpWithin)
 }
 

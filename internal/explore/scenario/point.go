@@ -17,6 +17,7 @@ const (
 	AtStart Moment = "start" // its first request has come, and has no response yet
 	AtReady Moment = "ready" // it has its positions or has accepted its first call, and has no more work yet
 	AtWork  Moment = "work"  // it has just got input
+	AtBusy  Moment = "busy"  // it has just been started, and the accident waits for its work
 	AtIdle  Moment = "idle"  // it has done all but the last of its work
 	AtTimer Moment = "timer" // it commits by the clock, and has just got input
 	// These are AtReady, and name the record that comes then.
@@ -28,6 +29,7 @@ var momentsInWords = map[Moment]string{
 	AtStart:     "the program starts",
 	AtReady:     "the program is ready for its work",
 	AtWork:      "the program has just got its input",
+	AtBusy:      "the program is busy",
 	AtIdle:      "the program is idle",
 	AtTimer:     "the program commits just after it has got its input",
 	AtGarbage:   "a record of garbage",

@@ -5,7 +5,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
-// Accidents are all accidents of explore, with those first that find most.
+// Accidents are all accidents of explore, in the order in which they take turns in a plan.
 var Accidents = []*Accident{
 	{
 		Name: "break", Stage: breakAndMend, Story: "--break runs WHEN, and --mend after OUTAGE",
@@ -27,6 +27,16 @@ var Accidents = []*Accident{
 		Name: "kill-before-answer", Stage: killBeforeAnswer, Story: "the program is killed as soon as WHAT is stored, and starts again",
 		Applies: writesInGroup, NeedsCommand: true,
 		Effect: judge.Kills, Strong: true,
+	},
+	{
+		Name: "crash-loop", Stage: crashLoop, Story: "the program is killed again and again, each time at another moment of its work",
+		Applies: canInterrupt, Moments: []Moment{AtBusy}, OnlyAtMoments: true, StartsCalls: true, NeedsCommand: true,
+		Effect: judge.Kills, Planned: ForCommands, Strong: true,
+	},
+	{
+		Name: "deploy-loop", Stage: deployLoop, Story: "the program gets SIGTERM again and again, each time at another moment of its work",
+		Applies: canDeployInLoop, Moments: []Moment{AtBusy}, OnlyAtMoments: true, StartsCalls: true, NeedsCommand: true,
+		Effect: judge.Stops, Planned: ForCommands, Strong: true,
 	},
 	{
 		Name: "kill-after-commit", Stage: killAfterCommit, Story: "input comes just before a timed commit; then the program is killed, and starts again",

@@ -39,11 +39,15 @@ type driver struct {
 	// afterwards gets a value when the last call may be made.
 	afterwards chan struct{}
 	outputs    map[string]judge.Output // up to the last call
+	// pacing is nil unless the accident interrupts calls. turns hands each of them to it, and is closed before the last.
+	pacing *pacing
+	turns  chan *inject.Call
 
 	mu       sync.Mutex // guards the following
 	calls    []judge.Call
-	accepted time.Time // when a call last was
-	failure  error     // of the last call that has failed
+	accepted time.Time       // when a call last was
+	took     []time.Duration // by the calls that were accepted
+	failure  error           // of the last call that has failed
 	over     bool
 	resting  bool // only the last call is left
 	// afterFirst and beforeLast are the counts of the watch.
@@ -53,6 +57,7 @@ type driver struct {
 // prepare lists the calls.
 func (d *driver) prepare() {
 	d.afterwards = make(chan struct{})
+	d.turns = make(chan *inject.Call)
 	if d.command.Drive != "" {
 		d.calls = make([]judge.Call, d.command.Calls)
 	}
@@ -74,8 +79,11 @@ func (d *driver) callAll(ctx context.Context, s scenario.Scenario, accident inje
 		if last && !first {
 			d.awaitLast(ctx)
 		}
-		repeat := first || (last && !d.faultless) || d.instances.anyReplaced()
-		d.attempt(ctx, i, repeat)
+		if d.isPaced(i) {
+			d.attemptPaced(ctx, i)
+		} else {
+			d.attempt(ctx, i, first || (last && !d.faultless) || d.instances.anyReplaced())
+		}
 		if first || d.faultless {
 			d.collect(ctx, i)
 		}
@@ -99,6 +107,7 @@ func (d *driver) attempt(ctx context.Context, i int, repeat bool) {
 }
 
 func (d *driver) awaitLast(ctx context.Context) {
+	close(d.turns)
 	if !d.faultless {
 		d.rest(true)
 		defer d.rest(false)
@@ -119,8 +128,8 @@ func (d *driver) rest(resting bool) {
 	d.resting = resting
 }
 
-// onlyLastLeft reports whether the last call is waiting.
-func (d *driver) onlyLastLeft() bool {
+// OnlyLastLeft reports whether the last call is waiting.
+func (d *driver) OnlyLastLeft() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.resting
@@ -140,6 +149,7 @@ func (d *driver) call(ctx context.Context, i int) bool {
 		defer d.cluster.Watch.Begin()()
 	}
 	var output process.Tail
+	begun := time.Now()
 	err := d.shell.run(ctx, d.callers.start, process.Command{Line: d.command.Drive, Env: []string{fmt.Sprint("MINIKAFKA_CALL=", i+1)}, Stdout: &output})
 	d.cluster.Watch.Events().Call(i+1, err == nil)
 	if err == nil {
@@ -153,6 +163,7 @@ func (d *driver) call(ctx context.Context, i int) bool {
 	if err == nil {
 		d.calls[i].Accepted = true
 		d.accepted = time.Now()
+		d.took = append(d.took, time.Since(begun))
 	} else if ctx.Err() == nil {
 		d.failure = fmt.Errorf("call %d %w", i+1, withOutput(err, output.String()))
 	}
@@ -220,6 +231,16 @@ func (d *driver) exclude(skipped, last watch.Counts) {
 			last[target] = d.beforeLast[target]
 		}
 	}
+}
+
+// callTime returns the median time of the calls that were accepted, or 0.
+func (d *driver) callTime() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.took) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(d.took))[len(d.took)/2]
 }
 
 func (d *driver) history() []judge.Call {

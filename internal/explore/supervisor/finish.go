@@ -106,6 +106,7 @@ func (s *supervisor) behavior(h *judge.History, unread int) scenario.Behavior {
 		LongestSilence: s.last.longestSilence,
 		Inputs:         s.feeder.total,
 		CallsFeed:      s.callers.fed.Load(),
+		CallTime:       s.driver.callTime(),
 		Unread:         unread,
 		Leftovers:      s.results.before,
 	}
@@ -116,7 +117,7 @@ func (s *supervisor) remains(o *run.Observation, err error) remains {
 	r := remains{
 		err: err, onlyWaited: s.last.onlyWaited, uncommitted: s.last.uncommitted, unwritten: s.feeder.unwritten(),
 		failedCall: s.driver.lastFailure(), callsConnect: s.callers.haveConnected(),
-		restless: s.last.restless, holdsBack: s.feeder.holdsBack() || s.driver.onlyLastLeft(),
+		restless: s.last.restless, holdsBack: s.feeder.holdsBack() || s.driver.OnlyLastLeft(),
 	}
 	if r.unwritten != "" {
 		r.atMarker = s.positions.topicWithMarker(o.Trace.Reads)

@@ -54,6 +54,8 @@ type feeder struct {
 	last map[accident.Target]span
 	// unready are the partitions in which the program has no position yet.
 	unready map[accident.Target]bool
+	// writing counts the parts that have left pending or last, and are not stored yet.
+	writing int
 	err     error
 }
 
@@ -166,9 +168,18 @@ func (f *feeder) WritePart(parts int) (records int) {
 	return records
 }
 
-func (f *feeder) WriteRest() {
+func (f *feeder) WriteRest() bool {
+	isLeft := f.unwritten() != ""
 	f.writeAll(f.pending)
 	f.writeAll(f.last)
+	return isLeft
+}
+
+// hasPending reports whether some input waits for the program's first fetch, or is being written.
+func (f *feeder) hasPending() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.pending) > 0 || f.writing > 0
 }
 
 func (f *feeder) writeAll(from map[accident.Target]span) {
@@ -197,19 +208,23 @@ func (f *feeder) release(positions watch.Offsets) {
 func (f *feeder) write(from map[accident.Target]span, p accident.Target) {
 	f.mu.Lock()
 	part, due := from[p]
-	delete(from, p)
-	f.mu.Unlock()
 	if !due {
+		f.mu.Unlock()
 		return
 	}
+	delete(from, p)
+	f.writing++
+	f.mu.Unlock()
+
 	defer f.watch.Begin()()
 	err := f.awaitCluster()
 	if err == nil {
 		err = f.produce(p, part)
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.writing--
 	if err != nil {
-		f.mu.Lock()
-		defer f.mu.Unlock()
 		f.err = cmp.Or(f.err, fmt.Errorf("--input: %w", err))
 	}
 }

@@ -200,7 +200,7 @@ func (m *monitor) workload() done.Workload {
 		InputLeft:         m.feeder.unwritten() != "",
 		OnlyLastInput:     m.feeder.holdsBack(),
 		CallsLeft:         !m.driver.finished(),
-		OnlyLastCall:      m.driver.onlyLastLeft(),
+		OnlyLastCall:      m.driver.OnlyLastLeft(),
 		Happened:          accident.Happened,
 		AwaitsIdle:        point.Moment == scenario.AtIdle && !accident.Begun,
 		AwaitsFirstCommit: point.Request == "OffsetCommit" && point.Nth == 1 && !accident.Happened,

@@ -29,12 +29,12 @@ const consumerEnv = "EXPLORED_CONSUMER_OF"
 // functions are accidents that only these tests have. Each begins when the program has received its input.
 var functions = map[accident.Kind]func(scenario.Script) error{
 	"kill-twice": killTwice,
-	"crash-loop": func(s scenario.Script) error {
+	"kill-often": func(s scenario.Script) error {
 		for range 5 {
 			if err := cmp.Or(s.Kill(), s.StartNext()); err != nil {
 				return err
 			}
-			s.AwaitDelivery(time.Minute)
+			s.AwaitWork(time.Minute)
 		}
 		return s.Kill()
 	},
@@ -50,7 +50,6 @@ var functions = map[accident.Kind]func(scenario.Script) error{
 	},
 }
 
-// killTwice is the example in the documentation of package scenario.
 func killTwice(s scenario.Script) error {
 	if err := s.Kill(); err != nil {
 		return err
@@ -59,7 +58,7 @@ func killTwice(s scenario.Script) error {
 		return err
 	}
 	s.WriteRestOfInput()
-	s.AwaitDelivery(s.Timeouts().Restart)
+	s.AwaitWork(s.Timeouts().Restart)
 	return s.Kill()
 }
 
@@ -118,7 +117,7 @@ func exploreConsumer(t *testing.T, name string) *report.Run {
 
 func TestAccidentSpansRestarts(t *testing.T) {
 	t.Parallel()
-	for name, kills := range map[string]int{"kill-twice": 2, "crash-loop": 6} {
+	for name, kills := range map[string]int{"kill-twice": 2, "kill-often": 6} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := exploreConsumer(t, name)

@@ -15,6 +15,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/process"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -127,12 +128,19 @@ func (s *supervisor) prepare(ctx context.Context, c engine.Cluster, w *watch.Wat
 
 // forAccident returns the hold that the accident gets on the command. ctx ends --break, but not --mend.
 func (s *supervisor) forAccident(ctx context.Context) inject.Command {
-	command, shell, observer, spec := s.command, s.shell, s.observer, s.spec
+	command, shell, observer, feeder, spec := s.command, s.shell, s.observer, s.feeder, s.spec
 	waits := waitsOf(command, spec)
 	return inject.Command{
-		Instances:        s.instances,
-		Input:            s.feeder,
-		OnlyLastCallLeft: s.driver.onlyLastLeft,
+		Instances: s.instances,
+		Input:     feeder,
+		Calls:     s.driver,
+		HasBacklog: func() bool {
+			if feeder.hasPending() {
+				return true
+			}
+			unread, err := observer.positions.unread(observer.cluster.Watch.Trace())
+			return err != nil || unread > spec.Baseline.Unread
+		},
 		Outputs: func(ctx context.Context) (map[string]judge.Output, bool, error) {
 			o, err := observer.observe(ctx)
 			return o.Outputs, err == nil && spec.Baseline.Complete(&o.History, spec.Rules), err
@@ -150,6 +158,9 @@ func (s *supervisor) grace() time.Duration { return s.spec.Outage + shutdownWith
 func (s *supervisor) work(ctx context.Context) error {
 	if err := s.instances.start(); err != nil {
 		return err
+	}
+	if s.spec.Scenario.Moment == scenario.AtBusy {
+		s.driver.pace(s.spec, s.run.Accident.Begin().Over)
 	}
 	calling, stopCalls := context.WithCancel(ctx)
 	var calls sync.WaitGroup

@@ -88,6 +88,9 @@ func (w *workload) Before(q *faults.Request, class watch.Class) {
 	if _, commits := q.Body.(*kmsg.OffsetCommitRequest); commits && class.Work && w.watch.Passed(watch.FirstDelivery) {
 		w.watch.Pass(watch.FirstCommit)
 	}
+	if len(class.Topics) > 0 && !w.spec.First && len(w.spec.Baseline.Reads) == 0 {
+		w.watch.Pass(watch.InstanceWork)
+	}
 	if len(class.Fetched) == 0 {
 		return
 	}
@@ -103,9 +106,9 @@ func (w *workload) Before(q *faults.Request, class watch.Class) {
 
 func (w *workload) After(q *faults.Request, class watch.Class, response kmsg.Response, delivers bool) {
 	topics := w.positions.addDelivery(q, response)
-	if delivers && !w.watch.Passed(watch.InstanceDelivery) && w.hasWorkIn(topics) {
+	if delivers && !w.watch.Passed(watch.InstanceWork) && w.hasWorkIn(topics) {
 		w.watch.Pass(watch.FirstDelivery)
-		w.watch.Pass(watch.InstanceDelivery)
+		w.watch.Pass(watch.InstanceWork)
 		if s := w.spec.Scenario; s.Moment == scenario.AtWork && !s.TimesInput() {
 			w.accident.Begin()
 		}

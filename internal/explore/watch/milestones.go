@@ -7,11 +7,11 @@ type Milestone int
 
 // The milestones. All but the last are passed once in a run.
 const (
-	FirstLookup      Milestone = iota // of its group's coordinator, which follows the creation of a consumer
-	FirstPosition                     // in a partition with work
-	FirstDelivery                     // of work
-	FirstCommit                       // after that delivery
-	InstanceDelivery                  // the first delivery of work to the current instance
+	FirstLookup   Milestone = iota // of its group's coordinator, which follows the creation of a consumer
+	FirstPosition                  // in a partition with work
+	FirstDelivery                  // of work
+	FirstCommit                    // after that delivery
+	InstanceWork                   // the first delivery of work to the current instance, or its first send if the program reads nothing
 	milestoneCount
 )
 
@@ -24,8 +24,12 @@ func (w *Watch) Pass(m Milestone) {
 	defer w.mu.Unlock()
 	if w.milestones[m].IsZero() {
 		w.milestones[m] = time.Now()
+		w.passed.Signal()
 	}
 }
+
+// NextMilestone returns a channel that is closed when the program passes a further milestone.
+func (w *Watch) NextMilestone() <-chan struct{} { return w.passed.Next() }
 
 // PassedAt returns the time of a milestone, or the zero time.
 func (w *Watch) PassedAt(m Milestone) time.Time {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -28,6 +29,7 @@ const (
 // Watch follows the requests of one run. It is safe for concurrent use.
 type Watch struct {
 	events *Events
+	passed notify.Notifier // of milestones
 
 	mu        sync.Mutex // guards the following
 	trace     Trace
@@ -325,7 +327,7 @@ func (w *Watch) Restart() {
 	w.trace.SeeksEnd = false
 	w.restarted = true
 	w.events.restart()
-	w.milestones[InstanceDelivery] = time.Time{}
+	w.milestones[InstanceWork] = time.Time{}
 	clear(w.committed)
 	clear(w.rejoined)
 	clear(w.writes)

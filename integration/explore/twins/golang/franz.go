@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"sync"
 	"time"
@@ -115,5 +116,44 @@ func noCommitOnStop(running context.Context) {
 			check(store(r.Value))
 			client.MarkCommitRecords(r)
 		}
+	})
+}
+
+// seenFirst has the mistake that it notes an order as seen before it stores it, and skips the orders that it has seen.
+func seenFirst(running context.Context) {
+	client := franzMember()
+	defer client.Close()
+	handle := func(order []byte) {
+		seen := file("seen-" + string(order))
+		if _, err := os.Stat(seen); err == nil {
+			return
+		}
+		if !careful {
+			check(os.WriteFile(seen, nil, 0o600))
+		}
+		check(store(order))
+		check(os.WriteFile(seen, nil, 0o600))
+	}
+	eachBatch(running, client, func(records []*kgo.Record) {
+		for _, r := range records {
+			handle(r.Value)
+			commit(client, r)
+		}
+	})
+}
+
+// commitsWholeBatch has the mistake that it leaves its batch at SIGTERM, and commits all of it.
+func commitsWholeBatch(running context.Context) {
+	client := franzMember()
+	defer client.Close()
+	eachBatch(running, client, func(records []*kgo.Record) {
+		stored := 0
+		for ; stored < len(records) && running.Err() == nil; stored++ {
+			check(store(records[stored].Value))
+		}
+		if careful {
+			records = records[:stored]
+		}
+		commit(client, records...)
 	})
 }

@@ -24,14 +24,16 @@ func main() {
 	running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	map[string]func(running context.Context){
-		"one_replica":       oneReplica,
-		"commits_past_gap":  commitsPastGap,
-		"retries_poison":    retriesPoison,
-		"no_commit_on_stop": noCommitOnStop,
-		"shipper_moves_on":  shipperMovesOn,
-		"consumes_once":     consumesOnce,
-		"worker_dies":       workerDies,
-		"skips_failed_row":  skipsFailedRow,
+		"one_replica":         oneReplica,
+		"commits_past_gap":    commitsPastGap,
+		"retries_poison":      retriesPoison,
+		"no_commit_on_stop":   noCommitOnStop,
+		"shipper_moves_on":    shipperMovesOn,
+		"consumes_once":       consumesOnce,
+		"worker_dies":         workerDies,
+		"skips_failed_row":    skipsFailedRow,
+		"seen_first":          seenFirst,
+		"commits_whole_batch": commitsWholeBatch,
 	}[os.Args[1]](running)
 }
 
