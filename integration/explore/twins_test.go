@@ -179,6 +179,9 @@ func (p pair) meetsDefect(r *report.Run) bool {
 	return r.Outcome == "hung" && strings.HasPrefix(r.Name, p.hangsAfter+"@")
 }
 
+// firstRuns is the number of runs that show each mistake.
+const firstRuns = 10
+
 func TestTwins(t *testing.T) {
 	install.Need(t, "curl")
 	bin := build(t, "twins")
@@ -201,6 +204,9 @@ func TestTwins(t *testing.T) {
 				t.Fatalf("no finding is %q with the advice %q, as in %s", p.outcome, p.fix, p.report)
 			}
 			t.Logf("found by run %d", first+1)
+			if first >= firstRuns {
+				t.Errorf("the plan should find this mistake within %d runs", firstRuns)
+			}
 			replayed.replay(t, try, r.Runs[first], again, p.shownBy)
 		})
 		t.Run(p.name+"/careful", func(t *testing.T) {

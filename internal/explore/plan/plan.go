@@ -7,7 +7,8 @@
 //  2. Each accident forms a series with each sample where it applies.
 //  3. The series are ranked: strong accidents at records and commits, then those that only hit a coordinator or a
 //     framework's state, then the rest.
-//  4. The series take turns, one point each. Further records of a request that has had its turn come last.
+//  4. For a command, the series that have found most in our own programs move to the front (first.go).
+//  5. The series take turns, one point each. Further records of a request that has had its turn come last.
 //
 // A plan is a pure function of the options and the baseline.
 package plan
@@ -40,6 +41,9 @@ func New(o Options, b *scenario.Baseline, limit int) *Plan {
 	p := &Plan{options: o, baseline: b}
 	all := p.allSeries(limit)
 	slices.SortStableFunc(all, func(a, b series) int { return a.rank() - b.rank() })
+	if o.Traits.Command {
+		all = orderForCommand(all)
+	}
 	for _, s := range all {
 		p.Total += s.total
 		p.accidents = append(p.accidents, s.accident)
@@ -58,6 +62,8 @@ func HasPoints(t scenario.Traits, b *scenario.Baseline) bool {
 type series struct {
 	accident *scenario.Accident
 	sample
+	// firstTurn is the turn that takes its first point, from 0.
+	firstTurn int
 }
 
 // The ranks of series, with those first that find most.
@@ -78,7 +84,7 @@ func (s series) rank() int {
 }
 
 // ordered returns the distinct points. A strong series begins where its accident does most harm: by default at the last
-// scenario.Point, where a program has the least time to recover. The others begin with the first.
+// point, where a program has the least time to recover. The others begin with the first.
 func (s series) ordered() []scenario.Point {
 	begins := s.accident.Begins
 	if s.rank() == rankWeak {
@@ -92,8 +98,9 @@ func (s series) ordered() []scenario.Point {
 func takeTurns(all []series, pointsOf func(series) []scenario.Point) (scenarios []scenario.Scenario) {
 	var turns [][]scenario.Scenario
 	for _, s := range all {
-		for turn, p := range pointsOf(s) {
-			if turn == len(turns) {
+		for i, p := range pointsOf(s) {
+			turn := s.firstTurn + i
+			for turn >= len(turns) {
 				turns = append(turns, nil)
 			}
 			turns[turn] = append(turns[turn], scenario.Scenario{Accident: s.accident, Point: p})
@@ -107,7 +114,7 @@ func (p *Plan) allSeries(limit int) (all []series) {
 	o := p.options
 	add := func(a *scenario.Accident, s sample) {
 		if at := s.distinct[0]; o.wants(a) && a.Applies(p.baseline, at) && p.possible(a, at) {
-			all = append(all, series{a, s})
+			all = append(all, series{accident: a, sample: s})
 		}
 	}
 	// A test that asks for nothing new keeps the order of its runs.

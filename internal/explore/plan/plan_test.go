@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,6 +25,8 @@ func planOf(o Options, records, perRequest, limit int) (scenarios []scenario.Sce
 		Last:     watch.Counts{orders: records, {Request: "OffsetCommit"}: 2, {Request: "JoinGroup"}: 1},
 		Batches:  map[accident.Target][]watch.Batch{},
 	}
+	n.Input = judge.Input{Delivered: true, Foreign: records}
+	n.Replicas = map[string]int{"orders": 3}
 	for last := perRequest; last <= records; last += perRequest {
 		n.Batches[orders] = append(n.Batches[orders], watch.Batch{Request: last, Last: last})
 	}
@@ -43,12 +46,13 @@ func recordsOf(scenarios []scenario.Scenario, name accident.Kind) (records []int
 
 func TestPlanSamplesManyRecords(t *testing.T) {
 	t.Parallel()
-	scenarios, total := planOf(Options{Traits: ofCommand}, 100_000, 1, 150)
-	const atRecords, atCommits, atJoins, atMoments = 15, 12, 8, 5
+	scenarios, total := planOf(Options{Traits: ofCommand, Skip: []string{"frozen-member"}}, 100_000, 1, 150)
+	const atRecords, atCommits, atJoins, atMoments = 15, 12, 8, 7
 	if len(scenarios) != 150 || total != 100_000*atRecords+2*atCommits+atJoins+atMoments {
 		t.Fatalf("%d of %d scenarios", len(scenarios), total)
 	}
-	const firstTurn = atRecords + atCommits + atJoins + atMoments
+	const weakAtCommits = 5
+	const firstTurn = atRecords + atCommits - weakAtCommits + atMoments
 	pairs, distinct := map[string]bool{}, map[scenario.Scenario]bool{}
 	for i, s := range scenarios {
 		distinct[s] = true
@@ -56,7 +60,7 @@ func TestPlanSamplesManyRecords(t *testing.T) {
 			pairs[fmt.Sprint(s.Accident, s.Request, s.Moment)] = true
 		}
 	}
-	if len(pairs) != firstTurn || len(distinct) != len(scenarios) {
+	if len(pairs) != firstTurn || slices.IndexFunc(scenarios, func(s scenario.Scenario) bool { return s.Request == "JoinGroup" }) < firstTurn || len(distinct) != len(scenarios) {
 		t.Errorf("the plan repeats itself: %v", scenarios)
 	}
 	for name, want := range map[accident.Kind][]int{
@@ -66,6 +70,49 @@ func TestPlanSamplesManyRecords(t *testing.T) {
 	} {
 		if got := recordsOf(scenarios, name); !slices.Equal(got[:len(want)], want) {
 			t.Errorf("%s comes at the records %v, want %v first", name, got, want)
+		}
+	}
+}
+
+func TestFirstTenRuns(t *testing.T) {
+	t.Parallel()
+	out, join := accident.Target{Topic: "out"}, accident.Target{Request: "JoinGroup"}
+	commit, end := accident.Target{Request: "OffsetCommit"}, accident.Target{Request: "EndTxn"}
+	const atRecord = "crash-before-replication@out/0#1 write-refused@out/0#1 kill-while-sending@out/0#1 crash-before-answer@out/0#1 "
+	for name, c := range map[string]struct {
+		points   watch.Counts
+		consumes bool
+		also     []string
+		want     string
+	}{
+		"sink": {
+			watch.Counts{commit: 1, join: 1}, true, nil,
+			"kill-before-answer@OffsetCommit#1 crash-loop@busy deploy-loop@busy rebalance@OffsetCommit#1 rebalance@idle " +
+				"all-brokers-down@start all-brokers-down@idle deploy@ready",
+		},
+		"on request": {watch.Counts{commit: 1, join: 1}, true, []string{"slow-member"}, "slow-member@OffsetCommit#1 kill-before-answer@OffsetCommit#1"},
+		"exactly once": {
+			watch.Counts{out: 1, end: 1, join: 1}, true, nil,
+			atRecord + "kill-before-answer@EndTxn#1 crash-loop@busy deploy-loop@busy no-leader@out/0#1 no-leader@EndTxn#1 rebalance@EndTxn#1",
+		},
+		"transactional producer": {watch.Counts{out: 1, end: 1}, false, nil, atRecord + "no-leader@out/0#1 no-leader@EndTxn#1"},
+	} {
+		b := &scenario.Baseline{Normal: &judge.Normal{}, Brokers: 3, Last: c.points}
+		if c.consumes {
+			b.InGroup, b.Subscribes, b.Service, b.Inputs = true, true, true, 3
+			b.Input = judge.Input{Delivered: true, Foreign: 3}
+		}
+		if got := fmt.Sprint(New(Options{Traits: ofCommand, Also: c.also}, b, 10).Scenarios); !strings.HasPrefix(got, "["+c.want) {
+			t.Errorf("%s: the plan begins with\n%s, want\n[%s", name, got, c.want)
+		}
+	}
+}
+
+func TestFirstRunsNameAccidents(t *testing.T) {
+	t.Parallel()
+	for _, run := range firstRuns {
+		if _, err := scenario.Named(string(run.accident)); err != nil {
+			t.Error(err)
 		}
 	}
 }
@@ -96,12 +143,14 @@ func TestPlanOfATestStaysAsReleased(t *testing.T) {
 }
 
 // docs/UPGRADING.md names these options.
-func TestSkipRestoresThePlanOfTheLastRelease(t *testing.T) {
+func TestSkipRestoresTheRunsOfEarlierReleases(t *testing.T) {
 	t.Parallel()
-	options := Options{Traits: ofCommand, Skip: []string{"kill-after-commit", "frozen-member", "rebalance@work", "kill-before-write@work"}}
+	options := Options{Traits: ofCommand, Skip: []string{
+		"crash-loop", "deploy-loop", "kill-after-commit", "frozen-member", "rebalance@work", "kill-before-write@work",
+	}}
 	scenarios, total := planOf(options, 3, 3, 1000)
 	atMoments := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario.Scenario) bool { return s.Moment == "" })
-	const want = "[deploy@ready rebalance@idle all-brokers-down@start all-brokers-down@idle]"
+	const want = "[rebalance@idle all-brokers-down@start all-brokers-down@idle deploy@ready]"
 	if fmt.Sprint(atMoments) != want || len(recordsOf(scenarios, "rebalance")) != 3 || total != len(scenarios) {
 		t.Errorf("%d scenarios: %v", total, scenarios)
 	}
