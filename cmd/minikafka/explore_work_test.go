@@ -21,23 +21,26 @@ import (
 
 // workers are further commands "program NAME". Most write a line for each record of "in" to the file "rows".
 var workers = map[string]func(w worker){
-	"pool":     worker.pool,
-	"spool":    worker.spool,
-	"uploader": worker.uploader,
-	"in-order": worker.inOrder,
-	"batching": worker.batching,
-	"poller":   worker.poller,
-	"loader":   worker.loader,
-	"agent":    worker.agent,
-	"enqueue":  worker.enqueue,
-	"prices":   worker.prices,
-	"orders":   worker.orders,
-	"assigned": worker.assigned,
-	"skipping": worker.skipping,
-	"stalling": worker.stalling,
-	"beating":  worker.beating,
-	"marking":  worker.marking,
-	"hurried":  worker.hurried,
+	"pool":      worker.pool,
+	"spool":     worker.spool,
+	"uploader":  worker.uploader,
+	"in-order":  worker.inOrder,
+	"batching":  worker.batching,
+	"poller":    worker.poller,
+	"loader":    worker.loader,
+	"agent":     worker.agent,
+	"enqueue":   worker.enqueue,
+	"prices":    worker.prices,
+	"orders":    worker.orders,
+	"assigned":  worker.assigned,
+	"skipping":  worker.skipping,
+	"stalling":  worker.stalling,
+	"beating":   worker.beating,
+	"marking":   worker.marking,
+	"hurried":   worker.hurried,
+	"newest":    worker.newest,
+	"ungrouped": worker.ungrouped,
+	"relay":     worker.relay,
 }
 
 // TestExploredProgramAtWork runs one of the workers.
@@ -81,8 +84,14 @@ func (worker) meetsAccident() bool {
 const countRuns = "--setup 'printf x >>runs' "
 
 // inOrder is correct.
-func (w worker) inOrder() {
-	c := w.join(kgo.DisableAutoCommit())
+func (w worker) inOrder() { w.writeAndCommit(w.join(kgo.DisableAutoCommit())) }
+
+// newest begins at the end of a partition for which its group has no offset.
+func (w worker) newest() {
+	w.writeAndCommit(w.join(kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())))
+}
+
+func (w worker) writeAndCommit(c *kgo.Client) {
 	for {
 		records := c.PollFetches(w.ctx).Records()
 		w.write(records...)
@@ -239,6 +248,24 @@ func (w worker) assigned() {
 	}
 }
 
+// ungrouped reads all partitions that its client knows, which looks for new ones every five minutes.
+func (w worker) ungrouped() {
+	for c := w.connect(kgo.ConsumeTopics("in")); ; {
+		w.write(c.PollFetches(w.ctx).Records()...)
+	}
+}
+
+// relay sends the rows of an outbox. With CLAIM, it leaves them to the replica that has come first.
+func (w worker) relay() {
+	isSecond := os.Mkdir(w.file("first"), 0o700) != nil
+	if isSecond && os.Getenv("CLAIM") != "" {
+		<-w.ctx.Done()
+	}
+	c := w.connect(kgo.DefaultProduceTopic("in"))
+	c.ProduceSync(w.ctx, kgo.StringRecord("ann"), kgo.StringRecord("bob"))
+	<-w.ctx.Done()
+}
+
 // skipping advances its own offset before it has the record.
 func (w worker) skipping() {
 	if !w.meetsAccident() || w.offset() > 0 {
@@ -349,6 +376,22 @@ func TestExploreInterruptsWork(t *testing.T) {
 		"deploy loop":      {countRuns + "--only deploy-loop@busy -- program hurried", 3, `Lost: "row ann".*got SIGTERM.*commit only what is finished`},
 		"careful in loops": {"--parallel 2 --only crash-loop@busy,deploy-loop@busy -- program in-order", 0, "2 runs with an accident each.*Tried: 2 accidents"},
 		"careful":          {"--parallel 2 --only rebalance@work,frozen-member@work -- program in-order", 0, "2 runs with an accident each.*Tried: 2 accidents"},
+	})
+}
+
+func TestExploreScalesUp(t *testing.T) {
+	t.Parallel()
+	const (
+		partitions = exploreRows + "--quiet-for 3s --input in=ann,bob --only add-partitions@idle "
+		replicas   = "minikafka explore --topic in:1 --service --quiet-for 3s --parallel 1 --also second-replica --runs 1 -- "
+	)
+	expectAll(t, "", map[string]exploration{
+		"member":       {partitions + "-- program in-order", 0, "1 was fine"},
+		"latest":       {partitions + "-- program newest", 3, `Lost: "row bob".*grew from 1 to 2 partitions.*auto.offset.reset=earliest`},
+		"slow refresh": {partitions + "-- program ungrouped", 0, "1 was fine"},
+		"fixed list":   {partitions + "--timeout 15s -- program assigned", 3, "Hung: .*has not read the new partitions"},
+		"no claim":     {replicas + "program relay", 3, `Duplicated: "ann", "bob".*claim its work`},
+		"claim":        {replicas + "env CLAIM=1 program relay", 0, "1 was fine"},
 	})
 }
 

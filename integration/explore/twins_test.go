@@ -79,6 +79,11 @@ var pairs = []pair{
 		report:  "https://github.com/vectordotdev/vector/issues/13714",
 		outcome: "lost", fix: "check the error of each send",
 	},
+	{
+		file: "confluent.py", name: "relay_does_not_claim", flags: []string{"--service", "--also=second-replica"},
+		report:  "https://github.com/xavierjohn/Trellis/pull/644",
+		outcome: "duplicated", fix: "claim its work",
+	},
 
 	// Consumers with output in Kafka.
 	{
@@ -105,6 +110,11 @@ var pairs = []pair{
 		file: "confluent.py", name: "stays_out_of_group", flags: consumer("--also=slow-member"),
 		report:  "https://github.com/confluentinc/confluent-kafka-python/issues/552",
 		outcome: "hung", fix: "recover or exit",
+	},
+	{
+		file: "confluent.py", name: "lists_partitions_once", flags: consumer(),
+		report:  "https://github.com/quickwit-oss/quickwit/issues/758",
+		outcome: "hung", fix: "look for new partitions",
 	},
 
 	// Sinks.

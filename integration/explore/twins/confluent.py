@@ -11,7 +11,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 CAREFUL = "careful" in sys.argv
 SERVERS = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
@@ -71,6 +71,35 @@ def outbox_deletes_first() -> None:
             producer.flush()
         db.execute("delete from outbox where rowid = ?", (row,))
     producer.flush()
+
+
+def relay_does_not_claim() -> None:
+    """Mistake: a relay reads the rows of its outbox without claiming them, so each replica sends them."""
+    signal.signal(signal.SIGTERM, lambda *_: stopping.set())
+    db = sqlite3.connect(os.environ["MINIKAFKA_RUN_DIR"] + "/shop.db", isolation_level=None, timeout=30)
+    db.execute("create table if not exists outbox as select column1 as event, 0 as until from (values ('a'), ('b'), ('c'))")
+    lease = "update outbox set until = unixepoch() + 5 where rowid = (select min(rowid) from outbox where until < unixepoch())"
+    query = lease + " returning rowid, event" if CAREFUL else "select rowid, event from outbox"
+    while not stopping.wait(0.1):
+        for row, event in db.execute(query).fetchall():
+            producer.produce("orders", event, on_delivery=raise_error)
+            producer.flush()
+            db.execute("delete from outbox where rowid = ?", (row,))
+
+
+def lists_partitions_once() -> None:
+    """Mistake: it assigns itself all partitions, but asks for them only at its start."""
+    consumer = member({"enable.auto.commit": False})
+    known: set[int] = set()
+    while not stopping.is_set():
+        if CAREFUL or not known:
+            with suppress(KafkaException):  # the next round asks again
+                added = set(consumer.list_topics("in", timeout=5).topics["in"].partitions) - known
+                consumer.incremental_assign([TopicPartition("in", p) for p in added])
+                known |= added
+        if (message := poll(consumer, 0.5)) is not None:
+            bill_and_commit(consumer, message)
+    consumer.close()
 
 
 def auto_commit() -> None:

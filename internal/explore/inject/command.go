@@ -68,6 +68,11 @@ type Input interface {
 	WritePending()
 	// WriteRest writes all input that is left, and reports whether there was any.
 	WriteRest() bool
+	// Partitions returns the number of partitions with which each of its topics has begun.
+	Partitions() map[string]int
+	// WriteRestToAdded writes the last records to topics that have twice as many partitions now. Each moves from its
+	// partition to the matching new one. It returns those.
+	WriteRestToAdded() []accident.Target
 	// FirstPartition is where the first record goes.
 	FirstPartition() accident.Target
 }

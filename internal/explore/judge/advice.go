@@ -42,6 +42,7 @@ const (
 	Unexpected       Cause = "unexpected" // more than the user expects, without faults
 	Stuck            Cause = "stuck"
 	SlowBatch        Cause = "slow-batch"
+	FixedPartitions  Cause = "fixed-partitions"
 	Poisoned         Cause = "poisoned"
 	Objected         Cause = "objected"
 	ObjectedAfterEnd Cause = "objected-after-restart"
@@ -176,6 +177,11 @@ var advices = map[Cause]advice{
 		why: "the consumer needs longer for a batch than its group allows, so it loses its partitions before it can commit",
 		fix: "take fewer records at a time (max.poll.records), commit after each record, or raise max.poll.interval.ms " +
 			"(in kafkajs: call heartbeat, or raise sessionTimeout)",
+	},
+	FixedPartitions: {
+		why: "the program has not read the new partitions: its list of partitions is fixed, or it makes that list only at its start",
+		fix: "subscribe to the topic, or look for new partitions regularly; if the program does so, let --timeout outlast its interval, " +
+			"and if you restart it for new partitions, add --skip add-partitions",
 	},
 	Poisoned: {
 		why: "the program does not get past a record that it cannot process",

@@ -6,7 +6,7 @@ import "slices"
 func (j *judge) causesOfLoss(s story) []Cause {
 	consumes := len(s.places) > 0 || (s.work == "" && j.Input.Foreign > 0)
 	switch {
-	case j.Input.Reset:
+	case j.Input.Reset || j.missedNewPartition(s):
 		return []Cause{ResetToEnd}
 	case s.overwritten:
 		return []Cause{Overtaken}
@@ -22,6 +22,11 @@ func (j *judge) causesOfLoss(s story) []Cause {
 		return j.causesOfCall(s)
 	}
 	return j.causesOfSender(s, consumes)
+}
+
+// missedNewPartition reports whether a record was lost without being fetched, after partitions were added.
+func (j *judge) missedNewPartition(s story) bool {
+	return j.Accident.does(AddsPartitions) && len(s.places) > 0 && s.find(0, Fetched) < 0
 }
 
 // isRetryTopic reports whether the program reads a topic that has no records without faults.

@@ -15,6 +15,10 @@ func (j *judge) addHang(f Finding) {
 		j.addCompared(explain(f, Poisoned))
 		return
 	}
+	if j.Accident.does(AddsPartitions) && j.count("JoinGroup", "ConsumerGroupHeartbeat") == 0 && !j.sinceAccident(Fetched) {
+		j.addCompared(explain(f, FixedPartitions))
+		return
+	}
 	f = explain(f, Stuck)
 	f.Defect = knownHang(j.History)
 	switch {

@@ -75,6 +75,7 @@ const (
 	Rebalances
 	FailsHandler // the user has broken something that the program needs
 	AddsBadInput
+	AddsPartitions // and sends input there
 )
 
 // does reports whether the accident has happened, with one of some effects.

@@ -31,6 +31,7 @@ var firstRuns = []struct {
 	{"break", anywhere},
 	{"bad-record", anywhere},
 	{"slow-member", anywhere},
+	{"second-replica", anywhere},
 
 	{accident.PowerCut, atRecord},
 	{accident.CrashBeforeReplication, atRecord},
@@ -44,6 +45,7 @@ var firstRuns = []struct {
 	{accident.NoLeader, atRecord},
 	{accident.NoLeader, atEndOfTransaction},
 	{"rebalance", atCommit},
+	{"add-partitions", anywhere},
 	{"rebalance", at(scenario.AtIdle)},
 	{accident.AllBrokersDown, at(scenario.AtStart)},
 	{accident.AllBrokersDown, at(scenario.AtIdle)},

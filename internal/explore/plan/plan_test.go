@@ -14,7 +14,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/watch"
 )
 
-var ofCommand = scenario.Traits{Command: true}
+var ofCommand = scenario.Traits{Command: true, Input: true}
 
 // planOf plans for a consumer that writes records to orders, in requests of a size.
 func planOf(o Options, records, perRequest, limit int) (scenarios []scenario.Scenario, total int) {
@@ -47,7 +47,7 @@ func recordsOf(scenarios []scenario.Scenario, name accident.Kind) (records []int
 func TestPlanSamplesManyRecords(t *testing.T) {
 	t.Parallel()
 	scenarios, total := planOf(Options{Traits: ofCommand, Skip: []string{"frozen-member"}}, 100_000, 1, 150)
-	const atRecords, atCommits, atJoins, atMoments = 15, 12, 8, 7
+	const atRecords, atCommits, atJoins, atMoments = 15, 12, 8, 8
 	if len(scenarios) != 150 || total != 100_000*atRecords+2*atCommits+atJoins+atMoments {
 		t.Fatalf("%d of %d scenarios", len(scenarios), total)
 	}
@@ -87,8 +87,8 @@ func TestFirstTenRuns(t *testing.T) {
 	}{
 		"sink": {
 			watch.Counts{commit: 1, join: 1}, true, nil,
-			"kill-before-answer@OffsetCommit#1 crash-loop@busy deploy-loop@busy rebalance@OffsetCommit#1 rebalance@idle " +
-				"all-brokers-down@start all-brokers-down@idle deploy@ready",
+			"kill-before-answer@OffsetCommit#1 crash-loop@busy deploy-loop@busy rebalance@OffsetCommit#1 add-partitions@idle " +
+				"rebalance@idle all-brokers-down@start all-brokers-down@idle deploy@ready",
 		},
 		"on request": {watch.Counts{commit: 1, join: 1}, true, []string{"slow-member"}, "slow-member@OffsetCommit#1 kill-before-answer@OffsetCommit#1"},
 		"exactly once": {
@@ -146,7 +146,7 @@ func TestPlanOfATestStaysAsReleased(t *testing.T) {
 func TestSkipRestoresTheRunsOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	options := Options{Traits: ofCommand, Skip: []string{
-		"crash-loop", "deploy-loop", "kill-after-commit", "frozen-member", "rebalance@work", "kill-before-write@work",
+		"crash-loop", "deploy-loop", "add-partitions", "kill-after-commit", "frozen-member", "rebalance@work", "kill-before-write@work",
 	}}
 	scenarios, total := planOf(options, 3, 3, 1000)
 	atMoments := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario.Scenario) bool { return s.Moment == "" })
@@ -189,6 +189,33 @@ func TestPlanInterruptsWorkInProgress(t *testing.T) {
 		scenarios = slices.DeleteFunc(scenarios, func(s scenario.Scenario) bool { return s.Moment != scenario.AtWork && s.Moment != scenario.AtTimer })
 		if got := fmt.Sprint(scenarios); got != c.want {
 			t.Errorf("%s: the plan has %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestScalingSuitsOnlySomePrograms(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		normal      judge.Normal
+		adds, offer bool
+	}{
+		"no group":    {judge.Normal{}, true, true},
+		"group":       {judge.Normal{History: judge.History{Requests: map[string]int{"JoinGroup": 1}}}, true, false},
+		"share group": {judge.Normal{History: judge.History{Requests: map[string]int{"ShareGroupHeartbeat": 1}}}, false, false},
+		"changelog":   {judge.Normal{Sorts: map[string]judge.Sort{"counts-changelog": judge.State}}, false, true},
+	} {
+		b := &scenario.Baseline{Normal: &c.normal, Brokers: 3, Behavior: scenario.Behavior{Service: true, Inputs: 3}}
+		p := New(Options{Traits: ofCommand}, b, 100)
+		runs := fmt.Sprint(p.Scenarios)
+		if strings.Contains(runs, "add-partitions@idle") != c.adds || strings.Contains(runs, "second-replica") {
+			t.Errorf("%s: the plan has %s", name, runs)
+		}
+		if _, notes := p.Untried(nil); strings.Contains(fmt.Sprint(notes), "add --also second-replica") != c.offer {
+			t.Errorf("%s: the notes are %q", name, notes)
+		}
+		asked := New(Options{Traits: ofCommand, Also: []string{"second-replica"}}, b, 1)
+		if (fmt.Sprint(asked.Scenarios) == "[second-replica@busy]") != c.offer {
+			t.Errorf("%s: with --also, the plan begins with %v", name, asked.Scenarios)
 		}
 	}
 }

@@ -14,7 +14,7 @@ const namesPerLine = 5
 // Untried returns the names of the accidents that have not happened in any run, and a note for each reason. happened has
 // an entry for each accident that had a run.
 func (p *Plan) Untried(happened map[*scenario.Accident]bool) (names, notes []string) {
-	var reasons []string
+	var reasons, offers []string
 	byReason := map[string][]string{}
 	for _, a := range scenario.Accidents {
 		didHappen, hadRun := happened[a]
@@ -27,6 +27,9 @@ func (p *Plan) Untried(happened map[*scenario.Accident]bool) (names, notes []str
 		}
 		byReason[why] = append(byReason[why], a.String())
 		names = append(names, a.String())
+		if p.offers(a) {
+			offers = append(offers, a.Offer)
+		}
 	}
 	for _, why := range reasons {
 		var lines []string
@@ -35,7 +38,14 @@ func (p *Plan) Untried(happened map[*scenario.Accident]bool) (names, notes []str
 		}
 		notes = append(notes, fmt.Sprintf("Not tried %s: %s.", why, strings.Join(lines, ",\n  ")))
 	}
-	return names, notes
+	return names, append(notes, offers...)
+}
+
+// offers reports whether an accident suits the program, and only needs --also.
+func (p *Plan) offers(a *scenario.Accident) bool {
+	o := p.options
+	applies := func(m scenario.Moment) bool { return a.Applies(p.baseline, scenario.Point{Moment: m}) }
+	return a.Offer != "" && !o.wants(a) && !slices.Contains(o.Skip, a.String()) && slices.ContainsFunc(a.Moments, applies)
 }
 
 // whyUntried completes "Not tried ...".

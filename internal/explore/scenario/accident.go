@@ -47,6 +47,8 @@ type Accident struct {
 
 	// Planned says whose plan has the accident without --also.
 	Planned Planned
+	// Offer is a note for the summary of a program to which the accident applies, if the user has not asked for it.
+	Offer string
 	// Strong accidents find nearly all mistakes, so the plan begins with them. Begins is the point that it takes first.
 	Strong bool
 	Begins Position

@@ -77,7 +77,7 @@ func (l loop) interruptWork() error {
 		}
 		before := results
 		if l.seeksResult {
-			results = l.results()
+			results = comparedOutputs(l.Script) // between two instances, so that no lock disturbs the program
 		}
 		if err := l.StartNext(); err != nil {
 			return err
@@ -102,7 +102,7 @@ func (l loop) interrupt(when string) (goesOn bool, _ error) {
 // awaitWork reports whether the current instance has got work. When the backlog is used up, it writes the last input.
 func (l loop) awaitWork() bool {
 	for end := time.Now().Add(2 * l.Timeouts().Restart); time.Now().Before(end) && !l.ProgramEnded() && !l.RunEnded(); {
-		isDue := l.isWorkDue() || l.WriteRestOfInput()
+		isDue := isWorkDue(l.Script) || l.WriteRestOfInput()
 		if l.AwaitWork(idleAfter) {
 			return true
 		}
@@ -114,19 +114,19 @@ func (l loop) awaitWork() bool {
 }
 
 // isWorkDue reports whether the current instance will get work when it is ready.
-func (l loop) isWorkDue() bool {
-	b := l.Baseline
+func isWorkDue(s Script) bool {
+	b := s.Baseline
 	if len(b.Reads) == 0 {
-		return !l.HasAllOutput()
+		return !s.HasAllOutput()
 	}
-	return (b.CallsFeed && !l.OnlyLastCallLeft()) || l.HasBacklog()
+	return (b.CallsFeed && !s.OnlyLastCallLeft()) || s.HasBacklog()
 }
 
-// results returns the outputs that show work. They are read between two instances, so that no lock disturbs the program.
-func (l loop) results() map[string]match.Records {
-	outputs, _ := l.Outputs() // a run may have no results yet
+// comparedOutputs returns the outputs that show work.
+func comparedOutputs(s Script) map[string]match.Records {
+	outputs, _ := s.Outputs() // a run may have no results yet
 	results := map[string]match.Records{}
-	for _, name := range l.Baseline.Compared(judge.Rules{}) {
+	for _, name := range s.Baseline.Compared(judge.Rules{}) {
 		if records := outputs[name].Records; records.Len() > 0 {
 			results[name] = records
 		}

@@ -55,6 +55,11 @@ var Accidents = []*Accident{
 		Effect: judge.Rebalances, Planned: ForCommands, Strong: true, Begins: FirstPoint,
 	},
 	{
+		Name: "add-partitions", Stage: addPartitions, Story: "partitions are added to the input WHEN, and get records",
+		Applies: canAddPartitions, Moments: []Moment{AtIdle}, OnlyAtMoments: true, NeedsCommand: true, Option: inputOption,
+		Effect: judge.AddsPartitions, Planned: ForCommands, Strong: true,
+	},
+	{
 		Name: accident.AllBrokersDown, Stage: allBrokersDown, Story: "all brokers are down for OUTAGE WHEN", Outage: longOutage,
 		Applies: canLoseBrokers, Moments: []Moment{AtStart, AtIdle},
 		Planned: ForCommands, Strong: true, Begins: FirstPoint,
@@ -73,6 +78,12 @@ var Accidents = []*Accident{
 		Name: "slow-member", Stage: slowMember, Story: "the program gets no responses for OUTAGE WHEN, and loses its place in the group",
 		Outage: untilEvicted, Applies: canRebalance,
 		Effect: judge.Rebalances, Planned: OnRequest, Strong: true, Begins: FirstPoint,
+	},
+	{
+		Name: "second-replica", Stage: secondReplica, Story: "two instances start together, and the first send is slow",
+		Applies: canRunTwice, Moments: []Moment{AtBusy}, OnlyAtMoments: true, NeedsCommand: true,
+		Effect: judge.Rebalances, Planned: OnRequest, Strong: true,
+		Offer: "The program is in no group. If several replicas of it run in production, add --also second-replica.",
 	},
 	{
 		Name: "kill-before-write", Stage: killBeforeWrite, Story: "the program is killed before WHAT is stored, and starts again",

@@ -175,6 +175,26 @@ func (f *feeder) WriteRest() bool {
 	return isLeft
 }
 
+func (f *feeder) Partitions() map[string]int {
+	counts := map[string]int{}
+	for _, in := range f.inputs {
+		counts[in.Topic] = f.partitions[in.Topic]
+	}
+	return counts
+}
+
+func (f *feeder) WriteRestToAdded() (added []accident.Target) {
+	f.mu.Lock()
+	partitions := slices.Collect(maps.Keys(f.last))
+	f.mu.Unlock()
+	for _, p := range partitions {
+		to := accident.Target{Topic: p.Topic, Partition: p.Partition + int32(f.partitions[p.Topic])}
+		f.writeTo(f.last, p, to)
+		added = append(added, to)
+	}
+	return added
+}
+
 // hasPending reports whether some input waits for the program's first fetch, or is being written.
 func (f *feeder) hasPending() bool {
 	f.mu.Lock()
@@ -205,7 +225,10 @@ func (f *feeder) release(positions watch.Offsets) {
 	}
 }
 
-func (f *feeder) write(from map[accident.Target]span, p accident.Target) {
+func (f *feeder) write(from map[accident.Target]span, p accident.Target) { f.writeTo(from, p, p) }
+
+// writeTo takes the input of a partition from pending or last, and writes it to that partition or another one.
+func (f *feeder) writeTo(from map[accident.Target]span, p, to accident.Target) {
 	f.mu.Lock()
 	part, due := from[p]
 	if !due {
@@ -219,7 +242,7 @@ func (f *feeder) write(from map[accident.Target]span, p accident.Target) {
 	defer f.watch.Begin()()
 	err := f.awaitCluster()
 	if err == nil {
-		err = f.produce(p, part)
+		err = f.produce(p, part, to)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -230,7 +253,7 @@ func (f *feeder) write(from map[accident.Target]span, p accident.Target) {
 }
 
 // produce writes a part of a partition's input, in batches.
-func (f *feeder) produce(to accident.Target, part span) error {
+func (f *feeder) produce(of accident.Target, part span, to accident.Target) error {
 	const overhead = 32
 	var batch []cluster.Record
 	index, size := -1, 0
@@ -242,7 +265,7 @@ func (f *feeder) produce(to accident.Target, part span) error {
 		return err
 	}
 	for p, r := range f.records {
-		if p != to {
+		if p != of {
 			continue
 		}
 		index++
