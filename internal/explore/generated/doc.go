@@ -5,5 +5,8 @@
 // (books_test.go). It knows the encoding, so it needs no markers. The verdict must agree with the books, or be "could not
 // tell", and its causes must include the mistake that was planted.
 //
+// A second program has a handler that takes from 5 ms to 2 s, and meets the accidents that interrupt its work or scale it up
+// (busy_test.go, busy_program_test.go).
+//
 // make verdicts runs 300 seeds. With -save DIRECTORY it keeps the runs, for minikafka explore --judge.
 package generated

@@ -30,6 +30,10 @@ const (
 
 // TestMain is also the program, and with the argument "call" its caller.
 func TestMain(m *testing.M) {
+	if seed, err := strconv.ParseUint(os.Getenv(busySeedEnv), 10, 64); err == nil {
+		runBusy(seed)
+		return
+	}
 	seed, err := strconv.ParseUint(os.Getenv(seedEnv), 10, 64)
 	if err != nil {
 		os.Exit(m.Run())
