@@ -50,6 +50,12 @@ func (e *explorer) learn(ctx context.Context) error {
 	}
 	e.baseline = newBaseline(relearn(e.baseline.Normal, histories), spec.Noise(), runs)
 	e.describe()
+	variation, notes := e.baseline.JudgeVariation(e.rules, histories[1:]...)
+	e.note(notes...)
+	if variation.Fails() {
+		first.Report.SetVerdict(variation, &first.History, e.rules, spec.Replay)
+		return foundWithoutFaults{first.Report}
+	}
 	return cmp.Or(e.program.CheckBaseline(e.baseline, e.rules, runs), e.report.CheckSensitivity(e.baseline.Normal, e.rules))
 }
 
@@ -98,12 +104,21 @@ func (e *explorer) repeat(ctx context.Context) ([]run.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if pairErr != nil || distance(e.baseline, pair...) > distance(e.baseline, alone) {
+	if pairErr != nil || (distance(e.baseline, pair...) > distance(e.baseline, alone) && !e.showsRace(pair)) {
 		e.Parallel = 1
 		e.report.Note("One run at a time: runs without faults disturb each other, as by a port or a file that they share.")
 		return []run.Result{alone}, nil //nolint:nilerr // The pair has only failed because its runs overlapped.
 	}
 	return append(pair, alone), nil
+}
+
+// showsRace reports whether some runs differ from the first because their input records were handled in another order.
+func (e *explorer) showsRace(runs []run.Result) bool {
+	return slices.ContainsFunc(runs, func(r run.Result) bool {
+		both := judge.Learn(e.baseline.History, r.History)
+		v, _ := both.JudgeVariation(e.rules, r.History)
+		return v.Fails() && distance(e.baseline, r) < otherNumbers
+	})
 }
 
 // overlap carries out two runs at once. A command does not get its first work done before the other has come as far, or
@@ -162,7 +177,7 @@ func distance(b *scenario.Baseline, runs ...run.Result) int {
 // relearn learns from all runs, unless the later ones add nothing to the first. Large runs take seconds to learn.
 func relearn(first *judge.Normal, all []judge.History) *judge.Normal {
 	differs := func(h judge.History) bool { return len(h.Calls) > 0 || !maps.Equal(h.Outputs, all[0].Outputs) }
-	if slices.ContainsFunc(all, differs) {
+	if first.HasRows() || slices.ContainsFunc(all, differs) {
 		return judge.Learn(all...)
 	}
 	return first

@@ -42,6 +42,7 @@ type explorer struct {
 	baseline *scenario.Baseline
 	// withoutFaults are the histories behind the baseline, if runs are saved.
 	withoutFaults []judge.History
+	controlRuns   controlRuns
 
 	mu     sync.Mutex // guards report while runs are under way
 	report *report.Report
@@ -119,6 +120,7 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 	for i, s := range scenarios {
 		slots <- struct{}{}
 		if ctx.Err() != nil || (i > 0 && time.Now().After(deadline)) {
+			<-slots
 			break
 		}
 		wg.Go(func() {
@@ -130,6 +132,9 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 			}
 		})
 	}
+	// The control runs for the summary come last, so that they delay no finding.
+	slots <- struct{}{}
+	e.report.Confirm(e.baseline.Normal, e.controls(ctx))
 	wg.Wait()
 	e.noteLeftOut(len(scenarios), total, deadline)
 	return context.Cause(ctx)
@@ -162,14 +167,31 @@ func (e *explorer) spec(s scenario.Scenario) run.Spec {
 	return spec
 }
 
-// run carries out a run with an accident, and saves it if that is wanted.
+// run carries out a run with an accident and the control runs for its verdict. It saves them if that is wanted.
 func (e *explorer) run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	result, err := e.program.Run(ctx, spec)
 	if result.Warning != "" {
 		e.note(result.Warning)
 	}
-	if e.Save != "" && result.Report != nil && result.Report.Outcome != judge.NotStaged {
-		result.Report.Unsaved = e.save(&result)
+	if result.Report == nil || result.Report.Outcome == judge.NotStaged {
+		return result, err
+	}
+	var used []judge.Control
+	controls := func(c judge.Change) *judge.Control {
+		control := e.controls(ctx)(c)
+		if control != nil && (judge.Saved{Controls: used}).Control(c) == nil {
+			used = append(used, *control)
+		}
+		return control
+	}
+	if result.Report.WantsControls { // they could not run while this run still had its cluster and its files
+		result.Report.SetVerdict(judge.WithControls(&result.History, e.baseline.Normal, e.rules, controls), &result.History, e.rules, spec.Replay)
+	}
+	if e.Save != "" {
+		for _, name := range e.baseline.Compared(e.rules) {
+			e.baseline.Confirm(name, judge.Sensitivity{}, controls)
+		}
+		result.Report.Unsaved = e.save(&result, used)
 	}
 	return result, err
 }

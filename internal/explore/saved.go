@@ -14,14 +14,16 @@ import (
 )
 
 // save writes a run with an accident to the directory of the options. It replaces an earlier run of the same name.
-func (e *explorer) save(result *run.Result) error {
+func (e *explorer) save(result *run.Result, controls []judge.Control) error {
 	r := result.Report
 	name := strings.NewReplacer("/", "_", "#", "_").Replace(r.Name) + ".json"
 	file, err := os.Create(filepath.Join(e.Save, name))
 	if err != nil {
 		return err
 	}
-	saved := judge.Saved{Name: r.Name, Story: r.Story, Ending: r.How, Rules: e.rules, WithoutFaults: e.withoutFaults, Run: result.History}
+	saved := judge.Saved{
+		Name: r.Name, Story: r.Story, Ending: r.How, Rules: e.rules, WithoutFaults: e.withoutFaults, Run: result.History, Controls: controls,
+	}
 	return errors.Join(saved.Write(file), file.Close())
 }
 
@@ -43,11 +45,12 @@ func JudgeSaved(path string) (*report.Report, error) {
 	normal := judge.Learn(saved.WithoutFaults...)
 	judged := &report.Run{Name: saved.Name, Story: saved.Story, Findings: []report.Finding{}, Audit: saved.Run.Audit.String()}
 	judged.Ending = report.Ending{How: saved.Ending, End: saved.Run.End, Objection: saved.Run.Objection}
-	judged.SetVerdict(judge.Judge(&saved.Run, normal, saved.Rules), &saved.Run, saved.Rules, "")
+	judged.SetVerdict(judge.WithControls(&saved.Run, normal, saved.Rules, saved.Control), &saved.Run, saved.Rules, "")
 
 	r := report.New()
 	r.Runs = []*report.Run{judged}
 	r.Describe(normal, saved.Rules)
+	r.Confirm(normal, saved.Control)
 	r.Conclude()
 	if judged.Doubt != nil && !r.Fails() {
 		r.Undecided = judged.Doubt.Error()

@@ -27,6 +27,9 @@ func (e *explorer) doubt() error {
 	if i := slices.IndexFunc(runs, func(r *report.Run) bool { return r.Doubt != nil }); i >= 0 {
 		return runs[i].Doubt
 	}
+	if err := e.report.CheckSensitivity(e.baseline.Normal, e.rules); err != nil { // control runs have come since the baseline
+		return err
+	}
 	if !slices.ContainsFunc(runs, (*report.Run).Happened) {
 		return judge.Undecided("no accident took place: the program never reached their points, or they could not be staged")
 	}

@@ -72,6 +72,7 @@ type Run int
 const (
 	FirstRun    Run = iota // nothing is known about the program yet
 	RepeatedRun            // a further run without faults
+	ControlRun             // a run without faults whose input is changed, so that nothing says what its output will be
 	AccidentRun
 )
 
@@ -271,6 +272,8 @@ func (s Snapshot) silenceInLaterRun(w Waits) time.Duration {
 		return never
 	case s.Run == AccidentRun:
 		return s.silenceAfterAccident(w)
+	case s.Run == ControlRun:
+		return s.silenceInFirstRun(w)
 	case s.Complete && !s.OpenTransaction && !s.HasCheck:
 		return w.Brief
 	case !s.Complete && s.CommitsAtWork && s.Uncommitted:

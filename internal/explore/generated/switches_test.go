@@ -87,7 +87,7 @@ func plants(shape string) []plant {
 		repeats.accident = "deploy@work"
 		return []plant{{promisesEarly, "kill-before-answer@OffsetCommit#2", "lost", judge.EarlyCommit}, repeats}
 	case aggregate:
-		return []plant{{countsAgain, kill, "duplicated", judge.TotalTooHigh}, {promisesEarly, "kill-before-answer@OffsetCommit#2", "lost", judge.EarlyCommit}}
+		return []plant{{countsAgain, kill, "duplicated", judge.AppliedTwice}, {promisesEarly, "kill-before-answer@OffsetCommit#2", "lost", judge.EarlyCommit}}
 	case retry:
 		return []plant{{dropsRetry, refusal, "lost", judge.DroppedRetry}}
 	}

@@ -29,8 +29,9 @@ const (
 	Overwritten      Cause = "overwritten"
 	MarkedAsSent     Cause = "marked-as-sent"
 	ResetToEnd       Cause = "reset-to-end"
-	TotalTooLow      Cause = "total-too-low"
-	TotalTooHigh     Cause = "total-too-high"
+	Unordered        Cause = "unordered"
+	StateInMemory    Cause = "state-in-memory"
+	AppliedTwice     Cause = "applied-twice"
 	SentAgain        Cause = "sent-again"
 	WrongOffset      Cause = "wrong-offset"
 	NewGroup         Cause = "new-group"
@@ -140,11 +141,15 @@ var advices = map[Cause]advice{
 		why: "the group had no committed offset, so the consumer began at the end of the log when it joined again",
 		fix: "auto.offset.reset=earliest (in kafkajs: fromBeginning; in sarama: Consumer.Offsets.Initial = OffsetOldest)",
 	},
-	TotalTooLow: {
-		why: "input was committed that is not included in the result",
-		fix: "store the state before its offsets are committed, or both in one transaction",
+	Unordered: {
+		why: "several input records write one row, and the one that is handled last wins; there is no order between partitions or workers",
+		fix: "give all records of a row the same key, or write a row only if the record is newer; if either result is right, leave the column out",
 	},
-	TotalTooHigh: {why: "input was counted again", fix: exactlyOnce + " (in Kafka Streams: processing.guarantee=exactly_once_v2)"},
+	StateInMemory: {
+		why: "the next instance has begun without the state of the last one, whose input was committed",
+		fix: "store the state before its offsets are committed, or both in one transaction, and load it at the start",
+	},
+	AppliedTwice: {why: "input was applied again", fix: exactlyOnce + " (in Kafka Streams: processing.guarantee=exactly_once_v2)"},
 	SentAgain:    {why: tooOften, fix: "let an idempotent producer retry, instead of sending again after an error"},
 	WrongOffset: {
 		why: "input was processed twice in spite of transactions: their offsets are wrong, or output is written outside them",
@@ -196,11 +201,11 @@ var adviceWithoutInput = map[Cause]advice{
 		why: "the program continued as if its work had succeeded, although something that it needs was broken",
 		fix: "retry the work, or report an error",
 	},
-	TotalTooLow: {
+	StateInMemory: {
 		why: "work that the program had accepted is not included in the result",
 		fix: "store the state before the work counts as done, and restore it at each start",
 	},
-	TotalTooHigh:   {why: "work was counted again", fix: byID},
+	AppliedTwice:   {why: "work was counted again", fix: byID},
 	DeliveredAgain: {why: "the program has sent records again that were already stored", fix: byID},
 	BothInstances: {
 		why: "two instances have both done the same work",

@@ -12,7 +12,7 @@ func (j *judge) causesOfLoss(s story) []Cause {
 		return []Cause{Overtaken}
 	case j.usesTransactions() && !j.Accident.does(Kills, Stops, Rebalances, FailsHandler, AddsBadInput):
 		return []Cause{IgnoredAbort}
-	case len(s.places) > 1 && j.isRetryTopic(s.places[len(s.places)-1].topic) && j.Restarts == 0:
+	case len(s.places) > 1 && j.isRetryTopic(s.places[len(s.places)-1].Topic) && j.Restarts == 0:
 		return []Cause{DroppedRetry}
 	case consumes && j.normal != nil && j.normal.Commits():
 		return j.causesInGroup(s)

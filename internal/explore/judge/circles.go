@@ -20,7 +20,7 @@ func (j *judge) checkCircles() {
 	}
 	deliveries := slices.MinFunc(circles, func(a, b []Event) int { return cmp.Compare(a[0].At, b[0].At) })
 	first := deliveries[0]
-	s := story{places: []place{{first.Topic, first.Partition, first.Offset}}, events: deliveries, followed: true}
+	s := story{places: []Place{{first.Topic, first.Partition, first.Offset}}, events: deliveries, followed: true}
 	f := Finding{Kind: Hung, Topic: first.Topic, Story: s.lines()}
 	for _, r := range j.Sources[first.Topic].Records.All() {
 		if r.Partition == first.Partition && r.Offset >= first.Offset {
@@ -34,10 +34,10 @@ func (j *judge) checkCircles() {
 // deliveriesWithoutProgress returns for each partition its first delivery after each join, since the consumer has last
 // made progress. Progress is a commit, or a join after which it begins at another offset.
 func (h *History) deliveriesWithoutProgress() [][]Event {
-	deliveries := map[place][]Event{}
-	sinceJoin := map[place]bool{}
+	deliveries := map[Place][]Event{}
+	sinceJoin := map[Place]bool{}
 	for _, e := range h.Events {
-		partition := place{topic: e.Topic, partition: e.Partition}
+		partition := Place{Topic: e.Topic, Partition: e.Partition}
 		switch {
 		case e.Kind == Committed:
 			clear(deliveries)

@@ -12,5 +12,9 @@
 // and decides whether that is a mistake (lost.go, repeated.go). It explains a loss by the history of that record
 // (story.go, causes.go). A difference that nothing explains is a [Doubt], and never a clean result.
 //
-// Both are pure functions of histories. They ask no cluster and no clock, so a [Saved] run can be judged again.
+// Markers do not show what a changed row or total means, and the judge does not guess. It asks for control runs, which
+// have no fault but a changed input (control.go). The history names the records to withhold or repeat (suspects.go).
+// If a control run ends with the same rows (search.go), its change is what has happened to the input (state.go).
+//
+// All this is a pure function of histories and controls. It asks no cluster and no clock, so a [Saved] run can be judged again.
 package judge

@@ -32,19 +32,19 @@ func (j *judge) addHang(f Finding) {
 
 // mayHangBefore reports whether a program that hangs may not have come to the output of a record, whose copies are at some
 // places. It may have stored the record elsewhere before its commit, so only a further commit or another instance rules that out.
-func (j *judge) mayHangBefore(places []place) bool {
+func (j *judge) mayHangBefore(places []Place) bool {
 	if len(places) == 0 || slices.ContainsFunc(places, j.isAhead) {
 		return true
 	}
 	p := places[len(places)-1]
 	passed := slices.IndexFunc(j.Events, func(e Event) bool {
-		return (e.Kind == Committed || e.Kind == Began) && e.Topic == p.topic && e.Partition == p.partition && e.Offset > p.offset
+		return (e.Kind == Committed || e.Kind == Began) && e.Topic == p.Topic && e.Partition == p.Partition && e.Offset > p.Offset
 	})
 	if passed < 0 {
 		return true
 	}
 	commitsAgain := slices.ContainsFunc(j.Events[passed+1:], func(e Event) bool {
-		return e.Kind == Committed && e.Topic == p.topic && e.Partition == p.partition
+		return e.Kind == Committed && e.Topic == p.Topic && e.Partition == p.Partition
 	})
 	byLastInstance := j.Events[passed].Kind == Committed && j.Events[passed].Instance > j.Restarts
 	return byLastInstance && !commitsAgain

@@ -155,7 +155,7 @@ func TestAdviceFitsAProgramThatConsumesNothing(t *testing.T) {
 	// These are the causes that such a program can get.
 	for _, cause := range []Cause{
 		NeverStored, NoFlush, IgnoredError, SkippedOnError, EarlyAnswer, AnswerAfterError, MarkedAsSent, Overtaken,
-		TotalTooLow, TotalTooHigh, SentAgain, DeliveredAgain, BothInstances, Unexpected, Stuck, ObjectedAfterEnd,
+		StateInMemory, AppliedTwice, SentAgain, DeliveredAgain, BothInstances, Unexpected, Stuck, ObjectedAfterEnd,
 	} {
 		f := service.advise(explain(Finding{}, cause))
 		for _, word := range []string{"offset", "commit", "input", "fetch", "group", "partition"} {
@@ -164,7 +164,7 @@ func TestAdviceFitsAProgramThatConsumesNothing(t *testing.T) {
 			}
 		}
 	}
-	if f := sink.advise(explain(Finding{}, TotalTooLow)); !strings.Contains(f.Fix, "offsets") {
+	if f := sink.advise(explain(Finding{}, StateInMemory)); !strings.Contains(f.Fix, "offsets") {
 		t.Errorf("a consumer is told to %s", f.Fix)
 	}
 }

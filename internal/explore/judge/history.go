@@ -116,6 +116,8 @@ type Source struct {
 	Records match.Records `json:"records"`
 	// Foreign is set if the program has not written all the records itself.
 	Foreign bool `json:"foreign,omitempty"`
+	// Fed is set if explore has written them, for --input.
+	Fed bool `json:"fed,omitempty"`
 	// Lookup is set if it was filled before the program started, whose work comes from elsewhere.
 	Lookup bool `json:"lookup,omitempty"`
 	// Passed has the offset of each partition that was committed, or at which the last instance began.

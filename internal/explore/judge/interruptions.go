@@ -28,7 +28,7 @@ func (s story) passes(e Event) bool {
 		return false
 	}
 	p := s.places[0]
-	return (e.Kind == Committed || e.Kind == Began) && e.Topic == p.topic && e.Partition == p.partition && e.Offset > p.offset
+	return (e.Kind == Committed || e.Kind == Began) && e.Topic == p.Topic && e.Partition == p.Partition && e.Offset > p.Offset
 }
 
 // wasSkipped reports whether the story's record was fetched again after the accident, and then passed without a send.

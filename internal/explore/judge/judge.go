@@ -11,27 +11,42 @@ import (
 // judge carries out one call of Judge.
 type judge struct {
 	*History
-	normal  *Normal // nil for a run without faults
-	rules   Rules
-	verdict Verdict
+	normal   *Normal // nil for a run without faults
+	rules    Rules
+	controls Controls
+	verdict  Verdict
 	// These remember their results, as they are asked for each missing record, and look at all the input.
-	promiseOfRun func() promise
-	topicsBehind func() []string
+	promiseOfRun  func() promise
+	topicsBehind  func() []string
+	lanes         func() map[Place]*lane
+	inputsByPlace func() map[Place]located
 	// These note what was seen, whether or not it is a finding.
 	missing, extra, deadLetters bool
 }
 
-// Judge judges a run. normal is nil if it is a run without faults.
+// Judge judges a run without control runs. normal is nil if it is a run without faults.
 func Judge(h *History, normal *Normal, rules Rules) Verdict {
-	j := &judge{History: h.withoutEarlyAttempts(), normal: normal, rules: rules}
+	return WithControls(h, normal, rules, noControls)
+}
+
+// WithControls judges a run, and asks for control runs if its state differs from the normal one.
+func WithControls(h *History, normal *Normal, rules Rules, controls Controls) Verdict {
+	j := &judge{History: h.withoutEarlyAttempts(), normal: normal, rules: rules, controls: controls}
+	j.lanes = sync.OnceValue(j.findLanes)
+	j.inputsByPlace = sync.OnceValue(j.findInputsByPlace)
 	j.promiseOfRun = sync.OnceValue(j.findPromiseOfRun)
 	j.topicsBehind = sync.OnceValue(j.findTopicsBehind)
 	j.verdict.Unjudged = slices.Clone(h.Audit.Unjudged)
 	j.checkAcknowledged()
 	j.checkCircles()
 	if normal != nil {
-		for _, name := range normal.Compared(rules) {
-			j.checkOutput(normal.models[name])
+		// A loss that markers show needs no control runs.
+		for _, mayHaveState := range []bool{false, true} {
+			for _, name := range normal.Compared(rules) {
+				if m := normal.models[name]; m.hasState() == mayHaveState {
+					j.checkOutput(m)
+				}
+			}
 		}
 	}
 	j.checkExpected()
@@ -63,28 +78,41 @@ func (j *judge) checkOutput(m *model) {
 		j.checkMissing(m, d, slices.DeleteFunc(d.Missing, isOther))
 		return
 	}
-	j.checkMissing(m, d, d.Missing)
-	j.checkTooLow(m, d)
 	j.checkShared(m)
+	if j.checkState(m, d) {
+		return
+	}
+	j.checkMissing(m, d, d.Missing)
 	j.checkExtra(m, d.Extra)
-	j.checkTooHigh(m, d.TooHigh)
 	j.checkOrder(m, records)
 	j.checkUnexplained(m, d)
 }
 
-// checkUnexplained doubts the differences that may hide a loss. An unknown record may also be that of the bad input, or
-// a dead letter in a log that has some without faults too.
+// checkUnexplained doubts the differences that may hide a loss. Bad input may add a record, and shifts the offsets in a
+// log. An unknown record may also be a dead letter, in a log that has some without faults too.
 func (j *judge) checkUnexplained(m *model, d *match.Difference) {
 	j.missing = j.missing || d.Changed != "" || d.Unknown != ""
 	isLog := m.name != Results && m.sort != Table
+	badInput := j.Accident.does(AddsBadInput)
 	switch {
-	case !j.owesSameOutput():
+	case !j.owesSameOutput() || (isLog && badInput):
 	case d.Changed != "":
-		j.doubt(m.name, d.Changed)
-	case d.Unknown == "" || j.Accident.does(AddsBadInput):
+		j.doubtOutput(m, d.Changed)
+	case d.Unknown == "" || badInput:
 	case !isLog || len(j.newlyMentioned(m, m.name)) == 0:
-		j.doubt(m.name, d.Unknown)
+		j.doubtOutput(m, d.Unknown)
 	}
+}
+
+// doubtOutput doubts a difference in an output. Of state, it shows the rows.
+func (j *judge) doubtOutput(m *model, difference string) {
+	if m.hasState() || m.state == m {
+		if seen := m.state.Changes(j.Outputs[m.name].Records); !seen.Empty() {
+			j.unexplained(m, seen)
+			return
+		}
+	}
+	j.doubt(m.name, difference)
 }
 
 // checkEnd judges a hang and the user's check, unless they follow from another finding.
@@ -110,7 +138,7 @@ func (m *model) finding(kind audit.Kind, gaps []match.Gap, s story) Finding {
 	f := Finding{Kind: kind, Topic: m.name, Work: s.work, Story: s.lines()}
 	for _, g := range gaps {
 		f.Count += int64(g.Records)
-		if len(f.Values) < valuesKept && g.Item != match.NoItem && m.sort != Counted {
+		if len(f.Values) < valuesKept && m.sort != Counted {
 			r := m.RecordOf(g.Item)
 			f.Values = append(f.Values, r.Value)
 			f.Quotes = append(f.Quotes, m.Show(r, g.Item))
@@ -156,13 +184,17 @@ func (j *judge) suspect(kind audit.Kind, output, difference string) {
 
 // doubt notes a difference, which completes a sentence about the output.
 func (j *judge) doubt(output, difference string) {
+	j.addDoubt(Doubt{Output: output, Difference: output + " " + difference})
+}
+
+func (j *judge) addDoubt(d Doubt) {
 	switch {
 	case j.rules.Checked:
-		j.omit("differences in " + output + " that only --check can judge")
+		j.omit("differences in " + d.Output + " that only --check can judge")
 	case !j.Accident.Happened:
 		j.verdict.Deviates = true
 	default:
-		j.verdict.Doubts = append(j.verdict.Doubts, Doubt{output, output + " " + difference})
+		j.verdict.Doubts = append(j.verdict.Doubts, d)
 	}
 }
 

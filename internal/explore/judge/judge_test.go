@@ -162,7 +162,7 @@ func history(changes ...change) History {
 func summary(v Verdict) string {
 	text := string(v.Outcome)
 	for _, f := range v.Findings {
-		text += fmt.Sprintf("; %s %d %v%s", strings.Trim(fmt.Sprint(f.Causes), "[]"), f.Count, f.Values, f.Total)
+		text += fmt.Sprintf("; %s %d %v%s", strings.Trim(fmt.Sprint(f.Causes), "[]"), f.Count, f.Values, f.Row)
 	}
 	if v.Deviates {
 		text += "; deviates"

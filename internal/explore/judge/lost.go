@@ -33,8 +33,8 @@ func (j *judge) checkMissing(m *model, d *match.Difference, gaps []match.Gap) {
 	switch {
 	case len(lost) > 0 && !j.namesOtherItems(m):
 		j.addLoss(m, d, lost)
-	case len(owed) > 0:
-		j.suspect(audit.Lost, m.name, d.Lack(owed[0]))
+	case len(owed) > 0 && (j.rules.fails(audit.Lost) || m.hasState()):
+		j.doubtOutput(m, d.Lack(owed[0]))
 	case len(byPromise[undecided]) > 0:
 		j.suspect(audit.Lost, m.name, d.Lack(byPromise[undecided][0])+", and nothing shows whether the next start would add it")
 	}
@@ -42,34 +42,17 @@ func (j *judge) checkMissing(m *model, d *match.Difference, gaps []match.Gap) {
 
 func (j *judge) addLoss(m *model, d *match.Difference, lost []match.Gap) {
 	s := j.storyOf(m, lost[0]).aroundPass()
-	causes := j.causesOfLoss(s)
-	switch {
-	case s.overwritten && j.normal.readsSeveralPartitions(): // between which there is no order
+	if s.overwritten && j.normal.readsSeveralPartitions() { // between which there is no order
 		j.suspect(audit.Lost, m.name, d.Lack(lost[0]))
-	case lost[0].Item == match.NoItem:
-		f := m.finding(audit.Lost, lost, s)
-		f.Total = d.TooLow.First
-		j.addCompared(explain(f, slices.Insert(causes, 0, TotalTooLow)...))
-	default:
-		j.addCompared(explain(m.finding(audit.Missing, lost, s), causes...))
+		return
 	}
+	j.addCompared(explain(m.finding(audit.Missing, lost, s), j.causesOfLoss(s)...))
 }
 
-// checkTooLow judges totals that are too low, unless a missing record already explains them.
-func (j *judge) checkTooLow(m *model, d *match.Difference) {
-	switch {
-	case d.TooLow.Count == 0 || j.verdict.has(audit.Missing, m.name):
-	case !j.AllAccepted():
-		j.omit("totals that are too low in " + m.name + ", after a call has failed")
-	default:
-		j.checkMissing(m, d, d.TooLow.Gaps())
-	}
-}
-
-// namesOtherItems reports whether an output that names only some items names others than without faults, as a summary
+// namesOtherItems reports whether a log that names only some items names others than without faults, as a summary
 // with the first and last id of each batch does.
 func (j *judge) namesOtherItems(m *model) bool {
-	namesSome := m.Traced > 0 && m.Untraced() > 0
+	namesSome := m.state != m && m.Traced > 0 && m.Untraced() > 0
 	return namesSome && !j.Accident.does(AddsBadInput) && len(j.newlyMentioned(m, m.name)) > 0
 }
 

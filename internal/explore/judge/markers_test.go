@@ -12,7 +12,6 @@ func TestMarkers(t *testing.T) {
 	t.Parallel()
 	orders := reads("o-1 lamp", "o-2 desk", "o-3 sofa")
 	numbers := reads("1", "2", "3")
-	changes := reads("x:created", "y:created", "x:paid", "y:paid")
 	noRepeats := Rules{FailOn: []audit.Kind{audit.Redelivered}}
 	tryAll(t, map[string]trial{
 		"other batches":   {program: all(orders, out("o-1,o-2", "o-3")), run: out("o-1", "o-2,o-3"), want: "fine"},
@@ -21,7 +20,7 @@ func TestMarkers(t *testing.T) {
 		"part of a fan":   {program: all(orders, out("bill o-1", "mail o-1", "bill o-2")), run: all(out("bill o-1", "bill o-2", "bill o-2"), killed), want: "lost..."},
 		"one part for another": {
 			program: all(orders, out("bill o-1", "mail o-1", "bill o-2")), run: all(out("bill o-1", "bill o-1", "bill o-2"), killed),
-			want: `unclear: out lacks "mail o-1", and has a similar record twice`,
+			want: `unclear: out lacks "mail o-1"`,
 		},
 		"a lookup names the item": {
 			program: all(consumer, func(h *History) { h.Sources["cities"] = Source{Records: list("b"), Foreign: true} }),
@@ -55,14 +54,6 @@ func TestMarkers(t *testing.T) {
 		"numbers/size":     {program: all(numbers, out("size 2 ids 1 2", "size 1 ids 3")), run: out("size 3 ids 1 2 3"), want: "unclear..."},
 		"numbers/bare":     {program: all(numbers, out("1|1", "2|2", "3|3")), run: all(out("1|1", "2|1", "3|3"), killed), want: "unclear..."},
 
-		"keys/repeated": {
-			program: all(changes, out("1|x|created", "2|y|created", "3|x|paid", "4|y|paid")), want: "redelivered",
-			run: all(out("1|x|created", "2|y|created", "3|y|created", "4|x|paid", "5|y|paid"), killed),
-		},
-		"keys/lost": {
-			program: all(changes, out("1|x|created", "2|y|created", "3|x|paid", "4|y|paid")), want: "lost; early-commit 1 [3|x|paid]",
-			run: all(out("1|x|created", "2|y|created", "3|y|created", "4|y|paid"), killed),
-		},
 		"equal input in a batch": {program: all(reads("a", "b", "a"), out("[a, b, a]")), run: all(out("[a, b]"), killed), want: "unclear..."},
 	})
 }
@@ -88,7 +79,6 @@ func TestWithoutMarkers(t *testing.T) {
 	status := all(consumer, wrote("status", "t:generation 1"), compacted("status"), marked("status", func(o *Output) { o.Early = 1 }))
 	tryAll(t, map[string]trial{
 		"hashed":              {program: hashed, run: all(out("a", "a", "c"), killed), want: "lost; early-commit taken-for-done 1 [b]"},
-		"only the key":        {program: all(reads("k:1", "k:2", "z:3"), out("k:-", "z:-")), run: all(out("z:-"), killed), want: "lost..."},
 		"another value":       {program: hashed, run: out("a", "new", "c"), want: `unclear: out has "new" instead of "b"`},
 		"one more value":      {program: hashed, run: out("a", "b", "c", "new"), want: `unclear: out has "new", which no run without faults had...`},
 		"check decides":       {program: hashed, run: out("a", "new", "c"), rules: Rules{Checked: true}, want: "fine"},
@@ -118,35 +108,6 @@ func TestWithoutMarkers(t *testing.T) {
 	})
 }
 
-func TestTotals(t *testing.T) {
-	t.Parallel()
-	words := reads("a", "b", "a")
-	counter := all(words, out("a:2", "b:1"), wrote("app-changelog", "a:x", "b:y"), compacted("app-changelog"))
-	rows := func(lines ...string) change { return wrote(Results, lines...) }
-	const tooHigh = `duplicated; total-too-high 1 []"3" instead of "2" for the key "a"`
-	tryAll(t, map[string]trial{
-		"other steps":        {program: counter, run: out("a:1", "b:1", "a:2"), want: "fine"},
-		"too high":           {program: counter, run: all(out("a:3", "b:1"), killed), want: tooHigh},
-		"too low":            {program: counter, run: all(out("a:1", "b:1"), killed), want: `lost; total-too-low early-commit taken-for-done 1 []"1" instead of "2" for the key "a"`},
-		"absent":             {program: counter, run: out("b:1"), want: "lost..."},
-		"of longs":           {program: all(counter, out("a:\x00\x00\x00\x00\x00\x00\x00\x02", "b:1")), run: out("a:\x00\x00\x00\x00\x00\x00\x00\x03", "b:1"), want: tooHigh},
-		"steps vary":         {program: all(words, out("a:2")), second: out("a:1", "a:2"), run: out("a:3"), want: tooHigh},
-		"running":            {program: all(words, out("a:1", "b:1", "a:2")), run: all(out("a:1", "b:1", "a:2", "a:3"), killed), want: tooHigh},
-		"equal to an id":     {program: all(reads("1", "2", "3"), out("a:2", "b:1"), compacted("out")), run: all(out("a:3", "b:1"), killed), want: tooHigh},
-		"a step is left out": {program: all(words, out("a:1", "b:1", "a:2")), run: all(out("b:1", "a:2"), killed), want: "fine"},
-		"in results":         {program: all(words, rows("a|2", "b|1")), run: all(rows("a|2", "b|2"), killed), want: `duplicated; total-too-high 1 []"b|2" instead of "b|1"`},
-		"count and sum":      {program: all(words, rows("a|2|30", "b|1|5")), run: all(rows("a|3|50", "b|1|5"), killed), want: "duplicated; total-too-high..."},
-		"for each day":       {program: all(words, rows("a|30|2", "a|31|1")), run: all(rows("a|30|1", "a|31|1"), killed), want: "lost; total-too-low..."},
-		"only a count":       {program: all(words, rows("3")), run: all(rows("4"), killed), want: "duplicated; total-too-high..."},
-		"in another column":  {program: all(words, rows("2|a", "1|b")), run: all(rows("3|a", "1|b"), killed), want: `unclear: --results has "3|a" instead of "2|a"`},
-		"or attempts":        {program: all(consumer, rows("a|1", "b|1")), run: all(rows("a|2", "b|1"), killed), want: `unclear: --results has "a|2" instead of "a|1"...`},
-		"a serial with gaps": {program: all(reads("a", "b", "c", "d"), rows("1|a", "2|b", "3|c")), run: all(rows("1|a", "4|b", "6|c"), killed), want: "fine"},
-		"an id is no total":  {program: all(reads("1", "2", "3"), rows("1|1", "2|2", "3|3")), run: all(rows("1|1", "3|2", "4|3"), killed), want: "unclear..."},
-		"a serial is none":   {program: all(consumer, rows("a|1", "b|2", "c|3")), run: all(rows("a|1", "b|2", "b|3", "c|4"), killed), want: "redelivered"},
-		"events beside them": {program: all(consumer, out("k:a", "k:b"), wrote("last", "k:b"), compacted("last")), run: out("k:b"), want: "lost..."},
-	})
-}
-
 // A marker shows that a row exists, but not that it is right.
 func TestChangedRows(t *testing.T) {
 	t.Parallel()
@@ -158,11 +119,11 @@ func TestChangedRows(t *testing.T) {
 		"debited twice":      {program: all(orders, rows("o-1|70", "o-2|75")), run: all(rows("o-1|70", "o-2|50"), killed), want: "unclear..."},
 		"of two items":       {program: all(orders, rows("o-1,o-2|30")), run: all(rows("o-1,o-2|60"), killed), want: "unclear..."},
 		"in other batches":   {program: all(orders, rows("o-1,o-2")), run: rows("o-1", "o-2"), want: "fine"},
+		"serial with gaps":   {program: all(orders, rows("1|o-1", "2|o-2")), run: all(rows("1|o-1", "4|o-2"), killed), want: "fine"},
 		"random cell":        {program: all(orders, rows("o-1|17", "o-2|4")), second: rows("o-1|17", "o-2|9"), run: rows("o-1|8", "o-2|30"), want: "fine"},
 		"binary":             {program: all(orders, out("x:\x06o-1\x02"), compacted("out")), run: out("x:\x06o-1\x04"), want: "unclear..."},
 		"by a bad record":    {program: updates, run: all(rows("o-1|lamp|new", "o-2|desk|paid"), had(AddsBadInput)), want: "unclear..."},
 		"beside dead letter": {program: updates, run: all(rows("o-2|desk|new"), wrote("dead", "o-1 new lamp")), want: "unclear..."},
-		"running total":      {program: all(orders, out("x:o-1 sum 10", "x:o-2 sum 30")), run: all(out("x:o-1 sum 10", "x:o-2 sum 20"), killed), want: "unclear..."},
 		"fan-out with serial ids": {
 			program: all(orders, rows("1|o-1|debit", "2|o-1|credit")), run: all(rows("1|o-1|debit", "2|o-1|debit"), killed), want: "unclear...",
 		},
@@ -239,10 +200,7 @@ func TestSensitivity(t *testing.T) {
 	}{
 		"markers": {program: consumer, want: Sensitivity{Missing: true, Repeated: true, Replaced: true, Marker: `"a"`}},
 		"number":  {program: out("x1", "x2"), second: out("x3", "x4"), want: Sensitivity{Missing: true, Repeated: true}},
-		"table":   {program: all(reads("a", "a"), out("a:2"), compacted("out")), want: Sensitivity{Missing: true, Replaced: true}},
-		"binary total with a time": {
-			program: all(reads("a", "a"), out("a:\x04\x81"), compacted("out")), second: out("a:\x04\x82"), want: Sensitivity{Replaced: true},
-		},
+		"table":   {program: all(reads("a", "a"), out("a:2"), compacted("out")), want: Sensitivity{Missing: true, Replaced: true, State: true}},
 		"beside heartbeats": {
 			program: all(consumer, out("a", "b", "c", "x1")), second: job,
 			want: Sensitivity{Missing: true, Repeated: true, Replaced: true, OnlyMarked: true, Marker: `"a"`},

@@ -28,12 +28,26 @@ type model struct {
 	// calls is the number of calls, and causes has those that may have caused each record.
 	calls  int
 	causes []callRange
+	// state compares the output by its rows, or is nil. It is the model itself, unless that is of a log.
+	state *model
+}
+
+// hasState reports whether the output may depend on work that its markers do not show, as a total or an update does.
+func (m *model) hasState() bool {
+	switch {
+	case m.state == nil:
+		return false
+	case m.state == m:
+		return m.Unmarked > 0 || m.Untraced() > 0
+	}
+	_, repeats := m.Records.RepeatedKey()
+	return m.Unmarked > 0 && repeats
 }
 
 // Learn finds out what runs without faults have in common. It needs one run at least.
 func Learn(runs ...History) *Normal {
 	n := &Normal{History: runs[0], Sorts: map[string]Sort{}, models: map[string]*model{}}
-	n.work = n.findWork()
+	n.work = match.NewWork(n.sources()...)
 	for name := range n.Outputs {
 		n.models[name] = n.learnOutput(name, runs)
 	}
@@ -44,11 +58,11 @@ func Learn(runs ...History) *Normal {
 	return n
 }
 
-// findWork returns the calls and the input records.
-func (n *Normal) findWork() *match.Work {
+// sources returns the calls and the input records.
+func (n *Normal) sources() []match.Source {
 	var calls match.Recorder
-	for _, c := range n.Calls {
-		calls.Add(match.Record{Value: c.Text})
+	for i, c := range n.Calls {
+		calls.Add(match.Record{Value: c.Text, Offset: int64(i + 1)})
 	}
 	sources := []match.Source{{Records: calls.Records()}}
 	for _, topic := range slices.Sorted(maps.Keys(n.Sources)) {
@@ -57,7 +71,7 @@ func (n *Normal) findWork() *match.Work {
 			sources = append(sources, match.Source{Topic: topic, Records: s.Records})
 		}
 	}
-	return match.NewWork(sources...)
+	return sources
 }
 
 // isLookup reports whether a topic is a table that the work is joined with. It is never committed, while the work is.
@@ -83,7 +97,36 @@ func (n *Normal) learnOutput(name string, runs []History) *model {
 		m.Pattern = match.Learn(n.work, logs, match.Table, false)
 	}
 	m.causes = attribute(name, m.Records, runs)
+	if n.work.Len() > 0 {
+		m.state = m.learnState(logs)
+	}
 	return m
+}
+
+// learnState returns the model of the output's rows, or nil. A log has rows too, if its records may be results that add
+// up or replace each other.
+func (m *model) learnState(logs []match.Records) *model {
+	s := m
+	if m.name != Results && m.sort != Table {
+		_, repeats := m.Records.RepeatedKey()
+		if m.Varies || (m.Unmarked == 0 && !repeats) || m.Records.Len() > match.MostRows {
+			return nil
+		}
+		layout := match.Lines
+		if sameKeys(logs...) {
+			layout = match.Table
+		}
+		s = &model{Pattern: match.Learn(m.work, logs, layout, false), name: m.name, sort: Table, work: m.work, calls: m.calls}
+	}
+	if !s.HasRows() {
+		return nil
+	}
+	return s
+}
+
+// HasRows reports whether the rows of some output are compared. One run does not show which of their times vary.
+func (n *Normal) HasRows() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(n.models)), func(m *model) bool { return m.state != nil })
 }
 
 // modelOf returns the model of an output, which is empty if no run without faults has written there.
@@ -145,6 +188,6 @@ func (n *Normal) Complete(h *History, rules Rules) bool {
 			return false
 		}
 		d := m.Compare(records, m.due(h))
-		return len(d.Missing) > 0 || d.TooLow.Count > 0 || d.Changed != ""
+		return len(d.Missing) > 0 || d.Changed != "" || (m.state == m && d.Unknown != "")
 	})
 }

@@ -36,7 +36,7 @@ func (j *judge) promiseOfExit() promise {
 
 // promiseOfInput is that of a consumer about one record of a topic. places are that record, and its copies in the topics
 // that the program reads.
-func (j *judge) promiseOfInput(topic string, places []place) promise {
+func (j *judge) promiseOfInput(topic string, places []Place) promise {
 	isPassed := len(places) > 0 && !slices.ContainsFunc(places, j.isAhead)
 	// Explore restarts a consumer that fails with work left, so this one is a job, or a test.
 	failedAsJob := j.End == Failed && j.Restarts == 0 && len(j.Calls) == 0
@@ -63,7 +63,7 @@ func (j *judge) promiseOfAllInput() promise {
 	}
 	for topic, s := range j.Sources {
 		for _, r := range s.Records.All() {
-			p := place{topic, r.Partition, r.Offset}
+			p := Place{topic, r.Partition, r.Offset}
 			if !s.Lookup && j.isAhead(p) && !j.hasGoneOn(p) {
 				return undecided
 			}
@@ -73,11 +73,11 @@ func (j *judge) promiseOfAllInput() promise {
 }
 
 // isAhead reports whether the program would get a record at its next start.
-func (j *judge) isAhead(p place) bool { return p.offset >= j.Sources[p.topic].Passed[p.partition] }
+func (j *judge) isAhead(p Place) bool { return p.Offset >= j.Sources[p.Topic].Passed[p.Partition] }
 
 // hasGoneOn reports whether a consumer that commits no offsets is done with a record. A share group has no positions.
-func (j *judge) hasGoneOn(p place) bool {
-	return j.End == Succeeded || j.count("ShareGroupHeartbeat") > 0 || p.offset < j.Sources[p.topic].LeftBehind[p.partition]
+func (j *judge) hasGoneOn(p Place) bool {
+	return j.End == Succeeded || j.count("ShareGroupHeartbeat") > 0 || p.Offset < j.Sources[p.Topic].LeftBehind[p.Partition]
 }
 
 func (j *judge) unfinished() bool { return j.normal != nil && j.normal.LeavesInput(j.History) }

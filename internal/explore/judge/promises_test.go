@@ -24,7 +24,6 @@ func TestPromiseOfAJob(t *testing.T) {
 		"ignores a refusal":     {program: job, run: all(out("a", "c"), had(RefusesWrite)), want: "lost; ignored-error 1 [b]"},
 		"exits before a kill":   {program: job, run: all(out(), had(Kills)), want: "lost; no-flush 3 [a b c]"},
 		"starts over":           {program: job, run: all(out("a", "a", "b", "c"), killed), want: "redelivered"},
-		"counts again":          {program: out("a:1", "a:2"), run: all(out("a:1", "a:2", "a:3"), killed), want: "redelivered"},
 		"ignored":               {program: job, run: all(out(), audited(acks1)), rules: Rules{Ignored: []string{"out"}}, want: "fine"},
 		"check objects":         {program: job, run: func(h *History) { h.Objection = "no" }, want: "check; objected 0 []"},
 		"no accident":           {program: job, run: missed, want: "not-reached"},

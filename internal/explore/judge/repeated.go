@@ -90,23 +90,6 @@ func (j *judge) changedGroup() bool {
 	return j.normal != nil && j.Restarts > 0 && j.Groups > j.normal.Groups
 }
 
-// checkTooHigh judges totals that are too high. Unlike a repeated record, they are wrong even after a kill.
-func (j *judge) checkTooHigh(m *model, totals match.Totals) {
-	if totals.Count == 0 {
-		return
-	}
-	j.extra = true
-	switch {
-	case j.Accident.does(AddsBadInput) || j.startedOver() || j.End == TimedOut:
-	case j.repeatsCalls() || !j.AllAccepted():
-		j.omit("totals that are too high in " + m.name + ", after a call was repeated or has failed")
-	default:
-		f := m.finding(audit.Duplicated, totals.Gaps(), j.storyOfRun())
-		f.Total = totals.First
-		j.addCompared(explain(f, TotalTooHigh))
-	}
-}
-
 // checkShared finds input that two instances have both processed. No rebalance explains a repeat among these records.
 func (j *judge) checkShared(m *model) {
 	if m.sort == Table || j.Shared[m.name].Len() == 0 {

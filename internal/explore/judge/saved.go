@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -23,6 +24,17 @@ type Saved struct {
 	Rules         Rules     `json:"rules"`
 	WithoutFaults []History `json:"without_faults"`
 	Run           History   `json:"run"`
+	// Controls are those that the verdict and the summary have asked for.
+	Controls []Control `json:"controls,omitempty"`
+}
+
+// Control implements [Controls].
+func (s Saved) Control(c Change) *Control {
+	i := slices.IndexFunc(s.Controls, func(saved Control) bool { return saved.Change.String() == c.String() })
+	if i < 0 {
+		return nil
+	}
+	return &s.Controls[i]
 }
 
 // Write writes the run as JSON, without the parts that no verdict needs.

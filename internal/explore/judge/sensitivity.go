@@ -17,6 +17,10 @@ type Sensitivity struct {
 	OnlyMarked bool `json:"only_marked,omitempty"`
 	// Marker is an example, if there are markers.
 	Marker string `json:"marker,omitempty"`
+	// State is set if the output has rows that later work may change. Withheld then names the input whose lack the judge has
+	// noticed in a control run, or is "".
+	State    bool   `json:"state,omitempty"`
+	Withheld string `json:"withheld,omitempty"`
 }
 
 // CheckSensitivity changes records of an output in the first run without faults, one at a time, and judges each result.
@@ -31,6 +35,7 @@ func (n *Normal) CheckSensitivity(name string) Sensitivity {
 	}
 	total := records.Len()
 	noticed := Sensitivity{Missing: total > 0, Repeated: total > 0, Replaced: total > 0, OnlyMarked: onlyMarked, Marker: m.Example()}
+	noticed.State = m.hasState()
 	trials := min(total, mostTrials, max(1, mostRecords/max(1, total)))
 	for trial := range trials {
 		i := (total - 1) - trial*(total-1)/max(1, trials-1)
@@ -38,11 +43,30 @@ func (n *Normal) CheckSensitivity(name string) Sensitivity {
 		noticed.Missing = noticed.Missing && n.notices(name, records.Replace(i), audit.Lost)
 		noticed.Repeated = noticed.Repeated && n.notices(name, records.Replace(i, this, this), audit.Duplicated, audit.Redelivered)
 		noticed.Replaced = noticed.Replaced && (total == 1 || n.notices(name, records.Replace(i, other), audit.Lost))
-		if m.sort == Table && m.Untraced() > 0 { // lost work leaves the key, and changes only its value
-			this.Value = "\x00"
-			noticed.Missing = noticed.Missing && n.notices(name, records.Replace(i, this), audit.Lost)
+	}
+	return noticed
+}
+
+// Confirm withholds input in control runs, one record at a time, until the judge notices that in an output with state.
+// Removing a row from a copy shows little there, because a lost update removes no row.
+func (n *Normal) Confirm(name string, noticed Sensitivity, controls Controls) Sensitivity {
+	if !n.models[name].hasState() || !n.HasControls() {
+		return noticed
+	}
+	inputs := n.inputs()
+	last := len(inputs) - 1
+	for _, i := range []int{last, 0, last / 2, last - 1} { // nothing overwrites the results of the last one
+		c := controls(Change{Withheld: []Place{inputs[i].Place}})
+		if c == nil {
+			return noticed
+		}
+		if n.notices(name, c.Outputs[name], audit.Lost) {
+			noticed.Missing = true
+			noticed.Withheld = n.work.Name(inputs[i].item)
+			return noticed
 		}
 	}
+	noticed.Missing = noticed.Missing && n.models[name].Traced > 0
 	return noticed
 }
 

@@ -28,7 +28,7 @@ func (s Sort) Compared() bool { return s != Noise && s != State && s != Varying 
 // sortOf returns the sort of an output that was learned as a log, unless it is bookkeeping.
 func (n *Normal) sortOf(m *model, logs []match.Records) Sort {
 	o := n.Outputs[m.name]
-	mayBeTable := o.Compacted || m.Varies || (m.Unmarked > 0 && n.isAggregate(o))
+	mayBeTable := o.Compacted || m.Varies || (m.Unmarked > 0 && n.hasChangelog(o))
 	switch {
 	case o.Trimmed:
 		return Varying
@@ -44,12 +44,8 @@ func (n *Normal) sortOf(m *model, logs []match.Records) Sort {
 	return Masked
 }
 
-// isAggregate reports whether an output has running totals of the work, or the keys of a compacted topic, such as the
-// changelog behind it.
-func (n *Normal) isAggregate(o Output) bool {
-	if n.Work() > 0 && match.HasRunningTotals(o.Records) {
-		return true
-	}
+// hasChangelog reports whether an output has the keys of a compacted topic, as an aggregate has those of its changelog.
+func (n *Normal) hasChangelog(o Output) bool {
 	for _, other := range n.Outputs {
 		if other.Compacted && sameKeys(o.Records, other.Records) {
 			return true

@@ -11,17 +11,10 @@ import (
 // storyLines is the most that a finding tells.
 const storyLines = 14
 
-// place is the position of a record.
-type place struct {
-	topic     string
-	partition int32
-	offset    int64
-}
-
 // locate finds the records of some items in the topics that the program reads: first the input, then its copies, as in a
 // retry topic.
-func (j *judge) locate(m *model, gaps []match.Gap) map[match.Item][]place {
-	places := map[match.Item][]place{}
+func (j *judge) locate(m *model, gaps []match.Gap) map[match.Item][]Place {
+	places := map[match.Item][]Place{}
 	for _, g := range gaps {
 		if m.work.Has(g.Item) {
 			places[g.Item] = nil
@@ -36,7 +29,7 @@ func (j *judge) locate(m *model, gaps []match.Gap) map[match.Item][]place {
 			for _, r := range j.Sources[topic].Records.All() {
 				for _, it := range m.Mentions(topic, r) {
 					if _, wanted := places[it]; wanted {
-						places[it] = append(places[it], place{topic, r.Partition, r.Offset})
+						places[it] = append(places[it], Place{topic, r.Partition, r.Offset})
 					}
 				}
 			}
@@ -50,7 +43,7 @@ type story struct {
 	// work names the item, if it is a call or an input record.
 	work   string
 	output string
-	places []place
+	places []Place
 	events []Event
 	// followed is set if there is an item, and overwritten if its record is in a table's log, but no longer the last of its key.
 	followed, overwritten bool
@@ -62,13 +55,19 @@ func (j *judge) storyOfRun() story { return story{events: aroundAccident(j.Event
 // storyOf returns the story of a gap's item, if its records can be told from those of others.
 func (j *judge) storyOf(m *model, g match.Gap) story {
 	it := g.Item
-	if it == match.NoItem || !j.concerns(m, it, m.name, m.Records) {
+	if !j.concerns(m, it, m.name, m.Records) {
 		return j.storyOfRun()
 	}
 	s := story{work: m.work.Name(it), output: m.name, places: j.locate(m, []match.Gap{g})[it], followed: true}
 	s.overwritten = m.sort == Table && j.concerns(m, it, m.name, j.Outputs[m.name].Records)
+	j.follow(&s, m, it)
+	return s
+}
+
+// follow adds the events that concern an item to its story.
+func (j *judge) follow(s *story, m *model, it match.Item) {
 	calls := m.callRange(it)
-	passed := map[place]bool{}
+	passed := map[Place]bool{}
 	for _, e := range j.Events {
 		ofCall := calls == callRange{e.Call - 1, e.Call}
 		afterSend := e.Kind == Aborted && s.find(0, Sent) >= 0
@@ -76,7 +75,6 @@ func (j *judge) storyOf(m *model, g match.Gap) story {
 			s.events = append(s.events, e)
 		}
 	}
-	return s
 }
 
 // concerns reports whether some records of a topic are an item's output, or name the item.
@@ -89,15 +87,15 @@ func (j *judge) concerns(m *model, it match.Item, topic string, records match.Re
 }
 
 // touches reports whether an event delivers one of the story's records, or is the first commit past it.
-func (s story) touches(e Event, passed map[place]bool) bool {
+func (s story) touches(e Event, passed map[Place]bool) bool {
 	for _, p := range s.places {
-		if p.topic != e.Topic || p.partition != e.Partition {
+		if p.Topic != e.Topic || p.Partition != e.Partition {
 			continue
 		}
-		if e.Kind == Began || (e.Kind == Fetched && e.Offset <= p.offset && p.offset < e.End) {
+		if e.Kind == Began || (e.Kind == Fetched && e.Offset <= p.Offset && p.Offset < e.End) {
 			return true
 		}
-		if e.Kind == Committed && e.Offset > p.offset && !passed[p] {
+		if e.Kind == Committed && e.Offset > p.Offset && !passed[p] {
 			passed[p] = true
 			return true
 		}
@@ -149,7 +147,7 @@ func (s story) lines() (lines []string) {
 			i++
 			text += ", and " + s.events[i].result()
 		}
-		if e.Kind == Fetched && len(s.places) > 0 && e.Topic == s.places[0].topic {
+		if e.Kind == Fetched && len(s.places) > 0 && e.Topic == s.places[0].Topic {
 			if fetches > 0 {
 				text += " again"
 			}

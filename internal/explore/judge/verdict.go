@@ -71,10 +71,10 @@ type Finding struct {
 	Fails bool
 	Topic string
 	Count int64
-	// Values are those of the first records, and Quotes the parts that identify them. Total describes the first wrong
-	// total instead, with both values.
+	// Values are those of the first records, and Quotes the parts that identify them.
 	Values, Quotes []string
-	Total          string
+	// Row completes a sentence about the output, if a row is wrong. Count and Values are then about the input behind it.
+	Row string
 	// Work names the call or input record behind the first record, and Story is its history.
 	Work     string
 	Story    []string
@@ -91,6 +91,10 @@ type Doubt struct {
 	Output string
 	// Difference shows the records that differ.
 	Difference string
+	// State is set if they are rows. Column then names the one that has changed, or is "". NoControls is set if the input
+	// cannot be changed for control runs.
+	State, NoControls bool
+	Column            string
 }
 
 // Verdict is the judgement of a run.
@@ -102,6 +106,8 @@ type Verdict struct {
 	Unjudged []string
 	// Deviates is set if the run differs from the normal one, though its accident has not happened.
 	Deviates bool
+	// WantsControls is set if the verdict depends on control runs.
+	WantsControls bool
 }
 
 // Fails reports whether there is a finding that the user does not accept.

@@ -19,20 +19,9 @@ type Gap struct {
 	rank rank
 }
 
-// Totals are the totals that are wrong in one direction.
-type Totals struct {
-	Count int32
-	// First shows the first of them beside the right value.
-	First string
-}
-
-// Gaps returns the totals as one gap, whose item is NoItem.
-func (t Totals) Gaps() []Gap { return []Gap{{Item: NoItem, Records: t.Count, Certain: true}} }
-
 // Difference is how the records of a run differ from a pattern.
 type Difference struct {
-	Missing, Extra  []Gap
-	TooLow, TooHigh Totals
+	Missing, Extra []Gap
 	// Changed describes contents that differ although their fingerprints are there, and Unknown a record that may stand for
 	// other work than usual. Each may hide a loss, and completes a sentence about the output.
 	Changed, Unknown string
@@ -45,22 +34,12 @@ type Difference struct {
 
 // Compare compares the records of a run with the pattern.
 func (p *Pattern) Compare(records Records, due Due) *Difference {
-	if p.layout == Table {
-		records = records.lastOfEachKey()
-	}
+	records = p.current(records)
 	d := &Difference{pattern: p, records: records}
 	d.findGaps(d.countFingerprints(), due)
 	d.weighGaps(due)
-	d.compareRows()
-	// A wrong total has another shape.
-	if d.TooLow.Count+d.TooHigh.Count > 0 {
-		isShape := func(g Gap) bool { return g.rank == wholeRecord }
-		d.Missing = slices.DeleteFunc(d.Missing, isShape)
-		d.Extra = slices.DeleteFunc(d.Extra, isShape)
-		d.unknown = nil
-	}
-	if len(d.Missing) == 0 {
-		d.Changed = cmp.Or(d.Changed, p.rarerWord(records))
+	if p.table != nil {
+		d.Changed = p.changesBeyondMarkers(records, d.Missing, false).String()
 	}
 	// An unknown record does not matter where markers account for all the work, or for all the records of a log.
 	accountedFor := (p.Traced > 0 && p.Untraced() == 0) || (p.layout == Log && p.Unmarked == 0)
@@ -69,6 +48,29 @@ func (p *Pattern) Compare(records Records, due Due) *Difference {
 	}
 	return d
 }
+
+// LacksMarkers reports whether the markers of some item are certainly missing.
+func (d *Difference) LacksMarkers() bool {
+	return slices.ContainsFunc(d.Missing, func(g Gap) bool { return g.Certain && !g.isShape() })
+}
+
+// BeyondMarkers reports whether there is more to explain than markers that are missing, and records that are repeated.
+func (d *Difference) BeyondMarkers() bool {
+	isOpen := func(g Gap) bool { return !g.Certain || g.isShape() }
+	return d.Changed != "" || d.Unknown != "" || slices.ContainsFunc(d.Missing, isOpen) || (len(d.Missing) > 0 && d.HasUnknown())
+}
+
+// HasUnknown reports whether there is a record without markers that no run without faults had.
+func (d *Difference) HasUnknown() bool { return d.unknown != nil }
+
+// KeepOnlyMarkers forgets all differences in records without markers.
+func (d *Difference) KeepOnlyMarkers() {
+	d.Missing = slices.DeleteFunc(d.Missing, Gap.isShape)
+	d.Extra = slices.DeleteFunc(d.Extra, Gap.isShape)
+	d.Unknown = ""
+}
+
+func (g Gap) isShape() bool { return g.rank == wholeRecord }
 
 // countFingerprints counts the records with each fingerprint. Equal shapes are counted at the first.
 func (d *Difference) countFingerprints() []int32 {
@@ -156,8 +158,10 @@ func (p *Pattern) weigh(gaps []Gap, numberAgrees, mayHaveChanged bool) []Gap {
 	gaps = slices.CompactFunc(gaps, func(a, b Gap) bool { return a.Item == b.Item })
 	for i, g := range gaps {
 		switch {
-		case g.rank <= labeledNumber:
+		case g.rank == plainWord:
 			gaps[i].Certain = true
+		case g.rank == labeledNumber: // In a row, it may be an amount that has changed.
+			gaps[i].Certain = p.layout == Log || intactFingerprints[g.Item] == 0
 		case mayHaveChanged:
 			gaps[i].Certain = false
 		case g.rank == weakNumber: // It may be a serial id, and a service may only count its calls.
@@ -174,8 +178,7 @@ func (p *Pattern) shapesShowWork() bool {
 	if p.work.Len() == 0 || p.layout == Table {
 		return true
 	}
-	hasKeyOfInput := p.work.sharedKeys[hashOf(p.Records.At(0).Key)]
-	return p.Untraced() > 0 && (p.distinct || hasKeyOfInput || p.Unmarked >= p.Untraced())
+	return p.Untraced() > 0 && (p.distinct || p.Unmarked >= p.Untraced())
 }
 
 // Overtaken returns the items that first appear after a later item with the same key and from the same partition of

@@ -10,6 +10,7 @@
 //
 // A fingerprint must be equally frequent in all runs without faults.
 //
-// Fingerprints show that a record exists, but not that later work has changed it. So the rows of a table are also compared
-// cell by cell (rows.go), and no change is taken to be harmless.
+// Fingerprints show that a record exists, but not that later work has changed it. So rows are also compared as they are,
+// except for the columns that differ between runs without faults (rows.go). [Changes] are the rows that differ. Nothing
+// here says what a change means: package judge finds that out with control runs.
 package match

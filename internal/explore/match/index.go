@@ -20,7 +20,6 @@ type rank uint8
 const (
 	plainWord     rank = iota
 	labeledNumber      // a number with the same label as in the item
-	keyedWord          // a word together with a key
 	weakNumber         // a number with another label, which may be a serial id
 	ownWord            // a word that no call and no input record has
 	wholeRecord        // the shape of a record

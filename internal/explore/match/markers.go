@@ -12,7 +12,7 @@ func (p *Pattern) learnMarkers(runs []Records) {
 	p.fingerprints = make(index, 0, min(len(own), p.Records.Len())+1)
 	var words []word
 	for _, r := range p.Records.All() {
-		words = p.work.words(r, words)
+		words = r.words(words[:0])
 		for _, w := range words {
 			if s, found := own.fingerprintOf(w); found {
 				p.fingerprints.add(s)
@@ -21,17 +21,15 @@ func (p *Pattern) learnMarkers(runs []Records) {
 	}
 	p.keepStable(runs)
 	p.dropCoincidences()
+	// Where records change, a number is an id only if each item has a marker. Otherwise it may as well be a total.
+	_, repeatsKeys := p.Records.RepeatedKey()
+	if (p.layout != Log || repeatsKeys) && slices.Contains(p.bestRanks(), wholeRecord) {
+		p.fingerprints.keep(func(i int) bool { return p.fingerprints[i].rank == plainWord })
+	}
 	for _, best := range p.bestRanks() {
 		if best != wholeRecord {
 			p.Traced++
 		}
-	}
-	// A total may equal the number of an order by chance, but that does not happen to all orders.
-	mayHaveTotals := p.layout != Log || p.running
-	onlyNumbers := !slices.ContainsFunc(p.fingerprints, func(s fingerprint) bool { return s.rank != weakNumber })
-	if mayHaveTotals && onlyNumbers && p.Untraced() > 0 {
-		p.fingerprints = nil
-		p.Traced = 0
 	}
 }
 
@@ -131,7 +129,7 @@ func (p *Pattern) learnOwnMarkers(runs []Records) {
 // identifyingWords returns the unique words of unmarked records, except clocks and what may be serial ids. A number
 // with a label is a job's own id for its record.
 func (p *Pattern) identifyingWords() (words index) {
-	unique := p.work.uniqueWords(p.Records, Item(p.work.Len()))
+	unique := uniqueWords(p.Records, Item(p.work.Len()))
 	f := finder{Pattern: p}
 	for _, r := range p.Records.All() {
 		if len(f.markers(r)) > 0 {

@@ -2,8 +2,8 @@ package match
 
 import "slices"
 
-// mostInMaps limits the memory for rows and shared words. Larger outputs are compared only by their fingerprints.
-const mostInMaps = 100_000
+// MostRows limits the memory for rows. Larger outputs are compared only by their fingerprints.
+const MostRows = 100_000
 
 // Layout says what the records of an output are.
 type Layout int
@@ -36,30 +36,28 @@ type Pattern struct {
 	distinct bool
 	// repeatsInRecord is set if a marker may be in one record twice without faults.
 	repeatsInRecord bool
-	// running is set if the output has each step of some totals.
-	running bool
 	// table is nil if the output has no rows that are the same in all runs.
 	table *table
-	// shared has the words whose number shows a loss that markers cannot.
-	shared map[uint64]sharedWord
 }
 
 // Learn returns the pattern of an output's records in some runs without faults. ownMarkers says whether a record may
 // have markers that no call and no input record has.
 func Learn(work *Work, runs []Records, layout Layout, ownMarkers bool) *Pattern {
 	p := &Pattern{work: work, layout: layout, Exact: agree(runs, verbatim)}
-	p.running = layout != Lines && HasRunningTotals(runs[0])
-	if layout == Table {
-		runs = lastOfEachKey(runs)
+	runs = slices.Clone(runs)
+	for i, records := range runs {
+		runs[i] = p.current(records)
 	}
 	p.Records = runs[0]
 	p.learnMarkers(runs)
 	if ownMarkers {
 		p.learnOwnMarkers(runs)
 	}
-	p.learnShapes(runs)
+	rest := p.unmarked(runs)
+	p.Unmarked = rest[0].Len()
+	p.Varies = !sameLen(rest)
 	p.learnTable(runs)
-	p.learnSharedWords(runs)
+	p.learnShapes(rest)
 	f := finder{Pattern: p}
 	for _, r := range p.Records.All() {
 		p.repeatsInRecord = p.repeatsInRecord || len(f.allMarkers(r)) > len(f.markers(r))
@@ -67,11 +65,12 @@ func Learn(work *Work, runs []Records, layout Layout, ownMarkers bool) *Pattern 
 	return p
 }
 
-func lastOfEachKey(runs []Records) (tables []Records) {
-	for _, records := range runs {
-		tables = append(tables, records.lastOfEachKey())
+// current returns the records that count: of a [Table], only the last of each key.
+func (p *Pattern) current(records Records) Records {
+	if p.layout == Table {
+		return records.lastOfEachKey()
 	}
-	return tables
+	return records
 }
 
 // HasMarkers reports whether some record has a marker.
@@ -99,7 +98,7 @@ type finder struct {
 
 // allMarkers returns each occurrence of a marker in a record. Those of one marker are adjacent.
 func (f *finder) allMarkers(r Record) []hit {
-	f.words = f.work.words(r, f.words)
+	f.words = r.words(f.words[:0])
 	f.hits = f.hits[:0]
 	for _, w := range f.words {
 		if i, found := f.fingerprints.find(w.hash); found {

@@ -57,6 +57,9 @@ func contrast(got, want Record) string {
 		return got.Quote() + " instead of " + want.Quote()
 	}
 	a, b := got.text(), want.text()
+	if max(len(a), len(b)) <= longQuote {
+		return span(a, 0, len(a)) + " instead of " + span(b, 0, len(b)) + want.quoteKey("for")
+	}
 	same := 0
 	for same < min(len(a), len(b)) && a[same] == b[same] {
 		same++
@@ -67,9 +70,6 @@ func contrast(got, want Record) string {
 
 // Lack describes a missing record, and shows one that may stand for it. It completes a sentence about the output.
 func (d *Difference) Lack(g Gap) string {
-	if g.Item == NoItem {
-		return "has " + d.TooLow.First
-	}
 	want := d.pattern.RecordOf(g.Item)
 	if d.unknown == nil {
 		return "lacks " + want.Quote()
@@ -107,11 +107,7 @@ func (f *finder) quoteWord(r Record, marker word, whole bool) string {
 	if whole && len(text) <= shortQuote {
 		from, to = 0, len(text)
 	}
-	quoted := [...]string{"", "the key ", "the header "}[marker.field] + span(text, from, to)
-	if marker.withKey {
-		quoted += r.quoteKey("with")
-	}
-	return quoted
+	return [...]string{"", "the key ", "the header "}[marker.field] + span(text, from, to)
 }
 
 // Example quotes the marker of the first item, or returns "" if there are no markers.

@@ -135,6 +135,18 @@ func (r Records) lastOfEachKey() Records {
 	return r.Filter(func(i int, record Record) bool { return last[record.Key] == i })
 }
 
+// RepeatedKey returns the first key that several records have.
+func (r Records) RepeatedKey() (key string, found bool) {
+	seen := map[string]bool{}
+	for _, record := range r.All() {
+		if seen[record.Key] || len(seen) > MostRows {
+			return record.Key, seen[record.Key]
+		}
+		seen[record.Key] = record.Key != ""
+	}
+	return "", false
+}
+
 // jsonRecord is a record in JSON. If one of its texts is not UTF-8, all three are in Base64.
 type jsonRecord struct {
 	Record

@@ -1,140 +1,198 @@
 package match
 
 import (
-	"cmp"
+	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// table has the rows of the first run. A row is a record whose contents matter, and not only its fingerprints: a line of
+// table has the rows of the first run. A row is a record whose contents matter, and not only its markers: a line of
 // results, the last record of a key, or one of the several records of an item, such as its bill and its mail.
 type table struct {
-	// ids are in the order of the first run.
-	ids  []rowID
-	rows map[rowID][]row
-	// ignored has the columns that may change although no work is lost or repeated. serial has those that count up.
-	ignored, serial map[column]bool
-	// totals is how many numbers at the end of a line may be totals, such as a count and a sum.
-	totals int
+	rows []row
+	// ignored has the columns that differ between runs without faults.
+	ignored map[column]bool
 }
 
-// rowID is what a row is about: some items, a key, or all its cells except the totals at the end.
-type rowID struct {
-	items uint64 // a hash, or 0
-	text  string
+// column is the position of a word in a row. Rows with different numbers of fields are from different tables, and so
+// are rows that have different kinds of words in one position.
+type column struct {
+	field, fields, word int
+	kind                wordKind
 }
 
-// column is a position among the words of a row. Rows with different numbers of words may be from different tables.
-type column struct{ at, of int }
+type wordKind uint8
+
+const (
+	shortValue wordKind = iota
+	longID
+	timestamp
+)
+
+// cell is a word of a row. before is the text between it and the previous one.
+type cell struct {
+	column
+	before, text string
+}
 
 type row struct {
 	record Record
-	// cells are the words of the value. Clocks and ignored columns are empty.
-	cells []string
+	cells  []cell
+	// text is what is compared. It has "*" for each ignored cell that is not empty.
+	text string
+	// items are those whose markers the row has.
 	items []Item
 }
 
-// cellsOf returns the words of a value. A binary value is one cell, as random bytes would shift its columns.
-func cellsOf(r Record) (cells []string) {
+// cellsOf splits a value into fields, and those into words. The last cell has only the text after the last word. A
+// binary value is one cell, as random bytes would shift its columns.
+func cellsOf(r Record) (cells []cell) {
 	if isBinary(r.text()) {
-		return []string{r.text()}
+		return []cell{{text: r.text()}}
 	}
-	for _, w := range r.valueWords() {
-		switch {
-		case w.isClock():
-			cells = append(cells, "")
-		case w.number && strings.HasSuffix(r.text()[:w.at], "-"):
-			cells = append(cells, "-"+w.text)
-		default:
-			cells = append(cells, w.text)
+	text := strings.Join(strings.FieldsFunc(r.text(), func(c rune) bool { return c == ' ' }), " ") // without padding
+	delimiters := []string{"|", "\t", ",", " "}
+	delimiter := delimiters[max(0, slices.IndexFunc(delimiters, func(d string) bool { return strings.Contains(text, d) }))]
+	at, end := column{fields: strings.Count(text, delimiter) + 1}, 0
+	for _, w := range (Record{Value: text}).valueWords() {
+		c := cell{before: text[end:w.at], text: w.text}
+		if _, isNumber := amount(w.text); isNumber && strings.HasSuffix(c.before, "-") {
+			c.before, c.text = strings.TrimSuffix(c.before, "-"), "-"+w.text
 		}
+		if passed := strings.Count(c.before, delimiter); passed > 0 {
+			at.field += passed
+			at.word = 0
+		}
+		at.kind = kindOf(w)
+		c.column = at
+		c.text = rounded(c.text)
+		cells = append(cells, c)
+		at.word++
+		end = w.at + len(w.text)
 	}
-	return cells
+	return append(cells, cell{column: column{field: -1}, before: text[end:]})
 }
 
-// amounts returns the numbers among some cells. Words such as "nan" and "1e3" are none.
-func amounts(cells ...string) (numbers []float64) {
-	for _, cell := range cells {
-		n, err := strconv.ParseFloat(cell, 64)
-		if err == nil && strings.Trim(cell, digits+".-") == "" {
-			numbers = append(numbers, n)
-		}
+func kindOf(w word) wordKind {
+	_, isNumber := amount(w.text)
+	switch {
+	case w.isClock():
+		return timestamp
+	case len(w.text) >= longPart && !isNumber:
+		return longID
 	}
-	return numbers
+	return shortValue
 }
 
-// HasRunningTotals reports whether some key has several records, and each has a higher number than the one before.
-func HasRunningTotals(records Records) bool {
-	last := map[string][]float64{}
+// amount returns the number in a cell. Words such as "nan" are none, and neither are ids of many digits.
+func amount(text string) (float64, bool) {
+	isFloat := strings.ContainsAny(text, ".+-")
+	if strings.Trim(text, digits+".+-eE") != "" || (!isFloat && (len(text) >= longPart || strings.ContainsAny(text, "eE"))) {
+		return 0, false
+	}
+	n, err := strconv.ParseFloat(text, 64)
+	return n, err == nil
+}
+
+// rounded removes the digits of a float that depend on the order in which it was summed up.
+func rounded(text string) string {
+	const significant, smallest = 12, 1e-9
+	n, isNumber := amount(text)
+	switch {
+	case !isNumber || !strings.ContainsAny(text, ".eE"):
+		return text
+	case math.Abs(n) < smallest:
+		return "0"
+	}
+	return strconv.FormatFloat(n, 'g', significant, 64)
+}
+
+// isNull reports whether a word stands for an empty cell.
+func isNull(text string) bool {
+	return slices.Contains([]string{"", "null", "none", "nil"}, strings.ToLower(text))
+}
+
+// rowOf returns a record as a row, without its items.
+func (p *Pattern) rowOf(r Record) row {
+	next := row{record: r, cells: cellsOf(r)}
+	var text strings.Builder
+	if p.layout == Table {
+		text.WriteString(r.Key + "\n")
+	}
+	for i, c := range next.cells {
+		if p.table.ignored[c.column] && !isNull(c.text) {
+			next.cells[i].text = "*"
+		}
+		text.WriteString(c.before + next.cells[i].text)
+	}
+	next.text = text.String()
+	return next
+}
+
+func (p *Pattern) rowsOf(records Records) (rows []row) {
+	f := finder{Pattern: p}
 	for _, r := range records.All() {
-		if r.Key == "" || len(last) > mostInMaps {
-			return false
-		}
-		numbers := amounts(cellsOf(r)...)
-		before, repeated := last[r.Key]
-		if repeated && slices.Compare(numbers, before) <= 0 {
-			return false
-		}
-		last[r.Key] = numbers
+		next := p.rowOf(r)
+		next.items = itemsOf(f.markers(r))
+		rows = append(rows, next)
 	}
-	return len(last) < records.Len()
+	return rows
 }
 
-// learnTable learns nothing unless the other runs pass the comparison.
+// learnTable leaves out columns until all runs have the same rows. It learns nothing if that takes too many.
 func (p *Pattern) learnTable(runs []Records) {
 	hasFanOut := slices.ContainsFunc(p.fingerprints, func(s fingerprint) bool { return s.count > 1 })
-	hasRows := p.layout != Log || p.running || hasFanOut
-	if !hasRows || p.Records.Len() > mostInMaps {
+	mayHideWork := p.Traced > 0 && p.Untraced() > 0 // as "[a, b, a]" does, in which only b is a marker
+	if (p.layout == Log && !hasFanOut && !mayHideWork) || p.Records.Len() > MostRows {
 		return
 	}
-	p.table = p.learnColumns(runs)
-	const mostTotals = 3
-	for totals := mostTotals; totals > 0; totals-- { // until the rest of each line tells it from the others
-		p.table.totals = totals
-		p.table.rows, p.table.ids = p.rowsOf(p.Records)
-		if p.layout != Lines || p.Unmarked == 0 || len(p.table.ids) == p.Records.Len() {
-			break
+	p.table = &table{ignored: p.varyingColumns(runs)}
+	const mostAttempts = 4
+	for range mostAttempts {
+		p.table.rows = p.rowsOf(p.Records)
+		var c Changes
+		for _, records := range runs[1:] {
+			if c.Empty() {
+				c = p.changesBeyondMarkers(records, nil, p.layout != Log && !p.Varies)
+			}
+		}
+		if c.Empty() {
+			return
+		}
+		// A column may have the same cells in each run, but in other rows, as serial ids have.
+		for _, differing := range c.columns() {
+			p.table.ignored[differing] = true
 		}
 	}
-	for _, records := range runs[1:] {
-		d := &Difference{pattern: p, records: records}
-		d.compareRows()
-		if d.TooLow.Count+d.TooHigh.Count > 0 || d.Changed != "" {
-			p.table = nil
-		}
-	}
+	p.table = nil
 }
 
-// learnColumns returns a table without rows.
-func (p *Pattern) learnColumns(runs []Records) *table {
-	t := &table{ignored: map[column]bool{}, serial: map[column]bool{}}
+// varyingColumns returns the columns whose cells are not the same in all runs, or are sure to change later.
+func (p *Pattern) varyingColumns(runs []Records) map[column]bool {
+	varying := map[column]bool{}
 	columns := columnsOf(p.Records)
 	for c, cells := range columns {
-		t.serial[c] = isSerial(cells)
-		// Without a marker, a number that counts up may be a total or an id.
-		numbersRows := t.serial[c] && p.Unmarked == 0 && !p.running
 		// In a log, nothing updates a record. What is the same in all of them may be an attempt or the name of a host.
-		isConstant := p.layout == Log && p.Unmarked == 0 && cells[0] == cells[len(cells)-1]
-		t.ignored[c] = numbersRows || isConstant
+		isDetail := p.layout == Log && (c.kind == timestamp || cells[0] == cells[len(cells)-1])
+		numbersRows := p.Unmarked == 0 && (p.layout == Log || (p.layout == Lines && c.field == 0)) && isSerial(cells)
+		varying[c] = isDetail || numbersRows || (c.kind == timestamp && len(runs) == 1)
 	}
 	for _, records := range runs[1:] {
-		other := columnsOf(records)
-		for c, cells := range columns {
-			t.ignored[c] = t.ignored[c] || !slices.Equal(cells, other[c])
+		for c, cells := range columnsOf(records) {
+			varying[c] = varying[c] || !slices.Equal(cells, columns[c])
 		}
 	}
-	return t
+	return varying
 }
 
 // columnsOf returns the cells of each column, sorted.
 func columnsOf(records Records) map[column][]string {
 	columns := map[column][]string{}
 	for _, r := range records.All() {
-		cells := cellsOf(r)
-		for i, cell := range cells {
-			c := column{i, len(cells)}
-			columns[c] = append(columns[c], cell)
+		for _, c := range cellsOf(r) {
+			columns[c.column] = append(columns[c.column], c.text)
 		}
 	}
 	for _, cells := range columns {
@@ -145,141 +203,27 @@ func columnsOf(records Records) map[column][]string {
 
 // isSerial reports whether some cells are consecutive numbers. 0 and 1 may also be false and true.
 func isSerial(cells []string) bool {
-	numbers := amounts(cells...)
-	slices.Sort(numbers)
-	for i := range numbers {
-		if numbers[i] != numbers[0]+float64(i) {
-			return false
+	numbers := distinctIntegers(cells)
+	return len(numbers) > 1 && slices.Max(numbers)-slices.Min(numbers) == len(numbers)-1 && slices.Max(numbers) > 1
+}
+
+// distinctIntegers returns the numbers in some sorted cells, or nil unless each has another one.
+func distinctIntegers(cells []string) (numbers []int) {
+	for i, text := range cells {
+		n, err := strconv.Atoi(text)
+		if err != nil || (i > 0 && text == cells[i-1]) {
+			return nil
 		}
+		numbers = append(numbers, n)
 	}
-	return len(numbers) == len(cells) && len(numbers) > 1 && slices.Max(numbers) > 1
+	return numbers
 }
 
-// rowsOf returns the rows among some records by their ids, and the ids in order.
-func (p *Pattern) rowsOf(records Records) (rows map[rowID][]row, ids []rowID) {
-	rows = map[rowID][]row{}
-	f := finder{Pattern: p}
-	for _, r := range records.All() {
-		next := row{record: r, cells: p.table.visibleCells(r), items: itemsOf(f.markers(r))}
-		var id rowID
-		switch {
-		case len(next.items) > 0 && p.layout != Table:
-			for _, it := range next.items {
-				id.items = combine(id.items, uint64(it)+1)
-			}
-		case p.layout == Lines:
-			id.text = p.table.withoutTotals(next.cells)
-		case p.layout == Table || p.running:
-			id.text = r.Key
-			rows[id] = rows[id][:0] // only the last record of a key counts
-		default:
-			continue
-		}
-		if rows[id] == nil {
-			ids = append(ids, id)
-		}
-		rows[id] = append(rows[id], next)
+// nameOf returns what a user would call a column of the row: its name in JSON, or else its number.
+func (r row) nameOf(at column) string {
+	i := slices.IndexFunc(r.cells, func(c cell) bool { return c.field == at.field })
+	if i >= 0 && i+1 < len(r.cells) && strings.HasPrefix(r.cells[i+1].before, `":`) {
+		return fmt.Sprintf("the column %q", r.cells[i].text)
 	}
-	return rows, ids
-}
-
-func (t *table) visibleCells(r Record) []string {
-	cells := cellsOf(r)
-	for i := range cells {
-		if t.ignored[column{i, len(cells)}] {
-			cells[i] = ""
-		}
-	}
-	return cells
-}
-
-// withoutTotals returns the text of a line without the totals at its end. The first of several cells is no total.
-func (t *table) withoutTotals(cells []string) string {
-	words := strings.Fields(strings.Join(cells, " "))
-	end := len(words)
-	fewest := max(min(1, len(words)-1), len(words)-t.totals, 0)
-	for end > fewest && len(amounts(words[end-1])) == 1 {
-		end--
-	}
-	return strings.Join(words[:end], " ")
-}
-
-// compareRows finds wrong totals and changed rows. A row that is missing or new shows in its fingerprints instead.
-func (d *Difference) compareRows() {
-	p := d.pattern
-	if p.table == nil {
-		return
-	}
-	missing := map[Item]bool{}
-	for _, g := range d.Missing {
-		missing[g.Item] = true
-	}
-	rows, _ := p.rowsOf(d.records)
-	for _, id := range p.table.ids {
-		got, want := rows[id], p.table.rows[id]
-		if len(got) == 0 {
-			continue
-		}
-		order := p.compareTotals(got, want)
-		isReported := slices.ContainsFunc(want[0].items, func(it Item) bool { return missing[it] })
-		switch {
-		case order < 0:
-			d.TooLow.add(got[0], want[0])
-		case order > 0:
-			d.TooHigh.add(got[0], want[0])
-		case len(want[0].items) > 0 && !isReported:
-			d.Changed = cmp.Or(d.Changed, changeOf(got, want))
-		}
-	}
-}
-
-func (t *Totals) add(got, want row) {
-	if t.Count == 0 {
-		t.First = contrast(got.record, want.record)
-	}
-	t.Count++
-}
-
-// compareTotals compares the numbers of a row, or returns 0 if they may be no totals. If each row has a marker, a number
-// may as well count attempts. If the rest of a line is a serial id, its number may be the id of an order.
-func (p *Pattern) compareTotals(got, want []row) int {
-	if p.Unmarked == 0 || len(got) > 1 || len(want) > 1 {
-		return 0
-	}
-	gotCells, wantCells := got[0].cells, want[0].cells
-	isNumbered := p.table.serial[column{0, len(wantCells)}]
-	if p.layout == Lines && (isNumbered || p.table.withoutTotals(gotCells) != p.table.withoutTotals(wantCells)) {
-		return 0
-	}
-	if len(amounts(gotCells...)) != len(amounts(wantCells...)) {
-		return 0
-	}
-	return slices.Compare(amounts(gotCells...), amounts(wantCells...))
-}
-
-// changeOf describes how the rows with one id differ from the usual ones, other than by repeats, or returns "".
-func changeOf(got, want []row) string {
-	unusual := firstWithout(got, want)
-	absent := firstWithout(want, got)
-	switch {
-	case unusual != nil:
-		return "has " + contrast(unusual.record, cmp.Or(absent, &want[0]).record)
-	case absent != nil:
-		return "lacks " + absent.record.Quote() + ", and has a similar record twice"
-	}
-	return ""
-}
-
-// firstWithout returns the first of some rows that has no equal among others, or nil.
-func firstWithout(rows, others []row) *row {
-	known := map[string]bool{}
-	for _, r := range others {
-		known[strings.Join(r.cells, " ")] = true
-	}
-	for i, r := range rows {
-		if !known[strings.Join(r.cells, " ")] {
-			return &rows[i]
-		}
-	}
-	return nil
+	return fmt.Sprint("column ", at.field+1)
 }

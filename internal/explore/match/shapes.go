@@ -10,22 +10,18 @@ var hashSeed = maphash.MakeSeed()
 
 // learnShapes makes each record without a marker an item. If the runs do not agree on their shapes, all get the same
 // one, so that only their number is compared.
-func (p *Pattern) learnShapes(runs []Records) {
-	rest := p.unmarked(runs)
-	p.Unmarked = rest[0].Len()
-	p.Varies = !sameLen(rest)
+func (p *Pattern) learnShapes(rest []Records) {
 	if p.Varies || p.Unmarked == 0 {
 		return
 	}
-	p.stable = stableWords(rest)
-	if !agree(rest, p.stable.shape) {
-		p.stable = nil
+	if stable := stableWords(rest); agree(rest, stable.shape) {
+		p.stable = stable
 	}
 	var shapes index
 	f := finder{Pattern: p}
 	for i, r := range p.Records.All() {
 		if len(f.markers(r)) == 0 {
-			shapes = append(shapes, fingerprint{hash: p.stable.shape(r), item: Item(p.work.Len() + i), count: 1, rank: wholeRecord})
+			shapes = append(shapes, fingerprint{hash: p.shape(r), item: Item(p.work.Len() + i), count: 1, rank: wholeRecord})
 			p.distinct = p.distinct || shapes[0].hash != shapes[len(shapes)-1].hash
 		}
 	}
@@ -35,7 +31,15 @@ func (p *Pattern) learnShapes(runs []Records) {
 
 // findShape returns the position of the first fingerprint with the shape of a record.
 func (p *Pattern) findShape(r Record) (position int, known bool) {
-	return p.fingerprints.find(p.stable.shape(r))
+	return p.fingerprints.find(p.shape(r))
+}
+
+// shape returns the hash of a row, or else of the stable words of a record.
+func (p *Pattern) shape(r Record) uint64 {
+	if p.table != nil && p.layout != Log {
+		return maphash.String(hashSeed, p.rowOf(r).text)
+	}
+	return p.stable.shape(r)
 }
 
 // vocabulary has the ingredients of shapes that all runs have.

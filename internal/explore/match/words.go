@@ -35,8 +35,6 @@ type word struct {
 	// part is set if the word is a part of a longer one, as "o-101" is of "bill-o-101".
 	part   bool
 	number bool
-	// withKey is set if the hashes also cover the key that the record is about.
-	withKey bool
 	// bare is the hash of the text. For a number, hash also covers its label, which is the last word before it. So
 	// "order 3" and "attempt 3" have different words.
 	bare, hash, label uint64

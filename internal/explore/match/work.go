@@ -22,30 +22,14 @@ type Source struct {
 // Work is the calls and the input records of the first run without faults.
 type Work struct {
 	sources []Source
-	// sharedKeys has the hashes of the keys that several input records have.
-	sharedKeys map[uint64]bool
 	// keptWords is itemWords. It is large, and only a run with a difference needs it after learning.
 	keptWords func() index
 }
 
 // NewWork returns the work in some sources.
 func NewWork(sources ...Source) *Work {
-	w := &Work{sources: sources, sharedKeys: map[uint64]bool{}}
+	w := &Work{sources: sources}
 	w.keptWords = sync.OnceValue(w.itemWords)
-	for _, s := range sources {
-		var keys index
-		for i, r := range s.Records.All() {
-			if r.Key != "" {
-				keys.add(fingerprint{hash: hashOf(r.Key), item: Item(i)})
-			}
-		}
-		keys.tidy()
-		for _, key := range keys {
-			if key.item == NoItem {
-				w.sharedKeys[key.hash] = true
-			}
-		}
-	}
 	return w
 }
 
@@ -94,47 +78,33 @@ func (w *Work) Name(it Item) string {
 	return fmt.Sprintf("%s/%d, offset %d: %s", s.Topic, r.Partition, r.Offset, r.Quote())
 }
 
-// words returns the words of a record in list. If the record names one key that several input records have, each word
-// is also there together with that key: "cancelled" is unique only among the changes of one order.
-func (w *Work) words(r Record, list []word) []word {
-	list = r.words(list[:0])
-	if len(w.sharedKeys) == 0 {
-		return list
-	}
-	key := w.keyOf(r, list)
-	for _, x := range list {
-		if key != 0 && x.field != inKey {
-			x.bare = combine(key, x.bare)
-			x.hash = x.bare
-			x.withKey = true
-			list = append(list, x)
+// itemsWith returns, for the hash of each word of some records, the calls and input records that have it too.
+func (w *Work) itemsWith(records ...Record) map[uint64][]Item {
+	items := map[uint64][]Item{}
+	for _, r := range records {
+		for _, x := range r.words(nil) {
+			items[x.bare] = nil
 		}
 	}
-	return list
-}
-
-// keyOf returns the hash of the shared key that a record has or names. It returns 0 if there is none, or several.
-func (w *Work) keyOf(r Record, words []word) (key uint64) {
-	if w.sharedKeys[hashOf(r.Key)] {
-		return hashOf(r.Key)
-	}
-	for _, x := range words {
-		if !w.sharedKeys[x.bare] {
-			continue
+	var it Item
+	for _, s := range w.sources {
+		for _, r := range s.Records.All() {
+			for _, x := range r.words(nil) {
+				if have, wanted := items[x.bare]; wanted && (len(have) == 0 || have[len(have)-1] != it) {
+					items[x.bare] = append(have, it)
+				}
+			}
+			it++
 		}
-		if key != 0 && key != x.bare {
-			return 0
-		}
-		key = x.bare
 	}
-	return key
+	return items
 }
 
 // itemWords returns the words that only one item of a source has. A word of two sources goes to the first.
 func (w *Work) itemWords() (all index) {
 	var first Item
 	for _, s := range w.sources {
-		own := w.uniqueWords(s.Records, first)
+		own := uniqueWords(s.Records, first)
 		own.keep(func(i int) bool { return !all.has(own[i].hash) })
 		all = append(own, all...)
 		all.sort()
@@ -144,11 +114,11 @@ func (w *Work) itemWords() (all index) {
 }
 
 // uniqueWords returns the words that only one of some records has. The records are items, from first on.
-func (w *Work) uniqueWords(records Records, first Item) index {
+func uniqueWords(records Records, first Item) index {
 	own := make(index, 0, records.Len()+1)
 	var words []word
 	for i, r := range records.All() {
-		words = w.words(r, words)
+		words = r.words(words[:0])
 		for _, x := range words {
 			own.add(fingerprint{hash: x.bare, item: first + Item(i)})
 			if x.hash != x.bare {
@@ -171,8 +141,6 @@ func (x index) fingerprintOf(w word) (s fingerprint, found bool) {
 		i, found = x.find(w.bare)
 	case hasLabel:
 		s.rank = labeledNumber
-	case w.withKey && !w.number:
-		s.rank = keyedWord
 	case !w.number:
 		s.rank = plainWord
 	}
@@ -185,7 +153,7 @@ func (x index) fingerprintOf(w word) (s fingerprint, found bool) {
 // mentions returns the calls and input records that a record of some topic names, in any format. Outside an item's own
 // topic, a short word between spaces may be part of any sentence, and a number may count anything.
 func (w *Work) mentions(topic string, r Record) (items []Item) {
-	for _, x := range w.words(r, nil) {
+	for _, x := range r.words(nil) {
 		s, found := w.keptWords().fingerprintOf(x)
 		if !found || slices.Contains(items, s.item) {
 			continue

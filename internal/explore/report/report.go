@@ -82,6 +82,11 @@ type Run struct {
 	Doubt error `json:"-"`
 	// Unsaved is why the run could not be saved.
 	Unsaved error `json:"-"`
+	// WantsControls is set if the verdict depends on control runs.
+	WantsControls bool `json:"-"`
+
+	// omitted are the things that the verdict does not cover.
+	omitted []string
 }
 
 // Ending is how a program has ended.
@@ -121,10 +126,13 @@ type Finding struct {
 	avoidance *avoidance
 }
 
-// SetVerdict puts a verdict into words.
+// SetVerdict puts a verdict into words. It replaces an earlier one.
 func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, replay string) {
 	r.Outcome = v.Outcome
-	r.Unjudged = append(r.Unjudged, v.Unjudged...)
+	r.Findings = []Finding{}
+	r.Doubt = nil
+	r.omitted = v.Unjudged
+	r.WantsControls = v.WantsControls
 	r.Deviates = v.Deviates
 	when := r.Story
 	if h.Accident.Name != "" && !h.Accident.Happened {
@@ -143,7 +151,7 @@ func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, r
 	}
 	if len(v.Doubts) > 0 {
 		d := v.Doubts[0]
-		r.Doubt = judge.Undecided("in the run %s, %s: %s", Printable(r.Name), Printable(d.Difference), Printable(howToSettle(d.Output, rules)))
+		r.Doubt = judge.Undecided("in the run %s, %s: %s", Printable(r.Name), Printable(d.Difference), Printable(howToSettle(d, rules)))
 	}
 }
 
@@ -162,6 +170,13 @@ func (r *Report) Describe(n *judge.Normal, rules judge.Rules) {
 		if r.Outputs[name] == n.Sorts[name] && n.Sorts[name].Compared() && r.WithoutFaults[name] > 0 {
 			r.Noticed[name] = n.CheckSensitivity(name)
 		}
+	}
+}
+
+// Confirm checks with control runs what the judge notices in the outputs with state. Call Describe first.
+func (r *Report) Confirm(n *judge.Normal, controls judge.Controls) {
+	for name, noticed := range r.Noticed {
+		r.Noticed[name] = n.Confirm(name, noticed, controls)
 	}
 }
 
@@ -232,7 +247,7 @@ func (r *Report) Conclude() {
 		for _, f := range run.Findings {
 			r.merge(f)
 		}
-		for _, what := range run.Unjudged {
+		for _, what := range slices.Concat(run.Unjudged, run.omitted) {
 			r.Note("Not judged in some runs: %s.", what)
 		}
 		if at := run.Scenario.Point.String(); run.Outcome == judge.NotReached && !slices.Contains(unreached, at) {

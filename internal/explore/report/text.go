@@ -168,6 +168,10 @@ func claim(output string, sort judge.Sort, noticed judge.Sensitivity) string {
 	units := unitOf(output) + "s"
 	text := fmt.Sprintf("missing and repeated %s in %s", units, output)
 	switch {
+	case noticed.Withheld != "":
+		return fmt.Sprintf("the final state in %s (which differed in a control run without %s)", output, noticed.Withheld)
+	case noticed.State:
+		return fmt.Sprintf("missing %s in %s, but no control run has confirmed that a lost update shows there", units, output)
 	case sort == judge.Table:
 		return "the last value of each key in " + output
 	case !noticed.Replaced && sort != judge.Counted:
@@ -236,8 +240,8 @@ func title(f judge.Finding, e Ending, h *judge.History) string {
 		return kind + ": the program " + e.How
 	case f.Kind == judge.FailedCheck:
 		return kind + ": " + e.Objection
-	case f.Total != "":
-		return fmt.Sprintf("%s: %s has %s", kind, f.Topic, f.Total)
+	case f.Row != "":
+		return fmt.Sprintf("%s: %s %s", kind, f.Topic, f.Row)
 	case f.Kind == audit.Missing && len(h.Calls) > 0:
 		return kind + ": " + subject(f) + ", though the service accepted the call"
 	case f.Kind == audit.BrokenPromise || e.End == judge.Failed || e.End == judge.TimedOut:

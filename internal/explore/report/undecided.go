@@ -8,16 +8,28 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
-// howToSettle names the options that decide about a difference in an output. That may be "" for all of them.
-func howToSettle(output string, rules judge.Rules) string {
-	if rules.Test {
+// howToSettle names the options that decide about a doubt. Its output may be "" for all of them.
+func howToSettle(d judge.Doubt, rules judge.Rules) string {
+	advice := "add --check 'COMMAND' that decides"
+	switch {
+	case rules.Test && d.State:
+		return "explore the consumer as a program, with minikafka explore and --input, so that control runs can explain this"
+	case rules.Test:
 		return "give each record an id that is the same in every run, such as order-1"
+	case !d.State:
+		advice = "give each input record or call an id that appears in its output, such as order-1, or " + advice
+	case d.NoControls:
+		advice = "give the program its records with --input, so that control runs can explain this, or " + advice
 	}
-	advice := "give each input record or call an id that appears in its output, such as order-1, or add --check 'COMMAND' that decides"
-	if output == "" || output == judge.Results {
+	switch {
+	case d.Output == judge.Results && d.Column != "":
+		return "if " + d.Column + " may differ after an accident, as a counter or an automatic id does, leave it out of --results; otherwise " + advice
+	case d.Output == judge.Results && d.State:
+		return "if that row may differ after an accident, leave it out of --results; otherwise " + advice
+	case d.Output == "" || d.Output == judge.Results:
 		return advice
 	}
-	return "if that topic does not matter, add --ignore-topic " + output + "; otherwise " + advice
+	return "if that topic does not matter, add --ignore-topic " + d.Output + "; otherwise " + advice
 }
 
 // Varies returns the error for an output that cannot be compared.
@@ -36,5 +48,9 @@ func (r *Report) CheckSensitivity(n *judge.Normal, rules judge.Rules) error {
 	if i := slices.IndexFunc(compared, n.Varies); i >= 0 {
 		return Varies(compared[i])
 	}
-	return judge.Undecided("explore would not notice a missing record in %s: %s", strings.Join(compared, ", "), howToSettle("", rules))
+	advice := howToSettle(judge.Doubt{}, rules)
+	if r.Noticed[compared[0]].State {
+		advice = "make it show a column that each input record changes, and that is the same in each run, or add --check 'COMMAND' that decides"
+	}
+	return judge.Undecided("explore would not notice a missing record in %s: %s", strings.Join(compared, ", "), advice)
 }

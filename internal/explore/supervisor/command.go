@@ -75,7 +75,7 @@ func (c *Command) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	if spec.First && r.result.Size() > run.LargeRun {
 		debug.SetGCPercent(10) // only here, since the process of a test is the user's
 	}
-	if err == nil && spec.Faultless() {
+	if err == nil && spec.Faultless() && spec.Control == nil {
 		err = c.diagnose(&r.result, r.remains, spec.Occasion)
 	}
 	return r.result, err

@@ -38,6 +38,7 @@ type driver struct {
 
 	// afterwards gets a value when the last call may be made.
 	afterwards chan struct{}
+	numbers    []int                   // of the calls, in their order
 	outputs    map[string]judge.Output // up to the last call
 	// pacing is nil unless the accident interrupts calls. turns hands each of them to it, and is closed before the last.
 	pacing *pacing
@@ -54,18 +55,19 @@ type driver struct {
 	afterFirst, beforeLast watch.Counts
 }
 
-// prepare lists the calls.
-func (d *driver) prepare() {
+// prepare lists the calls. change is that of a control run, or nil.
+func (d *driver) prepare(change *judge.Change) {
 	d.afterwards = make(chan struct{})
 	d.turns = make(chan *inject.Call)
 	if d.command.Drive != "" {
-		d.calls = make([]judge.Call, d.command.Calls)
+		d.numbers = callNumbers(d.command.Calls, change)
 	}
-	for i := range d.calls {
-		d.calls[i].Text = callVariable.ReplaceAllLiteralString(d.command.Drive, strconv.Itoa(i+1))
-		if d.calls[i].Text == d.command.Drive { // a script reads the variable
-			d.calls[i].Text = strconv.Itoa(i + 1)
+	for _, number := range d.numbers {
+		text := callVariable.ReplaceAllLiteralString(d.command.Drive, strconv.Itoa(number))
+		if text == d.command.Drive { // a script reads the variable
+			text = strconv.Itoa(number)
 		}
+		d.calls = append(d.calls, judge.Call{Text: text})
 	}
 	d.over = len(d.calls) == 0
 }
@@ -150,7 +152,7 @@ func (d *driver) call(ctx context.Context, i int) bool {
 	}
 	var output process.Tail
 	begun := time.Now()
-	err := d.shell.run(ctx, d.callers.start, process.Command{Line: d.command.Drive, Env: []string{fmt.Sprint("MINIKAFKA_CALL=", i+1)}, Stdout: &output})
+	err := d.shell.run(ctx, d.callers.start, process.Command{Line: d.command.Drive, Env: []string{fmt.Sprint("MINIKAFKA_CALL=", d.numbers[i])}, Stdout: &output})
 	d.cluster.Watch.Events().Call(i+1, err == nil)
 	if err == nil {
 		d.cluster.Watch.Touch()

@@ -25,7 +25,7 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	}
 	ending := s.last.Ending
 	succeeded := ending.End == judge.Succeeded || ending.End == judge.Stopped
-	if err == nil && succeeded && o.AllAccepted() {
+	if err == nil && succeeded && o.AllAccepted() && s.spec.Control == nil {
 		ending.Objection = s.check(ctx)
 	}
 	ending.Output = report.Shorten(s.output.String())

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/internal/partitioner"
@@ -42,8 +43,11 @@ type feeder struct {
 	watch   *watch.Watch
 	// awaitCluster returns when records can be written.
 	awaitCluster func() error
-	// partitions has their number for each topic.
+	// partitions has their number for each topic, and starts the offsets at which their input begins.
 	partitions map[string]int
+	starts     map[accident.Target]int64
+	// change is that of a control run, or nil.
+	change *judge.Change
 	// total is the number of records, and first is where the first one goes.
 	total int
 	first accident.Target
@@ -76,8 +80,10 @@ func (f *feeder) prepare(s scenario.Scenario, isService bool) error {
 			}
 		}
 	}
+	f.starts = map[accident.Target]int64{}
 	for _, p := range c.Status().Partitions {
 		f.partitions[p.Topic]++
+		f.starts[accident.Target{Topic: p.Topic, Partition: p.Partition}] = p.HighWatermark
 	}
 	var latest accident.Target
 	for p := range f.records {
@@ -98,8 +104,8 @@ func (f *feeder) prepare(s scenario.Scenario, isService bool) error {
 	return nil
 }
 
-// records yields all records, each with its partition.
-func (f *feeder) records(yield func(accident.Target, cluster.Record) bool) {
+// givenRecords yields the user's records, each with its partition.
+func (f *feeder) givenRecords(yield func(accident.Target, cluster.Record) bool) {
 	index := 0
 	for _, in := range f.inputs {
 		for r := range in.Records {

@@ -172,6 +172,8 @@ func (m *monitor) kindOfRun() done.Run {
 	switch {
 	case m.spec.First:
 		return done.FirstRun
+	case m.spec.Control != nil:
+		return done.ControlRun
 	case m.spec.Faultless():
 		return done.RepeatedRun
 	}
@@ -190,7 +192,7 @@ func (m *monitor) program() done.Program {
 		CommitsAtWork: b.CommitsAtWork,
 		Expects:       len(m.spec.Expect) > 0,
 		HasResults:    c.Results != "",
-		HasCheck:      c.Check != "",
+		HasCheck:      c.Check != "" && m.spec.Control == nil,
 	}
 }
 

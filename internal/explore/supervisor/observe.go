@@ -40,6 +40,7 @@ func (v observer) complete(o *run.Observation) error {
 	err := v.cluster.Complete(o)
 	for topic, source := range o.Sources {
 		source.Lookup = v.command.isLookup(topic, o.Trace)
+		source.Fed = v.command.isInput(topic)
 		o.Sources[topic] = source
 	}
 	return err

@@ -92,12 +92,13 @@ func newSupervisor(ctx context.Context, command *Command, spec run.Spec, c engin
 	s.positions = newPositions(command, cluster)
 	s.instances = &instances{ctx: ctx, command: command, env: env, watch: w, output: s.output, forget: s.positions.forgetInstance}
 	s.feeder = newFeeder(command.Inputs, c, w)
+	s.feeder.change = spec.Control
 	s.results = &results{line: command.Results, shell: s.shell, faultless: spec.Faultless()}
 	s.driver = &driver{
 		command: command, faultless: spec.Faultless(), shell: s.shell, output: s.output,
 		cluster: cluster, results: s.results, callers: s.callers, instances: s.instances,
 	}
-	s.driver.prepare()
+	s.driver.prepare(spec.Control)
 	s.observer = observer{command: command, cluster: cluster, driver: s.driver, results: s.results, instances: s.instances, positions: s.positions}
 	return s
 }

@@ -1,0 +1,115 @@
+package judge
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/explore/match"
+)
+
+// Place is the position of a record. Without a topic it is a call, whose number is the offset.
+type Place struct {
+	Topic     string `json:"topic,omitempty"`
+	Partition int32  `json:"partition,omitempty"`
+	Offset    int64  `json:"offset"`
+}
+
+// Change is how the input of a control run differs from that of the first run without faults.
+type Change struct {
+	Withheld []Place `json:"withheld,omitempty"`
+	// Repeated records come twice. Consecutive ones are repeated together, as after a restart.
+	Repeated []Place `json:"repeated,omitempty"`
+	// Late records come once more, after all others.
+	Late []Place `json:"late,omitempty"`
+}
+
+// String is equal for equal changes.
+func (c Change) String() string { return fmt.Sprint(c.Withheld, c.Repeated, c.Late) }
+
+func (c Change) places() []Place { return slices.Concat(c.Withheld, c.Repeated, c.Late) }
+
+// Apply returns the input of a control run.
+func Apply[T any](c Change, input iter.Seq2[Place, T]) iter.Seq2[Place, T] {
+	withheld, repeated, late := setOf(c.Withheld), setOf(c.Repeated), setOf(c.Late)
+	return func(yield func(Place, T) bool) {
+		kept := map[Place]T{}
+		again := func(places ...Place) bool {
+			return !slices.ContainsFunc(places, func(p Place) bool {
+				record, found := kept[p]
+				return found && !yield(p, record)
+			})
+		}
+		for p, record := range input {
+			if repeated[p] || late[p] {
+				kept[p] = record
+			}
+			if !withheld[p] && !yield(p, record) {
+				return
+			}
+			var series []Place
+			for at := p; repeated[at] && !repeated[p.plus(1)]; at = at.plus(-1) {
+				series = append(series, at)
+			}
+			slices.Reverse(series)
+			if !again(series...) {
+				return
+			}
+		}
+		again(c.Late...)
+	}
+}
+
+func (p Place) plus(offsets int64) Place { return Place{p.Topic, p.Partition, p.Offset + offsets} }
+
+func setOf(places []Place) map[Place]bool {
+	set := map[Place]bool{}
+	for _, p := range places {
+		set[p] = true
+	}
+	return set
+}
+
+// Control is a run without faults whose input was changed.
+type Control struct {
+	Change  Change                   `json:"change"`
+	Outputs map[string]match.Records `json:"outputs"`
+}
+
+// Controls returns the control run for a change, or nil if there is none.
+type Controls func(Change) *Control
+
+// noControls is the [Controls] of a program that cannot be run again.
+func noControls(Change) *Control { return nil }
+
+// input is a call or a record of --input, which a control run can withhold or repeat.
+type input struct {
+	Place
+	item   match.Item
+	record match.Record
+}
+
+// inputs returns them in the order of their items.
+func (n *Normal) inputs() (all []input) {
+	var it match.Item
+	for _, s := range n.sources() {
+		for _, r := range s.Records.All() {
+			if s.Topic == "" || n.Sources[s.Topic].Fed {
+				all = append(all, input{Place{s.Topic, r.Partition, r.Offset}, it, r})
+			}
+			it++
+		}
+	}
+	return all
+}
+
+// HasControls reports whether the input can be changed for a control run, and some is left if one record is withheld.
+func (n *Normal) HasControls() bool {
+	changeable := len(n.Calls)
+	for _, s := range n.Sources {
+		if s.Fed {
+			changeable += s.Records.Len()
+		}
+	}
+	return changeable > 1
+}

@@ -1,0 +1,246 @@
+package judge
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// checkState judges the rows of an output by control runs. It reports whether that has settled all of the difference.
+func (j *judge) checkState(m *model, d *match.Difference) (settled bool) {
+	s := m.state
+	alreadyLost := j.verdict.has(audit.Missing, "") && j.rules.fails(audit.Lost)
+	if s == nil || !j.Accident.Happened || j.startedOver() || j.promiseOfRun() == excused || alreadyLost || j.lossExplained() {
+		return false
+	}
+	if s == m && !d.BeyondMarkers() {
+		return false
+	}
+	seen := s.Changes(j.Outputs[m.name].Records)
+	if s == m {
+		return !seen.Empty() && j.explainRows(m, seen)
+	}
+	// Markers say more about a log than its rows can.
+	switch {
+	case d.LacksMarkers() || (seen.Empty() && !d.BeyondMarkers()):
+	case j.accumulates(m):
+		d.KeepOnlyMarkers() // the steps of a total do not matter
+		if !seen.Empty() && !j.explainRows(s, seen) {
+			j.unexplained(s, seen)
+		}
+	case d.HasUnknown() && !seen.Empty():
+		return j.explainRows(s, seen)
+	}
+	return false
+}
+
+// accumulates reports whether the last record of a key in a log depends on earlier input, as a running total does. A
+// control run finds that out: it withholds the first input about a key that has several records.
+func (j *judge) accumulates(m *model) bool {
+	key, repeats := m.Records.RepeatedKey()
+	inputs := j.normal.inputs()
+	if !repeats || len(inputs) == 0 {
+		return false
+	}
+	first := slices.IndexFunc(inputs, func(in input) bool { return in.record.Key == key || strings.Contains(in.record.Value, key) })
+	e := j.experiment(m.state, Change{Withheld: []Place{inputs[max(0, first)].Place}})
+	return e.rows.Column() != ""
+}
+
+// explainRows looks for the control run that explains some changed rows, and judges what it has found.
+func (j *judge) explainRows(m *model, seen match.Changes) (explained bool) {
+	e, explainsAll := j.search(m, seen)
+	if e.Control == nil {
+		return false
+	}
+	allowed := j.allowed()
+	without := func(places, excused []Place) []Place {
+		return slices.DeleteFunc(slices.Clone(places), func(p Place) bool { return slices.Contains(excused, p) })
+	}
+	if !explainsAll {
+		seen = e.rows
+	}
+	j.checkWithheld(m, seen, e, without(e.Change.Withheld, allowed.Withheld))
+	j.checkRepeated(m, seen, without(e.Change.Repeated, slices.Concat(allowed.Repeated, allowed.Withheld)))
+	if late := without(e.Change.Late, allowed.places()); len(late) > 0 {
+		f, _ := j.findingOfRows(m, audit.Lost, seen, late, "came again at the end")
+		j.add(explain(f, j.causesOfOverwrite()...))
+	}
+	return explainsAll || j.verdict.Fails()
+}
+
+func (j *judge) causesOfOverwrite() []Cause {
+	switch {
+	case slices.Contains(j.Accident.Causes, Overwritten):
+		return []Cause{Overwritten}
+	case j.normal.readsSeveralPartitions():
+		return []Cause{Overtaken, Unordered}
+	}
+	return []Cause{Overtaken}
+}
+
+// checkWithheld judges input without which a control run has the same rows. It is lost if it was promised.
+func (j *judge) checkWithheld(m *model, seen match.Changes, e experiment, withheld []Place) {
+	var gaps []match.Gap
+	places := map[match.Item]Place{}
+	for _, p := range withheld {
+		j.missing = true
+		in := j.inputsByPlace()[p]
+		promise := promised
+		if p.Topic != "" {
+			promise = j.promiseOfInput(p.Topic, []Place{in.here})
+		}
+		if promise == undecided {
+			j.suspect(audit.Lost, m.name, seen.String()+", and nothing shows whether the next start would add it")
+		} else if promise == promised {
+			gaps = append(gaps, match.Gap{Item: in.item})
+			places[in.item] = p
+		}
+	}
+	var lost []Place
+	for _, g := range j.withoutDeadLetters(m, gaps) {
+		lost = append(lost, places[g.Item])
+	}
+	if len(lost) == 0 {
+		return
+	}
+	if witness := j.witnessOfWork(m, seen, e); witness != "" {
+		j.doubtRows(m, seen, fmt.Sprintf("%v, as if input had been lost, but %s that it was handled", seen, witness))
+		return
+	}
+	f, s := j.findingOfRows(m, audit.Lost, seen, lost, "was withheld")
+	causes := j.causesOfLoss(s)
+	if forgotten, _ := atLastRestart(j.moments()); slices.Equal(forgotten.Withheld, e.Change.Withheld) {
+		causes = slices.Insert(causes, min(1, max(0, 2-len(lost))), StateInMemory)
+	}
+	if v := m.Variation(j.Outputs[m.name].Records); len(v.Writers) > 0 && j.normal.inOtherPartitions(v.Writers) {
+		causes = append(causes, Unordered)
+	}
+	j.add(explain(f, causes...))
+}
+
+// witnessOfWork names what has the results of input that a control run has withheld, or returns "". The rows may then
+// only count what one process has done, as a metric does.
+func (j *judge) witnessOfWork(m *model, seen match.Changes, e experiment) string {
+	for _, name := range j.normal.Compared(j.rules) {
+		other := j.normal.models[name]
+		due := other.due(j.History)
+		if other != m && other.Compare(e.Outputs[name], due).LacksMarkers() && !other.Compare(j.Outputs[name].Records, due).LacksMarkers() {
+			return name + " shows"
+		}
+	}
+	if seen.Covers(e.rows) {
+		return ""
+	}
+	forgotten, _ := atLastRestart(j.moments())
+	if restart := j.experiment(m, forgotten); restart.Control != nil && restart.rows.Covers(seen) {
+		return "other rows show"
+	}
+	return ""
+}
+
+// checkRepeated judges input with whose repeat a control run has the same rows. Further rows are repeated work, like
+// further records in a topic. But a row that has changed is wrong, even after a kill.
+func (j *judge) checkRepeated(m *model, seen match.Changes, repeated []Place) {
+	if len(repeated) == 0 {
+		return
+	}
+	j.extra = true
+	records := j.Outputs[m.name].Records
+	// A repeat also shifts the serial ids of later rows. One at the very end cannot.
+	renumbered := m.MayBeRenumbered(records) && !j.experiment(m, Change{Late: repeated}).rows.SharesColumn(seen)
+	f, _ := j.findingOfRows(m, audit.Duplicated, seen, repeated, "came twice")
+	switch {
+	case seen.Altered() && !renumbered:
+		if column := seen.Column(); column != "" && m.name == Results {
+			f.Story = append(f.Story, "If "+column+" only counts the updates of its row, leave it out of --results.")
+		}
+		j.add(explain(f, AppliedTwice))
+	case m.name != Results || records.Len() <= m.Records.Len():
+		j.doubtRows(m, seen, seen.String()+", as it does if input comes twice")
+	default:
+		if kind, cause := j.kindOfRepeat(m.name); kind != "" {
+			f.Kind = kind
+			f.Row = fmt.Sprintf("has %d lines instead of %d", records.Len(), m.Records.Len())
+			j.add(explain(f, cause))
+		}
+	}
+}
+
+// findingOfRows returns a finding about some inputs, with the story of the first. how says what the control run did with them.
+func (j *judge) findingOfRows(m *model, kind audit.Kind, seen match.Changes, places []Place, how string) (Finding, story) {
+	first := j.inputsByPlace()[places[0]]
+	s := story{work: m.work.Name(first.item), output: m.name, followed: true}
+	if first.Topic != "" {
+		s.places = []Place{first.here}
+	}
+	j.follow(&s, m, first.item)
+	if kind == audit.Lost {
+		s = s.aroundPass()
+	}
+	f := Finding{Kind: kind, Topic: m.name, Count: int64(len(places)), Row: seen.String()}
+	var names []string
+	for _, p := range places[:min(len(places), valuesKept)] {
+		in := j.inputsByPlace()[p]
+		names = append(names, m.work.Name(in.item))
+		f.Values = append(f.Values, in.record.Value)
+	}
+	if more := len(places) - len(names); more > 0 {
+		names = append(names, fmt.Sprintf("and %d more", more))
+	}
+	f.Work = strings.Join(names, "\n")
+	f.Story = append(s.lines(), "A control run had the same result. It had no fault, but this work "+how+".")
+	return f, s
+}
+
+// unexplained doubts rows that no control run explains, unless a call that has failed may be the cause.
+func (j *judge) unexplained(m *model, seen match.Changes) {
+	j.missing = true
+	if !j.AllAccepted() {
+		j.omit("changed rows in " + m.name + ", after a call has failed")
+	} else {
+		j.doubtRows(m, seen, seen.String())
+	}
+}
+
+func (j *judge) doubtRows(m *model, seen match.Changes, difference string) {
+	j.addDoubt(Doubt{Output: m.name, Difference: m.name + " " + difference, State: true, Column: seen.Column(), NoControls: !j.normal.HasControls()})
+}
+
+func (n *Normal) inOtherPartitions(items []match.Item) bool {
+	partitions := map[Place]bool{}
+	for _, in := range n.inputs() {
+		if slices.Contains(items, in.item) {
+			partitions[Place{Topic: in.Topic, Partition: in.Partition}] = true
+		}
+	}
+	return len(partitions) > 1
+}
+
+// JudgeVariation judges how further runs without faults differ from the first. It is a finding if the row that several
+// input records write depends on which of them is handled last. notes name the other columns that differ.
+func (n *Normal) JudgeVariation(rules Rules, runs ...History) (v Verdict, notes []string) {
+	noted := map[string]string{}
+	for _, name := range n.Compared(rules) {
+		m := n.models[name]
+		for _, h := range runs {
+			if m.state != m || h.Outputs[name].Records == n.Outputs[name].Records {
+				continue
+			}
+			found := m.Variation(h.Outputs[name].Records)
+			if len(found.Writers) > 0 && rules.fails(audit.Lost) && !rules.Checked && !rules.Test {
+				f := Finding{Kind: audit.Lost, Fails: true, Topic: name, Count: 1, Row: "has " + found.Rows + " in two runs with the same input"}
+				f.Work = m.work.Name(found.Writers[0]) + "\n" + m.work.Name(found.Writers[1])
+				return Verdict{Outcome: Outcome(audit.Lost), Findings: []Finding{n.advise(explain(f, Unordered))}}, nil
+			}
+			if found.Rows != "" {
+				noted[name] = fmt.Sprintf("Not compared: %s of %s, which differs between runs without faults, as in %s.", found.Column, name, found.Rows)
+			}
+		}
+	}
+	return v, slices.Sorted(maps.Values(noted))
+}

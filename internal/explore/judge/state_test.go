@@ -1,0 +1,422 @@
+package judge
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// restart is where a program with state loses its memory, in a list of the input that it handles.
+const restart = "restart"
+
+// stateful is a program. It returns its outputs after it has handled some input, of which each record is "key value".
+type stateful func(input []string) change
+
+// keeps returns a program that updates a row for each key, and prints them as "key|row". An empty row is deleted.
+func keeps(update func(row, value string) string) stateful {
+	return func(input []string) change {
+		table := map[string]string{}
+		for _, record := range input {
+			if key, value, isRecord := strings.Cut(record, " "); isRecord {
+				table[key] = update(table[key], value)
+			}
+		}
+		var lines []string
+		for _, key := range slices.Sorted(maps.Keys(table)) {
+			if table[key] != "" {
+				lines = append(lines, key+"|"+table[key])
+			}
+		}
+		return wrote(Results, lines...)
+	}
+}
+
+func add(row, value string) string {
+	sum, _ := strconv.ParseFloat(row, 64) // a total begins empty
+	amount, _ := strconv.ParseFloat(value, 64)
+	return fmt.Sprint(sum + amount)
+}
+
+var (
+	sums    = keeps(add)
+	upserts = keeps(func(_, value string) string { return strings.TrimPrefix(value, "deleted") })
+)
+
+// each returns a program that writes a record for each input. n counts all records, and local those since a restart.
+func each(output string, record func(input string, n, local int) string) stateful {
+	return func(input []string) change {
+		var records []string
+		local := 0
+		for _, in := range input {
+			if local++; in == restart {
+				local = 0
+			} else {
+				records = append(records, record(in, len(records)+1, local))
+			}
+		}
+		return wrote(output, records...)
+	}
+}
+
+// steps writes each new total to a topic.
+func steps(input []string) change {
+	totals := map[string]string{}
+	return each("out", func(in string, _, _ int) string {
+		key, value, _ := strings.Cut(in, " ")
+		totals[key] = add(totals[key], value)
+		return key + ":" + totals[key]
+	})(input)
+}
+
+// both joins the outputs of two programs.
+func both(first, second stateful) stateful {
+	return func(input []string) change {
+		return func(h *History) {
+			first(input)(h)
+			other := history(second(input))
+			for name, o := range other.Outputs {
+				var joined match.Recorder
+				for _, records := range []match.Records{h.Outputs[name].Records, o.Records} {
+					for _, r := range records.All() {
+						joined.Add(r)
+					}
+				}
+				h.Outputs[name] = Output{Records: joined.Records()}
+			}
+		}
+	}
+}
+
+func fed(input ...string) change {
+	return all(reads(input...), func(h *History) {
+		s := h.Sources["in"]
+		s.Fed = true
+		h.Sources["in"] = s
+	})
+}
+
+// called makes a call for each input.
+func called(input ...string) change {
+	return func(h *History) {
+		h.End = Stopped
+		for _, text := range input {
+			h.Calls = append(h.Calls, Call{Text: text, Attempts: 1, Accepted: true})
+		}
+	}
+}
+
+// resumed kills an instance that has received all the input. The next one begins at an offset.
+func resumed(offset int64) change {
+	return func(h *History) {
+		killed(h)
+		end := int64(h.Input.Records)
+		if h.Events == nil {
+			h.Events = []Event{{Kind: Fetched, Topic: "in", End: end, Instance: 1}}
+		}
+		h.Events = append(h.Events, Event{Kind: Committed, Topic: "in", Offset: offset}, Event{Kind: Noted},
+			Event{Kind: Began, Topic: "in", Offset: offset, Instance: h.Restarts + 1},
+			Event{Kind: Fetched, Topic: "in", Offset: offset, End: end, Instance: h.Restarts + 1})
+	}
+}
+
+func commitsAll(h *History) {
+	h.Events = append(h.Events, Event{Kind: Committed, Topic: "in", Offset: int64(h.Input.Records)})
+}
+
+// controlsOf runs a program on changed input, and counts those runs.
+func controlsOf(program stateful, input []string, ran map[string]bool) Controls {
+	return func(c Change) *Control {
+		ran[c.String()] = true
+		places := func(yield func(Place, string) bool) {
+			for i, record := range input {
+				at := Place{Topic: "in", Offset: int64(i)}
+				if c.places()[0].Topic == "" {
+					at = Place{Offset: int64(i + 1)}
+				}
+				yield(at, record)
+			}
+		}
+		var changed []string
+		for _, record := range Apply(c, places) {
+			changed = append(changed, record)
+		}
+		control := &Control{Change: c, Outputs: map[string]match.Records{}}
+		for name, o := range history(program(changed)).Outputs {
+			control.Outputs[name] = o.Records
+		}
+		return control
+	}
+}
+
+// experimentRow is a program with state, and what becomes of its input in a run with an accident.
+type experimentRow struct {
+	program stateful
+	// input is separated by commas. handled has the indexes of the records that the program applies, and "|" for a restart.
+	input, handled string
+	// run changes the history of that run, and second that of the second run without faults.
+	run, second change
+	calls       bool
+	// want is the summary, and controls the most control runs that it may take, if that is not 0.
+	want     string
+	controls int
+}
+
+func tryExperiments(t *testing.T, rows map[string]experimentRow) {
+	t.Helper()
+	for name, c := range rows {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			input := strings.Split(c.input, ",")
+			var handled []string
+			for _, index := range c.handled {
+				if index == '|' {
+					handled = append(handled, restart)
+				} else {
+					handled = append(handled, input[index-'0'])
+				}
+			}
+			work := fed(input...)
+			if c.calls {
+				work = called(input...)
+			}
+			normal := Learn(history(work, c.program(input)), history(work, c.program(input), c.second))
+			run := history(work, c.program(handled), func(h *History) { h.Accident = Accident{Name: "pause", Happened: true} }, c.run)
+			ran := map[string]bool{}
+			v := WithControls(&run, normal, Rules{FailOn: []audit.Kind{audit.Lost, audit.Duplicated}}, controlsOf(c.program, input, ran))
+			got := summary(v)
+			if len(v.Doubts) > 0 {
+				got += " (" + v.Doubts[0].Column + ")"
+			}
+			if start, open := strings.CutSuffix(c.want, "..."); got != c.want && (!open || !strings.HasPrefix(got, start)) {
+				t.Errorf("got  %s\nwant %s\ncontrols: %v", got, c.want, ran)
+			}
+			if c.controls > 0 && len(ran) > c.controls {
+				t.Errorf("it took the controls %v, want %d", ran, c.controls)
+			}
+		})
+	}
+}
+
+const (
+	amounts  = "a 10,b 3,a 20,b 7,a 45,b 16"
+	statuses = "a new,b new,a paid,b paid"
+)
+
+func TestControlsExplainRows(t *testing.T) {
+	t.Parallel()
+	paidAt := keeps(func(row, value string) string {
+		if value == "paid" {
+			return row + "2026-05-04T08:10:01"
+		}
+		return "2026-05-04T08:10:00|"
+	})
+	tryExperiments(t, map[string]experimentRow{
+		"the same":    {program: sums, input: amounts, handled: "012|345", run: resumed(3), want: "fine"},
+		"lost":        {program: sums, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "a|55" instead of "a|75"`, controls: 1},
+		"twice":       {program: sums, input: amounts, handled: "012|2345", run: resumed(2), want: `duplicated; applied-twice 1 [a 20]has "a|95" instead of "a|75"`, controls: 2},
+		"falls/lost":  {program: sums, input: "a -10,a -3,a -20", handled: "0|2", run: resumed(2), want: `lost; early-commit 1 [a -3]has "a|-30" instead of "a|-33"`},
+		"falls/twice": {program: sums, input: "a -10,a -3,a -20", handled: "01|12", run: resumed(1), want: "duplicated..."},
+		"update":      {program: upserts, input: statuses, handled: "01|3", run: resumed(3), want: `lost; early-commit 1 [a paid]has "a|new" instead of "a|paid"`},
+		"delete":      {program: upserts, input: "a new,b new,a deleted,b paid", handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a deleted]has \"a|new\", which..."},
+		"filled in later": {
+			program: paidAt, input: statuses, handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a paid]...",
+			second: wrote(Results, "a|2026-05-04T08:11:00|2026-05-04T08:11:01", "b|2026-05-04T08:11:02|2026-05-04T08:11:03"),
+		},
+		"a time from the input":     {program: upserts, input: "a 08:10,a 08:15,b 08:15,b 08:10", handled: "0|23", run: resumed(2), want: "lost; early-commit 1 [a 08:15]..."},
+		"floats in another order":   {program: sums, input: "a 0.1,a 0.2,a 0.3,b 0.1,b 0.2,b -0.3", handled: "210543", want: "fine"},
+		"taken for done":            {program: sums, input: amounts, handled: "01|345", run: all(resumed(2), commitsAll), want: "lost; taken-for-done early-commit 1 [a 20]..."},
+		"skipped after an error":    {program: sums, input: amounts, handled: "2345", run: all(had(FailsHandler), saw(Noted)), want: "lost; skipped-on-error 2 [a 10 b 3]..."},
+		"all since the last commit": {program: sums, input: amounts, handled: "012345|012345", run: resumed(0), want: "duplicated; applied-twice 6...", controls: 4},
+		"an old result wins": {
+			program: upserts, input: "a new,a paid,a sent,b new,b paid,b sent", handled: "012345|0", run: resumed(0), want: "lost; overtaken 1 [a new]...",
+		},
+		"two losses in one total": {
+			program: sums, input: amounts, handled: "1|23|5", run: all(resumed(1), resumed(5)), want: "lost; early-commit 2 [a 10 a 45]...", controls: 4,
+		},
+		"a loss and a repeat": {
+			program: sums, input: amounts, handled: "1|234|45", run: all(resumed(1), resumed(4)),
+			want: `lost; early-commit 1 [a 10]has "a|110" instead of "a|75"; applied-twice 1 [a 45]...`,
+		},
+		"explained in part": {
+			program: sums, input: amounts, run: all(resumed(3), wrote(Results, "a|55", "b|999")), want: `lost; early-commit 1 [a 20]has "a|55" instead of "a|75"`,
+		},
+		"not explained": {
+			program: sums, input: amounts, run: all(resumed(3), wrote(Results, "a|75", "b|999")), controls: usualControls,
+			want: `unclear: --results has "b|999" instead of "b|26" (column 2)`,
+		},
+		"never received twice": {
+			program: sums, input: amounts, handled: "012|3345", want: "unclear...",
+			run: all(resumed(3), func(h *History) { h.Events[0].End = 3 }),
+		},
+		"after a bad record": {
+			program: sums, input: amounts, handled: "12345", want: "lost; skipped-on-error 1 [a 10]...",
+			run: all(fed(strings.Split("garbage,"+amounts, ",")...), had(AddsBadInput), saw(Noted)),
+		},
+		"left for the next start": {program: sums, input: amounts, handled: "01234", run: all(resumed(5), committed(5)), want: "unfinished"},
+		"a dead letter":           {program: sums, input: amounts, handled: "01|345", run: all(resumed(3), wrote("dead", "a 20")), want: "gave-up"},
+		"an amount is no marker": {
+			program: keeps(func(row, value string) string { return "qty " + add(strings.TrimPrefix(row, "qty "), value[4:]) }),
+			input:   "a qty 2,a qty 3,b qty 5,b qty 6", handled: "01|123", run: resumed(1), want: "duplicated...",
+		},
+	})
+}
+
+func TestControlsTellHarmlessDifferences(t *testing.T) {
+	t.Parallel()
+	const orders = "a 10 o-1,b 3 o-2,a 20 o-3,b 7 o-4"
+	totals := keeps(func(row, value string) string { return add(row, strings.Fields(value)[0]) })
+	bills := each("bills", func(in string, _, _ int) string { return in })
+	metric := each("metrics", func(_ string, _, local int) string { return fmt.Sprint("m:", local) })
+	numbered := each(Results, func(in string, n, _ int) string { return fmt.Sprint(n, "|", in) })
+	counted := each(Results, func(in string, _, local int) string { return fmt.Sprint(in, "|", local) })
+	forgets := func(input []string) change { return sums(input[slices.Index(input, restart)+1:]) }
+	// Like an upsert in PostgreSQL, each record uses up an id.
+	usesUpIDs := func(input []string) change {
+		n := 0
+		return keeps(func(row, _ string) string {
+			if n++; row == "" {
+				return strconv.Itoa(n)
+			}
+			return row
+		})(input)
+	}
+	seen := each(Results, func(in string, _, _ int) string { return "seen " + in })
+	tryExperiments(t, map[string]experimentRow{
+		"a metric of each process": {
+			program: both(bills, metric), input: orders, handled: "01|23", run: resumed(2),
+			want: `unclear: metrics has "2" instead of "4" for the key "m", as if input had been lost, but bills shows that it was handled (column 1)`,
+		},
+		"a counter in each row": {program: counted, input: orders, handled: "0|123", run: resumed(1), want: "unclear: --results has \"b 3 o-2|1\" instead..."},
+		"a total in memory":     {program: forgets, input: amounts, handled: "01|2345", run: resumed(2), want: "lost; state-in-memory early-commit 2..."},
+		"beside a table of ids": {
+			program: both(seen, totals), input: orders, want: "lost; taken-for-done early-commit 1 [a 20 o-3]...",
+			run: all(resumed(2), commitsAll, both(seen, func([]string) change { return wrote(Results, "a|10", "b|10") })(strings.Split(orders, ","))),
+		},
+		"serial ids":      {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: resumed(0), want: "redelivered"},
+		"ids are used up": {program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`},
+		"totals like ids": {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
+	})
+}
+
+func TestControlsExplainTopics(t *testing.T) {
+	t.Parallel()
+	hashed := each("out", func(in string, _, _ int) string { return fmt.Sprintf("%c:h%x", in[0], in) })
+	withIDs := func(input []string) change {
+		sum := ""
+		return each("out", func(in string, _, _ int) string {
+			sum = add(sum, strings.Fields(in)[1])
+			return "k:" + in[:3] + " sum " + sum
+		})(input)
+	}
+	window := func(input []string) change {
+		return func(h *History) {
+			h.Outputs["out"] = history(sums(input)).Outputs[Results]
+		}
+	}
+	tryExperiments(t, map[string]experimentRow{
+		"running/lost":       {program: steps, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "55" instead of "75" for the key "a"`},
+		"running/twice":      {program: steps, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated; applied-twice 1 [a 20]..."},
+		"a step is left out": {program: steps, input: "a 1,a 1,a 1", run: all(out("a:1", "a:3"), resumed(2)), want: "fine", controls: 1},
+		"in another order":   {program: steps, input: amounts, handled: "420135", want: "fine"},
+		"events of one key":  {program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1},
+		"beside markers":     {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
+		"without keys":       {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]..."},
+	})
+}
+
+func TestControlsExplainCalls(t *testing.T) {
+	t.Parallel()
+	const calls = "a 10,a 3,a 20,a 7"
+	afterSecond := all(killed, func(h *History) {
+		h.Events = []Event{{Kind: CallAccepted, Call: 1}, {Kind: CallAccepted, Call: 2}, {Kind: Noted}}
+	})
+	thirdRepeated := func(h *History) { h.Calls[2].Attempts = 2 }
+	tryExperiments(t, map[string]experimentRow{
+		"accepted":            {program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]..."},
+		"refused":             {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
+		"refused and another": {program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]..."},
+		"repeated by explore": {program: sums, calls: true, input: calls, handled: "01223", run: all(afterSecond, thirdRepeated), want: "fine", controls: 1},
+		"repeated by itself":  {program: sums, calls: true, input: calls, handled: "01223", run: afterSecond, want: "duplicated..."},
+	})
+}
+
+func TestStateWithoutControlsIsInDoubt(t *testing.T) {
+	t.Parallel()
+	words := reads("a", "b", "a")
+	counter := all(words, out("a:2", "b:1"), wrote("app-changelog", "a:x", "b:y"), compacted("app-changelog"))
+	rows := func(lines ...string) change { return wrote(Results, lines...) }
+	const tooHigh = `unclear: out has "3" instead of "2" for the key "a"`
+	tryAll(t, map[string]trial{
+		"other steps":        {program: counter, run: out("a:1", "b:1", "a:2"), want: "fine"},
+		"another total":      {program: counter, run: all(out("a:3", "b:1"), killed), want: tooHigh},
+		"absent":             {program: counter, run: out("b:1"), want: "lost..."},
+		"of longs":           {program: all(counter, out("a:\x00\x00\x00\x00\x00\x00\x00\x02", "b:1")), run: out("a:\x00\x00\x00\x00\x00\x00\x00\x03", "b:1"), want: tooHigh},
+		"steps vary":         {program: all(words, out("a:2")), second: out("a:1", "a:2"), run: out("a:3"), want: tooHigh},
+		"equal to an id":     {program: all(reads("1", "2", "3"), out("a:2", "b:1"), compacted("out")), run: all(out("a:3", "b:1"), killed), want: tooHigh},
+		"events beside them": {program: all(consumer, out("k:a", "k:b"), wrote("last", "k:b"), compacted("last")), run: out("k:b"), want: "lost..."},
+		"padding":            {program: all(words, rows("a  2", "b  1")), run: rows("a   2", "b   1"), want: "fine"},
+		"serial ids in another order": {
+			program: all(words, rows("1|a|2", "2|b|1")), second: rows("1|b|1", "2|a|2"), run: rows("1|a|3", "2|b|1"), want: `unclear: --results has "1|a|3"...`,
+		},
+		"a total under a random id": {
+			program: all(words, rows("id|"+id(1), "a|2")), second: rows("id|"+id(2), "a|2"), run: rows("id|"+id(3), "a|3"), want: "unclear...",
+		},
+		"null under a random id": {
+			program: all(words, rows("a|x1", "b|x2")), second: rows("a|x3", "b|x4"), run: rows("a|None", "b|x5"), want: "unclear...",
+		},
+	})
+}
+
+func TestSummaryClaimsWhatAControlHasConfirmed(t *testing.T) {
+	t.Parallel()
+	onlyKeys := keeps(func(_, _ string) string { return "seen" })
+	firstWins := keeps(func(row, value string) string { return strings.Fields(row + " " + value)[0] })
+	for name, c := range map[string]struct {
+		program  stateful
+		missing  bool
+		withheld string
+	}{
+		"updates":       {upserts, true, `in/0, offset 3: "b paid"`},
+		"inserts":       {firstWins, true, `in/0, offset 0: "a new"`},
+		"shows nothing": {onlyKeys, false, ""},
+	} {
+		input := strings.Split(statuses, ",")
+		normal := Learn(history(fed(input...), c.program(input)))
+		got := normal.Confirm(Results, normal.CheckSensitivity(Results), controlsOf(c.program, input, map[string]bool{}))
+		if got.Missing != c.missing || got.Withheld != c.withheld {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+	normal := Learn(history(fed("a", "b"), wrote(Results, "bill a", "bill b")))
+	normal.Confirm(Results, normal.CheckSensitivity(Results), func(Change) *Control {
+		t.Error("a program without state has got a control run")
+		return nil
+	})
+}
+
+func TestRowsThatDifferWithoutFaults(t *testing.T) {
+	t.Parallel()
+	input := fed("j-1 started", "j-1 done", "j-2 started", "j-2 done")
+	for name, c := range map[string]struct {
+		second []string
+		want   string
+	}{
+		"only times":         {[]string{"j-1|done|x1|09:00", "j-2|started|x2|09:01"}, ""},
+		"a random id":        {[]string{"j-1|done|x3|09:00", "j-2|started|x4|09:01"}, "Not compared: column 3 of --results"},
+		"the last one wins":  {[]string{"j-1|started|x1|09:00", "j-2|started|x2|09:01"}, `lost; unordered 1 []has "j-1|started|x1|09:00" instead of "j-1|done|x1|08:00"`},
+		"in both rows":       {[]string{"j-1|started|x1|09:00", "j-2|done|x2|09:01"}, "lost; unordered"},
+		"not from its input": {[]string{"j-1|failed|x1|09:00", "j-2|started|x2|09:01"}, "Not compared: column 2 of --results"},
+	} {
+		first, second := history(input, wrote(Results, "j-1|done|x1|08:00", "j-2|started|x2|08:01")), history(input, wrote(Results, c.second...))
+		v, notes := Learn(first, second).JudgeVariation(Rules{FailOn: []audit.Kind{audit.Lost}}, second)
+		if got := summary(v) + strings.Join(notes, ""); !strings.HasPrefix(got, c.want) || (c.want == "" && got != "") {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,215 @@
+package match
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+)
+
+// Changes are the rows in which an output differs from the runs without faults. A further copy of a row is no change.
+type Changes struct {
+	gone, added []row
+}
+
+// HasRows reports whether the rows of the output are compared.
+func (p *Pattern) HasRows() bool { return p.table != nil }
+
+// Changes compares the rows of a run with the usual ones. The pattern must have rows.
+func (p *Pattern) Changes(records Records) Changes {
+	return changesOf(p.table.rows, p.rowsOf(p.current(records)))
+}
+
+func changesOf(usual, rows []row) (c Changes) {
+	counts, known := map[string]int{}, map[string]bool{}
+	for _, r := range rows {
+		counts[r.text]++
+	}
+	for _, r := range usual {
+		known[r.text] = true
+		if counts[r.text]--; counts[r.text] < 0 {
+			c.gone = append(c.gone, r)
+		}
+	}
+	for _, r := range rows {
+		if !known[r.text] {
+			known[r.text] = true
+			c.added = append(c.added, r)
+		}
+	}
+	return c
+}
+
+// changesBeyondMarkers leaves out the rows of missing items, and those whose items have no row on the other side, as
+// they are in other batches.
+func (p *Pattern) changesBeyondMarkers(records Records, missing []Gap, withUnmarked bool) Changes {
+	rows := p.rowsOf(records)
+	isMissing := map[Item]bool{}
+	for _, g := range missing {
+		isMissing[g.Item] = true
+	}
+	withCounterpart := func(these, others []row) []row {
+		known := map[string]bool{}
+		for _, r := range others {
+			known[fmt.Sprint(r.items)] = true
+		}
+		return slices.DeleteFunc(slices.Clone(these), func(r row) bool {
+			if len(r.items) == 0 {
+				return !withUnmarked
+			}
+			return !known[fmt.Sprint(r.items)] || slices.ContainsFunc(r.items, func(it Item) bool { return isMissing[it] })
+		})
+	}
+	return changesOf(withCounterpart(p.table.rows, rows), withCounterpart(rows, p.table.rows))
+}
+
+// Empty reports whether the rows are the usual ones.
+func (c Changes) Empty() bool { return len(c.gone)+len(c.added) == 0 }
+
+// Covers reports whether c has all the changes of part.
+func (c Changes) Covers(part Changes) bool {
+	return len(changesOf(part.gone, c.gone).gone)+len(changesOf(part.added, c.added).gone) == 0
+}
+
+// pair returns the first row that is gone, and the new row that is most like it.
+func (c Changes) pair() (got, want row, found bool) {
+	best := math.MaxInt
+	for _, r := range c.added {
+		if len(c.gone) == 0 {
+			break
+		}
+		// Another key or name makes another row, while another number may be the same row with a new total or serial id.
+		distance := 0
+		if r.record.Key != c.gone[0].record.Key {
+			distance = 2 * len(r.cells)
+		}
+		for _, differing := range differingCells(r, c.gone[0]) {
+			if _, isNumber := amount(differing.text); !isNumber {
+				distance++
+			}
+			distance += 2
+		}
+		if distance < best {
+			got, want, found, best = r, c.gone[0], true, distance
+		}
+	}
+	return got, want, found
+}
+
+// differingCells returns the cells that only one of two rows has.
+func differingCells(a, b row) []cell {
+	only := func(in, other row) []cell {
+		return slices.DeleteFunc(slices.Clone(in.cells), func(c cell) bool {
+			return slices.ContainsFunc(other.cells, func(o cell) bool { return o.column == c.column && o.text == c.text })
+		})
+	}
+	return append(only(a, b), only(b, a)...)
+}
+
+// columns returns those in which the first changed row differs.
+func (c Changes) columns() (columns []column) {
+	got, want, _ := c.pair()
+	for _, differing := range differingCells(got, want) {
+		if !slices.Contains(columns, differing.column) {
+			columns = append(columns, differing.column)
+		}
+	}
+	return columns
+}
+
+// Column names the first column in which a row has changed, or returns "".
+func (c Changes) Column() string {
+	columns := c.columns()
+	if len(columns) == 0 {
+		return ""
+	}
+	return c.gone[0].nameOf(columns[0])
+}
+
+// String shows the first changed row as it is and as it should be. It completes a sentence about the output.
+func (c Changes) String() string {
+	got, want, found := c.pair()
+	switch {
+	case found:
+		return "has " + contrast(got.record, want.record)
+	case len(c.gone) > 0:
+		return "lacks " + c.gone[0].record.Quote()
+	case len(c.added) > 0:
+		return "has " + c.added[0].record.Quote() + ", which no run without faults had"
+	}
+	return ""
+}
+
+// Altered reports whether a usual row is gone, and not only new ones have been added.
+func (c Changes) Altered() bool { return len(c.gone) > 0 }
+
+// MayBeRenumbered reports whether some records differ from the usual rows only in a column that has another integer in
+// each row, as a serial id has.
+func (p *Pattern) MayBeRenumbered(records Records) bool {
+	columns := p.Changes(records).columns()
+	if len(columns) != 1 || len(distinctIntegers(columnsOf(p.Records)[columns[0]])) < 2 {
+		return false
+	}
+	without := *p
+	without.table = &table{ignored: maps.Clone(p.table.ignored)}
+	without.table.ignored[columns[0]] = true
+	without.table.rows = without.rowsOf(p.Records)
+	return without.Changes(records).Empty()
+}
+
+// SharesColumn reports whether the first changed rows of c and other differ in the same column.
+func (c Changes) SharesColumn(other Changes) bool {
+	return slices.ContainsFunc(c.columns(), func(at column) bool { return slices.Contains(other.columns(), at) })
+}
+
+// Weight sums up those changes of part that concern the same rows as c, in one number. If changes are independent or add
+// to the same totals, their weights add up. So weights predict which changes may together make up c.
+func (c Changes) Weight(part Changes) (sum float64) {
+	concerned := map[uint64]bool{}
+	for _, r := range slices.Concat(c.gone, c.added) {
+		form, _ := r.weight()
+		concerned[form] = true
+	}
+	for i, r := range slices.Concat(part.gone, part.added) {
+		form, weight := r.weight()
+		if i < len(part.gone) {
+			weight = -weight
+		}
+		if concerned[form] {
+			sum += weight
+		}
+	}
+	return sum
+}
+
+// weight returns a hash of the row without its numbers, and a sum of its numbers with factors that follow from that hash.
+func (r row) weight() (form uint64, weight float64) {
+	numbers := []float64{1}
+	form = hashOf(r.record.Key)
+	for _, c := range r.cells {
+		if n, isNumber := amount(c.text); isNumber {
+			numbers = append(numbers, n)
+		} else {
+			form = combine(form, hashOf(c.text))
+		}
+	}
+	for i, n := range numbers {
+		weight += n * (1 + float64(combine(form, uint64(i)+1))/math.MaxUint64)
+	}
+	return form, weight
+}
+
+// Concerned returns the calls and input records that share a word with a changed row, unless all of them have that word.
+func (c Changes) Concerned(work *Work) map[Item]bool {
+	var rows []Record
+	for _, r := range slices.Concat(c.gone, c.added) {
+		rows = append(rows, r.record)
+	}
+	concerned := map[Item]bool{}
+	for _, items := range work.itemsWith(rows...) {
+		for _, it := range items {
+			concerned[it] = concerned[it] || len(items) < work.Len()
+		}
+	}
+	return concerned
+}
