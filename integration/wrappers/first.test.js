@@ -31,6 +31,16 @@ test('an unclean election', withCluster(async (kafka) => {
   assert.equal((await kafka.audit()).lost.length, 1)
 }, { brokers: 2, topics: { orders: 1 } }))
 
+test('the leader before and after an election', withCluster(async (kafka) => {
+  assert.equal((await kafka.leader('bills', 0)).id, -1)
+  const old = await kafka.leader('orders', 0)
+  assert.equal(old.id, (await kafka.partition('orders', 0)).leader)
+  await old.crash()
+  const next = await kafka.waitLeader('orders', 0)
+  assert.notEqual(next.id, old.id)
+  assert.equal((await kafka.leader('orders', 0)).id, next.id)
+}, { topics: 'orders' }))
+
 test('committed offsets', withCluster(async (kafka) => {
   await kafka.produce('orders', ['a', 'b'], 1)
   assert.equal(await kafka.committedOffset('readers', 'orders', 1), -1)
@@ -51,6 +61,7 @@ test('single records', withCluster(async (kafka) => {
 
 test('wrong arguments lead to the right ones', withCluster(async (kafka) => {
   await assert.rejects(kafka.produce('orders', 'a', 'b'), /The method is produce\(topic: string/)
+  await assert.rejects(kafka.produce('orders', 0, ['a']), /the partition comes after/)
   await assert.rejects(kafka.produce('orders', [{ id: 1 }]), /JSON.stringify/)
   await assert.rejects(kafka.produce({ topic: 'orders', messages: [] }), /The method is produce/)
   await assert.rejects(kafka.createTopic({ topic: 'bills' }), /The method is createTopic/)

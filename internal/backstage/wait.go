@@ -20,7 +20,7 @@ func LeaderOf(topic string, partition int32) string {
 // ISROf says what WaitISR waits for.
 func ISROf(topic string, partition int32, ids []int32) string {
 	if len(ids) == 0 {
-		return fmt.Sprintf("the ISR of %s/%d to be all replicas", topic, partition)
+		return fmt.Sprintf("the ISR of %s/%d to be all replicas (to wait for a smaller ISR, name its brokers)", topic, partition)
 	}
 	return fmt.Sprintf("the ISR of %s/%d to be %v", topic, partition, ids)
 }

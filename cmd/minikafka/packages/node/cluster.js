@@ -137,6 +137,7 @@ class Cluster {
   /** @type {api.Cluster['produce']} */
   async produce(topic, records, options) {
     if (records === undefined) throw new TypeError('minikafka: the records are missing')
+    if (typeof records === 'number') throw new TypeError('minikafka: the partition comes after the records')
     await execute(['--control', this.control, 'produce', '--format=json', ...placed(topic, options)], encode([records].flat()))
   }
 
@@ -158,7 +159,14 @@ class Cluster {
   controller(id = 0) { return node(this, `controller:${id}`) }
 
   /** @type {api.Cluster['leader']} */
-  leader(topic, partition) { return node(this, place(topic, partition)) }
+  leader(topic, partition) {
+    // The topic may be created later.
+    const withId = () => this.partition(topic, partition).then((state) => state.leader, () => -1)
+      .then((id) => Object.assign(node(this, place(topic, partition)), { id }))
+    /** @type {PromiseLike<api.Leader>} */
+    const awaitable = { then: (resolve, reject) => withId().then(resolve, reject) }
+    return Object.assign(node(this, place(topic, partition)), awaitable)
+  }
 
   /** @param {unknown[]} command whose result names a leader */
   async #chosen(...command) { return this.broker((await this.run(...command)).leader) }

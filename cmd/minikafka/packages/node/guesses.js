@@ -110,7 +110,7 @@ function similar(guess, names) {
 
 /** @type {(type: string, guess: string) => string} */
 function advice(type, guess) {
-  if (type === 'Node' && guess === 'id') return 'It stands for whichever node has the role. For a fixed broker with an id, await waitLeader.'
+  if (type === 'Node' && guess === 'id') return 'To get the id of a leader, await leader() or waitLeader().'
   const own = members(type)
   const all = new Map(own)
   if (type === 'Cluster') for (const [name, declaration] of members('Node')) all.set(`broker.${name}`, `broker(id).${declaration}`)

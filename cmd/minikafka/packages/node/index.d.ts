@@ -70,8 +70,8 @@ export class Cluster {
   /** The broker with this id, which you can crash, restart and so on. Ids begin at 0. */
   broker(id: number): Broker
   controller(id?: number): Node
-  /** The broker that leads a partition when a method is called. After a crash or pause, restart and resume find it too. */
-  leader(topic: string, partition: number): Node
+  /** The broker that leads a partition when a method is called. After a crash or pause, restart and resume find it too. Await it to get an id. */
+  leader(topic: string, partition: number): Node & PromiseLike<Leader>
   /** Waits until a partition has a leader, and returns that broker. */
   waitLeader(topic: string, partition: number, options?: WaitOptions): Promise<Broker>
   /** The brokers that have a replica of a partition and do not lead it, whether they are running or not. */
@@ -170,6 +170,12 @@ export interface Node {
 
 /** A node that stays the same broker, whoever leads later. */
 export interface Broker extends Node {
+  readonly id: number
+}
+
+/** A node whose methods act on the broker that leads when they are called. */
+export interface Leader extends Node {
+  /** The broker that led when this node was awaited, or -1 if there was none. */
   readonly id: number
 }
 

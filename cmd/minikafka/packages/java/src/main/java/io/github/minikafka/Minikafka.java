@@ -421,7 +421,11 @@ public class Minikafka implements AutoCloseable {
 
     /** Lets the next request of a kind, such as "Produce", fail with an error, such as "NOT_ENOUGH_REPLICAS". */
     public Fault fault(String api, String error) {
-        return fault(Fault.api(api), Fault.error(error));
+        return fault(api, error, 1);
+    }
+
+    public Fault fault(String api, String error, int count) {
+        return fault(Fault.api(api), Fault.error(error), Fault.count(count));
     }
 
     // Waits, and a look inside
