@@ -48,7 +48,7 @@ func (h *History) callsCauseAll(name string) bool {
 
 // callRange returns the calls of which one has caused an item. Calls are the first items.
 func (m *model) callRange(it match.Item) callRange {
-	record := int(it) - m.work.Len()
+	record := int(it) - m.Work.Len()
 	switch {
 	case int(it) < m.calls:
 		return callRange{int(it), int(it) + 1}

@@ -71,10 +71,10 @@ func (j *judge) checkOutput(m *model) {
 	if records == j.normal.Outputs[m.name].Records {
 		return
 	}
-	d := m.Compare(records, m.due(j.History))
+	d := m.compare(j.History)
 	if slices.Contains(j.rules.Expected, m.name) {
 		// The audit counts the records, but it cannot see a repeated one hide a missing one.
-		isOther := func(g match.Gap) bool { return !g.Certain || !m.work.Has(g.Item) }
+		isOther := func(g match.Gap) bool { return !g.Certain || !m.Work.Has(g.Item) }
 		j.checkMissing(m, d, slices.DeleteFunc(d.Missing, isOther))
 		return
 	}
@@ -90,14 +90,14 @@ func (j *judge) checkOutput(m *model) {
 
 // checkUnexplained doubts the differences that may hide a loss. Bad input may add a record, and shifts the offsets in a
 // log. An unknown record may also be a dead letter, in a log that has some without faults too.
-func (j *judge) checkUnexplained(m *model, d *match.Difference) {
-	j.missing = j.missing || d.Changed != "" || d.Unknown != ""
-	isLog := m.name != Results && m.sort != Table
+func (j *judge) checkUnexplained(m *model, d difference) {
+	j.missing = j.missing || !d.changed.Empty() || d.Unknown != ""
+	isLog := m.Layout == match.Log
 	badInput := j.Accident.does(AddsBadInput)
 	switch {
 	case !j.owesSameOutput() || (isLog && badInput):
-	case d.Changed != "":
-		j.doubtOutput(m, d.Changed)
+	case !d.changed.Empty():
+		j.doubtOutput(m, d.changed.String())
 	case d.Unknown == "" || badInput:
 	case !isLog || len(j.newlyMentioned(m, m.name)) == 0:
 		j.doubtOutput(m, d.Unknown)
@@ -107,7 +107,7 @@ func (j *judge) checkUnexplained(m *model, d *match.Difference) {
 // doubtOutput doubts a difference in an output. Of state, it shows the rows.
 func (j *judge) doubtOutput(m *model, difference string) {
 	if m.hasState() || m.state == m {
-		if seen := m.state.Changes(j.Outputs[m.name].Records); !seen.Empty() {
+		if seen := m.state.table.Changes(j.Outputs[m.name].Records); !seen.Empty() {
 			j.unexplained(m, seen)
 			return
 		}

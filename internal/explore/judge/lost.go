@@ -11,7 +11,7 @@ import (
 )
 
 // checkMissing judges the items that have too few records. They are lost if they were promised, and are no dead letters.
-func (j *judge) checkMissing(m *model, d *match.Difference, gaps []match.Gap) {
+func (j *judge) checkMissing(m *model, d difference, gaps []match.Gap) {
 	if len(gaps) == 0 {
 		return
 	}
@@ -23,7 +23,7 @@ func (j *judge) checkMissing(m *model, d *match.Difference, gaps []match.Gap) {
 	byPromise := map[promise][]match.Gap{}
 	for _, g := range gaps {
 		p := j.promiseOfRun()
-		if topic := m.work.Topic(g.Item); topic != "" {
+		if topic := m.Work.Topic(g.Item); topic != "" {
 			p = j.promiseOfInput(topic, places[g.Item])
 		}
 		byPromise[p] = append(byPromise[p], g)
@@ -40,7 +40,7 @@ func (j *judge) checkMissing(m *model, d *match.Difference, gaps []match.Gap) {
 	}
 }
 
-func (j *judge) addLoss(m *model, d *match.Difference, lost []match.Gap) {
+func (j *judge) addLoss(m *model, d difference, lost []match.Gap) {
 	s := j.storyOf(m, lost[0]).aroundPass()
 	if s.overwritten && j.normal.readsSeveralPartitions() { // between which there is no order
 		j.suspect(audit.Lost, m.name, d.Lack(lost[0]))
@@ -109,7 +109,7 @@ func (j *judge) withoutDeadLetters(m *model, gaps []match.Gap) []match.Gap {
 		}
 	}
 	needed := min(1, len(gaps)) // One input record may have caused all the records that cannot be traced.
-	needed = max(needed, len(slices.DeleteFunc(slices.Clone(gaps), func(g match.Gap) bool { return !m.work.Has(g.Item) })))
+	needed = max(needed, len(slices.DeleteFunc(slices.Clone(gaps), func(g match.Gap) bool { return !m.Work.Has(g.Item) })))
 	if j.Accident.does(AddsBadInput) {
 		needed++ // for the bad record's own
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/internal/explore/rows"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -24,10 +25,11 @@ type model struct {
 	*match.Pattern
 	name string
 	sort Sort
-	work *match.Work
 	// calls is the number of calls, and causes has those that may have caused each record.
 	calls  int
 	causes []callRange
+	// table is nil if the rows of the output are not compared.
+	table *rows.Table
 	// state compares the output by its rows, or is nil. It is the model itself, unless that is of a log.
 	state *model
 }
@@ -91,11 +93,12 @@ func (n *Normal) learnOutput(name string, runs []History) *model {
 	}
 	// What input or changing rows have caused may be totals, of which every word counts.
 	ownMarkers := n.Work() == 0 || (n.Input.Foreign == 0 && n.callsCauseAll(name))
-	m := &model{Pattern: match.Learn(n.work, logs, layout, ownMarkers), name: name, work: n.work, calls: len(n.Calls)}
+	m := &model{Pattern: match.Learn(n.work, logs, layout, ownMarkers), name: name, calls: len(n.Calls)}
 	m.sort = n.sortOf(m, logs)
 	if m.sort == Table {
 		m.Pattern = match.Learn(n.work, logs, match.Table, false)
 	}
+	m.learnRows(logs)
 	m.causes = attribute(name, m.Records, runs)
 	if n.work.Len() > 0 {
 		m.state = m.learnState(logs)
@@ -103,11 +106,34 @@ func (n *Normal) learnOutput(name string, runs []History) *model {
 	return m
 }
 
+func (m *model) learnRows(logs []match.Records) {
+	m.table = rows.Learn(m.Pattern, logs)
+	if m.table != nil && m.Layout != match.Log {
+		m.UseRows(m.table.Text)
+	}
+}
+
+// difference is how an output of a run differs from the normal one.
+type difference struct {
+	*match.Difference
+	// changed are the rows that have their markers, but other contents.
+	changed rows.Changes
+}
+
+func (m *model) compare(h *History) difference {
+	records := h.Outputs[m.name].Records
+	d := difference{Difference: m.Compare(records, m.due(h))}
+	if m.table != nil {
+		d.changed = m.table.InMarkedRows(records, d.Missing)
+	}
+	return d
+}
+
 // learnState returns the model of the output's rows, or nil. A log has rows too, if its records may be results that add
 // up or replace each other.
 func (m *model) learnState(logs []match.Records) *model {
 	s := m
-	if m.name != Results && m.sort != Table {
+	if m.Layout == match.Log {
 		_, repeats := m.Records.RepeatedKey()
 		if m.Varies || (m.Unmarked == 0 && !repeats) || m.Records.Len() > match.MostRows {
 			return nil
@@ -116,9 +142,10 @@ func (m *model) learnState(logs []match.Records) *model {
 		if sameKeys(logs...) {
 			layout = match.Table
 		}
-		s = &model{Pattern: match.Learn(m.work, logs, layout, false), name: m.name, sort: Table, work: m.work, calls: m.calls}
+		s = &model{Pattern: match.Learn(m.Work, logs, layout, false), name: m.name, sort: Table, calls: m.calls}
+		s.learnRows(logs)
 	}
-	if !s.HasRows() {
+	if s.table == nil {
 		return nil
 	}
 	return s
@@ -187,7 +214,7 @@ func (n *Normal) Complete(h *History, rules Rules) bool {
 		if records == n.Outputs[name].Records {
 			return false
 		}
-		d := m.Compare(records, m.due(h))
-		return len(d.Missing) > 0 || d.Changed != "" || (m.state == m && d.Unknown != "")
+		d := m.compare(h)
+		return len(d.Missing) > 0 || !d.changed.Empty() || (m.state == m && d.Unknown != "")
 	})
 }

@@ -7,22 +7,27 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/internal/explore/rows"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
 // checkState judges the rows of an output by control runs. It reports whether that has settled all of the difference.
-func (j *judge) checkState(m *model, d *match.Difference) (settled bool) {
+func (j *judge) checkState(m *model, d difference) (settled bool) {
 	s := m.state
 	alreadyLost := j.verdict.has(audit.Missing, "") && j.rules.fails(audit.Lost)
 	if s == nil || !j.Accident.Happened || j.startedOver() || j.promiseOfRun() == excused || alreadyLost || j.lossExplained() {
 		return false
 	}
-	if s == m && !d.BeyondMarkers() {
+	if s == m && !d.BeyondMarkers() && d.changed.Empty() {
 		return false
 	}
-	seen := s.Changes(j.Outputs[m.name].Records)
+	seen := s.table.Changes(j.Outputs[m.name].Records)
+	if s == m && seen.Empty() { // a serial id has passed for a marker
+		d.KeepOnlyRepeats()
+		return false
+	}
 	if s == m {
-		return !seen.Empty() && j.explainRows(m, seen)
+		return j.explainRows(m, seen)
 	}
 	// Markers say more about a log than its rows can.
 	switch {
@@ -48,11 +53,11 @@ func (j *judge) accumulates(m *model) bool {
 	}
 	first := slices.IndexFunc(inputs, func(in input) bool { return in.record.Key == key || strings.Contains(in.record.Value, key) })
 	e := j.experiment(m.state, Change{Withheld: []Place{inputs[max(0, first)].Place}})
-	return e.rows.Column() != ""
+	return e.changes.Column() != ""
 }
 
 // explainRows looks for the control run that explains some changed rows, and judges what it has found.
-func (j *judge) explainRows(m *model, seen match.Changes) (explained bool) {
+func (j *judge) explainRows(m *model, seen rows.Changes) (explained bool) {
 	e, explainsAll := j.search(m, seen)
 	if e.Control == nil {
 		return false
@@ -62,7 +67,7 @@ func (j *judge) explainRows(m *model, seen match.Changes) (explained bool) {
 		return slices.DeleteFunc(slices.Clone(places), func(p Place) bool { return slices.Contains(excused, p) })
 	}
 	if !explainsAll {
-		seen = e.rows
+		seen = e.changes
 	}
 	j.checkWithheld(m, seen, e, without(e.Change.Withheld, allowed.Withheld))
 	j.checkRepeated(m, seen, without(e.Change.Repeated, slices.Concat(allowed.Repeated, allowed.Withheld)))
@@ -84,7 +89,7 @@ func (j *judge) causesOfOverwrite() []Cause {
 }
 
 // checkWithheld judges input without which a control run has the same rows. It is lost if it was promised.
-func (j *judge) checkWithheld(m *model, seen match.Changes, e experiment, withheld []Place) {
+func (j *judge) checkWithheld(m *model, seen rows.Changes, e experiment, withheld []Place) {
 	var gaps []match.Gap
 	places := map[match.Item]Place{}
 	for _, p := range withheld {
@@ -117,7 +122,7 @@ func (j *judge) checkWithheld(m *model, seen match.Changes, e experiment, withhe
 	if forgotten, _ := atLastRestart(j.moments()); slices.Equal(forgotten.Withheld, e.Change.Withheld) {
 		causes = slices.Insert(causes, min(1, max(0, 2-len(lost))), StateInMemory)
 	}
-	if v := m.Variation(j.Outputs[m.name].Records); len(v.Writers) > 0 && j.normal.inOtherPartitions(v.Writers) {
+	if v := m.table.Variation(j.Outputs[m.name].Records); len(v.Writers) > 0 && j.normal.inOtherPartitions(v.Writers) {
 		causes = append(causes, Unordered)
 	}
 	j.add(explain(f, causes...))
@@ -125,7 +130,7 @@ func (j *judge) checkWithheld(m *model, seen match.Changes, e experiment, withhe
 
 // witnessOfWork names what has the results of input that a control run has withheld, or returns "". The rows may then
 // only count what one process has done, as a metric does.
-func (j *judge) witnessOfWork(m *model, seen match.Changes, e experiment) string {
+func (j *judge) witnessOfWork(m *model, seen rows.Changes, e experiment) string {
 	for _, name := range j.normal.Compared(j.rules) {
 		other := j.normal.models[name]
 		due := other.due(j.History)
@@ -133,11 +138,11 @@ func (j *judge) witnessOfWork(m *model, seen match.Changes, e experiment) string
 			return name + " shows"
 		}
 	}
-	if seen.Covers(e.rows) {
+	if seen.Covers(e.changes) {
 		return ""
 	}
 	forgotten, _ := atLastRestart(j.moments())
-	if restart := j.experiment(m, forgotten); restart.Control != nil && restart.rows.Covers(seen) {
+	if restart := j.experiment(m, forgotten); restart.Control != nil && restart.changes.Covers(seen) {
 		return "other rows show"
 	}
 	return ""
@@ -145,14 +150,14 @@ func (j *judge) witnessOfWork(m *model, seen match.Changes, e experiment) string
 
 // checkRepeated judges input with whose repeat a control run has the same rows. Further rows are repeated work, like
 // further records in a topic. But a row that has changed is wrong, even after a kill.
-func (j *judge) checkRepeated(m *model, seen match.Changes, repeated []Place) {
+func (j *judge) checkRepeated(m *model, seen rows.Changes, repeated []Place) {
 	if len(repeated) == 0 {
 		return
 	}
 	j.extra = true
 	records := j.Outputs[m.name].Records
 	// A repeat also shifts the serial ids of later rows. One at the very end cannot.
-	renumbered := m.MayBeRenumbered(records) && !j.experiment(m, Change{Late: repeated}).rows.SharesColumn(seen)
+	renumbered := m.table.MayBeRenumbered(records) && !j.experiment(m, Change{Late: repeated}).changes.SharesColumn(seen)
 	f, _ := j.findingOfRows(m, audit.Duplicated, seen, repeated, "came twice")
 	switch {
 	case seen.Altered() && !renumbered:
@@ -172,9 +177,9 @@ func (j *judge) checkRepeated(m *model, seen match.Changes, repeated []Place) {
 }
 
 // findingOfRows returns a finding about some inputs, with the story of the first. how says what the control run did with them.
-func (j *judge) findingOfRows(m *model, kind audit.Kind, seen match.Changes, places []Place, how string) (Finding, story) {
+func (j *judge) findingOfRows(m *model, kind audit.Kind, seen rows.Changes, places []Place, how string) (Finding, story) {
 	first := j.inputsByPlace()[places[0]]
-	s := story{work: m.work.Name(first.item), output: m.name, followed: true}
+	s := story{work: m.Work.Name(first.item), output: m.name, followed: true}
 	if first.Topic != "" {
 		s.places = []Place{first.here}
 	}
@@ -186,7 +191,7 @@ func (j *judge) findingOfRows(m *model, kind audit.Kind, seen match.Changes, pla
 	var names []string
 	for _, p := range places[:min(len(places), valuesKept)] {
 		in := j.inputsByPlace()[p]
-		names = append(names, m.work.Name(in.item))
+		names = append(names, m.Work.Name(in.item))
 		f.Values = append(f.Values, in.record.Value)
 	}
 	if more := len(places) - len(names); more > 0 {
@@ -198,7 +203,7 @@ func (j *judge) findingOfRows(m *model, kind audit.Kind, seen match.Changes, pla
 }
 
 // unexplained doubts rows that no control run explains, unless a call that has failed may be the cause.
-func (j *judge) unexplained(m *model, seen match.Changes) {
+func (j *judge) unexplained(m *model, seen rows.Changes) {
 	j.missing = true
 	if !j.AllAccepted() {
 		j.omit("changed rows in " + m.name + ", after a call has failed")
@@ -207,7 +212,7 @@ func (j *judge) unexplained(m *model, seen match.Changes) {
 	}
 }
 
-func (j *judge) doubtRows(m *model, seen match.Changes, difference string) {
+func (j *judge) doubtRows(m *model, seen rows.Changes, difference string) {
 	j.addDoubt(Doubt{Output: m.name, Difference: m.name + " " + difference, State: true, Column: seen.Column(), NoControls: !j.normal.HasControls()})
 }
 
@@ -231,10 +236,10 @@ func (n *Normal) JudgeVariation(rules Rules, runs ...History) (v Verdict, notes 
 			if m.state != m || h.Outputs[name].Records == n.Outputs[name].Records {
 				continue
 			}
-			found := m.Variation(h.Outputs[name].Records)
+			found := m.table.Variation(h.Outputs[name].Records)
 			if len(found.Writers) > 0 && rules.fails(audit.Lost) && !rules.Checked && !rules.Test {
 				f := Finding{Kind: audit.Lost, Fails: true, Topic: name, Count: 1, Row: "has " + found.Rows + " in two runs with the same input"}
-				f.Work = m.work.Name(found.Writers[0]) + "\n" + m.work.Name(found.Writers[1])
+				f.Work = m.Work.Name(found.Writers[0]) + "\n" + m.Work.Name(found.Writers[1])
 				return Verdict{Outcome: Outcome(audit.Lost), Findings: []Finding{n.advise(explain(f, Unordered))}}, nil
 			}
 			if found.Rows != "" {

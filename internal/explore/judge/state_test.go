@@ -298,7 +298,11 @@ func TestControlsTellHarmlessDifferences(t *testing.T) {
 			program: both(seen, totals), input: orders, want: "lost; taken-for-done early-commit 1 [a 20 o-3]...",
 			run: all(resumed(2), commitsAll, both(seen, func([]string) change { return wrote(Results, "a|10", "b|10") })(strings.Split(orders, ","))),
 		},
-		"serial ids":      {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: resumed(0), want: "redelivered"},
+		"serial ids": {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: resumed(0), want: "redelivered"},
+		"ids like serial ids": {
+			program: each(Results, func(in string, n, _ int) string { return fmt.Sprint(n, "|order ", in) }),
+			input:   "1,2,3", handled: "01|12", run: resumed(1), want: "redelivered",
+		},
 		"ids are used up": {program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`},
 		"totals like ids": {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
 	})
@@ -382,8 +386,8 @@ func TestSummaryClaimsWhatAControlHasConfirmed(t *testing.T) {
 		missing  bool
 		withheld string
 	}{
-		"updates":       {upserts, true, `in/0, offset 3: "b paid"`},
-		"inserts":       {firstWins, true, `in/0, offset 0: "a new"`},
+		"updates":       {upserts, true, "in/0, offset 3"},
+		"inserts":       {firstWins, true, "in/0, offset 0"},
 		"shows nothing": {onlyKeys, false, ""},
 	} {
 		input := strings.Split(statuses, ",")

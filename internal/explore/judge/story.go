@@ -16,7 +16,7 @@ const storyLines = 14
 func (j *judge) locate(m *model, gaps []match.Gap) map[match.Item][]Place {
 	places := map[match.Item][]Place{}
 	for _, g := range gaps {
-		if m.work.Has(g.Item) {
+		if m.Work.Has(g.Item) {
 			places[g.Item] = nil
 		}
 	}
@@ -58,7 +58,7 @@ func (j *judge) storyOf(m *model, g match.Gap) story {
 	if !j.concerns(m, it, m.name, m.Records) {
 		return j.storyOfRun()
 	}
-	s := story{work: m.work.Name(it), output: m.name, places: j.locate(m, []match.Gap{g})[it], followed: true}
+	s := story{work: m.Work.Name(it), output: m.name, places: j.locate(m, []match.Gap{g})[it], followed: true}
 	s.overwritten = m.sort == Table && j.concerns(m, it, m.name, j.Outputs[m.name].Records)
 	j.follow(&s, m, it)
 	return s

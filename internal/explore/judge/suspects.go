@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/internal/explore/rows"
 )
 
 // lane is the input of one partition in the run with the accident, or its calls.
@@ -175,7 +175,7 @@ func (j *judge) allowed() (c Change) {
 }
 
 // suspects returns the changes that may explain some rows, the likeliest first.
-func (j *judge) suspects(seen match.Changes) (changes []Change) {
+func (j *judge) suspects(seen rows.Changes) (changes []Change) {
 	moments := j.moments()
 	forgotten, replayed := atLastRestart(moments)
 	allowed := j.allowed()

@@ -22,9 +22,8 @@ type Gap struct {
 // Difference is how the records of a run differ from a pattern.
 type Difference struct {
 	Missing, Extra []Gap
-	// Changed describes contents that differ although their fingerprints are there, and Unknown a record that may stand for
-	// other work than usual. Each may hide a loss, and completes a sentence about the output.
-	Changed, Unknown string
+	// Unknown describes a record that may stand for other work than usual. It completes a sentence about the output.
+	Unknown string
 
 	pattern *Pattern
 	records Records
@@ -34,15 +33,12 @@ type Difference struct {
 
 // Compare compares the records of a run with the pattern.
 func (p *Pattern) Compare(records Records, due Due) *Difference {
-	records = p.current(records)
+	records = p.Current(records)
 	d := &Difference{pattern: p, records: records}
 	d.findGaps(d.countFingerprints(), due)
 	d.weighGaps(due)
-	if p.table != nil {
-		d.Changed = p.changesBeyondMarkers(records, d.Missing, false).String()
-	}
 	// An unknown record does not matter where markers account for all the work, or for all the records of a log.
-	accountedFor := (p.Traced > 0 && p.Untraced() == 0) || (p.layout == Log && p.Unmarked == 0)
+	accountedFor := (p.Traced > 0 && p.Untraced() == 0) || (p.Layout == Log && p.Unmarked == 0)
 	if len(d.Missing) == 0 && d.unknown != nil && !accountedFor {
 		d.Unknown = "has " + d.unknown.Quote() + ", which no run without faults had"
 	}
@@ -56,8 +52,9 @@ func (d *Difference) LacksMarkers() bool {
 
 // BeyondMarkers reports whether there is more to explain than markers that are missing, and records that are repeated.
 func (d *Difference) BeyondMarkers() bool {
-	isOpen := func(g Gap) bool { return !g.Certain || g.isShape() }
-	return d.Changed != "" || d.Unknown != "" || slices.ContainsFunc(d.Missing, isOpen) || (len(d.Missing) > 0 && d.HasUnknown())
+	isUncertain := func(g Gap) bool { return !g.Certain }
+	mayHaveChanged := slices.ContainsFunc(d.Missing, Gap.isShape) || (len(d.Missing) > 0 && d.HasUnknown())
+	return d.Unknown != "" || mayHaveChanged || slices.ContainsFunc(d.Missing, isUncertain) || slices.ContainsFunc(d.Extra, isUncertain)
 }
 
 // HasUnknown reports whether there is a record without markers that no run without faults had.
@@ -68,6 +65,14 @@ func (d *Difference) KeepOnlyMarkers() {
 	d.Missing = slices.DeleteFunc(d.Missing, Gap.isShape)
 	d.Extra = slices.DeleteFunc(d.Extra, Gap.isShape)
 	d.Unknown = ""
+}
+
+// KeepOnlyRepeats forgets all differences but extra records, and takes those to be certain.
+func (d *Difference) KeepOnlyRepeats() {
+	d.Missing = nil
+	for i := range d.Extra {
+		d.Extra[i].Certain = true
+	}
 }
 
 func (g Gap) isShape() bool { return g.rank == wholeRecord }
@@ -128,11 +133,11 @@ func (d *Difference) findGaps(counts []int32, due Due) {
 func (d *Difference) weighGaps(due Due) {
 	p := d.pattern
 	var owed int64
-	for it := range Item(p.work.Len()) {
+	for it := range Item(p.Work.Len()) {
 		least, _ := due(it)
 		owed += int64(least)
 	}
-	got, usual, items := int64(d.records.Len()), int64(p.Records.Len()), int64(p.work.Len())
+	got, usual, items := int64(d.records.Len()), int64(p.Records.Len()), int64(p.Work.Len())
 	d.Missing = p.weigh(d.Missing, got < usual*owed/max(1, items), d.unknown != nil)
 	d.Extra = p.weigh(d.Extra, got > usual, false)
 	// A failed call excuses each record that it may have caused. But if each call has a record, the others must have one.
@@ -147,7 +152,7 @@ func (p *Pattern) weigh(gaps []Gap, numberAgrees, mayHaveChanged bool) []Gap {
 	if len(gaps) == 0 {
 		return nil
 	}
-	intactFingerprints := make([]int32, p.work.Len()+p.Records.Len()) // those of each item that have no gap
+	intactFingerprints := make([]int32, p.Work.Len()+p.Records.Len()) // those of each item that have no gap
 	for _, s := range p.fingerprints {
 		intactFingerprints[s.item]++
 	}
@@ -161,11 +166,11 @@ func (p *Pattern) weigh(gaps []Gap, numberAgrees, mayHaveChanged bool) []Gap {
 		case g.rank == plainWord:
 			gaps[i].Certain = true
 		case g.rank == labeledNumber: // In a row, it may be an amount that has changed.
-			gaps[i].Certain = p.layout == Log || intactFingerprints[g.Item] == 0
+			gaps[i].Certain = p.Layout == Log || intactFingerprints[g.Item] == 0
 		case mayHaveChanged:
 			gaps[i].Certain = false
 		case g.rank == weakNumber: // It may be a serial id, and a service may only count its calls.
-			gaps[i].Certain = intactFingerprints[g.Item] == 0 && (numberAgrees || p.work.Topic(g.Item) != "")
+			gaps[i].Certain = intactFingerprints[g.Item] == 0 && (numberAgrees || p.Work.Topic(g.Item) != "")
 		default:
 			gaps[i].Certain = g.rank != wholeRecord || p.shapesShowWork()
 		}
@@ -175,7 +180,7 @@ func (p *Pattern) weigh(gaps []Gap, numberAgrees, mayHaveChanged bool) []Gap {
 
 // shapesShowWork reports whether the records without markers stand for work. Otherwise they may be summaries or heartbeats.
 func (p *Pattern) shapesShowWork() bool {
-	if p.work.Len() == 0 || p.layout == Table {
+	if p.Work.Len() == 0 || p.Layout == Table {
 		return true
 	}
 	return p.Untraced() > 0 && (p.distinct || p.Unmarked >= p.Untraced())
@@ -189,7 +194,7 @@ func (p *Pattern) Overtaken(records Records, due Due) (late []Gap) {
 		source    *Source
 		partition int32
 	}
-	if p.layout != Log {
+	if p.Layout != Log {
 		return nil
 	}
 	partitions := p.partitions()
@@ -208,7 +213,7 @@ func (p *Pattern) Overtaken(records Records, due Due) (late []Gap) {
 				continue
 			}
 			seen[h.item] = true
-			source, _ := p.work.find(h.item)
+			source, _ := p.Work.find(h.item)
 			l := lane{r.Key, source, partitions[h.item]}
 			if h.item < latest[l] {
 				late = append(late, Gap{Item: h.item, Records: 1, Certain: true})
@@ -221,7 +226,7 @@ func (p *Pattern) Overtaken(records Records, due Due) (late []Gap) {
 
 // partitions returns the partition of each item.
 func (p *Pattern) partitions() (all []int32) {
-	for _, s := range append(slices.Clone(p.work.sources), Source{Records: p.Records}) {
+	for _, s := range append(slices.Clone(p.Work.sources), Source{Records: p.Records}) {
 		for _, r := range s.Records.All() {
 			all = append(all, r.Partition)
 		}

@@ -10,7 +10,5 @@
 //
 // A fingerprint must be equally frequent in all runs without faults.
 //
-// Fingerprints show that a record exists, but not that later work has changed it. So rows are also compared as they are,
-// except for the columns that differ between runs without faults (rows.go). [Changes] are the rows that differ. Nothing
-// here says what a change means: package judge finds that out with control runs.
+// Fingerprints show that a record exists, but not that later work has changed it. Package rows compares that.
 package match

@@ -8,7 +8,7 @@ import (
 
 // learnMarkers finds the words of calls and input records that are markers in this output.
 func (p *Pattern) learnMarkers(runs []Records) {
-	own := p.work.itemWords()
+	own := p.Work.itemWords()
 	p.fingerprints = make(index, 0, min(len(own), p.Records.Len())+1)
 	var words []word
 	for _, r := range p.Records.All() {
@@ -23,7 +23,7 @@ func (p *Pattern) learnMarkers(runs []Records) {
 	p.dropCoincidences()
 	// Where records change, a number is an id only if each item has a marker. Otherwise it may as well be a total.
 	_, repeatsKeys := p.Records.RepeatedKey()
-	if (p.layout != Log || repeatsKeys) && slices.Contains(p.bestRanks(), wholeRecord) {
+	if (p.Layout != Log || repeatsKeys) && slices.Contains(p.bestRanks(), wholeRecord) {
 		p.fingerprints.keep(func(i int) bool { return p.fingerprints[i].rank == plainWord })
 	}
 	for _, best := range p.bestRanks() {
@@ -86,7 +86,7 @@ func (p *Pattern) dropBeside(beaten func(h, other hit) bool) {
 
 // bestRanks returns the best rank among the markers of each call and input record, or wholeRecord if it has none.
 func (p *Pattern) bestRanks() []rank {
-	best := slices.Repeat([]rank{wholeRecord}, p.work.Len())
+	best := slices.Repeat([]rank{wholeRecord}, p.Work.Len())
 	for _, s := range p.fingerprints {
 		best[s.item] = min(best[s.item], s.rank)
 	}
@@ -116,7 +116,7 @@ func (p *Pattern) learnOwnMarkers(runs []Records) {
 	if rest[0].Len() == 0 {
 		return
 	}
-	own := &Pattern{work: p.work, Records: rest[0], fingerprints: p.identifyingWords()}
+	own := &Pattern{Work: p.Work, Records: rest[0], fingerprints: p.identifyingWords()}
 	own.keepStable(rest)
 	own.keepLongestSeries()
 	allMarked := !slices.ContainsFunc(own.unmarked(rest), func(left Records) bool { return left.Len() > 0 })
@@ -129,7 +129,7 @@ func (p *Pattern) learnOwnMarkers(runs []Records) {
 // identifyingWords returns the unique words of unmarked records, except clocks and what may be serial ids. A number
 // with a label is a job's own id for its record.
 func (p *Pattern) identifyingWords() (words index) {
-	unique := uniqueWords(p.Records, Item(p.work.Len()))
+	unique := uniqueWords(p.Records, Item(p.Work.Len()))
 	f := finder{Pattern: p}
 	for _, r := range p.Records.All() {
 		if len(f.markers(r)) > 0 {
@@ -139,7 +139,7 @@ func (p *Pattern) identifyingWords() (words index) {
 		for _, w := range f.words {
 			inClock = w.isClock() || (inClock && w.part)
 			s, found := unique.fingerprintOf(w)
-			identifies := s.rank == plainWord || (s.rank == labeledNumber && p.work.Len() == 0)
+			identifies := s.rank == plainWord || (s.rank == labeledNumber && p.Work.Len() == 0)
 			byChance := len(w.text) < shortWord && isBinary(r.field(w.field))
 			if found && identifies && !inClock && !byChance {
 				words.add(fingerprint{hash: s.hash, item: s.item, rank: ownWord})

@@ -17,6 +17,8 @@ const (
 
 // Pattern is what all runs without faults have in common in one output.
 type Pattern struct {
+	Work   *Work
+	Layout Layout
 	// Records are those of the first run. Of a [Table], they are the last of each key.
 	Records Records
 	// Traced is the number of calls and input records that have markers.
@@ -27,37 +29,31 @@ type Pattern struct {
 	// Exact is set if all runs have the same keys and values.
 	Exact bool
 
-	work   *Work
-	layout Layout
 	// fingerprints has the markers, and a shape for each record without one.
 	fingerprints index
 	// stable has the words that make up shapes, and distinct is set if there are different shapes.
 	stable   vocabulary
 	distinct bool
+	// rowText returns the shape of a row instead, if it is not nil.
+	rowText func(Record) string
 	// repeatsInRecord is set if a marker may be in one record twice without faults.
 	repeatsInRecord bool
-	// table is nil if the output has no rows that are the same in all runs.
-	table *table
 }
 
 // Learn returns the pattern of an output's records in some runs without faults. ownMarkers says whether a record may
 // have markers that no call and no input record has.
 func Learn(work *Work, runs []Records, layout Layout, ownMarkers bool) *Pattern {
-	p := &Pattern{work: work, layout: layout, Exact: agree(runs, verbatim)}
+	p := &Pattern{Work: work, Layout: layout, Exact: agree(runs, verbatim)}
 	runs = slices.Clone(runs)
 	for i, records := range runs {
-		runs[i] = p.current(records)
+		runs[i] = p.Current(records)
 	}
 	p.Records = runs[0]
 	p.learnMarkers(runs)
 	if ownMarkers {
 		p.learnOwnMarkers(runs)
 	}
-	rest := p.unmarked(runs)
-	p.Unmarked = rest[0].Len()
-	p.Varies = !sameLen(rest)
-	p.learnTable(runs)
-	p.learnShapes(rest)
+	p.learnShapes(runs)
 	f := finder{Pattern: p}
 	for _, r := range p.Records.All() {
 		p.repeatsInRecord = p.repeatsInRecord || len(f.allMarkers(r)) > len(f.markers(r))
@@ -65,9 +61,9 @@ func Learn(work *Work, runs []Records, layout Layout, ownMarkers bool) *Pattern 
 	return p
 }
 
-// current returns the records that count: of a [Table], only the last of each key.
-func (p *Pattern) current(records Records) Records {
-	if p.layout == Table {
+// Current returns the records that count: of a [Table], only the last of each key.
+func (p *Pattern) Current(records Records) Records {
+	if p.Layout == Table {
 		return records.lastOfEachKey()
 	}
 	return records
@@ -76,11 +72,16 @@ func (p *Pattern) current(records Records) Records {
 // HasMarkers reports whether some record has a marker.
 func (p *Pattern) HasMarkers() bool { return p.Unmarked < p.Records.Len() }
 
+// HasFanOut reports whether several records have the same marker.
+func (p *Pattern) HasFanOut() bool {
+	return slices.ContainsFunc(p.fingerprints, func(s fingerprint) bool { return s.count > 1 })
+}
+
 // OnlyCounted reports whether nothing tells the records apart.
 func (p *Pattern) OnlyCounted() bool { return !p.HasMarkers() && !p.distinct }
 
 // Untraced returns the number of calls and input records that have no markers in this output.
-func (p *Pattern) Untraced() int { return p.work.Len() - p.Traced }
+func (p *Pattern) Untraced() int { return p.Work.Len() - p.Traced }
 
 // hit is a fingerprint that a record has.
 type hit struct {
@@ -127,9 +128,10 @@ func (f *finder) identify(r Record) []hit {
 	return nil
 }
 
-// itemsOf returns the items of some markers, sorted.
-func itemsOf(hits []hit) (items []Item) {
-	for _, h := range hits {
+// Items returns the items whose markers a record has, sorted.
+func (p *Pattern) Items(r Record) (items []Item) {
+	f := finder{Pattern: p}
+	for _, h := range f.markers(r) {
 		items = append(items, h.item)
 	}
 	slices.Sort(items)
@@ -160,8 +162,8 @@ func (p *Pattern) First(it Item, records Records) (first Record, found bool) {
 
 // RecordOf returns the first record that an item has without faults.
 func (p *Pattern) RecordOf(it Item) Record {
-	if !p.work.Has(it) {
-		return p.Records.At(int(it) - p.work.Len())
+	if !p.Work.Has(it) {
+		return p.Records.At(int(it) - p.Work.Len())
 	}
 	r, _ := p.First(it, p.Records)
 	return r
@@ -170,7 +172,7 @@ func (p *Pattern) RecordOf(it Item) Record {
 // Mentions returns the items that a record of any topic names: calls and input records in whatever format, and the
 // records of this output of which it is a copy.
 func (p *Pattern) Mentions(topic string, r Record) []Item {
-	items := p.work.mentions(topic, r)
+	items := p.Work.mentions(topic, r)
 	f := finder{Pattern: p}
 	for _, h := range f.identify(r) {
 		if h.rank >= weakNumber && !slices.Contains(items, h.item) {

@@ -42,7 +42,7 @@ func span(text string, from, to int) string {
 }
 
 // Quote shows the value of a record, and its key if it has one.
-func (r Record) Quote() string { return excerpt(r.text(), 0, longQuote) + r.quoteKey("with") }
+func (r Record) Quote() string { return excerpt(r.Text(), 0, longQuote) + r.quoteKey("with") }
 
 func (r Record) quoteKey(preposition string) string {
 	if r.Key == "" {
@@ -51,12 +51,12 @@ func (r Record) quoteKey(preposition string) string {
 	return " " + preposition + " the key " + excerpt(r.Key, 0, shortQuote)
 }
 
-// contrast quotes two records where they first differ.
-func contrast(got, want Record) string {
+// Contrast quotes two records where they first differ.
+func Contrast(got, want Record) string {
 	if got.Key != want.Key {
 		return got.Quote() + " instead of " + want.Quote()
 	}
-	a, b := got.text(), want.text()
+	a, b := got.Text(), want.Text()
 	if max(len(a), len(b)) <= longQuote {
 		return span(a, 0, len(a)) + " instead of " + span(b, 0, len(b)) + want.quoteKey("for")
 	}
@@ -74,7 +74,7 @@ func (d *Difference) Lack(g Gap) string {
 	if d.unknown == nil {
 		return "lacks " + want.Quote()
 	}
-	return "has " + contrast(*d.unknown, want)
+	return "has " + Contrast(*d.unknown, want)
 }
 
 // Show quotes the part of a record that identifies an item, or any item for NoItem. It leaves out what was different in
@@ -87,9 +87,9 @@ func (p *Pattern) Show(r Record, it Item) string {
 	switch {
 	case len(hits) > 0:
 		return f.quoteWord(r, slices.MinFunc(hits, clearer).word, whole)
-	case !p.Exact && isBinary(r.text()) && r.Key != "":
+	case !p.Exact && r.IsBinary() && r.Key != "":
 		return "a record" + r.quoteKey("with")
-	case !p.Exact && !isBinary(r.text()) && len(p.stable) > 0:
+	case !p.Exact && !r.IsBinary() && len(p.stable) > 0:
 		r.Value = masked(r, func(w word) bool { return !index(p.stable).has(w.hash) })
 	}
 	return r.Quote()

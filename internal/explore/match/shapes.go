@@ -10,18 +10,34 @@ var hashSeed = maphash.MakeSeed()
 
 // learnShapes makes each record without a marker an item. If the runs do not agree on their shapes, all get the same
 // one, so that only their number is compared.
-func (p *Pattern) learnShapes(rest []Records) {
+func (p *Pattern) learnShapes(runs []Records) {
+	rest := p.unmarked(runs)
+	p.Unmarked = rest[0].Len()
+	p.Varies = !sameLen(rest)
 	if p.Varies || p.Unmarked == 0 {
 		return
 	}
 	if stable := stableWords(rest); agree(rest, stable.shape) {
 		p.stable = stable
 	}
+	p.addShapes()
+}
+
+// UseRows makes the whole text of each row its shape, in place of its stable words.
+func (p *Pattern) UseRows(text func(Record) string) {
+	p.rowText = text
+	if !p.Varies {
+		p.fingerprints.keep(func(i int) bool { return p.fingerprints[i].rank != wholeRecord })
+		p.addShapes()
+	}
+}
+
+func (p *Pattern) addShapes() {
 	var shapes index
 	f := finder{Pattern: p}
 	for i, r := range p.Records.All() {
 		if len(f.markers(r)) == 0 {
-			shapes = append(shapes, fingerprint{hash: p.shape(r), item: Item(p.work.Len() + i), count: 1, rank: wholeRecord})
+			shapes = append(shapes, fingerprint{hash: p.shape(r), item: Item(p.Work.Len() + i), count: 1, rank: wholeRecord})
 			p.distinct = p.distinct || shapes[0].hash != shapes[len(shapes)-1].hash
 		}
 	}
@@ -36,8 +52,8 @@ func (p *Pattern) findShape(r Record) (position int, known bool) {
 
 // shape returns the hash of a row, or else of the stable words of a record.
 func (p *Pattern) shape(r Record) uint64 {
-	if p.table != nil && p.layout != Log {
-		return maphash.String(hashSeed, p.rowOf(r).text)
+	if p.rowText != nil {
+		return maphash.String(hashSeed, p.rowText(r))
 	}
 	return p.stable.shape(r)
 }
@@ -49,7 +65,7 @@ type vocabulary index
 // one too.
 func ingredients(r Record) []word {
 	words := slices.DeleteFunc(r.words(nil), func(w word) bool { return w.part || w.isClock() })
-	for _, text := range [...]string{r.Key, r.text()} {
+	for _, text := range [...]string{r.Key, r.Text()} {
 		if isBinary(text) {
 			words = append(words, word{hash: maphash.String(hashSeed, text)})
 		}
@@ -116,7 +132,7 @@ func agree(runs []Records, hash func(Record) uint64) bool {
 // masked returns the value of a record with "*" in place of some words.
 func masked(r Record, hidden func(word) bool) string {
 	var kept strings.Builder
-	text, from := r.text(), 0
+	text, from := r.Text(), 0
 	for _, w := range r.valueWords() {
 		if hidden(w) {
 			kept.WriteString(text[from:w.at] + "*")

@@ -17,10 +17,13 @@ const (
 	inHeaders
 )
 
-func (r Record) field(f field) string { return [...]string{r.text(), r.Key, r.Headers}[f] }
+func (r Record) field(f field) string { return [...]string{r.Text(), r.Key, r.Headers}[f] }
 
-// text returns the value. Serializers of the JVM write a long as eight bytes, which text returns as digits.
-func (r Record) text() string {
+// IsBinary reports whether the value is no text.
+func (r Record) IsBinary() bool { return isBinary(r.Text()) }
+
+// Text returns the value. Serializers of the JVM write a long as eight bytes, which Text returns as digits.
+func (r Record) Text() string {
 	if len(r.Value) == 8 && r.Value[0] == 0 {
 		return strconv.FormatUint(binary.BigEndian.Uint64([]byte(r.Value)), 10)
 	}
@@ -112,6 +115,21 @@ func (r Record) valueWords() (whole []word) {
 		}
 	}
 	return whole
+}
+
+// Word is a whole word of a text. IsClock is set if it is a date or a time.
+type Word struct {
+	Text    string
+	At      int
+	IsClock bool
+}
+
+// WordsOf returns the words of a text, without their parts.
+func WordsOf(text string) (all []Word) {
+	for _, w := range (Record{Value: text}).valueWords() {
+		all = append(all, Word{w.text, w.at, w.isClock()})
+	}
+	return all
 }
 
 // scanner finds the words of one field.

@@ -8,7 +8,7 @@ import (
 func TestContrastShowsTheDifference(t *testing.T) {
 	t.Parallel()
 	same := strings.Repeat("x", 200)
-	got := contrast(Record{Value: same + "1" + same}, Record{Value: same + "2" + same})
+	got := Contrast(Record{Value: same + "1" + same}, Record{Value: same + "2" + same})
 	if !strings.Contains(got, "x1x") || !strings.Contains(got, "x2x") {
 		t.Errorf("the difference is not in %s", got)
 	}
@@ -25,8 +25,7 @@ func FuzzWords(f *testing.F) {
 				t.Errorf("the word %q is not at %d", w.text, w.at)
 			}
 		}
-		cellsOf(r)
 		masked(r, word.isID)
-		contrast(Record{Value: key}, Record{Value: value})
+		Contrast(Record{Value: key}, Record{Value: value})
 	})
 }

@@ -78,26 +78,17 @@ func (w *Work) Name(it Item) string {
 	return fmt.Sprintf("%s/%d, offset %d: %s", s.Topic, r.Partition, r.Offset, r.Quote())
 }
 
-// itemsWith returns, for the hash of each word of some records, the calls and input records that have it too.
-func (w *Work) itemsWith(records ...Record) map[uint64][]Item {
-	items := map[uint64][]Item{}
-	for _, r := range records {
-		for _, x := range r.words(nil) {
-			items[x.bare] = nil
-		}
-	}
+// All yields the calls and the input records.
+func (w *Work) All(yield func(Item, Record) bool) {
 	var it Item
 	for _, s := range w.sources {
 		for _, r := range s.Records.All() {
-			for _, x := range r.words(nil) {
-				if have, wanted := items[x.bare]; wanted && (len(have) == 0 || have[len(have)-1] != it) {
-					items[x.bare] = append(have, it)
-				}
+			if !yield(it, r) {
+				return
 			}
 			it++
 		}
 	}
-	return items
 }
 
 // itemWords returns the words that only one item of a source has. A word of two sources goes to the first.

@@ -1,10 +1,14 @@
-package match
+package rows
 
 import (
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"slices"
+
+	"github.com/minikafka/minikafka/internal/explore/match"
 )
 
 // Changes are the rows in which an output differs from the runs without faults. A further copy of a row is no change.
@@ -12,12 +16,9 @@ type Changes struct {
 	gone, added []row
 }
 
-// HasRows reports whether the rows of the output are compared.
-func (p *Pattern) HasRows() bool { return p.table != nil }
-
-// Changes compares the rows of a run with the usual ones. The pattern must have rows.
-func (p *Pattern) Changes(records Records) Changes {
-	return changesOf(p.table.rows, p.rowsOf(p.current(records)))
+// Changes compares the rows of a run with the usual ones.
+func (t *Table) Changes(records match.Records) Changes {
+	return changesOf(t.rows, t.rowsOf(records))
 }
 
 func changesOf(usual, rows []row) (c Changes) {
@@ -40,11 +41,16 @@ func changesOf(usual, rows []row) (c Changes) {
 	return c
 }
 
-// changesBeyondMarkers leaves out the rows of missing items, and those whose items have no row on the other side, as
-// they are in other batches.
-func (p *Pattern) changesBeyondMarkers(records Records, missing []Gap, withUnmarked bool) Changes {
-	rows := p.rowsOf(records)
-	isMissing := map[Item]bool{}
+// InMarkedRows returns the changes of rows whose markers are there.
+func (t *Table) InMarkedRows(records match.Records, missing []match.Gap) Changes {
+	return t.changesAmong(records, missing, false)
+}
+
+// changesAmong leaves out the rows of missing items, and those whose items have no row on the other side, as they are in
+// other batches.
+func (t *Table) changesAmong(records match.Records, missing []match.Gap, withUnmarked bool) Changes {
+	rows := t.rowsOf(records)
+	isMissing := map[match.Item]bool{}
 	for _, g := range missing {
 		isMissing[g.Item] = true
 	}
@@ -57,10 +63,10 @@ func (p *Pattern) changesBeyondMarkers(records Records, missing []Gap, withUnmar
 			if len(r.items) == 0 {
 				return !withUnmarked
 			}
-			return !known[fmt.Sprint(r.items)] || slices.ContainsFunc(r.items, func(it Item) bool { return isMissing[it] })
+			return !known[fmt.Sprint(r.items)] || slices.ContainsFunc(r.items, func(it match.Item) bool { return isMissing[it] })
 		})
 	}
-	return changesOf(withCounterpart(p.table.rows, rows), withCounterpart(rows, p.table.rows))
+	return changesOf(withCounterpart(t.rows, rows), withCounterpart(rows, t.rows))
 }
 
 // Empty reports whether the rows are the usual ones.
@@ -131,7 +137,7 @@ func (c Changes) String() string {
 	got, want, found := c.pair()
 	switch {
 	case found:
-		return "has " + contrast(got.record, want.record)
+		return "has " + match.Contrast(got.record, want.record)
 	case len(c.gone) > 0:
 		return "lacks " + c.gone[0].record.Quote()
 	case len(c.added) > 0:
@@ -145,15 +151,14 @@ func (c Changes) Altered() bool { return len(c.gone) > 0 }
 
 // MayBeRenumbered reports whether some records differ from the usual rows only in a column that has another integer in
 // each row, as a serial id has.
-func (p *Pattern) MayBeRenumbered(records Records) bool {
-	columns := p.Changes(records).columns()
-	if len(columns) != 1 || len(distinctIntegers(columnsOf(p.Records)[columns[0]])) < 2 {
+func (t *Table) MayBeRenumbered(records match.Records) bool {
+	columns := t.Changes(records).columns()
+	if len(columns) != 1 || len(distinctIntegers(columnsOf(t.pattern.Records)[columns[0]])) < 2 {
 		return false
 	}
-	without := *p
-	without.table = &table{ignored: maps.Clone(p.table.ignored)}
-	without.table.ignored[columns[0]] = true
-	without.table.rows = without.rowsOf(p.Records)
+	without := &Table{pattern: t.pattern, ignored: maps.Clone(t.ignored)}
+	without.ignored[columns[0]] = true
+	without.rows = without.rowsOf(t.pattern.Records)
 	return without.Changes(records).Empty()
 }
 
@@ -165,7 +170,7 @@ func (c Changes) SharesColumn(other Changes) bool {
 // Weight sums up those changes of part that concern the same rows as c, in one number. If changes are independent or add
 // to the same totals, their weights add up. So weights predict which changes may together make up c.
 func (c Changes) Weight(part Changes) (sum float64) {
-	concerned := map[uint64]bool{}
+	concerned := map[string]bool{}
 	for _, r := range slices.Concat(c.gone, c.added) {
 		form, _ := r.weight()
 		concerned[form] = true
@@ -182,31 +187,32 @@ func (c Changes) Weight(part Changes) (sum float64) {
 	return sum
 }
 
-// weight returns a hash of the row without its numbers, and a sum of its numbers with factors that follow from that hash.
-func (r row) weight() (form uint64, weight float64) {
+// weight returns the row without its numbers, and a sum of its numbers with factors that follow from that form.
+func (r row) weight() (form string, weight float64) {
 	numbers := []float64{1}
-	form = hashOf(r.record.Key)
+	form = r.record.Key
 	for _, c := range r.cells {
 		if n, isNumber := amount(c.text); isNumber {
 			numbers = append(numbers, n)
 		} else {
-			form = combine(form, hashOf(c.text))
+			form += " " + c.text
 		}
 	}
-	for i, n := range numbers {
-		weight += n * (1 + float64(combine(form, uint64(i)+1))/math.MaxUint64)
+	factors := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(form))), 0)) //nolint:gosec // They must be the same each time.
+	for _, n := range numbers {
+		weight += n * (1 + factors.Float64())
 	}
 	return form, weight
 }
 
 // Concerned returns the calls and input records that share a word with a changed row, unless all of them have that word.
-func (c Changes) Concerned(work *Work) map[Item]bool {
-	var rows []Record
+func (c Changes) Concerned(work *match.Work) map[match.Item]bool {
+	var rows []match.Record
 	for _, r := range slices.Concat(c.gone, c.added) {
 		rows = append(rows, r.record)
 	}
-	concerned := map[Item]bool{}
-	for _, items := range work.itemsWith(rows...) {
+	concerned := map[match.Item]bool{}
+	for _, items := range itemsWith(work, rows...) {
 		for _, it := range items {
 			concerned[it] = concerned[it] || len(items) < work.Len()
 		}
