@@ -34,8 +34,8 @@ func (s switches) truthOf(c engine.Cluster, b books) (truth, error) {
 	if left, err := s.leavesInput(c); left || err != nil {
 		return truth{judge.Unfinished: true}, err
 	}
-	if s.edits {
-		return truth{"lost": !slices.Equal(b.lines("rows"), s.rowsAfter([]int{1, 2, 3, 4, 5, 6}))}, nil
+	if s.shape == stateful {
+		return s.truthOfState(b.read("applied")), nil
 	}
 	var output []message
 	for _, line := range b.lines("rows") {

@@ -141,8 +141,11 @@ func tryBusy(t *testing.T, n uint64, total *score) {
 	t.Logf("MINIKAFKA_SEED=%d: %v", n, b)
 	var copies []int
 	command := b.command()
-	command.WithCluster = func(ctx context.Context, r *supervisor.Run) (err error) {
-		copies, err = b.run(ctx, r, n) // the run with the accident is the last
+	command.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
+		counted, err := b.run(ctx, r, n)
+		if !r.Faultless() {
+			copies = counted
+		}
 		return err
 	}
 	o := explore.Options{Only: []string{b.accident}, Budget: time.Hour, Replay: func(string) string { return "" }}

@@ -57,8 +57,8 @@ func TestVerdictsAgreeWithTheBooks(t *testing.T) {
 	if len(seeds) >= sampleOfCI && total.showing*10 < total.planted*8 {
 		t.Error("too few accidents have shown their mistake")
 	}
-	if len(seeds) >= longSearch && total.undecided*10 > len(seeds) {
-		t.Error("more than one seed in ten could not tell")
+	if len(seeds) >= longSearch && total.undecided*20 > len(seeds) {
+		t.Error("more than one seed in twenty could not tell")
 	}
 }
 
@@ -105,7 +105,7 @@ func (s switches) disagreement(run *report.Run, books truth, shows bool) string 
 	case run.Outcome == judge.Unclear && s.mayBeUnclear():
 		return ""
 	case run.Outcome == judge.Unclear:
-		return "the judge could not tell, although each record names its order"
+		return "the judge could not tell, although markers or control runs show what has happened"
 	}
 	found := map[judge.Outcome][]judge.Cause{}
 	for _, f := range run.Findings {
@@ -146,7 +146,7 @@ func (s switches) command() *supervisor.Command {
 	default:
 		p.Inputs = []supervisor.Input{{Topic: "in", Partitions: 1, Records: s.inputs}}
 	}
-	if s.shape == table {
+	if s.shape == table || s.shape == stateful {
 		p.Results = `cat "$` + dirEnv + `/rows"`
 	}
 	return p

@@ -63,6 +63,8 @@ type program struct {
 	late []int
 	// city is the table of a join.
 	city map[string]string
+	// restarted is set if an earlier instance has left state.
+	restarted bool
 }
 
 func must[T any](value T, err error) T {
@@ -162,12 +164,18 @@ func (p *program) orderOf(id string) int { return must(strconv.Atoi(strings.Trim
 
 // input returns the value of an input record.
 func (s switches) input(order int) string {
+	if s.shape == stateful {
+		return fmt.Sprintf(`{"id":%q,"row":%q,"price":%v}`, s.id(order), s.rowOf(order), s.price(order))
+	}
 	return fmt.Sprintf(`{"id":%q,"customer":%q}`, s.id(order), customerOf(order))
 }
 
 func (p *program) consume(running context.Context) {
 	if p.shape == join {
 		p.loadCities(running)
+	}
+	if p.shape == stateful {
+		p.restore()
 	}
 	topics := []string{"in"}
 	if p.shape == retry {
@@ -235,16 +243,12 @@ func (p *program) handle(batch []*kgo.Record) {
 
 func (p *program) process(numbers []int) {
 	order := numbers[0]
-	if p.edits {
-		p.books.write("applied", order)
-		must(0, os.WriteFile(p.books.path("new"), []byte(strings.Join(p.rowsAfter(p.books.read("applied")), "\n")), 0o600))
-		must(0, os.Rename(p.books.path("new"), p.books.path("rows")))
-		return
-	}
 	switch p.shape {
 	case table:
 		p.books.write("serials", order)
 		p.books.appendLine("rows", fmt.Sprintf("%d|%s", len(p.books.read("serials")), p.encode("invoice", 1, order).value))
+	case stateful:
+		p.apply(order)
 	case aggregate:
 		p.count(order)
 	case join:

@@ -28,6 +28,7 @@ const (
 	join      = "join"      // adds the customer's city from a second topic
 	aggregate = "aggregate" // counts the orders of each customer
 	retry     = "retry"     // sends an order that has failed to a topic that it reads too
+	stateful  = "stateful"  // updates rows in a file (state_test.go)
 )
 
 // The encodings.
@@ -52,12 +53,13 @@ const (
 	offByOne      = "off-by-one"
 	overtakes     = "overtakes" // sends an order that has failed again after the next ones
 	countsAgain   = "counts-again"
+	forgets       = "forgets" // keeps its totals only in memory
 )
 
 const orders = 6
 
 var (
-	shapes    = []string{job, service, pipe, table, batches, fanOut, filter, join, aggregate, retry}
+	shapes    = []string{job, service, pipe, table, batches, fanOut, filter, join, aggregate, retry, stateful, stateful, stateful, stateful, stateful}
 	encodings = []string{plain, noisy, avro, inKey, inHeader, numeric, hashed, compressed}
 	customers = []string{"ann", "bob"}
 	cities    = map[string]string{"ann": "oslo", "bob": "rome"}
@@ -109,8 +111,8 @@ type switches struct {
 	plant
 	// keyed gives records their customer as the key, and compacted makes the output a compacted topic.
 	keyed, compacted bool
-	// edits makes the last three inputs of a table update and delete the rows of the first three.
-	edits bool
+	// state is the kind of state of the shape stateful.
+	state string
 	runs  []string
 }
 
@@ -118,6 +120,10 @@ func choose(seed uint64) switches {
 	random := rand.New(rand.NewPCG(seed, 0))
 	pick := func(list []string) string { return list[random.IntN(len(list))] }
 	s := switches{shape: shapes[seed%uint64(len(shapes))], encoding: pick(encodings), keyed: random.IntN(2) == 0}
+	if s.shape == stateful {
+		s.chooseState(random)
+		return s
+	}
 	possible := plants(s.shape)
 	s.plant = possible[random.IntN(len(possible))]
 	if random.IntN(3) == 0 { // a correct program meets the same accident
@@ -125,10 +131,6 @@ func choose(seed uint64) switches {
 	}
 	s.compacted = random.IntN(2) == 0 && (s.shape == aggregate || (s.encoding == inKey && s.shape != fanOut))
 	s.keyed = s.keyed || s.mistake == overtakes || s.shape == aggregate
-	s.edits = s.shape == table && random.IntN(2) == 0
-	if s.edits {
-		s.accident = strings.Replace(s.accident, "#2", fmt.Sprint("#", 2+random.IntN(4)), 1)
-	}
 	for !s.fits() {
 		s.encoding = pick(encodings)
 		s.compacted = false
@@ -163,14 +165,14 @@ func (s switches) fits() bool {
 	return true
 }
 
-// mayBeUnclear reports whether "could not tell" is an honest verdict: the program changes its rows, or no word of its
-// output can only be the id of an order.
+// mayBeUnclear reports whether "could not tell" is an honest verdict: no word of the output can only be the id of an order,
+// and no control run can explain it.
 func (s switches) mayBeUnclear() bool {
-	return s.edits || s.encoding == hashed || s.encoding == compressed || s.encoding == numeric
+	return s.shape != stateful && (s.encoding == hashed || s.encoding == compressed || s.encoding == numeric)
 }
 
 func (s switches) String() string {
-	return fmt.Sprintf("%s, %s, %s, keyed %v, compacted %v, edits %v", s.shape, s.encoding, s.mistake, s.keyed, s.compacted, s.edits)
+	return fmt.Sprintf("%s, %s, %s, keyed %v, compacted %v", strings.TrimSpace(s.shape+" "+s.state), s.encoding, s.mistake, s.keyed, s.compacted)
 }
 
 // id returns that of the order with a number, from 1.
@@ -257,15 +259,4 @@ func (s switches) decode(value string) string {
 	}
 	text := must(io.ReadAll(must(zlib.NewReader(strings.NewReader(value)))))
 	return string(text[:len(text)/2])
-}
-
-// rowsAfter returns the table after some inputs: 1 to 3 insert a row, 4 and 6 update one, and 5 deletes one.
-func (s switches) rowsAfter(applied []int) (rows []string) {
-	for order := 1; order <= orders/2; order++ {
-		edited := slices.Contains(applied, order+orders/2)
-		if slices.Contains(applied, order) && (order != 2 || !edited) {
-			rows = append(rows, fmt.Sprintf("%s|paid %v|%s", s.token(order), edited, customerOf(order)))
-		}
-	}
-	return rows
 }
