@@ -38,6 +38,7 @@ var workers = map[string]func(w worker){
 	"beating":   worker.beating,
 	"marking":   worker.marking,
 	"hurried":   worker.hurried,
+	"locating":  worker.locating,
 	"newest":    worker.newest,
 	"ungrouped": worker.ungrouped,
 	"relay":     worker.relay,
@@ -89,6 +90,17 @@ func (w worker) inOrder() { w.writeAndCommit(w.join(kgo.DisableAutoCommit())) }
 // newest begins at the end of a partition for which its group has no offset.
 func (w worker) newest() {
 	w.writeAndCommit(w.join(kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())))
+}
+
+// locating is correct. Its rows name the partitions and offsets of their records.
+func (w worker) locating() {
+	c := w.join(kgo.DisableAutoCommit())
+	for {
+		c.PollFetches(w.ctx).EachRecord(func(r *kgo.Record) {
+			_ = os.WriteFile(w.file("rows-"+string(r.Value)), fmt.Appendf(nil, "%s|%d|%d\n", r.Value, r.Partition, r.Offset), 0o600)
+			_ = c.CommitRecords(w.ctx, r)
+		})
+	}
 }
 
 func (w worker) writeAndCommit(c *kgo.Client) {
@@ -386,12 +398,13 @@ func TestExploreScalesUp(t *testing.T) {
 		replicas   = "minikafka explore --topic in:1 --service --quiet-for 3s --parallel 1 --also second-replica --runs 1 -- "
 	)
 	expectAll(t, "", map[string]exploration{
-		"member":       {partitions + "-- program in-order", 0, "1 was fine"},
-		"latest":       {partitions + "-- program newest", 3, `Lost: "row bob".*grew from 1 to 2 partitions.*auto.offset.reset=earliest`},
-		"slow refresh": {partitions + "-- program ungrouped", 0, "1 was fine"},
-		"fixed list":   {partitions + "--timeout 15s -- program assigned", 3, "Hung: .*has not read the new partitions"},
-		"no claim":     {replicas + "program relay", 3, `Duplicated: "ann", "bob".*claim its work`},
-		"claim":        {replicas + "env CLAIM=1 program relay", 0, "1 was fine"},
+		"member":          {partitions + "-- program in-order", 0, "1 was fine"},
+		"latest":          {partitions + "-- program newest", 3, `Lost: "row bob".*grew from 1 to 2 partitions.*auto.offset.reset=earliest`},
+		"offsets in rows": {partitions + "-- program locating", 0, "1 was fine.*Not judged in some runs: the contents of --results"},
+		"slow refresh":    {partitions + "-- program ungrouped", 0, "1 was fine"},
+		"fixed list":      {partitions + "--timeout 15s -- program assigned", 3, "Hung: .*has not read the new partitions"},
+		"no claim":        {replicas + "program relay", 3, `Duplicated: "ann", "bob".*claim its work`},
+		"claim":           {replicas + "env CLAIM=1 program relay", 0, "1 was fine"},
 	})
 }
 

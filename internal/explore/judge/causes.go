@@ -24,11 +24,6 @@ func (j *judge) causesOfLoss(s story) []Cause {
 	return j.causesOfSender(s, consumes)
 }
 
-// missedNewPartition reports whether a record was lost without being fetched, after partitions were added.
-func (j *judge) missedNewPartition(s story) bool {
-	return j.Accident.does(AddsPartitions) && len(s.places) > 0 && s.find(0, Fetched) < 0
-}
-
 // isRetryTopic reports whether the program reads a topic that has no records without faults.
 func (j *judge) isRetryTopic(topic string) bool { return j.normal.Sources[topic].Records.Len() == 0 }
 

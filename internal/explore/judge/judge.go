@@ -79,7 +79,11 @@ func (j *judge) checkOutput(m *model) {
 		return
 	}
 	j.checkShared(m)
-	if j.checkState(m, d) {
+	if d.BeyondMarkers() && j.hasReadNewPartitions() {
+		j.omit("the contents of " + m.name + ", which may name the partitions and offsets of input that has moved")
+		d.KeepOnlyMarkers()
+		d.Changed = ""
+	} else if j.checkState(m, d) {
 		return
 	}
 	j.checkMissing(m, d, d.Missing)

@@ -92,10 +92,9 @@ func (j *judge) findTopicsBehind() (topics []string) {
 	return topics
 }
 
-// owesSameOutput reports whether the program has taken on all its work, and done it only once. If its input has moved to
-// new partitions, its output may rightly name other partitions and offsets.
+// owesSameOutput reports whether the program has taken on all its work, and done it only once.
 func (j *judge) owesSameOutput() bool {
-	return j.AllAccepted() && !j.Accident.does(AddsPartitions) && !j.startedOver() && j.promiseOfRun() != excused
+	return j.AllAccepted() && !j.startedOver() && j.promiseOfRun() != excused
 }
 
 // startedOver reports whether a program without input has done its work again after a restart.

@@ -1,0 +1,25 @@
+package judge
+
+import "slices"
+
+// When partitions are added, the last input moves there. A correct program may then write other partitions and offsets into
+// its results, and no control run has the same. So only markers are compared, unless the program has left out new input.
+
+// hasReadNewPartitions reports whether partitions were added, and the program has fetched the input of each.
+func (j *judge) hasReadNewPartitions() bool {
+	for topic, s := range j.Sources {
+		for partition := range s.Passed {
+			_, isOld := j.normal.Sources[topic].Passed[partition]
+			fetches := func(e Event) bool { return e.Kind == Fetched && e.Topic == topic && e.Partition == partition }
+			if !isOld && !slices.ContainsFunc(j.Events, fetches) {
+				return false
+			}
+		}
+	}
+	return j.Accident.does(AddsPartitions)
+}
+
+// missedNewPartition reports whether a record was lost without being fetched, after partitions were added.
+func (j *judge) missedNewPartition(s story) bool {
+	return j.Accident.does(AddsPartitions) && len(s.places) > 0 && s.find(0, Fetched) < 0
+}
