@@ -79,10 +79,8 @@ func (j *judge) checkOutput(m *model) {
 		return
 	}
 	j.checkShared(m)
-	if d.BeyondMarkers() && j.hasReadNewPartitions() {
-		j.omit("the contents of " + m.name + ", which may name the partitions and offsets of input that has moved")
-		d.KeepOnlyMarkers()
-		d.Changed = ""
+	if j.hasReadNewPartitions() {
+		d = j.onlyMarkers(m, d)
 	} else if j.checkState(m, d) {
 		return
 	}

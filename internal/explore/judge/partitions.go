@@ -23,3 +23,12 @@ func (j *judge) hasReadNewPartitions() bool {
 func (j *judge) missedNewPartition(s story) bool {
 	return j.Accident.does(AddsPartitions) && len(s.places) > 0 && s.find(0, Fetched) < 0
 }
+
+// onlyMarkers leaves all but the markers out of a difference.
+func (j *judge) onlyMarkers(m *model, d difference) difference {
+	if d.BeyondMarkers() || !d.changed.Empty() {
+		j.omit("the contents of " + m.name + ", which may name the partitions and offsets of input that has moved")
+		d.KeepOnlyMarkers()
+	}
+	return difference{Difference: d.Difference}
+}
