@@ -12,7 +12,7 @@ require (
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.5.0 // 4.6.0 would raise testify.
 	github.com/pierrec/lz4/v4 v4.1.22
 	github.com/spf13/cobra v1.8.1
-	github.com/spf13/pflag v1.0.7 // The first with types for its errors.
+	github.com/spf13/pflag v1.0.9 // 1.0.7 has types for its errors, but keeps the arguments of an earlier call. 1.0.8 drops a name.
 	github.com/twmb/franz-go v1.19.5 // The oldest that works. It decides compress, lz4, x/crypto, x/sys and x/text.
 	github.com/twmb/franz-go/pkg/kadm v1.16.1
 	github.com/twmb/franz-go/pkg/kmsg v1.15.0 // The first with the requests of Kafka 4.4. It needs Go 1.26.
