@@ -62,7 +62,7 @@ export class Cluster {
   produce(topic: string, records: Records, partitionOrOptions?: number | { partition?: number; acks?: 1 | 'all' }): Promise<void>
   /** Reads a topic without a Kafka client: all records, or those that contain a text in their key, value or headers. */
   records(topic: string, partitionOrOptions?: number | { partition?: number; uncommitted?: boolean; contains?: string }): Promise<Message[]>
-  /** Sets where a group without members continues, by default at the start: in all its partitions, or in some, such as 'orders/1'. */
+  /** Sets where a group without members continues, by default at the start: in all its partitions, or in some, such as 'orders/1'. A number is an offset. */
   resetGroup(group: string, options?: { to?: 'start' | 'end' | number | Date; topics?: string[] }): Promise<void>
   /** Deletes a group without members, and its offsets. */
   deleteGroup(group: string): Promise<void>
@@ -209,15 +209,18 @@ export interface Accident {
 
 /** `minikafka fault add --help` explains these. */
 export interface FaultOptions {
+  /** Kafka's name of the error, such as 'NOT_ENOUGH_REPLICAS'. */
   error?: string
   effect?: 'error-before-work' | 'error-after-work' | 'close-before-work' | 'lose-answer' | 'cut-answer' | 'observe'
   delayRequestMs?: number | 'until-removed'
   delayAnswerMs?: number | 'until-removed'
   topLevel?: boolean
+  /** How many requests it applies to, by default one. */
   count?: number | 'always'
   skip?: number
   probability?: number
   seed?: number
+  /** Kafka's name of the request, such as 'Produce'. */
   api?: string | string[]
   broker?: number | number[]
   clientId?: string
