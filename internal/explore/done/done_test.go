@@ -62,6 +62,9 @@ func TestSilenceAfterWhichAServiceIsDone(t *testing.T) {
 		"repeated: a batch is to come": {Snapshot{Run: RepeatedRun, Program: commits, Progress: Progress{HasOutput: true, Uncommitted: true}}, 30 * s},
 		"repeated: input is left":      {Snapshot{Run: RepeatedRun, Program: commits, Workload: Workload{InputLeft: true}, Progress: complete}, never},
 
+		"control: all is committed": {Snapshot{Run: ControlRun, Program: commits, Progress: worked}, 2 * s},
+		"control: unread input":     {Snapshot{Run: ControlRun, Program: commits, Progress: Progress{HasOutput: true, Unread: true}}, never},
+
 		"accident: complete":                {after(commits, complete), 1 * s},
 		"accident: unread input":            {after(commits, Progress{Complete: true, Unread: true}), never},
 		"accident: a client may retry":      {after(commits, worked), 12 * s},

@@ -18,7 +18,8 @@ type Place struct {
 // Change is how the input of a control run differs from that of the first run without faults.
 type Change struct {
 	Withheld []Place `json:"withheld,omitempty"`
-	// Repeated records come twice. Consecutive ones are repeated together, as after a restart.
+	// Repeated records come once more for each time that they are listed. Consecutive ones come again together,
+	// as after a restart.
 	Repeated []Place `json:"repeated,omitempty"`
 	// Late records come once more, after all others.
 	Late []Place `json:"late,omitempty"`
@@ -31,7 +32,7 @@ func (c Change) places() []Place { return slices.Concat(c.Withheld, c.Repeated, 
 
 // Apply returns the input of a control run.
 func Apply[T any](c Change, input iter.Seq2[Place, T]) iter.Seq2[Place, T] {
-	withheld, repeated, late := setOf(c.Withheld), setOf(c.Repeated), setOf(c.Late)
+	withheld, repeated, late := tally(c.Withheld), tally(c.Repeated), tally(c.Late)
 	return func(yield func(Place, T) bool) {
 		kept := map[Place]T{}
 		again := func(places ...Place) bool {
@@ -41,18 +42,13 @@ func Apply[T any](c Change, input iter.Seq2[Place, T]) iter.Seq2[Place, T] {
 			})
 		}
 		for p, record := range input {
-			if repeated[p] || late[p] {
+			if repeated[p]+late[p] > 0 {
 				kept[p] = record
 			}
-			if !withheld[p] && !yield(p, record) {
+			if withheld[p] == 0 && !yield(p, record) {
 				return
 			}
-			var series []Place
-			for at := p; repeated[at] && !repeated[p.plus(1)]; at = at.plus(-1) {
-				series = append(series, at)
-			}
-			slices.Reverse(series)
-			if !again(series...) {
+			if !again(repeatsAfter(p, repeated)...) {
 				return
 			}
 		}
@@ -60,14 +56,25 @@ func Apply[T any](c Change, input iter.Seq2[Place, T]) iter.Seq2[Place, T] {
 	}
 }
 
-func (p Place) plus(offsets int64) Place { return Place{p.Topic, p.Partition, p.Offset + offsets} }
-
-func setOf(places []Place) map[Place]bool {
-	set := map[Place]bool{}
-	for _, p := range places {
-		set[p] = true
+// repeatsAfter returns the records that come again after one, if that ends a series of repeated records.
+func repeatsAfter(last Place, repeated map[Place]int) (again []Place) {
+	plus := func(offsets int64) Place { return Place{last.Topic, last.Partition, last.Offset + offsets} }
+	if repeated[plus(1)] > 0 {
+		return nil
 	}
-	return set
+	for back := int64(0); repeated[plus(-back)] > 0; back++ {
+		again = append(again, slices.Repeat([]Place{plus(-back)}, repeated[plus(-back)])...)
+	}
+	slices.Reverse(again)
+	return again
+}
+
+func tally(places []Place) map[Place]int {
+	counts := map[Place]int{}
+	for _, p := range places {
+		counts[p]++
+	}
+	return counts
 }
 
 // Control is a run without faults whose input was changed.

@@ -71,7 +71,7 @@ func (j *judge) checkOutput(m *model) {
 	if records == j.normal.Outputs[m.name].Records {
 		return
 	}
-	d := m.compare(j.History)
+	d := m.compare(j.History, records)
 	if slices.Contains(j.rules.Expected, m.name) {
 		// The audit counts the records, but it cannot see a repeated one hide a missing one.
 		isOther := func(g match.Gap) bool { return !g.Certain || !m.Work.Has(g.Item) }

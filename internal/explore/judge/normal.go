@@ -120,13 +120,18 @@ type difference struct {
 	changed rows.Changes
 }
 
-func (m *model) compare(h *History) difference {
-	records := h.Outputs[m.name].Records
+func (m *model) compare(h *History, records match.Records) difference {
 	d := difference{Difference: m.Compare(records, m.due(h))}
 	if m.table != nil {
 		d.changed = m.table.InMarkedRows(records, d.Missing)
 	}
 	return d
+}
+
+// lacksWork reports whether some records of the output are missing, or rows have not had their updates.
+func (m *model) lacksWork(h *History, records match.Records) bool {
+	d := m.compare(h, records)
+	return len(d.Missing) > 0 || !d.changed.Empty() || (m.state == m && d.Unknown != "")
 }
 
 // learnState returns the model of the output's rows, or nil. A log has rows too, if its records may be results that add
@@ -209,12 +214,7 @@ func (n *Normal) Complete(h *History, rules Rules) bool {
 		return false
 	}
 	return !slices.ContainsFunc(n.Compared(rules), func(name string) bool {
-		m := n.models[name]
 		records := h.Outputs[name].Records
-		if records == n.Outputs[name].Records {
-			return false
-		}
-		d := m.compare(h)
-		return len(d.Missing) > 0 || !d.changed.Empty() || (m.state == m && d.Unknown != "")
+		return records != n.Outputs[name].Records && n.models[name].lacksWork(h, records)
 	})
 }

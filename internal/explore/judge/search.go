@@ -2,7 +2,6 @@ package judge
 
 import (
 	"math"
-	"math/bits"
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/explore/rows"
@@ -13,6 +12,9 @@ const (
 	usualControls      = 12
 	controlsPerRestart = 3
 	mostControls       = 24
+	// A few more confirm combinations of those that have at most largestPart records.
+	mostConfirmations = 3
+	largestPart       = 20
 )
 
 // experiment is a control run, and what it has changed in one output.
@@ -37,10 +39,11 @@ func (j *judge) experiment(m *model, c Change) (e experiment) {
 // then loses the work still has that id. If no control has them all, search returns one that has some, and no others.
 func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsAll bool) {
 	budget := min(mostControls, usualControls+controlsPerRestart*max(0, j.Restarts-1))
-	forgotten, _ := atLastRestart(j.moments())
+	moments := j.moments()
+	forgotten, _ := atLastRestart(moments)
 	suspects := j.suspects(seen)
-	var tried []experiment
-	combined := map[string]bool{}
+	var parts []part
+	confirmations := 0
 	for _, c := range suspects[:min(len(suspects), budget)] {
 		e := j.experiment(m, c)
 		if e.Control == nil || e.changes.Empty() {
@@ -55,50 +58,65 @@ func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsA
 		if isPart && found.Control == nil {
 			found = e
 		}
-		if sum, ok := combine(seen, e, tried); ok && !combined[sum.String()] && len(combined) < controlsPerRestart {
-			combined[sum.String()] = true
-			if both := j.experiment(m, sum); both.Control != nil && both.changes.Covers(seen) {
-				return both, true
+		weight := seen.Weight(e.changes)
+		if weight == 0 || confirmations == mostConfirmations || len(c.places()) > largestPart {
+			continue
+		}
+		parts = append(parts, part{c, weight, mostTimes(c, moments)})
+		if sum := combine(parts, seen.Weight(seen)); len(sum.places()) > len(c.places()) {
+			confirmations++
+			if all := j.experiment(m, sum); all.Control != nil && all.changes.Covers(seen) {
+				return all, true
 			}
 		}
-		tried = append(tried, e)
 	}
 	return found, false
 }
 
-// combine returns the smallest sum of the latest change and some earlier ones that is predicted to give the changes
-// that were seen. No record may be in two of them.
-func combine(seen rows.Changes, latest experiment, earlier []experiment) (sum Change, found bool) {
-	const mostCombined, tolerance = 16, 1e-10
-	var parts []Change
-	var weights []float64
-	for _, e := range earlier {
-		if weight := seen.Weight(e.changes); weight != 0 && len(parts) < mostCombined {
-			parts = append(parts, e.Change)
-			weights = append(weights, weight)
+// part is a change that may be among several which make up a difference, up to a number of times.
+type part struct {
+	Change
+	weight float64
+	times  int
+}
+
+// mostTimes returns how often a change can have happened. Each restart at a record may have repeated it.
+func mostTimes(c Change, moments []moment) (times int) {
+	for _, m := range moments {
+		if m.resumed && len(c.Repeated) > 0 && slices.Equal(m.between(m.next, m.next+1), c.Repeated[:1]) {
+			times++
 		}
 	}
-	whole, own := seen.Weight(seen), seen.Weight(latest.changes)
-	fewest := len(parts) + 1
-	for subset := uint(1); subset < 1<<len(parts) && own != 0; subset++ {
-		rest, size := whole-own, math.Abs(whole)+math.Abs(own)+1
-		for i, weight := range weights {
-			if subset>>i&1 == 1 {
-				rest -= weight
+	return max(1, times)
+}
+
+// combine returns the smallest sum of some parts that has a weight. It includes the last part, as the sums of the others
+// have been tried.
+func combine(parts []part, weight float64) (best Change) {
+	const tolerance = 1e-10
+	steps := 1 << 18
+	var add func(sum Change, rest float64, i int)
+	add = func(sum Change, rest float64, i int) {
+		if steps--; i < 0 || steps < 0 {
+			return
+		}
+		if i < len(parts)-1 {
+			add(sum, rest, i-1)
+		}
+		p := parts[i]
+		conflicts := slices.ContainsFunc(p.places(), func(at Place) bool {
+			return slices.Contains(sum.Withheld, at) || (len(p.Withheld) > 0 && slices.Contains(sum.places(), at))
+		})
+		for n := 0; n < p.times && !conflicts; n++ {
+			sum = Change{slices.Concat(p.Withheld, sum.Withheld), slices.Concat(p.Repeated, sum.Repeated), slices.Concat(p.Late, sum.Late)}
+			rest -= p.weight
+			isSmaller := len(best.places()) == 0 || len(sum.places()) < len(best.places())
+			if math.Abs(rest) <= tolerance*(1+math.Abs(weight)+math.Abs(p.weight)) && isSmaller {
+				best = sum
 			}
-		}
-		if math.Abs(rest) > size*tolerance || bits.OnesCount(subset) >= fewest {
-			continue
-		}
-		c := latest.Change
-		for i, part := range parts {
-			if subset>>i&1 == 1 {
-				c = Change{slices.Concat(part.Withheld, c.Withheld), slices.Concat(part.Repeated, c.Repeated), slices.Concat(part.Late, c.Late)}
-			}
-		}
-		if len(setOf(c.places())) == len(c.places()) {
-			sum, found, fewest = c, true, bits.OnesCount(subset)
+			add(sum, rest, i-1)
 		}
 	}
-	return sum, found
+	add(Change{}, weight, len(parts)-1)
+	return best
 }

@@ -70,7 +70,7 @@ func (j *judge) explainRows(m *model, seen rows.Changes) (explained bool) {
 		seen = e.changes
 	}
 	j.checkWithheld(m, seen, e, without(e.Change.Withheld, allowed.Withheld))
-	j.checkRepeated(m, seen, without(e.Change.Repeated, slices.Concat(allowed.Repeated, allowed.Withheld)))
+	j.checkRepeated(m, seen, slices.Compact(without(e.Change.Repeated, allowed.places())))
 	if late := without(e.Change.Late, allowed.places()); len(late) > 0 {
 		f, _ := j.findingOfRows(m, audit.Lost, seen, late, "came again at the end")
 		j.add(explain(f, j.causesOfOverwrite()...))
@@ -133,8 +133,7 @@ func (j *judge) checkWithheld(m *model, seen rows.Changes, e experiment, withhel
 func (j *judge) witnessOfWork(m *model, seen rows.Changes, e experiment) string {
 	for _, name := range j.normal.Compared(j.rules) {
 		other := j.normal.models[name]
-		due := other.due(j.History)
-		if other != m && other.Compare(e.Outputs[name], due).LacksMarkers() && !other.Compare(j.Outputs[name].Records, due).LacksMarkers() {
+		if other != m && other.lacksWork(j.History, e.Outputs[name]) && !other.lacksWork(j.History, j.Outputs[name].Records) {
 			return name + " shows"
 		}
 	}
@@ -158,7 +157,7 @@ func (j *judge) checkRepeated(m *model, seen rows.Changes, repeated []Place) {
 	records := j.Outputs[m.name].Records
 	// A repeat also shifts the serial ids of later rows. One at the very end cannot.
 	renumbered := m.table.MayBeRenumbered(records) && !j.experiment(m, Change{Late: repeated}).changes.SharesColumn(seen)
-	f, _ := j.findingOfRows(m, audit.Duplicated, seen, repeated, "came twice")
+	f, _ := j.findingOfRows(m, audit.Duplicated, seen, repeated, "came again")
 	switch {
 	case seen.Altered() && !renumbered:
 		if column := seen.Column(); column != "" && m.name == Results {

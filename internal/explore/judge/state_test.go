@@ -159,9 +159,9 @@ type experimentRow struct {
 	program stateful
 	// input is separated by commas. handled has the indexes of the records that the program applies, and "|" for a restart.
 	input, handled string
-	// run changes the history of that run, and second that of the second run without faults.
-	run, second change
-	calls       bool
+	// run changes the history of that run, second that of the second run without faults, and both those of all runs.
+	run, second, both change
+	calls             bool
 	// want is the summary, and controls the most control runs that it may take, if that is not 0.
 	want     string
 	controls int
@@ -181,7 +181,7 @@ func tryExperiments(t *testing.T, rows map[string]experimentRow) {
 					handled = append(handled, input[index-'0'])
 				}
 			}
-			work := fed(input...)
+			work := all(fed(input...), c.both)
 			if c.calls {
 				work = called(input...)
 			}
@@ -243,6 +243,33 @@ func TestControlsExplainRows(t *testing.T) {
 			program: sums, input: amounts, handled: "1|234|45", run: all(resumed(1), resumed(4)),
 			want: `lost; early-commit 1 [a 10]has "a|110" instead of "a|75"; applied-twice 1 [a 45]...`,
 		},
+		"repeated at each restart": {
+			program: sums, input: amounts, handled: "0|0|01|12345", run: all(resumed(0), resumed(0), resumed(1)),
+			want: "duplicated; applied-twice 2 [a 10 b 3]...",
+		},
+		"losses that shift serial ids": {
+			program: func(input []string) change { // each row has the number of its first record
+				var keys, lines []string
+				for _, in := range input {
+					if in != restart && !slices.Contains(keys, in[:1]) {
+						keys = append(keys, in[:1])
+					}
+				}
+				for _, r := range history(sums(input)).Outputs[Results].Records.All() {
+					lines = append(lines, fmt.Sprint(slices.Index(keys, r.Value[:1])+1, "|", r.Value))
+				}
+				return wrote(Results, lines...)
+			},
+			input: amounts, handled: "|123|5", run: all(resumed(1), resumed(5)), want: "lost; early-commit 2 [a 10 a 45]...", controls: 6,
+		},
+		"a frozen instance overwrites": {
+			program: upserts, input: "a new,a paid,a sent,b new,b paid,b sent", handled: "012345|0", want: "lost; overwritten 1 [a new]...",
+			run: all(resumed(0), func(h *History) { h.Accident.Causes = []Cause{Overwritten, DroppedOnRevoke} }),
+		},
+		"own offsets that stop": {
+			program: sums, input: amounts, handled: "01234", both: committed(0), run: all(resumed(5), readOn(5)),
+			want: `unclear: --results has "b|10" instead of "b|26", and nothing shows whether the next start...`,
+		},
 		"explained in part": {
 			program: sums, input: amounts, run: all(resumed(3), wrote(Results, "a|55", "b|999")), want: `lost; early-commit 1 [a 20]has "a|55" instead of "a|75"`,
 		},
@@ -292,6 +319,10 @@ func TestControlsTellHarmlessDifferences(t *testing.T) {
 			program: both(bills, metric), input: orders, handled: "01|23", run: resumed(2),
 			want: `unclear: metrics has "2" instead of "4" for the key "m", as if input had been lost, but bills shows that it was handled (column 1)`,
 		},
+		"a metric beside hashes": {
+			program: both(each("bills", func(in string, _, _ int) string { return fmt.Sprintf("h%x", in) }), metric),
+			input:   orders, handled: "01|23", run: resumed(2), want: "unclear: metrics has...",
+		},
 		"a counter in each row": {program: counted, input: orders, handled: "0|123", run: resumed(1), want: "unclear: --results has \"b 3 o-2|1\" instead..."},
 		"a total in memory":     {program: forgets, input: amounts, handled: "01|2345", run: resumed(2), want: "lost; state-in-memory early-commit 2..."},
 		"beside a table of ids": {
@@ -327,6 +358,7 @@ func TestControlsExplainTopics(t *testing.T) {
 		"running/lost":       {program: steps, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "55" instead of "75" for the key "a"`},
 		"running/twice":      {program: steps, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated; applied-twice 1 [a 20]..."},
 		"a step is left out": {program: steps, input: "a 1,a 1,a 1", run: all(out("a:1", "a:3"), resumed(2)), want: "fine", controls: 1},
+		"not explained":      {program: steps, input: amounts, run: all(out("a:75", "b:99"), resumed(2)), want: `unclear: out has "99" instead of "26"...`},
 		"in another order":   {program: steps, input: amounts, handled: "420135", want: "fine"},
 		"events of one key":  {program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1},
 		"beside markers":     {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
@@ -342,11 +374,12 @@ func TestControlsExplainCalls(t *testing.T) {
 	})
 	thirdRepeated := func(h *History) { h.Calls[2].Attempts = 2 }
 	tryExperiments(t, map[string]experimentRow{
-		"accepted":            {program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]..."},
-		"refused":             {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
-		"refused and another": {program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]..."},
-		"repeated by explore": {program: sums, calls: true, input: calls, handled: "01223", run: all(afterSecond, thirdRepeated), want: "fine", controls: 1},
-		"repeated by itself":  {program: sums, calls: true, input: calls, handled: "01223", run: afterSecond, want: "duplicated..."},
+		"accepted":                {program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]..."},
+		"refused":                 {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
+		"refused and another":     {program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]..."},
+		"refused and unexplained": {program: sums, calls: true, input: calls, run: all(wrote(Results, "a|1"), secondRefused), want: "gave-up"},
+		"repeated by explore":     {program: sums, calls: true, input: calls, handled: "01223", run: all(afterSecond, thirdRepeated), want: "fine", controls: 1},
+		"repeated by itself":      {program: sums, calls: true, input: calls, handled: "01223", run: afterSecond, want: "duplicated..."},
 	})
 }
 
@@ -364,7 +397,10 @@ func TestStateWithoutControlsIsInDoubt(t *testing.T) {
 		"steps vary":         {program: all(words, out("a:2")), second: out("a:1", "a:2"), run: out("a:3"), want: tooHigh},
 		"equal to an id":     {program: all(reads("1", "2", "3"), out("a:2", "b:1"), compacted("out")), run: all(out("a:3", "b:1"), killed), want: tooHigh},
 		"events beside them": {program: all(consumer, out("k:a", "k:b"), wrote("last", "k:b"), compacted("last")), run: out("k:b"), want: "lost..."},
-		"padding":            {program: all(words, rows("a  2", "b  1")), run: rows("a   2", "b   1"), want: "fine"},
+		"a number in a row is no marker": {
+			program: all(reads("id 1 qty 5", "id 2 qty 7"), rows("id 1 qty 5", "id 2 qty 7")), run: rows("id 1 qty 10", "id 2 qty 7"), want: "unclear...",
+		},
+		"padding": {program: all(words, rows("a  2", "b  1")), run: rows("a   2", "b   1"), want: "fine"},
 		"serial ids in another order": {
 			program: all(words, rows("1|a|2", "2|b|1")), second: rows("1|b|1", "2|a|2"), run: rows("1|a|3", "2|b|1"), want: `unclear: --results has "1|a|3"...`,
 		},

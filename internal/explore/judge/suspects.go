@@ -137,9 +137,9 @@ func (m moment) suspects(mayRepeat bool) (all []suspect) {
 		add(rank+2, Change{Repeated: m.between(m.next+n-1, min(m.next+n, m.received))})
 		add(rank+2, Change{Late: m.between(m.next+n-1, min(m.next+n, m.received))})
 	}
-	add(1, Change{Repeated: m.between(m.next, m.received)})
 	add(1, Change{Withheld: m.between(m.previous, m.next)})
-	add(1, Change{Withheld: m.between(m.next, m.received)})
+	add(3, Change{Repeated: m.between(m.next, m.received)})
+	add(3, Change{Withheld: m.between(m.next, m.received)})
 	return all
 }
 

@@ -198,6 +198,9 @@ func (r row) weight() (form string, weight float64) {
 			form += " " + c.text
 		}
 	}
+	if _, isNumber := amount(r.cells[0].text); isNumber && len(numbers) > 2 { // it may be a serial id, which does not add up
+		numbers = slices.Delete(numbers, 1, 2)
+	}
 	factors := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(form))), 0)) //nolint:gosec // They must be the same each time.
 	for _, n := range numbers {
 		weight += n * (1 + factors.Float64())

@@ -1,0 +1,77 @@
+package rows
+
+import (
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/explore/match"
+)
+
+func lines(texts ...string) match.Records {
+	var all match.Recorder
+	for _, text := range texts {
+		all.Add(match.Record{Value: text})
+	}
+	return all.Records()
+}
+
+func learn(runs ...match.Records) *Table {
+	return Learn(match.Learn(match.NewWork(), runs, match.Lines, false), runs)
+}
+
+func TestChangedColumn(t *testing.T) {
+	t.Parallel()
+	// first and second are a row in the runs without faults. want is "" if the row has not changed.
+	for name, c := range map[string]struct{ first, second, run, want string }{
+		"between bars":         {"a|x y|1", "a|x y|1", "a|x y|2", "column 3"},
+		"between tabs":         {"a\tx, y\t1", "a\tx, y\t1", "a\tx, y\t2", "column 3"},
+		"between spaces":       {"a x 1", "a x 1", "a y 1", "column 2"},
+		"in JSON":              {`{"id":"a","sum":1}`, `{"id":"a","sum":1}`, `{"id":"a","sum":2}`, `the column "sum"`},
+		"a sign":               {"a|5", "a|5", "a|-5", "column 2"},
+		"a random sign":        {"a|5", "a|6", "a|-7", ""},
+		"a cent of millions":   {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
+		"rounding":             {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
+		"rounding near zero":   {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
+		"a long id":            {"a|12345678901234567", "a|12345678901234567", "a|12345678901234568", "column 2"},
+		"an id like a float":   {"a|12e30", "a|12e30", "a|120e29", "column 2"},
+		"a time that varies":   {"a|08:10:01|1", "a|08:10:02|1", "a|08:11:00|1", ""},
+		"a time that does not": {"a|08:10:01|1", "a|08:10:01|1", "a|08:11:00|1", "column 2"},
+		"an empty time":        {"a|08:10:01|1", "a|08:10:02|1", "a||1", "column 2"},
+		"beside a random word": {"a|x1 paid", "a|x2 paid", "a|x3 new", "column 2"},
+		"binary":               {"\x01a\x02", "\x01a\x02", "\x01a\x03", "column 1"},
+	} {
+		changes := learn(lines(c.first), lines(c.second)).Changes(lines(c.run))
+		if changes.Column() != c.want || changes.Empty() != (c.want == "") {
+			t.Errorf("%s: got %q, as the output %v; want %q", name, changes.Column(), changes, c.want)
+		}
+	}
+}
+
+func TestOneRunDoesNotShowWhichTimesVary(t *testing.T) {
+	t.Parallel()
+	if changes := learn(lines("a|08:10:01")).Changes(lines("a|08:10:02")); !changes.Empty() {
+		t.Errorf("the output %v", changes)
+	}
+}
+
+func TestRowsThatNeverAgreeAreNotCompared(t *testing.T) {
+	t.Parallel()
+	if learn(lines("a|some words"), lines("a|a few more words")) != nil {
+		t.Error("there is a table")
+	}
+}
+
+func FuzzRows(f *testing.F) {
+	for _, text := range []string{"a|-1.5e3|", `{"a": null}`, "\x00\x00\x00\x00\x00\x00\x00\x09", " é  ü\t"} {
+		f.Add(text, "a|1")
+	}
+	f.Fuzz(func(t *testing.T, usual, other string) {
+		table := learn(lines(usual), lines(usual))
+		if changes := table.Changes(lines(usual, usual)); !changes.Empty() {
+			t.Errorf("the same row %v", changes)
+		}
+		changes := table.Changes(lines(other))
+		changes.Column()
+		changes.Weight(changes)
+		table.Variation(lines(other))
+	})
+}
