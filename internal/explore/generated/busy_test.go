@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -84,7 +85,7 @@ func chooseBusy(seed uint64) busy {
 	}
 	b.handler = handlers[random.IntN(len(handlers))]
 	b.beforeGap = time.Duration(random.IntN(2)) * b.handler / 2
-	b.toFile = b.source != fromOutbox && random.IntN(2) == 0
+	b.toFile = (b.source == fromGroup || b.source == fromOwnOffsets) && random.IntN(2) == 0
 	b.inBatches = random.IntN(2) == 0
 	return b
 }
@@ -149,6 +150,10 @@ func tryBusy(t *testing.T, n uint64, total *score) {
 		return err
 	}
 	o := explore.Options{Only: []string{b.accident}, Budget: time.Hour, Replay: func(string) string { return "" }}
+	if *save != "" {
+		o.Save = filepath.Join(*save, fmt.Sprint("busy-", n))
+		must(0, os.MkdirAll(o.Save, 0o700))
+	}
 	r, err := explore.Explore(t.Context(), command, o)
 	if err != nil && !errors.Is(err, judge.ErrUndecided) {
 		t.Fatal(err)

@@ -42,7 +42,10 @@ type loop struct {
 }
 
 // crashLoop aims at the first result of each instance, because a handler with two steps has its gap before or after that.
-func crashLoop(s Script) error { return loop{Script: s, end: s.Kill, seeksResult: true}.run() }
+// A program that reads nothing shows its work only by a result, so its delays begin there.
+func crashLoop(s Script) error {
+	return loop{Script: s, end: s.Kill, seeksResult: len(s.Baseline.Reads) > 0}.run()
+}
 
 // deployLoop only lengthens its delays. A program finishes work after SIGTERM, so results say nothing about the moment.
 func deployLoop(s Script) error { return loop{Script: s, end: s.Terminate}.run() }
