@@ -92,6 +92,17 @@ func (n *Normal) sortOfBookkeeping(m *model, runs []History) Sort {
 	return m.sort
 }
 
+// IsWorkingOff reports whether an output has markers of the work, and as yet fewer records than there is work. They come from
+// a slow handler with a backlog then, however alike and regular they are.
+func (h *History) IsWorkingOff(output string) bool {
+	if h.Outputs[output].Records.Len() >= h.Work() {
+		return false
+	}
+	n := Learn(*h)
+	traced := n.models[output].Traced
+	return traced > 0 && !n.tracesMore(traced)
+}
+
 // tracesMore reports whether some output has markers of more than a number of items. The few markers of another output
 // may then be there by chance, as the input "a" is in a heartbeat of the cluster "A".
 func (n *Normal) tracesMore(items int) bool {

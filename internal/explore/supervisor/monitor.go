@@ -283,8 +283,15 @@ func (m *monitor) ignoreHeartbeats(ticking []string) {
 	o := &m.latest
 	takesWork := len(o.Trace.Reads) > 0 || len(o.Calls) > 0
 	for _, topic := range ticking {
-		if takesWork && o.Outputs[topic].Records.Alike() {
+		if takesWork && o.Outputs[topic].Records.Alike() && !m.isWorkingOff(topic) {
 			m.watch.Ignore(topic)
 		}
 	}
+}
+
+// isWorkingOff reports whether a topic gets the results of input that the instance has fetched long ago.
+func (m *monitor) isWorkingOff(topic string) bool {
+	o := m.latest
+	o.Outputs = maps.Clone(o.Outputs)
+	return m.observer.complete(&o) == nil && o.IsWorkingOff(topic)
 }
