@@ -74,8 +74,9 @@ func (l loop) interruptWork() error {
 	delays := newStaircase(time.Since(begun))
 	var results map[string]match.Records
 	for range mostInterruptions {
-		l.Sleep(time.Until(l.Watch().PassedAt(watch.InstanceWork).Add(delays.delay)))
-		if goesOn, err := l.interrupt(fmt.Sprintf("the instance had been at work for %v", delays.delay.Round(100*time.Microsecond))); !goesOn {
+		since := l.Watch().PassedAt(watch.InstanceWork)
+		l.Sleep(time.Until(since.Add(delays.delay)))
+		if goesOn, err := l.interrupt(fmt.Sprint("the instance had been at work for ", time.Since(since).Round(time.Millisecond))); !goesOn {
 			return err
 		}
 		before := results
