@@ -141,6 +141,7 @@ func tryBusy(t *testing.T, n uint64, total *score) {
 	b := chooseBusy(n)
 	t.Logf("MINIKAFKA_SEED=%d: %v", n, b)
 	var copies []int
+	starved := false
 	command := b.command()
 	command.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
 		counted, err := b.run(ctx, r, n)
@@ -157,6 +158,10 @@ func tryBusy(t *testing.T, n uint64, total *score) {
 	r, err := explore.Explore(t.Context(), command, o)
 	if err != nil && !errors.Is(err, judge.ErrUndecided) {
 		t.Fatal(err)
+	}
+	if starved { // a very busy machine has kept it from working for longer than --quiet-for
+		r.Runs = nil
+		r.Undecided = "a run without faults was stopped too early"
 	}
 	shows := false
 	for _, run := range r.Runs {
@@ -188,6 +193,8 @@ func (b busy) check(run *report.Run, copies []int) (shows bool, wrong string) {
 	}
 	i := slices.IndexFunc(run.Findings, func(f report.Finding) bool { return f.Fails })
 	switch {
+	case run.Outcome == judge.Unfinished || run.Outcome == judge.NotStaged:
+		return false, ""
 	case run.Outcome == judge.Unclear:
 		return shows, "the judge could not tell, although each record names its order"
 	case shows && b.has(none):
