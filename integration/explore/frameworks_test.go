@@ -44,7 +44,11 @@ func TestFrameworks(t *testing.T) {
 				}
 			})
 			t.Run("with-options", func(t *testing.T) {
-				r := try(t, append([]string{fmt.Sprint("--runs=", *runs)}, s.options...)...)
+				plan := []string{fmt.Sprint("--runs=", *runs)}
+				if !*all { // each loop starts a framework a dozen times
+					plan = append(plan, "--skip=crash-loop,deploy-loop")
+				}
+				r := try(t, append(plan, s.options...)...)
 				s.expectTruth(t, r)
 				if *update && !t.Failed() {
 					updateTable(t, s, r)
@@ -80,8 +84,10 @@ func (s service) expectTruth(t *testing.T, r *report.Report) {
 	if r.Undecided != "" {
 		t.Fatal(r.Undecided)
 	}
-	if len(s.truth) == 0 {
-		expectNoFinding(t, r)
+	if len(s.truth) == 0 || s.onlyAt != "" {
+		others := *r
+		others.Runs = slices.DeleteFunc(slices.Clone(r.Runs), func(run *report.Run) bool { return strings.HasPrefix(run.Name, s.onlyAt+"@") })
+		expectNoFinding(t, &others)
 	}
 	if s.atLeastOnce {
 		for _, kind := range []audit.Kind{audit.Lost, audit.Skipped} {

@@ -18,6 +18,8 @@ type service struct {
 	truth []string
 	// atLeastOnce is set if no run may lose or skip a record, in spite of those mistakes.
 	atLeastOnce bool
+	// onlyAt is an accident, if the service has no finding at any other.
+	onlyAt string
 	// busyAlone is set if it sends and reads records of its own, so that explore cannot see that it lacks input.
 	busyAlone bool
 	// remark is the last column of docs/evidence/FRAMEWORKS.md.
@@ -66,7 +68,7 @@ var services = []service{
 		name: "Bytewax/defaults", packages: "bytewax confluent-kafka", options: orders,
 		command: python("-m", "bytewax.run", "bytewax_billing:flow"),
 		truth:   []string{notIdempotent, skipsFailure},
-		remark:  "Without recovery, each start reads all input again.",
+		remark:  "Without recovery, each start reads all input again. It looks for partitions only at its start.",
 	},
 	{
 		name: "Bytewax/safest", packages: "bytewax confluent-kafka", options: orders,
@@ -124,7 +126,7 @@ var services = []service{
 	{
 		name: "Faust/safest", packages: "faust-streaming aiokafka", options: orders,
 		command: python("faust_billing.py", "safest", "worker", "--without-web"),
-		truth:   []string{"^kill-before-answer.*Duplicated.*outside"},
+		truth:   []string{"^(crash-loop|kill-before-answer).*Duplicated.*outside"},
 		remark:  "`exactly_once` and `CrashingSupervisor`. The duplicates are [a defect](found/faust-transaction.md).",
 	},
 	{
@@ -254,10 +256,12 @@ var services = []service{
 		name: "Spring/endpoint", packages: "spring-boot-starter-kafka", options: drive,
 		command: java("Shop.java", spring),
 	},
-	// A listener that begins at the end commits that position as soon as it has its partitions.
+	// A listener that begins at the end commits that position as soon as it has its partitions. That is too late for new ones.
 	{
 		name: "Spring/listener", packages: "spring-boot-starter-kafka", options: orders,
 		command: java("Billing.java", spring),
+		truth:   []string{"^add-partitions.*Lost.*auto.offset.reset=earliest"}, onlyAt: "add-partitions",
+		remark: "The default of `auto-offset-reset` is `latest`.",
 	},
 	{
 		name: "Spring/transactions", packages: "spring-boot-starter-kafka", options: orders,

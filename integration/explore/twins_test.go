@@ -162,7 +162,7 @@ var pairs = []pair{
 		outcome: "redelivered-after-stop", fix: "commit it, and close the consumer",
 	},
 	{
-		file: "golang", name: "seen_first", flags: sink(), sample: true,
+		file: "golang", name: "seen_first", flags: sink(),
 		report:  "https://github.com/sksmith/go-micro-example/pull/58",
 		outcome: "lost", fix: "note a record as done",
 	},
