@@ -36,10 +36,10 @@ type model struct {
 
 // hasState reports whether the output may depend on work that its markers do not show, as a total or an update does.
 func (m *model) hasState() bool {
-	switch {
-	case m.state == nil:
+	switch m.state {
+	case nil:
 		return false
-	case m.state == m:
+	case m:
 		return m.Unmarked > 0 || m.Untraced() > 0
 	}
 	_, repeats := m.Records.RepeatedKey()

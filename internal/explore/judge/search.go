@@ -39,14 +39,12 @@ func (j *judge) experiment(m *model, c Change) (e experiment) {
 // then loses the work still has that id. If no control has them all, search returns one that has some, and no others.
 func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsAll bool) {
 	budget := min(mostControls, usualControls+controlsPerRestart*max(0, j.Restarts-1))
-	moments := j.moments()
-	forgotten, _ := atLastRestart(moments)
+	sums := combiner{seen: seen, moments: j.moments()}
+	forgotten, _ := atLastRestart(sums.moments)
 	suspects := j.suspects(seen)
-	var parts []part
-	confirmations := 0
 	for _, c := range suspects[:min(len(suspects), budget)] {
 		e := j.experiment(m, c)
-		if e.Control == nil || e.changes.Empty() {
+		if e.changes.Empty() {
 			continue
 		}
 		// A wide change covers much by chance.
@@ -58,19 +56,34 @@ func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsA
 		if isPart && found.Control == nil {
 			found = e
 		}
-		weight := seen.Weight(e.changes)
-		if weight == 0 || confirmations == mostConfirmations || len(c.places()) > largestPart {
-			continue
-		}
-		parts = append(parts, part{c, weight, mostTimes(c, moments)})
-		if sum := combine(parts, seen.Weight(seen)); len(sum.places()) > len(c.places()) {
-			confirmations++
-			if all := j.experiment(m, sum); all.Control != nil && all.changes.Covers(seen) {
-				return all, true
-			}
+		if all := j.experiment(m, sums.add(e)); all.changes.Covers(seen) {
+			return all, true
 		}
 	}
 	return found, false
+}
+
+// combiner predicts which changes together make up the rows that were seen.
+type combiner struct {
+	seen        rows.Changes
+	moments     []moment
+	parts       []part
+	predictions int
+}
+
+// add adds a control run, and returns a combination with it that is worth a control run, or no change.
+func (c *combiner) add(e experiment) Change {
+	weight, size := c.seen.Weight(e.changes), len(e.Change.places())
+	if weight == 0 || c.predictions == mostConfirmations || size > largestPart {
+		return Change{}
+	}
+	c.parts = append(c.parts, part{e.Change, weight, mostTimes(e.Change, c.moments)})
+	sum := combine(c.parts, c.seen.Weight(c.seen))
+	if len(sum.places()) <= size {
+		return Change{}
+	}
+	c.predictions++
+	return sum
 }
 
 // part is a change that may be among several which make up a difference, up to a number of times.

@@ -13,32 +13,40 @@ import (
 
 // checkState judges the rows of an output by control runs. It reports whether that has settled all of the difference.
 func (j *judge) checkState(m *model, d difference) (settled bool) {
-	s := m.state
-	alreadyLost := j.verdict.has(audit.Missing, "") && j.rules.fails(audit.Lost)
-	if s == nil || !j.Accident.Happened || j.startedOver() || j.promiseOfRun() == excused || alreadyLost || j.lossExplained() {
+	switch {
+	case m.state == nil || !j.owesState():
+		return false
+	case m.Layout == match.Log:
+		return j.checkStateOfLog(m, d)
+	case !d.BeyondMarkers() && d.changed.Empty():
 		return false
 	}
-	if s == m && !d.BeyondMarkers() && d.changed.Empty() {
-		return false
-	}
-	seen := s.table.Changes(j.Outputs[m.name].Records)
-	if s == m && seen.Empty() { // a serial id has passed for a marker
+	seen := m.table.Changes(j.Outputs[m.name].Records)
+	if seen.Empty() { // a serial id has passed for a marker
 		d.KeepOnlyRepeats()
 		return false
 	}
-	if s == m {
-		return j.explainRows(m, seen)
-	}
-	// Markers say more about a log than its rows can.
+	return j.explainRows(m, seen)
+}
+
+// owesState reports whether the final state must be the usual one, and no loss explains a difference yet.
+func (j *judge) owesState() bool {
+	alreadyLost := j.verdict.has(audit.Missing, "") && j.rules.fails(audit.Lost)
+	return j.Accident.Happened && j.promiseOfRun() != excused && !alreadyLost && !j.lossExplained()
+}
+
+// checkStateOfLog is checkState for a log. Where that has markers, they say more than its rows can.
+func (j *judge) checkStateOfLog(m *model, d difference) (settled bool) {
+	seen := m.state.table.Changes(j.Outputs[m.name].Records)
 	switch {
 	case d.LacksMarkers() || (seen.Empty() && !d.BeyondMarkers()):
 	case j.accumulates(m):
 		d.KeepOnlyMarkers() // the steps of a total do not matter
-		if !seen.Empty() && !j.explainRows(s, seen) {
-			j.unexplained(s, seen)
+		if !seen.Empty() && !j.explainRows(m.state, seen) {
+			j.unexplained(m, seen)
 		}
 	case d.HasUnknown() && !seen.Empty():
-		return j.explainRows(s, seen)
+		return j.explainRows(m.state, seen)
 	}
 	return false
 }
@@ -99,9 +107,11 @@ func (j *judge) checkWithheld(m *model, seen rows.Changes, e experiment, withhel
 		if p.Topic != "" {
 			promise = j.promiseOfInput(p.Topic, []Place{in.here})
 		}
-		if promise == undecided {
+		switch promise {
+		case excused:
+		case undecided:
 			j.suspect(audit.Lost, m.name, seen.String()+", and nothing shows whether the next start would add it")
-		} else if promise == promised {
+		case promised:
 			gaps = append(gaps, match.Gap{Item: in.item})
 			places[in.item] = p
 		}
@@ -120,7 +130,11 @@ func (j *judge) checkWithheld(m *model, seen rows.Changes, e experiment, withhel
 	f, s := j.findingOfRows(m, audit.Lost, seen, lost, "was withheld")
 	causes := j.causesOfLoss(s)
 	if forgotten, _ := atLastRestart(j.moments()); slices.Equal(forgotten.Withheld, e.Change.Withheld) {
-		causes = slices.Insert(causes, min(1, max(0, 2-len(lost))), StateInMemory)
+		if len(lost) > 1 {
+			causes = slices.Insert(causes, 0, StateInMemory)
+		} else { // one record is lost in other ways more often
+			causes = append(causes, StateInMemory)
+		}
 	}
 	if v := m.table.Variation(j.Outputs[m.name].Records); len(v.Writers) > 0 && j.normal.inOtherPartitions(v.Writers) {
 		causes = append(causes, Unordered)

@@ -93,23 +93,21 @@ func (j *judge) momentsOf(at Place, l *lane) (all []moment) {
 	now := moment{lane: l}
 	onset, position := -1, 0
 	for _, e := range j.Events {
-		inLane := e.Topic == at.Topic && e.Partition == at.Partition
 		switch {
 		case e.Kind == Noted && (onset < 0 || at.Topic == ""): // nothing else shows where calls were interrupted
 			onset = len(all)
 			all = append(all, now)
-		case !inLane:
+		case Place{Topic: e.Topic, Partition: e.Partition} != at:
 		case e.Kind == CallAccepted:
 			now.previous, now.next, now.received = now.next, e.Call, e.Call+1
 		case e.Kind == Committed:
 			now.previous, now.next = now.next, l.index(e.Offset)
-		case e.Kind == Began || (e.Kind == Fetched && l.index(e.Offset) != position):
-			position = l.index(e.Offset)
-			all = append(all, moment{l, min(now.previous, position), position, now.received, true, e.Instance})
-		}
-		if inLane && e.Kind == Fetched {
-			position = l.index(e.End)
-			now.received = max(now.received, position)
+		case e.Kind == Began || e.Kind == Fetched:
+			if next := l.index(e.Offset); e.Kind == Began || next != position {
+				all = append(all, moment{l, min(now.previous, next), next, now.received, true, e.Instance})
+			}
+			position = l.index(max(e.Offset, e.End))
+			now.received = max(now.received, l.index(e.End))
 		}
 	}
 	if onset >= 0 && len(all) == 1 { // the accident may have begun before the input came
