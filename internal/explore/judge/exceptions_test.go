@@ -131,6 +131,25 @@ func TestExceptionsToMarkers(t *testing.T) {
 		"a batch with an item's id as its key": {
 			program: all(reads("a", "b", "c"), out("[a]", "[b]", "[c]")), run: out("a:[a, b]", "[c]"), want: "fine",
 		},
+		"a job's numbered records": {
+			program: out("order 1 try 1", "order 2 try 1"), run: all(out("order 1 try 2", "order 2 try 1")), want: "fine",
+		},
+		"a job's times are no markers": {
+			program: out("o-1 2026-05-04", "o-2 2026-05-05"), run: out("o-1 2026-05-06", "o-2 2026-05-07"), want: "fine",
+		},
+		"times are no shapes": {program: all(reads("x", "y"), out("a 12:00", "b 12:00")), run: out("a 12:01", "b 12:01"), want: "fine"},
+		"binary values without words": {
+			program: all(reads("x", "y"), out("\x01\x02", "\x01\x03")), run: all(out("\x01\x02", "\x01\x02"), killed), want: "lost...",
+		},
+		"a labeled number beside a marker that stays": {
+			program: all(reads("id 1 qty 5", "id 2 qty 7"), out("id 1", "qty 5", "id 2", "qty 7")), run: all(out("id 1", "id 2", "qty 7"), killed), want: "lost...",
+		},
+		"a fan-out with times and serial ids": {
+			program: all(orders, out("bill o-1 n 11 12:00", "mail o-1 n 12 12:01")), run: out("bill o-1 n 13 12:02", "mail o-1 n 14 12:03"), want: "fine",
+		},
+		"details beside the markers of all work": {
+			program: all(orders, out("o-1 host 4", "o-2 host 9", "o-3 host 9")), run: out("o-1 host 4", "o-2 host 4", "o-3 host 4"), want: "fine",
+		},
 		"an unknown record beside all the work": {program: all(orders, out("o-1", "o-2", "o-3")), run: out("o-1", "o-2", "o-3", "retrying"), want: "fine"},
 		"a failed call does not overtake":       {program: serves("k:a", "k:b", "k:c"), run: all(out("k:a", "k:c", "k:b"), secondRefused), want: "gave-up"},
 	})

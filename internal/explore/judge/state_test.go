@@ -400,6 +400,14 @@ func TestStateWithoutControlsIsInDoubt(t *testing.T) {
 		"a number in a row is no marker": {
 			program: all(reads("id 1 qty 5", "id 2 qty 7"), rows("id 1 qty 5", "id 2 qty 7")), run: rows("id 1 qty 10", "id 2 qty 7"), want: "unclear...",
 		},
+		"nor is one that equals a total": {program: all(reads("a 1", "a 2", "b 3", "b 4"), rows("a 3", "b 7")), run: rows("a 5", "b 7"), want: "unclear..."},
+		"consecutive totals":             {program: all(consumer, rows("a|1", "b|2", "c|3")), run: rows("a|1", "b|2", "c|6"), want: "unclear..."},
+		"totals in the first column":     {program: all(consumer, rows("1|a", "2|b", "7|c")), run: rows("1|a", "2|b", "14|c"), want: "unclear..."},
+		"flags in the first column":      {program: all(reads("a", "b"), rows("0|a", "1|b")), run: rows("0|a", "0|b"), want: "unclear..."},
+		"rows of a bad record":           {program: all(words, rows("a|2", "b|1")), run: all(rows("a|2", "b|1", "?|1"), had(AddsBadInput)), want: "fine"},
+		"an older word is back": {
+			program: all(reads("x new", "x paid"), rows("x|paid")), run: all(rows("x|new"), killed), want: "lost; early-commit 1 [x|paid]",
+		},
 		"padding": {program: all(words, rows("a  2", "b  1")), run: rows("a   2", "b   1"), want: "fine"},
 		"serial ids in another order": {
 			program: all(words, rows("1|a|2", "2|b|1")), second: rows("1|b|1", "2|a|2"), run: rows("1|a|3", "2|b|1"), want: `unclear: --results has "1|a|3"...`,
@@ -433,16 +441,44 @@ func TestSummaryClaimsWhatAControlHasConfirmed(t *testing.T) {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}
-	normal := Learn(history(fed("a", "b"), wrote(Results, "bill a", "bill b")))
-	normal.Confirm(Results, normal.CheckSensitivity(Results), func(Change) *Control {
-		t.Error("a program without state has got a control run")
-		return nil
-	})
+}
+
+func TestOnlyStateGetsControlRuns(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		output change
+		want   bool
+	}{
+		"a line for each record":  {wrote(Results, "bill a", "bill b"), false},
+		"a total beside them":     {wrote(Results, "bill a", "bill b", "total 2"), true},
+		"a record without a line": {wrote(Results, "bill a"), true},
+		"events of one key":       {out("k:a", "k:b"), false},
+		"hashes":                  {out("x", "y"), false},
+		"totals of one key":       {out("k:1", "k:2"), true},
+	} {
+		normal, asked := Learn(history(fed("a", "b"), c.output)), false
+		normal.Confirm(normal.Compared(Rules{})[0], Sensitivity{}, func(Change) *Control {
+			asked = true
+			return nil
+		})
+		if asked != c.want {
+			t.Errorf("%s: got %v", name, asked)
+		}
+	}
+}
+
+func TestRowThatAwaitsItsDeletionIsNotComplete(t *testing.T) {
+	t.Parallel()
+	program := all(reads("a new", "b new", "b deleted"), wrote(Results, "a"))
+	run := history(program, wrote(Results, "a", "b"))
+	if Learn(history(program)).Complete(&run, Rules{}) {
+		t.Error("the run is complete")
+	}
 }
 
 func TestRowsThatDifferWithoutFaults(t *testing.T) {
 	t.Parallel()
-	input := fed("j-1 started", "j-1 done", "j-2 started", "j-2 done")
+	input := fed("j-1 started", "j-1 done", "j-2 started", "j-2 paused", "j-2 done")
 	for name, c := range map[string]struct {
 		second []string
 		want   string
@@ -451,6 +487,8 @@ func TestRowsThatDifferWithoutFaults(t *testing.T) {
 		"a random id":        {[]string{"j-1|done|x3|09:00", "j-2|started|x4|09:01"}, "Not compared: column 3 of --results"},
 		"the last one wins":  {[]string{"j-1|started|x1|09:00", "j-2|started|x2|09:01"}, `lost; unordered 1 []has "j-1|started|x1|09:00" instead of "j-1|done|x1|08:00"`},
 		"in both rows":       {[]string{"j-1|started|x1|09:00", "j-2|done|x2|09:01"}, "lost; unordered"},
+		"from another row's": {[]string{"j-1|paused|x1|09:00", "j-2|started|x2|09:01"}, "Not compared: column 2 of --results"},
+		"after a random id":  {[]string{"j-1|done|x3|09:00", "j-2|done|x2|09:01"}, "lost; unordered"},
 		"not from its input": {[]string{"j-1|failed|x1|09:00", "j-2|started|x2|09:01"}, "Not compared: column 2 of --results"},
 	} {
 		first, second := history(input, wrote(Results, "j-1|done|x1|08:00", "j-2|started|x2|08:01")), history(input, wrote(Results, c.second...))

@@ -87,7 +87,7 @@ func (c Changes) pair() (got, want row, found bool) {
 		// Another key or name makes another row, while another number may be the same row with a new total or serial id.
 		distance := 0
 		if r.record.Key != c.gone[0].record.Key {
-			distance = 2 * len(r.cells)
+			distance = math.MaxInt32
 		}
 		for _, differing := range differingCells(r, c.gone[0]) {
 			if _, isNumber := amount(differing.text); !isNumber {

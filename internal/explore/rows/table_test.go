@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"math"
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/explore/match"
@@ -22,27 +23,66 @@ func TestChangedColumn(t *testing.T) {
 	t.Parallel()
 	// first and second are a row in the runs without faults. want is "" if the row has not changed.
 	for name, c := range map[string]struct{ first, second, run, want string }{
-		"between bars":         {"a|x y|1", "a|x y|1", "a|x y|2", "column 3"},
-		"between tabs":         {"a\tx, y\t1", "a\tx, y\t1", "a\tx, y\t2", "column 3"},
-		"between spaces":       {"a x 1", "a x 1", "a y 1", "column 2"},
-		"in JSON":              {`{"id":"a","sum":1}`, `{"id":"a","sum":1}`, `{"id":"a","sum":2}`, `the column "sum"`},
-		"a sign":               {"a|5", "a|5", "a|-5", "column 2"},
-		"a random sign":        {"a|5", "a|6", "a|-7", ""},
-		"a cent of millions":   {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
-		"rounding":             {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
-		"rounding near zero":   {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
-		"a long id":            {"a|12345678901234567", "a|12345678901234567", "a|12345678901234568", "column 2"},
-		"an id like a float":   {"a|12e30", "a|12e30", "a|120e29", "column 2"},
-		"a time that varies":   {"a|08:10:01|1", "a|08:10:02|1", "a|08:11:00|1", ""},
-		"a time that does not": {"a|08:10:01|1", "a|08:10:01|1", "a|08:11:00|1", "column 2"},
-		"an empty time":        {"a|08:10:01|1", "a|08:10:02|1", "a||1", "column 2"},
-		"beside a random word": {"a|x1 paid", "a|x2 paid", "a|x3 new", "column 2"},
-		"binary":               {"\x01a\x02", "\x01a\x02", "\x01a\x03", "column 1"},
+		"between bars":             {"a|x y|1", "a|x y|1", "a|x y|2", "column 3"},
+		"between tabs":             {"a\tx, y\t1", "a\tx, y\t1", "a\tx, y\t2", "column 3"},
+		"between spaces":           {"a x 1", "a x 1", "a y 1", "column 2"},
+		"in JSON":                  {`{"id":"a","sum":1}`, `{"id":"a","sum":1}`, `{"id":"a","sum":2}`, `the column "sum"`},
+		"a sign":                   {"a|5", "a|5", "a|-5", "column 2"},
+		"a random sign":            {"a|5", "a|6", "a|-7", ""},
+		"a cent of millions":       {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
+		"rounding":                 {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
+		"rounding near zero":       {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
+		"a long id":                {"a|12345678901234567", "a|12345678901234567", "a|12345678901234568", "column 2"},
+		"an id like a float":       {"a|12e30", "a|12e30", "a|120e29", "column 2"},
+		"a time that varies":       {"a|08:10:01|1", "a|08:10:02|1", "a|08:11:00|1", ""},
+		"a time that does not":     {"a|08:10:01|1", "a|08:10:01|1", "a|08:11:00|1", "column 2"},
+		"an empty time":            {"a|08:10:01|1", "a|08:10:02|1", "a||1", "column 2"},
+		"beside a random word":     {"a|x1 paid", "a|x2 paid", "a|x3 new", "column 2"},
+		"in another column":        {"a|x|", "a|x|", "a||x", "column 3"},
+		"many random columns":      {"a|1|1|1|1|1", "a|2|2|2|2|2", "a|3|3|3|3|3", ""},
+		"a long total under an id": {"a|x1234567", "a|y1234567", "a|1234.5678", "column 2"},
+		"a status under an id":     {"a|x1234567", "a|y1234567", "a|failed", "column 2"},
+		"binary":                   {"\x01a\x02", "\x01a\x02", "\x01a\x03", "column 1"},
 	} {
 		changes := learn(lines(c.first), lines(c.second)).Changes(lines(c.run))
 		if changes.Column() != c.want || changes.Empty() != (c.want == "") {
 			t.Errorf("%s: got %q, as the output %v; want %q", name, changes.Column(), changes, c.want)
 		}
+	}
+}
+
+func TestChangedRowIsShownBesideItsUsualOne(t *testing.T) {
+	t.Parallel()
+	keyed := func(first, second string) match.Records {
+		var all match.Recorder
+		all.Add(match.Record{Key: "b", Value: second})
+		all.Add(match.Record{Key: "a", Value: first})
+		return all.Records()
+	}
+	runs := []match.Records{keyed("1 x", "2 y"), keyed("1 x", "2 y")}
+	table := Learn(match.Learn(match.NewWork(), runs, match.Table, false), runs)
+	if got, want := table.Changes(keyed("2 y", "1 x")).String(), `has "1 x" instead of "2 y" for the key "b"`; got != want {
+		t.Errorf("the output %s, want %s", got, want)
+	}
+}
+
+func TestOnlySerialIDsMayBeRenumbered(t *testing.T) {
+	t.Parallel()
+	usual := lines("a|1|5", "b|2|5")
+	for row, want := range map[string]bool{"b|3|5": true, "b|2|6": false, "b|3|6": false, "c|2|5": false} {
+		if got := learn(usual, usual).MayBeRenumbered(lines("a|1|5", row)); got != want {
+			t.Errorf("%s: got %v", row, got)
+		}
+	}
+}
+
+func TestWeightsAddUpInSpiteOfSerialIDs(t *testing.T) {
+	t.Parallel()
+	table := learn(lines("1|a|30", "2|b|10"), lines("1|a|30", "2|b|10"))
+	both := table.Changes(lines("1|b|10", "2|a|5"))
+	first, second := table.Changes(lines("1|b|10", "3|a|20")), table.Changes(lines("1|a|15", "2|b|10"))
+	if sum, whole := both.Weight(first)+both.Weight(second), both.Weight(both); math.Abs(sum-whole) > 1e-9 || whole == 0 {
+		t.Errorf("the parts weigh %v, and the whole %v", sum, whole)
 	}
 }
 
