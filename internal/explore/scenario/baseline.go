@@ -50,7 +50,7 @@ type Behavior struct {
 	// Inputs is the number of records of --input. CallsFeed is set if the calls of --drive write its input.
 	Inputs    int
 	CallsFeed bool
-	// CallTime is how long a call takes.
+	// CallTime is how long the quickest call takes.
 	CallTime time.Duration
 	// Unread is the number of records that it leaves unread.
 	Unread int

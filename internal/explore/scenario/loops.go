@@ -141,15 +141,18 @@ func comparedOutputs(s Script) map[string]match.Records {
 // interruptCalls interrupts each call at another part of the time that calls take without faults.
 func (l loop) interruptCalls() error {
 	begun := time.Now()
+	callTime := l.Baseline.CallTime
 	for _, part := range partsOfCall {
 		call := l.StartCall()
 		if call == nil {
 			break
 		}
-		delay := time.Duration(part * float64(l.Baseline.CallTime))
-		when := fmt.Sprintf("a call had been under way for %v", delay.Round(time.Millisecond))
-		if call.Await(delay) {
+		started := time.Now()
+		ended := call.Await(time.Duration(part * float64(callTime)))
+		when := fmt.Sprint("a call had been under way for ", time.Since(started).Round(time.Millisecond))
+		if ended {
 			when = "a call had just ended"
+			callTime = min(callTime, time.Since(started))
 		}
 		if goesOn, err := l.interrupt(when); !goesOn {
 			return err

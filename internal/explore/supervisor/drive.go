@@ -235,14 +235,14 @@ func (d *driver) exclude(skipped, last watch.Counts) {
 	}
 }
 
-// callTime returns the median time of the calls that were accepted, or 0.
+// callTime returns the shortest time of a call that was accepted, or 0. A busy machine only makes calls longer.
 func (d *driver) callTime() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.took) == 0 {
 		return 0
 	}
-	return slices.Sorted(slices.Values(d.took))[len(d.took)/2]
+	return slices.Min(d.took)
 }
 
 func (d *driver) history() []judge.Call {
