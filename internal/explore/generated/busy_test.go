@@ -145,7 +145,7 @@ func tryBusy(t *testing.T, n uint64, total *score) {
 	command := b.command()
 	command.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
 		counted, err := b.run(ctx, r, n)
-		starved = starved || (r.Faultless() && r.Control == nil && b.isQuick() && slices.Contains(counted, 0))
+		starved = starved || (r.Faultless() && r.Control == nil && slices.Contains(counted, 0))
 		if !r.Faultless() {
 			copies = counted
 		}
