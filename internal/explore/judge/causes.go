@@ -6,7 +6,7 @@ import "slices"
 func (j *judge) causesOfLoss(s story) []Cause {
 	consumes := len(s.places) > 0 || (s.work == "" && j.Input.Foreign > 0)
 	switch {
-	case j.Input.Reset || j.missedNewPartition(s):
+	case j.beganBehind(s):
 		return []Cause{ResetToEnd}
 	case s.overwritten:
 		return []Cause{Overtaken}

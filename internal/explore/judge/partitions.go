@@ -19,9 +19,11 @@ func (j *judge) hasReadNewPartitions() bool {
 	return j.Accident.does(AddsPartitions)
 }
 
-// missedNewPartition reports whether a record was lost without being fetched, after partitions were added.
-func (j *judge) missedNewPartition(s story) bool {
-	return j.Accident.does(AddsPartitions) && len(s.places) > 0 && s.find(0, Fetched) < 0
+// beganBehind reports whether the program has begun at the end of a partition: after a reset, or in a new partition whose
+// record it has never fetched.
+func (j *judge) beganBehind(s story) bool {
+	neverFetched := len(s.places) > 0 && s.find(0, Fetched) < 0
+	return j.Input.Reset || (j.Accident.does(AddsPartitions) && neverFetched)
 }
 
 // onlyMarkers leaves all but the markers out of a difference.

@@ -86,13 +86,15 @@ func TestFirstTenRuns(t *testing.T) {
 		want     string
 	}{
 		"sink": {
-			watch.Counts{commit: 1, join: 1}, true, nil,
+			watch.Counts{commit: 1, join: 1},
+			true, nil,
 			"kill-before-answer@OffsetCommit#1 crash-loop@busy deploy-loop@busy rebalance@OffsetCommit#1 add-partitions@idle " +
 				"rebalance@idle all-brokers-down@start all-brokers-down@idle deploy@ready",
 		},
 		"on request": {watch.Counts{commit: 1, join: 1}, true, []string{"slow-member"}, "slow-member@OffsetCommit#1 kill-before-answer@OffsetCommit#1"},
 		"exactly once": {
-			watch.Counts{out: 1, end: 1, join: 1}, true, nil,
+			watch.Counts{out: 1, end: 1, join: 1},
+			true, nil,
 			atRecord + "kill-before-answer@EndTxn#1 crash-loop@busy deploy-loop@busy no-leader@out/0#1 no-leader@EndTxn#1 rebalance@EndTxn#1",
 		},
 		"transactional producer": {watch.Counts{out: 1, end: 1}, false, nil, atRecord + "no-leader@out/0#1 no-leader@EndTxn#1"},
