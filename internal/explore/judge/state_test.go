@@ -162,10 +162,12 @@ type experimentRow struct {
 	// run changes the history of that run, second that of the second run without faults, and both those of all runs.
 	run, second, both change
 	calls             bool
-	// want is the summary, and controls the most control runs that it may take, if that is not 0.
+	// want is the summary. controls is the most control runs that it may take, or none, or 0 for any number.
 	want     string
 	controls int
 }
+
+const none = -1
 
 func tryExperiments(t *testing.T, rows map[string]experimentRow) {
 	t.Helper()
@@ -196,7 +198,7 @@ func tryExperiments(t *testing.T, rows map[string]experimentRow) {
 			if start, open := strings.CutSuffix(c.want, "..."); got != c.want && (!open || !strings.HasPrefix(got, start)) {
 				t.Errorf("got  %s\nwant %s\ncontrols: %v", got, c.want, ran)
 			}
-			if c.controls > 0 && len(ran) > c.controls {
+			if c.controls != 0 && len(ran) > max(0, c.controls) {
 				t.Errorf("it took the controls %v, want %d", ran, c.controls)
 			}
 		})
@@ -334,8 +336,9 @@ func TestControlsTellHarmlessDifferences(t *testing.T) {
 			program: each(Results, func(in string, n, _ int) string { return fmt.Sprint(n, "|order ", in) }),
 			input:   "1,2,3", handled: "01|12", run: resumed(1), want: "redelivered",
 		},
-		"ids are used up": {program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`},
-		"totals like ids": {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
+		"serial ids that do not shift": {program: numbered, input: "a x,b x,a x,c x", handled: "0123|3", run: resumed(3), want: "redelivered"},
+		"ids are used up":              {program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`},
+		"totals like ids":              {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
 	})
 }
 
@@ -355,14 +358,64 @@ func TestControlsExplainTopics(t *testing.T) {
 		}
 	}
 	tryExperiments(t, map[string]experimentRow{
-		"running/lost":       {program: steps, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "55" instead of "75" for the key "a"`},
-		"running/twice":      {program: steps, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated; applied-twice 1 [a 20]..."},
-		"a step is left out": {program: steps, input: "a 1,a 1,a 1", run: all(out("a:1", "a:3"), resumed(2)), want: "fine", controls: 1},
-		"not explained":      {program: steps, input: amounts, run: all(out("a:75", "b:99"), resumed(2)), want: `unclear: out has "99" instead of "26"...`},
-		"in another order":   {program: steps, input: amounts, handled: "420135", want: "fine"},
-		"events of one key":  {program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1},
-		"beside markers":     {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
-		"without keys":       {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]..."},
+		"running/lost":              {program: steps, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "55" instead of "75" for the key "a"`},
+		"running/twice":             {program: steps, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated; applied-twice 1 [a 20]..."},
+		"a step is left out":        {program: steps, input: "a 1,a 1,a 1", run: all(out("a:1", "a:3"), resumed(2)), want: "fine", controls: 1},
+		"not explained":             {program: steps, input: amounts, run: all(out("a:75", "b:99"), resumed(2)), want: `unclear: out has "99" instead of "26"...`},
+		"after a key with one step": {program: steps, input: "b 5,a 1,a 1,a 1", run: all(out("b:5", "a:1", "a:3"), resumed(3)), want: "fine"},
+		"without keys, repeated": {
+			program: each("out", func(_ string, n, _ int) string { return fmt.Sprint("total ", 10*n) }), input: "a,b,c", handled: "01|12", run: resumed(1),
+			want: `unclear: out has "total 40", which no run without faults had, as it does if input comes twice...`,
+		},
+		"in another order":  {program: steps, input: amounts, handled: "420135", want: "fine"},
+		"events of one key": {program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1},
+		"beside markers":    {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
+		"without keys":      {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]..."},
+	})
+}
+
+// With much input, only the history leads to the right control.
+func TestHistoryNamesTheSuspects(t *testing.T) {
+	t.Parallel()
+	const powers = "a 1,a 2,a 4,a 8,a 16,a 32,a 64,a 128,a 256,a 512"
+	events := func(list ...Event) change { return func(h *History) { h.Events = list } }
+	fetched := func(from, to int64) Event { return Event{Kind: Fetched, Topic: "in", Offset: from, End: to} }
+	commit := func(offset int64) Event { return Event{Kind: Committed, Topic: "in", Offset: offset} }
+	note := Event{Kind: Noted}
+	tryExperiments(t, map[string]experimentRow{
+		"the last commit": {
+			program: sums, input: powers, handled: "012345689", run: all(had(FailsHandler), events(fetched(0, 10), commit(7), note)),
+			want: "lost; skipped-on-error 1 [a 128]...", controls: 3,
+		},
+		"a new fetch": {
+			program: sums, input: powers, handled: "01234567789", run: all(had(Rebalances), events(fetched(0, 10), note, fetched(7, 10))),
+			want: "duplicated; applied-twice 1 [a 128]...", controls: 2,
+		},
+		"of its own partition": {
+			program: sums, input: powers, handled: "012345689", want: "lost; early-commit 1 [a 128]...", controls: 1,
+			run: all(events(fetched(0, 10), Event{Kind: Began, Topic: "in", Partition: 1, Offset: 3}), resumed(8)),
+		},
+		"a retry of input that came later": {
+			program: sums, input: powers, handled: "00123456789", run: all(had(FailsHandler), events(note, fetched(0, 10))), want: "duplicated...", controls: 1,
+		},
+		"no repeat without a new fetch": {program: sums, input: powers, handled: "00123456789", run: all(events(fetched(0, 10), note), resumed(8)), want: "unclear..."},
+		"a record that names the row": {
+			program: sums, input: "x p,y 5,y 6,z q", handled: "023", run: resumed(1), want: "lost; early-commit 1 [y 5]...", controls: 2,
+		},
+	})
+}
+
+func TestWhenControlsAreNotNeeded(t *testing.T) {
+	t.Parallel()
+	const orders = "a 10 o-1,b 3 o-2,a 20 o-3,b 7 o-4"
+	totals := keeps(func(row, value string) string { return add(row, strings.Fields(value)[0]) })
+	bills := each("bills", func(in string, _, _ int) string { return "k:" + in })
+	tryExperiments(t, map[string]experimentRow{
+		"markers show the loss": {program: both(bills, totals), input: orders, handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a 20 o-3]...", controls: none},
+		"the audit shows it":    {program: sums, input: amounts, handled: "01345", run: audited(acks1), want: "lost; audited...", controls: none},
+		"the program hangs":     {program: sums, input: amounts, handled: "01", run: all(resumed(3), ended(TimedOut), committed(2)), want: "hung...", controls: none},
+		"no accident":           {program: sums, input: amounts, handled: "01345", run: missed, want: "not-reached; deviates", controls: none},
+		"a record is repeated":  {program: bills, input: orders, handled: "01|123", run: resumed(1), want: "redelivered", controls: none},
 	})
 }
 
@@ -495,6 +548,12 @@ func TestRowsThatDifferWithoutFaults(t *testing.T) {
 		v, notes := Learn(first, second).JudgeVariation(Rules{FailOn: []audit.Kind{audit.Lost}}, second)
 		if got := summary(v) + strings.Join(notes, ""); !strings.HasPrefix(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+		// The user's check decides, a test has its own, and a user may accept losses.
+		for _, rules := range []Rules{{FailOn: []audit.Kind{audit.Lost}, Checked: true}, {FailOn: []audit.Kind{audit.Lost}, Test: true}, {}} {
+			if v, _ := Learn(first, second).JudgeVariation(rules, second); v.Fails() {
+				t.Errorf("%s: it fails with %+v", name, rules)
+			}
 		}
 	}
 }
