@@ -39,7 +39,7 @@ func (j *judge) experiment(m *model, c Change) (e experiment) {
 // then loses the work still has that id. If no control has them all, search returns one that has some, and no others.
 func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsAll bool) {
 	budget := min(mostControls, usualControls+controlsPerRestart*max(0, j.Restarts-1))
-	sums := combiner{seen: seen, moments: j.moments()}
+	sums := combiner{seen: seen, moments: j.moments(), restarts: j.Restarts}
 	forgotten, _ := atLastRestart(sums.moments)
 	suspects := j.suspects(seen)
 	for _, c := range suspects[:min(len(suspects), budget)] {
@@ -67,6 +67,7 @@ func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsA
 type combiner struct {
 	seen        rows.Changes
 	moments     []moment
+	restarts    int
 	parts       []part
 	predictions int
 }
@@ -79,7 +80,9 @@ func (c *combiner) add(e experiment) Change {
 	}
 	c.parts = append(c.parts, part{e.Change, weight, mostTimes(e.Change, c.moments)})
 	sum := combine(c.parts, c.seen.Weight(c.seen))
-	if len(sum.places()) <= size {
+	// Losses and repeats of many records can cancel out to any number, so each must have had its own interruption.
+	mayCancel := len(sum.Withheld) > 0 && len(sum.Repeated) > 0 && len(sum.places()) > c.restarts+1
+	if len(sum.places()) <= size || mayCancel {
 		return Change{}
 	}
 	c.predictions++
