@@ -68,7 +68,7 @@ func (l loop) run() error {
 // interruptWork interrupts a program that has a backlog, until that is used up.
 func (l loop) interruptWork() error {
 	begun := time.Now()
-	if !l.awaitWork() {
+	if !l.awaitWork(true) {
 		return nil
 	}
 	delays := newStaircase(time.Since(begun))
@@ -86,7 +86,7 @@ func (l loop) interruptWork() error {
 		if err := l.StartNext(); err != nil {
 			return err
 		}
-		if !delays.step(!maps.Equal(before, results)) || time.Since(begun) > loopFor || !l.awaitWork() {
+		if !delays.step(!maps.Equal(before, results)) || time.Since(begun) > loopFor || !l.awaitWork(false) {
 			break
 		}
 	}
@@ -104,9 +104,10 @@ func (l loop) interrupt(when string) (goesOn bool, _ error) {
 }
 
 // awaitWork reports whether the current instance has got work. When the backlog is used up, it writes the last input.
-func (l loop) awaitWork() bool {
-	for end := time.Now().Add(2 * l.Timeouts().Restart); time.Now().Before(end) && !l.ProgramEnded() && !l.RunEnded(); {
-		isDue := isWorkDue(l.Script) || l.WriteRestOfInput()
+// The first instance has work in any case.
+func (l loop) awaitWork(isFirst bool) bool {
+	for end := time.Now().Add(max(loopFor, 2*l.Timeouts().Restart)); time.Now().Before(end) && !l.ProgramEnded() && !l.RunEnded(); {
+		isDue := isFirst || isWorkDue(l.Script) || l.WriteRestOfInput()
 		if l.AwaitWork(idleAfter) {
 			return true
 		}
