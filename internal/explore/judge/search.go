@@ -75,7 +75,7 @@ type combiner struct {
 // add adds a control run, and returns a combination with it that is worth a control run, or no change.
 func (c *combiner) add(e experiment) Change {
 	weight, size := c.seen.Weight(e.changes), len(e.Change.places())
-	if weight == 0 || c.predictions == mostConfirmations || size > largestPart {
+	if weight == 0 || c.predictions == mostConfirmations || size > largestPart || len(e.Change.Late) > 0 {
 		return Change{}
 	}
 	c.parts = append(c.parts, part{e.Change, weight, mostTimes(e.Change, c.moments)})
@@ -124,7 +124,7 @@ func combine(parts []part, weight float64) (best Change) {
 			return slices.Contains(sum.Withheld, at) || (len(p.Withheld) > 0 && slices.Contains(sum.places(), at))
 		})
 		for n := 0; n < p.times && !conflicts; n++ {
-			sum = Change{slices.Concat(p.Withheld, sum.Withheld), slices.Concat(p.Repeated, sum.Repeated), slices.Concat(p.Late, sum.Late)}
+			sum = Change{Withheld: slices.Concat(p.Withheld, sum.Withheld), Repeated: slices.Concat(p.Repeated, sum.Repeated)}
 			rest -= p.weight
 			isSmaller := len(best.places()) == 0 || len(sum.places()) < len(best.places())
 			if math.Abs(rest) <= tolerance*(1+math.Abs(weight)+math.Abs(p.weight)) && isSmaller {
