@@ -31,11 +31,11 @@ func (s story) passes(e Event) bool {
 	return (e.Kind == Committed || e.Kind == Began) && e.Topic == p.Topic && e.Partition == p.Partition && e.Offset > p.Offset
 }
 
-// wasSkipped reports whether the story's record was fetched again after the accident, and then passed without a send.
-func (s story) wasSkipped() bool {
-	again := s.refetch()
-	return 0 <= again && again < s.pass() && s.find(again, Sent) < 0
-}
+// wasIgnored reports whether the story's record was fetched again after the accident, and no send has followed.
+func (s story) wasIgnored() bool { return s.refetch() >= 0 && s.find(s.refetch(), Sent) < 0 }
+
+// wasSkipped reports whether the story's record was ignored, and then passed.
+func (s story) wasSkipped() bool { return s.wasIgnored() && s.refetch() < s.pass() }
 
 // refetch returns the index of the first event that fetches the story's record again after the accident, or -1.
 func (s story) refetch() int { return s.find(max(s.find(0, Fetched), s.find(0, Noted))+1, Fetched) }
