@@ -53,7 +53,7 @@ var (
 	busyPlants = map[string][]plant{
 		fromGroup: {
 			{marksEarly, crashLoop, "lost", judge.TakenForDone},
-			{passesBatch, deployLoop, "lost", judge.CommitOnStop},
+			{passesBatch, deployLoop, "lost", judge.EarlyCommit}, // a busy machine can turn its stop into a kill
 			{startsAtEnd, addPartitions, "lost", judge.ResetToEnd},
 		},
 		fromOwnOffsets: {
