@@ -10,7 +10,6 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 // TestDurabilityWithUncleanElections lets franz-go produce, and consume in a group, while all partitions lose records

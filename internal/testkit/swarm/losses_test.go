@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 // These checks hold whatever has been lost. Like those of judge_test.go, they use the model without its lock.
