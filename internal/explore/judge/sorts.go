@@ -113,6 +113,9 @@ func (n *Normal) isService() bool { return n.End == Stopped && n.Work() > 0 }
 
 // isStatus reports whether a service writes an output before it gets work, or a program keeps its own state in it.
 func (n *Normal) isStatus(name string) bool {
+	if name == Results { // its rows may be there from the start, and only be updated
+		return false
+	}
 	o := n.Outputs[name]
 	workShowsElsewhere := n.tracesMore(0)
 	early := o.Early

@@ -362,3 +362,20 @@ func TestRowsThatDifferWithoutFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestWordsThatSwapPlacesAreNoLoss(t *testing.T) {
+	t.Parallel()
+	input := fed("cart2 plum", "cart2 grape")
+	first, second := history(input, wrote(Results, "cart2|plum|grape")), history(input, wrote(Results, "cart2|grape|plum"))
+	if v, _ := Learn(first, second).JudgeVariation(Rules{FailOn: []audit.Kind{audit.Lost}}, second); v.Fails() {
+		t.Errorf("got %s", summary(v))
+	}
+}
+
+func TestRowsThatAreThereFromTheStartAreCompared(t *testing.T) {
+	t.Parallel()
+	stock := all(consumer, wrote(Results, "stock|65"), marked(Results, func(o *Output) { o.Early = 1 }))
+	if compared := Learn(history(stock)).Compared(Rules{}); !slices.Contains(compared, Results) {
+		t.Errorf("only %v are compared", compared)
+	}
+}

@@ -156,7 +156,7 @@ func (t *Table) MayBeRenumbered(records match.Records) bool {
 	if len(columns) != 1 || len(distinctIntegers(columnsOf(t.pattern.Records)[columns[0]])) < 2 {
 		return false
 	}
-	without := &Table{pattern: t.pattern, ignored: maps.Clone(t.ignored)}
+	without := &Table{pattern: t.pattern, ignored: maps.Clone(t.ignored), sets: t.sets}
 	without.ignored[columns[0]] = true
 	without.rows = without.rowsOf(t.pattern.Records)
 	return without.Changes(records).Empty()

@@ -14,6 +14,8 @@ type Table struct {
 	rows    []row
 	// ignored has the columns that differ between runs without faults.
 	ignored map[column]bool
+	// sets has the fields whose words only change their order between those runs.
+	sets map[field]bool
 }
 
 // Learn leaves out columns until all runs without faults have the same rows. It returns nil if that takes too many, if
@@ -23,7 +25,7 @@ func Learn(p *match.Pattern, runs []match.Records) *Table {
 	if (p.Layout == match.Log && !p.HasFanOut() && !mayHideWork) || p.Records.Len() > match.MostRows {
 		return nil
 	}
-	t := &Table{pattern: p, ignored: varyingColumns(p, runs)}
+	t := &Table{pattern: p, ignored: varyingColumns(p, runs), sets: fieldsWithSets(p, runs)}
 	const mostAttempts = 4
 	for range mostAttempts {
 		t.rows = t.rowsOf(p.Records)
@@ -54,8 +56,11 @@ func (t *Table) rowOf(r match.Record) row {
 	if t.pattern.Layout == match.Table {
 		text.WriteString(r.Key + "\n")
 	}
+	for f := range t.sets {
+		f.sortWords(next.cells)
+	}
 	for i, c := range next.cells {
-		if t.ignored[c.column] && !isNull(c.text) {
+		if t.ignored[c.column] && !t.sets[c.inField()] && !isNull(c.text) {
 			next.cells[i].text = "*"
 		}
 		text.WriteString(c.before + next.cells[i].text)

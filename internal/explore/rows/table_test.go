@@ -42,6 +42,9 @@ func TestChangedColumn(t *testing.T) {
 		"many random columns":      {"a|1|1|1|1|1", "a|2|2|2|2|2", "a|3|3|3|3|3", ""},
 		"a long total under an id": {"a|x1234567", "a|y1234567", "a|1234.5678", "column 2"},
 		"a status under an id":     {"a|x1234567", "a|y1234567", "a|failed", "column 2"},
+		"a set in a new order":     {"a|x,y,z", "a|y,x,z", "a|z,y,x", ""},
+		"a set with a new word":    {"a|x,y,z", "a|y,x,z", "a|w,y,z", "column 2"},
+		"a list in a new order":    {"a|x,y,z", "a|x,y,z", "a|z,y,x", "column 2"},
 		"binary":                   {"\x01a\x02", "\x01a\x02", "\x01a\x03", "column 1"},
 	} {
 		changes := learn(lines(c.first), lines(c.second)).Changes(lines(c.run))

@@ -63,7 +63,8 @@ func (t *Table) variationOf(got, want match.Record) (v Variation) {
 		}
 		found := Variation{Rows: match.Contrast(got, want), Column: b.nameOf(y.column)}
 		byChance := max(len(x.text), len(y.text)) < 3 // a random digit may be in any record
-		if first, second := writer(x, y), writer(y, x); first >= 0 && second >= 0 && !byChance {
+		moved := slices.Contains(wordsOf(want), strings.ToLower(x.text)) && slices.Contains(wordsOf(got), strings.ToLower(y.text))
+		if first, second := writer(x, y), writer(y, x); first >= 0 && second >= 0 && !byChance && !moved {
 			found.Writers = []match.Item{about[first], about[second]}
 			return found
 		}
