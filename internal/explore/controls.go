@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -35,7 +34,10 @@ func (e *explorer) runControl(ctx context.Context, c judge.Change) *judge.Contro
 	spec.Control = &c
 	spec.Expect = nil
 	if !e.baseline.Service {
-		spec.Limit = cmp.Or(e.Timeout, 3*e.baseline.Took+10*time.Second)
+		spec.Limit = 3*e.baseline.Took + 10*time.Second
+		if e.Timeout > 0 {
+			spec.Limit = min(spec.Limit, e.Timeout)
+		}
 	}
 	result, err := e.program.Run(ctx, spec)
 	if result.Report != nil && result.Report.End == judge.TimedOut {

@@ -117,6 +117,9 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 	record(0, nil)
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, e.Parallel)
+	if len(e.Only) > 0 { // After a replay, users look at what the accident has left in their database.
+		e.report.Confirm(e.baseline.Normal, e.controls(ctx))
+	}
 	for i, s := range scenarios {
 		slots <- struct{}{}
 		if ctx.Err() != nil || (i > 0 && time.Now().After(deadline)) {
@@ -132,7 +135,7 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 			}
 		})
 	}
-	// The control runs for the summary come last, so that they delay no finding.
+	// Otherwise the control runs for the summary come last, so that they delay no finding.
 	slots <- struct{}{}
 	e.report.Confirm(e.baseline.Normal, e.controls(ctx))
 	wg.Wait()

@@ -54,6 +54,9 @@ func JudgeSaved(path string) (*report.Report, error) {
 	r.Conclude()
 	if judged.Doubt != nil && !r.Fails() {
 		r.Undecided = judged.Doubt.Error()
+		if normal.HasRows() && !normal.HasControls() {
+			r.Undecided += "\nIf an older release has saved this file, it lacks the control runs for rows and totals: explore the program again."
+		}
 	}
 	return r, nil
 }

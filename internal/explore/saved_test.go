@@ -31,7 +31,7 @@ func TestSavedRuns(t *testing.T) {
 		// A sink commits first, and so loses the deletion of a user; then an update; and another adds an amount twice.
 		"lost-delete":    {judge.Unclear, `--results has "usr-.*which no run without faults had`},
 		"lost-update":    {judge.Unclear, `"usr-101\|0\|ann@.* instead of "usr-101\|1\|ann@.*if column 2 may differ`},
-		"doubled-amount": {judge.Unclear, `"sku-b2\|214\|berlin" instead of "sku-b2\|107\|berlin"`},
+		"doubled-amount": {judge.Unclear, `"sku-b2\|214\|berlin" instead of "sku-b2\|107\|berlin".*explore the program again`},
 		// These files have control runs. A sink counts an amount again at each restart of a crash loop.
 		"counted-again": {"duplicated", `Duplicated: --results has "1\|bob\|.*work    tx/0, offset 0: .*A control run had the same result.*the final state in --results \(which`},
 		// A processor has a metric that each process counts anew.

@@ -25,8 +25,11 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	}
 	ending := s.last.Ending
 	succeeded := ending.End == judge.Succeeded || ending.End == judge.Stopped
-	if err == nil && succeeded && o.AllAccepted() && s.spec.Control == nil {
-		ending.Objection = s.check(ctx)
+	if err == nil && succeeded && o.AllAccepted() {
+		objection := s.check(ctx) // also after a control run, because it may clean up
+		if s.spec.Control == nil {
+			ending.Objection = objection
+		}
 	}
 	ending.Output = report.Shorten(s.output.String())
 	o.Endless = s.last.endless
