@@ -58,6 +58,8 @@ func TestExceptionsToRepeats(t *testing.T) {
 	resent := foundByAudit(audit.Duplicated)
 	resentByIdempotent := audited(audit.Finding{Kind: audit.Duplicated, Topic: "out", Count: 1, Producer: &audit.Producer{Idempotent: true}})
 	tryAll(t, map[string]trial{
+		"fetched once":              {program: consumer, run: all(out("a", "b", "b", "c"), saw(Fetched)), want: "duplicated; sent-again 1 [b]"},
+		"fetched again":             {program: consumer, run: all(out("a", "b", "b", "c"), saw(Fetched, Fetched)), want: "redelivered"},
 		"nothing explains it":       {program: consumer, run: twice, want: "duplicated; sent-again 1 [a]"},
 		"has joined again":          {program: consumer, run: all(twice, asked("OffsetFetch")), want: "redelivered"},
 		"in a share group":          {program: all(consumer, asked("ShareGroupHeartbeat")), run: twice, want: "redelivered"},

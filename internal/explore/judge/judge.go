@@ -22,6 +22,8 @@ type judge struct {
 	inputsByPlace func() map[Place]located
 	// These note what was seen, whether or not it is a finding.
 	missing, extra, deadLetters bool
+	// refetched is set if the input of a repeated record was fetched again, as kafkajs does after a commit has failed.
+	refetched bool
 }
 
 // Judge judges a run without control runs. normal is nil if it is a run without faults.

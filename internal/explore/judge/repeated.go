@@ -21,6 +21,7 @@ func (j *judge) checkExtra(m *model, gaps []match.Gap) {
 		j.doubt(m.name, fmt.Sprintf("has %d records instead of %d, and nothing shows which input has caused them, "+
 			"so a repeated one may hide a missing one", j.Outputs[m.name].Records.Len(), m.Records.Len()))
 	}
+	j.refetched = j.refetched || j.storyOf(m, gaps[0]).fetchedAgain()
 	kind, cause := j.kindOfRepeat(m.name)
 	switch {
 	case kind == "":
@@ -82,7 +83,7 @@ func (j *judge) redelivered() bool {
 	}
 	rejoined := j.count("OffsetFetch") > j.normal.count("OffsetFetch")
 	sharesRecords := j.count("ShareGroupHeartbeat") > 0
-	return j.Restarts > 0 || j.Accident.repeatsWork() || j.Audit.Count(audit.Redelivered) > 0 || rejoined || sharesRecords
+	return j.Restarts > 0 || j.Accident.repeatsWork() || j.Audit.Count(audit.Redelivered) > 0 || rejoined || j.refetched || sharesRecords
 }
 
 // changedGroup reports whether a later instance has used another group.

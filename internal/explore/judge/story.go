@@ -103,6 +103,17 @@ func (s story) touches(e Event, passed map[Place]bool) bool {
 	return false
 }
 
+// fetchedAgain reports whether the item's input record was delivered more than once.
+func (s story) fetchedAgain() bool {
+	fetches := 0
+	for _, e := range s.events {
+		if e.Kind == Fetched && len(s.places) > 0 && e.Topic == s.places[0].Topic {
+			fetches++
+		}
+	}
+	return fetches > 1
+}
+
 // aroundAccident returns the notes, and the steps from the last commit before them on. Of the commits of a partition
 // between two notes, it keeps the latest.
 func aroundAccident(all []Event) (events []Event) {
