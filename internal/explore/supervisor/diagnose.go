@@ -244,8 +244,11 @@ func (c *Command) timeout(r *run.Result, occasion string) error {
 // CheckBaseline implements explore.Program. It fails if the program works on input, and nothing shows what becomes of it.
 func (c *Command) CheckBaseline(b *scenario.Baseline, rules judge.Rules, runs []run.Result) error {
 	first := &runs[0]
-	keepsResults := slices.ContainsFunc(runs, func(r run.Result) bool { return !slices.Equal(r.Behavior.Leftovers, b.Leftovers) })
+	keepsResults := slices.ContainsFunc(runs, func(r run.Result) bool { return !c.beginAlike(r.Behavior.Leftovers, b.Leftovers) })
 	switch {
+	case keepsResults && b.Sorts[judge.Results] != judge.Events && c.Setup != "":
+		return judge.Undecided("--results prints other lines after each --setup: make --setup remove the results of the last run, " +
+			"and leave columns that it fills with random values out of --results")
 	case keepsResults && b.Sorts[judge.Results] != judge.Events:
 		return judge.Undecided("--results still prints the results of the last run: remove them with --setup 'COMMAND'")
 	case c.Results != "" && b.Outputs[judge.Results].Records.Len() == 0:

@@ -66,3 +66,20 @@ func TestDiagnosisNamesTheCauseAndAllOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestSetupMayInsertRowsWithTheCurrentTime(t *testing.T) {
+	t.Parallel()
+	const first = "lamp|500|2026-05-04 08:10:01.091504+00\n"
+	for name, c := range map[string]struct {
+		setup, second string
+		alike         bool
+	}{
+		"another time":    {"seed", "lamp|500|2026-05-04 08:10:07.93+00\n", true},
+		"another total":   {"seed", "lamp|493|2026-05-04 08:10:07.93+00\n", false},
+		"without --setup": {"", "lamp|500|2026-05-04 08:10:07.93+00\n", false},
+	} {
+		if got := (&Command{Setup: c.setup}).beginAlike([]byte(first), []byte(c.second)); got != c.alike {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

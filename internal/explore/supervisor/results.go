@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
@@ -79,6 +80,20 @@ func (r *results) print(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("%w %w", errResults, withOutput(err, stderr.String()))
 	}
 	return stdout.text.Bytes(), nil
+}
+
+// beginAlike reports whether --results has printed the same before two runs. Rows that --setup inserts may have other times.
+func (c *Command) beginAlike(one, other []byte) bool {
+	withoutTimes := func(text []byte) []string {
+		var words []string
+		for _, w := range match.WordsOf(string(text)) {
+			if !w.IsClock {
+				words = append(words, w.Text)
+			}
+		}
+		return words
+	}
+	return bytes.Equal(one, other) || (c.Setup != "" && slices.Equal(withoutTimes(one), withoutTimes(other)))
 }
 
 // boundedText keeps what is written to it, and calls full when that exceeds the limits of --results.
