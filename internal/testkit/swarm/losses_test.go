@@ -3,7 +3,6 @@ package swarm
 import (
 	"fmt"
 	"maps"
-
 )
 
 // These checks hold whatever has been lost. Like those of judge_test.go, they use the model without its lock.
