@@ -196,7 +196,14 @@ func (n *Normal) readsSeveralPartitions() bool {
 
 // LeavesInput reports whether a run has left input that the program would get at its next start.
 func (n *Normal) LeavesInput(h *History) bool {
-	return n.Commits() && h.Input.Uncommitted > n.Input.Uncommitted
+	left := h.Input.Uncommitted - n.Input.Uncommitted
+	for name, s := range h.Sources {
+		// A program that never commits in its own output only restores its state from there.
+		if usual := n.Sources[name]; !usual.Foreign && usual.Records.Len() > 0 && !usual.isCommitted() {
+			left -= s.unpassed() - usual.unpassed()
+		}
+	}
+	return n.Commits() && left > 0
 }
 
 // Compared returns the outputs in which a run must equal the normal one. The audit compares what the user expects, so

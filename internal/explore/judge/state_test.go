@@ -379,3 +379,21 @@ func TestRowsThatAreThereFromTheStartAreCompared(t *testing.T) {
 		t.Errorf("only %v are compared", compared)
 	}
 }
+
+func TestOwnOutputThatRestoresStateIsNoInput(t *testing.T) {
+	t.Parallel()
+	restores := func(totals ...string) change {
+		return func(h *History) {
+			h.Sources["totals"] = Source{Records: list(totals...)}
+			h.Input.Records += len(totals)
+			h.Input.Uncommitted += len(totals)
+		}
+	}
+	normal := Learn(history(consumer, restores("k:1", "k:2")))
+	if run := history(consumer, restores("k:1", "k:2", "k:3")); normal.LeavesInput(&run) {
+		t.Error("a further total counts as input that is left")
+	}
+	if run := history(consumer, committed(2), restores("k:1")); !normal.LeavesInput(&run) {
+		t.Error("a missing total hides input that is left")
+	}
+}
