@@ -10,6 +10,7 @@ import (
 
 // howToSettle names the options that decide about a doubt. Its output may be "" for all of them.
 func howToSettle(d judge.Doubt, rules judge.Rules) string {
+	const mayBeWrong = "work may have been lost or applied twice, so "
 	advice := "add --check 'COMMAND' that decides"
 	switch {
 	case rules.Test && d.State:
@@ -23,9 +24,9 @@ func howToSettle(d judge.Doubt, rules judge.Rules) string {
 	}
 	switch {
 	case d.Output == judge.Results && d.Column != "":
-		return "if " + d.Column + " may differ after an accident, as a counter or an automatic id does, leave it out of --results; otherwise " + advice
+		return mayBeWrong + advice + "; only if " + d.Column + " may differ after an accident, as an automatic id does, leave it out of --results"
 	case d.Output == judge.Results && d.State:
-		return "if that row may differ after an accident, leave it out of --results; otherwise " + advice
+		return mayBeWrong + advice + "; only if that row may differ after an accident, leave it out of --results"
 	case d.Output == "" || d.Output == judge.Results:
 		return advice
 	}
