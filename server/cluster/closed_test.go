@@ -68,6 +68,7 @@ func TestUseAfterClose(t *testing.T) {
 		"Wait":                       func(c *minikafka.Cluster) { c.Wait("nothing", func() bool { return false }) },
 		"WaitRequest":                func(c *minikafka.Cluster) { c.WaitRequest(faults.Fault{}) },
 		"Group":                      func(c *minikafka.Cluster) { c.Group("readers") },
+		"CommittedOffset":            func(c *minikafka.Cluster) { c.CommittedOffset("readers", "orders", 0) },
 		"Coordinator":                func(c *minikafka.Cluster) { c.Coordinator("readers") },
 		"Transaction":                func(c *minikafka.Cluster) { c.Transaction("copy") },
 		"TransactionCoordinator":     func(c *minikafka.Cluster) { c.TransactionCoordinator("copy") },
