@@ -7,7 +7,7 @@
 //  2. Each accident forms a series with each sample where it applies.
 //  3. The series are ranked: strong accidents at records and commits, then those that only hit a coordinator or a
 //     framework's state, then the rest.
-//  4. For a command, the series that have found most in our own programs move to the front (first.go).
+//  4. For a command, the series that the table of accidents ranks first move to the front (first.go).
 //  5. The series take turns, one point each. Further records of a request that has had its turn come last.
 //
 // A plan is a pure function of the options and the baseline.
@@ -42,7 +42,7 @@ func New(o Options, b *scenario.Baseline, limit int) *Plan {
 	all := p.allSeries(limit)
 	slices.SortStableFunc(all, func(a, b series) int { return a.rank() - b.rank() })
 	if o.Traits.Command {
-		all = orderForCommand(all)
+		all = p.orderForCommand(all)
 	}
 	for _, s := range all {
 		p.Total += s.total

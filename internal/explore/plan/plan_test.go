@@ -110,15 +110,6 @@ func TestFirstTenRuns(t *testing.T) {
 	}
 }
 
-func TestFirstRunsNameAccidents(t *testing.T) {
-	t.Parallel()
-	for _, run := range firstRuns {
-		if _, err := scenario.Named(string(run.accident)); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
 func TestPlanTriesOtherRequestsFirst(t *testing.T) {
 	t.Parallel()
 	scenarios, total := planOf(Options{Traits: ofCommand}, 6, 3, 1000)

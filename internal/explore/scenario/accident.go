@@ -52,7 +52,20 @@ type Accident struct {
 	// Strong accidents find nearly all mistakes, so the plan begins with them. Begins is the point that it takes first.
 	Strong bool
 	Begins Position
+	// First are its runs at the very beginning of the plan of a command.
+	First []FirstRun
 }
+
+// FirstRun puts an accident among the first runs, at the first point of some kind. A lower rank comes earlier, and equal
+// ranks are in the order of [Accidents]. The ranks follow the number of mistakes that a run finds in the programs of
+// integration/explore, so that each mistake there shows within ten runs, which TestTwins checks.
+type FirstRun struct {
+	Rank int
+	At   func(*Baseline, Point) bool
+}
+
+// firstAt returns the [Accident.First] of an accident that has one first run.
+func firstAt(rank int, at func(*Baseline, Point) bool) []FirstRun { return []FirstRun{{rank, at}} }
 
 // Planned says whose plan has an accident by default.
 type Planned int

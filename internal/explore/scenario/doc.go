@@ -6,7 +6,7 @@
 //
 // All that explore knows about an accident is in its entry in [Accidents]. To add one:
 //
-//  1. Add the entry. If the accident belongs among the first runs, also name it in package plan.
+//  1. Add the entry.
 //  2. Write its function, like those in restarts.go. It takes the steps of package inject, which explains their order.
 //  3. Add a test to cmd/minikafka/explore_work_test.go, and a row to docs/reference/EXPLORE.md.
 //
