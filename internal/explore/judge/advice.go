@@ -215,6 +215,12 @@ var adviceWithoutInput = map[Cause]advice{
 	ObjectedAfterEnd: {fix: "let work count as done only when it is stored, and make it safe to repeat"},
 }
 
+// writtenAgain replaces the advice for [SentAgain] in --results, which no producer writes.
+var writtenAgain = advice{
+	why: "the program has stored the same work again, although it did not get its input again",
+	fix: "make each write idempotent, as with a unique id, so that the program's own retries add nothing",
+}
+
 // explain gives a finding its causes.
 func explain(f Finding, causes ...Cause) Finding {
 	f.Causes = causes
@@ -233,6 +239,9 @@ func (h *History) advise(f Finding) Finding {
 		a, differs := adviceWithoutInput[cause]
 		if consumes || !differs {
 			a = advices[cause]
+		}
+		if cause == SentAgain && f.Topic == Results {
+			a = writtenAgain
 		}
 		whys = append(whys, a.why)
 		fixes = append(fixes, a.fix)
