@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // progressEvery is the time between two lines of progress in a log.
@@ -66,6 +67,9 @@ func (l *progressLog) update(p explore.Progress) {
 		}
 	}
 	l.status = fmt.Sprintf("%d of %d runs", p.Done, p.Planned)
+	if p.Controls > 0 {
+		l.status += ", and " + report.Plural(p.Controls, "control run")
+	}
 	l.redraw(l.status)
 }
 

@@ -18,8 +18,11 @@ func TestProgressInALog(t *testing.T) {
 		update(explore.Progress{Done: 1, Planned: 9})
 		update(explore.Progress{Done: 2, Planned: 9})
 		<-time.After(40 * time.Second)
+		update(explore.Progress{Done: 2, Planned: 9, Controls: 3})
+		<-time.After(20 * time.Second)
 		end()
-		if want := "After 30s: Running without faults\nAfter 1m0s: 2 of 9 runs\n"; out.String() != want {
+		want := "After 30s: Running without faults\nAfter 1m0s: 2 of 9 runs\nAfter 1m30s: 2 of 9 runs, and 3 control runs\n"
+		if out.String() != want {
 			t.Errorf("got %q, want %q", &out, want)
 		}
 	})

@@ -30,6 +30,7 @@ func (e *explorer) runControl(ctx context.Context, c judge.Change) *judge.Contro
 	if ctx.Err() != nil || e.controlRuns.hung.Load() {
 		return nil
 	}
+	e.countControl()
 	spec := e.faultless("in a control run")
 	spec.Control = &c
 	spec.Expect = nil
@@ -52,4 +53,11 @@ func (e *explorer) runControl(ctx context.Context, c judge.Change) *judge.Contro
 		control.Outputs[name] = out.Records
 	}
 	return control
+}
+
+func (e *explorer) countControl() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.progress.Controls++
+	e.showProgress(nil)
 }

@@ -44,8 +44,9 @@ type explorer struct {
 	withoutFaults []judge.History
 	controlRuns   controlRuns
 
-	mu     sync.Mutex // guards report while runs are under way
-	report *report.Report
+	mu       sync.Mutex // guards the following while runs are under way
+	report   *report.Report
+	progress Progress
 }
 
 // Explore explores a program. When ctx ends, it returns what is known. An error that wraps [judge.ErrUndecided] comes with
@@ -110,9 +111,9 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 		defer e.mu.Unlock()
 		runs[i] = ended
 		e.report.Runs = slices.DeleteFunc(slices.Clone(runs), func(r *report.Run) bool { return r == nil })
-		if e.Progress != nil {
-			e.Progress(Progress{Done: len(e.report.Runs), Planned: len(scenarios), New: e.report.FirstSeen(ended)})
-		}
+		e.progress.Done = len(e.report.Runs)
+		e.progress.Planned = len(scenarios)
+		e.showProgress(e.report.FirstSeen(ended))
 	}
 	record(0, nil)
 	var wg sync.WaitGroup
@@ -197,6 +198,15 @@ func (e *explorer) run(ctx context.Context, spec run.Spec) (run.Result, error) {
 		result.Report.Unsaved = e.save(&result, used)
 	}
 	return result, err
+}
+
+// showProgress passes on the progress with some new findings. The caller holds mu.
+func (e *explorer) showProgress(found []report.Finding) {
+	if e.Progress != nil {
+		p := e.progress
+		p.New = found
+		e.Progress(p)
+	}
 }
 
 func (e *explorer) note(notes ...string) {

@@ -50,13 +50,15 @@ type Options struct {
 	Save string
 	// Replay returns the command that repeats a run, or all for "".
 	Replay func(name string) string
-	// Progress is called when the plan is made, and after each run. It may be nil.
+	// Progress is called when the plan is made, after each run, and before each control run. It may be nil.
 	Progress func(Progress)
 }
 
 // Progress is how far an exploration has come.
 type Progress struct {
 	Done, Planned int
+	// Controls is the number of control runs that have begun.
+	Controls int
 	// New are the failing findings that the last run has shown for the first time.
 	New []report.Finding
 }
