@@ -10,6 +10,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -42,6 +43,7 @@ var workers = map[string]func(w worker){
 	"newest":    worker.newest,
 	"ungrouped": worker.ungrouped,
 	"relay":     worker.relay,
+	"summing":   worker.summing,
 }
 
 // TestExploredProgramAtWork runs one of the workers.
@@ -328,6 +330,30 @@ func (w worker) loader() {
 	w.inOrder()
 }
 
+// summing sends the sum of its input before each commit. At its start, it reads the last sum back.
+func (w worker) summing() {
+	sums := w.connect(kgo.ConsumeTopics("sums"), kgo.DefaultProduceTopic("sums"))
+	sums.ProduceSync(w.ctx, kgo.KeyStringRecord("start", "")) // so that there is a last record to wait for
+	ends, _ := kadm.NewClient(sums).ListEndOffsets(w.ctx, "sums")
+	end, _ := ends.Lookup("sums", 0)
+	sum := 0
+	for next := int64(0); next < end.Offset; {
+		sums.PollFetches(w.ctx).EachRecord(func(r *kgo.Record) {
+			_, _ = fmt.Sscan(string(r.Value), &sum)
+			next = r.Offset + 1
+		})
+	}
+	sums.PurgeTopicsFromConsuming("sums")
+	for c := w.join(kgo.DisableAutoCommit()); ; {
+		c.PollFetches(w.ctx).EachRecord(func(r *kgo.Record) {
+			amount, _ := strconv.Atoi(string(r.Value))
+			sum += amount
+			sums.ProduceSync(w.ctx, kgo.KeyStringRecord("sum", strconv.Itoa(sum)))
+			_ = c.CommitRecords(w.ctx, r)
+		})
+	}
+}
+
 func (w worker) prices() { w.transact("prices", "12") }
 
 func (w worker) orders() { w.transact("in", "ann", "bob") }
@@ -432,6 +458,10 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		},
 		"lookup topic ends with a marker": {
 			input + "--quiet-for 1s --topic prices:1 --setup 'program prices' -- program loader", 1, "it has read prices.*transaction marker",
+		},
+		"state in its own topic": {
+			"minikafka explore --topic in:1 --topic sums:1 --input in=11,200,3000 --quiet-for 3s --parallel 1 " +
+				"--only kill-before-write@OffsetCommit#2 -- program summing", 3, `Duplicated: sums has .*3411.*3211.*input was applied again`,
 		},
 		"heartbeats":      {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not judged: beats"},
 		"agent":           {agent + "program agent", 3, "Lost: .*acks=all.*keeps sending"},

@@ -198,12 +198,18 @@ func (n *Normal) readsSeveralPartitions() bool {
 func (n *Normal) LeavesInput(h *History) bool {
 	left := h.Input.Uncommitted - n.Input.Uncommitted
 	for name, s := range h.Sources {
-		// A program that never commits in its own output only restores its state from there.
-		if usual := n.Sources[name]; !usual.Foreign && usual.Records.Len() > 0 && !usual.isCommitted() {
-			left -= s.unpassed() - usual.unpassed()
+		if n.RestoresFrom(name) {
+			left -= s.unpassed() - n.Sources[name].unpassed()
 		}
 	}
 	return n.Commits() && left > 0
+}
+
+// RestoresFrom reports whether the program reads a topic only to restore its state: it is its own output, and the program
+// commits its offsets elsewhere, but never there.
+func (n *Normal) RestoresFrom(topic string) bool {
+	s := n.Sources[topic]
+	return !s.Foreign && s.Records.Len() > 0 && !s.isCommitted() && n.Commits()
 }
 
 // Compared returns the outputs in which a run must equal the normal one. The audit compares what the user expects, so

@@ -52,14 +52,25 @@ type Behavior struct {
 	CallsFeed bool
 	// CallTime is how long the quickest call takes.
 	CallTime time.Duration
-	// Unread is the number of records that it leaves unread.
-	Unread int
+	// Unread has the number of records that it leaves unread in each topic.
+	Unread map[string]int
 	// Leftovers are what --results has printed before the run.
 	Leftovers []byte
 }
 
 // NoBaseline returns the baseline of the first run, in which nothing is known.
 func NoBaseline() *Baseline { return &Baseline{Normal: &judge.Normal{}} }
+
+// LeavesUnread reports whether a run has more work left than the first one, given its unread records in each topic.
+func (b *Baseline) LeavesUnread(unread map[string]int) bool {
+	more := 0
+	for topic, records := range unread {
+		if !b.RestoresFrom(topic) {
+			more += records - b.Unread[topic]
+		}
+	}
+	return more > 0
+}
 
 // keepsWork reports whether some work can be held back until the program has done the rest.
 func (b *Baseline) keepsWork() bool { return b.Service && (b.Inputs > 1 || len(b.Calls) > 1) }

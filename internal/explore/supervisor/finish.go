@@ -53,13 +53,13 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 }
 
 // observeEnd repairs the cluster, and returns what the program has done, and how many records it has left unread.
-func (s *supervisor) observeEnd(ctx context.Context) (o run.Observation, unread int, err error) {
+func (s *supervisor) observeEnd(ctx context.Context) (o run.Observation, unread map[string]int, err error) {
 	err = cmp.Or(s.run.Repair(), s.feeder.failure())
 	if err == nil && !s.spec.Faultless() {
 		err = s.run.Cluster.WaitHealthy()
 	}
 	if err != nil {
-		return o, 0, err
+		return o, nil, err
 	}
 	leftOpen := inject.AbortTransactions(s.run.Cluster)
 	o, err = s.observer.observe(ctx)
@@ -97,7 +97,7 @@ func isDoubtful(r *report.Run, accident inject.Status) bool {
 }
 
 // behavior returns what the run has shown about the command, for the baseline.
-func (s *supervisor) behavior(h *judge.History, unread int) scenario.Behavior {
+func (s *supervisor) behavior(h *judge.History, unread map[string]int) scenario.Behavior {
 	commitsOnStop := s.last.uncommitted > h.Input.Uncommitted
 	return scenario.Behavior{
 		Service:        h.End == judge.Stopped || s.command.Service,

@@ -253,29 +253,42 @@ func (m *monitor) observe(ctx context.Context, quiet time.Duration) (_ done.Prog
 	if err != nil || m.accident.Status().UnderWay {
 		return done.Progress{}, false
 	}
-	if unread == 0 {
+	if len(unread) == 0 {
 		m.ignoreHeartbeats(ticking)
 	}
 	return m.progress(unread), true
 }
 
 // progress compares the latest observation with the end of the first run.
-func (m *monitor) progress(unread int) done.Progress {
+func (m *monitor) progress(unread map[string]int) done.Progress {
 	o, b := &m.latest, m.spec.Baseline
 	p := done.Progress{
 		HasWork:         o.Work() > 0,
 		HasOutput:       o.ShowsWork(),
-		Unread:          unread > b.Unread,
+		Unread:          b.LeavesUnread(unread),
 		Uncommitted:     o.Input.Uncommitted > 0,
 		OpenTransaction: o.OpenTransaction && !b.OpenTransaction,
 		SentExpected:    o.Audit.Expected > 0 && o.Audit.Count(audit.Missing) == 0,
 		Surplus:         o.Audit.Count(audit.Extra) > 0,
 	}
 	if !m.spec.First {
-		p.Uncommitted = b.LeavesInput(&o.History)
+		p.Uncommitted = m.leavesInput()
 		p.Complete = o.Audit.Count(audit.Lost, audit.ReadThenLost) > 0 || b.Complete(&o.History, m.spec.Rules)
 	}
 	return p
+}
+
+// leavesInput reports whether more input is uncommitted than at the end of the first run. Only the records of the sources,
+// which are expensive to keep, tell input from state that the program restores.
+func (m *monitor) leavesInput() bool {
+	o, b := m.latest, m.spec.Baseline
+	if slices.ContainsFunc(slices.Collect(maps.Keys(b.Sources)), b.RestoresFrom) {
+		o.Outputs = maps.Clone(o.Outputs)
+		if m.observer.complete(&o) != nil {
+			return true
+		}
+	}
+	return b.LeavesInput(&o.History)
 }
 
 // ignoreHeartbeats stops waiting for topics that get the same record again and again, while there is no work.

@@ -139,12 +139,13 @@ func furthest(all ...watch.Offsets) watch.Offsets {
 	return highest
 }
 
-// unread counts the records of the program's work that are ahead of its positions, except in some topics.
-func (ps *positions) unread(t watch.Trace, except ...string) (records int, err error) {
+// unread counts the records of the program's work that are ahead of its positions, in each topic that has any, except in some.
+func (ps *positions) unread(t watch.Trace, except ...string) (map[string]int, error) {
 	reached, err := ps.reached(t)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
+	records := map[string]int{}
 	for _, p := range ps.cluster.Cluster.Status().Partitions {
 		at := accident.Target{Topic: p.Topic, Partition: p.Partition}
 		from := max(reached[at], p.LogStart)
@@ -153,9 +154,11 @@ func (ps *positions) unread(t watch.Trace, except ...string) (records int, err e
 		}
 		count, err := ps.cluster.CountFrom(at, from)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
-		records += count
+		if count > 0 {
+			records[p.Topic] += count
+		}
 	}
 	return records, nil
 }

@@ -140,7 +140,7 @@ func (s *supervisor) forAccident(ctx context.Context) inject.Command {
 				return true
 			}
 			unread, err := observer.positions.unread(observer.cluster.Watch.Trace())
-			return err != nil || unread > spec.Baseline.Unread
+			return err != nil || spec.Baseline.LeavesUnread(unread)
 		},
 		Outputs: func(ctx context.Context) (map[string]judge.Output, bool, error) {
 			o, err := observer.observe(ctx)
