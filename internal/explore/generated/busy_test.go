@@ -7,10 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -19,7 +16,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
-	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -114,37 +110,21 @@ func (b busy) isQuick() bool { return b.handler <= 100*time.Millisecond && !b.ha
 
 func TestBusyProgramsAgreeWithTheBooks(t *testing.T) {
 	t.Parallel()
-	const sample, longSearch = 4, 100
-	seeds := seed.Several(t, sample)
-	if 1 < len(seeds) && len(seeds) < longSearch {
-		seeds = slices.DeleteFunc(seeds, func(n uint64) bool { return !chooseBusy(n).isQuick() })
-		seeds = seeds[:min(len(seeds), 2*sample)]
-	}
-	var total score
-	var running sync.WaitGroup
-	slots := make(chan struct{}, atOnce)
-	for _, n := range seeds {
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
-			t.Run(fmt.Sprint(n), func(t *testing.T) { tryBusy(t, n, &total) })
-		})
-	}
-	running.Wait()
-	t.Logf("%d seeds: %d could not tell; the books show %d of %d planted mistakes", len(seeds), total.undecided, total.showing, total.planted)
-	if len(seeds) >= longSearch && (total.showing*10 < total.planted*8 || total.undecided*10 > len(seeds)) {
+	seeds := quickSeeds(t, func(n uint64) bool { return chooseBusy(n).isQuick() })
+	total := trySeeds(t, seeds, tryBusy)
+	if len(seeds) >= longSearch && (total.showsTooFew() || total.undecided*10 > len(seeds)) {
 		t.Error("too few accidents have shown their mistake")
 	}
 }
 
-func tryBusy(t *testing.T, n uint64, total *score) {
+func tryBusy(t *testing.T, n uint64) trial {
 	b := chooseBusy(n)
 	t.Logf("MINIKAFKA_SEED=%d: %v", n, b)
 	var copies []int
 	starved := false
 	command := b.command()
 	command.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
-		counted, err := b.run(ctx, r, n)
+		counted, err := carryOut(ctx, r, b.switches(), b.countCopies, fmt.Sprint(busySeedEnv, "=", n))
 		starved = starved || (r.Faultless() && r.Control == nil && slices.Contains(counted, 0))
 		if !r.Faultless() {
 			copies = counted
@@ -152,10 +132,7 @@ func tryBusy(t *testing.T, n uint64, total *score) {
 		return err
 	}
 	o := explore.Options{Only: []string{b.accident}, Budget: time.Hour, Replay: func(string) string { return "" }}
-	if *save != "" {
-		o.Save = filepath.Join(*save, fmt.Sprint("busy-", n))
-		must(0, os.MkdirAll(o.Save, 0o700))
-	}
+	o.Save = saveIn(t, fmt.Sprint("busy-", n))
 	r, err := explore.Explore(t.Context(), command, o)
 	if err != nil && !errors.Is(err, judge.ErrUndecided) {
 		t.Fatal(err)
@@ -171,19 +148,7 @@ func tryBusy(t *testing.T, n uint64, total *score) {
 			t.Errorf("%s; the books have the copies %v\n%s\n%s", wrong, copies, run.Verdict(), run.Output)
 		}
 	}
-	total.mu.Lock()
-	defer total.mu.Unlock()
-	if r.Undecided != "" {
-		t.Log(r.Undecided)
-		total.undecided++
-	}
-	if !b.has(none) {
-		t.Log("the books show the mistake:", shows)
-		total.planted++
-	}
-	if shows {
-		total.showing++
-	}
+	return trial{undecided: r.Undecided, planted: !b.has(none), shows: shows}
 }
 
 // check reports whether the books show the planted mistake, and how the verdict is wrong, or "".
@@ -222,24 +187,7 @@ func (b busy) command() *supervisor.Command {
 	return command
 }
 
-// run carries out a run on a fresh cluster, and returns the number of results for each order that was promised.
-func (b busy) run(ctx context.Context, r *supervisor.Run, n uint64) ([]int, error) {
-	dir, err := os.MkdirTemp("", "books") // the path of a socket must be short
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	c, err := b.switches().start()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	if err := r.Execute(ctx, c, []string{fmt.Sprint(busySeedEnv, "=", n), brokersEnv + "=" + c.Bootstrap(), dirEnv + "=" + dir}); err != nil {
-		return nil, err
-	}
-	return b.countCopies(c, books(dir))
-}
-
+// countCopies returns the number of results for each order that was promised.
 func (b busy) countCopies(c engine.Cluster, books books) (copies []int, err error) {
 	var output []message
 	for _, line := range books.lines("rows") {

@@ -5,12 +5,9 @@ package generated
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -27,34 +24,12 @@ import (
 	"github.com/minikafka/minikafka/server/engine"
 )
 
-var save = flag.String("save", "", "directory in which each seed gets one with its saved runs")
-
-// atOnce is the number of seeds at a time. They mostly wait.
-const atOnce = 24
-
-// score counts seeds.
-type score struct {
-	mu                          sync.Mutex
-	undecided, planted, showing int
-}
-
 func TestVerdictsAgreeWithTheBooks(t *testing.T) {
 	t.Parallel()
-	seeds := seed.Several(t, 4)
-	var total score
-	var running sync.WaitGroup
-	slots := make(chan struct{}, atOnce)
-	for _, n := range seeds {
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
-			t.Run(fmt.Sprint(n), func(t *testing.T) { trySeed(t, n, &total) })
-		})
-	}
-	running.Wait()
-	t.Logf("%d seeds: %d could not tell; the books show %d of %d planted mistakes", len(seeds), total.undecided, total.showing, total.planted)
-	const sampleOfCI, longSearch = 40, 100
-	if len(seeds) >= sampleOfCI && total.showing*10 < total.planted*8 {
+	seeds := seed.Several(t, sample)
+	total := trySeeds(t, seeds, trySeed)
+	const sampleOfCI = 40
+	if len(seeds) >= sampleOfCI && total.showsTooFew() {
 		t.Error("too few accidents have shown their mistake")
 	}
 	if len(seeds) >= longSearch && total.undecided*20 > len(seeds) {
@@ -62,13 +37,13 @@ func TestVerdictsAgreeWithTheBooks(t *testing.T) {
 	}
 }
 
-func trySeed(t *testing.T, n uint64, total *score) {
+func trySeed(t *testing.T, n uint64) trial {
 	s := choose(n)
 	t.Logf("MINIKAFKA_SEED=%d: %v, in %v", n, s, s.runs)
 	truths := map[string]truth{}
 	command := s.command()
 	command.WithCluster = func(ctx context.Context, r *supervisor.Run) (err error) {
-		truths[r.Name()], err = s.run(ctx, r, n)
+		truths[r.Name()], err = carryOut(ctx, r, s, s.truthOf, fmt.Sprint(seedEnv, "=", n))
 		return err
 	}
 	report, err := explore.Explore(t.Context(), command, s.options(t, n))
@@ -83,18 +58,7 @@ func trySeed(t *testing.T, n uint64, total *score) {
 			t.Errorf("%s: %s; the books say %v\n%s\n%s", run.Name, wrong, truths[run.Name], run.Verdict(), run.Output)
 		}
 	}
-	total.mu.Lock()
-	defer total.mu.Unlock()
-	if report.Undecided != "" {
-		t.Log(report.Undecided)
-		total.undecided++
-	}
-	if s.mistake != none {
-		total.planted++
-	}
-	if showing {
-		total.showing++
-	}
+	return trial{undecided: report.Undecided, planted: s.mistake != none, shows: showing}
 }
 
 // disagreement returns how a verdict is wrong, or "". shows is set if the run has met the planted mistake.
@@ -154,17 +118,11 @@ func (s switches) command() *supervisor.Command {
 
 // options make every repeat and every change of order a finding, so that the verdict has to be exact.
 func (s switches) options(t *testing.T, n uint64) explore.Options {
-	o := explore.Options{
+	return explore.Options{
 		Only: s.runs, Outage: 200 * time.Millisecond, Budget: time.Hour, Replay: func(string) string { return "" },
 		FailOn: []audit.Kind{audit.Lost, audit.Duplicated, audit.Redelivered, audit.Reordered, audit.Skipped, judge.Hung},
+		Save:   saveIn(t, fmt.Sprint(n)),
 	}
-	if *save != "" {
-		o.Save = filepath.Join(*save, fmt.Sprint(n))
-		if err := os.MkdirAll(o.Save, 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return o
 }
 
 func (s switches) inputs(yield func(cluster.Record) bool) {
@@ -177,24 +135,6 @@ func (s switches) inputs(yield func(cluster.Record) bool) {
 			return
 		}
 	}
-}
-
-// run carries out a run on a fresh cluster, and reads its books.
-func (s switches) run(ctx context.Context, r *supervisor.Run, n uint64) (truth, error) {
-	dir, err := os.MkdirTemp("", "books") // the path of a socket must be short
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	c, err := s.start()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	if err := r.Execute(ctx, c, []string{fmt.Sprint(seedEnv, "=", n), brokersEnv + "=" + c.Bootstrap(), dirEnv + "=" + dir}); err != nil {
-		return nil, err
-	}
-	return s.truthOf(c, books(dir))
 }
 
 func (s switches) start() (engine.Cluster, error) {
