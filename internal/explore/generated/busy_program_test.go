@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/signal"
 	"slices"
 	"strconv"
 	"syscall"
@@ -18,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// busySeedEnv makes the test binary a busy program, or with the argument "call" its caller.
+// busySeedEnv makes the test binary a busy program.
 const busySeedEnv = "GENERATED_BUSY_SEED"
 
 // busyProgram is a program whose handler takes time.
@@ -27,15 +26,11 @@ type busyProgram struct {
 	program *program
 }
 
-func runBusy(seed uint64) {
-	b := chooseBusy(seed)
-	p := busyProgram{b, &program{switches: b.switches(), books: books(os.Getenv(dirEnv))}}
-	if os.Args[1] == "call" {
-		p.program.call(os.Args[2])
-		return
-	}
-	running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
+func newBusyProgram(b busy) busyProgram {
+	return busyProgram{b, &program{switches: b.switches(), books: books(os.Getenv(dirEnv))}}
+}
+
+func (p busyProgram) run(running context.Context) {
 	switch p.source {
 	case fromGroup:
 		p.consumeInGroup(running)
@@ -59,12 +54,19 @@ func (p busyProgram) handle(order int) {
 		books.write("seen", order)
 	}
 	<-time.After(p.handler - p.beforeGap)
+	p.store(order)
+	if p.has(sendsTwice) && order <= p.sentTwice {
+		p.store(order)
+	}
+	books.write("seen", order)
+}
+
+func (p busyProgram) store(order int) {
 	if p.toFile {
-		books.appendLine("rows", p.program.encode("invoice", 1, order).value)
+		p.program.books.appendLine("rows", p.program.encode("invoice", 1, order).value)
 	} else {
 		p.program.send("invoice", order)
 	}
-	books.write("seen", order)
 }
 
 // consume handles batches until SIGTERM, and passes the records that are done.
@@ -87,13 +89,16 @@ func (p busyProgram) consume(running context.Context, pass func(...*kgo.Record))
 	}
 }
 
+func joinGroup(options ...kgo.Opt) *kgo.Client {
+	return connect(append(options, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("in"), kgo.DisableAutoCommit(), kgo.FetchMaxWait(500*time.Millisecond))...)
+}
+
 func (p busyProgram) consumeInGroup(running context.Context) {
 	reset := kgo.NewOffset().AtStart()
 	if p.has(startsAtEnd) {
 		reset = reset.AtEnd()
 	}
-	client := connect(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("in"), kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(reset),
-		kgo.FetchMaxWait(500*time.Millisecond))
+	client := joinGroup(kgo.ConsumeResetOffset(reset))
 	defer client.Close()
 	p.program.client = client
 	p.consume(running, func(records ...*kgo.Record) {

@@ -70,6 +70,8 @@ type busy struct {
 	handler, beforeGap time.Duration
 	// toFile is set if its results are rows, and inBatches if it passes its input only after each poll.
 	toFile, inBatches bool
+	// sentTwice is the number of orders that get two results with the mistake sendsTwice.
+	sentTwice int
 }
 
 func chooseBusy(seed uint64) busy {

@@ -1,4 +1,4 @@
-// Package generated holds only a test: it checks the verdicts of explore on programs that a seed puts together.
+// Package generated holds only tests: they check the verdicts of explore on programs that a seed puts together.
 //
 // One program has switches for its shape, its encoding, its state and its mistake (switches_test.go, program_test.go,
 // state_test.go). Explore runs it as a command on a real cluster. After each run the test reads the books: what was
@@ -8,5 +8,10 @@
 // A second program has a handler that takes from 5 ms to 2 s, and meets the accidents that interrupt its work or scale it up
 // (busy_test.go, busy_program_test.go).
 //
-// make verdicts runs 300 seeds. With -save DIRECTORY it keeps the runs, for minikafka explore --judge.
+// A third program has the mistakes that need no accident: a batch that outlasts the poll interval, updates that race, and
+// more records than the user expects (unprovoked_test.go, unprovoked_program_test.go). Its exploration ends after the runs
+// without faults.
+//
+// make verdicts runs 300 seeds of each (seeds_test.go). With -save DIRECTORY it keeps the runs with an accident, for
+// minikafka explore --judge.
 package generated

@@ -30,29 +30,35 @@ const (
 
 // TestMain is also the program, and with the argument "call" its caller.
 func TestMain(m *testing.M) {
-	if seed, err := strconv.ParseUint(os.Getenv(busySeedEnv), 10, 64); err == nil {
-		runBusy(seed)
-		return
-	}
-	seed, err := strconv.ParseUint(os.Getenv(seedEnv), 10, 64)
-	if err != nil {
+	p, run := chosenProgram()
+	switch {
+	case p == nil:
 		os.Exit(m.Run())
-	}
-	p := &program{switches: choose(seed), books: books(os.Getenv(dirEnv))}
-	if os.Args[1] == "call" {
+	case os.Args[1] == "call":
 		p.call(os.Args[2])
-		return
-	}
-	running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
-	switch p.shape {
-	case job:
-		p.runJob()
-	case service:
-		p.serve(running)
 	default:
-		p.consume(running)
+		running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+		defer stop()
+		run(running)
 	}
+}
+
+// chosenProgram returns the program that the environment names, and the function that runs it, or nil.
+func chosenProgram() (*program, func(context.Context)) {
+	if seed, err := strconv.ParseUint(os.Getenv(busySeedEnv), 10, 64); err == nil {
+		p := newBusyProgram(chooseBusy(seed))
+		return p.program, p.run
+	}
+	if seed, err := strconv.ParseUint(os.Getenv(unprovokedSeedEnv), 10, 64); err == nil {
+		u := chooseUnprovoked(seed)
+		p := unprovokedProgram{newBusyProgram(u.busy), u.habits}
+		return p.program, p.run
+	}
+	if seed, err := strconv.ParseUint(os.Getenv(seedEnv), 10, 64); err == nil {
+		p := &program{switches: choose(seed), books: books(os.Getenv(dirEnv))}
+		return p, p.run
+	}
+	return nil, nil
 }
 
 type program struct {
@@ -120,6 +126,17 @@ func (p *program) inOrder(work, promise func()) {
 	}
 	work()
 	promise()
+}
+
+func (p *program) run(running context.Context) {
+	switch p.shape {
+	case job:
+		p.runJob()
+	case service:
+		p.serve(running)
+	default:
+		p.consume(running)
+	}
 }
 
 func (p *program) runJob() {
@@ -285,6 +302,12 @@ func (b books) appendLine(name, line string) {
 	file := must(os.OpenFile(b.path(name), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
 	defer file.Close()
 	must(file.WriteString(line + "\n"))
+}
+
+// replaceRows replaces the file of rows at once, so that --results never sees a part of it.
+func (b books) replaceRows(lines []string) {
+	must(0, os.WriteFile(b.path("new"), []byte(strings.Join(lines, "\n")), 0o600))
+	must(0, os.Rename(b.path("new"), b.path("rows")))
 }
 
 func (b books) lines(name string) []string {

@@ -168,8 +168,7 @@ func (p *program) apply(order int) {
 	for _, row := range p.rowsAfter(applied, now) {
 		lines = append(lines, p.line(row, now))
 	}
-	must(0, os.WriteFile(p.books.path("new"), []byte(strings.Join(lines, "\n")), 0o600))
-	must(0, os.Rename(p.books.path("new"), p.books.path("rows")))
+	p.books.replaceRows(lines)
 }
 
 // truthOfState says whether the rows show that orders were lost, or applied twice.
