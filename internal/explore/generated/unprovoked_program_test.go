@@ -24,7 +24,7 @@ const (
 // unprovokedProgram is a busy program with two further ways to consume.
 type unprovokedProgram struct {
 	busyProgram
-	habits
+	settings
 }
 
 func (p unprovokedProgram) run(running context.Context) {

@@ -47,13 +47,13 @@ var (
 // of its plant, which selects the program.
 type unprovoked struct {
 	busy
-	habits
+	settings
 	// parallel is --parallel. With 2, some runs without faults overlap.
 	parallel int
 }
 
-// habits are the switches that other busy programs lack.
-type habits struct {
+// settings are the switches that other busy programs lack.
+type settings struct {
 	// pollInterval and maxPollRecords are the settings of a consumer that can be evicted. If it is idempotent, it stores
 	// nothing for an order that it gets again.
 	pollInterval   time.Duration
@@ -103,11 +103,11 @@ func (u *unprovoked) chooseBatches(random *rand.Rand) {
 	u.pollInterval = time.Duration(fitting) * u.handler
 }
 
-func (h habits) accountOf(order int) string { return fmt.Sprint("acct-", 701+order%h.accounts) }
+func (s settings) accountOf(order int) string { return fmt.Sprint("acct-", 701+order%s.accounts) }
 
 func (u unprovoked) String() string {
 	return fmt.Sprintf("%s or not: %s, %s, %s, handler %v, to file %v, sent twice %d, %+v, parallel %d",
-		u.cause, u.source, u.encoding, u.mistake, u.handler, u.toFile, u.sentTwice, u.habits, u.parallel)
+		u.cause, u.source, u.encoding, u.mistake, u.handler, u.toFile, u.sentTwice, u.settings, u.parallel)
 }
 
 func TestUnprovokedMistakesAgreeWithTheBooks(t *testing.T) {
