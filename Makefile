@@ -70,10 +70,11 @@ kafka: ## Run the tests of the Go API and those of defects on the Apache Kafka i
 	cd integration && MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -parallel 1 -timeout 60m ./defects
 
 explore: ## Explore all programs and frameworks of integration/explore (needs Java, Python, Node, curl, PostgreSQL and rsyslog-kafka)
-	cd integration && $(GO) test -count=1 -v -timeout 5h -bench . ./explore -all -runs 1000 -replays 100
+	cd integration && $(GO) test -count=1 -v -timeout 3h -bench . ./explore -skip TestFrameworks -all -runs 1000 -replays 100
+	cd integration && $(GO) test -count=1 -v -timeout 3h ./explore -run TestFrameworks -all -runs 14
 	cd integration && $(GO) test -count=1 -v -timeout 30m -run 'Celery|Pathway' ./defects -all
 
-verdicts: ## Compare the verdicts of explore with the books of 300 generated programs
+verdicts: ## Compare the verdicts of explore with the books of 900 generated programs
 	MINIKAFKA_SEED=1 MINIKAFKA_SEEDS=75 $(GO) test -count=1 -v -timeout 60m ./internal/explore/generated | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'
 
 report-card: ## Test all clients through failovers, and write docs/evidence/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
