@@ -36,6 +36,17 @@ func TestHangNamesAKnownDefect(t *testing.T) {
 		{"sarama v1.62.0", saw(Sent), ""},
 		{"shop (github.com/segmentio/kafka-go)", frozen, "kafka-go waits for a broker that hangs"},
 		{"shop (github.com/segmentio/kafka-go)", nil, ""},
+		{"shop (github.com/segmentio/kafka-go)", all(frozen, reads(), ended(TimedOut)), ""},
+		{"kafka-python 3.0.13", all(refusedPlain, audited(audit.Finding{Kind: audit.Abandoned, Producer: &audit.Producer{}})), ""},
+		{"kafka-python 3.0.13", all(refused, had(FailsHandler)), ""},
+		{"kafka-python 3.0.13", all(refused, asked("EndTxn")), ""},
+		{"kafka-python 3.0.13", func(h *History) { h.OpenTransaction = true }, "kafka-python forgets to commit"},
+		{"aiokafka-0.15.0", asked("JoinGroup"), "aiokafka asks a former leader"},
+		{"aiokafka-0.15.0", all(asked("JoinGroup"), had(FailsHandler)), ""},
+		{"aiokafka-0.15.0", nil, ""},
+		{"rdkafka", all(asked("AddOffsetsToTxn"), had(RefusesWrite)), ""},
+		{"sarama v1.60.0", nil, ""},
+		{"sarama v1.60.0", all(saw(Sent), had(RefusesWrite)), ""},
 	} {
 		run := history(consumer, ended(TimedOut), c.run)
 		run.Accident.Happened = true
@@ -55,6 +66,24 @@ func TestHangNamesAKnownDefect(t *testing.T) {
 	}
 }
 
+func TestHangsAreGroupedByTheirMistake(t *testing.T) {
+	t.Parallel()
+	atRequest := func(h *History) { h.Accident.Request = "EndTxn" }
+	for name, c := range map[string]struct {
+		run  change
+		want string
+	}{
+		"the cluster breaks at a record": {nil, "stuck"},
+		"it breaks at a request":         {atRequest, "stuck at a request"},
+		"a kill at a request":            {all(atRequest, killed), "stuck"},
+		"a known defect":                 {all(atRequest, func(h *History) { h.Clients = []string{"kafkajs"} }), "kafkajs never starts a transaction again"},
+	} {
+		if got := (trial{program: consumer, run: all(ended(TimedOut), c.run)}).verdict().Findings[0].Mistake; got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestHangHidesNoLoss(t *testing.T) {
 	t.Parallel()
 	commits := func(instance int, offset int64) change {
@@ -64,11 +93,20 @@ func TestHangHidesNoLoss(t *testing.T) {
 		}
 	}
 	hung := ended(TimedOut)
+	lacksB := all(out("a", "c"), hung)
+	elsewhere := then(step(Committed, "in", 1, 2), step(Committed, "other", 0, 2), step(Fetched, "in", 0, 2))
 	tryAll(t, map[string]trial{
-		"before a deploy":   {program: consumer, run: all(out("a", "c"), commits(1, 2), deployed, hung), want: "lost; early-commit commit-on-stop 1 [b]"},
-		"before a commit":   {program: consumer, run: all(out("a", "c"), commits(1, 2), commits(1, 3), hung), want: "lost; commit-after-error early-commit 1 [b]"},
-		"not committed":     {program: consumer, run: all(out("a"), commits(1, 1), deployed, hung), want: "hung; stuck 0 []"},
-		"still in an inbox": {program: consumer, run: all(out("a"), commits(1, 1), commits(2, 2), deployed, hung), want: "hung; stuck 0 []"},
+		"before a deploy":    {program: consumer, run: all(out("a", "c"), commits(1, 2), deployed, hung), want: "lost; early-commit commit-on-stop 1 [b]"},
+		"before a commit":    {program: consumer, run: all(out("a", "c"), commits(1, 2), commits(1, 3), hung), want: "lost; commit-after-error early-commit 1 [b]"},
+		"not committed":      {program: consumer, run: all(out("a"), commits(1, 1), deployed, hung), want: "hung; stuck 0 []"},
+		"still in an inbox":  {program: consumer, run: all(out("a"), commits(1, 1), commits(2, 2), deployed, hung), want: "hung; stuck 0 []"},
+		"no commit is known": {program: consumer, run: all(lacksB, elsewhere), want: "hung; stuck 0 []"},
+		"goes on elsewhere":  {program: consumer, run: all(lacksB, commits(1, 2), elsewhere), want: "hung; stuck 0 []"},
+		"began behind it":    {program: consumer, run: all(lacksB, instances(nil, []EventKind{Began})), want: "lost..."},
+		"its retry is ahead": {
+			program: consumer, want: "hung; stuck 0 []",
+			run: all(lacksB, killed, retried("retry", "b"), then(step(Committed, "retry", 0, 1)), committed(1)),
+		},
 	})
 
 	lastRefused := func(h *History) { h.Calls[2].Accepted = false }
@@ -96,6 +134,7 @@ func TestBatchThatOutlastsThePollInterval(t *testing.T) {
 		}
 		return c
 	}
+	objects := func(h *History) { h.Objection = "no" }
 	lookup := func(h *History) { h.Sources["in"] = Source{Lookup: true} }
 	for name, c := range map[string]struct {
 		run  change
@@ -111,6 +150,8 @@ func TestBatchThatOutlastsThePollInterval(t *testing.T) {
 		"commits in the end":         {all(rounds(1, 12, 23), saw(Committed)), Stuck},
 		"commits elsewhere":          {all(rounds(1), saw(Committed), rounds(32)), Stuck},
 		"keeps its own offsets":      {all(rounds(1), fetch(1, 0, 1), rounds(32), fetch(1, 9, 32)), Stuck},
+		"exits by itself":            {all(rounds(1, 32), ended(Succeeded), objects), Objected},
+		"only seeks":                 {all(rounds(1), saw(Joined), then(Event{Kind: Began, At: time.Minute, Topic: "in", Offset: 1})), Stuck},
 		"reloads a table":            {all(rounds(1, 32), lookup), Stuck},
 	} {
 		run := history(consumer, committed(1), ended(TimedOut), c.run)
@@ -119,6 +160,11 @@ func TestBatchThatOutlastsThePollInterval(t *testing.T) {
 		if len(findings) != 1 || findings[0].Causes[0] != c.want || (c.want == SlowBatch && findings[0].Work != `in/0, offset 1: "b"`) {
 			t.Errorf("%s: got %+v, want %s", name, findings, c.want)
 		}
+	}
+	timeouts := func(h *History) { h.Session, h.PollInterval = 10*time.Second, 30*time.Second }
+	tryAll(t, map[string]trial{"an accident may cause it": {program: consumer, run: all(rounds(1, 32), timeouts), want: "fine"}})
+	if run := history(consumer, rounds(1, 32, 63)); len(Judge(&run, nil, Rules{}).Findings) > 0 {
+		t.Error("a consumer without known timeouts is said to outlast them")
 	}
 }
 

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -180,6 +181,21 @@ type trial struct {
 	rules                Rules
 	// want is the summary, or its beginning if that ends with "...".
 	want string
+	// omits is a part of what the verdict must name as not judged.
+	omits string
+	// acceptsLosses keeps losses from failing the run.
+	acceptsLosses bool
+}
+
+func (c trial) normal() *Normal { return Learn(history(c.program), history(c.program, c.second)) }
+
+func (c trial) verdict() Verdict {
+	run := history(c.program, func(h *History) { h.Accident = Accident{Name: "pause", Happened: true} }, c.run)
+	c.rules.FailOn = append(slices.Clone(c.rules.FailOn), audit.Duplicated)
+	if !c.acceptsLosses {
+		c.rules.FailOn = append(c.rules.FailOn, audit.Lost)
+	}
+	return Judge(&run, c.normal(), c.rules)
 }
 
 func tryAll(t *testing.T, trials map[string]trial) {
@@ -187,12 +203,13 @@ func tryAll(t *testing.T, trials map[string]trial) {
 	for name, c := range trials {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			normal := Learn(history(c.program), history(c.program, c.second))
-			run := history(c.program, func(h *History) { h.Accident = Accident{Name: "pause", Happened: true} }, c.run)
-			c.rules.FailOn = append(c.rules.FailOn, audit.Lost, audit.Duplicated)
-			got := summary(Judge(&run, normal, c.rules))
+			v := c.verdict()
+			got := summary(v)
 			if start, open := strings.CutSuffix(c.want, "..."); got != c.want && (!open || !strings.HasPrefix(got, start)) {
-				t.Errorf("got  %s\nwant %s\nsorts: %v", got, c.want, normal.Sorts)
+				t.Errorf("got  %s\nwant %s\nsorts: %v", got, c.want, c.normal().Sorts)
+			}
+			if !strings.Contains(strings.Join(v.Unjudged, "\n"), c.omits) {
+				t.Errorf("%q are not judged, want %q", v.Unjudged, c.omits)
 			}
 		})
 	}
@@ -205,6 +222,16 @@ func TestRepeatsAfterAStopFailOnRequest(t *testing.T) {
 	for kind, want := range map[audit.Kind]bool{audit.Duplicated: false, audit.Redelivered: true, RedeliveredAfterStop: true} {
 		if v := Judge(&run, Learn(history(consumer)), Rules{FailOn: []audit.Kind{kind}}); v.Fails() != want {
 			t.Errorf("with %s: %+v", kind, v)
+		}
+	}
+}
+
+func TestWhichKindsFail(t *testing.T) {
+	t.Parallel()
+	rules := Rules{FailOn: []audit.Kind{audit.Redelivered, audit.ReadThenLost}}
+	for kind, want := range map[audit.Kind]bool{audit.BrokenPromise: true, FailedCheck: true, audit.ReadThenLost: true, audit.Lost: false} {
+		if got := rules.fails(kind); got != want {
+			t.Errorf("%s: got %v", kind, got)
 		}
 	}
 }

@@ -41,6 +41,8 @@ func TestWordsInBinaryValues(t *testing.T) {
 		"its short end, before more text":   {"\xff\x07cdef abX\xff", "ab", false},
 		"its number, before more text":      {"\xff\x07cde 1234\xff", "123", false},
 		"its distinct end, before the next": {"\xff\x07cd wxyzX\xff", "wxyz", true},
+		"a short word in printable text":    {"\xffan ab, cd\xff", "ab", true},
+		"its short start, after a letter":   {"\xffAab " + strings.Repeat("x", 29), "ab", false},
 	} {
 		words := (Record{Value: c.value}).words(nil)
 		if got := slices.ContainsFunc(words, func(w word) bool { return w.text == c.word }); got != c.want {
@@ -54,6 +56,27 @@ func TestWordsOfText(t *testing.T) {
 	want := []Word{{"Müller", 0, false}, {"1767225600000", 8, true}, {"12:00", 22, true}, {"1767", 28, false}}
 	if got := WordsOf("Müller 1767225600000 12:00 1767"); !slices.Equal(got, want) {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestWhichRecordsShareAWord(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		record, word string
+		want         bool
+	}{
+		"in another case":             {"LAMP", "lamp", true},
+		"a part of a short word":      {"bill-o-1", "bill", true},
+		"a short part of a long word": {"aa-bb-cc-dd-ee", "bb", false},
+		"several short parts of it":   {"aa-bb-cc-dd-ee", "bb-cc", false},
+		"its last part":               {"aa-bb-cc-dd-ee", "ee", false},
+		"several parts at its end":    {"com.shop.bill.o-1", "o-1", true},
+		"a long part of it":           {"aa-customer-cc-dd-ee", "customer", true},
+	} {
+		words := (Record{Value: c.record}).words(nil)
+		if got := slices.ContainsFunc(words, func(w word) bool { return w.hash == hashOf(c.word) }); got != c.want {
+			t.Errorf("%s: %q is a word of %q: %v", name, c.word, c.record, got)
+		}
 	}
 }
 
