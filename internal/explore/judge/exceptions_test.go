@@ -23,6 +23,8 @@ func TestExceptionsToPromises(t *testing.T) {
 	ownOffsets := all(consumer, committed(0))
 	hashed := all(reads("x", "y", "z"), job)
 	unmarked, unknown := out("x", "x", "y"), out("x", "x", "y", "new")
+	total := all(reads("a", "a"), out("a:2"), compacted("out"))
+	restores := func(h *History) { h.Sources = map[string]Source{"state": {Records: list("s")}} }
 	objects := func(h *History) { h.Objection = "no" }
 	cities := func(h *History) { h.Sources["cities"] = Source{Records: list("oslo"), Foreign: true, Lookup: true} }
 	// This program joins its input with a second topic, and has passed an offset there.
@@ -64,6 +66,10 @@ func TestExceptionsToPromises(t *testing.T) {
 		"a check objects after a restart":    {program: consumer, run: all(objects, killed), want: "check; objected-after-restart 0 []"},
 		"a test fails with input left":       {program: consumer, run: all(objects, committed(2), ended(Failed)), want: "check; objected 0 []"},
 		"an accepted loss raises no doubt":   {program: hashed, run: out("a", "new", "c"), acceptsLosses: true, want: "fine"},
+		"unless it is in a total":            {program: total, run: out("a:3"), acceptsLosses: true, want: "unclear..."},
+		"an unknown record with input left":  {program: hashed, run: all(out("a", "b", "c", "new"), committed(2)), want: "unfinished"},
+		"its own topic is no input":          {program: all(job, ended(Stopped), restores), run: lacksB, want: "lost..."},
+		"own offsets await no join":          {program: all(consumer, payments(1), committed(0)), run: all(lacksB, killed, payments(0), committed(2)), want: "lost..."},
 	})
 }
 
@@ -119,6 +125,12 @@ func TestExceptionsToRepeats(t *testing.T) {
 		},
 		"counted/by two instances": {
 			program: random, second: out("s1", "s2", "s3"), run: all(out("t1", "t2", "t3"), shared("t3")), want: "fine", omits: "two instances",
+		},
+		"no commit is not off by one": {
+			program: all(reads("a"), out("a"), committed(0)), run: all(out("a", "a"), deployed), want: "redelivered-after-stop; no-commit-on-stop 1 [a]",
+		},
+		"a further summary is no redelivery": {
+			program: all(consumer, out("a", "b", "c", "end")), run: out("a", "b", "c", "end", "end"), rules: Rules{Checked: true}, want: "fine",
 		},
 	})
 }
@@ -198,6 +210,27 @@ func TestFindingsOfTheAudit(t *testing.T) {
 			program: ordered, run: all(wrote("copy", "k:b", "k:a"), foundByAudit(audit.Reordered)), want: "reordered; audited 1 []; overtaken 1 [a]",
 		},
 	})
+}
+
+func TestFindingKeepsWhatTheAuditKnows(t *testing.T) {
+	t.Parallel()
+	found := func(kind audit.Kind) change {
+		return audited(audit.Finding{Kind: kind, Topic: "out", Cause: "its cause", Remedy: "its remedy", Records: []audit.Record{{Value: "b x5"}}})
+	}
+	c := trial{program: all(consumer, out("a x1", "b x2")), second: out("a x3", "b x4"), run: found(audit.Lost)}
+	if f := c.verdict().Findings[0]; f.Fix != "its remedy" || f.Quotes[0] != `"b"…` {
+		t.Errorf("got %+v, want the audit's remedy and the record's marker", f)
+	}
+	// The audit does not know of restarts and rebalances.
+	for name, c := range map[string]struct {
+		run  change
+		want bool
+	}{"a pause": {nil, true}, "a restart": {restarted, false}, "a rebalance": {had(Rebalances), false}} {
+		f := trial{program: job, run: all(found(audit.Missing), c.run)}.verdict().Findings[0]
+		if (f.Why == "its cause") != c.want {
+			t.Errorf("after %s, the cause of missing records is %q", name, f.Why)
+		}
+	}
 }
 
 func TestExceptionsToCalls(t *testing.T) {
@@ -282,6 +315,25 @@ func TestExceptionsToMarkers(t *testing.T) {
 		"a dead letter copies a job's record": {program: job, run: all(out("a", "c"), wrote("dead", "b")), want: "gave-up"},
 		"different shapes, and then the first again": {
 			program: all(reads("w", "x", "y", "z"), out("a", "b", "a")), run: all(out("a", "a"), killed), want: "lost...",
+		},
+		"a summary names other items":         {program: all(orders, out("o-1", "o-2")), run: out("o-1", "o-3"), want: `unclear: out has "o-3" instead of "o-2"`},
+		"unless it names none without faults": {program: all(reads("x", "y"), out("a r1", "b r2")), second: out("a r3", "b r4"), run: out("a y"), want: "lost..."},
+		"or there was a bad record":           {program: all(orders, out("o-1", "o-2")), run: all(out("o-1", "o-3"), had(AddsBadInput)), want: "lost..."},
+		"a short marker in a sentence": {
+			program: all(consumer, out("for a now", "for b now", "for c now")), run: all(out("for a now", "for c now"), killed), want: "lost; early-commit 1 [for b now]",
+		},
+		"a fan-out of all work": {
+			program: all(reads("o-1", "o-2"), out("bill o-1", "mail o-1", "o-2")), run: out("bill o-1", "bill o-1", "o-2"), want: `unclear: out lacks "mail o-1"`,
+		},
+		"a table has no serial ids": {program: all(reads("o-1", "o-2"), out("x:1 o-1", "y:2 o-2"), compacted("out")), run: out("x:5 o-1", "y:2 o-2"), want: "unclear..."},
+		"an item keeps a marker beside its rarer one": {
+			program: all(reads("o-1 lamp", "o-2"), out("bill o-1 lamp", "mail o-1", "o-2")), run: all(out("bill o-1 lamp", "o-2"), killed), want: "lost...",
+		},
+		"rows beside lines whose number varies": {
+			program: all(orders, wrote(Results, "o-1|sent")), second: wrote(Results, "o-1|sent", "up"), run: wrote(Results, "o-1|new"), want: "unclear...",
+		},
+		"a fan-out beside free text": {
+			program: all(orders, out("bill o-1", "mail o-1", "x")), second: out("bill o-1", "mail o-1", "some more words"), run: out("bill o-1", "bill o-1", "x"), want: "unclear...",
 		},
 	})
 }

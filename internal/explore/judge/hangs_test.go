@@ -103,9 +103,9 @@ func TestHangHidesNoLoss(t *testing.T) {
 		"no commit is known": {program: consumer, run: all(lacksB, elsewhere), want: "hung; stuck 0 []"},
 		"goes on elsewhere":  {program: consumer, run: all(lacksB, commits(1, 2), elsewhere), want: "hung; stuck 0 []"},
 		"began behind it":    {program: consumer, run: all(lacksB, instances(nil, []EventKind{Began})), want: "lost..."},
-		"its retry is ahead": {
-			program: consumer, want: "hung; stuck 0 []",
-			run: all(lacksB, killed, retried("retry", "b"), then(step(Committed, "retry", 0, 1)), committed(1)),
+		"only its retry is passed": {
+			program: all(consumer, committed(0)), want: "hung; stuck 0 []",
+			run: all(lacksB, killed, retried("retry", "b"), then(step(Committed, "retry", 0, 1))),
 		},
 	})
 
@@ -116,6 +116,11 @@ func TestHangHidesNoLoss(t *testing.T) {
 		findings := Judge(&run, Learn(history(endpoint)), Rules{}).Findings
 		if len(findings) != 1 || findings[0].Kind != Hung || findings[0].MayHaveLost != want {
 			t.Errorf("got %+v, want a hang for which MayHaveLost is %v", findings, want)
+		}
+	}
+	for name, program := range map[string]change{"a job": job, "a service that also consumes": all(endpoint, reads("x"))} {
+		if (trial{program: program, run: lacksB}).verdict().Findings[0].MayHaveLost {
+			t.Errorf("%s may have lost the output of calls, though its hang explains the lack", name)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func TestMarkers(t *testing.T) {
 		"other batches":   {program: all(orders, out("o-1,o-2", "o-3")), run: out("o-1", "o-2,o-3"), want: "fine"},
 		"lost in a batch": {program: all(orders, out("o-1,o-2", "o-3")), run: all(out("o-1", "o-3"), killed), want: "lost; early-commit 1 [o-1,o-2]"},
 		"batches vary":    {program: all(orders, out("o-1,o-2", "o-3")), second: out("o-1,o-2,o-3"), run: all(out("o-1,o-3"), killed), want: "lost..."},
-		"part of a fan":   {program: all(orders, out("bill o-1", "mail o-1", "bill o-2")), run: all(out("bill o-1", "bill o-2", "bill o-2"), killed), want: "lost..."},
+		"part of a fan":   {program: all(orders, out("bill o-1", "mail o-1", "bill o-2")), run: all(out("bill o-1", "bill o-2", "bill o-2"), killed), want: "lost; early-commit 1 [bill o-1]"},
 		"one part for another": {
 			program: all(orders, out("bill o-1", "mail o-1", "bill o-2")), run: all(out("bill o-1", "bill o-1", "bill o-2"), killed),
 			want: `unclear: out lacks "mail o-1"`,
@@ -62,12 +62,13 @@ func TestOrder(t *testing.T) {
 	t.Parallel()
 	ordered := all(reads("x:o-1", "x:o-2", "y:o-3"), out("x:o-1", "x:o-2", "y:o-3"))
 	tryAll(t, map[string]trial{
-		"of one key":    {program: ordered, run: out("x:o-2", "x:o-1", "y:o-3"), want: "reordered; overtaken 1 [o-1]"},
-		"of other keys": {program: ordered, run: out("y:o-3", "x:o-1", "x:o-2"), want: "fine"},
-		"of a repeat":   {program: ordered, run: all(out("x:o-1", "x:o-2", "x:o-1", "x:o-2", "y:o-3"), killed), want: "redelivered"},
-		"never kept":    {program: all(ordered, out("x:o-2", "x:o-1")), run: out("y:o-3", "x:o-2", "x:o-1"), want: "fine"},
-		"of a job":      {program: out("x:new", "y:new", "x:old", "y:old"), run: out("y:new", "x:old", "y:old", "x:new"), want: "reordered; overtaken 1 [new]"},
-		"in a table":    {program: all(ordered, compacted("out")), run: out("x:o-2", "x:o-1", "y:o-3"), want: "lost; overtaken 1 [o-2]"},
+		"of one key":          {program: ordered, run: out("x:o-2", "x:o-1", "y:o-3"), want: "reordered; overtaken 1 [o-1]"},
+		"of other keys":       {program: ordered, run: out("y:o-3", "x:o-1", "x:o-2"), want: "fine"},
+		"of a repeat":         {program: ordered, run: all(out("x:o-1", "x:o-2", "x:o-1", "x:o-2", "y:o-3"), killed), want: "redelivered"},
+		"never kept":          {program: all(ordered, out("x:o-2", "x:o-1")), run: out("y:o-3", "x:o-2", "x:o-1"), want: "fine"},
+		"of a job":            {program: out("x:new", "y:new", "x:old", "y:old"), run: out("y:new", "x:old", "y:old", "x:new"), want: "reordered; overtaken 1 [new]"},
+		"in a table":          {program: all(ordered, compacted("out")), run: out("x:o-2", "x:o-1", "y:o-3"), want: "lost; overtaken 1 [o-2]"},
+		"without an accident": {program: ordered, run: all(out("x:o-2", "x:o-1", "y:o-3"), missed), want: "not-reached"},
 	})
 }
 

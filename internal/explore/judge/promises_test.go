@@ -66,8 +66,9 @@ func TestPromiseOfACall(t *testing.T) {
 		"excuses no input": {
 			program: all(serves("", ""), consumer), run: all(out("a", "c"), killed, secondRefused), want: "lost; early-commit 1 [b]",
 		},
-		"damaged events": {program: endpoint, run: all(out("a", "c"), func(h *History) { h.Events = []Event{{Kind: Fetched, Call: 2}} }), want: "lost..."},
-		"all alike":      {program: serves("x", "x", "x"), run: all(out("x"), secondRefused), want: "lost; answer-after-error early-answer 1 [x]"},
+		"damaged events":             {program: endpoint, run: all(out("a", "c"), func(h *History) { h.Events = []Event{{Kind: Fetched, Call: 2}} }), want: "lost..."},
+		"all alike":                  {program: serves("x", "x", "x"), run: all(out("x"), secondRefused), want: "lost; answer-after-error early-answer 1 [x]"},
+		"a refused one is not named": {program: serves("x", "x", "x"), run: all(out(), secondRefused), want: "lost; answer-after-error early-answer 2 [x x]"},
 	})
 }
 
@@ -143,10 +144,11 @@ func TestDeadLetters(t *testing.T) {
 		"progress is none": {
 			program: all(consumer, wrote("last", "k:c"), compacted("last")), run: all(out("a", "c"), wrote("last", "k:b", "k:c"), killed), want: "lost...",
 		},
-		"that of another item": {program: job, run: all(out("a", "c"), wrote("dead", "a")), want: "unclear..."},
-		"bad record passed on": {program: consumer, run: all(out("?", "a", "b", "c"), had(AddsBadInput)), want: "fine"},
-		"bad record blocks":    {program: consumer, run: all(out(), committed(0), had(AddsBadInput), ended(TimedOut)), want: "hung; poisoned 0 []"},
-		"bad record shifts":    {program: all(consumer, out("0|a", "1|b")), run: all(out("1|a", "2|b"), had(AddsBadInput)), want: "fine"},
-		"bad record's own":     {program: consumer, run: all(out("?", "b", "c"), wrote("dead", "?"), had(AddsBadInput)), want: "lost; skipped-on-error 1 [a]"},
+		"that of another item":      {program: job, run: all(out("a", "c"), wrote("dead", "a")), want: "unclear..."},
+		"bad record passed on":      {program: consumer, run: all(out("?", "a", "b", "c"), had(AddsBadInput)), want: "fine"},
+		"bad record blocks":         {program: consumer, run: all(out(), committed(0), had(AddsBadInput), ended(TimedOut)), want: "hung; poisoned 0 []"},
+		"bad record shifts":         {program: all(consumer, out("0|a", "1|b")), run: all(out("1|a", "2|b"), had(AddsBadInput)), want: "fine"},
+		"bad record's own":          {program: consumer, run: all(out("?", "b", "c"), wrote("dead", "?"), had(AddsBadInput)), want: "lost; skipped-on-error 1 [a]"},
+		"a new one of another item": {program: all(consumer, wrote("dead", "bad")), run: all(out("a", "c"), wrote("dead", "bad", "a")), want: "unclear: dead has..."},
 	})
 }

@@ -98,6 +98,19 @@ func TestControlsExplainRows(t *testing.T) {
 			program: keeps(func(row, value string) string { return "qty " + add(strings.TrimPrefix(row, "qty "), value[4:]) }),
 			input:   "a qty 2,a qty 3,b qty 5,b qty 6", handled: "01|123", run: resumed(1), want: "duplicated...",
 		},
+		"it may only count updates": {program: sums, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated...", says: "If column 2 only counts"},
+		"only three are named":      {program: sums, input: amounts, handled: "012345|012345", run: resumed(0), want: "duplicated...", says: "and 3 more"},
+		"an old result of another partition": {
+			program: upserts, input: "a new,a paid,a sent,b new,b paid,b sent", handled: "012345|0", run: resumed(0),
+			both: func(h *History) { h.Sources["in"].Passed[1] = 0 }, want: "lost; overtaken unordered 1 [a new]...",
+		},
+		"a wide change covers them by chance": {
+			program: sums, input: "a 8,a 1,b 4,a 2,d 5", handled: "024", want: "lost; early-commit 2 [a 2 a 1]...",
+			run: all(had(FailsHandler), then(step(Committed, "in", 0, 4)), saw(Noted)),
+		},
+		"an output that never changes is no witness": {
+			program: both(sums, func([]string) change { return wrote("info", "up") }), input: amounts, handled: "01|345", run: resumed(3), want: "lost...",
+		},
 	})
 }
 
@@ -144,6 +157,7 @@ func TestControlsTellHarmlessDifferences(t *testing.T) {
 		"serial ids that do not shift": {program: numbered, input: "a x,b x,a x,c x", handled: "0123|3", run: resumed(3), want: "redelivered"},
 		"ids are used up":              {program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`},
 		"totals like ids":              {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
+		"serial ids after a stop":      {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: all(resumed(0), had(Stops)), want: "redelivered-after-stop..."},
 	})
 }
 
@@ -156,6 +170,9 @@ func TestControlsExplainTopics(t *testing.T) {
 			sum = add(sum, strings.Fields(in)[1])
 			return "k:" + in[:3] + " sum " + sum
 		})(input)
+	}
+	keyedSteps := func(input []string) change {
+		return steps(strings.Split(strings.ReplaceAll(strings.Join(input, ","), ":", " "), ","))
 	}
 	window := func(input []string) change {
 		return func(h *History) {
@@ -172,10 +189,13 @@ func TestControlsExplainTopics(t *testing.T) {
 			program: each("out", func(_ string, n, _ int) string { return fmt.Sprint("total ", 10*n) }), input: "a,b,c", handled: "01|12", run: resumed(1),
 			want: `unclear: out has "total 40", which no run without faults had, as it does if input comes twice...`,
 		},
-		"in another order":  {program: steps, input: amounts, handled: "420135", want: "fine"},
-		"events of one key": {program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1},
-		"beside markers":    {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
-		"without keys":      {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]..."},
+		"in another order":             {program: steps, input: amounts, handled: "420135", want: "fine"},
+		"events of one key":            {program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1},
+		"beside markers":               {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
+		"without keys":                 {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]...", controls: 1},
+		"the input has the key":        {program: keyedSteps, input: "b:5,a:1,a:1,a:1", run: all(out("b:5", "a:1", "a:3"), resumed(3)), want: "fine"},
+		"markers show the loss":        {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "0|2", run: resumed(2), want: "lost; early-commit 1...", controls: none},
+		"a failed call may explain it": {program: steps, calls: true, input: "a 1,a 1,a 1", run: all(out("a:9"), secondRefused), want: "gave-up"},
 	})
 }
 
@@ -207,6 +227,10 @@ func TestHistoryNamesTheSuspects(t *testing.T) {
 		"a record that names the row": {
 			program: sums, input: "x p,y 5,y 6,z q", handled: "023", run: resumed(1), want: "lost; early-commit 1 [y 5]...", controls: 2,
 		},
+		"a loss without a new fetch": {program: sums, input: powers, handled: "123456789", run: all(events(fetched(0, 10), note), resumed(8)), want: "lost..."},
+		"only the first note counts": {
+			program: sums, input: powers, handled: "00123456789", run: all(had(FailsHandler), events(note, fetched(0, 10), commit(9), note)), want: "duplicated...",
+		},
 	})
 }
 
@@ -215,12 +239,16 @@ func TestWhenControlsAreNotNeeded(t *testing.T) {
 	const orders = "a 10 o-1,b 3 o-2,a 20 o-3,b 7 o-4"
 	totals := keeps(func(row, value string) string { return add(row, strings.Fields(value)[0]) })
 	bills := each("bills", func(in string, _, _ int) string { return "k:" + in })
+	lines := each(Results, func(in string, _, _ int) string { return in })
+	hashes := each("out", func(in string, _, _ int) string { return fmt.Sprintf("h%x", in) })
 	tryExperiments(t, map[string]experimentRow{
 		"markers show the loss": {program: both(bills, totals), input: orders, handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a 20 o-3]...", controls: none},
-		"the audit shows it":    {program: sums, input: amounts, handled: "01345", run: audited(acks1), want: "lost; audited...", controls: none},
+		"the audit shows it":    {program: sums, input: amounts, handled: "01|345", run: all(resumed(3), audited(acks1)), want: "lost; audited...", controls: none},
 		"the program hangs":     {program: sums, input: amounts, handled: "01", run: all(resumed(3), ended(TimedOut), committed(2)), want: "hung...", controls: none},
-		"no accident":           {program: sums, input: amounts, handled: "01345", run: missed, want: "not-reached; deviates", controls: none},
+		"no accident":           {program: sums, input: amounts, handled: "01|345", run: all(resumed(3), missed), want: "not-reached; deviates", controls: none},
 		"a record is repeated":  {program: bills, input: orders, handled: "01|123", run: resumed(1), want: "redelivered", controls: none},
+		"a line is missing":     {program: lines, input: orders, handled: "01|3", run: resumed(3), want: "lost...", controls: none},
+		"a hash is missing":     {program: hashes, input: orders, handled: "01|3", run: resumed(3), want: "lost...", controls: none},
 	})
 }
 
@@ -230,14 +258,21 @@ func TestControlsExplainCalls(t *testing.T) {
 	afterSecond := all(killed, func(h *History) {
 		h.Events = []Event{{Kind: CallAccepted, Call: 1}, {Kind: CallAccepted, Call: 2}, {Kind: Noted}}
 	})
+	firstRepeated := func(h *History) { h.Calls[0].Attempts = 2 }
+	atStart := func(h *History) { h.Accident.AtStart = true }
 	thirdRepeated := func(h *History) { h.Calls[2].Attempts = 2 }
 	tryExperiments(t, map[string]experimentRow{
-		"accepted":                {program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]..."},
-		"refused":                 {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
-		"refused and another":     {program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]..."},
-		"refused and unexplained": {program: sums, calls: true, input: calls, run: all(wrote(Results, "a|1"), secondRefused), want: "gave-up"},
-		"repeated by explore":     {program: sums, calls: true, input: calls, handled: "01223", run: all(afterSecond, thirdRepeated), want: "fine", controls: 1},
-		"repeated by itself":      {program: sums, calls: true, input: calls, handled: "01223", run: afterSecond, want: "duplicated..."},
+		"accepted":                               {program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]..."},
+		"refused":                                {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
+		"refused and another":                    {program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]..."},
+		"refused and unexplained":                {program: sums, calls: true, input: calls, run: all(wrote(Results, "a|1"), secondRefused), want: "gave-up"},
+		"repeated by explore":                    {program: sums, calls: true, input: calls, handled: "01223", run: all(afterSecond, thirdRepeated), want: "fine", controls: 1},
+		"repeated by itself":                     {program: sums, calls: true, input: calls, handled: "01223", run: afterSecond, want: "duplicated..."},
+		"the first, until the service is up":     {program: sums, calls: true, input: calls, handled: "00123", run: firstRepeated, want: "unclear..."},
+		"the first, in an accident at the start": {program: sums, calls: true, input: calls, handled: "00123", run: all(firstRepeated, atStart), want: "fine"},
+		"each note may be an interruption": {
+			program: sums, calls: true, input: calls, handled: "01223", run: all(killed, saw(Noted, CallAccepted, Noted)), want: "duplicated...", controls: 4,
+		},
 	})
 }
 
@@ -277,6 +312,18 @@ func TestStateWithoutControlsIsInDoubt(t *testing.T) {
 			program: all(words, rows("a|x1", "b|x2")), second: rows("a|x3", "b|x4"), run: rows("a|None", "b|x5"), want: "unclear...",
 		},
 	})
+}
+
+func TestDoubtAboutRowsNamesTheColumn(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]trial{
+		"a row with a marker": {program: all(reads("o-1"), wrote(Results, "o-1|sent")), run: wrote(Results, "o-1|new")},
+		"a running total":     {program: all(reads("x", "x"), out("a:sum 1", "a:sum 2")), run: out("a:sum 1", "a:sum 3")},
+	} {
+		if doubts := c.verdict().Doubts; len(doubts) == 0 || doubts[0].Column != "column 2" {
+			t.Errorf("%s: got %+v", name, doubts)
+		}
+	}
 }
 
 func TestSummaryClaimsWhatAControlHasConfirmed(t *testing.T) {

@@ -167,6 +167,8 @@ type experimentRow struct {
 	// want is the summary. controls is the most control runs that it may take, or none, or 0 for any number.
 	want     string
 	controls int
+	// says is a part of the text of the findings.
+	says string
 }
 
 const none = -1
@@ -199,6 +201,9 @@ func tryExperiments(t *testing.T, rows map[string]experimentRow) {
 			}
 			if start, open := strings.CutSuffix(c.want, "..."); got != c.want && (!open || !strings.HasPrefix(got, start)) {
 				t.Errorf("got  %s\nwant %s\ncontrols: %v", got, c.want, ran)
+			}
+			if c.says != "" && !strings.Contains(fmt.Sprint(v.Findings), c.says) {
+				t.Errorf("got %+v, which does not say %q", v.Findings, c.says)
 			}
 			if c.controls != 0 && len(ran) > max(0, c.controls) {
 				t.Errorf("it took the controls %v, want %d", ran, c.controls)

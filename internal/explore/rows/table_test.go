@@ -23,29 +23,31 @@ func TestChangedColumn(t *testing.T) {
 	t.Parallel()
 	// first and second are a row in the runs without faults. want is "" if the row has not changed.
 	for name, c := range map[string]struct{ first, second, run, want string }{
-		"between bars":             {"a|x y|1", "a|x y|1", "a|x y|2", "column 3"},
-		"between tabs":             {"a\tx, y\t1", "a\tx, y\t1", "a\tx, y\t2", "column 3"},
-		"between spaces":           {"a x 1", "a x 1", "a y 1", "column 2"},
-		"in JSON":                  {`{"id":"a","sum":1}`, `{"id":"a","sum":1}`, `{"id":"a","sum":2}`, `the column "sum"`},
-		"a sign":                   {"a|5", "a|5", "a|-5", "column 2"},
-		"a random sign":            {"a|5", "a|6", "a|-7", ""},
-		"a cent of millions":       {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
-		"rounding":                 {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
-		"rounding near zero":       {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
-		"a long id":                {"a|12345678901234567", "a|12345678901234567", "a|12345678901234568", "column 2"},
-		"an id like a float":       {"a|12e30", "a|12e30", "a|120e29", "column 2"},
-		"a time that varies":       {"a|08:10:01|1", "a|08:10:02|1", "a|08:11:00|1", ""},
-		"a time that does not":     {"a|08:10:01|1", "a|08:10:01|1", "a|08:11:00|1", "column 2"},
-		"an empty time":            {"a|08:10:01|1", "a|08:10:02|1", "a||1", "column 2"},
-		"beside a random word":     {"a|x1 paid", "a|x2 paid", "a|x3 new", "column 2"},
-		"in another column":        {"a|x|", "a|x|", "a||x", "column 3"},
-		"many random columns":      {"a|1|1|1|1|1", "a|2|2|2|2|2", "a|3|3|3|3|3", ""},
-		"a long total under an id": {"a|x1234567", "a|y1234567", "a|1234.5678", "column 2"},
-		"a status under an id":     {"a|x1234567", "a|y1234567", "a|failed", "column 2"},
-		"a set in a new order":     {"a|x,y,z", "a|y,x,z", "a|z,y,x", ""},
-		"a set with a new word":    {"a|x,y,z", "a|y,x,z", "a|w,y,z", "column 2"},
-		"a list in a new order":    {"a|x,y,z", "a|x,y,z", "a|z,y,x", "column 2"},
-		"binary":                   {"\x01a\x02", "\x01a\x02", "\x01a\x03", "column 1"},
+		"between bars":               {"a|x y|1", "a|x y|1", "a|x y|2", "column 3"},
+		"between tabs":               {"a\tx, y\t1", "a\tx, y\t1", "a\tx, y\t2", "column 3"},
+		"between spaces":             {"a x 1", "a x 1", "a y 1", "column 2"},
+		"in JSON":                    {`{"id":"a","sum":1}`, `{"id":"a","sum":1}`, `{"id":"a","sum":2}`, `the column "sum"`},
+		"a sign":                     {"a|5", "a|5", "a|-5", "column 2"},
+		"a random sign":              {"a|5", "a|6", "a|-7", ""},
+		"a cent of millions":         {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
+		"rounding":                   {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
+		"rounding near zero":         {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
+		"a long id":                  {"a|12345678901234567", "a|12345678901234567", "a|12345678901234568", "column 2"},
+		"an id like a float":         {"a|12e30", "a|12e30", "a|120e29", "column 2"},
+		"a time that varies":         {"a|08:10:01|1", "a|08:10:02|1", "a|08:11:00|1", ""},
+		"a time that does not":       {"a|08:10:01|1", "a|08:10:01|1", "a|08:11:00|1", "column 2"},
+		"an empty time":              {"a|08:10:01|1", "a|08:10:02|1", "a||1", "column 2"},
+		"beside a random word":       {"a|x1 paid", "a|x2 paid", "a|x3 new", "column 2"},
+		"in another column":          {"a|x|", "a|x|", "a||x", "column 3"},
+		"many random columns":        {"a|1|1|1|1|1", "a|2|2|2|2|2", "a|3|3|3|3|3", ""},
+		"a long total under an id":   {"a|x1234567", "a|y1234567", "a|1234.5678", "column 2"},
+		"a status under an id":       {"a|x1234567", "a|y1234567", "a|failed", "column 2"},
+		"a set in a new order":       {"a|x,y,z", "a|y,x,z", "a|z,y,x", ""},
+		"a set with a new word":      {"a|x,y,z", "a|y,x,z", "a|w,y,z", "column 2"},
+		"a list in a new order":      {"a|x,y,z", "a|x,y,z", "a|z,y,x", "column 2"},
+		"binary":                     {"\x01a\x02", "\x01a\x02", "\x01a\x03", "column 1"},
+		"a total under a numeric id": {"a|12345678", "a|23456789", "a|5", "column 2"},
+		"leading zeros":              {"a|007", "a|007", "a|7", "column 2"},
 	} {
 		changes := learn(lines(c.first), lines(c.second)).Changes(lines(c.run))
 		if changes.Column() != c.want || changes.Empty() != (c.want == "") {
@@ -93,6 +95,14 @@ func TestOneRunDoesNotShowWhichTimesVary(t *testing.T) {
 	t.Parallel()
 	if changes := learn(lines("a|08:10:01")).Changes(lines("a|08:10:02")); !changes.Empty() {
 		t.Errorf("the output %v", changes)
+	}
+}
+
+func TestManyTablesMayHaveRandomColumns(t *testing.T) {
+	t.Parallel()
+	tables := func(id string) match.Records { return lines(id, "a|"+id, "b||"+id, "c|||"+id, "d||||"+id) }
+	if table := learn(tables("x1"), tables("x2")); table == nil || !table.Changes(tables("x3")).Empty() {
+		t.Error("the random columns are not left out")
 	}
 }
 
