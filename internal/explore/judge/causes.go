@@ -102,7 +102,7 @@ func (j *judge) causesOfSender(s story, consumes bool) []Cause {
 	switch {
 	case ended && j.Restarts == 0: // it has ended by itself first
 		return []Cause{NoFlush}
-	case j.Restarts > 0 && consumes && s.wasIgnored():
+	case j.Restarts > 0 && s.wasIgnored():
 		return []Cause{EarlyPosition, TakenForDone}
 	case j.Restarts > 0 && consumes:
 		return []Cause{EarlyPosition}

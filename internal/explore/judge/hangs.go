@@ -81,7 +81,7 @@ var hangs = []hang{
 	{"@platformatic/kafka never finds a new leader", []string{"platformatic"}, (*History).brokeAtRecord},
 	{"sarama never sends a record", []string{"sarama v1.60.0"}, (*History).brokeAtRecord},
 	{"kafka-go waits for a broker that hangs", []string{"segmentio/kafka-go"}, func(h *History) bool {
-		return h.Accident.does(BreaksCluster) && h.Accident.FreezesBroker && h.Input.Records > 0
+		return h.Accident.FreezesBroker && h.Input.Records > 0
 	}},
 }
 
