@@ -299,10 +299,16 @@ func TestExceptionsToMarkers(t *testing.T) {
 			program: all(orders, out("o-1 host 4", "o-2 host 9", "o-3 host 9")), run: out("o-1 host 4", "o-2 host 4", "o-3 host 4"), want: "fine",
 		},
 		"an unknown record beside all the work": {program: all(orders, out("o-1", "o-2", "o-3")), run: out("o-1", "o-2", "o-3", "retrying"), want: "fine"},
-		"a failed call does not overtake":       {program: serves("k:a", "k:b", "k:c"), run: all(out("k:a", "k:c", "k:b"), secondRefused), want: "gave-up"},
-		"a job's dates are no markers":          {program: out("2026-05-04 x", "2026-05-05 x"), run: out("2026-05-06 x", "2026-05-07 x"), want: "fine"},
-		"a job's word after a date is one":      {program: out("2026-05-04 o-1", "2026-05-04 o-2"), second: out("o-1,o-2"), run: out("o-1"), want: "lost..."},
-		"a record may name its item twice":      {program: all(orders, out("o-1", "o-2", "o-3")), run: out("o-1 again o-1", "o-2", "o-3"), want: "fine"},
+		"a failed call does not overtake":       {program: serves("k:a", "k:b", "k:c"), run: all(out("k:a", "k:c", "k:b"), secondRefused), want: "gave-up"}})
+}
+
+func TestLimitsOfMarkers(t *testing.T) {
+	t.Parallel()
+	orders := reads("o-1", "o-2", "o-3")
+	tryAll(t, map[string]trial{
+		"a job's dates are no markers":     {program: out("2026-05-04 x", "2026-05-05 x"), run: out("2026-05-06 x", "2026-05-07 x"), want: "fine"},
+		"a job's word after a date is one": {program: out("2026-05-04 o-1", "2026-05-04 o-2"), second: out("o-1,o-2"), run: out("o-1"), want: "lost..."},
+		"a record may name its item twice": {program: all(orders, out("o-1", "o-2", "o-3")), run: out("o-1 again o-1", "o-2", "o-3"), want: "fine"},
 		"so may a batch, if an earlier one did": {
 			program: all(orders, out("[o-1 /o-1]", "[o-2]", "[o-3]")), run: out("[o-1 /o-1, o-2]", "[o-3]"), want: "fine",
 		},

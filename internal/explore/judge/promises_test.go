@@ -131,10 +131,12 @@ func TestDeadLetters(t *testing.T) {
 	failing := all(out("c"), had(FailsHandler))
 	counter := all(reads("a", "b x", "a"), out("a:2", "b:1"), compacted("out"))
 	tryAll(t, map[string]trial{
-		"hold the records":    {program: consumer, run: all(failing, wrote("dead", "{a}", "{b}")), want: "gave-up"},
-		"too few":             {program: consumer, run: all(failing, wrote("dead", "a")), want: "lost; skipped-on-error 1 [b]"},
-		"hold hashed input":   {program: all(reads("x", "y", "z"), job), run: all(failing, wrote("dead", "x", "y")), want: "unclear: dead has records..."},
-		"only alerts":         {program: consumer, run: all(failing, wrote("alerts", "lost a bill", "plan b failed")), want: "unclear: alerts has records that may or may not be..."},
+		"hold the records":  {program: consumer, run: all(failing, wrote("dead", "{a}", "{b}")), want: "gave-up"},
+		"too few":           {program: consumer, run: all(failing, wrote("dead", "a")), want: "lost; skipped-on-error 1 [b]"},
+		"hold hashed input": {program: all(reads("x", "y", "z"), job), run: all(failing, wrote("dead", "x", "y")), want: "unclear: dead has records..."},
+		"only alerts": {
+			program: consumer, run: all(failing, wrote("alerts", "lost a bill", "plan b failed")), want: "unclear: alerts has records that may or may not be...",
+		},
 		"ignored":             {program: consumer, run: all(failing, wrote("alerts", "a", "b")), rules: Rules{Ignored: []string{"alerts"}}, want: "lost..."},
 		"beside normal ones":  {program: all(consumer, wrote("dead", "bad")), run: all(failing, wrote("dead", "a", "bad", "b")), want: "gave-up"},
 		"a repeat is none":    {program: all(consumer, wrote("copy", "a", "b", "c")), run: all(out("a", "c"), wrote("copy", "a", "b", "b", "c"), killed), want: "lost..."},

@@ -30,7 +30,9 @@ func TestControlsExplainRows(t *testing.T) {
 		"falls/lost":  {program: sums, input: "a -10,a -3,a -20", handled: "0|2", run: resumed(2), want: `lost; early-commit 1 [a -3]has "a|-30" instead of "a|-33"`},
 		"falls/twice": {program: sums, input: "a -10,a -3,a -20", handled: "01|12", run: resumed(1), want: "duplicated..."},
 		"update":      {program: upserts, input: statuses, handled: "01|3", run: resumed(3), want: `lost; early-commit 1 [a paid]has "a|new" instead of "a|paid"`},
-		"delete":      {program: upserts, input: "a new,b new,a deleted,b paid", handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a deleted]has \"a|new\", which..."},
+		"delete": {
+			program: upserts, input: "a new,b new,a deleted,b paid", handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a deleted]has \"a|new\", which...",
+		},
 		"filled in later": {
 			program: paidAt, input: statuses, handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a paid]...",
 			second: wrote(Results, "a|2026-05-04T08:11:00|2026-05-04T08:11:01", "b|2026-05-04T08:11:02|2026-05-04T08:11:03"),
@@ -76,6 +78,15 @@ func TestControlsExplainRows(t *testing.T) {
 		"own offsets that stop": {
 			program: sums, input: amounts, handled: "01234", both: committed(0), run: all(resumed(5), readOn(5)),
 			want: `unclear: --results has "b|10" instead of "b|26", and nothing shows whether the next start...`,
+		},
+	})
+}
+
+func TestLimitsOfControls(t *testing.T) {
+	t.Parallel()
+	tryExperiments(t, map[string]experimentRow{
+		"only the explained row is shown": {
+			program: sums, input: amounts, run: all(resumed(4), wrote(Results, "a|999", "b|19")), want: `lost; early-commit 1 [b 7]has "b|19" instead of "b|26"`,
 		},
 		"explained in part": {
 			program: sums, input: amounts, run: all(resumed(3), wrote(Results, "a|55", "b|999")), want: `lost; early-commit 1 [a 20]has "a|55" instead of "a|75"`,
@@ -155,9 +166,11 @@ func TestControlsTellHarmlessDifferences(t *testing.T) {
 			input:   "1,2,3", handled: "01|12", run: resumed(1), want: "redelivered",
 		},
 		"serial ids that do not shift": {program: numbered, input: "a x,b x,a x,c x", handled: "0123|3", run: resumed(3), want: "redelivered"},
-		"ids are used up":              {program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`},
-		"totals like ids":              {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
-		"serial ids after a stop":      {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: all(resumed(0), had(Stops)), want: "redelivered-after-stop..."},
+		"ids are used up": {
+			program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`,
+		},
+		"totals like ids":         {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
+		"serial ids after a stop": {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: all(resumed(0), had(Stops)), want: "redelivered-after-stop..."},
 	})
 }
 
@@ -180,7 +193,9 @@ func TestControlsExplainTopics(t *testing.T) {
 		}
 	}
 	tryExperiments(t, map[string]experimentRow{
-		"running/lost":              {program: steps, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "55" instead of "75" for the key "a"`},
+		"running/lost": {
+			program: steps, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "55" instead of "75" for the key "a"`,
+		},
 		"running/twice":             {program: steps, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated; applied-twice 1 [a 20]..."},
 		"a step is left out":        {program: steps, input: "a 1,a 1,a 1", run: all(out("a:1", "a:3"), resumed(2)), want: "fine", controls: 1},
 		"not explained":             {program: steps, input: amounts, run: all(out("a:75", "b:99"), resumed(2)), want: `unclear: out has "99" instead of "26"...`},
@@ -189,8 +204,10 @@ func TestControlsExplainTopics(t *testing.T) {
 			program: each("out", func(_ string, n, _ int) string { return fmt.Sprint("total ", 10*n) }), input: "a,b,c", handled: "01|12", run: resumed(1),
 			want: `unclear: out has "total 40", which no run without faults had, as it does if input comes twice...`,
 		},
-		"in another order":             {program: steps, input: amounts, handled: "420135", want: "fine"},
-		"events of one key":            {program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1},
+		"in another order": {program: steps, input: amounts, handled: "420135", want: "fine"},
+		"events of one key": {
+			program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1,
+		},
 		"beside markers":               {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
 		"without keys":                 {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]...", controls: 1},
 		"the input has the key":        {program: keyedSteps, input: "b:5,a:1,a:1,a:1", run: all(out("b:5", "a:1", "a:3"), resumed(3)), want: "fine"},
@@ -262,9 +279,13 @@ func TestControlsExplainCalls(t *testing.T) {
 	atStart := func(h *History) { h.Accident.AtStart = true }
 	thirdRepeated := func(h *History) { h.Calls[2].Attempts = 2 }
 	tryExperiments(t, map[string]experimentRow{
-		"accepted":                               {program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]..."},
-		"refused":                                {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
-		"refused and another":                    {program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]..."},
+		"accepted": {
+			program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]...",
+		},
+		"refused": {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
+		"refused and another": {
+			program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]...",
+		},
 		"refused and unexplained":                {program: sums, calls: true, input: calls, run: all(wrote(Results, "a|1"), secondRefused), want: "gave-up"},
 		"repeated by explore":                    {program: sums, calls: true, input: calls, handled: "01223", run: all(afterSecond, thirdRepeated), want: "fine", controls: 1},
 		"repeated by itself":                     {program: sums, calls: true, input: calls, handled: "01223", run: afterSecond, want: "duplicated..."},
