@@ -114,8 +114,10 @@ func (x *repeater) step(values []int) {
 		fmt.Fprintln(x.producer.in, max(n, 0)%partitions, n)
 		x.values = append(x.values, strconv.Itoa(n))
 	}
-	if !await(starting, func() bool { return len(x.Records(topic)) >= len(x.values) }) {
-		x.t.Fatalf("%d of %d records are stored", len(x.Records(topic)), len(x.values))
+	isStored := func() bool { return len(x.Records(topic)) >= len(x.values) }
+	await(starting, func() bool { return isStored() || x.producer.failure() != "" })
+	if !isStored() {
+		x.t.Fatalf("%d of %d records are stored, and the producer says %q:\n%v", len(x.Records(topic)), len(x.values), x.producer.failure(), x.front.Audit())
 	}
 }
 

@@ -71,3 +71,15 @@ func (p *process) count() int {
 	defer p.mu.Unlock()
 	return len(p.lines)
 }
+
+// failure returns what the program has printed about one of the records that have failed, or "".
+func (p *process) failure() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, outcome := range p.lines {
+		if strings.HasPrefix(outcome, "failed") {
+			return outcome
+		}
+	}
+	return ""
+}

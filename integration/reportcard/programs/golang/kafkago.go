@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"time"
 
 	"github.com/segmentio/kafka-go"
 )
@@ -24,6 +25,14 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 	}
 	if careless {
 		writer.RequiredAcks, writer.MaxAttempts = kafka.RequiredAcks(acks), retries+1
+	}
+	// The transport gives its first request for metadata only MetadataTTL, and refuses all records until one has succeeded.
+	client := &kafka.Client{Addr: writer.Addr, Transport: writer.Transport}
+	for range tries {
+		if _, err := client.Metadata(context.Background(), &kafka.MetadataRequest{Topics: []string{topic}}); err == nil {
+			break
+		}
+		<-time.After(backoff)
 	}
 	for r := range records {
 		if err := writer.WriteMessages(context.Background(), kafka.Message{Key: r.key, Value: []byte(r.value), WriterData: r}); err != nil {

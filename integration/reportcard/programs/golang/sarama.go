@@ -33,7 +33,15 @@ func saramaMessage(r record) *sarama.ProducerMessage {
 }
 
 func saramaProduce(addrs []string, records <-chan record) error {
-	producer, err := sarama.NewAsyncProducer(addrs, saramaConfig())
+	client, err := sarama.NewClient(addrs, saramaConfig())
+	if err != nil {
+		return err
+	}
+	// If two partitions open the connection to their leader at once, one of them may fail with "broker not connected".
+	for _, broker := range client.Brokers() {
+		_ = broker.Open(client.Config()) // or it is open
+	}
+	producer, err := sarama.NewAsyncProducerFromClient(client)
 	if err != nil {
 		return err
 	}
