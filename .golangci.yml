@@ -1,9 +1,6 @@
 # golangci-lint v2; run it with `make lint`, which builds the pinned version.
 version: "2"
 
-run:
-  timeout: 10m
-
 linters:
   default: none
   enable:
