@@ -23,10 +23,12 @@ type Change struct {
 	Repeated []Place `json:"repeated,omitempty"`
 	// Late records come once more, after all others.
 	Late []Place `json:"late,omitempty"`
+	// After is set if the input is unchanged. It names the change of the control run that this one must follow.
+	After string `json:"after,omitempty"`
 }
 
 // String is equal for equal changes.
-func (c Change) String() string { return fmt.Sprint(c.Withheld, c.Repeated, c.Late) }
+func (c Change) String() string { return fmt.Sprint(c.Withheld, c.Repeated, c.Late, c.After) }
 
 func (c Change) places() []Place { return slices.Concat(c.Withheld, c.Repeated, c.Late) }
 
@@ -101,7 +103,7 @@ func (n *Normal) inputs() (all []input) {
 	var it match.Item
 	for _, s := range n.sources() {
 		for _, r := range s.Records.All() {
-			if s.Topic == "" || n.Sources[s.Topic].Fed {
+			if n.isChangeable(s) {
 				all = append(all, input{Place{s.Topic, r.Partition, r.Offset}, it, r})
 			}
 			it++
@@ -112,11 +114,13 @@ func (n *Normal) inputs() (all []input) {
 
 // HasControls reports whether the input can be changed for a control run, and some is left if one record is withheld.
 func (n *Normal) HasControls() bool {
-	changeable := len(n.Calls)
-	for _, s := range n.Sources {
-		if s.Fed {
+	changeable := 0
+	for _, s := range n.sources() {
+		if n.isChangeable(s) {
 			changeable += s.Records.Len()
 		}
 	}
 	return changeable > 1
 }
+
+func (n *Normal) isChangeable(s match.Source) bool { return s.Topic == "" || n.Sources[s.Topic].Fed }

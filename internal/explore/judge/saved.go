@@ -48,7 +48,9 @@ func (s Saved) Write(w io.Writer) error {
 	normal := make([]History, len(s.WithoutFaults))
 	for i, h := range s.WithoutFaults {
 		normal[i] = brief(h)
-		normal[i].Events = nil
+		if i > 0 {
+			normal[i].Events = nil
+		}
 	}
 	s.WithoutFaults = normal
 	out := json.NewEncoder(w)

@@ -25,7 +25,7 @@ type experiment struct {
 
 // experiment returns the control run for a change. Its Control is nil if there is none.
 func (j *judge) experiment(m *model, c Change) (e experiment) {
-	if !j.normal.HasControls() || len(c.places()) == 0 {
+	if !j.normal.HasControls() || c.String() == (Change{}).String() {
 		return e
 	}
 	j.verdict.WantsControls = true
@@ -61,6 +61,12 @@ func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsA
 		}
 	}
 	return found, false
+}
+
+// differsAnyway reports whether rows also differ with the usual input, so that a control run shows nothing. They do if
+// they have the time in minutes, and a new minute has begun since the runs without faults.
+func (j *judge) differsAnyway(m *model, control experiment) bool {
+	return !j.experiment(m, Change{After: control.Change.String()}).changes.Empty()
 }
 
 // combiner predicts which changes together make up the rows that were seen.

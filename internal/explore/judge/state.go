@@ -66,8 +66,11 @@ func (j *judge) accumulates(m *model) bool {
 
 // explainRows looks for the control run that explains some changed rows, and judges what it has found.
 func (j *judge) explainRows(m *model, seen rows.Changes) (explained bool) {
+	if seen.OnlyReordersWords() { // as a set may do in any run, and so in any control run
+		return false
+	}
 	e, explainsAll := j.search(m, seen)
-	if e.Control == nil {
+	if e.Control == nil || j.differsAnyway(m, e) {
 		return false
 	}
 	allowed := j.allowed()
@@ -151,7 +154,7 @@ func (j *judge) witnessOfWork(m *model, seen rows.Changes, e experiment) string 
 			return name + " shows"
 		}
 	}
-	if seen.Covers(e.changes) {
+	if seen.Covers(e.changes) || m.table.LacksOnlyIdleTotals(e.changes, seen) {
 		return ""
 	}
 	forgotten, _ := atLastRestart(j.moments())
@@ -178,7 +181,7 @@ func (j *judge) checkRepeated(m *model, seen rows.Changes, repeated []Place) {
 			f.Story = append(f.Story, "If "+column+" only counts the updates of its row, leave it out of --results.")
 		}
 		j.add(explain(f, AppliedTwice))
-	case m.name != Results || records.Len() <= m.Records.Len():
+	case m.name != Results || records.Len() <= m.Records.Len() || m.table.AddsOtherRow(seen):
 		j.doubtRows(m, seen, seen.String()+", as it does if input comes twice")
 	default:
 		if kind, cause := j.kindOfRepeat(m.name); kind != "" {

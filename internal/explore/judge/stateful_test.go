@@ -131,9 +131,12 @@ func commitsAll(h *History) {
 	h.Events = append(h.Events, Event{Kind: Committed, Topic: "in", Offset: int64(h.Input.Records)})
 }
 
-// controlsOf runs a program on changed input, and counts those runs.
+// controlsOf runs a program on changed input, and counts the runs in which it is changed.
 func controlsOf(program stateful, input []string, ran map[string]bool) Controls {
 	return func(c Change) *Control {
+		if c.After != "" {
+			return controlWith(c, program(input))
+		}
 		ran[c.String()] = true
 		places := func(yield func(Place, string) bool) {
 			for i, record := range input {
@@ -148,12 +151,16 @@ func controlsOf(program stateful, input []string, ran map[string]bool) Controls 
 		for _, record := range Apply(c, places) {
 			changed = append(changed, record)
 		}
-		control := &Control{Change: c, Outputs: map[string]match.Records{}}
-		for name, o := range history(program(changed)).Outputs {
-			control.Outputs[name] = o.Records
-		}
-		return control
+		return controlWith(c, program(changed))
 	}
+}
+
+func controlWith(c Change, outputs change) *Control {
+	control := &Control{Change: c, Outputs: map[string]match.Records{}}
+	for name, o := range history(outputs).Outputs {
+		control.Outputs[name] = o.Records
+	}
+	return control
 }
 
 // experimentRow is a program with state, and what becomes of its input in a run with an accident.

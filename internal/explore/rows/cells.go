@@ -2,7 +2,6 @@ package rows
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,13 +94,14 @@ func amount(text string) (float64, bool) {
 
 // rounded removes the digits of a float that depend on the order in which it was summed up.
 func rounded(text string) string {
-	const significant, smallest = 12, 1e-9
+	const significant, decimals = 12, 9
 	n, isNumber := amount(text)
-	switch {
-	case !isNumber || !strings.ContainsAny(text, ".eE"):
+	if !isNumber || !strings.ContainsAny(text, ".eE") {
 		return text
-	case math.Abs(n) < smallest:
-		return "0"
+	}
+	n, _ = amount(strconv.FormatFloat(n, 'f', decimals, 64)) // large amounts that cancel out leave their errors in a small sum
+	if n == 0 {
+		return "0" // without a sign
 	}
 	return strconv.FormatFloat(n, 'g', significant, 64)
 }

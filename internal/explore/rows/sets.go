@@ -64,3 +64,25 @@ func (f field) sortWords(cells []cell) {
 		}
 	}
 }
+
+// OnlyReordersWords reports whether each changed row has its usual words in each field, but in another order.
+func (c Changes) OnlyReordersWords() bool {
+	withSortedWords := func(rows []row) (texts []string) {
+		for _, r := range rows {
+			cells := slices.Clone(r.cells)
+			text := r.record.Key
+			for _, c := range r.cells {
+				if c.word == 0 {
+					c.inField().sortWords(cells)
+				}
+			}
+			for _, c := range cells {
+				text += c.before + c.text
+			}
+			texts = append(texts, text)
+		}
+		slices.Sort(texts)
+		return texts
+	}
+	return !c.Empty() && slices.Equal(withSortedWords(c.gone), withSortedWords(c.added))
+}

@@ -31,6 +31,7 @@ func TestChangedColumn(t *testing.T) {
 		"a random sign":              {"a|5", "a|6", "a|-7", ""},
 		"a cent of millions":         {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
 		"rounding":                   {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
+		"amounts that cancel out":    {"a|0.4", "a|0.4", "a|0.400000000001", ""},
 		"rounding near zero":         {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
 		"a long id":                  {"a|12345678901234567", "a|12345678901234567", "a|12345678901234568", "column 2"},
 		"an id like a float":         {"a|12e30", "a|12e30", "a|120e29", "column 2"},
