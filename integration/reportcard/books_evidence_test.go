@@ -125,6 +125,7 @@ const (
 	arrivedLate      excuse = "the order has changed before any broker has read the record"
 	timedOutUnseen   excuse = "kafka-go has sent a record again although each copy was acknowledged"
 	onlyPossibly     excuse = "every copy was acknowledged, and the audit only notes that records are possibly duplicated"
+	lostTwice        excuse = "a proxy has seen no reason for a retry, and counts a lost record once more"
 	proxyWithoutAcks excuse = "a proxy does not judge acks=0"
 )
 
@@ -172,6 +173,8 @@ func (b *books) whyInvented(kind audit.Kind, value string) excuse {
 	switch {
 	case kind == audit.Lost && b.has(audit.Abandoned, value) && b.told(value):
 		return answerIgnored
+	case kind == audit.Lost && b.has(audit.Lost, value) && b.proxied && b.seen.of(value).acknowledged > 1:
+		return lostTwice
 	case kind == audit.Abandoned && b.has(audit.Lost, value) && b.claimed(value):
 		return answerInvented
 	case kind == audit.UnknownStored && !b.has(audit.Missing, value) && b.claimed(value):

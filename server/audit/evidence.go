@@ -195,35 +195,6 @@ func (e *evidence) scan(p *partitionEvidence, since time.Time, fn func(*log.Batc
 	}
 }
 
-// verify forgets the offsets of attempts that are not where they should be. A proxy must guess the epoch of a response,
-// and can be wrong when leaders change.
-func (e *evidence) verify(p *partitionEvidence) {
-	claims := map[int64][]*resolvedAttempt{}
-	oldest := int64(math.MaxInt64)
-	for _, a := range p.attempts {
-		if a.inLog(0) && !a.uncommitted {
-			claims[a.first] = append(claims[a.first], a)
-			oldest = min(oldest, a.batch.BaseTimestamp, a.arrivedAt.Add(-time.Minute).UnixMilli())
-		}
-	}
-	if len(claims) == 0 {
-		return
-	}
-	e.scan(p, time.UnixMilli(max(oldest, 0)), func(b *log.Batch) {
-		right := func(a *resolvedAttempt) bool { return a.batch.CRC == b.CRC || e.digest(&a.batch) == e.digest(b) }
-		claims[b.BaseOffset] = slices.DeleteFunc(claims[b.BaseOffset], right)
-	})
-	for first, wrong := range claims {
-		for _, a := range wrong {
-			if first >= p.readFrom {
-				a.first = -1
-				a.logEnd = first
-				a.offsetUnknown = true
-			}
-		}
-	}
-}
-
 // searchKey is the same for a batch that was sent and for its copy in the log. Compaction changes the
 // records, so it can only be found afterwards if it has a sequence number.
 func (e *evidence) searchKey(b *log.Batch) uint64 {

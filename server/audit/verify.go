@@ -1,0 +1,66 @@
+package audit
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// verify compares the offsets of attempts with the log. A proxy must guess the epoch of a response, and can be wrong
+// when leaders change. So a batch that seems stored may be gone, and one that seems lost may be there.
+func (e *evidence) verify(p *partitionEvidence) {
+	stored, lost := map[int64][]*resolvedAttempt{}, map[int64][]*resolvedAttempt{}
+	oldest := int64(math.MaxInt64)
+	for _, a := range p.attempts {
+		switch {
+		case a.first < 0 || a.falseDuplicate || a.uncommitted:
+			continue
+		case a.inLog(0):
+			stored[a.first] = append(stored[a.first], a)
+		default:
+			lost[a.first] = append(lost[a.first], a)
+		}
+		oldest = min(oldest, a.batch.BaseTimestamp, a.arrivedAt.Add(-time.Minute).UnixMilli())
+	}
+	if len(stored)+len(lost) == 0 {
+		return
+	}
+	e.scan(p, time.UnixMilli(max(oldest, 0)), func(b *log.Batch) {
+		isThere := func(a *resolvedAttempt) bool { return a.batch.CRC == b.CRC || e.digest(&a.batch) == e.digest(b) }
+		if slices.ContainsFunc(stored[b.BaseOffset], isThere) {
+			stored[b.BaseOffset] = slices.DeleteFunc(stored[b.BaseOffset], isThere)
+		} else if i := slices.IndexFunc(lost[b.BaseOffset], func(a *resolvedAttempt) bool { return a.batch.CRC == b.CRC }); i >= 0 {
+			lost[b.BaseOffset][i].foundInLog = true
+		}
+	})
+	p.excuseFound(lost)
+	for first, wrong := range stored {
+		for _, a := range wrong {
+			if first >= p.readFrom {
+				a.first = -1
+				a.logEnd = first
+				a.offsetUnknown = true
+			}
+		}
+	}
+}
+
+// excuseFound keeps the attempts that seemed lost, but were found in the log, from counting as lost. A position that
+// also belongs to a real loss still counts.
+func (p *partitionEvidence) excuseFound(seemLost map[int64][]*resolvedAttempt) {
+	isLost := map[position]bool{}
+	for _, attempts := range seemLost {
+		for _, a := range attempts {
+			for at := (position{a.epoch, a.first}); at.offset <= a.last(); at.offset++ {
+				isLost[at] = isLost[at] || !a.foundInLog
+			}
+		}
+	}
+	for at, lost := range isLost {
+		if !lost {
+			p.countedElsewhere[at] = true
+		}
+	}
+}
