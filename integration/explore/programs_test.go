@@ -48,7 +48,7 @@ const oneLeader = "orders=0:1:2,0:1:2"
 
 // defects are correct programs that meet a defect of docs/evidence/FOUND.md.
 var defects = []program{
-	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*not sent again", flags: at("leader-moves@orders/0#1")},
+	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*suspect the client library", flags: at("leader-moves@orders/0#1")},
 	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*sequence numbers", flags: at("crash-before-answer@orders/0#1")},
 	{file: "kafkajs.js", name: "two_partitions", want: "Duplicated", flags: at("too-few-replicas@orders/0#1")},
 	{file: "kafkajs.js", name: "transactions", want: "gave-up.*COMMITTING", flags: at("crash-before-answer@EndTxn#1")},
@@ -58,7 +58,7 @@ var defects = []program{
 	{file: "platformatic.js", name: "exactly_once", want: "Duplicated", flags: at("kill-before-answer@EndTxn#1", input()...)},
 	{file: "confluent.py", name: "pipeline", want: "Hung", flags: at("leader-moves@OffsetFetch#1", input()...)},
 	{file: "confluent.py", name: "exactly_once", want: "Hung", flags: at("no-leader@TxnOffsetCommit#3", input()...)},
-	{file: "kafka_python.py", name: "transaction", want: "Hung", flags: []string{"--runs=10", "--timeout=30s"}},
+	{file: "kafka_python.py", name: "transaction", want: "Hung", flags: []string{"--runs=24", "--timeout=30s"}},
 	{file: "aio.py", name: "transaction", want: "Lost", flags: []string{"--runs=40"}},
 	{file: "golang", name: "sarama_steady", release: "github.com/IBM/sarama@v1.47.0", want: "Reordered", topic: "orders:1", flags: []string{atLeastOnce, "--runs=48"}},
 	{file: "golang", name: "sarama_steady", release: "github.com/IBM/sarama@v1.60.0", want: "Hung", topic: "orders:1", flags: []string{atLeastOnce, "--runs=48"}},
