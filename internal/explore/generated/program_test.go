@@ -51,7 +51,7 @@ func chosenProgram() (*program, func(context.Context)) {
 	}
 	if seed, err := strconv.ParseUint(os.Getenv(unprovokedSeedEnv), 10, 64); err == nil {
 		u := chooseUnprovoked(seed)
-		p := unprovokedProgram{newBusyProgram(u.busy), u.habits}
+		p := unprovokedProgram{newBusyProgram(u.busy), u.settings}
 		return p.program, p.run
 	}
 	if seed, err := strconv.ParseUint(os.Getenv(seedEnv), 10, 64); err == nil {
