@@ -299,7 +299,8 @@ func TestExceptionsToMarkers(t *testing.T) {
 			program: all(orders, out("o-1 host 4", "o-2 host 9", "o-3 host 9")), run: out("o-1 host 4", "o-2 host 4", "o-3 host 4"), want: "fine",
 		},
 		"an unknown record beside all the work": {program: all(orders, out("o-1", "o-2", "o-3")), run: out("o-1", "o-2", "o-3", "retrying"), want: "fine"},
-		"a failed call does not overtake":       {program: serves("k:a", "k:b", "k:c"), run: all(out("k:a", "k:c", "k:b"), secondRefused), want: "gave-up"}})
+		"a failed call does not overtake":       {program: serves("k:a", "k:b", "k:c"), run: all(out("k:a", "k:c", "k:b"), secondRefused), want: "gave-up"},
+	})
 }
 
 func TestLimitsOfMarkers(t *testing.T) {
