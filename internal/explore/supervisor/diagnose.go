@@ -177,6 +177,8 @@ func (c *Command) idleness(r *run.Result, left remains) error {
 		return judge.Undecided("the program has not read its input in %s, because it starts at the end of the log: use %s, which waits for it", topics, inputOptions(reads))
 	case len(reads) > 0:
 		return judge.Undecided("the program has no input in %s: add %s (or =@FILE), %s; %s", topics, inputOptions(reads), alsoResults, addDrive)
+	case len(c.Inputs) > 0 && r.End == judge.TimedOut:
+		return judge.Undecided("the program has not read its input in time: if it was still starting, raise --timeout")
 	case c.Drive != "":
 		return judge.Undecided("the calls of --drive have caused no record: make a call that causes the program to send one")
 	case r.End != judge.Succeeded || r.Trace.Count(watch.Joins...) > 0:

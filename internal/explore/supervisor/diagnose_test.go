@@ -53,6 +53,7 @@ func TestDiagnosisNamesTheCauseAndAllOptions(t *testing.T) {
 			fed, lateRun(2, orders, "bills", "pulse"), remains{restless: beats.restless, unwritten: "orders/0", holdsBack: true}, "--ignore-topic pulse",
 		},
 		"the input is misnamed": {fed, lateRun(0, []string{"order"}, "pulse"), remains{restless: beats.restless, unwritten: "orders/0"}, "it reads order: "},
+		"a slow start":          {fed, lateRun(0, nil), remains{}, "has not read its input in time: .*raise --timeout$"},
 		"an agent":              {Command{}, lateRun(0, nil, "pulse"), beats, "--expect pulse=N"},
 		"a job":                 {Command{Job: true}, lateRun(0, nil, "pulse"), beats, "without faults: raise --timeout$"},
 		"three options":         {Command{}, lateRun(0, orders, "pulse"), beats, "--ignore-topic pulse.*also add --input orders=a,b,c.*, and --results"},
