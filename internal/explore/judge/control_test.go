@@ -100,3 +100,11 @@ func TestSavedRunKeepsTheEventsThatCausesNeed(t *testing.T) {
 		t.Errorf("%v: the saved runs are %+v", err, saved.WithoutFaults)
 	}
 }
+
+func TestRepartitionRepeatsInputTwice(t *testing.T) {
+	t.Parallel()
+	repartitions := source("repartition", Source{Records: list("a:1"), Passed: map[int32]int64{0: 1}})
+	tryExperiments(t, map[string]experimentRow{
+		"no commit": {program: sums, input: amounts, handled: "012345|012345012345", both: repartitions, run: resumed(0), want: "duplicated; applied-twice 6...", controls: 5},
+	})
+}

@@ -194,6 +194,12 @@ func (n *Normal) readsSeveralPartitions() bool {
 	return partitions > 1
 }
 
+// passesWorkOn reports whether the program works in two steps, with a topic of its own between them, as Kafka Streams does
+// when it repartitions.
+func (n *Normal) passesWorkOn() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(n.Sources)), func(s Source) bool { return !s.Foreign && s.isCommitted() })
+}
+
 // LeavesInput reports whether a run has left input that the program would get at its next start.
 func (n *Normal) LeavesInput(h *History) bool {
 	left := h.Input.Uncommitted - n.Input.Uncommitted

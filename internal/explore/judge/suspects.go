@@ -178,6 +178,13 @@ func (j *judge) suspects(seen rows.Changes) (changes []Change) {
 	forgotten, replayed := atLastRestart(moments)
 	allowed := j.allowed()
 	all := []suspect{{allowed, -1}, {Change{Withheld: allowed.Withheld}, -1}, {forgotten, 1}, {replayed, 1}}
+	if j.normal.passesWorkOn() { // each step repeats what it gets, so the second one gets the first copy again too
+		var twice Change
+		for _, p := range replayed.Repeated {
+			twice.Repeated = append(twice.Repeated, p, p)
+		}
+		all = append(all, suspect{twice, 1})
+	}
 	anyResumed := slices.ContainsFunc(moments, func(m moment) bool { return m.resumed })
 	for _, m := range moments {
 		// Without a new fetch, only a retry in the program can have repeated work.
