@@ -106,5 +106,15 @@ func TestRepartitionRepeatsInputTwice(t *testing.T) {
 	repartitions := source("repartition", Source{Records: list("a:1"), Passed: map[int32]int64{0: 1}})
 	tryExperiments(t, map[string]experimentRow{
 		"no commit": {program: sums, input: amounts, handled: "012345|012345012345", both: repartitions, run: resumed(0), want: "duplicated; applied-twice 6...", controls: 5},
+		"only the input was committed": {
+			program: sums, input: amounts, handled: "012345|012345", both: repartitions, run: resumed(6), want: "duplicated; applied-twice 6...", controls: 5,
+		},
+	})
+}
+
+func TestRowThatIsTooHighIsNotMissing(t *testing.T) {
+	t.Parallel()
+	tryExperiments(t, map[string]experimentRow{
+		"its only input": {program: sums, input: "a 1,a 2,c 5", run: all(resumed(3), wrote(Results, "a|777", "c|999")), want: "unclear..."},
 	})
 }

@@ -49,7 +49,7 @@ func (j *judge) search(m *model, seen rows.Changes) (found experiment, explainsA
 		}
 		// A wide change covers much by chance.
 		isNarrow := len(c.places()) == 1 || c.String() == forgotten.String()
-		isPart := seen.Covers(e.changes)
+		isPart := seen.HasPart(e.changes)
 		if e.changes.Covers(seen) && (isPart || isNarrow) {
 			return e, true
 		}

@@ -159,6 +159,16 @@ func atLastRestart(moments []moment) (forgotten, replayed Change) {
 	return forgotten, replayed
 }
 
+// repeatedBySecondStep returns the change in which the second step of a program has got all its records again. The first
+// step had committed some input, and has passed on the rest once more.
+func repeatedBySecondStep(committed, replayed []Place) Change {
+	c := Change{Repeated: slices.Clone(committed)}
+	for _, p := range replayed {
+		c.Repeated = append(c.Repeated, p, p)
+	}
+	return c
+}
+
 // allowed returns what the calls of the run excuse: a call that has failed may have had no effect, and one that was made
 // again may have had it twice.
 func (j *judge) allowed() (c Change) {
@@ -178,12 +188,8 @@ func (j *judge) suspects(seen rows.Changes) (changes []Change) {
 	forgotten, replayed := atLastRestart(moments)
 	allowed := j.allowed()
 	all := []suspect{{allowed, -1}, {Change{Withheld: allowed.Withheld}, -1}, {forgotten, 1}, {replayed, 1}}
-	if j.normal.passesWorkOn() { // each step repeats what it gets, so the second one gets the first copy again too
-		var twice Change
-		for _, p := range replayed.Repeated {
-			twice.Repeated = append(twice.Repeated, p, p)
-		}
-		all = append(all, suspect{twice, 1})
+	if j.normal.passesWorkOn() {
+		all = append(all, suspect{repeatedBySecondStep(forgotten.Withheld, replayed.Repeated), 0})
 	}
 	anyResumed := slices.ContainsFunc(moments, func(m moment) bool { return m.resumed })
 	for _, m := range moments {

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -75,6 +76,22 @@ func (c Changes) Empty() bool { return len(c.gone)+len(c.added) == 0 }
 // Covers reports whether c has all the changes of part.
 func (c Changes) Covers(part Changes) bool {
 	return len(changesOf(part.gone, c.gone).gone)+len(changesOf(part.added, c.added).gone) == 0
+}
+
+// HasPart reports whether c has all the changes of part, and no other version of a row that part has changed or lacks.
+func (c Changes) HasPart(part Changes) bool {
+	changed := map[string]bool{}
+	for _, r := range part.gone {
+		changed[r.identity()] = true
+	}
+	others := changesOf(c.added, part.added).gone
+	return c.Covers(part) && !slices.ContainsFunc(others, func(r row) bool { return changed[r.identity()] })
+}
+
+// identity is what stays the same when a total changes: the key of a row, or else its words that are no numbers.
+func (r row) identity() string {
+	form, _ := r.weight()
+	return cmp.Or(r.record.Key, form)
 }
 
 // pair returns the first row that is gone, and the new row that is most like it.
