@@ -48,6 +48,9 @@ func TestFrameworks(t *testing.T) {
 				if !*all { // each loop starts a framework a dozen times
 					plan = append(plan, "--skip=crash-loop,deploy-loop")
 				}
+				if s.slow {
+					plan = append(plan, "--timeout=4m")
+				}
 				r := try(t, append(plan, s.options...)...)
 				s.expectTruth(t, r)
 				if *update && !t.Failed() {

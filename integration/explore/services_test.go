@@ -22,6 +22,8 @@ type service struct {
 	onlyAt string
 	// busyAlone is set if it sends and reads records of its own, so that explore cannot see that it lacks input.
 	busyAlone bool
+	// slow is set if it may need more than a minute for a run without faults.
+	slow bool
 	// remark is the last column of docs/evidence/FRAMEWORKS.md.
 	remark string
 	sample bool
@@ -248,7 +250,7 @@ var services = []service{
 	},
 	// Spark notes a batch as done after its sends are acknowledged, and repeats it otherwise.
 	{
-		name: "Spark", packages: "spark-sql-kafka-0-10_2.13", options: orders,
+		name: "Spark", packages: "spark-sql-kafka-0-10_2.13", options: orders, slow: true,
 		command: withJVM(java("Spark.java", spark), "-Xmx1g", "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED"),
 		remark:  "Structured Streaming with a `checkpointLocation`.",
 	},
