@@ -333,7 +333,7 @@ func (w worker) loader() {
 // summing sends the sum of its input before each commit. At its start, it reads the last sum back.
 func (w worker) summing() {
 	sums := w.connect(kgo.ConsumeTopics("sums"), kgo.DefaultProduceTopic("sums"))
-	sums.ProduceSync(w.ctx, kgo.KeyStringRecord("start", "")) // so that there is a last record to wait for
+	sums.ProduceSync(w.ctx, kgo.KeyStringRecord("start", "")) // The loop below waits for this record.
 	ends, _ := kadm.NewClient(sums).ListEndOffsets(w.ctx, "sums")
 	end, _ := ends.Lookup("sums", 0)
 	sum := 0

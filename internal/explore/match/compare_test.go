@@ -16,7 +16,7 @@ func TestWhatMarkersExplain(t *testing.T) {
 		"it may have changed":            {orders, list("o-1", "error"), true, true},
 		"an unknown line beside all":     {orders, list("o-1", "o-2", "end"), false, false},
 		"a row lacks one of its numbers": {rows, list("id 1 qty 10", "id 2 qty 7"), false, true},
-		"one of them is there twice":     {rows, list("id 1 qty 5", "id 2 qty 7", "qty 5"), false, true},
+		"one of them is repeated":        {rows, list("id 1 qty 5", "id 2 qty 7", "qty 5"), false, true},
 	} {
 		d := Learn(NewWork(Source{"in", c.usual}), []Records{c.usual}, Lines, false).Compare(c.run, once)
 		if d.LacksMarkers() != c.lacks || d.BeyondMarkers() != c.beyond {
