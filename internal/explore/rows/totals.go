@@ -5,15 +5,11 @@ import "slices"
 // AddsOtherRow reports whether a new row has no marker, and is no usual row with other numbers. So it does not repeat a
 // row. It may replace one that was there before the program started, and that the runs without faults have restored.
 func (t *Table) AddsOtherRow(c Changes) bool {
-	forms := map[string]bool{}
+	usual := map[string]bool{}
 	for _, r := range t.rows {
-		form, _ := r.weight()
-		forms[form] = true
+		usual[r.identity()] = true
 	}
-	return slices.ContainsFunc(c.added, func(r row) bool {
-		form, _ := r.weight()
-		return len(r.items) == 0 && !forms[form]
-	})
+	return slices.ContainsFunc(c.added, func(r row) bool { return len(r.items) == 0 && !usual[r.identity()] })
 }
 
 // LacksOnlyIdleTotals reports whether the rows that were seen to change are totals, and a control run differs from them
