@@ -67,8 +67,9 @@ func TestShutdownWithASlowDisk(t *testing.T) {
 		c.Broker(0).PowerOff()
 		slow.Disk(cluster.Disk{})
 		slow.Restart()
-		if got := values(c.Records("payments")); got != "x" {
-			t.Errorf("the partition has %q", got)
+		// Consumers may not see the record yet: below min.insync.replicas, the high watermark stays where the follower had it.
+		if got := values(c.WaitLeader("payments", 0).Records("payments", 0)); got != "x" {
+			t.Errorf("the new leader has %q", got)
 		}
 	})
 }
