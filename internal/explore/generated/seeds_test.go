@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"testing"
 
@@ -34,8 +33,13 @@ func quickSeeds(t *testing.T, isQuick func(uint64) bool) []uint64 {
 	if len(seeds) == 1 || len(seeds) >= longSearch {
 		return seeds
 	}
-	seeds = slices.DeleteFunc(seeds, func(n uint64) bool { return !isQuick(n) })
-	return seeds[:min(len(seeds), 2*sample)]
+	var quick []uint64
+	for n := seeds[0]; len(quick) < min(len(seeds), 2*sample); n++ {
+		if isQuick(n) {
+			quick = append(quick, n)
+		}
+	}
+	return quick
 }
 
 // trial is what has become of a seed.
