@@ -48,6 +48,9 @@ func (e *explorer) learn(ctx context.Context) error {
 	if e.Save != "" {
 		e.withoutFaults = histories
 	}
+	if !areAlike(histories) {
+		e.dropHeadStart()
+	}
 	e.baseline = newBaseline(relearn(e.baseline.Normal, histories), spec.Noise(), runs)
 	e.describe()
 	variation, notes := e.baseline.JudgeVariation(e.rules, histories[1:]...)
@@ -95,11 +98,13 @@ func (e *explorer) repeat(ctx context.Context) ([]run.Result, error) {
 	var pair []run.Result
 	var pairErr error
 	if e.Parallel > 1 {
+		e.beginHeadStart(ctx)
 		pair, pairErr = e.overlap(ctx)
 		if pairErr == nil && distance(e.baseline, pair...) == sameValues {
 			return pair, nil
 		}
 	}
+	e.dropHeadStart()
 	alone, err := e.runFaultless(ctx, e.faultless("when it runs again without faults (does it keep state that must be reset?)"))
 	if err != nil {
 		return nil, err
@@ -176,11 +181,16 @@ func distance(b *scenario.Baseline, runs ...run.Result) int {
 
 // relearn learns from all runs, unless the later ones add nothing to the first. Large runs take seconds to learn.
 func relearn(first *judge.Normal, all []judge.History) *judge.Normal {
-	differs := func(h judge.History) bool { return len(h.Calls) > 0 || !maps.Equal(h.Outputs, all[0].Outputs) }
-	if first.HasRows() || slices.ContainsFunc(all, differs) {
+	if first.HasRows() || !areAlike(all) {
 		return judge.Learn(all...)
 	}
 	return first
+}
+
+// areAlike reports whether some runs have exactly the same outputs. Runs with calls differ at least in their timing.
+func areAlike(all []judge.History) bool {
+	differs := func(h judge.History) bool { return len(h.Calls) > 0 || !maps.Equal(h.Outputs, all[0].Outputs) }
+	return !slices.ContainsFunc(all, differs)
 }
 
 // newBaseline returns what some runs without faults have in common. noise has the topics that the user ignores.

@@ -3,7 +3,8 @@
 // [Explore] takes these steps.
 //
 //  1. It runs the [Program] two to four times without faults. What these runs have in common is the baseline
-//     (baseline.go): the points at which an accident can begin, the outputs, and what varies by itself.
+//     (baseline.go): the points at which an accident can begin, the outputs, and what varies by itself. For a service,
+//     the first accident may already run beside the last of them (head_start.go).
 //  2. Package plan combines the points with the accidents of package scenario, and orders these scenarios.
 //  3. Each scenario gets a run on a fresh cluster (package run). Package watch follows its requests, and package inject
 //     lets the accident happen. A [Test] runs by itself. Package supervisor starts and restarts a command, and package

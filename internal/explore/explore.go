@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
@@ -43,6 +44,7 @@ type explorer struct {
 	// withoutFaults are the histories behind the baseline, if runs are saved.
 	withoutFaults []judge.History
 	controlRuns   controlRuns
+	headStart     atomic.Pointer[headStart] // nil when its result has been taken
 
 	mu       sync.Mutex // guards the following while runs are under way
 	report   *report.Report
@@ -60,6 +62,7 @@ func Explore(ctx context.Context, program Program, o Options) (*report.Report, e
 	r := report.New()
 	r.Outage = o.Outage
 	e := &explorer{Options: o, program: program, rules: o.rules(program.Traits()), baseline: scenario.NoBaseline(), report: r}
+	defer e.dropHeadStart()
 
 	err = e.learn(ctx)
 	if err == nil {
@@ -97,6 +100,9 @@ func (e *explorer) tryAccidents(ctx context.Context, only []scenario.Scenario, d
 		return e.noPoints(traits)
 	case p.Total == 0:
 		return judge.Undecided("no accident is left to try: leave out --skip")
+	}
+	if !e.hasHeadStart(p.Scenarios[0]) {
+		e.dropHeadStart()
 	}
 	return e.tryAll(ctx, p.Scenarios, p.Total, deadline)
 }
@@ -173,7 +179,7 @@ func (e *explorer) spec(s scenario.Scenario) run.Spec {
 
 // run carries out a run with an accident and the control runs for its verdict. It saves them if that is wanted.
 func (e *explorer) run(ctx context.Context, spec run.Spec) (run.Result, error) {
-	result, err := e.program.Run(ctx, spec)
+	result, err := e.runOrAwait(ctx, spec)
 	if result.Warning != "" {
 		e.note(result.Warning)
 	}
