@@ -118,3 +118,35 @@ func TestRowThatIsTooHighIsNotMissing(t *testing.T) {
 		"its only input": {program: sums, input: "a 1,a 2,c 5", run: all(resumed(3), wrote(Results, "a|777", "c|999")), want: "unclear..."},
 	})
 }
+
+func TestOutputIsNotItsOwnWitness(t *testing.T) {
+	t.Parallel()
+	// The program notes each record that it has seen. Each order that is not deleted has a row, and one for its item.
+	seen := each(Results, func(in string, _, _ int) string { return "seen " + in })
+	orders := func(input []string) change {
+		var lines []string
+		for _, r := range history(upserts(input)).Outputs[Results].Records.All() {
+			lines = append(lines, r.Value[:1], "item")
+		}
+		return wrote(Results, lines...)
+	}
+	tryExperiments(t, map[string]experimentRow{
+		"a deletion is noted, but lost": {
+			program: both(seen, orders), input: "a x1,b x2,a deleted", want: "lost; taken-for-done early-commit 1 [a deleted]...",
+			run: all(resumed(2), commitsAll, wrote(Results, "seen a x1", "seen b x2", "seen a deleted", "a", "item", "b", "item")),
+		},
+	})
+}
+
+func TestNoSuspectWithholdsAllInput(t *testing.T) {
+	t.Parallel()
+	status := func(input []string) change {
+		if len(input) == 0 || input[len(input)-1] == restart {
+			return wrote(Results, "idle")
+		}
+		return wrote(Results, "busy")
+	}
+	tryExperiments(t, map[string]experimentRow{
+		"the status of a new process": {program: status, input: "a 1,a 2", handled: "01|", run: resumed(2), want: "unclear..."},
+	})
+}

@@ -70,6 +70,7 @@ func TestExceptionsToPromises(t *testing.T) {
 		"an unknown record with input left":  {program: hashed, run: all(out("a", "b", "c", "new"), committed(2)), want: "unfinished"},
 		"its own topic is no input":          {program: all(job, ended(Stopped), restores), run: lacksB, want: "lost..."},
 		"own offsets await no join":          {program: all(consumer, payments(1), committed(0)), run: all(lacksB, killed, payments(0), committed(2)), want: "lost..."},
+		"input that is gone is not promised": {program: consumer, run: all(reads("a", "c"), lacksB), want: `unclear: out lacks "b"...`},
 	})
 }
 
@@ -126,6 +127,9 @@ func TestExceptionsToRepeats(t *testing.T) {
 		"counted/by two instances": {
 			program: random, second: out("s1", "s2", "s3"), run: all(out("t1", "t2", "t3"), shared("t3")), want: "fine", omits: "two instances",
 		},
+		"two instances write a row that is replaced later": {
+			program: all(consumer, out("x:a", "y:b"), compacted("out")), run: all(out("x:a", "y:a", "y:b"), shared("x:a", "y:a")), want: "fine",
+		},
 		"no commit is not off by one": {
 			program: all(reads("a"), out("a"), committed(0)), run: all(out("a", "a"), deployed), want: "redelivered-after-stop; no-commit-on-stop 1 [a]",
 		},
@@ -133,6 +137,14 @@ func TestExceptionsToRepeats(t *testing.T) {
 			program: all(consumer, out("a", "b", "c", "end")), run: out("a", "b", "c", "end", "end"), rules: Rules{Checked: true}, want: "fine",
 		},
 	})
+}
+
+func TestOneInstanceLeavesNothingUnjudged(t *testing.T) {
+	t.Parallel()
+	onlyCounted := trial{program: out("r1", "r2"), second: out("s1", "s2"), run: out("t1", "t2")}
+	if unjudged := onlyCounted.verdict().Unjudged; len(unjudged) > 0 {
+		t.Errorf("%q are not judged", unjudged)
+	}
 }
 
 func TestExpectedTopics(t *testing.T) {
@@ -149,6 +161,7 @@ func TestExpectedTopics(t *testing.T) {
 		"too few":                              {program: job, run: tooFew, rules: expected, want: "lost; never-stored 1 []"},
 		"ignored":                              {program: job, run: tooFew, rules: Rules{Ignored: []string{"out"}}, want: "fine"},
 		"after a reported failure":             {program: job, run: all(tooFew, ended(Failed)), rules: expected, want: "gave-up"},
+		"never written without faults":         {program: wrote("other", "a"), run: foundByAudit(audit.Missing), rules: expected, want: "lost; never-stored 1 []"},
 		"after a refused call":                 {program: endpoint, run: all(tooFew, secondRefused), rules: expected, want: "gave-up"},
 		"the audit knows the cause":            {program: job, run: all(tooFew, audited(acks1)), rules: expected, want: "lost; audited 1 [c]"},
 		"a marker names the record":            {program: consumer, run: all(tooFew, killed), rules: expected, want: "lost; early-commit 1 [b]"},
@@ -294,6 +307,22 @@ func TestExceptionsToMarkers(t *testing.T) {
 		},
 		"a fan-out with times and serial ids": {
 			program: all(orders, out("bill o-1 n 11 12:00", "mail o-1 n 12 12:01")), run: out("bill o-1 n 13 12:02", "mail o-1 n 14 12:03"), want: "fine",
+		},
+		"a log that names all items is no summary": {
+			program: all(consumer, out("to a now", "to b now", "to c now")), run: all(out("to a now", "to c"), killed), want: "lost...",
+		},
+		"keys tell records apart beside a fan-out": {
+			program: all(orders, out("bill o-1", "mail o-1", "x:done", "y:done")),
+			run:     all(out("bill o-1", "mail o-1", "x:done", "x:done"), killed), want: "lost...",
+		},
+		"a dead letter excuses a part of a fan-out": {
+			program: all(orders, out("bill o-1", "mail o-1")), run: all(out("bill o-1"), wrote("dead", "o-1")), want: "gave-up",
+		},
+		"a random id before the series of a job": {
+			program: out("x7 o-1", "y3 o-2"), second: out("y3 o-1", "x7 o-2"), run: out("y3 o-1", "y3 o-2"), want: "fine",
+		},
+		"details beside the own markers of calls": {
+			program: serves("a host 4", "b host 9", "c host 9"), run: out("a host 4", "b host 4", "c host 4"), want: "fine",
 		},
 		"details beside the markers of all work": {
 			program: all(orders, out("o-1 host 4", "o-2 host 9", "o-3 host 9")), run: out("o-1 host 4", "o-2 host 4", "o-3 host 4"), want: "fine",

@@ -26,6 +26,8 @@ func TestWhatIsLearned(t *testing.T) {
 	hasMoreWork := func(n *Normal) bool { return n.work.Len() > 3 }
 	trimmed := marked("out", func(o *Output) { o.Trimmed = true })
 	lookup := source("cities", Source{Records: list("oslo"), Foreign: true, Lookup: true})
+	readsOwnTotals := source("totals", Source{Records: list("x")})
+	restores := func(n *Normal) bool { return n.RestoresFrom("totals") }
 	for name, c := range map[string]struct {
 		program, second change
 		ask             func(*Normal) bool
@@ -43,6 +45,9 @@ func TestWhatIsLearned(t *testing.T) {
 		"a log of events has no rows":              {consumer, nil, (*Normal).HasRows, false},
 		"nor has a log that varies":                {all(consumer, out("a", "b", "c", "up")), job, (*Normal).HasRows, false},
 		"nor one whose rows never agree":           {all(consumer, out("some words")), out("a few more words"), (*Normal).HasRows, false},
+		"its own uncommitted topic restores state": {all(consumer, readsOwnTotals), nil, restores, true},
+		"unless the program never commits":         {all(consumer, committed(0), readsOwnTotals), nil, restores, false},
+		"such a topic passes no work on":           {all(consumer, readsOwnTotals), nil, (*Normal).passesWorkOn, false},
 	} {
 		if got := c.ask(trial{program: c.program, second: c.second}.normal()); got != c.want {
 			t.Errorf("%s: got %v", name, got)

@@ -56,6 +56,9 @@ func TestControlsExplainRows(t *testing.T) {
 			program: sums, input: amounts, handled: "0|0|01|12345", run: all(resumed(0), resumed(0), resumed(1)),
 			want: "duplicated; applied-twice 2 [a 10 b 3]...",
 		},
+		"two batches are repeated": {
+			program: sums, input: amounts, handled: "01|012345|45", run: all(resumed(0), resumed(4)), want: "duplicated; applied-twice 4...",
+		},
 		"losses that shift serial ids": {
 			program: func(input []string) change { // each row has the number of its first record
 				var keys, lines []string
@@ -90,6 +93,9 @@ func TestLimitsOfControls(t *testing.T) {
 		},
 		"explained in part": {
 			program: sums, input: amounts, run: all(resumed(3), wrote(Results, "a|55", "b|999")), want: `lost; early-commit 1 [a 20]has "a|55" instead of "a|75"`,
+		},
+		"the likeliest part is shown": {
+			program: sums, input: "a 10,b 3,a 20,b 7,c 1,c 2", run: all(resumed(3), wrote(Results, "a|10", "b|3", "c|999")), want: "lost; early-commit 1 [a 20]...",
 		},
 		"not explained": {
 			program: sums, input: amounts, run: all(resumed(3), wrote(Results, "a|75", "b|999")), controls: usualControls,
@@ -208,6 +214,10 @@ func TestControlsExplainTopics(t *testing.T) {
 		"events of one key": {
 			program: hashed, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit taken-for-done 1 [h61203230]", controls: 1,
 		},
+		"an unknown step before the usual row": {
+			program: each("out", func(in string, _, _ int) string { return strings.Replace(in, " ", ":", 1) }), input: statuses,
+			run: all(out("a:new", "b:new", "a:held", "a:paid", "b:paid"), resumed(3)), want: `unclear: out has "held"...`,
+		},
 		"beside markers":               {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
 		"without keys":                 {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]...", controls: 1},
 		"the input has the key":        {program: keyedSteps, input: "b:5,a:1,a:1,a:1", run: all(out("b:5", "a:1", "a:3"), resumed(3)), want: "fine"},
@@ -224,6 +234,7 @@ func TestHistoryNamesTheSuspects(t *testing.T) {
 	fetched := func(from, to int64) Event { return Event{Kind: Fetched, Topic: "in", Offset: from, End: to} }
 	commit := func(offset int64) Event { return Event{Kind: Committed, Topic: "in", Offset: offset} }
 	note := Event{Kind: Noted}
+	began := Event{Kind: Began, Topic: "in", Offset: 3}
 	tryExperiments(t, map[string]experimentRow{
 		"the last commit": {
 			program: sums, input: powers, handled: "012345689", run: all(had(FailsHandler), events(fetched(0, 10), commit(7), note)),
@@ -245,6 +256,12 @@ func TestHistoryNamesTheSuspects(t *testing.T) {
 			program: sums, input: "x p,y 5,y 6,z q", handled: "023", run: resumed(1), want: "lost; early-commit 1 [y 5]...", controls: 2,
 		},
 		"a loss without a new fetch": {program: sums, input: powers, handled: "123456789", run: all(events(fetched(0, 10), note), resumed(8)), want: "lost..."},
+		"no repeat of what came only after a start": {
+			program: sums, input: powers, handled: "01233456789", run: events(fetched(0, 3), began, fetched(3, 10)), want: "unclear...",
+		},
+		"nor if the accident follows that start": {
+			program: sums, input: powers, handled: "01233456789", run: events(fetched(0, 3), began, note, fetched(3, 10)), want: "unclear...",
+		},
 		"only the first note counts": {
 			program: sums, input: powers, handled: "00123456789", run: all(had(FailsHandler), events(note, fetched(0, 10), commit(9), note)), want: "duplicated...",
 		},
@@ -260,12 +277,15 @@ func TestWhenControlsAreNotNeeded(t *testing.T) {
 	hashes := each("out", func(in string, _, _ int) string { return fmt.Sprintf("h%x", in) })
 	tryExperiments(t, map[string]experimentRow{
 		"markers show the loss": {program: both(bills, totals), input: orders, handled: "01|3", run: resumed(3), want: "lost; early-commit 1 [a 20 o-3]...", controls: none},
-		"the audit shows it":    {program: sums, input: amounts, handled: "01|345", run: all(resumed(3), audited(acks1)), want: "lost; audited...", controls: none},
-		"the program hangs":     {program: sums, input: amounts, handled: "01", run: all(resumed(3), ended(TimedOut), committed(2)), want: "hung...", controls: none},
-		"no accident":           {program: sums, input: amounts, handled: "01|345", run: all(resumed(3), missed), want: "not-reached; deviates", controls: none},
-		"a record is repeated":  {program: bills, input: orders, handled: "01|123", run: resumed(1), want: "redelivered", controls: none},
-		"a line is missing":     {program: lines, input: orders, handled: "01|3", run: resumed(3), want: "lost...", controls: none},
-		"a hash is missing":     {program: hashes, input: orders, handled: "01|3", run: resumed(3), want: "lost...", controls: none},
+		"an accepted loss hides no repeat": {
+			program: both(bills, totals), input: orders, handled: "0|2|23", run: all(resumed(2), resumed(2)), acceptsLosses: true, want: "duplicated...",
+		},
+		"the audit shows it":   {program: sums, input: amounts, handled: "01|345", run: all(resumed(3), audited(acks1)), want: "lost; audited...", controls: none},
+		"the program hangs":    {program: sums, input: amounts, handled: "01", run: all(resumed(3), ended(TimedOut), committed(2)), want: "hung...", controls: none},
+		"no accident":          {program: sums, input: amounts, handled: "01|345", run: all(resumed(3), missed), want: "not-reached; deviates", controls: none},
+		"a record is repeated": {program: bills, input: orders, handled: "01|123", run: resumed(1), want: "redelivered", controls: none},
+		"a line is missing":    {program: lines, input: orders, handled: "01|3", run: resumed(3), want: "lost...", controls: none},
+		"a hash is missing":    {program: hashes, input: orders, handled: "01|3", run: resumed(3), want: "lost...", controls: none},
 	})
 }
 
@@ -283,6 +303,9 @@ func TestControlsExplainCalls(t *testing.T) {
 			program: sums, calls: true, input: calls, handled: "023", run: afterSecond, want: "lost; early-answer marked-as-sent 1 [a 3]...",
 		},
 		"refused": {program: sums, calls: true, input: calls, handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1},
+		"refused, while another has a word of the row": {
+			program: sums, calls: true, input: "a 10,a 3,a 20,a -10", handled: "023", run: all(afterSecond, secondRefused), want: "gave-up", controls: 1,
+		},
 		"refused and another": {
 			program: sums, calls: true, input: calls, handled: "03", run: all(afterSecond, secondRefused), want: "lost; early-answer marked-as-sent 1 [a 20]...",
 		},

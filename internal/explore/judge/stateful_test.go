@@ -171,6 +171,8 @@ type experimentRow struct {
 	// run changes the history of that run, second that of the second run without faults, and both those of all runs.
 	run, second, both change
 	calls             bool
+	// acceptsLosses keeps losses from failing the run.
+	acceptsLosses bool
 	// want is the summary. controls is the most control runs that it may take, or none, or 0 for any number.
 	want     string
 	controls int
@@ -201,7 +203,11 @@ func tryExperiments(t *testing.T, rows map[string]experimentRow) {
 			normal := Learn(history(work, c.program(input)), history(work, c.program(input), c.second))
 			run := history(work, c.program(handled), func(h *History) { h.Accident = Accident{Name: "pause", Happened: true} }, c.run)
 			ran := map[string]bool{}
-			v := WithControls(&run, normal, Rules{FailOn: []audit.Kind{audit.Lost, audit.Duplicated}}, controlsOf(c.program, input, ran))
+			rules := Rules{FailOn: []audit.Kind{audit.Duplicated}}
+			if !c.acceptsLosses {
+				rules.FailOn = append(rules.FailOn, audit.Lost)
+			}
+			v := WithControls(&run, normal, rules, controlsOf(c.program, input, ran))
 			got := summary(v)
 			if len(v.Doubts) > 0 {
 				got += " (" + v.Doubts[0].Column + ")"

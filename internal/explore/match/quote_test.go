@@ -32,6 +32,8 @@ func TestShowQuotesWhatIdentifiesARecord(t *testing.T) {
 		"a label of the same field":     {"order=x1 order 7", "order=x2 order 7", `…"order 7"`},
 		"a word without a label":        {"a lamp x1", "a lamp x2", `…"lamp"…`},
 		"stable words":                  {"k=paid x1", "k=paid x2", `"paid *" with the key "k"`},
+		"a random word and a random id": {"paid red x1", "paid blue x2", `"paid * *"`},
+		"an id like a random word":      {"red red1", "blue red1", `"* red1"`},
 		"a time that has not varied":    {"paid 12:00", "paid 12:00", `"paid 12:00"`},
 		"the key of random bytes":       {"k=\x01\x02", "k=\x01\x03", `a record with the key "k"`},
 		"bytes that do not vary":        {"k=\x01\x02", "k=\x01\x02", `"\x01\x02" with the key "k"`},

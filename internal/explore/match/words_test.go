@@ -43,6 +43,8 @@ func TestWordsInBinaryValues(t *testing.T) {
 		"its distinct end, before the next": {"\xff\x07cd wxyzX\xff", "wxyz", true},
 		"a short word in printable text":    {"\xffan ab, cd\xff", "ab", true},
 		"its short start, after a letter":   {"\xffAab " + strings.Repeat("x", 29), "ab", false},
+		"a byte above 127 is no length":     {"\x80A" + strings.Repeat("~", 60) + "wxyzX", "wxy", false},
+		"a space is no length of a number":  {"\xff 12345678901234567", "1234567890123456", false},
 	} {
 		words := (Record{Value: c.value}).words(nil)
 		if got := slices.ContainsFunc(words, func(w word) bool { return w.text == c.word }); got != c.want {

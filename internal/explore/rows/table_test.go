@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"fmt"
 	"math"
 	"testing"
 
@@ -35,6 +36,7 @@ func TestChangedColumn(t *testing.T) {
 		"rounding near zero":         {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
 		"a long id":                  {"a|12345678901234567", "a|12345678901234567", "a|12345678901234568", "column 2"},
 		"an id like a float":         {"a|12e30", "a|12e30", "a|120e29", "column 2"},
+		"such an id after a dash":    {"a|-12e30", "a|-12e30", "a|-120e29", "column 2"},
 		"a time that varies":         {"a|08:10:01|1", "a|08:10:02|1", "a|08:11:00|1", ""},
 		"a time that does not":       {"a|08:10:01|1", "a|08:10:01|1", "a|08:11:00|1", "column 2"},
 		"an empty time":              {"a|08:10:01|1", "a|08:10:02|1", "a||1", "column 2"},
@@ -89,6 +91,28 @@ func TestWeightsAddUpInSpiteOfSerialIDs(t *testing.T) {
 	first, second := table.Changes(lines("1|b|10", "3|a|20")), table.Changes(lines("1|a|15", "2|b|10"))
 	if sum, whole := both.Weight(first)+both.Weight(second), both.Weight(both); math.Abs(sum-whole) > 1e-9 || whole == 0 {
 		t.Errorf("the parts weigh %v, and the whole %v", sum, whole)
+	}
+}
+
+func TestWeightsOfATotalAddUp(t *testing.T) {
+	t.Parallel()
+	for _, row := range []string{"%d|a", "a|%d|7", "a|nan|%d"} {
+		total := func(n int) match.Records { return lines(fmt.Sprintf(row, n)) }
+		table := learn(total(30), total(30))
+		both := table.Changes(total(5))
+		sum, whole := both.Weight(table.Changes(total(20)))+both.Weight(table.Changes(total(15))), both.Weight(both)
+		if math.Abs(sum-whole) > 1e-9 || whole == 0 || math.IsNaN(whole) {
+			t.Errorf("%s: the parts weigh %v, and the whole %v", row, sum, whole)
+		}
+	}
+}
+
+func TestWordOfAllInputHidesNoConcernedRecord(t *testing.T) {
+	t.Parallel()
+	work := match.NewWork(match.Source{Topic: "in", Records: lines("bill ann today", "bill joe today", "bill sue today")})
+	changes := learn(lines()).Changes(lines("bill|ann|today", "bill|joe|today"))
+	if got := changes.Concerned(work); !got[0] || !got[1] || got[2] {
+		t.Errorf("got %v, want the first two records", got)
 	}
 }
 
