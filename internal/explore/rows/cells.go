@@ -54,7 +54,7 @@ func cellsOf(r match.Record) (cells []cell) {
 	at, end := column{fields: strings.Count(text, delimiter) + 1}, 0
 	for _, w := range match.WordsOf(text) {
 		c := cell{before: text[end:w.At], text: w.Text}
-		if _, isNumber := amount(w.Text); isNumber && strings.HasSuffix(c.before, "-") {
+		if mayHaveSign(w.Text) && strings.HasSuffix(c.before, "-") {
 			c.before, c.text = strings.TrimSuffix(c.before, "-"), "-"+w.Text
 		}
 		if passed := strings.Count(c.before, delimiter); passed > 0 {
@@ -69,6 +69,12 @@ func cellsOf(r match.Record) (cells []cell) {
 		end = w.At + len(w.Text)
 	}
 	return append(cells, cell{column: column{field: -1}, before: text[end:]})
+}
+
+// mayHaveSign reports whether a word is an amount, or an id of digits.
+func mayHaveSign(word string) bool {
+	_, isNumber := amount(word)
+	return isNumber || strings.Trim(word, "0123456789") == ""
 }
 
 func kindOf(w match.Word) wordKind {

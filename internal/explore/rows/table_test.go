@@ -30,6 +30,7 @@ func TestChangedColumn(t *testing.T) {
 		"in JSON":                    {`{"id":"a","sum":1}`, `{"id":"a","sum":1}`, `{"id":"a","sum":2}`, `the column "sum"`},
 		"a sign":                     {"a|5", "a|5", "a|-5", "column 2"},
 		"a random sign":              {"a|5", "a|6", "a|-7", ""},
+		"a random sign of an id":     {"a|4812345678123", "a|7723456789456", "a|-5534567890789", ""},
 		"a cent of millions":         {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
 		"rounding":                   {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
 		"amounts that cancel out":    {"a|0.4", "a|0.4", "a|0.400000000001", ""},
