@@ -70,6 +70,7 @@ func TestForgottenTotalsBesideIdleKeys(t *testing.T) {
 		},
 		"a metric beside them": {program: both(sums, metric("handled")), input: input, handled: "01|23", run: resumed(2), want: "unclear..."},
 		"a metric of a key":    {program: both(sums, metric("a|handled")), input: input, handled: "01|23", run: resumed(2), want: "unclear..."},
+		"a metric alone":       {program: metric("handled"), input: input, handled: "0123|", run: resumed(4), want: "unclear..."},
 		"beside a right total": {program: both(sums, metric("c")), input: input, handled: "012|3", run: resumed(3), want: "unclear..."},
 	})
 }

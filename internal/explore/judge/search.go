@@ -25,7 +25,9 @@ type experiment struct {
 
 // experiment returns the control run for a change. Its Control is nil if there is none.
 func (j *judge) experiment(m *model, c Change) (e experiment) {
-	if !j.normal.HasControls() || c.String() == (Change{}).String() {
+	// Without any input, a counter that starts afresh would look like lost work.
+	withholdsAll := len(c.Withheld) >= len(j.normal.inputs())
+	if !j.normal.HasControls() || c.String() == (Change{}).String() || withholdsAll {
 		return e
 	}
 	j.verdict.WantsControls = true
