@@ -477,21 +477,3 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 	}
 	expectAll(t, "", all)
 }
-
-func TestFirstAccidentOfAServiceHasAHeadStart(t *testing.T) {
-	t.Parallel()
-	// The second and the third run can only begin their work when a fourth one has started.
-	const line = "minikafka explore --topic in:1 --input in=ann,bob --quiet-for 3s --runs 1 --parallel 3 " + countRuns +
-		`--results '%s' -- sh -c 'while grep -qxE "xx|xxx" runs; do sleep 0.1; done; exec program in-order'`
-	for name, c := range map[string]struct{ results, runs string }{
-		"its result is used":                 {"cat $MINIKAFKA_RUN_DIR/rows", "^x{4}$"},
-		"it is dropped, as the results vary": {`sed "s/$/ at port $MINIKAFKA_PORT/" $MINIKAFKA_RUN_DIR/rows`, "^x{5,6}$"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			x := newExploring(t)
-			x.expect(fmt.Sprintf(line, c.results), 0, "1 run with an accident: 1 was fine")
-			x.expect("cat runs", 0, c.runs)
-		})
-	}
-}

@@ -101,7 +101,7 @@ func (e *explorer) tryAccidents(ctx context.Context, only []scenario.Scenario, d
 	case p.Total == 0:
 		return judge.Undecided("no accident is left to try: leave out --skip")
 	}
-	if !e.hasHeadStart(p.Scenarios[0]) {
+	if !e.headStart.Load().isFor(p.Scenarios[0]) {
 		e.dropHeadStart()
 	}
 	return e.tryAll(ctx, p.Scenarios, p.Total, deadline)

@@ -23,8 +23,10 @@ type headStart struct {
 
 // beginHeadStart begins the run with which the plan would begin now, unless that is useless or could do harm.
 func (e *explorer) beginHeadStart(ctx context.Context) {
+	// With an explicit --parallel, runs may share a database, to which the others would add what the accident has lost.
 	const withThePair = 3
-	if !e.baseline.Service || e.Parallel < withThePair || len(e.Only) > 0 {
+	hasRoom := e.ParallelIsDefault && e.Parallel >= withThePair
+	if !hasRoom || !e.baseline.Service || len(e.Only) > 0 {
 		return
 	}
 	// Calls are always learned from all runs, and the user's own accident would reach the other runs too.
@@ -46,11 +48,8 @@ func (e *explorer) beginHeadStart(ctx context.Context) {
 	e.headStart.Store(&headStart{scenario: spec.Scenario, cancel: cancel, result: result})
 }
 
-// hasHeadStart reports whether the run of a scenario has already begun.
-func (e *explorer) hasHeadStart(s scenario.Scenario) bool {
-	h := e.headStart.Load()
-	return h != nil && h.scenario == s
-}
+// isFor reports whether there is a head start, and whether it is the run of a scenario.
+func (h *headStart) isFor(s scenario.Scenario) bool { return h != nil && h.scenario == s }
 
 // dropHeadStart ends the head start if there is one, and waits for its program and its cluster.
 func (e *explorer) dropHeadStart() {
@@ -62,10 +61,10 @@ func (e *explorer) dropHeadStart() {
 
 // runOrAwait carries out a run, or waits for it if it has had the head start.
 func (e *explorer) runOrAwait(ctx context.Context, spec run.Spec) (run.Result, error) {
-	if !e.hasHeadStart(spec.Scenario) {
+	h := e.headStart.Load()
+	if !h.isFor(spec.Scenario) || !e.headStart.CompareAndSwap(h, nil) {
 		return e.program.Run(ctx, spec)
 	}
-	h := e.headStart.Swap(nil)
 	defer h.cancel()
 	defer context.AfterFunc(ctx, h.cancel)()
 	return h.result()

@@ -37,7 +37,7 @@ type Options struct {
 	Outage time.Duration
 	// Timeout replaces the time limit of a run, which by default follows from the first one.
 	Timeout time.Duration
-	// Parallel is the number of runs at a time. If ParallelIsDefault, large runs lower it.
+	// Parallel is the number of runs at a time. If ParallelIsDefault, large runs lower it, and a service may get a head start.
 	Parallel          int
 	ParallelIsDefault bool
 	FailOn            []audit.Kind
