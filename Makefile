@@ -70,8 +70,8 @@ kafka: ## Run the tests of the Go API and those of defects on the Apache Kafka i
 	cd integration && MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -parallel 1 -timeout 60m ./defects
 
 explore: ## Explore all programs and frameworks of integration/explore (needs Java, Python, Node, curl, PostgreSQL and rsyslog-kafka)
-	cd integration && $(GO) test -count=1 -v -timeout 3h -bench . ./explore -skip TestFrameworks -all -runs 1000 -replays 100
-	cd integration && $(GO) test -count=1 -v -timeout 3h ./explore -run TestFrameworks -all -runs 14
+	cd integration && $(GO) test -count=1 -v -timeout 3h -parallel 4 -bench . ./explore -skip TestFrameworks -all -runs 1000 -replays 100
+	cd integration && $(GO) test -count=1 -v -timeout 3h -parallel 3 ./explore -run TestFrameworks -all -runs 14
 	cd integration && $(GO) test -count=1 -v -timeout 30m -run 'Celery|Pathway' ./defects -all
 
 verdicts: ## Compare the verdicts of explore with the books of 900 generated programs
