@@ -243,7 +243,7 @@ var services = []service{
 	// The producers of Connect are not idempotent by default. A task whose send is refused fails until it is restarted, but
 	// the first ten runs refuse only the last record, so they show no hang.
 	{
-		name: "MirrorMaker", packages: "connect-mirror", options: orders, atLeastOnce: true, busyAlone: true,
+		name: "MirrorMaker", packages: "connect-mirror", options: orders, atLeastOnce: true, busyAlone: true, slow: true,
 		command: java("Mirror.java", mirror, "mirror-maker.properties"),
 		truth:   []string{notIdempotent},
 		remark:  "MirrorMaker 2, which promises at-least-once delivery. After a refused record, it copies nothing until it is restarted.",
