@@ -127,7 +127,9 @@ func crowd(b *testing.B, t target, round int) float64 {
 	start := time.Now()
 	var all sync.WaitGroup
 	for i := range producers {
-		cl := t.client(b, kgo.DefaultProduceTopic(topic), kgo.MaxBufferedRecords(each), kgo.ProducerBatchCompression(kgo.NoCompression()))
+		// A busy Apache Kafka learns of a new topic late.
+		cl := t.client(b, kgo.DefaultProduceTopic(topic), kgo.UnknownTopicRetries(-1), kgo.MaxBufferedRecords(each),
+			kgo.ProducerBatchCompression(kgo.NoCompression()))
 		all.Go(func() {
 			var failed error
 			for range each {
