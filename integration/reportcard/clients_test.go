@@ -43,7 +43,7 @@ var clients = []client{
 	{name: "kafka-python", install: python("kafka-python", "kafka_python.py"), causes: map[string]string{
 		"stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`", "run": "`KafkaPythonForgetsItsPartitions`",
 	}},
-	{name: "aiokafka", install: python("aiokafka", "aio.py")},
+	{name: "aiokafka", install: python("aiokafka", "aio.py"), causes: map[string]string{"unread": "`AiokafkaAsksAFormerLeader`"}},
 	{name: "kafkajs", install: node("kafkajs", "kafkajs.js"), causes: map[string]string{
 		"lost": "`KafkajsLosesRecords`", "refused": "`KafkajsReusesSequenceNumbers`",
 		"`The client ended without an outcome.`": "`KafkajsNeverStartsATransactionAgain`",
