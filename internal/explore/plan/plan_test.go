@@ -135,7 +135,7 @@ func TestPlanOfATestStaysAsReleased(t *testing.T) {
 	}
 }
 
-// docs/UPGRADING.md names these options.
+// docs/reference/UPGRADING.md names these options.
 func TestSkipRestoresTheRunsOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	options := Options{Traits: ofCommand, Skip: []string{
