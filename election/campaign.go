@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/minikafka/minikafka/internal/standstill"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -60,18 +61,25 @@ func (c *Controller) isMajority(others int) bool { return 2*(others+1) > len(c.c
 func (c *Controller) keepLeader(ctx context.Context) {
 	timeout := c.cfg.Timing.electionTimeout()
 	nextCanvass := time.Now().Add(timeout)
+	var stood time.Duration // for how long the whole process has stood still since the others were last heard in time
 	for {
+		begin := time.Now()
 		select {
 		case <-time.After(timeout/8 + rand.N(timeout/8)):
 		case <-ctx.Done():
 			return
 		}
+		stood += standstill.During(time.Since(begin), timeout/4)
 		switch {
 		case c.raft.State() == raft.Leader:
-			if !c.hasFollowers() {
+			if c.hasFollowers(timeout / 2) {
+				stood = 0
+			} else if !c.hasFollowers(timeout/2 + stood) {
 				c.trans.resign(c.term())
 			}
-		case time.Now().After(nextCanvass) && c.opinion() == lacksLeader:
+		case c.opinion() != lacksLeader:
+			stood = 0
+		case time.Now().After(nextCanvass) && time.Since(c.raft.LastContact()) >= timeout+stood:
 			if c.canvass(ctx) && c.opinion() == lacksLeader {
 				c.campaign()
 				nextCanvass = time.Now().Add(timeout + rand.N(timeout))
@@ -80,11 +88,11 @@ func (c *Controller) keepLeader(ctx context.Context) {
 	}
 }
 
-// hasFollowers reports whether a majority follows this leader, or is only slow.
-func (c *Controller) hasFollowers() bool {
+// hasFollowers reports whether a majority has responded to this leader within some time, or is only slow.
+func (c *Controller) hasFollowers(within time.Duration) bool {
 	followers := 0
 	for _, other := range c.others() {
-		if !c.mayTimeOut(other) || c.trans.silence(address(other.ID)) <= c.cfg.Timing.electionTimeout()/2 {
+		if !c.mayTimeOut(other) || c.trans.silence(address(other.ID)) <= within {
 			followers++
 		}
 	}

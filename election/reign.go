@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/standstill"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -27,6 +28,7 @@ func (c *Controller) rule(ctx context.Context) {
 	unclean := time.Tick(c.cfg.Timing.UncleanInterval)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	period := max(c.cfg.Timing.SessionTimeout/4, time.Millisecond)
 	for {
 		changed := c.cfg.Fabric.Changed()
 		if c.paused() { // A paused process has no timers.
@@ -39,17 +41,23 @@ func (c *Controller) rule(ctx context.Context) {
 			}
 		}
 		c.fenceDisconnected(ctx)
-		timer.Reset(c.fenceExpired(ctx))
+		timer.Reset(min(c.fenceExpired(ctx), period))
+		begin := time.Now()
+		var due *electPeriodically
 		select {
 		case <-timer.C:
 		case <-changed:
 		case <-c.sessions.wake:
 		case <-balance:
-			c.electPeriodically(ctx, &electPeriodically{Preferred: true})
+			due = &electPeriodically{Preferred: true}
 		case <-unclean:
-			c.electPeriodically(ctx, &electPeriodically{Preferred: false})
+			due = &electPeriodically{Preferred: false}
 		case <-ctx.Done():
 			return
+		}
+		c.sessions.skip(standstill.During(time.Since(begin), period), time.Now())
+		if due != nil {
+			c.electPeriodically(ctx, due)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/standstill"
 )
 
 // sessions holds what the active controller knows of brokers but does not write to its
@@ -53,6 +54,15 @@ func (s *sessions) resume(now time.Time) {
 	defer s.mu.Unlock()
 	for _, b := range s.brokers {
 		b.contact = now
+	}
+}
+
+// skip extends all sessions by the time in which the whole process stood still.
+func (s *sessions) skip(stood time.Duration, now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, b := range s.brokers {
+		b.contact = standstill.Skip(b.contact, stood, now)
 	}
 }
 

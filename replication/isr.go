@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/standstill"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -222,9 +223,11 @@ func (r *Replica) askFollowersLocked() {
 }
 
 // tick is called at least every half of replica.lag.time.max.ms.
-func (r *Replica) tick(now time.Time) {
+// stood is for how long the whole process has stood still since the last call.
+func (r *Replica) tick(now time.Time, stood time.Duration) {
 	r.mu.Lock()
 	for id, f := range r.followers {
+		f.caughtUp = standstill.Skip(f.caughtUp, stood, now)
 		// An idle follower is not asked, so its last answer may be old. It must not leave the ISR
 		// at the next tick for a record that was appended a moment before.
 		if recent := now.Add(-r.manager.Timing.LagTime / 4); r.isr.has(id) && f.end == r.log.LogEndOffset() && f.caughtUp.Before(recent) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/durations"
 	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/standstill"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
@@ -318,6 +319,7 @@ func (m *Manager) tick(ticks chan<- time.Time) {
 	defer close(ticks)
 	ticker := time.NewTicker(m.Timing.tickInterval())
 	defer ticker.Stop()
+	last := time.Now()
 	for {
 		select {
 		case <-ticker.C:
@@ -325,8 +327,10 @@ func (m *Manager) tick(ticks chan<- time.Time) {
 			return
 		}
 		now := time.Now()
+		stood := standstill.During(now.Sub(last), m.Timing.tickInterval())
+		last = now
 		for _, r := range m.Replicas() {
-			r.tick(now)
+			r.tick(now, stood)
 		}
 		select {
 		case ticks <- now:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/standstill"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -109,12 +110,13 @@ func (b *Broker) useDisk(use DiskUse, bytes int) error {
 	if use != DiskRead {
 		written := make(chan struct{})
 		defer close(written)
-		defer time.AfterFunc(b.Config.Timing.HungDisk, func() {
+		defer standstill.AfterFunc(b.Config.Timing.HungDisk, func() bool {
 			select {
 			case b.disk.hung <- written:
 			case <-written:
 			}
-		}).Stop()
+			return true
+		})()
 	}
 	err := b.Config.Disk(b.Ctx, use, bytes)
 	if errors.Is(err, context.Canceled) && b.disk.closing.Load() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -34,6 +35,8 @@ func needFlag(t *testing.T) {
 // work is what a test does with a cluster.
 type work struct {
 	controllers, partitions int
+	// delay, if set, slows down all links.
+	delay time.Duration
 	// ready, if set, is called when the cluster has started.
 	ready func()
 	// more reports whether to write another record to each partition.
@@ -63,6 +66,9 @@ func (w work) run(t *testing.T) {
 	admin.SetTimeoutMillis(int32(patience.Milliseconds()))
 
 	epoch := controllerEpoch(ctx, t, client)
+	if w.delay > 0 {
+		delayAllLinks(t, c, w.delay)
+	}
 	if w.ready != nil {
 		w.ready()
 	}
@@ -81,6 +87,18 @@ func (w work) run(t *testing.T) {
 	for p := range int32(w.partitions) {
 		if state, err := c.Partition("orders", p); err != nil || state.PartitionEpoch != 0 {
 			t.Fatalf("the leader or the ISR has changed: %+v, %v", state, err)
+		}
+	}
+}
+
+func delayAllLinks(t *testing.T, c *cluster.Cluster, delay time.Duration) {
+	t.Helper()
+	nodes := slices.Concat(c.Brokers(), c.Controllers())
+	for _, from := range nodes {
+		for _, to := range nodes {
+			if from != to {
+				must(t, c.Delay(from, to, delay, 0))
+			}
 		}
 	}
 }

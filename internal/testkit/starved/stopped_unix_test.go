@@ -50,7 +50,12 @@ func throttle(t *testing.T, stopped, running time.Duration) {
 func beginThrottle() { _ = syscall.Kill(os.Getppid(), syscall.SIGUSR1) }
 
 // TestStoppedProcess is like a breakpoint in a debugger.
-func TestStoppedProcess(t *testing.T) {
+func TestStoppedProcess(t *testing.T) { testStopped(t, 0) }
+
+// With a delay, all nodes are impaired, so their timeouts apply.
+func TestStoppedProcessWithHarmlessDelay(t *testing.T) { testStopped(t, time.Millisecond) }
+
+func testStopped(t *testing.T, delay time.Duration) {
 	const stopped = 2 * time.Second
 	if !isChild() {
 		throttle(t, stopped, time.Second)
@@ -58,7 +63,7 @@ func TestStoppedProcess(t *testing.T) {
 	}
 	var end time.Time
 	work{
-		controllers: 3, partitions: 10,
+		controllers: 3, partitions: 10, delay: delay,
 		ready: func() {
 			end = time.Now().Add(stopped + time.Second/2)
 			beginThrottle()
