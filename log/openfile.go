@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -115,7 +116,7 @@ func openBolt(path string, o *bolt.Options) (b *bolt.DB, file *os.File, err erro
 // seldom has to wait for readers. It costs no memory, but on Windows the file would grow
 // to that size.
 func initialMmapBytes() int {
-	if strconv.IntSize < 64 || runtime.GOOS == "windows" {
+	if strconv.IntSize < 64 || runtime.GOOS == "windows" || boltfile.AddressSpaceIsLimited() {
 		return 1 << 20
 	}
 	return 1 << 30
@@ -128,6 +129,8 @@ func openError(path string, err error) error {
 		return nil
 	case errors.Is(err, bolterrors.ErrTimeout):
 		err = ErrInUse
+	case errors.Is(err, syscall.ENOMEM):
+		err = fmt.Errorf("%w: the file must fit into the address space, so raise ulimit -v", err)
 	case errors.Is(err, bolterrors.ErrVersionMismatch):
 		err = fmt.Errorf("%w: %w", ErrFormat, err)
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum),

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/paths"
 )
 
 // Environment is os.Getenv, except in tests.
@@ -33,12 +35,8 @@ func Find(env Environment, path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot look for running clusters: %w: name the socket with --control", err)
 	}
-	sockets, err := filepath.Glob(filepath.Join(dir, "*.sock"))
-	if err != nil {
-		return "", err
-	}
 	var found []string
-	for _, s := range sockets {
+	for _, s := range paths.Matching(dir, "*.sock") {
 		if target := followLink(s); alive(target) {
 			found = append(found, target)
 		} else if info, err := os.Lstat(s); err == nil && time.Since(info.ModTime()) > time.Minute {

@@ -1,3 +1,5 @@
+//go:build !otherunix
+
 package datadir
 
 import (
@@ -17,7 +19,6 @@ import (
 type Unnamed struct {
 	label string // shows in /proc whose files these are
 	dir   string // "" if the files are in memory
-	empty []byte // a new bbolt file; bbolt would wait for the disk if it wrote that itself
 
 	mu    sync.Mutex // guards files
 	files map[string]*os.File
@@ -27,11 +28,6 @@ type Unnamed struct {
 // files are in memory. It returns nil if the system has no /proc.
 func NewUnnamed(clusterID string) *Unnamed {
 	u := &Unnamed{label: temporaryPrefix + url.PathEscape(clusterID), files: map[string]*os.File{}}
-	var err error
-	u.empty, err = emptyBoltFile()
-	if err != nil {
-		return nil
-	}
 	for _, dir := range diskDirs() {
 		u.dir = dir
 		if u.probe() == nil {
@@ -39,6 +35,9 @@ func NewUnnamed(clusterID string) *Unnamed {
 		}
 	}
 	u.dir = ""
+	if u.probe() != nil {
+		return nil
+	}
 	return u
 }
 
@@ -61,18 +60,6 @@ func createInMemory(label string) (*os.File, error) {
 		return nil, os.NewSyscallError("memfd_create", err)
 	}
 	return os.NewFile(uintptr(fd), label), nil
-}
-
-func emptyBoltFile() ([]byte, error) {
-	f, err := createInMemory("minikafka")
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	if err := boltfile.Touch(procPath(f)); err != nil {
-		return nil, err
-	}
-	return os.ReadFile(procPath(f))
 }
 
 // probe finds directories that are full or read-only, and file systems that cannot open a removed
@@ -99,7 +86,7 @@ func (u *Unnamed) create(name string) (f *os.File, err error) {
 	if u.dir != "" {
 		_ = os.Remove(f.Name()) // or it stays behind, and works all the same
 	}
-	if _, err := f.Write(u.empty); err != nil {
+	if _, err := f.Write(boltfile.Empty()); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil

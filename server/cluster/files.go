@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"cmp"
+	"errors"
 	"log/slog"
+	"os"
 	"path/filepath"
 
 	"github.com/minikafka/minikafka/internal/boltfile"
@@ -51,12 +53,16 @@ func storedFiles(o Options, advice *slog.Logger, diskFailed func(error)) (files,
 	return files{dir: o.DataDir, data: data, close: unlock, diskFailed: diskFailed}, nil
 }
 
-// path returns the path of a node's file.
+// path returns the path of a node's file. The first call creates a temporary one, so that it is never synced.
 func (f *files) path(name string) (string, error) {
 	if f.unnamed != nil {
 		return f.unnamed.Path(name)
 	}
-	return filepath.Join(f.dir, name), nil
+	path := filepath.Join(f.dir, name)
+	if _, err := os.Stat(path); f.data == nil && errors.Is(err, os.ErrNotExist) {
+		return path, os.WriteFile(path, boltfile.Empty(), 0o600)
+	}
+	return path, nil
 }
 
 // place names the directory of the files for users.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/paths"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/kafka/processes"
 	"github.com/minikafka/minikafka/server/network"
@@ -77,11 +78,11 @@ var tooOld = regexp.MustCompile(`kafka_[\d.]+-((?:[0-2]\.\d+|3\.[0-8])\.\d+)[\w.
 // findJars finds the jars of a release.
 func findJars(home string) (string, error) {
 	for _, dir := range []string{filepath.Join(home, "libs"), home} {
-		if old, _ := filepath.Glob(filepath.Join(dir, "kafka_*.jar")); home != "" && len(old) > 0 && tooOld.MatchString(old[0]) {
+		if old := paths.Matching(dir, "kafka_*.jar"); home != "" && len(old) > 0 && tooOld.MatchString(old[0]) {
 			return "", fmt.Errorf("%w: Apache Kafka %s in %s is too old to be the engine: set KAFKA_HOME to release 3.9 or later",
 				cluster.ErrOption, tooOld.FindStringSubmatch(old[0])[1], home)
 		}
-		if found, _ := filepath.Glob(filepath.Join(dir, "kafka-server-[0-9]*.jar")); home != "" && len(found) > 0 {
+		if found := paths.Matching(dir, "kafka-server-[0-9]*.jar"); home != "" && len(found) > 0 {
 			return dir, nil
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"strconv"
+
+	"github.com/minikafka/minikafka/internal/socket"
 )
 
 // These ports are below those that macOS and Windows give to connections, and to programs that ask for a free one.
@@ -17,12 +19,18 @@ func claimPort(address string) (guard io.Closer, bound string) {
 	if err != nil {
 		return nil, ""
 	}
-	if port == "0" {
+	isPicked := port == "0"
+	if isPicked {
 		port = strconv.Itoa(firstClaimed + rand.IntN(claimable))
 	}
 	claim, err := net.ListenPacket("udp4", net.JoinHostPort("127.0.0.1", port))
 	if err != nil {
 		return nil, ""
 	}
-	return claim, net.JoinHostPort(host, port)
+	bound = net.JoinHostPort(host, port)
+	if isPicked && socket.Vacant(bound) != nil {
+		_ = claim.Close()
+		return nil, ""
+	}
+	return claim, bound
 }

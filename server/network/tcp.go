@@ -22,13 +22,37 @@ type TCP struct {
 
 	mu     sync.Mutex
 	guards map[string]io.Closer // by host:port
+	ports  map[string]bool      // on which this cluster has listened
 }
 
 // NewTCP returns the network of one cluster.
-func NewTCP() *TCP { return &TCP{guard: guardPort, guards: map[string]io.Closer{}} }
+func NewTCP() *TCP {
+	return &TCP{guard: guardPort, guards: map[string]io.Closer{}, ports: map[string]bool{}}
+}
 
-// Listen listens on an address; port 0 picks a free one.
+// Listen listens on an address; port 0 picks a free one. It fails if clients of that address could reach another server.
 func (n *TCP) Listen(address string) (net.Listener, error) {
+	n.mu.Lock()
+	isOwn := n.ports[portOf(address)]
+	n.mu.Unlock()
+	if !isOwn {
+		if err := socket.Vacant(address); err != nil {
+			return nil, err
+		}
+	}
+	l, err := n.listen(address)
+	if err != nil {
+		return nil, err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.ports[portOf(l.Addr().String())] = true
+	return l, nil
+}
+
+func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
+
+func (n *TCP) listen(address string) (net.Listener, error) {
 	n.mu.Lock()
 	guarded := n.guards[address] != nil
 	n.mu.Unlock()
@@ -102,4 +126,5 @@ func (n *TCP) Close() {
 		_ = g.Close()
 	}
 	clear(n.guards)
+	clear(n.ports)
 }

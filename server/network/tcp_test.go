@@ -133,3 +133,41 @@ func TestListenWhileProgramsStart(t *testing.T) {
 	_ = l.Close()
 	starting.Wait()
 }
+
+func TestAnotherServerOnThePortIsNoticed(t *testing.T) {
+	t.Parallel()
+	// Linux would bind 127.0.0.1 only beside the last one, but macOS also beside the first.
+	for _, host := range []string{"", "127.0.0.1", "::1"} {
+		other, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+		if err != nil {
+			t.Skip(err) // IPv6 may be turned off
+		}
+		defer other.Close()
+		address := "127.0.0.1:" + portOf(other.Addr().String())
+		if socket.Vacant(address) == nil {
+			t.Errorf("dialing has not found %v", other.Addr())
+		}
+		n := claiming()
+		defer n.Close()
+		_, err = n.Listen(address)
+		if !socket.Is(err, syscall.EADDRINUSE) {
+			t.Errorf("listening beside %v: %v", other.Addr(), err)
+		}
+	}
+}
+
+func TestOwnListenersMayShareAPort(t *testing.T) {
+	t.Parallel()
+	n := claiming()
+	defer n.Close()
+	first, err := n.Listen("[::1]:0")
+	if err != nil {
+		t.Skip(err) // IPv6 may be turned off
+	}
+	defer first.Close()
+	second, err := n.Listen("127.0.0.1:" + portOf(first.Addr().String()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	second.Close()
+}

@@ -189,7 +189,7 @@ func (p *Proxy) locate(id int32, host string, port int32) (string, int32, error)
 		if p.closed {
 			return "", 0, net.ErrClosed
 		}
-		l, err := net.Listen("tcp", net.JoinHostPort(p.host, strconv.Itoa(p.port)))
+		l, err := socket.Listen(net.JoinHostPort(p.host, strconv.Itoa(p.port)))
 		if err != nil {
 			return "", 0, fmt.Errorf("proxy: broker %d: %w", id, err)
 		}

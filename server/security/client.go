@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -17,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/minikafka/minikafka/internal/paths"
 )
 
 // ErrSASL wraps what is wrong with the SASL configs of a client.
@@ -41,7 +42,7 @@ func (c ClientConfigs) withJavaStores() (ClientConfigs, error) {
 		if location == "" || location == "probe" { // probe means the system's authorities
 			continue
 		}
-		files, _ := filepath.Glob(filepath.Join(location, "*.*")) // of a directory
+		files := paths.Matching(location, "*.*") // of a directory
 		if files == nil {
 			files = []string{location}
 		}

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"syscall"
 	"time"
@@ -54,12 +55,27 @@ func dials(ctx context.Context, w *watch.Watch, address string) bool {
 	if !searching() {
 		return false
 	}
-	l, err := net.Listen("tcp", address)
+	l, err := socket.Listen(address)
 	if err != nil {
 		return false
 	}
 	defer l.Close()
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
-	conn, err := l.Accept()
-	return err == nil && conn.Close() == nil && searching()
+	for {
+		conn, err := l.Accept()
+		if err != nil {
+			return false
+		}
+		if !isProbe(conn) {
+			return searching()
+		}
+	}
+}
+
+// isProbe closes a connection, and reports whether it has ended without a request, as one of [socket.Vacant] does.
+func isProbe(conn net.Conn) bool {
+	defer conn.Close()
+	_ = conn.SetReadDeadline(time.Now().Add(2 * time.Second)) // the connection is open
+	_, err := conn.Read(make([]byte, 1))
+	return errors.Is(err, io.EOF)
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/paths"
 )
 
 // archive is a file with the classes that a broker has loaded (Java's class data sharing). With it, a node starts in half the
@@ -26,7 +28,7 @@ func (c *Cluster) findArchive() {
 	if err != nil {
 		return
 	}
-	jars, _ := filepath.Glob(filepath.Join(c.config.Jars, "*"))
+	jars := paths.Matching(c.config.Jars, "*")
 	h := fnv.New64a()
 	for _, path := range append(jars, java) {
 		if info, err := os.Stat(path); err == nil {

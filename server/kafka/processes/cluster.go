@@ -17,6 +17,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/socket"
 )
 
 // Config says what to run.
@@ -319,7 +320,7 @@ func freeAddrs(n int) ([]string, error) {
 func listenFree() (l net.Listener, err error) {
 	const tries, lowest, ports = 1000, 10000, 22000
 	for range tries {
-		if l, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lowest+rand.IntN(ports))); err == nil {
+		if l, err = socket.Listen(fmt.Sprintf("127.0.0.1:%d", lowest+rand.IntN(ports))); err == nil {
 			return l, nil
 		}
 	}
