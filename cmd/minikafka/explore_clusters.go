@@ -18,6 +18,7 @@ import (
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
+	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -40,7 +41,8 @@ func (f *exploreFlags) placeClusters(c *clusters) {
 		return c.with(r.Listen, func(c engine.Cluster, s started, dir string) error {
 			self, _ := os.Executable() // without it, scripts need minikafka on their PATH
 			path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + filepath.Dir(self)
-			return r.Execute(ctx, c, append(programEnviron(s), runDirEnv+"="+dir, fmt.Sprint(portEnv, "=", port), path))
+			env := append(programEnviron(s), runDirEnv+"="+dir, fmt.Sprint(portEnv, "=", port), path)
+			return r.Execute(ctx, c, append(env, bypassProxy(os.Getenv)...))
 		})
 	}
 	shares := f.program.Check != "" || isShared(f.program.Drive) || isShared(f.program.Results) || isShared(f.program.Break)
@@ -59,6 +61,22 @@ func (f *exploreFlags) placeClusters(c *clusters) {
 // isShared reports whether a line for the shell is the same in all runs, so that it would reach the port or data of another.
 func isShared(line string) bool {
 	return line != "" && !strings.Contains(line, portEnv) && !strings.Contains(line, runDirEnv)
+}
+
+// bypassProxy returns the variables that keep calls to localhost away from an HTTP proxy, if the user has one.
+func bypassProxy(env environment) []string {
+	either := func(name string) string { return cmp.Or(env(name), env(strings.ToUpper(name))) }
+	if cmp.Or(either("http_proxy"), either("https_proxy"), either("all_proxy")) == "" {
+		return nil
+	}
+	var variables []string
+	for _, name := range []string{"no_proxy", "NO_PROXY"} {
+		hosts := cmp.Or(env(name), either("no_proxy"))
+		if hosts != "*" { // which means all hosts only if it stands alone
+			variables = append(variables, name+"="+strings.TrimPrefix(hosts+",localhost,127.0.0.1", ","))
+		}
+	}
+	return variables
 }
 
 // These ports are below those that systems hand out, so no cluster or connection takes one while a program starts.
@@ -93,7 +111,7 @@ func lockPort(port uint32) (io.Closer, error) {
 	if err != nil {
 		return nil, err
 	}
-	probe, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+	probe, err := socket.Listen(fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}

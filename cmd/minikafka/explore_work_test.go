@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -468,12 +467,10 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*: if it is slow to start, raise --timeout; otherwise make it use"},
 		"endless results": {input + "--results yes -- true", 1, "--results has printed more than"},
 		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
-	}
-	if runtime.GOOS == "linux" { // elsewhere, the connections of a call are not known
-		all["task queue"] = exploration{
+		"task queue": {
 			exploreRows + "--quiet-for 3s --drive 'program enqueue' --calls 3 --runs 1 -- program in-order",
 			0, "Without faults: 3 lines in --results.\n.*for lack of a suitable point: [^.]*kill-while-sending",
-		}
+		},
 	}
 	expectAll(t, "", all)
 }

@@ -23,7 +23,9 @@ func Leave(ctx context.Context, c Command) (code int, err error) {
 	if err := cmd.Start(); err != nil {
 		return 0, err
 	}
-	defer context.AfterFunc(ctx, func() { (&Instance{cmd: cmd}).signal(syscall.SIGKILL) })()
+	p := &Instance{cmd: cmd}
+	defer p.letRun()()
+	defer context.AfterFunc(ctx, func() { p.signal(syscall.SIGKILL) })()
 	_ = cmd.Wait() // the exit code is in cmd.ProcessState
 	info, err := output.Stat()
 	if err == nil {

@@ -30,12 +30,16 @@ type Command struct {
 	// Stdin may be nil. Without Stderr, Stdout gets both streams.
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
+	// Blind, if set, is called when the system does not show the processes or their sockets. The results of
+	// [Instance.CPU], [Instance.Listens] and [Instance.ConnectsFrom] may then be wrong.
+	Blind func(error)
 }
 
 // Instance is a command that was started. It is killed when its context ends, and when this process dies.
 type Instance struct {
 	cmd     *exec.Cmd
-	family  family        //nolint:unused // only Windows has one
+	family  family
+	blind   func(error)
 	copied  chan struct{} // closed when no process holds the output any more
 	done    chan struct{}
 	exited  atomic.Bool // the command itself has ended
@@ -49,7 +53,7 @@ func Start(ctx context.Context, c Command) (*Instance, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	p := &Instance{cmd: command(c), copied: make(chan struct{}), done: make(chan struct{}), killed: make(chan struct{})}
+	p := &Instance{cmd: command(c), blind: c.Blind, copied: make(chan struct{}), done: make(chan struct{}), killed: make(chan struct{})}
 	p.kill = sync.OnceFunc(func() {
 		close(p.killed)
 		p.signal(syscall.SIGKILL)
@@ -108,6 +112,12 @@ func (p *Instance) await() {
 	select {
 	case <-p.copied:
 	case <-time.After(time.Second): // a process that has escaped holds the pipe
+	}
+}
+
+func (p *Instance) noteBlind(err error) {
+	if err != nil && p.blind != nil {
+		p.blind(err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"net"
@@ -27,6 +28,14 @@ func TestMain(m *testing.M) {
 		child := exec.Command(os.Args[0], os.Args[1:]...)
 		child.Env, child.Stdout = append(os.Environ(), roleEnv+"=client"), os.Stdout
 		_ = child.Start()
+	case "computer":
+		for {
+			continue
+		}
+	case "server":
+		if l, err := net.Listen("tcp", "127.0.0.1:0"); err == nil {
+			_, _ = l.Accept()
+		}
 	case "client":
 		if conn, err := net.Dial("tcp", os.Args[1]); err == nil {
 			_, _ = io.Copy(io.Discard, conn)
@@ -65,8 +74,9 @@ func TestQuotedWordsPassTheShell(t *testing.T) {
 	}
 }
 
-func TestKillReachesOrphans(t *testing.T) {
-	t.Parallel()
+// connected starts a program that connects to the test.
+func connected(t *testing.T, role string) (*Instance, net.Conn) {
+	t.Helper()
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
@@ -74,15 +84,66 @@ func TestKillReachesOrphans(t *testing.T) {
 	defer l.Close()
 	deadline := time.Now().Add(time.Minute)
 	_ = l.SetDeadline(deadline)
-	p := self(t, "wrapper", io.Discard, l.Addr().String())
+	p := self(t, role, io.Discard, l.Addr().String())
 	conn, err := l.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
-	p.Kill()
+	t.Cleanup(func() { conn.Close() })
 	_ = conn.SetDeadline(deadline)
+	return p, conn
+}
+
+func TestKillReachesOrphans(t *testing.T) {
+	t.Parallel()
+	p, conn := connected(t, "wrapper")
+	p.Kill()
 	if _, err := conn.Read(make([]byte, 1)); err == nil || os.IsTimeout(err) {
 		t.Errorf("the child of the wrapper is still connected: %v", err)
+	}
+}
+
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); !holds(); <-time.After(poll) {
+		if time.Now().After(deadline) {
+			t.Fatal("timed out waiting until", what)
+		}
+	}
+}
+
+func TestSocketsBelongToTheirInstance(t *testing.T) {
+	t.Parallel()
+	server := self(t, "server", io.Discard)
+	eventually(t, "the server listens", server.Listens)
+	client, conn := connected(t, "client")
+	from := conn.RemoteAddr().(*net.TCPAddr).Port
+	to := conn.LocalAddr().(*net.TCPAddr).Port
+	if !client.ConnectsFrom(from) {
+		t.Error("the connection of the client was not found")
+	}
+	if client.Listens() || client.ConnectsFrom(to) || server.ConnectsFrom(from) {
+		t.Errorf("the client has the sockets %v, and the server %v", client.sockets(), server.sockets())
+	}
+}
+
+func TestComputingUsesCPU(t *testing.T) {
+	t.Parallel()
+	if wine.Running() {
+		t.Skip("Wine does not count the time of a job")
+	}
+	idle, _ := connected(t, "client")
+	computer := self(t, "computer", io.Discard)
+	eventually(t, "computing has taken more time than waiting", func() bool { return computer.CPU() > idle.CPU()+100*time.Millisecond })
+}
+
+func TestLeaveRunsItsCommand(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var out Tail
+	code, err := Leave(ctx, Command{Line: "echo mended&& exit 7", Stdout: &out})
+	if code != 7 || err != nil || strings.TrimSpace(out.String()) != "mended" {
+		t.Errorf("exit code %d, output %q, %v", code, &out, err)
 	}
 }

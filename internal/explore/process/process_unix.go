@@ -29,8 +29,8 @@ func (p *Instance) Thaw() { p.signal(syscall.SIGCONT) }
 // Quote returns a word as the shell must get it.
 func Quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
-// family is empty: the id of the command is also that of its session.
-type family struct{} //nolint:unused // Instance has one on all systems
+// letRun does nothing, because the command is running already.
+func (p *Instance) letRun() (dismiss func()) { return func() {} }
 
 // guardScript kills the process group and the session $0, unless it gets a line before its input ends.
 const guardScript = `read line || { kill -KILL "-$0"; pkill -KILL -s "$0"; }`

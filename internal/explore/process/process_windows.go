@@ -1,12 +1,14 @@
 package process
 
 import (
+	"errors"
 	"os/exec"
 	"regexp"
 	"runtime"
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/windows"
@@ -20,7 +22,7 @@ var (
 	resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
 )
 
-// command prepares a suspended process: it must start no other before guard has put it into a job.
+// command prepares a suspended process: it must start no other before it is in a job.
 func command(c Command) *exec.Cmd {
 	attributes := &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_SUSPENDED}
 	args := c.Args
@@ -53,6 +55,13 @@ type family struct {
 
 // guard puts the command into a job that Windows kills if this process dies, and lets it run.
 func (p *Instance) guard() (dismiss func()) {
+	return p.runInJob(windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE)
+}
+
+// letRun is like guard, but the processes outlive their job.
+func (p *Instance) letRun() (dismiss func()) { return p.runInJob(0) }
+
+func (p *Instance) runInJob(limitFlags uint32) (dismiss func()) {
 	const rights = windows.PROCESS_SET_QUOTA | windows.PROCESS_TERMINATE | windows.PROCESS_SUSPEND_RESUME
 	process, err := windows.OpenProcess(rights, false, uint32(p.cmd.Process.Pid))
 	if err != nil {
@@ -60,7 +69,10 @@ func (p *Instance) guard() (dismiss func()) {
 		return func() {}
 	}
 	defer windows.CloseHandle(process) //nolint:errcheck // it is open
-	p.family.job = newJob(process)
+	p.family.job = newJob(process, limitFlags)
+	if p.family.job == 0 {
+		p.noteBlind(errors.New("the system does not allow a job object: run explore outside your sandbox"))
+	}
 	_, _, _ = resumeProcess.Call(uintptr(process)) // it fails if the process was killed
 	return func() {
 		p.family.mu.Lock()
@@ -71,13 +83,13 @@ func (p *Instance) guard() (dismiss func()) {
 }
 
 // newJob returns a job with one process, or 0.
-func newJob(process windows.Handle) windows.Handle {
+func newJob(process windows.Handle, limitFlags uint32) windows.Handle {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
 		return 0
 	}
 	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
-	limits.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
+	limits.BasicLimitInformation.LimitFlags = limitFlags
 	var pinned runtime.Pinner // the address is passed as a number
 	pinned.Pin(&limits)
 	defer pinned.Unpin()
@@ -92,22 +104,34 @@ func newJob(process windows.Handle) windows.Handle {
 
 // accounting is JOBOBJECT_BASIC_ACCOUNTING_INFORMATION.
 type accounting struct {
-	_      [4]int64  // times
-	_      [2]uint32 // page faults, and all processes so far
-	active uint32
-	_      uint32
+	user, kernel int64     // in units of 100 ns
+	_            [2]int64  // the same for the current period
+	_            [2]uint32 // page faults, and all processes so far
+	active       uint32
+	_            uint32
 }
 
-// alive reports whether a process of the job is running.
-func (p *Instance) alive() bool {
-	p.family.mu.Lock()
-	defer p.family.mu.Unlock()
-	var counts accounting
+// account returns the counts of the job, or zeros if there is none.
+func (f *family) account() (counts accounting) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	var pinned runtime.Pinner // the address is passed as a number
 	pinned.Pin(&counts)
 	defer pinned.Unpin()
-	return p.family.job != 0 && windows.QueryInformationJobObject(p.family.job, windows.JobObjectBasicAccountingInformation,
-		uintptr(unsafe.Pointer(&counts)), uint32(unsafe.Sizeof(counts)), nil) == nil && counts.active > 0
+	if f.job != 0 {
+		_ = windows.QueryInformationJobObject(f.job, windows.JobObjectBasicAccountingInformation,
+			uintptr(unsafe.Pointer(&counts)), uint32(unsafe.Sizeof(counts)), nil) // the handle is valid
+	}
+	return counts
+}
+
+// alive reports whether a process of the job is running.
+func (p *Instance) alive() bool { return p.family.account().active > 0 }
+
+// CPU returns the processor time that the processes have used.
+func (p *Instance) CPU() time.Duration {
+	counts := p.family.account()
+	return time.Duration(counts.user+counts.kernel) * 100 * time.Nanosecond
 }
 
 // signal kills, as Windows has no SIGTERM. The exit code is that of a signal on Unix.

@@ -1,14 +1,6 @@
-//go:build !linux
+//go:build unix && (!linux || otherunix)
 
 package process
 
-import "time"
-
-// CPU returns the processor time that the living processes have used. Outside Linux it is 0.
-func (p *Instance) CPU() time.Duration { return 0 }
-
-// Listens reports whether the instance waits for connections on a TCP port. Outside Linux it is false.
-func (p *Instance) Listens() bool { return false }
-
-// ConnectsFrom reports whether the instance has a TCP connection with a local port. Outside Linux it is false.
-func (p *Instance) ConnectsFrom(int) bool { return false }
+// hasProc is not set here, so ps and lsof are asked. With the tag otherunix, tests run that code on Linux.
+const hasProc = false

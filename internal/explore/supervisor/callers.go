@@ -18,6 +18,7 @@ import (
 type callers struct {
 	waited atomic.Bool // a record has waited for the program
 	fed    atomic.Bool // a call has written input
+	blind  func(error) // see [process.Command]
 
 	mu    sync.Mutex // guards the following
 	call  *process.Instance
@@ -28,6 +29,7 @@ type callers struct {
 func (c *callers) start(ctx context.Context, command process.Command) (*process.Instance, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	command.Blind = c.blind
 	call, err := process.Start(ctx, command)
 	if err == nil {
 		c.call = call

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -158,8 +157,6 @@ func (c *Command) neverConnected(r *run.Result, left remains) error {
 	case c.Drive != "" || len(c.Inputs) > 0:
 	case left.onlyWaited:
 		return fmt.Errorf("%w: %s; otherwise %s", err, addDrive, address)
-	case runtime.GOOS != "linux": // nothing shows whether it listens
-		return fmt.Errorf("%w: %s; %s; otherwise %s", err, slow, addDrive, address)
 	}
 	return fmt.Errorf("%w: %s; otherwise %s", err, slow, address)
 }

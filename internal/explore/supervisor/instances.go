@@ -23,6 +23,7 @@ type instances struct {
 	output *process.Tail
 	// forget ends the sessions of a dead instance, and forgets what only it has known.
 	forget func()
+	blind  func(error) // see [process.Command]
 
 	mu      sync.Mutex // guards the following
 	current *process.Instance
@@ -52,7 +53,7 @@ func (in *instances) restart(why string) error {
 
 // commandLine returns what starts an instance. env replaces variables.
 func (in *instances) commandLine(env ...string) process.Command {
-	c := process.Command{Args: in.command.Args, Env: slices.Concat(in.env, env), Stdout: in.output}
+	c := process.Command{Args: in.command.Args, Env: slices.Concat(in.env, env), Stdout: in.output, Blind: in.blind}
 	if in.command.Stdin != nil {
 		c.Stdin = io.NewSectionReader(in.command.Stdin, 0, math.MaxInt64)
 	}

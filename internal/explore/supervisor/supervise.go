@@ -67,7 +67,12 @@ type instanceEnd struct {
 
 // Execute runs the command on a fresh cluster. env leads it there.
 func (r *Run) Execute(ctx context.Context, c engine.Cluster, env []string) error {
+	ctx, abandon := context.WithCancelCause(ctx)
+	defer abandon(nil)
 	s := newSupervisor(ctx, r.command, r.Spec, c, r.watch, env)
+	blind := func(err error) { abandon(judge.Undecided("the processes of the program cannot be observed: %v", err)) }
+	s.instances.blind = blind
+	s.callers.blind = blind
 	if err := s.prepare(ctx, c, r.watch); err != nil {
 		return err
 	}

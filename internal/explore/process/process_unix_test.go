@@ -1,9 +1,12 @@
+//go:build unix
+
 package process
 
 import (
 	"bufio"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -36,6 +39,9 @@ func started(t *testing.T, line string) (p *Instance, rest func() string) {
 
 func TestKillReachesOtherProcessGroups(t *testing.T) {
 	t.Parallel()
+	if _, err := exec.LookPath("timeout"); err != nil {
+		t.Skip("needs timeout")
+	}
 	p, _ := started(t, `timeout 60 sh -c 'echo ready; exec sleep 60'; exit`)
 	before := p.members()
 	if !p.Kill() || len(before) != 3 || p.alive() || p.Kill() {
@@ -79,5 +85,20 @@ func TestStopKillsAfterItsGrace(t *testing.T) {
 	p.Stop(time.Millisecond)
 	if code := p.Wait(); code != 137 {
 		t.Errorf("exit code %d", code)
+	}
+}
+
+func TestTimesOfPs(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]time.Duration{
+		"0:00.25":    250 * time.Millisecond,
+		"125:03.50":  125*time.Minute + 3500*time.Millisecond,
+		"01:02:03":   time.Hour + 2*time.Minute + 3*time.Second,
+		"2-00:00:01": 48*time.Hour + time.Second,
+		"-":          0,
+	} {
+		if got := parseCPU(text); got != want {
+			t.Errorf("%s is read as %v, want %v", text, got, want)
+		}
 	}
 }

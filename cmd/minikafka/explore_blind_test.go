@@ -1,0 +1,20 @@
+//go:build unix && (!linux || otherunix)
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestExploreCannotTellWithoutItsTools(t *testing.T) {
+	t.Parallel()
+	for _, tool := range []string{"ps", "lsof"} {
+		x := newExploring(t)
+		if err := os.WriteFile(filepath.Join(x.dir, tool), []byte("#!/bin/sh\nexit 126"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		x.expect(exploreRows+"--drive 'program enqueue' -- program in-order", 1, "could not tell: .*"+tool+" has failed.*install it")
+	}
+}

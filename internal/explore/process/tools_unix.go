@@ -1,0 +1,91 @@
+//go:build unix
+
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/lists"
+)
+
+// toolLimit is how long ps and lsof may take.
+const toolLimit = 30 * time.Second
+
+// ask returns the output of a tool of the system. If the PATH lacks the tool, it is taken from dir, where macOS has it.
+func ask(dir, tool string, args ...string) (string, error) {
+	path, err := exec.LookPath(tool)
+	if err != nil {
+		path = dir + "/" + tool
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), toolLimit)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, path, args...)
+	cmd.Env = append(os.Environ(), "LC_ALL=C")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // out of reach of Ctrl-C
+	cmd.WaitDelay = time.Second
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("%s has failed (%w): install it, or allow it in your sandbox", tool, err)
+	}
+	return string(out), err
+}
+
+// psMembers asks ps for the wanted processes.
+func psMembers(wanted func(pid int) bool) (all []member, err error) {
+	// Each column has its own -o, because BSD takes all that follows "=" for a heading.
+	out, err := ask("/bin", "ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "stat=", "-o", "time=")
+	for line := range strings.Lines(out) {
+		var m member
+		var state, cpu string
+		if _, err := fmt.Sscan(line, &m.pid, &m.parent, &m.group, &state, &cpu); err != nil {
+			continue
+		}
+		hasEnded := state[0] == 'Z' && !strings.Contains(state, "l") // l stands for further threads
+		if !hasEnded && wanted(m.pid) {
+			m.cpu = parseCPU(cpu)
+			all = append(all, m)
+		}
+	}
+	return all, err
+}
+
+// parseCPU reads a time of ps. macOS prints minutes:seconds with a fraction, and POSIX [days-]hours:minutes:seconds.
+func parseCPU(text string) (sum time.Duration) {
+	parts := strings.Split(strings.Replace(text, "-", ":", 1), ":")
+	for i, unit := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
+		if i < len(parts) {
+			n, _ := strconv.ParseFloat(parts[len(parts)-1-i], 64) // a process that is ending may have no time
+			sum += time.Duration(n * float64(unit))
+		}
+	}
+	return sum
+}
+
+// lsofSockets asks lsof for the TCP sockets of processes.
+func lsofSockets(members []member) (sockets []tcpSocket, err error) {
+	pids := lists.Map(members, func(m member) string { return strconv.Itoa(m.pid) })
+	out, err := ask("/usr/sbin", "lsof", "-n", "-P", "-w", "-a", "-p", strings.Join(pids, ","), "-iTCP", "-Ts", "-FnT")
+	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == 1 && len(exit.Stderr) == 0 {
+		err = nil // a process has no socket, or has ended
+	}
+	// Each socket has a line such as n127.0.0.1:50000->127.0.0.1:9092, and then one with its state.
+	for line := range strings.SplitSeq(out, "\n") {
+		switch {
+		case strings.HasPrefix(line, "n"):
+			local, _, _ := strings.Cut(line, "->")
+			port, _ := strconv.Atoi(local[strings.LastIndexByte(local, ':')+1:]) // it is * until the socket is bound
+			sockets = append(sockets, tcpSocket{port: port})
+		case line == "TST=LISTEN" && len(sockets) > 0:
+			sockets[len(sockets)-1].listens = true
+		}
+	}
+	return sockets, err
+}
