@@ -8,9 +8,6 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -20,8 +17,6 @@ import java.util.stream.Stream;
 
 /** The process of minikafka serve, and the commands that are sent to it. */
 final class Server {
-    static final String BINARY = unpack();
-
     final Json started;
     private final Process process;
 
@@ -101,7 +96,7 @@ final class Server {
     }
 
     static Process start(List<Object> arguments) {
-        ProcessBuilder command = new ProcessBuilder(words(List.of(BINARY, arguments)).toArray(String[]::new));
+        ProcessBuilder command = new ProcessBuilder(words(List.of(Binary.path(), arguments)).toArray(String[]::new));
         command.environment().remove("MINIKAFKA_CONTROL"); // each cluster has a socket of its own
         try {
             return command.start();
@@ -120,22 +115,5 @@ final class Server {
 
     static Stream<String> lines(InputStream in) {
         return new BufferedReader(new InputStreamReader(in, UTF_8)).lines();
-    }
-
-    /** Copies the binary for this system out of the jar. */
-    private static String unpack() {
-        String os = System.getProperty("os.name").toLowerCase();
-        String system = os.startsWith("windows") ? "windows" : os.startsWith("mac") ? "darwin" : "linux";
-        String processor = System.getProperty("os.arch").equals("aarch64") ? "arm64" : "amd64";
-        String name = system.equals("windows") ? "minikafka.exe" : "minikafka";
-        try (InputStream binary = Minikafka.class.getResourceAsStream(system + "-" + processor + "/" + name)) {
-            Path copy = Files.createTempFile("", name);
-            copy.toFile().deleteOnExit();
-            Files.copy(binary, copy, StandardCopyOption.REPLACE_EXISTING);
-            copy.toFile().setExecutable(true);
-            return copy.toString();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }
