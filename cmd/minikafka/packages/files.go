@@ -4,15 +4,22 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"compress/flate"
 	"compress/gzip"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/paths"
 )
+
+// compression is the level that archive/zip uses. Higher ones take longer, and save next to nothing.
+const compression = 5
 
 // file is a file in a package.
 type file struct {
@@ -25,11 +32,11 @@ type file struct {
 func read(pairs ...string) ([]file, error) {
 	var files []file
 	for i := 0; i < len(pairs); i += 2 {
-		paths, _ := filepath.Glob(pairs[i])
-		if len(paths) == 0 {
+		found := paths.Matching(filepath.Dir(pairs[i]), filepath.Base(pairs[i]))
+		if len(found) == 0 {
 			return nil, fmt.Errorf("%s: %w", pairs[i], fs.ErrNotExist)
 		}
-		for _, path := range paths {
+		for _, path := range found {
 			content, err := os.ReadFile(path)
 			if err != nil {
 				return nil, err
@@ -80,21 +87,39 @@ func (b builder) announce(name string) string {
 func packZip(packed *bytes.Buffer, files []file, modified time.Time) error {
 	archive := zip.NewWriter(packed)
 	for _, f := range files {
-		header := &zip.FileHeader{Name: f.name, Method: zip.Deflate, Modified: modified}
-		header.SetMode(f.mode)
-		entry, err := archive.CreateHeader(header)
-		if err != nil {
-			return err
-		}
-		if _, err := entry.Write(f.content); err != nil {
+		if err := addToZip(archive, f, modified); err != nil {
 			return err
 		}
 	}
 	return archive.Close()
 }
 
+// addToZip compresses a file first, so that its header has its sizes. Otherwise they would follow in a data descriptor,
+// which PyPI refuses.
+func addToZip(archive *zip.Writer, f file, modified time.Time) error {
+	var compressed bytes.Buffer
+	deflate, _ := flate.NewWriter(&compressed, compression) // the level is valid
+	_, err := deflate.Write(f.content)
+	if err := errors.Join(err, deflate.Close()); err != nil {
+		return err
+	}
+	const withDeflate = 20 // version 2.0 of the format
+	header := &zip.FileHeader{
+		Name: f.name, Method: zip.Deflate, CreatorVersion: withDeflate, ReaderVersion: withDeflate, CRC32: crc32.ChecksumIEEE(f.content),
+		CompressedSize64: uint64(compressed.Len()), UncompressedSize64: uint64(len(f.content)),
+	}
+	header.SetModTime(modified) //nolint:staticcheck // CreateRaw ignores the field Modified.
+	header.SetMode(f.mode)
+	entry, err := archive.CreateRaw(header)
+	if err != nil {
+		return err
+	}
+	_, err = compressed.WriteTo(entry)
+	return err
+}
+
 func packTar(packed *bytes.Buffer, files []file, modified time.Time) error {
-	compressed := gzip.NewWriter(packed)
+	compressed, _ := gzip.NewWriterLevel(packed, compression) // the level is valid
 	archive := tar.NewWriter(compressed)
 	for _, f := range files {
 		header := &tar.Header{Name: f.name, Size: int64(len(f.content)), Mode: int64(f.mode), ModTime: modified}

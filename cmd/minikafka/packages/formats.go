@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
@@ -39,7 +40,11 @@ func (b builder) image() error {
 // python writes a wheel for each platform. Their format is described at
 // https://packaging.python.org/en/latest/specifications/binary-distribution-format.
 func (b builder) python() error {
-	info := "minikafka-" + b.version + ".dist-info/"
+	version, err := pythonVersion(b.version)
+	if err != nil {
+		return err
+	}
+	info := "minikafka-" + version + ".dist-info/"
 	files, err := read(
 		wrappers+"/python/METADATA", info+"METADATA",
 		wrappers+"/python/entry_points.txt", info+"entry_points.txt",
@@ -48,11 +53,11 @@ func (b builder) python() error {
 	if err != nil {
 		return err
 	}
-	readme, err := os.ReadFile("docs/PYTHON.md")
+	readme, err := b.description("PYTHON.md")
 	if err != nil {
 		return err
 	}
-	files[0].setVersion(b.version)
+	files[0].setVersion(version)
 	files[0].content = append(files[0].content, readme...)
 	files = append(files, b.licensesIn(info)...)
 	for _, p := range b.platforms {
@@ -71,7 +76,7 @@ func (b builder) python() error {
 			record += fmt.Sprintf("%s,sha256=%s,%d\n", f.name, base64.RawURLEncoding.EncodeToString(sum[:]), len(f.content))
 		}
 		files = append(files, file{info + "RECORD", []byte(record + info + "RECORD,,\n"), 0o644})
-		if err := b.write("minikafka-"+b.version+"-py3-none-"+p.wheel+".whl", files); err != nil {
+		if err := b.write("minikafka-"+version+"-py3-none-"+p.wheel+".whl", files); err != nil {
 			return err
 		}
 	}
@@ -82,12 +87,19 @@ func (b builder) python() error {
 func (b builder) node() error {
 	files, err := read(
 		wrappers+"/node/package.json", "package/package.json",
-		wrappers+"/node/*.[jt]s", "package/",
-		"docs/NODE.md", "package/README.md")
+		wrappers+"/node/*.[jt]s", "package/")
+	if err != nil {
+		return err
+	}
+	readme, err := b.description("NODE.md")
 	if err != nil {
 		return err
 	}
 	files[0].setVersion(b.version)
+	if strings.Contains(b.version, "-") { // npm publishes a prerelease only with a tag of its own
+		files[0].content = bytes.Replace(files[0].content, []byte("{"), []byte("{\n  "+`"publishConfig": { "tag": "next" },`), 1)
+	}
+	files = append(files, file{"package/README.md", readme, 0o644})
 	files = append(files, b.licensesIn("package")...)
 	for _, p := range b.platforms {
 		binary, err := b.executable(p, "package/bin/"+p.node)

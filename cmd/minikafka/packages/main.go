@@ -17,6 +17,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/paths"
 )
 
 const (
@@ -50,15 +52,17 @@ type builder struct {
 	platforms []platform
 	dist      string // the folder for them
 	licenses  []file
+	quick     bool // the commands for other systems are not optimized
 }
 
 func main() {
 	host := flag.Bool("host", false, "build for this system only")
 	parent := flag.String("in", ".", "the `folder` in which dist is created")
+	quick := flag.Bool("quick", false, "do not optimize the commands for other systems; such packages are only for tests")
 	flag.Parse()
-	b := builder{version: version(), platforms: platforms(), dist: filepath.Join(*parent, "dist")}
+	b := builder{version: version(), platforms: platforms(), dist: filepath.Join(*parent, "dist"), quick: *quick}
 	if *host {
-		b.platforms = slices.DeleteFunc(b.platforms, func(p platform) bool { return p.os != runtime.GOOS || p.arch != runtime.GOARCH })
+		b.platforms = slices.DeleteFunc(b.platforms, platform.isForeign)
 	}
 	var err error
 	b.licenses, err = licenses(b.platforms)
@@ -96,7 +100,11 @@ func (b builder) build(kinds []string) error {
 		return err
 	}
 	for _, p := range b.platforms {
-		build := exec.Command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", b.binary(p), "./cmd/minikafka")
+		build := exec.Command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", b.binary(p))
+		if b.quick && p.isForeign() {
+			build.Args = append(build.Args, "-gcflags=all=-N -l -dwarf=false") // as in .ci/run
+		}
+		build.Args = append(build.Args, "./cmd/minikafka")
 		build.Env = p.environ()
 		if err := execute(build); err != nil {
 			return err
@@ -129,6 +137,8 @@ func (p platform) environ() []string {
 	return append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.os, "GOARCH="+p.arch)
 }
 
+func (p platform) isForeign() bool { return p.os != runtime.GOOS || p.arch != runtime.GOARCH }
+
 func (p platform) command() string {
 	if p.os == "windows" {
 		return "minikafka.exe"
@@ -138,12 +148,8 @@ func (p platform) command() string {
 
 // checksums writes the checksums of all packages, for sha256sum --check.
 func (b builder) checksums() error {
-	paths, err := filepath.Glob(filepath.Join(b.dist, "minikafka-*"))
-	if err != nil {
-		return err
-	}
 	var sums bytes.Buffer
-	for _, path := range paths {
+	for _, path := range paths.Matching(b.dist, "minikafka-*") {
 		content, err := os.ReadFile(path)
 		if err != nil {
 			return err

@@ -7,12 +7,16 @@
   <description>A small Apache Kafka for tests, whose brokers you can crash</description>
   <url>https://github.com/minikafka/minikafka</url>
   <licenses>
-    <license><name>Apache-2.0</name></license>
+    <license><name>Apache-2.0</name><url>https://www.apache.org/licenses/LICENSE-2.0.txt</url></license>
   </licenses>
   <developers>
-    <developer><name>The minikafka authors</name></developer>
+    <developer><name>The minikafka authors</name><url>https://github.com/minikafka/minikafka</url></developer>
   </developers>
-  <scm><url>https://github.com/minikafka/minikafka</url></scm>
+  <scm>
+    <connection>scm:git:https://github.com/minikafka/minikafka.git</connection>
+    <developerConnection>scm:git:ssh://git@github.com/minikafka/minikafka.git</developerConnection>
+    <url>https://github.com/minikafka/minikafka</url>
+  </scm>
 
   <properties>
     <maven.compiler.release>11</maven.compiler.release>
@@ -75,7 +79,8 @@
           <plugin>
             <groupId>org.sonatype.central</groupId>
             <artifactId>central-publishing-maven-plugin</artifactId>
-            <version>0.8.0</version>
+            <!-- Older versions fail on the Central Portal's response to an upload. -->
+            <version>0.11.0</version>
             <extensions>true</extensions>
           </plugin>
         </plugins>
