@@ -20,7 +20,7 @@ func (n *Node) ID() int32 { return n.node.ID() }
 // Addrs returns the host:port of each of a broker's listeners, by listener name.
 func (n *Node) Addrs() map[string]string { return n.node.Addrs() }
 
-// Addr returns the broker's host:port, which stays the same through restarts.
+// Addr returns the broker's host:port. Only [Node.RestartAt] changes it.
 func (n *Node) Addr() string { return n.node.Addr() }
 
 // State reports whether the node is running or paused and, if it is down, how
@@ -45,6 +45,20 @@ func (n *Node) Shutdown() { n.t.Helper(); check(n.t, n.faults.Shutdown()) }
 // Restart starts a node that is down, with its id, address and files, and returns
 // when clients can use it.
 func (n *Node) Restart() { n.t.Helper(); check(n.t, n.faults.Restart()) }
+
+// RestartAs is [Node.Restart] for a broker that returns as another version of Kafka, such as "4.4". The
+// cluster keeps its feature levels, so start it with the oldest [KafkaVersion] that the test needs.
+func (n *Node) RestartAs(kafkaVersion string) {
+	n.t.Helper()
+	check(n.t, n.faults.RestartWith(kafkaVersion, ""))
+}
+
+// RestartAt is [Node.Restart] for a broker that returns at another host:port, as a pod that has moved
+// does. "127.0.0.1:0" means a free port. Of several listeners, only the first one moves.
+func (n *Node) RestartAt(address string) {
+	n.t.Helper()
+	check(n.t, n.faults.RestartWith("", address))
+}
 
 // Stop is another name for [Node.Shutdown].
 func (n *Node) Stop() { n.t.Helper(); n.Shutdown() }

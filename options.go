@@ -65,8 +65,14 @@ func ControllerConfig(name, value string) Option {
 	return func(o *cluster.Options) { set(&o.ControllerConfigs, name, value) }
 }
 
+// KafkaVersion lets the brokers speak as a release of Apache Kafka from 2.1 to 4.4, which is the default. They
+// offer its requests up to its versions, and a new cluster has its feature levels.
+func KafkaVersion(version string) Option {
+	return func(o *cluster.Options) { o.KafkaVersion = version }
+}
+
 // Feature sets the level of a Kafka feature, such as transaction.version, in a new cluster. The
-// defaults are those of Apache Kafka 4.4.0.
+// defaults are those of the [KafkaVersion].
 func Feature(name string, level int16) Option {
 	return func(o *cluster.Options) { set(&o.Features, name, level) }
 }

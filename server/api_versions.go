@@ -8,8 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -28,8 +26,13 @@ func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, 
 		resp.ErrorCode = broker.ErrorCode(err)
 		return resp, nil
 	}
-	resp.ApiKeys = lists.Map(r.Broker.APIs, offered)
-	supported := election.SupportedFeatures
+	speaks := r.Broker.Config.Release
+	for _, a := range r.Broker.APIs {
+		if offer := offered(r.Broker, &a); offer.MaxVersion >= offer.MinVersion {
+			resp.ApiKeys = append(resp.ApiKeys, offer)
+		}
+	}
+	supported := speaks.Features
 	for _, name := range slices.Sorted(maps.Keys(supported)) {
 		f := kmsg.ApiVersionsResponseSupportedFeature{Name: name, MinVersion: supported[name].Min, MaxVersion: supported[name].Max}
 		if q.Version >= 4 || f.MinVersion > 0 {
@@ -39,7 +42,7 @@ func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, 
 	image := r.Broker.Image()
 	resp.FinalizedFeaturesEpoch = image.FeaturesEpoch
 	for _, name := range slices.Sorted(maps.Keys(image.Features)) {
-		if level := image.Features[name]; level > 0 {
+		if level := image.Features[name]; level > 0 && speaks.Usable(name) {
 			f := kmsg.ApiVersionsResponseFinalizedFeature{Name: name, MinVersionLevel: level, MaxVersionLevel: level}
 			resp.FinalizedFeatures = append(resp.FinalizedFeatures, f)
 		}
@@ -63,15 +66,19 @@ func checkApiVersions(b *broker.Broker, q *kmsg.ApiVersionsRequest) error {
 }
 
 // unsupportedApiVersions answers a request of an unknown version: in version 0, with the
-// versions of ApiVersions alone.
-func unsupportedApiVersions(a *broker.API) kmsg.Response {
+// versions of ApiVersions alone. Before KIP-511, which has added v3, the list was empty.
+func unsupportedApiVersions(offer kmsg.ApiVersionsResponseApiKey) kmsg.Response {
 	resp := kmsg.NewPtrApiVersionsResponse()
 	resp.Version = 0
 	resp.ErrorCode = kerr.UnsupportedVersion.Code
-	resp.ApiKeys = append(resp.ApiKeys, offered(*a))
+	if offer.MaxVersion >= 3 {
+		resp.ApiKeys = append(resp.ApiKeys, offer)
+	}
 	return resp
 }
 
-func offered(a broker.API) kmsg.ApiVersionsResponseApiKey {
-	return kmsg.ApiVersionsResponseApiKey{ApiKey: int16(a.Key), MinVersion: a.Min, MaxVersion: a.Max}
+// offered returns the versions of a request that the broker's release offers to clients. The range may be empty.
+// minikafka's own requests need no connection, and can use all versions.
+func offered(b *broker.Broker, a *broker.API) kmsg.ApiVersionsResponseApiKey {
+	return kmsg.ApiVersionsResponseApiKey{ApiKey: int16(a.Key), MinVersion: a.Min, MaxVersion: min(a.Max, b.Config.Release.Newest(a.Key))}
 }

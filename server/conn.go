@@ -269,12 +269,12 @@ func (c *conn) answer(frame []byte) error {
 		return err
 	}
 	a := c.server.Find(h.Key)
-	if a == nil || h.Version < a.Served || h.Version > a.Max {
+	if a == nil || h.Version < a.Served || h.Version > offered(c.server.Broker, a).MaxVersion {
 		if h.Key != int16(kmsg.ApiVersions) {
 			c.auditDropped(frame)
 			return c.unserved(h, a)
 		}
-		return c.send(h.CorrelationID, unsupportedApiVersions(a), false)
+		return c.send(h.CorrelationID, unsupportedApiVersions(offered(c.server.Broker, a)), false)
 	}
 	if c.clientID != string(h.ClientID) {
 		c.clientID = string(h.ClientID)

@@ -20,9 +20,9 @@ func (c *conn) unserved(h wire.Header, a *broker.API) error {
 	case a != nil && h.Version < a.Served:
 		r.Warn("a client's request is too old for Kafka 4, so its connection is closed, as Kafka does: "+
 			"upgrade the client, or set a newer protocol version in it", "oldestVersion", a.Served)
-	case a != nil:
-		r.Warn("a client's request is too new for Kafka 4.4, so its connection is closed, as Kafka does: "+
-			"let the client ask for the versions", "newestVersion", a.Max)
+	case a != nil && offered(r.Broker, a).MaxVersion >= a.Served:
+		r.Warn("a client's request is too new for Kafka "+r.Broker.Config.Release.Name+", so its connection is closed, as Kafka does: "+
+			"let the client ask for the versions", "newestVersion", offered(r.Broker, a).MaxVersion)
 	case kmsg.RequestForKey(h.Key) != nil:
 		r.Warn("a client's request is not served, so its connection is closed, as Kafka does with requests that it does not offer: " +
 			"let the client send only those that ApiVersions lists")

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/interference"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/audit"
@@ -61,7 +62,7 @@ func (s *Server) Produce(ctx context.Context, topic string, partition int32, ack
 		return -1, err
 	}
 	got := answer.(*kmsg.ProduceResponse).Topics[0].Partitions[0]
-	if err = kerr.ErrorForCode(got.ErrorCode); err != nil && got.ErrorMessage != nil {
+	if err = errorcode.Err(got.ErrorCode); err != nil && got.ErrorMessage != nil {
 		err = fmt.Errorf("%w: %s", err, *got.ErrorMessage)
 	}
 	return got.BaseOffset, err

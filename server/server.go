@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/server/acls"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/quotas"
@@ -56,6 +57,9 @@ func Start(c broker.Config) (*Server, error) {
 
 func newServer(c broker.Config) *Server {
 	s := &Server{accepting: make(chan struct{}), buffers: &sync.Pool{}}
+	if c.Release == nil {
+		c.Release, _ = release.Find(release.Latest)
+	}
 	s.Broker = broker.New(c)
 	s.sessions = recordapi.NewFetchSessions(int(s.Settings.MaxIncrementalFetchSessionCacheSlots))
 	s.acls, s.meters = acls.New(s.Settings), quotas.New(s.Settings)

@@ -17,6 +17,7 @@ import (
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/internal/serverconfig"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/security"
@@ -39,6 +40,7 @@ type serveFlags struct {
 	topics      []string
 	set         []string
 	features    []string
+	version     string
 	timings     string
 	engine      string
 	readyFile   string
@@ -84,6 +86,7 @@ func (f *serveFlags) register(cmd *cobra.Command, listen string) {
 	flags.StringArrayVar(&f.topics, "topic", nil, "create a topic: `name`, name:partitions or name:partitions:replicas (more forms: minikafka topics create --help); may be repeated")
 	flags.StringArrayVar(&f.set, "set", nil, "set a Kafka config: `key=value` for all nodes, 2:key=value for broker 2, or controller:key=value; may be repeated")
 	flags.StringArrayVar(&f.features, "feature", nil, "set the level of a Kafka feature in a new cluster: `name=level`; may be repeated")
+	versionFlag(flags, &f.version)
 	flags.StringVar(&f.timings, "timings", "fast", "`speed` at which failures are noticed: fast (within a second) or kafka (Kafka's default timeouts)")
 	flags.StringVar(&f.engine, "engine", "", "`name` of the brokers to run: minikafka, or kafka for the Apache Kafka in $KAFKA_HOME (default: $MINIKAFKA_ENGINE, or minikafka)")
 	flags.StringVar(&f.readyFile, "ready-file", "", "write the value for bootstrap.servers to this `file` as soon as clients can connect")
@@ -113,6 +116,10 @@ func (f *serveFlags) remember(flags *pflag.FlagSet) {
 	if !flags.Changed("controllers") {
 		f.controllers = len(stored.Controllers)
 	}
+}
+
+func versionFlag(flags *pflag.FlagSet, version *string) {
+	flags.StringVar(version, "kafka-version", "", "let the brokers speak as this `version` of Kafka, from 2.1 on (default: "+release.Latest+")")
 }
 
 func parentFlag(flags *pflag.FlagSet, withParent *bool) {
@@ -156,6 +163,7 @@ func (f *serveFlags) options() (cluster.Options, error) {
 	o := cluster.NewOptions()
 	o.Brokers, o.BrokerIDs, o.Racks, o.Controllers = f.brokers, f.brokerIDs, f.racks, f.controllers
 	o.Engine, o.Listen, o.Advertise, o.DataDir, o.TLS = f.engine, addresses(f.listen...), addresses(f.advertise...), f.dataDir, f.tls
+	o.KafkaVersion = f.version
 	for i, rack := range o.Racks {
 		o.Racks[i] = strings.TrimSpace(rack)
 	}

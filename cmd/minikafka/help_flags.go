@@ -16,7 +16,7 @@ type flagGroup struct {
 
 // The groups that serve, run and explore share. Each command shows those flags of a group that it has.
 var (
-	clusterGroup  = flagGroup{"Cluster", "topic brokers set timings console engine"}
+	clusterGroup  = flagGroup{"Cluster", "topic brokers set kafka-version timings console engine"}
 	storageGroup  = flagGroup{"Keeping data", "data-dir no-sync accept-loss"}
 	settingsGroup = flagGroup{"Settings of an existing Kafka broker", "config from-env"}
 	networkGroup  = flagGroup{"Addresses and security", "listen advertise listener tls user"}

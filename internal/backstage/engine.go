@@ -91,6 +91,7 @@ type Node interface {
 	PowerOff() error
 	Shutdown() error
 	Restart() error
+	RestartWith(kafkaVersion, listen string) error
 	Pause() error
 	Resume() error
 	CloseClientConnections() error

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -29,7 +30,7 @@ func ask[R kmsg.Response](ctx context.Context, c engine.Cluster, find func() (en
 		answer, err = backstage.Of(c).Ask(ctx, broker.ID(), q)
 		if err == nil {
 			resp = answer.(R)
-			err = kerr.ErrorForCode(code(resp))
+			err = errorcode.Err(code(resp))
 		}
 		again := kerr.IsRetriable(err) || errors.Is(err, cluster.ErrNotRunning)
 		return !again || ctx.Err() != nil

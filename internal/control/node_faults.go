@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/spf13/pflag"
+
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -44,6 +46,24 @@ func stopping(do func(backstage.Node) error, now string) change {
 		}
 		return now, do(backstage.NodeOf(n))
 	}
+}
+
+func restartFlags(flags *pflag.FlagSet, req *Request) {
+	flags.StringVar(&req.KafkaVersion, "kafka-version", "", "let the broker return as this `version` of Kafka")
+	flags.StringVar(&req.Listen, "listen", "", "let the broker return at this `host:port`; port 0 means a free one")
+}
+
+func (e *Executor) restart(req Request) (string, any, error) {
+	if req.KafkaVersion == "" && req.Listen == "" {
+		return onNodes(isDown, restart)(e, req)
+	}
+	if nodes, err := findNodes(e.cluster, req.Args, isDown); err == nil && len(nodes) == 0 {
+		return "", nil, badRequest("no such broker is down: end one first with crash or shutdown")
+	}
+	return onNodes(isDown, func(n engine.Node) (string, error) {
+		err := backstage.NodeOf(n).RestartWith(req.KafkaVersion, req.Listen)
+		return "is running again on " + n.Addr(), err
+	})(e, req)
 }
 
 func restart(n engine.Node) (string, error) {

@@ -37,6 +37,9 @@ type Request struct {
 	// Reading and Contains are for records.
 	Reading  *cluster.Reading `json:"reading,omitempty"`
 	Contains string           `json:"contains,omitempty"`
+	// KafkaVersion and Listen are for restart.
+	KafkaVersion string `json:"kafka_version,omitempty"`
+	Listen       string `json:"listen,omitempty"`
 	// To is for groups reset.
 	To string `json:"to,omitempty"`
 	// Nth, At and Outage are for accidents.

@@ -156,9 +156,8 @@ var Verbs = withAccidents(map[string]Verb{
 	},
 	"restart": {
 		Kind: Repair, needs: backstage.ControlNodes,
-		Group: OfNodes, Use: "restart NODE...", do: onNodes(isDown, restart),
-		Short: "Start a node again with its address and files", Long: nodeHelp,
-		Receiver: OnNode, Go: "Restart",
+		Group: OfNodes, Use: "restart NODE...", Flags: restartFlags, do: (*Executor).restart,
+		Short: "Start a node again with its files; a broker can change its version or address", Long: nodeHelp,
 	},
 	"pause": {
 		Kind: Fault, Undo: "resume", needs: backstage.ControlNodes,

@@ -5,6 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/errorcode"
 )
 
 // The replica ids of those who are not followers.
@@ -70,5 +72,5 @@ func AddPartition(q *kmsg.ListOffsetsRequest, topic string, partition int32, tim
 // Offset returns the offset in the response to an [OffsetRequest].
 func Offset(r *kmsg.ListOffsetsResponse) (int64, error) {
 	p := &r.Topics[0].Partitions[0]
-	return p.Offset, kerr.ErrorForCode(p.ErrorCode)
+	return p.Offset, errorcode.Err(p.ErrorCode)
 }

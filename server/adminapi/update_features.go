@@ -1,6 +1,8 @@
 package adminapi
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
@@ -30,6 +32,10 @@ func UpdateFeatures(r *broker.Request, q *kmsg.UpdateFeaturesRequest) (kmsg.Resp
 		}
 		command.Updates = append(command.Updates, update)
 	}
+	if err := checkReleases(r.Broker, command.Updates); err != nil {
+		resp.ErrorCode, resp.ErrorMessage = describedError(err)
+		return resp, nil
+	}
 	results, err := do[map[string]error](ctx, r.Broker, &command)
 	if err != nil {
 		resp.ErrorCode, resp.ErrorMessage = describedError(err)
@@ -44,4 +50,23 @@ func UpdateFeatures(r *broker.Request, q *kmsg.UpdateFeaturesRequest) (kmsg.Resp
 		r.Broker.Settle(ctx, nil)
 	}
 	return resp, nil
+}
+
+// checkReleases refuses a level that is too new for one of the brokers (FeatureControlManager.reasonNotSupported).
+// It leaves levels that no release has to the controller.
+func checkReleases(b *broker.Broker, updates []election.FeatureUpdate) error {
+	if b.Config.Releases == nil {
+		return nil
+	}
+	for id, release := range b.Config.Releases() {
+		for _, u := range updates {
+			supported := release.Features[u.Name]
+			if supported.Max < u.Level && u.Level <= election.SupportedFeatures[u.Name].Max {
+				why := fmt.Sprintf("Invalid update version %d for feature %s. Broker %d only supports versions %d-%d",
+					u.Level, u.Name, id, supported.Min, supported.Max)
+				return broker.Refuse(election.ErrInvalidUpdateVersion, why)
+			}
+		}
+	}
+	return nil
 }

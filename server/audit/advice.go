@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -144,12 +145,4 @@ func (m *message) againstGivingUp() remedy {
 	return joinRemedies(": ", retries, phrase("the broker returned "+errorName(last.errorCode)))
 }
 
-func errorName(code int16) string {
-	if code == kerr.NotLeaderForPartition.Code {
-		return "NOT_LEADER_OR_FOLLOWER" // Kafka has renamed it
-	}
-	if e := kerr.TypedErrorForCode(code); e != nil && e.Code == code {
-		return e.Message
-	}
-	return fmt.Sprintf("error %d", code)
-}
+func errorName(code int16) string { return errorcode.Name(code) }

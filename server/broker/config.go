@@ -8,6 +8,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/audit"
@@ -39,6 +40,11 @@ type Config struct {
 	Static map[string]string
 	Timing Timing
 	Logger *slog.Logger // nil discards
+
+	// Release is the version of Kafka that the broker speaks as; nil means the latest. Releases, if
+	// set, returns those of all brokers of the cluster.
+	Release  *release.Release
+	Releases func() map[int32]*release.Release
 
 	Network Network
 	// Listeners are where clients connect. Once the broker listens, their addresses are complete.

@@ -30,7 +30,7 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 	if len(brokers) >= maxBrokers {
 		return nil, fmt.Errorf("%w: a cluster has at most %d brokers", ErrArgument, maxBrokers)
 	}
-	config := c.layout.after(lists.Map(brokers, func(n *Node) broker.Config { return n.config }))
+	config := c.layout.after(lists.Map(brokers, (*Node).currentConfig))
 	config.ID = max(config.ID, slices.Max(nodeIDs(brokers))+1)
 	config.Rack = c.layout.brokers[len(brokers)%len(c.layout.brokers)].Rack
 	if id >= 0 {
@@ -53,7 +53,7 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 }
 
 // after returns the config of an added broker, with the first ports after those of the last one
-// that no broker has.
+// that no broker has, and with the last one's release.
 func (l *layout) after(brokers []broker.Config) broker.Config {
 	used := map[string]bool{}
 	for _, b := range brokers {
@@ -67,6 +67,7 @@ func (l *layout) after(brokers []broker.Config) broker.Config {
 		step++
 	}
 	config := l.added
+	config.Release = brokers[len(brokers)-1].Release
 	for _, x := range last {
 		config.Listeners = append(config.Listeners, broker.Listener{
 			Name: x.Name, Protocol: x.Protocol, Listen: laterPort(x.Listen, step), Advertise: laterPort(x.Advertise, step),

@@ -41,7 +41,7 @@ const (
 type Node struct {
 	cluster *Cluster
 	name    fabric.Node
-	config  broker.Config // of a broker
+	config  broker.Config // of a broker; its Release and Listeners change under both turn and mu
 	disk    *disk         // of a broker
 	// turn is held by the verb under way; a channel, because verbs wait.
 	turn chan struct{}
@@ -73,6 +73,7 @@ func (c *Cluster) newBroker(config broker.Config) *Node {
 	if c.files.unnamed != nil { // otherwise clients see the path of the file
 		config.LogDir = "/temporary/" + datadir.BrokerFile(config.ID)
 	}
+	config.Releases = c.releases
 	config.Network = c.network
 	config.Fabric = c.nodes.fabric
 	config.Disk = n.disk.use
@@ -122,8 +123,8 @@ func (n *Node) ID() int32 { return n.name.ID }
 // IsController reports whether the node is a controller, not a broker.
 func (n *Node) IsController() bool { return n.name.Role == fabric.RoleController }
 
-// Addr is the host:port that clients of a broker are told. It stays the same
-// through restarts. Controllers have none.
+// Addr is the host:port that clients of a broker are told. Only
+// [Node.RestartWith] changes it. Controllers have none.
 func (n *Node) Addr() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -190,10 +191,13 @@ func (n *Node) Resume() error {
 // Restart starts the node again with its id, address and file. It returns when
 // clients can use the broker, or when there is an active controller; a node that
 // cannot reach enough controllers for that returns as soon as it is running.
-func (n *Node) Restart() error {
+func (n *Node) Restart() error { return n.rejoin(n.restart) }
+
+// rejoin calls start, and waits as [Node.Restart] says.
+func (n *Node) rejoin(start func() error) error {
 	ctx, cancel := n.cluster.deadline()
 	defer cancel()
-	if err := n.exclusive(ctx, n.restart); err != nil {
+	if err := n.exclusive(ctx, start); err != nil {
 		return err
 	}
 	c := n.cluster

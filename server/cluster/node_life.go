@@ -31,8 +31,8 @@ func (n *Node) restart() (err error) {
 	return n.start()
 }
 
-// start begins a life of the node. It does not wait until clients can use it.
-func (n *Node) start() error {
+// checkDown returns an error unless the node is down, and may be started.
+func (n *Node) checkDown() error {
 	c := n.cluster
 	switch state := n.State(); {
 	case state == Paused:
@@ -44,6 +44,14 @@ func (n *Node) start() error {
 	case !n.IsController() && c.nodes.broker(n.ID()) != n:
 		return fmt.Errorf("%w: %v was removed: add another with AddBroker", ErrUnknownNode, n)
 	}
+	return nil
+}
+
+// start begins a life of the node. It does not wait until clients can use it.
+func (n *Node) start() error {
+	if err := n.checkDown(); err != nil {
+		return err
+	}
 	start := n.startBroker
 	if n.IsController() {
 		start = n.startController
@@ -54,7 +62,7 @@ func (n *Node) start() error {
 		}
 		return fmt.Errorf("minikafka: %w", err) // the layers below name the node
 	}
-	c.stage.Changed.Signal()
+	n.cluster.stage.Changed.Signal()
 	return nil
 }
 

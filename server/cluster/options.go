@@ -59,7 +59,11 @@ type Options struct {
 	// FitReplicas gives internal topics, and those with the default replication factor, no more
 	// replicas than there are brokers. Kafka refuses to create them.
 	FitReplicas bool
-	// Features are the levels of features that differ from Apache Kafka 4.4.0.
+	// KafkaVersion is the release of Apache Kafka that the brokers speak as, from 2.1 to 4.4; "" means 4.4.
+	KafkaVersion string
+	// MaxVersions, if set, further limits the requests that brokers offer, and their versions.
+	MaxVersions func(key int16) (newest int16, offered bool)
+	// Features are the levels of features that differ from those of KafkaVersion.
 	Features map[string]int16
 	// Timings are the timers.
 	Timings Timings

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
@@ -32,6 +33,7 @@ type layout struct {
 	added      broker.Config             // what brokers that are added later have in common
 	controller election.ControllerConfig // what all controllers have in common
 	topics     []Topic
+	release    *release.Release
 	authority  *security.Authority // nil unless the cluster makes its certificates
 	stored     *security.Authority // that of the data directory, or nil
 	tokens     *security.TokenIssuer
@@ -61,7 +63,7 @@ func plan(o Options) (*layout, error) {
 	case o.Timings.Forward <= 0:
 		return nil, badOption("Timings.Forward of %v: it must be positive", o.Timings.Forward)
 	}
-	for _, step := range []func(Options) error{l.planBrokers, l.planListeners, l.planConfigs, l.planFeatures, l.planTopics} {
+	for _, step := range []func(Options) error{l.planBrokers, l.planListeners, l.planConfigs, l.planRelease, l.planFeatures, l.planTopics} {
 		if err := step(o); err != nil {
 			return nil, err
 		}
@@ -322,16 +324,34 @@ func (l *layout) sized() map[string]string {
 	return out
 }
 
+func (l *layout) planRelease(o Options) (err error) {
+	l.release, err = release.Find(o.KafkaVersion)
+	if err != nil {
+		return badOption("%v", err)
+	}
+	if o.MaxVersions != nil {
+		l.release = l.release.Limit(o.MaxVersions)
+	}
+	for i := range l.brokers {
+		l.brokers[i].Release = l.release
+	}
+	return nil
+}
+
 func (l *layout) planFeatures(o Options) error {
-	l.controller.Features = election.DefaultFeatures()
+	l.controller.Features = map[string]int16{}
+	for name, feature := range l.release.Features {
+		l.controller.Features[name] = feature.Default
+	}
 	for _, name := range slices.Sorted(maps.Keys(o.Features)) {
 		level := o.Features[name]
-		r, ok := election.SupportedFeatures[name]
+		r := l.release.Features[name]
+		_, ok := election.SupportedFeatures[name]
 		switch {
 		case !ok:
 			return badOption("unknown feature %q", name)
 		case level < r.Min || level > r.Max:
-			return badOption("feature %s=%d: levels are %d to %d", name, level, r.Min, r.Max)
+			return badOption("feature %s=%d: levels are %d to %d in Kafka %s", name, level, r.Min, r.Max, l.release.Name)
 		}
 		l.controller.Features[name] = level
 	}

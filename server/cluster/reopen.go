@@ -11,6 +11,7 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"
@@ -44,6 +45,10 @@ func (s storedCluster) adopt(o Options) (id string, brokers []broker.Config, err
 	id = cmp.Or(o.ClusterID, d.ClusterID, datadir.NewID())
 	if d.ClusterID != "" && d.ClusterID != id {
 		return "", nil, fmt.Errorf("%w: %s holds the cluster with id %s, not %s", ErrDataDir, s.dir, d.ClusterID, id)
+	}
+	if tooNew := s.layout.release.Unsupported(d.Image.Features); tooNew != "" {
+		return "", nil, fmt.Errorf("%w: %s has feature levels that Kafka %s does not support (%s): set the option KafkaVersion to %s, or choose another directory",
+			ErrDataDir, s.dir, s.layout.release.Name, tooNew, release.OldestFor(d.Image.Features))
 	}
 	s.layout.stored, d.Authority, err = security.KeepAuthority(d.Authority)
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/escape"
 )
 
@@ -182,22 +182,13 @@ func (s *Set) keysOf(names []string) ([]int16, error) {
 	return keys, nil
 }
 
-// maxErrorCode is above all error codes that Kafka has.
-const maxErrorCode = 1000
-
 // codeNamed finds an error code by its name or number.
 func codeNamed(name string) (int16, error) {
 	if code, err := strconv.ParseInt(name, 10, 16); err == nil && code != 0 && code >= -1 {
 		return int16(code), nil
 	}
-	upper := strings.ToUpper(name)
-	if upper == "NOT_LEADER_OR_FOLLOWER" {
-		return kerr.NotLeaderForPartition.Code, nil // its name before Kafka 2.6
-	}
-	for code := int16(-1); code < maxErrorCode; code++ {
-		if e := kerr.TypedErrorForCode(code); e != nil && e.Message == upper {
-			return e.Code, nil
-		}
+	if code, found := errorcode.Named(strings.ToUpper(name)); found {
+		return code, nil
 	}
 	return 0, fmt.Errorf("Fault.Error is %q: use a name of Kafka's protocol, such as NOT_LEADER_OR_FOLLOWER, or a number", name)
 }
@@ -226,6 +217,9 @@ func (f Fault) String() string {
 	say(f.Probability > 0, ", with probability %v", f.Probability)
 	out += ":"
 	say(f.DelayRequest > 0, " request delayed %s", delayText(f.DelayRequest))
+	if code, found := errorcode.Named(strings.ToUpper(f.Error)); found {
+		f.Error = errorcode.Name(code)
+	}
 	say(f.Error != "", " %s", f.Error)
 	say(f.Effect != "", " %s", f.Effect)
 	say(f.TopLevel, " for the whole request")

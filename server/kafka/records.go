@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -58,7 +59,7 @@ func (c *Cluster) produce(ctx context.Context, broker int32, topic string, parti
 		Topics:        []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}},
 	})
 	if err == nil {
-		err = kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
+		err = errorcode.Err(resp.Topics[0].Partitions[0].ErrorCode)
 	}
 	if err != nil {
 		return -1, fmt.Errorf("minikafka: produce to %s/%d on broker %d: %w", topic, partition, broker, err)

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/paths"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/kafka/processes"
 	"github.com/minikafka/minikafka/server/network"
@@ -24,18 +27,11 @@ import (
 // directory. It returns when clients can use every broker and topic.
 func Start(home string, o cluster.Options) (*Cluster, error) {
 	jars, err := findJars(home)
+	if err == nil {
+		err = checkOptions(jars, o)
+	}
 	if err != nil {
 		return nil, err
-	}
-	switch {
-	case o.Network != nil || network.InBubble():
-		return nil, unsupported("processes need TCP and real time")
-	case len(o.Listeners)+len(o.Advertise) > 0:
-		return nil, unsupported("clients of the proxy have one listener and its own addresses")
-	case o.ClusterID != "":
-		return nil, unsupported("the id of its cluster cannot be chosen")
-	case len(o.Listen) > 1:
-		return nil, unsupported("give one address to listen on: the other brokers have the next ports")
 	}
 	front := Config{
 		Config: proxy.Config{Listen: strings.Join(o.Listen, ""), Logger: o.Logger, NoAudit: o.NoAudit},
@@ -88,6 +84,32 @@ func findJars(home string) (string, error) {
 	}
 	return "", fmt.Errorf("%w: %q is not a release of Apache Kafka: set KAFKA_HOME to the directory of an unpacked one, which has libs/kafka-server-*.jar",
 		cluster.ErrOption, home)
+}
+
+// checkOptions refuses the options that processes with these jars cannot follow.
+func checkOptions(jars string, o cluster.Options) error {
+	switch {
+	case o.Network != nil || network.InBubble():
+		return unsupported("processes need TCP and real time")
+	case len(o.Listeners)+len(o.Advertise) > 0:
+		return unsupported("clients of the proxy have one listener and its own addresses")
+	case o.ClusterID != "":
+		return unsupported("the id of its cluster cannot be chosen")
+	case len(o.Listen) > 1:
+		return unsupported("give one address to listen on: the other brokers have the next ports")
+	case o.MaxVersions != nil:
+		return unsupported("the versions of its requests cannot be limited")
+	case o.KafkaVersion == "":
+		return nil
+	}
+	wanted, err := release.Find(o.KafkaVersion)
+	if err != nil {
+		return fmt.Errorf("%w: %w", cluster.ErrOption, err)
+	}
+	if found, _ := fs.Glob(os.DirFS(jars), "kafka-server-"+wanted.Name+".*.jar"); len(found) == 0 {
+		return unsupported("it speaks only as its own version: set KAFKA_HOME to release " + wanted.Name)
+	}
+	return nil
 }
 
 // slower are timers for processes, which several JVMs on a few cores can keep.

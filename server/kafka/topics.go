@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -27,7 +28,7 @@ func (c *Cluster) described(ctx context.Context, topic string) (*kmsg.MetadataRe
 
 // known turns the error code of a topic into an error.
 func known(code int16, topic string) error {
-	err := kerr.ErrorForCode(code)
+	err := errorcode.Err(code)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.InvalidTopicException) {
 		return fmt.Errorf("%w: %s", cluster.ErrUnknownTopic, topic)
 	}
@@ -67,7 +68,7 @@ func (c *Cluster) CreateTopic(t cluster.Topic) error {
 		return fmt.Errorf("minikafka: create topic %s: %w", t.Name, err)
 	}
 	r := resp.(*kmsg.CreateTopicsResponse).Topics[0]
-	if err := kerr.ErrorForCode(r.ErrorCode); err != nil {
+	if err := errorcode.Err(r.ErrorCode); err != nil {
 		if r.ErrorMessage != nil {
 			err = fmt.Errorf("%w (%s)", err, *r.ErrorMessage)
 		}
@@ -79,7 +80,7 @@ func (c *Cluster) CreateTopic(t cluster.Topic) error {
 			if err != nil {
 				return err
 			}
-			if err := kerr.ErrorForCode(m.Topics[0].ErrorCode); err != nil {
+			if err := errorcode.Err(m.Topics[0].ErrorCode); err != nil {
 				return err
 			}
 			for _, p := range m.Topics[0].Partitions {
@@ -140,7 +141,7 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (engine.Nod
 	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
 	if err == nil {
 		r := resp.(*kmsg.ElectLeadersResponse)
-		err = kerr.ErrorForCode(r.ErrorCode)
+		err = errorcode.Err(r.ErrorCode)
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
 				err = errors.Join(err, known(p.ErrorCode, fmt.Sprintf("%s/%d", topic, partition)))

@@ -99,6 +99,14 @@ func (n *Node) Disk(cluster.Disk) error {
 	return unsupported("the disk of a process cannot be broken: use minikafka's own brokers")
 }
 
+// RestartWith is only possible without changes.
+func (n *Node) RestartWith(kafkaVersion, listen string) error {
+	if kafkaVersion == "" && listen == "" {
+		return n.Restart()
+	}
+	return unsupported("a process keeps its version and its address: use minikafka's own brokers")
+}
+
 // Restart starts the process again, and waits until clients can use the broker.
 func (n *Node) Restart() error {
 	c := n.cluster

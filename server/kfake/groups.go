@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -146,7 +146,7 @@ func (c *Cluster) SetGroupConfigs(group string, configs map[string]string) {
 // refusal is the error of an answer, with the broker's message.
 func refusal(code int16, message *string) error {
 	if code == 0 || message == nil {
-		return kerr.ErrorForCode(code)
+		return errorcode.Err(code)
 	}
-	return errors.Join(kerr.ErrorForCode(code), errors.New(*message))
+	return errors.Join(errorcode.Err(code), errors.New(*message))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/kfake"
@@ -76,4 +77,20 @@ func TestRefusalIsExplained(t *testing.T) { //nolint:paralleltest // See above.
 	equal(t, "explanations in the logger", strings.Count(log.String(), "batch is too large"), 1)
 	sendTooMuch()
 	equal(t, "explanations on standard error", strings.Count(written(), "batch is too large"), 1)
+}
+
+// The second protocol of transactions must be off if any of its requests is missing.
+func TestTransactionWithOldVersions(t *testing.T) {
+	t.Parallel()
+	oldProduce := kversion.Stable()
+	oldProduce.SetMaxKeyVersion(0, 11)
+	for _, versions := range []*kversion.Versions{kversion.V2_1_0(), kversion.V3_7_0(), oldProduce, kversion.Stable(), nil} {
+		c := start(t, kfake.SeedTopics(1, "orders"), kfake.MaxVersions(versions))
+		p := connect(t, c, kgo.TransactionalID("writer"))
+		for range 2 {
+			equal(t, "begin", p.BeginTransaction(), nil)
+			equal(t, "produce", p.ProduceSync(patient(t), &kgo.Record{Topic: "orders"}).FirstErr(), nil)
+			equal(t, "commit", p.EndTransaction(patient(t), kgo.TryCommit), nil)
+		}
+	}
 }

@@ -23,13 +23,12 @@ type Opt func(*config)
 
 type config struct {
 	cluster.Options
-	network  listeners
-	seeds    map[string]int32 // the number of partitions, by topic
-	sasl     bool
-	logins   map[login]string // passwords
-	acls     []kmsg.CreateACLsRequestCreation
-	versions *kversion.Versions
-	err      error
+	network listeners
+	seeds   map[string]int32 // the number of partitions, by topic
+	sasl    bool
+	logins  map[login]string // passwords
+	acls    []kmsg.CreateACLsRequestCreation
+	err     error
 }
 
 // newConfig applies options to kfake's defaults.
@@ -148,8 +147,15 @@ func DataDir(dir string) Opt { return func(c *config) { c.DataDir = dir } }
 // SyncWrites syncs each batch to disk.
 func SyncWrites() Opt { return set("log.flush.interval.messages", 1) }
 
-// MaxVersions limits the requests and versions that brokers offer and accept.
-func MaxVersions(v *kversion.Versions) Opt { return func(c *config) { c.versions = v } }
+// MaxVersions limits the requests and versions that brokers offer and accept. It turns off the features that need others.
+func MaxVersions(v *kversion.Versions) Opt {
+	return func(c *config) {
+		c.MaxVersions = nil
+		if v != nil {
+			c.MaxVersions = v.LookupMaxKeyVersion
+		}
+	}
+}
 
 // BrokerConfigs sets configs of all brokers by Kafka's names. An empty value means the default.
 func BrokerConfigs(configs map[string]string) Opt {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -119,7 +120,7 @@ func (c *Cluster) DeleteRecords(topic string, partition int32, offset int64) err
 	if err != nil {
 		return err
 	}
-	return kerr.ErrorForCode(answer.(*kmsg.DeleteRecordsResponse).Topics[0].Partitions[0].ErrorCode)
+	return errorcode.Err(answer.(*kmsg.DeleteRecordsResponse).Topics[0].Partitions[0].ErrorCode)
 }
 
 // BatchRecords decodes the records of a batch.

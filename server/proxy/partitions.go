@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/fetched"
 )
 
@@ -89,7 +90,7 @@ func (p *Proxy) partition(ctx context.Context, topic string, partition int32) (*
 	}
 	for _, t := range m.Topics {
 		if t.ErrorCode != 0 {
-			return nil, kerr.ErrorForCode(t.ErrorCode)
+			return nil, errorcode.Err(t.ErrorCode)
 		}
 		for i := range t.Partitions {
 			if t.Partitions[i].Partition == partition {

@@ -6,8 +6,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/errorcode"
 )
 
 // Quorum asks for the state of the controllers' log.
@@ -19,10 +20,10 @@ func (p *Proxy) Quorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPa
 	}
 	r := resp.(*kmsg.DescribeQuorumResponse)
 	if r.ErrorCode != 0 || len(r.Topics) == 0 || len(r.Topics[0].Partitions) == 0 {
-		return nil, errors.Join(errors.New("proxy: the brokers do not describe the quorum"), kerr.ErrorForCode(r.ErrorCode))
+		return nil, errors.Join(errors.New("proxy: the brokers do not describe the quorum"), errorcode.Err(r.ErrorCode))
 	}
 	of := &r.Topics[0].Partitions[0]
-	return of, kerr.ErrorForCode(of.ErrorCode)
+	return of, errorcode.Err(of.ErrorCode)
 }
 
 // Metadata asks for topics; without any, for all. A broker that is cut off from the controllers

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/log"
 )
@@ -91,7 +92,7 @@ func (r *reading) fetch(ctx context.Context) (*kmsg.FetchResponseTopicPartition,
 	}
 	f := resp.(*kmsg.FetchResponse)
 	a, code := fetched.Partition(f)
-	err = kerr.ErrorForCode(code)
+	err = errorcode.Err(code)
 	switch {
 	case errors.Is(err, kerr.OffsetOutOfRange):
 		start, asked := r.proxy.offset(ctx, r.leader, r.topic, r.partition, offsetSpec{time: fetched.Earliest, replica: fetched.Consumer})

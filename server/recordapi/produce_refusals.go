@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 )
@@ -25,7 +26,7 @@ func (p *producing) warn() {
 		if invalid, is := errors.AsType[*log.ValidationError](part.err); is && len(invalid.Records) > 0 {
 			reason = invalid.Records[0].Message
 		}
-		args := []any{"topic", part.topic, "error", kerr.TypedErrorForCode(broker.ErrorCode(part.err)).Message, "reason", reason}
+		args := []any{"topic", part.topic, "error", errorcode.Name(broker.ErrorCode(part.err)), "reason", reason}
 		if errors.Is(part.err, log.ErrInvalidTimestamp) {
 			args = append(args, "brokerTime", p.arrived.UTC().Format(time.RFC3339))
 		}

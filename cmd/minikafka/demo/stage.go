@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/errorcode"
 )
 
 const topic = "orders"
@@ -148,7 +149,7 @@ func (s *stage) send(opts ...kgo.Opt) (outcome func()) {
 		case err == nil:
 			s.say("producer: acknowledged at offset %d", record.Offset)
 		case is:
-			s.say("producer: gives up after the error %s", refused.Message)
+			s.say("producer: gives up after the error %s", errorcode.Name(refused.Code))
 		default:
 			s.say("producer: gives up, because the connection is broken")
 		}

@@ -82,6 +82,7 @@ const calls = {
   // End of generated calls.
   disk: s => onNodes(`Disk(minikafka.Disk{${s.args.slice(1).map(pair).map(structField).join(', ')}})`)(s),
   isolate: s => onCluster('Split', ...nodesOf(s)),
+  restart,
   split,
   hold: s => `holds[${quote(s.args[0])}] = append(holds[${quote(s.args[0])}], c.HoldReplication(${where(s)}))`,
   release: s => [`for _, release := range holds[${quote(s.args[0])}] {`, '\trelease()', '}'],
@@ -97,6 +98,13 @@ const calls = {
   'topics create': createTopic,
   'topics delete': s => `c.DeleteTopic(${quote(s.args[0])})`,
   produce: s => `c${s.flags?.acks === '1' ? `.WaitLeader(${where(s)})` : ''}.Produce(${where(s)}, ${s.records?.map(record).join(', ')})`,
+}
+
+/** Go changes the version and the address in a restart each. @param {Step} step */
+function restart(step) {
+  const { 'kafka-version': version, listen } = step.flags ?? {}
+  const changes = [version && `RestartAs(${quote(version)})`, version && listen && 'Shutdown()', listen && `RestartAt(${quote(listen)})`]
+  return (version || listen ? changes : ['Restart()']).flatMap(call => call ? onNodes(call)(step) : [])
 }
 
 /** @param {Step} step */

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -16,7 +17,7 @@ import (
 // Clients see these errors as a closed connection. A cluster's own Produce gets them, and
 // tries again after errUnwritten.
 var (
-	errUnwritten  = fmt.Errorf("the leader crashed in an accident: %w", kerr.NotLeaderForPartition)
+	errUnwritten  = fmt.Errorf("the leader crashed in an accident: %w", errorcode.Err(kerr.NotLeaderForPartition.Code))
 	errUnanswered = errors.New("the leader crashed in an accident before it responded")
 )
 

@@ -52,7 +52,7 @@ func (s *Steps) grow(topic string, from, to int) error {
 func (s *Steps) PromptRefresh(within time.Duration) (bool, error) {
 	var traps []*faults.Handle
 	for topic := range s.env.Command.Input.Partitions() {
-		refusal := faults.Fault{APIs: []string{"Fetch"}, Topic: topic, Error: kerr.NotLeaderForPartition.Message}
+		refusal := faults.Fault{APIs: []string{"Fetch"}, Topic: topic, Error: "NOT_LEADER_OR_FOLLOWER"}
 		trap, err := backstage.Of(s.env.Cluster).Faults.Trap(refusal, false)
 		if err != nil {
 			return false, err

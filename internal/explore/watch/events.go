@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/internal/fetched"
@@ -173,9 +174,9 @@ func outcomeOfSend(q *faults.Request, response *kmsg.ProduceResponse, sent judge
 			case failure == nil:
 				return judge.Stored, ""
 			case failure.Retriable:
-				return judge.Interrupted, failure.Message
+				return judge.Interrupted, errorcode.Name(p.ErrorCode)
 			}
-			return judge.Refused, failure.Message
+			return judge.Refused, errorcode.Name(p.ErrorCode)
 		}
 	}
 	return judge.Interrupted, ""

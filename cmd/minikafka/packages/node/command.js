@@ -58,14 +58,14 @@ const pairs = (values = {}, separator = '=') => Object.entries(values).map((pair
 
 /** @param {import('./index').Options} all */
 function clusterFlags(all = {}) {
-  warnOfOptions(all, ['brokers', 'topics', 'configs', 'users', 'tls', 'options'])
-  const { brokers = 3, topics = [], configs, users, tls, options = [] } = all
+  warnOfOptions(all, ['brokers', 'topics', 'configs', 'users', 'tls', 'kafkaVersion', 'options'])
+  const { brokers = 3, topics = [], configs, users, tls, kafkaVersion, options = [] } = all
   const hasCounts = typeof topics === 'object' && !Array.isArray(topics)
   const specs = hasCounts ? Object.entries(topics ?? {}).map(([name, partitions]) => `${name}:${word(partitions)}`) : [topics].flat()
   if (specs.some((spec) => typeof spec === 'object')) {
     throw new TypeError("minikafka: write topics as ['orders:6'], or with replicas and configs as ['orders:6:3,min.insync.replicas=2']")
   }
-  return [...flags({ brokers, topic: specs, set: pairs(configs), user: pairs(users, ':'), tls }), ...options]
+  return [...flags({ brokers, topic: specs, set: pairs(configs), user: pairs(users, ':'), tls, kafkaVersion }), ...options]
 }
 
 /** @typedef {{ bootstrap_servers: string, control: string, client_files: string, limit_ms?: number, stop(): Promise<void> }} Server */

@@ -15,6 +15,7 @@ const node = (cluster, name) => warnOfUnknown({
   async resume() { await cluster.run('resume', name) },
   async shutdown() { await cluster.run('shutdown', name) },
   // End of generated node methods.
+  async restart(options) { await cluster.run('restart', name, ...flags(options)) },
   async stop() { await cluster.run('shutdown', name) },
   async start() { await cluster.run('restart', name) },
   async disk(faults) { await cluster.run('disk', name, ...flags(faults, '')) },

@@ -11,6 +11,8 @@ export interface Options {
   users?: Record<string, string>
   /** Encrypts connections. Clients find the certificates in clientFiles. */
   tls?: boolean
+  /** The version of Kafka that the brokers speak as, such as '3.9'. */
+  kafkaVersion?: string
   /** Other options of `minikafka serve`. */
   options?: string[]
 }
@@ -158,6 +160,8 @@ export interface Node {
   /** Shut a node down cleanly: other brokers lead before it ends. To undo this, call restart. */
   shutdown(): Promise<void>
   // End of generated node methods.
+  /** Start a node again with its files. A broker can return as another version of Kafka, or at another host:port. */
+  restart(options?: { kafkaVersion?: string, listen?: string }): Promise<void>
   /** Another name for shutdown. */
   stop(): Promise<void>
   /** Another name for restart. */

@@ -36,12 +36,14 @@ class Cluster:
         configs: Mapping[str, Any] = {},
         users: Mapping[str, str] = {},
         tls: bool = False,
+        kafka_version: str | None = None,
     ) -> None:
         """Start a cluster. A topic is "name:partitions", users have passwords; for the options see `minikafka serve --help`."""
         if not all(isinstance(option, (str, Path)) for option in options):
             raise TypeError('minikafka: name the arguments, as in Cluster(brokers=3, topics=["orders:1"], configs={...})')
         logins = [f"{name}:{password}" for name, password in users.items()]
         settings = flags(brokers=brokers, topic=topic_specs(topics), set=configs, user=logins, tls=tls or None)
+        settings += flags(kafka_version=kafka_version)
         self._attach(Cluster._start(*settings, *options))
 
     def _attach(self, server: Server) -> None:

@@ -100,6 +100,10 @@ class Node:
 
     # End of generated node methods.
 
+    def restart(self, *, kafka_version: str | None = None, listen: str | None = None) -> None:
+        """Start a node again with its files. A broker can return as another version of Kafka, or at another host:port."""
+        self.cluster.run("restart", self.name, *flags(kafka_version=kafka_version, listen=listen))
+
     def stop(self) -> None:
         """Another name for shutdown."""
         self.shutdown()

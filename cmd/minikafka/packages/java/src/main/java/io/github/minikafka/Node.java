@@ -63,6 +63,21 @@ public final class Node {
 
     // End of generated node methods.
 
+    /** Start a node again with its address and files. */
+    public void restart() {
+        cluster.run("restart", name);
+    }
+
+    /** Start a broker again as another version of Kafka, such as "4.4". */
+    public void restartAs(String kafkaVersion) {
+        cluster.run("restart", name, "--kafka-version=" + kafkaVersion);
+    }
+
+    /** Start a broker again at another host:port. Port 0 means a free one. */
+    public void restartAt(String address) {
+        cluster.run("restart", name, "--listen=" + address);
+    }
+
     /** Another name for {@link #shutdown}. */
     public void stop() {
         shutdown();

@@ -21,6 +21,11 @@ public final class Options {
         return "--set=" + name + "=" + value;
     }
 
+    /** The version of Kafka that the brokers speak as, such as "3.9". */
+    public static String kafkaVersion(String version) {
+        return "--kafka-version=" + version;
+    }
+
     /** Clients must then authenticate with SASL. {@link Minikafka#clientProperties} has what they need. */
     public static String user(String name, String password) {
         return "--user=" + name + ":" + password;
