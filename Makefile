@@ -78,7 +78,7 @@ verdicts: ## Compare the verdicts of explore with the books of 900 generated pro
 	MINIKAFKA_SEED=1 MINIKAFKA_SEEDS=75 $(GO) test -count=1 -v -timeout 60m ./internal/explore/generated | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'
 
 report-card: ## Test all clients through failovers, and write docs/evidence/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
-	cd integration && $(GO) test -count=1 -timeout 30m -parallel 6 ./reportcard -run TestReportCard -client=all -update
+	cd integration && $(GO) test -count=1 -timeout 60m -parallel 2 ./reportcard -run TestReportCard -client=all -update
 
 books: ## Compare the audit with the books of ten clients in chaos, for 100 seeds (needs the same)
 	cd integration && MINIKAFKA_SEEDS=100 $(GO) test -count=1 -timeout 120m -parallel 6 ./reportcard -run TestBooks -v | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'

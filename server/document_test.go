@@ -10,6 +10,9 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/release"
 )
 
 var updateReadme = flag.Bool("update", false, "write the list of requests into docs/reference/REQUESTS.md")
@@ -70,6 +73,22 @@ func TestMissingRequests(t *testing.T) {
 			if served := slices.Contains(Keys(), key); served == named {
 				t.Errorf("%s: served: %v, listed as missing: %v", key.Name(), served, named)
 			}
+		}
+	}
+}
+
+// The table of releases must not hide a request or a feature of the latest one.
+func TestLatestReleaseHasEverything(t *testing.T) {
+	t.Parallel()
+	latest, _ := release.Find(release.Latest)
+	for _, a := range apis(nil) {
+		if got := latest.Newest(a.Key); got != a.Max {
+			t.Errorf("%s is served up to v%d, but internal/release/changes.go says %d", a.Key.Name(), a.Max, got)
+		}
+	}
+	for name, levels := range election.SupportedFeatures {
+		if got := latest.Features[name]; got != (release.Feature{Min: levels.Min, Max: levels.Max, Default: levels.Max}) {
+			t.Errorf("%s has the levels %v, but internal/release/changes.go says %v", name, levels, got)
 		}
 	}
 }

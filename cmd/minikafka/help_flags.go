@@ -60,6 +60,7 @@ var unusableFlags = map[string]string{
 	"accident leader-moves":  "outage",
 	"accident write-refused": "outage",
 	"demo":                   "control json",
+	"report-card":            "control",
 	"verbs":                  "control",
 	"version":                "control json",
 	"help":                   "control json",

@@ -46,6 +46,8 @@ func TestMain(m *testing.M) {
 		child := exec.Command(os.Args[0], os.Args[2:]...)
 		child.Stdout, child.Stderr = os.Stdout, os.Stderr
 		_ = child.Run() // the test kills this process first
+	case len(os.Args) == 5 && os.Args[1] == asAdapter:
+		os.Exit(adapt(os.Args[2], os.Args[3], os.Args[4]))
 	case len(os.Args) > 2 && os.Args[1] == asService:
 		fmt.Fprintln(os.Stdout, os.Getenv("KAFKA_BOOTSTRAP_SERVERS"))
 		if code := produce(os.Args[2], os.Args[3:]); code != 0 {

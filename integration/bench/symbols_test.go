@@ -98,6 +98,7 @@ func TestRootPackageImportsNothingOfTheCommand(t *testing.T) {
 		root + "/internal/explore/export",
 		root + "/internal/explore/process",
 		root + "/internal/explore/supervisor",
+		root + "/internal/reportcard",
 	}
 	for edge := range strings.SplitSeq(edges, "\n") {
 		if _, imported, _ := strings.Cut(edge, " imports "); slices.Contains(unwanted, imported) {

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -111,19 +112,29 @@ func (x *repeater) step(values []int) {
 		x.producer = start(x.t, x.program, "produce", x.front.Bootstrap())
 	}
 	for _, n := range values {
-		fmt.Fprintln(x.producer.in, max(n, 0)%partitions, n)
+		fmt.Fprintln(x.producer.In, max(n, 0)%partitions, n)
 		x.values = append(x.values, strconv.Itoa(n))
 	}
 	isStored := func() bool { return len(x.Records(topic)) >= len(x.values) }
-	await(starting, func() bool { return isStored() || x.producer.failure() != "" })
+	await(starting, func() bool { return isStored() || x.failure() != "" })
 	if !isStored() {
-		x.t.Fatalf("%d of %d records are stored, and the producer says %q:\n%v", len(x.Records(topic)), len(x.values), x.producer.failure(), x.front.Audit())
+		x.t.Fatalf("%d of %d records are stored, and the producer says %q:\n%v", len(x.Records(topic)), len(x.values), x.failure(), x.front.Audit())
 	}
 }
 
+// failure returns what the program has printed about one of the records that have failed, or "".
+func (x *repeater) failure() string {
+	for _, value := range x.values {
+		if outcome := x.producer.Outcome(value); strings.HasPrefix(outcome, "failed") {
+			return outcome
+		}
+	}
+	return ""
+}
+
 func (x *repeater) end() {
-	_ = x.producer.in.Close() // or it has ended
-	if !await(patience, x.produced) {
+	_ = x.producer.In.Close() // or it has ended
+	if !await(patience, x.producer.Ended) {
 		x.t.Fatal("the producer has not ended")
 	}
 }

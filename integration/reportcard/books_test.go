@@ -84,7 +84,7 @@ func (b *books) keep(t *testing.T, p program, seed uint64) {
 			t.Fatal("the producer has stored nothing")
 		}
 		r.producer = start(t, p, "produce", front.Bootstrap())
-		for !await(time.Second, func() bool { return r.produced() || len(r.Records(topic)) > 0 }) && r.sent < 200 {
+		for !await(time.Second, func() bool { return r.producer.Ended() || len(r.Records(topic)) > 0 }) && r.sent < 200 {
 			r.send()
 		}
 	}
@@ -94,8 +94,8 @@ func (b *books) keep(t *testing.T, p program, seed uint64) {
 	}})()
 	r.WaitHealthy()
 	finish()
-	await(5*time.Second, r.produced) // some get stuck: see the report card
-	r.producer.kill()
+	await(5*time.Second, r.producer.Ended) // some get stuck: see the report card
+	r.producer.Kill()
 	r.Audit()                         // waits for the last requests
 	for settled := false; !settled; { // On a busy machine, brokers can store the last requests during the audit.
 		r.Wait("what is stored to be replicated", r.replicated)
@@ -138,7 +138,7 @@ func (r *run) truth(records []cluster.Record) map[audit.Kind][]string {
 	}
 	for i := range r.sent {
 		value := strconv.Itoa(i)
-		outcome, _ := r.producer.get(value)
+		outcome := r.producer.Outcome(value)
 		delivered, stored := outcome == "delivered", copies[value] > 0
 		note(audit.Missing, value, !stored)
 		note(audit.Lost, value, !stored && delivered)

@@ -1,11 +1,15 @@
 package reportcard_test
 
 import (
+	"flag"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
+	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/reportcard"
 )
 
 // program is how a client is started. Its arguments are produce, transact or consume, and the addresses of the brokers.
@@ -22,9 +26,9 @@ type client struct {
 	module string
 	// install installs any other client.
 	install func(t *testing.T) program
-	// noTransactions is set if the library has none.
-	noTransactions bool
-	// causes explain results that are not ok, by the detail, or else by the last word of the verdict. Most are tests of
+	// lacks is what the library does not have, or "".
+	lacks reportcard.Ability
+	// causes explain results that are not ok, by the row, or else by the last word of the verdict. Most are tests of
 	// integration/defects.
 	causes map[string]string
 }
@@ -34,7 +38,7 @@ var clients = []client{
 	{name: "sarama", module: "github.com/IBM/sarama", causes: map[string]string{
 		"refused": "`SaramaGivesUpRecordsWhenClosed`",
 	}},
-	{name: "kafka-go", module: "github.com/segmentio/kafka-go", noTransactions: true, causes: map[string]string{
+	{name: "kafka-go", module: "github.com/segmentio/kafka-go", lacks: reportcard.Transactions, causes: map[string]string{
 		"duplicated": "it has no idempotent producer", "refused": "`KafkaGoGivesUpWithoutALeader`",
 	}},
 	{name: "confluent-kafka-go", module: "github.com/confluentinc/confluent-kafka-go/v2"},
@@ -46,12 +50,28 @@ var clients = []client{
 	{name: "aiokafka", install: python("aiokafka", "aio.py"), causes: map[string]string{"unread": "`AiokafkaAsksAFormerLeader`"}},
 	{name: "kafkajs", install: node("kafkajs", "kafkajs.js"), causes: map[string]string{
 		"lost": "`KafkajsLosesRecords`", "refused": "`KafkajsReusesSequenceNumbers`",
-		"`The client ended without an outcome.`": "`KafkajsNeverStartsATransactionAgain`",
+		"ended": "`KafkajsNeverStartsATransactionAgain`",
 	}},
 	{name: "platformatic", install: node("@platformatic/kafka", "platformatic.js"), causes: map[string]string{
 		"stuck": "`PlatformaticNeverFindsTheNewLeader`", "unread": "`PlatformaticAsksWithAnOldEpoch`",
 		"skipped": "`PlatformaticMissesATruncation`",
 	}},
+}
+
+var clientFlag = flag.String("client", "franz-go", "the client to test, or all")
+
+// chosenClients returns the clients that the flag names.
+func chosenClients(t *testing.T) []client {
+	t.Helper()
+	if *clientFlag == "all" {
+		return clients
+	}
+	names := lists.Map(clients, func(c client) string { return c.name })
+	i := slices.Index(names, *clientFlag)
+	if i < 0 {
+		t.Fatalf("unknown client %q: choose all or one of %q, or grade another one with minikafka report-card", *clientFlag, names)
+	}
+	return clients[i : i+1]
 }
 
 // program installs the client. The clients in Go are in the binary golang.

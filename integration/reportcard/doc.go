@@ -1,8 +1,9 @@
-// Package reportcard lets client libraries produce and consume through failovers, and says what came of it. Each failover
-// is a function in failovers_test.go, and each client a program in the folder programs.
+// Package reportcard grades ten client libraries with the command minikafka report-card. Each has an adapter in the
+// directory programs. The tests of books and of durability use the same adapters.
 //
-//	go test ./reportcard                                          franz-go through all failovers
-//	go test ./reportcard -client=kafkajs -run //leader_crash -v   one cell of the table
-//	go test ./reportcard -client=all -update                      the whole table: writes docs/evidence/REPORT-CARD.md
-//	go test ./reportcard -client=all -run TestDurability          no loss with compaction and retention on slow links
+//	go test ./reportcard -run ReportCard                                               franz-go through all rows
+//	go test ./reportcard -run ReportCard -v -client=kafkajs -card='--only pause'       one cell of the table
+//	go test ./reportcard -run ReportCard -v -client=all -card='--kafka-version 2.8'    all clients on an older Kafka
+//	go test ./reportcard -run ReportCard -client=all -update                           writes docs/evidence/REPORT-CARD.md
+//	go test ./reportcard -run Durability -client=all                                   no loss with compaction and retention
 package reportcard

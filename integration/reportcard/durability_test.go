@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/reportcard"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -29,10 +30,7 @@ const (
 func TestDurability(t *testing.T) {
 	t.Parallel()
 	golang, seeds := "", seed.Several(t, 1)
-	for _, c := range clients {
-		if *clientFlag != c.name && *clientFlag != "all" {
-			continue
-		}
+	for _, c := range chosenClients(t) {
 		if c.module != "" && golang == "" {
 			golang = buildGolang(t)
 		}
@@ -61,8 +59,8 @@ type ordeal struct {
 	compacts  bool
 	retention time.Duration
 	admin     *kgo.Client
-	finish    func()     // ends the sending
-	all       []*process // the producer, and those that it has replaced
+	finish    func()                // ends the sending
+	all       []*reportcard.Adapter // the producer, and those that it has replaced
 	deleted   [partitions]int
 
 	mu     sync.Mutex
@@ -129,7 +127,7 @@ func (o *ordeal) startProducer() {
 	o.producer = start(o.t, o.program, "produce", o.Bootstrap())
 	o.all = append(o.all, o.producer)
 	finish, producer := o.keepSending(10*time.Millisecond), o.producer
-	o.finish = func() { producer.kill(); finish() }
+	o.finish = func() { producer.Kill(); finish() }
 }
 
 func (o *ordeal) sentTimes() []time.Time {
@@ -139,8 +137,8 @@ func (o *ordeal) sentTimes() []time.Time {
 }
 
 func (o *ordeal) delivered(value int) bool {
-	return slices.ContainsFunc(o.all, func(p *process) bool {
-		outcome, _ := p.get(strconv.Itoa(value))
+	return slices.ContainsFunc(o.all, func(p *reportcard.Adapter) bool {
+		outcome := p.Outcome(strconv.Itoa(value))
 		return outcome == "delivered"
 	})
 }

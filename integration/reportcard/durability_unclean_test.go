@@ -39,7 +39,7 @@ func TestDurabilityWithUncleanElections(t *testing.T) {
 // passUncleanly lets each broker in turn be the only one with the latest records, and then fail.
 func (o *ordeal) passUncleanly() {
 	o.Coordinator(group)
-	o.consume()
+	start(o.t, o.program, "consume", o.Bootstrap())
 	o.startProducer()
 	defer func() { o.finish() }()
 	o.awaitDelivery(starting)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -27,8 +28,10 @@ func TestPartlyRefusedRequest(t *testing.T) {
 			producer := start(t, p, "produce", cluster.Bootstrap())
 
 			// The records that arrive while the first one is being sent go into one call.
-			fmt.Fprint(producer.in, "2 first\n0 a\n0 b\n2 c\n1 refused\n")
-			cluster.Wait("the producer to report all records", func() bool { return producer.count() == 5 })
+			fmt.Fprint(producer.In, "2 first\n0 a\n0 b\n2 c\n1 refused\n")
+			cluster.Wait("the producer to report all records", func() bool {
+				return !slices.Contains(lists.Map([]string{"first", "a", "b", "c", "refused"}, producer.Outcome), "")
+			})
 
 			if stored := minikafka.Strings(cluster.Records(topic)); len(stored) != 11 {
 				t.Fatalf("the topic has %q, want three copies each of a, b and c", stored)

@@ -76,7 +76,6 @@ const calls = {
   'pause': onNodes('Pause()'),
   'power-off': onNodes('PowerOff()'),
   'remove': s => onCluster('RemoveBroker', +s.args[0]),
-  'restart': onNodes('Restart()'),
   'resume': onNodes('Resume()'),
   'shutdown': onNodes('Shutdown()'),
   // End of generated calls.

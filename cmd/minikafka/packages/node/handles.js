@@ -11,7 +11,6 @@ const node = (cluster, name) => warnOfUnknown({
   async isolate() { await cluster.run('isolate', name) },
   async pause() { await cluster.run('pause', name) },
   async powerOff() { await cluster.run('power-off', name) },
-  async restart() { await cluster.run('restart', name) },
   async resume() { await cluster.run('resume', name) },
   async shutdown() { await cluster.run('shutdown', name) },
   // End of generated node methods.

@@ -153,8 +153,6 @@ export interface Node {
   pause(): Promise<void>
   /** Turn off a node's power: it loses what was not synced to disk. To undo this, call restart. */
   powerOff(): Promise<void>
-  /** Start a node again with its address and files. */
-  restart(): Promise<void>
   /** Let a paused node continue. */
   resume(): Promise<void>
   /** Shut a node down cleanly: other brokers lead before it ends. To undo this, call restart. */

@@ -77,7 +77,9 @@ func main() {
 	case "produce":
 		err = c.produce(addrs, records)
 	case "transact":
-		err = c.transact(addrs, records)
+		if c.transact != nil {
+			err = c.transact(addrs, records)
+		}
 	case "consume":
 		err = c.consume(ctx, addrs)
 	}

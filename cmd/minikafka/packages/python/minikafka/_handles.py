@@ -86,10 +86,6 @@ class Node:
         """Turn off a node's power: it loses what was not synced to disk. To undo this, call restart."""
         self.cluster.run("power-off", self.name)
 
-    def restart(self) -> None:
-        """Start a node again with its address and files."""
-        self.cluster.run("restart", self.name)
-
     def resume(self) -> None:
         """Let a paused node continue."""
         self.cluster.run("resume", self.name)

@@ -46,11 +46,6 @@ public final class Node {
         cluster.run("power-off", name);
     }
 
-    /** Start a node again with its address and files. */
-    public void restart() {
-        cluster.run("restart", name);
-    }
-
     /** Let a paused node continue. */
     public void resume() {
         cluster.run("resume", name);

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+const reportCardHelp = `Grade a client library: let it produce and consume through failovers, each on a fresh cluster.
+
+COMMAND is an adapter: a small program around the client. It gets two more arguments, a mode and the addresses of the
+brokers, which are separated by commas. The modes are:
+
+    produce     For each input line "PARTITION VALUE", send VALUE to that partition of the topic
+                orders. Print "VALUE delivered" or "VALUE failed: REASON". Exit after the last one.
+    transact    The same, with a transaction for each record, and the transactional id writer.
+    consume     Read orders from its start, in the group readers. Print each value on a line.
+
+If the client has no transactions or no consumer, exit with 0 in that mode. docs/CLIENTS.md has an example.
+
+Exit codes:
+
+    0      every row that applies is ok
+    1      could not tell, for example because the adapter has a mistake
+    2      the options are wrong, or the cluster cannot start
+    3      a row has failed
+    126    the command cannot be started
+    127    the command is not found
+    130    interrupted before any row has failed`
+
+// reportCardFlags are the flags of report-card.
+type reportCardFlags struct {
+	reportcard.Options
+	junit string
+}
+
+func newReportCard(o *clientOptions) *cobra.Command {
+	var f reportCardFlags
+	cmd := &cobra.Command{
+		Use:   "report-card [flags] -- COMMAND [ARGUMENT...]",
+		Short: "Grade a client library by how it copes with failovers",
+		Long:  reportCardHelp,
+		Example: `  minikafka report-card -- python adapter.py
+  minikafka report-card --kafka-version 3.9 --only leader-crash -- ./adapter`,
+		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, o, args) },
+	}
+	flags := cmd.Flags()
+	versionFlag(flags, &f.KafkaVersion)
+	flags.StringSliceVar(&f.Only, "only", nil, "run only these `rows`: "+strings.Join(reportcard.Names(), ", "))
+	flags.DurationVar(&f.Timeout, "timeout", 0, "how long the client may need to recover (default: 30s, or 3m for hung-leader)")
+	flags.IntVar(&f.Parallel, "parallel", 0, "`number` of rows at the same time (default: two for each processor; one with Apache Kafka)")
+	flags.StringVar(&f.junit, "junit", "", "write the card to this `file` as JUnit XML")
+	flags.SetInterspersed(false)
+	return cmd
+}
+
+func (f *reportCardFlags) run(cmd *cobra.Command, o *clientOptions, args []string) error {
+	switch {
+	case len(args) == 0:
+		return errors.New("the adapter is missing: use minikafka report-card [flags] -- COMMAND [ARGUMENT...]")
+	case f.Timeout < 0 || f.Parallel < 0:
+		return errors.New("--timeout and --parallel must be positive")
+	}
+	// This finds a wrong path early, and replaces the file of an earlier card.
+	unfinished := &reportcard.Card{Undecided: "the command has not finished"}
+	if err := writeReport("--junit", f.junit, unfinished.JUnit, io.Discard); err != nil {
+		return err
+	}
+	if o.env("MINIKAFKA_ENGINE") == "kafka" {
+		f.Parallel = cmp.Or(f.Parallel, 1)
+	}
+	f.Parallel = cmp.Or(f.Parallel, 2*runtime.GOMAXPROCS(0))
+	f.Command = args
+	f.Replay = f.replay
+	f.Progress = func(line string) { _, _ = fmt.Fprintln(cmd.ErrOrStderr(), line) }
+	f.Start = func(options cluster.Options) (engine.Cluster, error) {
+		return minikafka.New(func(o *cluster.Options) { *o = options })
+	}
+	card, err := reportcard.Grade(cmd.Context(), f.Options)
+	switch {
+	case errors.Is(err, reportcard.ErrCannotStart):
+		return cannotStart(err)
+	case err != nil:
+		return err
+	}
+	return f.tell(cmd, card, o.json)
+}
+
+// tell prints and saves the card. Its error has the exit code.
+func (f *reportCardFlags) tell(cmd *cobra.Command, card *reportcard.Card, asJSON bool) error {
+	stdout := cmd.OutOrStdout()
+	switch {
+	case f.junit == stdoutPage:
+	case asJSON:
+		_ = json.NewEncoder(stdout).Encode(card) // The exit code counts even if nobody reads.
+	case len(card.Rows) > 0:
+		_, _ = fmt.Fprintln(stdout, card)
+	}
+	switch err := writeReport("--junit", f.junit, card.JUnit, stdout); {
+	case card.Count(reportcard.Failed) > 0:
+		return &exitError{exitFound, err}
+	case cmd.Context().Err() != nil:
+		return &exitError{exitBySignal + int(syscall.SIGINT), err}
+	case card.Undecided != "" || card.Count(reportcard.Undecided) > 0:
+		return failure(errors.Join(err, errors.New("could not tell: "+cmp.Or(card.Undecided, "some rows could not be carried out"))))
+	default:
+		return failure(err)
+	}
+}
+
+func (f *reportCardFlags) replay(row string) string {
+	words := []string{"minikafka", "report-card"}
+	if f.KafkaVersion != "" {
+		words = append(words, "--kafka-version", f.KafkaVersion)
+	}
+	if f.Timeout != 0 {
+		words = append(words, "--timeout", f.Timeout.String())
+	}
+	words = slices.Concat(words, []string{"--only", row, "--"}, f.Command)
+	return strings.Join(lists.Map(words, shellWord), " ")
+}

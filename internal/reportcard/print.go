@@ -1,0 +1,100 @@
+package reportcard
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/junit"
+)
+
+// String returns the table, and what there is to say about each row.
+func (c *Card) String() string {
+	var out strings.Builder
+	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "ROW\tRESULT\tPRODUCER RECOVERED IN") // A strings.Builder takes all.
+	for _, r := range c.Rows {
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", r.Name, r.Verdict, r.RecoveryText())
+	}
+	_ = table.Flush()
+	for _, r := range c.Rows {
+		if r.Cause != "" {
+			fmt.Fprintf(&out, "\n%s: %s%s\n", r.Name, r.Verdict, indented(r.explanation()))
+		}
+	}
+	return out.String() + "\n" + c.summary()
+}
+
+func (c *Card) summary() string {
+	text := fmt.Sprintf("Kafka %s: %d ok, %d failed, %d not run.", c.KafkaVersion, c.Count(OK), c.Count(Failed), c.Count(Skipped)+c.Count(Undecided))
+	if slices.Contains(c.Lacks, Consumer) {
+		text += " Only the producer was graded, because the adapter has no consumer."
+	}
+	return text
+}
+
+// RecoveryText returns the time of the producer's recovery as a table shows it.
+func (r Result) RecoveryText() string {
+	switch {
+	case r.Recovery > 0:
+		return fmt.Sprintf("%.1f s", r.Recovery.Seconds())
+	case r.Outcome == OK || r.Outcome == Failed:
+		return "not recovered"
+	default:
+		return "-"
+	}
+}
+
+func (r Result) explanation() string {
+	if r.Replay == "" {
+		return r.Cause
+	}
+	text := r.Description + "\nCause: " + r.Cause
+	if strings.Contains(r.Verdict, "stuck") || strings.Contains(r.Verdict, "unread") {
+		text += "\nIf the client's own timeouts are longer, shorten them, or raise --timeout."
+	}
+	if r.Output != "" {
+		text += "\nThe end of standard error:" + indented(r.Output)
+	}
+	return text + "\nReplay: " + r.Replay
+}
+
+// indented returns text from an adapter as lines to put below another line.
+func indented(text string) string {
+	if text == "" {
+		return ""
+	}
+	text = strings.NewReplacer("\t", "    ", "\r\n", "\n").Replace(text)
+	return strings.ReplaceAll("\n"+escape.Lines(text), "\n", "\n    ")
+}
+
+// JUnit writes the card as JUnit's XML, with a test case for each row.
+func (c *Card) JUnit(w io.Writer) error {
+	suite := junit.Suite{Name: "minikafka report-card", Seconds: junit.Seconds(c.Took)}
+	suite.Properties = []junit.Property{{Name: "summary", Value: c.summary()}}
+	results := slices.Clone(c.Rows)
+	if c.Undecided != "" {
+		results = append(results, Result{Name: "verdict", Outcome: Undecided, Verdict: "could not tell", Cause: c.Undecided})
+	}
+	for _, r := range results {
+		test := junit.Case{Class: "minikafka.report-card", Name: r.Name, Seconds: junit.Seconds(r.Took)}
+		message := &junit.Message{Message: r.Verdict, Text: r.explanation()}
+		switch r.Outcome {
+		case OK:
+			test.Output = "Recovery of the producer: " + r.RecoveryText() + indented(r.Cause)
+		case Failed:
+			message.Type = "finding"
+			test.Failure = message
+		case Undecided:
+			message.Type = "undecided"
+			test.Error = message
+		case Skipped:
+			test.Skipped = message
+		}
+		suite.Cases = append(suite.Cases, test)
+	}
+	return suite.Write(w)
+}

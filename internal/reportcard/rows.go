@@ -1,0 +1,90 @@
+package reportcard
+
+import "time"
+
+// row is a row of the report card.
+type row struct {
+	name, description string
+	// needs is "" if every client gets the row. With Transactions, the producer sends each record in a transaction.
+	needs Ability
+	// happens breaks the cluster and repairs it, while the client produces and consumes.
+	happens func(r *run) error
+	// timeout replaces defaultTimeout.
+	timeout time.Duration
+	// loses is set if the cluster loses records, whatever the client does.
+	loses bool
+	// mayFail is set if the producer may report errors.
+	mayFail bool
+	// deletes is set if the topic is deleted. No consumer runs then, because its offsets would be those of the old topic.
+	deletes bool
+	// upgrades is set if the cluster must not start as the latest version.
+	upgrades bool
+}
+
+var rows = []row{
+	{
+		name: "leader-crash", happens: leaderCrash,
+		description: "The leader of a partition crashes. Another broker leads, and the first one returns.",
+	},
+	{
+		name: "coordinator-crash", happens: coordinatorCrash, needs: Groups,
+		description: "The coordinator of the consumer group crashes and returns.",
+	},
+	{
+		name: "preferred-election", happens: preferredElection,
+		description: "A broker was restarted, and becomes the leader again.",
+	},
+	{
+		name: "late-election", happens: lateElection,
+		description: "A broker is elected, and hears of it a moment later than the clients.",
+	},
+	{
+		name: "lost-answer", happens: lostAnswer,
+		description: "Records are stored, but the connection breaks before the response.",
+	},
+	{
+		name: "error-and-lost-answer", happens: errorAndLostAnswer,
+		description: "One partition refuses a request, while the response for another one is lost.",
+	},
+	{
+		name: "all-replicas-down", happens: allDown,
+		description: "All brokers crash, and return after a moment.",
+	},
+	{
+		name: "pause", happens: pause,
+		description: "The leader of a partition hangs until another one is elected, and then continues.",
+	},
+	{
+		name: "rebalance-during-a-crash", happens: rebalanceDuringCrash, needs: Groups,
+		description: "A second consumer joins the group while the group's coordinator crashes.",
+	},
+	{
+		name: "power-cut", happens: powerCut, loses: true,
+		description: "All brokers lose their power, and the records that were not yet synced to disk. No client can prevent that, so they do not count.",
+	},
+	{
+		name: "connection-resets", happens: connectionResets,
+		description: "All connections of clients break, several times.",
+	},
+	{
+		name: "transaction-coordinator-crash", happens: transactionCoordinatorCrash, needs: Transactions,
+		description: "The producer sends each record in a transaction. The coordinator of its transactions crashes and returns.",
+	},
+	{
+		name: "rolling-upgrade", happens: rollingUpgrade, upgrades: true,
+		description: "The brokers start as Kafka 3.9, or as a --kafka-version before 4.4. One after the other returns as 4.4, and then as the old version again.",
+	},
+	{
+		name: "new-address", happens: newAddress,
+		description: "A broker returns with its id and its records on another port, and leads again.",
+	},
+	{
+		name: "recreated-topic", happens: recreatedTopic, deletes: true, loses: true, mayFail: true,
+		description: "After two changes of leader, the topic is deleted and created again. The producer must deliver again, or report that its topic is gone.",
+	},
+	{
+		// The timeout is long enough for several requests that each time out after the usual 30 or 60 seconds.
+		name: "hung-leader", happens: hungLeader, mayFail: true, timeout: 3 * time.Minute,
+		description: "The leader of a partition hangs with open connections, and never returns. Records may time out, but the client must find the new leader.",
+	},
+}

@@ -1,0 +1,207 @@
+package reportcard
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/faults"
+)
+
+// Ability is something that only some clients have.
+type Ability string
+
+// The abilities that rows need.
+const (
+	Consumer     Ability = "consumer"
+	Groups       Ability = "consumer group"
+	Transactions Ability = "transactions"
+)
+
+// trialRecords is the number of records with which a mode is tried.
+const trialRecords = 12
+
+var errTrial = errors.New("the adapter does not work without faults")
+
+// trial tries the modes of an adapter without faults.
+type trial struct {
+	*run // of the current mode
+	// limit is how long each step may take.
+	limit time.Duration
+	lacks []Ability
+}
+
+// try tries the modes that the rows need, each on a fresh cluster. A mistake in the adapter is an errTrial.
+func try(ctx context.Context, o Options, chosen []row) (lacks []Ability, err error) {
+	t := &trial{limit: cmp.Or(o.Timeout, starting)}
+	steps := []struct {
+		mode   string
+		needed func(row) bool
+		try    func() error
+	}{
+		{modeProduce, func(row) bool { return true }, t.tryProducer},
+		{modeConsume, func(w row) bool { return !w.deletes }, t.tryConsumer},
+		{modeTransact, func(w row) bool { return w.needs == Transactions }, t.tryTransactions},
+	}
+	for _, step := range steps {
+		if !slices.ContainsFunc(chosen, step.needed) {
+			continue
+		}
+		o.Progress("Trying the adapter without faults: " + step.mode)
+		if t.run, err = newRun(ctx, o); err != nil {
+			return nil, err
+		}
+		began := time.Now()
+		mistake := step.try()
+		switch err := t.end(); {
+		case err != nil, errors.Is(mistake, ErrCannotStart):
+			return nil, cmp.Or(err, mistake)
+		case mistake != nil:
+			return nil, fmt.Errorf("%w: with the arguments %q, %w%s", errTrial, step.mode+" BOOTSTRAP", mistake, indented(t.output()))
+		}
+		if step.mode == modeProduce { // Now it is known how fast the adapter starts.
+			t.limit = cmp.Or(o.Timeout, 15*time.Second+3*time.Since(began))
+		}
+	}
+	return t.lacks, nil
+}
+
+func (t *trial) tryProducer() error {
+	if err := inOrder(func() error { return t.sendAll(modeProduce) }, t.checkSent); err != nil {
+		return err
+	}
+	// The rows also need outcomes while the input is still open.
+	if err := t.produce(modeProduce); err != nil {
+		return err
+	}
+	t.keepSending(slowPace)
+	if !t.awaitProducer(t.limit, func() bool { return t.everyPartition(trialRecords, line.delivered) }) {
+		return errors.New("it reports records only at the end of its input: send each line as it comes, " +
+			"let the client report its outcome, and flush standard output after each line")
+	}
+	return nil
+}
+
+// sendAll gives a producer its whole input at once, and waits for its end.
+func (t *trial) sendAll(mode string) error {
+	if err := t.produce(mode); err != nil {
+		return err
+	}
+	for range trialRecords {
+		t.send()
+	}
+	_ = t.producer.In.Close() // The adapter may have ended.
+	t.awaitProducer(t.limit, t.producer.Ended)
+	return nil
+}
+
+// checkSent explains the first mistake of a producer that has had its input.
+func (t *trial) checkSent() error {
+	ended, records := t.producer.Ended(), t.records()
+	stored, err := t.Records(topic)
+	if err != nil {
+		return err
+	}
+	failed := slices.IndexFunc(records, record.failed)
+	missing := slices.IndexFunc(records, record.missing)
+	switch {
+	case failed >= 0:
+		return fmt.Errorf("it reports %q for record %d: it must send to the topic %s of the brokers in its last argument", records[failed].outcome, failed, topic)
+	case ended && !exitedWell(t.producer):
+		return fmt.Errorf("it has exited with %d", t.producer.process.Wait())
+	case missing >= 0:
+		return fmt.Errorf("it has stored %d of %d records in the topic %s, and has not printed \"%d delivered\" for the input line \"%d %[4]d\" (%[6]s): "+
+			"print that when the record is acknowledged, and wait for all records before exiting",
+			len(stored), trialRecords, topic, missing, missing%partitions, t.describe(t.producer))
+	case !ended:
+		return fmt.Errorf("it has not exited %v after the end of its input: close the client then", t.limit)
+	}
+	v := verdict{records: records, stored: stored, audit: t.Audit()}
+	if v.judgeLog(); len(v.words) > 0 {
+		return fmt.Errorf("its %d records have the result %q. %s", trialRecords, v.words[0], v.causes[0])
+	}
+	return nil
+}
+
+func exitedWell(a *Adapter) bool { return a.Ended() && a.process.Wait() == 0 }
+
+// describe says what an adapter has done instead of its work.
+func (t *trial) describe(a *Adapter) string {
+	state := fmt.Sprintf("it still runs after the --timeout of %v", t.limit.Round(time.Second))
+	if a.Ended() {
+		state = fmt.Sprintf("it has exited with %d", a.process.Wait())
+	}
+	if first := a.firstLine(); first != "" {
+		return fmt.Sprintf("%s, and its first line is %q", state, first)
+	}
+	return state + ", and has printed nothing"
+}
+
+func (t *trial) tryTransactions() error {
+	if err := t.sendAll(modeTransact); err != nil {
+		return err
+	}
+	used, err := t.Transactions()
+	switch {
+	case err != nil:
+		return err
+	case len(used) == 0 && exitedWell(t.producer) && !slices.ContainsFunc(t.records(), record.failed):
+		t.lacks = append(t.lacks, Transactions)
+		return nil
+	case len(used) == 0:
+		return fmt.Errorf("it has used no transactional id (%s): if the client has no transactions, exit with 0 at once", t.describe(t.producer))
+	case used[0].ID != transactionalID:
+		return fmt.Errorf("it uses the transactional id %q: use %q", used[0].ID, transactionalID)
+	}
+	return t.checkSent()
+}
+
+func (t *trial) tryConsumer() error {
+	var stored []cluster.Record
+	for value := range trialRecords {
+		stored = append(stored, cluster.Record{Value: []byte(strconv.Itoa(value))})
+		if _, err := t.Produce(topic, int32(value%partitions), stored[value]); err != nil {
+			return err
+		}
+	}
+	reads, err := t.Fault(faults.Fault{APIs: []string{"Fetch", "ListOffsets", "FindCoordinator"}, Effect: faults.Observe})
+	if err := cmp.Or(err, t.consume()); err != nil {
+		return err
+	}
+	consumer := t.consumers[0]
+	t.await(t.limit, func() bool { return t.unread(stored) == 0 || consumer.Ended() })
+	unread, state := t.unread(stored), t.describe(consumer)
+	switch {
+	case unread == 0:
+		return t.checkGroup()
+	case reads.Hits() > 0:
+		return fmt.Errorf("it has printed %d of the values 0 to %d (%s): read all partitions of %s from the earliest offset until the input ends, "+
+			"print each value alone on a line, and flush standard output", trialRecords-unread, trialRecords-1, state, topic)
+	}
+	_ = consumer.In.Close() // An adapter that ignores its mode waits for records to send.
+	if !t.await(t.limit, consumer.Ended) || !exitedWell(consumer) || reads.Hits() > 0 {
+		return fmt.Errorf("it has not tried to read (%s): if the client has no consumer, exit with 0 at once", state)
+	}
+	t.lacks = append(t.lacks, Consumer, Groups)
+	return nil
+}
+
+// checkGroup finds out whether the consumer is a member of the group.
+func (t *trial) checkGroup() error {
+	groups, err := t.Groups()
+	groups = slices.DeleteFunc(groups, func(g cluster.GroupState) bool { return len(g.Members) == 0 })
+	switch {
+	case err != nil:
+		return err
+	case len(groups) == 0:
+		t.lacks = append(t.lacks, Groups)
+	case groups[0].ID != group:
+		return fmt.Errorf("it joins the group %q: use %q", groups[0].ID, group)
+	}
+	return nil
+}

@@ -1,0 +1,81 @@
+package reportcard
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// facts describes a run with a letter for each record's outcome, and a digit for each stored value. Record n is
+// sent after n seconds, and has its outcome a second later. The cluster is repaired before record 3.
+func facts(name, outcomes, stored string) *verdict {
+	chosen, _ := choose([]string{name})
+	v := &verdict{row: chosen[0], repaired: 3, ended: true, audit: &audit.Report{}}
+	words := map[rune]string{'d': "delivered", 't': "failed: timed out", 'u': "failed: UNKNOWN_TOPIC_ID"}
+	for i, letter := range outcomes {
+		sent := time.Unix(int64(i), 0)
+		v.records = append(v.records, record{line{words[letter], sent.Add(time.Second)}, sent})
+	}
+	for _, digit := range stored {
+		v.stored = append(v.stored, cluster.Record{Partition: (digit - '0') % partitions, Value: []byte{byte(digit)}})
+	}
+	return v
+}
+
+func TestVerdicts(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		row, outcomes, stored string
+		change                func(*verdict)
+		want                  string
+	}{
+		{"pause", "dddddd", "012345", nil, "ok, 1.0 s"},
+		{"pause", "dddddd", "01345", nil, "1 lost, 1.0 s"},
+		{"pause", "dddddd", "01234500", nil, "1 duplicated, 1.0 s"},
+		{"pause", "dddddd", "312045", nil, "1 reordered, 1.0 s"},
+		{"pause", "tddddd", "12345", nil, "1 refused, 4.0 s"},
+		{"pause", "-ddddd", "12345", nil, "producer ended, 4.0 s"},
+		{"pause", "dddddd", "012345", func(v *verdict) { v.unread = 2 }, "2 unread, 1.0 s"},
+		{"pause", "dddddd", "012345", func(v *verdict) { v.ended = false }, "producer stuck, 1.0 s"},
+		{"power-cut", "dddddd", "345", nil, "ok, 1.0 s"},
+		{"power-cut", "dddddd", "45", nil, "1 lost, 1.0 s"},
+		{"hung-leader", "tddddd", "123450", nil, "ok, 4.0 s"},
+		{"hung-leader", "tddtdd", "1245", func(v *verdict) { v.stalled, v.ended = true, false }, "producer stuck, not recovered"},
+		{"recreated-topic", "ddduuu", "", nil, "ok, not recovered"},
+		{"recreated-topic", "dddu--", "", func(v *verdict) { v.stalled = true }, "ok, not recovered"},
+		{"recreated-topic", "dddt--", "", func(v *verdict) { v.stalled = true }, "producer ended, not recovered"},
+		{"recreated-topic", "ddduud", "", nil, "1 lost, not recovered"},
+	} {
+		v := facts(test.row, test.outcomes, test.stored)
+		if test.change != nil {
+			test.change(v)
+		}
+		r := v.result()
+		if got := r.Verdict + ", " + r.RecoveryText(); got != test.want || (r.Outcome == OK) != strings.HasPrefix(test.want, "ok") {
+			t.Errorf("%+v: %s: %s", test, r.Outcome, got)
+		}
+	}
+}
+
+// FuzzOutput checks that it does not matter in which pieces an adapter's output arrives.
+func FuzzOutput(f *testing.F) {
+	f.Add("1 deli", "vered\r\n2 failed: why\n3\n")
+	f.Add(strings.Repeat("x", 2*maxLineBytes), "x\n1 delivered\n")
+	f.Fuzz(func(t *testing.T, first, second string) {
+		read := func(pieces ...string) map[string]line {
+			a := &Adapter{lines: map[string]line{}}
+			for _, piece := range pieces {
+				_, _ = a.Write([]byte(piece))
+			}
+			return a.lines
+		}
+		whole, split := read(first+second), read(first, second)
+		if !maps.EqualFunc(whole, split, func(a, b line) bool { return a.outcome == b.outcome }) {
+			t.Errorf("the lines are %v, but in two pieces %v", whole, split)
+		}
+	})
+}
