@@ -17,7 +17,6 @@ import (
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/internal/serverconfig"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/security"
@@ -119,7 +118,7 @@ func (f *serveFlags) remember(flags *pflag.FlagSet) {
 }
 
 func versionFlag(flags *pflag.FlagSet, version *string) {
-	flags.StringVar(version, "kafka-version", "", "let the brokers speak as this `version` of Kafka, from 2.1 on (default: "+release.Latest+")")
+	flags.StringVar(version, "kafka-version", "", "let the brokers speak as this `version` of Kafka, from 2.1 to 4.4 (default: 4.4)")
 }
 
 func parentFlag(flags *pflag.FlagSet, withParent *bool) {

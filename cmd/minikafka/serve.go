@@ -87,6 +87,7 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 	}
 	defer stopConsole()
 	f.console.setTimers(f.timings, options.Configs)
+	f.console.timers.Version = options.KafkaVersion
 	if err := os.Remove(f.readyFile); f.readyFile != "" && err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("--ready-file: %w", err)
 	}

@@ -108,3 +108,25 @@ func TestLibrdkafkaNeverStartsToRead(t *testing.T) {
 	out.expect("nothing")
 	out.expect("a book")
 }
+
+// A topic is deleted after a change of leader, and created again with another leader. Its leader epoch begins at 0 again, so
+// the producer takes the new metadata for stale, and keeps asking the old leader.
+func TestLibrdkafkaMissesARecreatedTopic(t *testing.T) {
+	t.Parallel()
+	env := install.Python(t)
+	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1)),
+		minikafka.Config("auto.create.topics.enable", "false"))
+	c.MoveLeader("orders", 0, 1)
+	in, _ := start(t, env, "python3", "programs/librdkafka.py", c.Bootstrap())
+	fmt.Fprintln(in, "orders 0 a")
+	c.Wait("the first record", func() bool { return len(c.Records("orders", 0)) == 1 })
+
+	c.DeleteTopic("orders")
+	c.CreateTopic("orders", 1, minikafka.Replicas(0, 0, 1))
+	old := c.Fault(faults.Fault{APIs: []string{"Produce"}, Brokers: []int32{1}, Effect: faults.Observe})
+	fmt.Fprintln(in, "orders 0 b")
+	old.Wait(5)
+	if stored := c.Records("orders"); len(stored) > 0 {
+		t.Errorf("the new topic has %v", stored)
+	}
+}

@@ -172,6 +172,17 @@ class WrapperTest {
     }
 
     @Test
+    void versions() {
+        try (Minikafka old = new Minikafka(Options.brokers(1), Options.kafkaVersion("2.8"))) {
+            old.broker(0).shutdown();
+            old.broker(0).restartAs("3.9");
+            old.broker(0).shutdown();
+            old.broker(0).restartAt("localhost:0");
+            assertTrue(old.run("events").contains("speaks as Kafka 3.9 at localhost:"));
+        }
+    }
+
+    @Test
     void errors() {
         assertFails("unknown node", () -> kafka.broker(9).crash());
         assertFails("no.such.config", () -> new Minikafka(Options.config("no.such.config", 1)));

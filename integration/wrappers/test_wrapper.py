@@ -149,3 +149,10 @@ def test_failures_in_pytest(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(failed=2)
     result.stdout.fnmatch_lines(["E *minikafka: *9*", "test_shop.py:3: RuntimeError", "*Audit of Kafka*", "*never happened*"])
+
+
+def test_versions() -> None:
+    with Cluster(brokers=1, kafka_version="2.8") as kafka:
+        kafka.broker(0).shutdown()
+        kafka.broker(0).restart(kafka_version="3.9", listen="localhost:0")
+        assert "speaks as Kafka 3.9 at localhost:" in str(kafka.run("events"))

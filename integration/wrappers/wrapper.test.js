@@ -134,3 +134,11 @@ test('processes', { timeout: 120_000 }, async () => {
   assert.ok(!existsSync(other.clientFiles))
   execFileSync(process.execPath, ['-e', "require('minikafka').Cluster.start()"], { timeout: 60_000 }) // ends without close
 })
+
+test('versions', async (t) => {
+  const kafka = await Cluster.start({ brokers: 1, kafkaVersion: '2.8' })
+  t.after(() => kafka.close())
+  await kafka.broker(0).shutdown()
+  await kafka.broker(0).restart({ kafkaVersion: '3.9', listen: 'localhost:0' })
+  assert.match(JSON.stringify(await kafka.run('events')), /speaks as Kafka 3.9 at localhost:/)
+})

@@ -23,6 +23,8 @@ type views struct {
 type Timers struct {
 	Kafka   bool              `json:"kafka"` // --timings kafka
 	Configs map[string]string `json:"configs,omitempty"`
+	// Version is that of --kafka-version, which also decides how the cluster fails over.
+	Version string `json:"version,omitempty"`
 }
 
 type object = map[string]any

@@ -163,10 +163,18 @@ func connectionResets(r *run) error {
 	return inOrder(reset, r.moment, reset, r.moment, reset)
 }
 
-// returnAs restarts a broker with changes. It then leads its partition again, so that the client must use it.
-func (r *run) returnAs(b engine.Node, kafkaVersion, listen string) error {
+// restartWith restarts a broker with changes. It then leads its partition again, so that the client must use it.
+func (r *run) restartWith(b engine.Node, kafkaVersion, listen string) error {
 	restart := func() error { return backstage.NodeOf(b).RestartWith(kafkaVersion, listen) }
-	return inOrder(b.Shutdown, restart, r.WaitHealthy, r.lead(b.ID(), b.ID()), r.awaitDelivery)
+	return inOrder(b.Shutdown, restart, r.WaitHealthy, r.lead(b.ID(), b.ID()))
+}
+
+// returnAs is restartWith, and then waits for the producer.
+func (r *run) returnAs(b engine.Node, kafkaVersion, listen string) error {
+	if err := r.restartWith(b, kafkaVersion, listen); err != nil {
+		return err
+	}
+	return r.awaitDelivery()
 }
 
 // upgradeFrom returns the version at which a rolling upgrade begins, for a card of a valid version.
@@ -179,8 +187,16 @@ func upgradeFrom(version string) string {
 
 func rollingUpgrade(r *run) error {
 	upgrade := func(b engine.Node) error { return r.returnAs(b, release.Latest, "") }
-	rollBack := func(b engine.Node) error { return r.returnAs(b, r.version, "") }
-	return inOrder(r.each(upgrade), r.each(rollBack))
+	return inOrder(r.each(upgrade), func() error { return rollback(r) })
+}
+
+func rollback(r *run) error {
+	return r.each(func(b engine.Node) error { return r.returnAs(b, r.version, "") })()
+}
+
+// upgradeEarly upgrades the brokers without a client. One that asks for versions only at its start then learns the new ones.
+func upgradeEarly(r *run) error {
+	return r.each(func(b engine.Node) error { return r.restartWith(b, release.Latest, "") })()
 }
 
 func newAddress(r *run) error { return r.returnAs(r.Brokers()[0], "", "127.0.0.1:0") }

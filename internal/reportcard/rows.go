@@ -9,6 +9,10 @@ type row struct {
 	needs Ability
 	// happens breaks the cluster and repairs it, while the client produces and consumes.
 	happens func(r *run) error
+	// before, if set, prepares the cluster before the client starts.
+	before func(r *run) error
+	// second, if set, is another run, which follows if the first one is ok.
+	second *row
 	// timeout replaces defaultTimeout.
 	timeout time.Duration
 	// loses is set if the cluster loses records, whatever the client does.
@@ -72,7 +76,9 @@ var rows = []row{
 	},
 	{
 		name: "rolling-upgrade", happens: rollingUpgrade, upgrades: true,
-		description: "The brokers start as Kafka 3.9, or as a --kafka-version before 4.4. One after the other returns as 4.4, and then as the old version again.",
+		second: &row{before: upgradeEarly, happens: rollback, upgrades: true},
+		description: "The brokers start as Kafka 3.9, or as a --kafka-version before 4.4. One after the other returns as 4.4, and then as the old version again. " +
+			"In a second run, the client starts between the upgrade and the rollback.",
 	},
 	{
 		name: "new-address", happens: newAddress,

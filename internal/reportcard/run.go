@@ -138,12 +138,24 @@ func (w row) run(ctx context.Context, o Options, lacks []Ability) Result {
 	}
 	if result.Outcome != OK {
 		result.Output = output
+	} else if w.second != nil {
+		first := result
+		if result = w.second.run(ctx, o, lacks); result.Outcome == OK {
+			result.Recovery = max(result.Recovery, first.Recovery)
+		} else {
+			result.Cause += " This was in the second run."
+		}
 	}
 	return result
 }
 
 // pass takes the client through a failover.
 func (r *run) pass(w row, consumes bool) (Result, error) {
+	if w.before != nil {
+		if err := w.before(r); err != nil {
+			return Result{}, err
+		}
+	}
 	finish, err := r.warmUp(w, consumes)
 	if err != nil {
 		return Result{}, err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 )
@@ -144,6 +145,10 @@ func (l *layout) keptInternalTopics(stored *election.Image) (warnings []string) 
 
 // keptFeatures describes the features that are stored with another level.
 func (l *layout) keptFeatures(stored *election.Image) (warnings []string) {
+	if release.OldestFor(stored.Features) < release.OldestFor(l.controller.Features) {
+		warnings = append(warnings, fmt.Sprintf("the brokers speak as Kafka %s, but the data directory keeps the feature levels of an older version: "+
+			"raise them with kafka-features.sh or an admin client", l.release.Name))
+	}
 	for name, level := range l.asked.Features {
 		if actual := stored.Features[name]; actual != level {
 			warnings = append(warnings, fmt.Sprintf("feature %s keeps the level %d that it has in the data directory, not %d: "+

@@ -91,7 +91,7 @@ func (c *Cluster) untilClosed(f func()) bool {
 func (c *Cluster) interceptor() faults.Fault {
 	return faults.Fault{
 		Count: faults.Always,
-		Match: func(q kmsg.Request) bool { return c.config.versions != nil || listsTopics(q) || len(c.waiting(q)) > 0 },
+		Match: func(q kmsg.Request) bool { return listsTopics(q) || len(c.waiting(q)) > 0 },
 		Handle: func(r *faults.Request) (kmsg.Response, error) {
 			var (
 				answer  kmsg.Response

@@ -145,9 +145,10 @@ const variables = {
 }
 
 /** @param {Replay} replay @param {Timers} timers */
-export function goTest({ brokers, controllers, steps }, { kafka, configs = {} }) {
+export function goTest({ brokers, controllers, steps }, { kafka, configs = {}, version }) {
   const options = [
     `BrokerIDs(${brokers.join(', ')})`, controllers > 1 && `Controllers(${controllers})`, kafka && 'KafkaTimings()',
+    version && `KafkaVersion(${quote(version)})`,
     ...Object.entries(configs).map(config => `Config(${config.map(quote).join(', ')})`), 'RequireNoLoss()',
   ].filter(Boolean)
   const body = steps.flatMap(statements)

@@ -6,9 +6,10 @@ import { textOf } from './format.js'
 const quote = word => /^[\w.,:=/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
 /** @param {Replay} replay @param {Timers} timers */
-export function shellScript({ brokers, controllers, steps }, { kafka, configs = {} }) {
+export function shellScript({ brokers, controllers, steps }, { kafka, configs = {}, version }) {
   const options = [
     `--broker-ids=${brokers}`, controllers > 1 && `--controllers=${controllers}`, kafka && '--timings=kafka',
+    version && quote(`--kafka-version=${version}`),
     ...Object.entries(configs).map(config => quote(`--set=${config.join('=')}`)),
   ].filter(Boolean)
   const body = steps.flatMap(s => [s.note && `# ${s.note}`, s.verb && command(s) + (s.optional ? ' || true' : '')]).filter(Boolean).join('\n')

@@ -7,7 +7,7 @@ type Child = Node | string | number | false | null | undefined | Child[]
 interface Param { name: string, type: string, optional?: boolean, repeated?: boolean, default?: string }
 interface Verb { name: string, kind?: string, about: string, args: Param[], flags: Param[] }
 interface Command { verb: string, args: string[], flags?: Strings, records?: Message[], configs?: string[] }
-interface Timers { kafka: boolean, configs?: Strings }
+interface Timers { kafka: boolean, configs?: Strings, version?: string }
 interface Result { id?: number, nodes?: string[] }
 
 interface ClusterNode { id: number, state: string, addr?: string, active?: boolean, fenced?: boolean, disk?: Record<string, number> }
