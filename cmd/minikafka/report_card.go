@@ -61,7 +61,7 @@ func newReportCard(o *clientOptions) *cobra.Command {
 	flags := cmd.Flags()
 	versionFlag(flags, &f.KafkaVersion)
 	flags.StringSliceVar(&f.Only, "only", nil, "run only these `rows`: "+strings.Join(reportcard.Names(), ", "))
-	flags.DurationVar(&f.Timeout, "timeout", 0, "how long the client may need to recover (default: 30s, or 3m for hung-leader)")
+	flags.DurationVar(&f.Timeout, "timeout", 0, "how long the client may need to recover (default: 30s, or 6m for hung-leader)")
 	flags.IntVar(&f.Parallel, "parallel", 0, "`number` of rows at the same time (default: two for each processor; one with Apache Kafka)")
 	flags.StringVar(&f.junit, "junit", "", "write the card to this `file` as JUnit XML")
 	flags.SetInterspersed(false)

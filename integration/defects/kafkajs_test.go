@@ -101,3 +101,20 @@ func TestKafkajsReusesSequenceNumbers(t *testing.T) {
 		t.Errorf("the remedy is %q", lost[0].Remedy)
 	}
 }
+
+// A leader hangs, and another one is elected. A timeout does not make the producer refresh its metadata, so it sends
+// each retry to the broker that hangs.
+func TestKafkajsStaysWithAHungLeader(t *testing.T) {
+	t.Parallel()
+	env := append(install.Node(t), "TIMEOUT_MS=3000", "RETRIES=2")
+	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1)))
+	in, out := start(t, env, "node", "programs/kafkajs.js", c.Broker(1).Addr())
+	fmt.Fprintln(in, "0:a")
+	out.expect("delivered")
+
+	c.Broker(0).Pause()
+	c.WaitISR("orders", 0, 1)
+	fmt.Fprintln(in, "0:b")
+	out.expect("Request Produce(key: 0, version: 7) timed out")
+	t.Log(c.Audit())
+}

@@ -123,9 +123,10 @@ func TestLibrdkafkaMissesARecreatedTopic(t *testing.T) {
 
 	c.DeleteTopic("orders")
 	c.CreateTopic("orders", 1, minikafka.Replicas(0, 0, 1))
-	old := c.Fault(faults.Fault{APIs: []string{"Produce"}, Brokers: []int32{1}, Effect: faults.Observe})
+	old := c.Fault(faults.Fault{APIs: []string{"Produce"}, Brokers: []int32{1}, Effect: faults.Observe, Count: 5})
 	fmt.Fprintln(in, "orders 0 b")
 	old.Wait(5)
+	t.Log(c.Audit())
 	if stored := c.Records("orders"); len(stored) > 0 {
 		t.Errorf("the new topic has %v", stored)
 	}

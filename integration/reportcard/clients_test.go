@@ -33,6 +33,10 @@ type client struct {
 	causes map[string]string
 }
 
+var librdkafkaCauses = map[string]string{
+	"duplicated": "`LibrdkafkaDuplicatesRecords`", "recreated-topic": "`LibrdkafkaMissesARecreatedTopic`",
+}
+
 var clients = []client{
 	{name: "franz-go", module: "github.com/twmb/franz-go"},
 	{name: "sarama", module: "github.com/IBM/sarama", causes: map[string]string{
@@ -41,16 +45,17 @@ var clients = []client{
 	{name: "kafka-go", module: "github.com/segmentio/kafka-go", lacks: reportcard.Transactions, causes: map[string]string{
 		"duplicated": "it has no idempotent producer", "refused": "`KafkaGoGivesUpWithoutALeader`",
 	}},
-	{name: "confluent-kafka-go", module: "github.com/confluentinc/confluent-kafka-go/v2"},
+	{name: "confluent-kafka-go", module: "github.com/confluentinc/confluent-kafka-go/v2", causes: librdkafkaCauses},
 	{name: "Java", install: java},
-	{name: "confluent-kafka", install: python("confluent-kafka", "confluent.py")},
+	{name: "confluent-kafka", install: python("confluent-kafka", "confluent.py"), causes: librdkafkaCauses},
 	{name: "kafka-python", install: python("kafka-python", "kafka_python.py"), causes: map[string]string{
 		"stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`", "run": "`KafkaPythonForgetsItsPartitions`",
 	}},
 	{name: "aiokafka", install: python("aiokafka", "aio.py"), causes: map[string]string{"unread": "`AiokafkaAsksAFormerLeader`"}},
 	{name: "kafkajs", install: node("kafkajs", "kafkajs.js"), causes: map[string]string{
 		"lost": "`KafkajsLosesRecords`", "refused": "`KafkajsReusesSequenceNumbers`",
-		"ended": "`KafkajsNeverStartsATransactionAgain`",
+		"stuck": "`KafkajsReusesSequenceNumbers`", "duplicated": "it repeats the stored part of a failed call",
+		"hung-leader": "`KafkajsStaysWithAHungLeader`", "ended": "`KafkajsNeverStartsATransactionAgain`",
 	}},
 	{name: "platformatic", install: node("@platformatic/kafka", "platformatic.js"), causes: map[string]string{
 		"stuck": "`PlatformaticNeverFindsTheNewLeader`", "unread": "`PlatformaticAsksWithAnOldEpoch`",

@@ -26,7 +26,7 @@ The settings are safe: ` + "`acks=all`" + `, an idempotent producer if the clien
 - refused: the client reports an error, although the cluster was soon healthy again. Some of these records may be stored.
 - duplicated, reordered, skipped: as [the audit](../reference/AUDIT.md) calls it.
 - unread: the group has not read the records 30 seconds after the last one was sent.
-- stuck: the producer has not delivered again, or has not exited, within 30 seconds. A hung leader allows 3 minutes for each.
+- stuck: the producer has not delivered again, or has not exited, within 30 seconds. A hung leader allows 6 minutes for each.
 - ended: the producer has exited before it had finished.
 - not run: the failover did not take place, because the client failed before it, or has no transactions.
 

@@ -89,8 +89,8 @@ var rows = []row{
 		description: "After two changes of leader, the topic is deleted and created again. The producer must deliver again, or report that its topic is gone.",
 	},
 	{
-		// The timeout is long enough for several requests that each time out after the usual 30 or 60 seconds.
-		name: "hung-leader", happens: hungLeader, mayFail: true, timeout: 3 * time.Minute,
+		// The timeout outlasts the five minutes after which clients usually give up a record, or refresh their metadata.
+		name: "hung-leader", happens: hungLeader, mayFail: true, timeout: 6 * time.Minute,
 		description: "The leader of a partition hangs with open connections, and never returns. Records may time out, but the client must find the new leader.",
 	},
 }

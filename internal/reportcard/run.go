@@ -38,9 +38,9 @@ const (
 	starting = time.Minute
 	// warmUp is the number of records that are sent before a failover.
 	warmUp = 30
-	// A producer with maxWaiting records without an outcome gets more only at slowPace. It still gets some,
+	// A producer that is maxBacklog behind its input gets more records only at slowPace. It still gets some,
 	// because an adapter may poll its client only after each line.
-	maxWaiting = 100
+	maxBacklog = 500 * time.Millisecond
 	slowPace   = 250 * time.Millisecond
 	// outputLines is how much of an adapter's standard error is shown.
 	outputLines = 12
@@ -260,7 +260,7 @@ func (r *run) keepSending(interval time.Duration) (finish func()) {
 		var last time.Time
 		for tick := time.Tick(interval); ctx.Err() == nil; <-tick {
 			waiting = slices.DeleteFunc(waiting, func(value string) bool { return r.producer.Outcome(value) != "" })
-			if len(waiting) < maxWaiting || time.Since(last) > slowPace {
+			if len(waiting) < int(maxBacklog/interval) || time.Since(last) > slowPace {
 				waiting = append(waiting, r.send())
 				last = time.Now()
 			}
@@ -378,7 +378,7 @@ func (r *run) unread(stored []cluster.Record) (n int) {
 func (r *run) output() string {
 	var shown []string
 	for _, text := range []string{r.stderr.String(), r.refusals.String()} {
-		lines := strings.Split(strings.TrimSpace(text), "\n")
+		lines := slices.Compact(strings.Split(strings.TrimSpace(text), "\n"))
 		for _, line := range lines[max(0, len(lines)-outputLines):] {
 			shown = append(shown, line[:min(len(line), maxLineBytes)])
 		}

@@ -3,9 +3,10 @@ const { createInterface } = require('node:readline')
 const { Kafka } = require('kafkajs')
 
 async function main () {
-  const kafka = new Kafka({ brokers: process.argv[2].split(','), logCreator: () => entry => console.error(entry.log.message) })
+  const requestTimeout = Number(process.env.TIMEOUT_MS ?? 30000)
+  const kafka = new Kafka({ brokers: process.argv[2].split(','), requestTimeout, logCreator: () => entry => console.error(entry.log.message) })
   // The default of five retries can end before a failover of Apache Kafka does.
-  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1, retry: { retries: 8 } })
+  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1, retry: { retries: Number(process.env.RETRIES ?? 8) } })
   await producer.connect()
   for await (const line of createInterface({ input: process.stdin })) {
     const messages = line.split(' ').map(record => {
