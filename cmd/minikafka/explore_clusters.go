@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -38,7 +39,7 @@ func (f *exploreFlags) placeClusters(c *clusters) {
 			return err
 		}
 		defer lock.Close()
-		return c.with(r.Listen, func(c engine.Cluster, s started, dir string) error {
+		return c.with(r.Listen, &r.Refusals, func(c engine.Cluster, s started, dir string) error {
 			self, _ := os.Executable() // without it, scripts need minikafka on their PATH
 			path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + filepath.Dir(self)
 			env := append(programEnviron(s), runDirEnv+"="+dir, fmt.Sprint(portEnv, "=", port), path)
@@ -135,7 +136,8 @@ func (c *clusters) fixed() bool {
 }
 
 // with runs a cluster until use returns, which also gets an empty folder. listen may replace the address.
-func (c *clusters) with(listen string, use func(c engine.Cluster, s started, dir string) error) error {
+// refusals gets the warnings about refused requests, unless the user sees them in the log.
+func (c *clusters) with(listen string, refusals io.Writer, use func(c engine.Cluster, s started, dir string) error) error {
 	temp, remove, err := datadir.Temporary()
 	if err != nil {
 		return err
@@ -149,6 +151,9 @@ func (c *clusters) with(listen string, use func(c engine.Cluster, s started, dir
 	options := c.options
 	if listen != "" {
 		options.Listen = []string{listen}
+	}
+	if !options.Logger.Enabled(context.Background(), slog.LevelWarn) {
+		options.Refusals = slog.New(slog.NewTextHandler(refusals, nil))
 	}
 	fresh, err := startCluster(options)
 	if err != nil {

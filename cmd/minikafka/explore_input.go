@@ -41,6 +41,10 @@ func readInput(text string, lines fixtures.Lines, warnings io.Writer) (in superv
 	if in.Topic == "" || what == "" {
 		return in, errors.New("write TOPIC=a,b,c or TOPIC=@FILE")
 	}
+	if info, err := os.Stat(what); err == nil && info.Mode().IsRegular() {
+		_, _ = fmt.Fprintf(warnings, "minikafka: --input sends the text %q, which is the name of a file: to send its lines, write %s\n",
+			what, shellWord(in.Topic+"=@"+what))
+	}
 	var ignored ignoredFields
 	checked := false
 	read := func(sink fixtures.Sink) (int, error) { return lines.ReadList(splitValues(what), sink) }

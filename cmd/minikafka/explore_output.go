@@ -32,7 +32,7 @@ func (f *exploreFlags) tell(r *report.Report, asJSON bool, stdout io.Writer) err
 		_ = json.NewEncoder(stdout).Encode(r) // the exit code counts even if nobody reads
 	case len(r.Runs) == 0 && r.Undecided != "": // the error says it all
 	case len(f.plan.Only) == 1 && len(r.Runs) == 1:
-		_, _ = fmt.Fprintf(stdout, "%v\n\n%s\n", r, r.Runs[0].Details())
+		_, _ = fmt.Fprintf(stdout, "%v\n\n%s\n", r, r.Details())
 	default:
 		_, _ = fmt.Fprintln(stdout, r)
 	}

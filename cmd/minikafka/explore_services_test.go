@@ -164,13 +164,13 @@ func TestExploreServices(t *testing.T) {
 	expectAll(t, exploreOrders+"--quiet-for 3s ", map[string]exploration{
 		"careful":      {kill + "program careful", 0, "3 records in orders.*1 was fine.*Judged: .*missing and repeated records in orders.*has 3 replicas"},
 		"latest":       {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*auto.offset.reset=earliest`},
-		"honest 503":   {calls + "honest", 0, "1 reported a failure"},
+		"honest 503":   {calls + "honest", 0, "1 was fine.*call 2 of --drive exited with 1"},
 		"false 200":    {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
-		"dies in call": {calls + "dying", 0, "1 reported a failure.*starts it again"},
+		"dies in call": {calls + "dying", 0, "1 was fine.*starts it again"},
 		"honest when it ends": {
-			"--drive 'program call' --only kill-while-sending@orders/0#2,deploy@orders/0#3 -- program honest", 0, "2 runs with an accident each: [^.]*failure",
+			"--drive 'program call' --only kill-while-sending@orders/0#2,deploy@orders/0#3 -- program honest", 0, "2 runs with an accident each: 2 were fine",
 		},
-		"honest in loops": {"--drive 'program call' --only crash-loop@busy,deploy-loop@busy -- program honest", 0, "2 runs with an accident each.*Tried: 2 accidents"},
+		"honest in loops": {"--drive 'program call' --only crash-loop@busy,deploy-loop@busy -- program honest", 0, "2 runs with an accident each.*Tried: 2 kinds"},
 		"answers early": {
 			"--drive 'program call' --only kill-while-sending@orders/0#2 -- program hasty", 3, `Lost: "/2".*call 2 was accepted.*killed.*accept a call only when`,
 		},
@@ -198,7 +198,7 @@ func TestExploreAccidentsOfPrograms(t *testing.T) {
 		"careful": {
 			"--outage 1s --only write-refused@orders/0#1,kill-while-sending@orders/0#1,deploy@ready,deploy@orders/0#2,rebalance@orders/0#1," +
 				"rebalance@idle,all-brokers-down@start,all-brokers-down@idle,bad-record@garbage -- program careful",
-			0, `9 runs with an accident each: [^\n]*were fine.\n.*Tried: 6 accidents`,
+			0, `9 runs with an accident each: [^\n]*were fine. Tried: 6 kinds`,
 		},
 		"refused": {"--only write-refused@orders/0#1 -- program buffering", 3, `Lost: "a".*was refused with INVALID_RECORD.*check the error`},
 		"slow start": { // only the first run starts at once
@@ -216,7 +216,7 @@ func TestExploreAccidentsOfPrograms(t *testing.T) {
 		"only alerts":              {broken + " --topic alerts:1 -- env ALERT=down program fragile", 1, "could not tell: .*alerts has records that may or may not be the dead letters.*--ignore-topic alerts"},
 		"dead letters":             {broken + " --topic alerts:1 -- env ALERT=failed:INPUT program fragile", 0, "1 reported a failure"},
 		"own position":             {"--only kill-while-sending@orders/0#1 -- program own-position", 3, `Lost: "a".*keeps its own position`},
-		"static member":            {"--only rebalance@idle,rebalance@orders/0#1 -- program static", 0, "same group.instance.id.*add --topic TOPIC:2"},
+		"static member":            {"--json --only rebalance@idle,rebalance@orders/0#1 -- program static", 0, "same group.instance.id.*add --topic TOPIC:2"},
 		"full group":               {"--set group.max.size=1 --only rebalance@orders/0#1 -- program careful", 1, "no accident took place"},
 		"stricter":                 {broken + " --fail-on redelivered-after-stop -- program fragile", 3, `Lost: "a", "b"`},
 		"results destroyed": {

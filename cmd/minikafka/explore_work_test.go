@@ -42,6 +42,9 @@ var workers = map[string]func(w worker){
 	"newest":    worker.newest,
 	"ungrouped": worker.ungrouped,
 	"relay":     worker.relay,
+	"dozing":    worker.dozing,
+	"isolated":  worker.isolated,
+	"too-old":   worker.tooOld,
 	"summing":   worker.summing,
 }
 
@@ -408,11 +411,14 @@ func TestExploreInterruptsWork(t *testing.T) {
 	expectAll(t, exploreRows+"--quiet-for 3s --input in=ann,bob,cyd ", map[string]exploration{
 		"timed commit":     {"--only kill-after-commit@timer -- program pool", 3, `Lost: .*ann.*just before a timed commit`},
 		"rebalance":        {countRuns + "--only rebalance@work -- program spool", 3, `Lost: .*ann.*has just got its input`},
-		"frozen member":    {countRuns + "--only frozen-member@work -- program uploader", 3, `Lost: .*cyd.*a second instance takes over`},
+		"frozen member":    {countRuns + "--only frozen-member@work -- program uploader", 3, `Lost: .*bob.*a second instance takes over`},
+		"dies in a freeze": {countRuns + "--timeout 25s --only frozen-member@work -- program dozing", 3, `Hung: .*the frozen instance continued`},
+		"aborted input":    {"--also aborted-input --runs 1 -- program in-order", 3, `Duplicated: "row ann".*fix +isolation.level=read_committed`},
+		"committed input":  {"--only aborted-input@ready -- program isolated", 0, "1 was fine"},
 		"crash loop":       {countRuns + "--only crash-loop@busy -- program marking", 3, `Lost: "row ann".*killed again and again.*note a record as done`},
 		"deploy loop":      {countRuns + "--only deploy-loop@busy -- program hurried", 3, `Lost: "row ann".*got SIGTERM.*commit only what is finished`},
-		"careful in loops": {"--parallel 2 --only crash-loop@busy,deploy-loop@busy -- program in-order", 0, "2 runs with an accident each.*Tried: 2 accidents"},
-		"careful":          {"--parallel 2 --only rebalance@work,frozen-member@work -- program in-order", 0, "2 runs with an accident each.*Tried: 2 accidents"},
+		"careful in loops": {"--parallel 2 --only crash-loop@busy,deploy-loop@busy -- program in-order", 0, "2 runs with an accident each.*Tried: 2 kinds"},
+		"careful":          {"--parallel 2 --only rebalance@work,frozen-member@work -- program in-order", 0, "2 runs with an accident each.*Tried: 2 kinds"},
 	})
 }
 
@@ -440,14 +446,14 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		agent = "minikafka explore --topic orders:1 --service --quiet-for 2s --parallel 1 --only crash-before-replication@orders/0#2 -- "
 	)
 	all := map[string]exploration{
-		"late flush": {input + "--quiet-for 1500ms --only deploy@ready -- program batching", 0, "2 lines in --results.*Tried: 1 accident"},
-		"poller":     {input + "--quiet-for 3s --only kill-before-write@work -- program poller", 0, "2 lines in --results.*Tried: 1 accident"},
+		"late flush": {input + "--quiet-for 1500ms --only deploy@ready -- program batching", 0, "2 lines in --results.*Tried: 1 kind"},
+		"poller":     {input + "--quiet-for 3s --only kill-before-write@work -- program poller", 0, "2 lines in --results.*Tried: 1 kind"},
 		"own offsets": {
-			input + "--quiet-for 3s --parallel 2 --only kill-before-write@work,deploy@work -- program assigned", 0, "2 lines in --results.*Tried: 2 accidents",
+			input + "--quiet-for 3s --parallel 2 --only kill-before-write@work,deploy@work -- program assigned", 0, "2 lines in --results.*Tried: 2 kinds",
 		},
-		"own offsets, too early": {input + countRuns + "--quiet-for 3s --only kill-before-write@work -- program skipping", 3, `Lost: "row ann",`},
+		"own offsets, too early": {input + countRuns + "--quiet-for 3s --only kill-before-write@work -- program skipping", 3, `Lost: "row ann"\n`},
 		"own offsets, stalled": {
-			input + countRuns + "--quiet-for 3s --only deploy@ready -- program stalling", 0, "1 was fine.*Not judged in some runs: a hang",
+			input + countRuns + "--quiet-for 3s --timeout 20s --only deploy@ready -- program stalling", 3, "Hung: .*only a restart brought",
 		},
 		"input ends with a marker": {
 			exploreRows + "--quiet-for 3s --setup 'program orders' --only kill-before-answer@OffsetCommit#1 -- program in-order", 0, "2 lines in --results.*1 was fine",
@@ -462,14 +468,18 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 			"minikafka explore --topic in:1 --topic sums:1 --input in=11,200,3000 --quiet-for 3s --parallel 1 " +
 				"--only kill-before-write@OffsetCommit#2 -- program summing", 3, `Duplicated: sums has .*3411.*3211.*input was applied again`,
 		},
-		"heartbeats":      {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not judged: beats"},
+		"state from --setup": {
+			"minikafka explore --topic in:1 --topic sums:1 --setup 'minikafka produce in 11 200 3000' --quiet-for 3s --parallel 1 " +
+				"--only kill-before-write@OffsetCommit#2 -- program summing", 3, `Duplicated: sums has .*3411.*3211`,
+		},
+		"heartbeats":      {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not compared: beats"},
 		"agent":           {agent + "program agent", 3, "Lost: .*acks=all.*keeps sending"},
 		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*: if it is slow to start, raise --timeout; otherwise make it use"},
 		"endless results": {input + "--results yes -- true", 1, "--results has printed more than"},
 		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
 		"task queue": {
-			exploreRows + "--quiet-for 3s --drive 'program enqueue' --calls 3 --runs 1 -- program in-order",
-			0, "Without faults: 3 lines in --results.\n.*for lack of a suitable point: [^.]*kill-while-sending",
+			exploreRows + "--quiet-for 3s --drive 'program enqueue' --calls 3 --runs 1 --json -- program in-order",
+			0, `"without_faults":{"--results":3}.*for lack of a suitable point: [^.]*kill-while-sending`,
 		},
 	}
 	expectAll(t, "", all)

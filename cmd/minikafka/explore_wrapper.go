@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -46,8 +48,10 @@ func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clu
 	f.plan.Parallel = 1
 	f.plan.Only = append(f.plan.Only, strings.Fields(os.Getenv(onlyEnv))...)
 	f.plan.Replay = func(name string) string { return "this test with " + onlyEnv + "=" + name }
+	refusals := &process.Tail{} // of the last run
 	test := explore.Test(func(ctx context.Context, r *explore.TestRun) error {
-		return clusters.with("", func(c engine.Cluster, s started, _ string) error {
+		refusals = &process.Tail{}
+		return clusters.with("", refusals, func(c engine.Cluster, s started, _ string) error {
 			if err := r.Begin(c); err != nil {
 				return err
 			}
@@ -61,12 +65,13 @@ func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clu
 			}
 		})
 	})
-	report, err := explore.Explore(ctx, test, f.plan)
-	if report != nil {
-		err = cmp.Or(err, f.save(report, cmd.ErrOrStderr()), report.Err())
+	r, err := explore.Explore(ctx, test, f.plan)
+	err = report.WithRefusals(err, refusals.String())
+	if r != nil {
+		err = cmp.Or(err, f.save(r, cmd.ErrOrStderr()), r.Err())
 	}
 	if err != nil {
 		return err
 	}
-	return out.Encode(wrapperVerdict{Text: report.String(), Fails: report.Fails() || report.Interrupted})
+	return out.Encode(wrapperVerdict{Text: r.String(), Fails: r.Fails() || r.Interrupted})
 }

@@ -54,7 +54,7 @@ func (e *explorer) learn(ctx context.Context) error {
 	e.baseline = newBaseline(relearn(e.baseline.Normal, histories), spec.Noise(), runs)
 	e.describe()
 	variation, notes := e.baseline.JudgeVariation(e.rules, histories[1:]...)
-	e.note(notes...)
+	e.note(report.Setting, notes...)
 	if variation.Fails() {
 		first.Report.SetVerdict(variation, &first.History, e.rules, spec.Replay)
 		return foundWithoutFaults{first.Report}
@@ -85,11 +85,11 @@ func (e *explorer) runFaultless(ctx context.Context, spec run.Spec) (run.Result,
 func (e *explorer) limitParallel(first *run.Result) {
 	if first.Exclusive != "" {
 		e.Parallel = 1
-		e.report.Note("One run at a time: %s.", first.Exclusive)
+		e.report.Note(report.Detail, "One run at a time: %s.", first.Exclusive)
 	}
 	if fits := max(1, run.LargeRun/max(1, first.Size())); fits < e.Parallel && e.ParallelIsDefault {
 		e.Parallel = fits
-		e.report.Note("At most %s at a time, to save memory: each has %d records.", report.Plural(fits, "run"), first.Size())
+		e.report.Note(report.Detail, "At most %s at a time, to save memory: each has %d records.", report.Plural(fits, "run"), first.Size())
 	}
 }
 
@@ -111,7 +111,7 @@ func (e *explorer) repeat(ctx context.Context) ([]run.Result, error) {
 	}
 	if pairErr != nil || (distance(e.baseline, pair...) > distance(e.baseline, alone) && !e.showsRace(pair)) {
 		e.Parallel = 1
-		e.report.Note("One run at a time: runs without faults disturb each other, as by a port or a file that they share.")
+		e.report.Note(report.Detail, "One run at a time: runs without faults disturb each other, as by a port or a file that they share.")
 		return []run.Result{alone}, nil //nolint:nilerr // The pair has only failed because its runs overlapped.
 	}
 	return append(pair, alone), nil
@@ -250,8 +250,8 @@ func (e *explorer) describe() {
 	r.Describe(e.baseline.Normal, e.rules)
 	r.Unlike = e.Unlike
 	if e.baseline.Endless {
-		r.Note("The program keeps sending, so it gets SIGTERM after each accident. If it would end by itself, add --job and raise --timeout.")
+		r.Note(report.Unjudged, "The program keeps sending, so it gets SIGTERM after each accident. If it would end by itself, add --job and raise --timeout.")
 	} else if e.baseline.Service {
-		r.Note("The program is a service: it gets SIGTERM when its work is done.")
+		r.Note(report.Detail, "The program is a service: it gets SIGTERM when its work is done.")
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // controlRuns remembers the control runs of an exploration, as many accidents ask for the same ones.
@@ -43,7 +44,7 @@ func (e *explorer) runControl(ctx context.Context, c judge.Change) *judge.Contro
 	result, err := e.program.Run(ctx, spec)
 	if result.Report != nil && result.Report.End == judge.TimedOut {
 		e.controlRuns.hung.Store(true)
-		e.note("No control runs: the program was not done in time when its input was changed.")
+		e.note(report.Unjudged, "No control runs: the program was not done in time when its input was changed.")
 	}
 	if err != nil || result.Report == nil || result.Report.Outcome == judge.NotStaged || result.Report.End != e.baseline.End {
 		return nil

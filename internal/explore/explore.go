@@ -45,6 +45,8 @@ type explorer struct {
 	withoutFaults []judge.History
 	controlRuns   controlRuns
 	headStart     atomic.Pointer[headStart] // nil when its result has been taken
+	// foundStall is set once a patient run has failed for output that only a restart has brought.
+	foundStall atomic.Bool
 
 	mu       sync.Mutex // guards the following while runs are under way
 	report   *report.Report
@@ -93,7 +95,6 @@ func (e *explorer) tryAccidents(ctx context.Context, only []scenario.Scenario, d
 	}
 	traits := e.program.Traits()
 	p := plan.New(e.forPlan(traits), e.baseline, e.Runs)
-	e.note(p.Notes...)
 	defer e.noteUntried(p)
 	switch {
 	case !plan.HasPoints(traits, e.baseline):
@@ -152,17 +153,36 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 
 // try runs a scenario. It gets a second run if a busy machine may have kept the accident from happening.
 func (e *explorer) try(ctx context.Context, s scenario.Scenario) (*report.Run, error) {
-	result, err := e.run(ctx, e.spec(s))
+	result, err := e.runToEnd(ctx, s)
 	if err != nil || !result.Doubtful {
 		return result.Report, err
 	}
 	failed := func(r *report.Run) bool { return r.Fails() || r.Deviates }
 	first := result.Report
-	result, err = e.run(ctx, e.spec(s))
+	result, err = e.runToEnd(ctx, s)
 	if err == nil && failed(first) && !failed(result.Report) {
-		e.note(fmt.Sprintf("Not confirmed: %v failed once without its accident, but not in a second run.", s))
+		e.note(report.Unjudged, fmt.Sprintf("Not confirmed: %v failed once without its accident, but not in a second run.", s))
 	}
 	return result.Report, err
+}
+
+// runToEnd runs a scenario. If some output has come only after a restart, a patient run takes its place, which shows
+// whether the program hangs. That can take the whole time limit, so it is not repeated once it has led to a finding.
+func (e *explorer) runToEnd(ctx context.Context, s scenario.Scenario) (run.Result, error) {
+	spec := e.spec(s)
+	result, err := e.run(ctx, spec)
+	if err != nil || !result.Stalled || e.foundStall.Load() {
+		return result, err
+	}
+	spec.Patient = true
+	patient, err := e.run(ctx, spec)
+	if err != nil {
+		return patient, err
+	}
+	if patient.Stalled && patient.Report.Fails() {
+		e.foundStall.Store(true)
+	}
+	return patient, nil
 }
 
 // spec returns the run for a scenario. Its time limit follows from the baseline.
@@ -181,7 +201,7 @@ func (e *explorer) spec(s scenario.Scenario) run.Spec {
 func (e *explorer) run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	result, err := e.runOrAwait(ctx, spec)
 	if result.Warning != "" {
-		e.note(result.Warning)
+		e.note(report.Urgent, result.Warning)
 	}
 	if result.Report == nil || result.Report.Outcome == judge.NotStaged {
 		return result, err
@@ -215,11 +235,11 @@ func (e *explorer) showProgress(found []report.Finding) {
 	}
 }
 
-func (e *explorer) note(notes ...string) {
+func (e *explorer) note(weight report.Weight, notes ...string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, note := range notes {
-		e.report.Note("%s", note)
+		e.report.Note(weight, "%s", note)
 	}
 }
 
@@ -230,11 +250,11 @@ func (e *explorer) noteLeftOut(planned, total int, deadline time.Time) {
 	switch {
 	case r.LeftOut == 0:
 	case len(r.Runs) == planned:
-		r.Note("Left out: %d of %d runs, over the limit of %d. The points are a sample.", r.LeftOut, total, e.Runs)
+		r.Note(report.Untried, "Left out: %d of %d runs, over the limit of %d. The points are a sample.", r.LeftOut, total, e.Runs)
 	case time.Now().After(deadline):
-		r.Note("Left out: %d of %d runs, over the budget of %v.", r.LeftOut, total, e.Budget)
+		r.Note(report.Untried, "Left out: %d of %d runs, over the budget of %v.", r.LeftOut, total, e.Budget)
 	default:
-		r.Note("Left out: %d of %d runs.", r.LeftOut, total)
+		r.Note(report.Untried, "Left out: %d of %d runs.", r.LeftOut, total)
 	}
 }
 
@@ -246,5 +266,7 @@ func (e *explorer) noteUntried(p *plan.Plan) {
 	}
 	names, notes := p.Untried(happened)
 	e.report.NotTried = append(e.report.NotTried, names...)
-	e.note(notes...)
+	e.note(report.Untried, p.Notes...)
+	e.note(report.Detail, notes...)
+	e.note(report.Setting, p.Offers()...)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
-// The files were written by --save, for programs on confluent-kafka.
+// The files were written by --save, mostly for programs on confluent-kafka.
 func TestSavedRuns(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -43,7 +43,7 @@ func TestSavedRuns(t *testing.T) {
 		// A job's records differ only in their keys, and it sends the wrong one again.
 		"identity-in-key": {"lost", `Lost: the key "ann", the key "bob", the key "cy" and 1 more`},
 		// The lines of a log begin with a time, a level and a name.
-		"log-lines": {"lost", `Lost: …"order-3"…, though`},
+		"log-lines": {"lost", `Lost: …"order-3"…`},
 		// A consumer drops what it reads from its retry topic.
 		"retry-topic": {"lost", `Lost: .*desk.*refused with INVALID_RECORD.*sent to orders-retry/0.*offset 1 of orders-retry/0 was committed.*its own retry topic`},
 		// A sink whose rows begin with a serial id commits the offset of its last record.
@@ -52,6 +52,22 @@ func TestSavedRuns(t *testing.T) {
 		"status-topic": {judge.Fine, `Not compared: status, which holds the program's own state`},
 		// A processor with its own offsets stops at a failed send, and its process lives on.
 		"stopped-task": {judge.Unclear, `could not tell: .*bills lacks "bill for c", and nothing shows whether the next start would add it`},
+		// A consumer commits before it writes to price-changelog, which it never reads.
+		"named-changelog": {"lost", `Lost: "changed sku-2"`},
+		// A service ignores a failed send. Its events have one key and serial ids, like the steps of a total.
+		"serial-events": {"lost", `Lost: .{"order_id": 5003.*a restart did not bring`},
+		// Its correct twin fails that call, and gives the repeat the next id.
+		"id-is-used-up": {judge.Fine, `1 was fine`},
+		// A sink adds a payment four times more to a total of eight digits.
+		"large-total": {"duplicated", `"shop\|50016133" instead of "shop\|50015681"`},
+		// A logger drops a line, and writes a warning to the same topic.
+		"warning-in-log": {"lost", `Lost: "INFO sold order-2"`},
+		// A poller exits after a failed send, and its next start skips the row.
+		"exits-and-skips": {"lost", `exited with 1.*started again.*why     the next instance has not sent`},
+		// A correct consumer on aiokafka never reads one of its two partitions.
+		"one-partition-stalls": {"hung", `aiokafka asks a former leader`},
+		// A service is killed between its row and its event, and then takes the repeated call for done.
+		"dual-write": {"lost", `call 2 failed.*call 2 was accepted.*why     a call failed half-way`},
 		// The calls put tasks into a topic, and the worker commits before it works.
 		"task-queue": {"lost", `work    tasks/0, offset 1.*offset 2 of tasks/0 was committed.*killed.*commit an offset only`},
 	} {

@@ -65,9 +65,9 @@ var subjects = map[string]struct {
 	passes bool
 	want   string
 }{
-	"careless": {test: careless, want: `(?s)Without faults: 3 records in orders.\s+3 runs with an accident each: 1 run lost records, 1 run duplicated records, 1 was fine.` +
+	"careless": {test: careless, want: `(?s)Without faults: 3 records in orders.\s+3 runs with an accident each: 1 run lost records, 1 run duplicated records, 1 was fine. Tried: [^\n]*` +
 		`\s+Lost: "order-2", though.*acks=all.*Left out: 21 of 24 runs`},
-	"accepting": {test: careless, failOn: []audit.Kind{audit.Skipped}, passes: true, want: `Duplicated \(accepted\)`},
+	"accepting": {test: careless, failOn: []audit.Kind{audit.Skipped}, passes: true, want: `Duplicated \(allowed\)`},
 	"honest": {passes: true, want: "1 reported a failure, 2 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
 		if err := hurry(t, c, "order-"); err != nil {
 			t.Skip(err)

@@ -79,6 +79,8 @@ const (
 // Snapshot is what is known about an instance at one time.
 type Snapshot struct {
 	Run Run
+	// Patient is set if missing output is awaited until the time limit.
+	Patient bool
 	Program
 	Activity
 	Workload
@@ -207,6 +209,8 @@ func (s Snapshot) isDone(w Waits) bool {
 		return s.silence() >= s.silenceInFirstRun(w)
 	case s.Overdue:
 		return s.silenceInLaterRun(w) != never
+	case s.Patient && !s.Complete:
+		return false
 	}
 	return s.silence() >= s.silenceInLaterRun(w)
 }

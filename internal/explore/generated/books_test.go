@@ -59,11 +59,11 @@ func (s switches) truthOf(c engine.Cluster, b books) (truth, error) {
 }
 
 func (s switches) truthOfOrders(output []message, b books) truth {
-	t := truth{"reordered": s.isReordered(output)}
+	t := truth{"reordered": s.isReordered(output), "hung": len(b.read("stopped")) > 0}
 	for order := 1; order <= orders; order++ {
 		// A consumer has committed all its input, and a job has exited with 0.
 		promised, allowed := true, 1
-		if s.shape == service {
+		if s.takesCalls() {
 			promised = slices.Contains(b.read("accepted"), order)
 			allowed = len(slices.DeleteFunc(b.read("attempts"), func(other int) bool { return other != order }))
 		}
@@ -78,7 +78,7 @@ func (s switches) truthOfOrders(output []message, b books) truth {
 
 // leavesInput reports whether a consumer was stopped before it had committed all its input, as on a very busy machine.
 func (s switches) leavesInput(c engine.Cluster) (bool, error) {
-	if s.shape == job || s.shape == service {
+	if s.shape == job || s.takesCalls() {
 		return false, nil
 	}
 	groups, err := c.Groups()

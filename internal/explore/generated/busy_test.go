@@ -57,7 +57,7 @@ var (
 			{passesBatch, deployLoop, "lost", judge.EarlyPosition},
 			{fixedPartitions, addPartitions, "hung", judge.FixedPartitions},
 		},
-		fromCalls:  {{marksEarly, crashLoop, "lost", judge.MarkedAsSent}, {none, deployLoop, "", ""}},
+		fromCalls:  {{marksEarly, crashLoop, "lost", judge.HalfDone}, {none, deployLoop, "", ""}},
 		fromOutbox: {{marksEarly, crashLoop, "lost", judge.MarkedAsSent}, {takesNoLock, secondReplica, "duplicated", judge.BothInstances}},
 	}
 )

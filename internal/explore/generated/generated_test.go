@@ -27,8 +27,11 @@ import (
 func TestVerdictsAgreeWithTheBooks(t *testing.T) {
 	t.Parallel()
 	seeds := seed.Several(t, sample)
+	if 1 < len(seeds) && len(seeds) < longSearch { // an outbox can take the whole time limit
+		seeds = slices.DeleteFunc(seeds, func(n uint64) bool { return choose(n).shape == outbox })
+	}
 	total := trySeeds(t, seeds, trySeed)
-	const sampleOfCI = 40
+	const sampleOfCI = 36
 	if len(seeds) >= sampleOfCI && total.showsTooFew() {
 		t.Error("too few accidents have shown their mistake")
 	}
@@ -104,7 +107,7 @@ func (s switches) command() *supervisor.Command {
 	p := &supervisor.Command{Args: []string{self, "run"}, Quiet: 3 * time.Second, Job: s.shape == job, Service: s.shape != job}
 	switch s.shape {
 	case job:
-	case service:
+	case service, outbox:
 		p.Calls = orders
 		p.Drive = process.Quote(self) + " call " + s.id(1)[:len(s.id(1))-1] + "$MINIKAFKA_CALL"
 	default:

@@ -102,6 +102,11 @@ func (p *program) send(text string, numbers ...int) {
 		switch {
 		case p.mistake == ignoresError:
 			return
+		case p.mistake == stopsRelay:
+			p.books.write("stopped", numbers[0])
+			select {}
+		case p.shape == outbox:
+			<-time.After(outboxPause)
 		case p.mistake == overtakes:
 			p.late = append(p.late, numbers...)
 			return
@@ -132,7 +137,7 @@ func (p *program) run(running context.Context) {
 	switch p.shape {
 	case job:
 		p.runJob()
-	case service:
+	case service, outbox:
 		p.serve(running)
 	default:
 		p.consume(running)
@@ -149,11 +154,20 @@ func (p *program) runJob() {
 
 func (p *program) serve(running context.Context) {
 	p.client = connect()
+	if p.shape == outbox {
+		go p.relayOutbox()
+	}
 	var sending sync.Mutex
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		order := p.orderOf(q.URL.Path[1:])
+		isRepeat := slices.Contains(p.books.read("stored"), order)
+		p.books.write("stored", order)
+		if p.shape == outbox || (isRepeat && p.mistake == writesTwice) {
+			return
+		}
 		send := func() {
 			defer sending.Unlock()
-			p.send("invoice", p.orderOf(q.URL.Path[1:]))
+			p.send("invoice", order)
 		}
 		sending.Lock()
 		if p.mistake == promisesEarly {
@@ -167,6 +181,17 @@ func (p *program) serve(running context.Context) {
 	<-running.Done()
 	_ = server.Shutdown(context.Background())
 	sending.Lock()
+}
+
+// outboxPause follows a failed send. It is longer than explore waits for an idle service.
+const outboxPause = 15 * time.Second
+
+func (p *program) relayOutbox() {
+	for range time.Tick(50 * time.Millisecond) {
+		for _, order := range p.books.read("stored")[len(p.books.read("sent")):] {
+			p.inOrder(func() { p.send("invoice", order) }, func() { p.books.write("sent", order) })
+		}
+	}
 }
 
 // call is the command of --drive.

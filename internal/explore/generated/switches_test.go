@@ -20,6 +20,7 @@ import (
 const (
 	job       = "job"       // sends its orders, and keeps its position in a file
 	service   = "service"   // sends an order for each HTTP call
+	outbox    = "outbox"    // stores an order for each HTTP call, and relays it later
 	pipe      = "pipe"      // topic to topic
 	table     = "table"     // topic to a file of rows with serial ids
 	batches   = "batches"   // packs the orders of a poll into records
@@ -53,13 +54,15 @@ const (
 	offByOne      = "off-by-one"
 	overtakes     = "overtakes" // sends an order that has failed again after the next ones
 	countsAgain   = "counts-again"
-	forgets       = "forgets" // keeps its totals only in memory
+	writesTwice   = "dual-write"  // stores an order and then sends it, but not if it is stored already
+	stopsRelay    = "stops-relay" // sends nothing more after a failure, until its next start
+	forgets       = "forgets"     // keeps its totals only in memory
 )
 
 const orders = 6
 
 var (
-	shapes    = []string{job, service, pipe, table, batches, fanOut, filter, join, aggregate, retry, stateful, stateful, stateful, stateful, stateful}
+	shapes    = []string{job, service, pipe, table, batches, fanOut, filter, join, aggregate, retry, outbox, stateful, stateful, stateful, stateful, stateful}
 	encodings = []string{plain, noisy, avro, inKey, inHeader, numeric, hashed, compressed}
 	customers = []string{"ann", "bob"}
 	cities    = map[string]string{"ann": "oslo", "bob": "rome"}
@@ -84,7 +87,13 @@ func plants(shape string) []plant {
 			{overtakes, refusal, "reordered", judge.Overtaken},
 		}
 	case service:
-		return []plant{{ignoresError, refusal, "lost", judge.AnswerAfterError}, {promisesEarly, kill, "lost", judge.EarlyAnswer}}
+		return []plant{
+			{ignoresError, refusal, "lost", judge.AnswerAfterError},
+			{promisesEarly, kill, "lost", judge.EarlyAnswer},
+			{writesTwice, kill, "lost", judge.HalfDone},
+		}
+	case outbox:
+		return []plant{{promisesEarly, kill, "lost", judge.MarkedAsSent}, {stopsRelay, refusal, "hung", judge.Stuck}}
 	case table:
 		repeats.accident = "deploy@work"
 		return []plant{{promisesEarly, "kill-before-answer@OffsetCommit#2", "lost", judge.EarlyCommit}, repeats}
@@ -140,7 +149,7 @@ func choose(seed uint64) switches {
 	case table:
 		others = []string{"kill-before-write@OffsetCommit#2", "kill-before-answer@OffsetCommit#3", "deploy@work"}
 	case job:
-	case service:
+	case service, outbox:
 		others = append(others, "deploy@POINT")
 	default:
 		others = append(others, "deploy@POINT", "kill-before-answer@POINT", "kill-before-write@OffsetCommit#2")
@@ -151,6 +160,8 @@ func choose(seed uint64) switches {
 	}
 	return s
 }
+
+func (s switches) takesCalls() bool { return s.shape == service || s.shape == outbox }
 
 // fits reports whether the shape can have the encoding.
 func (s switches) fits() bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/minikafka/minikafka/internal/control/accident"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // CanFreeze reports whether this system has SIGSTOP.
@@ -20,6 +21,8 @@ type Command struct {
 	Calls     Calls
 	// HasBacklog reports whether the current instance has input to read, or will get some when it is ready.
 	HasBacklog func() bool
+	// HasCommitted reports whether the program has committed all its input so far, as far as it does without faults.
+	HasCommitted func() bool
 	// Outputs returns what the program has written so far, and reports whether that is all it writes without faults.
 	Outputs func(context.Context) (_ map[string]judge.Output, complete bool, _ error)
 	// Break and Mend run the user's --break and --mend.
@@ -66,6 +69,8 @@ type Input interface {
 	WritePart(parts int) (records int)
 	// WritePending writes all input but the last records.
 	WritePending()
+	// WriteNext writes the pending input, and one of the last records of each partition. It reports whether any are left.
+	WriteNext() (isLeft bool)
 	// WriteRest writes all input that is left, and reports whether there was any.
 	WriteRest() bool
 	// Partitions returns the number of partitions with which each of its topics has begun.
@@ -73,8 +78,8 @@ type Input interface {
 	// WriteRestToAdded writes the last records to topics that have twice as many partitions now. Each moves from its
 	// partition to the matching new one. It returns those.
 	WriteRestToAdded() []accident.Target
-	// FirstPartition is where the first record goes.
-	FirstPartition() accident.Target
+	// First returns the first record, and where it goes.
+	First() (accident.Target, cluster.Record)
 }
 
 // Calls are the calls of --drive. [Steps.OnlyLastCallLeft] and [Steps.StartCall] document the methods.

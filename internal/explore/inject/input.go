@@ -29,9 +29,15 @@ func (s *Steps) releaseFirstCall() bool {
 // there was any.
 func (s *Steps) WriteRestOfInput() bool { return s.env.Command.Input.WriteRest() }
 
+// WriteNextInput writes one of the records that are held back in each partition, and reports whether any are left.
+func (s *Steps) WriteNextInput() bool { return s.env.Command.Input.WriteNext() }
+
+// HasCommitted reports whether the program has committed all its input so far.
+func (s *Steps) HasCommitted() bool { return s.env.Command.HasCommitted() }
+
 // WriteBadRecord is the fault that a record which no program expects comes before the held input.
 func (s *Steps) WriteBadRecord(bad cluster.Record) error {
-	p := s.env.Command.Input.FirstPartition()
+	p, _ := s.env.Command.Input.First()
 	if _, err := s.env.Cluster.Produce(p.Topic, p.Partition, bad); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ type Cause string
 const (
 	Audited          Cause = "audited"      // the audit knows the cause and the advice
 	NeverStored      Cause = "never-stored" // one of the next two
+	Unknown          Cause = "unknown"      // the history shows none, so there is no advice
 	NoFlush          Cause = "no-flush"
 	IgnoredError     Cause = "ignored-error"
 	IgnoredAbort     Cause = "ignored-abort"
@@ -22,6 +23,8 @@ const (
 	SkippedOnError   Cause = "skipped-on-error"
 	EarlyAnswer      Cause = "early-answer"
 	AnswerAfterError Cause = "answer-after-error"
+	HalfDone         Cause = "half-done"
+	ReadAborted      Cause = "read-aborted"
 	TakenForDone     Cause = "taken-for-done"
 	DroppedRetry     Cause = "dropped-retry"
 	EarlyPosition    Cause = "early-position"
@@ -113,6 +116,14 @@ var advices = map[Cause]advice{
 		fix:  "check the result of each send, and report an error to the caller if it has failed",
 		like: EarlyAnswer,
 	},
+	HalfDone: {
+		why: "a call failed half-way, and the service accepted its repeat without doing the rest of the work",
+		fix: "store the row and its event in one transaction, as with an outbox, or do the missing work when a call is repeated",
+	},
+	ReadAborted: {
+		why: "the program has processed a record of an aborted transaction",
+		fix: "isolation.level=read_committed",
+	},
 	TakenForDone: {
 		why: "the record was delivered again, and the program has skipped it as if it were done",
 		fix: "note a record as done, as in a set of processed ids, only when its results are stored and acknowledged",
@@ -174,10 +185,7 @@ var advices = map[Cause]advice{
 		fix: "commit the offset after the last record: its offset plus one",
 	},
 	Unexpected: {why: tooOften, fix: "send each record once; if all these records are right, expect more"},
-	Stuck: {
-		why: "a call waits or is retried forever, a worker has ended while its process lives on, or fetched records were dropped",
-		fix: recoverOrExit,
-	},
+	Stuck:      {fix: recoverOrExit}, // nothing shows why, but this helps in any case
 	SlowBatch: {
 		why: "the consumer needs longer for a batch than its group allows, so it loses its partitions before it can commit",
 		fix: "take fewer records at a time (max.poll.records), commit after each record, or raise max.poll.interval.ms " +
@@ -211,7 +219,6 @@ var adviceWithoutInput = map[Cause]advice{
 		why: "two instances have both done the same work",
 		fix: "let an instance claim its work before it begins, as with a lock on the rows, or run only one instance",
 	},
-	Stuck:            {why: "a call waits or is retried forever, or a worker has ended while its process lives on", fix: recoverOrExit},
 	ObjectedAfterEnd: {fix: "let work count as done only when it is stored, and make it safe to repeat"},
 }
 
@@ -243,8 +250,10 @@ func (h *History) advise(f Finding) Finding {
 		if cause == SentAgain && f.Topic == Results {
 			a = writtenAgain
 		}
-		whys = append(whys, a.why)
-		fixes = append(fixes, a.fix)
+		if cause != Unknown {
+			whys = append(whys, a.why)
+			fixes = append(fixes, a.fix)
+		}
 	}
 	f.Why = cmp.Or(f.Why, strings.Join(whys, "\nor: "))
 	f.Fix = strings.Join(fixes, "\nor: ")

@@ -31,9 +31,9 @@ func (j *judge) blames(a audit.Finding) bool {
 	case audit.Skipped:
 		return j.normal != nil
 	case audit.Duplicated, audit.Reordered:
-		// What looks like a producer's retry can come from input that was delivered again.
+		// What looks like a producer's retry can come from input that was delivered again, or from a repeated call.
 		idempotent := a.Producer != nil && a.Producer.Idempotent
-		processedAgain := j.Restarts > 0 || j.Accident.repeatsWork() || (j.redelivered() && idempotent)
+		processedAgain := j.Restarts > 0 || j.Accident.repeatsWork() || j.repeatsCalls() || (j.redelivered() && idempotent)
 		return !processedAgain
 	case audit.Redelivered, audit.Missing, audit.Extra:
 		return false
@@ -73,6 +73,8 @@ func (j *judge) checkExpected() {
 		case j.sort(a.Topic) == Noise:
 		case a.Kind == audit.Missing || j.isSilentlyDropped(a):
 			j.checkUnsent(a)
+		case a.Kind == audit.Abandoned && j.sort(a.Topic) == State:
+			j.checkReplaced(a)
 		case a.Kind == audit.Extra && j.endless(a.Topic):
 			j.omit("more records than expected in " + a.Topic + ", as the program may also send them without faults")
 		case a.Kind == audit.Extra && !j.repeatsCalls():
@@ -91,6 +93,42 @@ func (j *judge) checkExpected() {
 func (j *judge) isSilentlyDropped(a audit.Finding) bool {
 	sendsForever := j.End == Stopped && j.Work() == 0 && slices.Contains(j.rules.Expected, a.Topic)
 	return a.Kind == audit.Abandoned && j.Restarts == 0 && (j.sort(a.Topic) == Varying || sendsForever)
+}
+
+// abandoned returns some records of a topic that the program has given up on. The audit cuts long records and keeps no
+// headers, so those that a broker has refused are added in full.
+func (h *History) abandoned(topic string) (records []match.Record) {
+	for _, a := range h.Audit.Find(audit.Abandoned) {
+		for _, r := range a.Records {
+			if a.Topic == topic {
+				records = append(records, match.Record{Key: r.Key, Value: r.Value})
+			}
+		}
+	}
+	i := slices.IndexFunc(h.Events, func(e Event) bool { return e.Kind == Refused && e.Topic == topic })
+	if len(records) > 0 && i >= 0 {
+		records = append(records, h.Events[i].Records.At(0))
+	}
+	return records
+}
+
+// checkReplaced doubts an abandoned record in a topic that seems to hold state, unless a later one has its key, or a
+// later instance may have rebuilt the state.
+func (j *judge) checkReplaced(a audit.Finding) {
+	if j.Restarts > 0 || j.promiseOfRun() == excused {
+		return
+	}
+	failedLast := map[string]bool{}
+	for _, e := range j.Events {
+		for _, r := range e.Records.All() {
+			if e.Topic == a.Topic {
+				failedLast[r.Key] = e.Kind != Stored
+			}
+		}
+	}
+	if i := slices.IndexFunc(a.Records, func(r audit.Record) bool { return failedLast[r.Key] }); i >= 0 {
+		j.suspect(audit.Lost, a.Topic, "lacks "+match.Record{Key: a.Records[i].Key, Value: a.Records[i].Value}.Quote())
+	}
 }
 
 func (j *judge) checkUnsent(a audit.Finding) {

@@ -111,3 +111,11 @@ func (h *History) repeatsCalls() bool {
 	}
 	return slices.ContainsFunc(calls, func(c Call) bool { return c.Attempts > 1 })
 }
+
+// mayShowFailedAttempts reports whether an output may differ only because the failed attempts at a call have used up serial
+// ids, or have left rows of their own. It never has too few records then. After several restarts, the records of
+// one interruption could hide the loss at another.
+func (j *judge) mayShowFailedAttempts(m *model) bool {
+	more := m.Current(j.Outputs[m.name].Records).Len() - m.Records.Len()
+	return j.repeatsCalls() && j.Restarts <= 1 && (more > 0 || (more == 0 && m.Layout == match.Log))
+}

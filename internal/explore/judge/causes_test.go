@@ -108,10 +108,30 @@ func TestAddedPartitions(t *testing.T) {
 		"and so may totals":               {program: totals, run: all(wrote(Results, "p0|1", "p1|1"), fetched), want: "fine"},
 		"unless it was never fetched":     {program: rows, run: all(moved, notFetched), want: "unclear..."},
 		"a lost record was never fetched": {program: consumer, run: all(out("a", "c"), added), want: lostB("reset-to-end")},
-		"a lost record was fetched":       {program: consumer, run: all(out("a", "c"), added, saw(Fetched)), want: lostB("commit-after-error early-commit")},
-		"a call is never fetched":         {program: endpoint, run: all(out("a", "c"), had(AddsPartitions)), want: lostB("answer-after-error early-answer")},
+		"a lost record was fetched":       {program: consumer, run: all(out("a", "c"), added, saw(Fetched)), want: lostB("early-commit")},
+		"a call is never fetched":         {program: endpoint, run: all(out("a", "c"), had(AddsPartitions)), want: lostB("early-answer")},
 		"hangs without a group":           {program: consumer, run: hung, want: "hung; fixed-partitions 0 []"},
 		"hangs in a group":                {program: consumer, run: all(hung, asked("JoinGroup")), want: "hung; stuck 0 []"},
 		"hangs after a fetch":             {program: consumer, run: all(hung, saw(Fetched)), want: "hung; stuck 0 []"},
 	})
+}
+
+func TestCauseNeverContradictsTheHistory(t *testing.T) {
+	t.Parallel()
+	lacksB := out("a", "c")
+	refused := all(lacksB, had(RefusesWrite), saw(Sent, Noted, Refused))
+	failed := then(Event{Kind: CallFailed, Call: 2})
+	sink := all(reads("a", "b"), wrote(Results, "a", "b"))
+	tryAll(t, map[string]trial{
+		"it has exited after the error": {program: job, run: all(refused, restarted), want: lostB("marked-as-sent")},
+		"it has exited only later":      {program: job, run: all(refused, then(produce(Stored, "out", 0, "c", 3)), restarted), want: lostB("ignored-error")},
+		"it has exited in its handler":  {program: consumer, run: all(lacksB, had(FailsHandler), restarted), want: lostB("unknown")},
+		"a sink has no send to fail":    {program: sink, run: wrote(Results, "a"), want: lostB("early-commit")},
+		"the caller got the error":      {program: endpoint, run: all(refused, failed, saw(CallAccepted)), want: lostB("half-done")},
+		"in records that look alike":    {program: serves("b", "b"), run: all(out("b"), killed, saw(Noted), failed), want: "lost; half-done early-answer..."},
+		"but not that of the repeat":    {program: endpoint, run: all(refused, failed, saw(Sent, Refused, CallAccepted)), want: "lost; answer-after-error..."},
+	})
+	if f := (&History{}).advise(explain(Finding{}, Unknown)); f.Why+f.Fix != "" {
+		t.Errorf("an unknown cause has advice: %+v", f)
+	}
 }

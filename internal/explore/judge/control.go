@@ -91,7 +91,7 @@ type Controls func(Change) *Control
 // noControls is the [Controls] of a program that cannot be run again.
 func noControls(Change) *Control { return nil }
 
-// input is a call or a record of --input, which a control run can withhold or repeat.
+// input is a call or a record of --input or --setup, which a control run can withhold or repeat.
 type input struct {
 	Place
 	item   match.Item

@@ -396,8 +396,14 @@ func TestOutputsThatAreNotCompared(t *testing.T) {
 	for _, topic := range []string{
 		"app-changelog", "app-repartition", "changelog__app", "repartition__app", "east.checkpoints.internal", "mm2-offsets.east.internal",
 	} {
-		if got := Learn(history(consumer, wrote(topic, "a", "b", "c"))).Sorts[topic]; got != State {
-			t.Errorf("%s is compared as %s, want %s", topic, got, State)
+		provided := marked(topic, func(o *Output) { o.Provided = true })
+		for i, c := range []struct {
+			evidence change
+			want     Sort
+		}{{nil, Events}, {isRead(topic), State}, {compacted(topic), State}, {all(compacted(topic), provided), Events}} {
+			if got := Learn(history(consumer, wrote(topic, "a", "b", "c"), c.evidence)).Sorts[topic]; got != c.want {
+				t.Errorf("case %d: %s is compared as %s, want %s", i, topic, got, c.want)
+			}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(cases)) {

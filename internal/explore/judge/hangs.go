@@ -20,7 +20,7 @@ func (j *judge) addHang(f Finding) {
 		return
 	}
 	f = explain(f, Stuck)
-	f.Defect = knownHang(j.History)
+	f.Defect = j.knownHang()
 	switch {
 	case f.Defect != "":
 		f.Mistake = f.Defect
@@ -57,46 +57,46 @@ type hang struct {
 	// clients has parts of the library's names. Its version follows a name, after a space.
 	clients []string
 	// fits must be strict, because a finding names the defect before the program's own mistakes.
-	fits func(h *History) bool
+	fits func(*judge) bool
 }
 
 var librdkafka = []string{"rdkafka", "confluent-kafka"}
 
 var hangs = []hang{
-	{"aiokafka refuses to recover", []string{"aiokafka"}, func(h *History) bool {
-		return slices.ContainsFunc(h.Events, func(e Event) bool { return e.Text == "OUT_OF_ORDER_SEQUENCE_NUMBER" })
+	{"aiokafka refuses to recover", []string{"aiokafka"}, func(j *judge) bool {
+		return slices.ContainsFunc(j.Events, func(e Event) bool { return e.Text == "OUT_OF_ORDER_SEQUENCE_NUMBER" })
 	}},
-	{"kafka-python refuses to recover", []string{"kafka-python"}, func(h *History) bool {
-		idempotent := slices.ContainsFunc(h.Audit.Find(audit.Abandoned), func(f audit.Finding) bool { return f.Producer != nil && f.Producer.Idempotent })
-		return h.Accident.does(RefusesWrite) && idempotent && !h.usesTransactions() && !h.sinceAccident(Stored)
+	{"kafka-python refuses to recover", []string{"kafka-python"}, func(j *judge) bool {
+		idempotent := slices.ContainsFunc(j.Audit.Find(audit.Abandoned), func(f audit.Finding) bool { return f.Producer != nil && f.Producer.Idempotent })
+		return j.Accident.does(RefusesWrite) && idempotent && !j.usesTransactions() && !j.sinceAccident(Stored)
 	}},
-	{"librdkafka never starts to read", librdkafka, func(h *History) bool { return h.brokeAt("OffsetFetch") && !h.sinceAccident(Fetched) }},
-	{"librdkafka never sends the offsets of a transaction", librdkafka, func(h *History) bool {
-		return h.Accident.does(BreaksCluster) && h.count("AddOffsetsToTxn") > h.count("EndTxn")
+	{"librdkafka never starts to read", librdkafka, func(j *judge) bool { return j.brokeAt("OffsetFetch") && !j.sinceAccident(Fetched) }},
+	{"librdkafka never sends the offsets of a transaction", librdkafka, func(j *judge) bool {
+		return j.Accident.does(BreaksCluster) && j.count("AddOffsetsToTxn") > j.count("EndTxn")
 	}},
-	{"kafka-python forgets to commit", []string{"kafka-python"}, func(h *History) bool { return h.Accident.does(BreaksCluster) && h.usesTransactions() }},
-	{"kafka-python forgets which partitions it got", []string{"kafka-python"}, (*History).joinsWithoutReading},
-	{"aiokafka asks a former leader", []string{"aiokafka"}, (*History).joinsWithoutReading},
-	{"kafkajs never starts a transaction again", []string{"kafkajs"}, func(h *History) bool { return h.brokeAt("EndTxn") }},
-	{"@platformatic/kafka never finds a new leader", []string{"platformatic"}, (*History).brokeAtRecord},
-	{"sarama never sends a record", []string{"sarama v1.60.0"}, (*History).brokeAtRecord},
-	{"kafka-go waits for a broker that hangs", []string{"segmentio/kafka-go"}, func(h *History) bool {
-		return h.Accident.FreezesBroker && h.Input.Records > 0
+	{"kafka-python forgets to commit", []string{"kafka-python"}, func(j *judge) bool { return j.Accident.does(BreaksCluster) && j.usesTransactions() }},
+	{"kafka-python forgets which partitions it got", []string{"kafka-python"}, (*judge).joinsWithoutReading},
+	{"aiokafka asks a former leader", []string{"aiokafka"}, (*judge).joinsWithoutReading},
+	{"kafkajs never starts a transaction again", []string{"kafkajs"}, func(j *judge) bool { return j.brokeAt("EndTxn") }},
+	{"@platformatic/kafka never finds a new leader", []string{"platformatic"}, (*judge).brokeAtRecord},
+	{"sarama never sends a record", []string{"sarama v1.60.0"}, (*judge).brokeAtRecord},
+	{"kafka-go waits for a broker that hangs", []string{"segmentio/kafka-go"}, func(j *judge) bool {
+		return j.Accident.FreezesBroker && j.Input.Records > 0
 	}},
 }
 
 // knownHang returns the title of a defect that fits a run, or "". None of them outlasts a restart.
-func knownHang(h *History) string {
-	if h.Restarts > 0 {
+func (j *judge) knownHang() string {
+	if j.Restarts > 0 {
 		return ""
 	}
 	for _, known := range hangs {
-		uses := slices.ContainsFunc(h.Clients, func(client string) bool {
+		uses := slices.ContainsFunc(j.Clients, func(client string) bool {
 			// confluent-kafka-python is not kafka-python.
 			client = strings.Replace(client, "confluent-kafka-python", "confluent-kafka", 1)
 			return slices.ContainsFunc(known.clients, func(name string) bool { return strings.Contains(client, name) })
 		})
-		if uses && known.fits(h) {
+		if uses && known.fits(j) {
 			return known.title
 		}
 	}
@@ -120,8 +120,24 @@ func (h *History) sinceAccident(kind EventKind) bool {
 	return slices.ContainsFunc(h.Events[onset:], func(e Event) bool { return e.Kind == kind })
 }
 
-func (h *History) joinsWithoutReading() bool {
-	return h.Accident.does(BreaksCluster) && h.count("JoinGroup") > 0 && !h.sinceAccident(Fetched)
+// joinsWithoutReading reports whether a member of a group has got no records since the accident, or none at all from one
+// of its partitions.
+func (j *judge) joinsWithoutReading() bool {
+	if !j.Accident.does(BreaksCluster) || j.count("JoinGroup") == 0 {
+		return false
+	}
+	for topic, s := range j.normal.Sources {
+		for partition := range s.Passed {
+			if s.Foreign && !j.hasFetched(topic, partition) {
+				return true
+			}
+		}
+	}
+	return !j.sinceAccident(Fetched)
+}
+
+func (h *History) hasFetched(topic string, partition int32) bool {
+	return slices.ContainsFunc(h.Events, func(e Event) bool { return e.Kind == Fetched && e.Topic == topic && e.Partition == partition })
 }
 
 func (h *History) usesTransactions() bool {

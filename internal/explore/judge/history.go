@@ -21,6 +21,8 @@ type History struct {
 	Endless bool `json:"endless,omitempty"`
 	// Rested is set if a service had been idle for so long before SIGTERM that it would have sent nothing more.
 	Rested bool `json:"rested,omitempty"`
+	// Stalled is set if some output has come only after a last restart.
+	Stalled bool `json:"stalled,omitempty"`
 	// Objection is why the user's own check has failed.
 	Objection string `json:"objection,omitempty"`
 
@@ -63,7 +65,7 @@ type Accident struct {
 	Causes []Cause `json:"causes,omitempty"`
 }
 
-// Effect is what an accident does to a program. After all but the first, a correct program may do work again.
+// Effect is what an accident does to a program. After all but BreaksCluster and AbortsInput, a correct program may do work again.
 type Effect int
 
 // The effects. Saved runs have their numbers, so add new ones at the end.
@@ -76,6 +78,7 @@ const (
 	FailsHandler // the user has broken something that the program needs
 	AddsBadInput
 	AddsPartitions // and sends input there
+	AbortsInput    // the input has a copy of a record in an aborted transaction
 )
 
 // does reports whether the accident has happened, with one of some effects.
@@ -84,7 +87,7 @@ func (a Accident) does(effects ...Effect) bool {
 }
 
 // repeatsWork reports whether a correct program may do work again because of the accident.
-func (a Accident) repeatsWork() bool { return a.Happened && a.Effect != BreaksCluster }
+func (a Accident) repeatsWork() bool { return a.Happened && !a.does(BreaksCluster, AbortsInput) }
 
 // End is the way in which an instance of a program has ended.
 type End int
@@ -116,7 +119,7 @@ type Source struct {
 	Records match.Records `json:"records"`
 	// Foreign is set if the program has not written all the records itself.
 	Foreign bool `json:"foreign,omitempty"`
-	// Fed is set if explore has written them, for --input.
+	// Fed is set if they come from --input or --setup, so that a control run can change them.
 	Fed bool `json:"fed,omitempty"`
 	// Lookup is set if it was filled before the program started, whose work comes from elsewhere.
 	Lookup bool `json:"lookup,omitempty"`
@@ -153,6 +156,8 @@ type Call struct {
 type Output struct {
 	Records   match.Records `json:"records"`
 	Compacted bool          `json:"compacted,omitempty"`
+	// Provided is set if the topic was there before the program started.
+	Provided bool `json:"provided,omitempty"`
 	// Trimmed is set if records were deleted.
 	Trimmed bool `json:"trimmed,omitempty"`
 	// Read is set if the program also reads the topic.

@@ -110,6 +110,10 @@ func (j *judge) checkUnexplained(m *model, d difference) {
 
 // doubtOutput doubts a difference in an output. Of state, it shows the rows.
 func (j *judge) doubtOutput(m *model, difference string) {
+	if j.mayShowFailedAttempts(m) {
+		j.omit("changed contents of " + m.name + ", after a call was repeated")
+		return
+	}
 	if m.hasState() || m.state == m {
 		if seen := m.state.table.Changes(j.Outputs[m.name].Records); !seen.Empty() {
 			j.unexplained(m, seen)
@@ -214,6 +218,8 @@ func (j *judge) outcome() Outcome {
 		return Outcome(KnownAs(findings[worst].Kind))
 	case j.normal != nil && !j.Accident.Happened:
 		return NotReached
+	case j.Stalled:
+		return Unfinished
 	case j.End == Failed || !j.AllAccepted() || j.deadLetters:
 		return GaveUp
 	case j.unfinished() && (j.missing || j.Objection != ""):

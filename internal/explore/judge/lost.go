@@ -19,6 +19,7 @@ func (j *judge) checkMissing(m *model, d difference, gaps []match.Gap) {
 	if j.lossExplained() {
 		return
 	}
+	d.Confirm(gaps, j.abandoned(m.name))
 	places := j.locate(m, gaps)
 	byPromise := map[promise][]match.Gap{}
 	for _, g := range gaps {
@@ -82,7 +83,7 @@ var deadLetterTopic = regexp.MustCompile(`(?i)(^|[-_.])(dlt|dlq|dead[-_.]?letter
 // mayHaveLetters reports whether a topic may hold dead letters, and not work to retry or the program's state.
 func (j *judge) mayHaveLetters(topic string) bool {
 	isRetryTopic := j.Outputs[topic].Read && !deadLetterTopic.MatchString(topic)
-	isState := isFrameworkState(topic) || j.normal.Outputs[topic].Compacted
+	isState := hasFrameworkName(topic) || j.normal.Outputs[topic].Compacted
 	return topic != Results && !isRetryTopic && !isState && j.sort(topic) != Noise
 }
 

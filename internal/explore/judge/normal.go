@@ -237,3 +237,14 @@ func (n *Normal) Complete(h *History, rules Rules) bool {
 		return records != n.Outputs[name].Records && n.models[name].lacksWork(h, records)
 	})
 }
+
+// CountMissing counts the records that a run lacks, whether or not it has promised them.
+func (n *Normal) CountMissing(h *History, rules Rules) int64 {
+	missing := h.Audit.Count(audit.Missing)
+	for _, name := range n.Compared(rules) {
+		for _, g := range n.models[name].compare(h, h.Outputs[name].Records).Missing {
+			missing += int64(g.Records)
+		}
+	}
+	return missing
+}

@@ -1,7 +1,5 @@
 package judge
 
-import "slices"
-
 // When partitions are added, the last input moves there. A correct program may then write other partitions and offsets into
 // its results, and no control run has the same. So only markers are compared, unless the program has left out new input.
 
@@ -10,8 +8,7 @@ func (j *judge) hasReadNewPartitions() bool {
 	for topic, s := range j.Sources {
 		for partition := range s.Passed {
 			_, isOld := j.normal.Sources[topic].Passed[partition]
-			fetches := func(e Event) bool { return e.Kind == Fetched && e.Topic == topic && e.Partition == partition }
-			if !isOld && !slices.ContainsFunc(j.Events, fetches) {
+			if !isOld && !j.hasFetched(topic, partition) {
 				return false
 			}
 		}

@@ -42,6 +42,8 @@ func (j *judge) kindOfRepeat(output string) (audit.Kind, Cause) {
 		return "", ""
 	case j.normal == nil:
 		return audit.Extra, Unexpected
+	case j.Accident.does(AbortsInput) && !j.redelivered():
+		return audit.Extra, ReadAborted
 	case meansOnce && j.changedGroup():
 		return audit.Extra, NewGroup
 	case meansOnce && output != Results:

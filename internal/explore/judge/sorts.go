@@ -78,7 +78,7 @@ func (n *Normal) sortOfBookkeeping(m *model, runs []History) Sort {
 	unprompted := slices.ContainsFunc(runs, func(h History) bool { return h.Outputs[m.name].Unprompted })
 	variesBesideWork := n.isService() && m.sort == Varying && len(n.Outputs) > 1
 	switch {
-	case isFrameworkState(m.name):
+	case n.isFrameworkState(m.name):
 		return State
 	case m.Traced > 0 && !n.tracesMore(m.Traced):
 		return m.sort
@@ -129,8 +129,15 @@ func (n *Normal) isStatus(name string) bool {
 }
 
 // isFrameworkState reports whether a topic belongs to Kafka Streams, Faust, Quix Streams or MirrorMaker 2. Its
-// records depend on their caches and timers.
-func isFrameworkState(topic string) bool {
+// records depend on their caches and timers. A name alone proves nothing: the program must also read the topic, or be a
+// consumer that has created it as a compacted one.
+func (h *History) isFrameworkState(topic string) bool {
+	o := h.Outputs[topic]
+	createdForState := h.Input.Delivered && o.Compacted && !o.Provided
+	return hasFrameworkName(topic) && (o.Read || createdForState)
+}
+
+func hasFrameworkName(topic string) bool {
 	ofMirrorMaker := strings.HasSuffix(topic, ".checkpoints.internal") || (strings.HasPrefix(topic, "mm2-") && strings.HasSuffix(topic, ".internal"))
 	return ofMirrorMaker || strings.HasSuffix(topic, "-changelog") || strings.HasSuffix(topic, "-repartition") ||
 		strings.HasPrefix(topic, "changelog__") || strings.HasPrefix(topic, "repartition__")

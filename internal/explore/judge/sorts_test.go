@@ -37,7 +37,7 @@ func TestSortDependsOnTheProgram(t *testing.T) {
 func TestTopicsThatOnlyResembleThoseOfMirrorMaker(t *testing.T) {
 	t.Parallel()
 	for _, topic := range []string{"orders.internal", "mm2-orders"} {
-		if isFrameworkState(topic) {
+		if hasFrameworkName(topic) {
 			t.Errorf("%s is not compared", topic)
 		}
 	}

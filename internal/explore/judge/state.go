@@ -41,14 +41,28 @@ func (j *judge) checkStateOfLog(m *model, d difference) (settled bool) {
 	switch {
 	case d.LacksMarkers() || (seen.Empty() && !d.BeyondMarkers()):
 	case j.accumulates(m):
-		d.KeepOnlyMarkers() // the steps of a total do not matter
 		if !seen.Empty() && !j.explainRows(m.state, seen) {
 			j.unexplained(m, seen)
 		}
+		j.skipSteps(m, d)
 	case d.HasUnknown() && !seen.Empty():
 		return j.explainRows(m.state, seen)
 	}
 	return false
+}
+
+// skipSteps forgets the differences in the steps of a running total. But events with serial ids look like such steps.
+// So if each work item has a record without faults, too few records stay in doubt, unless the total has explained them.
+func (j *judge) skipSteps(m *model, d difference) {
+	missing := slices.Clone(d.Missing)
+	d.KeepOnlyMarkers()
+	tooFew := m.Records.Len() >= m.Work.Len() && j.Outputs[m.name].Records.Len() < m.Records.Len()
+	if tooFew && !j.verdict.has(audit.Lost, m.name) && !j.deadLetters {
+		for i := range missing {
+			missing[i].Certain = false
+		}
+		d.Missing = missing
+	}
 }
 
 // accumulates reports whether the last record of a key in a log depends on earlier input, as a running total does. A
@@ -133,6 +147,7 @@ func (j *judge) checkWithheld(m *model, seen rows.Changes, e experiment, withhel
 	f, s := j.findingOfRows(m, audit.Lost, seen, lost, "was withheld")
 	causes := j.causesOfLoss(s)
 	if forgotten, _ := atLastRestart(j.moments()); slices.Equal(forgotten.Withheld, e.Change.Withheld) {
+		causes = slices.DeleteFunc(causes, func(c Cause) bool { return c == Unknown })
 		if len(lost) > 1 {
 			causes = slices.Insert(causes, 0, StateInMemory)
 		} else { // one record is lost in other ways more often
@@ -176,10 +191,9 @@ func (j *judge) checkRepeated(m *model, seen rows.Changes, repeated []Place) {
 	renumbered := m.table.MayBeRenumbered(records) && !j.experiment(m, Change{Late: repeated}).changes.SharesColumn(seen)
 	f, _ := j.findingOfRows(m, audit.Duplicated, seen, repeated, "came again")
 	switch {
+	case j.Accident.does(AbortsInput) && !j.redelivered():
+		j.add(explain(f, ReadAborted))
 	case seen.Altered() && !renumbered:
-		if column := seen.Column(); column != "" && m.name == Results {
-			f.Story = append(f.Story, "If "+column+" only counts the updates of its row, leave it out of --results.")
-		}
 		j.add(explain(f, AppliedTwice))
 	case m.name != Results || records.Len() <= m.Records.Len() || m.table.AddsOtherRow(seen):
 		j.doubtRows(m, seen, seen.String()+", as it does if input comes twice")

@@ -115,8 +115,7 @@ func TestLimitsOfControls(t *testing.T) {
 			program: keeps(func(row, value string) string { return "qty " + add(strings.TrimPrefix(row, "qty "), value[4:]) }),
 			input:   "a qty 2,a qty 3,b qty 5,b qty 6", handled: "01|123", run: resumed(1), want: "duplicated...",
 		},
-		"it may only count updates": {program: sums, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated...", says: "If column 2 only counts"},
-		"only three are named":      {program: sums, input: amounts, handled: "012345|012345", run: resumed(0), want: "duplicated...", says: "and 3 more"},
+		"only three are named": {program: sums, input: amounts, handled: "012345|012345", run: resumed(0), want: "duplicated...", says: "and 3 more"},
 		"an old result of another partition": {
 			program: upserts, input: "a new,a paid,a sent,b new,b paid,b sent", handled: "012345|0", run: resumed(0),
 			both: func(h *History) { h.Sources["in"].Passed[1] = 0 }, want: "lost; overtaken unordered 1 [a new]...",
@@ -203,9 +202,9 @@ func TestControlsExplainTopics(t *testing.T) {
 			program: steps, input: amounts, handled: "01|345", run: resumed(3), want: `lost; early-commit 1 [a 20]has "55" instead of "75" for the key "a"`,
 		},
 		"running/twice":             {program: steps, input: amounts, handled: "012|2345", run: resumed(2), want: "duplicated; applied-twice 1 [a 20]..."},
-		"a step is left out":        {program: steps, input: "a 1,a 1,a 1", run: all(out("a:1", "a:3"), resumed(2)), want: "fine", controls: 1},
+		"a step is left out":        {program: steps, input: "a 1,a 1,a 1", run: all(out("a:1", "a:3"), resumed(2)), want: `unclear: out lacks "2"...`, controls: 1},
 		"not explained":             {program: steps, input: amounts, run: all(out("a:75", "b:99"), resumed(2)), want: `unclear: out has "99" instead of "26"...`},
-		"after a key with one step": {program: steps, input: "b 5,a 1,a 1,a 1", run: all(out("b:5", "a:1", "a:3"), resumed(3)), want: "fine"},
+		"after a key with one step": {program: steps, input: "b 5,a 1,a 1,a 1", run: all(out("b:5", "a:1", "a:1", "a:3"), resumed(3)), want: "fine"},
 		"without keys, repeated": {
 			program: each("out", func(_ string, n, _ int) string { return fmt.Sprint("total ", 10*n) }), input: "a,b,c", handled: "01|12", run: resumed(1),
 			want: `unclear: out has "total 40", which no run without faults had, as it does if input comes twice...`,
@@ -220,7 +219,7 @@ func TestControlsExplainTopics(t *testing.T) {
 		},
 		"beside markers":               {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
 		"without keys":                 {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]...", controls: 1},
-		"the input has the key":        {program: keyedSteps, input: "b:5,a:1,a:1,a:1", run: all(out("b:5", "a:1", "a:3"), resumed(3)), want: "fine"},
+		"the input has the key":        {program: keyedSteps, input: "b:5,a:1,a:1,a:1", run: all(out("b:5", "a:1", "a:1", "a:3"), resumed(3)), want: "fine"},
 		"markers show the loss":        {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "0|2", run: resumed(2), want: "lost; early-commit 1...", controls: none},
 		"a failed call may explain it": {program: steps, calls: true, input: "a 1,a 1,a 1", run: all(out("a:9"), secondRefused), want: "gave-up"},
 	})

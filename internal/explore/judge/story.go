@@ -22,7 +22,7 @@ func (j *judge) locate(m *model, gaps []match.Gap) map[match.Item][]Place {
 	}
 	for _, foreign := range []bool{true, false} {
 		for _, topic := range slices.Sorted(maps.Keys(j.Sources)) {
-			holdsWork := !isFrameworkState(topic) && !j.normal.isLookup(topic)
+			holdsWork := !j.isFrameworkState(topic) && !j.normal.isLookup(topic)
 			if len(places) == 0 || j.Sources[topic].Foreign != foreign || !holdsWork {
 				continue
 			}
@@ -118,7 +118,8 @@ func (s story) fetchedAgain() bool {
 // between two notes, it keeps the latest.
 func aroundAccident(all []Event) (events []Event) {
 	for _, e := range all {
-		if !slices.Contains([]EventKind{Noted, Began, Committed, Refused, Aborted, CallAccepted}, e.Kind) {
+		isRefusedCall := e.Kind == CallFailed && e.Call > 1 // the first fails until the service is ready
+		if !isRefusedCall && !slices.Contains([]EventKind{Noted, Began, Committed, Refused, Aborted, CallAccepted}, e.Kind) {
 			continue
 		}
 		e.Records = match.Records{}

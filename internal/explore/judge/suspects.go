@@ -188,6 +188,11 @@ func (j *judge) suspects(seen rows.Changes) (changes []Change) {
 	forgotten, replayed := atLastRestart(moments)
 	allowed := j.allowed()
 	all := []suspect{{allowed, -1}, {Change{Withheld: allowed.Withheld}, -1}, {forgotten, 1}, {replayed, 1}}
+	// What the calls excuse comes first, or a loss and two repeats would explain what one repeat does.
+	for _, call := range allowed.Repeated {
+		eachAttempt := slices.Repeat([]Place{call}, j.Calls[call.Offset-1].Attempts-1)
+		all = append(all, suspect{Change{Repeated: []Place{call}}, -2}, suspect{Change{Repeated: eachAttempt}, -1})
+	}
 	if j.normal.passesWorkOn() {
 		all = append(all, suspect{repeatedBySecondStep(forgotten.Withheld, replayed.Repeated), 0})
 	}

@@ -22,7 +22,7 @@ const (
 	Fine       Outcome = "fine"
 	Unclear    Outcome = "unclear"     // the output differs in a way that nothing explains
 	GaveUp     Outcome = "gave-up"     // the program has reported a failure, has refused a call, or has written a dead letter
-	Unfinished Outcome = "unfinished"  // it has left input for its next start
+	Unfinished Outcome = "unfinished"  // it has left work for its next start
 	NotReached Outcome = "not-reached" // it has not come to the point
 	NotStaged  Outcome = "not-staged"  // the accident could not be played or repaired
 )

@@ -203,7 +203,7 @@ func TestScalingSuitsOnlySomePrograms(t *testing.T) {
 		if strings.Contains(runs, "add-partitions@idle") != c.adds || strings.Contains(runs, "second-replica") {
 			t.Errorf("%s: the plan has %s", name, runs)
 		}
-		if _, notes := p.Untried(nil); strings.Contains(fmt.Sprint(notes), "add --also second-replica") != c.offer {
+		if notes := p.Offers(); strings.Contains(fmt.Sprint(notes), "add --also second-replica") != c.offer {
 			t.Errorf("%s: the notes are %q", name, notes)
 		}
 		asked := New(Options{Traits: ofCommand, Also: []string{"second-replica"}}, b, 1)

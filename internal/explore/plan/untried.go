@@ -8,13 +8,10 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 
-// namesPerLine keeps the lines of a list of accidents short.
-const namesPerLine = 5
-
 // Untried returns the names of the accidents that have not happened in any run, and a note for each reason. happened has
 // an entry for each accident that had a run.
 func (p *Plan) Untried(happened map[*scenario.Accident]bool) (names, notes []string) {
-	var reasons, offers []string
+	var reasons []string
 	byReason := map[string][]string{}
 	for _, a := range scenario.Accidents {
 		didHappen, hadRun := happened[a]
@@ -27,18 +24,21 @@ func (p *Plan) Untried(happened map[*scenario.Accident]bool) (names, notes []str
 		}
 		byReason[why] = append(byReason[why], a.String())
 		names = append(names, a.String())
-		if p.offers(a) {
-			offers = append(offers, a.Offer)
-		}
 	}
 	for _, why := range reasons {
-		var lines []string
-		for line := range slices.Chunk(byReason[why], namesPerLine) {
-			lines = append(lines, strings.Join(line, ", "))
-		}
-		notes = append(notes, fmt.Sprintf("Not tried %s: %s.", why, strings.Join(lines, ",\n  ")))
+		notes = append(notes, fmt.Sprintf("Accidents not tried %s: %s.", why, strings.Join(byReason[why], ", ")))
 	}
-	return names, append(notes, offers...)
+	return names, notes
+}
+
+// Offers returns a note for each accident that the user may want to add.
+func (p *Plan) Offers() (notes []string) {
+	for _, a := range scenario.Accidents {
+		if p.offers(a) {
+			notes = append(notes, a.Offer)
+		}
+	}
+	return notes
 }
 
 // offers reports whether an accident suits the program, and only needs --also.
@@ -48,7 +48,7 @@ func (p *Plan) offers(a *scenario.Accident) bool {
 	return a.Offer != "" && !o.wants(a) && !slices.Contains(o.Skip, a.String()) && slices.ContainsFunc(a.Moments, applies)
 }
 
-// whyUntried completes "Not tried ...".
+// whyUntried completes "Accidents not tried ...".
 func (p *Plan) whyUntried(a *scenario.Accident, hadRun bool) string {
 	o := p.options
 	skipsMoment := func(m scenario.Moment) bool { return o.skipsAt(a, m) }

@@ -23,6 +23,12 @@ func (f *Finding) explainHang(verdict judge.Finding, r *Run, h *judge.History, r
 	seenAtEnd := func(text string) {
 		f.Seen = append(slices.Clip(f.Seen), fmt.Sprintf("%5.2fs  %s", end.Seconds(), text))
 	}
+	if h.Input.Uncommitted > 0 && h.Commits() {
+		seenAtEnd(fmt.Sprintf("it had not committed %d of its %d input records", h.Input.Uncommitted, h.Input.Records))
+	}
+	if i := slices.IndexFunc(h.Calls, func(c judge.Call) bool { return !c.Accepted }); i >= 0 {
+		seenAtEnd(fmt.Sprintf("it had not accepted call %d", i+1))
+	}
 	if verdict.MayHaveLost {
 		seenAtEnd("output of accepted calls was still missing; it is lost unless the service has stored these calls")
 	}
@@ -32,7 +38,7 @@ func (f *Finding) explainHang(verdict judge.Finding, r *Run, h *judge.History, r
 	if verdict.Defect == "" {
 		return
 	}
-	f.Why = "a defect of the client library, which minikafka's docs/evidence/FOUND.md describes\nor: " + f.Why
+	f.Why = "a defect of the client library, which minikafka's docs/evidence/FOUND.md describes"
 	f.avoidance = &avoidance{option: "--skip", otherwise: f.Fix}
 	if rules.Test {
 		f.avoidance.option = "the option to skip"

@@ -1,8 +1,9 @@
 // Package report sums up the runs of an exploration, and puts them into words.
 //
 // Each [Run] gets its findings from the judge's verdict. Many runs usually show the same mistake, so [Report.Conclude]
-// merges their findings, and lets the run that leaves the fewest causes explain it. The summary ends with its scope: what
-// was tried, what was judged, and what was not. It claims for each output only what [judge.Sensitivity] has confirmed.
+// merges their findings, and lets the run that leaves the fewest causes explain it. The summary has four more lines at most:
+// what is normal, what was tried, what was judged, and what most limits the result.
+// It claims for each output only what [judge.Sensitivity] has confirmed.
 //
 // The exported fields are the JSON of minikafka explore --json. Package export writes the other formats.
 package report
@@ -50,6 +51,10 @@ type Report struct {
 	Unlike []string `json:"-"`
 
 	shown []string // the mistakes that were reported as progress
+	// limit is the note that most limits the result.
+	limit       string
+	limitWeight Weight
+	checked     bool // by --check
 }
 
 // New returns a report without runs.
@@ -122,6 +127,8 @@ type Finding struct {
 	Runs   []string `json:"runs"`
 
 	mistake string
+	// atDeploy is set for a loss that needs no failure at all, so it is shown by itself and first.
+	atDeploy bool
 	// avoidance is set if a known defect of the client fits.
 	avoidance *avoidance
 }
@@ -144,6 +151,10 @@ func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, r
 			Topic: f.Topic, Count: f.Count, Values: shortened(f.Values), Work: f.Work, Seen: f.Story,
 			When: when, Why: f.Why, Fix: f.Fix, Replay: replay, Runs: []string{r.Name}, mistake: f.Mistake,
 		}
+		if judge.KnownAs(f.Kind) == audit.Lost && h.Accident.Happened && h.Accident.Effect == judge.Stops {
+			found.atDeploy = true
+			found.mistake += " at a deploy"
+		}
 		if f.Kind == judge.Hung {
 			found.explainHang(f, r, h, rules)
 		}
@@ -157,6 +168,7 @@ func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, r
 
 // Describe says how each output is judged, and checks what the judge notices in it.
 func (r *Report) Describe(n *judge.Normal, rules judge.Rules) {
+	r.checked = rules.Checked
 	for _, name := range slices.Sorted(maps.Keys(n.Outputs)) {
 		r.WithoutFaults[name] = int64(n.Outputs[name].Records.Len())
 		switch {
@@ -218,10 +230,27 @@ func (r *Report) Count(outcome judge.Outcome) (n int) {
 	return n
 }
 
+// Weight says how much the subject of a note limits the result. The summary has only the first of the heaviest notes.
+type Weight int
+
+// The weights, from the lightest.
+const (
+	Detail   Weight = iota // it is never in the summary
+	Setting                // a default decides what is tried, or what fails
+	Untried                // some accidents have not taken place
+	Unjudged               // some runs may hide a mistake
+	Urgent                 // the user has to act
+)
+
 // Note adds a note, unless the report has it already.
-func (r *Report) Note(format string, args ...any) {
-	if note := fmt.Sprintf(format, args...); !slices.Contains(r.Notes, note) {
+func (r *Report) Note(weight Weight, format string, args ...any) {
+	note := fmt.Sprintf(format, args...)
+	if !slices.Contains(r.Notes, note) {
 		r.Notes = append(r.Notes, note)
+	}
+	if weight > r.limitWeight {
+		r.limit = note
+		r.limitWeight = weight
 	}
 }
 
@@ -248,7 +277,7 @@ func (r *Report) Conclude() {
 			r.merge(f)
 		}
 		for _, what := range slices.Concat(run.Unjudged, run.omitted) {
-			r.Note("Not judged in some runs: %s.", what)
+			r.Note(Unjudged, "Not judged in some runs: %s.", what)
 		}
 		if at := run.Scenario.Point.String(); run.Outcome == judge.NotReached && !slices.Contains(unreached, at) {
 			unreached = append(unreached, at)
@@ -257,30 +286,38 @@ func (r *Report) Conclude() {
 			doubt = run.Doubt
 		}
 		if run.Unsaved != nil {
-			r.Note("Not saved: %v.", run.Unsaved)
+			r.Note(Urgent, "Not saved: %v.", run.Unsaved)
 		}
 		if why, _, _ := strings.Cut(run.Error, "\n"); why != "" {
-			r.Note("Not staged: %s: %s", run.Name, why)
+			r.Note(Untried, "Not staged: %s: %s", run.Name, why)
 		}
 	}
 	r.blameTheFlush()
 	if doubt != nil && r.Fails() { // without a finding, it is the result
-		r.Note("Besides, explore %v.", doubt)
+		r.Note(Urgent, "Besides, explore %v.", doubt)
 	}
 	r.explainOutcomes()
 	if unreached != nil {
-		r.Note("Not reached: %s.", strings.Join(unreached, ", "))
+		r.Note(Untried, "Not reached: %s.", strings.Join(unreached, ", "))
+	}
+	r.noteUnlike()
+}
+
+// noteUnlike names the defaults on which a lack of findings may rest.
+func (r *Report) noteUnlike() {
+	if len(r.Unlike) > 0 && !r.untried() && !r.Fails() {
+		r.Note(Setting, "Unlike Kafka's defaults: %s.", strings.Join(r.Unlike, "; "))
 	}
 }
 
 // explainOutcomes says what the outcomes without a finding mean.
 func (r *Report) explainOutcomes() {
 	if i := slices.IndexFunc(r.Runs, func(run *Run) bool { return run.Outcome == judge.GaveUp }); i >= 0 {
-		r.Note("A failure that the program reports is no finding. To see one, replay %s.", r.Runs[i].Name)
+		r.Note(Setting, "Not judged: work for which the program has reported a failure, as in %s.", r.Runs[i].Name)
 	}
 	repeats := func(run *Run) bool { return run.Outcome == judge.Outcome(audit.Redelivered) && !run.Fails() }
 	if i := slices.IndexFunc(r.Runs, repeats); i >= 0 {
-		r.Note("Repeated work means that results were written twice, which at-least-once processing allows. "+
+		r.Note(Setting, "Repeated work means that results were written twice, which at-least-once processing allows. "+
 			"If they must be written once, add --fail-on lost,duplicated,skipped,hung,redelivered; %s shows it.", r.Runs[i].Name)
 	}
 }
@@ -288,7 +325,11 @@ func (r *Report) explainOutcomes() {
 func (r *Report) merge(f Finding) {
 	i := slices.IndexFunc(r.Findings, func(other Finding) bool { return other.mistake == f.mistake })
 	if i < 0 {
-		r.Findings = append(r.Findings, f)
+		at := len(r.Findings)
+		if f.atDeploy {
+			at = 0
+		}
+		r.Findings = slices.Insert(r.Findings, at, f)
 		return
 	}
 	sum := &r.Findings[i]

@@ -2,6 +2,8 @@ package report
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
@@ -26,5 +28,28 @@ func TestLossWithTwoPossibleCausesJoinsTheOneThatWasShown(t *testing.T) {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func TestSummaryBeginsWithADeployAndHasFourMoreLines(t *testing.T) {
+	t.Parallel()
+	lost := func(story string, effect judge.Effect) *Run {
+		run := &Run{Name: story, Story: story, Unjudged: []string{story}}
+		f := judge.Finding{Kind: "missing", Causes: []judge.Cause{judge.EarlyAnswer}, Fails: true, Mistake: "one"}
+		run.SetVerdict(judge.Verdict{Findings: []judge.Finding{f}}, &judge.History{Accident: judge.Accident{Happened: true, Effect: effect}}, judge.Rules{}, "")
+		return run
+	}
+	r := New()
+	r.Runs = []*Run{lost("refusal", judge.RefusesWrite), lost("deploy", judge.Stops), lost("kill", judge.Kills)}
+	r.Outputs = map[string]judge.Sort{"beats": judge.Noise, "status": judge.State}
+	r.Note(Untried, "Left out: a run.")
+	r.Conclude()
+	if len(r.Findings) != 2 || fmt.Sprint(r.Findings[0].Runs, r.Findings[1].Runs) != "[deploy] [refusal kill]" {
+		t.Errorf("the findings are %v", r.Findings)
+	}
+	r.Findings = nil
+	lines := strings.FieldsFunc(r.String(), func(c rune) bool { return c == '\n' })
+	if len(lines) != 4 || lines[3] != "Not judged in some runs: refusal." || !slices.Contains(r.Scope(), "Left out: a run.") {
+		t.Errorf("the summary is %q, and the page has %q", lines, r.Scope())
 	}
 }

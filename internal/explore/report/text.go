@@ -27,7 +27,7 @@ var phrases = map[judge.Outcome]string{
 	"broken-promise":         "met a bug of minikafka",
 	judge.Unclear:            "differed in a way that nothing explains",
 	judge.GaveUp:             "reported a failure",
-	judge.Unfinished:         "left input for the next start",
+	judge.Unfinished:         "left work for the next start",
 	judge.NotReached:         "did not reach the point",
 	judge.NotStaged:          "could not be staged",
 	judge.Fine:               "were fine",
@@ -35,20 +35,26 @@ var phrases = map[judge.Outcome]string{
 
 // omissions say why an output is not compared.
 var omissions = map[judge.Sort]string{
-	judge.Noise:   "Not judged: %s, whose records come without work, like heartbeats. If they matter, say what to expect.",
-	judge.State:   "Not compared: %s, which holds the program's own state or status.",
-	judge.Varying: "Not compared: %s varies without faults. If it should not, flush before exit, and say what to expect.",
-	ignored:       "Not judged: %s, as asked.",
+	judge.Noise:   "whose records come without work, like heartbeats",
+	judge.State:   "which holds the program's own state or status",
+	judge.Varying: "which varies without faults (say what to expect there)",
+	ignored:       "as asked",
 }
 
-// String is the summary.
+// String is the summary: the findings, and at most four lines more.
 func (r *Report) String() string {
-	parts := []string{strings.TrimSpace(r.Normal() + "\n" + r.Tally())}
+	parts := []string{strings.TrimSpace(r.Normal() + "\n" + r.Tally() + " " + r.tried())}
 	for _, f := range r.Findings {
 		parts = append(parts, f.String())
 	}
-	parts = append(parts, Printable(strings.Join(r.Scope(), "\n")))
+	parts = append(parts, Printable(strings.TrimSpace(r.judged()+"\n"+r.limit)))
 	return strings.TrimSpace(strings.Join(parts, "\n\n"))
+}
+
+// Details are what the replay of a single run shows after the summary: the other notes, the audit and the program's output.
+func (r *Report) Details() string {
+	others := slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return note == r.limit })
+	return strings.TrimSpace(Printable(strings.Join(others, "\n")) + "\n" + r.Runs[0].Details())
 }
 
 // untried reports whether the exploration has ended before the first accident.
@@ -59,6 +65,9 @@ func (r *Report) Normal() string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(r.WithoutFaults)) {
 		parts = append(parts, Plural(r.WithoutFaults[name], unitOf(name))+" in "+name)
+	}
+	if r.checked && !r.untried() {
+		parts = append(parts, "--check passes")
 	}
 	if parts == nil && r.untried() {
 		return ""
@@ -118,50 +127,48 @@ func (r *Report) outcomes() string {
 	return strings.Join(parts, ", ")
 }
 
-// Scope says what was tried and judged, and what was not.
+// Scope says in full what was tried and judged, and what was not.
 func (r *Report) Scope() []string {
-	if r.untried() {
-		return r.Notes
-	}
-	lines := slices.Concat(r.tried(), r.judged(), r.Notes)
-	if len(r.Unlike) > 0 && !r.Fails() {
-		lines = append(lines, "Unlike Kafka's defaults: "+strings.Join(r.Unlike, "; ")+".")
-	}
-	return lines
+	return slices.DeleteFunc(append([]string{r.tried(), r.judged()}, r.Notes...), func(line string) bool { return line == "" })
 }
 
-// tried names the accidents and points. A saved run has none.
-func (r *Report) tried() []string {
-	g := r.Grid()
-	if len(g.Rows) == 0 {
-		return nil
+// tried counts the kinds of accidents. It is "" for a saved run.
+func (r *Report) tried() string {
+	kinds := len(r.Grid().Accidents)
+	if kinds == 0 {
+		return ""
 	}
-	var places []string
-	for _, row := range g.Rows {
-		places = append(places, cmp.Or(string(row.Point.Moment), row.Point.Request, "records of "+row.Point.Topic))
-	}
-	return []string{fmt.Sprintf("Tried: %s at %s (%s), with outages of %v, in %v.", Plural(len(g.Accidents), "accident"),
-		Plural(len(g.Rows), "point"), strings.Join(slices.Compact(places), ", "), r.Outage, r.Took.Round(100*time.Millisecond))}
+	return fmt.Sprintf("Tried: %s of accident, with outages of %v, in %v.", Plural(kinds, "kind"), r.Outage, r.Took.Round(100*time.Millisecond))
 }
 
 // judged claims for each output only what the check of the judge's sensitivity has confirmed.
-func (r *Report) judged() []string {
-	claims := []string{"each acknowledged record"}
-	var omitted []string
+func (r *Report) judged() string {
+	if r.untried() {
+		return ""
+	}
+	var claims, omitted []string
+	if r.checked {
+		claims = append(claims, "what --check tests")
+	}
+	claims = append(claims, "each acknowledged record")
 	for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
 		sort, noticed := r.Outputs[name], r.Noticed[name]
 		switch {
 		case sort == expected:
 			claims = append(claims, "what is expected in "+name)
 		case omissions[sort] != "":
-			omitted = append(omitted, fmt.Sprintf(omissions[sort], name))
+			omitted = append(omitted, name+", "+omissions[sort])
 		case !noticed.Missing:
-			omitted = append(omitted, fmt.Sprintf("Not judged: %s, in which a missing %s can go unnoticed.", name, unitOf(name)))
+			omitted = append(omitted, fmt.Sprintf("%s, in which a missing %s can go unnoticed", name, unitOf(name)))
 		default:
 			claims = append(claims, claim(name, sort, noticed))
 		}
 	}
-	return append([]string{"Judged: " + strings.Join(claims, "; ") + "."}, omitted...)
+	text := "Judged: " + strings.Join(claims, "; ") + "."
+	if len(omitted) > 0 {
+		text += " Not compared: " + strings.Join(omitted, "; ") + "."
+	}
+	return text
 }
 
 func claim(output string, sort judge.Sort, noticed judge.Sensitivity) string {
@@ -229,7 +236,7 @@ func title(f judge.Finding, e Ending, h *judge.History) string {
 		kind = strings.ToUpper(kind[:1]) + kind[1:]
 	}
 	if !f.Fails {
-		kind += " (accepted)"
+		kind += " (allowed)"
 	}
 	switch {
 	case f.Defect != "":
@@ -244,7 +251,7 @@ func title(f judge.Finding, e Ending, h *judge.History) string {
 		return fmt.Sprintf("%s: %s %s", kind, f.Topic, f.Row)
 	case f.Kind == audit.Missing && len(h.Calls) > 0:
 		return kind + ": " + subject(f) + ", though the service accepted the call"
-	case f.Kind == audit.BrokenPromise || e.End == judge.Failed || e.End == judge.TimedOut:
+	case f.Kind == audit.BrokenPromise || e.End != judge.Succeeded:
 		return kind + ": " + subject(f)
 	}
 	return kind + ": " + subject(f) + ", though the program " + e.How

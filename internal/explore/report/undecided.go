@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -54,4 +55,12 @@ func (r *Report) CheckSensitivity(n *judge.Normal, rules judge.Rules) error {
 		advice = "make it show a column that each input record changes, and that is the same in each run, or add --check 'COMMAND' that decides"
 	}
 	return judge.Undecided("explore would not notice a missing record in %s: %s", strings.Join(compared, ", "), advice)
+}
+
+// WithRefusals adds to an error what the brokers have logged about the requests that they refused. It returns nil for nil.
+func WithRefusals(err error, log string) error {
+	if err == nil || log == "" {
+		return err
+	}
+	return fmt.Errorf("%w\nThe brokers have refused requests:%s", err, Quote(log))
 }

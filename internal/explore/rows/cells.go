@@ -2,6 +2,7 @@ package rows
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,10 +22,12 @@ type wordKind uint8
 const (
 	shortValue wordKind = iota
 	longID
+	longInteger
 	timestamp
 )
 
-// shortestID is the length from which a word may be a random id, but hardly a total.
+// shortestID is the length from which a word may be a random id. Such words get columns of their own, so that leaving
+// them out hides no total of another table.
 const shortestID = 8
 
 // cell is a word of a row. before is the text between it and the previous one.
@@ -54,7 +57,7 @@ func cellsOf(r match.Record) (cells []cell) {
 	at, end := column{fields: strings.Count(text, delimiter) + 1}, 0
 	for _, w := range match.WordsOf(text) {
 		c := cell{before: text[end:w.At], text: w.Text}
-		if mayHaveSign(w.Text) && strings.HasSuffix(c.before, "-") {
+		if _, isNumber := amount(w.Text); isNumber && strings.HasSuffix(c.before, "-") {
 			c.before, c.text = strings.TrimSuffix(c.before, "-"), "-"+w.Text
 		}
 		if passed := strings.Count(c.before, delimiter); passed > 0 {
@@ -71,12 +74,6 @@ func cellsOf(r match.Record) (cells []cell) {
 	return append(cells, cell{column: column{field: -1}, before: text[end:]})
 }
 
-// mayHaveSign reports whether a word is an amount, or an id of digits.
-func mayHaveSign(word string) bool {
-	_, isNumber := amount(word)
-	return isNumber || strings.Trim(word, "0123456789") == ""
-}
-
 func kindOf(w match.Word) wordKind {
 	_, isNumber := amount(w.Text)
 	switch {
@@ -84,14 +81,16 @@ func kindOf(w match.Word) wordKind {
 		return timestamp
 	case len(w.Text) >= shortestID && !isNumber:
 		return longID
+	case len(w.Text) >= shortestID && !strings.Contains(w.Text, "."):
+		return longInteger
 	}
 	return shortValue
 }
 
-// amount returns the number in a cell. Words such as "nan" are none, and neither are ids of many digits.
+// amount returns the number in a cell. Words such as "nan" and "12e30" are none.
 func amount(text string) (float64, bool) {
 	isFloat := strings.ContainsAny(text, ".+-")
-	if strings.Trim(text, "0123456789.+-eE") != "" || (!isFloat && (len(text) >= shortestID || strings.ContainsAny(text, "eE"))) {
+	if strings.Trim(text, "0123456789.+-eE") != "" || (!isFloat && strings.ContainsAny(text, "eE")) {
 		return 0, false
 	}
 	n, err := strconv.ParseFloat(text, 64)
@@ -100,7 +99,7 @@ func amount(text string) (float64, bool) {
 
 // rounded removes the digits of a float that depend on the order in which it was summed up.
 func rounded(text string) string {
-	const significant, decimals = 12, 9
+	const fewestDigits, mostDigits, decimals = 12, 15, 9
 	n, isNumber := amount(text)
 	if !isNumber || !strings.ContainsAny(text, ".eE") {
 		return text
@@ -109,7 +108,8 @@ func rounded(text string) string {
 	if n == 0 {
 		return "0" // without a sign
 	}
-	return strconv.FormatFloat(n, 'g', significant, 64)
+	downToCents := len(strconv.FormatFloat(math.Abs(n)*100, 'f', 0, 64))
+	return strconv.FormatFloat(n, 'g', min(max(fewestDigits, downToCents), mostDigits), 64)
 }
 
 // isNull reports whether a word stands for an empty cell.

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"maps"
 	"math"
+	"math/big"
 	"math/rand/v2"
 	"slices"
 
@@ -186,7 +187,8 @@ func (c Changes) SharesColumn(other Changes) bool {
 
 // Weight sums up those changes of part that concern the same rows as c, in one number. If changes are independent or add
 // to the same totals, their weights add up. So weights predict which changes may together make up c.
-func (c Changes) Weight(part Changes) (sum float64) {
+func (c Changes) Weight(part Changes) float64 {
+	sum := new(big.Rat) // a float would lose a small change of a large total
 	concerned := map[string]bool{}
 	for _, r := range slices.Concat(c.gone, c.added) {
 		form, _ := r.weight()
@@ -195,22 +197,23 @@ func (c Changes) Weight(part Changes) (sum float64) {
 	for i, r := range slices.Concat(part.gone, part.added) {
 		form, weight := r.weight()
 		if i < len(part.gone) {
-			weight = -weight
+			weight.Neg(weight)
 		}
 		if concerned[form] {
-			sum += weight
+			sum.Add(sum, weight)
 		}
 	}
-	return sum
+	nearest, _ := sum.Float64()
+	return nearest
 }
 
 // weight returns the row without its numbers, and a sum of its numbers with factors that follow from that form.
-func (r row) weight() (form string, weight float64) {
-	numbers := []float64{1}
+func (r row) weight() (form string, weight *big.Rat) {
+	numbers := []string{"1"}
 	form = r.record.Key
 	for _, c := range r.cells {
-		if n, isNumber := amount(c.text); isNumber {
-			numbers = append(numbers, n)
+		if _, isNumber := amount(c.text); isNumber {
+			numbers = append(numbers, c.text)
 		} else {
 			form += " " + c.text
 		}
@@ -219,8 +222,12 @@ func (r row) weight() (form string, weight float64) {
 		numbers = slices.Delete(numbers, 1, 2)
 	}
 	factors := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(form))), 0)) //nolint:gosec // They must be the same each time.
-	for _, n := range numbers {
-		weight += n * (1 + factors.Float64())
+	weight = new(big.Rat)
+	for _, text := range numbers {
+		factor := new(big.Rat).SetFloat64(1 + factors.Float64())
+		if n, isNumber := new(big.Rat).SetString(text); isNumber {
+			weight.Add(weight, n.Mul(n, factor))
+		}
 	}
 	return form, weight
 }

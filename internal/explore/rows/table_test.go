@@ -32,6 +32,8 @@ func TestChangedColumn(t *testing.T) {
 		"a random sign":              {"a|5", "a|6", "a|-7", ""},
 		"a random sign of an id":     {"a|4812345678123", "a|7723456789456", "a|-5534567890789", ""},
 		"a cent of millions":         {"a|12345678.01", "a|12345678.01", "a|12345678.02", "column 2"},
+		"a cent of billions":         {"a|912345678901.01", "a|912345678901.01", "a|912345678901.02", "column 2"},
+		"a long integer under an id": {"a|x1234567", "a|y1234567", "a|50000000", "column 2"},
 		"rounding":                   {"a|347.03", "a|347.03", "a|347.03000000000003", ""},
 		"amounts that cancel out":    {"a|0.4", "a|0.4", "a|0.400000000001", ""},
 		"rounding near zero":         {"a|0.0", "a|0.0", "a|-5.551115123125783e-17", ""},
@@ -97,7 +99,7 @@ func TestWeightsAddUpInSpiteOfSerialIDs(t *testing.T) {
 
 func TestWeightsOfATotalAddUp(t *testing.T) {
 	t.Parallel()
-	for _, row := range []string{"%d|a", "a|%d|7", "a|nan|%d"} {
+	for _, row := range []string{"%d|a", "a|%d|7", "a|nan|%d", "a|500000%02d", "a|90000000000000000%02d"} {
 		total := func(n int) match.Records { return lines(fmt.Sprintf(row, n)) }
 		table := learn(total(30), total(30))
 		both := table.Changes(total(5))

@@ -212,8 +212,9 @@ func (v Observer) AddOutputs(o *Observation) error {
 func (v Observer) Complete(o *Observation) error {
 	o.Events = v.Watch.Events().All()
 	for name, out := range o.Outputs {
-		if normal := v.Baseline.Outputs[name]; out == normal {
-			o.Outputs[name] = normal // the runs share its memory
+		if normal := v.Baseline.Outputs[name]; out.Records == normal.Records {
+			out.Records = normal.Records // the runs share its memory
+			o.Outputs[name] = out
 		}
 	}
 	return v.addSources(o)

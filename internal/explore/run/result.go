@@ -43,6 +43,10 @@ func (r *Run) Judge(o Observation, ending report.Ending, took time.Duration, err
 	o.End = ending.End
 	o.Objection = ending.Objection
 	o.Shared = status.Shared
+	for name, out := range o.Outputs {
+		out.Provided = slices.Contains(r.provided, name)
+		o.Outputs[name] = out
+	}
 
 	verdict := &report.Run{
 		Name: r.Name(), Story: r.Scenario.Story(r.AccidentOutage()), Scenario: r.Scenario,

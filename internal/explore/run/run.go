@@ -45,6 +45,8 @@ type Spec struct {
 	Limit, Outage time.Duration
 	Rules         judge.Rules
 	Expect        []audit.Expectation
+	// Patient is set if missing output is awaited until the Limit.
+	Patient bool
 	// Replay is the command that repeats the run.
 	Replay string
 	// Meet waits for the other one of two runs that must overlap. It is nil in all other runs.
@@ -98,6 +100,8 @@ type Run struct {
 	begun    time.Time
 	workload Workload
 	trap     *faults.Handle
+	// provided are the topics that were there before the program started.
+	provided []string
 }
 
 // Arm arms the accident in a fresh cluster. command is zero for a test.
@@ -108,7 +112,7 @@ func Arm(spec Spec, c engine.Cluster, w *watch.Watch, command inject.Command) (*
 	if err != nil {
 		return nil, err
 	}
-	return &Run{Spec: spec, Cluster: c, Watch: w, Accident: accident, begun: begun}, nil
+	return &Run{Spec: spec, Cluster: c, Watch: w, Accident: accident, begun: begun, provided: c.Topics()}, nil
 }
 
 // Begin intercepts all requests from now on. The program may start when it has returned.

@@ -37,8 +37,8 @@ type Accident struct {
 	// Option is an option without which it cannot happen, or nil.
 	Option *Option
 
-	// Effect says what the accident excuses. By default it only breaks the cluster, and excuses nothing. After any other
-	// effect, a correct program may do work again.
+	// Effect says what the accident excuses. By default it only breaks the cluster, and excuses nothing. After most other
+	// effects, a correct program may do work again.
 	Effect judge.Effect
 	// FreezesBroker is set if a broker still accepts connections, but does not respond. Some clients then hang.
 	FreezesBroker bool
@@ -97,7 +97,7 @@ type Traits struct {
 
 // Option is an option of the command that an accident needs.
 type Option struct {
-	// Name completes "Not tried without ...", and Usage completes "The accident needs ...".
+	// Name completes "Accidents not tried without ...", and Usage completes "The accident needs ...".
 	Name, Usage string
 	Given       func(Traits) bool
 }

@@ -126,7 +126,8 @@ func shareInput(s Script) map[string]match.Records {
 }
 
 // frozenMember freezes the program with its work in hand, as a long pause of its machine would. A second instance takes
-// over, and does that work and more. Then the first one continues, and does not know yet that it was replaced.
+// over, and does that work and more. Then the first one continues, and does not know yet that it was replaced. The last
+// input shows whether it still works.
 func frozenMember(s Script) error {
 	if s.HasStaticMember() {
 		s.LeaveUnjudged(sameInstanceID)
@@ -139,7 +140,9 @@ func frozenMember(s Script) error {
 	}
 	s.Sleep(fetchWait) // or its last fetch would get the further input
 	s.EndSessions()
-	s.WriteRestOfInput()
+	if !s.WriteNextInput() && len(s.Baseline.Calls) < 2 {
+		s.LeaveUnjudged("whether a frozen member works again, which needs three records of --input in one partition")
+	}
 	err = takeOver(s)
 	s.EndSessions()
 	// It has time to finish the work in hand, and learns of its eviction before it gets more. Otherwise races would
@@ -171,7 +174,8 @@ func takeOver(s Script) error {
 		return nil
 	}
 	s.Note("a second instance took over")
-	s.Until(s.Timeouts().Restart, func() bool { return inject.Ended(second) || s.HasAllOutput() })
+	s.Until(s.Timeouts().Restart, func() bool { return inject.Ended(second) || s.HasAllOutput() || s.HasCommitted() })
+	s.Sleep(takeUpWithin) // its results may follow its commit
 	return nil
 }
 

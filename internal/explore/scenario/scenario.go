@@ -91,6 +91,15 @@ func (s Scenario) PrecedesInput() bool {
 	return s.TimesInput() || s.Moment == AtReady || s.Moment == AtGarbage || s.Moment == AtTombstone
 }
 
+// HeldBack returns how many records of each partition a service does not get at first. The last is for the instance that
+// survives the accident. If the program is frozen, one more is for its successor.
+func (s Scenario) HeldBack() int {
+	if !s.Faultless() && s.Accident.NeedsSIGSTOP {
+		return 2
+	}
+	return 1
+}
+
 // Outage returns how long the accident lasts. asked is --outage.
 func (s Scenario) Outage(b *Baseline, asked time.Duration) time.Duration {
 	if s.Faultless() || s.Accident.Outage == nil {

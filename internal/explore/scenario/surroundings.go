@@ -57,4 +57,13 @@ func badRecord(s Script) error {
 	return s.WriteBadRecord(bad)
 }
 
+// abortedInput leaves what a transactional producer does that succeeds at its second attempt. The program can parse the
+// aborted record, but must not see it, and must cope with offsets that have no record.
+func abortedInput(s Script) error {
+	if s.Watch().Trace().ReadsUncommitted {
+		s.LeaveUnjudged("aborted records that are never sent again, which the program would get as it lacks isolation.level=read_committed")
+	}
+	return s.WriteAbortedCopy()
+}
+
 func takesInput(b *Baseline, p Point) bool { return p.Moment != "" && b.Inputs > 0 }

@@ -83,6 +83,11 @@ var Accidents = []*Accident{
 		Effect: judge.AddsBadInput, Planned: OnRequest, Strong: true, First: askedFor,
 	},
 	{
+		Name: "aborted-input", Stage: abortedInput, Story: "the input begins with an aborted transaction, which has a copy of the first record",
+		Applies: takesInput, Moments: []Moment{AtReady}, OnlyAtMoments: true, NeedsCommand: true, Option: inputOption,
+		Effect: judge.AbortsInput, Planned: OnRequest, Strong: true, First: askedFor,
+	},
+	{
 		Name: "slow-member", Stage: slowMember, Story: "the program gets no responses for OUTAGE WHEN, and loses its place in the group",
 		Outage: untilEvicted, Applies: canRebalance,
 		Effect: judge.Rebalances, Planned: OnRequest, Strong: true, Begins: FirstPoint, First: askedFor,

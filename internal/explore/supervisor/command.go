@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
@@ -50,6 +52,8 @@ type Run struct {
 	run.Spec
 	// Listen is the address for the cluster, or "" for free ports.
 	Listen string
+	// Refusals is for the warnings of the brokers about requests that a client must not send.
+	Refusals process.Tail
 
 	command *Command
 	watch   *watch.Watch
@@ -76,7 +80,8 @@ func (c *Command) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
 		debug.SetGCPercent(10) // only here, since the process of a test is the user's
 	}
 	if err == nil && spec.Faultless() && spec.Control == nil {
-		err = c.diagnose(&r.result, r.remains, spec.Occasion)
+		r.remains.refusals = r.Refusals.String()
+		err = report.WithRefusals(c.diagnose(&r.result, r.remains, spec.Occasion), r.remains.refusals)
 	}
 	return r.result, err
 }

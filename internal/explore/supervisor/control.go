@@ -2,10 +2,15 @@ package supervisor
 
 import (
 	"maps"
+	"slices"
 
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/control/accident"
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
 )
 
 // records yields the records of this run, each with its partition. A control run withholds or repeats some.
@@ -24,6 +29,52 @@ func (f *feeder) records(yield func(accident.Target, cluster.Record) bool) {
 	judge.Apply(*f.change, placed)(func(p judge.Place, r cluster.Record) bool {
 		return yield(accident.Target{Topic: p.Topic, Partition: p.Partition}, r)
 	})
+}
+
+// rewrite replaces a topic that --setup has filled by one with the input of a control run.
+func rewrite(c engine.Cluster, topic string, change judge.Change) error {
+	records, err := c.Records(topic)
+	if err != nil {
+		return err
+	}
+	if err := recreate(c, topic); err != nil {
+		return err
+	}
+	placed := func(yield func(judge.Place, cluster.Record) bool) {
+		for _, r := range records {
+			if !yield(judge.Place{Topic: topic, Partition: r.Partition, Offset: r.Offset}, r) {
+				return
+			}
+		}
+	}
+	var changed []cluster.Record
+	for _, r := range judge.Apply(change, placed) {
+		changed = append(changed, r)
+	}
+	f := newFeeder([]Input{{Topic: topic, Records: slices.Values(changed)}}, c, watch.New(nil))
+	if err := f.prepare(scenario.Scenario{}, false); err != nil {
+		return err
+	}
+	f.WritePending()
+	return f.failure()
+}
+
+// recreate replaces a topic by an empty one with the same partitions and configs.
+func recreate(c engine.Cluster, topic string) error {
+	configs, err := backstage.Of(c).TopicConfigs(topic)
+	if err != nil {
+		return err
+	}
+	empty := cluster.Topic{Name: topic, Configs: configs}
+	for _, p := range c.Status().Partitions {
+		if p.Topic == topic {
+			empty.Partitions++
+		}
+	}
+	if err := c.DeleteTopic(topic); err != nil {
+		return err
+	}
+	return c.CreateTopic(empty)
 }
 
 // callNumbers returns the numbers of the calls of a run. change is that of a control run, or nil.

@@ -27,6 +27,8 @@ const (
 type remains struct {
 	// err is why the run could not be observed.
 	err error
+	// refusals is what the brokers have logged about requests that they refused.
+	refusals string
 	// onlyWaited is set if the program was killed because no work came.
 	onlyWaited bool
 	// uncommitted is the number of such records when it got SIGTERM.
@@ -47,7 +49,7 @@ type remains struct {
 func (c *Command) diagnose(r *run.Result, left remains, occasion string) error {
 	if err := r.Failure(occasion); err != nil {
 		hadWork := len(c.Inputs) > 0 || r.Input.Delivered || len(r.Layouts) > 0
-		if r.Trace.Connected && !hadWork {
+		if r.Trace.Connected && !hadWork && left.refusals == "" {
 			err = fmt.Errorf("%w, before it sent or read a record; %s", err, addInput)
 		}
 		return withOutput(err, r.Report.Output)
@@ -170,6 +172,8 @@ func (c *Command) idleness(r *run.Result, left remains) error {
 		return judge.Undecided("the program has not read its input in %s; %s", left.unwritten, whyUnread(r.End, reads, left.atMarker))
 	case r.Input.Delivered || r.ShowsWork():
 		return nil
+	case left.refusals != "":
+		return judge.Undecided("the program has sent no record and read none")
 	case len(reads) > 0 && r.Input.Records > 0:
 		return judge.Undecided("the program has not read its input in %s, because it starts at the end of the log: use %s, which waits for it", topics, inputOptions(reads))
 	case len(reads) > 0:

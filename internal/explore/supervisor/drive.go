@@ -24,8 +24,8 @@ const callAgain = 250 * time.Millisecond
 // callVariable matches the number of a call in a line for sh or cmd.
 var callVariable = regexp.MustCompile(`\$MINIKAFKA_CALL\b|\$\{MINIKAFKA_CALL\}|%MINIKAFKA_CALL%`)
 
-// driver makes the calls of --drive, one after the other. The first is repeated until the service is ready. The last is
-// kept until no accident is under way, and is repeated until the service works again. So are calls to a new instance.
+// driver makes the calls of --drive, one after the other. It repeats those that fail, as callers do. The last is kept
+// until no accident is under way.
 type driver struct {
 	command   *Command
 	faultless bool
@@ -36,13 +36,15 @@ type driver struct {
 	callers   *callers
 	instances *instances
 
+	// patience is for how long an instance may refuse a call when no accident is under way.
+	patience time.Duration
 	// afterwards gets a value when the last call may be made.
 	afterwards chan struct{}
 	numbers    []int                   // of the calls, in their order
 	outputs    map[string]judge.Output // up to the last call
-	// pacing is nil unless the accident interrupts calls. turns hands each of them to it, and is closed before the last.
-	pacing *pacing
-	turns  chan *inject.Call
+	// pacedUntil is nil unless the accident starts the calls. turns hands each of them to it, and is closed before the last.
+	pacedUntil <-chan struct{}
+	turns      chan *inject.Call
 
 	mu       sync.Mutex // guards the following
 	calls    []judge.Call
@@ -81,10 +83,8 @@ func (d *driver) callAll(ctx context.Context, s scenario.Scenario, accident inje
 		if last && !first {
 			d.awaitLast(ctx)
 		}
-		if d.isPaced(i) {
-			d.attemptPaced(ctx, i)
-		} else {
-			d.attempt(ctx, i, first || (last && !d.faultless) || d.instances.anyReplaced())
+		if !d.attempt(ctx, i) && (first || !d.faultless) {
+			d.repeat(ctx, i, accident)
 		}
 		if first || d.faultless {
 			d.collect(ctx, i)
@@ -101,10 +101,48 @@ func (d *driver) callAll(ctx context.Context, s scenario.Scenario, accident inje
 	d.over = true
 }
 
-// attempt makes a call once, or with repeat until it is accepted.
-func (d *driver) attempt(ctx context.Context, i int, repeat bool) {
-	for ctx.Err() == nil && !d.call(ctx, i) && repeat {
-		inject.Sleep(ctx, callAgain)
+// attempt makes the first attempt at a call, when the accident wants it, and reports whether it was accepted.
+func (d *driver) attempt(ctx context.Context, i int) bool {
+	turn := inject.NewCall()
+	if d.pacedUntil != nil && d.isInBetween(i) {
+		select {
+		case d.turns <- turn:
+		case <-d.pacedUntil:
+		case <-ctx.Done():
+		}
+	}
+	accepted := ctx.Err() == nil && d.call(ctx, i)
+	turn.End(accepted)
+	return accepted
+}
+
+// repeat repeats a call until it is accepted. It gives up on one between the first and the last, because a service may
+// rightly refuse a call forever whose first attempt has taken effect.
+func (d *driver) repeat(ctx context.Context, i int, accident inject.Injection) {
+	instance, since := d.instances.latest(), time.Now()
+	for inject.Sleep(ctx, callAgain) && !d.call(ctx, i) {
+		inOutage := accident.Status().UnderWay && d.pacedUntil == nil
+		if latest := d.instances.latest(); latest != instance || inOutage {
+			instance = latest
+			since = time.Now()
+		}
+		if d.isInBetween(i) && time.Since(since) > d.patience {
+			return
+		}
+	}
+}
+
+func (d *driver) isInBetween(i int) bool { return 0 < i && i < len(d.calls)-1 }
+
+// Start implements [inject.Calls].
+func (d *driver) Start(ctx context.Context) *inject.Call {
+	select {
+	case call := <-d.turns:
+		return call
+	case <-d.instances.latest().Done():
+		return nil
+	case <-ctx.Done():
+		return nil
 	}
 }
 

@@ -23,7 +23,15 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	if errors.Is(err, judge.ErrUndecided) {
 		return run.Result{}, remains{}, err
 	}
-	ending := s.last.Ending
+	o.Endless = s.last.endless
+	o.Rested = s.last.rested
+	if err == nil {
+		err = s.observer.complete(&o)
+	}
+	ending, stalled := s.last.Ending, false
+	if err == nil && s.lack != nil {
+		o, ending, stalled = s.afterLastRestart(o)
+	}
 	succeeded := ending.End == judge.Succeeded || ending.End == judge.Stopped
 	if err == nil && succeeded && o.AllAccepted() {
 		objection := s.check(ctx) // also after a control run, because it may clean up
@@ -32,17 +40,8 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 		}
 	}
 	ending.Output = report.Shorten(s.output.String())
-	o.Endless = s.last.endless
-	o.Rested = s.last.rested
-	if err == nil {
-		err = s.observer.complete(&o)
-	}
-
+	o.Stalled = stalled
 	result := s.run.Judge(o, ending, took, err)
-	if s.restartedInDoubt {
-		const hang = "a hang, as the program was restarted to see whether it would add its missing output"
-		result.Report.Unjudged = append(result.Report.Unjudged, hang)
-	}
 	if errors.Is(err, errResults) && result.Accident.Happened {
 		result.Report.Doubt = judge.Undecided("the run %s may have destroyed the results: %v", s.spec.Name(), err)
 	}

@@ -48,9 +48,8 @@ type feeder struct {
 	starts     map[accident.Target]int64
 	// change is that of a control run, or nil.
 	change *judge.Change
-	// total is the number of records, and first is where the first one goes.
+	// total is the number of records.
 	total int
-	first accident.Target
 
 	mu      sync.Mutex // guards the following
 	pending map[accident.Target]span
@@ -90,16 +89,13 @@ func (f *feeder) prepare(s scenario.Scenario, isService bool) error {
 		if int(p.Partition) >= f.partitions[p.Topic] || p.Partition < 0 {
 			return fmt.Errorf("--input: %s has no partition %d: create it with --topic %[1]s:%[3]d", p.Topic, p.Partition, p.Partition+1)
 		}
-		if f.total == 0 {
-			f.first = p
-		}
 		latest = p
 		f.pending[p] = span{to: f.pending[p].to + 1}
 		f.unready[p] = true
 		f.total++
 	}
 	if isService && f.total > 1 {
-		f.holdBack(latest, s.Moment == scenario.AtIdle)
+		f.holdBack(s.HeldBack(), latest, s.Moment == scenario.AtIdle)
 	}
 	return nil
 }
@@ -117,13 +113,14 @@ func (f *feeder) givenRecords(yield func(accident.Target, cluster.Record) bool) 
 	}
 }
 
-// holdBack keeps the last record of each partition. A partition keeps its only record if that is the latest of all, or
+// holdBack keeps the last few records of each partition. A partition keeps its only record if that is the latest of all, or
 // if everywhere is set.
-func (f *feeder) holdBack(latest accident.Target, everywhere bool) {
+func (f *feeder) holdBack(records int, latest accident.Target, everywhere bool) {
 	for p, all := range f.pending {
 		if all.to > 1 || p == latest || everywhere {
-			f.pending[p] = span{0, all.to - 1}
-			f.last[p] = span{all.to - 1, all.to}
+			from := all.to - max(1, min(records, all.to-1))
+			f.pending[p] = span{0, from}
+			f.last[p] = span{from, all.to}
 		}
 	}
 }
@@ -156,7 +153,12 @@ func (f *feeder) allReady(partitions []accident.Target) bool {
 	return f.total > 0 && len(f.unready) == 0
 }
 
-func (f *feeder) FirstPartition() accident.Target { return f.first }
+func (f *feeder) First() (accident.Target, cluster.Record) {
+	for p, r := range f.records {
+		return p, r
+	}
+	return accident.Target{}, cluster.Record{}
+}
 
 func (f *feeder) WritePending() { f.writeAll(f.pending) }
 
@@ -172,6 +174,20 @@ func (f *feeder) WritePart(parts int) (records int) {
 	f.mu.Unlock()
 	f.writeAll(due)
 	return records
+}
+
+func (f *feeder) WriteNext() (isLeft bool) {
+	f.writeAll(f.pending)
+	f.mu.Lock()
+	due := map[accident.Target]span{}
+	for p, rest := range f.last {
+		due[p] = span{rest.from, rest.from + 1}
+		f.last[p] = span{rest.from + 1, rest.to}
+	}
+	maps.DeleteFunc(f.last, func(_ accident.Target, rest span) bool { return rest.from == rest.to })
+	f.mu.Unlock()
+	f.writeAll(due)
+	return f.holdsBack()
 }
 
 func (f *feeder) WriteRest() bool {

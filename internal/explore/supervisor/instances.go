@@ -80,13 +80,6 @@ func (in *instances) wasReplaced(instance *process.Instance) bool {
 	return slices.Contains(in.replaced, instance)
 }
 
-// anyReplaced reports whether an accident has ended any instance.
-func (in *instances) anyReplaced() bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return len(in.replaced) > 0
-}
-
 func (in *instances) Current() inject.Instance { return in.latest() }
 
 func (in *instances) Replace() (inject.Instance, bool) {

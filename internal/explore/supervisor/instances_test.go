@@ -20,7 +20,7 @@ func TestProgramThatHasExitedIsNotReplaced(t *testing.T) {
 	if !inject.Until(t.Context(), time.Minute, in.latest().Exited) {
 		t.Fatal("timed out waiting for the shell to exit")
 	}
-	if _, running := in.Replace(); running || in.anyReplaced() {
+	if _, running := in.Replace(); running || in.wasReplaced(in.latest()) {
 		t.Error("the program counts as running, because its child is")
 	}
 }

@@ -36,6 +36,8 @@ type monitor struct {
 	observer observer
 	waits    done.Waits
 	started  time.Time
+	// isLastRestart is set if the instance was started only to see whether it adds output that is missing.
+	isLastRestart bool
 
 	latest   run.Observation
 	known    done.Progress // of latest
@@ -156,6 +158,7 @@ func (m *monitor) snapshot() done.Snapshot {
 	s.Age = time.Since(m.started)
 	s.Overdue = min(s.Age, m.driver.sinceAccepted()) > m.spec.Limit
 	s.Restarted = m.observer.instances.restarts() > 0
+	s.Patient = m.spec.Patient && !m.isLastRestart
 	s.Quiet, s.Begun = m.watch.Quiet()
 	s.Resting = time.Since(m.busy)
 	if !m.sendsSince.IsZero() {
@@ -182,12 +185,13 @@ func (m *monitor) kindOfRun() done.Run {
 
 func (m *monitor) program() done.Program {
 	c, b := m.command, m.spec.Baseline
+	onlyHadCalls := m.isLastRestart && len(b.Reads) == 0 // so nothing shows when this instance is ready
 	return done.Program{
 		Job:           c.Job || (!m.spec.First && !b.Service),
 		Service:       c.Service || b.Service,
 		Endless:       b.Endless,
 		Consumes:      len(b.Reads) > 0,
-		TakesWork:     b.Work() > 0,
+		TakesWork:     b.Work() > 0 && !onlyHadCalls,
 		CommitsOnStop: b.CommitsOnStop,
 		CommitsAtWork: b.CommitsAtWork,
 		Expects:       len(m.spec.Expect) > 0,

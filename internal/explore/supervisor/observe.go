@@ -5,6 +5,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/watch"
 )
 
 // observer adds what only a command has to the observations of the cluster: calls, restarts and --results.
@@ -40,7 +41,8 @@ func (v observer) complete(o *run.Observation) error {
 	err := v.cluster.Complete(o)
 	for topic, source := range o.Sources {
 		source.Lookup = v.command.isLookup(topic, o.Trace)
-		source.Fed = v.command.isInput(topic)
+		fromSetup := !source.Lookup && o.Trace.Seen[watch.WholeTopic(topic)] == 0
+		source.Fed = v.command.isInput(topic) || fromSetup
 		o.Sources[topic] = source
 	}
 	return err

@@ -7,14 +7,13 @@ import (
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/process"
-	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 )
 
 // recover does what production would do after the end of an instance, and reports whether there is a next one.
 func (s *supervisor) recover(ctx context.Context, ended *process.Instance) (again bool, _ error) {
 	b := s.spec.Baseline
-	if s.spec.Faultless() || s.last.End == judge.TimedOut || ctx.Err() != nil {
+	if s.spec.Faultless() || s.last.End == judge.TimedOut || s.lack != nil || ctx.Err() != nil {
 		return false, nil //nolint:nilerr // The caller notices the end of ctx itself.
 	}
 	if !s.instances.wasReplaced(ended) {
@@ -39,6 +38,7 @@ func (s *supervisor) recover(ctx context.Context, ended *process.Instance) (agai
 		return false, nil
 	}
 	s.restarts++
+	s.run.Watch.Events().Note("the program was started again")
 	return true, s.instances.restart(fmt.Sprintf("the program %s, and minikafka", s.last.How))
 }
 
@@ -64,20 +64,5 @@ func (s *supervisor) needsRestart(ctx context.Context) bool {
 		// Without visible output, only --check can say whether the work was done.
 		return workLeft || incomplete || s.command.Check != ""
 	}
-	return callsLeft || (incomplete && (workLeft || s.restartInDoubt(o)))
-}
-
-// restartInDoubt reports, once in a run, that a consumer with its own offsets should start again. Only its next start
-// shows whether it has skipped the input whose output is missing.
-func (s *supervisor) restartInDoubt(o run.Observation) bool {
-	b := s.spec.Baseline
-	keepsOwnOffsets := b.Input.Delivered && !b.Commits()
-	if s.restartedInDoubt || s.last.End != judge.Stopped || !keepsOwnOffsets {
-		return false
-	}
-	o.End = judge.Stopped
-	o.Endless = s.last.endless
-	o.Accident = s.spec.Scenario.ForJudge(s.run.Accident.Status())
-	s.restartedInDoubt = s.observer.complete(&o) == nil && judge.Judge(&o.History, b.Normal, s.spec.Rules).Outcome == judge.Unclear
-	return s.restartedInDoubt
+	return callsLeft || (incomplete && (workLeft || s.noteLack(ctx)))
 }

@@ -44,9 +44,9 @@ type supervisor struct {
 	observer  observer
 
 	restarts int
-	// restartedInDoubt is set if an instance was started only to see whether it adds output that is missing.
-	restartedInDoubt bool
-	last             instanceEnd
+	// lack is nil unless the last instance was started only to see whether it adds output that is missing.
+	lack *lack
+	last instanceEnd
 }
 
 // instanceEnd is what is known about an instance when it has ended.
@@ -102,6 +102,7 @@ func newSupervisor(ctx context.Context, command *Command, spec run.Spec, c engin
 	s.driver = &driver{
 		command: command, faultless: spec.Faultless(), shell: s.shell, output: s.output,
 		cluster: cluster, results: s.results, callers: s.callers, instances: s.instances,
+		patience: min(waitsOf(command, spec).Restart, spec.Limit/2),
 	}
 	s.driver.prepare(spec.Control)
 	s.observer = observer{command: command, cluster: cluster, driver: s.driver, results: s.results, instances: s.instances, positions: s.positions}
@@ -112,6 +113,13 @@ func newSupervisor(ctx context.Context, command *Command, spec run.Spec, c engin
 func (s *supervisor) prepare(ctx context.Context, c engine.Cluster, w *watch.Watch) (err error) {
 	if err := s.shell.script(ctx, s.command.Setup); err != nil {
 		return judge.Undecided("--setup %v", err)
+	}
+	for topic, source := range s.spec.Baseline.Sources {
+		if s.spec.Control != nil && source.Fed && !s.command.isInput(topic) {
+			if err := rewrite(c, topic, *s.spec.Control); err != nil {
+				return fmt.Errorf("change the input in %s: %w", topic, err)
+			}
+		}
 	}
 	if err := s.feeder.prepare(s.spec.Scenario, s.spec.Baseline.Service); err != nil {
 		return err
@@ -147,6 +155,10 @@ func (s *supervisor) forAccident(ctx context.Context) inject.Command {
 			unread, err := observer.positions.unread(observer.cluster.Watch.Trace())
 			return err != nil || spec.Baseline.LeavesUnread(unread)
 		},
+		HasCommitted: func() bool {
+			o, err := observer.cluster.Observe()
+			return err == nil && o.Commits() && o.Input.Uncommitted <= spec.Baseline.Input.Uncommitted
+		},
 		Outputs: func(ctx context.Context) (map[string]judge.Output, bool, error) {
 			o, err := observer.observe(ctx)
 			return o.Outputs, err == nil && spec.Baseline.Complete(&o.History, spec.Rules), err
@@ -166,7 +178,10 @@ func (s *supervisor) work(ctx context.Context) error {
 		return err
 	}
 	if s.spec.Scenario.Moment == scenario.AtBusy {
-		s.driver.pace(s.spec, s.run.Accident.Begin().Over)
+		over := s.run.Accident.Begin().Over
+		if s.spec.Scenario.Accident.StartsCalls && s.spec.Baseline.WorksOnCalls() {
+			s.driver.pacedUntil = over
+		}
 	}
 	calling, stopCalls := context.WithCancel(ctx)
 	var calls sync.WaitGroup
@@ -187,6 +202,7 @@ func (s *supervisor) attend(ctx context.Context, instance *process.Instance) ins
 	ticker := time.NewTicker(inject.PollInterval)
 	defer ticker.Stop()
 	m := newMonitor(s.spec, instance, s.run.Accident, s.feeder, s.observer)
+	m.isLastRestart = s.lack != nil
 	for {
 		select {
 		case <-instance.Done():

@@ -58,6 +58,8 @@ type Trace struct {
 	// Session and PollInterval are the longest timeouts of its members.
 	Session, PollInterval time.Duration
 	Unacknowledged        bool // it uses acks=0
+	// ReadsUncommitted is set if a fetch has asked for the records of aborted transactions too.
+	ReadsUncommitted bool
 }
 
 // Batch is the records of a target in one request.

@@ -226,6 +226,7 @@ func (w *Watch) handshake(names ...string) {
 func (w *Watch) fetch(q *faults.Request) (fetched []accident.Target) {
 	switch body := q.Body.(type) {
 	case *kmsg.FetchRequest:
+		w.trace.ReadsUncommitted = w.trace.ReadsUncommitted || body.IsolationLevel == 0
 		for _, t := range body.Topics {
 			for _, p := range t.Partitions {
 				fetched = append(fetched, w.read(q.TopicName(t.Topic, t.TopicID), p.Partition, p.FetchOffset))

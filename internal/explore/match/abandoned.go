@@ -1,0 +1,70 @@
+package match
+
+import "slices"
+
+// Confirm makes the gaps certain whose records the program is known to have given up on, unless an unknown record may be
+// another version of them. So an unrelated record, such as a warning about the failed send, hides no loss.
+func (d *Difference) Confirm(gaps []Gap, abandoned []Record) {
+	p := d.pattern
+	// In a table, a later record may rightly have taken the place of an abandoned one.
+	if p.Layout != Log || !slices.ContainsFunc(gaps, func(g Gap) bool { return !g.Certain }) {
+		return
+	}
+	const mostRecords = 20 // each takes a look at all the output
+	for _, r := range abandoned[:min(len(abandoned), mostRecords)] {
+		if d.mayHaveReplaced(r) {
+			continue
+		}
+		items := p.itemsLike(r)
+		for i, g := range gaps {
+			gaps[i].Certain = g.Certain || items[g.Item]
+		}
+	}
+}
+
+// itemsLike returns the items that have the markers of a record, or else its shape.
+func (p *Pattern) itemsLike(r Record) map[Item]bool {
+	items := map[Item]bool{}
+	for _, it := range p.Items(r) {
+		items[it] = true
+	}
+	if len(items) > 0 {
+		return items
+	}
+	shape := p.shape(r)
+	for _, s := range p.fingerprints {
+		if s.hash == shape {
+			items[s.item] = true
+		}
+	}
+	return items
+}
+
+// mayHaveReplaced reports whether the run has an unknown record that resembles an abandoned one.
+func (d *Difference) mayHaveReplaced(abandoned Record) bool {
+	f := finder{Pattern: d.pattern}
+	hasMarker := len(f.markers(abandoned)) > 0
+	for _, r := range d.records.All() {
+		if _, known := f.findShape(r); known || len(f.markers(r)) > 0 {
+			continue
+		}
+		// A second attempt would keep its marker, unless that is a serial id.
+		hasOtherIDs := masked(r, word.isID) == masked(abandoned, word.isID)
+		if r.IsBinary() || hasOtherIDs || (!hasMarker && hasHalfTheWords(r, abandoned)) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasHalfTheWords reports whether the value of a record has at least half the words of another.
+func hasHalfTheWords(r, of Record) bool {
+	has := map[uint64]bool{}
+	for _, w := range r.valueWords() {
+		has[w.bare] = true
+	}
+	words := of.valueWords()
+	total := len(words)
+	lacking := slices.DeleteFunc(words, func(w word) bool { return has[w.bare] })
+	return 2*len(lacking) <= total
+}
