@@ -20,7 +20,7 @@ test: ## Run the unit tests
 	$(GO) test ./...
 
 virtual: ## Test groups in virtual time, with the newest franz-go
-	.ci/run newest
+	.ci/libraries newest
 
 race: ## Run the unit tests with the race detector
 	$(GO) test -race ./...
@@ -72,6 +72,7 @@ kafka: ## Run the tests of the Go API and those of defects on the Apache Kafka i
 explore: ## Explore all programs and frameworks of integration/explore (needs Java, Python, Node, curl, PostgreSQL and rsyslog-kafka)
 	cd integration && $(GO) test -count=1 -v -timeout 3h -parallel 4 -bench . ./explore -skip TestFrameworks -all -runs 1000 -replays 100
 	cd integration && $(GO) test -count=1 -v -timeout 3h -parallel 3 ./explore -run TestFrameworks -all -runs 14
+	cd integration && GOFLAGS="$$GOFLAGS -tags=otherunix" $(GO) test -count=1 -v -timeout 30m ./explore -run TestRecipes -all
 	cd integration && $(GO) test -count=1 -v -timeout 30m -run 'Celery|Pathway' ./defects -all
 
 verdicts: ## Compare the verdicts of explore with the books of 900 generated programs

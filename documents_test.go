@@ -22,6 +22,9 @@ func TestDocumentsNameWhatIsThere(t *testing.T) {
 	declared := regexp.MustCompile(`(?m)^func (Test\w+|Benchmark\w+|Example\w+)\(`)
 	documents := []string{"ARCHITECTURE.md", "README.md", "CONTRIBUTING.md", "CHANGELOG.md"}
 	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		if path == "dist" { // packages may be built at the same time
+			return filepath.SkipDir
+		}
 		if strings.HasPrefix(filepath.ToSlash(path), "docs/") && strings.HasSuffix(path, ".md") {
 			documents = append(documents, path)
 		}

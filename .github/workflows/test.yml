@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [ubuntu-latest, macos-latest, windows-latest]
+        system: [macos-latest, windows-latest]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:
@@ -23,13 +23,17 @@ jobs:
           go-version-file: go.mod
       - run: go test -timeout 20m ./...
 
-  all:
+  stages:
+    strategy:
+      fail-fast: false
+      matrix:
+        stages: [lint, build tidy api workflows, unit, newest projects, race, systems, integration, reference, otherunix console, packages, installs]
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/languages
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.stages }}
 
   image:
     runs-on: ubuntu-latest

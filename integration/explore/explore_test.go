@@ -171,6 +171,7 @@ func build(t testing.TB, folder string) string {
 }
 
 func TestPrograms(t *testing.T) {
+	t.Parallel()
 	bin := build(t, "programs")
 	each := func(group string, programs []program, test func(*testing.T, program)) {
 		for _, p := range programs {

@@ -23,6 +23,7 @@ import (
 )
 
 func TestFrameworks(t *testing.T) {
+	t.Parallel()
 	bin := buildCommand(t)
 	for _, s := range services {
 		if !*all && !s.sample {

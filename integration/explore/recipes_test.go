@@ -46,6 +46,7 @@ func followIn(t testing.TB, dir string, env []string, bin, recipe, flags string)
 }
 
 func TestRecipes(t *testing.T) {
+	t.Parallel()
 	bin := buildCommand(t)
 	for i, want := range []string{
 		`Lost: "c".*acks=all`,
@@ -63,6 +64,7 @@ func TestRecipes(t *testing.T) {
 
 // TestRecipesForFrameworks follows the recipes for a task queue and a log shipper, which are too slow for each commit.
 func TestRecipesForFrameworks(t *testing.T) {
+	t.Parallel()
 	if !*all {
 		t.Skip("make explore runs this")
 	}

@@ -193,6 +193,7 @@ func (p pair) meetsDefect(r *report.Run) bool {
 const firstRuns = 10
 
 func TestTwins(t *testing.T) {
+	t.Parallel()
 	install.Need(t, "curl")
 	bin := build(t, "twins")
 	most, again := 4, 0

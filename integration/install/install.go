@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 )
 
 // TB is the part of testing.TB that this package uses.
@@ -46,10 +47,16 @@ func Unavailable(t TB, why string) {
 	t.Skip(why)
 }
 
+// folderLocks has a mutex for each name of a folder, so that parallel tests do not all install the same.
+var folderLocks sync.Map
+
 // Folder returns a folder of the cache, which fill fills the first time. Several processes may call it at once: a folder
 // gets its name when it is complete.
 func Folder(t TB, name string, fill func(dir string)) string {
 	t.Helper()
+	lock, _ := folderLocks.LoadOrStore(name, &sync.Mutex{})
+	lock.(*sync.Mutex).Lock()
+	defer lock.(*sync.Mutex).Unlock()
 	base, err := os.UserCacheDir()
 	if err != nil {
 		Unavailable(t, "no cache folder: "+err.Error())

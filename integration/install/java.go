@@ -34,7 +34,7 @@ func Java(t TB, source string, artifacts ...string) []string {
 		Output(t, "mvn", "-q", "-B", "-f", pom, copyJars, "-DoutputDirectory="+dir, "-DincludeScope=runtime")
 	})
 	classes, path := t.TempDir(), filepath.Join(jars, "*")
-	Output(t, "javac", "-d", classes, "-cp", path, "-sourcepath", filepath.Dir(source), source)
+	Output(t, "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-d", classes, "-cp", path, "-sourcepath", filepath.Dir(source), source)
 	// Short programs: starting fast is worth more than running fast.
 	return []string{
 		"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx128m",

@@ -115,13 +115,13 @@ func eventually(t *testing.T, what string, holds func() bool) {
 func TestSocketsBelongToTheirInstance(t *testing.T) {
 	t.Parallel()
 	server := self(t, "server", io.Discard)
-	eventually(t, "the server listens", server.Listens)
+	if !wine.Running() { // it names no owner of a socket that has not been read
+		eventually(t, "the server listens", server.Listens)
+	}
 	client, conn := connected(t, "client")
 	from := conn.RemoteAddr().(*net.TCPAddr).Port
 	to := conn.LocalAddr().(*net.TCPAddr).Port
-	if !client.ConnectsFrom(from) {
-		t.Error("the connection of the client was not found")
-	}
+	eventually(t, "the client has its connection", func() bool { return client.ConnectsFrom(from) })
 	if client.Listens() || client.ConnectsFrom(to) || server.ConnectsFrom(from) {
 		t.Errorf("the client has the sockets %v, and the server %v", client.sockets(), server.sockets())
 	}
