@@ -89,7 +89,7 @@ func (c *Cluster) arm(kind AccidentKind, target accident.Target, opts []Accident
 		err := h.Err()
 		h.End() // the cluster may outlive a subtest
 		err = cmp.Or(err, h.Wait(context.Background()))
-		if !c.t.(*guarded).over() {
+		if !over(c.t.(*guarded).TB) {
 			check(c.t, err)
 		}
 	})
@@ -97,8 +97,8 @@ func (c *Cluster) arm(kind AccidentKind, target accident.Target, opts []Accident
 }
 
 // over reports whether the test has failed or was skipped.
-func (g *guarded) over() bool {
-	test, is := g.TB.(interface {
+func over(t TB) bool {
+	test, is := t.(interface {
 		Failed() bool
 		Skipped() bool
 	})

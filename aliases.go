@@ -1,10 +1,14 @@
 package minikafka
 
 import (
+	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/batches"
+	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/network"
+	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // Fault describes how clients' requests fail: which requests it applies to, how many of them, and what
@@ -12,7 +16,18 @@ import (
 //
 //	minikafka.Fault{APIs: []string{"Produce"}, Topic: "orders", Error: "NOT_LEADER_OR_FOLLOWER"}
 //
-// The fields are documented at [faults.Fault].
+// The fields are these:
+//
+//   - APIs, Brokers, ClientID, Topic, TopicID, Partitions, Group, TransactionalID, Resource and the function Match
+//     choose the requests. A field that is not set matches all of them.
+//   - Skip is the number of matching requests that pass first, and Count the number that fail then: by default one,
+//     or [Always]. Probability and Seed choose among them at random.
+//   - Error is Kafka's name of the error, and TopLevel makes it the error of the whole request. [Effect] is what else happens.
+//   - DelayRequest and DelayAnswer are durations, or [UntilRemoved]. The function Handle responds instead of the broker.
+//
+// [faults.Fault] has the details:
+//
+//	go doc github.com/minikafka/minikafka/server/faults.Fault
 type Fault = faults.Fault
 
 // FaultedRequest is the request that the Handle function of a [Fault] receives. See [faults.Request].
@@ -47,8 +62,8 @@ const Always = faults.Always
 // UntilRemoved is the delay of a [Fault] that holds a request until [FaultHandle.Remove] is called.
 const UntilRemoved = faults.UntilRemoved
 
-// Record is a Kafka record, with its key, value, headers and timestamp. [Cluster.Produce] writes records,
-// and [Cluster.Records] reads them. The fields are documented at [cluster.Record].
+// Record is a Kafka record, with a Key and a Value of bytes, Headers and a Timestamp. [Cluster.Produce] writes records,
+// and [Cluster.Records] reads them, with their Partition and Offset. See [cluster.Record].
 type Record = cluster.Record
 
 // Header is one header of a [Record]: a key and a value.
@@ -57,6 +72,21 @@ type Header = cluster.Header
 // Disk says how slow, full or faulty a broker's disk is. Pass it to [Node.Disk]; the zero value is a
 // healthy disk. The fields are documented at [cluster.Disk].
 type Disk = cluster.Disk
+
+// Report is the result of [Cluster.Audit], and prints as a short story. Its field Findings has all that has happened to
+// records, and its methods Lost and Duplicated return some of that. A finding has a Topic, a Partition, a Count, its
+// first Records, a Cause and a Remedy. See [audit.Report].
+type Report = audit.Report
+
+// UncheckedCluster is a cluster whose methods return errors, as [New] and [Cluster.Unchecked] return it. It has Addrs,
+// Bootstrap, Close and most other methods of [Cluster]. [Use] gives a test all of them. See [engine.Cluster].
+type UncheckedCluster = engine.Cluster
+
+// ProxyConfig says how [ConnectWith] reaches a cluster. Its field To has the bootstrap servers. See [proxy.Config].
+type ProxyConfig = proxy.Config
+
+// ClientNetwork connects clients to brokers, for the option [Network]. See [broker.Network].
+type ClientNetwork = broker.Network
 
 // Options are all settings of a cluster. Each [Option] changes some of them. The fields are documented
 // at [cluster.Options].
@@ -144,8 +174,16 @@ type ProducerBatches = batches.Producer
 // PartitionBatches is the part of [ProducerBatches] about one partition. See [batches.Partition].
 type PartitionBatches = batches.Partition
 
-// ChaosOptions say how long [Cluster.Chaos] lasts, and which faults it causes how often. Only For is
-// required. The fields are documented at [cluster.ChaosOptions].
+// ChaosOptions say how long [Cluster.Chaos] lasts, and which faults it causes how often. The fields are these:
+//
+//   - For is how long the chaos lasts. Only this field is required.
+//   - Every is the mean time from one fault to the next, and Lasting the mean time that a fault lasts.
+//   - Kinds are the faults to choose from, by default all [Mishaps].
+//   - AtOnce is how many brokers may be broken at the same time, by default one.
+//
+// [cluster.ChaosOptions] has the details:
+//
+//	go doc github.com/minikafka/minikafka/server/cluster.ChaosOptions
 type ChaosOptions = cluster.ChaosOptions
 
 // ChaosRun is chaos in progress. The Chaos method of [Cluster.Unchecked] returns it. See [cluster.ChaosRun].
@@ -251,7 +289,7 @@ func (c *Cluster) Try(f func(*Cluster)) (err error) {
 		}
 		err = t.err
 	}()
-	f(&Cluster{t: t, cluster: c.cluster})
+	f(&Cluster{t: t, cluster: c.cluster, test: c.test, damage: c.damage})
 	return nil
 }
 

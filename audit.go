@@ -14,9 +14,10 @@ import (
 
 // RequireNoLoss fails the test at its end if acknowledged records were lost, if records were
 // duplicated, if aborted ones can be read, or if a topic differs from what [Cluster.Expect] says. It logs the
-// audit's notes, such as what it could not check. By default, [Cluster.Audit] only reports such findings,
+// audit's notes, such as what it could not check, and the records that a producer has given up on. To fail
+// the test for those too, call [Cluster.Expect]. By default, [Cluster.Audit] only reports such findings,
 // because Kafka permits them.
-func RequireNoLoss() Option { return func(o *cluster.Options) { o.RequireNoLoss = true } }
+func RequireNoLoss() Option { return func(o *Options) { o.RequireNoLoss = true } }
 
 // Expect tells the audit which records must arrive in a topic, in any order and any partition.
 // [Cluster.Audit] then reports extra records and missing ones, including those that never reached a
@@ -25,57 +26,75 @@ func RequireNoLoss() Option { return func(o *cluster.Options) { o.RequireNoLoss 
 //
 // If records are missing when the cluster's test ends, the test fails. A test that calls
 // [Cluster.Audit] after its last expectation decides for itself.
-func (c *Cluster) Expect(topic string, records ...cluster.Record) {
+func (c *Cluster) Expect(topic string, records ...Record) {
 	c.t.Helper()
-	check(c.t, backstage.Of(c.cluster).Expect(engine.Expectation(topic, records...)))
+	check(c.t, c.test.Expect(engine.Expectation(topic, records...)))
 }
 
 // ExpectCount is like [Cluster.Expect], but only says how many records must arrive.
 func (c *Cluster) ExpectCount(topic string, count int) {
 	c.t.Helper()
-	check(c.t, backstage.Of(c.cluster).Expect(audit.Expectation{Topic: topic, Count: int64(count)}))
+	check(c.t, c.test.Expect(audit.Expectation{Topic: topic, Count: int64(count)}))
+}
+
+// checkedTest is a [backstage.Test]. It is an interface for the same reason as accidentHandle.
+type checkedTest interface {
+	Expect(x audit.Expectation) error
+	Audit(topics []string, expected ...audit.Expectation) *audit.Report
+	NoteFault(id int)
+	NoteLeader(broker int32)
 }
 
 // endTest closes the cluster of a test, and fails the test for what it has not checked itself.
 func endTest(log *guarded, c engine.Cluster, requireNoLoss bool) {
-	var unchecked backstage.Unchecked
-	if !log.over() {
-		unchecked = backstage.Of(c).Unchecked()
-	}
+	test := backstage.Of(c).Owner()
+	unchecked := uncheckedOf(log.TB, test)
 	err := c.Close()
 	log.end()
-	t, r := log.TB, c.Audit()
-	for _, warning := range unchecked.Warnings {
+	conclude(log.TB, test, c.Audit(), unchecked, err, requireNoLoss)
+}
+
+// uncheckedOf returns what a test has not noticed, unless it has failed or was skipped.
+func uncheckedOf(t TB, test *backstage.Test) backstage.Unchecked {
+	if over(t) {
+		return backstage.Unchecked{}
+	}
+	return test.Unchecked()
+}
+
+// conclude ends a test with the last audit of its cluster, and the cluster's own error.
+func conclude(t TB, test *backstage.Test, r *audit.Report, unchecked backstage.Unchecked, err error, requireNoLoss bool) {
+	var losses backstage.Unchecked
+	if requireNoLoss {
+		losses = test.JudgeLosses(r)
+	}
+	for _, warning := range append(unchecked.Warnings, losses.Warnings...) {
 		t.Logf("%s", warning)
 	}
-	if requireNoLoss && len(r.Producers)+len(r.Findings) == 0 {
-		t.Logf("minikafka: %s", backstage.NothingAudited)
+	broken := errors.Is(err, cluster.ErrInvariant) || errors.Is(err, datadir.ErrTemporaryDisk)
+	fails := broken || losses.Unmet != "" || failed(t)
+	if fails && len(test.Own(r).Findings) > 0 {
+		shown := test.Show(r)
+		t.Logf("%v%s", shown, savePage(t, shown))
+	} else if losses.Doubts != "" {
+		t.Logf("%s", losses.Doubts)
 	}
-	conclude(t, r, err, requireNoLoss)
+	switch {
+	case broken:
+		t.Fatalf("%v", err)
+	case losses.Unmet != "":
+		t.Fatalf("minikafka: records were lost or duplicated, or are not as expected (RequireNoLoss): see the report above")
+	case err != nil:
+		t.Logf("%v", err)
+	}
 	if unchecked.Unmet != "" {
 		t.Fatalf("%s%s", unchecked.Unmet, savePage(t, r))
 	}
 }
 
-// conclude ends a test with the last audit of its cluster, and the error of its Close.
-func conclude(t TB, r *audit.Report, err error, requireNoLoss bool) {
-	broken := errors.Is(err, cluster.ErrInvariant) || errors.Is(err, datadir.ErrTemporaryDisk)
-	lossy := requireNoLoss && len(r.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.AbortedRead, audit.Missing, audit.Extra)) > 0
-	test, _ := t.(interface{ Failed() bool })
-	fails := broken || lossy || (test != nil && test.Failed())
-	if fails && len(r.Findings) > 0 {
-		t.Logf("%v%s", r, savePage(t, r))
-	} else if requireNoLoss && len(r.Limits)+len(r.Find(audit.Unavailable)) > 0 {
-		t.Logf("%v", r)
-	}
-	switch {
-	case broken:
-		t.Fatalf("%v", err)
-	case lossy:
-		t.Fatalf("minikafka: records were lost or duplicated, or are not as expected (RequireNoLoss): see the report above")
-	case err != nil:
-		t.Logf("%v", err)
-	}
+func failed(t TB) bool {
+	test, is := t.(interface{ Failed() bool })
+	return is && test.Failed()
 }
 
 // savePage writes the report as a page to the test's artifacts, and says where.

@@ -16,6 +16,7 @@
 // # Where to begin
 //
 //   - [Start] starts a cluster for a test, with options such as [Brokers] and [Topic].
+//     If tests share a cluster, [New] starts it, and each test calls [Use].
 //   - [Cluster.Accident] breaks the cluster at the worst moment for the next record, and
 //     then repairs it. [Explore] repeats a test with one accident after another.
 //   - [Node.Crash], [Cluster.Split] and [Cluster.Fault] break a broker, the network or
@@ -30,7 +31,7 @@
 // If a method fails on a goroutine that has outlived its test, it ends that goroutine.
 //
 // To get errors instead, use [Cluster.Unchecked], or start the cluster with [New]. Both
-// return an [engine.Cluster], whose methods are documented at [cluster.Cluster].
+// return an [UncheckedCluster], whose methods are documented at [cluster.Cluster].
 //
 // # Time
 //

@@ -10,9 +10,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/minikafka/minikafka"
 )
 
 // TestDocumentsNameWhatIsThere checks that the tests, files and links in the documents exist.
@@ -254,6 +258,42 @@ func TestDocLinksResolve(t *testing.T) {
 				if !resolves(link[1]) {
 					t.Errorf("a comment links to [%s], which does not exist", link[1])
 				}
+			}
+		}
+	}
+}
+
+// TestSignaturesUseOwnNames keeps readers of go doc from having to look up the module's other packages.
+func TestSignaturesUseOwnNames(t *testing.T) {
+	t.Parallel()
+	root, _ := packageDoc(t, ".")
+	functions := root.Funcs
+	for _, typ := range root.Types {
+		functions = slices.Concat(functions, typ.Funcs, typ.Methods)
+	}
+	for _, function := range functions {
+		for node := range ast.Preorder(function.Decl.Type) {
+			name, qualified := node.(*ast.SelectorExpr)
+			if !qualified {
+				continue
+			}
+			if path, _ := root.Parser().LookupPackage(name.X.(*ast.Ident).Name); strings.Contains(path, "minikafka") {
+				t.Errorf("the signature of %s has %s.%s: use an alias", function.Name, name.X, name.Sel)
+			}
+		}
+	}
+}
+
+// TestCommentsNameTheFields checks the aliases that tests fill in most, because go doc shows no fields of an alias.
+func TestCommentsNameTheFields(t *testing.T) {
+	t.Parallel()
+	root, _ := packageDoc(t, ".")
+	for _, value := range []any{minikafka.Fault{}, minikafka.ChaosOptions{}, minikafka.Record{}} {
+		typ := reflect.TypeOf(value)
+		i := slices.IndexFunc(root.Types, func(d *doc.Type) bool { return d.Name == typ.Name() })
+		for field := range typ.Fields() {
+			if field.IsExported() && !strings.Contains(root.Types[i].Doc, field.Name) {
+				t.Errorf("the comment of %s lacks the field %s", typ.Name(), field.Name)
 			}
 		}
 	}

@@ -20,7 +20,7 @@ import (
 type ExploreOptions = cluster.ExploreOptions
 
 // Exploring sets the options of [Explore].
-func Exploring(x ExploreOptions) Option { return func(o *cluster.Options) { o.Explore = x } }
+func Exploring(x ExploreOptions) Option { return func(o *Options) { o.Explore = x } }
 
 // Explore finds out whether code can lose or duplicate records. It first runs test without faults, to
 // see which records and requests it sends. Then it runs test again for each accident at each of them,

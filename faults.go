@@ -4,9 +4,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
-	"github.com/minikafka/minikafka/server/faults"
 )
 
 // Split partitions the network: the given nodes can still reach each other, but no other node.
@@ -14,6 +12,7 @@ import (
 func (c *Cluster) Split(nodes ...*Node) {
 	c.t.Helper()
 	check(c.t, c.cluster.Split(lists.Map(nodes, (*Node).inner)...))
+	c.damage.add(c.cluster.Heal)
 }
 
 // Isolate cuts one node off from all others. It is [Cluster.Split] with a single node.
@@ -23,6 +22,7 @@ func (c *Cluster) Isolate(n *Node) { c.t.Helper(); c.Split(n) }
 func (c *Cluster) Cut(from, to *Node) {
 	c.t.Helper()
 	check(c.t, c.cluster.Cut(from.inner(), to.inner()))
+	c.damage.add(c.cluster.Heal)
 }
 
 // Delay makes messages from one node to another take d longer, plus a random time
@@ -30,6 +30,7 @@ func (c *Cluster) Cut(from, to *Node) {
 func (c *Cluster) Delay(from, to *Node, d, jitter time.Duration) {
 	c.t.Helper()
 	check(c.t, c.cluster.Delay(from.inner(), to.inner(), d, jitter))
+	c.damage.add(c.cluster.Heal)
 }
 
 // Lose drops a share of the packets from one node to another, from 0 to 1. TCP
@@ -37,6 +38,7 @@ func (c *Cluster) Delay(from, to *Node, d, jitter time.Duration) {
 func (c *Cluster) Lose(from, to *Node, share float64) {
 	c.t.Helper()
 	check(c.t, c.cluster.Lose(from.inner(), to.inner(), share))
+	c.damage.add(c.cluster.Heal)
 }
 
 // Heal restores all links. It undoes Split, Isolate, Cut, Delay and Lose.
@@ -54,15 +56,19 @@ func (n *Node) inner() engine.Node {
 func (c *Cluster) HoldReplication(topic string, partition int32) (release func()) {
 	c.t.Helper()
 	release, err := c.cluster.HoldReplication(topic, partition)
-	return must(c.t, release, err)
+	check(c.t, err)
+	c.damage.addFunc(release)
+	return release
 }
 
 // Fault makes clients' requests fail, delays them, or loses their responses. Each [Fault] says
 // which requests it applies to. Faults survive broker restarts.
-func (c *Cluster) Fault(all ...faults.Fault) *FaultHandle {
+func (c *Cluster) Fault(all ...Fault) *FaultHandle {
 	c.t.Helper()
 	h, err := c.cluster.Fault(all...)
 	check(c.t, err)
+	c.test.NoteFault(h.Status().ID)
+	c.damage.addFunc(h.Remove)
 	return &FaultHandle{t: c.t, handle: h}
 }
 
@@ -73,7 +79,7 @@ func (c *Cluster) Faults() []*FaultHandle {
 
 // WaitRequest waits for the next request that matches which, such as
 // minikafka.Fault{APIs: []string{"Produce"}}. The request is not disturbed.
-func (c *Cluster) WaitRequest(which faults.Fault) {
+func (c *Cluster) WaitRequest(which Fault) {
 	c.t.Helper()
 	check(c.t, c.cluster.WaitRequest(which))
 }
@@ -105,10 +111,11 @@ func (f *FaultHandle) Remove() { f.handle.Remove() }
 // Chaos causes faults at random in the background while the test continues. The
 // same seed causes the same faults, and the test's log lists them. The returned function
 // waits until the chaos is over, everything is repaired, and the cluster is healthy.
-func (c *Cluster) Chaos(seed uint64, o cluster.ChaosOptions) (wait func()) {
+func (c *Cluster) Chaos(seed uint64, o ChaosOptions) (wait func()) {
 	c.t.Helper()
 	run, err := c.cluster.Chaos(seed, o)
 	check(c.t, err)
+	c.damage.addFunc(run.Stop)
 	c.t.Logf("%v", run)
 	return func() { c.t.Helper(); check(c.t, run.Wait()) }
 }

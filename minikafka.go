@@ -15,7 +15,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/kafka"
@@ -35,6 +34,8 @@ type TB interface {
 type Cluster struct {
 	t       TB
 	cluster engine.Cluster
+	test    checkedTest
+	damage  *damage
 
 	mu    sync.Mutex
 	nodes map[engine.Node]*Node // one value for each node, so that tests can compare them
@@ -45,7 +46,7 @@ type Cluster struct {
 // the test; a method that fails after the test has ended only ends its goroutine.
 func Start(t TB, opts ...Option) *Cluster {
 	t.Helper()
-	o := options(append([]Option{func(o *cluster.Options) { o.CheckInvariants = true }}, opts...))
+	o := options(append([]Option{func(o *Options) { o.CheckInvariants = true }}, opts...))
 	log := &guarded{TB: t}
 	if o.Logger == nil {
 		o.Logger, o.Advice = testLogger(log, o.LogLevel), testLogger(log, slog.LevelInfo)
@@ -57,18 +58,22 @@ func Start(t TB, opts ...Option) *Cluster {
 }
 
 // New starts a cluster that belongs to no test: its methods return errors, and the
-// caller must close it. Without the option [Logger], it explains on standard error why it
-// refuses a request, and logs nothing else.
-func New(opts ...Option) (engine.Cluster, error) {
+// caller must close it. Tests share it with [Use]. Without the option [Logger], it explains on
+// standard error why it refuses a request, and logs nothing else.
+func New(opts ...Option) (UncheckedCluster, error) {
 	o := options(opts)
 	if cmp.Or(o.Refusals, o.Advice, o.Logger) == nil {
 		o.Refusals = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("from", "minikafka")
 	}
-	return startCluster(o)
+	c, err := startCluster(o)
+	if err == nil {
+		backstage.Of(c).RequireNoLoss = o.RequireNoLoss
+	}
+	return c, err
 }
 
 // startCluster starts a cluster with the engine that the options or the environment name.
-func startCluster(o cluster.Options) (engine.Cluster, error) {
+func startCluster(o Options) (engine.Cluster, error) {
 	switch name := cmp.Or(o.Engine, os.Getenv("MINIKAFKA_ENGINE"), "minikafka"); name {
 	case "minikafka":
 		c, err := cluster.New(o)
@@ -88,17 +93,21 @@ func startCluster(o cluster.Options) (engine.Cluster, error) {
 }
 
 // For returns the same cluster for use in another test, such as a subtest. If one of its
-// methods fails, t fails.
-func (c *Cluster) For(t TB) *Cluster { return view(c.cluster, t) }
+// methods fails, t fails. Both tests have the same expectations, findings and faults. For a
+// subtest that has its own, pass [Cluster.Unchecked] to [Use].
+func (c *Cluster) For(t TB) *Cluster {
+	g := &guarded{TB: t, test: testFunction()}
+	t.Cleanup(g.end)
+	return &Cluster{t: g, cluster: c.cluster, test: c.test, damage: c.damage}
+}
 
 // Unchecked returns the same cluster with methods that return errors instead of failing the
 // test. Use it when the test expects a failure.
-func (c *Cluster) Unchecked() engine.Cluster { return c.cluster }
+func (c *Cluster) Unchecked() UncheckedCluster { return c.cluster }
 
-func view(inner engine.Cluster, tb TB) *Cluster {
-	t := &guarded{TB: tb, test: testFunction()}
-	tb.Cleanup(t.end)
-	return &Cluster{t: t, cluster: inner}
+// view returns a cluster for the test that owns it.
+func view(inner engine.Cluster, t TB) *Cluster {
+	return (&Cluster{cluster: inner, test: backstage.Of(inner).Owner()}).For(t)
 }
 
 // check fails the test unless err is nil. If the engine cannot do what the test needs, it skips the test.
@@ -130,15 +139,19 @@ func must[T any](t TB, v T, err error) T {
 	return v
 }
 
-// Close stops the cluster early. Otherwise it is closed when the test ends.
-func (c *Cluster) Close() { c.t.Helper(); check(c.t, c.cluster.Close()) }
+// Close stops the cluster early. Otherwise it is closed when the test ends. The cluster of [Use] is
+// not the test's own, so Close leaves it running.
+func (c *Cluster) Close() {
+	c.t.Helper()
+	if c.damage == nil {
+		check(c.t, c.cluster.Close())
+	}
+}
 
 // Audit reports which records were lost, duplicated or reordered since the cluster
 // started, what caused it, and which setting prevents it.
-func (c *Cluster) Audit() *audit.Report {
-	backstage.Of(c.cluster).NoteAudit() // a closed cluster makes no new report
-	return c.cluster.Audit()
-}
+// It leaves out the findings that finished tests have seen: see [Use].
+func (c *Cluster) Audit() *Report { return c.test.Audit(nil) }
 
 // ID returns the cluster id that the brokers report to clients.
 func (c *Cluster) ID() string { return c.cluster.ID() }
@@ -232,7 +245,7 @@ func (c *Cluster) node(n engine.Node, err error) *Node {
 		c.nodes = map[engine.Node]*Node{}
 	}
 	if c.nodes[n] == nil {
-		c.nodes[n] = &Node{t: c.t, node: n, faults: backstage.NodeOf(n)}
+		c.nodes[n] = &Node{t: c.t, damage: c.damage, node: n, faults: backstage.NodeOf(n)}
 	}
 	return c.nodes[n]
 }

@@ -2,7 +2,6 @@ package minikafka
 
 import (
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -11,6 +10,7 @@ type Node struct {
 	t      TB
 	node   engine.Node
 	faults backstage.Node // the same node
+	damage *damage
 }
 
 // ID returns the node's id. Brokers and controllers are numbered separately, both
@@ -25,22 +25,29 @@ func (n *Node) Addr() string { return n.node.Addr() }
 
 // State reports whether the node is running or paused and, if it is down, how
 // it ended.
-func (n *Node) State() cluster.State { return n.node.State() }
+func (n *Node) State() State { return n.node.State() }
 
 // String returns the role and the id, such as "broker 1".
 func (n *Node) String() string { return n.node.String() }
 
 // Crash kills the node, as kill -9 does. Its connections break and its memory is lost, but its
 // files keep everything that it has written.
-func (n *Node) Crash() { n.t.Helper(); check(n.t, n.faults.Crash()) }
+func (n *Node) Crash() { n.t.Helper(); n.stop(n.faults.Crash) }
 
 // PowerOff is like [Node.Crash], but also loses everything that was not synced to disk.
 // Kafka leaves syncing to the operating system unless flush.messages or flush.ms
 // is set.
-func (n *Node) PowerOff() { n.t.Helper(); check(n.t, n.faults.PowerOff()) }
+func (n *Node) PowerOff() { n.t.Helper(); n.stop(n.faults.PowerOff) }
 
 // Shutdown stops the node cleanly. Other brokers first take over the partitions that it leads.
-func (n *Node) Shutdown() { n.t.Helper(); check(n.t, n.faults.Shutdown()) }
+func (n *Node) Shutdown() { n.t.Helper(); n.stop(n.faults.Shutdown) }
+
+// stop takes the node out of service.
+func (n *Node) stop(how func() error) {
+	n.t.Helper()
+	n.damage.addNode(n.node)
+	check(n.t, how())
+}
 
 // Restart starts a node that is down, with its id, address and files, and returns
 // when clients can use it.
@@ -68,14 +75,19 @@ func (n *Node) Start() { n.t.Helper(); n.Restart() }
 
 // Pause freezes the node, as SIGSTOP or a long garbage collection does, until
 // [Node.Resume]. Its connections stay open, but it sends no responses.
-func (n *Node) Pause() { n.t.Helper(); check(n.t, n.faults.Pause()) }
+func (n *Node) Pause() { n.t.Helper(); n.stop(n.faults.Pause) }
 
 // Resume ends a pause. For about 50 ms, a broker does not yet know that it was replaced as a
 // leader, and may acknowledge records with acks=1 that are then lost.
 func (n *Node) Resume() { n.t.Helper(); check(n.t, n.faults.Resume()) }
 
 // Disk makes the broker's disk slow, full or faulty. The zero value of [Disk] repairs it.
-func (n *Node) Disk(d cluster.Disk) { n.t.Helper(); check(n.t, n.node.Disk(d)) }
+func (n *Node) Disk(d Disk) {
+	n.t.Helper()
+	check(n.t, n.node.Disk(d))
+	n.damage.add(func() error { return n.node.Disk(Disk{}) })
+	n.damage.addNode(n.node) // It halts if the disk fails.
+}
 
 // CloseClientConnections resets the connections of all clients of the broker.
 func (n *Node) CloseClientConnections() {
@@ -85,7 +97,7 @@ func (n *Node) CloseClientConnections() {
 
 // Produce writes records to this broker with acks=1, and returns the offset of the first. It
 // works as long as the broker believes that it is the leader, even if it has been replaced.
-func (n *Node) Produce(topic string, partition int32, records ...cluster.Record) (offset int64) {
+func (n *Node) Produce(topic string, partition int32, records ...Record) (offset int64) {
 	n.t.Helper()
 	offset, err := n.node.Produce(topic, partition, records...)
 	return must(n.t, offset, err)
@@ -93,7 +105,7 @@ func (n *Node) Produce(topic string, partition int32, records ...cluster.Record)
 
 // Records returns all records in this broker's replica of a partition, including those
 // that no consumer can read yet.
-func (n *Node) Records(topic string, partition int32) []cluster.Record {
+func (n *Node) Records(topic string, partition int32) []Record {
 	n.t.Helper()
 	records, err := n.node.Records(topic, partition)
 	return must(n.t, records, err)

@@ -1,11 +1,13 @@
 package minikafka_test
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka"
 )
@@ -42,5 +44,55 @@ func TestAcceptLoss(t *testing.T) {
 				t.Errorf("the records are %q, want only the one of broker 0", got)
 			}
 		})
+	}
+}
+
+func TestListenAndAdvertise(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.InMemory(), minikafka.Brokers(2), minikafka.Listen("127.0.0.1:7000"), minikafka.Advertise("kafka.test:8000"))
+	if got, want := c.Bootstrap(), "kafka.test:8000,kafka.test:8001"; got != want {
+		t.Errorf("the brokers advertise %s, want %s", got, want)
+	}
+	conn, err := c.DialContext(t.Context(), "tcp", "127.0.0.1:7001")
+	if err != nil {
+		t.Fatalf("the second broker does not listen on the next port: %v", err)
+	}
+	_ = conn.Close()
+}
+
+func TestKafkaLooksInItsHome(t *testing.T) {
+	t.Parallel()
+	c, err := minikafka.New(minikafka.Kafka(filepath.Join(t.TempDir(), "no-release")))
+	if err == nil {
+		_ = c.Close()
+		t.Fatal("a cluster starts without Apache Kafka")
+	}
+	if !strings.Contains(err.Error(), "no-release") {
+		t.Errorf("the error does not name the directory: %v", err)
+	}
+}
+
+func TestLoggerIgnoresLogLevel(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	logger := slog.New(slog.NewTextHandler(&log, nil))
+	minikafka.Start(t, minikafka.Logger(logger), minikafka.LogLevel(slog.LevelError), minikafka.Topic("orders", 1)).Close()
+	if !strings.Contains(log.String(), "level=INFO") {
+		t.Errorf("the logger got %q", log.String())
+	}
+}
+
+func TestChaosChoosesFromAllMishaps(t *testing.T) {
+	t.Parallel()
+	schedule := func(kinds []minikafka.Mishap) string {
+		run, err := minikafka.Start(t, minikafka.Brokers(3)).Unchecked().Chaos(1, minikafka.ChaosOptions{For: time.Hour, Kinds: kinds})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return run.String()
+	}
+	all := minikafka.Mishaps()
+	if usual := schedule(nil); schedule(all) != usual || schedule(all[1:]) == usual {
+		t.Errorf("%v are not the kinds of the default schedule:\n%s", all, usual)
 	}
 }

@@ -13,11 +13,11 @@ import (
 // brokers' processes, such as [Node.Crash], skip the test.
 func Connect(t TB, addrs ...string) *Cluster {
 	t.Helper()
-	return ConnectWith(t, proxy.Config{To: addrs})
+	return ConnectWith(t, ProxyConfig{To: addrs})
 }
 
 // ConnectWith is like [Connect], but takes TLS, SASL and other options of the proxy.
-func ConnectWith(t TB, config proxy.Config) *Cluster {
+func ConnectWith(t TB, config ProxyConfig) *Cluster {
 	t.Helper()
 	log := &guarded{TB: t}
 	if config.Logger == nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/minikafka/minikafka/internal/topicconfig"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -28,21 +27,21 @@ func (c *Cluster) Topics() []string { return c.cluster.Topics() }
 
 // Produce writes records as one batch with acks=all, without a client, and returns
 // the offset of the first.
-func (c *Cluster) Produce(topic string, partition int32, records ...cluster.Record) (offset int64) {
+func (c *Cluster) Produce(topic string, partition int32, records ...Record) (offset int64) {
 	c.t.Helper()
 	offset, err := c.cluster.Produce(topic, partition, records...)
 	return must(c.t, offset, err)
 }
 
 // Values returns records that have these values and no keys, for [Cluster.Produce].
-func Values(values ...string) []cluster.Record { return cluster.Values(values...) }
+func Values(values ...string) []Record { return cluster.Values(values...) }
 
 // Strings returns the values of records as strings. It is the reverse of [Values].
-func Strings(records []cluster.Record) []string { return cluster.Strings(records) }
+func Strings(records []Record) []string { return cluster.Strings(records) }
 
 // Records returns the records that a consumer with isolation.level=read_committed can read from
 // the given partitions of a topic, or from all partitions if none is given.
-func (c *Cluster) Records(topic string, partitions ...int32) []cluster.Record {
+func (c *Cluster) Records(topic string, partitions ...int32) []Record {
 	c.t.Helper()
 	records, err := c.cluster.Records(topic, partitions...)
 	return must(c.t, records, err)
@@ -50,7 +49,7 @@ func (c *Cluster) Records(topic string, partitions ...int32) []cluster.Record {
 
 // Partition returns the state of a partition: its leader, its ISR, and the log of each
 // replica.
-func (c *Cluster) Partition(topic string, partition int32) cluster.PartitionState {
+func (c *Cluster) Partition(topic string, partition int32) PartitionState {
 	c.t.Helper()
 	s, err := c.cluster.Partition(topic, partition)
 	return must(c.t, s, err)
@@ -78,7 +77,7 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) *Node {
 
 // Group returns the state of a consumer group or share group: its members, their assignments,
 // and its committed offsets.
-func (c *Cluster) Group(id string) cluster.GroupState {
+func (c *Cluster) Group(id string) GroupState {
 	c.t.Helper()
 	g, err := c.cluster.Group(id)
 	return must(c.t, g, err)
@@ -91,21 +90,21 @@ func (c *Cluster) CommittedOffset(group, topic string, partition int32) int64 {
 }
 
 // Groups returns the state of every group, as [Cluster.Group] does for one.
-func (c *Cluster) Groups() []cluster.GroupState {
+func (c *Cluster) Groups() []GroupState {
 	c.t.Helper()
 	all, err := c.cluster.Groups()
 	return must(c.t, all, err)
 }
 
 // Transaction returns the state of a transactional id.
-func (c *Cluster) Transaction(id string) cluster.TransactionState {
+func (c *Cluster) Transaction(id string) TransactionState {
 	c.t.Helper()
 	s, err := c.cluster.Transaction(id)
 	return must(c.t, s, err)
 }
 
 // Transactions returns the state of every transactional id.
-func (c *Cluster) Transactions() []cluster.TransactionState {
+func (c *Cluster) Transactions() []TransactionState {
 	c.t.Helper()
 	all, err := c.cluster.Transactions()
 	return must(c.t, all, err)
@@ -113,10 +112,10 @@ func (c *Cluster) Transactions() []cluster.TransactionState {
 
 // Batches reports how producers have sent their batches: how many records and
 // bytes each had, and how much time passed between them.
-func (c *Cluster) Batches() batches.Report { return c.cluster.Batches() }
+func (c *Cluster) Batches() BatchReport { return c.cluster.Batches() }
 
 // ResetBatches sets the counts of [Cluster.Batches] back to zero.
 func (c *Cluster) ResetBatches() { c.cluster.ResetBatches() }
 
 // Status returns the state of all nodes, links and partitions. It prints as a table.
-func (c *Cluster) Status() cluster.Status { return c.cluster.Status() }
+func (c *Cluster) Status() Status { return c.cluster.Status() }

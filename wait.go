@@ -1,7 +1,5 @@
 package minikafka
 
-import "github.com/minikafka/minikafka/internal/backstage"
-
 // Wait waits until cond returns true. cond may call the cluster's methods. After the
 // [WaitTimeout], Wait fails the test with the message "timed out waiting for " + what,
 // followed by the state of the cluster.
@@ -15,7 +13,7 @@ func (c *Cluster) Wait(what string, cond func() bool) {
 func (c *Cluster) WaitLeader(topic string, partition int32) *Node {
 	c.t.Helper()
 	leader := c.node(c.cluster.WaitLeader(topic, partition))
-	backstage.Of(c.cluster).NoteLeader(leader.ID())
+	c.test.NoteLeader(leader.ID())
 	return leader
 }
 

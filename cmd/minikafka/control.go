@@ -27,6 +27,7 @@ func (o *clientOptions) call(ctx context.Context, req control.Request, result an
 	} else if err != nil {
 		return resp, err
 	}
+	req.Test = o.test
 	switch resp, err = control.Call(ctx, path, req); {
 	case ctx.Err() != nil || err != nil:
 		return resp, failure(cmp.Or(context.Cause(ctx), err))

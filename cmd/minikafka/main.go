@@ -125,6 +125,8 @@ func newRoot(env environment) *cobra.Command {
 	o := clientOptions{env: env}
 	root.PersistentFlags().StringVar(&o.control, "control", "",
 		"`path` of the Unix socket through which commands reach the cluster; only needed if several clusters run (default: $"+controlEnv+")")
+	root.PersistentFlags().StringVar(&o.test, "for-test", "", "`name` of the test that asks, if tests share the cluster")
+	root.PersistentFlags().Lookup("for-test").Hidden = true
 	root.PersistentFlags().BoolVar(&o.json, "json", false, "print the result as JSON")
 	for _, group := range []string{control.OfClusters, control.OfRecords, control.OfState, control.OfNodes, control.OfRest} {
 		root.AddGroup(&cobra.Group{ID: group, Title: group})

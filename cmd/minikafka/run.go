@@ -110,7 +110,7 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 
 // warnOfEmptySuccess says why the exit code 0 may prove nothing.
 func (f *runFlags) warnOfEmptySuccess(c engine.Cluster, r *audit.Report, stderr io.Writer) {
-	for _, warning := range backstage.Of(c).Unchecked().Warnings {
+	for _, warning := range backstage.Of(c).Owner().Unchecked().Warnings {
 		warn(stderr, "%s", strings.TrimPrefix(warning, "minikafka: "))
 	}
 	switch {

@@ -18,6 +18,7 @@ import (
 type clientOptions struct {
 	env     environment
 	control string
+	test    string
 	json    bool
 }
 
@@ -89,7 +90,8 @@ func showGroupOfItsName(sub, groups *cobra.Command, o *clientOptions) {
 func newVerb(name string, v control.Verb, o *clientOptions) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: v.Use, Short: v.Short, Long: v.Long, GroupID: v.Group,
-		Args: func(_ *cobra.Command, args []string) error { return v.CheckArgs(name, withoutDescribe(name, args)) },
+		Hidden: name == "unchecked", // It serves the packages for other languages.
+		Args:   func(_ *cobra.Command, args []string) error { return v.CheckArgs(name, withoutDescribe(name, args)) },
 	}
 	req := control.Request{Version: control.Version, Verb: name}
 	if v.Flags != nil {

@@ -90,7 +90,7 @@ class FirstTest {
     void theEndOfATest() {
         kafka.createTopic("orders");
         kafka.expect("orders", "a book");
-        WrapperTest.assertFails("a book", () -> kafka.afterEach(null));
+        WrapperTest.assertFails("a book", kafka::finishTest);
         kafka.expect("orders", 1);
         kafka.report();
         kafka.finishTest();

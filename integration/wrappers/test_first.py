@@ -126,10 +126,13 @@ def test_the_end_of_a_test(pytester):
         def test_unmet_in_shared(shared):
             shared.expect("bills", 1)
 
+        def test_meets_the_fixtures_expectation(shared):
+            shared.produce("orders", "a book")
+
         def test_unused_fault(kafka):
             kafka.fault("Produce", topic="ordres", effect="lose-answer")
         """
     )
     result = pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio", "-W", "error::UserWarning")
-    result.assert_outcomes(passed=6, failed=1, errors=2, skipped=1)
+    result.assert_outcomes(passed=7, failed=1, errors=2, skipped=1)
     result.stdout.fnmatch_lines(["*ordres*never applied*", "FAILED *test_unmet*", "ERROR *after_teardown*", "ERROR *in_shared*"])

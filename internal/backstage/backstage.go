@@ -6,7 +6,7 @@
 //   - The [Engine] is what each engine implements in its own way, and [Stage.Can] says what it is able to do.
 //     [Node] is the same for brokers and controllers.
 //   - The methods of the stage are written once for both engines: waits, faults of requests, the reading of
-//     records, the notes of the timeline, and the turns of accidents.
+//     records, the notes of the timeline, the turns of accidents, and the checks at the end of a [Test].
 package backstage
 
 import (
@@ -31,6 +31,8 @@ type Stage struct {
 	Ledger *audit.Ledger // nil without an audit
 	// IsCutOff reports whether a broker cannot reach the active controller. It is nil if the engine cannot tell.
 	IsCutOff func(broker int32) bool
+	// RequireNoLoss is set if every Go test that uses the cluster has that option.
+	RequireNoLoss bool
 	// Patience is the time limit of the cluster's waits.
 	Patience time.Duration
 	// Changed wakes all waits. It is signalled when a fault applies to a request.
@@ -44,7 +46,7 @@ type Stage struct {
 
 	ended  <-chan struct{} // closed with the cluster; it ends all waits
 	logger *slog.Logger
-	setups setups
+	tests  tests
 
 	mu        sync.Mutex // guards accidents
 	accidents []Accident
@@ -55,6 +57,8 @@ type Accident interface {
 	// Undecided returns nil unless the accident has begun. The channel is closed when the
 	// accident has decided the fate of the records.
 	Undecided() <-chan struct{}
+	// Over reports whether the accident is neither armed nor under way.
+	Over() bool
 }
 
 // New returns the stage of a cluster that serves these requests. The channel ended must be closed when the cluster is.
@@ -68,10 +72,14 @@ func New(engine Engine, requests []kmsg.Key, patience time.Duration, ended <-cha
 		ended:    ended,
 		logger:   logger,
 	}
+	s.tests.named = map[string]*Test{"": {stage: s}}
 	s.Faults = faults.NewSet(requests, s.Changed.Signal)
 	s.Faults.Note = func(broker int32, text string) { s.Note("fault", broker, "%s", text) }
 	return s
 }
+
+// HasEnded reports whether the cluster is closed.
+func (s *Stage) HasEnded() bool { return notify.Closed(s.ended) }
 
 // Note adds a fault to the timeline. broker is -1 unless the text is about one broker.
 func (s *Stage) Note(name string, broker int32, format string, args ...any) {

@@ -56,7 +56,7 @@ type Engine interface {
 	// AuditExpecting makes a report with expectations that count only for this report.
 	AuditExpecting(expected ...audit.Expectation) *audit.Report
 	// PeekAudit makes a report that does not count as a test's look at the audit. See [Stage.NoteAudit].
-	PeekAudit() *audit.Report
+	PeekAudit(expected ...audit.Expectation) *audit.Report
 
 	// PartitionCount returns the number of a topic's partitions.
 	PartitionCount(ctx context.Context, topic string) (int, error)

@@ -3,13 +3,12 @@ package backstage
 import (
 	"fmt"
 
-	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // AddFault checks the faults of a user, and lets them apply to requests from now on.
 func (s *Stage) AddFault(all ...faults.Fault) (*faults.Handle, error) {
-	if notify.Closed(s.ended) {
+	if s.HasEnded() {
 		return nil, ErrClosed
 	}
 	for _, f := range all {
@@ -23,7 +22,7 @@ func (s *Stage) AddFault(all ...faults.Fault) (*faults.Handle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrArgument, err)
 	}
-	s.setups.watch(h, all)
+	s.Owner().watch(h, all)
 	return h, nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
@@ -13,107 +12,163 @@ import (
 // Unchecked is what a test has set up without noticing that it had no effect.
 type Unchecked struct {
 	// Unmet is the text of the audit if expected records are missing, and no audit was made after the
-	// last expectation. It fails the test.
+	// last expectation, or if [Test.NoLoss] finds a loss. It fails the test.
 	Unmet string `json:"unmet"`
 	// Warnings are other signs that the test may prove nothing.
 	Warnings []string `json:"warnings"`
+	// Doubts is the text of the audit if a check for losses has passed, but records may be gone anyway.
+	Doubts string `json:"doubts,omitempty"`
 }
 
 func (u Unchecked) String() string {
-	return strings.TrimSpace(strings.Join(u.Warnings, "\n") + "\n" + u.Unmet)
+	return strings.TrimSpace(strings.Join(u.Warnings, "\n") + "\n" + u.Doubts + u.Unmet)
 }
 
-// setups remembers the expectations and faults of a test for [Stage.Unchecked].
-type setups struct {
-	mu       sync.Mutex // guards the following
-	expected []string   // the topics with an expectation since the last audit
-	faults   []*faults.Handle
-	cutOff   []int32 // brokers that a wait for a leader has returned although they were cut off
-}
+// NoteAudit records that the cluster's owner looks at the audit, and so decides for itself about its expectations so far.
+func (s *Stage) NoteAudit() { s.Owner().noteAudit() }
 
-// Expect tells the audit what is meant to arrive.
-func (s *Stage) Expect(x audit.Expectation) error {
-	if err := s.Engine.Expect(x); err != nil {
-		return err
-	}
-	s.setups.mu.Lock()
-	defer s.setups.mu.Unlock()
-	if !slices.Contains(s.setups.expected, x.Topic) {
-		s.setups.expected = append(s.setups.expected, x.Topic)
-	}
-	return nil
-}
-
-// NoteAudit records that the test looks at the audit, and so decides for itself about its expectations so far.
-func (s *Stage) NoteAudit() {
-	s.setups.mu.Lock()
-	defer s.setups.mu.Unlock()
-	s.setups.expected = nil
+// noteAudit covers the owner's expectations too, because the test's reports have them.
+func (t *Test) noteAudit() {
+	owner := t.stage.Owner()
+	defer t.lock()()
+	owner.topics = nil
+	t.topics = nil
 }
 
 // NoteLeader records the broker that a test's wait for a leader has returned. If it is cut off from the
 // controller, the test has probably meant to wait for its successor.
-func (s *Stage) NoteLeader(broker int32) {
-	if s.IsCutOff == nil || !s.IsCutOff(broker) {
+func (t *Test) NoteLeader(broker int32) {
+	if t.stage.IsCutOff == nil || !t.stage.IsCutOff(broker) {
 		return
 	}
-	s.setups.mu.Lock()
-	defer s.setups.mu.Unlock()
-	if !slices.Contains(s.setups.cutOff, broker) {
-		s.setups.cutOff = append(s.setups.cutOff, broker)
+	defer t.lock()()
+	if !slices.Contains(t.cutOff, broker) {
+		t.cutOff = append(t.cutOff, broker)
 	}
 }
 
-// HasUnchecked reports whether there are expectations that [Stage.Unchecked] would have to judge.
+// HasUnchecked reports whether the owner has expectations that [Test.Unchecked] would have to judge.
 func (s *Stage) HasUnchecked() bool {
-	s.setups.mu.Lock()
-	defer s.setups.mu.Unlock()
-	return len(s.setups.expected) > 0
+	owner := s.Owner()
+	defer owner.lock()()
+	return len(owner.topics) > 0
 }
 
 // watch remembers faults until they have applied. It leaves out those that only count requests, because a test may
 // want to show that there are none.
-func (s *setups) watch(h *faults.Handle, all []faults.Fault) {
+func (t *Test) watch(h *faults.Handle, all []faults.Fault) {
 	if !slices.ContainsFunc(all, func(f faults.Fault) bool { return f.Effect != faults.Observe }) {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.faults = append(slices.DeleteFunc(s.faults, hasApplied), h)
+	defer t.lock()()
+	t.faults = append(slices.DeleteFunc(t.faults, hasApplied), h)
 }
 
 func hasApplied(h *faults.Handle) bool { return h.Hits() > 0 }
 
-// Unchecked returns what a test has not noticed. It reports each thing once, because tests may share a cluster.
-func (s *Stage) Unchecked() Unchecked {
-	s.setups.mu.Lock()
-	topics := s.setups.expected
-	unused := slices.DeleteFunc(s.setups.faults, hasApplied)
-	cutOff := s.setups.cutOff
-	s.setups.expected = nil
-	s.setups.faults = nil
-	s.setups.cutOff = nil
-	s.setups.mu.Unlock()
+// NoteFault records that the test has added a fault. [Stage.AddFault] assumes that the owner has.
+func (t *Test) NoteFault(id int) {
+	owner := t.stage.Owner()
+	defer t.lock()()
+	if i := slices.IndexFunc(owner.faults, func(h *faults.Handle) bool { return h.Status().ID == id }); i >= 0 {
+		t.faults = append(t.faults, owner.faults[i])
+		owner.faults = slices.Delete(owner.faults, i, i+1)
+	}
+}
+
+// NoLoss checks that no records are lost or duplicated, and that they are as expected. If it passes before an accident is
+// over, the record may still be in its producer. [Test.Unchecked] then repeats the check.
+func (t *Test) NoLoss() Unchecked {
+	early := slices.ContainsFunc(t.stage.Accidents(), func(a Accident) bool { return !a.Over() })
+	t.noteAudit()
+	r := t.Report()
+	u := t.JudgeLosses(r)
+	t.setRepeat(early && u.Unmet == "")
+	if early {
+		u.Warnings = []string{} // The records have yet to come.
+	}
+	return u
+}
+
+func (t *Test) setRepeat(repeat bool) {
+	defer t.lock()()
+	t.repeat = repeat
+}
+
+// WillRepeat reports whether [Test.Unchecked] has to repeat [Test.NoLoss].
+func (t *Test) WillRepeat() bool {
+	defer t.lock()()
+	return t.repeat
+}
+
+// JudgeLosses is the verdict of RequireNoLoss, in every language, on a report of [Test.Report].
+func (t *Test) JudgeLosses(r *audit.Report) Unchecked { return t.judge(r, t.Own(r)) }
+
+// judge gives the verdict on those findings of a report that the test has to answer for.
+func (t *Test) judge(r, own *audit.Report) Unchecked {
+	u := Unchecked{Warnings: []string{}}
+	switch {
+	case len(own.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.AbortedRead, audit.Missing, audit.Extra)) > 0:
+		u.Unmet = t.story(r)
+	case len(own.Find(audit.Abandoned)) > 0:
+		u.Doubts = gaveUp + "\n" + t.story(r)
+	case len(own.Limits)+len(own.Find(audit.Unavailable)) > 0:
+		u.Doubts = t.story(r)
+	case len(r.Producers)+len(r.Findings) == 0:
+		u.warn(NothingAudited)
+	}
+	return u
+}
+
+const gaveUp = "minikafka: a producer has given up on records, or has yet to retry them. They were never acknowledged, " +
+	"so they do not count as lost. To fail the test in this case, pass the records that must arrive to expect (in Go, Expect)."
+
+func (t *Test) story(r *audit.Report) string { return strings.TrimSpace(t.Show(r).String()) }
+
+// repeatNoLoss judges the findings that the test has not seen yet.
+func (t *Test) repeatNoLoss() Unchecked {
+	r := t.Report()
+	unlock := t.lock()
+	known := t.past.seen.with(t.seen)
+	unlock()
+	u := t.judge(r, known.removeFrom(r))
+	if u.Unmet != "" {
+		u.Unmet = "minikafka: the test checked for losses before its accident was over, and the same check fails now:\n" + u.Unmet
+	}
+	return u
+}
+
+// Unchecked returns what the test has not noticed. It reports each thing once.
+func (t *Test) Unchecked() Unchecked {
+	unlock := t.lock()
+	p := t.pending
+	t.pending = pending{}
+	unlock()
 
 	u := Unchecked{Warnings: []string{}}
-	for _, h := range unused {
+	if p.repeat {
+		u = t.repeatNoLoss()
+	}
+	for _, h := range slices.DeleteFunc(p.faults, hasApplied) {
 		status := h.Status()
 		u.warn("fault %d (%s) never applied to a request: check its names, and add it before a Kafka client sends the request",
 			status.ID, status.Fault)
 	}
-	for _, broker := range cutOff {
+	for _, broker := range p.cutOff {
 		u.warn("a wait for a leader returned broker %d, which was cut off from the controller but not yet fenced: "+
 			"to get the next leader, first wait until the ISR has only the other brokers", broker)
 	}
-	if len(topics) == 0 {
+	if len(p.topics) == 0 || u.Unmet != "" {
 		return u
 	}
-	r := s.AuditExpecting().Only(topics...)
+	r := t.Report().Only(p.topics...)
 	switch {
+	case t != t.stage.Owner() && t.stage.HasEnded():
+		u.Unmet = "minikafka: the shared cluster was closed before the test's expectations were checked: close it after its tests"
 	case len(r.Find(audit.Missing)) > 0:
-		u.Unmet = "minikafka: expected records are missing, and the test has not looked at the audit:\n" + strings.TrimSpace(r.String())
+		u.Unmet = "minikafka: expected records are missing, and the test has not looked at the audit:\n" + t.story(r)
 	case len(r.Find(audit.Extra)) > 0:
-		u.warn("there are more records than expected in %q: the audit lists them as extra", topics)
+		u.warn("there are more records than expected in %q: the audit lists them as extra", p.topics)
 	case len(r.Unjudged) > 0:
 		u.warn("the audit could not check %s, so the expectations may be unmet", strings.Join(r.Unjudged, ", "))
 	}

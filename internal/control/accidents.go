@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -88,7 +89,19 @@ func onAccidents(do func(Request, *accident.Handle) error) action {
 
 func showAccident(Request, *accident.Handle) error { return nil }
 
-func checkAccident(_ Request, h *accident.Handle) error { return h.Err() }
+// lingerWithin is how long the end of a test waits for a record that the test has not waited for.
+const lingerWithin = 3 * time.Second
+
+func (e *Executor) checkAccidents(req Request) (string, any, error) {
+	ctx, cancel := context.WithTimeout(req.Context(), lingerWithin)
+	defer cancel()
+	return onAccidents(func(_ Request, h *accident.Handle) error {
+		if !h.Happened() && e.stage.Test(req.Test).WillRepeat() {
+			_ = h.Wait(ctx) // It is no error if the outage lasts longer.
+		}
+		return h.Err()
+	})(e, req)
+}
 
 func (e *Executor) waitAccidents(req Request) (string, any, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), req.Timeout)

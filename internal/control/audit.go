@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -21,7 +24,7 @@ func (e *Executor) expect(req Request) (string, any, error) {
 	}
 	total := int64(0)
 	for _, x := range req.Expected {
-		if err := e.stage.Expect(x); err != nil {
+		if err := e.stage.Test(req.Test).Expect(x); err != nil {
 			return "", nil, badRequest("%v", err)
 		}
 		total += x.Total()
@@ -31,7 +34,7 @@ func (e *Executor) expect(req Request) (string, any, error) {
 
 // audit reports what has happened to the records of all topics, or of some.
 func (e *Executor) audit(req Request) (string, any, error) {
-	r := e.stage.AuditExpecting(req.Expected...)
+	r := e.stage.Test(req.Test).Audit(req.Args, req.Expected...)
 	hasFindings := func(topic string) bool { return len(r.Only(topic).Findings) > 0 } // though it may be deleted
 	if err := e.know(slices.DeleteFunc(slices.Clone(req.Args), hasFindings)); err != nil {
 		return "", nil, err
@@ -39,14 +42,27 @@ func (e *Executor) audit(req Request) (string, any, error) {
 	if !req.AllRecords {
 		r = r.Brief()
 	}
-	if len(req.Args) > 0 {
-		r = r.Only(req.Args...)
-	}
 	story := r.String()
 	return story, auditResult{r, story}, nil
 }
 
-func (e *Executor) unchecked(Request) (string, any, error) {
-	u := e.stage.Unchecked()
+func uncheckedFlags(flags *pflag.FlagSet, req *Request) {
+	flags.BoolVar(&req.NoLoss, "no-loss", false, "show the verdict of requireNoLoss instead")
+	flags.BoolVar(&req.EndTest, "end-test", false, "then end the test, so that later tests do not inherit its results")
+	flags.BoolVar(&req.Discard, "discard", false, "with --end-test, check nothing, because the test has failed or was skipped")
+}
+
+func (e *Executor) unchecked(req Request) (string, any, error) {
+	test := e.stage.Test(req.Test)
+	u := backstage.Unchecked{Warnings: []string{}}
+	switch {
+	case req.NoLoss:
+		u = test.NoLoss()
+	case !req.Discard:
+		u = test.Unchecked()
+	}
+	if req.EndTest {
+		test.End()
+	}
 	return cmp.Or(u.String(), "nothing is unchecked"), u, nil
 }

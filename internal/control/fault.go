@@ -102,6 +102,7 @@ func (e *Executor) addFault(req Request) (string, any, error) {
 		return "", nil, err
 	}
 	s := h.Status()
+	e.stage.Test(req.Test).NoteFault(s.ID)
 	return fmt.Sprintf("fault %d: %s", s.ID, s.Fault), s, nil
 }
 

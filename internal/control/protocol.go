@@ -20,6 +20,8 @@ type Request struct {
 	Version int      `json:"version,omitempty"`
 	Verb    string   `json:"verb"`
 	Args    []string `json:"args,omitempty"`
+	// Test names the test that asks, if tests share the cluster.
+	Test string `json:"test,omitempty"`
 	// Flags are written as on the command line. They replace the fields below.
 	Flags map[string]string `json:"flags,omitzero"`
 
@@ -49,6 +51,10 @@ type Request struct {
 	// Expected is for expect and audit, AllRecords for audit.
 	Expected   []audit.Expectation `json:"expected,omitempty"`
 	AllRecords bool                `json:"all_records,omitempty"`
+	// NoLoss, EndTest and Discard are for unchecked.
+	NoLoss  bool `json:"no_loss,omitempty"`
+	EndTest bool `json:"end_test,omitempty"`
+	Discard bool `json:"discard,omitempty"`
 	// Since and Follow are for events.
 	Since  int64 `json:"since,omitempty"`
 	Follow bool  `json:"follow,omitempty"`

@@ -68,7 +68,7 @@ var Verbs = withAccidents(map[string]Verb{
 		Short: "Tell the audit which records must arrive: TOPIC=N for a number of records, or TOPIC=@FILE",
 	},
 	"unchecked": {
-		Group: OfState, Use: "unchecked", do: (*Executor).unchecked,
+		Group: OfState, Use: "unchecked", Flags: uncheckedFlags, do: (*Executor).unchecked,
 		Short: "Show what a test has not noticed: missing records that it expected, and faults that never applied",
 		Long: "Show the expected records that are missing, unless an audit was made after the last expectation, and the faults\n" +
 			"that never applied to a request. Each is shown once. The packages for other languages ask this at the end of a test.",
@@ -288,7 +288,7 @@ var Verbs = withAccidents(map[string]Verb{
 
 	"accident":       {Group: OfRest, Use: "accident", Short: "Break the cluster at the worst moment for a request, and repair it", Long: accidentHelp},
 	"accident list":  {Use: "list", Short: "Show the accidents and their states", do: onAccidents(showAccident)},
-	"accident check": {Use: "check [NUMBER...]", Short: "Fail if an accident has not happened, or has failed", do: onAccidents(checkAccident)},
+	"accident check": {Use: "check [NUMBER...]", Short: "Fail if an accident has not happened, or has failed", do: (*Executor).checkAccidents},
 	"accident wait": {
 		Use: "wait [NUMBER...]", Flags: timeoutFlag, do: (*Executor).waitAccidents,
 		Short: "Wait until accidents have happened and are repaired, by default all",

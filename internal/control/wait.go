@@ -37,7 +37,7 @@ func (e *Executor) waitLeader(req Request, topic string, partition int32) (strin
 	if err != nil {
 		return "", nil, err
 	}
-	e.stage.NoteLeader(leader.ID())
+	e.stage.Test(req.Test).NoteLeader(leader.ID())
 	return leads(req, leader.ID())
 }
 

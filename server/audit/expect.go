@@ -25,6 +25,21 @@ type Expectation struct {
 	Blanks int64 `json:"blanks,omitempty"`
 	// Aliases are values that may arrive in place of an expected record, such as the line of a file that describes it.
 	Aliases map[string]log.Record `json:"aliases,omitempty"`
+
+	start expectationStart // the zero value unless tests share the cluster
+}
+
+// expectationStart is the moment from which on records count for an expectation.
+type expectationStart struct {
+	at time.Time
+	// ends has the leader epochs too, because a truncated log uses its offsets again.
+	ends map[log.PartitionID]position
+}
+
+// precedes reports whether a record was stored after the start.
+func (s expectationStart) precedes(id log.PartitionID, record position) bool {
+	end, known := s.ends[id]
+	return !known || record.epoch > end.epoch || record.offset >= end.offset
 }
 
 // Total is the number of records that are meant to arrive.
@@ -51,8 +66,8 @@ func (x Expectation) named(yield func(log.Record) bool) {
 // ErrExpectation is the error of an expectation that cannot be checked.
 var ErrExpectation = errors.New("audit: invalid expectation")
 
-// Expect adds an expectation for all later reports.
-func (l *Ledger) Expect(x Expectation) error {
+// CheckExpectation returns the error that [Ledger.Expect] would return. It is for minikafka's own packages.
+func (l *Ledger) CheckExpectation(x Expectation) error {
 	switch {
 	case l == nil:
 		return fmt.Errorf("%w: the audit is turned off", ErrExpectation)
@@ -61,10 +76,55 @@ func (l *Ledger) Expect(x Expectation) error {
 	case len(x.Lines) > 0 && !bytes.HasSuffix(x.Lines, newline):
 		return fmt.Errorf("%w: topic %q: end the last line with a newline", ErrExpectation, x.Topic)
 	}
+	return nil
+}
+
+// Expect adds an expectation for all later reports.
+func (l *Ledger) Expect(x Expectation) error {
+	if err := l.CheckExpectation(x); err != nil {
+		return err
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expected = append(l.expected, x)
 	return nil
+}
+
+// ForgetExpectations undoes all calls of [Ledger.Expect]. It is for minikafka's own packages.
+func (l *Ledger) ForgetExpectations() {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.expected = nil
+}
+
+// FromNow returns a function that lets an expectation ignore the records that are stored by now. replica returns a
+// broker's log, or nil; only the log shows records that got no response. It is for minikafka's own packages.
+func (l *Ledger) FromNow(replica func(broker int32, topic string, partition int32) *log.Partition) func(Expectation) Expectation {
+	if l == nil {
+		return nil
+	}
+	start := expectationStart{at: time.Now(), ends: map[log.PartitionID]position{}}
+	var leaders []Leadership
+	l.mu.Lock()
+	for id, p := range l.partitions {
+		start.ends[id] = position{p.leader.Epoch, p.end}
+		if l.topics[p.topic] == id.Topic {
+			leaders = append(leaders, p.leader)
+		}
+	}
+	l.mu.Unlock()
+	for _, leader := range leaders {
+		if stored := replica(leader.Broker, leader.Topic, leader.ID.Partition); stored != nil {
+			start.ends[leader.ID] = position{leader.Epoch, stored.LogEndOffset()}
+		}
+	}
+	return func(x Expectation) Expectation {
+		x.start = start
+		return x
+	}
 }
 
 // byTopic adds up expectations.
@@ -78,7 +138,7 @@ func byTopic(all []Expectation) map[string]Expectation {
 		maps.Copy(sum.Aliases, x.Aliases)
 		sums[x.Topic] = Expectation{
 			Topic: x.Topic, Records: append(sum.Records, x.Records...), Lines: append(sum.Lines, x.Lines...),
-			Count: sum.Count + x.Count, Blanks: sum.Blanks + x.Blanks, Aliases: sum.Aliases,
+			Count: sum.Count + x.Count, Blanks: sum.Blanks + x.Blanks, Aliases: sum.Aliases, start: x.start,
 		}
 	}
 	return sums
@@ -116,7 +176,7 @@ func compare(x Expectation, topics []*evidence, outage Event) {
 	whole := true
 	surplus := int64(0)
 	for _, e := range topics {
-		surplus += e.extraCopies
+		surplus += t.surplus(e)
 		for _, p := range e.partitions {
 			if !t.count(e, p) {
 				whole = false
@@ -136,11 +196,33 @@ func compare(x Expectation, topics []*evidence, outage Event) {
 	}
 }
 
+// surplus returns the number of a topic's duplicates, without those before the start.
+func (t *tally) surplus(e *evidence) int64 {
+	var earlier, later int64
+	for _, f := range t.report.Find(Duplicated) {
+		p := e.partitions[f.Partition]
+		if f.Topic != e.name || p == nil {
+			continue
+		}
+		end := t.start.ends[p.id].offset
+		old := f.Count
+		if f.Last >= end {
+			old = int64(len(slices.DeleteFunc(slices.Clone(f.All), func(r Record) bool { return r.Offset >= end })))
+		}
+		earlier += old
+		later += f.Count - old
+	}
+	if earlier > 0 && later == 0 {
+		return 0 // An earlier record may have more than two copies.
+	}
+	return max(e.extraCopies-earlier, 0)
+}
+
 // count looks at all that a partition has stored, and reports whether it could.
 func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
 	e.read(p, time.UnixMilli(0), t.see)
 	stored := p.storedAttempts()
-	whole = p.readFrom == 0 || (p.forgotAt.IsZero() && !p.shared)
+	whole = p.readFrom <= t.start.ends[p.id].offset || (p.forgotAt.IsZero() && !p.shared)
 	for _, a := range p.attempts {
 		t.producer = a.producer
 		if stored[a.first] == a && !a.uncommitted {
@@ -151,6 +233,9 @@ func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
 }
 
 func (t *tally) see(a *resolvedAttempt) {
+	if !t.start.precedes(a.partition.id, position{a.epoch, a.first}) {
+		return
+	}
 	if len(t.awaited) == 0 && t.Count > 0 {
 		t.others += a.count()
 		return
@@ -190,7 +275,7 @@ func (t *tally) take(r log.Record) bool {
 func (t *tally) causes() map[Kind][]*Finding {
 	causes := map[Kind][]*Finding{}
 	for _, f := range t.report.Findings {
-		if kind := explains[f.Kind]; kind != "" && f.Topic == t.Topic {
+		if kind := explains[f.Kind]; kind != "" && f.Topic == t.Topic && t.mayBeRecent(&f) {
 			causes[kind] = append(causes[kind], &f)
 			for _, r := range f.All {
 				t.known[explained{kind, r.Value}] = append(t.known[explained{kind, r.Value}], &f)
@@ -198,6 +283,12 @@ func (t *tally) causes() map[Kind][]*Finding {
 		}
 	}
 	return causes
+}
+
+// mayBeRecent reports whether a finding may have records from after the start. Its time is that of its first record.
+func (t *tally) mayBeRecent(f *Finding) bool {
+	isRecent := func(r Record) bool { return r.Time.After(t.start.at) }
+	return !f.Time.Before(t.start.at) || slices.ContainsFunc(f.All, isRecent)
 }
 
 // add reports count records with the cause of another finding.
@@ -270,7 +361,7 @@ func (t *tally) unsent(outage Event) *Finding {
 	case n > 0 && t.attempts[n-1].uncommitted:
 		f.Cause = "the last transaction was not committed"
 		fix = sendAgain
-	case outage.Seq > 0:
+	case outage.Seq > 0 && !outage.Time.Before(t.start.at):
 		f.Cause = fmt.Sprintf("%sthe producer may have given up after broker %d %s, or %s", never, outage.Broker, outage.Text, lingered)
 		f.Time = outage.Time
 		f.Events = []int64{outage.Seq}

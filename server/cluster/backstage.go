@@ -44,7 +44,9 @@ func (e ownEngine) AuditExpecting(expected ...audit.Expectation) *audit.Report {
 	return e.cluster.AuditExpecting(expected...)
 }
 
-func (e ownEngine) PeekAudit() *audit.Report { return e.cluster.report() }
+func (e ownEngine) PeekAudit(expected ...audit.Expectation) *audit.Report {
+	return e.cluster.report(expected...)
+}
 
 func (e ownEngine) Changes() []<-chan struct{} {
 	c := e.cluster

@@ -54,7 +54,9 @@ func (e kafkaEngine) AuditExpecting(expected ...audit.Expectation) *audit.Report
 	return e.cluster.AuditExpecting(expected...)
 }
 
-func (e kafkaEngine) PeekAudit() *audit.Report { return e.cluster.report() }
+func (e kafkaEngine) PeekAudit(expected ...audit.Expectation) *audit.Report {
+	return e.cluster.report(expected...)
+}
 
 func (e kafkaEngine) Stall(topic string, partition int32) (release func(), err error) {
 	return e.cluster.HoldReplication(topic, partition)

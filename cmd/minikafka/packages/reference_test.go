@@ -122,7 +122,7 @@ func nodeReference(t *testing.T) string {
 var (
 	// javaMember matches a public declaration with its comment, or the end of a class.
 	javaMember = regexp.MustCompile(`(?m)^(?P<comment> */\*\*(?:[^*]|\*[^/])*\*/\n)?(?P<annotations>(?: *@.*\n)*)` +
-		`(?P<declaration> *public (?:enum [^}]*}|[^{=;]*))`)
+		`(?P<declaration> *public (?:enum [^}]*}|.* default [^;]*|[^{=;]*))`)
 	javaTag    = regexp.MustCompile(`\{@(?:link|code) #?([^}]*)}`)
 	javaPublic = regexp.MustCompile(`(?m)^ *public [^{=;(\n]*\w`)
 )
@@ -133,7 +133,7 @@ func javaReference(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := []string{"MinikafkaExtension", "Minikafka", "Options", "Node"}
+	first := []string{"MinikafkaExtension", "Minikafka", "Options", "spring/EmbeddedMinikafka", "Node"}
 	var rest []string
 	for _, path := range paths {
 		if name := strings.TrimSuffix(filepath.Base(path), ".java"); !slices.Contains(first, name) {
@@ -148,7 +148,7 @@ func javaReference(t *testing.T) string {
 		}
 		class := javaClass(code)
 		requireAll(t, regexp.MustCompile(`@Override\n.*`).ReplaceAllString(code, ""), class, javaPublic)
-		page.WriteString(section(name, "java", class))
+		page.WriteString(section(filepath.Base(name), "java", class))
 	}
 	return page.String()
 }

@@ -162,6 +162,9 @@ func (h *Handle) Status() Status {
 // Happened reports whether a request has reached the accident.
 func (h *Handle) Happened() bool { return notify.Closed(h.begun) }
 
+// Over implements [backstage.Accident].
+func (h *Handle) Over() bool { return notify.Closed(h.done) }
+
 // Undecided implements [backstage.Accident].
 func (h *Handle) Undecided() <-chan struct{} {
 	if h.Happened() {
@@ -175,7 +178,7 @@ func (h *Handle) Err() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.state == Armed {
-		return fmt.Errorf("%w: %v: %d arrived since it was armed; arm it before the client sends", ErrNeverHappened, h.accident, h.seen)
+		return fmt.Errorf("%w: %v: %d arrived since it was armed; arm it before the client sends, and flush the producer", ErrNeverHappened, h.accident, h.seen)
 	}
 	return h.err
 }

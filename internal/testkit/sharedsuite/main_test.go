@@ -8,10 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
-var kafka engine.Cluster
+var kafka minikafka.UncheckedCluster
 
 func TestMain(m *testing.M) {
 	var err error
@@ -25,19 +24,15 @@ func TestMain(m *testing.M) {
 
 func TestProduce(t *testing.T) {
 	t.Parallel()
+	minikafka.Use(t, kafka).ExpectCount("payments", 1)
 	send(t, "payments", "10 EUR")
 }
 
 // This test is not parallel, so no other test runs while the broker is down.
-func TestProduceAfterACrash(t *testing.T) {
+func TestProduceDuringACrash(t *testing.T) {
+	c := minikafka.Use(t, kafka, minikafka.RequireNoLoss())
 	send(t, "orders", "a book")
-	leader, err := kafka.Leader("orders", 0)
-	check(t, err)
-	check(t, leader.Crash())
-	t.Cleanup(func() { // The next test gets a healthy cluster.
-		check(t, leader.Restart())
-		check(t, kafka.WaitHealthy())
-	})
+	c.Accident(minikafka.CrashBeforeReplication, "orders", 0)
 	send(t, "orders", "a pen")
 }
 

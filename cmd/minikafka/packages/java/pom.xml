@@ -31,10 +31,30 @@
       <version>5.10.0</version>
       <scope>provided</scope>
     </dependency>
+    <!-- Only the package spring uses these. Later versions of Spring would need Java 17 to build it. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context</artifactId>
+      <version>5.3.39</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-test</artifactId>
+      <version>5.3.39</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>4.1.0</version>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <resources>
+      <resource><directory>src/main/resources</directory></resource>
       <resource>
         <directory>../bin</directory>
         <targetPath>io/github/minikafka</targetPath>
@@ -48,7 +68,11 @@
     </resources>
     <plugins>
       <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.13.0</version></plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.13.0</version>
+        <configuration><compilerArgs><arg>-Xlint:all,-classfile</arg></compilerArgs></configuration>
+      </plugin>
       <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.2</version></plugin>
       <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
     </plugins>

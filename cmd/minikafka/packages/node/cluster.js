@@ -1,6 +1,7 @@
 // The cluster, with a method for each command. index.d.ts says what they do.
 /** @import * as api from './index' */
 const { AssertionError } = require('node:assert')
+const { randomUUID } = require('node:crypto')
 const { mkdtempSync, rmSync, writeFileSync } = require('node:fs')
 const { tmpdir } = require('node:os')
 const { join } = require('node:path')
@@ -23,11 +24,20 @@ function placed(topic, options = {}) {
   return [place(topic, partition), ...flags(rest)]
 }
 
+/** @param {{ unmet?: string, warnings?: string[], doubts?: string }} unchecked */
+function report({ unmet, warnings = [], doubts }) {
+  for (const warning of warnings) console.warn(warning)
+  if (doubts) console.warn(doubts)
+  if (unmet) throw new AssertionError({ message: unmet, operator: 'fail' }) // jest then shows no comparison
+}
+
 /** @implements {api.Cluster} */
 class Cluster {
   #server
   /** @type {number[]} those that are not finished */
   #accidents = []
+  /** the name of its tests, if it is attached */
+  #test = ''
 
   /** @param {import('./command.js').Server} server */
   constructor(server) {
@@ -35,6 +45,7 @@ class Cluster {
     this.bootstrapServers = server.bootstrap_servers
     this.clientFiles = server.client_files
     this.control = server.control
+    this.env = { KAFKA_BOOTSTRAP_SERVERS: this.bootstrapServers, KAFKA_CLIENT_FILES: this.clientFiles, MINIKAFKA_CONTROL: this.control }
   }
 
   /** @param {api.Options} options */
@@ -44,8 +55,20 @@ class Cluster {
     return cluster
   }
 
+  /** @param {Record<string, string | undefined>} env */
+  static async attach(env = process.env) {
+    const { KAFKA_BOOTSTRAP_SERVERS: servers, KAFKA_CLIENT_FILES: files = '', MINIKAFKA_CONTROL: control } = env
+    if (!servers || !control) {
+      throw new Error('minikafka: there is no cluster to attach to: start one in globalSetup, and call Object.assign(process.env, kafka.env)')
+    }
+    const cluster = new Cluster({ bootstrap_servers: servers, client_files: files, control, stop: async () => {} })
+    cluster.#test = randomUUID()
+    await cluster.run('unchecked', '--end-test') // its first test begins now
+    return cluster
+  }
+
   /** @param {unknown[]} command */
-  run(...command) { return execute(['--control', this.control, ...command]) }
+  run(...command) { return execute(['--control', this.control, `--for-test=${this.#test}`, ...command]) }
 
   close() {
     started.delete(this)
@@ -67,11 +90,19 @@ class Cluster {
   }
 
   async finishTest() {
-    await this.finishAccidents()
+    try {
+      await this.finishAccidents()
+    } catch (error) {
+      await this.#endTest('--discard')
+      throw error
+    }
+    await this.#endTest()
+  }
+
+  /** @param {string[]} options */
+  async #endTest(...options) {
     if (this.#server.limit_ms) return // explore judges its runs itself
-    const { unmet, warnings = [] } = await this.run('unchecked').catch(() => ({})) // the cluster has ended
-    for (const warning of warnings) console.warn(warning)
-    if (unmet) throw new AssertionError({ message: unmet })
+    report(await this.run('unchecked', '--end-test', ...options).catch(() => ({}))) // the cluster has ended
   }
 
   /** @type {api.Cluster['expect']} */
@@ -93,13 +124,7 @@ class Cluster {
   /** @type {api.Cluster['audit']} */
   async audit(...topics) { return new Report(await this.run('audit', ...topics)) }
 
-  async requireNoLoss() {
-    const report = await this.audit()
-    const findings = report.find('lost', 'read-then-lost', 'duplicated', 'aborted-read', 'missing', 'extra')
-    if (findings.length) throw new AssertionError({ message: report.story })
-    if (report.limits.length || report.find('unavailable').length) console.warn(report.story)
-    else if (!report.producers.length) console.warn('minikafka: the audit has seen no records: check that the producer uses this cluster')
-  }
+  async requireNoLoss() { report(await this.run('unchecked', '--no-loss')) }
 
   /** @type {api.Cluster['topics']} */
   async topics() { return (await this.run('topics', 'list')).map((/** @type {{ name: string }} */ topic) => topic.name) }

@@ -1,4 +1,7 @@
-/// <reference lib="esnext.disposable" />
+// A cluster works with `await using` if the project has the types for that. A reference to their library would change the
+// types of the project's other files.
+type AsyncDispose = SymbolConstructor extends { asyncDispose: infer Key } ? Key & symbol : never
+declare const Closable: new () => Record<AsyncDispose, () => Promise<void>>
 
 export interface Options {
   /** By default 3. */
@@ -26,9 +29,13 @@ export interface TopicOptions {
 }
 
 /** A cluster of its own on free ports. It ends with this process, if it is not closed before. */
-export class Cluster {
+export class Cluster extends Closable {
   private constructor()
   static start(options?: Options): Promise<Cluster>
+  /** Uses the cluster of another process, whose env is by default in process.env. close leaves that cluster running. */
+  static attach(env?: Record<string, string | undefined>): Promise<Cluster>
+  /** The environment variables for attach. `minikafka run` sets the same. */
+  readonly env: { KAFKA_BOOTSTRAP_SERVERS: string; KAFKA_CLIENT_FILES: string; MINIKAFKA_CONTROL: string }
   /** The value for bootstrap.servers. */
   readonly bootstrapServers: string
   /** The folder with ca.pem, client.pem, librdkafka.properties and kafkajs.json. */
@@ -40,13 +47,16 @@ export class Cluster {
   accident(kind: AccidentKind, target: string, partitionOrOptions?: number | AccidentOptions): Promise<Accident>
   /** Ends the accidents, and fails if one never happened. */
   finishAccidents(): Promise<void>
-  /** Calls finishAccidents, fails if an expectation is unmet, and warns of unused faults. For tests that share a cluster. */
+  /** Calls finishAccidents, makes the remaining checks, and ends the expectations. For tests that share a cluster. */
   finishTest(): Promise<void>
   /** Says how many records, or which ones, must arrive. If some are missing, the test fails unless it calls audit later. */
   expect(topic: string, records: number | Records, ...more: Data[]): Promise<void>
   /** Reports which records were lost, duplicated or reordered, and why. */
   audit(...topics: string[]): Promise<Report>
-  /** Fails with the audit if records were lost or duplicated, or are not as expected. Warns of what was not judged. */
+  /**
+   * Fails with the audit if records were lost or duplicated, or are not as expected. Warns of what was abandoned or not
+   * judged. If an accident is not over, finishTest repeats the check.
+   */
   requireNoLoss(): Promise<void>
 
   topics(): Promise<string[]>
@@ -126,9 +136,8 @@ export class Cluster {
 
   /** Runs a command from `minikafka help`, such as run('split', 0, 1), and returns its result. */
   run<T extends (string | number)[]>(...command: string extends T[0] ? T : [Verb, ...(string | number)[]]): Promise<any>
-  /** Ends the cluster. It first calls finishTest, and so it can fail. */
+  /** Ends the cluster, as `await using` does. It first calls finishTest, and so it can fail. */
   close(): Promise<void>
-  [Symbol.asyncDispose](): Promise<void>
 }
 
 /**

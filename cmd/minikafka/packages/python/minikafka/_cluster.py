@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import tempfile
 import warnings
@@ -19,6 +20,11 @@ from ._report import Report
 from ._state import Batches, Data, Event, Group, Partition, Record, Status, Transaction, encode
 
 __tracebackhide__ = True
+
+_BLOCKED_LOOP = (
+    "This wait has blocked asyncio's event loop, so no client in that loop could send. "
+    "Wait on a thread instead, as in: await asyncio.to_thread(accident.wait)"
+)
 
 
 @guiding(broker=Node)
@@ -51,7 +57,8 @@ class Cluster:
         Cluster._open.add(self)
         self._accidents: list[int] = []  # that are not finished
         self._judged = not isinstance(server, Borrowed)  # explore judges its runs itself
-        self._set_up = False  # the running test has added an expectation or a fault
+        self._test = ""  # it has a name while pytest runs a test that has not started this cluster
+        self._requires_no_loss = False  # the running test has called require_no_loss
         self.bootstrap_servers: str = self._server.started["bootstrap_servers"]
         """The value for bootstrap.servers."""
         self.client_files: Path = Path(self._server.started["client_files"])
@@ -61,12 +68,21 @@ class Cluster:
 
     def run(self, *command: object, stdin: str = "") -> Any:
         """Run a command from `minikafka help`, such as run("split", 0, 1), and return its result."""
-        return execute("--control", self.control, *command, stdin=stdin)
+        try:
+            return execute("--control", self.control, f"--for-test={self._test}", *command, stdin=stdin)
+        except RuntimeError as error:
+            timed_out = "timed out" in str(error) or "never happened" in str(error)
+            if "wait" in command[:2] and timed_out and _in_event_loop():
+                raise RuntimeError(f"{error}\n{_BLOCKED_LOOP}") from None
+            raise
 
     def close(self) -> None:
         """End the cluster. It first calls finish_test, and so it can fail."""
         try:
             self.finish_test()
+            if self._test:  # what fixtures have set up is still unchecked
+                self._test = ""
+                self.finish_test()
         finally:
             Cluster._open.discard(self)
             self._server.stop()
@@ -107,24 +123,26 @@ class Cluster:
                 self.run("accident", "end", *ids)
 
     def finish_test(self) -> None:
-        """Call finish_accidents, fail if an expectation is unmet, and warn of unused faults. pytest does so after each test."""
-        self.finish_accidents()
-        self._report_unchecked()
+        """Call finish_accidents, make the remaining checks, and end the expectations. pytest does so after each test."""
+        try:
+            self.finish_accidents()
+        except RuntimeError:
+            self._discard_test()
+            raise
+        self._report_unchecked("--end-test")
 
-    def _report_unchecked(self) -> None:
-        self._set_up = False
-        if not self._judged:
-            return
-        with suppress(RuntimeError):  # the cluster has ended
-            unchecked = self.run("unchecked")
-            for warning in unchecked["warnings"]:
-                warn(warning)
-            if unchecked["unmet"]:
-                raise AssertionError(unchecked["unmet"])
+    def _discard_test(self) -> None:
+        """End a test that has failed or was skipped."""
+        self._report_unchecked("--end-test", "--discard")
+
+    def _report_unchecked(self, *options: str) -> None:
+        self._requires_no_loss = False
+        if self._judged:
+            with suppress(RuntimeError):  # the cluster has ended
+                _report(self.run("unchecked", *options))
 
     def expect(self, topic: str, records: int | Data | Iterable[Data], *more: Data) -> None:
         """Say how many records, or which values, must arrive. If some are missing, the test fails unless it calls audit later."""
-        self._set_up = True
         if isinstance(records, int) and not more:
             self.run("expect", f"{topic}={records}")
             return
@@ -140,14 +158,12 @@ class Cluster:
         return Report(r["findings"], r["story"].strip(), r["acknowledged"], r.get("limits", []), r.get("producers", []))
 
     def require_no_loss(self) -> None:
-        """Fail with the audit if records were lost or duplicated, or are not as expected. Warn of what was not judged."""
-        report = self.audit()
-        if report.find("lost", "read-then-lost", "duplicated", "aborted-read", "missing", "extra"):
-            raise AssertionError(report.story)
-        if report.limits or report.find("unavailable"):
-            warnings.warn(report.story, stacklevel=3)
-        elif not report.producers:
-            warn("minikafka: the audit has seen no records: check that the producer uses this cluster, and flush it")
+        """Fail with the audit if records were lost or duplicated, or are not as expected.
+
+        Warn of what was abandoned or not judged. If an accident is not over, finish_test repeats the check.
+        """
+        self._requires_no_loss = True
+        _report(self.run("unchecked", "--no-loss"))
 
     # Topics and records
 
@@ -329,7 +345,6 @@ class Cluster:
         resource: str | None = None,
     ) -> Fault:
         """Let requests such as "Produce" fail. `minikafka fault add --help` explains the arguments."""
-        self._set_up = True
         what = flags(error=error, effect=effect, top_level=top_level)
         delays = flags(delay_request=duration(delay_request), delay_answer=duration(delay_answer))
         when = flags(count=count, skip=skip, probability=probability, seed=seed)
@@ -372,6 +387,23 @@ class Cluster:
     def events(self, since: int = 0) -> list[Event]:
         """What has happened in the cluster after the event with this seq."""
         return self.run("events", *flags(since=since)) or []
+
+
+def _in_event_loop() -> bool:
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
+
+
+def _report(unchecked: Mapping[str, Any]) -> None:
+    for warning in unchecked["warnings"]:
+        warn(warning)
+    if unchecked["unmet"]:
+        raise AssertionError(unchecked["unmet"])
+    if "doubts" in unchecked:
+        warnings.warn(unchecked["doubts"], stacklevel=4)
 
 
 def _place(topic: str, partition: int | None) -> str:

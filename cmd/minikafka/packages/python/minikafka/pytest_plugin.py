@@ -1,16 +1,18 @@
-"""The fixture kafka, and the audit of its cluster in the report of a failed test."""
+"""The fixture kafka, the end of each test, and the audit in the report of a failed test."""
 
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import Any
 
 import pytest
 
-from minikafka import Cluster
+from minikafka import Accident, Cluster
 
 pytest_plugins = ["minikafka._pytest_explore"]
+
+_PASSED = "_minikafka_passed"  # an attribute of a test
 
 
 @pytest.fixture
@@ -20,16 +22,52 @@ def kafka() -> Iterator[Cluster]:
         yield cluster
 
 
+@pytest.fixture(autouse=True)
+def _minikafka_test(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Separates the tests that share a cluster. It begins after fixtures of a wider scope, and ends after the test's own."""
+    earlier = {cluster: list(cluster._accidents) for cluster in _open_clusters()}
+    for cluster in earlier:
+        cluster._test = "pytest"
+    yield
+    with ExitStack() as stack:  # the test ends on every cluster, even if one fails it
+        for cluster in _open_clusters():
+            stack.callback(_end_test, cluster, earlier.get(cluster, []), getattr(request.node, _PASSED, False))
+
+
+def _end_test(cluster: Cluster, earlier_accidents: list[int], passed: bool) -> None:
+    of_fixtures = [id for id in cluster._accidents if id in earlier_accidents]
+    cluster._accidents = [id for id in cluster._accidents if id not in earlier_accidents]
+    try:
+        if passed:
+            cluster.finish_test()
+        else:
+            with suppress(RuntimeError):
+                cluster.finish_accidents()
+            cluster._discard_test()
+    except (RuntimeError, AssertionError) as error:
+        raise pytest.fail.Exception(str(error), pytrace=False) from None
+    finally:
+        cluster._test = ""
+        cluster._accidents = of_fixtures
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
-    """Runs after a test that has passed so far."""
+    """Runs after a test that has passed so far. Here a check can still fail it; later it can only add an error."""
     for cluster in _clusters(item):
         try:
-            cluster.finish_accidents()
             if not _has_own_fixtures(item):  # their teardown may still flush a producer, or look at the audit
+                cluster.finish_accidents()
                 cluster._report_unchecked()
+            elif not _may_linger(cluster):
+                cluster.finish_accidents()
         except (RuntimeError, AssertionError) as error:
             raise pytest.fail.Exception(str(error), pytrace=False) from None
+
+
+def _may_linger(cluster: Cluster) -> bool:
+    """Report whether the test has checked for losses although its record has not arrived."""
+    return cluster._requires_no_loss and not all(Accident(cluster, id).happened() for id in cluster._accidents)
 
 
 def _has_own_fixtures(item: pytest.Item) -> bool:
@@ -37,28 +75,11 @@ def _has_own_fixtures(item: pytest.Item) -> bool:
     return not all(found[-1].func.__module__.startswith(("minikafka.", "_pytest.", "pytest_")) for found in definitions.values())
 
 
-class SharedClusters:
-    """Checks what a test has added to a cluster that outlives it. What fixtures have added is checked when the cluster closes."""
-
-    @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_call(self, item: pytest.Item) -> None:
-        for cluster in _clusters(item):
-            cluster._set_up = False
-
-    @pytest.hookimpl(trylast=True)
-    def pytest_runtest_teardown(self, item: pytest.Item) -> None:
-        for cluster in _clusters(item):
-            if cluster._set_up:
-                cluster._report_unchecked()
-
-
-def pytest_configure(config: pytest.Config) -> None:
-    config.pluginmanager.register(SharedClusters())
-
-
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """The accidents of a test that has failed must not hit the next one."""
+    if getattr(item, _PASSED, False):
+        return
     for cluster in _clusters(item):
         with suppress(RuntimeError):
             cluster.finish_accidents()
@@ -67,15 +88,28 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Function, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     report: pytest.TestReport = (yield).get_result()
-    if report.when == "teardown" or report.passed:
+    if report.when == "teardown":
         return
-    for cluster in _clusters(item):
-        try:
-            audit = str(cluster.audit())  # this also excuses the unmet expectations of a skipped test
-        except RuntimeError as error:  # the cluster has ended
-            audit = str(error)
+    setattr(item, _PASSED, report.passed)
+    if report.passed:
+        return
+    for cluster in dict.fromkeys([*_clusters(item), *_open_clusters()]):
         if report.when == "call" and report.failed:
-            report.sections.append(("Audit of Kafka", audit))
+            report.sections.append(("Audit of Kafka", _audit(cluster)))
+        elif not cluster._test and cluster in _clusters(item):
+            _audit(cluster)  # this excuses the unmet expectations of a skipped test when its own cluster closes
+
+
+def _audit(cluster: Cluster) -> str:
+    try:
+        return str(cluster.audit())
+    except RuntimeError as error:  # the cluster has ended
+        return str(error)
+
+
+def _open_clusters() -> list[Cluster]:
+    """A test may use any of them, because a fixture may give it only an address."""
+    return [cluster for cluster in Cluster._open if cluster._judged]
 
 
 def _clusters(item: pytest.Item) -> list[Cluster]:

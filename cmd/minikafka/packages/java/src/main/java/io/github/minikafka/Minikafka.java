@@ -13,7 +13,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /**
@@ -23,8 +22,7 @@ import java.util.stream.Collectors;
 public class Minikafka implements AutoCloseable {
     volatile Server server; // Explore replaces it
     final List<String> options;
-    private final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
-    volatile boolean setUp; // the running test has added an expectation or a fault
+    final TestLifecycle tests = new TestLifecycle(this);
     private volatile List<Object> timeout = List.of();
 
     /** Starts three brokers. Options come from {@link Options}, or are those of {@code minikafka serve}. */
@@ -77,42 +75,25 @@ public class Minikafka implements AutoCloseable {
     @SuppressWarnings("varargs")
     public final Accident accident(Accident.Kind kind, String target, Flag<Accident>... options) {
         int id = ask("accident", kind, target, List.of(options)).get("id").integer();
-        accidents.add(id);
+        tests.accidents.add(id);
         return new Accident(this, id);
     }
 
     /** Ends the accidents, and fails if one never happened. With {@link MinikafkaExtension}, this follows each test. */
     public void finishAccidents() {
-        List<Integer> ids = List.copyOf(accidents);
-        if (accidents.removeAll(ids)) {
-            try {
-                ask("accident", "check", ids);
-            } finally {
-                ask("accident", "end", ids);
-            }
-        }
+        tests.finishAccidents();
     }
 
     /**
-     * Calls {@link #finishAccidents}, fails if an expectation is unmet, and warns of unused faults. With
-     * {@link MinikafkaExtension}, this follows each test.
+     * Calls {@link #finishAccidents}, makes the remaining checks, and ends the expectations. With
+     * {@link MinikafkaExtension}, and for a bean of a Spring test, this follows each test.
      */
     public void finishTest() {
-        finishAccidents();
-        setUp = false;
-        if (!server.isOwnAndRunning()) {
-            return; // explore judges its runs itself
-        }
-        Json unchecked = ask("unchecked");
-        unchecked.get("warnings").list(Json::text).forEach(System.err::println);
-        if (!unchecked.get("unmet").text().isEmpty()) {
-            throw new AssertionError(unchecked.get("unmet").text());
-        }
+        tests.finishTest();
     }
 
     /** Says how many records must arrive. If some are missing, the test fails unless it calls report or audit later. */
     public void expect(String topic, int count) {
-        setUp = true;
         ask("expect", topic + "=" + count);
     }
 
@@ -128,7 +109,6 @@ public class Minikafka implements AutoCloseable {
 
     /** Says which records are meant to arrive. */
     public void expect(String topic, List<Message> records) {
-        setUp = true;
         try {
             Path file = Files.createTempFile("expected-", ".json");
             try {
@@ -151,18 +131,12 @@ public class Minikafka implements AutoCloseable {
         return run("audit");
     }
 
-    /** Fails with the audit if records were lost or duplicated, or are not as expected. Prints what was not judged. */
+    /**
+     * Fails with the audit if records were lost or duplicated, or are not as expected. Prints what was abandoned or not
+     * judged. If an accident is not over, {@link #finishTest} repeats the check.
+     */
     public void requireNoLoss() {
-        Report report = report();
-        Finding.Kind[] others = {Finding.Kind.DUPLICATED, Finding.Kind.ABORTED_READ, Finding.Kind.MISSING, Finding.Kind.EXTRA};
-        if (!report.lost().isEmpty() || !report.find(others).isEmpty()) {
-            throw new AssertionError(report);
-        }
-        if (!report.limits().isEmpty() || !report.find(Finding.Kind.UNAVAILABLE).isEmpty()) {
-            System.err.println(report);
-        } else if (report.producers().isEmpty()) {
-            System.err.println("minikafka: the audit has seen no records: check that the producer uses this cluster, and flush it");
-        }
+        TestLifecycle.conclude(ask("unchecked", "--no-loss"));
     }
 
     // Topics and records
@@ -415,7 +389,6 @@ public class Minikafka implements AutoCloseable {
     @SafeVarargs
     @SuppressWarnings("varargs")
     public final Fault fault(Flag<Fault>... options) {
-        setUp = true;
         return new Fault(this, ask("fault", "add", List.of(options)).get("id").integer());
     }
 
@@ -491,21 +464,21 @@ public class Minikafka implements AutoCloseable {
 
     /** Runs a command from {@code minikafka help}, such as {@code run("split", "0", "1")}, and returns what it prints. */
     public String run(String... arguments) {
-        return server.run("", List.of(arguments));
+        return server.run("", tests.flag(), List.of(arguments));
     }
 
     /** Ends the cluster. It first calls {@link #finishTest}, and so it can fail. */
     @Override
     public void close() {
         try {
-            finishTest();
+            tests.finishAll();
         } finally {
             server.stop();
         }
     }
 
     Json ask(Object... command) {
-        return Json.parse(server.run("", "--json", List.of(command)));
+        return Json.parse(server.run("", tests.flag(), "--json", List.of(command)));
     }
 
     Json await(Object... command) {

@@ -1,5 +1,8 @@
 package io.github.minikafka;
 
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -8,43 +11,69 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * A cluster for JUnit 5: in a static field with {@code @RegisterExtension} for a class, in another field for each test.
+ * A static field of a base class serves all subclasses, and its cluster ends after all tests.
  * If a test fails, it prints the audit. A test fails if an accident of it never happened, or an expectation is unmet.
  */
 public final class MinikafkaExtension extends Minikafka
         implements BeforeAllCallback, BeforeEachCallback, AfterTestExecutionCallback, AfterEachCallback {
+
+    private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(MinikafkaExtension.class);
+
+    private boolean endedWithClass;
 
     /** Starts three brokers. Options are those of {@code minikafka serve}, such as {@code --topic=orders:6}. */
     public MinikafkaExtension(String... options) {
         super(options);
     }
 
-    /** JUnit closes the cluster together with the first context that uses it: that of the class, or that of one test. */
+    /** JUnit closes the cluster together with the first context that stores it: that of all tests, of a class, or of one test. */
     @Override
-    public void beforeAll(ExtensionContext context) {
-        context.getStore(ExtensionContext.Namespace.create(MinikafkaExtension.class))
-                .getOrComputeIfAbsent(this, key -> (Resource) this::close);
+    public synchronized void beforeAll(ExtensionContext context) {
+        if (endedWithClass) { // The base class had tests of its own, and they came first.
+            server = new Server(options.toArray(String[]::new));
+            endedWithClass = false;
+        }
+        if (isInherited(context.getRequiredTestClass())) {
+            context.getRoot().getStore(NAMESPACE).getOrComputeIfAbsent(this, key -> (Resource) this::close);
+        }
+        context.getStore(NAMESPACE).getOrComputeIfAbsent(this, key -> (Resource) this::endWithClass);
+        context.getStore(ExtensionContext.Namespace.create(NAMESPACE, "class")).getOrComputeIfAbsent(this, key -> (Resource) tests::afterTestClass);
+    }
+
+    private synchronized void endWithClass() {
+        endedWithClass = true;
+        close();
+    }
+
+    private boolean isInherited(Class<?> type) {
+        return Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .anyMatch(base -> Stream.of(base.getDeclaredFields()).anyMatch(this::isIn) || isInherited(base));
+    }
+
+    private boolean isIn(Field field) {
+        boolean fits = Modifier.isStatic(field.getModifiers()) && field.getType().isInstance(this);
+        try {
+            return fits && field.trySetAccessible() && field.get(null) == this;
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     @Override
     public void beforeEach(ExtensionContext context) {
-        beforeAll(context);
-        setUp = false;
+        context.getStore(NAMESPACE).getOrComputeIfAbsent(this, key -> (Resource) this::close);
+        tests.beforeTest();
     }
 
     @Override
     public void afterTestExecution(ExtensionContext context) {
-        if (context.getExecutionException().isPresent()) {
-            System.err.println("Audit of Kafka: " + audit());
-        }
         finishAccidents();
     }
 
     /** This follows the test's {@code @AfterEach} methods, which may flush a producer, or look at the audit. */
     @Override
     public void afterEach(ExtensionContext context) {
-        if (setUp) {
-            finishTest();
-        }
+        tests.afterTest(context.getExecutionException().orElse(null));
     }
 
     /** JUnit closes the first kind until 5.12, and asks for the second since 5.13. */

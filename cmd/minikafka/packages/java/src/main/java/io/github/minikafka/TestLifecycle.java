@@ -1,0 +1,108 @@
+package io.github.minikafka;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** Tells a cluster when tests begin and end. Only the adapters for test frameworks need this class. */
+public final class TestLifecycle {
+    final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
+    private final Minikafka cluster;
+    private volatile int runningTests; // changed only by synchronized methods
+
+    TestLifecycle(Minikafka cluster) {
+        this.cluster = cluster;
+    }
+
+    public static TestLifecycle of(Minikafka cluster) {
+        return cluster.tests;
+    }
+
+    /** A test begins. Tests that overlap count as one. */
+    public synchronized void beforeTest() {
+        runningTests++;
+    }
+
+    /** A test has ended. Without a failure this calls {@link Minikafka#finishTest}, and otherwise it prints the audit. */
+    public synchronized void afterTest(Throwable failure) {
+        try {
+            // A skipped test must not hide findings from later ones. JUnit need not be on the class path.
+            boolean failed = failure != null && !failure.getClass().getName().matches(".*(Aborted|Violated|Skip)Exception");
+            if (failed && cluster.server.isOwnAndRunning()) {
+                System.err.println("Audit of Kafka: " + cluster.audit());
+            }
+            if (runningTests == 1 && failure == null) {
+                finishTest();
+            } else if (runningTests == 1) {
+                discardTest();
+            }
+        } finally {
+            runningTests = Math.max(runningTests - 1, 0); // A test can fail before it begins.
+        }
+    }
+
+    private void discardTest() {
+        try {
+            finishAccidents();
+        } catch (AssertionError e) {
+            // The first failure explains more.
+        }
+        endTest("--discard");
+    }
+
+    /** A class has ended. This calls {@link Minikafka#finishTest} for what it has set up outside its tests. */
+    public synchronized void afterTestClass() {
+        if (runningTests == 0) {
+            finishTest();
+        }
+    }
+
+    void finishAccidents() {
+        List<Integer> ids = List.copyOf(accidents);
+        if (accidents.removeAll(ids)) {
+            try {
+                cluster.ask("accident", "check", ids);
+            } finally {
+                cluster.ask("accident", "end", ids);
+            }
+        }
+    }
+
+    void finishTest() {
+        try {
+            finishAccidents();
+        } catch (AssertionError e) {
+            endTest("--discard");
+            throw e;
+        }
+        endTest();
+    }
+
+    private void endTest(String... flags) {
+        if (cluster.server.isOwnAndRunning()) { // Explore judges its runs itself.
+            conclude(cluster.ask("unchecked", "--end-test", List.of(flags)));
+        }
+    }
+
+    static void conclude(Json unchecked) {
+        unchecked.get("warnings").list(Json::text).forEach(System.err::println);
+        String doubts = unchecked.get("doubts").text();
+        if (doubts != null && !doubts.isEmpty()) {
+            System.err.println(doubts);
+        }
+        if (!unchecked.get("unmet").text().isEmpty()) {
+            throw new AssertionError(unchecked.get("unmet").text());
+        }
+    }
+
+    void finishAll() {
+        finishTest();
+        if (runningTests > 0) {
+            endTest("--for-test="); // What was set up before the test is still unchecked.
+        }
+    }
+
+    /** Names the running test. Without a name, a command is one of the whole suite, or of a run of explore. */
+    String flag() {
+        return "--for-test=" + (runningTests > 0 && cluster.server.isOwnAndRunning() ? "java" : "");
+    }
+}

@@ -1,0 +1,110 @@
+package io.github.minikafka.spring;
+
+import io.github.minikafka.Minikafka;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+
+/**
+ * The EmbeddedKafkaBroker that tests inject and pass to KafkaTestUtils. It is a proxy, because that interface needs Java 17 and
+ * differs between versions.
+ */
+final class BrokerBean implements InvocationHandler {
+    static final String TYPE = "org.springframework.kafka.test.EmbeddedKafkaBroker";
+    private static final Duration ASSIGNED_WITHIN = Duration.ofSeconds(60);
+
+    private final Minikafka cluster;
+    private final EmbeddedMinikafka annotation;
+    private final Set<String> topics;
+
+    BrokerBean(Minikafka cluster, EmbeddedMinikafka annotation, List<String> topics) {
+        this.cluster = cluster;
+        this.annotation = annotation;
+        this.topics = new CopyOnWriteArraySet<>(topics);
+    }
+
+    <T> RootBeanDefinition as(Class<T> type) {
+        return new RootBeanDefinition(type, () -> type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, this)));
+    }
+
+    @Override
+    public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        switch (method.getName()) {
+            case "getBrokersAsString":
+            case "toString":
+                return cluster.bootstrapServers();
+            case "getPartitionsPerTopic":
+                return annotation.partitions();
+            case "getTopics":
+                return new HashSet<>(topics);
+            case "addTopics":
+                add((Object[]) arguments[0]);
+                return null;
+            case "consumeFromAnEmbeddedTopic":
+            case "consumeFromEmbeddedTopics":
+            case "consumeFromAllEmbeddedTopics":
+                consume((Consumer<?, ?>) arguments[0], named(arguments[arguments.length - 1]), List.of(arguments).contains(true));
+                return null;
+            case "afterPropertiesSet":
+            case "destroy":
+                return null; // The cluster lives as long as the context.
+            case "equals":
+                return proxy == arguments[0];
+            case "hashCode":
+                return hashCode();
+            default:
+                throw new UnsupportedOperationException(
+                        "minikafka: this EmbeddedKafkaBroker lacks " + method.getName() + ": inject Minikafka, and use its methods");
+        }
+    }
+
+    private void add(Object[] namesOrTopics) throws InterruptedException, ExecutionException {
+        List<NewTopic> added = new ArrayList<>();
+        for (Object topic : namesOrTopics) {
+            added.add(topic instanceof NewTopic
+                    ? (NewTopic) topic : new NewTopic((String) topic, annotation.partitions(), (short) annotation.count()));
+        }
+        try (Admin admin = Admin.create(cluster.clientProperties())) {
+            admin.createTopics(added).all().get();
+        }
+        added.forEach(topic -> topics.add(topic.name()));
+    }
+
+    /** Returns the topics that an argument names, and otherwise all. */
+    private Collection<String> named(Object argument) {
+        if (argument instanceof String) {
+            return List.of((String) argument);
+        }
+        return argument instanceof String[] ? List.of((String[]) argument) : topics;
+    }
+
+    private static void consume(Consumer<?, ?> consumer, Collection<String> topics, boolean fromEnd) {
+        consumer.subscribe(topics);
+        Instant deadline = Instant.now().plus(ASSIGNED_WITHIN);
+        do {
+            if (Instant.now().isAfter(deadline)) {
+                throw new IllegalStateException("minikafka: the consumer got no partition of " + topics + ": give it a group of its own");
+            }
+            consumer.poll(Duration.ofMillis(100));
+        } while (consumer.assignment().isEmpty());
+        if (fromEnd) {
+            consumer.seekToEnd(consumer.assignment());
+        } else {
+            consumer.seekToBeginning(consumer.assignment());
+        }
+        consumer.assignment().forEach(consumer::position); // A seek takes effect only then.
+    }
+}

@@ -1,0 +1,77 @@
+package io.github.minikafka.spring;
+
+import io.github.minikafka.Minikafka;
+import io.github.minikafka.TestLifecycle;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.test.context.TestContext;
+import org.springframework.test.context.support.AbstractTestExecutionListener;
+import org.springframework.util.ClassUtils;
+
+/** Tells each bean of the type Minikafka when tests begin and end. Spring finds it in META-INF/spring.factories. */
+final class Listener extends AbstractTestExecutionListener {
+    private static final Set<Class<?>> SERVED = ConcurrentHashMap.newKeySet();
+
+    /** A test ends after its transaction (4000), and before its context is closed as dirty (3000). */
+    @Override
+    public int getOrder() {
+        return 3500;
+    }
+
+    @Override
+    public void beforeTestMethod(TestContext test) {
+        SERVED.add(test.getTestClass());
+        for (Minikafka cluster : clusters(test)) {
+            Customizer.setSystemProperties((ConfigurableEnvironment) test.getApplicationContext().getEnvironment());
+            TestLifecycle.of(cluster).beforeTest();
+        }
+    }
+
+    @Override
+    public void afterTestMethod(TestContext test) {
+        Throwable failure = test.getTestException();
+        AssertionError first = null;
+        for (Minikafka cluster : clusters(test)) {
+            try {
+                TestLifecycle.of(cluster).afterTest(failure);
+            } catch (AssertionError e) { // The test must end on the other clusters too.
+                first = e;
+                failure = e;
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
+    }
+
+    @Override
+    public void afterTestClass(TestContext test) {
+        if (!ClassUtils.isInnerClass(test.getTestClass())) { // The enclosing class has not ended yet.
+            clusters(test).forEach(cluster -> TestLifecycle.of(cluster).afterTestClass());
+        }
+    }
+
+    private static Collection<Minikafka> clusters(TestContext test) {
+        if (!test.hasApplicationContext()) {
+            return List.of();
+        }
+        return BeanFactoryUtils.beansOfTypeIncludingAncestors(test.getApplicationContext(), Minikafka.class, false, false).values();
+    }
+
+    /** Fails a test that has the annotation but not the listener, because nothing would check its end. */
+    static final class Required implements BeforeTestExecutionCallback {
+        @Override
+        public void beforeTestExecution(ExtensionContext context) {
+            if (!SERVED.contains(context.getRequiredTestClass())) {
+                throw new IllegalStateException("minikafka: @EmbeddedMinikafka needs a Spring context with the default listeners: "
+                        + "add @SpringBootTest or @SpringJUnitConfig, and give @TestExecutionListeners mergeMode = MERGE_WITH_DEFAULTS");
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+import static org.junit.jupiter.api.Assertions.*;
+
+import io.github.minikafka.*;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import shop.Outcomes;
+
+/** Classes that share the cluster of their base class: .ci/packages java. */
+class SharedTest {
+    static class Base {
+        @RegisterExtension
+        static final MinikafkaExtension kafka = new MinikafkaExtension("--topic=orders:1", "--topic=bills:1");
+
+        @Test
+        void inheritsNothing() {
+            kafka.expect("orders", "a book");
+            kafka.produce("orders", "a book");
+            assertEquals(0, kafka.report("orders").findings().size());
+        }
+    }
+
+    static class First extends Base {
+        @Test
+        void checksEarly() {
+            kafka.accident(Accident.Kind.CRASH_BEFORE_REPLICATION, "orders", 0);
+            kafka.requireNoLoss();
+            kafka.run("produce", "orders", "a pen", "--acks=1");
+        }
+    }
+
+    static class Second extends Base {
+        @BeforeAll
+        static void expectForTheClass() {
+            kafka.expect("bills", 1);
+        }
+
+        @Test
+        void expectsAnEarlierRecord() {
+            assertEquals(1, kafka.records("orders").size());
+            kafka.expect("orders", "a book");
+        }
+
+        @Test
+        void meetsTheExpectationOfTheClass() {
+            WrapperTest.assertFails("bills", kafka::requireNoLoss);
+            kafka.produce("bills", "12 EUR");
+            kafka.requireNoLoss();
+        }
+    }
+
+    @Test
+    void subclasses() {
+        Outcomes.require(4, Map.of("checksEarly()", "a pen", "expectsAnEarlierRecord()", "1 missing"), Base.class, First.class, Second.class);
+        assertThrows(AssertionError.class, Base.kafka::topics); // It has ended with the last test.
+    }
+
+    @Test
+    void anAbandonedRecordIsNamed() {
+        PrintStream before = System.err;
+        var log = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(log));
+        try (var kafka = new Minikafka("--topic=orders:1")) {
+            kafka.accident(Accident.Kind.WRITE_REFUSED, "orders", 0);
+            WrapperTest.assertFails("INVALID_RECORD", () -> kafka.produce("orders", "a cup"));
+            kafka.requireNoLoss();
+        } finally {
+            System.setErr(before);
+        }
+        assertTrue(log.toString().matches("(?s).*to expect.*a cup.*"), log::toString);
+    }
+}

@@ -1,0 +1,121 @@
+"""Suites that share a cluster, and send without waiting: .ci/packages python."""
+
+import asyncio
+
+import pytest
+
+from minikafka import Cluster
+
+pytest_plugins = ["pytester"]
+
+SUITE = """
+import minikafka, pytest
+from confluent_kafka import Producer
+
+@pytest.fixture(scope="session")
+def shared():
+    with minikafka.Cluster(topics=["orders:1"]) as cluster:
+        yield cluster
+        cluster.require_no_loss()
+
+@pytest.fixture
+def lingering(shared, acks):
+    producer = Producer({"bootstrap.servers": shared.bootstrap_servers, "acks": acks, "linger.ms": 200000, "log_level": 0})
+    yield producer
+    producer.flush(60)
+
+def lose(cluster, value):
+    cluster.accident("crash-before-replication", "orders", 0)
+    cluster.produce("orders", value, acks=1)
+
+@pytest.mark.parametrize("acks", ["1", "all"])
+def test_lingers(shared, lingering):
+    shared.accident("crash-before-replication", "orders", 0)
+    lingering.produce("orders", "a book")
+    shared.require_no_loss()
+
+def test_earlier_record(shared):
+    shared.expect("orders", "a book")
+
+def test_own_record(shared):
+    shared.produce("orders", "a book")
+    shared.expect("orders", "a book")
+    shared.require_no_loss()
+
+def test_looks(shared):
+    shared.accident("crash-before-replication", "orders", 0)
+    shared.require_no_loss()
+    shared.produce("orders", "a pen", acks=1)
+    assert [finding["count"] for finding in shared.audit().lost] == [1]
+
+def test_unseen(shared):
+    lose(shared, "a cup")
+
+def test_skipped(shared):
+    shared.expect("orders", 7)
+    pytest.skip("it must not hide the loss")
+
+def test_last(shared):
+    pass
+"""
+
+
+def run(pytester: pytest.Pytester, suite: str) -> pytest.RunResult:
+    pytester.makepyfile(test_suite=suite)
+    return pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio", timeout=300)
+
+
+def test_tests_inherit_only_unseen_findings(pytester: pytest.Pytester) -> None:
+    result = run(pytester, SUITE)
+    result.assert_outcomes(passed=7, errors=3, skipped=1)
+    result.stdout.fnmatch_lines(["*teardown of test_lingers?1?*", "*before its accident was over*", "Lost: *a book"])
+    result.stdout.fnmatch_lines(["*teardown of test_earlier_record*", "*1 missing*", "*teardown of test_last*", "*Lost: *a cup"])
+    result.stdout.no_fnmatch_line("*Lost: *a pen*")
+
+
+def test_audit_behind_an_address(pytester: pytest.Pytester) -> None:
+    suite = """
+        import minikafka, pytest
+
+        @pytest.fixture(scope="session")
+        def address():
+            with minikafka.Cluster(brokers=1) as cluster:
+                yield cluster.bootstrap_servers
+
+        def test_fails(address):
+            assert False
+    """
+    run(pytester, suite).stdout.fnmatch_lines(["*Audit of Kafka*", "No record was acknowledged*"])
+
+
+def test_a_look_at_another_topic_excuses_nothing() -> None:
+    kafka = Cluster(topics=["orders:1", "bills:1"])
+    kafka.accident("crash-before-replication", "orders", 0)
+    kafka.require_no_loss()
+    kafka.produce("orders", "a book", acks=1)
+    kafka.audit("bills")
+    with pytest.raises(AssertionError, match="a book"):
+        kafka.close()
+
+
+def test_an_abandoned_record_is_named(kafka: Cluster) -> None:
+    kafka.create_topic("orders")
+    kafka.accident("write-refused", "orders", 0)
+    with pytest.raises(RuntimeError, match="INVALID_RECORD"):
+        kafka.produce("orders", "a book")
+    with pytest.warns(UserWarning, match="(?s)to expect.*a book"):
+        kafka.require_no_loss()
+
+
+def test_a_wait_in_the_event_loop(kafka: Cluster) -> None:
+    kafka.create_topic("orders")
+    accident = kafka.accident("pause", "orders", 0)
+
+    async def wait() -> None:
+        with pytest.raises(RuntimeError, match="asyncio.to_thread"):
+            accident.wait(0.01)
+        with pytest.raises(RuntimeError, match="flush the producer$"):
+            await asyncio.to_thread(accident.wait, 0.01)
+
+    asyncio.run(wait())
+    accident.end()

@@ -1,0 +1,153 @@
+package backstage
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/faults"
+)
+
+// Test is what one test has set up in a cluster, and what it has seen of the audit. After [Test.End], the same value
+// stands for the next test. Tests that run at the same time have one value each.
+//
+// The cluster's [Stage.Owner] is a Test too. It is the only one unless tests share the cluster, and otherwise
+// has what the suite does outside its tests.
+type Test struct {
+	stage *Stage
+
+	// The mutex of the stage's tests guards the following.
+	past     past
+	expected []audit.Expectation // those of the owner are in the ledger instead, and count for every report
+	seen     seen
+	pending
+}
+
+// past is what earlier tests have left behind. It is never changed.
+type past struct {
+	// skip lets an expectation ignore their records. It is nil if there were no such tests.
+	skip func(audit.Expectation) audit.Expectation
+	seen seen
+}
+
+// pending is what [Test.Unchecked] has yet to look at.
+type pending struct {
+	topics []string // those with an expectation since the last audit
+	faults []*faults.Handle
+	cutOff []int32 // brokers that a wait for a leader has returned although they were cut off
+	repeat bool    // NoLoss has passed before an accident was over
+}
+
+// tests are the tests of a stage.
+type tests struct {
+	mu    sync.Mutex // guards the following, and the fields of each Test
+	named map[string]*Test
+	past  past // at the latest end of a test
+}
+
+// Owner returns the test or the suite that has started the cluster.
+func (s *Stage) Owner() *Test { return s.Test("") }
+
+// Test returns the test to which another process has given a name. If the name is new, the test has begun when the
+// latest one ended.
+func (s *Stage) Test(name string) *Test {
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	if s.tests.named[name] == nil {
+		s.tests.named[name] = &Test{stage: s, past: s.tests.past}
+	}
+	return s.tests.named[name]
+}
+
+// BeginTest returns a test that begins now.
+func (s *Stage) BeginTest() *Test {
+	skip := s.Ledger.FromNow(s.Peek)
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	return &Test{stage: s, past: past{skip: skip, seen: s.tests.past.seen}}
+}
+
+// End forgets what the test has set up. Tests that begin later ignore its records, and the findings that it has seen.
+func (t *Test) End() {
+	s := t.stage
+	owner := s.Owner()
+	if t == owner {
+		s.Ledger.ForgetExpectations()
+	}
+	skip := s.Ledger.FromNow(s.Peek)
+	defer t.lock()()
+	s.tests.past = past{skip: skip, seen: s.tests.past.seen.with(t.seen)}
+	owner.past.seen = s.tests.past.seen // It outlives the others.
+	t.past = s.tests.past
+	t.expected = nil
+	t.seen = nil
+	t.pending = pending{}
+}
+
+func (t *Test) lock() (unlock func()) {
+	t.stage.tests.mu.Lock()
+	return t.stage.tests.mu.Unlock
+}
+
+// Expect tells the audit what is meant to arrive during the test.
+func (t *Test) Expect(x audit.Expectation) error {
+	s := t.stage
+	isOwner := t == s.Owner()
+	defer t.lock()()
+	if t.past.skip != nil {
+		x = t.past.skip(x)
+	}
+	if isOwner {
+		if err := s.Expect(x); err != nil {
+			return err
+		}
+	} else {
+		if err := s.Ledger.CheckExpectation(x); err != nil {
+			return err
+		}
+		t.expected = append(t.expected, x)
+	}
+	if !slices.Contains(t.topics, x.Topic) {
+		t.topics = append(t.topics, x.Topic)
+	}
+	return nil
+}
+
+// Audit makes a report for the test to look at, on all topics or on some. The expectations count only for this report.
+func (t *Test) Audit(topics []string, expected ...audit.Expectation) *audit.Report {
+	t.noteAudit()
+	r := t.Report(expected...)
+	if len(topics) > 0 {
+		return t.Show(r.Only(topics...))
+	}
+	t.setRepeat(false)
+	return t.Show(r)
+}
+
+// Report makes a report with the findings of all tests. It does not count as a look at the audit.
+func (t *Test) Report(expected ...audit.Expectation) *audit.Report {
+	unlock := t.lock()
+	own := slices.Clone(t.expected)
+	unlock()
+	for _, x := range expected {
+		own = slices.DeleteFunc(own, func(replaced audit.Expectation) bool { return replaced.Topic == x.Topic })
+	}
+	return t.stage.PeekAudit(append(own, expected...)...)
+}
+
+// Own returns a report without the findings that earlier tests have seen.
+func (t *Test) Own(r *audit.Report) *audit.Report {
+	defer t.lock()()
+	return t.past.seen.removeFrom(r)
+}
+
+// Show is like [Test.Own], but records that the test sees the findings. The report says if some are left out.
+func (t *Test) Show(r *audit.Report) *audit.Report {
+	own := t.Own(r)
+	if own.Count(audit.Kinds()...) < r.Count(audit.Kinds()...) {
+		own.Limits = append(slices.Clone(own.Limits), "The findings that earlier tests have seen are left out.")
+	}
+	defer t.lock()()
+	t.seen = t.seen.with(seenIn(r))
+	return own
+}

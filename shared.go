@@ -1,0 +1,120 @@
+package minikafka
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// Use gives a test a [Cluster] for a cluster that several tests share, such as one that TestMain has started with [New].
+// The only option is [RequireNoLoss]. If New had that option, it applies to every test.
+//
+// The test's expectations ignore the records that are already stored, and its audit leaves out the findings that finished
+// tests have seen. When the test ends, Use repairs the nodes, links and disks that it has broken with the methods of
+// the Cluster, and ends its faults, holds, accidents and chaos. Then it makes the same checks as [Start]. Topics, configs,
+// and added or removed brokers stay as they are.
+//
+// Parallel tests need their own topics and groups. They must not break nodes or links, or lose records on purpose,
+// because that would hit the others too.
+func Use(t TB, shared UncheckedCluster, opts ...Option) *Cluster {
+	t.Helper()
+	if _, ours := shared.(interface{ Backstage() *backstage.Stage }); !ours {
+		check(t, fmt.Errorf("%w: Use needs a cluster from New, not %T", ErrArgument, shared))
+	}
+	o := apply(Options{}, opts)
+	if !reflect.DeepEqual(o, Options{RequireNoLoss: o.RequireNoLoss}) {
+		check(t, fmt.Errorf("%w: Use takes only RequireNoLoss: pass other options to New, or call CreateTopic", ErrOption))
+	}
+	stage := backstage.Of(shared)
+	test := stage.BeginTest()
+	broken := &damage{}
+	t.Cleanup(func() {
+		defer test.End()
+		unrepaired := broken.repair(shared)
+		unchecked := uncheckedOf(t, test)
+		r := test.Report()
+		var err error
+		if len(test.Own(r).Find(audit.BrokenPromise)) > 0 {
+			err = fmt.Errorf("%w: see the report above", ErrInvariant)
+		}
+		if unrepaired != nil {
+			unchecked.Warnings = append(unchecked.Warnings, unrepaired.Error())
+			unchecked.Unmet += "\nminikafka: the shared cluster could not be repaired: see the error above"
+		}
+		conclude(t, test, r, unchecked, err, o.RequireNoLoss || stage.RequireNoLoss)
+	})
+	return (&Cluster{cluster: shared, test: test, damage: broken}).For(t)
+}
+
+// damage is what a test has broken in a shared cluster. It is nil if the cluster ends with the test.
+type damage struct {
+	mu    sync.Mutex // guards the following
+	undos []func() error
+	nodes []engine.Node // that may be down or paused
+}
+
+// add remembers how to end a fault. undo must also work if the test has ended the fault itself.
+func (d *damage) add(undo func() error) {
+	if d == nil {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.undos = append(d.undos, undo)
+}
+
+// addFunc is add for an undo that cannot fail.
+func (d *damage) addFunc(undo func()) {
+	d.add(func() error {
+		undo()
+		return nil
+	})
+}
+
+func (d *damage) addNode(n engine.Node) {
+	if d == nil {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !slices.Contains(d.nodes, n) {
+		d.nodes = append(d.nodes, n)
+	}
+}
+
+// repair ends the faults first, because a node needs its links and its disk to start.
+func (d *damage) repair(c engine.Cluster) error {
+	d.mu.Lock()
+	undos := d.undos
+	nodes := d.nodes
+	d.mu.Unlock()
+	if len(undos)+len(nodes) == 0 || backstage.Of(c).HasEnded() {
+		return nil
+	}
+	var errs []error
+	for _, undo := range slices.Backward(undos) {
+		errs = append(errs, undo())
+	}
+	// The start of one node may wait for another.
+	errs = append(errs, lists.Parallel(nodes, func(n engine.Node) error { return revive(c, n) })...)
+	return errors.Join(append(errs, c.WaitHealthy())...)
+}
+
+// revive lets a node run again, unless it was removed.
+func revive(c engine.Cluster, n engine.Node) error {
+	removed := !n.IsController() && !slices.Contains(c.Brokers(), n)
+	switch {
+	case removed || n.State() == Running:
+		return nil
+	case n.State() == Paused:
+		return n.Resume()
+	}
+	return n.Restart()
+}

@@ -1,0 +1,190 @@
+package minikafka
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func newShared(t *testing.T, opts ...Option) UncheckedCluster {
+	t.Helper()
+	shared, err := New(append(opts, Brokers(3), Topic("orders", 1))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := shared.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return shared
+}
+
+// sharingTest is a test on a shared cluster, with a part of its failure and of its log. "" means that it has none.
+type sharingTest struct {
+	steps       []func(*Cluster)
+	option      Option
+	fails, logs string
+	omits       string // from its log
+}
+
+func (s sharingTest) run(t *testing.T, shared UncheckedCluster) {
+	t.Helper()
+	r := &recorder{}
+	onGoroutine(func() {
+		c := Use(r, shared, s.option)
+		for _, step := range s.steps {
+			step(c)
+		}
+	})
+	for _, cleanup := range slices.Backward(r.cleanups) {
+		onGoroutine(cleanup)
+	}
+	log := strings.Join(r.logs, "\n")
+	says := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
+	if !says(r.failed, s.fails) || !says(log, s.logs) || (s.omits != "" && strings.Contains(log, s.omits)) {
+		t.Errorf("failed with %q and logged %q, want %q and %q without %q", r.failed, log, s.fails, s.logs, s.omits)
+	}
+}
+
+// sending returns a step that sends a record with acks=1. It ignores the result, as a careless application does.
+func sending(value string, during AccidentKind) func(*Cluster) {
+	return func(c *Cluster) {
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()),
+			kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute))
+		check(c.t, err)
+		defer client.Close()
+		accident := c.Accident(during, "orders", 0)
+		client.ProduceSync(client.Context(), &kgo.Record{Topic: "orders", Value: []byte(value)})
+		accident.Wait()
+	}
+}
+
+func TestTestsInheritNoResults(t *testing.T) {
+	t.Parallel()
+	expect := func(c *Cluster) { c.Expect("orders", Values("a book")...) }
+	expectOne := func(c *Cluster) { c.ExpectCount("orders", 1) }
+	produce := func(c *Cluster) { c.Produce("orders", 0, Values("a book")...) }
+	look := func(c *Cluster) { c.Audit() }
+	recreate := func(c *Cluster) {
+		c.DeleteTopic("orders")
+		c.CreateTopic("orders", 1)
+	}
+	losePen := sending("a pen", CrashBeforeReplication)
+	strict := RequireNoLoss()
+	type steps = []func(*Cluster)
+	for name, tests := range map[string][]sharingTest{
+		"expectations end": {
+			{steps: steps{expect, produce}, option: strict},
+			{steps: steps{produce}, option: strict},
+			{steps: steps{produce, expect}, option: strict},
+			{steps: steps{expect}, fails: "a book"},
+			{steps: steps{expectOne}, fails: "1 missing"},
+			{steps: steps{recreate, expect, produce}, option: strict},
+			{steps: steps{func(c *Cluster) { c.ExpectCount("orders", -1) }}, fails: "invalid expectation"},
+		},
+		"a loss that was seen": {
+			{steps: steps{losePen, look}},
+			{steps: steps{expect, produce}, option: strict}, // at the offset of the lost record
+			{steps: steps{sending("a cup", CrashBeforeReplication)}, option: strict, fails: "RequireNoLoss", logs: "a cup", omits: "a pen"},
+			{steps: steps{losePen}, option: strict, fails: "RequireNoLoss", logs: "a pen", omits: "a cup"},
+			{option: strict},
+		},
+		"a loss that nobody has seen": {
+			{steps: steps{look, losePen}},
+			{},
+			{option: strict, fails: "RequireNoLoss", logs: "a pen"},
+		},
+		"a duplicate": {
+			{steps: steps{sending("a pen", CrashBeforeAnswer)}, option: strict, fails: "RequireNoLoss", logs: "Duplicated"},
+			{steps: steps{expectOne, produce}, option: strict},
+			{steps: steps{expectOne, expectOne, sending("a cup", CrashBeforeAnswer)}, fails: "1 missing"},
+		},
+		"a producer gives up": {
+			{steps: steps{sending("a pen", WriteRefused)}, option: strict, logs: "a pen"},
+			{steps: steps{sending("a cup", WriteRefused)}, option: strict, logs: "Expect", omits: "a pen"},
+			{option: strict},
+			{steps: steps{expect, sending("a book", WriteRefused)}, fails: "a book"},
+		},
+		"mistakes": {
+			{option: Brokers(1), fails: "only RequireNoLoss"},
+			{steps: steps{func(c *Cluster) { c.Accident(Pause, "orders", 0) }}, fails: "never happened"},
+			{steps: steps{(*Cluster).Close, produce}},
+			{steps: steps{expect, func(c *Cluster) { check(c.t, c.Unchecked().Close()) }}, fails: "was closed before"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			shared := newShared(t)
+			for _, test := range tests {
+				test.run(t, shared)
+			}
+		})
+	}
+}
+
+func TestOverlappingTestsKeepTheirOwnResults(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t, RequireNoLoss())
+	outer := func(c *Cluster) {
+		c.Produce("orders", 0, Values("a book")...)
+		c.ExpectCount("orders", 2)
+		c.Fault(Fault{Topic: "bills", Effect: LoseAnswer})
+		sharingTest{}.run(t, shared)
+		c.Produce("orders", 0, Values("a cup")...)
+	}
+	sharingTest{steps: []func(*Cluster){outer}, logs: "never applied"}.run(t, shared)
+
+	failing := sharingTest{fails: "RequireNoLoss", logs: "a pen"}
+	bystander := failing
+	failing.steps = []func(*Cluster){sending("a pen", CrashBeforeReplication), func(*Cluster) { bystander.run(t, shared) }}
+	failing.run(t, shared)
+}
+
+func TestUseRepairs(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t, Controllers(3))
+	for name, harm := range map[string]func(*Cluster){
+		"all nodes": func(c *Cluster) {
+			for _, n := range append(c.Brokers(), c.Controllers()...) {
+				n.Crash()
+			}
+		},
+		"shutdown":  func(c *Cluster) { c.Broker(0).Shutdown() },
+		"power":     func(c *Cluster) { c.Broker(1).PowerOff() },
+		"pause":     func(c *Cluster) { c.Broker(2).Pause() },
+		"disk":      func(c *Cluster) { c.Broker(0).Disk(Disk{SlowWrites: time.Hour}) },
+		"isolation": func(c *Cluster) { c.Isolate(c.Broker(0)) },
+		"delay":     func(c *Cluster) { c.Delay(c.Broker(0), c.Broker(1), time.Millisecond, 0) },
+		"hold":      func(c *Cluster) { c.HoldReplication("orders", 0) },
+		"fault":     func(c *Cluster) { c.Fault(Fault{Effect: LoseAnswer, Count: Always}) },
+		"chaos": func(c *Cluster) {
+			c.Chaos(1, ChaosOptions{For: time.Minute, Every: 100 * time.Millisecond, Lasting: time.Minute, Kinds: []Mishap{MishapPause}})
+			c.Wait("a pause", func() bool { return strings.Contains(c.Status().String(), string(Paused)) })
+		},
+	} {
+		t.Run(name, func(t *testing.T) { harm(Use(t, shared)) })
+		s := shared.Status()
+		badBroker := slices.ContainsFunc(s.Brokers, func(b BrokerStatus) bool { return b.State != Running || b.Disk != nil })
+		badController := slices.ContainsFunc(s.Controllers, func(c ControllerStatus) bool { return c.State != Running })
+		badPartition := s.Partitions[0].Held || len(s.Partitions[0].ISR) < 3
+		if badBroker || badController || badPartition || len(s.Cut)+len(s.Slow)+len(s.Faults) > 0 {
+			t.Fatalf("after the test %q:\n%v", name, s)
+		}
+	}
+}
+
+// Apache Kafka is behind the same proxy, which cannot look into the brokers' logs.
+func TestUseBehindAProxy(t *testing.T) {
+	t.Parallel()
+	shared := Connect(t, newShared(t).Addrs()...).Unchecked()
+	expect := func(c *Cluster) { c.ExpectCount("orders", 1) }
+	produce := func(c *Cluster) { c.Produce("orders", 0, Values("a book")...) }
+	produce(view(shared, t))
+	sharingTest{steps: []func(*Cluster){expect}, fails: "1 missing"}.run(t, shared)
+	sharingTest{steps: []func(*Cluster){expect, produce}, option: RequireNoLoss()}.run(t, shared)
+	sharingTest{steps: []func(*Cluster){expect}, fails: "1 missing"}.run(t, shared)
+}
