@@ -19,6 +19,13 @@ import (
 // toolLimit is how long ps and lsof may take.
 const toolLimit = 30 * time.Second
 
+// errHidden is the failure of a tool that leaves out, without an error, the processes that it may not look at.
+var errHidden = errors.New("it does not show even this process")
+
+func toolFailure(tool string, cause error) error {
+	return fmt.Errorf("%s has failed (%w): install it, or allow it in your sandbox", tool, cause)
+}
+
 // ask returns the output of a tool of the system. If the PATH lacks the tool, it is taken from dir, where macOS has it.
 func ask(dir, tool string, args ...string) (string, error) {
 	path, err := exec.LookPath(tool)
@@ -33,7 +40,7 @@ func ask(dir, tool string, args ...string) (string, error) {
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	if err != nil {
-		err = fmt.Errorf("%s has failed (%w): install it, or allow it in your sandbox", tool, err)
+		err = toolFailure(tool, err)
 	}
 	return string(out), err
 }
@@ -42,17 +49,23 @@ func ask(dir, tool string, args ...string) (string, error) {
 func psMembers(wanted func(pid int) bool) (all []member, err error) {
 	// Each column has its own -o, because BSD takes all that follows "=" for a heading.
 	out, err := ask("/bin", "ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "stat=", "-o", "time=")
+	self := os.Getpid()
+	showsSelf := false
 	for line := range strings.Lines(out) {
 		var m member
 		var state, cpu string
 		if _, err := fmt.Sscan(line, &m.pid, &m.parent, &m.group, &state, &cpu); err != nil {
 			continue
 		}
+		showsSelf = showsSelf || m.pid == self
 		hasEnded := state[0] == 'Z' && !strings.Contains(state, "l") // l stands for further threads
 		if !hasEnded && wanted(m.pid) {
 			m.cpu = parseCPU(cpu)
 			all = append(all, m)
 		}
+	}
+	if err == nil && !showsSelf {
+		return nil, toolFailure("ps", errHidden)
 	}
 	return all, err
 }
@@ -87,5 +100,18 @@ func lsofSockets(members []member) (sockets []tcpSocket, err error) {
 			sockets[len(sockets)-1].listens = true
 		}
 	}
+	if err == nil && len(sockets) == 0 {
+		return nil, checkLsof()
+	}
 	return sockets, err
+}
+
+// checkLsof fails if lsof does not show this process. An empty list of sockets then says nothing.
+func checkLsof() error {
+	self := strconv.Itoa(os.Getpid())
+	out, err := ask("/usr/sbin", "lsof", "-n", "-P", "-t", "-p", self)
+	if err == nil && strings.TrimSpace(out) != self {
+		return toolFailure("lsof", errHidden)
+	}
+	return err
 }
