@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/minikafka/minikafka/internal/reportcard"
 )
@@ -28,8 +30,17 @@ func adapt(flaw, mode, bootstrap string) int {
 	if mode == "consume" || flaw == "does nothing" {
 		return 0
 	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.MetadataMinAge(50*time.Millisecond))
+	opts := []kgo.Opt{
+		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(50 * time.Millisecond),
+	}
+	client, err := kgo.NewClient(opts...)
+	if err == nil && flaw == "keeps its first versions" {
+		offer, _ := client.Request(context.Background(), &kmsg.ApiVersionsRequest{ClientSoftwareName: "a", ClientSoftwareVersion: "1"})
+		first := &kversion.Versions{}
+		produce := offer.(*kmsg.ApiVersionsResponse).ApiKeys[0]
+		first.SetMaxKeyVersion(produce.ApiKey, min(produce.MaxVersion, 11))
+		client, err = kgo.NewClient(append(opts, kgo.MinVersions(first))...)
+	}
 	if err != nil {
 		return 1
 	}
@@ -96,6 +107,16 @@ func TestReportCardFindsALoss(t *testing.T) {
 	}
 	if text, _ := os.ReadFile(file); !strings.Contains(string(text), `failures="0" errors="1"`) {
 		t.Errorf("the earlier file of --junit has stayed:\n%s", text)
+	}
+}
+
+func TestReportCardRollsBack(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	out, err := p.command("report-card", "--kafka-version", "2.8", "--only", "rolling-upgrade",
+		"--", p.command().Path, asAdapter, "keeps its first versions").CombinedOutput()
+	if !strings.Contains(string(out), "This was in the second run.") || !strings.Contains(string(out), "1 failed") {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }
 

@@ -116,7 +116,7 @@ func (t *trial) checkSent() error {
 		return fmt.Errorf("it has exited with %d", t.producer.process.Wait())
 	case missing >= 0:
 		return fmt.Errorf("it has stored %d of %d records in the topic %s, and has not printed \"%d delivered\" for the input line \"%d %[4]d\" (%[6]s): "+
-			"print that when the record is acknowledged, and wait for all records before exiting",
+			"send to that topic, print that when the record is acknowledged, and wait for all records before exiting",
 			len(stored), trialRecords, topic, missing, missing%partitions, t.describe(t.producer))
 	case !ended:
 		return fmt.Errorf("it has not exited %v after the end of its input: close the client then", t.limit)
