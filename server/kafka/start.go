@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -106,7 +104,7 @@ func checkOptions(jars string, o cluster.Options) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", cluster.ErrOption, err)
 	}
-	if found, _ := fs.Glob(os.DirFS(jars), "kafka-server-"+wanted.Name+".*.jar"); len(found) == 0 {
+	if found := paths.Matching(jars, "kafka-server-"+wanted.Name+".*.jar"); len(found) == 0 {
 		return unsupported("it speaks only as its own version: set KAFKA_HOME to release " + wanted.Name)
 	}
 	return nil
