@@ -113,9 +113,15 @@ func (h *History) repeatsCalls() bool {
 }
 
 // mayShowFailedAttempts reports whether an output may differ only because the failed attempts at a call have used up serial
-// ids, or have left rows of their own. It never has too few records then. After several restarts, the records of
-// one interruption could hide the loss at another.
-func (j *judge) mayShowFailedAttempts(m *model) bool {
+// ids, or have left rows of their own. It never has too few records then, and an unrelated one fills no gap. After several
+// restarts, the records of one interruption could hide the loss at another.
+func (j *judge) mayShowFailedAttempts(m *model, d difference) bool {
+	if !j.repeatsCalls() || j.Restarts > 1 {
+		return false
+	}
 	more := m.Current(j.Outputs[m.name].Records).Len() - m.Records.Len()
-	return j.repeatsCalls() && j.Restarts <= 1 && (more > 0 || (more == 0 && m.Layout == match.Log))
+	if len(d.Missing) > 0 && d.CountUnrelated() > more {
+		return false
+	}
+	return more > 0 || (more == 0 && m.Layout == match.Log)
 }

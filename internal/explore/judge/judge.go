@@ -77,7 +77,8 @@ func (j *judge) checkOutput(m *model) {
 	if slices.Contains(j.rules.Expected, m.name) {
 		// The audit counts the records, but it cannot see a repeated one hide a missing one.
 		isOther := func(g match.Gap) bool { return !g.Certain || !m.Work.Has(g.Item) }
-		j.checkMissing(m, d, slices.DeleteFunc(d.Missing, isOther))
+		d.Missing = slices.DeleteFunc(d.Missing, isOther)
+		j.checkMissing(m, d)
 		return
 	}
 	j.checkShared(m)
@@ -86,7 +87,7 @@ func (j *judge) checkOutput(m *model) {
 	} else if j.checkState(m, d) {
 		return
 	}
-	j.checkMissing(m, d, d.Missing)
+	j.checkMissing(m, d)
 	j.checkExtra(m, d.Extra)
 	j.checkOrder(m, records)
 	j.checkUnexplained(m, d)
@@ -101,16 +102,16 @@ func (j *judge) checkUnexplained(m *model, d difference) {
 	switch {
 	case !j.owesSameOutput() || (isLog && badInput):
 	case !d.changed.Empty():
-		j.doubtOutput(m, d.changed.String())
+		j.doubtOutput(m, d, d.changed.String())
 	case d.Unknown == "" || badInput:
 	case !isLog || len(j.newlyMentioned(m, m.name)) == 0:
-		j.doubtOutput(m, d.Unknown)
+		j.doubtOutput(m, d, d.Unknown)
 	}
 }
 
 // doubtOutput doubts a difference in an output. Of state, it shows the rows.
-func (j *judge) doubtOutput(m *model, difference string) {
-	if j.mayShowFailedAttempts(m) {
+func (j *judge) doubtOutput(m *model, d difference, text string) {
+	if j.mayShowFailedAttempts(m, d) {
 		j.omit("changed contents of " + m.name + ", after a call was repeated")
 		return
 	}
@@ -120,7 +121,7 @@ func (j *judge) doubtOutput(m *model, difference string) {
 			return
 		}
 	}
-	j.doubt(m.name, difference)
+	j.doubt(m.name, text)
 }
 
 // checkEnd judges a hang and the user's check, unless they follow from another finding.

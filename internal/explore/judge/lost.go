@@ -11,7 +11,8 @@ import (
 )
 
 // checkMissing judges the items that have too few records. They are lost if they were promised, and are no dead letters.
-func (j *judge) checkMissing(m *model, d difference, gaps []match.Gap) {
+func (j *judge) checkMissing(m *model, d difference) {
+	gaps := d.Missing
 	if len(gaps) == 0 {
 		return
 	}
@@ -35,7 +36,7 @@ func (j *judge) checkMissing(m *model, d difference, gaps []match.Gap) {
 	case len(lost) > 0 && !j.namesOtherItems(m):
 		j.addLoss(m, d, lost)
 	case len(owed) > 0 && (j.rules.fails(audit.Lost) || m.hasState()):
-		j.doubtOutput(m, d.Lack(owed[0]))
+		j.doubtOutput(m, d, d.Lack(owed[0]))
 	case len(byPromise[undecided]) > 0:
 		j.suspect(audit.Lost, m.name, d.Lack(byPromise[undecided][0])+", and nothing shows whether the next start would add it")
 	}

@@ -2,6 +2,9 @@ package match
 
 import "slices"
 
+// mostCompared limits the missing records that are compared with all the output.
+const mostCompared = 20
+
 // Confirm makes the gaps certain whose records the program is known to have given up on, unless an unknown record may be
 // another version of them. So an unrelated record, such as a warning about the failed send, hides no loss.
 func (d *Difference) Confirm(gaps []Gap, abandoned []Record) {
@@ -10,9 +13,8 @@ func (d *Difference) Confirm(gaps []Gap, abandoned []Record) {
 	if p.Layout != Log || !slices.ContainsFunc(gaps, func(g Gap) bool { return !g.Certain }) {
 		return
 	}
-	const mostRecords = 20 // each takes a look at all the output
-	for _, r := range abandoned[:min(len(abandoned), mostRecords)] {
-		if d.mayHaveReplaced(r) {
+	for _, r := range abandoned[:min(len(abandoned), mostCompared)] {
+		if similar, _ := d.countUnknown(r); similar > 0 {
 			continue
 		}
 		items := p.itemsLike(r)
@@ -40,21 +42,35 @@ func (p *Pattern) itemsLike(r Record) map[Item]bool {
 	return items
 }
 
-// mayHaveReplaced reports whether the run has an unknown record that resembles an abandoned one.
-func (d *Difference) mayHaveReplaced(abandoned Record) bool {
+// CountUnrelated counts the unknown records that cannot stand for a missing one, such as warnings.
+func (d *Difference) CountUnrelated() int {
+	var missing []Record
+	for _, g := range d.Missing[:min(len(d.Missing), mostCompared)] {
+		missing = append(missing, d.pattern.RecordOf(g.Item))
+	}
+	_, unrelated := d.countUnknown(missing...)
+	return unrelated
+}
+
+// countUnknown counts the unknown records of the run that resemble one of some missing records, and those that do not.
+func (d *Difference) countUnknown(missing ...Record) (similar, unrelated int) {
 	f := finder{Pattern: d.pattern}
-	hasMarker := len(f.markers(abandoned)) > 0
 	for _, r := range d.records.All() {
 		if _, known := f.findShape(r); known || len(f.markers(r)) > 0 {
 			continue
 		}
-		// A second attempt would keep its marker, unless that is a serial id.
-		hasOtherIDs := masked(r, word.isID) == masked(abandoned, word.isID)
-		if r.IsBinary() || hasOtherIDs || (!hasMarker && hasHalfTheWords(r, abandoned)) {
-			return true
+		resembles := func(m Record) bool {
+			// A second attempt would keep its marker, unless that is a serial id.
+			hasOtherIDs := masked(r, word.isID) == masked(m, word.isID)
+			return r.IsBinary() || hasOtherIDs || (len(f.markers(m)) == 0 && hasHalfTheWords(r, m))
+		}
+		if slices.ContainsFunc(missing, resembles) {
+			similar++
+		} else {
+			unrelated++
 		}
 	}
-	return false
+	return similar, unrelated
 }
 
 // hasHalfTheWords reports whether the value of a record has at least half the words of another.
