@@ -205,6 +205,7 @@ func (m *Manager) remove(g Gone) {
 	}
 	if g.Deleted {
 		r.stop(ErrDeleted)
+		m.Witness.deleted(r)
 	} else {
 		r.stop(ErrNotLeader)
 	}

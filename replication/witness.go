@@ -30,6 +30,7 @@ type Witness struct {
 type witnessed struct {
 	leaders map[int32]int32          // by epoch
 	logs    map[int32]*log.Partition // by broker; that of a stopped broker stays as it was
+	deleted int                      // how many of these brokers have deleted it
 
 	partitionEpoch int32   // of the newest metadata
 	electable      []int32 // its ISR and ELR
@@ -65,6 +66,16 @@ func (w *Witness) with(r *Replica, f func(p *witnessed)) {
 		w.partitions[r.id] = p
 	}
 	f(p)
+}
+
+// deleted forgets a partition whose topic is deleted.
+func (w *Witness) deleted(r *Replica) {
+	w.with(r, func(p *witnessed) {
+		p.deleted++
+		if p.deleted >= len(p.logs) {
+			delete(w.partitions, r.id)
+		}
+	})
 }
 
 func (w *Witness) violation(r *Replica, format string, args ...any) {

@@ -4,59 +4,110 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/minikafka/minikafka/log"
 )
 
 // aborted reports the records of transactions that were aborted though their producers asked to
 // commit them, unless they were sent again. Any producer may do that: often it is the one that
 // has fenced the first.
 func (e *evidence) aborted() {
-	payloads := map[uint64]*payload{}
-	var order []*payload
-	for _, a := range e.attempts {
-		if a.commit == nil {
-			continue
-		}
-		for _, r := range a.records() {
-			if h := e.hash(&r); payloads[h] == nil {
-				payloads[h] = &payload{Record: reportRecord(&r, -1)}
-				order = append(order, payloads[h])
-			}
+	for _, p := range e.partitions {
+		if slices.ContainsFunc(p.attempts, func(a *resolvedAttempt) bool { return a.commit != nil && !a.commit.certain }) {
+			e.read(p, time.UnixMilli(0), func(*resolvedAttempt) {})
 		}
 	}
-	if len(order) == 0 {
-		return
-	}
-	e.findOccurrences(payloads)
 	aborted := e.abortedTransactions()
-	for _, p := range order {
-		for _, o := range p.notResent(aborted) {
-			e.reportAborted(p, o)
+	var owed []occurrence
+	for _, p := range e.failedPayloads() {
+		more, _ := p.notResent(aborted)
+		owed = append(owed, more...)
+	}
+	e.setTexts(owed)
+	for _, o := range owed {
+		e.reportAborted(o)
+	}
+	for _, a := range e.attempts {
+		if a.commit != nil && (a.unwatched || a.unjudged) {
+			e.omitAborted()
 		}
 	}
 }
 
-// findOccurrences finds all records that have the payloads, in the journal and in the logs.
-func (e *evidence) findOccurrences(payloads map[uint64]*payload) {
-	see := func(a *resolvedAttempt) {
-		for i, r := range a.records() {
-			if p := payloads[e.hash(&r)]; p != nil {
-				p.occurrences = append(p.occurrences, occurrence{a, i, r.Timestamp})
+func (e *evidence) omitAborted() {
+	e.report.Omit("aborted transactions in "+e.name, "too many records came between their own records and their failed commits")
+}
+
+// owesRecords reports whether the attempt is in a failed transaction, and the journal has all that may replace its records.
+func (a *resolvedAttempt) owesRecords() bool { return a.commit != nil && !a.unwatched && !a.unjudged }
+
+// failedPayloads returns the payloads of failed transactions, with all their occurrences.
+func (e *evidence) failedPayloads() (all []*payload) {
+	byHash := map[uint64]*payload{}
+	for _, a := range e.attempts {
+		if !a.owesRecords() {
+			continue
+		}
+		a.decode(e.seed)
+		for o := range a.occurrences {
+			if byHash[o.hash] == nil {
+				byHash[o.hash] = &payload{}
+				all = append(all, byHash[o.hash])
 			}
 		}
 	}
-	for _, p := range e.partitions {
-		doubtful := slices.ContainsFunc(p.attempts, func(a *resolvedAttempt) bool { return a.commit != nil && !a.commit.certain })
-		if !doubtful && p.forgotAt.IsZero() {
-			continue
-		}
-		e.read(p, time.UnixMilli(0), func(a *resolvedAttempt) {
-			a.arrivedAt = cmp.Or(a.arrivedAt, e.report.To) // Rather miss a finding than invent one.
-			see(a)
-			a.batch.Raw = nil
-		})
+	if len(all) == 0 {
+		return nil
 	}
 	for _, a := range e.attempts {
-		see(a)
+		a.decode(e.seed)
+		for o := range a.occurrences {
+			if p := byHash[o.hash]; p != nil && !o.known(isReplaced) {
+				p.occurrences = append(p.occurrences, o)
+			}
+		}
+	}
+	return all
+}
+
+// settleAborted keeps the records of failed transactions and their replacements, until they can all go together.
+func (e *evidence) settleAborted() {
+	failed := map[*transaction]bool{}
+	for _, a := range e.attempts {
+		a.release(forTransaction)
+		if a.commit != nil {
+			failed[a.txn] = true
+		}
+	}
+	var wanted []occurrence
+	for _, p := range e.failedPayloads() {
+		owed, involved := p.notResent(failed)
+		wanted = append(wanted, owed...)
+		mayChange := func(o occurrence) bool { return o.uncommitted && !o.txn.aborted() }
+		done := len(owed) == 0 && !slices.ContainsFunc(involved, mayChange)
+		for _, o := range involved {
+			if done {
+				o.facts |= isReplaced
+			} else {
+				o.reasons |= forTransaction
+			}
+		}
+	}
+	e.setTexts(wanted)
+}
+
+// noteUnwatchedTransactions marks the attempts of transactions that may still fail, if they or later records of
+// their topic are about to be forgotten.
+func (l *Ledger) noteUnwatchedTransactions() {
+	leaving := map[log.TopicID]bool{}
+	for a := range l.journal.all() {
+		if a.leaving {
+			leaving[a.partition.id.Topic] = true
+		}
+		if a.txn.uncommitted() && (!a.txn.failed() || a.unjudged) && leaving[a.partition.id.Topic] {
+			a.unwatched = true
+			a.txn.forgotten = true
+		}
 	}
 }
 
@@ -82,31 +133,47 @@ func (e *evidence) abortedTransactions() map[*transaction]bool {
 }
 
 // notResent returns the last attempt of each record of aborted transactions that no later record replaces.
-func (p *payload) notResent(aborted map[*transaction]bool) (owed []occurrence) {
+// It also returns the records on which that depends, now or when an open transaction ends.
+func (p *payload) notResent(aborted map[*transaction]bool) (owed, involved []occurrence) {
+	pending := map[*transaction]int{}
 	slices.SortStableFunc(p.occurrences, byArrival)
 	for _, m := range p.bySequence(p.occurrences) {
 		o := m.last()
+		for _, stored := range m.attempts {
+			if stored.first >= 0 {
+				o = stored // A paused broker may read another attempt after the transaction has ended.
+			}
+		}
 		if o.uncommitted && !o.abortedByProducer && !aborted[o.txn] {
+			if pending[o.txn] < len(owed) {
+				pending[o.txn]++
+				involved = append(involved, m.attempts...)
+			}
 			continue // Its transaction is open.
 		}
-		if len(owed) > 0 && owed[0].txn != o.txn {
+		replaces := len(owed) > 0 && owed[0].txn != o.txn
+		if replaces {
 			owed = owed[1:]
 		}
-		if aborted[o.txn] {
+		owes := aborted[o.txn] && o.owesRecords()
+		if owes {
 			owed = append(owed, o)
 		}
+		if replaces || owes {
+			involved = append(involved, m.attempts...)
+		}
 	}
-	return owed
+	return owed, involved
 }
 
-func (e *evidence) reportAborted(p *payload, o occurrence) {
+func (e *evidence) reportAborted(o occurrence) {
 	offset := int64(-1)
 	if o.first >= 0 {
 		offset = o.offset()
 	}
 	f := Finding{
 		Kind: Abandoned, Topic: e.name, Partition: o.partition.id.Partition, First: offset, Last: offset, Count: 1,
-		All:      []Record{{Offset: offset, Time: time.UnixMilli(o.timestampMs), Key: p.Key, Value: p.Value}},
+		All:      e.report.named(o.text, offset, o.timestampMs),
 		Producer: o.producer, Time: cmp.Or(o.commit.event.Time, o.respondedAt),
 		Cause: "the producer asked to commit a transaction that was aborted because " + o.commit.why + ", and did not send the records again",
 	}

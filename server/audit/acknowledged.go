@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -13,12 +12,14 @@ import (
 
 // partitionLedger is what is known of a partition.
 type partitionLedger struct {
-	topic    string
-	id       log.PartitionID
-	leader   Leadership // the newest
-	cause    cause      // of the newest change of leaders
-	isr      Event      // its latest change
-	settings Settings
+	topic string
+	id    log.PartitionID
+	// unknown is set if it has never existed, and deleted if it does not any more.
+	unknown, deleted bool
+	leader           Leadership // the newest
+	cause            cause      // of the newest change of leaders
+	isr              Event      // its latest change
+	settings         Settings
 	// compacted is set if its cleanup.policy ever had compact. deleteRetention is the shortest since then.
 	compacted       bool
 	deleteRetention time.Duration
@@ -28,52 +29,27 @@ type partitionLedger struct {
 	epochEnds map[int32]int64
 	// acked are the acknowledged records that the newest leader had when it began, or has
 	// written since. lost are the others.
-	acked        []offsetRange
-	lost         []loss
-	start        int64 // the log start, as consumers were told
-	end          int64 // after the last offset that is known
-	readers      []*reader
-	groups       map[string]*progress
-	lastFailover time.Time // the latest change of leaders while it had records
+	acked  []offsetRange
+	lost   []loss
+	merged int // how many ranges the latest merge has left
+	// ackedAgain counts the further acknowledgements of batches that an idempotent producer has sent again.
+	ackedAgain      map[position]int
+	numberings      map[producerEpoch]*numbering
+	start           int64 // the log start, as consumers were told
+	end             int64 // after the last offset that is known
+	readers         []*reader
+	groups          map[string]*progress
+	ofDeletedGroups []consumed // their findings
+	lastFailover    time.Time  // the latest change of leaders while it had records
 	// leaderGone is when its leader last went down, and leaderBack when it had one again.
 	leaderGone, leaderBack time.Time
 	// lastObstruction is when a fault of its replicas last held up a request.
 	lastObstruction time.Time
-	// forgotAt is the time of the latest attempt that was forgotten, forgotReads the end of what forgotten readers have read.
+	// forgotAt is the time of the latest attempt that was settled, forgotReads the end of what forgotten readers have read.
 	forgotAt    time.Time
 	forgotReads int64
 	// shared is set if the log may have records that the ledger has not seen.
 	shared bool
-}
-
-// offsetRange is a range of offsets that were acknowledged.
-type offsetRange struct {
-	epoch       int32
-	first, last int64
-	count       int64        // fewer than the offsets if there are gaps
-	producer    *Producer    // nil if they were several
-	conn        *connection  // nil if it is not known
-	txn         *transaction // nil without one
-	since       time.Time    // the first acknowledgement
-}
-
-// cut returns the parts of a range before and from an offset.
-func (r offsetRange) cut(at int64) (before, after offsetRange) {
-	before, after = r, r
-	before.last = min(r.last, at-1)
-	after.first = max(r.first, at)
-	if size := before.last - before.first + 1; size < before.count {
-		before.count = max(size, 0)
-	}
-	after.count = min(r.count-before.count, after.last-after.first+1)
-	return before, after
-}
-
-func (r offsetRange) empty() bool { return r.first > r.last }
-
-// appendRanges appends the ranges or losses that are not empty.
-func appendRanges[R interface{ empty() bool }](all []R, more ...R) []R {
-	return append(all, slices.DeleteFunc(more, R.empty)...)
 }
 
 // loss is a range that is in the log no more.
@@ -146,14 +122,18 @@ func (p *partitionLedger) acknowledge(l *Ledger, r offsetRange) {
 	if n := len(p.acked); n > 0 {
 		last := &p.acked[n-1]
 		adjacent := last.epoch == r.epoch && last.last+1 == r.first
-		if adjacent && last.producer == r.producer && last.txn == r.txn {
+		if adjacent && last.offsets == nil && last.producer == r.producer && last.txn == r.txn {
 			last.last = r.last
 			last.count += r.count
 			return
 		}
 	}
-	if len(p.acked) >= rangesKept {
-		p.merge(l)
+	const fewest, most = 4, 1 << 11
+	if share := min(max(l.bounds.ranges/len(l.partitions)/2, fewest), most); len(p.acked) >= 2*(p.merged+share) {
+		older := len(p.acked) - share
+		merged := mergeRanges(p.acked[:older])
+		p.merged = len(merged)
+		p.acked = slices.Concat(merged, p.acked[older:])
 	}
 	p.acked = append(p.acked, r)
 }
@@ -173,29 +153,12 @@ func (p *partitionLedger) adopt(l *Ledger, h *History) {
 	}
 }
 
-// merge joins the older half of the ranges. One of several producers belongs to none of them, and transactions that
-// are not committed are forgotten.
-func (p *partitionLedger) merge(l *Ledger) {
-	l.merged = true
-	slices.SortFunc(p.acked, byOffset)
-	half := len(p.acked) / 2
-	merged := p.acked[:0]
-	for _, r := range p.acked[:half] {
-		switch n := len(merged); {
-		case r.txn.uncommitted():
-		case n == 0 || merged[n-1].epoch != r.epoch:
-			merged = append(merged, r)
-		default:
-			last := &merged[n-1]
-			last.last = max(last.last, r.last)
-			last.count += r.count
-			last.conn = nil
-			if last.producer == nil || r.producer == nil || last.producer.identity() != r.producer.identity() {
-				last.producer = nil
-			}
-		}
+// hasAcknowledged reports whether the offsets of a batch have been acknowledged before.
+func (p *partitionLedger) hasAcknowledged(a *attempt) bool {
+	if a.lost() {
+		return slices.ContainsFunc(p.lost, func(x loss) bool { return x.has(a) })
 	}
-	p.acked = append(merged, p.acked[half:]...)
+	return a.first < p.end && slices.ContainsFunc(p.acked, func(r offsetRange) bool { return r.has(a) })
 }
 
 // changeLeader notes the next leader. What was lost stays so when the log start passes it, and returns only with a leader
@@ -232,10 +195,6 @@ func (p *partitionLedger) epochEnd(epoch int32) int64 {
 		return reach
 	}
 	return p.leader.Log.epochEnd(epoch)
-}
-
-func byOffset(a, b offsetRange) int {
-	return cmp.Or(cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.first, b.first))
 }
 
 // check compares the ledger with the log of a new leader, which follows that of the previous epoch.
@@ -290,18 +249,20 @@ func (p *partitionLedger) lose(r offsetRange) {
 }
 
 // retract takes back an acknowledgement that did not arrive.
-func (l *Ledger) retract(a *attempt) {
+func (l *Ledger) retract(a *attempt, batch []byte) {
 	p := a.partition
 	a.errorCode = noResponse
 	l.recordFailure(a)
-	if a.forgotten {
-		l.journal.retire(a)
+	if a.settled {
+		l.journal.reopen(a, batch)
 	}
-	for other := range l.journal.all() {
-		sameOffsets := other.partition == p && other.epoch == a.epoch && other.first == a.first
-		if sameOffsets && other.errorCode == 0 {
-			return // another attempt of it was acknowledged
-		}
+	if a.unjudged {
+		l.omitLater(a)
+	}
+	a.noteHorizons()
+	if at := (position{a.epoch, a.first}); p.ackedAgain[at] > 0 {
+		p.ackedAgain[at]--
+		return // Another attempt of it was acknowledged.
 	}
 	if j := slices.IndexFunc(p.acked, func(r offsetRange) bool { return r.has(a) }); j >= 0 {
 		before, after := l.without(p.acked[j], a)
@@ -314,11 +275,6 @@ func (l *Ledger) retract(a *attempt) {
 		p.lost = slices.Replace(p.lost, j, j+1, before, after)
 		p.lost = slices.DeleteFunc(p.lost, loss.empty)
 	}
-}
-
-// has reports whether a batch is in the range.
-func (r *offsetRange) has(a *attempt) bool {
-	return r.epoch == a.epoch && a.first >= r.first && a.last() <= r.last
 }
 
 // without returns the parts of a range before and after a batch that was not acknowledged.

@@ -121,6 +121,14 @@ func (m *message) againstUnknown() remedy {
 	return joinRemedies(", and ", idempotence.onlyIf(!m.first().producer.Idempotent), m.againstGivingUp())
 }
 
+// againstSilence is for a record with acks=0 that was not stored.
+func (a *attempt) againstSilence(s Settings) remedy {
+	if a.noTopic || a.staleTopicID {
+		return joinRemedies(", and ", existingTopic, joinRemedies(" ", acksAll, phrase("to be told of errors")))
+	}
+	return s.replicated(a.producer)
+}
+
 func (m *message) againstGivingUp() remedy {
 	last := m.last()
 	for _, o := range m.attempts {
@@ -135,6 +143,10 @@ func (m *message) againstGivingUp() remedy {
 	s := last.partition.settings
 	needsAllReplicas := s.Replicas > 0 && s.MinInsyncReplicas >= s.Replicas
 	switch {
+	case last.missedTopic() && !last.injected && (last.partition.unknown || last.partition.deleted):
+		return existingTopic
+	case last.staleTopicID:
+		return phrase("a new producer after a topic is deleted and created again: this one keeps the old topic id")
 	case last.errorCode == noResponse:
 		return retries
 	case !kerr.TypedErrorForCode(last.errorCode).Retriable:

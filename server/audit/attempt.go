@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/minikafka/minikafka/log"
@@ -11,9 +13,11 @@ type attempt struct {
 	partition *partitionLedger
 	producer  *Producer
 	client    *client
+	stream    *stream
+	numbering *numbering // nil without idempotence
 	conn      *connection
 	txn       *transaction // nil without one
-	batch     log.Batch
+	batch     log.Batch    // without Raw if it is settled
 
 	arrivedAt   time.Time
 	respondedAt time.Time // also set if the request ended without a response
@@ -30,8 +34,15 @@ type attempt struct {
 	offsetUnknown bool
 	// duplicate is set if the broker recognized the sequence numbers, and responded with an earlier batch's offset.
 	duplicate bool
+	// storedAgain is set if it was stored although its sequence number had been acknowledged before.
+	storedAgain bool
 	// injected is set if a fault has responded instead of the broker.
 	injected bool
+
+	// tooOld is set if the request had a version that Kafka 4 has dropped.
+	tooOld bool
+	// noTopic is set if its partition did not exist, and staleTopicID if the request named an earlier topic of the same name.
+	noTopic, staleTopicID bool
 
 	// errorCode is the one that the producer got, or noResponse.
 	errorCode int16
@@ -56,16 +67,100 @@ type attempt struct {
 	uncertain bool
 	// mayBeResend is set if the attempt may itself be the resend of an earlier one.
 	mayBeResend bool
-	// forgotten is set when the journal has dropped the attempt.
-	forgotten bool
+
+	// forgotten are the batches that may have the same records, and had left the journal when it arrived.
+	forgotten []horizon
+	// late is set if its records are older than an attempt that was settled before it arrived.
+	late bool
+	// doubtful is set if its records may have other attempts that are forgotten.
+	doubtful bool
+	// unjudged is set if its stream was full when it arrived.
+	unjudged bool
+
+	decoded
+	settlement
 }
 
-// attemptBytes is what an attempt costs in memory, without its batch.
-const attemptBytes = 384
+// decoded is what [attempt.decode] finds out.
+type decoded struct {
+	// hashed are its records. Of a settled attempt, only some are left.
+	hashed []record
+	// digest identifies all its records, however they are compressed.
+	digest      uint64
+	undecodable bool
+	unsorted    bool // the timestamps of its records go back
+}
+
+// settlement is the state of an attempt in the journal, and what it remembers of attempts that have left.
+type settlement struct {
+	// settled is set if its batch has been dropped, and leaving while that is prepared.
+	settled, leaving bool
+	// detached is set if its batch no longer shares the memory of its request.
+	detached bool
+	// watched is set if all its records stay for now, because they may be resent. If it is sampled, only the first one does.
+	watched, sampled bool
+	// retried is set if it has failed, and the same batch of its idempotent producer was acknowledged.
+	retried bool
+	// falseDuplicate is set if the broker took it for an earlier batch that has other records.
+	// sharedID is set if that batch came from another client id.
+	falseDuplicate, sharedID bool
+	// overtaken is set if it has a reordered record.
+	overtaken bool
+	// unwatched is set if later records were forgotten while its transaction was open. They may have replaced it.
+	unwatched bool
+	// peer is another connection of its producer, or nil.
+	peer *connection
+}
 
 func (a *attempt) count() int64 { return int64(max(a.batch.NumRecords, 0)) }
 func (a *attempt) last() int64  { return a.first + a.count() - 1 }
-func (a *attempt) size() int    { return len(a.batch.Raw) + attemptBytes }
+
+// recentSize, watchedSize and keptSize are what the attempt uses of the [bounds].
+func (a *attempt) recentSize() int {
+	if a.settled {
+		return 0
+	}
+	const mostRecords = 1 << 20 // The header of a refused batch can claim any number.
+	return attemptBytes + len(a.batch.Raw) + tracingBytes*int(min(a.count(), mostRecords))
+}
+
+func (a *attempt) watchedSize() int {
+	if !a.watched {
+		return 0
+	}
+	return attemptBytes + recordBytes*len(a.hashed)
+}
+
+func (a *attempt) keptSize() (kept, texts int) {
+	for i := range a.hashed {
+		r := &a.hashed[i]
+		if a.settled && r.reasons != 0 {
+			kept += recordBytes
+		}
+		if r.text != nil {
+			texts += r.text.size()
+		}
+	}
+	if kept > 0 || (a.settled && !a.watched) {
+		kept += attemptBytes
+	}
+	return kept, texts
+}
+
+// find returns the decoded record with an index, or nil if it is forgotten.
+func (a *attempt) find(index int64) *record {
+	i, found := slices.BinarySearchFunc(a.hashed, index, func(r record, index int64) int { return cmp.Compare(int64(r.index), index) })
+	if !found {
+		return nil
+	}
+	return &a.hashed[i]
+}
+
+// lost reports whether the batch was stored, and the newest leader lacks it. The caller holds the ledger's lock.
+func (a *attempt) lost() bool { return a.first >= 0 && a.last() >= a.partition.epochEnd(a.epoch) }
+
+// unconfirmed reports whether the producer was not told offsets at which the records were stored.
+func (a *attempt) unconfirmed() bool { return a.errorCode != 0 || a.offsetUnknown || a.falseDuplicate }
 
 // countsAsDelivered reports whether the producer can count the batch as delivered.
 func (a *attempt) countsAsDelivered() bool { return a.errorCode == 0 || a.producer.Acks == 0 }
@@ -78,7 +173,7 @@ func (a *attempt) disrupted() bool { return !a.disruptedAt.IsZero() }
 
 // nearFailure reports whether more than an ordinary acknowledgement is known to have happened to the batch.
 func (a *attempt) nearFailure() bool {
-	unusualResponse := a.errorCode != 0 || a.offsetUnknown || a.duplicate
+	unusualResponse := a.unconfirmed() || a.duplicate || a.storedAgain
 	mayBeResent := a.behindFailure != nil || a.resendable() || a.disrupted()
 	return unusualResponse || mayBeResent || a.mayBeResend
 }

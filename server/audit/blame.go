@@ -136,7 +136,10 @@ func (l *Ledger) blame(logs Logs, d *draft) {
 // againstInterference returns the remedy for a loss that some kinds of interference explain.
 func (l *Ledger) againstInterference(b *breach, kinds []interference.Kind) remedy {
 	l.mu.Lock()
-	s := l.partitions[b.id].settings
+	var s Settings
+	if p := l.partitions[b.id]; p != nil {
+		s = p.settings
+	}
 	l.mu.Unlock()
 	var remedies []remedy
 	for _, kind := range kinds {

@@ -69,7 +69,7 @@ func (j *journal) compacted() map[place]attempt {
 	stored := map[place]attempt{}
 	unplaced := map[batchName]*attempt{} // the first attempts whose offsets are unknown
 	var retries []*attempt
-	for _, t := range j.recent {
+	for t := range j.recent {
 		switch {
 		case !t.partition.compacted:
 		case t.offsetUnknown:
@@ -190,7 +190,9 @@ func (c *cleaned) compareRecords(known *remembered, stored *log.Batch) {
 	for i, r := range sent {
 		r.Offset = known.first + int64(i)
 		if len(have) == 0 || have[0].Offset != r.Offset {
-			c.gone = append(c.gone, goneRecord{r, known})
+			// The copy lets the decompressed batch go.
+			short := log.Record{Offset: r.Offset, Timestamp: r.Timestamp, Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value[:min(len(r.Value), shownBytes+1)])}
+			c.gone = append(c.gone, goneRecord{short, known})
 			continue
 		}
 		if known.errorCode == 0 && (!bytes.Equal(have[0].Key, r.Key) || !bytes.Equal(have[0].Value, r.Value)) {

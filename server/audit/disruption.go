@@ -18,7 +18,20 @@ import (
 type client struct {
 	firstArrival   time.Time
 	lastDisruption time.Time
-	routes         map[*partitionLedger]*route
+	lastSuccess    int64 // how many attempts came before its latest acknowledged one
+	// disrupted and uncertain are the times whose attempts were marked last. The disruption was noticed by noticed.
+	disrupted, uncertain interval
+	noticed              time.Time
+	// resendsCalls is that of its library. forgottenCall is the time of its latest attempt that had no room to be watched.
+	resendsCalls  bool
+	forgottenCall time.Time
+	// repeatsUntil is until when it may repeat such an attempt.
+	repeatsUntil time.Time
+	// left has, by broker, the connection with an unanswered request that no other one has replaced yet.
+	left map[int32]*connection
+	// several is set if more than one producer has used the client id at a time.
+	several bool
+	routes  map[*partitionLedger]*route
 	// failing has the partitions whose retry is outstanding, with the time until which another part of the same
 	// call may still arrive. That time is zero while the broker is down. The partition is nil if it is not known.
 	failing map[*partitionLedger]time.Time
@@ -27,16 +40,18 @@ type client struct {
 // route is how a client writes to a partition.
 type route struct {
 	broker int32 // that got its latest batch
+	// acknowledged is the connection of its latest acknowledged batch.
+	acknowledged *connection
 	// resendWindow is how many of the next batches may be resends.
 	resendWindow int
 }
 
 func (l *Ledger) client(id string, arrived time.Time) *client {
 	if l.clients[id] == nil {
-		if len(l.clients) >= producersKept {
-			clear(l.clients) // those in use live on
+		l.pruneClients()
+		l.clients[id] = &client{
+			firstArrival: arrived, routes: map[*partitionLedger]*route{}, failing: map[*partitionLedger]time.Time{}, left: map[int32]*connection{},
 		}
-		l.clients[id] = &client{firstArrival: arrived, routes: map[*partitionLedger]*route{}, failing: map[*partitionLedger]time.Time{}}
 	}
 	return l.clients[id]
 }
@@ -45,7 +60,15 @@ func (l *Ledger) client(id string, arrived time.Time) *client {
 // resends can arrive after the time noticed.
 func (l *Ledger) disrupt(c *client, began, noticed time.Time) {
 	c.lastDisruption = time.Now()
-	for a := range l.journal.latest(time.Since(began) + unreadFor) {
+	from := began.Add(-unreadFor)
+	if !c.forgottenCall.Before(from) {
+		l.missRepeatedCall(c)
+	}
+	if noticed.Before(c.noticed) {
+		c.disrupted = interval{} // The earlier marks allow fewer resends.
+	}
+	c.noticed = noticed
+	for a := range l.journal.since(c.disrupted.extend(from)) {
 		if a.client == c {
 			a.markDisrupted(later(noticed, a.arrivedAt))
 		}
@@ -98,6 +121,13 @@ func (l *Ledger) noteRoute(a *attempt) {
 		l.disrupt(c, later(former.Time, a.arrivedAt.Add(-maxRetryBackoff)), former.Time)
 	}
 	c.routes[p].broker = a.conn.broker
+	c.resendsCalls = a.producer.library().resendsCalls
+	if a.conn.client == nil {
+		a.conn.began = a.arrivedAt
+		a.conn.number = l.journal.count
+		a.conn.replaces = c.left[a.conn.broker]
+		delete(c.left, a.conn.broker)
+	}
 	a.conn.client = c
 }
 
@@ -127,6 +157,9 @@ func (l *Ledger) noteRequest(request []*attempt) {
 	l.markUncertainCalls(first)
 }
 
+// maxResendWindow limits [route.resendWindow].
+const maxResendWindow = 1 << 10
+
 // disruptByFailure notes an attempt that got no response, or an error.
 func (l *Ledger) disruptByFailure(a *attempt) {
 	if !a.invitesRetry() {
@@ -134,7 +167,7 @@ func (l *Ledger) disruptByFailure(a *attempt) {
 	}
 	// The next batches may be resends: at least two rounds of requests in flight, and two more for each further failure.
 	r := a.client.routes[a.partition]
-	r.resendWindow = min(max(r.resendWindow+2, 2*maxInFlight), maxResendable)
+	r.resendWindow = min(max(r.resendWindow+2, 2*maxInFlight), maxResendWindow)
 	noticed := a.respondedAt
 	if timeout := a.arrivedAt.Add(MinDelay); timeout.Before(noticed) {
 		noticed = timeout
@@ -271,7 +304,7 @@ func (l *Ledger) noteReplicasChanged(p *partitionLedger) {
 		return
 	}
 	p.lastObstruction = time.Now()
-	for a := range l.journal.latest(2 * unreadFor) {
+	for a := range l.journal.since(time.Now().Add(-2 * unreadFor)) {
 		if a.partition == p && a.respondedAt.Sub(a.arrivedAt) >= MinDelay {
 			l.noteIfDelayed(a)
 		}

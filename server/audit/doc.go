@@ -12,10 +12,10 @@
 //
 // # While clients work
 //
-// A [Ledger] sees each request with its response, and decodes no records. It keeps two things:
+// A [Ledger] sees each request with its response. It keeps two things:
 //
 //   - For each partition, the ranges of acknowledged offsets, with their leader epochs
-//     (acknowledged.go). A new leader reports where each epoch ends in its log. Acknowledged
+//     (acknowledged.go, ranges.go). A new leader reports where each epoch ends in its log. Acknowledged
 //     offsets beyond those ends are lost.
 //   - A journal of the latest attempts (journal.go). An attempt is one batch in one Produce request,
 //     with what became of it (attempt.go). A failed attempt may be resent. So may an acknowledged one,
@@ -25,9 +25,9 @@
 //
 // [Ledger.Report] copies what the ledger knows about a topic (evidence.go), and then takes four steps:
 //
-//  1. It decodes the attempts that failed, may be resent, or may be resends. The key, value and headers
-//     of one of their records are a payload. It finds every occurrence of these payloads in the journal
-//     and in the logs (trace.go). A topic without such attempts skips all four steps.
+//  1. It decodes the attempts of each client that had a failure, or may have resent something (trace.go). The key,
+//     value and headers of a record are a payload. It collects the occurrences of the payloads that have failed or
+//     come twice. An idempotent producer's failure needs none of this if the same batch was acknowledged.
 //  2. It groups the occurrences of a payload into messages (resend.go). A message is a record that the
 //     application has given to its producer once, with all attempts to send it. The rules that
 //     recognize a resend are in resend_rules.go.
@@ -47,6 +47,16 @@
 //
 // Rules that Kafka always keeps are checked too (promises.go, compacted.go, replicas.go). A breach is a bug of the
 // cluster unless a test or a client has interfered (blame.go).
+//
+// # When the journal is full
+//
+// The ledger then settles the older half of the batches (settle.go). It takes steps 1, 2 and 4 as a report does, and keeps
+// the hashes of those records that a finding can depend on. A message that was acknowledged at one offset, and has no other
+// copy, is forgotten with all its attempts: its offset alone shows whether it is lost. So a later report comes to the same
+// verdict, and its cost follows the failures.
+//
+// An attempt can come so late that its other attempts are forgotten. forgotten.go notices that, and the report says what
+// it has not judged. TestTinyBounds compares ledgers that forget all the time with ledgers that never do (bounds.go).
 //
 // # Why a record is called duplicated
 //
@@ -72,6 +82,6 @@
 // lists the cases that cannot be decided.
 //
 // Any other rule is a method of evidence that adds findings to the report, as in unreadable.go. Call it in
-// [Ledger.ReportExpecting]. The journal keeps only the latest batches, so such a rule misses older ones unless
-// it reads the logs with [Logs.Read]. A new kind of finding goes into the lists of kinds.go.
+// judge.go. Such a rule misses older batches, unless it gives their records a reason to stay (settle.go), or
+// reads the logs with [Logs.Read]. A new kind of finding goes into the lists of kinds.go.
 package audit

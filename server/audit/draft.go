@@ -14,6 +14,47 @@ type draft struct {
 	blamed map[int64]Event
 	// breaches become findings or notes in [Ledger.blame].
 	breaches []breach
+	// textRoom is how many more bytes of keys and values may be copied.
+	textRoom int
+}
+
+func newDraft() *draft {
+	return &draft{
+		Report: &Report{Findings: []Finding{}, totals: totals{}, expected: map[string]int64{}},
+		index:  map[findingKey]int{}, blamed: map[int64]Event{},
+	}
+}
+
+// clone returns a draft that shares nothing that changes.
+func (d *draft) clone() *draft {
+	c := newDraft()
+	for _, f := range d.Findings {
+		f.All = slices.Clone(f.All)
+		f.Events = slices.Clone(f.Events)
+		c.add(f)
+	}
+	for _, b := range d.breaches {
+		b.All = slices.Clone(b.All)
+		c.breaches = append(c.breaches, b)
+	}
+	c.Limits = slices.Clone(d.Limits)
+	c.Unjudged = slices.Clone(d.Unjudged)
+	maps.Copy(c.totals, d.totals)
+	maps.Copy(c.blamed, d.blamed)
+	return c
+}
+
+// named returns the record of a finding, or nothing if its text is nil.
+func (d *draft) named(t *text, offset, timestampMs int64) []Record {
+	if t == nil {
+		d.noteUnnamed()
+		return nil
+	}
+	return []Record{t.record(offset, timestampMs)}
+}
+
+func (d *draft) noteUnnamed() {
+	d.note("Some records are counted, but their keys and values are not remembered.")
 }
 
 // findingKey is what findings have in common that differ only in their records.

@@ -2,28 +2,29 @@ package audit
 
 import (
 	"cmp"
-	"fmt"
+	"errors"
 	"hash/maphash"
 	"maps"
 	"math"
 	"slices"
-	"sort"
+	"strings"
 	"time"
 
 	"github.com/minikafka/minikafka/log"
 )
 
-// evidence is what is known of a topic when a report is made. It shares nothing that changes with the ledger.
+// evidence is what is known of a topic when a report is made or the journal is settled.
+// That of a report shares nothing that changes with the ledger.
 type evidence struct {
 	name       string
-	logs       Logs
+	logs       Logs // nil if they cannot be read
 	report     *draft
 	seed       maphash.Seed
 	partitions map[int32]*partitionEvidence
 	// attempts are the batches that the ledger remembers, in the order of their responses.
-	attempts []*resolvedAttempt
-	// overflowed is set if the ledger has forgotten failed attempts.
-	overflowed  bool
+	attempts    []*resolvedAttempt
+	closed      bool  // it stands for deleted topics whose records are forgotten
+	texts       int   // how many records have one
 	outside     bool  // see [Ledger.Outside]
 	extraCopies int64 // copies of messages beyond their first
 }
@@ -48,17 +49,19 @@ type position struct {
 
 // resolvedAttempt is an attempt at the time of the report.
 type resolvedAttempt struct {
-	attempt
+	*attempt
 	// partition hides the field of attempt, which must not be read without the ledger's lock.
 	partition *partitionEvidence
 	// uncommitted is set if its transaction is not known to be committed, and maybeCommitted if it may be.
 	uncommitted, maybeCommitted bool
 	commit                      *failedCommit // nil unless its producer has asked for a commit that is not known to be done
 	abortedByProducer           bool          // its producer has aborted its transaction
-	// falseDuplicate is set if the broker took it for an earlier batch that has other records.
-	falseDuplicate  bool
-	hadLaterBatches bool // it failed, and other batches came before it was sent again
-	foundInLog      bool // it was found in the log
+	eventTime                   bool          // its client's timestamps are not in the order of its records
+	severalProducers            bool          // they have shared its client id
+	origin                      *connection   // see [connection.origin]
+	confirmed                   bool          // a settled batch with a later sequence number was acknowledged
+	hadLaterBatches             bool          // it failed, and other batches came before it was sent again
+	foundInLog                  bool          // it was found in the log
 }
 
 // inLog reports whether the i-th record is in the log, or was deleted from it on purpose.
@@ -78,50 +81,80 @@ func (a *resolvedAttempt) records() []log.Record {
 	return records
 }
 
+func (l *Ledger) newEvidence(topic string, logs Logs, r *draft) *evidence {
+	return &evidence{name: topic, logs: logs, report: r, seed: l.seed, outside: l.Outside, partitions: map[int32]*partitionEvidence{}}
+}
+
 // collect copies what the ledger knows, by topic. The caller holds mu.
 func (l *Ledger) collect(logs Logs, r *draft) map[log.TopicID]*evidence {
 	all := map[log.TopicID]*evidence{}
 	for id, p := range l.partitions {
-		e := all[id.Topic]
-		if e == nil {
-			e = &evidence{name: p.topic, logs: logs, report: r, seed: l.seed, partitions: map[int32]*partitionEvidence{}}
-			e.overflowed = l.journal.overflowed
-			e.outside = l.Outside
-			all[id.Topic] = e
+		if all[id.Topic] == nil {
+			all[id.Topic] = l.newEvidence(p.topic, logs, r)
 		}
-		c := &partitionEvidence{partitionLedger: *p, consumed: l.consumed(p), countedElsewhere: map[position]bool{}}
-		c.acked = slices.DeleteFunc(slices.Clone(p.acked), func(r offsetRange) bool { return r.txn.uncommitted() })
-		slices.SortFunc(c.acked, byOffset)
-		if slices.ContainsFunc(p.acked, func(r offsetRange) bool { return r.txn.failed() && r.txn.forgotten }) {
-			r.Omit("aborted transactions in "+p.topic, fmt.Sprintf("only the last %d MiB of records are remembered", recentBytes>>20))
-		}
-		c.lost = p.losses()
-		c.epochEnds = maps.Clone(p.epochEnds)
-		e.partitions[id.Partition] = c
+		all[id.Topic].addPartition(l, p)
 	}
-	for _, a := range slices.Concat(l.journal.kept, l.journal.recent) {
-		e := all[a.partition.id.Topic]
-		resolved := &resolvedAttempt{attempt: *a, partition: e.partitions[a.partition.id.Partition], uncommitted: a.txn.uncommitted()}
-		resolved.hadLaterBatches = a.failure != nil && a.failure.following > 0
-		resolved.maybeCommitted = resolved.uncommitted && a.txn.unsure && !a.txn.ended
-		resolved.commit = a.txn.failedCommit()
-		resolved.abortedByProducer = resolved.uncommitted && a.txn.ended
-		e.attempts = append(e.attempts, resolved)
-		resolved.partition.attempts = append(resolved.partition.attempts, resolved)
+	for _, a := range l.journal.attempts {
+		copied := *a
+		copied.hashed = slices.Clone(a.hashed)
+		all[a.partition.id.Topic].add(&copied)
 	}
 	return all
 }
 
-// hash identifies the key, value and headers of a record.
-func (e *evidence) hash(r *log.Record) uint64 {
-	h := mix(maphash.Bytes(e.seed, r.Key), maphash.Bytes(e.seed, r.Value))
-	for _, x := range r.Headers {
-		h = mix(mix(h, maphash.String(e.seed, x.Key)), maphash.Bytes(e.seed, x.Value))
+// addPartition adds a partition with its losses and its groups.
+func (e *evidence) addPartition(l *Ledger, p *partitionLedger) {
+	c := &partitionEvidence{partitionLedger: *p, countedElsewhere: map[position]bool{}}
+	for _, group := range slices.Sorted(maps.Keys(p.groups)) {
+		c.consumed = append(c.consumed, l.consumed(p, group)...)
 	}
-	return h
+	c.consumed = append(c.consumed, p.ofDeletedGroups...)
+	c.acked = slices.DeleteFunc(slices.Clone(p.acked), func(r offsetRange) bool { return r.txn.uncommitted() })
+	slices.SortFunc(c.acked, byOffset)
+	unjudged := func(r offsetRange) bool { return r.txn.failed() && r.txn.forgotten }
+	if slices.ContainsFunc(p.acked, unjudged) || slices.ContainsFunc(p.lost, func(x loss) bool { return unjudged(x.offsetRange) }) {
+		e.omitAborted()
+	}
+	c.lost = p.losses()
+	c.epochEnds = maps.Clone(p.epochEnds)
+	e.partitions[p.id.Partition] = c
 }
 
-func mix(h, next uint64) uint64 { return h*0x9e3779b97f4a7c15 + next }
+// add adds an attempt, with the present state of all that it refers to.
+func (e *evidence) add(a *attempt) {
+	number := a.partition.id.Partition
+	if e.partitions[number] == nil {
+		e.partitions[number] = &partitionEvidence{partitionLedger: *a.partition}
+	}
+	if strings.HasPrefix(a.partition.topic, nameless) && a.client.lastSuccess >= a.order {
+		a.doubtful = true // Its client may have learned the right id, and nobody knows of which topic.
+	}
+	resolved := &resolvedAttempt{attempt: a, partition: e.partitions[number], uncommitted: a.txn.uncommitted()}
+	resolved.hadLaterBatches = a.failure != nil && a.failure.following > 0
+	resolved.maybeCommitted = resolved.uncommitted && a.txn.unsure && !a.txn.ended
+	resolved.commit = a.txn.failedCommit()
+	resolved.abortedByProducer = resolved.uncommitted && a.txn.ended
+	resolved.eventTime = a.stream.disorder > 0
+	resolved.severalProducers = a.client.several
+	resolved.origin = a.conn.origin()
+	resolved.confirmed = a.numbering != nil && a.numbering.acknowledged > a.batch.BaseSequence
+	e.attempts = append(e.attempts, resolved)
+	resolved.partition.attempts = append(resolved.partition.attempts, resolved)
+	for i := 0; i < len(a.hashed) && e.texts < textsPromised; i++ {
+		if a.hashed[i].text != nil {
+			e.texts++
+		}
+	}
+}
+
+// hash identifies the key, value and headers of a record.
+func (e *evidence) hash(r *log.Record) uint64 { return hashRecord(e.seed, r) }
+
+// digestOf is [evidence.digest] for the batch of an attempt.
+func (e *evidence) digestOf(a *resolvedAttempt) uint64 {
+	a.decode(e.seed)
+	return a.digest
+}
 
 // digest identifies the records of a batch, however they are compressed.
 func (e *evidence) digest(b *log.Batch) (h uint64) {
@@ -144,21 +177,24 @@ func (p *partitionEvidence) storedAttempts() map[int64]*resolvedAttempt {
 }
 
 // read looks in the log for the attempts whose offsets are unknown. It calls other for each batch from a time on
-// that the journal does not have, with its producer if the ledger still knows that.
+// that is not recent, with its producer if the ledger still knows that.
 func (e *evidence) read(p *partitionEvidence, since time.Time, other func(*resolvedAttempt)) {
 	stored := p.storedAttempts()
 	sought := map[uint64][]*resolvedAttempt{} // by search key
 	for _, a := range p.attempts {
 		if a.offsetUnknown && a.first < 0 {
-			key := e.searchKey(&a.batch)
+			key := sequenceKey(&a.batch)
+			if !a.producer.Idempotent {
+				key = e.digestOf(a)
+			}
 			sought[key] = append(sought[key], a)
 		}
 	}
-	e.scan(p, since, func(b *log.Batch) {
+	e.scan(p, since, func(b *log.Batch) error {
 		a := stored[b.BaseOffset]
 		r := p.rangeAt(b.BaseOffset)
 		// An acknowledged batch belongs to a forgotten attempt, or to an earlier cluster, unless neither is possible.
-		unexplained := r == nil || (p.forgotAt.IsZero() && r.conn != nil)
+		unexplained := r == nil || (p.forgotAt.IsZero() && !r.producer.inherited())
 		// Several attempts of an idempotent producer can be one batch of the log.
 		mayBeSought := (a == nil && unexplained) || b.ProducerID >= 0
 		if len(sought) > 0 && mayBeSought {
@@ -166,27 +202,34 @@ func (e *evidence) read(p *partitionEvidence, since time.Time, other func(*resol
 		}
 		if a != nil {
 			a.uncommitted = a.uncommitted && !a.maybeCommitted // it was not aborted
-			return
 		}
-		a = &resolvedAttempt{attempt: attempt{batch: *b, epoch: b.LeaderEpoch, first: b.BaseOffset}, partition: p, foundInLog: true}
-		if r != nil && r.conn != nil {
-			a.producer = r.producer
-			a.conn = r.conn
-			a.arrivedAt = r.since
-			a.respondedAt = r.since
+		if a != nil && (!a.settled || a.uncommitted) {
+			return nil
 		}
-		other(a)
+		fromLog := &attempt{batch: *b, epoch: b.LeaderEpoch, first: b.BaseOffset}
+		if r != nil && !r.producer.inherited() {
+			fromLog.producer = r.sender()
+		}
+		other(&resolvedAttempt{attempt: fromLog, partition: p, foundInLog: true})
+		return nil
 	})
 }
 
-// scan calls fn for the batches of the log from a time on, and notes how much the log still shows.
-func (e *evidence) scan(p *partitionEvidence, since time.Time, fn func(*log.Batch)) {
-	each := func(b *log.Batch) error {
-		fn(b)
-		return nil
+// exists reports whether a partition has a log.
+func (e *evidence) exists(p *partitionEvidence) bool {
+	return e.logs != nil && !p.unknown && e.logs.Partitions(p.id.Topic) > 0
+}
+
+// scan calls fn for the batches of the log from a time on, until it returns [errFarEnough]. It notes how much the log still shows.
+func (e *evidence) scan(p *partitionEvidence, since time.Time, fn func(*log.Batch) error) {
+	if p.unknown && !e.outside {
+		return
 	}
-	deleted := e.logs.Partitions(p.id.Topic) == 0
-	if deleted || e.logs.Read(p.id, since, each) != nil {
+	err := errors.ErrUnsupported
+	if e.exists(p) {
+		err = e.logs.Read(p.id, since, fn)
+	}
+	if err != nil && !errors.Is(err, errFarEnough) {
 		p.readFrom = math.MaxInt64
 		return
 	}
@@ -201,13 +244,17 @@ func (e *evidence) searchKey(b *log.Batch) uint64 {
 	if b.ProducerID < 0 {
 		return e.digest(b)
 	}
+	return sequenceKey(b)
+}
+
+func sequenceKey(b *log.Batch) uint64 {
 	return mix(mix(uint64(b.ProducerID), uint64(b.ProducerEpoch)), uint64(b.BaseSequence))
 }
 
 // locate returns one of equal attempts that can be a batch of the log, and notes its position.
 func (e *evidence) locate(equal []*resolvedAttempt, b *log.Batch) (found *resolvedAttempt) {
 	for _, a := range equal {
-		if a.first >= 0 || !e.storedAs(&a.batch, b) {
+		if a.first >= 0 || !e.storedAs(a, b) {
 			continue
 		}
 		a.epoch = b.LeaderEpoch
@@ -222,7 +269,8 @@ func (e *evidence) locate(equal []*resolvedAttempt, b *log.Batch) (found *resolv
 }
 
 // storedAs reports whether a batch that was sent matches one in the log that has the same search key.
-func (e *evidence) storedAs(sent, stored *log.Batch) bool {
+func (e *evidence) storedAs(a *resolvedAttempt, stored *log.Batch) bool {
+	sent := &a.batch
 	if sent.ProducerID != stored.ProducerID || sent.ProducerEpoch != stored.ProducerEpoch {
 		return false
 	}
@@ -230,20 +278,19 @@ func (e *evidence) storedAs(sent, stored *log.Batch) bool {
 		return stored.LogAppendTime() || sent.BaseTimestamp == stored.BaseTimestamp
 	}
 	sameSequences := sent.BaseSequence == stored.BaseSequence && sent.NumRecords == stored.LastOffset+1
-	return sameSequences && e.hasOnlyRecordsOf(stored, sent)
+	return sameSequences && (sent.CRC == stored.CRC || e.hasOnlyRecordsOf(stored, a))
 }
 
 // hasOnlyRecordsOf reports whether each record that compaction has left in a stored batch was sent at its position.
-func (e *evidence) hasOnlyRecordsOf(stored, sent *log.Batch) bool {
+func (e *evidence) hasOnlyRecordsOf(stored *log.Batch, a *resolvedAttempt) bool {
 	left, _ := log.Records(*stored, maxDecodedBytes) // none, if they are too large
-	all, _ := log.Records(*sent, maxDecodedBytes)
+	a.decode(e.seed)
 	for _, r := range left {
-		i := r.Offset - stored.BaseOffset
-		if i < 0 || i >= int64(len(all)) {
-			return false
+		sent := a.find(r.Offset - stored.BaseOffset)
+		if sent == nil && a.settled {
+			continue
 		}
-		sameTime := stored.LogAppendTime() || r.Timestamp == all[i].Timestamp
-		if !sameTime || e.hash(&r) != e.hash(&all[i]) {
+		if sent == nil || e.hash(&r) != sent.hash || (!stored.LogAppendTime() && r.Timestamp != sent.timestampMs) {
 			return false
 		}
 	}
@@ -254,7 +301,7 @@ func (e *evidence) hasOnlyRecordsOf(stored, sent *log.Batch) bool {
 func (e *evidence) findFalseDuplicates(p *partitionEvidence) {
 	first := map[position]*resolvedAttempt{}
 	for _, a := range p.attempts {
-		if at := (position{a.epoch, a.first}); a.first >= 0 && !a.duplicate && first[at] == nil {
+		if at := (position{a.epoch, a.first}); a.producer.Idempotent && a.first >= 0 && !a.duplicate && first[at] == nil {
 			first[at] = a
 		}
 	}
@@ -265,42 +312,48 @@ func (e *evidence) findFalseDuplicates(p *partitionEvidence) {
 		}
 		sameSequence := f.producerEpoch() == a.producerEpoch() && f.batch.BaseSequence == a.batch.BaseSequence
 		if sameSequence && f.batch.CRC != a.batch.CRC {
-			a.falseDuplicate = e.digest(&f.batch) != e.digest(&a.batch)
+			a.falseDuplicate = e.digestOf(f) != e.digestOf(a)
+			a.sharedID = f.producer.ClientID != a.producer.ClientID
 		}
 	}
 }
 
-// rangeAt returns the acknowledged range with an offset, or nil.
-func (p *partitionEvidence) rangeAt(offset int64) *offsetRange {
-	i := sort.Search(len(p.acked), func(i int) bool { return p.acked[i].last >= offset })
-	if i == len(p.acked) || p.acked[i].first > offset {
-		return nil
+// findRetried marks the failed attempts of idempotent producers whose batch was acknowledged at another time, and is in the
+// log once. That is how most failures end, and it needs no decoding.
+func (p *partitionEvidence) findRetried() {
+	failed := map[batchName][]*resolvedAttempt{}
+	for _, a := range p.attempts {
+		if a.producer.Idempotent && a.errorCode != 0 && !a.retried && !a.storedAgain {
+			failed[a.batchName()] = append(failed[a.batchName()], a)
+		}
 	}
-	return &p.acked[i]
+	for _, acked := range p.attempts {
+		if len(failed) == 0 || acked.unconfirmed() || !acked.inLog(0) {
+			continue
+		}
+		for _, a := range failed[acked.batchName()] {
+			secondCopy := a.inLog(0) && a.first != acked.first
+			if a.batch.CRC == acked.batch.CRC && a.txn == acked.txn && !secondCopy {
+				a.retried = true
+			}
+		}
+	}
 }
 
-// contents returns the remembered records at some places, each once.
-func (p *partitionEvidence) contents(wanted func(epoch int32, first, last int64) bool) map[position]Record {
+// contents returns the records at some places whose texts are remembered, each once.
+func (e *evidence) contents(p *partitionEvidence, wanted func(epoch int32, first, last int64) bool) map[position]Record {
 	found := map[position]Record{}
 	for _, a := range p.attempts {
 		if a.first < 0 || a.falseDuplicate || !wanted(a.epoch, a.first, a.last()) {
 			continue
 		}
-		for i, r := range a.records() {
-			found[position{a.epoch, a.first + int64(i)}] = reportRecord(&r, a.first+int64(i))
+		a.decode(e.seed)
+		e.setTexts(slices.Collect(a.occurrences))
+		for o := range a.occurrences {
+			if o.text != nil {
+				found[position{a.epoch, o.offset()}] = o.text.record(o.offset(), o.timestampMs)
+			}
 		}
 	}
 	return found
-}
-
-// reportRecord copies a record for a report.
-func reportRecord(r *log.Record, offset int64) Record {
-	return Record{Offset: offset, Time: time.UnixMilli(r.Timestamp), Key: clip(r.Key), Value: clip(r.Value)}
-}
-
-func clip(b []byte) string {
-	if len(b) > shownBytes {
-		return string(b[:shownBytes]) + "…"
-	}
-	return string(b)
 }

@@ -173,7 +173,7 @@ func compare(x Expectation, topics []*evidence, outage Event) {
 	for r := range x.named {
 		t.awaited[t.hash(&r)]++
 	}
-	whole := true
+	whole := !topics[0].closed
 	surplus := int64(0)
 	for _, e := range topics {
 		surplus += t.surplus(e)
@@ -225,7 +225,7 @@ func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
 	whole = p.readFrom <= t.start.ends[p.id].offset || (p.forgotAt.IsZero() && !p.shared)
 	for _, a := range p.attempts {
 		t.producer = a.producer
-		if stored[a.first] == a && !a.uncommitted {
+		if stored[a.first] == a && !a.uncommitted && !a.settled {
 			t.see(a)
 		}
 	}

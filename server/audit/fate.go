@@ -3,13 +3,12 @@ package audit
 import (
 	"cmp"
 	"slices"
-	"time"
 )
 
 // copies returns the attempts that are in the log, by partition and offset.
 func (m *message) copies() (copies []occurrence) {
 	for _, o := range m.attempts {
-		if o.inLog(o.index) {
+		if o.isStored() {
 			copies = append(copies, o)
 		}
 	}
@@ -20,12 +19,28 @@ func (m *message) copies() (copies []occurrence) {
 	return slices.CompactFunc(copies, func(a, b occurrence) bool { return byPlace(a, b) == 0 })
 }
 
+// harmless reports whether the message was acknowledged at one offset, and has no other copy. Then that offset alone
+// decides its fate.
+func (m *message) harmless() bool {
+	i := slices.IndexFunc(m.attempts, func(o occurrence) bool { return !o.unconfirmed() })
+	if i < 0 {
+		return false
+	}
+	acked := m.attempts[i]
+	return !slices.ContainsFunc(m.attempts, func(o occurrence) bool {
+		elsewhere := (o.errorCode == 0 || o.isStored()) && !samePosition(o, acked)
+		mayBeElsewhere := o.offsetUnknown && !sameEpoch(o, acked)
+		return elsewhere || mayBeElsewhere || o.txn != acked.txn
+	})
+}
+
 // judge reports what has become of a message. A loss of acknowledged offsets is left to [evidence.losses].
 func (t *trace) judge(m *message) {
 	copies := m.copies()
-	// After the journal has overflowed, a copy of unknown origin may be a forgotten resend.
-	survived := len(copies) > 0 || (m.unattributed && t.overflowed)
-	acknowledged := t.countOnce(m, survived)
+	acknowledged := t.countOnce(m, copies)
+	if m.doubtful() && m.repeated && m.first().timestampMs != m.last().timestampMs {
+		copies = nil // The real resend may be among the forgotten records.
+	}
 	if len(copies) > 1 {
 		t.extraCopies += int64(len(copies) - 1)
 		t.duplicated(m, copies)
@@ -33,8 +48,10 @@ func (t *trace) judge(m *message) {
 	settled := acknowledged || (m.countsAsDelivered() && len(copies) > 0)
 	noOtherCopies := len(m.attempts) == 1 || m.first().producer.Idempotent
 	switch {
+	case m.doubtful():
+		t.report.omitRetries(t.name)
 	case settled && noOtherCopies:
-	case t.evidenceIncomplete(m):
+	case m.mayBeDeleted():
 		t.report.Omit("failed requests to "+t.name, "the log no longer shows, or does not show yet, what became of them")
 	case settled:
 	case len(copies) > 0:
@@ -48,7 +65,7 @@ func (t *trace) judge(m *message) {
 
 // countOnce lets a message count once, however often it was acknowledged, and not as lost if it has survived. It reports
 // whether it has acknowledged offsets.
-func (t *trace) countOnce(m *message, survived bool) (acknowledged bool) {
+func (t *trace) countOnce(m *message, copies []occurrence) (acknowledged bool) {
 	var counted occurrence
 	for _, o := range m.attempts {
 		hasOwnOffset := o.first >= 0 && !o.falseDuplicate && !o.offsetUnknown
@@ -56,7 +73,9 @@ func (t *trace) countOnce(m *message, survived bool) (acknowledged bool) {
 			continue
 		}
 		again := acknowledged && !samePosition(o, counted)
-		if (survived || again) && !o.inLog(o.index) {
+		// Among equal messages, only the timestamp shows that a copy is this record's own.
+		survived := slices.ContainsFunc(copies, func(c occurrence) bool { return !m.repeated || c.timestampMs == o.timestampMs })
+		if (survived || again) && !o.isStored() {
 			o.partition.countedElsewhere[position{o.epoch, o.offset()}] = true
 		}
 		if again {
@@ -72,25 +91,15 @@ func samePosition(a, b occurrence) bool {
 	return a.partition == b.partition && a.epoch == b.epoch && a.offset() == b.offset()
 }
 
-// evidenceIncomplete reports whether a copy or a resend of the message may be missing in the evidence.
-func (t *trace) evidenceIncomplete(m *message) bool {
-	mayBeDeleted := func(o occurrence) bool { return o.logEnd < o.partition.readFrom }
-	for _, o := range m.attempts {
-		notFound := o.offsetUnknown && o.first < 0
-		if notFound && mayBeDeleted(o) {
-			return true
-		}
-	}
-	last := m.last()
-	laterForgotten := !last.partition.forgotAt.Before(last.arrivedAt)
-	if m.countsAsDelivered() || !laterForgotten {
-		return false
-	}
-	return m.unattributed || t.overflowed || mayBeDeleted(last)
+// mayBeDeleted reports whether the message may have had a copy that the log does not show.
+func (m *message) mayBeDeleted() bool {
+	return slices.ContainsFunc(m.attempts, func(o occurrence) bool {
+		return o.offsetUnknown && o.first < 0 && o.logEnd < o.partition.readFrom
+	})
 }
 
 func (t *trace) duplicated(m *message, copies []occurrence) {
-	o := m.attempts[slices.IndexFunc(m.attempts, func(o occurrence) bool { return o.inLog(o.index) })]
+	o := m.attempts[slices.IndexFunc(m.attempts, occurrence.isStored)]
 	cause := o.resendReason() + ", and was sent again though its records were stored"
 	if o.producer.Idempotent {
 		cause = o.resendReason() + ", and was sent again with another producer epoch or sequence number"
@@ -102,23 +111,31 @@ func (t *trace) duplicated(m *message, copies []occurrence) {
 // number has shown it that a copy is stored.
 func (t *trace) unknownStored(m *message, copies []occurrence) {
 	confirmed := func(o occurrence) bool {
-		return o.producer.Idempotent && t.confirmed[o.producerEpoch()] > o.batch.BaseSequence
+		// Its own offsets are acknowledged if a forgotten attempt has succeeded.
+		acknowledged := o.partition.rangeAt(o.first) != nil && !o.partition.forgotAt.IsZero()
+		return o.producer.Idempotent && (o.confirmed || acknowledged || t.confirmed[o.producerEpoch()] > o.batch.BaseSequence)
 	}
 	if o := copies[0]; !slices.ContainsFunc(copies, confirmed) {
 		t.find(UnknownStored, m, o, o.resendReason()+", but its records were stored", m.againstUnknown(), o)
 	}
 }
 
+const notTold = ", and a producer with acks=0 is not told so"
+
 // neverStored reports a message that its producer counts as delivered, though it has no offset of its own.
 func (t *trace) neverStored(m *message) {
 	o := m.attempts[slices.IndexFunc(m.attempts, occurrence.countsAsDelivered)]
 	switch {
+	case o.falseDuplicate && o.sharedID:
+		t.report.count(o, 1)
+		t.find(Lost, m, o, "another client had used the same producer id and sequence numbers, so the broker took the records "+
+			"for a resend, as Kafka does", phrase("a new producer when the cluster is replaced"))
 	case o.falseDuplicate:
 		t.report.count(o, 1)
 		t.find(Lost, m, o, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
 			"for a resend, as Kafka does: this is a defect of the client", o.producer.againstReusedSequences())
 	case o.producer.Acks == 0:
-		t.find(Lost, m, o, o.failureText+", and a producer with acks=0 is not told so", o.partition.settings.replicated(o.producer))
+		t.find(Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
 	case o.offsetUnknown:
 		t.find(Lost, m, o, "a broker acknowledged the records while leaders changed", o.partition.settings.replicated(o.producer))
 	} // or else a fault has answered without the work, as the user asked
@@ -148,6 +165,6 @@ func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix reme
 			}
 		}
 	}
-	f.All = []Record{{Offset: f.First, Time: time.UnixMilli(o.timestampMs), Key: m.Key, Value: m.Value}}
+	f.All = t.report.named(m.text(), f.First, o.timestampMs)
 	t.report.add(f, o.events...)
 }

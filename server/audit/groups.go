@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -129,26 +128,24 @@ type consumed struct {
 	spans []span
 }
 
-// consumed returns the findings about a partition's groups. The caller holds the ledger's lock.
-func (l *Ledger) consumed(p *partitionLedger) (all []consumed) {
-	for _, id := range slices.Sorted(maps.Keys(p.groups)) {
-		g := p.groups[id]
-		if g.latest.at.IsZero() {
-			continue
-		}
-		f := Finding{Topic: p.topic, Partition: p.id.Partition, Group: id, Time: g.latest.at}
-		if again := g.redelivered(); len(again) > 0 && !p.sharesClient(g) {
-			f.Kind = Redelivered
-			f.Cause = "a member read again from the last committed offset, as after a rebalance or a crash"
-			all = append(all, consumed{f, again})
-		}
-		spans := g.spans()
-		for _, gap := range p.unread(spans, max(g.from, p.forgotReads), g.latest.offset) {
-			f := f
-			fix := p.skipped(&f, g, gap, spans)
-			f.setRemedy(fix.in(l.libraries[g.latest.clientID]))
-			all = append(all, consumed{f, []span{gap}})
-		}
+// consumed returns the findings about a group in a partition. The caller holds the ledger's lock.
+func (l *Ledger) consumed(p *partitionLedger, group string) (all []consumed) {
+	g := p.groups[group]
+	if g.latest.at.IsZero() {
+		return nil
+	}
+	f := Finding{Topic: p.topic, Partition: p.id.Partition, Group: group, Time: g.latest.at}
+	if again := g.redelivered(); len(again) > 0 && !p.sharesClient(g) {
+		f.Kind = Redelivered
+		f.Cause = "a member read again from the last committed offset, as after a rebalance or a crash"
+		all = append(all, consumed{f, again})
+	}
+	spans := g.spans()
+	for _, gap := range p.unread(spans, max(g.from, p.forgotReads), g.latest.offset) {
+		f := f
+		fix := p.skipped(&f, g, gap, spans)
+		f.setRemedy(fix.in(l.libraries[g.latest.clientID].library))
+		all = append(all, consumed{f, []span{gap}})
 	}
 	return all
 }
@@ -240,7 +237,7 @@ func (e *evidence) groups(p *partitionEvidence) {
 		wanted := func(epoch int32, first, last int64) bool {
 			return first < p.epochEnd(epoch) && slices.ContainsFunc(c.spans, func(s span) bool { return s.from <= last && first < s.to })
 		}
-		for at, r := range p.contents(wanted) {
+		for at, r := range e.contents(p, wanted) {
 			if wanted(at.epoch, at.offset, at.offset) {
 				c.All = append(c.All, r)
 			}

@@ -6,73 +6,100 @@ import (
 	"time"
 )
 
-// journal has the latest attempts, and those older ones that a report may need. The logs have the rest.
+// journal has the attempts that a report may need, in the order of their responses. Recent ones have their batches.
+// The others have been settled (settle.go), and have only the hashes of those records that can still matter.
 type journal struct {
-	recent, kept           []*attempt
-	recentBytes, keptBytes int
-	count                  int64
-	overflowed             bool // a failed attempt was forgotten
+	attempts    []*attempt
+	count       int64
+	recentBytes int
+	// keptBytes and textBytes are those of the latest settlement.
+	keptBytes, textBytes int
+	// crowded is set if even new streams have no room for findings.
+	crowded bool
 }
 
 func (j *journal) add(a *attempt) {
 	j.count++
 	a.order = j.count
-	j.recent = append(j.recent, a)
-	j.recentBytes += a.size()
-	for j.recentBytes > recentBytes && len(j.recent) > 1 {
-		oldest := j.recent[0]
-		j.recent[0] = nil // so that it can be collected
-		j.recent = j.recent[1:]
-		j.recentBytes -= oldest.size()
-		j.retire(oldest)
+	j.attempts = append(j.attempts, a)
+	j.recentBytes += a.recentSize()
+}
+
+// reopen makes a settled attempt recent again.
+func (j *journal) reopen(a *attempt, raw []byte) {
+	a.settled = false
+	a.watched = false
+	a.doubtful = a.doubtful || a.mayBeResend
+	a.unwatched = a.txn.uncommitted()
+	a.hashed = nil
+	a.batch.Raw = raw
+	j.recentBytes += a.recentSize()
+	byOrder := func(other *attempt, order int64) int { return int(other.order - order) }
+	if i, found := slices.BinarySearchFunc(j.attempts, a.order, byOrder); !found {
+		j.attempts = slices.Insert(j.attempts, i, a)
 	}
 }
 
-// retire keeps an attempt that is no longer recent, or forgets it. Half of the room is reserved for
-// failures and losses.
-func (j *journal) retire(a *attempt) {
-	lost := a.first >= 0 && a.last() >= a.partition.epochEnd(a.epoch)
-	failed := a.errorCode != 0 || a.txn.failed() || lost
-	keep := (failed && j.keptBytes < keptBytes) || (a.needsTracing() && j.keptBytes < keptBytes/2)
-	a.forgotten = !keep
-	if a.forgotten {
-		a.partition.forgotAt = a.respondedAt
-		j.overflowed = j.overflowed || failed
-		if a.txn != nil {
-			a.txn.forgotten = true
+// recent yields the attempts that have their batches, the oldest first.
+func (j *journal) recent(yield func(*attempt) bool) {
+	for _, a := range j.attempts {
+		if !a.settled && !yield(a) {
+			return
 		}
-		return
 	}
-	a.batch.Raw = slices.Clone(a.batch.Raw) // without the rest of its request
-	j.kept = append(j.kept, a)
-	j.keptBytes += a.size()
 }
 
 // all returns the attempts, the newest first.
-func (j *journal) all() iter.Seq[*attempt] {
-	return func(yield func(*attempt) bool) {
-		for _, attempts := range [][]*attempt{j.recent, j.kept} {
-			for _, a := range slices.Backward(attempts) {
-				if !yield(a) {
-					return
-				}
-			}
-		}
-	}
-}
+func (j *journal) all() iter.Seq[*attempt] { return j.since(time.Time{}) }
 
-// maxResendable bounds how many attempts one disruption can mark, and so the time that marking takes.
-const maxResendable = 1 << 10
-
-// latest returns the attempts that have ended within some time, the newest first.
-func (j *journal) latest(within time.Duration) iter.Seq[*attempt] {
+// since returns the attempts that have ended at or after some time, the newest first.
+func (j *journal) since(from time.Time) iter.Seq[*attempt] {
 	return func(yield func(*attempt) bool) {
-		since := time.Now().Add(-within)
-		newest := j.recent[max(0, len(j.recent)-maxResendable):]
-		for _, a := range slices.Backward(newest) {
-			if a.respondedAt.Before(since) || !yield(a) {
+		for _, a := range slices.Backward(j.attempts) {
+			if a.respondedAt.Before(from) || !yield(a) {
 				return
 			}
 		}
 	}
+}
+
+// interval is a time whose attempts have been marked.
+type interval struct{ from, to time.Time }
+
+// extend lets the interval cover the time from some moment until now. It returns the time from which on attempts may not
+// be marked yet. So a storm of failures visits each attempt about once.
+func (i *interval) extend(from time.Time) (unmarked time.Time) {
+	unmarked = i.to
+	if from.Before(i.from) || from.After(i.to) {
+		i.from = from
+		unmarked = from
+	}
+	i.to = time.Now()
+	return unmarked
+}
+
+// surplus returns the attempts that must go so that the sizes of the others fit into some room. These are the oldest
+// ones. But a stream keeps its share of the room for [watchedFor], so that a busy one does not push out a quiet one.
+func (j *journal) surplus(room int, size func(*attempt) int) (surplus []*attempt) {
+	used := map[*stream]int{}
+	total := 0
+	for _, a := range j.attempts {
+		if n := size(a); n > 0 {
+			used[a.stream] += n
+			total += n
+		}
+	}
+	stale := time.Now().Add(-watchedFor)
+	for _, a := range j.attempts {
+		if total <= room {
+			break
+		}
+		n := size(a)
+		if n > 0 && (a.respondedAt.Before(stale) || used[a.stream] > room/len(used)) {
+			surplus = append(surplus, a)
+			used[a.stream] -= n
+			total -= n
+		}
+	}
+	return surplus
 }

@@ -1,9 +1,7 @@
 package audit
 
 import (
-	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/minikafka/minikafka/log"
@@ -54,6 +52,7 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 	nodes := maps.Clone(l.nodes)
 	outage := l.lastOutage
 	disk := l.disk
+	closed := maps.Clone(l.closedTopics)
 	l.mu.Unlock()
 
 	named := map[string][]*evidence{}
@@ -62,44 +61,47 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 		for _, p := range e.partitions {
 			e.inspect(p, nodes[p.leader.Broker], l.powerCut(p.id))
 		}
-		e.trace()
-		e.unreadable()
-		e.aborted()
-		for _, p := range e.partitions {
-			e.losses(p, disk)
-			e.groups(p)
-		}
+		e.judge(disk)
 	}
 	d.breaches = append(d.breaches, l.promises(logs)...)
 	l.compareReplicas(logs, d)
 	l.blame(logs, d)
 	maps.Copy(sums, byTopic(expected))
 	for name, x := range sums {
-		compare(x, append([]*evidence{{report: d, seed: l.seed}}, named[name]...), outage)
+		compare(x, append([]*evidence{{report: d, seed: l.seed, closed: closed[name]}}, named[name]...), outage)
 	}
 	return d.finish()
 }
 
+// judge adds the findings about a topic's producers and consumers to the report.
+func (e *evidence) judge(disk diskFailure) {
+	e.trace()
+	e.unreadable()
+	e.aborted()
+	for _, p := range e.partitions {
+		e.losses(p, disk)
+	}
+	for _, p := range e.partitions {
+		e.groups(p)
+	}
+}
+
 // draft begins a report. The caller holds mu.
 func (l *Ledger) draft() *draft {
-	d := &draft{
-		Report: &Report{From: l.from, To: time.Now(), Findings: []Finding{}, Timeline: l.timeline.since(0)},
-		index:  map[findingKey]int{}, blamed: map[int64]Event{},
+	d := l.settled.clone()
+	d.From = l.from
+	d.To = time.Now()
+	d.Timeline = l.timeline.since(0)
+	d.textRoom = 2 * l.bounds.textBytes
+	for from, n := range l.totals {
+		d.totals[from] += n
 	}
-	d.totals = maps.Clone(l.totals)
-	d.expected = map[string]int64{}
-	d.breaches = slices.Clone(l.breaches)
+	d.breaches = append(d.breaches, l.breaches...)
 	for _, f := range l.violations {
 		d.add(f)
 	}
-	if l.journal.overflowed {
-		d.Omit("some failed requests", fmt.Sprintf("only %d MiB of them are remembered", keptBytes>>20))
-	}
 	if l.disk.text != "" {
 		d.Omit("a failed disk", l.disk.text+", so it may have lost acknowledged records")
-	}
-	if l.merged {
-		d.note("Many producers have written to one partition in turn: old records are not told apart by producer.")
 	}
 	for _, p := range l.partitions {
 		if p.forgotReads > 0 && len(p.groups) > 0 {

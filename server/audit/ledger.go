@@ -20,15 +20,20 @@ type Ledger struct {
 	// been unclean without its knowledge, and it does not look for bugs of the brokers.
 	Outside bool
 
+	bounds       bounds
 	interference interference.Record // has its own lock
 
-	mu         sync.Mutex // guards the following
-	from       time.Time
-	seed       maphash.Seed
-	partitions map[log.PartitionID]*partitionLedger
-	topics     map[string]log.TopicID // the newest of each name
-	nodes      map[int32]outage
-	lastOutage Event // the last broker that went down
+	mu           sync.Mutex // guards the following
+	from         time.Time
+	seed         maphash.Seed
+	partitions   map[log.PartitionID]*partitionLedger
+	topics       map[string]log.TopicID // the newest of each name
+	byTopic      map[log.TopicID][]*partitionLedger
+	unknown      int             // how many of the partitions do not exist
+	deleted      []log.TopicID   // the oldest first
+	closedTopics map[string]bool // the names of deleted topics whose records are forgotten
+	nodes        map[int32]outage
+	lastOutage   Event // the last broker that went down
 	// inherited are the log ends with which partitions began, also those of internal topics. They are above 0 if
 	// an earlier cluster has written to the data directory.
 	inherited map[log.PartitionID]int64
@@ -39,15 +44,18 @@ type Ledger struct {
 	totals       totals
 	journal      journal
 	conns        map[connectionKey]*connection
-	clients      map[string]*client // by client id
-	libraries    map[string]string  // by client id
+	clients      map[string]*client  // by client id
+	libraries    map[string]greeting // by client id
+	clientsInUse int                 // when they were last pruned
 	expected     []Expectation
 	floors       map[string]map[log.PartitionID]floor // by group
 	timeline     eventQueue
 	violations   []Finding // that others have found
 	breaches     []breach  // in responses to consumers
 	disk         diskFailure
-	merged       bool // ranges of several producers
+	streams      map[string]map[string]*stream // by topic and client id
+	// settled has the findings and notes whose evidence is gone. Each report begins with them.
+	settled *draft
 }
 
 // outage is how a broker was last taken out of service.
@@ -65,8 +73,10 @@ func NewLedger() *Ledger {
 		partitions: map[log.PartitionID]*partitionLedger{}, topics: map[string]log.TopicID{}, nodes: map[int32]outage{},
 		producers: map[Producer]*Producer{}, floors: map[string]map[log.PartitionID]floor{},
 		transactions: map[producerEpoch]*transaction{}, owners: map[string]*owner{},
-		totals: totals{}, conns: map[connectionKey]*connection{}, libraries: map[string]string{},
+		totals: totals{}, conns: map[connectionKey]*connection{}, libraries: map[string]greeting{},
 		inherited: map[log.PartitionID]int64{}, clients: map[string]*client{},
+		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]bool{}, streams: map[string]map[string]*stream{},
+		bounds: defaultBounds, settled: newDraft(),
 	}
 }
 
@@ -87,6 +97,7 @@ type Exchange struct {
 	Appends []Append
 
 	attempts []*attempt
+	batches  [][]byte // of the attempts, which the journal may drop before [Ledger.Unsent]
 }
 
 // Append is what became of a batch of a Produce request.
@@ -105,7 +116,8 @@ type Append struct {
 // Watches reports whether the ledger has to know of requests with this key.
 func Watches(key kmsg.Key) bool {
 	switch key {
-	case kmsg.Produce, kmsg.Fetch, kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.EndTxn, kmsg.OffsetFetch, kmsg.InitProducerID:
+	case kmsg.Produce, kmsg.Fetch, kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.EndTxn, kmsg.OffsetFetch, kmsg.InitProducerID,
+		kmsg.DeleteGroups, kmsg.DeleteTopics:
 		return true
 	default:
 		return false
@@ -135,6 +147,10 @@ func (l *Ledger) Answer(x *Exchange) {
 		l.committed(x, q)
 	case *kmsg.TxnOffsetCommitRequest:
 		l.committedInTransaction(x, q)
+	case *kmsg.DeleteGroupsRequest:
+		l.groupsDeleted(x)
+	case *kmsg.DeleteTopicsRequest:
+		l.topicsDeleted(x)
 	}
 }
 
@@ -145,9 +161,9 @@ func (l *Ledger) Unsent(x *Exchange) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, a := range x.attempts {
-		if a.errorCode == 0 && a.producer.Acks != 0 {
-			l.retract(a)
+	for i, a := range x.attempts {
+		if a.errorCode == 0 && a.producer.Acks != 0 && l.partitions[a.partition.id] == a.partition {
+			l.retract(a, x.batches[i])
 		}
 	}
 }
@@ -293,21 +309,11 @@ func (l *Ledger) Break(what string) {
 	l.violations = append(l.violations, Finding{Kind: BrokenPromise, First: -1, Last: -1, Cause: "in " + what, Time: time.Now()})
 }
 
-func (l *Ledger) partition(topic string, id log.PartitionID) *partitionLedger {
-	p := l.partitions[id]
-	if p == nil {
-		p = &partitionLedger{topic: topic, id: id, leader: Leadership{Broker: -1, Epoch: -1}, shared: l.Outside}
-		l.partitions[id] = p
-		l.topics[topic] = id.Topic
-	}
-	return p
-}
-
 // producer returns the one value that describes a producer.
 func (l *Ledger) producer(d Producer) *Producer {
 	p := l.producers[d]
 	if p == nil {
-		if len(l.producers) >= producersKept {
+		if len(l.producers) >= l.bounds.producers {
 			clear(l.producers) // those in use live on
 		}
 		p = new(d)
@@ -315,20 +321,3 @@ func (l *Ledger) producer(d Producer) *Producer {
 	}
 	return p
 }
-
-// What the ledger remembers at most.
-const (
-	producersKept   = 1 << 14
-	totalsKept      = 1 << 16  // of a producer in a topic
-	rangesKept      = 1 << 12  // of acknowledged offsets, for each partition
-	recentBytes     = 16 << 20 // of the latest batches
-	keptBytes       = 64 << 20 // of older ones that failed or need tracing
-	readersKept     = 1 << 8   // for each partition
-	occurrencesKept = 1 << 22  // for each topic, while a report is made
-	untracedKept    = 1 << 18
-	eventsKept      = 1 << 12
-	spansKept       = 1 << 10 // of offsets sent to a consumer, for each partition
-	recordsShown    = 5       // of each finding
-	shownBytes      = 200     // of each key and value
-	maxDecodedBytes = 64 << 20
-)

@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -73,6 +74,12 @@ func recognise(text string) (found string) {
 	return found
 }
 
+// greeting is the library that a client has named, and when it last did.
+type greeting struct {
+	library string
+	at      time.Time
+}
+
 // Greeted records how a client has introduced itself.
 func (l *Ledger) Greeted(clientID string, q *kmsg.ApiVersionsRequest) {
 	name := recognise(cmp.Or(q.ClientSoftwareName, clientID))
@@ -88,8 +95,6 @@ func (l *Ledger) Greeted(clientID string, q *kmsg.ApiVersionsRequest) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.libraries) >= producersKept {
-		clear(l.libraries)
-	}
-	l.libraries[clientID] = name
+	l.pruneClients()
+	l.libraries[clientID] = greeting{name, time.Now()}
 }

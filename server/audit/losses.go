@@ -1,9 +1,7 @@
 package audit
 
 import (
-	"fmt"
 	"slices"
-	"sort"
 	"time"
 )
 
@@ -50,7 +48,7 @@ func (p *partitionEvidence) bestReplicaEnd(epoch int32, stopped bool) (reach int
 // inspect judges a partition that has no leader by its replicas. down is how its last leader has ended.
 func (e *evidence) inspect(p *partitionEvidence, down outage, powerCut time.Time) {
 	files, ok := e.logs.(Files)
-	if !ok || len(p.acked)+len(p.attempts) == 0 || e.logs.Partitions(p.id.Topic) == 0 {
+	if !ok || len(p.acked)+len(p.attempts) == 0 || !e.exists(p) {
 		return
 	}
 	copies, err := files.Copies(p.id)
@@ -78,19 +76,24 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 		return
 	}
 	slices.SortFunc(lost, func(a, b loss) int { return byOffset(a.offsetRange, b.offsetRange) })
-	contents := p.contents(func(epoch int32, first, last int64) bool {
-		i := sort.Search(len(lost), func(i int) bool {
-			return lost[i].epoch > epoch || (lost[i].epoch == epoch && lost[i].last >= first)
-		})
-		return i < len(lost) && lost[i].epoch == epoch && lost[i].first <= last
+	from := map[int32]int64{} // A log loses the end of an epoch.
+	for _, x := range slices.Backward(lost) {
+		from[x.epoch] = x.first
+	}
+	contents := e.contents(p, func(epoch int32, _, last int64) bool {
+		first, hasLosses := from[epoch]
+		return hasLosses && last >= first
 	})
 	for _, x := range lost {
 		f := p.finding(&x, contents)
 		if f.Count <= 0 {
 			continue
 		}
-		if int64(len(f.All)) < f.Count && !p.forgotAt.IsZero() {
-			e.report.note(fmt.Sprintf("The keys and values of some records are not known: only those of the last %d MiB are remembered.", recentBytes>>20))
+		if int64(len(f.All)) < f.Count && !x.producer.inherited() {
+			e.report.noteUnnamed()
+		}
+		if x.mixed {
+			e.report.note("Many producers have written to one partition in turn: old records are not told apart by producer.")
 		}
 		if f.Kind == Unavailable || disk.explains(&f, &x) || x.cause.explains(&f, &x.offsetRange, p.settings) {
 			e.report.add(f, x.cause.events...)
@@ -105,10 +108,12 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 func (p *partitionEvidence) finding(x *loss, contents map[position]Record) Finding {
 	f := Finding{
 		Kind: x.kind, Topic: p.topic, Partition: p.id.Partition, First: -1, Count: x.count,
-		Producer: x.producer, Cause: x.cause.text, Time: x.cause.at,
+		Producer: x.sender(), Cause: x.cause.text, Time: x.cause.at,
 	}
-	hasGaps := x.count <= x.last-x.first // Then a remembered record may not be one of the lost ones.
 	for at := (position{x.epoch, x.first}); at.offset <= x.last; at.offset++ {
+		if !x.hasOffset(at.offset) {
+			continue
+		}
 		if p.countedElsewhere[at] {
 			f.Count--
 			continue
@@ -117,7 +122,7 @@ func (p *partitionEvidence) finding(x *loss, contents map[position]Record) Findi
 		if f.First < 0 {
 			f.First = at.offset
 		}
-		if r, known := contents[at]; known && !hasGaps {
+		if r, known := contents[at]; known {
 			f.All = append(f.All, r)
 		}
 	}

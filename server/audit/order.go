@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-
-	"github.com/minikafka/minikafka/log"
 )
 
 // producers tells apart the producers of a client id, by grouping their connections (union-find).
@@ -26,8 +24,7 @@ func (p producers) join(a, b *connection) {
 	}
 }
 
-// producers joins the connections that have a message or a producer id in common. It also joins one that was left
-// without a response with the next one that its client id opened to the same broker.
+// producers joins the connections that have a message or a producer id in common. It also joins those that replace each other.
 func (t *trace) producers(messages []*message) producers {
 	p := producers{}
 	for _, m := range messages {
@@ -37,27 +34,45 @@ func (t *trace) producers(messages []*message) producers {
 			}
 		}
 	}
-	ids := map[int64]*connection{}          // the first connection of each producer id
-	left := map[connectionKey]*connection{} // those with an unanswered request, by broker and client id
-	known := map[*connection]bool{}
-	arrivalOrder := func(a, b *resolvedAttempt) int { return a.arrivedAt.Compare(b.arrivedAt) }
-	for _, a := range slices.SortedStableFunc(slices.Values(t.attempts), arrivalOrder) {
+	ids := map[int64]*connection{} // the first connection of each producer id
+	for _, a := range t.attempts {
+		p.join(a.origin, a.conn)
+		p.join(cmp.Or(a.peer, a.conn), a.conn)
 		if a.producer.Idempotent {
 			ids[a.producer.ID] = cmp.Or(ids[a.producer.ID], a.conn)
 			p.join(ids[a.producer.ID], a.conn)
-			continue
-		}
-		client := connectionKey{a.conn.broker, a.producer.ClientID}
-		if !known[a.conn] && left[client] != nil {
-			p.join(left[client], a.conn)
-			delete(left, client)
-		}
-		known[a.conn] = true
-		if a.errorCode == noResponse {
-			left[client] = a.conn
 		}
 	}
 	return p
+}
+
+// noteLeft notes if an attempt got no response. The next connection that its client id opens to the same broker
+// then replaces its own, unless several producers have that id.
+func (l *Ledger) noteLeft(a *attempt) {
+	if a.errorCode != noResponse || a.producer.Idempotent || a.client.several {
+		return
+	}
+	var next *connection // It may have been opened while the broker held the request.
+	for other := range l.journal.since(a.arrivedAt) {
+		if k := other.conn; other.client == a.client && k != a.conn && k.broker == a.conn.broker && k.began.After(a.arrivedAt) {
+			next = k
+		}
+	}
+	switch {
+	case next == nil:
+		a.client.left[a.conn.broker] = a.conn
+	case next.replaces == nil && a.conn.origin() != next:
+		next.replaces = a.conn
+	}
+}
+
+// origin returns the first of the connections that have replaced each other. The caller holds the ledger's lock.
+func (c *connection) origin() *connection {
+	if c.replaces == nil {
+		return c
+	}
+	c.replaces = c.replaces.origin()
+	return c.replaces
 }
 
 // writer is a connection that writes to a partition.
@@ -66,25 +81,31 @@ type writer struct {
 	*partitionEvidence
 }
 
-// checkTimestamps notes if a client's timestamps go back: within a batch, or in a tenth of the batches that are no resends.
-func (t *trace) checkTimestamps(a *resolvedAttempt, records []log.Record) {
-	if a.order == 0 || len(records) == 0 {
-		return // from the log
-	}
-	w := writer{a.conn, a.partition}
-	first := records[0].Timestamp
-	ascending := slices.IsSortedFunc(records, func(a, b log.Record) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+// noteOrder notes if a client's timestamps go back in a tenth of the batches that are no resends. It also notes if an
+// older connection is still at work beside a newer one to the same broker, which shows that they have different producers.
+func (a *attempt) noteOrder() {
+	first := a.batch.BaseTimestamp
 	switch {
-	case !a.isSendTime(first) || !ascending:
-		t.eventTime[a.producer.ClientID] = math.MaxInt32
+	case a.batch.Magic < 2: // It has no valid header.
+	case !a.isSendTime(first):
+		a.stream.noteEventTime()
 	case a.mayBeResend: // A resend may be older than the batch before it.
-	case first < t.lastTimestamps[w]:
-		t.eventTime[a.producer.ClientID] += 10
+	case first < a.conn.timestamps[a.partition]:
+		a.stream.disorder += 10
 	default:
-		t.eventTime[a.producer.ClientID]--
+		a.stream.disorder--
 	}
-	t.lastTimestamps[w] = records[len(records)-1].Timestamp
+	a.conn.timestamps[a.partition] = a.batch.MaxTimestamp
+	if r := a.client.routes[a.partition]; a.errorCode == 0 && a.producer.Acks != 0 && !a.mayBeResend {
+		if other := r.acknowledged; other != nil && other.broker == a.conn.broker && other.number > a.conn.number {
+			a.client.several = true
+		}
+		r.acknowledged = a.conn
+	}
 }
+
+// noteEventTime notes that the application chooses the timestamps.
+func (s *stream) noteEventTime() { s.disorder = math.MaxInt32 }
 
 // entry is the first copy of a message in the log.
 type entry struct {
@@ -93,40 +114,90 @@ type entry struct {
 	seen   occurrence // the attempt that a broker has read first
 }
 
-// judgeOrder reports the messages that are in the log after one that their producer sent later.
-func (t *trace) judgeOrder(messages []*message) {
-	var entries []entry
+// untracedEntry returns the entry of a record that was sent once.
+func untracedEntry(o occurrence) entry { return entry{&message{attempts: []occurrence{o}}, o, o} }
+
+// ordering is the result of comparing the order of the log with the order of sending.
+type ordering struct {
+	overtaken []overtaking
+	fronts    map[writer]*front
+}
+
+// overtaking is a message that is in the log after one that its producer sent later.
+type overtaking struct{ late, ahead entry }
+
+// front has those entries of a writer that were sent last: by their timestamps, and by their arrival.
+type front struct{ newest, latest entry }
+
+// entries returns those of the messages and of the untraced batches, by offset.
+func (t *trace) entries(messages []*message) []entry {
+	entries := make([]entry, 0, len(messages)+len(t.untraced))
 	for _, m := range messages {
-		if copies := m.copies(); len(copies) > 0 {
+		if copies := m.copies(); len(copies) > 0 && !m.beginningForgotten() && !m.doubtful() {
 			entries = append(entries, entry{m, copies[0], slices.MinFunc(m.attempts, byArrival)})
 		}
 	}
-	for i, o := range t.untraced {
-		entries = append(entries, entry{&message{attempts: t.untraced[i : i+1]}, o, o})
+	for _, o := range t.untraced {
+		if !o.doubtful {
+			entries = append(entries, untracedEntry(o))
+		}
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.stored.offset(), b.stored.offset()) })
-	// Of the entries so far, those that were sent last: by their timestamps, and by their arrival.
-	type front struct{ newest, latest entry }
-	fronts := map[writer]*front{}
-	producers := t.producers(messages)
+	return entries
+}
+
+// order compares the entries of each producer. producerOf returns the same connection for all those of a producer.
+func (t *trace) order(entries []entry, producerOf func(*connection) *connection) ordering {
+	order := ordering{fronts: map[writer]*front{}}
+	compared := map[*resolvedAttempt]bool{} // the batches whose untraced records are done
 	for _, e := range entries {
-		w := writer{producers.of(e.stored.conn), e.stored.partition}
-		f := fronts[w]
-		if f == nil {
-			fronts[w] = &front{e, e}
+		w := writer{producerOf(e.stored.conn), e.stored.partition}
+		if order.fronts[w] == nil {
+			order.fronts[w] = &front{e, e}
+			compared[e.stored.resolvedAttempt] = true
 			continue
 		}
+		f := order.fronts[w]
 		// Equal messages cannot be told apart, so their order is unknown. So is that of messages far from
 		// a failure, because an application's timestamps can go back.
 		identifiable := e.payload != nil && !e.repeated && slices.ContainsFunc(e.attempts, occurrence.nearFailure)
-		if identifiable && (t.sentBefore(e, f.newest) || t.sentBefore(e, f.latest)) {
-			t.reordered(e)
+		if identifiable {
+			t.compareWithFront(&order, e, f)
+		}
+		if a := e.stored.resolvedAttempt; !compared[a] && a.nearFailure() {
+			compared[a] = true
+			t.compareUntraced(&order, a, f)
 		}
 		if bySending(e.first(), f.newest.first()) > 0 {
 			f.newest = e
 		}
 		if byArrival(e.seen, f.latest.seen) > 0 {
 			f.latest = e
+		}
+	}
+	return order
+}
+
+// compareWithFront notes and reports whether an entry has been overtaken.
+func (t *trace) compareWithFront(order *ordering, e entry, f *front) bool {
+	for _, ahead := range []entry{f.newest, f.latest} {
+		if t.sentBefore(e, ahead) {
+			order.overtaken = append(order.overtaken, overtaking{e, ahead})
+			return true
+		}
+	}
+	return false
+}
+
+// compareUntraced compares the untraced records of a batch. Their timestamps rise, so only the first ones can be late.
+func (t *trace) compareUntraced(order *ordering, a *resolvedAttempt, f *front) {
+	for o := range a.occurrences {
+		if o.timestampMs >= f.newest.first().timestampMs {
+			return
+		}
+		untraced := t.byHash[o.hash] == nil && t.isFresh(o) && !o.known(isResend|isRepeated)
+		if untraced && !t.compareWithFront(order, untracedEntry(o), f) {
+			return
 		}
 	}
 }
@@ -139,7 +210,7 @@ func (t *trace) sentBefore(e, ahead entry) bool {
 		return false // It was resent to another partition, and Kafka has no order across partitions.
 	case sameEpoch(a, e.stored) && sameEpoch(a, ahead.stored) && !a.producer.library().resendsCalls:
 		return false // The broker has checked the sequence numbers.
-	case a.timestampMs != b.timestampMs && t.eventTime[a.producer.ClientID] <= 0:
+	case a.timestampMs != b.timestampMs && !t.eventTime:
 		return a.timestampMs < b.timestampMs // also if its first attempt has reached no broker
 	case len(e.attempts) == 1 && a.errorCode == 0:
 		return false // It was sent once, and stored when it arrived.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,19 +15,22 @@ import (
 
 // produced records what became of the batches of a Produce request.
 func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
+	l.settle()
 	resp, _ := x.Response.(*kmsg.ProduceResponse)
 	now := time.Now()
 	n := 0
 	x.attempts = nil
+	x.batches = nil
 	for i := range q.Topics {
 		t := &q.Topics[i]
 		for j := range t.Partitions {
 			number := t.Partitions[j].Partition
-			for _, a := range l.appended(x, t, number, t.Partitions[j].Records, n) {
-				errorCode := noResponse
-				if resp != nil {
-					errorCode = code(resp, t, number, i, j)
-				} else if q.Acks == 0 && a.First >= 0 {
+			errorCode := noResponse
+			if resp != nil {
+				errorCode = code(resp, t, number, i, j)
+			}
+			for _, a := range x.appended(t, number, t.Partitions[j].Records, n) {
+				if resp == nil && q.Acks == 0 && a.First >= 0 {
 					errorCode = 0
 				}
 				l.sent(x, q, &a, errorCode, now)
@@ -40,16 +42,16 @@ func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 }
 
 // appended finds what became of the records for a partition; hint is where to look first. Brokers
-// store one batch, and refuse anything else. It returns nothing for unknown topics.
-func (l *Ledger) appended(x *Exchange, t *kmsg.ProduceRequestTopic, number int32, records []byte, hint int) (all []Append) {
+// store one batch, and refuse anything else.
+func (x *Exchange) appended(t *kmsg.ProduceRequestTopic, number int32, records []byte, hint int) (all []Append) {
 	for i := range x.Appends {
 		at := (hint + i) % len(x.Appends)
-		if a := &x.Appends[at]; a.ID.Partition == number && (a.Topic == t.Topic || a.ID.Topic == t.TopicID) {
+		if a := &x.Appends[at]; a.ID.Partition == number && a.isFor(t) {
 			return x.Appends[at : at+1]
 		}
 	}
-	p := l.find(t.Topic, t.TopicID, number)
-	for p != nil && len(records) > 0 {
+	id := log.PartitionID{Topic: t.TopicID, Partition: number}
+	for len(records) > 0 {
 		b, rest, err := log.ParseBatch(records)
 		if err != nil && len(all) > 0 {
 			break // as brokers, which ignore an incomplete second batch
@@ -57,10 +59,30 @@ func (l *Ledger) appended(x *Exchange, t *kmsg.ProduceRequestTopic, number int32
 		if err != nil { // Without a header, all that is known is that it has a record.
 			b = log.Batch{Raw: records, CRC: crc32.ChecksumIEEE(records), NumRecords: 1, ProducerID: -1}
 		}
-		all = append(all, Append{Topic: p.topic, ID: p.id, Batch: b, First: -1, Last: -1, Refused: true})
+		all = append(all, Append{Topic: t.Topic, ID: id, Batch: b, First: -1, Last: -1, Refused: true})
 		records = rest
 	}
 	return all
+}
+
+// isFor reports whether the batch is of a topic that a request names by its name or by its id.
+func (a *Append) isFor(t *kmsg.ProduceRequestTopic) bool {
+	if t.Topic == "" {
+		return a.ID.Topic == t.TopicID
+	}
+	return a.Topic == t.Topic
+}
+
+// destination returns the partition of a batch, or nil if the ledger does not follow it.
+func (l *Ledger) destination(outcome *Append, errorCode int16) *partitionLedger {
+	identified := outcome.Topic != "" && outcome.ID.Topic != log.TopicID{}
+	switch {
+	case outcome.First >= 0 || (identified && !outcome.Refused):
+		return l.partition(outcome.Topic, outcome.ID)
+	case errorCode == 0:
+		return l.find(outcome.Topic, outcome.ID.Topic, outcome.ID.Partition)
+	}
+	return l.addressee(outcome.Topic, outcome.ID.Topic, outcome.ID.Partition)
 }
 
 // code is the error code with which a partition was answered.
@@ -93,28 +115,44 @@ func Answer(resp *kmsg.ProduceResponse, t *kmsg.ProduceRequestTopic, partition i
 // noResponse stands for the error code of a response that the client did not get.
 const noResponse int16 = math.MinInt16
 
+// oldestProduce is the first version of Produce that Kafka 4 serves.
+const oldestProduce = 3
+
 // sent records one batch, and the error code that its producer got.
 func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, errorCode int16, now time.Time) {
+	p := l.destination(outcome, errorCode)
+	if p == nil {
+		return
+	}
 	b := &outcome.Batch
 	producer := l.producer(Producer{
-		ClientID: x.ClientID, Address: x.Address, Acks: q.Acks, Library: l.libraries[x.ClientID],
+		ClientID: x.ClientID, Address: x.Address, Acks: q.Acks, Library: l.libraries[x.ClientID].library,
 		ID: b.ProducerID, Idempotent: b.ProducerID >= 0, Transactional: b.Transactional(),
 	})
-	p := l.partition(outcome.Topic, outcome.ID)
 	arrived := cmp.Or(x.Arrived, now)
 	a := &attempt{
 		partition: p, producer: producer, client: l.client(x.ClientID, arrived), conn: l.connection(x), txn: l.transaction(q, b, now), batch: *b,
 		arrivedAt: arrived, respondedAt: now,
 		epoch: outcome.Epoch, first: outcome.First, logEnd: p.end,
 		duplicate: outcome.Duplicate, injected: x.Forged, errorCode: errorCode,
+		stream: l.stream(p.topic, x.ClientID), numbering: p.numbering(b), tooOld: q.Version < oldestProduce && b.Magic < 2,
+	}
+	a.noTopic = p.unknown || p.deleted
+	a.staleTopicID = outcome.ID.Topic != log.TopicID{} && outcome.ID.Topic != p.id.Topic
+	a.unjudged = a.stream.full
+	if a.stream.troubled {
+		a.decode(l.seed) // The next settlement would do that for many batches at once.
 	}
 	a.offsetUnknown = outcome.First < 0 && l.mayBeStored(a, outcome)
 	l.markNew(a)
 	l.noteInterference(a)
+	l.compareWithForgotten(a)
 	x.attempts = append(x.attempts, a)
+	x.batches = append(x.batches, b.Raw)
 	switch {
 	case errorCode != 0:
 		l.recordFailure(a)
+		l.countUnjudged(a)
 	case outcome.First >= 0:
 		l.recordSuccess(a)
 	case a.offsetUnknown:
@@ -152,6 +190,7 @@ func (l *Ledger) recallEpoch(a *attempt) bool {
 // recordSuccess records that a producer was told the offsets of a batch.
 func (l *Ledger) recordSuccess(a *attempt) {
 	p := a.partition
+	a.client.lastSuccess = l.journal.count
 	route := a.client.routes[p]
 	route.resendWindow = max(route.resendWindow-1, 0)
 	l.timeline.batch(a.event(Acknowledged), a.first, a.last(), a.count())
@@ -159,14 +198,18 @@ func (l *Ledger) recordSuccess(a *attempt) {
 		l.count(p, a.producer, a.count())
 		return
 	}
-	if a.producer.Idempotent && a.first < p.end && slices.ContainsFunc(p.acked, func(r offsetRange) bool { return r.has(a) }) {
-		return // another attempt of it was acknowledged
+	if a.producer.Idempotent && p.hasAcknowledged(a) {
+		if p.ackedAgain == nil {
+			p.ackedAgain = map[position]int{}
+		}
+		p.ackedAgain[position{a.epoch, a.first}]++
+		return
 	}
 	since := a.respondedAt
 	if end := l.nodes[a.conn.broker]; end.ongoing() {
 		since = end.Time // The broker is going down, so the batch was stored before that.
 	}
-	p.acknowledge(l, offsetRange{epoch: a.epoch, first: a.first, last: a.last(), count: a.count(), producer: a.producer, conn: a.conn, txn: a.txn, since: since})
+	p.acknowledge(l, offsetRange{epoch: a.epoch, first: a.first, last: a.last(), count: a.count(), producer: a.producer, txn: a.txn, since: since})
 }
 
 // recordFailure records why a producer saw no success, or would have seen none if it had asked.
@@ -174,6 +217,7 @@ func (l *Ledger) recordFailure(a *attempt) {
 	p := a.partition
 	down := l.nodes[a.conn.broker]
 	l.disruptByFailure(a)
+	l.noteLeft(a)
 	a.events = []Event{l.timeline.batch(a.event(Refused), a.first, a.last(), a.count()).event()}
 	a.failureText = "the request got no response"
 	believed := int64(0)
@@ -183,6 +227,10 @@ func (l *Ledger) recordFailure(a *attempt) {
 	}
 	l.count(p, a.producer, believed)
 	switch {
+	case a.tooOld:
+		a.failureText = "the client is too old: Kafka 4 has dropped its version of the Produce request"
+	case a.producer.Acks == 0 && (a.noTopic || a.staleTopicID):
+		a.failureText = "the topic or partition did not exist"
 	case a.errorCode == kerr.NotEnoughReplicas.Code && p.isr.Text != "":
 		a.failureText = fmt.Sprintf("the request was refused with %s (%s)", errorName(a.errorCode), p.isr.Text)
 		a.events = append(a.events, p.isr)

@@ -170,7 +170,7 @@ func remember(b *attempt) remembered {
 // comparisons returns what can be compared with the logs of the newest leaders.
 func (l *Ledger) comparisons() map[log.PartitionID]*comparison {
 	all := map[log.PartitionID]*comparison{}
-	for _, b := range l.journal.recent {
+	for b := range l.journal.recent {
 		p := b.partition
 		// After an unclean election, the copy of a failed request can be all that is left of a committed record.
 		promised := b.errorCode == 0 || (b.txn != nil && b.txn.committed)

@@ -24,10 +24,11 @@ var (
 
 // Other remedies that several findings have.
 var (
-	moreRetries  = joinRemedies(" ", phrase("more"), longRetries)
-	noResends    = joinRemedies(", ", moreRetries, phrase("instead of sending again after an error"))
-	sendAgain    = phrase("a new transaction for the records of one that is aborted")
-	onePartition = phrase("one partition in each call of send, chosen by a key or by its number")
+	moreRetries   = joinRemedies(" ", phrase("more"), longRetries)
+	noResends     = joinRemedies(", ", moreRetries, phrase("instead of sending again after an error"))
+	sendAgain     = phrase("a new transaction for the records of one that is aborted")
+	existingTopic = phrase("writing to a topic and a partition that exist")
+	onePartition  = phrase("one partition in each call of send, chosen by a key or by its number")
 )
 
 // phrase returns a remedy that names no well-known setting.

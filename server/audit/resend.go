@@ -24,6 +24,16 @@ func (m *message) countsAsDelivered() bool {
 	return slices.ContainsFunc(m.attempts, occurrence.countsAsDelivered)
 }
 
+// text returns the key and the value, or nil if they are not remembered.
+func (m *message) text() *text {
+	for _, o := range m.attempts {
+		if o.text != nil {
+			return o.text
+		}
+	}
+	return nil
+}
+
 // sequence identifies a record of an idempotent producer in a partition.
 type sequence struct {
 	partition *partitionEvidence
@@ -43,10 +53,6 @@ func sameEpoch(a, b occurrence) bool {
 	return a.batch.ProducerID >= 0 && a.batch.ProducerID == b.batch.ProducerID && a.batch.ProducerEpoch == b.batch.ProducerEpoch
 }
 
-func byClient(a, b occurrence) int {
-	return cmp.Or(cmp.Compare(a.producer.ClientID, b.producer.ClientID), cmp.Compare(a.producer.Acks, b.producer.Acks))
-}
-
 func byArrival(a, b occurrence) int {
 	return cmp.Or(a.arrivedAt.Compare(b.arrivedAt), cmp.Compare(a.order, b.order), cmp.Compare(a.offset(), b.offset()))
 }
@@ -60,19 +66,21 @@ func bySending(a, b occurrence) int {
 // messages groups all occurrences into messages.
 func (t *trace) messages() (all []*message) {
 	for _, p := range t.payloads {
-		for _, occurrences := range p.byClient() {
+		for _, occurrences := range p.byAcks() {
 			all = append(all, t.joinResends(p.bySequence(occurrences))...)
 		}
 	}
 	return all
 }
 
-// byClient returns the occurrences of each client, in the order in which they were sent.
-func (p *payload) byClient() (all [][]occurrence) {
-	slices.SortFunc(p.occurrences, func(a, b occurrence) int { return cmp.Or(byClient(a, b), bySending(a, b)) })
+// byAcks returns the occurrences with each setting of acks, in the order in which they were sent.
+func (p *payload) byAcks() (all [][]occurrence) {
+	slices.SortFunc(p.occurrences, func(a, b occurrence) int {
+		return cmp.Or(cmp.Compare(a.producer.Acks, b.producer.Acks), bySending(a, b))
+	})
 	for rest := p.occurrences; len(rest) > 0; {
 		n := 1
-		for n < len(rest) && byClient(rest[0], rest[n]) == 0 {
+		for n < len(rest) && rest[0].producer.Acks == rest[n].producer.Acks {
 			n++
 		}
 		all = append(all, rest[:n])
@@ -86,7 +94,7 @@ func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 	known := map[sequence]*message{}
 	for i, o := range occurrences {
 		key := o.producerEpoch()
-		key.number = o.batch.BaseSequence + int32(o.index)
+		key.number = o.batch.BaseSequence + o.index
 		if m := known[key]; m != nil {
 			m.attempts = append(m.attempts, o)
 			continue
@@ -104,10 +112,12 @@ func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 // joinResends joins those equal messages of a client that are really one. Each is either the resend of the oldest
 // message that has failed, or the resend of the previous message, or new.
 func (t *trace) joinResends(equal []*message) (all []*message) {
+	repeated := equal[0].common || slices.ContainsFunc(equal, func(m *message) bool { return m.first().known(isRepeated) })
 	if len(equal) == 1 {
+		equal[0].repeated = repeated
 		return equal
 	}
-	repeated := applicationRepeats(equal)
+	repeated = repeated || applicationRepeats(equal)
 	client := equal[0].first().producer.library()
 	var failed []*message // a queue of those that may be sent again
 	for _, m := range equal {
@@ -151,7 +161,7 @@ func (t *trace) admitGuess(m *message, resend occurrence) {
 // noteIfPossiblyResent says in the report that a new message can also be a resend, for which there is no evidence.
 func (t *trace) noteIfPossiblyResent(previous *message, next occurrence) {
 	acked := previous.last()
-	if possiblyResent(acked, next) && acked.inLog(acked.index) && next.inLog(next.index) {
+	if possiblyResent(acked, next) && acked.isStored() && next.isStored() {
 		t.report.note(fmt.Sprintf("Records of %s are possibly duplicated: %s sent equal records again, and may have timed out. "+
 			"But no broker saw a reason for a retry, so the application may have meant to. To be sure, use Expect.", t.name, next.producer.describe()))
 	}

@@ -118,7 +118,9 @@ func clockStoodStill(acked occurrence) bool {
 // The Java client, librdkafka, franz-go and kafka-python resend like this.
 func resentOnNewConnection(acked, next occurrence) bool {
 	missed := acked.resendable() && !next.arrivedAt.Before(acked.resendableFrom)
-	return acked.conn != next.conn && (missed || disruptedBetween(acked, next))
+	// An older connection to the same broker belongs to another producer with this client id.
+	older := acked.conn.broker == next.conn.broker && next.conn.number < acked.conn.number
+	return acked.conn != next.conn && !older && (missed || disruptedBetween(acked, next))
 }
 
 // resentBehindFailure reports whether the acknowledged attempt was in flight behind a failed one, and next was not behind

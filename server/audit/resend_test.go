@@ -264,7 +264,7 @@ func TestRequestIsNotItsOwnRetry(t *testing.T) {
 	m := newFakeCluster()
 	m.Greeted("", &kmsg.ApiVersionsRequest{Version: 2})
 	m.produce(sentBatch{values: "a", beside: "b"})
-	first := occurrence{resolvedAttempt: &resolvedAttempt{attempt: *m.journal.recent[0]}}
+	first := occurrence{resolvedAttempt: &resolvedAttempt{attempt: m.journal.attempts[0]}}
 	second := occurrence{resolvedAttempt: &resolvedAttempt{attempt: first.attempt}}
 	if !first.disrupted() || repeatsFailedCall(first, second) {
 		t.Error("the refusal is no disruption, or the second record counts as a resend")
@@ -300,26 +300,27 @@ func TestExpect(t *testing.T) {
 
 // fill makes the journal forget what is not eventful.
 func (m *fakeCluster) fill() {
-	for range 17 {
-		m.produce(sentBatch{values: strings.Repeat("x", recentBytes/16), partition: 1, client: "other", conn: 7})
+	for i := range 17 {
+		m.produce(sentBatch{values: strconv.Itoa(i) + strings.Repeat("x", m.bounds.recentBytes/16), partition: 1, conn: 7})
 	}
 }
 
-// A resend that the journal has forgotten is found in the log. If that is deleted too, nobody is blamed.
+// A late resend stays a finding when its batch has left the journal, and when retention has deleted it too.
 func TestForgetting(t *testing.T) {
 	t.Parallel()
 	m := newFakeCluster()
+	m.bounds.recentBytes = 1 << 20
 	m.produce(sentBatch{values: "a", fate: "unanswered", conn: 9})
 	for i := range 3 * maxInFlight {
 		m.produce(sentBatch{values: strconv.Itoa(i)})
 	}
 	m.produce(sentBatch{values: "a", ms: time.Hour.Milliseconds()})
 	m.fill()
-	if r := m.Report(m); named(r) != "duplicated a" || m.journal.recentBytes > recentBytes {
+	if r := m.Report(m); named(r) != "duplicated a" || m.journal.recentBytes > m.bounds.recentBytes {
 		t.Error(r)
 	}
 	m.start = 100
-	if r := m.Report(m); named(r) != "" || !strings.HasPrefix(r.String(), "Not judged: failed requests to orders.") {
+	if r := m.Report(m); named(r) != "duplicated a" || len(r.Limits) > 0 {
 		t.Error(r)
 	}
 }
@@ -328,8 +329,9 @@ func TestForgetting(t *testing.T) {
 func TestManyTurns(t *testing.T) {
 	t.Parallel()
 	m := newFakeCluster()
+	const turns = 12_000
 	m.produce(sentBatch{values: "safe"})
-	for i := range int32(3 * rangesKept) {
+	for i := range int32(turns) {
 		m.produce(sentBatch{values: "a", conn: i % 2, fate: "acks=1"})
 	}
 	m.Node(0, "crashed", true, false)
@@ -340,7 +342,7 @@ func TestManyTurns(t *testing.T) {
 	// The log start passes the lost offsets.
 	m.Lead(Leadership{Topic: "orders", Broker: 2, Epoch: 2, Log: History{Start: 1 << 20, End: 1 << 20, Epochs: []log.EpochStart{{Epoch: 1, Offset: 1 << 20}}}})
 	r := m.Report(m)
-	if r.Count(Lost) != 3*rangesKept || r.Count(Kinds()...) != 3*rangesKept || !strings.Contains(r.String(), "node 0 crashed") {
+	if r.Count(Lost) != turns || r.Count(Kinds()...) != turns || !strings.Contains(r.String(), "node 0 crashed") {
 		t.Error(r)
 	}
 }

@@ -3,6 +3,9 @@ package audit
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -37,20 +40,43 @@ func (l *Ledger) ResetOffset(group, topic string, partition int32, offset int64)
 	g.latest.offset = offset
 }
 
-// ForgetGroup records that a user deletes a group. A later group with its id begins anew.
+// ForgetGroup records that a user deletes a group. Its findings stay, and a later group with its id begins anew.
 func (l *Ledger) ForgetGroup(group string) {
 	if l == nil {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	for p, g := range l.deleteGroup(group) {
+		p.dismiss(g)
+	}
+}
+
+// groupsDeleted records that a client has deleted groups. Their readers stay, because they may belong to other groups.
+func (l *Ledger) groupsDeleted(x *Exchange) {
+	resp, _ := x.Response.(*kmsg.DeleteGroupsResponse)
+	if resp == nil || x.Forged {
+		return
+	}
+	for _, g := range resp.Groups {
+		if g.ErrorCode == 0 || g.ErrorCode == kerr.GroupIDNotFound.Code {
+			l.deleteGroup(g.Group)
+		}
+	}
+}
+
+// deleteGroup keeps only the findings of a group, and returns what it has removed.
+func (l *Ledger) deleteGroup(group string) map[*partitionLedger]*progress {
+	removed := map[*partitionLedger]*progress{}
 	delete(l.floors, group)
 	for _, p := range l.partitions {
 		if g := p.groups[group]; g != nil {
-			p.dismiss(g)
+			p.ofDeletedGroups = append(p.ofDeletedGroups, l.consumed(p, group)...)
+			removed[p] = g
 			delete(p.groups, group)
 		}
 	}
+	return removed
 }
 
 // dismiss removes a group's readers, so that no later commit counts them as members again.

@@ -213,11 +213,14 @@ func (f Finding) sender() string {
 		return ""
 	case p == nil:
 		return fmt.Sprintf(`consumer group "%s"`, visible(f.Group, 40))
-	case p.ClientID == "" && p.Address == "":
+	case p.inherited():
 		return "stored before the cluster was started"
 	}
 	return "sent by " + f.Producer.describe()
 }
+
+// inherited reports whether the producer stands for those of an earlier cluster.
+func (p *Producer) inherited() bool { return p.ClientID == "" && p.Address == "" }
 
 func (p *Producer) describe() string {
 	acks := strconv.Itoa(int(p.Acks))

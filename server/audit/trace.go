@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -9,127 +10,274 @@ import (
 // occurrence is a record in a batch that was sent.
 type occurrence struct {
 	*resolvedAttempt
-	index       int // of the record in the batch
-	timestampMs int64
+	*record
 }
 
 func (o occurrence) offset() int64 { return o.first + int64(o.index) }
 
-// payload is a key, a value and headers that were in a batch that needs tracing, and all records that have them.
-type payload struct {
-	Record
-	occurrences []occurrence
-	// unattributed is set if the log has it, and nobody knows from whom.
-	unattributed bool
+// isStored reports whether the record is in the log, or was deleted from it on purpose.
+func (o occurrence) isStored() bool { return o.inLog(int(o.index)) }
+
+// occurrences yields the records of a decoded attempt.
+func (a *resolvedAttempt) occurrences(yield func(occurrence) bool) {
+	for i := range a.hashed {
+		if !yield(occurrence{a, &a.hashed[i]}) {
+			return
+		}
+	}
 }
 
-// trace follows the records of a topic's batches that need tracing through all other batches.
+// payload is a key, a value and headers, with the records that have them.
+type payload struct {
+	occurrences []occurrence
+	// owed is how many of the next acknowledged records can be resends of failed ones.
+	owed int32
+	// common is set if the application sends it all the time. Then only failed records and their resends are collected.
+	common bool
+	// unjudged is the oldest equal record that came after the stream had run out of room, or nil.
+	unjudged *record
+}
+
+// trace follows the records that one client id has sent to a topic.
 type trace struct {
 	*evidence
+	// attempts hides those of the evidence. It lacks the attempts that cannot be part of a finding.
+	attempts []*resolvedAttempt
+	// fresh is set while the journal is settled. It has the payloads that earlier settlements may not be done with.
+	fresh hashFilter
+
 	byHash   map[uint64]*payload
 	payloads []*payload
-	// untraced are the last records of batches that are of interest only for the order.
+	// untraced has the last record of each batch that is of interest only for the order.
 	untraced []occurrence
-	// eventTime is positive for the client ids whose timestamps are not in the order of their records.
-	eventTime map[string]int64
-	// lastTimestamps are the latest timestamps of the connections.
-	lastTimestamps map[writer]int64
+	// failedAt has the timestamps of failed records.
+	failedAt map[int64]bool
+	// eventTime is set if the client's timestamps are not in the order of its records.
+	eventTime bool
 	// confirmed is the highest acknowledged sequence number of each producer epoch.
 	confirmed map[sequence]int32
-	remaining int // how many more occurrences may be noted
+	// newEpochs has the producer ids with several epochs.
+	newEpochs map[int64]bool
 }
 
 // trace finds duplicated, abandoned and reordered records, and keeps a record with another copy from counting as lost.
-// It looks only at records that are in a batch for which [attempt.needsTracing] is true, and at none if the topic has no
-// such batch. A rule about all records belongs in a step of its own in [Ledger.ReportExpecting].
+// It decodes only the batches of clients that are [trace.troubled]. A rule about all records belongs in a step of its
+// own in [evidence.judge].
 func (e *evidence) trace() {
-	t := &trace{
-		evidence: e, byHash: map[uint64]*payload{}, remaining: occurrencesKept,
-		eventTime: map[string]int64{}, lastTimestamps: map[writer]int64{}, confirmed: map[sequence]int32{},
-	}
 	for _, p := range e.partitions {
 		e.findFalseDuplicates(p)
 		if e.outside && len(p.epochEnds) > 0 {
 			e.verify(p)
 		}
+		p.findRetried()
+		e.findUnknownOffsets(p)
 	}
-	since := t.selectPayloads()
-	if len(t.payloads) == 0 {
-		return // Every batch was simply acknowledged, so there are no resends, and no order has changed.
-	}
-	for _, p := range e.partitions {
-		unknownOffsets := slices.ContainsFunc(p.attempts, func(a *resolvedAttempt) bool { return a.offsetUnknown })
-		if p.forgotAt.IsZero() && !unknownOffsets {
-			continue // The journal has all that the log could add.
+	for _, t := range e.traces() {
+		if !t.troubled() {
+			continue
 		}
-		e.read(p, since, func(a *resolvedAttempt) {
-			t.addBatch(a)
-			a.batch.Raw = nil // The log may be much larger than the memory.
-		})
+		messages := t.follow()
+		t.checkForgotten(messages)
+		order := t.order(t.entries(messages), t.producers(messages).of)
+		t.nameMessages(messages, order)
+		for _, m := range messages {
+			t.judge(m)
+		}
+		for _, pair := range order.overtaken {
+			t.reordered(pair.late)
+		}
 	}
+}
+
+// findUnknownOffsets looks in the log for the attempts that may have been stored.
+func (e *evidence) findUnknownOffsets(p *partitionEvidence) {
+	oldest := int64(math.MaxInt64)
+	for _, a := range p.attempts {
+		if a.offsetUnknown && !a.retried {
+			oldest = min(oldest, a.batch.BaseTimestamp, a.arrivedAt.UnixMilli())
+		}
+	}
+	if oldest < math.MaxInt64 {
+		e.read(p, time.UnixMilli(max(oldest, 0)), func(*resolvedAttempt) {})
+	}
+}
+
+// traces returns a trace for each client id.
+func (e *evidence) traces() (all []*trace) {
+	byClient := map[string]*trace{}
 	for _, a := range e.attempts {
-		t.addBatch(a)
+		if a.uncommitted || a.retried {
+			continue
+		}
+		t := byClient[a.producer.ClientID]
+		if t == nil {
+			t = &trace{evidence: e, newEpochs: map[int64]bool{}}
+			byClient[a.producer.ClientID] = t
+			all = append(all, t)
+		}
+		t.attempts = append(t.attempts, a)
+	}
+	for _, t := range all {
+		epochs := map[int64]int16{}
+		for _, a := range t.attempts {
+			if epoch, known := epochs[a.batch.ProducerID]; known && epoch != a.batch.ProducerEpoch {
+				t.newEpochs[a.batch.ProducerID] = true
+			}
+			epochs[a.batch.ProducerID] = a.batch.ProducerEpoch
+		}
+	}
+	return all
+}
+
+// troubled reports whether the client can have a finding other than the loss of acknowledged offsets.
+func (t *trace) troubled() bool {
+	return slices.ContainsFunc(t.attempts, func(a *resolvedAttempt) bool {
+		return a.unconfirmed() || a.storedAgain || a.overtaken || len(a.forgotten) > 0 || t.mayBeResent(a) || (a.producer.Acks == 0 && a.nearFailure())
+	})
+}
+
+// mayBeResent reports whether an acknowledged attempt may have a resend, or be one, that brokers do not recognize.
+func (t *trace) mayBeResent(a *resolvedAttempt) bool {
+	if !a.needsTracing() || a.producer.Acks == 0 {
+		return false
+	}
+	return !a.producer.Idempotent || t.newEpochs[a.batch.ProducerID] || a.producer.library().resendsCalls
+}
+
+// follow returns the messages of all payloads that may have been sent more than once, or without success.
+func (t *trace) follow() []*message {
+	t.byHash = map[uint64]*payload{}
+	t.failedAt = map[int64]bool{}
+	t.confirmed = map[sequence]int32{}
+	for _, a := range t.attempts {
+		a.decode(t.seed)
+		t.eventTime = t.eventTime || a.eventTime || a.unsorted
 		if a.producer.Idempotent && a.errorCode == 0 {
 			t.confirmed[a.producerEpoch()] = max(t.confirmed[a.producerEpoch()], a.batch.BaseSequence)
 		}
 	}
-	if t.remaining < 0 {
-		e.report.Omit("resends in "+e.name, "too many records were involved in failures")
-		return
+	t.selectPayloads()
+	selected := newHashFilter(len(t.payloads))
+	for hash := range t.byHash {
+		selected.add(hash)
 	}
-	messages := t.messages()
-	for _, m := range messages {
-		t.judge(m)
+	byCreation := func(a, b *resolvedAttempt) int { return cmp.Compare(a.batch.BaseTimestamp, b.batch.BaseTimestamp) }
+	for _, a := range slices.SortedStableFunc(slices.Values(t.attempts), byCreation) {
+		t.addBatch(a, selected)
 	}
-	t.judgeOrder(messages)
+	return t.messages()
 }
 
-// selectPayloads notes the payloads to follow, and returns the oldest timestamp among them.
-func (t *trace) selectPayloads() time.Time {
-	oldest := int64(math.MaxInt64)
+// size returns the number of decoded records.
+func (t *trace) size() (records int) {
 	for _, a := range t.attempts {
-		if !a.needsTracing() || a.uncommitted || len(t.payloads) > occurrencesKept {
+		records += len(a.hashed)
+	}
+	return records
+}
+
+// sentTwice returns the hashes that several records have.
+func (t *trace) sentTwice() hashFilter {
+	once, twice := newHashFilter(t.size()), newHashFilter(t.size())
+	for _, a := range t.attempts {
+		for o := range a.occurrences {
+			if once.mayHave(o.hash) {
+				twice.add(o.hash)
+			}
+			once.add(o.hash)
+		}
+	}
+	return twice
+}
+
+// selectPayloads notes the payloads to follow.
+func (t *trace) selectPayloads() {
+	twice := t.sentTwice()
+	for _, a := range t.attempts {
+		if a.unjudged || !a.needsTracing() {
 			continue
 		}
-		for _, r := range a.records() {
-			oldest = min(oldest, r.Timestamp, a.arrivedAt.UnixMilli())
-			if h := t.hash(&r); t.byHash[h] == nil {
-				p := &payload{Record: reportRecord(&r, -1)}
-				t.byHash[h] = p
-				t.payloads = append(t.payloads, p)
+		unconfirmed := a.unconfirmed()
+		for o := range a.occurrences {
+			if unconfirmed || a.storedAgain {
+				t.failedAt[o.timestampMs] = true
+			}
+			wanted := unconfirmed || o.mayRepeatForgotten() || twice.mayHave(o.hash)
+			if wanted && t.isFresh(o) && t.byHash[o.hash] == nil {
+				t.byHash[o.hash] = &payload{}
+				t.payloads = append(t.payloads, t.byHash[o.hash])
 			}
 		}
 	}
-	return time.UnixMilli(max(oldest, 0))
 }
 
-// addBatch notes the records of a batch.
-func (t *trace) addBatch(a *resolvedAttempt) {
-	if a.uncommitted || t.remaining < 0 {
-		return
-	}
+// isFresh reports whether the trace looks at a record. A report looks at all of them.
+func (t *trace) isFresh(o occurrence) bool { return t.fresh == nil || t.fresh.mayHave(o.hash) }
+
+// addBatch adds the records of a batch to the selected payloads.
+func (t *trace) addBatch(a *resolvedAttempt, selected hashFilter) {
 	var lastUntraced occurrence
-	records := a.records()
-	t.checkTimestamps(a, records)
-	for i := range records {
-		o := occurrence{a, int(records[i].Offset - a.batch.BaseOffset), records[i].Timestamp}
-		if a.order > 0 {
-			o.index = i // brokers ignore the offsets of producers; only batches from the log have gaps
+	client := a.producer.library()
+	for o := range a.occurrences {
+		var p *payload
+		if selected.mayHave(o.hash) {
+			p = t.byHash[o.hash]
 		}
-		switch p := t.byHash[t.hash(&records[i])]; {
-		case p == nil:
+		switch {
+		case a.unjudged:
+			if p != nil && (p.unjudged == nil || o.timestampMs < p.unjudged.timestampMs) {
+				p.unjudged = o.record
+			}
+		case p != nil && (!p.common || t.nearFailed(p, o, &client)):
+			p.add(o)
+		case !o.known(isResend) && (o.reasons == 0 || t.isFresh(o)):
 			lastUntraced = o
-		case a.producer == nil:
-			p.unattributed = true
-		default:
-			p.occurrences = append(p.occurrences, o)
-			t.remaining--
 		}
 	}
-	if lastUntraced.resolvedAttempt == nil || a.producer == nil {
-		return
-	}
-	if a.inLog(lastUntraced.index) && len(t.untraced) < untracedKept {
+	if lastUntraced.record != nil && lastUntraced.isStored() {
 		t.untraced = append(t.untraced, lastUntraced)
 	}
+}
+
+// nearFailed reports whether a record with a common payload has failed, or can be the resend of one that has.
+func (t *trace) nearFailed(p *payload, o occurrence, client *library) bool {
+	if o.unconfirmed() || t.failedAt[o.timestampMs] {
+		return true
+	}
+	return !client.keepsTimestamps && (p.owed > 0 || (o.producer.Idempotent && (o.mayBeResend || !o.isStored())))
+}
+
+// commonFrom is the number of occurrences from which on a payload can count as common.
+const commonFrom = 16
+
+func (p *payload) add(o occurrence) {
+	p.occurrences = append(p.occurrences, o)
+	if o.unconfirmed() {
+		p.owed += 2 // One is spare, because the rules may pass over a record.
+	} else {
+		p.owed = max(p.owed-1, 0)
+	}
+	n := len(p.occurrences)
+	if doubled := n&(n-1) == 0; doubled && n >= commonFrom && !p.common {
+		p.common = slices.ContainsFunc(p.byAcks(), func(equal []occurrence) bool { return applicationRepeats(p.bySequence(equal)) })
+	}
+}
+
+// nameMessages sets the texts of the messages that may get a finding.
+func (t *trace) nameMessages(messages []*message, order ordering) {
+	var wanted []occurrence
+	want := func(m *message) {
+		if m.text() == nil {
+			wanted = append(wanted, slices.MaxFunc(m.attempts, func(a, b occurrence) int { return cmp.Compare(a.order, b.order) }))
+		}
+	}
+	for _, m := range messages {
+		if !m.harmless() {
+			want(m)
+		}
+	}
+	for _, pair := range order.overtaken {
+		want(pair.late.message)
+	}
+	t.setTexts(wanted)
 }

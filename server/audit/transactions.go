@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -27,7 +28,7 @@ type transaction struct {
 	unsure           bool // its producer does not know how it has ended
 	// triedCommit and triedAbort are set by requests that got no final response, and may have been carried out.
 	triedCommit, triedAbort bool
-	forgotten               bool // the journal lacks some of its batches
+	forgotten               bool // the journal lacks some of its records, or what may have replaced them
 	// abort is set if the coordinator has aborted it without being asked, or may have.
 	abort *abort
 	// asked is set if its producer has asked for the commit, and saw no success.
@@ -61,13 +62,18 @@ type abort struct {
 // uncommitted reports whether records are in a transaction that is not committed.
 func (t *transaction) uncommitted() bool { return t != nil && !t.committed }
 
+// aborted reports whether records are in a transaction that cannot be committed any more.
+func (t *transaction) aborted() bool {
+	return t.uncommitted() && (t.ended || (t.abort != nil && !t.doubtful))
+}
+
 // failed reports whether the producer has asked for a commit that is not known to be done.
 func (t *transaction) failed() bool { return t.uncommitted() && t.asked }
 
 func (l *Ledger) owner(name string) *owner {
 	if l.owners[name] == nil {
-		if len(l.owners) >= producersKept {
-			clear(l.owners)
+		if len(l.owners) >= len(l.transactions)+l.bounds.producers {
+			maps.DeleteFunc(l.owners, func(_ string, o *owner) bool { return o.latest == nil || l.transactions[o.latest.producer] != o.latest })
 		}
 		l.owners[name] = &owner{name: name}
 	}

@@ -13,16 +13,20 @@ func (e *evidence) unreadable() {
 	seen := map[batch]bool{}
 	for _, a := range e.attempts {
 		neverCommitted := a.uncommitted && a.commit == nil // Its producer has not asked for a commit.
-		if a.errorCode == 0 || a.first >= 0 || neverCommitted {
+		if a.errorCode == 0 || a.first >= 0 || neverCommitted || a.retried || a.unjudged {
 			continue
 		}
-		if _, err := log.Records(a.batch, maxDecodedBytes); err == nil {
+		if a.decode(e.seed); !a.undecodable {
 			continue
 		}
 		f := Finding{
 			Kind: Abandoned, Topic: e.name, Partition: a.partition.id.Partition, First: -1, Last: -1, Count: max(a.count(), 1),
 			Producer: a.producer, Time: a.respondedAt, Cause: "the records cannot be decoded, and " + a.failureText,
-			Remedy: "another compression.type, or a client that encodes its batches correctly",
+			Remedy: list(", or ", partIf(a.batch.Codec() != log.CodecNone, "another compression.type"), "a client that encodes its batches correctly"),
+		}
+		if a.tooOld {
+			f.Cause = a.failureText
+			f.Remedy = "a newer client, or one that is configured for Kafka 2.1 or later"
 		}
 		key := batch{a.producer.ClientID, a.partition, a.batch.CRC}
 		switch {

@@ -27,13 +27,15 @@ func (e *evidence) verify(p *partitionEvidence) {
 	if len(stored)+len(lost) == 0 {
 		return
 	}
-	e.scan(p, time.UnixMilli(max(oldest, 0)), func(b *log.Batch) {
-		isThere := func(a *resolvedAttempt) bool { return a.batch.CRC == b.CRC || e.digest(&a.batch) == e.digest(b) }
+	e.scan(p, time.UnixMilli(max(oldest, 0)), func(b *log.Batch) error {
+		isThere := func(a *resolvedAttempt) bool { return a.batch.CRC == b.CRC || e.digestOf(a) == e.digest(b) }
 		if slices.ContainsFunc(stored[b.BaseOffset], isThere) {
 			stored[b.BaseOffset] = slices.DeleteFunc(stored[b.BaseOffset], isThere)
 		} else if i := slices.IndexFunc(lost[b.BaseOffset], func(a *resolvedAttempt) bool { return a.batch.CRC == b.CRC }); i >= 0 {
-			lost[b.BaseOffset][i].foundInLog = true
+			// An acknowledged batch at this offset may be an equal one that the journal has forgotten.
+			lost[b.BaseOffset][i].foundInLog = p.forgotAt.IsZero() || p.rangeAt(b.BaseOffset) == nil
 		}
+		return nil
 	})
 	p.excuseFound(lost)
 	for first, wrong := range stored {

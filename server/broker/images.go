@@ -92,6 +92,7 @@ func (b *Broker) onImage(m *election.Image) {
 	for _, g := range gone {
 		if g.Deleted {
 			b.settings.forget(g.ID.Topic)
+			b.Config.Audit.ForgetTopic(g.ID.Topic)
 		}
 	}
 }

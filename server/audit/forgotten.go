@@ -1,0 +1,356 @@
+package audit
+
+import (
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// This file keeps what the journal has forgotten from causing a wrong verdict. The journal forgets only records that were
+// simply acknowledged. These matter again if an attempt comes late: the original that a paused broker reads after its
+// resend, or the resend of an old acknowledged batch. Such an attempt has an old timestamp or sequence number.
+
+// stream is what one client id sends to one topic.
+type stream struct {
+	// horizons say how far acknowledged records have been forgotten.
+	horizons map[*partitionLedger]horizon
+	// disorder is positive if its timestamps are not in the order of its records.
+	disorder int64
+	// troubled is set if the latest settlement had to decode its batches.
+	troubled bool
+	// full is set if its findings have used up their room.
+	full bool
+}
+
+// horizon describes the newest forgotten batches in a partition.
+type horizon struct {
+	partition int32
+	position
+	// firstMs and lastMs are the highest timestamps of their first and last records.
+	firstMs, lastMs int64
+	producer        producerEpoch
+}
+
+func (h horizon) join(other horizon) horizon {
+	if other.epoch > h.epoch || (other.epoch == h.epoch && other.offset >= h.offset) {
+		h, other = other, h
+	}
+	h.firstMs = max(h.firstMs, other.firstMs)
+	h.lastMs = max(h.lastMs, other.lastMs)
+	return h
+}
+
+func (l *Ledger) stream(topic, clientID string) *stream {
+	if l.streams[topic] == nil {
+		l.streams[topic] = map[string]*stream{}
+	}
+	if l.streams[topic][clientID] == nil {
+		l.streams[topic][clientID] = &stream{horizons: map[*partitionLedger]horizon{}, full: l.journal.crowded}
+	}
+	return l.streams[topic][clientID]
+}
+
+// forget notes that records of an acknowledged attempt have left the journal.
+func (s *stream) forget(a *attempt) {
+	b := &a.batch
+	s.horizons[a.partition] = s.horizons[a.partition].join(horizon{
+		a.partition.id.Partition, position{a.epoch, a.last()}, b.BaseTimestamp, b.MaxTimestamp, producerEpoch{b.ProducerID, b.ProducerEpoch},
+	})
+}
+
+// numbering is what remains of the settled batches of a producer epoch in a partition.
+type numbering struct {
+	// acknowledged is the highest sequence number with which an acknowledged one began, or -1.
+	acknowledged int32
+	// highest is the same with the recent batches.
+	highest int32
+	usedAt  time.Time
+	// stored are the latest ones that were stored. A broker recognizes their sequence numbers.
+	stored []storedBatch
+}
+
+type storedBatch struct {
+	sequence int32
+	crc      uint32
+}
+
+// numbering returns that of a batch, or nil without idempotence.
+func (p *partitionLedger) numbering(b *log.Batch) *numbering {
+	if b.ProducerID < 0 {
+		return nil
+	}
+	if p.numberings == nil {
+		p.numberings = map[producerEpoch]*numbering{}
+	}
+	key := producerEpoch{b.ProducerID, b.ProducerEpoch}
+	if p.numberings[key] == nil {
+		p.numberings[key] = &numbering{acknowledged: -1, highest: -1}
+	}
+	return p.numberings[key]
+}
+
+func (n *numbering) note(a *attempt) {
+	if n != nil && a.first >= 0 && !a.unconfirmed() {
+		n.acknowledged = max(n.acknowledged, a.batch.BaseSequence)
+		n.stored = append(n.stored[max(len(n.stored)-maxInFlight+1, 0):], storedBatch{a.batch.BaseSequence, a.batch.CRC})
+	}
+}
+
+// compareWithForgotten notes in a new attempt which forgotten batches may have the same records.
+func (l *Ledger) compareWithForgotten(a *attempt) {
+	if a.unjudged && a.needsTracing() {
+		l.omitLater(a)
+	}
+	a.doubtful = a.arrivedAt.Before(a.client.repeatsUntil)
+	if a.numbering != nil {
+		a.numbering.compare(a)
+	}
+	if a.doubtful {
+		l.settled.omitRetries(a.partition.topic)
+	}
+	if !a.retried {
+		a.noteHorizons()
+	}
+}
+
+// compare notes what follows if a new attempt has a sequence number that was acknowledged before.
+func (n *numbering) compare(a *attempt) {
+	n.usedAt = a.respondedAt
+	number := a.batch.BaseSequence
+	a.storedAgain = a.first >= 0 && !a.duplicate && number <= n.highest
+	if a.errorCode == 0 && a.first >= 0 {
+		n.highest = max(n.highest, number)
+	}
+	if number > n.acknowledged {
+		return
+	}
+	same := slices.Contains(n.stored, storedBatch{number, a.batch.CRC})
+	movedOn := a.errorCode == noResponse && !a.client.resendsCalls
+	switch {
+	case a.storedAgain || (!same && !movedOn):
+		a.doubtful = true
+	case a.errorCode != 0:
+		a.retried = true
+	}
+}
+
+// noteHorizons notes the partitions in which records are forgotten that are at least as new as those of the attempt.
+func (a *attempt) noteHorizons() {
+	b := &a.batch
+	a.late = a.partition.forgotAt.UnixMilli() >= b.BaseTimestamp
+	a.forgotten = nil
+	if a.errorCode != 0 && a.producer.Acks != 0 { // Its resend may have overtaken it.
+		for _, h := range a.stream.horizons {
+			if h.lastMs >= b.BaseTimestamp {
+				a.forgotten = append(a.forgotten, h)
+			}
+		}
+		return
+	}
+	if h, known := a.stream.horizons[a.partition]; known && a.mayBeResend && h.firstMs >= b.BaseTimestamp {
+		recognized := b.ProducerID >= 0 && (h.producer.id != b.ProducerID || h.producer.epoch == b.ProducerEpoch)
+		if !recognized && a.producer.Acks != 0 && a.isSendTime(b.BaseTimestamp) {
+			a.forgotten = []horizon{h}
+		}
+	}
+}
+
+// mayRepeatForgotten reports whether a forgotten record may be another attempt of this one. Of an acknowledged
+// batch, the first record stands for all.
+func (o occurrence) mayRepeatForgotten() bool { return o.index == 0 && len(o.forgotten) > 0 }
+
+// forgetCall notes that kafkajs or platformatic can repeat an attempt without the audit noticing.
+func (l *Ledger) forgetCall(a *attempt) {
+	a.client.forgottenCall = later(a.client.forgottenCall, a.respondedAt)
+	if a.disrupted() {
+		l.missRepeatedCall(a.client)
+	}
+}
+
+// missRepeatedCall notes that a client has a reason to repeat a forgotten call.
+func (l *Ledger) missRepeatedCall(c *client) {
+	c.repeatsUntil = time.Now().Add(maxRetryBackoff)
+	l.settled.omitCalls()
+}
+
+func (d *draft) omitCalls() {
+	d.Omit("some repeated calls", "the client has sent too much between a call and its retry; use Expect to find all duplicates")
+}
+
+// suspects are messages of which a partition may have forgotten attempts.
+type suspects struct {
+	byHash  map[uint64][]*message
+	sinceMs int64
+	horizon horizon
+}
+
+// checkForgotten looks in the logs for forgotten attempts of the messages. If one has such an attempt, or the logs cannot
+// rule that out, its batches are doubtful.
+func (t *trace) checkForgotten(messages []*message) {
+	all := map[int32]*suspects{}
+	for _, m := range messages {
+		o := m.first()
+		t.checkPartlyForgotten(m)
+		if m.harmless() && (m.repeated || !o.mayRepeatForgotten()) {
+			continue
+		}
+		for _, h := range o.forgotten {
+			if h.lastMs < o.timestampMs {
+				continue
+			}
+			s := all[h.partition]
+			if s == nil {
+				s = &suspects{byHash: map[uint64][]*message{}, sinceMs: math.MaxInt64}
+				all[h.partition] = s
+			}
+			s.byHash[o.hash] = append(s.byHash[o.hash], m)
+			s.sinceMs = min(s.sinceMs, o.timestampMs)
+			s.horizon = s.horizon.join(h)
+		}
+	}
+	for number, s := range all {
+		if p := t.partitions[number]; p == nil || !t.search(p, s) {
+			for hash := range s.byHash {
+				t.doubt(s.byHash[hash])
+			}
+		}
+	}
+}
+
+// checkPartlyForgotten looks for signs in a message that its neighbours have lost attempts.
+func (t *trace) checkPartlyForgotten(m *message) {
+	o := m.first()
+	partlyKept := o.settled && o.errorCode == 0 && int64(len(o.hashed)) < o.count()
+	switch {
+	case len(m.attempts) == 1:
+	case o.sampled:
+		t.report.omitCalls()
+		t.doubtAround(m.attempts[1:])
+	case partlyKept && m.attempts[1].mayRepeatForgotten():
+		m.attempts[1].doubtful = true
+	case m.orderUnknown():
+		t.report.omitRetries(t.name)
+	}
+}
+
+// doubtAround marks the batches that may belong to the same calls as some resends.
+func (t *trace) doubtAround(resends []occurrence) {
+	for _, a := range t.attempts {
+		near := func(o occurrence) bool { return a.arrivedAt.Sub(o.arrivedAt).Abs() <= unreadFor }
+		a.doubtful = a.doubtful || slices.ContainsFunc(resends, near)
+	}
+}
+
+func (t *trace) doubt(messages []*message) {
+	t.report.omitRetries(t.name)
+	for _, m := range messages {
+		m.first().doubtful = true
+	}
+}
+
+// orderUnknown reports whether a late attempt has changed the place of the message among records that are forgotten.
+func (m *message) orderUnknown() bool {
+	if len(m.attempts) == 1 || m.repeated {
+		return false
+	}
+	o := m.first()
+	lateOriginal := o.order > m.last().order && o.timestampMs < m.last().timestampMs
+	if m.beginningForgotten() {
+		return lateOriginal || !m.harmless()
+	}
+	return lateOriginal && o.late
+}
+
+// beginningForgotten reports whether the message had earlier attempts, which failed without doing harm.
+func (m *message) beginningForgotten() bool {
+	return slices.ContainsFunc(m.attempts, func(o occurrence) bool { return o.known(isResend) })
+}
+
+// doubtful reports whether the message may have attempts that the trace does not have.
+func (m *message) doubtful() bool {
+	if m.first().producer.Acks == 0 {
+		return false // Nothing is resent.
+	}
+	return m.incomplete() || slices.ContainsFunc(m.attempts, func(o occurrence) bool { return o.doubtful || o.known(isIncomplete) })
+}
+
+// incomplete reports whether a record that came after the stream had run out of room can belong to the message.
+func (m *message) incomplete() bool {
+	if m.unjudged == nil {
+		return false
+	}
+	last := m.last()
+	return !m.repeated || !last.producer.library().keepsTimestamps || m.unjudged.timestampMs <= last.timestampMs
+}
+
+func (d *draft) omitRetries(topic string) {
+	d.Omit("some retries in "+topic, "they may have other attempts that the audit does not remember")
+}
+
+var errFarEnough = errors.New("audit: the rest of the log is not needed")
+
+// search looks for the forgotten attempts of suspects, and reports whether the log has all that was forgotten.
+func (t *trace) search(p *partitionEvidence, s *suspects) (whole bool) {
+	stored := p.storedAttempts()
+	t.scan(p, time.UnixMilli(max(s.sinceMs, 0)), func(b *log.Batch) error {
+		if b.BaseOffset > s.horizon.offset {
+			return errFarEnough
+		}
+		records, _ := log.Records(*b, maxDecodedBytes) // none, if they are too large
+		for i := range records {
+			r := &records[i]
+			hash := t.hash(r)
+			if s.mayBeAttempt(hash, r.Timestamp) && !stored[b.BaseOffset].remembers(r.Offset) {
+				t.doubt(s.byHash[hash])
+				delete(s.byHash, hash)
+			}
+		}
+		return nil
+	})
+	mayBeLost := slices.ContainsFunc(p.lost, func(x loss) bool {
+		forgotten := x.epoch < s.horizon.epoch || (x.epoch == s.horizon.epoch && x.first <= s.horizon.offset)
+		return forgotten && !x.empty() && x.cause.at.UnixMilli() >= s.sinceMs
+	})
+	return !mayBeLost && p.readFrom == 0
+}
+
+// mayBeAttempt reports whether a record of the log can be an attempt of a suspect.
+func (s *suspects) mayBeAttempt(hash uint64, timestampMs int64) bool {
+	equal := s.byHash[hash]
+	return len(equal) > 0 && timestampMs >= equal[0].first().timestampMs
+}
+
+// remembers reports whether the journal has the record with an offset. The attempt may be nil.
+func (a *resolvedAttempt) remembers(offset int64) bool {
+	return a != nil && (!a.settled || a.find(offset-a.first) != nil)
+}
+
+// pruneStreams forgets the streams and numberings that are not in use, if there are too many.
+func (l *Ledger) pruneStreams() {
+	n := 0
+	for _, streams := range l.streams {
+		n += len(streams)
+	}
+	for _, p := range l.partitions {
+		n += len(p.numberings)
+	}
+	if n <= l.bounds.producers {
+		return
+	}
+	inJournal := map[any]bool{}
+	for _, a := range l.journal.attempts {
+		inJournal[a.stream] = true
+		inJournal[a.numbering] = true
+	}
+	connected := l.connected()
+	for _, streams := range l.streams {
+		maps.DeleteFunc(streams, func(id string, s *stream) bool { return !inJournal[s] && !connected[id] })
+	}
+	for _, p := range l.partitions {
+		maps.DeleteFunc(p.numberings, func(_ producerEpoch, n *numbering) bool { return !inJournal[n] && time.Since(n.usedAt) > watchedFor })
+	}
+}
