@@ -60,11 +60,18 @@ func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (st
 	}
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
-	if s := r.State(); s.LastStable < s.HighWatermark && a.cluster.coordinators.mayEnd(ctx, t.Name, id.Partition) {
+	if r.Log().FirstUnstableOffset() >= 0 && a.cluster.coordinators.mayEnd(ctx, t.Name, id.Partition) {
 		return 0, 0, errUnsettled
 	}
 	s := r.State()
-	err = scan(r, from, s.HighWatermark, func(b *log.Batch) error { fn(b); return nil })
+	err = scan(r, from, r.Log().LogEndOffset(), func(b *log.Batch) error {
+		if b.BaseOffset < s.HighWatermark {
+			fn(b)
+		} else if b.Control() {
+			return errUnsettled // A new leader does not know yet that the marker is committed.
+		}
+		return nil
+	})
 	if err == nil && r.Log().LogStartOffset() != s.LogStartOffset {
 		err = errUnsettled
 	}

@@ -4,6 +4,7 @@
 // few rounds (run_test.go). In each, clients work while faults happen (faults_test.go,
 // sequences_test.go). Then everything is repaired, and what the cluster serves is compared with what
 // it has promised (model_test.go, judge_test.go). The cluster's own checks and its audit run too.
+// In the end, the run asks for reports during further faults, and closes the cluster at a random moment.
 //
 // In most seeds the faults stay within what Kafka tolerates with acks=all: elections are clean, and
 // only one broker ends uncleanly or loses its file in a round. In the others, with the feature

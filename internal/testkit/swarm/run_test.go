@@ -95,6 +95,25 @@ func (r *run) play() {
 		r.letEachReplicaLead()
 	}
 	r.paths.takeConfigs(r.on)
+	r.endAbruptly()
+}
+
+// endAbruptly asks for reports while clients work and faults happen, and lets the cluster close without a repair.
+func (r *run) endAbruptly() {
+	r.victim.Store(-1)
+	r.startWorkers()
+	for range r.rng.IntN(3) {
+		r.causeFault()
+		sleep(pick(r.rng, 0, 1, 20))
+		if report := r.cluster().Audit(); len(report.Find(audit.BrokenPromise)) > 0 {
+			r.fail("the audit during faults", "%v", report)
+		}
+	}
+	r.decided.await()
+	sleep(pick(r.rng, 0, 0, 1, 5, 20, 50))
+	if leader := r.state(pick(r.rng, data...)).Leader; r.running(leader) {
+		_ = r.cluster().Broker(leader).Shutdown() // It may have halted meanwhile.
+	}
 }
 
 func (r *run) round() {
