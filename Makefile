@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage lives fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card books books-bugs durability outdated
+.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage lives fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card books books-bugs load durability outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -86,6 +86,11 @@ books: ## Compare the audit with the books of ten clients in chaos, for 100 seed
 
 books-bugs: ## Put bugs into the audit, one at a time: the comparison with the books must find each (needs the same)
 	cd integration && $(GO) test -count=1 -v -timeout 60m ./promises -run TestBooks -books
+
+load: ## Test the audit beyond its bounds, under load with three clients, and behind a proxy (needs Python, Java 17 and Maven)
+	MINIKAFKA_SEED=1 MINIKAFKA_SEEDS=200 $(GO) test -count=1 -timeout 30m ./server/audit -run TestTinyBounds
+	cd integration && $(GO) test -count=1 -v -timeout 60m ./bench -run TestAuditUnderLoad -records 200000,2000000
+	cd integration && MINIKAFKA_SOAK=6m $(GO) test -count=1 -v -timeout 30m ./bench -run TestProxySoak
 
 durability: ## Let ten clients write to compacted and expiring topics through failovers on slow links (needs the same)
 	cd integration && MINIKAFKA_SEEDS=3 $(GO) test -count=1 -v -timeout 60m -parallel 6 ./reportcard -run TestDurability -client=all
