@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -96,6 +97,9 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 	c, err := startCluster(options)
 	if socket.Is(err, syscall.EADDRINUSE) {
 		err = fmt.Errorf("%w: choose another with --listen, or 127.0.0.1:0 for free ports", err)
+	}
+	if errors.As(err, new(*net.DNSError)) {
+		err = fmt.Errorf("%w: if the listener names a container, leave out that name, as in PLAINTEXT://:29092", err)
 	}
 	if err != nil {
 		return err

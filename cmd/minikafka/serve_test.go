@@ -220,6 +220,7 @@ func TestServeRefusesToStart(t *testing.T) {
 		says string
 	}{
 		"a taken port":             {[]string{"--listen", taken.Addr().String(), "--brokers", "1"}, inUse.Error() + ": choose another with --listen"},
+		"a name that is no host":   {[]string{"--listen", "no..host:0", "--brokers", "1"}, "leave out that name"},
 		"a directory in use":       {[]string{"--listen", "127.0.0.1:0", "--data-dir", data, "--brokers", "1"}, data},
 		"the same, another socket": {[]string{"--listen", "127.0.0.1:0", "--data-dir", data, "--brokers", "1", "--control", filepath.Join(p.dir, "c")}, "in use"},
 		"a file for a directory":   {[]string{"--data-dir", file}, file},
