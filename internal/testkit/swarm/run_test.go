@@ -109,10 +109,18 @@ func (r *run) endAbruptly() {
 			r.fail("the audit during faults", "%v", report)
 		}
 	}
+	// With slow links, the next leader does not know the latest high watermark.
+	for _, from := range r.cluster().Brokers() {
+		for _, to := range r.cluster().Brokers() {
+			if from != to {
+				r.must(r.cluster().Delay(from, to, 10*time.Millisecond, 0))
+			}
+		}
+	}
 	r.decided.await()
-	sleep(pick(r.rng, 0, 0, 1, 5, 20, 50))
+	sleep(r.rng.IntN(60))
 	if leader := r.state(pick(r.rng, data...)).Leader; r.running(leader) {
-		_ = r.cluster().Broker(leader).Shutdown() // It may have halted meanwhile.
+		_ = r.broker(leader).Shutdown() // It may have halted meanwhile.
 	}
 }
 
