@@ -3,6 +3,8 @@ package audit
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -56,7 +58,8 @@ func difference(small, large *Report, gone int64) string {
 		}
 	}
 	for what, n := range largeCounts {
-		if n > smallCounts[what] && !admitted {
+		noted := strings.HasPrefix(what, string(Reordered)) && slices.Contains(small.Limits, oldOrder)
+		if n > smallCounts[what] && !admitted && !noted {
 			return "it silently counts too few " + what
 		}
 	}

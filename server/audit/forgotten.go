@@ -20,6 +20,9 @@ type stream struct {
 	horizons map[*partitionLedger]horizon
 	// disorder is positive if its timestamps are not in the order of its records.
 	disorder int64
+	// newest has the highest timestamp that it has stored in each partition. wentBack is set if it has then stored an older one.
+	newest   map[int32]int64
+	wentBack bool
 	// troubled is set if the latest settlement had to decode its batches.
 	troubled bool
 	// full is set if its findings have used up their room.
@@ -49,7 +52,7 @@ func (l *Ledger) stream(topic, clientID string) *stream {
 		l.streams[topic] = map[string]*stream{}
 	}
 	if l.streams[topic][clientID] == nil {
-		l.streams[topic][clientID] = &stream{horizons: map[*partitionLedger]horizon{}, full: l.journal.crowded}
+		l.streams[topic][clientID] = &stream{horizons: map[*partitionLedger]horizon{}, newest: map[int32]int64{}, full: l.journal.crowded}
 	}
 	return l.streams[topic][clientID]
 }
@@ -231,7 +234,7 @@ func (t *trace) checkPartlyForgotten(m *message) {
 		t.report.omitCalls()
 		t.doubtAround(m.attempts[1:])
 	case partlyKept && m.attempts[1].mayRepeatForgotten():
-		m.attempts[1].doubtful = true
+		t.doubt([]*message{m})
 	case m.orderUnknown():
 		t.report.omitRetries(t.name)
 	}
@@ -248,7 +251,9 @@ func (t *trace) doubtAround(resends []occurrence) {
 func (t *trace) doubt(messages []*message) {
 	t.report.omitRetries(t.name)
 	for _, m := range messages {
-		m.first().doubtful = true
+		for _, o := range m.attempts {
+			o.doubtful = true
+		}
 	}
 }
 
@@ -327,6 +332,21 @@ func (s *suspects) mayBeAttempt(hash uint64, timestampMs int64) bool {
 // remembers reports whether the journal has the record with an offset. The attempt may be nil.
 func (a *resolvedAttempt) remembers(offset int64) bool {
 	return a != nil && (!a.settled || a.find(offset-a.first) != nil)
+}
+
+// oldOrder is the note for a reordering whose signs came only after its records were settled, such as a late failure, or a
+// resend that shows two connections to have one producer.
+const oldOrder = "The order of older records was checked only once, so some reordered records may not be counted."
+
+func (l *Ledger) noteOldOrder(d *draft) {
+	for _, streams := range l.streams {
+		for id, s := range streams {
+			disrupted := l.clients[id] != nil && !l.clients[id].lastDisruption.IsZero()
+			if disrupted && s.wentBack && len(s.horizons) > 0 {
+				d.note(oldOrder)
+			}
+		}
+	}
 }
 
 // pruneStreams forgets the streams and numberings that are not in use, if there are too many.

@@ -103,6 +103,7 @@ func (l *Ledger) draft() *draft {
 	if l.disk.text != "" {
 		d.Omit("a failed disk", l.disk.text+", so it may have lost acknowledged records")
 	}
+	l.noteOldOrder(d)
 	for _, p := range l.partitions {
 		if p.forgotReads > 0 && len(p.groups) > 0 {
 			d.Omit("old reads of "+p.topic, "too many connections have read it")

@@ -19,6 +19,8 @@ type library struct {
 	resendsCalls bool
 	// rewindsSequences is set if it takes sequence numbers back when a part of a call fails.
 	rewindsSequences bool
+	// lacksIdempotence is set if it has no idempotent producer.
+	lacksIdempotence bool
 	// names are its own names for settings, where they differ from Kafka's.
 	names map[remedy]string
 }
@@ -40,8 +42,8 @@ var libraries = map[string]library{
 		acksAll: "Producer.RequiredAcks = WaitForAll", idempotence: "Producer.Idempotent = true", oneInFlight: "Net.MaxOpenRequests = 1",
 		longRetries: "Producer.Retry.Max and Producer.Retry.Backoff", flush: "Close", earliest: "Consumer.Offsets.Initial = OffsetOldest",
 	}},
-	"kafka-go": {sign: "segmentio/kafka-go", names: map[remedy]string{
-		acksAll: "RequiredAcks: kafka.RequireAll", idempotence: "there is no idempotence, so use another client, or let consumers drop duplicates",
+	"kafka-go": {sign: "segmentio/kafka-go", lacksIdempotence: true, names: map[remedy]string{
+		acksAll:     "RequiredAcks: kafka.RequireAll",
 		longRetries: "MaxAttempts and WriteBackoffMax", flush: "Close", earliest: "StartOffset: kafka.FirstOffset",
 	}},
 	"kafka-python": {sign: "kafka-python", keepsTimestamps: true, names: map[remedy]string{

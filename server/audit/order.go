@@ -96,6 +96,10 @@ func (a *attempt) noteOrder() {
 		a.stream.disorder--
 	}
 	a.conn.timestamps[a.partition] = a.batch.MaxTimestamp
+	if s, n := a.stream, a.partition.id.Partition; !a.producer.Idempotent && (a.first >= 0 || a.offsetUnknown) {
+		s.wentBack = s.wentBack || a.batch.MaxTimestamp < s.newest[n]
+		s.newest[n] = max(s.newest[n], a.batch.MaxTimestamp)
+	}
 	if r := a.client.routes[a.partition]; a.errorCode == 0 && a.producer.Acks != 0 && !a.mayBeResend {
 		if other := r.acknowledged; other != nil && other.broker == a.conn.broker && other.number > a.conn.number {
 			a.client.several = true

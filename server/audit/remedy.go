@@ -60,6 +60,9 @@ func (r remedy) names(setting remedy) bool { return r.settings&setting.settings 
 
 // in adds a client library's own names for the settings to the text.
 func (r remedy) in(library string) remedy {
+	if libraries[library].lacksIdempotence {
+		r.text = strings.Replace(r.text, idempotence.text, "an idempotent producer, which "+library+" does not have, or consumers that drop duplicates", 1)
+	}
 	var own []string
 	for _, setting := range []remedy{acksAll, idempotence, oneInFlight, longRetries, earliest, flush} {
 		if r.names(setting) {

@@ -50,6 +50,22 @@ func TestBusyNeighbourHidesNoDuplicate(t *testing.T) {
 	})
 }
 
+func TestReorderingStays(t *testing.T) {
+	t.Parallel()
+	withSmallJournal(t, "sarama", func(t *testing.T, m *fakeCluster) {
+		m.repeat(1, sentBatch{values: "a", fate: "refused"})
+		m.repeat(1, sentBatch{values: "b"})
+		for _, then := range []string{"a", "c"} {
+			<-time.After(2 * watchedFor)
+			m.repeat(500, sentBatch{values: then + "#", partition: 1})
+			m.repeat(1, sentBatch{values: then})
+			if r := m.Report(m); named(r) != "reordered a" || len(r.Limits) > 0 {
+				t.Error(r)
+			}
+		}
+	})
+}
+
 func TestLongOutageLeavesNothing(t *testing.T) {
 	t.Parallel()
 	withSmallJournal(t, "sarama", func(t *testing.T, m *fakeCluster) {
