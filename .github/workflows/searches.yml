@@ -25,6 +25,7 @@ jobs:
           - verdicts
           - books
           - books-bugs
+          - load
           - durability
           - fuzz
           - explore

@@ -109,19 +109,19 @@ func (r *run) endAbruptly() {
 			r.fail("the audit during faults", "%v", report)
 		}
 	}
-	// With slow links, the next leader does not know the latest high watermark.
-	for _, from := range r.cluster().Brokers() {
-		for _, to := range r.cluster().Brokers() {
-			if from != to {
-				r.must(r.cluster().Delay(from, to, 10*time.Millisecond, 0))
-			}
+	leader := r.state(pick(r.rng, data...)).Leader
+	if !r.running(leader) {
+		return
+	}
+	// With slow links, the next leader may not know the high watermark that a transaction's marker has led to.
+	for _, other := range r.cluster().Brokers() {
+		if other.ID() != leader {
+			r.must(r.cluster().Delay(r.broker(leader), other, 50*time.Millisecond, 0))
 		}
 	}
 	r.decided.await()
-	sleep(r.rng.IntN(60))
-	if leader := r.state(pick(r.rng, data...)).Leader; r.running(leader) {
-		_ = r.broker(leader).Shutdown() // It may have halted meanwhile.
-	}
+	sleep(r.rng.IntN(150))
+	_ = r.broker(leader).Shutdown() // It may have halted meanwhile.
 }
 
 func (r *run) round() {
