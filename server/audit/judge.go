@@ -68,7 +68,7 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 	l.blame(logs, d)
 	maps.Copy(sums, byTopic(expected))
 	for name, x := range sums {
-		compare(x, append([]*evidence{{report: d, seed: l.seed, closed: closed[name]}}, named[name]...), outage)
+		compare(x, append([]*evidence{{report: d, seed: l.seed, closed: closed[name].After(x.start.at)}}, named[name]...), outage)
 	}
 	return d.finish()
 }

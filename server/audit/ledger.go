@@ -29,9 +29,9 @@ type Ledger struct {
 	partitions   map[log.PartitionID]*partitionLedger
 	topics       map[string]log.TopicID // the newest of each name
 	byTopic      map[log.TopicID][]*partitionLedger
-	unknown      int             // how many of the partitions do not exist
-	deleted      []log.TopicID   // the oldest first
-	closedTopics map[string]bool // the names of deleted topics whose records are forgotten
+	unknown      int                  // how many of the partitions do not exist
+	deleted      []log.TopicID        // the oldest first
+	closedTopics map[string]time.Time // by name, when a deleted topic got the last record that is forgotten
 	nodes        map[int32]outage
 	lastOutage   Event // the last broker that went down
 	// inherited are the log ends with which partitions began, also those of internal topics. They are above 0 if
@@ -75,7 +75,7 @@ func NewLedger() *Ledger {
 		transactions: map[producerEpoch]*transaction{}, owners: map[string]*owner{},
 		totals: totals{}, conns: map[connectionKey]*connection{}, libraries: map[string]greeting{},
 		inherited: map[log.PartitionID]int64{}, clients: map[string]*client{},
-		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]bool{}, streams: map[string]map[string]*stream{},
+		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]time.Time{}, streams: map[string]map[string]*stream{},
 		bounds: defaultBounds, settled: newDraft(),
 	}
 }

@@ -195,6 +195,7 @@ func (l *Ledger) closeTopic(id log.TopicID) {
 			return false
 		}
 		e.add(a)
+		a.partition.forgotAt = later(a.partition.forgotAt, a.respondedAt)
 		l.journal.recentBytes -= a.recentSize()
 		return true
 	})
@@ -212,7 +213,7 @@ func (l *Ledger) closeTopic(id log.TopicID) {
 // free removes all references to a partition.
 func (l *Ledger) free(p *partitionLedger) {
 	if p.end > 0 {
-		l.closedTopics[p.topic] = true
+		l.closedTopics[p.topic] = later(l.closedTopics[p.topic], p.forgotAt)
 	}
 	if p.unknown {
 		l.unknown--
