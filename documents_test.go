@@ -115,6 +115,20 @@ func TestReadme(t *testing.T) {
 	shows(t, "docs/SCHEMAS.md", "client", "```python\n"+read(t, "integration/registry/orders.py")+"```\n")
 }
 
+// TestReadmeQuotesTheDemo checks that the README's first command prints the lines that it shows.
+func TestReadmeQuotesTheDemo(t *testing.T) {
+	t.Parallel()
+	quote := regexp.MustCompile("(?s)demo acks-1.*?```text\n(.+?)```").FindStringSubmatch(read(t, "README.md"))
+	if quote == nil {
+		t.Fatal("README.md does not show the output of the demo")
+	}
+	for part := range strings.SplitSeq(quote[1], "   …\n") {
+		if !strings.Contains(read(t, "cmd/minikafka/demo/testdata/acks-1.txt"), part) {
+			t.Errorf("the demo does not print:\n%s", part)
+		}
+	}
+}
+
 // TestReadmeQuotesTheConformanceTable keeps the README's figure equal to the generated one.
 func TestReadmeQuotesTheConformanceTable(t *testing.T) {
 	t.Parallel()
