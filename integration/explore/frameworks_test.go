@@ -90,7 +90,10 @@ func (s service) expectTruth(t *testing.T, r *report.Report) {
 	}
 	if len(s.truth) == 0 || s.onlyAt != "" {
 		others := *r
-		others.Runs = slices.DeleteFunc(slices.Clone(r.Runs), func(run *report.Run) bool { return strings.HasPrefix(run.Name, s.onlyAt+"@") })
+		others.Runs = slices.DeleteFunc(slices.Clone(r.Runs), func(run *report.Run) bool {
+			meetsDefect := s.mayMeet != "" && run.Outcome == "hung" && strings.Contains(run.Verdict(), s.mayMeet)
+			return meetsDefect || strings.HasPrefix(run.Name, s.onlyAt+"@")
+		})
 		expectNoFinding(t, &others)
 	}
 	if s.atLeastOnce {

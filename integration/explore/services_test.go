@@ -20,6 +20,8 @@ type service struct {
 	atLeastOnce bool
 	// onlyAt is an accident, if the service has no finding at any other.
 	onlyAt string
+	// mayMeet is a known hang of its client, which depends on timing.
+	mayMeet string
 	// busyAlone is set if it sends and reads records of its own, so that explore cannot see that it lacks input.
 	busyAlone bool
 	// slow is set if it may need more than a minute for a run without faults.
@@ -175,6 +177,7 @@ var services = []service{
 	{
 		name: "Quix/safest", packages: "quixstreams confluent-kafka", options: keyed, sample: true,
 		command: python("quix_billing.py", "exactly-once"),
+		mayMeet: "librdkafka never sends the offsets of a transaction", // if a second transaction follows the outage
 		remark:  "`exactly-once`, and `TopicConfig(replication_factor=3)`",
 	},
 	// The worker starts each task as it arrives, and leaves the commits to aiokafka's timer.

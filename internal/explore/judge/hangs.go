@@ -72,7 +72,8 @@ var hangs = []hang{
 	}},
 	{"librdkafka never starts to read", librdkafka, func(j *judge) bool { return j.brokeAt("OffsetFetch") && !j.sinceAccident(Fetched) }},
 	{"librdkafka never sends the offsets of a transaction", librdkafka, func(j *judge) bool {
-		return j.Accident.does(BreaksCluster) && j.count("AddOffsetsToTxn") > j.count("EndTxn")
+		// The request that has met the accident is counted again when it is retried.
+		return j.Accident.does(BreaksCluster) && j.count("AddOffsetsToTxn") > min(j.count("TxnOffsetCommit"), j.count("EndTxn"))
 	}},
 	{"kafka-python forgets to commit", []string{"kafka-python"}, func(j *judge) bool { return j.Accident.does(BreaksCluster) && j.usesTransactions() }},
 	{"kafka-python forgets which partitions it got", []string{"kafka-python"}, (*judge).joinsWithoutReading},
