@@ -144,6 +144,12 @@ func TestOverlappingTestsKeepTheirOwnResults(t *testing.T) {
 	failing.run(t, shared)
 }
 
+func TestAPassingCheckLogsWhatWasNotJudged(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t, func(o *Options) { o.NoAudit = true })
+	sharingTest{option: RequireNoLoss(), logs: "Not judged: all records"}.run(t, shared)
+}
+
 func TestUseRepairs(t *testing.T) {
 	t.Parallel()
 	shared := newShared(t, Controllers(3))

@@ -7,6 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.opentest4j.TestAbortedException;
 import shop.Outcomes;
 
 /** Classes that share the cluster of their base class: .ci/packages java. */
@@ -56,6 +57,22 @@ class SharedTest {
     void subclasses() {
         Outcomes.require(4, Map.of("checksEarly()", "a pen", "expectsAnEarlierRecord()", "1 missing"), Base.class, First.class, Second.class);
         assertThrows(AssertionError.class, Base.kafka::topics); // It has ended with the last test.
+    }
+
+    @Test
+    void aSkippedTestExcusesNoOverlappingOne() {
+        try (var kafka = new Minikafka("--brokers=1", "--topic=orders:1")) {
+            var tests = TestLifecycle.of(kafka);
+            tests.beforeTest();
+            tests.beforeTest();
+            kafka.expect("orders", "a book");
+            tests.afterTest(null);
+            WrapperTest.assertFails("a book", () -> tests.afterTest(new TestAbortedException()));
+
+            tests.beforeTest();
+            kafka.expect("orders", "a pen");
+            assertDoesNotThrow(() -> tests.afterTest(new TestAbortedException()));
+        }
     }
 
     @Test

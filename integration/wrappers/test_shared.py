@@ -1,6 +1,7 @@
 """Suites that share a cluster, and send without waiting: .ci/packages python."""
 
 import asyncio
+import warnings
 
 import pytest
 
@@ -104,7 +105,18 @@ def test_an_abandoned_record_is_named(kafka: Cluster) -> None:
     with pytest.raises(RuntimeError, match="INVALID_RECORD"):
         kafka.produce("orders", "a book")
     with pytest.warns(UserWarning, match="(?s)to expect.*a book"):
+        warnings.simplefilter("error")  # as in a suite with filterwarnings = error, which must still pass
         kafka.require_no_loss()
+
+
+def test_a_replaced_expectation_is_still_checked() -> None:
+    kafka = Cluster(brokers=1, topics=["orders:1"])
+    kafka.expect("orders", "a book", "a pen")
+    kafka.produce("orders", "a book")
+    kafka.run("--for-test=first", "expect", "orders=1")
+    assert not kafka.run("--for-test=first", "audit")["findings"]
+    with pytest.raises(AssertionError, match="a pen"):
+        kafka.close()
 
 
 def test_a_wait_in_the_event_loop(kafka: Cluster) -> None:

@@ -11,13 +11,14 @@ import (
 // further records.
 type seen map[sighting]int64
 
-// sighting is one record of a finding, or without a record the whole finding.
+// sighting is one record of a finding, or without a record the whole finding, or the total of such findings.
 type sighting struct {
 	kind         audit.Kind
 	topic, group string
 	partition    int32
 	record       audit.Record
 	beganNs      int64 // only for a whole finding
+	isTotal      bool
 }
 
 func recordOf(f *audit.Finding, r audit.Record) sighting {
@@ -27,6 +28,13 @@ func recordOf(f *audit.Finding, r audit.Record) sighting {
 func wholeOf(f *audit.Finding) sighting {
 	s := recordOf(f, audit.Record{})
 	s.beganNs = f.Time.UnixNano()
+	return s
+}
+
+// totalOf stands for all findings of the same kind and place.
+func totalOf(f *audit.Finding) sighting {
+	s := recordOf(f, audit.Record{})
+	s.isTotal = true
 	return s
 }
 
@@ -40,6 +48,7 @@ func seenIn(r *audit.Report) seen {
 		if f.Kind == audit.Missing || f.Kind == audit.Extra || f.Kind == audit.Unavailable {
 			continue
 		}
+		s[totalOf(&f)] += size(&f)
 		s[wholeOf(&f)] += size(&f)
 		for _, record := range f.All {
 			s[recordOf(&f, record)]++
@@ -81,17 +90,19 @@ func (s seen) removeFrom(r *audit.Report) *audit.Report {
 }
 
 // takeFrom removes the records that both have from both, and reports whether any of the finding is left. Records whose
-// contents the audit does not know are compared by their number.
+// contents the audit does not know are compared by their number. The total keeps one seen record from excusing two:
+// one by its contents, and another by that number.
 func (s seen) takeFrom(f *audit.Finding) bool {
 	var unseen []audit.Record
 	for _, record := range f.All {
-		if s.take(recordOf(f, record), 1) == 0 {
+		if s.take(recordOf(f, record), 1) == 0 || s.take(totalOf(f), 1) == 0 {
 			unseen = append(unseen, record)
 		}
 	}
 	taken := int64(len(f.All) - len(unseen))
 	s.take(wholeOf(f), taken)
-	taken += s.take(wholeOf(f), size(f)-int64(len(f.All)))
+	unnamed := s.take(wholeOf(f), size(f)-int64(len(f.All)))
+	taken += s.take(totalOf(f), unnamed)
 	if taken == 0 {
 		return true
 	}

@@ -16,7 +16,8 @@ type Unchecked struct {
 	Unmet string `json:"unmet"`
 	// Warnings are other signs that the test may prove nothing.
 	Warnings []string `json:"warnings"`
-	// Doubts is the text of the audit if a check for losses has passed, but records may be gone anyway.
+	// Doubts is the text of the audit if a check for losses has passed, but the audit has notes. Unlike the warnings,
+	// it is subject to Python's warning filters, which can fail the test.
 	Doubts string `json:"doubts,omitempty"`
 }
 
@@ -27,11 +28,13 @@ func (u Unchecked) String() string {
 // NoteAudit records that the cluster's owner looks at the audit, and so decides for itself about its expectations so far.
 func (s *Stage) NoteAudit() { s.Owner().noteAudit() }
 
-// noteAudit covers the owner's expectations too, because the test's reports have them.
+// noteAudit covers the owner's expectations too, because the test's reports have them, unless its own replace them.
 func (t *Test) noteAudit() {
 	owner := t.stage.Owner()
 	defer t.lock()()
-	owner.topics = nil
+	owner.topics = slices.DeleteFunc(owner.topics, func(topic string) bool {
+		return !slices.ContainsFunc(t.expected, func(x audit.Expectation) bool { return x.Topic == topic })
+	})
 	t.topics = nil
 }
 
@@ -84,7 +87,7 @@ func (t *Test) NoLoss() Unchecked {
 	r := t.Report()
 	u := t.JudgeLosses(r)
 	t.setRepeat(early && u.Unmet == "")
-	if early {
+	if early && isEmpty(r) {
 		u.Warnings = []string{} // The records have yet to come.
 	}
 	return u
@@ -107,18 +110,24 @@ func (t *Test) JudgeLosses(r *audit.Report) Unchecked { return t.judge(r, t.Own(
 // judge gives the verdict on those findings of a report that the test has to answer for.
 func (t *Test) judge(r, own *audit.Report) Unchecked {
 	u := Unchecked{Warnings: []string{}}
+	advice := ""
+	if len(own.Find(audit.Abandoned)) > 0 {
+		advice = gaveUp + "\n"
+	}
 	switch {
 	case len(own.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.AbortedRead, audit.Missing, audit.Extra)) > 0:
 		u.Unmet = t.story(r)
-	case len(own.Find(audit.Abandoned)) > 0:
-		u.Doubts = gaveUp + "\n" + t.story(r)
 	case len(own.Limits)+len(own.Find(audit.Unavailable)) > 0:
-		u.Doubts = t.story(r)
-	case len(r.Producers)+len(r.Findings) == 0:
+		u.Doubts = advice + t.story(r)
+	case advice != "":
+		u.Warnings = append(u.Warnings, advice+t.story(r))
+	case isEmpty(r):
 		u.warn(NothingAudited)
 	}
 	return u
 }
+
+func isEmpty(r *audit.Report) bool { return len(r.Producers)+len(r.Findings) == 0 }
 
 const gaveUp = "minikafka: a producer has given up on records, or has yet to retry them. They were never acknowledged, " +
 	"so they do not count as lost. To fail the test in this case, pass the records that must arrive to expect (in Go, Expect)."

@@ -8,6 +8,7 @@ public final class TestLifecycle {
     final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
     private final Minikafka cluster;
     private volatile int runningTests; // changed only by synchronized methods
+    private boolean anyPassed; // of the tests that overlap; guarded by this
 
     TestLifecycle(Minikafka cluster) {
         this.cluster = cluster;
@@ -24,19 +25,21 @@ public final class TestLifecycle {
 
     /** A test has ended. Without a failure this calls {@link Minikafka#finishTest}, and otherwise it prints the audit. */
     public synchronized void afterTest(Throwable failure) {
+        anyPassed |= failure == null;
         try {
             // A skipped test must not hide findings from later ones. JUnit need not be on the class path.
-            boolean failed = failure != null && !failure.getClass().getName().matches(".*(Aborted|Violated|Skip)Exception");
+            boolean failed = failure != null && !failure.getClass().getName().matches(".*(TestAborted|AssumptionViolated|Skip)Exception");
             if (failed && cluster.server.isOwnAndRunning()) {
                 System.err.println("Audit of Kafka: " + cluster.audit());
             }
-            if (runningTests == 1 && failure == null) {
+            if (runningTests == 1 && anyPassed) {
                 finishTest();
             } else if (runningTests == 1) {
                 discardTest();
             }
         } finally {
             runningTests = Math.max(runningTests - 1, 0); // A test can fail before it begins.
+            anyPassed &= runningTests > 0;
         }
     }
 
