@@ -24,7 +24,7 @@ const asAdapter = "as-adapter"
 // adapt is an adapter that only produces, with one flaw. It returns the exit code.
 func adapt(flaw, mode, bootstrap string) int {
 	if flaw == "crashes in "+mode {
-		fmt.Fprintln(os.Stderr, "no such \x1b[1mmodule")
+		fmt.Fprintln(os.Stderr, "no such \x1b[1mmodule"+strings.Repeat("\n  at f\n  at g", 10))
 		return 7
 	}
 	if mode == "consume" || flaw == "does nothing" {
@@ -32,6 +32,11 @@ func adapt(flaw, mode, bootstrap string) int {
 	}
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(50 * time.Millisecond),
+	}
+	if flaw == "is too old" {
+		old := kversion.Stable()
+		old.SetMaxKeyVersion(kmsg.Produce.Int16(), 2)
+		opts = append(opts, kgo.MaxVersions(old), kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
 	}
 	client, err := kgo.NewClient(opts...)
 	if err == nil && flaw == "keeps its first versions" {
@@ -72,6 +77,8 @@ func TestReportCard(t *testing.T) {
 		{"crashes in produce", "pause", exitFailed, "it has exited with 7\n    no such \\x1b[1mmodule"},
 		{"crashes in consume", "pause", exitFailed, "if the client has no consumer, exit with 0"},
 		{"ignores the partition", "pause", exitFailed, "8 misplaced"},
+		{"is too old", "pause", exitFailed, "the brokers have refused its requests"},
+		{"none", "power-cut", 0, "1 ok, 0 failed"},
 		{"drops 5", "pause", exitFailed, "1 lost"},
 	} {
 		t.Run(test.flaw+","+test.only, func(t *testing.T) {

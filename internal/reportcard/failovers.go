@@ -35,6 +35,12 @@ func (r *run) moment() error {
 	return r.ctx.Err()
 }
 
+// excuse follows a step that destroys records. Those that are sent from now on must not be lost.
+func (r *run) excuse() error {
+	r.excused = r.sent()
+	return nil
+}
+
 // each does something to one broker after the other.
 func (r *run) each(do func(engine.Node) error) step {
 	return func() error {
@@ -128,7 +134,7 @@ func allDown(r *run) error {
 }
 
 func powerCut(r *run) error {
-	return inOrder(r.each(engine.Node.PowerOff), r.moment, r.each(engine.Node.Restart), r.WaitHealthy)
+	return inOrder(r.each(engine.Node.PowerOff), r.excuse, r.moment, r.each(engine.Node.Restart), r.WaitHealthy)
 }
 
 func pause(r *run) error {
@@ -204,7 +210,7 @@ func newAddress(r *run) error { return r.returnAs(r.Brokers()[0], "", "127.0.0.1
 func recreatedTopic(r *run) error {
 	remove := func() error { return r.DeleteTopic(topic) }
 	create := func() error { return r.CreateTopic(orders()) }
-	return inOrder(r.lead(0, 1), r.lead(0, 2), r.awaitDelivery, remove, create)
+	return inOrder(r.lead(0, 1), r.lead(0, 2), r.awaitDelivery, remove, create, r.excuse)
 }
 
 // hungLeader spares the group's coordinator, so that the row does not depend on where that is.

@@ -15,8 +15,6 @@ type row struct {
 	second *row
 	// timeout replaces defaultTimeout.
 	timeout time.Duration
-	// loses is set if the cluster loses records, whatever the client does.
-	loses bool
 	// mayFail is set if the producer may report errors.
 	mayFail bool
 	// deletes is set if the topic is deleted. No consumer runs then, because its offsets would be those of the old topic.
@@ -63,7 +61,7 @@ var rows = []row{
 		description: "A second consumer joins the group while the group's coordinator crashes.",
 	},
 	{
-		name: "power-cut", happens: powerCut, loses: true,
+		name: "power-cut", happens: powerCut,
 		description: "All brokers lose their power, and the records that were not yet synced to disk. No client can prevent that, so they do not count.",
 	},
 	{
@@ -85,7 +83,7 @@ var rows = []row{
 		description: "A broker returns with its id and its records on another port, and leads again.",
 	},
 	{
-		name: "recreated-topic", happens: recreatedTopic, deletes: true, loses: true, mayFail: true,
+		name: "recreated-topic", happens: recreatedTopic, deletes: true, mayFail: true,
 		description: "After two changes of leader, the topic is deleted and created again. The producer must deliver again, or report that its topic is gone.",
 	},
 	{

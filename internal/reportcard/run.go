@@ -42,8 +42,8 @@ const (
 	// because an adapter may poll its client only after each line.
 	maxBacklog = 500 * time.Millisecond
 	slowPace   = 250 * time.Millisecond
-	// outputLines is how much of an adapter's standard error is shown.
-	outputLines = 12
+	// outputLines is how much of an adapter's standard error is shown. Node and Java print an error above its stack trace.
+	outputLines = 40
 )
 
 // errStalled ends a row that has waited for the producer.
@@ -57,6 +57,8 @@ type run struct {
 	command []string
 	version string // of the cluster at its start
 	timeout time.Duration
+	// excused is the number of records that were sent before the cluster lost data, whatever the client did.
+	excused int
 
 	producer  *Adapter
 	consumers []*Adapter
@@ -162,7 +164,7 @@ func (r *run) pass(w row, consumes bool) (Result, error) {
 	}
 	v := verdict{row: w, began: time.Now()}
 	err = w.happens(r)
-	v.repaired = r.sent()
+	v.repaired, v.excused = r.sent(), r.excused
 	if err == nil {
 		err = inOrder(r.moment, func() error { return r.awaitRecovery(w) })
 	}

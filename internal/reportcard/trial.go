@@ -110,6 +110,8 @@ func (t *trial) checkSent() error {
 	failed := slices.IndexFunc(records, record.failed)
 	missing := slices.IndexFunc(records, record.missing)
 	switch {
+	case max(failed, missing) >= 0 && t.refusals.String() != "":
+		return errors.New("it has not delivered all records, and the brokers have refused its requests: the last lines below say why")
 	case failed >= 0:
 		return fmt.Errorf("it reports %q for record %d: it must send to the topic %s of the brokers in its last argument", records[failed].outcome, failed, topic)
 	case ended && !exitedWell(t.producer):

@@ -19,6 +19,8 @@ type verdict struct {
 	began   time.Time // of the failover
 	// repaired is the first value that was sent after the failover.
 	repaired int
+	// excused is the number of records, from the first on, that the failover may have destroyed.
+	excused int
 	// stalled is set if the producer has not recovered in time, and ended if it has exited by itself.
 	stalled, ended bool
 	exitCode       int
@@ -138,17 +140,22 @@ func (v *verdict) judgeLog() {
 		}
 	}
 	for value, r := range v.records {
-		if r.delivered() && copies[value] == 0 && !v.lostByCluster(value) {
+		if r.delivered() && copies[value] == 0 && value >= v.excused {
 			lost++
 		}
 	}
 	v.addCount(misplaced, "misplaced", "The log has records with another value or partition than the input line PARTITION VALUE says.")
-	v.addCount(lost, "lost", "Reported as delivered. "+v.cause("They are not in their partition of "+topic+".", audit.Abandoned, audit.Lost))
+	v.addCount(lost, "lost", "Reported as delivered. "+v.causeOfLoss())
 	v.addCount(duplicated, "duplicated", v.cause("The producer sent stored records again.", audit.Duplicated))
 	v.addCount(reordered, "reordered", v.cause("Records of a partition were not sent in the order of the input.", audit.Reordered))
 }
 
-func (v *verdict) lostByCluster(value int) bool { return v.row.loses && value < v.repaired }
+func (v *verdict) causeOfLoss() string {
+	if v.excused > 0 { // The audit's first loss is that of the excused records.
+		return "They were sent after the cluster had lost its data, and are not stored."
+	}
+	return v.cause("They are not in their partition of "+topic+".", audit.Abandoned, audit.Lost)
+}
 
 func (v *verdict) judgeConsumer() {
 	skipped := int(v.audit.Count(audit.Skipped))

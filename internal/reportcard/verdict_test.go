@@ -15,6 +15,9 @@ import (
 func facts(name, outcomes, stored string) *verdict {
 	chosen, _ := choose([]string{name})
 	v := &verdict{row: chosen[0], repaired: 3, ended: true, audit: &audit.Report{}}
+	if v.row.deletes {
+		v.excused = v.repaired
+	}
 	words := map[rune]string{'d': "delivered", 't': "failed: timed out", 'u': "failed: UNKNOWN_TOPIC_ID"}
 	for i, letter := range outcomes {
 		sent := time.Unix(int64(i), 0)
@@ -28,6 +31,7 @@ func facts(name, outcomes, stored string) *verdict {
 
 func TestVerdicts(t *testing.T) {
 	t.Parallel()
+	excuse := func(n int) func(*verdict) { return func(v *verdict) { v.excused = n } }
 	for _, test := range []struct {
 		row, outcomes, stored string
 		change                func(*verdict)
@@ -41,8 +45,8 @@ func TestVerdicts(t *testing.T) {
 		{"pause", "-ddddd", "12345", nil, "producer ended, 4.0 s"},
 		{"pause", "dddddd", "012345", func(v *verdict) { v.unread = 2 }, "2 unread, 1.0 s"},
 		{"pause", "dddddd", "012345", func(v *verdict) { v.ended = false }, "producer stuck, 1.0 s"},
-		{"power-cut", "dddddd", "345", nil, "ok, 1.0 s"},
-		{"power-cut", "dddddd", "45", nil, "1 lost, 1.0 s"},
+		{"power-cut", "dddddd", "2345", excuse(2), "ok, 1.0 s"},
+		{"power-cut", "dddddd", "345", excuse(2), "1 lost, 1.0 s"}, // Record 2 was sent during the outage.
 		{"hung-leader", "tddddd", "123450", nil, "ok, 4.0 s"},
 		{"hung-leader", "tddtdd", "1245", func(v *verdict) { v.stalled, v.ended = true, false }, "producer stuck, not recovered"},
 		{"recreated-topic", "ddduuu", "", nil, "ok, not recovered"},
@@ -58,6 +62,16 @@ func TestVerdicts(t *testing.T) {
 		if got := r.Verdict + ", " + r.RecoveryText(); got != test.want || (r.Outcome == OK) != strings.HasPrefix(test.want, "ok") {
 			t.Errorf("%+v: %s: %s", test, r.Outcome, got)
 		}
+	}
+}
+
+func TestLaterLossIsNotBlamedOnThePowerCut(t *testing.T) {
+	t.Parallel()
+	v := facts("power-cut", "dddddd", "345")
+	v.excused = 2
+	v.audit.Findings = []audit.Finding{{Kind: audit.Lost, Count: 2, Cause: "The power failed"}}
+	if cause := v.result().Cause; !strings.Contains(cause, "sent after") {
+		t.Errorf("the cause is %q", cause)
 	}
 }
 
