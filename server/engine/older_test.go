@@ -35,8 +35,20 @@ func TestAsKafka39(t *testing.T) {
 		}
 	}
 
-	// The leader crashes with a record that only it has, and in the middle of a transaction that it coordinates.
+	// The follower leaves and joins the ISR twice, and misses a record each time.
 	synced := minikafka.TopicConfig("flush.messages", "1") // The power cut below spares these topics.
+	create("flapping", synced)
+	for _, value := range []string{"b", "c"} {
+		follower.Pause()
+		c.WaitISR("flapping", 0, leader.ID())
+		c.Produce("flapping", 0, minikafka.Values(value)...)
+		follower.Resume()
+		c.WaitISR("flapping", 0, leader.ID(), follower.ID())
+	}
+
+	// The leader crashes with a record that only it has, in the middle of a transaction that it coordinates,
+	// and while a record lingers in a producer.
+	create("lingering", synced)
 	create("acks-1", synced)
 	create("transaction", synced)
 	c.MoveTransactionCoordinator("writer", leader.ID())
@@ -48,6 +60,8 @@ func TestAsKafka39(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
+	lingering := linger(ctx, t, c, "lingering")
+	holds("lingering", "a b")
 	began := errors.Join(p.BeginTransaction(), p.ProduceSync(ctx, kgo.StringRecord("b")).FirstErr())
 	accident := c.Accident(minikafka.CrashBeforeReplication, "acks-1", 0, minikafka.Outage(time.Millisecond))
 	careless, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
@@ -60,6 +74,11 @@ func TestAsKafka39(t *testing.T) {
 	if err := errors.Join(began, sent, p.ProduceSync(ctx, kgo.StringRecord("c")).FirstErr(), p.EndTransaction(ctx, kgo.TryCommit)); err != nil {
 		t.Fatal(err)
 	}
+	if err := lingering.Flush(ctx); err != nil {
+		t.Fatal(err)
+	}
+	holds("flapping", "a b c")
+	holds("lingering", "a b c")
 	holds("acks-1", "a")
 	holds("transaction", "a b c")
 	if epoch := c.Transaction("writer").ProducerEpoch; epoch != 0 {
@@ -91,6 +110,23 @@ func TestAsKafka39(t *testing.T) {
 	if report := c.Audit(); report.Count("lost") != 4 {
 		t.Errorf("the audit does not name the four lost records:\n%v", report)
 	}
+}
+
+// linger returns a producer that has sent the record b, and keeps c until it is flushed.
+func linger(ctx context.Context, t *testing.T, c *minikafka.Cluster, topic string) *kgo.Client {
+	t.Helper()
+	p, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic(topic), kgo.ManualFlushing(),
+		kgo.MetadataMinAge(50*time.Millisecond))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Close)
+	p.Produce(ctx, kgo.StringRecord("b"), nil)
+	if err := p.Flush(ctx); err != nil {
+		t.Fatal(err)
+	}
+	p.Produce(ctx, kgo.StringRecord("c"), nil)
+	return p
 }
 
 // cutPower turns broker 0 off. A process is killed instead, and its log of a topic is emptied.
