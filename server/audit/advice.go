@@ -129,13 +129,18 @@ func (a *attempt) againstSilence(s Settings) remedy {
 	return s.replicated(a.producer)
 }
 
-func (m *message) againstGivingUp() remedy {
-	last := m.last()
-	for _, o := range m.attempts {
+// lastAnswered returns the last attempt that got a response, or else the last one.
+func (m *message) lastAnswered() occurrence {
+	for _, o := range slices.Backward(m.attempts) {
 		if o.errorCode != noResponse {
-			last = o // A later attempt without a response does not hide the error.
+			return o
 		}
 	}
+	return m.last()
+}
+
+func (m *message) againstGivingUp() remedy {
+	last := m.lastAnswered()
 	retries := longRetries
 	if len(m.attempts) > 1 || last.producer.Idempotent {
 		retries = moreRetries

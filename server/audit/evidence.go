@@ -180,16 +180,7 @@ func (p *partitionEvidence) storedAttempts() map[int64]*resolvedAttempt {
 // that is not recent, with its producer if the ledger still knows that.
 func (e *evidence) read(p *partitionEvidence, since time.Time, other func(*resolvedAttempt)) {
 	stored := p.storedAttempts()
-	sought := map[uint64][]*resolvedAttempt{} // by search key
-	for _, a := range p.attempts {
-		if a.offsetUnknown && a.first < 0 {
-			key := sequenceKey(&a.batch)
-			if !a.producer.Idempotent {
-				key = e.digestOf(a)
-			}
-			sought[key] = append(sought[key], a)
-		}
-	}
+	sought := e.unplaced(p)
 	e.scan(p, since, func(b *log.Batch) error {
 		a := stored[b.BaseOffset]
 		r := p.rangeAt(b.BaseOffset)
@@ -213,6 +204,21 @@ func (e *evidence) read(p *partitionEvidence, since time.Time, other func(*resol
 		other(&resolvedAttempt{attempt: fromLog, partition: p, foundInLog: true})
 		return nil
 	})
+}
+
+// unplaced returns the attempts whose offsets are unknown, by [evidence.searchKey].
+func (e *evidence) unplaced(p *partitionEvidence) map[uint64][]*resolvedAttempt {
+	sought := map[uint64][]*resolvedAttempt{}
+	for _, a := range p.attempts {
+		if a.offsetUnknown && a.first < 0 {
+			key := sequenceKey(&a.batch)
+			if !a.producer.Idempotent {
+				key = e.digestOf(a)
+			}
+			sought[key] = append(sought[key], a)
+		}
+	}
+	return sought
 }
 
 // exists reports whether a partition has a log.

@@ -34,11 +34,14 @@ func (m *message) harmless() bool {
 	})
 }
 
+// guessed reports whether the attempts can also be several equal messages.
+func (m *message) guessed() bool { return m.repeated && m.first().timestampMs != m.last().timestampMs }
+
 // judge reports what has become of a message. A loss of acknowledged offsets is left to [evidence.losses].
 func (t *trace) judge(m *message) {
 	copies := m.copies()
 	acknowledged := t.countOnce(m, copies)
-	if m.doubtful() && m.repeated && m.first().timestampMs != m.last().timestampMs {
+	if m.doubtful() && m.guessed() {
 		copies = nil // The real resend may be among the forgotten records.
 	}
 	if len(copies) > 1 {

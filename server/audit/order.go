@@ -81,8 +81,7 @@ type writer struct {
 	*partitionEvidence
 }
 
-// noteOrder notes if a client's timestamps go back in a tenth of the batches that are no resends. It also notes if an
-// older connection is still at work beside a newer one to the same broker, which shows that they have different producers.
+// noteOrder notes if a client's timestamps go back in a tenth of the batches that are no resends.
 func (a *attempt) noteOrder() {
 	first := a.batch.BaseTimestamp
 	switch {
@@ -100,6 +99,10 @@ func (a *attempt) noteOrder() {
 		s.wentBack = s.wentBack || a.batch.MaxTimestamp < s.newest[n]
 		s.newest[n] = max(s.newest[n], a.batch.MaxTimestamp)
 	}
+}
+
+// noteSeveralProducers notes if an older connection is still at work beside a newer one to the same broker.
+func (a *attempt) noteSeveralProducers() {
 	if r := a.client.routes[a.partition]; a.errorCode == 0 && a.producer.Acks != 0 && !a.mayBeResend {
 		if other := r.acknowledged; other != nil && other.broker == a.conn.broker && other.number > a.conn.number {
 			a.client.several = true

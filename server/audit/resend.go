@@ -112,12 +112,11 @@ func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 // joinResends joins those equal messages of a client that are really one. Each is either the resend of the oldest
 // message that has failed, or the resend of the previous message, or new.
 func (t *trace) joinResends(equal []*message) (all []*message) {
-	repeated := equal[0].common || slices.ContainsFunc(equal, func(m *message) bool { return m.first().known(isRepeated) })
+	repeated := applicationRepeats(equal)
 	if len(equal) == 1 {
 		equal[0].repeated = repeated
 		return equal
 	}
-	repeated = repeated || applicationRepeats(equal)
 	client := equal[0].first().producer.library()
 	var failed []*message // a queue of those that may be sent again
 	for _, m := range equal {
@@ -174,7 +173,7 @@ func applicationRepeats(equal []*message) bool {
 	batches := map[*resolvedAttempt]bool{}
 	for _, m := range equal {
 		next := m.first()
-		if batches[next.resolvedAttempt] {
+		if batches[next.resolvedAttempt] || m.common || next.known(isRepeated) {
 			return true
 		}
 		batches[next.resolvedAttempt] = true

@@ -43,6 +43,7 @@ func (l *Ledger) markNew(a *attempt) {
 	}
 	a.conn.markBehindFailure(a)
 	a.noteOrder()
+	a.noteSeveralProducers()
 }
 
 // failure is a failed batch, with the number of batches that followed it.

@@ -179,18 +179,14 @@ func (m *message) keep(r reasons) {
 // settle keeps a message, or lets all its attempts go together.
 func (m *message) settle() {
 	text := m.text()
-	needed := !m.harmless() || m.orderUnknown()
-	for _, o := range m.attempts {
+	needed := m.needed()
+	for i, o := range m.attempts {
 		if m.repeated {
 			o.facts |= isRepeated
 		}
 		if m.incomplete() {
 			o.facts |= isIncomplete
 		}
-		partlyKept := len(m.attempts) > 1 && (o.staysRecent() || o.reasons != 0)
-		needed = needed || partlyKept || (o.mayRepeatForgotten() && !m.repeated)
-	}
-	for i, o := range m.attempts {
 		switch {
 		case !needed && i > 0:
 			o.facts |= isResend
@@ -201,6 +197,14 @@ func (m *message) settle() {
 			}
 		}
 	}
+}
+
+// needed reports whether a report must still trace the message.
+func (m *message) needed() bool {
+	return !m.harmless() || m.orderUnknown() || slices.ContainsFunc(m.attempts, func(o occurrence) bool {
+		partlyKept := len(m.attempts) > 1 && (o.staysRecent() || o.reasons != 0)
+		return partlyKept || (o.mayRepeatForgotten() && !m.repeated)
+	})
 }
 
 // superfluous reports whether the i-th attempt is only one more refusal in a row of equal ones.

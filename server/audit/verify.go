@@ -37,10 +37,19 @@ func (e *evidence) verify(p *partitionEvidence) {
 		}
 		return nil
 	})
+	p.unplace(stored)
 	p.excuseFound(lost)
+}
+
+// unplace takes the offsets away from the attempts that seemed stored, but are not in the log. The trace then reports
+// their records, so their offsets must not count as lost too.
+func (p *partitionEvidence) unplace(stored map[int64][]*resolvedAttempt) {
 	for first, wrong := range stored {
 		for _, a := range wrong {
 			if first >= p.readFrom {
+				for at := (position{a.epoch, first}); at.offset <= a.last(); at.offset++ {
+					p.countedElsewhere[at] = p.forgotAt.IsZero()
+				}
 				a.first = -1
 				a.logEnd = first
 				a.offsetUnknown = true
@@ -61,8 +70,6 @@ func (p *partitionEvidence) excuseFound(seemLost map[int64][]*resolvedAttempt) {
 		}
 	}
 	for at, lost := range isLost {
-		if !lost {
-			p.countedElsewhere[at] = true
-		}
+		p.countedElsewhere[at] = !lost
 	}
 }

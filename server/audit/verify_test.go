@@ -33,3 +33,16 @@ func TestProxyFindsARecordOfALaterEpoch(t *testing.T) {
 		}
 	}
 }
+
+// The proxy has guessed an epoch that ends within a batch, of which the log has nothing.
+func TestProxyCountsALostBatchOnce(t *testing.T) {
+	t.Parallel()
+	m := newFakeCluster()
+	m.Outside = true
+	m.produce(sentBatch{values: "a b c", fate: "acks=1"})
+	m.stored[0] = nil
+	(&fakePartition{Ledger: m.Ledger}).lead(1, 1)
+	if r := m.Report(m); named(r) != "lost a b c" {
+		t.Error(r)
+	}
+}
