@@ -35,6 +35,7 @@ type leaders struct {
 	down       map[int32]bool // brokers that do not answer
 	ended      map[int32]bool // those that somebody has ended: they may still answer for a moment
 	turn       int            // counts the times that a broker was asked
+	answeredIn map[int32]int  // the latest turn in which each broker has answered
 	unsent     bool           // some records had acks=0
 }
 
@@ -71,7 +72,7 @@ const (
 func newLeaders(p *Proxy) *leaders {
 	l := &leaders{
 		proxy: p, ledger: audit.NewLedger(), topics: map[string]log.TopicID{}, counts: map[log.TopicID]int32{},
-		partitions: map[log.PartitionID]*followed{}, down: map[int32]bool{}, ended: map[int32]bool{},
+		partitions: map[log.PartitionID]*followed{}, down: map[int32]bool{}, ended: map[int32]bool{}, answeredIn: map[int32]int{},
 	}
 	l.ledger.Outside = true
 	return l
@@ -141,7 +142,7 @@ func (l *leaders) poll(ctx context.Context, broker int32) {
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
 	m, err := l.proxy.MetadataOf(ctx, broker, topics...)
-	l.reached(broker, err == nil)
+	l.reached(broker, turn, err == nil)
 	if err == nil {
 		l.learn(broker, m, turn)
 		l.claim(ctx, AnyBroker)
@@ -170,10 +171,15 @@ func (l *leaders) serves(f *followed, since int) (reign, bool) {
 	return r, leaderRuns && newest == f.epoch && f.served >= since
 }
 
-// reached notes whether a broker has answered.
-func (l *leaders) reached(broker int32, answered bool) {
+// reached notes whether a broker has answered in a turn.
+func (l *leaders) reached(broker int32, turn int, answered bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if answered {
+		l.answeredIn[broker] = max(l.answeredIn[broker], turn)
+	} else if turn < l.answeredIn[broker] {
+		return // It has been restarted, and has answered a later request.
+	}
 	if l.proxy.ctx.Err() != nil || l.ended[broker] || l.down[broker] == !answered {
 		return
 	}
