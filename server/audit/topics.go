@@ -38,7 +38,9 @@ func (l *Ledger) partition(topic string, id log.PartitionID) *partitionLedger {
 		l.topics[topic] = id.Topic
 		if known && former != id.Topic {
 			l.inherit(former, id.Topic)
-			l.deleteTopic(inventedID(topic))
+			if former == inventedID(topic) {
+				l.deleteTopic(former)
+			}
 		}
 	}
 	return p
