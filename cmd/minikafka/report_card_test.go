@@ -44,7 +44,8 @@ func adapt(flaw, mode, bootstrap string) int {
 		first := &kversion.Versions{}
 		produce := offer.(*kmsg.ApiVersionsResponse).ApiKeys[0]
 		first.SetMaxKeyVersion(produce.ApiKey, min(produce.MaxVersion, 11))
-		client, err = kgo.NewClient(append(opts, kgo.MinVersions(first))...)
+		newest := kversion.FromApiVersionsResponse(offer.(*kmsg.ApiVersionsResponse))
+		client, err = kgo.NewClient(append(opts, kgo.MinVersions(first), kgo.MaxVersions(newest))...)
 	}
 	if err != nil {
 		return 1

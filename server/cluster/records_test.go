@@ -89,7 +89,7 @@ func TestProduceIsRefusedAsAClientIs(t *testing.T) {
 	}
 	c.Broker(1).Restart()
 	follower := c.Broker(1 - c.WaitLeader("safe", 0).ID())
-	if err := try(c, func(c *minikafka.Cluster) { c.Broker(follower.ID()).Produce("safe", 0, minikafka.Values("x")...) }); !errors.Is(err, kerr.NotLeaderForPartition) {
+	if _, err := c.Unchecked().Brokers()[follower.ID()].Produce("safe", 0, minikafka.Values("x")...); !errors.Is(err, kerr.NotLeaderForPartition) {
 		t.Errorf("on a follower: %v", err)
 	}
 	if err := try(c, func(c *minikafka.Cluster) { c.Broker(follower.ID()).Produce("safe", 0) }); err == nil {
