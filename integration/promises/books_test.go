@@ -40,8 +40,8 @@ var auditBugs = []bug{
 	},
 	{
 		"find nothing reordered", "server/audit/order.go",
-		"		if identifiable && ",
-		"		if !BUG && identifiable && ",
+		"		if t.sentBefore(e, ahead) {",
+		"		if !BUG && t.sentBefore(e, ahead) {",
 	},
 }
 
