@@ -101,7 +101,8 @@ func (b builder) build(kinds []string) error {
 	}
 	for _, p := range b.platforms {
 		build := exec.Command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", b.binary(p))
-		if b.quick && p.isForeign() {
+		// Without optimization, Go's package syscall does not link for Windows on arm64.
+		if b.quick && p.isForeign() && (p.os != "windows" || p.arch != "arm64") {
 			build.Args = append(build.Args, "-gcflags=all=-N -l -dwarf=false") // as in .ci/run
 		}
 		build.Args = append(build.Args, "./cmd/minikafka")
