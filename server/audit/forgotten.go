@@ -20,7 +20,7 @@ type stream struct {
 	horizons map[*partitionLedger]horizon
 	// disorder is positive if its timestamps are not in the order of its records.
 	disorder int64
-	// newest has the highest timestamp that it has stored in each partition. wentBack is set if it has then stored an older one.
+	// newest has the highest timestamp that has arrived for each partition. wentBack is set if an older batch came after it.
 	newest   map[int32]int64
 	wentBack bool
 	// troubled is set if the latest settlement had to decode its batches.

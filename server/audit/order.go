@@ -95,7 +95,7 @@ func (a *attempt) noteOrder() {
 		a.stream.disorder--
 	}
 	a.conn.timestamps[a.partition] = a.batch.MaxTimestamp
-	if s, n := a.stream, a.partition.id.Partition; !a.producer.Idempotent && (a.first >= 0 || a.offsetUnknown) {
+	if s, n := a.stream, a.partition.id.Partition; !a.producer.Idempotent {
 		s.wentBack = s.wentBack || a.batch.MaxTimestamp < s.newest[n]
 		s.newest[n] = max(s.newest[n], a.batch.MaxTimestamp)
 	}
