@@ -94,7 +94,7 @@ func eachPartition(fn func(topic string, n int32)) {
 
 // waitISR waits until these brokers are in sync in all partitions; without ids, all of them.
 func waitISR(t *testing.T, p *proxy.Proxy, ids ...int32) {
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // Three brokers and 130 clients may share two cores.
 	defer cancel()
 	eachPartition(func(topic string, n int32) {
 		if _, err := p.WaitISR(ctx, topic, n, ids...); err != nil {
