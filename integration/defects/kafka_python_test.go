@@ -24,6 +24,7 @@ func TestKafkaPythonForgetsToCommit(t *testing.T) {
 
 	c.TransactionCoordinator("shop").Crash()
 	c.TransactionCoordinator("shop")
+	out.expect("disconnected")
 	fmt.Fprintln(in, "commit")
 	c.Wait("the abort", func() bool { return c.Transaction("shop").State == "CompleteAbort" })
 	if records := c.Records("orders", 0); len(records) > 0 {
