@@ -35,10 +35,9 @@ func TestRepeatedCallExcusesNoLack(t *testing.T) {
 	numbered := serves("id 501", "id 502", "id 503")
 	repeated := func(h *History) { h.Calls[1].Attempts = 2 }
 	tryAll(t, map[string]trial{
-		"an id is used up":       {program: numbered, run: all(repeated, out("id 501", "id 503", "id 504")), want: "fine", omits: "a call was repeated"},
-		"in a crash loop":        {program: numbered, run: all(repeated, killed, killed, out("id 501", "id 503", "id 504")), want: "unclear..."},
+		"an id may be used up":   {program: numbered, run: all(repeated, out("id 501", "id 503", "id 504")), want: "unclear..."},
 		"a warning in its place": {program: serves("sold o-1", "sold o-2", "sold o-3"), run: all(repeated, killed, out("sold o-1", "a repeat was ignored", "sold o-3")), want: "unclear..."},
-		"a warning and a new id": {program: numbered, run: all(repeated, out("id 501", "an error", "id 503", "id 504")), want: "fine", omits: "a call was repeated"},
+		"a warning and a new id": {program: numbered, run: all(repeated, out("id 501", "an error", "id 503", "id 504")), want: "unclear..."},
 		"too few records":        {program: numbered, run: all(repeated, out("id 501", "id 504")), want: "unclear..."},
 		"each attempt is stored": {program: endpoint, run: all(repeated, out("a", "b", "b", "c"), foundByAudit(audit.Duplicated)), want: "fine"},
 		"more than that":         {program: endpoint, run: all(repeated, out("a", "b", "b", "b", "c")), want: "duplicated..."},

@@ -111,17 +111,3 @@ func (h *History) repeatsCalls() bool {
 	}
 	return slices.ContainsFunc(calls, func(c Call) bool { return c.Attempts > 1 })
 }
-
-// mayShowFailedAttempts reports whether an output may differ only because the failed attempts at a call have used up serial
-// ids, or have left rows of their own. It never has too few records then, and an unrelated one fills no gap. After several
-// restarts, the records of one interruption could hide the loss at another.
-func (j *judge) mayShowFailedAttempts(m *model, d difference) bool {
-	if !j.repeatsCalls() || j.Restarts > 1 {
-		return false
-	}
-	more := m.Current(j.Outputs[m.name].Records).Len() - m.Records.Len()
-	if len(d.Missing) > 0 && d.CountUnrelated() > more {
-		return false
-	}
-	return more > 0 || (more == 0 && m.Layout == match.Log)
-}

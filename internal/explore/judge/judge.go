@@ -102,19 +102,15 @@ func (j *judge) checkUnexplained(m *model, d difference) {
 	switch {
 	case !j.owesSameOutput() || (isLog && badInput):
 	case !d.changed.Empty():
-		j.doubtOutput(m, d, d.changed.String())
+		j.doubtOutput(m, d.changed.String())
 	case d.Unknown == "" || badInput:
 	case !isLog || len(j.newlyMentioned(m, m.name)) == 0:
-		j.doubtOutput(m, d, d.Unknown)
+		j.doubtOutput(m, d.Unknown)
 	}
 }
 
 // doubtOutput doubts a difference in an output. Of state, it shows the rows.
-func (j *judge) doubtOutput(m *model, d difference, text string) {
-	if j.mayShowFailedAttempts(m, d) {
-		j.omit("changed contents of " + m.name + ", after a call was repeated")
-		return
-	}
+func (j *judge) doubtOutput(m *model, text string) {
 	if m.hasState() || m.state == m {
 		if seen := m.state.table.Changes(j.Outputs[m.name].Records); !seen.Empty() {
 			j.unexplained(m, seen)

@@ -232,14 +232,10 @@ func (j *judge) findingOfRows(m *model, kind audit.Kind, seen rows.Changes, plac
 	return f, s
 }
 
-// unexplained doubts rows that no control run explains, unless a call that has failed may be the cause.
+// unexplained doubts rows that no control run explains.
 func (j *judge) unexplained(m *model, seen rows.Changes) {
 	j.missing = true
-	if !j.AllAccepted() {
-		j.omit("changed rows in " + m.name + ", after a call has failed")
-	} else {
-		j.doubtRows(m, seen, seen.String())
-	}
+	j.doubtRows(m, seen, seen.String())
 }
 
 func (j *judge) doubtRows(m *model, seen rows.Changes, difference string) {

@@ -217,11 +217,11 @@ func TestControlsExplainTopics(t *testing.T) {
 			program: each("out", func(in string, _, _ int) string { return strings.Replace(in, " ", ":", 1) }), input: statuses,
 			run: all(out("a:new", "b:new", "a:held", "a:paid", "b:paid"), resumed(3)), want: `unclear: out has "held"...`,
 		},
-		"beside markers":               {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
-		"without keys":                 {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]...", controls: 1},
-		"the input has the key":        {program: keyedSteps, input: "b:5,a:1,a:1,a:1", run: all(out("b:5", "a:1", "a:1", "a:3"), resumed(3)), want: "fine"},
-		"markers show the loss":        {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "0|2", run: resumed(2), want: "lost; early-commit 1...", controls: none},
-		"a failed call may explain it": {program: steps, calls: true, input: "a 1,a 1,a 1", run: all(out("a:9"), secondRefused), want: "gave-up"},
+		"beside markers":             {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "01|12", run: resumed(1), want: "duplicated; applied-twice 1 [o-2 20]..."},
+		"without keys":               {program: window, input: amounts, handled: "01|345", run: resumed(3), want: "lost; early-commit 1 [a 20]...", controls: 1},
+		"the input has the key":      {program: keyedSteps, input: "b:5,a:1,a:1,a:1", run: all(out("b:5", "a:1", "a:1", "a:3"), resumed(3)), want: "fine"},
+		"markers show the loss":      {program: withIDs, input: "o-1 10,o-2 20,o-3 40", handled: "0|2", run: resumed(2), want: "lost; early-commit 1...", controls: none},
+		"a failed call is no excuse": {program: steps, calls: true, input: "a 1,a 1,a 1", run: all(out("a:9"), secondRefused), want: "unclear..."},
 	})
 }
 

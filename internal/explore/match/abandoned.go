@@ -14,7 +14,7 @@ func (d *Difference) Confirm(gaps []Gap, abandoned []Record) {
 		return
 	}
 	for _, r := range abandoned[:min(len(abandoned), mostCompared)] {
-		if similar, _ := d.countUnknown(r); similar > 0 {
+		if d.hasOtherVersion(r) {
 			continue
 		}
 		items := p.itemsLike(r)
@@ -42,35 +42,20 @@ func (p *Pattern) itemsLike(r Record) map[Item]bool {
 	return items
 }
 
-// CountUnrelated counts the unknown records that cannot stand for a missing one, such as warnings.
-func (d *Difference) CountUnrelated() int {
-	var missing []Record
-	for _, g := range d.Missing[:min(len(d.Missing), mostCompared)] {
-		missing = append(missing, d.pattern.RecordOf(g.Item))
-	}
-	_, unrelated := d.countUnknown(missing...)
-	return unrelated
-}
-
-// countUnknown counts the unknown records of the run that resemble one of some missing records, and those that do not.
-func (d *Difference) countUnknown(missing ...Record) (similar, unrelated int) {
+// hasOtherVersion reports whether an unknown record of the run resembles a missing one.
+func (d *Difference) hasOtherVersion(missing Record) bool {
 	f := finder{Pattern: d.pattern}
 	for _, r := range d.records.All() {
 		if _, known := f.findShape(r); known || len(f.markers(r)) > 0 {
 			continue
 		}
-		resembles := func(m Record) bool {
-			// A second attempt would keep its marker, unless that is a serial id.
-			hasOtherIDs := masked(r, word.isID) == masked(m, word.isID)
-			return r.IsBinary() || hasOtherIDs || (len(f.markers(m)) == 0 && hasHalfTheWords(r, m))
-		}
-		if slices.ContainsFunc(missing, resembles) {
-			similar++
-		} else {
-			unrelated++
+		// A second attempt would keep its marker, unless that is a serial id.
+		hasOtherIDs := masked(r, word.isID) == masked(missing, word.isID)
+		if r.IsBinary() || hasOtherIDs || (len(f.markers(missing)) == 0 && hasHalfTheWords(r, missing)) {
+			return true
 		}
 	}
-	return similar, unrelated
+	return false
 }
 
 // hasHalfTheWords reports whether the value of a record has at least half the words of another.
