@@ -29,6 +29,9 @@ func (b books) client() *http.Client {
 // truth has the outcomes that a run deserves.
 type truth map[judge.Outcome]bool
 
+// lacksStep is true of a run in which one value of a running total never arrived, whether or not the last one is right.
+const lacksStep judge.Outcome = "lacks a step"
+
 // truthOf compares what the program has promised with what has arrived.
 func (s switches) truthOf(c engine.Cluster, b books) (truth, error) {
 	if left, err := s.leavesInput(c); left || err != nil {
@@ -125,11 +128,13 @@ func (s switches) isReordered(output []message) bool {
 
 func truthOfTotals(output []message) truth {
 	last := map[string]int{}
+	t := truth{}
 	for _, m := range output {
 		fields := strings.Fields(strings.TrimSuffix(m.value, "}"))
-		last[m.key] = must(strconv.Atoi(fields[len(fields)-1]))
+		total := must(strconv.Atoi(fields[len(fields)-1]))
+		t[lacksStep] = t[lacksStep] || total > last[m.key]+1
+		last[m.key] = total
 	}
-	t := truth{}
 	for _, name := range customers {
 		t["lost"] = t["lost"] || last[name] < orders/len(customers)
 		t["duplicated"] = t["duplicated"] || last[name] > orders/len(customers)

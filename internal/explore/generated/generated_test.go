@@ -74,17 +74,7 @@ func (s switches) disagreement(run *report.Run, books truth, shows bool) string 
 	case run.Outcome == judge.Unclear:
 		return "the judge could not tell, although markers or control runs show what has happened"
 	}
-	found := map[judge.Outcome][]judge.Cause{}
-	for _, f := range run.Findings {
-		outcome := judge.Outcome(judge.KnownAs(f.Kind))
-		if f.Kind == judge.RedeliveredAfterStop {
-			outcome = "redelivered"
-		}
-		found[outcome] = append(found[outcome], f.Causes...)
-	}
-	if s.shape == aggregate { // a total may be sent twice
-		delete(found, "redelivered")
-	}
+	found := s.causesByOutcome(run, books)
 	for _, outcome := range []judge.Outcome{"lost", "duplicated", "redelivered", "reordered", "hung", "skipped"} {
 		_, reported := found[outcome]
 		switch {
@@ -99,6 +89,25 @@ func (s switches) disagreement(run *report.Run, books truth, shows bool) string 
 		return fmt.Sprintf("the causes are %v instead of %s", causes, s.cause)
 	}
 	return ""
+}
+
+// causesByOutcome returns the findings of a run, without those that are true but not required.
+func (s switches) causesByOutcome(run *report.Run, books truth) map[judge.Outcome][]judge.Cause {
+	found := map[judge.Outcome][]judge.Cause{}
+	for _, f := range run.Findings {
+		outcome := judge.Outcome(judge.KnownAs(f.Kind))
+		if f.Kind == judge.RedeliveredAfterStop {
+			outcome = "redelivered"
+		}
+		found[outcome] = append(found[outcome], f.Causes...)
+	}
+	if s.shape == aggregate { // a total may be sent twice
+		delete(found, "redelivered")
+	}
+	if books[lacksStep] && !books["lost"] && !s.compacted { // only compaction says that a later record replaces it
+		delete(found, "lost")
+	}
+	return found
 }
 
 // command returns the program with its work.
