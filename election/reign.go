@@ -29,6 +29,7 @@ func (c *Controller) rule(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	period := max(c.cfg.Timing.SessionTimeout/4, time.Millisecond)
+	checked := time.Now()
 	for {
 		changed := c.cfg.Fabric.Changed()
 		if c.paused() { // A paused process has no timers.
@@ -41,23 +42,21 @@ func (c *Controller) rule(ctx context.Context) {
 			}
 		}
 		c.fenceDisconnected(ctx)
-		timer.Reset(min(c.fenceExpired(ctx), period))
-		begin := time.Now()
-		var due *electPeriodically
+		now := time.Now()
+		c.sessions.skip(standstill.During(now.Sub(checked), period), now)
+		checked = now
+		untilExpiry := c.fenceExpired(ctx, now)
+		timer.Reset(min(untilExpiry, period-time.Since(checked)))
 		select {
 		case <-timer.C:
 		case <-changed:
 		case <-c.sessions.wake:
 		case <-balance:
-			due = &electPeriodically{Preferred: true}
+			c.electPeriodically(ctx, &electPeriodically{Preferred: true})
 		case <-unclean:
-			due = &electPeriodically{Preferred: false}
+			c.electPeriodically(ctx, &electPeriodically{Preferred: false})
 		case <-ctx.Done():
 			return
-		}
-		c.sessions.skip(standstill.During(time.Since(begin), period), time.Now())
-		if due != nil {
-			c.electPeriodically(ctx, due)
 		}
 	}
 }
@@ -68,8 +67,8 @@ func (c *Controller) paused() bool {
 
 // fenceExpired fences brokers whose sessions have expired, one at a time as Kafka
 // does, and returns when to check again.
-func (c *Controller) fenceExpired(ctx context.Context) time.Duration {
-	expired, next := c.sessions.check(c.Image(), time.Now(), func(broker int32) bool {
+func (c *Controller) fenceExpired(ctx context.Context, now time.Time) time.Duration {
+	expired, next := c.sessions.check(c.Image(), now, func(broker int32) bool {
 		return !c.cfg.Timing.SessionNeedsFault || c.impaired(broker)
 	})
 	slices.Sort(expired)

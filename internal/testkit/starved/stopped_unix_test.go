@@ -4,12 +4,16 @@ package starved
 
 import (
 	"bytes"
+	"log/slog"
 	"os"
 	"os/exec"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 const childVariable = "MINIKAFKA_STARVED_CHILD"
@@ -70,6 +74,41 @@ func testStopped(t *testing.T, delay time.Duration) {
 		},
 		more: func(int) bool { return time.Now().Before(end) },
 	}.run(t)
+}
+
+// A breakpoint right after a crash meets the controller while it fences that broker.
+func TestStoppedWhileFencing(t *testing.T) {
+	if !isChild() {
+		throttle(t, 2*time.Second, patience)
+		return
+	}
+	var log stopAtFencing
+	o := cluster.NewOptions()
+	o.Brokers, o.WaitTimeout = 3, patience
+	o.Topics = []cluster.Topic{{Name: "orders", Partitions: 1}}
+	o.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	c, err := cluster.New(o)
+	must(t, err)
+	defer func() { must(t, c.Close()) }()
+	delayAllLinks(t, c, 20*time.Millisecond)
+	must(t, c.Brokers()[0].Crash())
+	must(t, c.WaitISR("orders", 0, 1, 2))
+	if fenced := log.fenced.Load(); fenced != 1 {
+		t.Errorf("%d brokers were fenced, but only one has crashed", fenced)
+	}
+}
+
+// stopAtFencing is a log that counts fenced brokers, and has the process stopped at the first one.
+type stopAtFencing struct{ fenced atomic.Int32 }
+
+func (s *stopAtFencing) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte(`"fencing broker"`)) && s.fenced.Add(1) == 1 {
+		continued := make(chan os.Signal, 1)
+		signal.Notify(continued, syscall.SIGCONT)
+		beginThrottle()
+		<-continued
+	}
+	return len(line), nil
 }
 
 func TestTenthOfACore(t *testing.T) {
