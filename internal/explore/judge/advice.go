@@ -101,7 +101,8 @@ var advices = map[Cause]advice{
 	},
 	CommitAfterError: {
 		why: "the program committed the input, although its output was not stored",
-		fix: "check the error of each send, and then retry or fail without a commit, also in error handlers and in close",
+		fix: "check the error of each send, and then retry or fail without a commit, also in error handlers and in close, " +
+			"which commits if auto-commit is on",
 	},
 	SkippedOnError: {
 		why: "the program moved on to the next record after its handler had failed",

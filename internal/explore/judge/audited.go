@@ -151,13 +151,13 @@ func (j *judge) checkUnsent(a audit.Finding) {
 }
 
 // endless reports whether a correct service may write more than the user expects. It may never stop sending, even if
-// its pauses are long, or its group may have rebalanced by itself.
+// its pauses are long.
 func (j *judge) endless(topic string) bool {
 	switch {
 	case j.End != Stopped:
 		return false
 	case j.normal == nil:
-		return !j.Rested || j.Outputs[topic].Unprompted || j.Audit.Count(audit.Redelivered) > 0
+		return !j.Rested || j.Outputs[topic].Unprompted
 	case j.normal.Work() == 0:
 		return !j.normal.Rested || hasRepeats(j.normal.Outputs[topic].Records) || !hasRepeats(j.Outputs[topic].Records)
 	}

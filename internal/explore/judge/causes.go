@@ -26,7 +26,9 @@ func (j *judge) contradicts(s story, c Cause) bool {
 		return !sendMayHaveFailed
 	case IgnoredError:
 		return !sendMayHaveFailed || exitedByItself
-	case NeverStored, SkippedOnError:
+	case NeverStored: // A service has had time to flush.
+		return exitedByItself || (j.End == Stopped && !sendMayHaveFailed)
+	case SkippedOnError:
 		return exitedByItself
 	default:
 		return false

@@ -187,7 +187,7 @@ func TestServiceThatSendsMoreThanExpected(t *testing.T) {
 		"a relay":     {all(relay, rested), true},
 		"a consumer":  {all(consumer, rested), true},
 		"an agent":    {relay, false},
-		"a rebalance": {all(consumer, rested, foundByAudit(audit.Redelivered)), false},
+		"a rebalance": {all(consumer, rested, foundByAudit(audit.Redelivered)), true},
 		"heartbeats":  {all(consumer, rested, marked("out", func(o *Output) { o.Unprompted = true })), false},
 	} {
 		run := history(c.run, tooMany)

@@ -32,6 +32,10 @@ func (j *judge) checkMissing(m *model, d difference) {
 	}
 	owed := j.withoutDeadLetters(m, byPromise[promised])
 	lost := certain(owed)
+	if j.normal.Audit.Count(audit.Redelivered) > 0 { // An item may lack only a repeat that the runs without faults had.
+		present := m.mentioned(m.name, j.Outputs[m.name].Records)
+		lost = slices.DeleteFunc(lost, func(g match.Gap) bool { return present[g.Item] })
+	}
 	switch {
 	case len(lost) > 0 && !j.namesOtherItems(m):
 		j.addLoss(m, d, lost)

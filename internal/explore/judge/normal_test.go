@@ -104,7 +104,8 @@ func TestRunWithoutFaults(t *testing.T) {
 		want string
 	}{
 		"no finding":             {consumer, "fine"},
-		"too few records":        {all(consumer, missing), "lost; never-stored 1 []"},
+		"too few records":        {all(consumer, missing), "lost; unknown 1 []"},
+		"a job may not flush":    {all(job, missing), "lost; never-stored 1 []"},
 		"it reports a failure":   {all(consumer, missing, restarted, ended(Failed)), "gave-up"},
 		"too many records":       {all(job, foundByAudit(audit.Extra)), "duplicated; unexpected 1 []"},
 		"an acknowledged loss":   {all(job, audited(acks1)), "lost; audited 1 [c]"},
@@ -118,4 +119,13 @@ func TestRunWithoutFaults(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
+}
+
+func TestRepeatWithoutFaultsIsNotOwed(t *testing.T) {
+	t.Parallel()
+	repeats := all(consumer, out("a", "a", "b", "c"), foundByAudit(audit.Redelivered))
+	tryAll(t, map[string]trial{
+		"only the repeat is missing": {program: repeats, run: all(out("a", "b", "c"), killed), want: "unclear..."},
+		"both records are missing":   {program: repeats, run: all(out("b", "c"), killed), want: "lost..."},
+	})
 }
