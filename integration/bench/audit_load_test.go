@@ -94,9 +94,10 @@ func runLoad(t *testing.T, start func(*testing.T, *load) sender, s safety, recor
 	peakBytes = peak.Load()
 	if audited {
 		began = time.Now()
-		copies := l.copies(t, records)
+		copies, late := l.read(t, records)
 		t.Logf("the report takes %v, or %.2f times as long as consuming the records", took.Round(time.Millisecond), took.Seconds()/time.Since(began).Seconds())
 		l.compare(t, report, copies)
+		compareOrder(t, report, late)
 	}
 	return peakBytes
 }
@@ -139,8 +140,8 @@ func loadNumber(t *testing.T, value []byte) int {
 	return n
 }
 
-// copies returns how often the log has each record.
-func (l *load) copies(t *testing.T, records int) []int {
+// read returns how often the log has each record, and whether a copy follows a later record.
+func (l *load) read(t *testing.T, records int) (copies []int, late []bool) {
 	var unread int64
 	for n := range int32(loadPartitions) {
 		unread += l.Partition(loadTopic, n).HighWatermark
@@ -148,16 +149,22 @@ func (l *load) copies(t *testing.T, records int) []int {
 	ctx, cancel := context.WithTimeout(t.Context(), loadPatience)
 	defer cancel()
 	consumer := target{seeds: l.Addrs()}.client(t, kgo.ConsumeTopics(loadTopic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
-	copies := make([]int, records)
+	copies, late = make([]int, records), make([]bool, records)
+	var highest [loadPartitions]int
 	for unread > 0 {
 		fetches := consumer.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
 			t.Fatal(err)
 		}
-		fetches.EachRecord(func(r *kgo.Record) { copies[loadNumber(t, r.Value)]++ })
+		fetches.EachRecord(func(r *kgo.Record) {
+			n := loadNumber(t, r.Value)
+			copies[n]++
+			late[n] = late[n] || n < highest[r.Partition]
+			highest[r.Partition] = max(highest[r.Partition], n)
+		})
 		unread -= int64(fetches.NumRecords())
 	}
-	return copies
+	return copies, late
 }
 
 // compare checks a report. The client has reported every record as delivered.
@@ -186,5 +193,16 @@ func (l *load) compare(t *testing.T, r *audit.Report, copies []int) {
 	}
 	if t.Failed() {
 		t.Log(r)
+	}
+}
+
+// compareOrder checks that the audit invents no change of order. It cannot know of those before a record reaches a broker.
+func compareOrder(t *testing.T, r *audit.Report, late []bool) {
+	for _, f := range r.Find(audit.Reordered) {
+		for _, record := range f.All {
+			if n := loadNumber(t, []byte(record.Value)); !late[n] {
+				t.Fatalf("the audit calls record %d reordered, but the log has no later record before it", n)
+			}
+		}
 	}
 }
