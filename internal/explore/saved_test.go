@@ -58,6 +58,8 @@ func TestSavedRuns(t *testing.T) {
 		"serial-events": {"lost", `Lost: .{"order_id": 5003.*a restart did not bring`},
 		// Its correct twin fails that call, and gives the repeat the next id.
 		"id-is-used-up": {judge.Fine, `1 was fine`},
+		// The same, where the serial ids equal the numbers of the calls, which the events have too.
+		"id-beside-marker": {judge.Fine, `1 was fine`},
 		// A sink adds a payment four times more to a total of eight digits.
 		"large-total": {"duplicated", `"shop\|50016133" instead of "shop\|50015681"`},
 		// A logger drops a line, and writes a warning to the same topic.

@@ -35,7 +35,10 @@ func TestRepeatedCallExcusesNoLack(t *testing.T) {
 	numbered := serves("id 501", "id 502", "id 503")
 	repeated := func(h *History) { h.Calls[1].Attempts = 2 }
 	tryAll(t, map[string]trial{
-		"an id may be used up":   {program: numbered, run: all(repeated, out("id 501", "id 503", "id 504")), want: "unclear..."},
+		"an id is used up":       {program: numbered, run: all(repeated, out("id 501", "id 503", "id 504")), want: "fine", omits: "a call was repeated"},
+		"without a repeat":       {program: numbered, run: out("id 501", "id 503", "id 504"), want: "unclear..."},
+		"in a crash loop":        {program: numbered, run: all(repeated, killed, killed, out("id 501", "id 503", "id 504")), want: "unclear..."},
+		"a copy in its place":    {program: numbered, run: all(repeated, out("id 501", "id 504", "id 504")), want: "unclear..."},
 		"a warning in its place": {program: serves("sold o-1", "sold o-2", "sold o-3"), run: all(repeated, killed, out("sold o-1", "a repeat was ignored", "sold o-3")), want: "unclear..."},
 		"a warning and a new id": {program: numbered, run: all(repeated, out("id 501", "an error", "id 503", "id 504")), want: "unclear..."},
 		"too few records":        {program: numbered, run: all(repeated, out("id 501", "id 504")), want: "unclear..."},

@@ -102,18 +102,23 @@ func (j *judge) checkUnexplained(m *model, d difference) {
 	switch {
 	case !j.owesSameOutput() || (isLog && badInput):
 	case !d.changed.Empty():
-		j.doubtOutput(m, d.changed.String())
+		j.doubtOutput(m, d, d.changed.String())
 	case d.Unknown == "" || badInput:
 	case !isLog || len(j.newlyMentioned(m, m.name)) == 0:
-		j.doubtOutput(m, d.Unknown)
+		j.doubtOutput(m, d, d.Unknown)
 	}
 }
 
 // doubtOutput doubts a difference in an output. Of state, it shows the rows.
-func (j *judge) doubtOutput(m *model, text string) {
+func (j *judge) doubtOutput(m *model, d difference, text string) {
+	// A failed attempt may use up a serial id. After several restarts, a repeat at one could hide a loss at another.
+	if j.repeatsCalls() && j.Restarts <= 1 && d.OnlyRenumbered() {
+		j.omit("changed numbers in " + m.name + ", after a call was repeated")
+		return
+	}
 	if m.hasState() || m.state == m {
 		if seen := m.state.table.Changes(j.Outputs[m.name].Records); !seen.Empty() {
-			j.unexplained(m, seen)
+			j.doubtRows(m, seen, seen.String())
 			return
 		}
 	}

@@ -40,7 +40,7 @@ func (j *judge) checkMissing(m *model, d difference) {
 	case len(lost) > 0 && !j.namesOtherItems(m):
 		j.addLoss(m, d, lost)
 	case len(owed) > 0 && (j.rules.fails(audit.Lost) || m.hasState()):
-		j.doubtOutput(m, d.Lack(owed[0]))
+		j.doubtOutput(m, d, d.Lack(owed[0]))
 	case len(byPromise[undecided]) > 0:
 		j.suspect(audit.Lost, m.name, d.Lack(byPromise[undecided][0])+", and nothing shows whether the next start would add it")
 	}

@@ -108,6 +108,7 @@ func TestRunWithoutFaults(t *testing.T) {
 		"a job may not flush":    {all(job, missing), "lost; never-stored 1 []"},
 		"it reports a failure":   {all(consumer, missing, restarted, ended(Failed)), "gave-up"},
 		"too many records":       {all(job, foundByAudit(audit.Extra)), "duplicated; unexpected 1 []"},
+		"after a rebalance":      {all(job, foundByAudit(audit.Extra), foundByAudit(audit.Redelivered)), "duplicated; delivered-again 1 []"},
 		"an acknowledged loss":   {all(job, audited(acks1)), "lost; audited 1 [c]"},
 		"a repeat of a producer": {all(job, foundByAudit(audit.Duplicated)), "duplicated; audited 1 []"},
 		"an accident that has not happened explains nothing": {

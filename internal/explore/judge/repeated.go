@@ -40,6 +40,8 @@ func (j *judge) kindOfRepeat(output string) (audit.Kind, Cause) {
 	switch {
 	case j.verdict.has(audit.Duplicated, "") || j.Accident.does(AddsBadInput) || gaveUp:
 		return "", ""
+	case j.normal == nil && j.Audit.Count(audit.Redelivered) > 0:
+		return audit.Extra, DeliveredAgain
 	case j.normal == nil:
 		return audit.Extra, Unexpected
 	case j.Accident.does(AbortsInput) && !j.redelivered():

@@ -42,7 +42,7 @@ func (j *judge) checkStateOfLog(m *model, d difference) (settled bool) {
 	case d.LacksMarkers() || (seen.Empty() && !d.BeyondMarkers()):
 	case j.accumulates(m):
 		if !seen.Empty() && !j.explainRows(m.state, seen) {
-			j.unexplained(m, seen)
+			j.doubtRows(m, seen, seen.String())
 		}
 		j.skipSteps(m, d)
 	case d.HasUnknown() && !seen.Empty():
@@ -118,7 +118,6 @@ func (j *judge) checkWithheld(m *model, seen rows.Changes, e experiment, withhel
 	var gaps []match.Gap
 	places := map[match.Item]Place{}
 	for _, p := range withheld {
-		j.missing = true
 		in := j.inputsByPlace()[p]
 		promise := promised
 		if p.Topic != "" {
@@ -230,12 +229,6 @@ func (j *judge) findingOfRows(m *model, kind audit.Kind, seen rows.Changes, plac
 	f.Work = strings.Join(names, "\n")
 	f.Story = append(s.lines(), "A control run had the same result. It had no fault, but this work "+how+".")
 	return f, s
-}
-
-// unexplained doubts rows that no control run explains.
-func (j *judge) unexplained(m *model, seen rows.Changes) {
-	j.missing = true
-	j.doubtRows(m, seen, seen.String())
 }
 
 func (j *judge) doubtRows(m *model, seen rows.Changes, difference string) {

@@ -5,7 +5,7 @@ import "slices"
 // mostCompared limits the missing records that are compared with all the output.
 const mostCompared = 20
 
-// Confirm makes the gaps certain whose records the program is known to have given up on, unless an unknown record may be
+// Confirm makes the gaps certain whose records the program is known to have given up on, unless some record may be
 // another version of them. So an unrelated record, such as a warning about the failed send, hides no loss.
 func (d *Difference) Confirm(gaps []Gap, abandoned []Record) {
 	p := d.pattern
@@ -42,20 +42,45 @@ func (p *Pattern) itemsLike(r Record) map[Item]bool {
 	return items
 }
 
-// hasOtherVersion reports whether an unknown record of the run resembles a missing one.
+// hasOtherVersion reports whether a record of the run resembles a missing one, and belongs to no other item.
 func (d *Difference) hasOtherVersion(missing Record) bool {
-	f := finder{Pattern: d.pattern}
+	p := d.pattern
+	own := p.Items(missing)
 	for _, r := range d.records.All() {
-		if _, known := f.findShape(r); known || len(f.markers(r)) > 0 {
-			continue
-		}
-		// A second attempt would keep its marker, unless that is a serial id.
-		hasOtherIDs := masked(r, word.isID) == masked(missing, word.isID)
-		if r.IsBinary() || hasOtherIDs || (len(f.markers(missing)) == 0 && hasHalfTheWords(r, missing)) {
+		items := p.Items(r)
+		_, known := p.findShape(r)
+		isUnknown := len(items) == 0 && !known
+		sharesItem := slices.ContainsFunc(items, func(it Item) bool { return slices.Contains(own, it) })
+		switch {
+		case (isUnknown || sharesItem) && masked(r, word.isID) == masked(missing, word.isID):
+			return true
+		case isUnknown && (r.IsBinary() || (len(own) == 0 && hasHalfTheWords(r, missing))):
 			return true
 		}
 	}
 	return false
+}
+
+// OnlyRenumbered reports whether a log has exactly its usual records but for their ids, and none of them twice.
+func (d *Difference) OnlyRenumbered() bool {
+	p := d.pattern
+	if p.Layout != Log || d.records.Len() != p.Records.Len() {
+		return false
+	}
+	usual := map[string]int{}
+	for _, r := range p.Records.All() {
+		usual[masked(r, word.isID)]++
+	}
+	seen := map[[2]string]bool{}
+	for _, r := range d.records.All() {
+		form, contents := masked(r, word.isID), [2]string{r.Key, r.Value}
+		if usual[form] == 0 || seen[contents] {
+			return false
+		}
+		usual[form]--
+		seen[contents] = true
+	}
+	return true
 }
 
 // hasHalfTheWords reports whether the value of a record has at least half the words of another.
