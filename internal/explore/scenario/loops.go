@@ -104,9 +104,10 @@ func (l loop) interrupt(when string) (goesOn bool, _ error) {
 }
 
 // awaitWork reports whether the current instance has got work. When the backlog is used up, it writes the last input.
-// The first instance has work in any case.
+// The first instance has work in any case, and may take the whole time limit to start.
 func (l loop) awaitWork(isFirst bool) bool {
-	for end := time.Now().Add(max(loopFor, 2*l.Timeouts().Restart)); time.Now().Before(end) && !l.ProgramEnded() && !l.RunEnded(); {
+	end := time.Now().Add(max(loopFor, 2*l.Timeouts().Restart))
+	for (isFirst || time.Now().Before(end)) && !l.ProgramEnded() && !l.RunEnded() {
 		isDue := isFirst || isWorkDue(l.Script) || l.WriteRestOfInput()
 		if l.AwaitWork(idleAfter) {
 			return true
