@@ -243,12 +243,11 @@ var services = []service{
 		name: "Connect", packages: "connect-file", options: lines,
 		command: java("Connect.java", connect, "connect-worker.properties", "connect-sink.properties"),
 	},
-	// The producers of Connect are not idempotent by default. A task whose send is refused fails until it is restarted, but
-	// the first ten runs refuse only the last record, so they show no hang.
+	// The producers of Connect are not idempotent by default. A task whose send is refused fails until it is restarted.
 	{
 		name: "MirrorMaker", packages: "connect-mirror", options: orders, atLeastOnce: true, busyAlone: true, slow: true,
 		command: java("Mirror.java", mirror, "mirror-maker.properties"),
-		truth:   []string{notIdempotent},
+		truth:   []string{notIdempotent, stuckByRefusal},
 		remark:  "MirrorMaker 2, which promises at-least-once delivery. After a refused record, it copies nothing until it is restarted.",
 	},
 	// Spark notes a batch as done after its sends are acknowledged, and repeats it otherwise.
