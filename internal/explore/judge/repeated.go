@@ -40,10 +40,8 @@ func (j *judge) kindOfRepeat(output string) (audit.Kind, Cause) {
 	switch {
 	case j.verdict.has(audit.Duplicated, "") || j.Accident.does(AddsBadInput) || gaveUp:
 		return "", ""
-	case j.normal == nil && j.Audit.Count(audit.Redelivered) > 0:
-		return audit.Extra, DeliveredAgain
 	case j.normal == nil:
-		return audit.Extra, Unexpected
+		return audit.Extra, j.causeOfSurplus()
 	case j.Accident.does(AbortsInput) && !j.redelivered():
 		return audit.Extra, ReadAborted
 	case meansOnce && j.changedGroup():
@@ -54,6 +52,14 @@ func (j *judge) kindOfRepeat(output string) (audit.Kind, Cause) {
 		return audit.Extra, SentAgain
 	}
 	return j.kindOfRedelivery()
+}
+
+// causeOfSurplus explains why a run without faults has more records than the user expects.
+func (j *judge) causeOfSurplus() Cause {
+	if j.Audit.Count(audit.Redelivered) > 0 {
+		return DeliveredAgain
+	}
+	return Unexpected
 }
 
 // kindOfRedelivery returns a kind if repeated work has followed a clean stop, if transactions were probably meant to
