@@ -5,181 +5,150 @@ import (
 	"slices"
 )
 
-// causesOfLoss returns the causes that fit the story of a missing record, the likeliest first.
+// causesOfLoss returns the causes that fit the story of a missing record, the likeliest first. A few explain a loss by
+// themselves. The others depend on the promise that was broken, and each needs its own evidence.
 func (j *judge) causesOfLoss(s story) []Cause {
-	causes := slices.DeleteFunc(j.usualCauses(s), func(c Cause) bool { return j.contradicts(s, c) })
-	if len(causes) == 0 {
-		return []Cause{Unknown}
-	}
-	return causes
-}
-
-// contradicts reports whether the history rules out what the advice for a cause says.
-func (j *judge) contradicts(s story, c Cause) bool {
-	// A send that fails in an outage may never reach a broker, and then leaves no event.
-	sends := slices.ContainsFunc(slices.Collect(maps.Keys(j.Outputs)), func(name string) bool { return name != Results })
-	inOutage := j.Accident.does(BreaksCluster, RefusesWrite) && (sends || s.output != Results)
-	sendMayHaveFailed := inOutage || s.find(0, Refused, Interrupted) >= 0
-	exitedByItself := j.Restarts > 0 && !j.Accident.does(Kills, Stops) && !j.wentOn(s)
-	switch c {
-	case CommitAfterError, AnswerAfterError:
-		return !sendMayHaveFailed
-	case IgnoredError:
-		return !sendMayHaveFailed || exitedByItself
-	case NeverStored: // A service has had time to flush.
-		return exitedByItself || (j.End == Stopped && !sendMayHaveFailed)
-	case SkippedOnError:
-		return exitedByItself
-	default:
-		return false
-	}
-}
-
-// usualCauses returns the causes of a loss for this kind of program, accident and story.
-func (j *judge) usualCauses(s story) []Cause {
-	consumes := len(s.places) > 0 || (s.work == "" && j.Input.Foreign > 0)
 	switch {
 	case j.beganBehind(s):
 		return []Cause{ResetToEnd}
 	case s.overwritten:
 		return []Cause{Overtaken}
 	case j.Accident.does(AbortsInput):
-		return nil
+		return []Cause{Unknown}
 	case j.usesTransactions() && !j.Accident.does(Kills, Stops, Rebalances, FailsHandler, AddsBadInput):
 		return []Cause{IgnoredAbort}
 	case len(s.places) > 1 && j.isRetryTopic(s.places[len(s.places)-1].Topic) && j.Restarts == 0:
 		return []Cause{DroppedRetry}
-	case consumes && j.normal != nil && j.normal.Commits():
+	case j.isFromInput(s) && j.normal != nil && j.normal.Commits():
 		return j.causesInGroup(s)
-	}
-	return j.causesWithoutGroup(s, consumes)
-}
-
-// causesWithoutGroup explains a loss in which no committed offset has a part.
-func (j *judge) causesWithoutGroup(s story, consumes bool) []Cause {
-	switch {
-	case s.failedCall() >= 0:
-		return j.causesOfRepeatedCall(s)
-	case j.Accident.does(FailsHandler, AddsBadInput):
-		return []Cause{SkippedOnError}
 	case len(j.Calls) > 0:
 		return j.causesOfCall(s)
 	}
-	return j.causesOfSender(s, consumes)
+	return j.causesOfSender(s)
 }
 
-// isRetryTopic reports whether the program reads a topic that has no records without faults.
-func (j *judge) isRetryTopic(topic string) bool { return j.normal.Sources[topic].Records.Len() == 0 }
-
-// causesInGroup explains how an offset came to be committed past a record without output.
-func (j *judge) causesInGroup(s story) []Cause {
-	if len(s.places) == 0 {
-		return j.causesWithoutInput()
-	}
-	commit := s.find(0, Committed)
-	onset := s.find(0, Noted)
-	refusal := s.find(0, Refused)
-	failure := s.find(0, Refused, Interrupted)
-	switch {
-	case j.Accident.does(BreaksCluster, RefusesWrite) && commit >= 0 && commit < failure:
-		return []Cause{EarlyCommit, CommitAfterError}
-	case commit >= 0 && commit < onset:
-		return []Cause{EarlyCommit}
-	case s.wasSkipped() && j.mayHaveCommittedFirst(s):
-		return append(j.causesByEffect(), TakenForDone)
-	case s.wasSkipped():
-		return append([]Cause{TakenForDone}, j.causesByEffect()...)
-	case 0 <= refusal && refusal < commit:
-		return []Cause{CommitAfterError}
-	}
-	return j.causesByEffect()
+// candidates are causes, each with whether the history has its evidence.
+type candidates []struct {
+	cause Cause
+	fits  bool
 }
 
-// causesWithoutInput lists what may have happened to an input record that nothing links with the missing output.
-func (j *judge) causesWithoutInput() []Cause {
-	causes := j.causesByEffect()
-	if j.Accident.does(Kills) {
-		causes = append(causes, TakenForDone)
-	}
-	for topic, s := range j.Sources {
-		if s.Records.Len() > 0 && j.isRetryTopic(topic) {
-			return append([]Cause{DroppedRetry}, causes...)
+func (all candidates) fitting() (causes []Cause) {
+	for _, c := range all {
+		if c.fits && !slices.Contains(causes, c.cause) {
+			causes = append(causes, c.cause)
 		}
+	}
+	if len(causes) == 0 {
+		return []Cause{Unknown}
 	}
 	return causes
 }
 
-// causesByEffect returns what may make a group pass a record after the accident has begun.
-func (j *judge) causesByEffect() []Cause {
-	switch a := j.Accident; {
-	case len(a.Causes) > 0:
-		return slices.Clone(a.Causes)
-	case a.does(Rebalances):
-		return []Cause{DroppedOnRevoke, EarlyCommit}
-	case a.does(Stops):
-		return []Cause{EarlyCommit, CommitOnStop}
-	case a.does(Kills):
-		return []Cause{EarlyCommit}
-	case a.does(FailsHandler, AddsBadInput):
-		return []Cause{SkippedOnError}
+// causesInGroup explains how an offset came to be committed past a record without output.
+func (j *judge) causesInGroup(s story) []Cause {
+	traced := len(s.places) > 0
+	beforeFailure := j.sendMayHaveFailed(s) && s.precedes(Committed, Refused, Interrupted)
+	if traced && (s.precedes(Committed, Noted) || beforeFailure) {
+		return candidates{{EarlyCommit, true}, {CommitAfterError, beforeFailure}}.fitting() // The client may have timed out earlier.
 	}
-	return []Cause{CommitAfterError, EarlyCommit}
+	afterFailure := j.handlerFails() || (traced && s.precedes(Refused, Committed))
+	return candidates{
+		{DroppedRetry, !traced && j.hasRetried()},
+		{TakenForDone, s.wasSkipped() && !j.mayHaveCommittedFirst(s)},
+		{Overwritten, slices.Contains(j.Accident.Causes, Overwritten)},
+		{DroppedOnRevoke, j.Accident.does(Rebalances)},
+		{SkippedOnError, j.outlivedHandler(s)},
+		{CommitAfterError, j.sendMayHaveFailed(s)},
+		{EarlyCommit, !afterFailure},
+		{CommitOnStop, j.Accident.does(Stops)},
+		{TakenForDone, s.wasSkipped() || (!traced && j.Accident.does(Kills))},
+	}.fitting()
 }
 
-// failedCall returns the index of the last failure of the story's call since the accident, or -1 if a send has followed it.
-func (s story) failedCall() int {
+// causesOfCall explains how a call came to be without its output.
+func (j *judge) causesOfCall(s story) []Cause {
+	neverAccepted := s.followed && s.find(0, CallFailed) >= 0 && s.find(0, CallAccepted) < 0
+	if neverAccepted || (s.endsWithFailedCall() && s.find(0, Sent) >= 0) {
+		return []Cause{HalfDone}
+	}
+	outlivedError := j.sendMayHaveFailed(s) && j.Restarts == 0
+	acceptedFirst := s.followed && s.precedes(CallAccepted, Refused, Interrupted)
+	return candidates{
+		{HalfDone, s.endsWithFailedCall()}, // Without a send, the failed attempts may not have reached the service.
+		{SkippedOnError, j.outlivedHandler(s)},
+		{AnswerAfterError, outlivedError && !acceptedFirst},
+		{EarlyAnswer, !j.handlerFails()}, // The service may have responded long before the call has ended.
+		{IgnoredError, outlivedError && acceptedFirst},
+		{MarkedAsSent, j.Restarts > 0},
+	}.fitting()
+}
+
+// causesOfSender explains a loss of a program that promises nothing to callers or to a group.
+func (j *judge) causesOfSender(s story) []Cause {
+	interrupted := j.Accident.does(Kills, Stops)
+	switch {
+	case j.outlivedHandler(s):
+		return []Cause{SkippedOnError}
+	case interrupted && j.Restarts == 0: // it has ended by itself first
+		return []Cause{NoFlush}
+	case j.Restarts > 0 && j.isFromInput(s):
+		return candidates{{EarlyPosition, true}, {TakenForDone, s.wasIgnored()}}.fitting()
+	case interrupted || j.exitedAt(s):
+		return []Cause{MarkedAsSent}
+	case j.sendMayHaveFailed(s) && (j.Accident.does(RefusesWrite) || j.wentOn(s)):
+		return []Cause{IgnoredError}
+	}
+	mayLackFlush := j.End != Stopped && !j.wentOn(s) // A service has had time to flush.
+	return candidates{{NeverStored, mayLackFlush || j.sendMayHaveFailed(s)}}.fitting()
+}
+
+// isFromInput reports whether an input record has caused the missing one, as far as is known.
+func (j *judge) isFromInput(s story) bool {
+	return len(s.places) > 0 || (s.work == "" && j.Input.Foreign > 0)
+}
+
+// sendMayHaveFailed also counts an outage, in which a send may never reach a broker, and then leaves no event.
+func (j *judge) sendMayHaveFailed(s story) bool {
+	sends := slices.ContainsFunc(slices.Collect(maps.Keys(j.Outputs)), func(name string) bool { return name != Results })
+	inOutage := j.Accident.does(BreaksCluster, RefusesWrite) && (sends || s.output != Results)
+	return inOutage || s.find(0, Refused) >= 0
+}
+
+func (j *judge) handlerFails() bool { return j.Accident.does(FailsHandler, AddsBadInput) }
+
+// outlivedHandler reports whether the program has kept running after its handler had failed.
+func (j *judge) outlivedHandler(s story) bool { return j.handlerFails() && !j.exitedAt(s) }
+
+// exitedAt reports whether an instance has ended, and nothing shows that it had got past the story's record.
+func (j *judge) exitedAt(s story) bool { return j.Restarts > 0 && !j.wentOn(s) }
+
+// isRetryTopic reports whether the program reads a topic that has no records without faults.
+func (j *judge) isRetryTopic(topic string) bool { return j.normal.Sources[topic].Records.Len() == 0 }
+
+// hasRetried reports whether a retry topic has got any record.
+func (j *judge) hasRetried() bool {
+	for topic, s := range j.Sources {
+		if s.Records.Len() > 0 && j.isRetryTopic(topic) {
+			return true
+		}
+	}
+	return false
+}
+
+// precedes reports whether the story has an event of one kind, and only later the first of some other kinds.
+func (s story) precedes(kind EventKind, others ...EventKind) bool {
+	i := s.find(0, kind)
+	return 0 <= i && i < s.find(0, others...)
+}
+
+// endsWithFailedCall reports whether the story's call has failed since the accident, and no send has followed.
+func (s story) endsWithFailedCall() bool {
 	last := -1
 	for i := s.find(s.find(0, Noted), CallFailed); i >= 0; i = s.find(i+1, CallFailed) {
 		last = i
 	}
-	if s.find(last, Sent) >= 0 {
-		return -1
-	}
-	return last
-}
-
-// causesOfRepeatedCall explains how a call that had failed came to be accepted without a send. If there was none before
-// either, the first attempts may not have reached the service.
-func (j *judge) causesOfRepeatedCall(s story) []Cause {
-	switch {
-	case s.find(0, Sent) >= 0:
-		return []Cause{HalfDone}
-	case j.Accident.does(FailsHandler):
-		return []Cause{HalfDone, SkippedOnError}
-	}
-	return append([]Cause{HalfDone}, j.causesOfCall(s)...)
-}
-
-// causesOfCall explains how a call came to be accepted without its output.
-func (j *judge) causesOfCall(s story) []Cause {
-	accepted := s.find(0, CallAccepted)
-	failure := s.find(0, Refused, Interrupted)
-	switch {
-	case j.Restarts > 0:
-		return []Cause{EarlyAnswer, MarkedAsSent}
-	case s.followed && 0 <= accepted && accepted < failure:
-		return []Cause{EarlyAnswer, IgnoredError}
-	}
-	// The call has ended after the failure, but the service may have responded before it.
-	return []Cause{AnswerAfterError, EarlyAnswer}
-}
-
-// causesOfSender explains a loss of a program that promises nothing to callers or to a group.
-func (j *judge) causesOfSender(s story, consumes bool) []Cause {
-	ended := j.Accident.does(Kills, Stops)
-	switch {
-	case ended && j.Restarts == 0: // it has ended by itself first
-		return []Cause{NoFlush}
-	case j.Restarts > 0 && s.wasIgnored():
-		return []Cause{EarlyPosition, TakenForDone}
-	case j.Restarts > 0 && consumes:
-		return []Cause{EarlyPosition}
-	case j.Restarts > 0 && (ended || !j.wentOn(s)):
-		return []Cause{MarkedAsSent}
-	case j.Accident.does(RefusesWrite) || j.wentOn(s):
-		return []Cause{IgnoredError}
-	}
-	return []Cause{NeverStored}
+	return last >= 0 && s.find(last, Sent) < 0
 }
 
 // wentOn reports whether the same instance has stored other records after the last send of an item. Then no flush was missing.

@@ -28,9 +28,9 @@ func TestCausesInAGroup(t *testing.T) {
 	lacksB := out("a", "c")
 	hashed := all(reads("x", "y", "z"), job)
 	unknown := lostB("commit-after-error early-commit")
-	ownCause := func(h *History) { h.Accident.Causes = []Cause{DroppedOnRevoke} }
+	ownCause := func(h *History) { h.Accident.Causes = []Cause{Overwritten} }
 	tryAll(t, map[string]trial{
-		"the accident names its own cause":    {program: consumer, run: all(lacksB, ownCause), want: lostB("dropped-on-revoke")},
+		"the accident names its own cause":    {program: consumer, run: all(lacksB, had(Rebalances), ownCause), want: lostB("overwritten dropped-on-revoke early-commit")},
 		"a kill is no ignored abort":          {program: all(consumer, asked("EndTxn")), run: all(lacksB, killed), want: lostB("early-commit")},
 		"a send that a kill ends is no error": {program: consumer, run: all(lacksB, killed, saw(Sent, Noted, Committed, Interrupted)), want: lostB("early-commit")},
 		"a refusal without a known commit":    {program: consumer, run: all(lacksB, saw(Sent, Noted, Refused)), want: unknown},

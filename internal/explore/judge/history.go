@@ -61,7 +61,7 @@ type Accident struct {
 	Effect   Effect `json:"effect"`
 	// FreezesBroker is set if a broker still accepts connections, but does not respond.
 	FreezesBroker bool `json:"freezes_broker,omitempty"`
-	// Causes are why a consumer in a group may lose a record in it, if they are not the usual ones for the Effect.
+	// Causes are why a consumer in a group may lose a record in this accident, and in no other.
 	Causes []Cause `json:"causes,omitempty"`
 }
 

@@ -42,7 +42,7 @@ type Accident struct {
 	Effect judge.Effect
 	// FreezesBroker is set if a broker still accepts connections, but does not respond. Some clients then hang.
 	FreezesBroker bool
-	// Causes are why a consumer in a group may lose a record in this accident, if they are not the usual ones for the Effect.
+	// Causes are why a consumer in a group may lose a record in this accident, and in no other.
 	Causes []judge.Cause
 
 	// Planned says whose plan has the accident without --also.

@@ -75,7 +75,7 @@ var Accidents = []*Accident{
 	{
 		Name: "frozen-member", Stage: frozenMember, Story: "the program is frozen WHEN, a second instance takes over, and the first one continues",
 		Applies: canFreeze, Moments: []Moment{AtWork}, OnlyAtMoments: true, NeedsCommand: true, NeedsSIGSTOP: true,
-		Effect: judge.Rebalances, Causes: []judge.Cause{judge.Overwritten, judge.DroppedOnRevoke}, Planned: ForCommands, Strong: true,
+		Effect: judge.Rebalances, Causes: []judge.Cause{judge.Overwritten}, Planned: ForCommands, Strong: true,
 	},
 	{
 		Name: "bad-record", Stage: badRecord, Story: "the input begins with WHAT",
