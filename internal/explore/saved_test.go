@@ -70,6 +70,9 @@ func TestSavedRuns(t *testing.T) {
 		"one-partition-stalls": {"hung", `aiokafka asks a former leader`},
 		// A service is killed between its row and its event, and then takes the repeated call for done.
 		"dual-write": {"lost", `call 2 failed.*call 2 was accepted.*why     a call failed half-way`},
+		// After a failed send, one service refuses the repeat because its row exists, and another adds a second row for its first call.
+		"repeat-is-refused": {"lost", `"o-2"}., though --results has the row of the call.*why     a call failed half-way`},
+		"repeat-adds-a-row": {judge.Unclear, `6 lines instead of 5, but orders has no further event`},
 		// The calls put tasks into a topic, and the worker commits before it works.
 		"task-queue": {"lost", `work    tasks/0, offset 1.*offset 2 of tasks/0 was committed.*killed.*commit an offset only`},
 	} {

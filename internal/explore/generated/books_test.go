@@ -67,7 +67,8 @@ func (s switches) truthOfOrders(output []message, b books) truth {
 		// A consumer has committed all its input, and a job has exited with 0.
 		promised, allowed := true, 1
 		if s.takesCalls() {
-			promised = slices.Contains(b.read("accepted"), order)
+			hasRow := s.mistake == refusesRepeat && slices.Contains(b.read("stored"), order)
+			promised = hasRow || slices.Contains(b.read("accepted"), order)
 			allowed = len(slices.DeleteFunc(b.read("attempts"), func(other int) bool { return other != order }))
 		}
 		for _, part := range s.parts(order) {

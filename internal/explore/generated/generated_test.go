@@ -125,6 +125,9 @@ func (s switches) command() *supervisor.Command {
 	if s.shape == table || s.shape == stateful {
 		p.Results = `cat "$` + dirEnv + `/rows"`
 	}
+	if s.mistake == refusesRepeat {
+		p.Results = `cat "$` + dirEnv + `/stored"`
+	}
 	return p
 }
 

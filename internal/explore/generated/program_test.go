@@ -161,6 +161,10 @@ func (p *program) serve(running context.Context) {
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		order := p.orderOf(q.URL.Path[1:])
 		isRepeat := slices.Contains(p.books.read("stored"), order)
+		if isRepeat && p.mistake == refusesRepeat {
+			w.WriteHeader(http.StatusConflict)
+			return
+		}
 		p.books.write("stored", order)
 		if p.shape == outbox || (isRepeat && p.mistake == writesTwice) {
 			return
@@ -198,7 +202,9 @@ func (p *program) relayOutbox() {
 func (p *program) call(id string) {
 	order := p.orderOf(id)
 	p.books.write("attempts", order)
-	must(p.books.client().Get("http://service/" + id))
+	if must(p.books.client().Get("http://service/"+id)).StatusCode != http.StatusOK {
+		os.Exit(1)
+	}
 	p.books.write("accepted", order)
 }
 

@@ -54,9 +54,10 @@ const (
 	offByOne      = "off-by-one"
 	overtakes     = "overtakes" // sends an order that has failed again after the next ones
 	countsAgain   = "counts-again"
-	writesTwice   = "dual-write"  // stores an order and then sends it, but not if it is stored already
-	stopsRelay    = "stops-relay" // sends nothing more after a failure, until its next start
-	forgets       = "forgets"     // keeps its totals only in memory
+	writesTwice   = "dual-write"     // stores an order and then sends it, but not if it is stored already
+	refusesRepeat = "refuses-repeat" // the same, but it reports an error for an order that is stored already
+	stopsRelay    = "stops-relay"    // sends nothing more after a failure, until its next start
+	forgets       = "forgets"        // keeps its totals only in memory
 )
 
 const orders = 6
@@ -91,6 +92,7 @@ func plants(shape string) []plant {
 			{ignoresError, refusal, "lost", judge.AnswerAfterError},
 			{promisesEarly, kill, "lost", judge.EarlyAnswer},
 			{writesTwice, kill, "lost", judge.HalfDone},
+			{refusesRepeat, kill, "lost", judge.HalfDone},
 		}
 	case outbox:
 		return []plant{{promisesEarly, kill, "lost", judge.MarkedAsSent}, {stopsRelay, refusal, "hung", judge.Stuck}}

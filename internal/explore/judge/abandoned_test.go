@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/minikafka/minikafka/server/audit"
@@ -19,31 +20,45 @@ func TestAbandonedRecordOutranksGuesses(t *testing.T) {
 	status := all(consumer, wrote("status", "k:up"), compacted("status"), isRead("status"))
 	statusRefused := all(gaveUpOn("status", "k:busy"), then(produce(Refused, "status", 0, "k:busy", 1)))
 	tryAll(t, map[string]trial{
-		"a warning":                 {program: logger, run: all(warned, gaveUpOn("out", "sold o-2")), want: "lost..."},
-		"and a check that passes":   {program: logger, run: all(warned, gaveUpOn("out", "sold o-2")), rules: Rules{Checked: true}, want: "lost..."},
-		"another was abandoned":     {program: logger, run: all(warned, gaveUpOn("out", "sold o-1")), want: "unclear..."},
-		"sent again with a new id":  {program: logger, run: all(out("sold o-1", "sold o-3"), gaveUpOn("out", "sold o-2")), want: "unclear..."},
-		"no marker/a warning":       {program: hashed, run: all(out("first try f1", "an error"), gaveUpOn("out", "first try f2")), want: "lost..."},
-		"no marker/sent again":      {program: hashed, run: all(out("first try f1", "next try f2"), gaveUpOn("out", "first try f2")), want: "unclear..."},
-		"a status":                  {program: status, run: statusRefused, want: `unclear: status lacks "busy"...`},
-		"a status that is replaced": {program: status, run: all(statusRefused, then(produce(Stored, "status", 0, "k:up", 2))), want: "fine"},
+		"a warning":                     {program: logger, run: all(warned, gaveUpOn("out", "sold o-2")), want: "lost..."},
+		"and a check that passes":       {program: logger, run: all(warned, gaveUpOn("out", "sold o-2")), rules: Rules{Checked: true}, want: "lost..."},
+		"another was abandoned":         {program: logger, run: all(warned, gaveUpOn("out", "sold o-1")), want: "unclear..."},
+		"sent again with a new id":      {program: logger, run: all(out("sold o-1", "sold o-3"), gaveUpOn("out", "sold o-2")), want: "unclear..."},
+		"no marker/a warning":           {program: hashed, run: all(out("first try f1", "an error"), gaveUpOn("out", "first try f2")), want: "lost..."},
+		"no marker/sent again":          {program: hashed, run: all(out("first try f1", "next try f2"), gaveUpOn("out", "first try f2")), want: "unclear..."},
+		"a status":                      {program: status, run: statusRefused, want: `unclear: status lacks "busy"...`},
+		"a restart replaces nothing":    {program: status, run: all(statusRefused, killed, wrote("status")), want: `unclear: status lacks "busy"...`},
+		"the next instance has its own": {program: status, run: all(statusRefused, killed, wrote("status", "n:busy")), want: "fine"},
+		"a status that is replaced":     {program: status, run: all(statusRefused, then(produce(Stored, "status", 0, "k:up", 2))), want: "fine"},
 	})
+}
+
+// during sets the records that are stored while each call is under way.
+func during(calls ...[]string) change {
+	return func(h *History) {
+		out(slices.Concat(calls...)...)(h)
+		for i, records := range calls {
+			then(Event{Kind: Stored, Topic: "out", Records: list(records...)}, Event{Kind: CallAccepted, Call: i + 1})(h)
+		}
+	}
 }
 
 func TestRepeatedCallExcusesNoLack(t *testing.T) {
 	t.Parallel()
 	numbered := serves("id 501", "id 502", "id 503")
-	repeated := func(h *History) { h.Calls[1].Attempts = 2 }
+	oneEach := func(a, b, c string) change { return during([]string{a}, []string{b}, []string{c}) }
+	shifted := oneEach("id 501", "id 503", "id 504")
 	tryAll(t, map[string]trial{
-		"an id is used up":       {program: numbered, run: all(repeated, out("id 501", "id 503", "id 504")), want: "fine", omits: "a call was repeated"},
-		"without a repeat":       {program: numbered, run: out("id 501", "id 503", "id 504"), want: "unclear..."},
-		"in a crash loop":        {program: numbered, run: all(repeated, killed, killed, out("id 501", "id 503", "id 504")), want: "unclear..."},
-		"a copy in its place":    {program: numbered, run: all(repeated, out("id 501", "id 504", "id 504")), want: "unclear..."},
-		"a warning in its place": {program: serves("sold o-1", "sold o-2", "sold o-3"), run: all(repeated, killed, out("sold o-1", "a repeat was ignored", "sold o-3")), want: "unclear..."},
-		"a warning and a new id": {program: numbered, run: all(repeated, out("id 501", "an error", "id 503", "id 504")), want: "unclear..."},
-		"too few records":        {program: numbered, run: all(repeated, out("id 501", "id 504")), want: "unclear..."},
-		"each attempt is stored": {program: endpoint, run: all(repeated, out("a", "b", "b", "c"), foundByAudit(audit.Duplicated)), want: "fine"},
-		"more than that":         {program: endpoint, run: all(repeated, out("a", "b", "b", "b", "c")), want: "duplicated..."},
+		"an id is used up":       {program: numbered, run: all(secondRepeated, shifted), want: "fine", omits: "a call was repeated"},
+		"a repeat hides a loss":  {program: numbered, run: all(secondRepeated, during([]string{"id 501"}, []string{"id 503", "id 504"}, nil)), want: "unclear..."},
+		"without a repeat":       {program: numbered, run: shifted, want: "unclear..."},
+		"in a crash loop":        {program: numbered, run: all(secondRepeated, killed, killed, shifted), want: "unclear..."},
+		"a copy in its place":    {program: numbered, run: all(secondRepeated, oneEach("id 501", "id 504", "id 504")), want: "unclear..."},
+		"a warning in its place": {program: serves("sold o-1", "sold o-2", "sold o-3"), run: all(secondRepeated, killed, oneEach("sold o-1", "a repeat was ignored", "sold o-3")), want: "unclear..."},
+		"a warning and a new id": {program: numbered, run: all(secondRepeated, out("id 501", "an error", "id 503", "id 504")), want: "unclear..."},
+		"too few records":        {program: numbered, run: all(secondRepeated, out("id 501", "id 504")), want: "unclear..."},
+		"each attempt is stored": {program: endpoint, run: all(secondRepeated, out("a", "b", "b", "c"), foundByAudit(audit.Duplicated)), want: "fine"},
+		"more than that":         {program: endpoint, run: all(secondRepeated, out("a", "b", "b", "b", "c")), want: "duplicated..."},
 	})
 	thrice := func(h *History) { h.Calls[1].Attempts = 3 }
 	tryExperiments(t, map[string]experimentRow{

@@ -118,7 +118,7 @@ var advices = map[Cause]advice{
 		like: EarlyAnswer,
 	},
 	HalfDone: {
-		why: "a call failed half-way, and the service accepted its repeat without doing the rest of the work",
+		why: "a call failed half-way, and the service did not do the rest of the work when the call was repeated",
 		fix: "store the row and its event in one transaction, as with an outbox, or do the missing work when a call is repeated",
 	},
 	ReadAborted: {

@@ -113,9 +113,9 @@ func (h *History) abandoned(topic string) (records []match.Record) {
 }
 
 // checkReplaced doubts an abandoned record in a topic that seems to hold state, unless a later one has its key, or a
-// later instance may have rebuilt the state.
+// later instance has brought the topic to its usual number of records.
 func (j *judge) checkReplaced(a audit.Finding) {
-	if j.Restarts > 0 || j.promiseOfRun() == excused {
+	if (j.Restarts > 0 && j.surplus(a.Topic) >= 0) || j.promiseOfRun() == excused {
 		return
 	}
 	failedLast := map[string]bool{}

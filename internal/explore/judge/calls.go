@@ -60,15 +60,16 @@ func (m *model) callRange(it match.Item) callRange {
 	return callRange{0, m.calls}
 }
 
-// due returns how often a run must and may have done the work of each item. A call that has failed promises nothing, and
-// each attempt may have caused records.
+// due returns how often a run must and may have done the work of each item. Each attempt at a call may have caused
+// records. One that has failed promises none, unless it has left its rows.
 func (m *model) due(h *History) match.Due {
+	hasRows := m.hasRowsOfRefusedCalls(h)
 	return func(it match.Item) (least, most int) {
 		least, most = 1, 1
 		r := m.callRange(it)
 		for _, c := range h.Calls[min(r.from, len(h.Calls)):min(r.to, len(h.Calls))] {
 			most = max(most, c.Attempts)
-			if !c.Accepted {
+			if !c.Accepted && !hasRows {
 				least = 0
 			}
 		}
@@ -110,4 +111,38 @@ func (h *History) repeatsCalls() bool {
 		calls = calls[1:]
 	}
 	return slices.ContainsFunc(calls, func(c Call) bool { return c.Attempts > 1 })
+}
+
+// storedDuringEachCall reports whether a broker has stored the usual records of each call, but for their ids, during the
+// attempt that was accepted, and the log has no others. So each call has its records, although no marker shows that.
+func (j *judge) storedDuringEachCall(m *model) bool {
+	records := j.Outputs[m.name].Records
+	var ofAttempt, shown []string
+	for _, e := range j.Events {
+		switch {
+		case e.Kind == Stored && e.Topic == m.name:
+			ofAttempt = append(ofAttempt, withoutIDs(e.Records)...)
+		case e.Kind == CallFailed:
+			ofAttempt = nil
+		case e.Kind == CallAccepted && 0 < e.Call && e.Call <= m.calls:
+			if !sameTexts(ofAttempt, withoutIDs(j.normal.Calls[e.Call-1].Caused[m.name])) {
+				return false
+			}
+			shown = append(shown, ofAttempt...)
+			ofAttempt = nil
+		}
+	}
+	return m.Layout == match.Log && len(shown) == m.Records.Len() && sameTexts(shown, withoutIDs(records)) && !hasRepeats(records)
+}
+
+func withoutIDs(records match.Records) (texts []string) {
+	for _, r := range records.All() {
+		texts = append(texts, r.WithoutIDs())
+	}
+	return texts
+}
+
+// sameTexts reports whether two lists differ at most in their order.
+func sameTexts(a, b []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }

@@ -5,7 +5,7 @@
 //
 //   - A broker's acknowledgement covers that record. The audit judges it (audited.go).
 //   - A job that exits with 0 promises all its output (promises.go, like the next two).
-//   - A call that is accepted promises what the same call has caused without faults.
+//   - A call that is accepted promises what the same call has caused without faults. So do its rows (dual_write.go).
 //   - A consumer that has passed an input record promises what that record has caused without faults.
 //
 // [Learn] finds out how to compare each output. For each, [Judge] asks package match which work is missing or repeated,

@@ -67,8 +67,14 @@ func (j *judge) sort(topic string) Sort {
 	return j.normal.Sorts[topic]
 }
 
+// surplus returns how many more records an output has than without faults. It is negative if there are fewer.
+func (j *judge) surplus(output string) int {
+	return j.Outputs[output].Records.Len() - j.normal.Outputs[output].Records.Len()
+}
+
 // checkOutput compares an output with the normal one.
 func (j *judge) checkOutput(m *model) {
+	j.checkFurtherRows(m)
 	records := j.Outputs[m.name].Records
 	if records == j.normal.Outputs[m.name].Records {
 		return
@@ -102,17 +108,17 @@ func (j *judge) checkUnexplained(m *model, d difference) {
 	switch {
 	case !j.owesSameOutput() || (isLog && badInput):
 	case !d.changed.Empty():
-		j.doubtOutput(m, d, d.changed.String())
+		j.doubtOutput(m, d.changed.String())
 	case d.Unknown == "" || badInput:
 	case !isLog || len(j.newlyMentioned(m, m.name)) == 0:
-		j.doubtOutput(m, d, d.Unknown)
+		j.doubtOutput(m, d.Unknown)
 	}
 }
 
 // doubtOutput doubts a difference in an output. Of state, it shows the rows.
-func (j *judge) doubtOutput(m *model, d difference, text string) {
-	// A failed attempt may use up a serial id. After several restarts, a repeat at one could hide a loss at another.
-	if j.repeatsCalls() && j.Restarts <= 1 && d.OnlyRenumbered() {
+func (j *judge) doubtOutput(m *model, text string) {
+	// A failed attempt may use up a serial id. After several restarts, control runs may miss totals that were forgotten.
+	if j.repeatsCalls() && j.Restarts <= 1 && j.storedDuringEachCall(m) {
 		j.omit("changed numbers in " + m.name + ", after a call was repeated")
 		return
 	}

@@ -63,6 +63,8 @@ func audited(f audit.Finding) change {
 
 func secondRefused(h *History) { h.Calls[1].Accepted = false }
 
+func secondRepeated(h *History) { h.Calls[1].Attempts = 2 }
+
 func restarted(h *History) { h.Restarts++ }
 
 func killed(h *History) {

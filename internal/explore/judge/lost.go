@@ -40,7 +40,7 @@ func (j *judge) checkMissing(m *model, d difference) {
 	case len(lost) > 0 && !j.namesOtherItems(m):
 		j.addLoss(m, d, lost)
 	case len(owed) > 0 && (j.rules.fails(audit.Lost) || m.hasState()):
-		j.doubtOutput(m, d, d.Lack(owed[0]))
+		j.doubtOutput(m, d.Lack(owed[0]))
 	case len(byPromise[undecided]) > 0:
 		j.suspect(audit.Lost, m.name, d.Lack(byPromise[undecided][0])+", and nothing shows whether the next start would add it")
 	}
@@ -48,11 +48,15 @@ func (j *judge) checkMissing(m *model, d difference) {
 
 func (j *judge) addLoss(m *model, d difference, lost []match.Gap) {
 	s := j.storyOf(m, lost[0]).aroundPass()
-	if s.overwritten && j.normal.readsSeveralPartitions() { // between which there is no order
+	f := m.finding(audit.Missing, lost, s)
+	f.PromisedByRow = m.hasRowsOfRefusedCalls(j.History)
+	mayBeUnordered := s.overwritten && j.normal.readsSeveralPartitions()
+	mayBeCancelled := f.PromisedByRow && j.surplus(Results) > 0 // by a further row
+	if mayBeUnordered || mayBeCancelled {
 		j.suspect(audit.Lost, m.name, d.Lack(lost[0]))
 		return
 	}
-	j.addCompared(explain(m.finding(audit.Missing, lost, s), j.causesOfLoss(s)...))
+	j.addCompared(explain(f, j.causesOfLoss(s)...))
 }
 
 // namesOtherItems reports whether a log that names only some items names others than without faults, as a summary

@@ -32,6 +32,8 @@ type model struct {
 	table *rows.Table
 	// state compares the output by its rows, or is nil. It is the model itself, unless that is of a log.
 	state *model
+	// results is the model of --results if each call writes both there and to this topic, or nil.
+	results *model
 }
 
 // hasState reports whether the output may depend on work that its markers do not show, as a total or an update does.
@@ -56,6 +58,7 @@ func Learn(runs ...History) *Normal {
 	for name, m := range n.models {
 		m.sort = n.sortOfBookkeeping(m, runs)
 		n.Sorts[name] = m.sort
+		m.results = n.resultsBeside(m)
 	}
 	return n
 }

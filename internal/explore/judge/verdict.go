@@ -81,6 +81,8 @@ type Finding struct {
 	Why, Fix string
 	// Defect is the title of a known defect of the program's client that fits a hang, or "".
 	Defect string
+	// PromisedByRow is set if the call behind a lost record may have been refused, but its row is in --results.
+	PromisedByRow bool
 	// MayHaveLost is set if a service hangs, and output of the calls that it has accepted is missing. It may have an outbox.
 	MayHaveLost bool
 }

@@ -52,35 +52,13 @@ func (d *Difference) hasOtherVersion(missing Record) bool {
 		isUnknown := len(items) == 0 && !known
 		sharesItem := slices.ContainsFunc(items, func(it Item) bool { return slices.Contains(own, it) })
 		switch {
-		case (isUnknown || sharesItem) && masked(r, word.isID) == masked(missing, word.isID):
+		case (isUnknown || sharesItem) && r.WithoutIDs() == missing.WithoutIDs():
 			return true
 		case isUnknown && (r.IsBinary() || (len(own) == 0 && hasHalfTheWords(r, missing))):
 			return true
 		}
 	}
 	return false
-}
-
-// OnlyRenumbered reports whether a log has exactly its usual records but for their ids, and none of them twice.
-func (d *Difference) OnlyRenumbered() bool {
-	p := d.pattern
-	if p.Layout != Log || d.records.Len() != p.Records.Len() {
-		return false
-	}
-	usual := map[string]int{}
-	for _, r := range p.Records.All() {
-		usual[masked(r, word.isID)]++
-	}
-	seen := map[[2]string]bool{}
-	for _, r := range d.records.All() {
-		form, contents := masked(r, word.isID), [2]string{r.Key, r.Value}
-		if usual[form] == 0 || seen[contents] {
-			return false
-		}
-		usual[form]--
-		seen[contents] = true
-	}
-	return true
 }
 
 // hasHalfTheWords reports whether the value of a record has at least half the words of another.

@@ -142,11 +142,14 @@ func masked(r Record, hidden func(word) bool) string {
 	return kept.String() + text[from:]
 }
 
+// WithoutIDs returns the value of a record with "*" in place of its numbers and ids.
+func (r Record) WithoutIDs() string { return masked(r, word.isID) }
+
 // Alike reports whether there are records, and their values differ in nothing but numbers and ids, as heartbeats do.
 func (r Records) Alike() bool {
 	var first string
 	for i, record := range r.All() {
-		text := masked(record, word.isID)
+		text := record.WithoutIDs()
 		if record.Key != "" && strings.Contains(record.Value, "\x00") { // the numbers in a binary value are no words
 			text = record.Key + strings.Repeat("*", len(record.Value))
 		}

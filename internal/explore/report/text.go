@@ -249,6 +249,8 @@ func title(f judge.Finding, e Ending, h *judge.History) string {
 		return kind + ": " + e.Objection
 	case f.Row != "":
 		return fmt.Sprintf("%s: %s %s", kind, f.Topic, f.Row)
+	case f.PromisedByRow:
+		return kind + ": " + subject(f) + ", though --results has the row of the call"
 	case f.Kind == audit.Missing && len(h.Calls) > 0:
 		return kind + ": " + subject(f) + ", though the service accepted the call"
 	case f.Kind == audit.BrokenPromise || e.End != judge.Succeeded:
