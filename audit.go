@@ -7,6 +7,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -18,6 +19,24 @@ import (
 // the test for those too, call [Cluster.Expect]. By default, [Cluster.Audit] only reports such findings,
 // because Kafka permits them.
 func RequireNoLoss() Option { return func(o *Options) { o.RequireNoLoss = true } }
+
+// Sent tells the cluster what the code under test has answered for one record: err is the result of its send. The id is any
+// text that only this record contains, in its key, its value or a header, so the payload may be JSON or protobuf.
+// Give all ids the same length, as in "order-001". Sent can be called from any goroutine.
+//
+// A record whose send has succeeded must be in the topic, once. One whose send has failed promises nothing.
+// [Cluster.Audit] reports the ids that are lost, duplicated or reordered, including those that never reached a broker.
+//
+// If such a record is lost when the test ends, the test fails, unless it has called [Cluster.Audit] after its last
+// call of Sent. A duplicated record fails a test with [RequireNoLoss].
+func (c *Cluster) Sent(topic, id string, err error) {
+	refusal := c.test.Sent(topic, sent.Call{ID: id, Failed: err != nil, Caller: sent.Goroutine()})
+	// A producer's callback may come after the test's end, and its goroutine must go on.
+	if refusal != nil && !hasEnded(c.t) {
+		c.t.Helper()
+		check(c.t, refusal)
+	}
+}
 
 // Expect tells the audit which records must arrive in a topic, in any order and any partition.
 // [Cluster.Audit] then reports extra records and missing ones, including those that never reached a
@@ -39,6 +58,7 @@ func (c *Cluster) ExpectCount(topic string, count int) {
 
 // checkedTest is a [backstage.Test]. It is an interface for the same reason as accidentHandle.
 type checkedTest interface {
+	Sent(topic string, calls ...sent.Call) error
 	Expect(x audit.Expectation) error
 	Audit(topics []string, expected ...audit.Expectation) *audit.Report
 	NoteFault(id int)

@@ -26,6 +26,17 @@ func (g *guarded) end() {
 	g.ended = true
 }
 
+// hasEnded reports whether t belongs to a test that has ended.
+func hasEnded(t TB) bool {
+	g, is := t.(*guarded)
+	if !is {
+		return false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.ended
+}
+
 func (g *guarded) Logf(format string, args ...any) {
 	g.Helper()
 	g.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -17,9 +18,11 @@ type Test struct {
 	stage *Stage
 
 	// The mutex of the stage's tests guards the following.
-	past     past
-	expected []audit.Expectation // those of the owner are in the ledger instead, and count for every report
-	seen     seen
+	past       past
+	expected   []audit.Expectation // those of the owner are in the ledger instead, and count for every report
+	seen       seen
+	sent       map[string]*sent.Calls // by topic
+	idsVisible bool
 	pending
 }
 
@@ -32,10 +35,11 @@ type past struct {
 
 // pending is what [Test.Unchecked] has yet to look at.
 type pending struct {
-	topics []string // those with an expectation since the last audit
-	faults []*faults.Handle
-	cutOff []int32 // brokers that a wait for a leader has returned although they were cut off
-	repeat bool    // NoLoss has passed before an accident was over
+	topics  []string // those with an expectation since the last audit
+	faults  []*faults.Handle
+	cutOff  []int32 // brokers that a wait for a leader has returned although they were cut off
+	repeat  bool    // NoLoss has passed before an accident was over
+	hasSent bool    // Sent was called
 }
 
 // tests are the tests of a stage.
@@ -74,6 +78,7 @@ func (t *Test) End() {
 	if t == owner {
 		s.Ledger.ForgetExpectations()
 	}
+	t.endSent()
 	skip := s.Ledger.FromNow(s.Peek)
 	defer t.lock()()
 	s.tests.past = past{skip: skip, seen: s.tests.past.seen.with(t.seen)}
@@ -91,9 +96,14 @@ func (t *Test) lock() (unlock func()) {
 
 // Expect tells the audit what is meant to arrive during the test.
 func (t *Test) Expect(x audit.Expectation) error {
-	s := t.stage
-	isOwner := t == s.Owner()
+	isOwner := t == t.stage.Owner()
 	defer t.lock()()
+	return t.expect(x, isOwner)
+}
+
+// expect is [Test.Expect] for a caller that holds the lock.
+func (t *Test) expect(x audit.Expectation, isOwner bool) error {
+	s := t.stage
 	if t.past.skip != nil {
 		x = t.past.skip(x)
 	}
@@ -130,7 +140,7 @@ func (t *Test) Report(expected ...audit.Expectation) *audit.Report {
 	own := slices.Clone(t.expected)
 	unlock()
 	for _, x := range expected {
-		own = slices.DeleteFunc(own, func(replaced audit.Expectation) bool { return replaced.Topic == x.Topic })
+		own = slices.DeleteFunc(own, func(replaced audit.Expectation) bool { return replaced.Topic == x.Topic && replaced.Sent == nil })
 	}
 	return t.stage.PeekAudit(append(own, expected...)...)
 }

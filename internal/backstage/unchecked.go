@@ -54,7 +54,7 @@ func (t *Test) NoteLeader(broker int32) {
 func (s *Stage) HasUnchecked() bool {
 	owner := s.Owner()
 	defer owner.lock()()
-	return len(owner.topics) > 0
+	return len(owner.topics) > 0 || owner.hasSent
 }
 
 // watch remembers faults until they have applied. It leaves out those that only count requests, because a test may
@@ -167,13 +167,18 @@ func (t *Test) Unchecked() Unchecked {
 		u.warn("a wait for a leader returned broker %d, which was cut off from the controller but not yet fenced: "+
 			"to get the next leader, first wait until the ISR has only the other brokers", broker)
 	}
-	if len(p.topics) == 0 || u.Unmet != "" {
+	if (len(p.topics) == 0 && !p.hasSent) || u.Unmet != "" {
 		return u
 	}
-	r := t.Report().Only(p.topics...)
-	switch {
-	case t != t.stage.Owner() && t.stage.HasEnded():
+	if t != t.stage.Owner() && t.stage.HasEnded() {
 		u.Unmet = "minikafka: the shared cluster was closed before the test's expectations were checked: close it after its tests"
+		return u
+	}
+	r := t.Report()
+	t.judgeSent(&u, r.Only(append(t.SentTopics(), p.topics...)...), p.topics)
+	r = r.Only(p.topics...)
+	switch {
+	case u.Unmet != "" || len(p.topics) == 0:
 	case len(r.Find(audit.Missing)) > 0:
 		u.Unmet = "minikafka: expected records are missing, and the test has not looked at the audit:\n" + t.story(r)
 	case len(r.Find(audit.Extra)) > 0:

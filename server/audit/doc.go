@@ -43,7 +43,7 @@
 //
 // The remaining checks are independent of these steps: undecodable batches (unreadable.go), failed
 // transactions (aborted.go), what consumer groups have read (groups.go), and what the user expects to
-// arrive (expect.go). advice.go chooses the remedy of a finding.
+// arrive (expect.go) or has reported as sent (sent.go). advice.go chooses the remedy of a finding.
 //
 // Rules that Kafka always keeps are checked too (promises.go, compacted.go, replicas.go). A breach is a bug of the
 // cluster unless a test or a client has interfered (blame.go).

@@ -20,7 +20,7 @@ type draft struct {
 
 func newDraft() *draft {
 	return &draft{
-		Report: &Report{Findings: []Finding{}, totals: totals{}, expected: map[string]int64{}},
+		Report: &Report{Findings: []Finding{}, totals: totals{}, expected: map[string]int64{}, sent: map[string]sendTotal{}},
 		index:  map[findingKey]int{}, blamed: map[int64]Event{},
 	}
 }

@@ -27,6 +27,8 @@ type evidence struct {
 	texts       int   // how many records have one
 	outside     bool  // see [Ledger.Outside]
 	extraCopies int64 // copies of messages beyond their first
+	// wholeRecords are the records behind the texts of findings. It is nil unless the topic has calls of Sent.
+	wholeRecords map[Record][]*log.Record
 }
 
 // partitionEvidence is the evidence of a partition.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -25,6 +26,8 @@ type Expectation struct {
 	Blanks int64 `json:"blanks,omitempty"`
 	// Aliases are values that may arrive in place of an expected record, such as the line of a file that describes it.
 	Aliases map[string]log.Record `json:"aliases,omitempty"`
+	// Sent has the calls of Sent for the topic, and takes the place of the fields above. It is for minikafka's own packages.
+	Sent *sent.Calls `json:"-"`
 
 	start expectationStart // the zero value unless tests share the cluster
 }
@@ -328,7 +331,7 @@ func (t *tally) reportExtra(count int64, causes []*Finding) {
 }
 
 func (t *tally) reportMissing(count int64, causes []*Finding, outage Event) {
-	unsent := t.unsent(outage)
+	unsent := t.unsent(t.start.at, t.producer, outage)
 	for r := range t.named {
 		h := t.hash(&r)
 		if t.awaited[h] == 0 {
@@ -346,30 +349,31 @@ func (t *tally) reportMissing(count int64, causes []*Finding, outage Event) {
 	t.addCount(Missing, count, causes, unsent)
 }
 
-// unsent returns the likely cause of missing records that no other finding explains.
-func (t *tally) unsent(outage Event) *Finding {
+// unsent returns the likely cause of records that were meant to arrive after start, and that no other finding explains.
+// producer is the topic's latest one, or nil. Expect and Sent both use it.
+func (e *evidence) unsent(start time.Time, producer *Producer, outage Event) *Finding {
 	const (
 		never    = "the records never reached a broker: "
 		lingered = "ended while they lingered in it"
 	)
 	f := &Finding{Partition: -1, Cause: never + "the producer may have " + lingered}
 	fix := flush
-	switch n := len(t.attempts); {
-	case len(t.partitions) == 0:
+	switch n := len(e.attempts); {
+	case len(e.partitions) == 0:
 		f.Cause = "the topic does not exist"
 		fix = remedy{}
-	case n > 0 && t.attempts[n-1].uncommitted:
+	case n > 0 && e.attempts[n-1].uncommitted:
 		f.Cause = "the last transaction was not committed"
 		fix = sendAgain
-	case outage.Seq > 0 && !outage.Time.Before(t.start.at):
+	case outage.Seq > 0 && !outage.Time.Before(start):
 		f.Cause = fmt.Sprintf("%sthe producer may have given up after broker %d %s, or %s", never, outage.Broker, outage.Text, lingered)
 		f.Time = outage.Time
 		f.Events = []int64{outage.Seq}
 		fix = joinRemedies(", and ", longRetries, flush)
-		t.report.blamed[outage.Seq] = outage
+		e.report.blamed[outage.Seq] = outage
 	}
-	if t.producer != nil {
-		fix = fix.in(t.producer.Library)
+	if producer != nil {
+		fix = fix.in(producer.Library)
 	}
 	f.setRemedy(fix)
 	return f

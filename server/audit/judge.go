@@ -48,15 +48,20 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 	l.mu.Lock()
 	d := l.draft()
 	topics := l.collect(logs, d)
-	sums := byTopic(l.expected)
+	withCalls := map[string]Expectation{}
+	sums := byTopic(splitSent(l.expected, withCalls))
 	nodes := maps.Clone(l.nodes)
 	outage := l.lastOutage
 	disk := l.disk
 	closed := maps.Clone(l.closedTopics)
 	l.mu.Unlock()
 
+	maps.Copy(sums, byTopic(splitSent(expected, withCalls)))
 	named := map[string][]*evidence{}
 	for _, e := range topics {
+		if withCalls[e.name].Sent != nil {
+			e.wholeRecords = map[Record][]*log.Record{}
+		}
 		named[e.name] = append(named[e.name], e)
 		for _, p := range e.partitions {
 			e.inspect(p, nodes[p.leader.Broker], l.powerCut(p.id))
@@ -66,9 +71,14 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 	d.breaches = append(d.breaches, l.promises(logs)...)
 	l.compareReplicas(logs, d)
 	l.blame(logs, d)
-	maps.Copy(sums, byTopic(expected))
-	for name, x := range sums {
-		compare(x, append([]*evidence{{report: d, seed: l.seed, closed: closed[name].After(x.start.at)}}, named[name]...), outage)
+	topicsOf := func(x Expectation) []*evidence {
+		return append([]*evidence{{report: d, seed: l.seed, closed: closed[x.Topic].After(x.start.at)}}, named[x.Topic]...)
+	}
+	for _, x := range sums {
+		compare(x, topicsOf(x), outage)
+	}
+	for _, x := range withCalls {
+		compareSent(x, topicsOf(x), outage)
 	}
 	return d.finish()
 }

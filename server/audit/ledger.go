@@ -10,6 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/interference"
 	"github.com/minikafka/minikafka/internal/nodechange"
+	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -48,6 +49,7 @@ type Ledger struct {
 	libraries    map[string]greeting // by client id
 	clientsInUse int                 // when they were last pruned
 	expected     []Expectation
+	calls        map[string][]*sent.Calls             // of Sent, by topic
 	floors       map[string]map[log.PartitionID]floor // by group
 	timeline     eventQueue
 	violations   []Finding // that others have found
@@ -135,6 +137,7 @@ func (l *Ledger) Answer(x *Exchange) {
 	switch q := x.Request.(type) {
 	case *kmsg.ProduceRequest:
 		l.produced(x, q)
+		l.noteStored(x.Appends)
 	case *kmsg.FetchRequest:
 		l.fetched(x, q)
 	case *kmsg.OffsetFetchRequest:

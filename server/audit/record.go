@@ -129,6 +129,7 @@ func (e *evidence) setTexts(wanted []occurrence) {
 				records = a.records()
 			}
 			r.text = &text{clip(records[r.index].Key), clip(records[r.index].Value)}
+			e.keepWhole(r.text, &records[r.index])
 			e.report.textRoom -= r.text.size()
 			e.texts++
 		}

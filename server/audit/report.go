@@ -31,6 +31,7 @@ type Report struct {
 	// The numbers by topic, for Only.
 	totals   totals
 	expected map[string]int64
+	sent     map[string]sendTotal
 }
 
 // Total is what has become of the records of a producer, in all its connections.
@@ -185,6 +186,8 @@ func (r *Report) Only(topics ...string) *Report {
 		only.expected = maps.Clone(r.expected)
 		maps.DeleteFunc(only.totals, func(from source, _ int64) bool { return !slices.Contains(topics, from.topic) })
 		maps.DeleteFunc(only.expected, func(topic string, _ int64) bool { return !slices.Contains(topics, topic) })
+		only.sent = maps.Clone(r.sent)
+		maps.DeleteFunc(only.sent, func(topic string, _ sendTotal) bool { return !slices.Contains(topics, topic) })
 		only.total()
 	}
 	return &only

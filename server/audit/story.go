@@ -58,6 +58,8 @@ func (r *Report) verdict() []string {
 	case missing+extra > 0:
 		differs := list(" and ", partIf(missing > 0, fmt.Sprintf("%d missing", missing)), partIf(extra > 0, fmt.Sprintf("%d extra", extra)))
 		sentences = slices.Insert(sentences, 0, fmt.Sprintf("%s %s expected: %s.", records(r.Expected), were(r.Expected), differs))
+	case r.sends() != "":
+		sentences[len(sentences)-1] += " " + r.sends()
 	case r.Expected > 0 && len(r.Unjudged) == 0:
 		sentences[len(sentences)-1] += " All expected records arrived."
 	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, AbortedRead, Reordered)) == 0:
@@ -94,6 +96,9 @@ func (r *Report) summary() []string {
 		of := fmt.Sprintf("%d of %d acknowledged records", n, r.Acknowledged)
 		if n == r.Acknowledged {
 			of = strings.Replace(records(n), " ", " acknowledged ", 1)
+		}
+		if r.sends() != "" {
+			of = records(n) // They need not have been acknowledged.
 		}
 		parts = append(parts, of+" "+were(n)+" lost")
 	}

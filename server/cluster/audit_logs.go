@@ -157,6 +157,19 @@ func (a auditLogs) knowsCommitted(partition int32) bool {
 	return err == nil
 }
 
+// Stable returns the offset below which all transactions of a partition have ended.
+func (a auditLogs) Stable(id log.PartitionID) int64 {
+	_, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
+	if r == nil {
+		return 0
+	}
+	end := r.Log().LogEndOffset()
+	if unstable := r.Log().FirstUnstableOffset(); unstable >= 0 {
+		return unstable
+	}
+	return end
+}
+
 // Whole implements [audit.Files].
 func (a auditLogs) Whole(id log.PartitionID) int64 {
 	_, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)

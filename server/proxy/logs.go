@@ -56,6 +56,16 @@ func (f finalLogs) Whole(id log.PartitionID) int64 {
 	return math.MaxInt64
 }
 
+// Stable returns the offset below which all transactions of a partition have ended.
+func (f finalLogs) Stable(id log.PartitionID) int64 {
+	if topic, err := f.led(id); err == nil {
+		if o, err := f.proxy.Offsets(f.ctx, topic, id.Partition); err == nil {
+			return o.LastStable
+		}
+	}
+	return 0
+}
+
 // Read implements [audit.Logs].
 func (f finalLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error {
 	topic, err := f.led(id)

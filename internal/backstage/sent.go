@@ -1,0 +1,118 @@
+package backstage
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/sent"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// Sent records what the code under test has answered for records of a topic.
+func (t *Test) Sent(topic string, calls ...sent.Call) error {
+	if topic == "" {
+		return fmt.Errorf("%w: Sent needs the name of a topic", ErrArgument)
+	}
+	if slices.ContainsFunc(calls, func(c sent.Call) bool { return c.ID == "" }) {
+		return fmt.Errorf("%w: Sent needs an id that the record for %q contains, such as \"order-001\", but the id is empty", ErrArgument, topic)
+	}
+	if t.stage.HasEnded() {
+		return fmt.Errorf("%w: call Sent before Close", ErrClosed)
+	}
+	isOwner := t == t.stage.Owner()
+	defer t.lock()()
+	if t.sent[topic] == nil {
+		if err := t.beginSent(topic, isOwner); err != nil {
+			return err
+		}
+	}
+	t.sent[topic].Add(calls...)
+	t.hasSent = true
+	if !slices.Contains(t.topics, topic) {
+		t.topics = append(t.topics, topic)
+	}
+	return nil
+}
+
+// beginSent adds the expectation that has the calls for a topic. The caller holds the lock.
+func (t *Test) beginSent(topic string, isOwner bool) error {
+	calls := t.stage.Ledger.Sent(topic)
+	if t.idsVisible {
+		calls.NoteVisible()
+	}
+	if err := t.expect(audit.Expectation{Topic: topic, Sent: calls}, isOwner); err != nil {
+		calls.End()
+		return err
+	}
+	if t.sent == nil {
+		t.sent = map[string]*sent.Calls{}
+	}
+	t.sent[topic] = calls
+	return nil
+}
+
+// NoteIDsVisible records that another run of the test has found the ids of [Test.Sent] in their records. If only other
+// records arrive in this run, its ids are lost.
+func (t *Test) NoteIDsVisible() {
+	defer t.lock()()
+	t.idsVisible = true
+}
+
+// SentTopics returns the topics for which [Test.Sent] was called, sorted by name.
+func (t *Test) SentTopics() []string { return slices.Sorted(maps.Keys(t.sentCalls())) }
+
+func (t *Test) sentCalls() map[string]*sent.Calls {
+	defer t.lock()()
+	return maps.Clone(t.sent)
+}
+
+// judgeSent adds the verdict on the calls of [Test.Sent]. A loss counts only in the topics at whose audit the test has not
+// looked. Ids that no record contains always count, because the audit has no finding that the test could have seen.
+func (t *Test) judgeSent(u *Unchecked, r *audit.Report, unchecked []string) {
+	calls := t.sentCalls()
+	for _, topic := range slices.Sorted(maps.Keys(calls)) {
+		own := t.Own(r.Only(topic))
+		switch {
+		case slices.Contains(r.Unjudged, sent.Unrecognized(topic)):
+			u.Unmet = fmt.Sprintf("minikafka: no record of %q contains an id that was passed to Sent, so nothing shows whether they arrived:\n%s",
+				topic, t.story(r))
+			return
+		case !slices.Contains(unchecked, topic):
+		case namesSuccess(calls[topic], own.Find(audit.Lost, audit.ReadThenLost)):
+			u.Unmet = "minikafka: records are lost although their sends have succeeded:\n" + t.story(r)
+			return
+		case namesSuccess(calls[topic], own.Find(audit.Duplicated)):
+			u.warn("some records are in %q more often than they were sent: the audit lists them, and RequireNoLoss fails the test for them", topic)
+		case !calls[topic].Succeeded(func(string) bool { return true }):
+			u.warn("all sends to %q have failed, so none of their records had to arrive", topic)
+		}
+	}
+}
+
+// namesSuccess reports whether a finding names the id of a successful send.
+func namesSuccess(calls *sent.Calls, findings []audit.Finding) bool {
+	named := map[string]bool{}
+	for _, f := range findings {
+		for _, r := range f.All {
+			named[r.Value] = true
+		}
+	}
+	return len(named) > 0 && calls.Succeeded(func(id string) bool { return named[id] })
+}
+
+// endSent forgets the calls of [Test.Sent], which must no longer be in the ledger. Without them, the audit describes the
+// same records in its own way, or reports those whose sends have failed. Later tests must not answer for that.
+func (t *Test) endSent() {
+	topics := t.SentTopics()
+	if len(topics) == 0 {
+		return
+	}
+	audited := seenIn(t.stage.PeekAudit().Only(topics...))
+	defer t.lock()()
+	t.seen = t.seen.with(audited)
+	for _, calls := range t.sent {
+		calls.End()
+	}
+	t.sent = nil
+}

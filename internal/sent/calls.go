@@ -1,0 +1,154 @@
+// Package sent keeps what a test has said about its sends, and compares that with the records of a topic.
+//
+// A test calls Sent with an id and the result of a send. [Calls] collects these calls for one topic. A [Tally] then counts
+// the records that contain each id (tally.go, index.go), and compares their order with that of the calls (order.go).
+// The package knows no causes: server/audit/sent.go reads the logs, and explains the result.
+package sent
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"runtime"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// Call is what the code under test has answered for one record.
+type Call struct {
+	ID     string `json:"id"`
+	Failed bool   `json:"failed,omitempty"`
+	// Caller identifies the goroutine or thread. Only the calls of one caller have an order.
+	Caller int64 `json:"caller,omitempty"`
+	// Age is how long ago the call was made, if a package for another language has collected it.
+	Age time.Duration `json:"age_ns,omitempty"`
+}
+
+// Goroutine returns the number of the calling goroutine, for [Call.Caller].
+func Goroutine() int64 {
+	var stack [32]byte // "goroutine 12 [running]:"
+	text := bytes.TrimPrefix(stack[:runtime.Stack(stack[:], false)], []byte("goroutine "))
+	digits, _, _ := bytes.Cut(text, []byte(" "))
+	number, _ := strconv.ParseInt(string(digits), 10, 64) // 0 if a later Go changes the text
+	return number
+}
+
+// Position is where a record is stored. It has the leader epoch too, because a truncated log uses its offsets again.
+type Position struct {
+	Epoch  int32
+	Offset int64
+}
+
+func (p Position) compare(other Position) int {
+	return cmp.Or(cmp.Compare(p.Epoch, other.Epoch), cmp.Compare(p.Offset, other.Offset))
+}
+
+// Calls are the calls of one test for one topic. Its methods can be used from any goroutine.
+type Calls struct {
+	began time.Time
+
+	mu      sync.Mutex    // guards the following
+	clock   time.Duration // the latest result of now
+	calls   []call
+	marks   map[log.PartitionID][]mark
+	visible bool
+	ended   bool
+}
+
+type call struct {
+	id     string
+	caller int64
+	at     time.Duration // since began
+	failed bool
+}
+
+// mark says that a partition had stored all records up to a position by some time.
+type mark struct {
+	Position
+	at time.Duration
+}
+
+// New returns an empty list of calls.
+func New() *Calls { return &Calls{began: time.Now(), marks: map[log.PartitionID][]mark{}} }
+
+// now never returns a time twice, so that it also orders events in a synctest bubble, whose clock may stand still.
+func (c *Calls) now() time.Duration {
+	c.clock = max(time.Since(c.began), c.clock+1)
+	return c.clock
+}
+
+// Add adds calls, in the order in which they were made.
+func (c *Calls) Add(calls ...Call) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.now()
+	for _, made := range calls {
+		c.calls = append(c.calls, call{id: made.ID, caller: made.Caller, at: max(now-made.Age, c.firstCall()), failed: made.Failed})
+	}
+}
+
+// firstCall returns the time of the first call, or the present if there is none. The marks before it have no true time.
+func (c *Calls) firstCall() time.Duration {
+	if len(c.calls) == 0 {
+		return c.clock
+	}
+	return c.calls[0].at
+}
+
+// NoteStored records that a partition has stored all records up to a position. It must be called before the producer is
+// told so.
+func (c *Calls) NoteStored(id log.PartitionID, last Position) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	marks := c.marks[id]
+	if len(marks) == 0 || last.compare(marks[len(marks)-1].Position) > 0 {
+		c.marks[id] = append(marks, mark{last, c.now()})
+	}
+}
+
+// NoteVisible records that the ids are known to be readable in their records, because another run of the test has found them.
+func (c *Calls) NoteVisible() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.visible = true
+}
+
+// End records that the test has ended, so that [Calls.NoteStored] is no longer needed.
+func (c *Calls) End() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.ended = true
+}
+
+// HasEnded reports whether [Calls.End] was called.
+func (c *Calls) HasEnded() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.ended
+}
+
+// Succeeded reports whether any call without an error has an id that is wanted.
+func (c *Calls) Succeeded(wanted func(id string) bool) bool {
+	calls, _ := c.snapshot()
+	return slices.ContainsFunc(calls, func(made call) bool { return !made.failed && wanted(made.id) })
+}
+
+// snapshot needs no copy of the calls, because they are only appended to.
+func (c *Calls) snapshot() (calls []call, visible bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.calls, c.visible
+}
+
+func (c *Calls) currentMarks() map[log.PartitionID][]mark {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return maps.Clone(c.marks)
+}
+
+// Unrecognized is what an audit calls "not judged" if no record of a topic contains an id.
+func Unrecognized(topic string) string { return "the ids of " + topic }

@@ -1,0 +1,43 @@
+package sent
+
+import "slices"
+
+// CheckOrder sets [ID.Reordered], after all records have been counted.
+//
+// The order of calls is not always that of the sends. Concurrent senders may call in any order, and so may a callback or a
+// loop that collects results. So a record is reordered only if it stands behind another one although the same caller has
+// reported it first, and did so before the other one was stored. Then the call has not waited for a result, and the other
+// record was given to the producer later.
+func (t *Tally) CheckOrder() {
+	marks := t.source.currentMarks()
+	for partition, copies := range t.copies {
+		t.checkPartition(copies, marks[partition])
+	}
+}
+
+func (t *Tally) checkPartition(copies []storedCopy, marks []mark) {
+	// ahead has, for each caller, the records so far that no record with a later call follows. The last of them that is
+	// left for a record is the one that was stored last among those with later calls.
+	ahead := map[int64][]storedCopy{}
+	for _, record := range copies {
+		id := &t.IDs[record.number]
+		if id.Successes != 1 || id.Failures != 0 {
+			continue // Nothing says to which of its calls the record belongs, or the call promises nothing.
+		}
+		made := t.calls[id.call]
+		later := ahead[made.caller]
+		for len(later) > 0 && later[len(later)-1].number <= record.number {
+			later = later[:len(later)-1]
+		}
+		if len(later) > 0 && id.Copies == 1 {
+			id.Reordered = made.precedes(later[len(later)-1], marks)
+		}
+		ahead[made.caller] = append(later, record)
+	}
+}
+
+// precedes reports whether the call is known to have come before a record was stored.
+func (c call) precedes(record storedCopy, marks []mark) bool {
+	i, _ := slices.BinarySearchFunc(marks, Position{record.epoch, record.offset}, mark.compare)
+	return i < len(marks) && c.at < marks[i].at
+}

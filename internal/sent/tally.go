@@ -1,0 +1,121 @@
+package sent
+
+import (
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// Number is the index of an id in [Tally.IDs].
+type Number int32
+
+// ID is an id with its calls, and with the records that contain it.
+type ID struct {
+	Text string
+	// Successes and Failures are the numbers of its calls without and with an error.
+	Successes, Failures int32
+	// Copies is the number of its records. Partition and First are where the first was found, and Last is the offset of
+	// the last one in that partition.
+	Copies      int32
+	Partition   int32
+	First, Last int64
+	// Reordered is set if its only record stands behind one that was sent later.
+	Reordered bool
+
+	call int32 // the index of its first call
+}
+
+// Lost reports whether a send has succeeded, but no record has the id.
+func (id *ID) Lost() bool { return id.Successes > 0 && id.Copies == 0 }
+
+// Duplicated reports whether more records have the id than its calls explain. A failed send may have been stored.
+func (id *ID) Duplicated() bool { return id.Copies > max(id.Successes, 1) }
+
+// Tally compares the calls that were made before it with the records of their topic.
+type Tally struct {
+	// IDs are in the order of their first calls.
+	IDs []ID
+	// Calls and Successes are the numbers of all calls, and of those without an error.
+	Calls, Successes int64
+	// Strangers is the number of records without an id.
+	Strangers int64
+	// Visible is set if the ids are known to be readable in their records.
+	Visible bool
+
+	source *Calls
+	calls  []call
+	index  *index
+	found  []Number // the memory of Find
+	copies map[log.PartitionID][]storedCopy
+}
+
+// storedCopy is a record with an id.
+type storedCopy struct {
+	number Number
+	epoch  int32
+	offset int64
+}
+
+// Tally begins a comparison. The caller must read the logs afterwards, so that they have the records of all calls.
+func (c *Calls) Tally() *Tally {
+	calls, visible := c.snapshot()
+	t := &Tally{
+		IDs: make([]ID, 0, len(calls)), Calls: int64(len(calls)), Visible: visible,
+		source: c, calls: calls, copies: map[log.PartitionID][]storedCopy{},
+	}
+	numbers := make(map[string]Number, len(calls))
+	for i, made := range calls {
+		number, known := numbers[made.id]
+		if !known {
+			number = Number(len(t.IDs))
+			numbers[made.id] = number
+			t.IDs = append(t.IDs, ID{Text: made.id, Partition: -1, First: -1, Last: -1, call: int32(i)})
+		}
+		if made.failed {
+			t.IDs[number].Failures++
+		} else {
+			t.IDs[number].Successes++
+			t.Successes++
+		}
+	}
+	t.index = newIndex(numbers, t.IDs)
+	return t
+}
+
+// Find returns the ids that a record contains. The result is valid until the next call of Find or Count.
+func (t *Tally) Find(r *log.Record) []Number {
+	t.found = t.index.inRecord(t.found[:0], r)
+	return t.found
+}
+
+// Count counts the committed records of a batch. The batches of a partition must come in the order of its log.
+func (t *Tally) Count(partition log.PartitionID, epoch int32, records []log.Record) {
+	copies := t.copies[partition]
+	for i := range records {
+		r := &records[i]
+		numbers := t.Find(r)
+		if len(numbers) == 0 {
+			t.Strangers++
+		}
+		for _, number := range numbers {
+			t.Visible = true
+			t.IDs[number].add(partition.Partition, r.Offset)
+			copies = append(copies, storedCopy{number, epoch, r.Offset})
+		}
+	}
+	t.copies[partition] = copies
+}
+
+func (id *ID) add(partition int32, offset int64) {
+	if id.Copies == 0 {
+		id.Partition = partition
+		id.First = offset
+	}
+	if id.Partition == partition {
+		id.Last = offset
+	}
+	id.Copies++
+}
+
+// Time returns when the first call for an id was made.
+func (t *Tally) Time(id *ID) time.Time { return t.source.began.Add(t.calls[id.call].at) }

@@ -1,0 +1,230 @@
+package minikafka
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+var errSend = errors.New("the send has failed")
+
+func succeeded(id string) func(*Cluster) { return func(c *Cluster) { c.Sent("orders", id, nil) } }
+func refused(id string) func(*Cluster)   { return func(c *Cluster) { c.Sent("orders", id, errSend) } }
+
+func storing(values ...string) func(*Cluster) {
+	return func(c *Cluster) { c.Produce("orders", 0, Values(values...)...) }
+}
+
+// newProducer returns a producer for "orders" that ends with the test.
+func newProducer(c *Cluster, opts ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.ClientID("shop"),
+		kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond }))...)
+	check(c.t, err)
+	c.t.Cleanup(client.Close)
+	return client
+}
+
+// sendingRecords returns a step that sends records in one batch with acks=1, during an accident unless that is "".
+func sendingRecords(during AccidentKind, records ...kgo.Record) func(*Cluster) {
+	return func(c *Cluster) {
+		client := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.ManualFlushing())
+		if during != "" {
+			defer c.Accident(during, "orders", 0).Wait()
+		}
+		for _, r := range records {
+			client.Produce(client.Context(), &r, nil)
+		}
+		check(c.t, client.Flush(client.Context()))
+	}
+}
+
+// sendingInVain returns a step whose record a broker refuses for good.
+func sendingInVain(value string) func(*Cluster) {
+	return func(c *Cluster) {
+		defer c.Fault(Fault{Topic: "orders", APIs: []string{"Produce"}, Error: "INVALID_RECORD"}).Remove()
+		sendingRecords("", *kgo.StringRecord(value))(c)
+	}
+}
+
+// inTransaction returns a step that sends a record in a transaction, and ends that as each of ends says.
+func inTransaction(value string, ends ...kgo.TransactionEndTry) func(*Cluster) {
+	return func(c *Cluster) {
+		client := newProducer(c, kgo.TransactionalID(value))
+		check(c.t, client.BeginTransaction())
+		check(c.t, client.ProduceSync(client.Context(), kgo.StringRecord(value)).FirstErr())
+		for _, end := range ends {
+			check(c.t, client.EndTransaction(client.Context(), end))
+		}
+	}
+}
+
+// findingsOf returns the findings as "kind: values", with the number of records that they do not name.
+func findingsOf(r *Report) (findings, causes string) {
+	var all []string
+	for _, f := range r.Findings {
+		text := string(f.Kind) + ":"
+		for _, record := range f.All {
+			text += " " + record.Value
+		}
+		if unnamed := f.Count - int64(len(f.All)); unnamed != 0 {
+			text += fmt.Sprintf(" and %d more", unnamed)
+		}
+		all = append(all, text)
+		causes += f.Cause + "; " + f.Remedy + "\n"
+	}
+	return strings.Join(all, "; "), causes + strings.Join(r.Limits, "\n")
+}
+
+func TestSentFindings(t *testing.T) {
+	t.Parallel()
+	type steps = []func(*Cluster)
+	inHeader := func(id string) kgo.Record {
+		return kgo.Record{Value: []byte("a book"), Timestamp: time.Now(), Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(id)}}}
+	}
+	late := kgo.Record{Value: []byte(strings.Repeat("-", 300) + "order-1")}
+	lose := func(value string) func(*Cluster) { return sending(value, CrashBeforeReplication) }
+	one, two := succeeded("order-1"), succeeded("order-2")
+	for name, row := range map[string]struct {
+		steps          steps
+		findings, says string
+	}{
+		"stored":                     {steps: steps{storing(`{"id":"order-1"}`), one}},
+		"failed":                     {steps: steps{refused("order-1")}},
+		"failed, but stored":         {steps: steps{storing("order-1"), refused("order-1")}},
+		"failed and refused":         {steps: steps{sendingInVain("order-1"), refused("order-1")}},
+		"failed and lost":            {steps: steps{lose("order-1"), refused("order-1")}},
+		"sent twice":                 {steps: steps{storing("order-1", "order-1"), one, one}},
+		"committed":                  {steps: steps{inTransaction("order-1", kgo.TryCommit), one}},
+		"behind an open transaction": {steps: steps{inTransaction("other"), inTransaction("order-1", kgo.TryCommit), one}},
+		"aborted and sent again":     {steps: steps{inTransaction("order-1", kgo.TryAbort), refused("order-1"), storing("order-1"), one}},
+		"without a timestamp":        {steps: steps{sendingRecords("", kgo.Record{Value: []byte("order-1"), Timestamp: time.UnixMilli(-1)}), one}},
+
+		"never sent":           {steps{storing("order-1"), one, two}, "lost: order-2", "never reached a broker"},
+		"lost":                 {steps{lose(`{"id":"order-1"}`), one}, "lost: order-1", "before broker 1, the next leader, had a copy; acks=all"},
+		"refused":              {steps{sendingInVain("order-1"), one}, "lost: order-1", "reported as successful, but"},
+		"aborted":              {steps{storing("order-1"), one, inTransaction("order-2", kgo.TryAbort), two}, "lost: order-2", "reported as successful, but"},
+		"open":                 {steps{inTransaction("order-1"), one}, "lost: order-1", "has not been committed"},
+		"lost beyond the text": {steps{sendingRecords(CrashBeforeReplication, late), one}, "lost: order-1", "had a copy"},
+		"lost with equal values": {
+			steps{sendingRecords(CrashBeforeReplication, inHeader("order-3"), inHeader("order-1")), refused("order-3"), one},
+			"lost: order-1", "had a copy",
+		},
+		"lost without an id": {steps{lose("a pen"), storing("order-1"), one, two}, "lost: order-2; lost: a pen", "never reached"},
+		"one of two lost":    {steps{lose("order-1"), one, storing("order-1"), one}, "lost: order-1", "had a copy"},
+
+		"duplicated":                {steps{sending("id=order-1", CrashBeforeAnswer), one}, "duplicated: order-1", "sent again though"},
+		"duplicated after an error": {steps{storing("order-1 a", "order-1 b"), refused("order-1"), one}, "duplicated: order-1", "part of other records"},
+		"failed, but duplicated":    {steps{storing("order-1", "order-1"), refused("order-1")}, "duplicated: order-1", "one record for each id"},
+		"reordered":                 {steps{one, two, storing("order-2", "order-1")}, "reordered: order-1", "the same caller"},
+		"reported in another order": {steps: steps{storing("order-2", "order-1"), one, two}},
+
+		"encoded": {steps{storing(base64.StdEncoding.EncodeToString([]byte("order-1"))), one}, "", "may be encoded or compressed"},
+		"deleted": {steps{storing("order-1"), one, func(c *Cluster) { c.DeleteTopic("orders") }}, "", "Not judged: sent records of orders"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := &recorder{}
+			var report *Report
+			onGoroutine(func() {
+				c := Start(r, Brokers(3), Topic("orders", 1))
+				for _, step := range row.steps {
+					step(c)
+				}
+				report = c.Audit()
+			})
+			onGoroutine(r.end)
+			if report == nil {
+				t.Fatal(r.failed)
+			}
+			if findings, says := findingsOf(report); findings != row.findings || !strings.Contains(says, row.says) {
+				t.Errorf("found %q, want %q with %q:\n%v", findings, row.findings, row.says, report)
+			}
+		})
+	}
+}
+
+func TestSentEndsWithItsTest(t *testing.T) {
+	t.Parallel()
+	type steps = []func(*Cluster)
+	look := func(c *Cluster) { c.Audit() }
+	recreate := func(c *Cluster) {
+		c.DeleteTopic("orders")
+		c.CreateTopic("orders", 1)
+	}
+	one, store, strict := succeeded("order-1"), storing("order-1"), RequireNoLoss()
+	lose := sending(`{"id":"order-1"}`, CrashBeforeReplication)
+	const lost = "records are lost although their sends have succeeded"
+	for name, tests := range map[string][]sharingTest{
+		"verdicts": {
+			{steps: steps{store, one}, option: strict},
+			{steps: steps{store, one}, option: strict},
+			{steps: steps{one}, fails: lost},
+			{steps: steps{one}, fails: lost},
+			{steps: steps{one, look}},
+			{steps: steps{one, look, succeeded("order-2")}, fails: "order-2"},
+			{steps: steps{store, store, one}, logs: "more often than they were sent"},
+			{steps: steps{store, store, one}, option: strict, fails: "RequireNoLoss", logs: "Duplicated: 1 record"},
+			{steps: steps{storing("b3JkZXItMQ=="), one, look}, fails: "may be encoded or compressed"},
+			{steps: steps{refused("order-1")}, logs: "all sends to \"orders\" have failed"},
+			{steps: steps{recreate, store, one}, option: strict},
+			{steps: steps{succeeded("")}, fails: "the id is empty"},
+			{steps: steps{func(c *Cluster) { c.Sent("ordres", "order-1", nil) }}, fails: "does not exist"},
+			{steps: steps{store, one, func(c *Cluster) { c.ExpectCount("orders", 2) }}, fails: "1 missing"},
+		},
+		"a loss": {
+			{steps: steps{lose, one}, fails: "had a copy"},
+			{steps: steps{store, one}, option: strict},
+			{steps: steps{store}, option: strict},
+			{steps: steps{one}, fails: "never reached a broker"},
+		},
+		"a loss whose send has failed": {
+			{steps: steps{storing("order-2"), succeeded("order-2"), lose, refused("order-1")}, option: strict},
+			{steps: steps{store}, option: strict},
+		},
+		"a loss without an id": {
+			{steps: steps{sending("a pen", CrashBeforeReplication), store, one}},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			shared := newShared(t)
+			for _, test := range tests {
+				test.run(t, shared)
+			}
+		})
+	}
+}
+
+func TestSentAroundTheEndOfItsCluster(t *testing.T) {
+	t.Parallel()
+	for want, steps := range map[string][]func(*Cluster){
+		"order-1":                {succeeded("order-1"), (*Cluster).Close},
+		"call Sent before Close": {(*Cluster).Close, succeeded("order-1")},
+	} {
+		r := &recorder{}
+		var c *Cluster
+		onGoroutine(func() {
+			c = Start(r, Topic("orders", 1))
+			for _, step := range steps {
+				step(c)
+			}
+		})
+		for _, cleanup := range slices.Backward(r.cleanups) {
+			onGoroutine(cleanup)
+		}
+		returned := false
+		onGoroutine(func() {
+			c.Sent("orders", "order-2", nil)
+			returned = true
+		})
+		if !strings.Contains(r.failed, want) || !returned {
+			t.Errorf("failed with %q, want %q; a late call has returned: %v", r.failed, want, returned)
+		}
+	}
+}

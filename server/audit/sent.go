@@ -1,0 +1,194 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/sent"
+	"github.com/minikafka/minikafka/log"
+)
+
+// This file compares a topic with the calls of Sent. They decide what has become of the records that have an id, from the
+// logs alone. The other rules only supply the causes (sent_findings.go).
+
+// Sent returns an empty list of calls for [Expectation.Sent], and tells it when the topic stores records. It is for
+// minikafka's own packages.
+func (l *Ledger) Sent(topic string) *sent.Calls {
+	calls := sent.New()
+	if l == nil {
+		return calls
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range l.byTopic[l.topics[topic]] {
+		calls.NoteStored(p.id, sent.Position{Epoch: knownEpoch(p.leader.Epoch, l.Outside), Offset: p.end - 1})
+	}
+	if l.calls == nil {
+		l.calls = map[string][]*sent.Calls{}
+	}
+	l.calls[topic] = append(l.calls[topic], calls)
+	return calls
+}
+
+// noteStored tells the calls of Sent how far their topics have come. The caller holds mu.
+func (l *Ledger) noteStored(appends []Append) {
+	for i := range appends {
+		a := &appends[i]
+		if len(l.calls[a.Topic]) == 0 || a.First < 0 {
+			continue
+		}
+		l.calls[a.Topic] = slices.DeleteFunc(l.calls[a.Topic], (*sent.Calls).HasEnded)
+		for _, calls := range l.calls[a.Topic] {
+			calls.NoteStored(a.ID, sent.Position{Epoch: knownEpoch(a.Epoch, l.Outside), Offset: a.Last})
+		}
+	}
+}
+
+// knownEpoch is 0 behind a proxy, which may learn of a new leader epoch only after its first records.
+func knownEpoch(epoch int32, outside bool) int32 {
+	if outside {
+		return 0
+	}
+	return epoch
+}
+
+// splitSent separates the expectations that have calls of Sent from the others. Later calls for a topic replace earlier ones.
+func splitSent(all []Expectation, withCalls map[string]Expectation) (others []Expectation) {
+	for _, x := range all {
+		if x.Sent == nil {
+			others = append(others, x)
+		} else {
+			withCalls[x.Topic] = x
+		}
+	}
+	return others
+}
+
+// sendTotal counts the calls of Sent.
+type sendTotal struct{ calls, successes int64 }
+
+// sends returns a sentence about the calls of Sent, or "" if there were none.
+func (r *Report) sends() string {
+	var sum sendTotal
+	for _, total := range r.sent {
+		sum.calls += total.calls
+		sum.successes += total.successes
+	}
+	if sum.calls == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Sends reported: %d succeeded, %d failed.", sum.successes, sum.calls-sum.successes)
+}
+
+// stableLogs is what [Logs] can know in addition.
+type stableLogs interface {
+	// Stable returns the offset below which all transactions have ended.
+	Stable(id log.PartitionID) int64
+}
+
+// sentCheck compares the topics of a name with the calls of Sent.
+type sentCheck struct {
+	*sent.Tally
+	topic  string
+	start  expectationStart
+	topics []*evidence
+	report *draft
+	// whole is set if the logs show all that was stored since the start.
+	whole bool
+	// uncommitted are the ids that are in open transactions.
+	uncommitted map[sent.Number]bool
+}
+
+// compareSent reports the ids that are lost, duplicated or reordered. Its arguments are those of compare.
+func compareSent(x Expectation, topics []*evidence, outage Event) {
+	c := &sentCheck{
+		Tally: x.Sent.Tally(), topic: x.Topic, start: x.start, topics: topics, report: topics[0].report,
+		whole: !topics[0].closed, uncommitted: map[sent.Number]bool{},
+	}
+	c.report.sent[x.Topic] = sendTotal{c.Calls, c.Successes}
+	for _, e := range topics {
+		for _, p := range e.partitions {
+			if !c.read(e, p) {
+				c.whole = false
+			}
+		}
+	}
+	c.CheckOrder()
+	audited := c.identifyFindings()
+	if !c.Visible && c.Strangers > 0 && c.Successes > 0 {
+		c.report.Omit(sent.Unrecognized(x.Topic), fmt.Sprintf(
+			"it has %s, but none contains an id that was passed to Sent, such as %q. The payload may be encoded or compressed: "+
+				"choose an id that stays readable in the key, the value or a header", records(c.Strangers), visible(c.IDs[0].Text, 60)))
+		return
+	}
+	if !c.whole {
+		c.report.Omit("sent records of "+x.Topic, "a part of the log was deleted, or cannot be read")
+	}
+	c.replaceFindings(audited, outage)
+}
+
+// allRecords is the time from which a log is read. Records may have the timestamp -1, and to Kafka, -2 means the log start.
+var allRecords = time.UnixMilli(-2)
+
+// read counts the records of a partition that read_committed consumers get, and reports whether it has seen all of them.
+func (c *sentCheck) read(e *evidence, p *partitionEvidence) (whole bool) {
+	from := c.start.ends[p.id].offset
+	if p.deleted {
+		return p.end <= from
+	}
+	stable := int64(0)
+	if logs, knows := e.logs.(stableLogs); knows && e.exists(p) {
+		stable = logs.Stable(p.id)
+	}
+	e.scan(p, allRecords, func(b *log.Batch) error {
+		if !c.start.precedes(p.id, position{b.LeaderEpoch, b.BaseOffset}) {
+			return nil
+		}
+		records, err := log.Records(*b, maxDecodedBytes)
+		// The acknowledged ranges have only the transactions that their producers have committed.
+		if b.Transactional() && b.BaseOffset >= stable && p.rangeAt(b.BaseOffset) == nil {
+			c.noteUncommitted(records)
+		} else {
+			c.Count(p.id, knownEpoch(b.LeaderEpoch, e.outside), records)
+		}
+		return err
+	})
+	return p.readFrom <= from
+}
+
+func (c *sentCheck) noteUncommitted(records []log.Record) {
+	for i := range records {
+		for _, number := range c.Find(&records[i]) {
+			c.uncommitted[number] = true
+			c.Visible = true
+		}
+	}
+}
+
+// producerAt returns the producer of a record in the log, or nil if it is not known.
+func (c *sentCheck) producerAt(partition int32, offset int64) *Producer {
+	for _, e := range c.topics {
+		if p := e.partitions[partition]; p != nil && !p.deleted {
+			if r := p.rangeAt(offset); r != nil && !r.producer.inherited() {
+				return r.sender()
+			}
+		}
+	}
+	return nil
+}
+
+// latestProducer returns the producer that was the last to begin writing to the topic, or nil.
+func (c *sentCheck) latestProducer() *Producer {
+	var latest offsetRange
+	for _, e := range c.topics {
+		for _, p := range e.partitions {
+			for _, r := range p.acked {
+				if !r.since.Before(latest.since) && !r.producer.inherited() {
+					latest = r
+				}
+			}
+		}
+	}
+	return latest.sender()
+}
