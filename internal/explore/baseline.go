@@ -224,6 +224,9 @@ func newBaseline(normal *judge.Normal, noise map[string]bool, runs []run.Result)
 		// A sticky partitioner puts all records into one partition, which it chooses at random.
 		sticky := l.Partitions > 1 && len(l.Placement) == 1
 		random := b.Sorts[topic] == judge.Masked || b.Sorts[topic] == judge.Counted
+		if b.Sorts[topic] == judge.Reported {
+			random = slices.ContainsFunc(others, func(r run.Result) bool { return r.Outputs[topic] != first.Outputs[topic] })
+		}
 		moves := slices.ContainsFunc(others, func(r run.Result) bool { return !maps.Equal(l.Placement, r.Layouts[topic].Placement) })
 		b.Scattered[topic] = sticky || random || moves
 	}

@@ -54,6 +54,22 @@ func hurry(t *testing.T, c *minikafka.Cluster, prefix string) error {
 	return sell(ctx, producer(t, c), prefix)
 }
 
+// sellAndTell sends three orders whose values differ between runs, and passes to Sent what answer makes of each result.
+func sellAndTell(t *testing.T, c *minikafka.Cluster, answer func(error) error) {
+	client := producer(t, c)
+	for _, id := range []string{"order-0", "order-1", "order-2"} {
+		done := make(chan error, 1)
+		client.Produce(t.Context(), kgo.StringRecord(t.Name()+" "+id), func(_ *kgo.Record, err error) { done <- err })
+		select {
+		case err := <-done:
+			c.Sent("orders", id, answer(err))
+		case <-time.After(2 * time.Second):
+			c.Sent("orders", id, answer(context.DeadlineExceeded))
+			client.Close()
+		}
+	}
+}
+
 func careless(t *testing.T, c *minikafka.Cluster) {
 	_ = sell(t.Context(), producer(t, c, acks1...), "order-")
 }
@@ -73,7 +89,7 @@ var subjects = map[string]struct {
 			t.Skip(err)
 		}
 	}},
-	"silent": {want: `(?s)Lost: "order-2".*no broker takes over for 3s.*flush before exit`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"silent": {want: `(?s)Lost: "order-2".*no broker takes over for 3s.*flush before exit.*to Sent`, test: func(t *testing.T, c *minikafka.Cluster) {
 		_ = hurry(t, c, "order-")
 	}},
 	"random": {want: `(?s)1 run lost records, 2 were fine.*Lost: 1 record of orders.*only the number of records`, test: func(t *testing.T, c *minikafka.Cluster) {
@@ -101,6 +117,26 @@ var subjects = map[string]struct {
 	"input": {passes: true, want: `(?s)no-leader@orders/0#5.*3 were fine.*21 of 24`, test: func(t *testing.T, c *minikafka.Cluster) {
 		c.Produce("orders", 0, cluster.Values("a", "b")...)
 		_ = sell(t.Context(), producer(t, c), "order-")
+	}},
+	"reporting": {passes: true, want: `(?s)3 were fine.*each id that was passed to Sent for orders`, test: func(t *testing.T, c *minikafka.Cluster) {
+		sellAndTell(t, c, func(err error) error { return err })
+	}},
+	"swallowing": {want: `(?s)1 run lost records.*Lost: "order-2".*reported as successful`, test: func(t *testing.T, c *minikafka.Cluster) {
+		var failure error
+		sellAndTell(t, c, func(err error) error {
+			failure = err
+			return nil
+		})
+		if failure != nil {
+			t.Skip(failure)
+		}
+	}},
+	"swallowing beside other records": {want: `Lost: "order-2"`, test: func(t *testing.T, c *minikafka.Cluster) {
+		_ = hurry(t, c, "order-")
+		c.Sent("orders", "order-2", nil)
+	}},
+	"encoding": {want: "could not tell: no record of orders contains an id", test: func(t *testing.T, c *minikafka.Cluster) {
+		c.Sent("orders", "order-0", hurry(t, c, "b3JkZXIt"))
 	}},
 	"broken": {want: "fails without faults", test: func(t *testing.T, _ *minikafka.Cluster) { t.Error("broken") }},
 	"idle":   {want: "never connected", test: func(*testing.T, *minikafka.Cluster) {}},

@@ -3,15 +3,18 @@ package explore
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -54,6 +57,9 @@ func (r *TestRun) Begin(c engine.Cluster) (err error) {
 	r.armed, err = run.Arm(r.Spec, c, watch.New(r.Noise()), inject.Command{})
 	if err != nil {
 		return err
+	}
+	if !r.First {
+		backstage.Of(c).Owner().NoteIDsVisible()
 	}
 	return r.armed.Begin(ownWork{})
 }
@@ -98,6 +104,12 @@ func (r *TestRun) diagnose() error {
 	}
 	if r.err != nil {
 		return judge.Undecided("%v", r.err)
+	}
+	for _, topic := range r.result.Sent {
+		if slices.Contains(r.result.Audit.Unjudged, sent.Unrecognized(topic)) {
+			return judge.Undecided("no record of %s contains an id that was passed to Sent: the payload may be encoded or compressed, "+
+				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic))
+		}
 	}
 	return cmp.Or(r.result.Unconnected(), r.result.Timeout(r.Occasion))
 }

@@ -18,6 +18,10 @@ func (j *judge) checkAcknowledged() {
 			f.Why = ""
 			f.Story = j.storyOfRun().lines()
 			j.add(explain(f, ResetToEnd))
+		case j.isSent(a.Topic):
+			if j.blamesSent(a) {
+				j.add(j.audited(a))
+			}
 		case j.blames(a):
 			j.add(j.audited(a))
 		}

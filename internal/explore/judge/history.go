@@ -47,6 +47,8 @@ type History struct {
 	PollInterval time.Duration `json:"poll_interval_ns,omitempty"`
 	// Clients are the names and versions of the program's client libraries, and its client ids.
 	Clients []string `json:"clients,omitempty"`
+	// Sent are the topics for which a test has called Sent.
+	Sent []string `json:"sent,omitempty"`
 	// Audit includes what the user expects.
 	Audit audit.Report `json:"audit,omitzero"`
 }

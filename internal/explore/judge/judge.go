@@ -45,7 +45,7 @@ func WithControls(h *History, normal *Normal, rules Rules, controls Controls) Ve
 		// A loss that markers show needs no control runs.
 		for _, mayHaveState := range []bool{false, true} {
 			for _, name := range normal.Compared(rules) {
-				if m := normal.models[name]; m.hasState() == mayHaveState {
+				if m := normal.models[name]; m.hasState() == mayHaveState && !j.isSent(name) {
 					j.checkOutput(m)
 				}
 			}
@@ -61,6 +61,8 @@ func (j *judge) sort(topic string) Sort {
 	switch {
 	case slices.Contains(j.rules.Ignored, topic):
 		return Noise
+	case j.isSent(topic):
+		return Reported
 	case j.normal == nil || slices.Contains(j.rules.Expected, topic):
 		return Events
 	}
@@ -182,7 +184,7 @@ func (j *judge) add(f Finding) {
 	i := slices.IndexFunc(all, func(other Finding) bool { return other.Mistake == f.Mistake && other.Topic == f.Topic })
 	if i < 0 {
 		f.Fails = j.rules.fails(f.Kind)
-		j.verdict.Findings = append(all, j.advise(f))
+		j.verdict.Findings = append(all, j.suggestSent(j.advise(f)))
 		return
 	}
 	room := valuesKept - len(all[i].Values)

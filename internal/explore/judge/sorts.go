@@ -13,17 +13,18 @@ type Sort string
 
 // The sorts of outputs.
 const (
-	Events  Sort = "events"  // the same records in each run
-	Masked  Sort = "masked"  // records with parts that vary, which are found by their markers or stable words
-	Counted Sort = "counted" // records with nothing stable but their number
-	Table   Sort = "table"   // the last value of each key
-	Noise   Sort = "noise"   // heartbeats and the like, which are not judged at all
-	State   Sort = "state"   // the program's own state or status, which only the audit judges
-	Varying Sort = "varying" // nothing is stable, so only the audit judges it
+	Events   Sort = "events"  // the same records in each run
+	Masked   Sort = "masked"  // records with parts that vary, which are found by their markers or stable words
+	Counted  Sort = "counted" // records with nothing stable but their number
+	Table    Sort = "table"   // the last value of each key
+	Noise    Sort = "noise"   // heartbeats and the like, which are not judged at all
+	State    Sort = "state"   // the program's own state or status, which only the audit judges
+	Varying  Sort = "varying" // nothing is stable, so only the audit judges it
+	Reported Sort = "sent"    // the test has called Sent, so only the audit judges it
 )
 
 // Compared reports whether runs are compared by outputs of this sort.
-func (s Sort) Compared() bool { return s != Noise && s != State && s != Varying }
+func (s Sort) Compared() bool { return s != Noise && s != State && s != Varying && s != Reported }
 
 // sortOf returns the sort of an output that was learned as a log, unless it is bookkeeping.
 func (n *Normal) sortOf(m *model, logs []match.Records) Sort {
@@ -78,6 +79,8 @@ func (n *Normal) sortOfBookkeeping(m *model, runs []History) Sort {
 	unprompted := slices.ContainsFunc(runs, func(h History) bool { return h.Outputs[m.name].Unprompted })
 	variesBesideWork := n.isService() && m.sort == Varying && len(n.Outputs) > 1
 	switch {
+	case slices.Contains(n.Sent, m.name):
+		return Reported
 	case n.isFrameworkState(m.name):
 		return State
 	case m.Traced > 0 && !n.tracesMore(m.Traced):

@@ -156,6 +156,8 @@ func (r *Report) judged() string {
 		switch {
 		case sort == expected:
 			claims = append(claims, "what is expected in "+name)
+		case sort == judge.Reported:
+			claims = append(claims, "each id that was passed to Sent for "+name)
 		case omissions[sort] != "":
 			omitted = append(omitted, name+", "+omissions[sort])
 		case !noticed.Missing:

@@ -44,7 +44,7 @@ func Varies(output string) error {
 func (r *Report) CheckSensitivity(n *judge.Normal, rules judge.Rules) error {
 	compared := slices.Sorted(maps.Keys(r.Noticed))
 	noticesLoss := slices.ContainsFunc(compared, func(name string) bool { return r.Noticed[name].Missing })
-	if noticesLoss || len(compared) == 0 || rules.Checked || len(rules.Expected) > 0 {
+	if noticesLoss || len(compared) == 0 || rules.Checked || len(rules.Expected)+len(n.Sent) > 0 {
 		return nil
 	}
 	if i := slices.IndexFunc(compared, n.Varies); i >= 0 {

@@ -84,6 +84,7 @@ func (v Observer) Observe() (o Observation, err error) {
 	if err := v.AddOutputs(&o); err != nil {
 		return o, err
 	}
+	o.Sent = backstage.Of(v.Cluster).Owner().SentTopics()
 	o.Audit = *backstage.Of(v.Cluster).AuditExpecting(v.Expect...)
 	return o, nil
 }

@@ -1,0 +1,37 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// A test that calls Sent has said which records must arrive in a topic. The audit then decides for that topic, however the
+// test has ended, and the topic is not compared with the run without faults.
+
+// isSent reports whether the test has called Sent for a topic, in this run or without faults.
+func (j *judge) isSent(topic string) bool {
+	return slices.Contains(j.Sent, topic) || (j.normal != nil && slices.Contains(j.normal.Sent, topic))
+}
+
+// blamesSent is like blames, for a topic of Sent.
+func (j *judge) blamesSent(a audit.Finding) bool {
+	switch a.Kind {
+	case audit.Duplicated, audit.Reordered:
+		return true
+	case audit.Lost:
+		mayStillBeSent := j.End == TimedOut && a.First < 0 // The hang is a finding by itself.
+		return !mayStillBeSent
+	default:
+		return j.blames(a)
+	}
+}
+
+// suggestSent adds to the fix of a test's loss if the test may have seen the send fail.
+func (j *judge) suggestSent(f Finding) Finding {
+	followsError := func(c Cause) bool { return c == IgnoredError || c == NeverStored || c == IgnoredAbort }
+	if j.rules.Test && !j.isSent(f.Topic) && slices.ContainsFunc(f.Causes, followsError) {
+		f.Fix += "; if the code has returned the error to the test, pass the id and the result of each send to Sent"
+	}
+	return f
+}
