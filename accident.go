@@ -40,6 +40,10 @@ const (
 	// PowerCut lets the leader acknowledge the record, and then lose all that it has not synced to
 	// disk. That loses the record if no other replica has it.
 	PowerCut = accident.PowerCut
+	// SilentConnection lets the request's connection go silent, as behind a load balancer that has
+	// forgotten it. The broker stays healthy. The accident ends when the client closes that
+	// connection, or after an outage of 2 minutes by default.
+	SilentConnection = accident.SilentConnection
 )
 
 // AnyPartition makes [Cluster.Accident] count the records of all partitions of its topic.
@@ -54,9 +58,9 @@ func Nth(n int) AccidentOption { return func(a *accident.Accident) { a.Nth = n }
 // AtRequest makes the accident wait for a request of this type, such as "Produce" or "JoinGroup".
 func AtRequest(name string) AccidentOption { return func(a *accident.Accident) { a.Request = name } }
 
-// Outage sets how long the cluster stays broken. The default is 3 s, or 10 s for [AllBrokersDown]. After
-// [PowerCut] and the three CrashBefore accidents, the default is that the broker restarts as soon as
-// another one has become the leader.
+// Outage sets how long the cluster stays broken. The default is 3 s, unless the accident names another.
+// After [PowerCut] and the three CrashBefore accidents, the default is that the broker restarts as soon
+// as another one has become the leader.
 func Outage(d time.Duration) AccidentOption { return func(a *accident.Accident) { a.Outage = d } }
 
 // Accident arms an accident, and returns at once. An accident is a failure with exact timing: it

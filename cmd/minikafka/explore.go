@@ -85,7 +85,7 @@ func newExplore(o *clientOptions) *cobra.Command {
 	flags.StringSliceVar(&f.plan.Skip, "skip", nil, "`accidents` to leave out: everywhere, or at one moment, as in rebalance@work")
 	flags.StringVar(&f.program.Break, "break", "", "shell `command` for an accident of your own, such as one that stops a database")
 	flags.StringVar(&f.program.Mend, "mend", "", "shell `command` that undoes --break after the outage")
-	flags.DurationVar(&f.plan.Outage, "outage", accident.DefaultOutage, "how long a partition is without a leader or followers, or a broker is down or frozen (default: 3s, or 10s for all-brokers-down)")
+	flags.DurationVar(&f.plan.Outage, "outage", accident.DefaultOutage, "how long a partition is without a leader or followers, or a broker is down or frozen (default: 3s, or 10s for all-brokers-down and silent-connection)")
 	flags.DurationVar(&f.plan.Timeout, "timeout", 0, "time after which a run counts as hung (default: 1m for the first run, whose duration then sets the limit for the others)")
 	flags.IntVar(&f.plan.Parallel, "parallel", 0, "`number` of runs at the same time (default: four for each processor; one with --check, with Apache Kafka, or if the runs seem to share a port, a file or a database)")
 	flags.Func("fail-on", "exit with 3 for these `kinds` of findings: hung, redelivered-after-stop, or any that minikafka run --help lists (default: lost,duplicated,skipped,hung)", f.addKinds)

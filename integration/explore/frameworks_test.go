@@ -237,7 +237,9 @@ func withPostgres(command func(testing.TB) ([]string, []string)) func(testing.TB
 func BenchmarkServices(b *testing.B) {
 	kinds := []accident.Kind{"kill-while-sending", "kill-before-write", "kill-before-answer", "deploy", "rebalance"}
 	for _, story := range accident.Stories {
-		kinds = append(kinds, story.Kind)
+		if story.Kind != accident.SilentConnection { // It is tried only on request.
+			kinds = append(kinds, story.Kind)
+		}
 	}
 	var flags []string
 	for _, kind := range kinds {

@@ -21,7 +21,7 @@ type ExploreOptions struct {
 	Timeout time.Duration
 	// FailOn are the findings that fail a run: by default audit.Lost, audit.Duplicated, audit.Skipped and "hung".
 	FailOn []audit.Kind
-	// Also names further accidents to try: "write-refused", "all-brokers-down", "power-cut", "rebalance" and
-	// "slow-member", or "all". Skip names accidents to leave out.
+	// Also names further accidents to try: "write-refused", "all-brokers-down", "power-cut", "rebalance",
+	// "slow-member" and "silent-connection", or "all". Skip names accidents to leave out.
 	Also, Skip []string
 }

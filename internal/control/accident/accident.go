@@ -31,6 +31,7 @@ const (
 	WriteRefused           Kind = "write-refused"
 	AllBrokersDown         Kind = "all-brokers-down"
 	PowerCut               Kind = "power-cut"
+	SilentConnection       Kind = "silent-connection"
 )
 
 // AnyPartition stands for all partitions of a topic.

@@ -77,7 +77,11 @@ func (h *Handle) begin(q *faults.Request) bool {
 func (h *Handle) play(r *request, p cluster.PartitionState) {
 	story := StoryOf(h.accident.Kind)
 	s := &scene{cluster: h.cluster, stage: h.stage, was: p, request: r, decide: sync.OnceFunc(func() { close(h.decided) })}
-	s.outage = func() { s.do(h.outage) }
+	s.outageUntil = func(event <-chan struct{}) {
+		if s.err == nil {
+			h.outage(event)
+		}
+	}
 	s.replicate() // earlier records are no part of the accident
 	s.was.ISR = s.state().ISR
 	s.do(func() error { return story.fits(fmt.Sprintf("%s/%d", p.Topic, p.Partition), len(s.was.ISR)) })
@@ -99,11 +103,11 @@ func (h *Handle) play(r *request, p cluster.PartitionState) {
 	<-h.stage.Turn
 }
 
-func (h *Handle) outage() error {
+func (h *Handle) outage(event <-chan struct{}) {
 	select {
+	case <-event:
 	case <-time.After(h.accident.Outage):
 	case <-h.ended:
 	case <-h.stage.Closing:
 	}
-	return nil
 }

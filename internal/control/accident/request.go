@@ -15,10 +15,11 @@ import (
 )
 
 // Clients see these errors as a closed connection. A cluster's own Produce gets them, and
-// tries again after errUnwritten.
+// tries again after errUnwritten and errSilent.
 var (
 	errUnwritten  = fmt.Errorf("the leader crashed in an accident: %w", errorcode.Err(kerr.NotLeaderForPartition.Code))
 	errUnanswered = errors.New("the leader crashed in an accident before it responded")
+	errSilent     = fmt.Errorf("the connection went silent in an accident: %w", errorcode.Err(kerr.NotLeaderForPartition.Code))
 )
 
 // request is the request that an accident has caught. The story decides when it is carried

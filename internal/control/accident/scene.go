@@ -24,7 +24,8 @@ type scene struct {
 
 	request *request
 	decide  func() // says that the fate of the records is decided
-	outage  func() // waits for the end of the outage
+	// outageUntil waits for the end of the outage, or for an earlier event.
+	outageUntil func(event <-chan struct{})
 
 	// What needs a repair.
 	stopped    []int32
@@ -46,6 +47,9 @@ func (s *scene) state() (p cluster.PartitionState) {
 	})
 	return p
 }
+
+// outage waits for the end of the outage.
+func (s *scene) outage() { s.outageUntil(nil) }
 
 func (s *scene) followers() []int32 { return without(s.was.ISR, s.was.Leader) }
 

@@ -33,6 +33,8 @@ const (
 	DefaultOutage = 3 * time.Second
 	// LongOutage also outlasts the time limits that programs give to single calls.
 	LongOutage = 10 * time.Second
+	// silentOutage outlasts the default request timeouts of clients, so that a client must give up the connection by itself.
+	silentOutage = 2 * time.Minute
 )
 
 // Stories are all kinds of accidents.
@@ -49,6 +51,7 @@ var Stories = []Story{
 	{WriteRefused, 1, 0, writeRefused, "WHO refuses WHAT with an error that clients do not retry", kerr.InvalidRecord},
 	{AllBrokersDown, 1, LongOutage, allBrokersDown, "WHO and all other brokers crash when WHAT arrives, and are down for OUTAGE", nil},
 	{PowerCut, 1, 0, powerCut, "WHO loses power after it has acknowledged WHAT", nil},
+	{SilentConnection, 1, silentOutage, silentConnection, "WHO stays healthy, but the connection that brings WHAT goes silent for up to OUTAGE", nil},
 }
 
 // StoryOf returns the zero Story for an unknown kind.
@@ -195,4 +198,12 @@ func powerCut(s *scene) {
 	s.end(s.was.Leader, backstage.Node.PowerOff)
 	s.failover()
 	s.outage()
+}
+
+// silentConnection holds the request. A broker handles the requests of a connection one at a time, so later ones get
+// no response either.
+func silentConnection(s *scene) {
+	s.decide()
+	s.outageUntil(s.request.Context.Done())
+	s.drop(errSilent)
 }

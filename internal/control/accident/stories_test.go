@@ -76,8 +76,8 @@ func TestStories(t *testing.T) {
 	}
 	c := start(t)
 	for _, story := range accident.Stories {
-		if story.Kind == accident.WriteRefused || story.Kind == accident.PowerCut {
-			continue // no setting of a client decides these: they have tests of their own
+		if story.Kind == accident.WriteRefused || story.Kind == accident.PowerCut || story.Kind == accident.SilentConnection {
+			continue // these have tests of their own
 		}
 		t.Run(string(story.Kind), func(t *testing.T) {
 			c, safe, risky := c.For(t), "careful-"+string(story.Kind), "careless-"+string(story.Kind)
@@ -158,6 +158,43 @@ func TestPowerCut(t *testing.T) {
 			t.Errorf("%s: %v", topic, r)
 		}
 	}
+}
+
+func TestSilentConnection(t *testing.T) {
+	virtual(t, func(t *testing.T, c *minikafka.Cluster) {
+		send := func(value string, timeout time.Duration) time.Duration {
+			producer := client(t, c, kgo.Dialer(c.DialContext), kgo.ProduceRequestTimeout(timeout/2), kgo.RequestTimeoutOverhead(timeout/2))
+			defer producer.Close()
+			begin := time.Now()
+			if err := producer.ProduceSync(t.Context(), kgo.StringRecord(value)).FirstErr(); err != nil {
+				t.Error(err)
+			}
+			return time.Since(begin)
+		}
+		a := c.Accident(minikafka.SilentConnection, "orders", 0)
+		begin := time.Now()
+		send("a", 10*time.Second)
+		a.Wait()
+		if took := time.Since(begin); took < 10*time.Second || took > 15*time.Second {
+			t.Errorf("with a request timeout of 10 s, the accident took %v", took)
+		}
+
+		a = c.Accident(minikafka.SilentConnection, "orders", 0)
+		patient := make(chan time.Duration)
+		go func() { patient <- send("c", 10*time.Minute) }()
+		c.Wait("the accident", a.Happened)
+		if took := send("b", time.Minute); took > time.Second {
+			t.Errorf("another connection has waited for %v", took)
+		}
+		if took := <-patient; took < 2*time.Minute || took > 3*time.Minute {
+			t.Errorf("a client that keeps the connection has waited for %v, want the outage", took)
+		}
+		a.Wait()
+		wantRecords(t, c, "orders", "a", "b", "c")
+		if r, p := c.Audit(), c.Partition("orders", 0); len(r.Findings) > 0 || p.LeaderEpoch != 0 {
+			t.Errorf("the leader epoch is %d: %v", p.LeaderEpoch, r)
+		}
+	}, minikafka.KafkaTimings())
 }
 
 // TestCoordinators commits an offset and a transaction through each accident.

@@ -99,6 +99,10 @@ var Accidents = []*Accident{
 		Offer: "The program is in no group. If several replicas of it run in production, add --also second-replica.",
 	},
 	{
+		Name: accident.SilentConnection, Outage: longOutage, Applies: anywhere,
+		Planned: OnRequest, Strong: true, Begins: FirstPoint, First: askedFor,
+	},
+	{
 		Name: "kill-before-write", Stage: killBeforeWrite, Story: "the program is killed before WHAT is stored, and starts again",
 		StoryAt: map[Moment]string{AtWork: "the program is killed WHEN, and starts again"},
 		Applies: canKillBeforeWrite, Moments: []Moment{AtWork}, NeedsCommand: true,
