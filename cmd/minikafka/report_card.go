@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/internal/reportcard"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -30,7 +29,9 @@ brokers, which are separated by commas. The modes are:
     transact    The same, with a transaction for each record, and the transactional id writer.
     consume     Read orders from its start, in the group readers. Print each value on a line.
 
-If the client has no transactions or no consumer, exit with 0 in that mode. docs/CLIENTS.md has an example.
+If the client has no transactions or no consumer, exit with 0 in that mode. The adapter also finds the brokers in
+$KAFKA_BOOTSTRAP_SERVERS, and ready-made client configs for --tls and --user in the directory $KAFKA_CLIENT_FILES.
+docs/CLIENTS.md has an example.
 
 Exit codes:
 
@@ -45,7 +46,9 @@ Exit codes:
 // reportCardFlags are the flags of report-card.
 type reportCardFlags struct {
 	reportcard.Options
-	junit string
+	junit      string
+	tls        bool
+	users, set []string
 }
 
 func newReportCard(o *clientOptions) *cobra.Command {
@@ -55,13 +58,17 @@ func newReportCard(o *clientOptions) *cobra.Command {
 		Short: "Grade a client library by how it copes with failovers",
 		Long:  reportCardHelp,
 		Example: `  minikafka report-card -- python adapter.py
-  minikafka report-card --kafka-version 3.9 --only leader-crash -- ./adapter`,
+  minikafka report-card --kafka-version 3.9 --only leader-crash -- ./adapter
+  minikafka report-card --tls --user alice:secret -- ./adapter`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, o, args) },
 	}
 	flags := cmd.Flags()
 	versionFlag(flags, &f.KafkaVersion)
+	flags.BoolVar(&f.tls, "tls", false, "require TLS")
+	flags.StringArrayVar(&f.users, "user", nil, "add a user as `name:password`, and require SASL; may be repeated")
+	flags.StringArrayVar(&f.set, "set", nil, "set a Kafka config: `key=value` for all nodes, 2:key=value for broker 2, or controller:key=value; may be repeated")
 	flags.StringSliceVar(&f.Only, "only", nil, "run only these `rows`: "+strings.Join(reportcard.Names(), ", "))
-	flags.DurationVar(&f.Timeout, "timeout", 0, "how long the client may need to recover (default: 30s, or 6m for hung-leader)")
+	flags.DurationVar(&f.Timeout, "timeout", 0, "how long the client may need to recover (default: 30s, 2m for silent-connection, or 6m for hung-leader)")
 	flags.IntVar(&f.Parallel, "parallel", 0, "`number` of rows at the same time (default: two for each processor; one with Apache Kafka)")
 	flags.StringVar(&f.junit, "junit", "", "write the card to this `file` as JUnit XML")
 	flags.SetInterspersed(false)
@@ -87,8 +94,9 @@ func (f *reportCardFlags) run(cmd *cobra.Command, o *clientOptions, args []strin
 	f.Command = args
 	f.Replay = f.replay
 	f.Progress = func(line string) { _, _ = fmt.Fprintln(cmd.ErrOrStderr(), line) }
-	f.Start = func(options cluster.Options) (engine.Cluster, error) {
-		return minikafka.New(func(o *cluster.Options) { *o = options })
+	f.Start = f.start
+	f.Environ = func(bootstrap, clientFiles string) []string {
+		return programEnviron(started{BootstrapServers: bootstrap, ClientFiles: clientFiles})
 	}
 	card, err := reportcard.Grade(cmd.Context(), f.Options)
 	switch {
@@ -98,6 +106,23 @@ func (f *reportCardFlags) run(cmd *cobra.Command, o *clientOptions, args []strin
 		return err
 	}
 	return f.tell(cmd, card, o.json)
+}
+
+// start starts a cluster of the card, with the changes that the flags ask for.
+func (f *reportCardFlags) start(o cluster.Options) (engine.Cluster, error) {
+	o.TLS = f.tls
+	o.BrokerConfigs, o.ControllerConfigs = map[int32]map[string]string{}, map[string]string{}
+	for _, config := range f.set {
+		if err := addConfig(&o, config); err != nil {
+			return nil, err
+		}
+	}
+	for _, user := range f.users {
+		if err := addUser(&o, user); err != nil {
+			return nil, err
+		}
+	}
+	return startCluster(o)
 }
 
 // tell prints and saves the card. Its error has the exit code.
@@ -126,6 +151,15 @@ func (f *reportCardFlags) replay(row string) string {
 	words := []string{"minikafka", "report-card"}
 	if f.KafkaVersion != "" {
 		words = append(words, "--kafka-version", f.KafkaVersion)
+	}
+	if f.tls {
+		words = append(words, "--tls")
+	}
+	for _, user := range f.users {
+		words = append(words, "--user", user)
+	}
+	for _, config := range f.set {
+		words = append(words, "--set", config)
 	}
 	if f.Timeout != 0 {
 		words = append(words, "--timeout", f.Timeout.String())

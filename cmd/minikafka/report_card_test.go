@@ -1,68 +1,15 @@
 package main
 
 import (
-	"bufio"
-	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/minikafka/minikafka/internal/reportcard"
 )
-
-// asAdapter is the first argument with which the test's program is an adapter.
-const asAdapter = "as-adapter"
-
-// adapt is an adapter that only produces, with one flaw. It returns the exit code.
-func adapt(flaw, mode, bootstrap string) int {
-	if flaw == "crashes in "+mode {
-		fmt.Fprintln(os.Stderr, "no such \x1b[1mmodule"+strings.Repeat("\n  at f\n  at g", 10))
-		return 7
-	}
-	if mode == "consume" || flaw == "does nothing" {
-		return 0
-	}
-	opts := []kgo.Opt{
-		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(50 * time.Millisecond),
-	}
-	if flaw == "is too old" {
-		old := kversion.Stable()
-		old.SetMaxKeyVersion(kmsg.Produce.Int16(), 2)
-		opts = append(opts, kgo.MaxVersions(old), kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
-	}
-	client, err := kgo.NewClient(opts...)
-	if err == nil && flaw == "keeps its first versions" {
-		offer, _ := client.Request(context.Background(), &kmsg.ApiVersionsRequest{ClientSoftwareName: "a", ClientSoftwareVersion: "1"})
-		first := &kversion.Versions{}
-		produce := offer.(*kmsg.ApiVersionsResponse).ApiKeys[0]
-		first.SetMaxKeyVersion(produce.ApiKey, min(produce.MaxVersion, 11))
-		newest := kversion.FromApiVersionsResponse(offer.(*kmsg.ApiVersionsResponse))
-		client, err = kgo.NewClient(append(opts, kgo.MinVersions(first), kgo.MaxVersions(newest))...)
-	}
-	if err != nil {
-		return 1
-	}
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		r := &kgo.Record{Topic: "orders"}
-		_, _ = fmt.Sscan(lines.Text(), &r.Partition, &r.Value)
-		if flaw == "ignores the partition" {
-			r.Partition = 0
-		}
-		if flaw != "drops "+string(r.Value) && client.ProduceSync(context.Background(), r).FirstErr() != nil {
-			return 1
-		}
-		fmt.Fprintf(os.Stdout, "%s delivered\n", r.Value)
-	}
-	return 0
-}
 
 func TestReportCard(t *testing.T) {
 	t.Parallel()
@@ -73,13 +20,16 @@ func TestReportCard(t *testing.T) {
 	}{
 		{"none", "new-address,coordinator-crash", 0, "1 ok, 0 failed, 1 not run. Only the producer was graded"},
 		{"none", "transaction-coordinator-crash", exitFailed, "The adapter has no transactions."},
+		{"has acks=1", "coordinator-crash", exitFailed, "The producer has unsafe settings: acks=1, no idempotence."},
+		{"none", "power-cut", 0, "all-brokers-lose-power  ok"},
 		{"none", "leader", exitUsage, `unknown row "leader": choose from leader-crash, `},
 		{"does nothing", "pause", exitFailed, `has not printed "0 delivered" for the input line "0 0" (it has exited with 0, and has printed nothing)`},
 		{"crashes in produce", "pause", exitFailed, "it has exited with 7\n    no such \\x1b[1mmodule"},
 		{"crashes in consume", "pause", exitFailed, "if the client has no consumer, exit with 0"},
 		{"ignores the partition", "pause", exitFailed, "8 misplaced"},
 		{"is too old", "pause", exitFailed, "the brokers have refused its requests"},
-		{"none", "power-cut", 0, "1 ok, 0 failed"},
+		{"consumes, never connects", "log-truncation", exitFailed, "has printed the values 0 to 11, but has fetched only 0 of them"},
+		{"consumes, reads uncommitted", "aborted-transactions", exitFailed, "The adapter has no consumer with read_committed."},
 		{"drops 5", "pause", exitFailed, "1 lost"},
 	} {
 		t.Run(test.flaw+","+test.only, func(t *testing.T) {
@@ -93,18 +43,68 @@ func TestReportCard(t *testing.T) {
 	}
 }
 
+// TestFlawedAdapters gives adapters flaws that the trial does not see. Flaws that do not hide each other share a run.
+func TestFlawedAdapters(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		flaws, flags string
+		code         int
+		says         []string // regular expressions
+	}{
+		{
+			"consumes, logs in", "--tls --user alice:secret --set 1:log.retention.ms=-1 --only aborted-transactions,log-truncation,silent-connection", 0,
+			[]string{`silent-connection +ok +\d+\.\d s +\d+\.\d s\n`, `log-truncation +ok +- +\d+\.\d s\n`, `3 ok, 0 failed, 0 not run\.\n`},
+		},
+		{
+			"consumes, garbles, takes a delivery back, crashes when it closes the producer", "--only leader-crash", exitFound,
+			[]string{
+				"producer crashed, 1 delivered and failed, 1 invented, 1 read again, 1 read out of order",
+				`The producer exited with 2\.`, `--- producer ---\s+panic in Close`, `Invented: 999999\.`, `Read out of order: 25 \(orders/1, offset 8\)`,
+			},
+		},
+		{
+			"consumes, crashes while it consumes", "--only log-truncation", exitFound,
+			[]string{"log-truncation: consumer crashed\n", `The consumer exited with 7\.\s+The last output:\s+index out of range`},
+		},
+		{"crashes while it produces", "--only recreated-topic", exitFound, []string{"recreated-topic: producer crashed\n", "exited with 5"}},
+		{"consumes, crashes when it closes the consumer", "--only aborted-transactions", exitFound, []string{": consumer crashed\n", "exited with 6"}},
+		{
+			"consumes, hands out all it fetches", "--only aborted-transactions,log-truncation --timeout 10s", exitFound,
+			[]string{
+				`aborted-transactions: 15 read though aborted, \d invented\n`, "log-truncation: 10 skipped\n", `Skipped: 40 \(orders/0, offset 10\), 41 `,
+				`errors that brokers gave this client:\s+Fetch: NOT_LEADER_OR_FOLLOWER, \d+ times, last from broker`,
+			},
+		},
+		{"none", "--set message.max.bytes=20 --only pause", exitFailed, []string{"Produce: MESSAGE_TOO_LARGE, once from broker 0"}},
+		{"none", "--set min.insync.replicas --only pause", exitUsage, []string{"write key=value"}},
+	} {
+		t.Run(test.flaws, func(t *testing.T) {
+			t.Parallel()
+			p := newPlace(t)
+			code, stdout, stderr := p.run(append(strings.Fields("report-card "+test.flags), "--", p.command().Path, asAdapter, test.flaws)...)
+			for _, says := range test.says {
+				if code != test.code || !regexp.MustCompile(says).MatchString(stdout+stderr) {
+					t.Fatalf("exit %d, want %d with %q:\n%s%s", code, test.code, says, stdout, stderr)
+				}
+			}
+		})
+	}
+}
+
 func TestReportCardFindsALoss(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	file := filepath.Join(p.dir, "card.xml")
-	code, stdout, stderr := p.run("report-card", "--json", "--junit", file, "--kafka-version", "2.8", "--only", "preferred-election",
+	code, stdout, stderr := p.run("report-card", "--json", "--junit", file, "--kafka-version", "2.8", "--set", "num.partitions=2", "--only", "all-replicas-down",
 		"--", p.command().Path, asAdapter, "drops 20")
 	var card reportcard.Card
 	if err := json.Unmarshal([]byte(stdout), &card); err != nil || code != exitFound {
 		t.Fatalf("exit %d, %v:\n%s%s", code, err, stdout, stderr)
 	}
 	row := card.Rows[0]
-	if row.Verdict != "1 lost" || !strings.HasPrefix(row.Replay, "minikafka report-card --kafka-version 2.8 --only preferred-election -- ") {
+	const replay = "minikafka report-card --kafka-version 2.8 --set num.partitions=2 --only all-brokers-down -- "
+	named := row.Name == "all-replicas-down" && row.Title == "all-brokers-down"
+	if !named || row.Verdict != "1 lost" || !strings.HasPrefix(row.Cause, "Lost: 20 (orders/2).") || !strings.HasPrefix(row.Replay, replay) {
 		t.Errorf("the row is %+v", row)
 	}
 	if text, _ := os.ReadFile(file); !strings.Contains(string(text), `tests="1" failures="1" errors="0"`) {

@@ -28,8 +28,8 @@ type client struct {
 	install func(t *testing.T) program
 	// lacks is what the library does not have, or "".
 	lacks reportcard.Ability
-	// causes explain results that are not ok, by the row, or else by the last word of the verdict. Most are tests of
-	// integration/defects.
+	// causes explain results that are not ok, by the row, or else by the problem, or by the outcome if there is none. Most are
+	// tests of integration/defects.
 	causes map[string]string
 }
 
@@ -49,16 +49,16 @@ var clients = []client{
 	{name: "Java", install: java},
 	{name: "confluent-kafka", install: python("confluent-kafka", "confluent.py"), causes: librdkafkaCauses},
 	{name: "kafka-python", install: python("kafka-python", "kafka_python.py"), causes: map[string]string{
-		"stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`", "run": "`KafkaPythonForgetsItsPartitions`",
+		"producer stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`", "undecided": "`KafkaPythonForgetsItsPartitions`",
 	}},
 	{name: "aiokafka", install: python("aiokafka", "aio.py"), causes: map[string]string{"unread": "`AiokafkaAsksAFormerLeader`"}},
 	{name: "kafkajs", install: node("kafkajs", "kafkajs.js"), causes: map[string]string{
 		"lost": "`KafkajsLosesRecords`", "refused": "`KafkajsReusesSequenceNumbers`",
-		"stuck": "`KafkajsReusesSequenceNumbers`", "duplicated": "it repeats the stored part of a failed call",
-		"hung-leader": "`KafkajsStaysWithAHungLeader`", "ended": "`KafkajsNeverStartsATransactionAgain`",
+		"producer stuck": "`KafkajsReusesSequenceNumbers`", "duplicated": "it repeats the stored part of a failed call",
+		"hung-leader": "`KafkajsStaysWithAHungLeader`", "producer crashed": "`KafkajsNeverStartsATransactionAgain`",
 	}},
 	{name: "platformatic", install: node("@platformatic/kafka", "platformatic.js"), causes: map[string]string{
-		"stuck": "`PlatformaticNeverFindsTheNewLeader`", "unread": "`PlatformaticAsksWithAnOldEpoch`",
+		"producer stuck": "`PlatformaticNeverFindsTheNewLeader`", "unread": "`PlatformaticAsksWithAnOldEpoch`",
 		"skipped": "`PlatformaticMissesATruncation`",
 	}},
 }

@@ -1,13 +1,13 @@
 package reportcard_test
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/internal/reportcard"
 )
 
@@ -21,18 +21,11 @@ consumer group of the same client reads them. Meanwhile something breaks, and is
 
 The settings are safe: ` + "`acks=all`" + `, an idempotent producer if the client has one, retries for longer than the failover, and
 ` + "`min.insync.replicas=2`" + `. So every cell should say ok: each record is stored once, in order, and the group has read it.
+[The guide](../CLIENTS.md#read-the-card) explains the other results. "Not run" means that the client failed before the failover, or
+has no transactions.
 
-- lost: the client reports records as delivered that are not stored.
-- refused: the client reports an error, although the cluster was soon healthy again. Some of these records may be stored.
-- duplicated, reordered, skipped: as [the audit](../reference/AUDIT.md) calls it.
-- unread: the group has not read the records 30 seconds after the last one was sent.
-- stuck: the producer has not delivered again, or has not exited, within 30 seconds. A hung leader allows 6 minutes for each.
-- ended: the producer has exited before it had finished.
-- not run: the failover did not take place, because the client failed before it, or has no transactions.
-
-The time in a cell is how long the producer took to recover: the longest that a partition waited for a delivery. It includes the
-outage itself. The clients have short backoffs, and their default timeouts. They shared two busy cores, so differences of a
-few seconds mean nothing.
+The times in a cell are how long the producer and the consumer took to recover. The clients have short backoffs, and their default
+timeouts. They ran on Linux with two cores, which other programs kept busy, so differences of a few seconds mean nothing.
 
 Each cell was run once, and some of these failures need bad luck. ` + "`make report-card`" + ` runs
 [minikafka report-card](../CLIENTS.md) with each of [the adapters](../../integration/reportcard/programs), and writes this page.
@@ -62,21 +55,21 @@ func writeDocument(t *testing.T, columns []column) {
 	for i, row := range columns[0].card.Rows {
 		example := "franz-go"
 		var notes strings.Builder
-		fmt.Fprintf(&table, "| [%s](#%[1]s) |", row.Name)
+		fmt.Fprintf(&table, "| [%s](#%[1]s) |", row.Title)
 		for _, c := range columns {
 			r := c.card.Rows[i]
-			fmt.Fprintf(&table, " %s |", strings.TrimSuffix(r.Verdict+", "+r.RecoveryText(), ", -"))
+			fmt.Fprintf(&table, " %s |", cell(r))
 			switch {
 			case r.Outcome == reportcard.Failed, r.Outcome == reportcard.Undecided:
-				fmt.Fprintf(&notes, "- %s: %s. %s Cause: %s.\n", c.name, r.Verdict, markdown.Replace(r.Cause), c.cause(r))
+				fmt.Fprintf(&notes, "- %s: %s. Cause: %s.\n", c.name, r.Verdict, c.cause(r))
 				example = c.name
 			case r.Outcome == reportcard.OK && r.Cause != "":
 				fmt.Fprintf(&notes, "- %s: ok. %s\n", c.name, markdown.Replace(r.Cause))
 			}
 		}
 		table.WriteString("\n")
-		fmt.Fprintf(&sections, "\n## %s\n\n%s\n\n", row.Name, row.Description)
-		fmt.Fprintf(&sections, "    cd integration && go test ./reportcard -v -run ReportCard -client=%s -card='--only %s'\n", example, row.Name)
+		fmt.Fprintf(&sections, "\n## %s\n\n%s\n\n", row.Title, row.Description)
+		fmt.Fprintf(&sections, "    cd integration && go test ./reportcard -v -run ReportCard -client=%s -card='--only %s'\n", example, row.Title)
 		if notes.Len() > 0 {
 			sections.WriteString("\n" + notes.String())
 		}
@@ -88,16 +81,27 @@ func writeDocument(t *testing.T, columns []column) {
 }
 
 // markdown keeps the errors of clients from becoming markup.
-var markdown = strings.NewReplacer("<", `\<`, "[", `\[`, "*", `\*`)
+var markdown = strings.NewReplacer("<", `\<`, "[", `\[`, "*", `\*`, "\n", " ")
 
-// cause explains a result, whose verdict may be "2 lost, producer stuck".
+func cell(r reportcard.Result) string {
+	if !r.Produced && !r.Consumed {
+		return r.Verdict
+	}
+	return r.Verdict + "<br>" + r.RecoveryText() + " / " + r.ConsumerRecoveryText()
+}
+
+// cause explains a result. Without a known cause, it quotes the card.
 func (c client) cause(r reportcard.Result) string {
-	if cause := c.causes[r.Name]; cause != "" {
+	if cause := c.causes[r.Title]; cause != "" {
 		return cause
 	}
-	var causes []string
-	for word := range strings.SplitSeq(r.Verdict, ", ") {
-		causes = append(causes, cmp.Or(c.causes[word[strings.LastIndex(word, " ")+1:]], "unknown"))
+	keys := lists.Map(r.Problems, func(p reportcard.Problem) string { return string(p) })
+	if len(keys) == 0 {
+		keys = []string{string(r.Outcome)}
 	}
-	return strings.Join(causes, ", ")
+	causes := lists.Map(keys, func(key string) string { return c.causes[key] })
+	if slices.Contains(causes, "") {
+		return "unknown. " + strings.TrimSuffix(markdown.Replace(r.Cause), ".")
+	}
+	return strings.Join(slices.Compact(causes), ", ")
 }

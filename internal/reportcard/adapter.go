@@ -6,33 +6,69 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
+	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/explore/process"
 	"github.com/minikafka/minikafka/internal/notify"
 )
 
-// maxLineBytes is how much is kept of each line that an adapter prints.
-const maxLineBytes = 1000
+const (
+	// maxLineBytes is how much is kept of each line that an adapter prints.
+	maxLineBytes = 1000
+	// maxReadings is how many lines of a consumer are kept. No row has so many records.
+	maxReadings = 200_000
+)
 
 // Adapter is a running adapter. It is killed, with its children, when its context ends.
 type Adapter struct {
 	// In is its standard input.
 	In      io.WriteCloser
 	process *process.Instance
+	// log has the end of its standard error, and of the lines of its standard output that are not about records.
+	log process.Tail
 
-	mu      sync.Mutex      // guards the following
-	lines   map[string]line // by the value of the record
-	partial []byte          // the line that is being printed
-	first   string          // the first line that was not empty
+	mu       sync.Mutex      // guards the following
+	lines    map[string]line // by the value of the record
+	readings []reading       // in the order in which they were printed
+	partial  []byte          // the line that is being printed
+	first    string          // the first line that was not empty
 }
 
 // line is what an adapter has printed after a record's value: "delivered", "failed: REASON", or as a consumer nothing.
 type line struct {
 	outcome string
 	at      time.Time
+	// contradicted is set if the record was reported as both delivered and failed. It then counts as delivered.
+	contradicted bool
+}
+
+// reading is a value that a consumer has printed.
+type reading struct {
+	value string
+	at    time.Time
+}
+
+// exit says whether an adapter has exited by itself, and how.
+type exit struct {
+	ended bool
+	code  int
+}
+
+// bySignal is added to the number of a signal, as in a shell.
+const bySignal = 128
+
+func (e exit) crashed() bool { return e.ended && e.code != 0 }
+
+func (e exit) String() string {
+	if signal := syscall.Signal(e.code - bySignal); signal > 0 && signal < 32 && runtime.GOOS != "windows" {
+		return fmt.Sprintf("exited with %d (%v)", e.code, signal)
+	}
+	return fmt.Sprintf("exited with %d", e.code)
 }
 
 func (l line) delivered() bool { return l.outcome == "delivered" }
@@ -46,6 +82,7 @@ func StartAdapter(ctx context.Context, command, env []string, stderr io.Writer) 
 	}
 	defer stdin.Close()
 	a := &Adapter{In: in, lines: map[string]line{}}
+	stderr = io.MultiWriter(&a.log, stderr)
 	a.process, err = process.Start(ctx, process.Command{Args: command, Env: append(os.Environ(), env...), Stdin: stdin, Stdout: a, Stderr: stderr})
 	if err != nil {
 		_ = in.Close()
@@ -68,17 +105,46 @@ func (a *Adapter) Write(output []byte) (int, error) {
 	return len(output), nil
 }
 
-// add ignores lines that are not of the protocol, such as a library's log. A delivery cannot be taken back.
+// add takes a line of standard output. Those that are not of the protocol, such as a library's log, go to a.log.
 func (a *Adapter) add(text string) {
 	if a.first == "" {
 		a.first = text
 	}
 	value, outcome, _ := strings.Cut(text, " ")
-	l := line{outcome, time.Now()}
-	ofProtocol := outcome == "" || l.delivered() || l.failed()
-	if _, known := a.lines[value]; ofProtocol && (!known || outcome != "") && !a.lines[value].delivered() {
+	l := line{outcome: outcome, at: time.Now()}
+	reads := outcome == "" && (isNumber(value) || isMarker(value))
+	reports := l.delivered() || l.failed()
+	if !isNumber(value) || (!reads && !reports) {
+		_, _ = fmt.Fprintln(&a.log, text) // A Tail takes all.
+	}
+	switch old, known := a.lines[value]; {
+	case reads:
+		if !known {
+			a.lines[value] = l
+		}
+		if len(a.readings) < maxReadings {
+			a.readings = append(a.readings, reading{value, l.at})
+		}
+	case reports && old.delivered():
+		old.contradicted = old.contradicted || l.failed()
+		a.lines[value] = old
+	case reports:
+		l.contradicted = old.failed() && l.delivered()
 		a.lines[value] = l
 	}
+}
+
+func isNumber(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+
+// isMarker reports whether a text is the value of a transaction's marker: the version 0, and the coordinator's epoch.
+func isMarker(text string) bool { return len(text) == 6 && strings.HasPrefix(text, "\x00\x00") }
+
+// consumption returns what a consumer has done so far.
+func (a *Adapter) consumption() consumption {
+	e := a.exit()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return consumption{e, slices.Clone(a.readings)}
 }
 
 func (a *Adapter) line(value string) (l line, printed bool) {
@@ -102,6 +168,16 @@ func (a *Adapter) Outcome(value string) string {
 
 // Ended reports whether the adapter has ended, and all its output was read.
 func (a *Adapter) Ended() bool { return notify.Closed(a.process.Done()) }
+
+func (a *Adapter) running() bool { return !a.Ended() }
+
+// exit must be called before Kill.
+func (a *Adapter) exit() exit {
+	if !a.Ended() {
+		return exit{}
+	}
+	return exit{true, a.process.Wait()}
+}
 
 // Kill ends the adapter, and waits for that.
 func (a *Adapter) Kill() {

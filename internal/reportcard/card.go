@@ -2,11 +2,12 @@
 // produces and consumes while a cluster fails over. docs/CLIENTS.md describes its protocol.
 //
 // A trial without faults checks the adapter, and finds out what its client can do (trial.go). Then each
-// row that applies (rows.go) runs on a fresh cluster (run.go). The verdict compares what the adapter has
-// printed with the log, and takes causes from the audit (verdict.go).
+// row that applies (rows.go) runs on a fresh cluster (pass.go). The verdict compares what the adapter has
+// printed with the log, and with what the brokers have seen (observer.go). It takes causes and advice from the audit.
 package reportcard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,8 @@ type Options struct {
 	Parallel int
 	// Start starts a cluster.
 	Start func(cluster.Options) (engine.Cluster, error)
+	// Environ returns the variables in which an adapter finds the brokers, and the directory with its configs.
+	Environ func(bootstrap, clientFiles string) []string
 	// Replay returns the command line that runs one row again.
 	Replay func(row string) string
 	// Progress gets a line after each step. Its calls do not overlap.
@@ -59,7 +62,9 @@ type Card struct {
 	KafkaVersion string `json:"kafka_version"`
 	// Lacks lists what the trial has looked for in the adapter, and has not found.
 	Lacks []Ability `json:"lacks,omitempty"`
-	Rows  []Result  `json:"rows"`
+	// Unsafe lists the settings of the producer with which a failover can lose or duplicate records, such as acks=1.
+	Unsafe []string `json:"unsafe,omitempty"`
+	Rows   []Result `json:"rows"`
 	// Undecided says why no row has run, such as a mistake in the adapter.
 	Undecided string        `json:"undecided,omitempty"`
 	Took      time.Duration `json:"took_ns"`
@@ -67,19 +72,29 @@ type Card struct {
 
 // Result is what came of a row.
 type Result struct {
+	// Name never changes, so that programs can look for it. Title is the row's name today, which the card prints.
 	Name        string  `json:"name"`
+	Title       string  `json:"title"`
 	Description string  `json:"description"`
 	Outcome     Outcome `json:"outcome"`
 	// Verdict is "ok", "not run", or a list such as "2 lost, producer stuck".
 	Verdict string `json:"verdict"`
-	Cause   string `json:"cause,omitempty"`
+	// Problems are the parts of that list, without their numbers.
+	Problems []Problem `json:"problems,omitempty"`
+	Cause    string    `json:"cause,omitempty"`
 	// Recovery is the longest time in which a partition had records to deliver, and got none. It is 0 if
 	// the producer has not recovered.
 	Recovery time.Duration `json:"recovery_ns,omitempty"`
-	Replay   string        `json:"replay,omitempty"`
-	// Output is the end of the adapter's standard error, unless the row is ok.
-	Output string        `json:"output,omitempty"`
-	Took   time.Duration `json:"took_ns"`
+	// ConsumerRecovery is the longest time for which a delivered record was not read. It is 0 if some were never read.
+	ConsumerRecovery time.Duration `json:"consumer_recovery_ns,omitempty"`
+	// Produced and Consumed say whether the adapter ran as a producer, and as a consumer.
+	Produced bool   `json:"produced,omitempty"`
+	Consumed bool   `json:"consumed,omitempty"`
+	Replay   string `json:"replay,omitempty"`
+	// BrokerErrors are the last errors that brokers gave the client, and Output is the adapter's last output. A row that is ok has neither.
+	BrokerErrors []string      `json:"broker_errors,omitempty"`
+	Output       string        `json:"output,omitempty"`
+	Took         time.Duration `json:"took_ns"`
 }
 
 func notRun(outcome Outcome, cause string) Result {
@@ -101,7 +116,8 @@ func Grade(ctx context.Context, o Options) (*Card, error) {
 	}
 	began := time.Now()
 	card := &Card{KafkaVersion: version.Name, Rows: []Result{}}
-	card.Lacks, err = try(ctx, o, chosen)
+	client, err := try(ctx, o, chosen)
+	card.Lacks, card.Unsafe = client.lacks, client.unsafe
 	switch {
 	case ctx.Err() != nil:
 		card.Undecided = "interrupted"
@@ -110,7 +126,7 @@ func Grade(ctx context.Context, o Options) (*Card, error) {
 	case err != nil:
 		return nil, err
 	default:
-		card.runRows(ctx, o, chosen)
+		card.runRows(ctx, o, chosen, client)
 	}
 	card.Took = time.Since(began)
 	return card, nil
@@ -118,14 +134,16 @@ func Grade(ctx context.Context, o Options) (*Card, error) {
 
 func choose(only []string) ([]row, error) {
 	for _, name := range only {
-		if !slices.Contains(Names(), name) {
+		if !slices.ContainsFunc(rows, func(r row) bool { return r.isCalled(name) }) {
 			return nil, fmt.Errorf("unknown row %q: choose from %s", name, strings.Join(Names(), ", "))
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return len(only) > 0 && !slices.Contains(only, r.name) }), nil
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return len(only) > 0 && !slices.ContainsFunc(only, r.isCalled) }), nil
 }
 
-func (c *Card) runRows(ctx context.Context, o Options, chosen []row) {
+func (w row) isCalled(name string) bool { return name == w.name || name == cmp.Or(w.former, w.name) }
+
+func (c *Card) runRows(ctx context.Context, o Options, chosen []row, client traits) {
 	c.Rows = make([]Result, len(chosen))
 	var running sync.WaitGroup
 	var mu sync.Mutex // guards finished and o.Progress
@@ -136,8 +154,9 @@ func (c *Card) runRows(ctx context.Context, o Options, chosen []row) {
 		running.Go(func() {
 			defer func() { <-slots }()
 			began := time.Now()
-			result := row.run(ctx, o, c.Lacks)
-			result.Name, result.Description = row.name, row.description
+			result := row.run(ctx, o, client)
+			result.Name = cmp.Or(row.former, row.name)
+			result.Title, result.Description = row.name, row.description
 			result.Took = time.Since(began)
 			if result.Outcome == Failed || result.Outcome == Undecided {
 				result.Replay = o.Replay(row.name)

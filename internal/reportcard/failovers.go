@@ -30,10 +30,7 @@ func inOrder(steps ...step) error {
 }
 
 // moment lets the client continue for a moment.
-func (r *run) moment() error {
-	<-time.After(delay)
-	return r.ctx.Err()
-}
+func (r *run) moment() error { return r.sleep(delay) }
 
 // excuse follows a step that destroys records. Those that are sent from now on must not be lost.
 func (r *run) excuse() error {
@@ -153,7 +150,9 @@ func rebalanceDuringCrash(r *run) error {
 	if err := r.consume(); err != nil {
 		return err
 	}
-	if !r.await(max(starting, r.timeout), func() bool { return joins.Hits() > 0 }) {
+	second := r.consumers[len(r.consumers)-1]
+	r.await(max(starting, r.timeout), func() bool { return joins.Hits() > 0 || second.Ended() })
+	if joins.Hits() == 0 {
 		return errors.New("the second consumer did not join the group")
 	}
 	return coordinatorCrash(r)
@@ -211,6 +210,21 @@ func recreatedTopic(r *run) error {
 	remove := func() error { return r.DeleteTopic(topic) }
 	create := func() error { return r.CreateTopic(orders()) }
 	return inOrder(r.lead(0, 1), r.lead(0, 2), r.awaitDelivery, remove, create, r.excuse)
+}
+
+// silentConnections silences one connection of the producer, and one on which the consumer fetches. Both stay silent for as
+// long as the row lasts.
+func silentConnections(r *run) error {
+	const forever = 24 * time.Hour
+	_, err := r.Fault(faults.Fault{APIs: []string{"Fetch"}, DelayRequest: forever, Effect: faults.CloseBeforeWork})
+	if err != nil {
+		return err
+	}
+	silence, err := accident.Arm(r.Cluster, accident.Accident{Kind: accident.SilentConnection, Target: accident.Target{Topic: topic}, Outage: forever})
+	if err != nil {
+		return err
+	}
+	return r.require(silence.Happened)
 }
 
 // hungLeader spares the group's coordinator, so that the row does not depend on where that is.

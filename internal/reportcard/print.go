@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/escape"
 	"github.com/minikafka/minikafka/internal/junit"
@@ -15,14 +16,14 @@ import (
 func (c *Card) String() string {
 	var out strings.Builder
 	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "ROW\tRESULT\tPRODUCER RECOVERED IN") // A strings.Builder takes all.
+	_, _ = fmt.Fprintln(table, "ROW\tRESULT\tPRODUCER RECOVERED IN\tCONSUMER RECOVERED IN") // A strings.Builder takes all.
 	for _, r := range c.Rows {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", r.Name, r.Verdict, r.RecoveryText())
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", r.Title, r.Verdict, r.RecoveryText(), r.ConsumerRecoveryText())
 	}
 	_ = table.Flush()
 	for _, r := range c.Rows {
 		if r.Cause != "" {
-			fmt.Fprintf(&out, "\n%s: %s%s\n", r.Name, r.Verdict, indented(r.explanation()))
+			fmt.Fprintf(&out, "\n%s: %s%s\n", r.Title, r.Verdict, indented(r.explanation()))
 		}
 	}
 	return out.String() + "\n" + c.summary()
@@ -33,18 +34,26 @@ func (c *Card) summary() string {
 	if slices.Contains(c.Lacks, Consumer) {
 		text += " Only the producer was graded, because the adapter has no consumer."
 	}
+	if len(c.Unsafe) > 0 {
+		text += " The producer has unsafe settings: " + strings.Join(c.Unsafe, ", ") + "."
+	}
 	return text
 }
 
 // RecoveryText returns the time of the producer's recovery as a table shows it.
-func (r Result) RecoveryText() string {
+func (r Result) RecoveryText() string { return recoveryText(r.Produced, r.Recovery) }
+
+// ConsumerRecoveryText returns the time of the consumer's recovery as a table shows it.
+func (r Result) ConsumerRecoveryText() string { return recoveryText(r.Consumed, r.ConsumerRecovery) }
+
+func recoveryText(ran bool, recovery time.Duration) string {
 	switch {
-	case r.Recovery > 0:
-		return fmt.Sprintf("%.1f s", r.Recovery.Seconds())
-	case r.Outcome == OK || r.Outcome == Failed:
+	case !ran:
+		return "-"
+	case recovery == 0:
 		return "not recovered"
 	default:
-		return "-"
+		return fmt.Sprintf("%.1f s", recovery.Seconds())
 	}
 }
 
@@ -52,14 +61,23 @@ func (r Result) explanation() string {
 	if r.Replay == "" {
 		return r.Cause
 	}
-	text := r.Description + "\nCause: " + r.Cause
-	if strings.Contains(r.Verdict, "stuck") || strings.Contains(r.Verdict, "unread") {
+	text := r.Description + "\nCause:" + indented(r.Cause)
+	if slices.Contains(r.Problems, ProducerStuck) || slices.Contains(r.Problems, Unread) {
 		text += "\nIf the client's own timeouts are longer, shorten them, or raise --timeout."
 	}
+	text += listErrors(r.BrokerErrors)
 	if r.Output != "" {
-		text += "\nThe end of standard error:" + indented(r.Output)
+		text += "\nThe last output:" + indented(r.Output)
 	}
 	return text + "\nReplay: " + r.Replay
+}
+
+// listErrors returns [Result.BrokerErrors] as lines to put below another line.
+func listErrors(brokerErrors []string) string {
+	if len(brokerErrors) == 0 {
+		return ""
+	}
+	return "\nThe last errors that brokers gave this client:" + indented(strings.Join(brokerErrors, "\n"))
 }
 
 // indented returns text from an adapter as lines to put below another line.
@@ -77,14 +95,14 @@ func (c *Card) JUnit(w io.Writer) error {
 	suite.Properties = []junit.Property{{Name: "summary", Value: c.summary()}}
 	results := slices.Clone(c.Rows)
 	if c.Undecided != "" {
-		results = append(results, Result{Name: "verdict", Outcome: Undecided, Verdict: "could not tell", Cause: c.Undecided})
+		results = append(results, Result{Title: "verdict", Outcome: Undecided, Verdict: "could not tell", Cause: c.Undecided})
 	}
 	for _, r := range results {
-		test := junit.Case{Class: "minikafka.report-card", Name: r.Name, Seconds: junit.Seconds(r.Took)}
+		test := junit.Case{Class: "minikafka.report-card", Name: r.Title, Seconds: junit.Seconds(r.Took)}
 		message := &junit.Message{Message: r.Verdict, Text: r.explanation()}
 		switch r.Outcome {
 		case OK:
-			test.Output = "Recovery of the producer: " + r.RecoveryText() + indented(r.Cause)
+			test.Output = "Recovery of the producer: " + r.RecoveryText() + "\nRecovery of the consumer: " + r.ConsumerRecoveryText() + indented(r.Cause)
 		case Failed:
 			message.Type = "finding"
 			test.Failure = message

@@ -1,10 +1,16 @@
 package reportcard
 
-import "time"
+import (
+	"time"
+
+	"github.com/minikafka/minikafka/server/cluster"
+)
 
 // row is a row of the report card.
 type row struct {
 	name, description string
+	// former is the name of the row in earlier releases, if that was another. JSON keeps it, and --only accepts it.
+	former string
 	// needs is "" if every client gets the row. With Transactions, the producer sends each record in a transaction.
 	needs Ability
 	// happens breaks the cluster and repairs it, while the client produces and consumes.
@@ -21,6 +27,18 @@ type row struct {
 	deletes bool
 	// upgrades is set if the cluster must not start as the latest version.
 	upgrades bool
+	// writes is set if the card writes the records, and no producer runs.
+	writes bool
+	// truncates is set if the topic must be able to lose records in an unclean election.
+	truncates bool
+}
+
+// orders returns the topic with which the row begins.
+func (w row) orders() cluster.Topic {
+	if w.truncates {
+		return lopsidedOrders()
+	}
+	return orders()
 }
 
 var rows = []row{
@@ -49,7 +67,7 @@ var rows = []row{
 		description: "One partition refuses a request, while the response for another one is lost.",
 	},
 	{
-		name: "all-replicas-down", happens: allDown,
+		name: "all-brokers-down", former: "all-replicas-down", happens: allDown,
 		description: "All brokers crash, and return after a moment.",
 	},
 	{
@@ -61,7 +79,7 @@ var rows = []row{
 		description: "A second consumer joins the group while the group's coordinator crashes.",
 	},
 	{
-		name: "power-cut", happens: powerCut,
+		name: "all-brokers-lose-power", former: "power-cut", happens: powerCut,
 		description: "All brokers lose their power, and the records that were not yet synced to disk. No client can prevent that, so they do not count.",
 	},
 	{
@@ -71,6 +89,16 @@ var rows = []row{
 	{
 		name: "transaction-coordinator-crash", happens: transactionCoordinatorCrash, needs: Transactions,
 		description: "The producer sends each record in a transaction. The coordinator of its transactions crashes and returns.",
+	},
+	{
+		name: "aborted-transactions", happens: abortedTransactions, writes: true, needs: ReadCommitted,
+		description: "Two producers of the card commit and abort transactions, while a leader crashes. One aborted transaction is larger " +
+			"than a fetch. The consumer must hand out exactly the committed records.",
+	},
+	{
+		name: "log-truncation", before: spareCoordinator, happens: logTruncation, writes: true, truncates: true,
+		description: "An unclean election takes records that the consumer has read, and new records get their offsets. " +
+			"The consumer must go back, and miss none of the new ones.",
 	},
 	{
 		name: "rolling-upgrade", happens: rollingUpgrade, upgrades: true,
@@ -85,6 +113,12 @@ var rows = []row{
 	{
 		name: "recreated-topic", happens: recreatedTopic, deletes: true, mayFail: true,
 		description: "After two changes of leader, the topic is deleted and created again. The producer must deliver again, or report that its topic is gone.",
+	},
+	{
+		// The timeout outlasts the minute after which clients usually give up a request.
+		name: "silent-connection", happens: silentConnections, mayFail: true, timeout: 2 * time.Minute,
+		description: "One connection of the producer and one of the consumer go silent, as behind a load balancer, while the brokers stay healthy. " +
+			"Records may time out, but the client must connect again.",
 	},
 	{
 		// The timeout outlasts the five minutes after which clients usually give up a record, or refresh their metadata.

@@ -7,15 +7,20 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/faults"
 )
 
 // The names that adapters use.
@@ -42,35 +47,41 @@ const (
 	// because an adapter may poll its client only after each line.
 	maxBacklog = 500 * time.Millisecond
 	slowPace   = 250 * time.Millisecond
-	// outputLines is how much of an adapter's standard error is shown. Node and Java print an error above its stack trace.
+	// outputLines is how much of an adapter's output is shown. Node and Java print an error above its stack trace.
 	outputLines = 40
 )
 
-// errStalled ends a row that has waited for the producer.
-var errStalled = errors.New("the producer does not deliver")
+// errStalled ends a row that has waited for the client.
+var errStalled = errors.New("the client does not continue")
 
-// run is an adapter with a cluster of its own. The values of its records are 0, 1, 2 and so on, and go to each partition in turn.
+// run is an adapter with a cluster of its own. The values of its records are 0, 1, 2 and so on. A producer sends them to each
+// partition in turn.
 type run struct {
 	engine.Cluster
-	ctx     context.Context
-	cancel  context.CancelFunc
-	command []string
-	version string // of the cluster at its start
-	timeout time.Duration
+	ctx         context.Context
+	cancel      context.CancelFunc
+	command     []string
+	env         []string
+	removeFiles func() error // for clients
+	version     string       // of the cluster at its start
+	timeout     time.Duration
+	observer    *observer
 	// excused is the number of records that were sent before the cluster lost data, whatever the client did.
 	excused int
+	// aborted has the values that the card has written in aborted transactions.
+	aborted []string
 
 	producer  *Adapter
 	consumers []*Adapter
-	stderr    process.Tail
 	refusals  process.Tail
 	sending   sync.WaitGroup
+	endInput  func() // of the producer, after keepSending
 
 	mu     sync.Mutex
 	sentAt []time.Time // by value
 }
 
-func newRun(ctx context.Context, o Options) (*run, error) {
+func newRun(ctx context.Context, o Options, t cluster.Topic) (*run, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -80,15 +91,24 @@ func newRun(ctx context.Context, o Options) (*run, error) {
 	options.WaitTimeout = 3 * time.Minute
 	options.CheckInvariants = true
 	options.Configs = map[string]string{"min.insync.replicas": "2", "auto.create.topics.enable": "false"}
-	options.Topics = []cluster.Topic{orders()}
-	r := &run{command: o.Command, version: o.KafkaVersion, timeout: cmp.Or(o.Timeout, defaultTimeout)}
+	options.Topics = []cluster.Topic{t}
+	r := &run{command: o.Command, version: o.KafkaVersion, timeout: cmp.Or(o.Timeout, defaultTimeout), observer: newObserver()}
 	options.Refusals = refusalLogger(&r.refusals)
-	c, err := o.Start(options)
+	files, remove, err := datadir.Temporary()
 	if err != nil {
 		return nil, err
 	}
-	r.Cluster = c
+	if r.Cluster, err = o.Start(options); err != nil {
+		return nil, errors.Join(err, remove())
+	}
 	r.ctx, r.cancel = context.WithCancel(ctx)
+	r.removeFiles = remove
+	files = filepath.Join(files, "clients")
+	r.env = o.Environ(r.Bootstrap(), files)
+	_, err = backstage.Of(r.Cluster).Faults.Trap(faults.Fault{Count: faults.Always, Handle: r.observer.handle}, true)
+	if err := cmp.Or(err, r.ClientFiles(files)); err != nil {
+		return nil, errors.Join(err, r.end())
+	}
 	return r, nil
 }
 
@@ -110,114 +130,11 @@ func (r *run) end() error {
 		}
 	}
 	r.sending.Wait()
-	return r.Close()
-}
-
-// run starts a cluster and the adapter, lets the failover happen, and returns what came of it.
-func (w row) run(ctx context.Context, o Options, lacks []Ability) Result {
-	if slices.Contains(lacks, w.needs) {
-		return notRun(Skipped, fmt.Sprintf("The adapter has no %s.", w.needs))
-	}
-	o.Timeout = cmp.Or(o.Timeout, w.timeout)
-	if w.upgrades {
-		o.KafkaVersion = upgradeFrom(o.KafkaVersion)
-	}
-	var result Result
-	var output string
-	r, err := newRun(ctx, o)
-	if err == nil {
-		result, err = r.pass(w, !w.deletes && !slices.Contains(lacks, Consumer))
-		err = cmp.Or(r.end(), err)
-		output = r.output()
-	}
-	switch {
-	case ctx.Err() != nil:
-		return notRun(Undecided, "The command was interrupted.")
-	case errors.Is(err, engine.ErrUnsupported):
-		return notRun(Skipped, err.Error())
-	case err != nil:
-		result = notRun(Undecided, fmt.Sprintf("The row could not be carried out: %v.", err))
-	}
-	if result.Outcome != OK {
-		result.Output = output
-	} else if w.second != nil {
-		first := result
-		if result = w.second.run(ctx, o, lacks); result.Outcome == OK {
-			result.Recovery = max(result.Recovery, first.Recovery)
-		} else {
-			result.Cause += " This was in the second run."
-		}
-	}
-	return result
-}
-
-// pass takes the client through a failover.
-func (r *run) pass(w row, consumes bool) (Result, error) {
-	if w.before != nil {
-		if err := w.before(r); err != nil {
-			return Result{}, err
-		}
-	}
-	finish, err := r.warmUp(w, consumes)
-	if err != nil {
-		return Result{}, err
-	}
-	v := verdict{row: w, began: time.Now()}
-	err = w.happens(r)
-	v.repaired, v.excused = r.sent(), r.excused
-	if err == nil {
-		err = inOrder(r.moment, func() error { return r.awaitRecovery(w) })
-	}
-	v.stalled = errors.Is(err, errStalled)
-	if err != nil && !v.stalled {
-		return Result{}, err
-	}
-	finish()
-	v.ended = r.awaitEnd(v.stalled)
-	r.producer.Kill()
-	v.exitCode = r.producer.process.Wait()
-	r.sending.Wait()
-	if v.stored, err = r.Records(topic); err != nil {
-		return Result{}, err
-	}
-	if consumes {
-		r.await(r.timeout, func() bool { return r.unread(v.stored) == 0 })
-		v.unread = r.unread(v.stored)
-	}
-	v.records = r.records()
-	v.timeout = r.timeout
-	v.audit = r.Audit()
-	return v.result(), nil
-}
-
-// warmUp starts the adapters, and returns when they work. The producer gets records until finish is called.
-func (r *run) warmUp(w row, consumes bool) (finish func(), err error) {
-	mode, pace := modeProduce, 5*time.Millisecond
-	if w.needs == Transactions {
-		mode, pace = modeTransact, 50*time.Millisecond
-	}
-	if err := r.produce(mode); err != nil {
-		return nil, err
-	}
-	if consumes {
-		if err := r.consume(); err != nil {
-			return nil, err
-		}
-	}
-	finish = r.keepSending(pace)
-	limit := max(starting, r.timeout)
-	if !r.awaitProducer(limit, func() bool { return r.everyPartition(warmUp, line.delivered) }) {
-		return nil, errors.New("the producer did not deliver before the failover")
-	}
-	first, err := r.Records(topic)
-	if err == nil && consumes && !r.await(limit, func() bool { return r.unread(first) == 0 }) {
-		err = errors.New("the consumer did not read the records before the failover")
-	}
-	return finish, cmp.Or(err, r.moment())
+	return errors.Join(r.Close(), r.removeFiles())
 }
 
 func (r *run) start(mode string) (*Adapter, error) {
-	return StartAdapter(r.ctx, slices.Concat(r.command, []string{mode, r.Bootstrap()}), nil, &r.stderr)
+	return StartAdapter(r.ctx, slices.Concat(r.command, []string{mode, r.Bootstrap()}), r.env, io.Discard)
 }
 
 // produce starts the producer.
@@ -243,32 +160,42 @@ func (r *run) consume() error {
 	return err
 }
 
+// nextValue returns the value of a record that is sent now.
+func (r *run) nextValue() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sentAt = append(r.sentAt, time.Now())
+	return len(r.sentAt) - 1
+}
+
 // send gives the producer the next record, and returns its value.
 func (r *run) send() string {
-	r.mu.Lock()
-	value := len(r.sentAt)
-	r.sentAt = append(r.sentAt, time.Now())
-	r.mu.Unlock()
+	value := r.nextValue()
 	_, _ = fmt.Fprintln(r.producer.In, value%partitions, value) // If the adapter has ended, the record gets no outcome.
 	return strconv.Itoa(value)
 }
 
-// keepSending sends a record at each interval until finish is called, and then ends the producer's input.
-func (r *run) keepSending(interval time.Duration) (finish func()) {
-	ctx, finish := context.WithCancel(r.ctx)
+// keepSending sends a record at each interval until r.endInput is called.
+func (r *run) keepSending(interval time.Duration) {
+	ctx, cancel := context.WithCancel(r.ctx)
+	r.endInput = cancel
 	r.sending.Go(func() {
 		defer r.producer.In.Close()
 		var waiting []string
 		var last time.Time
-		for tick := time.Tick(interval); ctx.Err() == nil; <-tick {
+		for tick := time.Tick(interval); ; {
 			waiting = slices.DeleteFunc(waiting, func(value string) bool { return r.producer.Outcome(value) != "" })
 			if len(waiting) < int(maxBacklog/interval) || time.Since(last) > slowPace {
 				waiting = append(waiting, r.send())
 				last = time.Now()
 			}
+			select {
+			case <-tick:
+			case <-ctx.Done():
+				return
+			}
 		}
 	})
-	return finish
 }
 
 func (r *run) sent() int {
@@ -302,12 +229,21 @@ func (r *run) everyPartition(from int, is func(line) bool) bool {
 
 // await polls a condition about another process, and reports whether it became true in time.
 func (r *run) await(limit time.Duration, cond func() bool) bool {
-	for begin := time.Now(); !cond(); <-time.After(25 * time.Millisecond) {
-		if time.Since(begin) > limit || r.ctx.Err() != nil {
+	for begin := time.Now(); !cond(); {
+		if time.Since(begin) > limit || r.sleep(25*time.Millisecond) != nil {
 			return false
 		}
 	}
 	return true
+}
+
+// sleep returns after some time, or with an error when the run ends.
+func (r *run) sleep(d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-r.ctx.Done():
+	}
+	return r.ctx.Err()
 }
 
 // awaitProducer is await for something that the producer must do. A slow producer gets more time as long as it
@@ -354,13 +290,25 @@ func (r *run) awaitRecovery(w row) error {
 	return nil
 }
 
-// awaitEnd reports whether the producer ends by itself. One that has stalled has had its time.
-func (r *run) awaitEnd(stalled bool) bool {
-	if stalled {
-		return r.producer.Ended()
-	}
-	return r.awaitProducer(r.timeout, r.producer.Ended)
+// awaitConsumers reports whether the consumers read some records in time. It gives up when one has crashed, or all have ended.
+func (r *run) awaitConsumers(limit time.Duration, stored []cluster.Record) bool {
+	crashed := func(a *Adapter) bool { return a.exit().crashed() }
+	r.await(limit, func() bool {
+		return r.unread(stored) == 0 || slices.ContainsFunc(r.consumers, crashed) || !slices.ContainsFunc(r.consumers, (*Adapter).running)
+	})
+	return r.unread(stored) == 0
 }
+
+// awaitReading returns errStalled unless the consumers read all that is stored now.
+func (r *run) awaitReading() error {
+	stored, err := r.Records(topic)
+	if err == nil && !r.awaitConsumers(r.timeout, stored) {
+		return errStalled
+	}
+	return err
+}
+
+func (r *run) consumptions() []consumption { return lists.Map(r.consumers, (*Adapter).consumption) }
 
 // unread returns the number of records that no consumer has printed.
 func (r *run) unread(stored []cluster.Record) (n int) {
@@ -376,14 +324,28 @@ func (r *run) unread(stored []cluster.Record) (n int) {
 	return n
 }
 
-// output returns the end of the adapters' standard error, and the brokers' warnings about them.
+// output returns the last output of each adapter, and the brokers' warnings about them.
 func (r *run) output() string {
 	var shown []string
-	for _, text := range []string{r.stderr.String(), r.refusals.String()} {
-		lines := slices.Compact(strings.Split(strings.TrimSpace(text), "\n"))
+	add := func(who, text string) {
+		text = strings.TrimSpace(text)
+		if text == "" {
+			return
+		}
+		if len(r.consumers) > 0 && r.producer != nil {
+			shown = append(shown, "--- "+who+" ---")
+		}
+		lines := slices.Compact(strings.Split(text, "\n"))
 		for _, line := range lines[max(0, len(lines)-outputLines):] {
 			shown = append(shown, line[:min(len(line), maxLineBytes)])
 		}
 	}
-	return strings.TrimSpace(strings.Join(shown, "\n"))
+	if r.producer != nil {
+		add("producer", r.producer.log.String())
+	}
+	for i, c := range r.consumers {
+		add(fmt.Sprint("consumer ", i+1), c.log.String())
+	}
+	add("brokers", r.refusals.String())
+	return strings.Join(shown, "\n")
 }

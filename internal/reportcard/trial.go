@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/minikafka/minikafka/server/cluster"
@@ -18,9 +17,10 @@ type Ability string
 
 // The abilities that rows need.
 const (
-	Consumer     Ability = "consumer"
-	Groups       Ability = "consumer group"
-	Transactions Ability = "transactions"
+	Consumer      Ability = "consumer"
+	Groups        Ability = "consumer group"
+	Transactions  Ability = "transactions"
+	ReadCommitted Ability = "consumer with read_committed"
 )
 
 // trialRecords is the number of records with which a mode is tried.
@@ -28,23 +28,32 @@ const trialRecords = 12
 
 var errTrial = errors.New("the adapter does not work without faults")
 
+// traits are what the trial finds out about a client.
+type traits struct {
+	lacks []Ability
+	// unsafe is [Card.Unsafe].
+	unsafe []string
+	// closes is set if the consumer shuts down at the end of its input. It need not.
+	closes bool
+}
+
 // trial tries the modes of an adapter without faults.
 type trial struct {
 	*run // of the current mode
 	// limit is how long each step may take.
 	limit time.Duration
-	lacks []Ability
+	traits
 }
 
 // try tries the modes that the rows need, each on a fresh cluster. A mistake in the adapter is an errTrial.
-func try(ctx context.Context, o Options, chosen []row) (lacks []Ability, err error) {
+func try(ctx context.Context, o Options, chosen []row) (_ traits, err error) {
 	t := &trial{limit: cmp.Or(o.Timeout, starting)}
 	steps := []struct {
 		mode   string
 		needed func(row) bool
 		try    func() error
 	}{
-		{modeProduce, func(row) bool { return true }, t.tryProducer},
+		{modeProduce, func(w row) bool { return !w.writes }, t.tryProducer},
 		{modeConsume, func(w row) bool { return !w.deletes }, t.tryConsumer},
 		{modeTransact, func(w row) bool { return w.needs == Transactions }, t.tryTransactions},
 	}
@@ -53,28 +62,30 @@ func try(ctx context.Context, o Options, chosen []row) (lacks []Ability, err err
 			continue
 		}
 		o.Progress("Trying the adapter without faults: " + step.mode)
-		if t.run, err = newRun(ctx, o); err != nil {
-			return nil, err
+		if t.run, err = newRun(ctx, o, orders()); err != nil {
+			return traits{}, err
 		}
 		began := time.Now()
 		mistake := step.try()
 		switch err := t.end(); {
 		case err != nil, errors.Is(mistake, ErrCannotStart):
-			return nil, cmp.Or(err, mistake)
+			return traits{}, cmp.Or(err, mistake)
 		case mistake != nil:
-			return nil, fmt.Errorf("%w: with the arguments %q, %w%s", errTrial, step.mode+" BOOTSTRAP", mistake, indented(t.output()))
+			details := indented(t.output()) + listErrors(t.observer.observation().lastErrors)
+			return traits{}, fmt.Errorf("%w: with the arguments %q, %w%s", errTrial, step.mode+" BOOTSTRAP", mistake, details)
 		}
 		if step.mode == modeProduce { // Now it is known how fast the adapter starts.
 			t.limit = cmp.Or(o.Timeout, 15*time.Second+3*time.Since(began))
 		}
 	}
-	return t.lacks, nil
+	return t.traits, nil
 }
 
 func (t *trial) tryProducer() error {
 	if err := inOrder(func() error { return t.sendAll(modeProduce) }, t.checkSent); err != nil {
 		return err
 	}
+	t.unsafe = unsafeSettings(t.Audit())
 	// The rows also need outcomes while the input is still open.
 	if err := t.produce(modeProduce); err != nil {
 		return err
@@ -115,7 +126,7 @@ func (t *trial) checkSent() error {
 	case failed >= 0:
 		return fmt.Errorf("it reports %q for record %d: it must send to the topic %s of the brokers in its last argument", records[failed].outcome, failed, topic)
 	case ended && !exitedWell(t.producer):
-		return fmt.Errorf("it has exited with %d", t.producer.process.Wait())
+		return fmt.Errorf("it has %v", t.producer.exit())
 	case missing >= 0:
 		return fmt.Errorf("it has stored %d of %d records in the topic %s, and has not printed \"%d delivered\" for the input line \"%d %[4]d\" (%[6]s): "+
 			"send to that topic, print that when the record is acknowledged, and wait for all records before exiting",
@@ -124,6 +135,7 @@ func (t *trial) checkSent() error {
 		return fmt.Errorf("it has not exited %v after the end of its input: close the client then", t.limit)
 	}
 	v := verdict{records: records, stored: stored, audit: t.Audit()}
+	v.judgeReports()
 	if v.judgeLog(); len(v.words) > 0 {
 		return fmt.Errorf("its %d records have the result %q. %s", trialRecords, v.words[0], v.causes[0])
 	}
@@ -136,7 +148,7 @@ func exitedWell(a *Adapter) bool { return a.Ended() && a.process.Wait() == 0 }
 func (t *trial) describe(a *Adapter) string {
 	state := fmt.Sprintf("it still runs after the --timeout of %v", t.limit.Round(time.Second))
 	if a.Ended() {
-		state = fmt.Sprintf("it has exited with %d", a.process.Wait())
+		state = fmt.Sprintf("it has %v", a.exit())
 	}
 	if first := a.firstLine(); first != "" {
 		return fmt.Sprintf("%s, and its first line is %q", state, first)
@@ -164,23 +176,23 @@ func (t *trial) tryTransactions() error {
 }
 
 func (t *trial) tryConsumer() error {
-	var stored []cluster.Record
-	for value := range trialRecords {
-		stored = append(stored, cluster.Record{Value: []byte(strconv.Itoa(value))})
-		if _, err := t.Produce(topic, int32(value%partitions), stored[value]); err != nil {
-			return err
-		}
+	if err := t.writeEverywhere(trialRecords); err != nil {
+		return err
+	}
+	stored, err := t.Records(topic)
+	if err != nil {
+		return err
 	}
 	reads, err := t.Fault(faults.Fault{APIs: []string{"Fetch", "ListOffsets", "FindCoordinator"}, Effect: faults.Observe})
 	if err := cmp.Or(err, t.consume()); err != nil {
 		return err
 	}
 	consumer := t.consumers[0]
-	t.await(t.limit, func() bool { return t.unread(stored) == 0 || consumer.Ended() })
+	t.awaitConsumers(t.limit, stored)
 	unread, state := t.unread(stored), t.describe(consumer)
 	switch {
 	case unread == 0:
-		return t.checkGroup()
+		return t.checkConsumer()
 	case reads.Hits() > 0:
 		return fmt.Errorf("it has printed %d of the values 0 to %d (%s): read all partitions of %s from the earliest offset until the input ends, "+
 			"print each value alone on a line, and flush standard output", trialRecords-unread, trialRecords-1, state, topic)
@@ -190,6 +202,25 @@ func (t *trial) tryConsumer() error {
 		return fmt.Errorf("it has not tried to read (%s): if the client has no consumer, exit with 0 at once", state)
 	}
 	t.lacks = append(t.lacks, Consumer, Groups)
+	return nil
+}
+
+// checkConsumer looks at a consumer that has printed all values. The rows judge their order and their number.
+func (t *trial) checkConsumer() error {
+	observed := t.observer.observation()
+	if n := len(observed.fetches); n < trialRecords {
+		return fmt.Errorf("it has printed the values 0 to %d, but has fetched only %d of them: print what the client reads from %s", trialRecords-1, n, topic)
+	}
+	if !observed.readsCommitted {
+		t.lacks = append(t.lacks, ReadCommitted)
+	}
+	if err := t.checkGroup(); err != nil {
+		return err
+	}
+	// An adapter need not expect the end of its input, so an ordinary error there is no crash of its client.
+	t.closeConsumers()
+	e := t.consumers[0].exit()
+	t.closes = e.ended && (e.code == 0 || e.code > bySignal)
 	return nil
 }
 

@@ -9,8 +9,39 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
+
+// Problem is something that has gone wrong in a row.
+type Problem string
+
+// The problems of a producer, and those of a consumer. docs/CLIENTS.md describes them.
+const (
+	Lost            Problem = "lost"
+	Duplicated      Problem = "duplicated"
+	Reordered       Problem = "reordered"
+	Misplaced       Problem = "misplaced"
+	Refused         Problem = "refused"
+	Contradicted    Problem = "delivered and failed"
+	ProducerStuck   Problem = "producer stuck"
+	ProducerEnded   Problem = "producer ended"
+	ProducerCrashed Problem = "producer crashed"
+
+	Unread          Problem = "unread"
+	SkippedRecords  Problem = "skipped"
+	ReadOutOfOrder  Problem = "read out of order"
+	ReadAgain       Problem = "read again"
+	AbortedRead     Problem = "read though aborted"
+	Invented        Problem = "invented"
+	ConsumerEnded   Problem = "consumer ended"
+	ConsumerCrashed Problem = "consumer crashed"
+)
+
+func (p Problem) isCrash() bool { return p == ProducerCrashed || p == ConsumerCrashed }
+
+// examples is how many records a cause names.
+const examples = 3
 
 // verdict has the facts of a run, and collects what went wrong.
 type verdict struct {
@@ -21,14 +52,17 @@ type verdict struct {
 	repaired int
 	// excused is the number of records, from the first on, that the failover may have destroyed.
 	excused int
-	// stalled is set if the producer has not recovered in time, and ended if it has exited by itself.
-	stalled, ended bool
-	exitCode       int
-	records        []record // by value
-	stored         []cluster.Record
-	unread         int
-	audit          *audit.Report
+	// stalled is set if the client has not recovered in time.
+	stalled   bool
+	producer  exit
+	records   []record // that the producer was given, by value
+	consumers []consumption
+	stored    []cluster.Record
+	aborted   []string
+	audit     *audit.Report
+	observed  observation
 
+	problems      []Problem
 	words, causes []string
 }
 
@@ -59,108 +93,172 @@ func everyPartition(records []record, from int, is func(line) bool) bool {
 }
 
 func (v *verdict) result() Result {
-	v.judgeProducer()
-	v.judgeLog()
-	v.judgeConsumer()
-	result := Result{Outcome: OK, Verdict: "ok", Recovery: v.recovery()}
-	if len(v.words) > 0 {
-		result.Outcome = Failed
-		result.Verdict = strings.Join(v.words, ", ")
+	if !v.row.writes {
+		v.judgeProducer()
+		v.judgeLog()
 	}
-	result.Cause = strings.Join(slices.Compact(v.causes), " ")
+	v.judgeConsumers()
+	result := v.summary()
+	result.Produced, result.Recovery = !v.row.writes, v.recovery()
+	result.Consumed, result.ConsumerRecovery = len(v.consumers) > 0, v.consumerRecovery()
 	return result
 }
 
-func (v *verdict) add(words, cause string) {
-	v.words = append(v.words, words)
+// summary returns the result without times.
+func (v *verdict) summary() Result {
+	result := Result{Outcome: OK, Verdict: "ok", Problems: v.problems, Cause: strings.Join(v.causes, "\n")}
+	if len(v.problems) > 0 {
+		result.Outcome = Failed
+		result.Verdict = strings.Join(v.words, ", ")
+	}
+	return result
+}
+
+func (v *verdict) add(p Problem, cause string) {
+	v.problems = append(v.problems, p)
+	v.words = append(v.words, string(p))
 	v.causes = append(v.causes, cause)
 }
 
-// addCount adds a number of records, unless it is 0.
-func (v *verdict) addCount(n int, word, cause string) {
-	if n > 0 {
-		v.add(fmt.Sprintf("%d %s", n, word), cause)
+// addRecords adds a problem of some records, unless there are none. Its cause names the first ones.
+func (v *verdict) addRecords(records []string, p Problem, cause string) {
+	if len(records) == 0 {
+		return
 	}
+	named := strings.Join(records[:min(len(records), examples)], ", ")
+	if len(records) > examples {
+		named += fmt.Sprintf(" and %d more", len(records)-examples)
+	}
+	v.problems = append(v.problems, p)
+	v.words = append(v.words, fmt.Sprintf("%d %s", len(records), p))
+	v.causes = append(v.causes, fmt.Sprintf("%s%s: %s. %s", strings.ToUpper(string(p[:1])), p[1:], named, cause))
 }
 
-// cause returns the cause of the audit's first finding of some kinds, or otherwise.
+// cause returns the cause and the remedy of the audit's first finding of some kinds, or otherwise.
 func (v *verdict) cause(otherwise string, kinds ...audit.Kind) string {
-	if found := v.audit.Find(kinds...); len(found) > 0 {
-		return found[0].Cause + "."
+	found := v.audit.Find(kinds...)
+	if len(found) == 0 {
+		return otherwise
 	}
-	return otherwise
+	f := found[0]
+	cause := strings.ToUpper(f.Cause[:1]) + f.Cause[1:] + "."
+	// The remedy for abandoned records is for a client that admits its failure. This one has reported them as delivered.
+	if f.Remedy == "" || f.Kind == audit.Abandoned {
+		return cause
+	}
+	return cause + " Prevented by: " + f.Remedy + "."
 }
 
-// judgeProducer looks at what the producer has printed, and how it has ended.
-func (v *verdict) judgeProducer() {
-	all := len(v.records)
-	missing := count(v.records, all, line.missing)
-	switch {
-	case v.ended && v.row.deletes && count(v.records, all, line.reportsDeletion) > 0: // It may stop at this error.
-	case v.ended && (v.stalled || missing > 0):
-		v.add("producer ended", fmt.Sprintf("It exited with %d, and %d of %d records have no outcome.", v.exitCode, missing, all))
-	case v.stalled:
-		v.add("producer stuck", fmt.Sprintf("It has not delivered to every partition again within %v.", v.timeout))
-	case !v.ended:
-		v.add("producer stuck", fmt.Sprintf("It has not exited %v after its last delivery, and %d of %d records have no outcome.", v.timeout, missing, all))
+// unsafeSettings returns [Card.Unsafe].
+func unsafeSettings(report *audit.Report) (settings []string) {
+	for _, total := range report.Producers {
+		if total.Producer.Acks != broker.AcksAll {
+			settings = append(settings, fmt.Sprint("acks=", total.Producer.Acks))
+		}
+		if !total.Producer.Idempotent {
+			settings = append(settings, "no idempotence")
+		}
 	}
+	slices.Sort(settings)
+	return slices.Compact(settings)
+}
+
+// valuesThat returns the values of the records with such an outcome.
+func (v *verdict) valuesThat(is func(line) bool) (values []string) {
+	for value, r := range v.records {
+		if is(r.line) {
+			values = append(values, strconv.Itoa(value))
+		}
+	}
+	return values
+}
+
+// judgeProducer looks at how the producer has ended, and at what it has printed.
+func (v *verdict) judgeProducer() {
+	missing := v.valuesThat(line.missing)
+	pending := "All records have an outcome."
+	if len(missing) > 0 {
+		pending = fmt.Sprintf("%d of %d records have no outcome, first %s.", len(missing), len(v.records), missing[0])
+	}
+	// A producer may stop at the error that its topic is gone, with the exit code of an ordinary failure.
+	givesUp := v.row.deletes && v.producer.code <= 1 && len(v.valuesThat(line.reportsDeletion)) > 0
+	switch {
+	case v.producer.ended && givesUp:
+	case v.producer.crashed():
+		v.add(ProducerCrashed, fmt.Sprintf("The producer %v. %s", v.producer, pending))
+	case v.producer.ended && (v.stalled || len(missing) > 0):
+		v.add(ProducerEnded, "The producer exited with 0 before it had finished. "+pending)
+	case v.stalled:
+		v.add(ProducerStuck, fmt.Sprintf("The producer has not delivered to every partition again within %v. %s", v.timeout, pending))
+	case !v.producer.ended:
+		v.add(ProducerStuck, fmt.Sprintf("The producer has not exited %v after its last delivery. %s", v.timeout, pending))
+	}
+	v.judgeReports()
+}
+
+// judgeReports looks at the errors that the producer has reported.
+func (v *verdict) judgeReports() {
+	v.addRecords(v.valuesThat(func(l line) bool { return l.contradicted }), Contradicted, "The producer has reported both outcomes for each of them.")
 	first := slices.IndexFunc(v.records, record.failed)
 	if first < 0 {
 		return
 	}
-	failed := count(v.records, all, line.failed)
-	cause := fmt.Sprintf("The producer reported errors for %d of %d records, first %q.", failed, all, v.records[first].outcome)
+	failed := v.valuesThat(line.failed)
+	cause := fmt.Sprintf("The producer reported errors for %d of %d records, first %q.", len(failed), len(v.records), v.records[first].outcome)
 	if v.row.mayFail {
 		v.causes = append(v.causes, cause)
 	} else {
-		v.addCount(failed, "refused", cause)
+		v.addRecords(failed, Refused, cause)
 	}
+}
+
+// valueOf returns the value of a stored record, if the producer was given that value for that partition.
+func (v *verdict) valueOf(stored cluster.Record) (value int, valid bool) {
+	value, err := strconv.Atoi(string(stored.Value))
+	return value, err == nil && value >= 0 && value < len(v.records) && value%partitions == int(stored.Partition)
 }
 
 // judgeLog compares the log with what was sent. Values are unique and ascend, so it needs the audit only for causes.
 func (v *verdict) judgeLog() {
-	var lost, duplicated, reordered, misplaced int
+	var lost, duplicated, reordered, misplaced []string
 	var newest [partitions]int
 	copies := make([]int, len(v.records))
 	for _, stored := range v.stored {
-		value, err := strconv.Atoi(string(stored.Value))
-		if err != nil || value < 0 || value >= len(copies) || value%partitions != int(stored.Partition) {
-			misplaced++
+		value, valid := v.valueOf(stored)
+		if !valid {
+			misplaced = append(misplaced, locate(stored))
 			continue
 		}
 		copies[value]++
 		switch {
 		case copies[value] == 2:
-			duplicated++
+			duplicated = append(duplicated, locate(stored))
 		case copies[value] > 2, !v.records[value].delivered():
 		case value < newest[stored.Partition]:
-			reordered++
+			reordered = append(reordered, locate(stored))
 		default:
 			newest[stored.Partition] = value
 		}
 	}
 	for value, r := range v.records {
 		if r.delivered() && copies[value] == 0 && value >= v.excused {
-			lost++
+			lost = append(lost, fmt.Sprintf("%d (%s/%d)", value, topic, value%partitions))
 		}
 	}
-	v.addCount(misplaced, "misplaced", "The log has records with another value or partition than the input line PARTITION VALUE says.")
-	v.addCount(lost, "lost", "Reported as delivered. "+v.causeOfLoss())
-	v.addCount(duplicated, "duplicated", v.cause("The producer sent stored records again.", audit.Duplicated))
-	v.addCount(reordered, "reordered", v.cause("Records of a partition were not sent in the order of the input.", audit.Reordered))
+	v.addRecords(misplaced, Misplaced, "The log has records with another value or partition than the input line PARTITION VALUE says.")
+	v.addRecords(lost, Lost, "Reported as delivered. "+v.causeOfLoss())
+	v.addRecords(duplicated, Duplicated, v.cause("The producer sent stored records again.", audit.Duplicated))
+	v.addRecords(reordered, Reordered, v.cause("Records of a partition were not sent in the order of the input.", audit.Reordered))
+	if unsafe := unsafeSettings(v.audit); len(unsafe) > 0 && len(lost)+len(duplicated)+len(reordered) > 0 {
+		v.causes = append(v.causes, "The producer has unsafe settings: "+strings.Join(unsafe, ", ")+".")
+	}
 }
 
 func (v *verdict) causeOfLoss() string {
 	if v.excused > 0 { // The audit's first loss is that of the excused records.
 		return "They were sent after the cluster had lost its data, and are not stored."
 	}
-	return v.cause("They are not in their partition of "+topic+".", audit.Abandoned, audit.Lost)
-}
-
-func (v *verdict) judgeConsumer() {
-	skipped := int(v.audit.Count(audit.Skipped))
-	v.addCount(v.unread-skipped, "unread", fmt.Sprintf("The consumer has read only the other %d within %v.", len(v.stored)-v.unread, v.timeout))
-	v.addCount(skipped, "skipped", v.cause("", audit.Skipped))
+	return v.cause("They are not in their partition of "+topic+".", audit.ReadThenLost, audit.Lost, audit.Abandoned)
 }
 
 // recovery returns [Result.Recovery].

@@ -14,14 +14,14 @@ import (
 // sent after n seconds, and has its outcome a second later. The cluster is repaired before record 3.
 func facts(name, outcomes, stored string) *verdict {
 	chosen, _ := choose([]string{name})
-	v := &verdict{row: chosen[0], repaired: 3, ended: true, audit: &audit.Report{}}
+	v := &verdict{row: chosen[0], repaired: 3, producer: exit{ended: true}, audit: &audit.Report{}}
 	if v.row.deletes {
 		v.excused = v.repaired
 	}
 	words := map[rune]string{'d': "delivered", 't': "failed: timed out", 'u': "failed: UNKNOWN_TOPIC_ID"}
 	for i, letter := range outcomes {
 		sent := time.Unix(int64(i), 0)
-		v.records = append(v.records, record{line{words[letter], sent.Add(time.Second)}, sent})
+		v.records = append(v.records, record{line{outcome: words[letter], at: sent.Add(time.Second)}, sent})
 	}
 	for _, digit := range stored {
 		v.stored = append(v.stored, cluster.Record{Partition: (digit - '0') % partitions, Value: []byte{byte(digit)}})
@@ -32,6 +32,7 @@ func facts(name, outcomes, stored string) *verdict {
 func TestVerdicts(t *testing.T) {
 	t.Parallel()
 	excuse := func(n int) func(*verdict) { return func(v *verdict) { v.excused = n } }
+	exits := func(code int) func(*verdict) { return func(v *verdict) { v.producer.code = code } }
 	for _, test := range []struct {
 		row, outcomes, stored string
 		change                func(*verdict)
@@ -43,13 +44,16 @@ func TestVerdicts(t *testing.T) {
 		{"pause", "dddddd", "312045", nil, "1 reordered, 1.0 s"},
 		{"pause", "tddddd", "12345", nil, "1 refused, 4.0 s"},
 		{"pause", "-ddddd", "12345", nil, "producer ended, 4.0 s"},
-		{"pause", "dddddd", "012345", func(v *verdict) { v.unread = 2 }, "2 unread, 1.0 s"},
-		{"pause", "dddddd", "012345", func(v *verdict) { v.ended = false }, "producer stuck, 1.0 s"},
+		{"pause", "dddddd", "012345", exits(139), "producer crashed, 1.0 s"},
+		{"pause", "dddddd", "012345", func(v *verdict) { v.records[4].contradicted = true }, "1 delivered and failed, 1.0 s"},
+		{"pause", "dddddd", "012345", func(v *verdict) { v.producer.ended = false }, "producer stuck, 1.0 s"},
 		{"power-cut", "dddddd", "2345", excuse(2), "ok, 1.0 s"},
 		{"power-cut", "dddddd", "345", excuse(2), "1 lost, 1.0 s"}, // Record 2 was sent during the outage.
 		{"hung-leader", "tddddd", "123450", nil, "ok, 4.0 s"},
-		{"hung-leader", "tddtdd", "1245", func(v *verdict) { v.stalled, v.ended = true, false }, "producer stuck, not recovered"},
+		{"hung-leader", "tddtdd", "1245", func(v *verdict) { v.stalled, v.producer.ended = true, false }, "producer stuck, not recovered"},
 		{"recreated-topic", "ddduuu", "", nil, "ok, not recovered"},
+		{"recreated-topic", "ddduuu", "", exits(1), "ok, not recovered"},
+		{"recreated-topic", "ddduuu", "", exits(2), "producer crashed, not recovered"},
 		{"recreated-topic", "dddu--", "", func(v *verdict) { v.stalled = true }, "ok, not recovered"},
 		{"recreated-topic", "dddt--", "", func(v *verdict) { v.stalled = true }, "producer ended, not recovered"},
 		{"recreated-topic", "ddduud", "", nil, "1 lost, not recovered"},
@@ -72,6 +76,29 @@ func TestLaterLossIsNotBlamedOnThePowerCut(t *testing.T) {
 	v.audit.Findings = []audit.Finding{{Kind: audit.Lost, Count: 2, Cause: "The power failed"}}
 	if cause := v.result().Cause; !strings.Contains(cause, "sent after") {
 		t.Errorf("the cause is %q", cause)
+	}
+}
+
+func TestAdviceIsTheAudits(t *testing.T) {
+	t.Parallel()
+	v := facts("pause", "dddddd", "2")
+	v.audit.Findings = []audit.Finding{{Kind: audit.Lost, Cause: "the leader changed", Remedy: "acks=all"}}
+	v.audit.Producers = []audit.Total{{Producer: audit.Producer{Acks: 1}}}
+	const want = "Lost: 0 (orders/0), 1 (orders/1), 3 (orders/0) and 2 more. Reported as delivered. The leader changed. Prevented by: acks=all.\n" +
+		"The producer has unsafe settings: acks=1, no idempotence."
+	if cause := v.result().Cause; cause != want {
+		t.Errorf("the cause is %q", cause)
+	}
+}
+
+func TestBothOutcomes(t *testing.T) {
+	t.Parallel()
+	a := &Adapter{lines: map[string]line{}}
+	_, _ = a.Write([]byte("0 delivered\n0 failed: a\n1 failed: b\n1 delivered\n2 delivered\n2 delivered\n3 failed: c\n3 failed: d\n"))
+	for value, want := range map[string]bool{"0": true, "1": true, "2": false, "3": false} {
+		if l := a.lines[value]; l.contradicted != want || l.delivered() != (value != "3") {
+			t.Errorf("record %s has %+v", value, l)
+		}
 	}
 }
 
