@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/reportcard"
@@ -46,7 +47,7 @@ func TestReportCard(t *testing.T) {
 			if json.Unmarshal(out, &card) != nil || card.Undecided != "" {
 				t.Fatalf("there is no card: %v", err)
 			}
-			t.Log("\n" + card.String())
+			t.Logf("the card took %v:\n%v", card.Took.Round(time.Second), &card)
 			columns[i] = column{c, p.version, card}
 			for _, ability := range card.Lacks {
 				if ability != c.lacks {

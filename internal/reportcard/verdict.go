@@ -131,7 +131,12 @@ func (v *verdict) addRecords(records []string, p Problem, cause string) {
 	}
 	v.problems = append(v.problems, p)
 	v.words = append(v.words, fmt.Sprintf("%d %s", len(records), p))
-	v.causes = append(v.causes, fmt.Sprintf("%s%s: %s. %s", strings.ToUpper(string(p[:1])), p[1:], named, cause))
+	v.causes = append(v.causes, fmt.Sprintf("%s: %s. %s", capitalized(string(p)), named, cause))
+}
+
+func capitalized(text string) string {
+	first := min(1, len(text))
+	return strings.ToUpper(text[:first]) + text[first:]
 }
 
 // cause returns the cause and the remedy of the audit's first finding of some kinds, or otherwise.
@@ -141,7 +146,7 @@ func (v *verdict) cause(otherwise string, kinds ...audit.Kind) string {
 		return otherwise
 	}
 	f := found[0]
-	cause := strings.ToUpper(f.Cause[:1]) + f.Cause[1:] + "."
+	cause := capitalized(f.Cause) + "."
 	// The remedy for abandoned records is for a client that admits its failure. This one has reported them as delivered.
 	if f.Remedy == "" || f.Kind == audit.Abandoned {
 		return cause

@@ -10,15 +10,15 @@ import (
 // franz returns a client that retries. Without AlwaysRetryEOF, it would fail its records if a broker crashes before its first
 // response on a connection.
 func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
+	if impatient {
+		opts = append(opts, kgo.ProduceRequestTimeout(timeout/2), kgo.RequestTimeoutOverhead(timeout/2))
+	}
 	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(backoff), kgo.AlwaysRetryEOF(),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))...)
 }
 
 func franzProduce(addrs []string, records <-chan record) error {
 	opts := []kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner())}
-	if impatient {
-		opts = append(opts, kgo.ProduceRequestTimeout(timeout/2), kgo.RequestTimeoutOverhead(timeout/2))
-	}
 	if careless {
 		opts = append(opts, kgo.DisableIdempotentWrite(), kgo.RecordRetries(retries), kgo.MaxProduceRequestsInflightPerBroker(5),
 			kgo.RequiredAcks(map[int]kgo.Acks{-1: kgo.AllISRAcks(), 0: kgo.NoAck(), 1: kgo.LeaderAck()}[acks]))
