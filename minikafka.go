@@ -46,7 +46,7 @@ type Cluster struct {
 // the test; a method that fails after the test has ended only ends its goroutine.
 func Start(t TB, opts ...Option) *Cluster {
 	t.Helper()
-	o := options(append([]Option{func(o *Options) { o.CheckInvariants = true }}, opts...))
+	o := options(append([]Option{checkInvariants}, opts...))
 	log := &guarded{TB: t}
 	if o.Logger == nil {
 		o.Logger, o.Advice = testLogger(log, o.LogLevel), testLogger(log, slog.LevelInfo)
@@ -61,7 +61,7 @@ func Start(t TB, opts ...Option) *Cluster {
 // caller must close it. Tests share it with [Use]. Without the option [Logger], it explains on
 // standard error why it refuses a request, and logs nothing else.
 func New(opts ...Option) (UncheckedCluster, error) {
-	o := options(opts)
+	o := options(append([]Option{checkInvariants}, opts...))
 	if cmp.Or(o.Refusals, o.Advice, o.Logger) == nil {
 		o.Refusals = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("from", "minikafka")
 	}
@@ -71,6 +71,9 @@ func New(opts ...Option) (UncheckedCluster, error) {
 	}
 	return c, err
 }
+
+// checkInvariants is the default of Start and New. It comes first, so that an option can turn it off.
+func checkInvariants(o *Options) { o.CheckInvariants = true }
 
 // startCluster starts a cluster with the engine that the options or the environment name.
 func startCluster(o Options) (engine.Cluster, error) {

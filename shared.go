@@ -22,7 +22,7 @@ import (
 // and added or removed brokers stay as they are.
 //
 // Parallel tests need their own topics and groups. They must not break nodes or links, or lose records on purpose,
-// because that would hit the others too.
+// because that would hit the others too. A test may call t.Parallel before or after Use.
 func Use(t TB, shared UncheckedCluster, opts ...Option) *Cluster {
 	t.Helper()
 	if _, ours := shared.(interface{ Backstage() *backstage.Stage }); !ours {
@@ -33,10 +33,14 @@ func Use(t TB, shared UncheckedCluster, opts ...Option) *Cluster {
 		check(t, fmt.Errorf("%w: Use takes only RequireNoLoss: pass other options to New, or call CreateTopic", ErrOption))
 	}
 	stage := backstage.Of(shared)
-	test := stage.BeginTest()
+	test := stage.BeginTest(nameOf(t))
 	broken := &damage{}
 	t.Cleanup(func() {
-		defer test.End()
+		if runsAlone(t) {
+			defer test.EndAlone()
+		} else {
+			defer test.End()
+		}
 		unrepaired := broken.repair(shared)
 		unchecked := uncheckedOf(t, test)
 		r := test.Report()
@@ -51,6 +55,25 @@ func Use(t TB, shared UncheckedCluster, opts ...Option) *Cluster {
 		conclude(t, test, r, unchecked, err, o.RequireNoLoss || stage.RequireNoLoss)
 	})
 	return (&Cluster{cluster: shared, test: test, damage: broken}).For(t)
+}
+
+func nameOf(t TB) string {
+	if named, ok := t.(interface{ Name() string }); ok {
+		return named.Name()
+	}
+	return ""
+}
+
+// runsAlone reports whether neither a test nor one of its parents has called t.Parallel. Package testing only shows that
+// in Setenv, which panics in parallel tests. Call it in a cleanup, because the test cannot call t.Parallel afterwards.
+func runsAlone(t TB) (alone bool) {
+	test, ok := t.(interface{ Setenv(key, value string) })
+	if !ok {
+		return false
+	}
+	defer func() { alone = recover() == nil }()
+	test.Setenv("MINIKAFKA_TEST_ENDS", "1")
+	return true
 }
 
 // damage is what a test has broken in a shared cluster. It is nil if the cluster ends with the test.

@@ -73,6 +73,7 @@ func New(engine Engine, requests []kmsg.Key, patience time.Duration, ended <-cha
 		logger:   logger,
 	}
 	s.tests.named = map[string]*Test{"": {stage: s}}
+	s.tests.open = map[*Test]bool{}
 	s.Faults = faults.NewSet(requests, s.Changed.Signal)
 	s.Faults.Note = func(broker int32, text string) { s.Note("fault", broker, "%s", text) }
 	return s

@@ -4,78 +4,66 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/origin"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// seen counts the records of findings. It cannot hold whole findings, because a finding grows when the same cause hits
-// further records.
-type seen map[sighting]int64
-
-// sighting is one record of a finding, or without a record the whole finding, or the total of such findings.
-type sighting struct {
-	kind         audit.Kind
-	topic, group string
-	partition    int32
-	record       audit.Record
-	beganNs      int64 // only for a whole finding
-	isTotal      bool
+// seen is what tests have seen of the audit. It cannot hold whole findings, because a finding grows when the same cause hits
+// further records. It is never changed.
+type seen struct {
+	// counts decide how many records of a finding are left.
+	counts origin.Counts
+	// names only help to choose the records that such a finding still names.
+	names map[name]int64
 }
 
-func recordOf(f *audit.Finding, r audit.Record) sighting {
-	return sighting{kind: f.Kind, topic: f.Topic, group: f.Group, partition: f.Partition, record: r}
+type name struct {
+	topic string
+	audit.Record
 }
-
-func wholeOf(f *audit.Finding) sighting {
-	s := recordOf(f, audit.Record{})
-	s.beganNs = f.Time.UnixNano()
-	return s
-}
-
-// totalOf stands for all findings of the same kind and place.
-func totalOf(f *audit.Finding) sighting {
-	s := recordOf(f, audit.Record{})
-	s.isTotal = true
-	return s
-}
-
-// size counts a broken promise that is about no records as one.
-func size(f *audit.Finding) int64 { return max(f.Count, 1) }
 
 func seenIn(r *audit.Report) seen {
-	s := seen{}
+	s := seen{counts: r.Origins, names: map[name]int64{}}
 	for _, f := range r.Findings {
-		// These kinds describe the present. If a later test meets them again, they are its own.
-		if f.Kind == audit.Missing || f.Kind == audit.Extra || f.Kind == audit.Unavailable {
-			continue
-		}
-		s[totalOf(&f)] += size(&f)
-		s[wholeOf(&f)] += size(&f)
 		for _, record := range f.All {
-			s[recordOf(&f, record)]++
+			s.names[name{f.Topic, record}]++
 		}
 	}
 	return s
+}
+
+// failingIn is seenIn for the findings that fail [Test.NoLoss].
+func failingIn(r *audit.Report) seen {
+	only := audit.Report{Findings: r.Find(failing...)}
+	for _, f := range only.Findings {
+		only.Origins = only.Origins.Add(f.Origins)
+	}
+	return seenIn(&only)
 }
 
 // with returns the union of both.
 func (s seen) with(other seen) seen {
-	if len(other) == 0 {
-		return s
+	return seen{counts: union(s.counts, other.counts), names: union(s.names, other.names)}
+}
+
+func union[K comparable](a, b map[K]int64) map[K]int64 {
+	if len(b) == 0 {
+		return a
 	}
-	union := maps.Clone(other)
-	for what, n := range s {
-		union[what] = max(union[what], n)
+	both := maps.Clone(b)
+	for key, n := range a {
+		both[key] = max(both[key], n)
 	}
-	return union
+	return both
 }
 
 // removeFrom returns a copy of a report without the records that were seen.
 func (s seen) removeFrom(r *audit.Report) *audit.Report {
 	rest := *r
-	if len(s) == 0 {
+	if len(s.counts) == 0 {
 		return &rest
 	}
-	left := maps.Clone(s)
+	left := seen{counts: maps.Clone(s.counts), names: maps.Clone(s.names)}
 	rest.Findings = []audit.Finding{}
 	for _, f := range r.Findings {
 		if left.takeFrom(&f) {
@@ -89,37 +77,48 @@ func (s seen) removeFrom(r *audit.Report) *audit.Report {
 	return &rest
 }
 
-// takeFrom removes the records that both have from both, and reports whether any of the finding is left. Records whose
-// contents the audit does not know are compared by their number. The total keeps one seen record from excusing two:
-// one by its contents, and another by that number.
+// takeFrom removes the records that both have from both, and reports whether any of the finding is left.
 func (s seen) takeFrom(f *audit.Finding) bool {
-	var unseen []audit.Record
-	for _, record := range f.All {
-		if s.take(recordOf(f, record), 1) == 0 || s.take(totalOf(f), 1) == 0 {
-			unseen = append(unseen, record)
-		}
+	var all, taken int64
+	for key, n := range f.Origins {
+		known := min(n, s.counts[key])
+		s.counts[key] -= known
+		all += n
+		taken += known
 	}
-	taken := int64(len(f.All) - len(unseen))
-	s.take(wholeOf(f), taken)
-	unnamed := s.take(wholeOf(f), size(f)-int64(len(f.All)))
-	taken += s.take(totalOf(f), unnamed)
 	if taken == 0 {
 		return true
 	}
-	f.Count -= taken
-	f.All = unseen
-	f.Records = unseen[:min(len(unseen), len(f.Records))]
-	if f.Count > 0 && f.Count == int64(len(unseen)) {
-		f.First = unseen[0].Offset
+	if f.Count == 0 { // Some broken promises are about no records.
+		return taken < all
 	}
-	return f.Count > 0
+	f.Count -= taken
+	if f.Count <= 0 {
+		return false
+	}
+	s.removeNames(f, taken)
+	return true
 }
 
-// take lowers a count by up to n, and returns by how much.
-func (s seen) take(what sighting, n int64) int64 {
-	n = max(min(n, s[what]), 0)
-	s[what] -= n
-	return n
+// removeNames lets a finding name only records that are left after some were taken.
+func (s seen) removeNames(f *audit.Finding, taken int64) {
+	var unseen []audit.Record
+	for _, record := range f.All {
+		if key := (name{f.Topic, record}); taken > 0 && s.names[key] > 0 {
+			s.names[key]--
+			taken--
+		} else {
+			unseen = append(unseen, record)
+		}
+	}
+	if int64(len(unseen)) > f.Count {
+		unseen = nil // Some were seen without their names, and nobody knows which.
+	}
+	f.All = unseen
+	f.Records = unseen[:min(len(unseen), len(f.Records))]
+	if f.Count == int64(len(unseen)) {
+		f.First = unseen[0].Offset
+	}
 }
 
 // countsOf returns the value of [audit.Total.Findings].

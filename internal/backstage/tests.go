@@ -3,6 +3,7 @@ package backstage
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
@@ -16,21 +17,18 @@ import (
 // has what the suite does outside its tests.
 type Test struct {
 	stage *Stage
+	// name and began are only set by [Stage.BeginTest].
+	name  string
+	began time.Time
 
 	// The mutex of the stage's tests guards the following.
-	past       past
-	expected   []audit.Expectation // those of the owner are in the ledger instead, and count for every report
-	seen       seen
-	sent       map[string]*sent.Calls // by topic
-	idsVisible bool
+	past        past
+	expected    []audit.Expectation // those of the owner are in the ledger instead, and count for every report
+	seen        seen
+	seenFailing seen                   // only the findings that fail NoLoss
+	sent        map[string]*sent.Calls // by topic
+	idsVisible  bool
 	pending
-}
-
-// past is what earlier tests have left behind. It is never changed.
-type past struct {
-	// skip lets an expectation ignore their records. It is nil if there were no such tests.
-	skip func(audit.Expectation) audit.Expectation
-	seen seen
 }
 
 // pending is what [Test.Unchecked] has yet to look at.
@@ -46,7 +44,8 @@ type pending struct {
 type tests struct {
 	mu    sync.Mutex // guards the following, and the fields of each Test
 	named map[string]*Test
-	past  past // at the latest end of a test
+	open  map[*Test]bool // those that have begun and not ended, without the owner
+	past  past           // at the latest end of a test
 }
 
 // Owner returns the test or the suite that has started the cluster.
@@ -60,33 +59,10 @@ func (s *Stage) Test(name string) *Test {
 	if s.tests.named[name] == nil {
 		s.tests.named[name] = &Test{stage: s, past: s.tests.past}
 	}
-	return s.tests.named[name]
-}
-
-// BeginTest returns a test that begins now.
-func (s *Stage) BeginTest() *Test {
-	skip := s.Ledger.FromNow(s.Peek)
-	s.tests.mu.Lock()
-	defer s.tests.mu.Unlock()
-	return &Test{stage: s, past: past{skip: skip, seen: s.tests.past.seen}}
-}
-
-// End forgets what the test has set up. Tests that begin later ignore its records, and the findings that it has seen.
-func (t *Test) End() {
-	s := t.stage
-	owner := s.Owner()
-	if t == owner {
-		s.Ledger.ForgetExpectations()
+	if name != "" {
+		s.tests.open[s.tests.named[name]] = true
 	}
-	t.endSent()
-	skip := s.Ledger.FromNow(s.Peek)
-	defer t.lock()()
-	s.tests.past = past{skip: skip, seen: s.tests.past.seen.with(t.seen)}
-	owner.past.seen = s.tests.past.seen // It outlives the others.
-	t.past = s.tests.past
-	t.expected = nil
-	t.seen = nil
-	t.pending = pending{}
+	return s.tests.named[name]
 }
 
 func (t *Test) lock() (unlock func()) {
@@ -145,10 +121,10 @@ func (t *Test) Report(expected ...audit.Expectation) *audit.Report {
 	return t.stage.PeekAudit(append(own, expected...)...)
 }
 
-// Own returns a report without the findings that earlier tests have seen.
+// Own returns a report without the findings that earlier tests have seen, and without their events.
 func (t *Test) Own(r *audit.Report) *audit.Report {
 	defer t.lock()()
-	return t.past.seen.removeFrom(r)
+	return t.past.removeFrom(r)
 }
 
 // Show is like [Test.Own], but records that the test sees the findings. The report says if some are left out.
@@ -159,5 +135,6 @@ func (t *Test) Show(r *audit.Report) *audit.Report {
 	}
 	defer t.lock()()
 	t.seen = t.seen.with(seenIn(r))
+	t.seenFailing = t.seenFailing.with(failingIn(r))
 	return own
 }

@@ -107,6 +107,9 @@ func (t *Test) WillRepeat() bool {
 // JudgeLosses is the verdict of RequireNoLoss, in every language, on a report of [Test.Report].
 func (t *Test) JudgeLosses(r *audit.Report) Unchecked { return t.judge(r, t.Own(r)) }
 
+// failing are the kinds of findings that fail RequireNoLoss.
+var failing = []audit.Kind{audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.AbortedRead, audit.Missing, audit.Extra}
+
 // judge gives the verdict on those findings of a report that the test has to answer for.
 func (t *Test) judge(r, own *audit.Report) Unchecked {
 	u := Unchecked{Warnings: []string{}}
@@ -115,7 +118,7 @@ func (t *Test) judge(r, own *audit.Report) Unchecked {
 		advice = gaveUp + "\n"
 	}
 	switch {
-	case len(own.Find(audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.AbortedRead, audit.Missing, audit.Extra)) > 0:
+	case len(own.Find(failing...)) > 0:
 		u.Unmet = t.story(r)
 	case len(own.Limits)+len(own.Find(audit.Unavailable)) > 0:
 		u.Doubts = advice + t.story(r)
@@ -139,8 +142,14 @@ func (t *Test) repeatNoLoss() Unchecked {
 	r := t.Report()
 	unlock := t.lock()
 	known := t.past.seen.with(t.seen)
+	knownFailing := t.past.seen.with(t.seenFailing)
 	unlock()
-	u := t.judge(r, known.removeFrom(r))
+	// A record that the first check has shown as waiting for its retry may be duplicated by now.
+	unseen := knownFailing.removeFrom(r)
+	if len(unseen.Find(failing...)) == 0 {
+		unseen = known.removeFrom(r)
+	}
+	u := t.judge(r, unseen)
 	if u.Unmet != "" {
 		u.Unmet = "minikafka: the test checked for losses before its accident was over, and the same check fails now:\n" + u.Unmet
 	}

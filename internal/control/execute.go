@@ -69,6 +69,7 @@ func (e *Executor) execute(req Request) (string, any, error) {
 			}
 		}
 	}
+	e.stage.Test(req.Test) // It runs from its first request on.
 	req.Args = e.respell(v.args(), req.Args)
 	text, value, err := v.do(e, req)
 	if err != nil {

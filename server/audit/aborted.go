@@ -28,7 +28,7 @@ func (e *evidence) aborted() {
 		e.reportAborted(o)
 	}
 	for _, a := range e.attempts {
-		if a.commit != nil && (a.unwatched || a.unjudged) {
+		if a.commit != nil && (a.replacementsUnknown || a.unjudged) {
 			e.omitAborted()
 		}
 	}
@@ -39,20 +39,26 @@ func (e *evidence) omitAborted() {
 }
 
 // owesRecords reports whether the attempt is in a failed transaction, and the journal has all that may replace its records.
-func (a *resolvedAttempt) owesRecords() bool { return a.commit != nil && !a.unwatched && !a.unjudged }
+func (a *resolvedAttempt) owesRecords() bool {
+	return a.commit != nil && !a.replacementsUnknown && !a.unjudged
+}
 
 // failedPayloads returns the payloads of failed transactions, with all their occurrences.
 func (e *evidence) failedPayloads() (all []*payload) {
-	byHash := map[uint64]*payload{}
+	type key struct {
+		hash  uint64
+		round int32
+	}
+	byHash := map[key]*payload{}
 	for _, a := range e.attempts {
 		if !a.owesRecords() {
 			continue
 		}
 		a.decode(e.seed)
 		for o := range a.occurrences {
-			if byHash[o.hash] == nil {
-				byHash[o.hash] = &payload{}
-				all = append(all, byHash[o.hash])
+			if k := (key{o.hash, o.round}); byHash[k] == nil {
+				byHash[k] = &payload{}
+				all = append(all, byHash[k])
 			}
 		}
 	}
@@ -62,7 +68,7 @@ func (e *evidence) failedPayloads() (all []*payload) {
 	for _, a := range e.attempts {
 		a.decode(e.seed)
 		for o := range a.occurrences {
-			if p := byHash[o.hash]; p != nil && !o.known(isReplaced) {
+			if p := byHash[key{o.hash, o.round}]; p != nil && !o.known(isReplaced) {
 				p.occurrences = append(p.occurrences, o)
 			}
 		}
@@ -70,8 +76,8 @@ func (e *evidence) failedPayloads() (all []*payload) {
 	return all
 }
 
-// settleAborted keeps the records of failed transactions and their replacements, until they can all go together.
-func (e *evidence) settleAborted() {
+// keepAborted keeps the records of failed transactions and their replacements, until they can all go together.
+func (e *evidence) keepAborted() {
 	failed := map[*transaction]bool{}
 	for _, a := range e.attempts {
 		a.release(forTransaction)
@@ -96,16 +102,16 @@ func (e *evidence) settleAborted() {
 	e.setTexts(wanted)
 }
 
-// noteUnwatchedTransactions marks the attempts of transactions that may still fail, if they or later records of
+// noteOpenTransactions marks the attempts of transactions that may still fail, if they or later records of
 // their topic are about to be forgotten.
-func (l *Ledger) noteUnwatchedTransactions() {
+func (l *Ledger) noteOpenTransactions() {
 	leaving := map[log.TopicID]bool{}
 	for a := range l.journal.all() {
-		if a.leaving {
+		if a.state == settling {
 			leaving[a.partition.id.Topic] = true
 		}
 		if a.txn.uncommitted() && (!a.txn.failed() || a.unjudged) && leaving[a.partition.id.Topic] {
-			a.unwatched = true
+			a.replacementsUnknown = true
 			a.txn.forgotten = true
 		}
 	}
@@ -178,5 +184,5 @@ func (e *evidence) reportAborted(o occurrence) {
 		Cause: "the producer asked to commit a transaction that was aborted because " + o.commit.why + ", and did not send the records again",
 	}
 	f.setRemedy(o.commit.remedy)
-	e.report.add(f, o.commit.event)
+	e.report.add(f.fromAttempt(o.attempt), o.commit.event)
 }

@@ -48,6 +48,12 @@ type partitionLedger struct {
 	// forgotAt is the time of the latest attempt that was settled, forgotReads the end of what forgotten readers have read.
 	forgotAt    time.Time
 	forgotReads int64
+	// transactional are the batches of its transactions, the oldest first. forgotTransactions is set if some had no room.
+	transactional      []transactionalBatch
+	forgotTransactions bool
+	// breaches are the findings of the latest comparison with its log.
+	breaches []breach
+	usedAt   time.Time // when its latest attempt ended
 	// shared is set if the log may have records that the ledger has not seen.
 	shared bool
 }
@@ -78,7 +84,7 @@ func (l *Ledger) powerCut(id log.PartitionID) time.Time {
 func (l *Ledger) explain(p *partitionLedger, s *Leadership) cause {
 	was := p.leader.Broker
 	// Kafka also calls it unclean if the only replica returns after a power cut.
-	c := cause{at: time.Now(), unclean: s.Unclean && was != s.Broker, outside: l.Outside, powerCut: l.powerCut(p.id)}
+	c := cause{at: l.now, unclean: s.Unclean && was != s.Broker, outside: l.Outside, powerCut: l.powerCut(p.id)}
 	lostPower := !c.powerCut.IsZero() && !c.powerCut.Before(p.cause.at)
 	old := l.nodes[was]
 	if old.Time.Before(p.cause.at) {
@@ -163,12 +169,15 @@ func (p *partitionLedger) hasAcknowledged(a *attempt) bool {
 
 // changeLeader notes the next leader. What was lost stays so when the log start passes it, and returns only with a leader
 // that has it. Groups can go back, and read the records that get the lost offsets next.
-func (p *partitionLedger) changeLeader(next Leadership) {
+func (p *partitionLedger) changeLeader(l *Ledger, next Leadership) {
 	h := &next.Log
 	for epoch, old := range p.epochEnds {
 		now := h.epochEnd(epoch)
 		// A higher end counts only if the log really has the epoch, and not because its start has moved.
 		inLog := now > h.Start && epoch >= h.Epochs[0].Epoch
+		if now > old && inLog && !p.forgotAt.IsZero() {
+			l.settled.omitRetries(p.topic) // The records that return may be the first copies of later ones.
+		}
 		if now < old || inLog {
 			p.epochEnds[epoch] = now
 		}
@@ -253,7 +262,7 @@ func (l *Ledger) retract(a *attempt, batch []byte) {
 	p := a.partition
 	a.errorCode = noResponse
 	l.recordFailure(a)
-	if a.settled {
+	if !a.hasBatch() {
 		l.journal.reopen(a, batch)
 	}
 	if a.unjudged {

@@ -29,20 +29,17 @@ type Settings struct {
 
 // Configure records the settings of a partition.
 func (l *Ledger) Configure(topic string, id log.PartitionID, s Settings) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	p := l.partition(topic, id)
-	p.settings = s
-	if p.producerExpiration == 0 || s.ProducerExpiration < p.producerExpiration {
-		p.producerExpiration = s.ProducerExpiration
-	}
-	if s.Compacts && (!p.compacted || s.DeleteRetention < p.deleteRetention) {
-		p.compacted = true
-		p.deleteRetention = s.DeleteRetention
-	}
+	l.update(func(l *Ledger) {
+		p := l.partition(topic, id)
+		p.settings = s
+		if p.producerExpiration == 0 || s.ProducerExpiration < p.producerExpiration {
+			p.producerExpiration = s.ProducerExpiration
+		}
+		if s.Compacts && (!p.compacted || s.DeleteRetention < p.deleteRetention) {
+			p.compacted = true
+			p.deleteRetention = s.DeleteRetention
+		}
+	})
 }
 
 // list joins the parts that are not empty.

@@ -17,12 +17,15 @@ type attempt struct {
 	numbering *numbering // nil without idempotence
 	conn      *connection
 	txn       *transaction // nil without one
-	batch     log.Batch    // without Raw if it is settled
+	batch     log.Batch    // without Raw once it is settled
+	state     state
 
 	arrivedAt   time.Time
 	respondedAt time.Time // also set if the request ended without a response
 	// order numbers the attempts by respondedAt, from 1. It is 0 for a batch that is only known from the log.
 	order int64
+	// round is that of the ledger when it ended. Only attempts of one round can be resends of each other.
+	round int32
 
 	// epoch and first are the leader epoch and the offset at which the batch was stored. first is -1
 	// if it was not stored, or if offsetUnknown is set.
@@ -68,18 +71,37 @@ type attempt struct {
 	// mayBeResend is set if the attempt may itself be the resend of an earlier one.
 	mayBeResend bool
 
-	// forgotten are the batches that may have the same records, and had left the journal when it arrived.
-	forgotten []horizon
-	// late is set if its records are older than an attempt that was settled before it arrived.
-	late bool
+	// horizons describe the batches that may have the same records, and were forgotten when it arrived.
+	horizons []horizon
+	// olderThanSettled is set if its records are older than an attempt that was settled before it arrived.
+	olderThanSettled bool
 	// doubtful is set if its records may have other attempts that are forgotten.
 	doubtful bool
 	// unjudged is set if its stream was full when it arrived.
 	unjudged bool
 
 	decoded
-	settlement
+	conclusions
 }
+
+// state is how much the journal has of an attempt. The package comment has the transitions.
+type state uint8
+
+const (
+	// recent: its whole batch.
+	recent state = iota
+	// settling: its whole batch, until the settlement under way has chosen the records that stay.
+	settling
+	// watched: the hashes of its records, because its client may still resend them.
+	watched
+	// kept: the hashes of those records that have [reasons].
+	kept
+	// forgotten: nothing. Only its [Exchange] may still refer to it.
+	forgotten
+)
+
+// hasBatch reports whether the attempt has yet to be settled.
+func (a *attempt) hasBatch() bool { return a.state == recent || a.state == settling }
 
 // decoded is what [attempt.decode] finds out.
 type decoded struct {
@@ -91,23 +113,15 @@ type decoded struct {
 	unsorted    bool // the timestamps of its records go back
 }
 
-// settlement is the state of an attempt in the journal, and what it remembers of attempts that have left.
-type settlement struct {
-	// settled is set if its batch has been dropped, and leaving while that is prepared.
-	settled, leaving bool
-	// detached is set if its batch no longer shares the memory of its request.
-	detached bool
-	// watched is set if all its records stay for now, because they may be resent. If it is sampled, only the first one does.
-	watched, sampled bool
+// conclusions are drawn from other attempts. They stay true when those are forgotten.
+type conclusions struct {
 	// retried is set if it has failed, and the same batch of its idempotent producer was acknowledged.
 	retried bool
 	// falseDuplicate is set if the broker took it for an earlier batch that has other records.
 	// sharedID is set if that batch came from another client id.
 	falseDuplicate, sharedID bool
-	// overtaken is set if it has a reordered record.
-	overtaken bool
-	// unwatched is set if later records were forgotten while its transaction was open. They may have replaced it.
-	unwatched bool
+	// replacementsUnknown is set if later records were forgotten while its transaction was open. They may have replaced it.
+	replacementsUnknown bool
 	// peer is another connection of its producer, or nil.
 	peer *connection
 }
@@ -117,7 +131,7 @@ func (a *attempt) last() int64  { return a.first + a.count() - 1 }
 
 // recentSize, watchedSize and keptSize are what the attempt uses of the [bounds].
 func (a *attempt) recentSize() int {
-	if a.settled {
+	if !a.hasBatch() {
 		return 0
 	}
 	const mostRecords = 1 << 20 // The header of a refused batch can claim any number.
@@ -125,26 +139,26 @@ func (a *attempt) recentSize() int {
 }
 
 func (a *attempt) watchedSize() int {
-	if !a.watched {
+	if a.state != watched {
 		return 0
 	}
 	return attemptBytes + recordBytes*len(a.hashed)
 }
 
-func (a *attempt) keptSize() (kept, texts int) {
+func (a *attempt) keptSize() (hashes, texts int) {
 	for i := range a.hashed {
 		r := &a.hashed[i]
-		if a.settled && r.reasons != 0 {
-			kept += recordBytes
+		if !a.hasBatch() && r.reasons != 0 {
+			hashes += recordBytes
 		}
 		if r.text != nil {
 			texts += r.text.size()
 		}
 	}
-	if kept > 0 || (a.settled && !a.watched) {
-		kept += attemptBytes
+	if hashes > 0 || a.state == kept {
+		hashes += attemptBytes
 	}
-	return kept, texts
+	return hashes, texts
 }
 
 // find returns the decoded record with an index, or nil if it is forgotten.

@@ -19,7 +19,7 @@ func (l *Ledger) Interference() *interference.Record {
 	if l == nil {
 		return nil
 	}
-	return &l.interference
+	return l.interference
 }
 
 // breach is a rule of Kafka that does not hold.
@@ -28,6 +28,8 @@ type breach struct {
 	// which is for breaches that leave consumers with the right records.
 	Finding
 	id log.PartitionID
+	// check is set if a [comparison] has found it.
+	check check
 	// transactionalID is set if the rule relies on how a transaction has ended.
 	transactionalID string
 	// since is set if the rule depends on nothing that happened before that time.
@@ -45,30 +47,27 @@ func newBreach(topic string, id log.PartitionID, first, last int64, what string)
 	}}
 }
 
-// breach returns a breach that concerns a remembered batch.
-func (b *remembered) breach(what string) breach {
-	out := newBreach(b.partition.topic, b.partition.id, b.first, b.last(), what)
-	out.Producer = b.producer
-	if b.txn != nil {
-		out.transactionalID = b.txn.owner.name
+// finding returns the finding with its origins.
+func (b *breach) finding() Finding {
+	if b.Origins != nil {
+		return b.Finding
 	}
-	// A transaction can inherit the damage of an earlier one, and a duplicate stands for an earlier batch.
-	if !b.batch.Transactional() && !b.duplicate {
-		out.since = b.arrivedAt
-	}
-	return out
+	return b.from("breach", b.First)
 }
 
-// loss returns a breach in which consumers do not get the records of a remembered batch.
-func (b *remembered) loss(what string) breach { return b.finding(Lost, what) }
+func (a *resolvedAttempt) check(r rule) check { return check{r, position{a.epoch, a.first}} }
 
-// finding returns a breach that names the records of a remembered batch.
-func (b *remembered) finding(kind Kind, what string) breach {
-	out := b.breach(what)
-	out.Kind = kind
-	records, _ := log.Records(b.batch, maxDecodedBytes) // A batch that is too large is only counted.
-	for i := range records {
-		out.All = append(out.All, reportRecord(&records[i], b.first+int64(i)))
+// breach returns a breach that concerns the batch of an attempt.
+func (a *resolvedAttempt) breach(r rule, what string) breach {
+	out := newBreach(a.partition.topic, a.partition.id, a.first, a.last(), what)
+	out.check = a.check(r)
+	out.Producer = a.producer
+	if a.txn != nil {
+		out.transactionalID = a.txn.owner.name
+	}
+	// A transaction can inherit the damage of an earlier one, and a duplicate stands for an earlier batch.
+	if !a.batch.Transactional() && !a.duplicate {
+		out.since = a.arrivedAt
 	}
 	return out
 }
@@ -110,6 +109,7 @@ func (l *Ledger) blame(logs Logs, d *draft) {
 	}
 	reported := d.lostRecords()
 	for _, b := range d.breaches {
+		b.All = slices.Clone(b.All) // The ledger may have kept the breach.
 		own, coordinator := b.subjects(logs)
 		direct := l.interference.Kinds(b.since, own...)
 		indirect := l.interference.Kinds(b.since, coordinator...)
@@ -122,13 +122,13 @@ func (l *Ledger) blame(logs Logs, d *draft) {
 		case len(causes) == 0 && b.inferred:
 		case len(causes) == 0:
 			b.Kind = BrokenPromise
-			d.add(b.Finding, b.blamed...)
+			d.add(b.finding(), b.blamed...)
 		case b.Kind == "":
 			d.note(fmt.Sprintf("In %s, %s%s. This is not a bug of the cluster.", partition(b.Topic, b.Partition), b.Cause, after))
 		case reported.addNew(&b.Finding):
 			b.Cause += after
 			b.setRemedy(l.againstInterference(&b, slices.Concat(direct, indirect)))
-			d.add(b.Finding, b.blamed...)
+			d.add(b.finding(), b.blamed...)
 		}
 	}
 }

@@ -71,10 +71,9 @@ func TestEarlierInterferenceExcusesOnlyTransactionsAndDuplicates(t *testing.T) {
 	} {
 		l := NewLedger()
 		l.Interference().Add(interference.UncleanElection, interference.Cluster())
-		tc.partition = &partitionLedger{}
 		tc.arrivedAt = l.Interference().Latest(interference.UncleanElection, interference.Cluster()).Add(tc.after)
-		b := remember(&tc.attempt)
-		l.breaches = []breach{b.breach("it is wrong")}
+		a := resolvedAttempt{attempt: &tc.attempt, partition: &partitionEvidence{}}
+		l.breaches = []breach{a.breach(sameRecords, "it is wrong")}
 		if r := l.Report(coordinatedLogs{}); len(r.Find(BrokenPromise)) != tc.broken {
 			t.Errorf("%s: want %d broken promises, got:\n%v", name, tc.broken, r)
 		}

@@ -1,7 +1,7 @@
 package audit
 
-// bounds limit what a ledger remembers. They are a value, so that TestTinyBounds can reach each of them in a short
-// history. docs/reference/AUDIT.md says what happens beyond them.
+// bounds limit what a ledger remembers. They are a value, so that tests can reach each of them in a short
+// history (twin.go). docs/reference/AUDIT.md says what happens beyond them.
 type bounds struct {
 	// recentBytes are for whole batches. When they are used up, half of them are settled.
 	recentBytes int
@@ -15,13 +15,15 @@ type bounds struct {
 	ranges int
 	// producers is how many client ids, transactional ids and producer epochs are remembered while they are not in use.
 	producers int
+	// transactional is how many batches of transactions can be compared with their markers.
+	transactional int
 	// deleted is how many partitions of deleted topics stay. Of older ones, only the findings remain.
 	deleted int
 }
 
 var defaultBounds = bounds{
 	recentBytes: 32 << 20, watchedBytes: 16 << 20, keptBytes: 32 << 20, textBytes: 8 << 20,
-	ranges: 1 << 16, producers: 1 << 14, deleted: 1 << 8,
+	ranges: 1 << 16, producers: 1 << 14, transactional: 1 << 15, deleted: 1 << 8,
 }
 
 // What things cost in memory, roughly.

@@ -15,41 +15,42 @@ import (
 
 // table is what the ledger remembers of a compacted partition.
 type table struct {
-	partition *partitionLedger
-	epoch     int32 // of the newest leader
 	// batches are those that were stored, acknowledged or not, in the order of their offsets.
-	batches []remembered
+	batches []*resolvedAttempt
 	// expired is the latest time of arrival at which a tombstone or a marker may have been removed by now.
 	expired time.Time
 }
 
-func (l *Ledger) tables() map[log.PartitionID]*table {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	all := map[log.PartitionID]*table{}
-	for _, b := range l.journal.compacted() {
-		p := b.partition
-		if b.last() >= p.epochEnd(b.epoch) {
-			continue
-		}
-		if all[p.id] == nil {
-			all[p.id] = &table{partition: p, epoch: p.leader.Epoch, expired: time.Now().Add(-p.deleteRetention)}
-		}
-		all[p.id].batches = append(all[p.id].batches, remember(&b))
+// compareTable compares the replicas of a compacted partition with the recent batches.
+func (c *comparison) compareTable() {
+	p := c.partition
+	if !p.compacted {
+		return
 	}
-	for _, t := range all {
-		slices.SortFunc(t.batches, func(a, b remembered) int { return cmp.Compare(a.first, b.first) })
+	t := table{expired: time.Now().Add(-p.deleteRetention)}
+	mayHaveMissedTombstones := p.isr.Seq > 0 && c.ledger.from.Before(t.expired)
+	t.batches = p.storedBatches(c.batches(p, c.interfered() || mayHaveMissedTombstones))
+	all, ok := c.logs.(replicated)
+	if !ok || len(t.batches) == 0 {
+		return
 	}
-	return all
+	var set replicaSet
+	v := confirmed(func() verdict {
+		set = newReplicaSet(all, p.topic, p.id)
+		return t.compare(set)
+	})
+	if set.logs[set.leader] == nil || !c.unchanged() {
+		return
+	}
+	start := set.logs[set.leader].LogStartOffset()
+	for _, a := range t.batches {
+		if a.last() >= start {
+			delete(c.standing, a.check(lastValues))
+		}
+	}
+	c.breaches = append(c.breaches, v.breaches...)
+	c.notes = append(c.notes, v.notes...)
 }
-
-// place is where a batch was stored.
-type place struct {
-	partition *partitionLedger
-	position
-}
-
-func (t *attempt) place() place { return place{t.partition, position{t.epoch, t.first}} }
 
 // batchName is what the retries of an idempotent producer have in common.
 type batchName struct {
@@ -59,56 +60,52 @@ type batchName struct {
 	sequence   int32
 }
 
-func (t *attempt) batchName() batchName {
-	return batchName{t.partition, t.batch.ProducerID, t.batch.ProducerEpoch, t.batch.BaseSequence}
+func (a *attempt) batchName() batchName {
+	return batchName{a.partition, a.batch.ProducerID, a.batch.ProducerEpoch, a.batch.BaseSequence}
 }
 
-// compacted returns the recent attempts that have stored a batch in a compacted partition. If a
+// storedBatches returns those attempts that have stored a batch which is not lost, in the order of their offsets. If a
 // request failed, the response to its retry can have the acknowledgement, and also the offsets.
-func (j *journal) compacted() map[place]attempt {
-	stored := map[place]attempt{}
-	unplaced := map[batchName]*attempt{} // the first attempts whose offsets are unknown
-	var retries []*attempt
-	for t := range j.recent {
+func (p *partitionEvidence) storedBatches(attempts []*resolvedAttempt) []*resolvedAttempt {
+	stored := map[position]*resolvedAttempt{}
+	unplaced := map[batchName]*resolvedAttempt{} // the first attempts whose offsets are unknown
+	var retries []*resolvedAttempt
+	for _, a := range attempts {
 		switch {
-		case !t.partition.compacted:
-		case t.offsetUnknown:
-			unplaced[t.batchName()] = cmp.Or(unplaced[t.batchName()], t)
-		case t.first < 0:
-		case !t.duplicate:
-			stored[t.place()] = *t
-		case t.errorCode == 0 && t.epoch >= 0:
-			retries = append(retries, t)
+		case a.offsetUnknown:
+			unplaced[a.batchName()] = cmp.Or(unplaced[a.batchName()], a)
+		case a.first < 0:
+		case !a.duplicate:
+			stored[position{a.epoch, a.first}] = a
+		case a.errorCode == 0 && a.epoch >= 0:
+			retries = append(retries, a)
 		}
 	}
 	for _, retry := range retries {
-		original, known := stored[retry.place()]
-		if !known && unplaced[retry.batchName()] != nil {
-			original, known = *unplaced[retry.batchName()], true
-		}
+		at := position{retry.epoch, retry.first}
+		original := cmp.Or(stored[at], unplaced[retry.batchName()])
 		// Brokers compare only sequence numbers, so a duplicate may have other records.
-		if known && original.batch.CRC == retry.batch.CRC {
-			original.epoch, original.first = retry.epoch, retry.first
-			original.errorCode = 0
-			stored[retry.place()] = original
+		if original != nil && original.batch.CRC == retry.batch.CRC {
+			acknowledged := *original
+			acknowledged.attempt = new(*original.attempt)
+			acknowledged.epoch = retry.epoch
+			acknowledged.first = retry.first
+			acknowledged.errorCode = 0
+			stored[at] = &acknowledged
 		}
 	}
-	return stored
+	maps.DeleteFunc(stored, func(_ position, a *resolvedAttempt) bool { return a.last() >= p.epochEnd(a.epoch) })
+	return slices.SortedFunc(maps.Values(stored), func(a, b *resolvedAttempt) int { return cmp.Compare(a.first, b.first) })
 }
 
 // compare looks at each replica that has all records.
-func (t *table) compare(l *Ledger, s replicaSet) (v verdict) {
+func (t *table) compare(s replicaSet) (v verdict) {
 	for _, broker := range slices.Sorted(maps.Keys(s.logs)) {
 		c := cleaned{table: t, set: s, broker: broker, log: s.logs[broker], unknown: -1}
 		if c.findGone() == nil && c.judgeGone() == nil { // or the log has changed meanwhile
 			v.breaches = append(v.breaches, c.breaches...)
 			v.notes = append(v.notes, c.notes...)
 		}
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if t.partition.leader.Epoch != t.epoch {
-		return verdict{}
 	}
 	return v
 }
@@ -129,12 +126,12 @@ type cleaned struct {
 // goneRecord is a record that was stored, and is not in the log.
 type goneRecord struct {
 	log.Record
-	of *remembered
+	of *resolvedAttempt
 }
 
 // promised reports whether the record was acknowledged, and its transaction committed.
 func (r *goneRecord) promised() bool {
-	return r.of.errorCode == 0 && (r.of.txn == nil || r.of.committed)
+	return r.of.errorCode == 0 && (r.of.txn == nil || r.of.outcome.committed)
 }
 
 // findGone walks along the remembered batches and the log.
@@ -148,7 +145,7 @@ func (c *cleaned) findGone() error {
 			if rest[0].first > next {
 				c.unknown = rest[0].first - 1
 			}
-			c.compareRecords(&rest[0], nil)
+			c.compareRecords(rest[0], nil)
 			next = max(next, rest[0].last()+1)
 		}
 		if next < offset {
@@ -162,8 +159,8 @@ func (c *cleaned) findGone() error {
 		skipTo(b.BaseOffset)
 		next = b.BaseOffset + int64(b.LastOffset) + 1
 		if len(rest) > 0 && rest[0].first == b.BaseOffset {
-			c.compareRecords(&rest[0], b)
-			c.compareOutcome(&rest[0], b, aborted, open)
+			c.compareRecords(rest[0], b)
+			c.compareOutcome(rest[0], b, aborted, open)
 			rest = rest[1:]
 		} else if b.NumRecords <= b.LastOffset && !b.Control() {
 			c.unknown = next - 1
@@ -174,7 +171,7 @@ func (c *cleaned) findGone() error {
 }
 
 // compareRecords notes the records that the cleaner has removed from a batch. stored is nil if nothing is left.
-func (c *cleaned) compareRecords(known *remembered, stored *log.Batch) {
+func (c *cleaned) compareRecords(known *resolvedAttempt, stored *log.Batch) {
 	if stored != nil && stored.CRC == known.batch.CRC {
 		return
 	}
@@ -203,14 +200,14 @@ func (c *cleaned) compareRecords(known *remembered, stored *log.Batch) {
 }
 
 // compareOutcome finds records of an aborted transaction that consumers would get.
-func (c *cleaned) compareOutcome(known *remembered, b *log.Batch, aborted []log.AbortedTxn, open map[int64]int64) {
+func (c *cleaned) compareOutcome(known *resolvedAttempt, b *log.Batch, aborted []log.AbortedTxn, open map[int64]int64) {
 	first, isOpen := open[b.ProducerID]
 	unstable := isOpen && first <= b.BaseOffset
 	hidden := b.NumRecords == 0 || unstable || log.Aborted(aborted, b.ProducerID, b.BaseOffset)
 	switch {
-	case hidden || !known.ended || known.committed:
+	case hidden || !known.outcome.ended || known.outcome.committed:
 	case known.arrivedAt.After(c.expired):
-		c.breaches = append(c.breaches, known.breach(fmt.Sprintf("broker %d serves records of an aborted transaction", c.broker)))
+		c.breaches = append(c.breaches, known.breach(lastValues, fmt.Sprintf("broker %d serves records of an aborted transaction", c.broker)))
 	default:
 		c.away(c.set, c.broker, "aborted records that count as committed")
 	}
@@ -258,7 +255,7 @@ func (c *cleaned) judgeLast(r *goneRecord, hasOlder bool) {
 
 // lacks reports a record that the replica should have. Consumers have lost it if the replica is the leader.
 func (c *cleaned) lacks(r *goneRecord, what string) {
-	b := r.of.breach(fmt.Sprintf("broker %d %s", c.broker, what))
+	b := r.of.breach(lastValues, fmt.Sprintf("broker %d %s", c.broker, what))
 	b.First, b.Last = r.Offset, r.Offset
 	b.Count = 1
 	if c.broker == c.set.leader {

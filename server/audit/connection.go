@@ -70,24 +70,21 @@ func (l *Ledger) pruneClients() {
 
 // Closed records the end of a connection. It is orderly if the client has closed it, and had read all responses.
 func (l *Ledger) Closed(broker int32, address string, orderly bool) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	key := connectionKey{broker, address}
-	c := l.conns[key]
-	if c == nil {
-		return
-	}
-	if orderly {
-		l.markAfterHangUp(c)
-	} else {
-		l.markAfterReset(c)
-		l.disruptByReset(c)
-	}
-	c.failed = nil
-	c.readers = nil
-	c.timestamps = nil
-	delete(l.conns, key)
+	l.update(func(l *Ledger) {
+		key := connectionKey{broker, address}
+		c := l.conns[key]
+		if c == nil {
+			return
+		}
+		if orderly {
+			l.markAfterHangUp(c)
+		} else {
+			l.markAfterReset(c)
+			l.disruptByReset(c)
+		}
+		c.failed = nil
+		c.readers = nil
+		c.timestamps = nil
+		delete(l.conns, key)
+	})
 }

@@ -18,17 +18,14 @@ var roomOnDisk = phrase("more room on that disk, or another directory in TMPDIR"
 // DiskFailed records that a broker has lost its latest appends, because the real disk under a directory has
 // failed. It is for minikafka's own packages.
 func (l *Ledger) DiskFailed(broker int32, dir string, cause error) {
-	if l == nil {
-		return
-	}
-	l.interference.Add(interference.FailedDisk, interference.Cluster())
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.disk.last = time.Now()
-	if l.disk.text == "" {
-		l.disk.first = l.disk.last
-		l.disk.text = fmt.Sprintf("broker %d could not write its temporary file in %s (%v)", broker, dir, cause)
-	}
+	l.Interference().Add(interference.FailedDisk, interference.Cluster())
+	l.update(func(l *Ledger) {
+		l.disk.last = l.now
+		if l.disk.text == "" {
+			l.disk.first = l.disk.last
+			l.disk.text = fmt.Sprintf("broker %d could not write its temporary file in %s (%v)", broker, dir, cause)
+		}
+	})
 }
 
 // explains reports whether records were acknowledged before the failure, and lost after it. If so, it blames the disk.

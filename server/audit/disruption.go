@@ -59,7 +59,7 @@ func (l *Ledger) client(id string, arrived time.Time) *client {
 // disrupt marks the attempts of a client that it may not have handled when a disruption began. Their
 // resends can arrive after the time noticed.
 func (l *Ledger) disrupt(c *client, began, noticed time.Time) {
-	c.lastDisruption = time.Now()
+	c.lastDisruption = l.now
 	from := began.Add(-unreadFor)
 	if !c.forgottenCall.Before(from) {
 		l.missRepeatedCall(c)
@@ -68,7 +68,7 @@ func (l *Ledger) disrupt(c *client, began, noticed time.Time) {
 		c.disrupted = interval{} // The earlier marks allow fewer resends.
 	}
 	c.noticed = noticed
-	for a := range l.journal.since(c.disrupted.extend(from)) {
+	for a := range l.journal.since(c.disrupted.extend(from, l.now)) {
 		if a.client == c {
 			a.markDisrupted(later(noticed, a.arrivedAt))
 		}
@@ -89,9 +89,9 @@ func later(a, b time.Time) time.Time {
 }
 
 // awaitRetry notes that the client has a reason to send records for a partition again.
-func (c *client) awaitRetry(p *partitionLedger) {
+func (c *client) awaitRetry(p *partitionLedger, now time.Time) {
 	if until, known := c.failing[p]; !known || !until.IsZero() {
-		c.failing[p] = time.Now().Add(unreadFor)
+		c.failing[p] = now.Add(unreadFor)
 	}
 }
 
@@ -172,7 +172,7 @@ func (l *Ledger) disruptByFailure(a *attempt) {
 	if timeout := a.arrivedAt.Add(MinDelay); timeout.Before(noticed) {
 		noticed = timeout
 	}
-	a.client.awaitRetry(a.partition)
+	a.client.awaitRetry(a.partition, l.now)
 	l.disrupt(a.client, a.arrivedAt, noticed)
 }
 
@@ -196,11 +196,10 @@ func (l *Ledger) disruptByReset(conn *connection) {
 	}
 	for p, r := range conn.client.routes {
 		if r.broker == conn.broker {
-			conn.client.awaitRetry(p)
+			conn.client.awaitRetry(p, l.now)
 		}
 	}
-	now := time.Now()
-	l.disrupt(conn.client, now, now)
+	l.disrupt(conn.client, l.now, l.now)
 }
 
 // disruptByOutage notes that the clients which take a broker for a leader cannot reach it from now on.
@@ -287,14 +286,11 @@ func (l *Ledger) noteIfDelayed(a *attempt) {
 // Obstructed records that a Produce request for a partition has waited for [MinDelay], and that a
 // broker, link or disk which it needs has a fault. It is for minikafka's own packages.
 func (l *Ledger) Obstructed(id log.PartitionID) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if p := l.partitions[id]; p != nil {
-		p.lastObstruction = time.Now()
-	}
+	l.update(func(l *Ledger) {
+		if p := l.partitions[id]; p != nil {
+			p.lastObstruction = l.now
+		}
+	})
 }
 
 // noteReplicasChanged notes a new leader or ISR. Behind a proxy, that is the only sign of a fault between brokers. It
@@ -303,8 +299,8 @@ func (l *Ledger) noteReplicasChanged(p *partitionLedger) {
 	if !l.Outside {
 		return
 	}
-	p.lastObstruction = time.Now()
-	for a := range l.journal.since(time.Now().Add(-2 * unreadFor)) {
+	p.lastObstruction = l.now
+	for a := range l.journal.since(l.now.Add(-2 * unreadFor)) {
 		if a.partition == p && a.respondedAt.Sub(a.arrivedAt) >= MinDelay {
 			l.noteIfDelayed(a)
 		}
@@ -314,21 +310,21 @@ func (l *Ledger) noteReplicasChanged(p *partitionLedger) {
 // Held records what the faults of requests have done to any request: for how long they have held it up, and
 // whether they have closed its connection. It must be called before [Ledger.Answer], and is for minikafka's own packages.
 func (l *Ledger) Held(x *Exchange, held time.Duration, closed bool) {
-	if l == nil || (!closed && held < MinDelay/maxInFlight) { // The delays of requests in flight add up.
+	if !closed && held < MinDelay/maxInFlight { // The delays of requests in flight add up.
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	now := time.Now()
-	l.connection(x).lastHeld = now
-	switch kmsg.Key(x.Request.Key()) {
-	case kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate, kmsg.AddPartitionsToTxn:
-		// A producer sends these on the way to one broker, while others may already have their part of the call.
-		if closed || held >= MinDelay {
-			c := l.client(x.ClientID, now)
-			c.awaitRetry(nil)
-			l.disrupt(c, now.Add(-held), now.Add(-held))
+	l.update(func(l *Ledger) {
+		now := l.now
+		l.connection(x).lastHeld = now
+		switch kmsg.Key(x.Request.Key()) {
+		case kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate, kmsg.AddPartitionsToTxn:
+			// A producer sends these on the way to one broker, while others may already have their part of the call.
+			if closed || held >= MinDelay {
+				c := l.client(x.ClientID, now)
+				c.awaitRetry(nil, now)
+				l.disrupt(c, now.Add(-held), now.Add(-held))
+			}
+		default:
 		}
-	default:
-	}
+	})
 }

@@ -45,18 +45,40 @@
 // transactions (aborted.go), what consumer groups have read (groups.go), and what the user expects to
 // arrive (expect.go) or has reported as sent (sent.go). advice.go chooses the remedy of a finding.
 //
-// Rules that Kafka always keeps are checked too (promises.go, compacted.go, replicas.go). A breach is a bug of the
+// Rules that Kafka always keeps are checked too (promises.go, comparison.go, markers.go, compacted.go, replicas.go). A breach is a bug of the
 // cluster unless a test or a client has interfered (blame.go).
 //
 // # When the journal is full
 //
-// The ledger then settles the older half of the batches (settle.go). It takes steps 1, 2 and 4 as a report does, and keeps
-// the hashes of those records that a finding can depend on. A message that was acknowledged at one offset, and has no other
-// copy, is forgotten with all its attempts: its offset alone shows whether it is lost. So a later report comes to the same
-// verdict, and its cost follows the failures.
+// The ledger then settles the older half of the batches (settle.go). It takes steps 1, 2 and 4 as a report does, and gives
+// [reasons] to those records that a finding can depend on. A message that was acknowledged at one offset, and has no other
+// copy, gets none: its offset alone shows whether it is lost. So a later report comes to the same verdict, and its cost
+// follows the failures.
 //
-// An attempt can come so late that its other attempts are forgotten. forgotten.go notices that, and the report says what
-// it has not judged. TestTinyBounds compares ledgers that forget all the time with ledgers that never do (bounds.go).
+// Each attempt is in one [state]. It begins as recent, and only these transitions exist:
+//
+//	from      to         when                                                           in
+//	recent    settling   it is among the oldest when recent attempts fill their room    Ledger.settle
+//	settling  watched    it was acknowledged, and its client may still resend it        journal.dropBatch
+//	settling  kept       otherwise                                                      journal.dropBatch
+//	watched   kept       it is a minute old, or watched attempts fill their room        Ledger.limitWatched
+//	kept      forgotten  none of its records has a reason any more                      Ledger.trim
+//	watched   forgotten  none of its records is worth watching                          Ledger.trim
+//	any       recent     its response turns out not to have reached the client          journal.reopen
+//
+// No attempt is settling between two requests, so a report never sees that state. If kept attempts fill their room, none
+// is dropped. Instead, the later attempts of the largest streams are not judged (Ledger.limitKept).
+//
+// # What is forgotten is never passed over in silence
+//
+// The rules that each settlement applies (trace.go, aborted.go, unreadable.go) have kept what they need. Only an attempt that
+// comes after its other attempts are forgotten is new to them. forgotten.go notices that, and the report says what it has not judged.
+//
+// All other rules read attempts with [evidence.batches], which notes that older ones are missing, or take the older ones from
+// the log, as [evidence.read] and markers.go do. What a comparison with the log has found stays in the ledger (comparison.go).
+//
+// In each of minikafka's own tests on a cluster, a second ledger with tiny bounds sees the same traffic, and each report is
+// compared with its report (twin.go). TestTinyBounds does the same for generated histories.
 //
 // # Why a record is called duplicated
 //
@@ -81,7 +103,7 @@
 // "make books" compares the audit with the reports of real clients. docs/reference/AUDIT.md
 // lists the cases that cannot be decided.
 //
-// Any other rule is a method of evidence that adds findings to the report, as in unreadable.go. Call it in
-// judge.go. Such a rule misses older batches, unless it gives their records a reason to stay (settle.go), or
-// reads the logs with [Logs.Read]. A new kind of finding goes into the lists of kinds.go.
+// Any other rule is a method of evidence that adds findings to the report, as in comparison.go. Call it in
+// judge.go. It gets its attempts from [evidence.batches] or [evidence.read], unless it gives their records a reason
+// to stay (settle.go). Its findings need an origin ([Finding.from]). A new kind of finding goes into the lists of kinds.go.
 package audit

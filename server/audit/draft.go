@@ -5,6 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/origin"
+	"github.com/minikafka/minikafka/log"
 )
 
 // draft is a report while it is made.
@@ -33,10 +36,7 @@ func (d *draft) clone() *draft {
 		f.Events = slices.Clone(f.Events)
 		c.add(f)
 	}
-	for _, b := range d.breaches {
-		b.All = slices.Clone(b.All)
-		c.breaches = append(c.breaches, b)
-	}
+	c.breaches = slices.Clone(d.breaches)
 	c.Limits = slices.Clone(d.Limits)
 	c.Unjudged = slices.Clone(d.Unjudged)
 	maps.Copy(c.totals, d.totals)
@@ -51,6 +51,21 @@ func (d *draft) named(t *text, offset, timestampMs int64) []Record {
 		return nil
 	}
 	return []Record{t.record(offset, timestampMs)}
+}
+
+// namedBatch returns the records of a batch at an offset, or nothing if there is no room for them.
+func (d *draft) namedBatch(b log.Batch, first int64) (all []Record) {
+	if d.textRoom <= 0 && b.NumRecords > textsPromised {
+		d.noteUnnamed()
+		return nil
+	}
+	records, _ := log.Records(b, maxDecodedBytes) // A batch that is too large is only counted.
+	for i := range records {
+		r := reportRecord(&records[i], first+records[i].Offset-b.BaseOffset)
+		d.textRoom -= textOverhead + len(r.Key) + len(r.Value)
+		all = append(all, r)
+	}
+	return all
 }
 
 func (d *draft) noteUnnamed() {
@@ -99,6 +114,7 @@ func (d *draft) add(f Finding, blamed ...Event) {
 	} else {
 		i = len(d.Findings)
 		d.index[key] = i
+		f.Origins = maps.Clone(f.Origins)
 		d.Findings = append(d.Findings, f)
 	}
 	for _, e := range blamed {
@@ -109,10 +125,24 @@ func (d *draft) add(f Finding, blamed ...Event) {
 	}
 }
 
+// from returns the finding with one origin for all its records: a rule or the thing that number counts.
+func (f Finding) from(what string, number int64) Finding {
+	key := origin.Key{Topic: f.Topic, Partition: f.Partition, Group: f.Group, What: what, Number: number}
+	f.Origins = origin.Counts{key: max(f.Count, 1)}
+	return f
+}
+
+// fromAttempt is [Finding.from] for the records that were first sent in an attempt.
+func (f Finding) fromAttempt(a *attempt) Finding {
+	f.Origins = origin.Counts{{Topic: f.Topic, What: "attempt", Number: a.order}: f.Count}
+	return f
+}
+
 func (f *Finding) join(other *Finding) {
 	f.First, f.Last = min(f.First, other.First), max(f.Last, other.Last)
 	f.Count += other.Count
 	f.All = append(f.All, other.All...)
+	f.Origins = f.Origins.Add(other.Origins)
 	if other.Time.Before(f.Time) {
 		f.Time = other.Time
 	}

@@ -16,12 +16,15 @@ import (
 // evidence is what is known of a topic when a report is made or the journal is settled.
 // That of a report shares nothing that changes with the ledger.
 type evidence struct {
-	name       string
+	name string
+	// ledger is for its interference. Anything else needs its lock.
+	ledger     *Ledger
 	logs       Logs // nil if they cannot be read
 	report     *draft
 	seed       maphash.Seed
 	partitions map[int32]*partitionEvidence
-	// attempts are the batches that the ledger remembers, in the order of their responses.
+	// attempts are those in the journal, in the order of their responses. They are complete only for the rules that each
+	// settlement applies too. Any other rule calls [evidence.batches] or [evidence.read].
 	attempts    []*resolvedAttempt
 	closed      bool  // it stands for deleted topics whose records are forgotten
 	texts       int   // how many records have one
@@ -34,9 +37,11 @@ type evidence struct {
 // partitionEvidence is the evidence of a partition.
 type partitionEvidence struct {
 	partitionLedger
-	attempts []*resolvedAttempt
-	consumed []consumed
-	copies   []Copy // if it has no leader
+	attempts  []*resolvedAttempt
+	consumed  []consumed
+	decided   map[int64]decidedBatch // by offset
+	inherited int64                  // see [Ledger.inherited]
+	copies    []Copy                 // if it has no leader
 	// countedElsewhere are acknowledged records that may be gone without a loss, because another attempt of their message counts.
 	countedElsewhere map[position]bool
 	// readFrom is the offset from which on the log shows all that was stored.
@@ -56,9 +61,11 @@ type resolvedAttempt struct {
 	partition *partitionEvidence
 	// uncommitted is set if its transaction is not known to be committed, and maybeCommitted if it may be.
 	uncommitted, maybeCommitted bool
+	outcome                     outcome
 	commit                      *failedCommit // nil unless its producer has asked for a commit that is not known to be done
 	abortedByProducer           bool          // its producer has aborted its transaction
 	eventTime                   bool          // its client's timestamps are not in the order of its records
+	underLoad                   bool          // its client had sent neighbouring batches within one millisecond
 	severalProducers            bool          // they have shared its client id
 	origin                      *connection   // see [connection.origin]
 	confirmed                   bool          // a settled batch with a later sequence number was acknowledged
@@ -84,7 +91,7 @@ func (a *resolvedAttempt) records() []log.Record {
 }
 
 func (l *Ledger) newEvidence(topic string, logs Logs, r *draft) *evidence {
-	return &evidence{name: topic, logs: logs, report: r, seed: l.seed, outside: l.Outside, partitions: map[int32]*partitionEvidence{}}
+	return &evidence{name: topic, ledger: l, logs: logs, report: r, seed: l.seed, outside: l.Outside, partitions: map[int32]*partitionEvidence{}}
 }
 
 // collect copies what the ledger knows, by topic. The caller holds mu.
@@ -106,7 +113,7 @@ func (l *Ledger) collect(logs Logs, r *draft) map[log.TopicID]*evidence {
 
 // addPartition adds a partition with its losses and its groups.
 func (e *evidence) addPartition(l *Ledger, p *partitionLedger) {
-	c := &partitionEvidence{partitionLedger: *p, countedElsewhere: map[position]bool{}}
+	c := &partitionEvidence{partitionLedger: *p, countedElsewhere: map[position]bool{}, decided: p.decided(), inherited: l.inherited[p.id]}
 	for _, group := range slices.Sorted(maps.Keys(p.groups)) {
 		c.consumed = append(c.consumed, l.consumed(p, group)...)
 	}
@@ -134,9 +141,11 @@ func (e *evidence) add(a *attempt) {
 	resolved := &resolvedAttempt{attempt: a, partition: e.partitions[number], uncommitted: a.txn.uncommitted()}
 	resolved.hadLaterBatches = a.failure != nil && a.failure.following > 0
 	resolved.maybeCommitted = resolved.uncommitted && a.txn.unsure && !a.txn.ended
+	resolved.outcome = a.txn.outcomeFor(a.arrivedAt, a.respondedAt)
 	resolved.commit = a.txn.failedCommit()
 	resolved.abortedByProducer = resolved.uncommitted && a.txn.ended
 	resolved.eventTime = a.stream.disorder > 0
+	resolved.underLoad = a.stream.loadedAt > 0 && a.order >= a.stream.loadedAt
 	resolved.severalProducers = a.client.several
 	resolved.origin = a.conn.origin()
 	resolved.confirmed = a.numbering != nil && a.numbering.acknowledged > a.batch.BaseSequence
@@ -147,6 +156,21 @@ func (e *evidence) add(a *attempt) {
 			e.texts++
 		}
 	}
+}
+
+// batches returns the attempts of a partition that still have their batches. If the rule that asks could find more than
+// bugs of the cluster in the others, or in a deleted log, atRisk must be set. The report then says what is not judged.
+func (e *evidence) batches(p *partitionEvidence, atRisk bool) []*resolvedAttempt {
+	recent := slices.DeleteFunc(slices.Clone(p.attempts), func(a *resolvedAttempt) bool { return !a.hasBatch() })
+	if atRisk && (!p.forgotAt.IsZero() || (len(recent) > 0 && p.deleted)) {
+		e.omitOlder()
+	}
+	return recent
+}
+
+func (e *evidence) omitOlder() {
+	e.report.Omit("older records of "+e.name,
+		"a fault may have harmed its transactions or compacted values, and they are deleted or too many; lost offsets are still counted")
 }
 
 // hash identifies the key, value and headers of a record.
@@ -196,7 +220,7 @@ func (e *evidence) read(p *partitionEvidence, since time.Time, other func(*resol
 		if a != nil {
 			a.uncommitted = a.uncommitted && !a.maybeCommitted // it was not aborted
 		}
-		if a != nil && (!a.settled || a.uncommitted) {
+		if a != nil && (a.hasBatch() || a.uncommitted) {
 			return nil
 		}
 		fromLog := &attempt{batch: *b, epoch: b.LeaderEpoch, first: b.BaseOffset}
@@ -295,7 +319,7 @@ func (e *evidence) hasOnlyRecordsOf(stored *log.Batch, a *resolvedAttempt) bool 
 	a.decode(e.seed)
 	for _, r := range left {
 		sent := a.find(r.Offset - stored.BaseOffset)
-		if sent == nil && a.settled {
+		if sent == nil && !a.hasBatch() {
 			continue
 		}
 		if sent == nil || e.hash(&r) != sent.hash || (!stored.LogAppendTime() && r.Timestamp != sent.timestampMs) {

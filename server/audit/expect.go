@@ -228,7 +228,7 @@ func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
 	whole = p.readFrom <= t.start.ends[p.id].offset || (p.forgotAt.IsZero() && !p.shared)
 	for _, a := range p.attempts {
 		t.producer = a.producer
-		if stored[a.first] == a && !a.uncommitted && !a.settled {
+		if stored[a.first] == a && !a.uncommitted && a.hasBatch() {
 			t.see(a)
 		}
 	}

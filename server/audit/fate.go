@@ -34,15 +34,12 @@ func (m *message) harmless() bool {
 	})
 }
 
-// guessed reports whether the attempts can also be several equal messages.
-func (m *message) guessed() bool { return m.repeated && m.first().timestampMs != m.last().timestampMs }
-
 // judge reports what has become of a message. A loss of acknowledged offsets is left to [evidence.losses].
 func (t *trace) judge(m *message) {
 	copies := m.copies()
 	acknowledged := t.countOnce(m, copies)
-	if m.doubtful() && m.guessed() {
-		copies = nil // The real resend may be among the forgotten records.
+	if m.guessed {
+		copies = copies[:min(len(copies), 1)] // The others may be messages of their own.
 	}
 	if len(copies) > 1 {
 		t.extraCopies += int64(len(copies) - 1)
@@ -76,8 +73,7 @@ func (t *trace) countOnce(m *message, copies []occurrence) (acknowledged bool) {
 			continue
 		}
 		again := acknowledged && !samePosition(o, counted)
-		// Among equal messages, only the timestamp shows that a copy is this record's own.
-		survived := slices.ContainsFunc(copies, func(c occurrence) bool { return !m.repeated || c.timestampMs == o.timestampMs })
+		survived := slices.ContainsFunc(copies, func(c occurrence) bool { return !m.guessed || sameEpoch(c, o) })
 		if (survived || again) && !o.isStored() {
 			o.partition.countedElsewhere[position{o.epoch, o.offset()}] = true
 		}
@@ -169,5 +165,5 @@ func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix reme
 		}
 	}
 	f.All = t.report.named(m.text(), f.First, o.timestampMs)
-	t.report.add(f, o.events...)
+	t.report.add(f.fromAttempt(m.first().attempt), o.events...)
 }

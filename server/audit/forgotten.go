@@ -23,6 +23,10 @@ type stream struct {
 	// newest has the highest timestamp that has arrived for each partition. wentBack is set if an older batch came after it.
 	newest   map[int32]int64
 	wentBack bool
+	// acknowledgedMs has the last timestamp of the latest acknowledged batch for each partition. loadedAt is the order of the
+	// first acknowledged attempt that began in the same millisecond, or 0.
+	acknowledgedMs map[int32]int64
+	loadedAt       int64
 	// troubled is set if the latest settlement had to decode its batches.
 	troubled bool
 	// full is set if its findings have used up their room.
@@ -52,9 +56,23 @@ func (l *Ledger) stream(topic, clientID string) *stream {
 		l.streams[topic] = map[string]*stream{}
 	}
 	if l.streams[topic][clientID] == nil {
-		l.streams[topic][clientID] = &stream{horizons: map[*partitionLedger]horizon{}, newest: map[int32]int64{}, full: l.journal.crowded}
+		l.streams[topic][clientID] = &stream{
+			horizons: map[*partitionLedger]horizon{}, newest: map[int32]int64{}, acknowledgedMs: map[int32]int64{}, full: l.journal.crowded,
+		}
 	}
 	return l.streams[topic][clientID]
+}
+
+// noteLoad notes if an acknowledged batch shares a millisecond with the previous one.
+func (s *stream) noteLoad(a *attempt) {
+	if a.errorCode != 0 || a.duplicate || s.loadedAt > 0 {
+		return
+	}
+	number := a.partition.id.Partition
+	if previous, known := s.acknowledgedMs[number]; known && previous == a.batch.BaseTimestamp {
+		s.loadedAt = a.order
+	}
+	s.acknowledgedMs[number] = a.batch.MaxTimestamp
 }
 
 // forget notes that records of an acknowledged attempt have left the journal.
@@ -144,12 +162,12 @@ func (n *numbering) compare(a *attempt) {
 // noteHorizons notes the partitions in which records are forgotten that are at least as new as those of the attempt.
 func (a *attempt) noteHorizons() {
 	b := &a.batch
-	a.late = a.partition.forgotAt.UnixMilli() >= b.BaseTimestamp
-	a.forgotten = nil
+	a.olderThanSettled = a.partition.forgotAt.UnixMilli() >= b.BaseTimestamp
+	a.horizons = nil
 	if a.errorCode != 0 && a.producer.Acks != 0 { // Its resend may have overtaken it.
 		for _, h := range a.stream.horizons {
 			if h.lastMs >= b.BaseTimestamp {
-				a.forgotten = append(a.forgotten, h)
+				a.horizons = append(a.horizons, h)
 			}
 		}
 		return
@@ -157,14 +175,14 @@ func (a *attempt) noteHorizons() {
 	if h, known := a.stream.horizons[a.partition]; known && a.mayBeResend && h.firstMs >= b.BaseTimestamp {
 		recognized := b.ProducerID >= 0 && (h.producer.id != b.ProducerID || h.producer.epoch == b.ProducerEpoch)
 		if !recognized && a.producer.Acks != 0 && a.isSendTime(b.BaseTimestamp) {
-			a.forgotten = []horizon{h}
+			a.horizons = []horizon{h}
 		}
 	}
 }
 
 // mayRepeatForgotten reports whether a forgotten record may be another attempt of this one. Of an acknowledged
 // batch, the first record stands for all.
-func (o occurrence) mayRepeatForgotten() bool { return o.index == 0 && len(o.forgotten) > 0 }
+func (o occurrence) mayRepeatForgotten() bool { return o.index == 0 && len(o.horizons) > 0 }
 
 // forgetCall notes that kafkajs or platformatic can repeat an attempt without the audit noticing.
 func (l *Ledger) forgetCall(a *attempt) {
@@ -176,7 +194,7 @@ func (l *Ledger) forgetCall(a *attempt) {
 
 // missRepeatedCall notes that a client has a reason to repeat a forgotten call.
 func (l *Ledger) missRepeatedCall(c *client) {
-	c.repeatsUntil = time.Now().Add(maxRetryBackoff)
+	c.repeatsUntil = l.now.Add(maxRetryBackoff)
 	l.settled.omitCalls()
 }
 
@@ -201,7 +219,7 @@ func (t *trace) checkForgotten(messages []*message) {
 		if m.harmless() && (m.repeated || !o.mayRepeatForgotten()) {
 			continue
 		}
-		for _, h := range o.forgotten {
+		for _, h := range o.horizons {
 			if h.lastMs < o.timestampMs {
 				continue
 			}
@@ -227,10 +245,10 @@ func (t *trace) checkForgotten(messages []*message) {
 // checkPartlyForgotten looks for signs in a message that its neighbours have lost attempts.
 func (t *trace) checkPartlyForgotten(m *message) {
 	o := m.first()
-	partlyKept := o.settled && o.errorCode == 0 && int64(len(o.hashed)) < o.count()
+	partlyKept := !o.hasBatch() && o.errorCode == 0 && int64(len(o.hashed)) < o.count()
 	switch {
 	case len(m.attempts) == 1:
-	case o.sampled:
+	case o.known(isSample):
 		t.report.omitCalls()
 		t.doubtAround(m.attempts[1:])
 	case partlyKept && m.attempts[1].mayRepeatForgotten():
@@ -267,7 +285,7 @@ func (m *message) orderUnknown() bool {
 	if m.beginningForgotten() {
 		return lateOriginal || !m.harmless()
 	}
-	return lateOriginal && o.late
+	return lateOriginal && o.olderThanSettled
 }
 
 // beginningForgotten reports whether the message had earlier attempts, which failed without doing harm.
@@ -331,7 +349,7 @@ func (s *suspects) mayBeAttempt(hash uint64, timestampMs int64) bool {
 
 // remembers reports whether the journal has the record with an offset. The attempt may be nil.
 func (a *resolvedAttempt) remembers(offset int64) bool {
-	return a != nil && (!a.settled || a.find(offset-a.first) != nil)
+	return a != nil && (a.hasBatch() || a.find(offset-a.first) != nil)
 }
 
 // oldOrder is the note for a reordering whose signs came only after its records were settled, such as a late failure, or a

@@ -14,6 +14,8 @@ type journal struct {
 	recentBytes int
 	// keptBytes and textBytes are those of the latest settlement.
 	keptBytes, textBytes int
+	// detachedTo is the order up to which recent batches no longer share the memory of their requests.
+	detachedTo int64
 	// crowded is set if even new streams have no room for findings.
 	crowded bool
 }
@@ -27,25 +29,15 @@ func (j *journal) add(a *attempt) {
 
 // reopen makes a settled attempt recent again.
 func (j *journal) reopen(a *attempt, raw []byte) {
-	a.settled = false
-	a.watched = false
+	a.state = recent
 	a.doubtful = a.doubtful || a.mayBeResend
-	a.unwatched = a.txn.uncommitted()
+	a.replacementsUnknown = a.txn.uncommitted()
 	a.hashed = nil
 	a.batch.Raw = raw
 	j.recentBytes += a.recentSize()
 	byOrder := func(other *attempt, order int64) int { return int(other.order - order) }
 	if i, found := slices.BinarySearchFunc(j.attempts, a.order, byOrder); !found {
 		j.attempts = slices.Insert(j.attempts, i, a)
-	}
-}
-
-// recent yields the attempts that have their batches, the oldest first.
-func (j *journal) recent(yield func(*attempt) bool) {
-	for _, a := range j.attempts {
-		if !a.settled && !yield(a) {
-			return
-		}
 	}
 }
 
@@ -68,13 +60,13 @@ type interval struct{ from, to time.Time }
 
 // extend lets the interval cover the time from some moment until now. It returns the time from which on attempts may not
 // be marked yet. So a storm of failures visits each attempt about once.
-func (i *interval) extend(from time.Time) (unmarked time.Time) {
+func (i *interval) extend(from, now time.Time) (unmarked time.Time) {
 	unmarked = i.to
 	if from.Before(i.from) || from.After(i.to) {
 		i.from = from
 		unmarked = from
 	}
-	i.to = time.Now()
+	i.to = now
 	return unmarked
 }
 

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/minikafka/minikafka/log"
@@ -45,46 +46,77 @@ func (l *Ledger) ReportExpecting(logs Logs, expected ...Expectation) *Report {
 	if l == nil {
 		return &Report{From: time.Now(), To: time.Now(), Limits: []string{"The audit was turned off."}, Unjudged: []string{"all records"}}
 	}
+	if l.twin != nil {
+		return l.reportWithTwin(logs, expected)
+	}
 	l.mu.Lock()
-	d := l.draft()
-	topics := l.collect(logs, d)
-	withCalls := map[string]Expectation{}
-	sums := byTopic(splitSent(l.expected, withCalls))
-	nodes := maps.Clone(l.nodes)
-	outage := l.lastOutage
-	disk := l.disk
-	closed := maps.Clone(l.closedTopics)
+	s := l.snapshot(logs)
 	l.mu.Unlock()
+	return s.report(expected)
+}
 
+// snapshot is what a ledger knows when a report begins.
+type snapshot struct {
+	ledger   *Ledger
+	logs     Logs
+	draft    *draft
+	topics   map[log.TopicID]*evidence
+	expected []Expectation
+	nodes    map[int32]outage
+	outage   Event
+	disk     diskFailure
+	closed   map[string]time.Time
+}
+
+// snapshot copies what a report needs. The caller holds mu.
+func (l *Ledger) snapshot(logs Logs) *snapshot {
+	d := l.draft()
+	return &snapshot{
+		ledger: l, logs: logs, draft: d, topics: l.collect(logs, d), expected: slices.Clone(l.expected),
+		nodes: maps.Clone(l.nodes), outage: l.lastOutage, disk: l.disk, closed: maps.Clone(l.closedTopics),
+	}
+}
+
+// report applies all rules. The expectations replace the ledger's for their topics.
+func (s *snapshot) report(expected []Expectation) *Report {
+	l, d := s.ledger, s.draft
+	withCalls := map[string]Expectation{}
+	sums := byTopic(splitSent(s.expected, withCalls))
 	maps.Copy(sums, byTopic(splitSent(expected, withCalls)))
 	named := map[string][]*evidence{}
-	for _, e := range topics {
+	for _, e := range s.topics {
 		if withCalls[e.name].Sent != nil {
 			e.wholeRecords = map[Record][]*log.Record{}
 		}
 		named[e.name] = append(named[e.name], e)
 		for _, p := range e.partitions {
-			e.inspect(p, nodes[p.leader.Broker], l.powerCut(p.id))
+			e.inspect(p, s.nodes[p.leader.Broker], l.powerCut(p.id))
 		}
-		e.judge(disk)
+		e.judge(s.disk)
 	}
-	d.breaches = append(d.breaches, l.promises(logs)...)
-	l.compareReplicas(logs, d)
-	l.blame(logs, d)
+	d.breaches = append(d.breaches, l.compareOffsets(s.logs)...)
+	l.compareReplicas(s.logs, d)
+	l.blame(s.logs, d)
+	for _, f := range d.Findings {
+		d.Origins = d.Origins.Add(f.Origins)
+	}
 	topicsOf := func(x Expectation) []*evidence {
-		return append([]*evidence{{report: d, seed: l.seed, closed: closed[x.Topic].After(x.start.at)}}, named[x.Topic]...)
+		return append([]*evidence{{report: d, seed: l.seed, closed: s.closed[x.Topic].After(x.start.at)}}, named[x.Topic]...)
 	}
 	for _, x := range sums {
-		compare(x, topicsOf(x), outage)
+		compare(x, topicsOf(x), s.outage)
 	}
 	for _, x := range withCalls {
-		compareSent(x, topicsOf(x), outage)
+		compareSent(x, topicsOf(x), s.outage)
 	}
 	return d.finish()
 }
 
 // judge adds the findings about a topic's producers and consumers to the report.
 func (e *evidence) judge(disk diskFailure) {
+	for _, p := range e.partitions {
+		e.compareLog(p)
+	}
 	e.trace()
 	e.unreadable()
 	e.aborted()
@@ -108,7 +140,7 @@ func (l *Ledger) draft() *draft {
 	}
 	d.breaches = append(d.breaches, l.breaches...)
 	for _, f := range l.violations {
-		d.add(f)
+		d.add(f.from(f.Cause, 0))
 	}
 	if l.disk.text != "" {
 		d.Omit("a failed disk", l.disk.text+", so it may have lost acknowledged records")

@@ -22,10 +22,14 @@ type Ledger struct {
 	Outside bool
 
 	bounds       bounds
-	interference interference.Record // has its own lock
+	interference *interference.Record // has its own lock
+	// twin is nil except in minikafka's own tests. See twin.go.
+	twin *Ledger
 
 	mu           sync.Mutex // guards the following
 	from         time.Time
+	now          time.Time // when the latest change began
+	round        int32     // counts the calls of [Ledger.EndTests]
 	seed         maphash.Seed
 	partitions   map[log.PartitionID]*partitionLedger
 	topics       map[string]log.TopicID // the newest of each name
@@ -42,20 +46,22 @@ type Ledger struct {
 	producers    map[Producer]*Producer
 	transactions map[producerEpoch]*transaction // those that may be open
 	owners       map[string]*owner              // by transactional id
-	totals       totals
-	journal      journal
-	conns        map[connectionKey]*connection
-	clients      map[string]*client  // by client id
-	libraries    map[string]greeting // by client id
-	clientsInUse int                 // when they were last pruned
-	expected     []Expectation
-	calls        map[string][]*sent.Calls             // of Sent, by topic
-	floors       map[string]map[log.PartitionID]floor // by group
-	timeline     eventQueue
-	violations   []Finding // that others have found
-	breaches     []breach  // in responses to consumers
-	disk         diskFailure
-	streams      map[string]map[string]*stream // by topic and client id
+	// transactionalBatches is at least the number of those that all partitions have.
+	transactionalBatches int
+	totals               totals
+	journal              journal
+	conns                map[connectionKey]*connection
+	clients              map[string]*client  // by client id
+	libraries            map[string]greeting // by client id
+	clientsInUse         int                 // when they were last pruned
+	expected             []Expectation
+	calls                map[string][]*sent.Calls             // of Sent, by topic
+	floors               map[string]map[log.PartitionID]floor // by group
+	timeline             eventQueue
+	violations           []Finding // that others have found
+	breaches             []breach  // in responses to consumers
+	disk                 diskFailure
+	streams              map[string]map[string]*stream // by topic and client id
 	// settled has the findings and notes whose evidence is gone. Each report begins with them.
 	settled *draft
 }
@@ -70,15 +76,42 @@ func (e *outage) ongoing() bool { return e.Seq > 0 && e.until.IsZero() }
 
 // NewLedger returns an empty ledger.
 func NewLedger() *Ledger {
+	l := newLedger(defaultBounds, &interference.Record{})
+	if inOwnTest() {
+		l.twin = newLedger(twinBounds, l.interference)
+	}
+	return l
+}
+
+func newLedger(limits bounds, interfered *interference.Record) *Ledger {
 	return &Ledger{
-		from: time.Now(), seed: maphash.MakeSeed(),
+		from: time.Now(), seed: maphash.MakeSeed(), interference: interfered,
 		partitions: map[log.PartitionID]*partitionLedger{}, topics: map[string]log.TopicID{}, nodes: map[int32]outage{},
 		producers: map[Producer]*Producer{}, floors: map[string]map[log.PartitionID]floor{},
 		transactions: map[producerEpoch]*transaction{}, owners: map[string]*owner{},
 		totals: totals{}, conns: map[connectionKey]*connection{}, libraries: map[string]greeting{},
 		inherited: map[log.PartitionID]int64{}, clients: map[string]*client{},
 		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]time.Time{}, streams: map[string]map[string]*stream{},
-		bounds: defaultBounds, settled: newDraft(),
+		bounds: limits, settled: newDraft(),
+	}
+}
+
+// update calls change with the ledger, and then with its twin. It does nothing if l is nil. Both get the same changes in
+// the same order, and the same time in now.
+func (l *Ledger) update(change func(*Ledger)) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.now = time.Now()
+	change(l)
+	if twin := l.twin; twin != nil {
+		twin.mu.Lock()
+		defer twin.mu.Unlock()
+		twin.now = l.now
+		twin.Outside = l.Outside
+		change(twin)
 	}
 }
 
@@ -98,8 +131,8 @@ type Exchange struct {
 	// which nothing is known are missing.
 	Appends []Append
 
-	attempts []*attempt
-	batches  [][]byte // of the attempts, which the journal may drop before [Ledger.Unsent]
+	attempts []*attempt // of the ledger and of its twin
+	batches  [][]byte   // of the attempts, which the journal may drop before [Ledger.Unsent]
 }
 
 // Append is what became of a batch of a Produce request.
@@ -129,46 +162,42 @@ func Watches(key kmsg.Key) bool {
 // Answer records an exchange. It must be called before the response is sent: then nobody knows
 // of an acknowledgement that the ledger does not know.
 func (l *Ledger) Answer(x *Exchange) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch q := x.Request.(type) {
-	case *kmsg.ProduceRequest:
-		l.produced(x, q)
-		l.noteStored(x.Appends)
-	case *kmsg.FetchRequest:
-		l.fetched(x, q)
-	case *kmsg.OffsetFetchRequest:
-		l.offsetsFetched(x, q)
-	case *kmsg.InitProducerIDRequest:
-		l.initialized(x, q)
-	case *kmsg.EndTxnRequest:
-		l.ended(x, q)
-	case *kmsg.OffsetCommitRequest:
-		l.committed(x, q)
-	case *kmsg.TxnOffsetCommitRequest:
-		l.committedInTransaction(x, q)
-	case *kmsg.DeleteGroupsRequest:
-		l.groupsDeleted(x)
-	case *kmsg.DeleteTopicsRequest:
-		l.topicsDeleted(x)
-	}
+	x.attempts = nil
+	x.batches = nil
+	l.update(func(l *Ledger) {
+		switch q := x.Request.(type) {
+		case *kmsg.ProduceRequest:
+			l.produced(x, q)
+			l.noteStored(x.Appends)
+		case *kmsg.FetchRequest:
+			l.fetched(x, q)
+		case *kmsg.OffsetFetchRequest:
+			l.offsetsFetched(x, q)
+		case *kmsg.InitProducerIDRequest:
+			l.initialized(x, q)
+		case *kmsg.EndTxnRequest:
+			l.ended(x, q)
+		case *kmsg.OffsetCommitRequest:
+			l.committed(x, q)
+		case *kmsg.TxnOffsetCommitRequest:
+			l.committedInTransaction(x, q)
+		case *kmsg.DeleteGroupsRequest:
+			l.groupsDeleted(x)
+		case *kmsg.DeleteTopicsRequest:
+			l.topicsDeleted(x)
+		}
+	})
 }
 
 // Unsent records that the response of an exchange did not reach the client.
 func (l *Ledger) Unsent(x *Exchange) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for i, a := range x.attempts {
-		if a.errorCode == 0 && a.producer.Acks != 0 && l.partitions[a.partition.id] == a.partition {
-			l.retract(a, x.batches[i])
+	l.update(func(l *Ledger) {
+		for i, a := range x.attempts {
+			if a.errorCode == 0 && a.producer.Acks != 0 && l.partitions[a.partition.id] == a.partition {
+				l.retract(a, x.batches[i])
+			}
 		}
-	}
+	})
 }
 
 // Leadership is a broker that leads a partition from now on.
@@ -215,11 +244,10 @@ func (h *History) epochEnd(epoch int32) int64 {
 
 // Lead records a new leader. It must be called before the leader serves clients.
 func (l *Ledger) Lead(s Leadership) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.update(func(l *Ledger) { l.newLeader(s) })
+}
+
+func (l *Ledger) newLeader(s Leadership) {
 	if s.Unclean {
 		l.interference.Add(interference.UncleanElection, interference.Partition(s.ID))
 	}
@@ -238,7 +266,7 @@ func (l *Ledger) Lead(s Leadership) {
 		p.adopt(l, &s.Log)
 	}
 	previous := p.leader.Epoch
-	p.changeLeader(s)
+	p.changeLeader(l, s)
 	text := fmt.Sprintf("leads %s/%d from offset %d", s.Topic, s.ID.Partition, s.Log.End)
 	if s.Unclean && previous >= 0 { // The first leader after a start has the longest log.
 		text += ", not in sync"
@@ -265,51 +293,58 @@ func (l *Ledger) Node(broker int32, did string, down, unsynced bool) {
 
 // NodeChanged is [Ledger.Node] for minikafka's own packages.
 func (l *Ledger) NodeChanged(broker int32, c nodechange.Change) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	now := time.Now()
-	e := Event{Time: now, Broker: broker, Kind: NodeUp, Text: c.Text, Name: c.Fault}
-	if c.Down {
-		e.Kind = NodeDown
-		l.lastOutage = l.timeline.add(e)
-		l.nodes[broker] = outage{Event: l.lastOutage}
-		l.disruptByOutage(broker, now)
-	} else {
-		l.timeline.add(e)
-		ended := l.nodes[broker]
-		ended.until = now
-		l.nodes[broker] = ended
-		l.endOutage(broker, now)
-	}
+	l.update(func(l *Ledger) {
+		now := l.now
+		e := Event{Time: now, Broker: broker, Kind: NodeUp, Text: c.Text, Name: c.Fault}
+		if c.Down {
+			e.Kind = NodeDown
+			l.lastOutage = l.timeline.add(e)
+			l.nodes[broker] = outage{Event: l.lastOutage}
+			l.disruptByOutage(broker, now)
+		} else {
+			l.timeline.add(e)
+			ended := l.nodes[broker]
+			ended.until = now
+			l.nodes[broker] = ended
+			l.endOutage(broker, now)
+		}
+	})
 }
 
 // Note adds an event to the timeline.
 func (l *Ledger) Note(e Event) {
-	if l == nil {
-		return
-	}
-	e.Time = time.Now()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	e = l.timeline.add(e)
-	if p := l.find(e.Topic, log.TopicID{}, e.Partition); p != nil && e.Kind == ISR {
-		p.isr = e
-		l.noteReplicasChanged(p)
-	}
+	l.update(func(l *Ledger) {
+		e.Time = l.now
+		added := l.timeline.add(e)
+		if p := l.find(e.Topic, log.TopicID{}, e.Partition); p != nil && e.Kind == ISR {
+			p.isr = added
+			l.noteReplicasChanged(p)
+		}
+	})
+}
+
+// EndTests records that tests which share the cluster have ended, and that no other one is running. No later record is the
+// resend of one that they have sent. It returns the topics that were written since some time, and is for minikafka's own packages.
+func (l *Ledger) EndTests(since time.Time) (written []string) {
+	l.update(func(l *Ledger) {
+		l.round++
+		l.timeline.notes++ // Later batches must not join their events.
+		written = nil
+		for _, p := range l.partitions {
+			if p.usedAt.After(since) && !p.deleted {
+				written = append(written, p.topic)
+			}
+		}
+	})
+	return written
 }
 
 // Break records a broken promise that somebody else has found in the brokers' own decisions.
 // what begins with the partition.
 func (l *Ledger) Break(what string) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.violations = append(l.violations, Finding{Kind: BrokenPromise, First: -1, Last: -1, Cause: "in " + what, Time: time.Now()})
+	l.update(func(l *Ledger) {
+		l.violations = append(l.violations, Finding{Kind: BrokenPromise, First: -1, Last: -1, Cause: "in " + what, Time: l.now})
+	})
 }
 
 // producer returns the one value that describes a producer.

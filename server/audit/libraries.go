@@ -92,11 +92,11 @@ func (l *Ledger) Greeted(clientID string, q *kmsg.ApiVersionsRequest) {
 	if name == "" && q.Version == 0 && clientID == "" {
 		name = "kafka-go"
 	}
-	if l == nil || name == "" {
+	if name == "" {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.pruneClients()
-	l.libraries[clientID] = greeting{name, time.Now()}
+	l.update(func(l *Ledger) {
+		l.pruneClients()
+		l.libraries[clientID] = greeting{name, l.now}
+	})
 }

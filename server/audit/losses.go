@@ -92,6 +92,9 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 		if int64(len(f.All)) < f.Count && !x.producer.inherited() {
 			e.report.noteUnnamed()
 		}
+		if f.Kind != Unavailable {
+			f = f.from("epoch", int64(x.epoch))
+		}
 		if x.mixed {
 			e.report.note("Many producers have written to one partition in turn: old records are not told apart by producer.")
 		}

@@ -17,10 +17,8 @@ import (
 func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 	l.settle()
 	resp, _ := x.Response.(*kmsg.ProduceResponse)
-	now := time.Now()
 	n := 0
-	x.attempts = nil
-	x.batches = nil
+	earlier := len(x.attempts)
 	for i := range q.Topics {
 		t := &q.Topics[i]
 		for j := range t.Partitions {
@@ -33,12 +31,12 @@ func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 				if resp == nil && q.Acks == 0 && a.First >= 0 {
 					errorCode = 0
 				}
-				l.sent(x, q, &a, errorCode, now)
+				l.sent(x, q, &a, errorCode)
 			}
 			n++
 		}
 	}
-	l.noteRequest(x.attempts)
+	l.noteRequest(x.attempts[earlier:])
 }
 
 // appended finds what became of the records for a partition; hint is where to look first. Brokers
@@ -119,7 +117,7 @@ const noResponse int16 = math.MinInt16
 const oldestProduce = 3
 
 // sent records one batch, and the error code that its producer got.
-func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, errorCode int16, now time.Time) {
+func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, errorCode int16) {
 	p := l.destination(outcome, errorCode)
 	if p == nil {
 		return
@@ -129,14 +127,15 @@ func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, erro
 		ClientID: x.ClientID, Address: x.Address, Acks: q.Acks, Library: l.libraries[x.ClientID].library,
 		ID: b.ProducerID, Idempotent: b.ProducerID >= 0, Transactional: b.Transactional(),
 	})
-	arrived := cmp.Or(x.Arrived, now)
+	arrived := cmp.Or(x.Arrived, l.now)
 	a := &attempt{
-		partition: p, producer: producer, client: l.client(x.ClientID, arrived), conn: l.connection(x), txn: l.transaction(q, b, now), batch: *b,
-		arrivedAt: arrived, respondedAt: now,
+		partition: p, producer: producer, client: l.client(x.ClientID, arrived), conn: l.connection(x), txn: l.transaction(q, b, l.now), batch: *b,
+		arrivedAt: arrived, respondedAt: l.now, round: l.round,
 		epoch: outcome.Epoch, first: outcome.First, logEnd: p.end,
 		duplicate: outcome.Duplicate, injected: x.Forged, errorCode: errorCode,
 		stream: l.stream(p.topic, x.ClientID), numbering: p.numbering(b), tooOld: q.Version < oldestProduce && b.Magic < 2,
 	}
+	p.usedAt = l.now
 	a.noTopic = p.unknown || p.deleted
 	a.staleTopicID = outcome.ID.Topic != log.TopicID{} && outcome.ID.Topic != p.id.Topic
 	a.unjudged = a.stream.full
@@ -159,6 +158,8 @@ func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, erro
 		l.count(p, producer, a.count())
 	}
 	l.journal.add(a)
+	l.noteTransactional(a)
+	a.stream.noteLoad(a)
 }
 
 // mayBeStored reports whether a batch without offsets can be in the log all the same.

@@ -33,6 +33,8 @@ const (
 	isIncomplete
 	// isReplaced: it was in a failed transaction and has been sent again, or it is that replacement.
 	isReplaced
+	// isSample: its neighbours in a call of kafkajs or platformatic had no room to be watched.
+	isSample
 )
 
 // known reports whether any of some facts holds.
@@ -88,7 +90,7 @@ func mix(h, next uint64) uint64 { return h*0x9e3779b97f4a7c15 + next }
 
 // decode sets the hashes of the attempt's records, unless that has been done.
 func (a *attempt) decode(seed maphash.Seed) {
-	if a.hashed != nil || a.settled {
+	if a.hashed != nil || !a.hasBatch() {
 		return
 	}
 	records, err := log.Records(a.batch, maxDecodedBytes)
@@ -111,7 +113,7 @@ func (e *evidence) setTexts(wanted []occurrence) {
 	var attempts []*resolvedAttempt
 	unnamed := map[*resolvedAttempt][]*record{}
 	for _, o := range wanted {
-		if o.text != nil || o.settled {
+		if o.text != nil || !o.hasBatch() {
 			continue
 		}
 		if unnamed[o.resolvedAttempt] == nil {

@@ -55,19 +55,22 @@ func (v *verdict) away(s replicaSet, broker int32, has string) {
 		"Apache Kafka does the same. Raise delete.retention.ms above the longest outage.", s.topic, s.id.Partition, broker, has))
 }
 
-// confirm reports what a second look finds too: the first may have seen a log before and after a change.
-func (d *draft) confirm(look func() verdict) {
+// confirmed returns what a second look finds too: the first may have seen a log before and after a change.
+func confirmed(look func() verdict) verdict {
 	if v := look(); len(v.breaches)+len(v.notes) == 0 {
-		return
+		return v
 	}
-	v := look()
+	return look()
+}
+
+func (d *draft) addVerdict(v verdict) {
 	d.breaches = append(d.breaches, v.breaches...)
 	for _, note := range v.notes {
 		d.note(note)
 	}
 }
 
-// compareReplicas compares the last stable offsets of all partitions, and compacted logs with what was acknowledged.
+// compareReplicas compares the last stable offsets of all partitions.
 func (l *Ledger) compareReplicas(logs Logs, d *draft) {
 	all, ok := logs.(replicated)
 	if !ok {
@@ -79,11 +82,8 @@ func (l *Ledger) compareReplicas(logs Logs, d *draft) {
 			l.mu.Lock()
 			inherited := l.inherited[id]
 			l.mu.Unlock()
-			d.confirm(func() verdict { return newReplicaSet(all, name, id).compareStable(inherited) })
+			d.addVerdict(confirmed(func() verdict { return newReplicaSet(all, name, id).compareStable(inherited) }))
 		}
-	}
-	for id, t := range l.tables() {
-		d.confirm(func() verdict { return t.compare(l, newReplicaSet(all, t.partition.topic, id)) })
 	}
 }
 

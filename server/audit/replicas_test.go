@@ -90,17 +90,18 @@ func TestCompactedReplicas(t *testing.T) {
 		{sent: "a=1 ? b=1", stored: "- - b=1", expired: true},
 		{sent: "b=1 ? a=1 b=2", stored: "- - - b=2", expired: true, want: lacks},
 	} {
-		known := &table{partition: &partitionLedger{}}
+		known := &table{}
 		if row.expired {
 			known.expired = time.Now().Add(time.Hour)
 		}
 		for i, text := range strings.Fields(row.sent) {
 			if text != "?" && text != "abort" {
-				known.batches = append(known.batches, remembered{attempt: attempt{partition: known.partition, batch: batchAt(t, text, 0), first: int64(i), arrivedAt: time.Now()}})
+				sent := &attempt{batch: batchAt(t, text, 0), first: int64(i), arrivedAt: time.Now()}
+				known.batches = append(known.batches, &resolvedAttempt{attempt: sent, partition: &partitionEvidence{}})
 			}
 		}
 		replica := replicaOf(t, row.stored)
-		got := known.compare(NewLedger(), replicaSet{end: replica.LogEndOffset(), logs: map[int32]*log.Partition{1: replica}}).String()
+		got := known.compare(replicaSet{end: replica.LogEndOffset(), logs: map[int32]*log.Partition{1: replica}}).String()
 		if strings.Count(got, lacks) > 1 {
 			t.Errorf("%+v: a key has only one last value: %s", row, got)
 		}

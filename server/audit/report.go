@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/origin"
 )
 
 // Report is the result of an audit. Its String is a story for one screen.
@@ -27,6 +29,8 @@ type Report struct {
 	Limits []string `json:"limits,omitempty"`
 	// Unjudged names in a few words what the verdict does not cover. Limits have the reasons.
 	Unjudged []string `json:"unjudged,omitempty"`
+	// Origins are those of all findings, also of the ones that Sent has replaced. They are for minikafka's own packages.
+	Origins origin.Counts `json:"-"`
 
 	// The numbers by topic, for Only.
 	totals   totals
@@ -82,6 +86,8 @@ type Finding struct {
 	// Remedy is what prevents it, such as "acks=all with min.insync.replicas=2"; "" if nothing
 	// has to be done.
 	Remedy string `json:"remedy,omitempty"`
+	// Origins are for minikafka's own packages. Findings that describe the present, such as missing records, have none.
+	Origins origin.Counts `json:"-"`
 }
 
 // Record is a record as it was sent. Long keys and values are cut.
@@ -181,6 +187,8 @@ func (r *Report) Only(topics ...string) *Report {
 	only.Timeline = slices.DeleteFunc(slices.Clone(r.Timeline), func(e Event) bool {
 		return e.Topic != "" && !slices.Contains(topics, e.Topic)
 	})
+	only.Origins = maps.Clone(r.Origins)
+	maps.DeleteFunc(only.Origins, func(key origin.Key, _ int64) bool { return !slices.Contains(topics, key.Topic) })
 	if r.totals != nil {
 		only.totals = maps.Clone(r.totals)
 		only.expected = maps.Clone(r.expected)

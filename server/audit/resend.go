@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -14,6 +15,8 @@ type message struct {
 	attempts []occurrence // in the order in which they were sent
 	// repeated is set if the application has sent other messages with this payload.
 	repeated bool
+	// guessed is set if its attempts can also be several equal messages.
+	guessed bool
 }
 
 func (m *message) first() occurrence { return m.attempts[0] }
@@ -67,7 +70,12 @@ func bySending(a, b occurrence) int {
 func (t *trace) messages() (all []*message) {
 	for _, p := range t.payloads {
 		for _, occurrences := range p.byAcks() {
-			all = append(all, t.joinResends(p.bySequence(occurrences))...)
+			equal := p.bySequence(occurrences)
+			if applicationRepeats(equal) {
+				all = append(all, t.joinRepeated(equal)...)
+			} else {
+				all = append(all, t.joinResends(equal)...)
+			}
 		}
 	}
 	return all
@@ -109,19 +117,37 @@ func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 	return all
 }
 
+// joinRepeated is [trace.joinResends] for a payload that the application has sent more than once. A library that keeps the
+// timestamps in a retry also keeps the partition.
+func (t *trace) joinRepeated(equal []*message) (all []*message) {
+	for _, m := range equal {
+		m.repeated = true
+	}
+	if !equal[0].first().producer.library().keepsTimestamps {
+		return t.joinResends(equal)
+	}
+	byPartition := map[int32][]*message{}
+	for _, m := range equal {
+		number := m.first().partition.id.Partition
+		byPartition[number] = append(byPartition[number], m)
+	}
+	for _, number := range slices.Sorted(maps.Keys(byPartition)) {
+		all = append(all, t.joinResends(byPartition[number])...)
+	}
+	return all
+}
+
 // joinResends joins those equal messages of a client that are really one. Each is either the resend of the oldest
 // message that has failed, or the resend of the previous message, or new.
 func (t *trace) joinResends(equal []*message) (all []*message) {
-	repeated := applicationRepeats(equal)
 	if len(equal) == 1 {
-		equal[0].repeated = repeated
 		return equal
 	}
 	client := equal[0].first().producer.library()
 	var failed []*message // a queue of those that may be sent again
 	for _, m := range equal {
 		next := m.first()
-		for repeated && len(failed) > 0 && gaveUp(client, failed[0].last(), next) {
+		for m.repeated && len(failed) > 0 && gaveUp(client, failed[0].last(), next) {
 			failed = failed[1:]
 		}
 		var original *message
@@ -129,17 +155,16 @@ func (t *trace) joinResends(equal []*message) (all []*message) {
 		case len(failed) > 0 && resendsFailed(failed[0].last(), next):
 			original = failed[0]
 			failed = failed[1:]
-		case len(all) > 0 && !repeated && all[len(all)-1].resendsAcknowledged(next):
+		case len(all) > 0 && !m.repeated && all[len(all)-1].resendsAcknowledged(next):
 			original = all[len(all)-1]
 		}
 		if original == nil {
 			if len(all) > 0 {
 				t.noteIfPossiblyResent(all[len(all)-1], next)
 			}
-			m.repeated = repeated
 			all = append(all, m)
 		} else {
-			t.admitGuess(original, next)
+			t.admitGuess(original, original.last(), next)
 			original.attempts = append(original.attempts, m.attempts...)
 			m = original
 		}
@@ -147,13 +172,14 @@ func (t *trace) joinResends(equal []*message) (all []*message) {
 			failed = append(failed, m)
 		}
 	}
-	return joinOvertaken(all)
+	return t.joinOvertaken(all)
 }
 
-// admitGuess says in the report that a resend can also be the next of several equal messages.
-func (t *trace) admitGuess(m *message, resend occurrence) {
-	if m.repeated && m.last().timestampMs != resend.timestampMs {
-		t.report.Omit("equal records in "+t.name, "one that follows a failure counts as a resend, but may be new; use distinct values, or Expect")
+// admitGuess notes if the resend of an attempt can also be the next of several equal messages.
+func (t *trace) admitGuess(m *message, failed, resend occurrence) {
+	if m.repeated && !sameBatch(failed, resend) {
+		m.guessed = true
+		t.report.Omit("equal records in "+t.name, "one that follows a failure may be a resend or a new record; use distinct values, or Expect")
 	}
 }
 
@@ -189,7 +215,7 @@ func applicationRepeats(equal []*message) bool {
 }
 
 // joinOvertaken joins failed messages with their resends, where a broker has read the resend first.
-func joinOvertaken(messages []*message) (all []*message) {
+func (t *trace) joinOvertaken(messages []*message) (all []*message) {
 	var delivered []*message // a queue of those with the current timestamp
 	for _, m := range messages {
 		if len(delivered) > 0 && delivered[0].first().timestampMs != m.first().timestampMs {
@@ -201,6 +227,8 @@ func joinOvertaken(messages []*message) (all []*message) {
 			all = append(all, m)
 		case len(delivered) > 0 && overtakenByResend(m.first(), delivered[0].last()):
 			resend := delivered[0]
+			t.admitGuess(resend, m.first(), resend.last())
+			resend.guessed = resend.guessed || m.guessed
 			resend.attempts = slices.Concat(m.attempts, resend.attempts)
 			delivered = delivered[1:]
 		default:

@@ -57,6 +57,16 @@ func gaveUp(client library, failed, next occurrence) bool {
 	return client.keepsTimestamps && failed.timestampMs != next.timestampMs
 }
 
+// sameBatch reports whether next is certain to be a resend although the application sends equal records: the very same batch
+// has come again. Under load, two batches of equal records can also be the same if they were created within one millisecond.
+func sameBatch(failed, next occurrence) bool {
+	if failed.batch.CRC != next.batch.CRC {
+		return false
+	}
+	withinMillisecond := failed.batch.BaseTimestamp >= failed.batch.MaxTimestamp
+	return !withinMillisecond || (!failed.underLoad && !next.underLoad)
+}
+
 // resendsAcknowledged reports whether next is a resend although the message was acknowledged. By default it is not.
 // Each rule needs evidence: a mark that resendable.go or disruption.go has set.
 func (m *message) resendsAcknowledged(next occurrence) bool {

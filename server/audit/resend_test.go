@@ -162,23 +162,27 @@ func TestResends(t *testing.T) {
 		software, want string
 		batches        []sentBatch
 	}{
-		"a new timestamp":         {"", "duplicated a", []sentBatch{lost, {values: "a", ms: 1}}},
-		"a new partition":         {"", "duplicated a", []sentBatch{lost, {values: "a", partition: 1}}},
-		"a new producer id":       {"", "duplicated a", []sentBatch{{values: "a", id: 1, fate: "unanswered", conn: 9}, {values: "a", id: 2, ms: 1}}},
-		"three copies":            {"", "duplicated a", []sentBatch{lost, {values: "a", ms: 1, fate: "unanswered", conn: 8}, {values: "a", ms: 2}}},
-		"three refusals":          {"", "abandoned a", []sentBatch{refused, {values: "a", ms: 1, fate: "refused"}, {values: "a", ms: 2, fate: "refused"}}},
-		"a late first attempt":    {"", "", []sentBatch{{values: "a"}, {values: "b", ms: 1}, {values: "a", fate: "dropped", conn: 9}}},
-		"another client":          {"", "unknown-stored a", []sentBatch{lost, {values: "a", client: "other"}}},
-		"equal in a batch":        {"", "abandoned a a a", []sentBatch{{values: "a a a", fate: "refused"}}},
-		"equal, partly resent":    {"", "abandoned a", []sentBatch{{values: "a a a", fate: "refused"}, {values: "a a"}}},
-		"equal, all resent":       {"kgo", "duplicated a a", []sentBatch{{values: "a a", fate: "unanswered", conn: 9}, {values: "a a"}, {values: "a", ms: 2}}},
-		"equal after a success":   {"", "abandoned a", []sentBatch{{values: "a"}, {values: "a", ms: 1, fate: "refused"}}},
-		"a program runs twice":    {"", "", []sentBatch{{values: "a b", then: "close"}, {values: "a b", conn: 1}}},
-		"overtaken":               {"", "reordered a", []sentBatch{refused, {values: "b"}, {values: "a"}}},
-		"overtaken after a reset": {"", "reordered a", []sentBatch{{values: "a", fate: "dropped", conn: 9}, {values: "b", ms: 1}, {values: "a"}}},
-		"by another producer":     {"", "", []sentBatch{refused, {values: "b", ms: 1, conn: 1}, {values: "a"}}},
-		"event time":              {"", "", []sentBatch{{values: "x", ms: -1}, {values: "y", ms: -2}, {values: "a", ms: -3, fate: "refused"}, {values: "a", ms: -3}}},
-		"other acks":              {"", "unknown-stored a", []sentBatch{lost, {values: "a", fate: "acks=1"}}},
+		"a new timestamp":             {"", "duplicated a", []sentBatch{lost, {values: "a", ms: 1}}},
+		"a new partition":             {"", "duplicated a", []sentBatch{lost, {values: "a", partition: 1}}},
+		"a new producer id":           {"", "duplicated a", []sentBatch{{values: "a", id: 1, fate: "unanswered", conn: 9}, {values: "a", id: 2, ms: 1}}},
+		"three copies":                {"", "duplicated a", []sentBatch{lost, {values: "a", ms: 1, fate: "unanswered", conn: 8}, {values: "a", ms: 2}}},
+		"three refusals":              {"", "abandoned a", []sentBatch{refused, {values: "a", ms: 1, fate: "refused"}, {values: "a", ms: 2, fate: "refused"}}},
+		"a late first attempt":        {"", "", []sentBatch{{values: "a"}, {values: "b", ms: 1}, {values: "a", fate: "dropped", conn: 9}}},
+		"another client":              {"", "unknown-stored a", []sentBatch{lost, {values: "a", client: "other"}}},
+		"equal in a batch":            {"", "abandoned a a a", []sentBatch{{values: "a a a", fate: "refused"}}},
+		"equal, partly resent":        {"", "abandoned a guessed", []sentBatch{{values: "a a a", fate: "refused"}, {values: "a a"}}},
+		"equal, in one millisecond":   {"kgo", "guessed", []sentBatch{{values: "a a"}, {values: "a a", fate: "unanswered", conn: 9}, {values: "a a"}}},
+		"equal, in another partition": {"kgo", "unknown-stored a a", []sentBatch{{values: "a a", fate: "unanswered", conn: 9}, {values: "a a", partition: 1}}},
+		"equal, with a new timestamp": {"sarama", "guessed", []sentBatch{{values: "a a", fate: "unanswered", conn: 9}, {values: "a a", ms: 1}}},
+		"equal, before a failure":     {"kgo", "guessed", []sentBatch{{values: "a a a"}, {values: "a a", fate: "unanswered", conn: 9}}},
+		"equal, all resent":           {"kgo", "duplicated a a", []sentBatch{{values: "a a", fate: "unanswered", conn: 9}, {values: "a a"}, {values: "a", ms: 2}}},
+		"equal after a success":       {"", "abandoned a", []sentBatch{{values: "a"}, {values: "a", ms: 1, fate: "refused"}}},
+		"a program runs twice":        {"", "", []sentBatch{{values: "a b", then: "close"}, {values: "a b", conn: 1}}},
+		"overtaken":                   {"", "reordered a", []sentBatch{refused, {values: "b"}, {values: "a"}}},
+		"overtaken after a reset":     {"", "reordered a", []sentBatch{{values: "a", fate: "dropped", conn: 9}, {values: "b", ms: 1}, {values: "a"}}},
+		"by another producer":         {"", "", []sentBatch{refused, {values: "b", ms: 1, conn: 1}, {values: "a"}}},
+		"event time":                  {"", "", []sentBatch{{values: "x", ms: -1}, {values: "y", ms: -2}, {values: "a", ms: -3, fate: "refused"}, {values: "a", ms: -3}}},
+		"other acks":                  {"", "unknown-stored a", []sentBatch{lost, {values: "a", fate: "acks=1"}}},
 
 		// These rows are named after the rules that they need.
 		"retriesWholeCall":                  {"kafkajs", "duplicated a", []sentBatch{{values: "a", fate: "unanswered"}, {values: "a", ms: 1}}},
@@ -247,6 +251,9 @@ func TestResends(t *testing.T) {
 				for _, note := range r.Limits {
 					if strings.Contains(note, "possibly duplicated") {
 						note = "possibly"
+					}
+					if strings.HasPrefix(note, "Not judged: equal records") {
+						note = "guessed"
 					}
 					found = list(" ", found, note)
 				}

@@ -72,17 +72,17 @@ func (c *connection) markBehindFailure(a *attempt) {
 }
 
 // unreadSince returns the time of the first response that the client of a closed connection may not have handled.
-func (c *connection) unreadSince() time.Time {
+func (c *connection) unreadSince(now time.Time) time.Time {
 	if c.client == nil {
-		return time.Now() // It has sent no records.
+		return now // It has sent no records.
 	}
-	return later(c.began, time.Now().Add(-unreadBeforeCloseFor))
+	return later(c.began, now.Add(-unreadBeforeCloseFor))
 }
 
 // markAfterReset marks the last attempts of a connection that has broken. The responses may still have
 // been in a socket, and every client that retries resends the requests whose responses it has not read.
 func (l *Ledger) markAfterReset(c *connection) {
-	for a := range l.journal.since(c.unreadSince()) {
+	for a := range l.journal.since(c.unreadSince(l.now)) {
 		if a.conn == c {
 			a.markResendable(a.respondedAt)
 		}
@@ -93,7 +93,7 @@ func (l *Ledger) markAfterReset(c *connection) {
 // the new leader first may resend batches that the old one has just acknowledged. Any library that retries may do so.
 func (l *Ledger) markAfterLeaderChange(p *partitionLedger) {
 	p.lastFailover = p.cause.at
-	for a := range l.journal.since(time.Now().Add(-unreadFor)) {
+	for a := range l.journal.since(l.now.Add(-unreadFor)) {
 		if a.partition == p {
 			a.markResendable(a.respondedAt)
 		}
@@ -107,9 +107,8 @@ func (a *attempt) fromDeposedLeader() bool { return a.epoch < a.partition.leader
 // markAfterHangUp marks the last attempts of a connection that its client has closed. A client may do that because
 // a request has timed out, just before it would have handled the response. But a program that ends does the same.
 func (l *Ledger) markAfterHangUp(c *connection) {
-	now := time.Now()
-	for a := range l.journal.since(c.unreadSince()) {
-		if a.conn == c && !a.producer.library().resendsCalls && a.mayHaveTimedOut(now) {
+	for a := range l.journal.since(c.unreadSince(l.now)) {
+		if a.conn == c && !a.producer.library().resendsCalls && a.mayHaveTimedOut(l.now) {
 			a.uncertain = true
 		}
 	}
@@ -126,7 +125,7 @@ func (l *Ledger) markUncertainCalls(latest *attempt) {
 	if waited < MinDelay && !lastDown.ongoing() {
 		return
 	}
-	for a := range l.journal.since(latest.client.uncertain.extend(latest.arrivedAt.Add(-unreadFor))) {
+	for a := range l.journal.since(latest.client.uncertain.extend(latest.arrivedAt.Add(-unreadFor), l.now)) {
 		if a.client == latest.client {
 			a.uncertain = true
 		}

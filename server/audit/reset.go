@@ -12,11 +12,10 @@ import (
 // ResetOffset records that a user sets a group's offset. Records that the group jumps over are not skipped, and those
 // that it reads again are not redelivered. What it had skipped below the new offset stays a finding.
 func (l *Ledger) ResetOffset(group, topic string, partition int32, offset int64) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.update(func(l *Ledger) { l.resetOffset(group, topic, partition, offset) })
+}
+
+func (l *Ledger) resetOffset(group, topic string, partition int32, offset int64) {
 	p := l.find(topic, log.TopicID{}, partition)
 	if p == nil {
 		return
@@ -42,14 +41,11 @@ func (l *Ledger) ResetOffset(group, topic string, partition int32, offset int64)
 
 // ForgetGroup records that a user deletes a group. Its findings stay, and a later group with its id begins anew.
 func (l *Ledger) ForgetGroup(group string) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for p, g := range l.deleteGroup(group) {
-		p.dismiss(g)
-	}
+	l.update(func(l *Ledger) {
+		for p, g := range l.deleteGroup(group) {
+			p.dismiss(g)
+		}
+	})
 }
 
 // groupsDeleted records that a client has deleted groups. Their readers stay, because they may belong to other groups.

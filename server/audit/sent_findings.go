@@ -189,6 +189,11 @@ func (c *sentCheck) replaceFindings(audited *auditedRecords, outage Event) {
 	c.report.Findings = []Finding{}
 	clear(c.report.index)
 	audited.unknown = slices.DeleteFunc(audited.unknown, func(f *Finding) bool { return f.Count == 0 })
+	// The log shows whether stored records have ids, but not whether these had.
+	isGone := func(f *Finding) bool { return f.Kind == Lost || f.Kind == ReadThenLost || f.Kind == Abandoned }
+	if slices.ContainsFunc(audited.unknown, isGone) {
+		c.report.Omit("records of "+c.topic+" without an id", "some records that are not in the log are too old to tell whether they had one")
+	}
 	unsent := c.unsent(outage)
 	for i := range c.IDs {
 		number, id := sent.Number(i), &c.IDs[i]
@@ -249,6 +254,7 @@ func (c *sentCheck) add(kind Kind, id *sent.ID, f Finding, first, last int64) {
 	f.First = first
 	f.Last = last
 	f.Count = 1
+	f.Origins = nil // The calls end with their test.
 	f.All = []Record{{Offset: first, Time: called, Value: id.Text}}
 	f.Events = slices.Clone(f.Events)
 	if f.Time.IsZero() {

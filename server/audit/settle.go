@@ -11,28 +11,35 @@ import (
 // This file makes room in the journal. It traces the attempts as a report does, and keeps only those records that a
 // finding can depend on. It gives no verdict itself, because a later election can still remove a copy.
 
-// settle drops the batches of half of the recent attempts, if these have used up their room.
+// settle moves half of the recent attempts to their next states, if these attempts have used up their room.
 func (l *Ledger) settle() {
 	j := &l.journal
 	if j.recentBytes <= l.bounds.recentBytes {
 		return
 	}
-	leaving := j.surplus(l.bounds.recentBytes/2, (*attempt).recentSize)
-	for _, a := range leaving {
-		a.leaving = true
+	oldest := j.surplus(l.bounds.recentBytes/2, (*attempt).recentSize)
+	for _, a := range oldest {
+		a.state = settling
 	}
-	l.noteUnwatchedTransactions()
+	l.noteOpenTransactions()
 	l.settled.textRoom = l.bounds.textBytes - j.textBytes
+	resendable := map[*attempt]bool{}
 	for _, e := range l.eventful() {
-		e.settle(j.keptBytes < l.bounds.keptBytes/2)
+		e.giveReasons(j.keptBytes < l.bounds.keptBytes/2)
+		for _, a := range e.resendable() {
+			a.decode(l.seed)
+			resendable[a] = true
+		}
 	}
-	for _, a := range leaving {
-		j.recentBytes -= a.recentSize()
-		a.dropBatch()
+	for _, a := range oldest {
+		j.dropBatch(a, resendable[a])
 	}
-	j.detachBefore(leaving[len(leaving)-1])
+	j.detachBefore(oldest[len(oldest)-1])
 	l.limitWatched()
-	j.attempts = slices.DeleteFunc(j.attempts, func(a *attempt) bool { return a.settled && !l.trim(a) })
+	for _, a := range j.attempts {
+		l.trim(a)
+	}
+	j.attempts = slices.DeleteFunc(j.attempts, func(a *attempt) bool { return a.state == forgotten })
 	l.limitKept()
 	l.pruneStreams()
 }
@@ -44,7 +51,7 @@ func (l *Ledger) eventful() map[log.TopicID]*evidence {
 	for _, a := range l.journal.attempts {
 		a.stream.troubled = false
 		p := a.partition
-		plain := !a.settled && !a.needsTracing() && !a.txn.failed() && !a.lost() && !a.client.resendsCalls
+		plain := a.hasBatch() && !a.needsTracing() && !a.txn.failed() && !a.lost() && !a.client.resendsCalls
 		if !plain && all[p.id.Topic] == nil {
 			all[p.id.Topic] = l.newEvidence(p.topic, nil, l.settled)
 		}
@@ -57,14 +64,14 @@ func (l *Ledger) eventful() map[log.TopicID]*evidence {
 	return all
 }
 
-// settle notes in each record why it must be kept. Lost records are kept only if there is room, because
+// giveReasons notes in each record why it must be kept. Lost records are kept only if there is room, because
 // their offsets are enough to count them.
-func (e *evidence) settle(roomForLosses bool) {
+func (e *evidence) giveReasons(roomForLosses bool) {
 	for _, p := range e.partitions {
 		e.findFalseDuplicates(p)
 		p.findRetried()
 	}
-	e.settleAborted()
+	e.keepAborted()
 	for _, a := range e.attempts {
 		a.uncommitted = a.txn.aborted() // An open transaction may be committed later.
 		if a.uncommitted || a.retried {
@@ -72,10 +79,10 @@ func (e *evidence) settle(roomForLosses bool) {
 		}
 	}
 	for _, t := range e.traces() {
-		t.settle()
+		t.keepMessages()
 	}
 	for _, a := range e.attempts {
-		if a.leaving && a.errorCode == 0 && a.lost() && (roomForLosses || e.texts < textsPromised) {
+		if a.state == settling && a.errorCode == 0 && a.lost() && (roomForLosses || e.texts < textsPromised) {
 			e.keepLost(a)
 		}
 	}
@@ -98,24 +105,34 @@ func (a *attempt) release(r reasons) {
 	}
 }
 
-func (t *trace) settle() {
-	troubled := t.troubled()
-	for _, a := range t.attempts {
-		// A later failure can make kafkajs or platformatic repeat any call.
-		if a.leaving && !a.unjudged && !a.unconfirmed() && a.producer.Acks != 0 {
-			a.watched = a.client.resendsCalls || t.mayBeResent(a)
+// resendable returns the settling attempts that were acknowledged, and that their clients may still send again.
+func (e *evidence) resendable() (all []*attempt) {
+	for _, t := range e.traces() {
+		for _, a := range t.attempts {
+			acknowledged := !a.unconfirmed() && a.producer.Acks != 0
+			// A later failure can make kafkajs or platformatic repeat any call.
+			mayComeAgain := a.client.resendsCalls || t.mayBeResent(a)
+			if a.state == settling && !a.unjudged && acknowledged && mayComeAgain {
+				all = append(all, a.attempt)
+			}
 		}
-		if troubled || a.watched {
-			a.decode(t.seed)
-		}
-		if !troubled {
+	}
+	return all
+}
+
+// keepMessages decides again which records a client's messages and their order depend on.
+func (t *trace) keepMessages() {
+	if !t.troubled() {
+		for _, a := range t.attempts {
 			a.release(forMessage | forOrder)
 		}
+		return
 	}
-	if troubled {
-		t.selectFresh()
-		t.keep(t.follow())
+	for _, a := range t.attempts {
+		a.decode(t.seed)
 	}
+	t.selectFresh()
+	t.keep(t.follow())
 }
 
 // selectFresh chooses the records whose reasons are decided again. For all others nothing has changed.
@@ -123,7 +140,7 @@ func (t *trace) selectFresh() {
 	t.fresh = newHashFilter(t.size())
 	for _, a := range t.attempts {
 		for o := range a.occurrences {
-			if !a.settled || o.reasons&forOrder != 0 {
+			if a.hasBatch() || o.reasons&forOrder != 0 {
 				t.fresh.add(o.hash)
 			}
 		}
@@ -148,7 +165,6 @@ func (t *trace) keep(messages []*message) {
 	for _, pair := range order.overtaken {
 		pair.late.keep(forReordering)
 		pair.ahead.keep(forReordering)
-		pair.late.stored.overtaken = true
 	}
 	awaited := slices.ContainsFunc(t.attempts, (*resolvedAttempt).unconfirmed) // A failed record can come again at any time.
 	for _, f := range order.fronts {
@@ -159,7 +175,7 @@ func (t *trace) keep(messages []*message) {
 		}
 	}
 	for _, m := range messages {
-		m.settle()
+		m.keepIfNeeded()
 	}
 	for _, a := range t.attempts {
 		a.peer = producers.of(a.conn)
@@ -176,8 +192,8 @@ func (m *message) keep(r reasons) {
 	}
 }
 
-// settle keeps a message, or lets all its attempts go together.
-func (m *message) settle() {
+// keepIfNeeded keeps a message, or lets all its attempts go together.
+func (m *message) keepIfNeeded() {
 	text := m.text()
 	needed := m.needed()
 	for i, o := range m.attempts {
@@ -202,7 +218,7 @@ func (m *message) settle() {
 // needed reports whether a report must still trace the message.
 func (m *message) needed() bool {
 	return !m.harmless() || m.orderUnknown() || slices.ContainsFunc(m.attempts, func(o occurrence) bool {
-		partlyKept := len(m.attempts) > 1 && (o.staysRecent() || o.reasons != 0)
+		partlyKept := len(m.attempts) > 1 && (o.state == recent || o.reasons != 0)
 		return partlyKept || (o.mayRepeatForgotten() && !m.repeated)
 	})
 }
@@ -218,62 +234,76 @@ func (m *message) superfluous(i int) bool {
 	return refused && inRow && (!m.repeated || o.batch.CRC == next.batch.CRC)
 }
 
-func (a *attempt) staysRecent() bool { return !a.settled && !a.leaving }
-
-func (a *attempt) dropBatch() {
-	a.leaving = false
-	a.settled = true
+// dropBatch ends the settling of an attempt.
+func (j *journal) dropBatch(a *attempt, resendable bool) {
+	j.recentBytes -= a.recentSize()
+	a.state = kept
+	if resendable {
+		a.state = watched
+	}
 	a.batch.Raw = nil
 	a.partition.forgotAt = a.respondedAt
 	a.numbering.note(a)
 }
 
 // detachBefore copies the batches that stay longer than their neighbours, so that the rest of their requests can be freed.
-func (j *journal) detachBefore(left *attempt) {
-	for a := range j.recent {
-		if a.order > left.order {
-			return
-		}
-		if !a.detached {
+func (j *journal) detachBefore(settled *attempt) {
+	for _, a := range j.attempts {
+		if a.order > j.detachedTo && a.order < settled.order {
 			a.batch.Raw = slices.Clone(a.batch.Raw)
-			a.detached = true
 		}
 	}
+	j.detachedTo = max(j.detachedTo, settled.order)
 }
 
 // limitWatched stops watching the attempts that are too old, or have no room.
 func (l *Ledger) limitWatched() {
-	stale := time.Now().Add(-watchedFor)
+	stale := l.now.Add(-watchedFor)
 	for _, a := range l.journal.attempts {
-		a.watched = a.watched && !a.respondedAt.Before(stale)
-	}
-	// A call is repeated as a whole, so the first record of a batch is enough to notice that.
-	for _, a := range l.journal.surplus(l.bounds.watchedBytes, (*attempt).watchedSize) {
-		if a.client.resendsCalls && len(a.hashed) > 1 {
-			a.sampled = true
-			a.retain(func(r *record) bool { return r.reasons != 0 || r.index == 0 })
+		if a.state == watched && a.respondedAt.Before(stale) {
+			a.state = kept
 		}
 	}
 	for _, a := range l.journal.surplus(l.bounds.watchedBytes, (*attempt).watchedSize) {
-		a.watched = false
+		if a.client.resendsCalls && len(a.hashed) > 1 {
+			a.keepSample()
+		}
+	}
+	for _, a := range l.journal.surplus(l.bounds.watchedBytes, (*attempt).watchedSize) {
+		a.state = kept
 		if a.client.resendsCalls {
 			l.forgetCall(a)
 		}
 	}
 }
 
-// trim drops the records of a settled attempt that have no reason to stay, and reports whether the attempt is still needed.
-func (l *Ledger) trim(a *attempt) (needed bool) {
-	// The resend of one repeated record must not be taken for that of another one.
+// keepSample watches only the first record of a batch. A call is repeated as a whole, so that is enough to notice it.
+func (a *attempt) keepSample() {
+	a.retain(func(r *record) bool { return r.reasons != 0 || r.index == 0 })
+	for i := range a.hashed {
+		a.hashed[i].facts |= isSample
+	}
+}
+
+// trim frees the records of a settled attempt that its state does not need, and forgets the attempt if nothing is left.
+func (l *Ledger) trim(a *attempt) {
+	if a.hasBatch() {
+		return
+	}
 	a.retain(func(r *record) bool {
-		return r.reasons != 0 || (a.watched && (!r.known(isResend) || !r.known(isRepeated)))
+		// Watching this one would let the resend of an equal record be taken for its own.
+		resendOfRepeated := r.known(isResend) && r.known(isRepeated)
+		return r.reasons != 0 || (a.state == watched && !resendOfRepeated)
 	})
 	if a.errorCode == 0 && int64(len(a.hashed)) < a.count() {
 		a.stream.forget(a)
 	}
 	unreadable := a.undecodable && a.errorCode != 0
 	mayBeMisplaced := l.Outside && a.errorCode == 0 && a.lost() // See [evidence.verify].
-	return len(a.hashed) > 0 || (!a.unjudged && (unreadable || mayBeMisplaced))
+	headerNeeded := !a.unjudged && (unreadable || mayBeMisplaced)
+	if len(a.hashed) == 0 && !headerNeeded {
+		a.state = forgotten
+	}
 }
 
 // retain frees all records but the wanted ones.
@@ -292,11 +322,11 @@ func (l *Ledger) limitKept() {
 	j.textBytes = 0
 	used := map[*stream]int{}
 	for _, a := range j.attempts {
-		kept, texts := a.keptSize()
-		j.keptBytes += kept
+		hashes, texts := a.keptSize()
+		j.keptBytes += hashes
 		j.textBytes += texts
-		if kept > 0 {
-			used[a.stream] += kept
+		if hashes > 0 {
+			used[a.stream] += hashes
 		}
 	}
 	room := l.bounds.keptBytes
@@ -330,6 +360,6 @@ func (l *Ledger) countUnjudged(a *attempt) {
 		Producer: a.producer, Cause: a.failureText + notTold, Time: a.respondedAt,
 	}
 	f.setRemedy(a.againstSilence(a.partition.settings))
-	l.settled.add(f)
+	l.settled.add(f.from("unjudged", 0))
 	l.settled.noteUnnamed()
 }

@@ -134,12 +134,7 @@ func (l *Ledger) inherit(former, created log.TopicID) {
 
 // ForgetTopic records that a topic was deleted. Its findings stay. It is for minikafka's own packages.
 func (l *Ledger) ForgetTopic(id log.TopicID) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.deleteTopic(id)
+	l.update(func(l *Ledger) { l.deleteTopic(id) })
 }
 
 // topicsDeleted records that a client of a proxy has deleted topics. Brokers call [Ledger.ForgetTopic] instead.

@@ -102,17 +102,22 @@ func (e *evidence) findUnknownOffsets(p *partitionEvidence) {
 	}
 }
 
-// traces returns a trace for each client id.
+// traces returns a trace for each client id and round.
 func (e *evidence) traces() (all []*trace) {
-	byClient := map[string]*trace{}
+	type sender struct {
+		clientID string
+		round    int32
+	}
+	bySender := map[sender]*trace{}
 	for _, a := range e.attempts {
 		if a.uncommitted || a.retried {
 			continue
 		}
-		t := byClient[a.producer.ClientID]
+		from := sender{a.producer.ClientID, a.round}
+		t := bySender[from]
 		if t == nil {
 			t = &trace{evidence: e, newEpochs: map[int64]bool{}}
-			byClient[a.producer.ClientID] = t
+			bySender[from] = t
 			all = append(all, t)
 		}
 		t.attempts = append(t.attempts, a)
@@ -132,7 +137,9 @@ func (e *evidence) traces() (all []*trace) {
 // troubled reports whether the client can have a finding other than the loss of acknowledged offsets.
 func (t *trace) troubled() bool {
 	return slices.ContainsFunc(t.attempts, func(a *resolvedAttempt) bool {
-		return a.unconfirmed() || a.storedAgain || a.overtaken || len(a.forgotten) > 0 || t.mayBeResent(a) || (a.producer.Acks == 0 && a.nearFailure())
+		failedSilently := a.producer.Acks == 0 && a.nearFailure()
+		reordered := slices.ContainsFunc(a.hashed, func(r record) bool { return r.reasons&forReordering != 0 })
+		return a.unconfirmed() || a.storedAgain || len(a.horizons) > 0 || t.mayBeResent(a) || failedSilently || reordered
 	})
 }
 

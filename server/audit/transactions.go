@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/durations"
-	"github.com/minikafka/minikafka/internal/interference"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -109,40 +108,29 @@ func (t *transaction) unambiguous() bool {
 	return !t.triedCommit
 }
 
-// encloses reports whether a batch is certain to belong to the transaction. Without KIP-890, a request that
-// overlaps with the end of a transaction may be stored on either side of the marker.
-func (t *transaction) encloses(b *attempt) bool {
-	return !b.arrivedAt.Before(t.after) && !b.respondedAt.After(t.closing)
+// outcome is how the transaction of a batch has ended. The zero value means that this is not known.
+type outcome struct {
+	// ended is set if its producer was told so.
+	ended, committed bool
+	// abortedBecause is set if the coordinator has aborted it without being asked.
+	abortedBecause string
 }
 
-// abortedAfter reports whether the coordinator has aborted the transaction for its producer, with a batch in it.
-func (t *transaction) abortedAfter(b *attempt) bool {
+// outcomeFor returns the outcome for a batch that is certain to belong to the transaction. Without KIP-890, a request
+// that overlaps with the end of a transaction may be stored on either side of the marker.
+func (t *transaction) outcomeFor(arrivedAt, respondedAt time.Time) (o outcome) {
+	if t == nil || arrivedAt.Before(t.after) {
+		return o
+	}
+	if t.unambiguous() && !respondedAt.After(t.closing) {
+		o.ended = t.ended
+		o.committed = t.committed
+	}
 	aborted := t.abort != nil && !t.doubtful && !t.committed
-	return aborted && !b.arrivedAt.Before(t.after) && !b.respondedAt.After(t.abort.event.Time)
-}
-
-// noteInterference records what may put a stored batch into another transaction than its producer thinks.
-func (l *Ledger) noteInterference(b *attempt) {
-	t := b.txn
-	if t == nil || b.first < 0 {
-		return
+	if aborted && !respondedAt.After(t.abort.event.Time) {
+		o.abortedBecause = t.abort.why
 	}
-	if b.partition.settings.Unverified {
-		l.interference.Add(interference.Unverified, interference.Partition(b.partition.id))
-	}
-	if !b.duplicate || t.after.IsZero() {
-		return
-	}
-	for earlier := range l.journal.all() {
-		if earlier.respondedAt.Before(t.began) {
-			break
-		}
-		stored := earlier.partition == b.partition && earlier.first == b.first && !earlier.duplicate
-		if stored && earlier.txn == t && !earlier.arrivedAt.Before(t.after) {
-			return // It is an ordinary retry.
-		}
-	}
-	l.interference.Add(interference.ReusedSequence, interference.TransactionalID(t.owner.name))
+	return o
 }
 
 // initialized records that a producer takes a transactional id. That aborts its open transaction.
@@ -161,7 +149,7 @@ func (l *Ledger) initialized(x *Exchange, q *kmsg.InitProducerIDRequest) {
 	o := l.owner(*q.TransactionalID)
 	switch t := o.latest; {
 	case t == nil || t.ended || t.abort != nil:
-	case l.Outside && t.pastTimeout():
+	case l.Outside && t.pastTimeout(l.now):
 		l.timeOut(t, x.Broker)
 	case q.ProducerID >= 0 && q.Version >= 3: // The producer names itself: it recovers from an error (KIP-360).
 		t.abort = &abort{why: "its producer began a new epoch", remedy: sendAgain}
@@ -183,26 +171,23 @@ func (l *Ledger) beginEpoch(producerID int64, epoch int16) {
 }
 
 // pastTimeout reports whether the transaction is older than its timeout.
-func (t *transaction) pastTimeout() bool {
-	return t.owner.timeout > 0 && time.Since(t.began) > t.owner.timeout
+func (t *transaction) pastTimeout(now time.Time) bool {
+	return t.owner.timeout > 0 && now.Sub(t.began) > t.owner.timeout
 }
 
 // TimedOut records that a coordinator has aborted a transaction for its timeout. A ledger that is not
 // told so finds out from the producer's next requests.
 func (l *Ledger) TimedOut(broker int32, transactionalID string, producerID int64, epoch int16) {
-	if l == nil {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	t := l.transactions[producerEpoch{producerID, epoch}]
-	if t == nil { // It has no records.
-		t = &transaction{owner: l.owner(transactionalID)}
-	}
-	if t.abort == nil {
-		t.doubtful = false
-		l.timeOut(t, broker)
-	}
+	l.update(func(l *Ledger) {
+		t := l.transactions[producerEpoch{producerID, epoch}]
+		if t == nil { // It has no records.
+			t = &transaction{owner: l.owner(transactionalID)}
+		}
+		if t.abort == nil {
+			t.doubtful = false
+			l.timeOut(t, broker)
+		}
+	})
 }
 
 func (l *Ledger) timeOut(t *transaction, broker int32) {
@@ -226,7 +211,7 @@ func (l *Ledger) noteAbort(t *transaction, broker int32) {
 
 func (l *Ledger) abortEvent(broker int32, name, why string) Event {
 	text := fmt.Sprintf(`aborts the transaction of "%s": %s`, visible(name, 60), why)
-	return l.timeline.add(Event{Time: time.Now(), Broker: broker, Kind: Aborted, Text: text})
+	return l.timeline.add(Event{Time: l.now, Broker: broker, Kind: Aborted, Text: text})
 }
 
 // finalErrors are the responses to a commit which say that the transaction is over.
@@ -255,7 +240,7 @@ func (l *Ledger) ended(x *Exchange, q *kmsg.EndTxnRequest) {
 		l.endedWithoutRecords(x, q)
 		return
 	}
-	t.closed = time.Now()
+	t.closed = l.now
 	t.closing = cmp.Or(t.closing, x.Arrived, t.closed)
 	resp, _ := x.Response.(*kmsg.EndTxnResponse)
 	answered := resp != nil && !x.Forged
@@ -304,7 +289,7 @@ func (t *transaction) abortedBefore(arrived time.Time) bool {
 func (l *Ledger) explainRefusal(t *transaction, broker int32, code int16) {
 	switch {
 	case t.abort != nil:
-	case t.pastTimeout():
+	case t.pastTimeout(l.now):
 		l.timeOut(t, broker)
 	default:
 		t.abort = &abort{why: "its commit was refused with " + errorName(code), remedy: sendAgain}
