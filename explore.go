@@ -2,6 +2,7 @@ package minikafka
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"regexp"
 	"strings"
@@ -23,7 +24,7 @@ type ExploreOptions = cluster.ExploreOptions
 func Exploring(x ExploreOptions) Option { return func(o *Options) { o.Explore = x } }
 
 // Explore finds out whether code can lose or duplicate records. It first runs test without faults, to
-// see which records and requests it sends. Then it runs test again for each accident at each of them,
+// see which requests it sends. Then it runs test again for each accident at each of them,
 // by default for at most 200 runs or five minutes. Each run is a subtest with a fresh cluster, which
 // has three brokers unless opts say otherwise.
 //
@@ -32,7 +33,9 @@ func Exploring(x ExploreOptions) Option { return func(o *Options) { o.Explore = 
 // handle, call t.Skip: the failure was reported, so missing records do not count as lost.
 //
 // Records that test writes with [Cluster.Produce] are treated as input, and get no accidents. test must
-// not call t.Parallel.
+// not call t.Parallel; set [ExploreOptions].Parallel instead.
+//
+// Explore ends before the -timeout of go test, and says how many runs it has left out for that.
 func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) {
 	t.Helper()
 	opts = append([]Option{Brokers(3)}, opts...)
@@ -41,18 +44,24 @@ func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) 
 		Runs: x.Runs, Budget: x.Budget, Outage: x.Outage, Timeout: x.Timeout, Parallel: x.Parallel, FailOn: x.FailOn,
 		Also: x.Also, Skip: x.Skip, Unlike: explore.Unlike(options(opts)),
 	}
+	if f := flag.Lookup("test.run"); f != nil {
+		plan.Filter = f.Value.String()
+	}
+	if timeout, set := t.Deadline(); set {
+		plan.Deadline = timeout.Add(-max(time.Until(timeout)/10, 2*windDown)) // the rest is for the summary, and for later tests
+	}
 	opts = append(opts, explore.Tune)
 	plan.Replay = func(name string) string {
 		return fmt.Sprintf("go test -run '^%s$'", strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSuffix(t.Name()+"/"+name, "/")), "'", "."))
 	}
-	program := explore.Test(func(_ context.Context, run *explore.TestRun) error {
+	program := explore.Test(func(ctx context.Context, run *explore.TestRun) error {
 		chosen := false
 		subtest := func(t *testing.T) (judge func()) {
 			chosen = true
 			if !x.VirtualTime {
-				return try(t, run, test, opts)
+				return try(t, run, test, opts, ctx.Done())
 			}
-			synctest.Test(t, func(t *testing.T) { try(t, run, test, opts) })
+			synctest.Test(t, func(t *testing.T) { try(t, run, test, opts, nil) }) // a channel from outside would stop the virtual clock
 			return func() {}
 		}
 		t.Run(run.Name(), func(t *testing.T) { subtest(t) })
@@ -64,39 +73,59 @@ func Explore(t *testing.T, test func(t *testing.T, c *Cluster), opts ...Option) 
 	report, err := explore.Explore(t.Context(), program, plan)
 	check(t, err)
 	t.Logf("\n%v", report)
+	if x.Parallel == 0 && !x.VirtualTime && report.MostlyWaited() {
+		t.Log("Most of the time went into waiting. If the runs of this test share no state, let them wait side by side: " +
+			"add minikafka.Exploring(minikafka.ExploreOptions{Parallel: 8}).")
+	}
 	if len(report.Runs) > 0 {
 		check(t, report.Err())
 	}
 }
 
+// windDown is the time for a test to return when its run is cut off.
+const windDown = 1500 * time.Millisecond
+
 // try runs the test once. The run is judged after the test's own cleanups, which may flush a producer, unless judge is called earlier.
-func try(t *testing.T, run *explore.TestRun, test func(*testing.T, *Cluster), opts []Option) (judge func()) {
+// If outOfTime is closed before the test returns, the run gets no verdict.
+func try(t *testing.T, run *explore.TestRun, test func(*testing.T, *Cluster), opts []Option, outOfTime <-chan struct{}) (judge func()) {
 	c := Start(t, opts...)
 	check(t, run.Begin(c.cluster))
 	returned := make(chan struct{})
 	hung := false
-	late := func() bool {
-		select {
-		case <-returned:
-			return false
-		case <-time.After(run.Limit):
-			return true
-		}
-	}
+	cutOff := false
 	judge = sync.OnceFunc(func() {
 		backstage.Of(c.cluster).NoteAudit() // the verdict decides about expectations, even if the run cannot be judged
+		if cutOff {
+			_, _ = fmt.Fprintln(t.Output(), "left out: the run was not done when the -timeout of go test came near")
+			return
+		}
 		report := run.End(t.Failed(), t.Skipped(), hung)
 		_, _ = fmt.Fprintln(t.Output(), report.Verdict())
 		if report.Fails() {
 			t.Fail()
 		}
-		late() // a test that hangs may notice the end of its context
+		select {
+		case <-returned: // a test that hangs may notice the end of its context
+		case <-time.After(run.Limit):
+		case <-outOfTime:
+		}
 	})
 	t.Cleanup(judge)
 	go func() {
 		defer close(returned)
 		test(t, c)
 	}()
-	hung = late()
+	select {
+	case <-returned:
+	case <-time.After(run.Limit):
+		hung = true
+	case <-outOfTime:
+		cutOff = true
+		run.Abandon()
+		select {
+		case <-returned:
+		case <-time.After(windDown):
+		}
+	}
 	return judge
 }

@@ -71,6 +71,7 @@ func (e *explorer) faultless(occasion string) run.Spec {
 
 // runFaultless carries out a run that must succeed.
 func (e *explorer) runFaultless(ctx context.Context, spec run.Spec) (run.Result, error) {
+	defer e.noteDuration(time.Now())
 	result, err := e.program.Run(ctx, spec)
 	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return result, err

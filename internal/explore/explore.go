@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -47,10 +48,16 @@ type explorer struct {
 	headStart     atomic.Pointer[headStart] // nil when its result has been taken
 	// foundStall is set once a patient run has failed for output that only a restart has brought.
 	foundStall atomic.Bool
+	// outOfTime is set once the Deadline has kept a run from beginning, or from ending.
+	outOfTime atomic.Bool
 
 	mu       sync.Mutex // guards the following while runs are under way
 	report   *report.Report
 	progress Progress
+	// longest is the real time that the longest run so far has taken.
+	longest time.Duration
+	// cutOff are the names of the runs that were under way at the Deadline.
+	cutOff []string
 }
 
 // Explore explores a program. When ctx ends, it returns what is known. An error that wraps [judge.ErrUndecided] comes with
@@ -66,10 +73,7 @@ func Explore(ctx context.Context, program Program, o Options) (*report.Report, e
 	e := &explorer{Options: o, program: program, rules: o.rules(program.Traits()), baseline: scenario.NoBaseline(), report: r}
 	defer e.dropHeadStart()
 
-	err = e.learn(ctx)
-	if err == nil {
-		err = e.tryAccidents(ctx, only, begun.Add(o.Budget))
-	}
+	err = e.runAll(ctx, only, begun.Add(o.Budget))
 	if found, is := errors.AsType[foundWithoutFaults](err); is {
 		r.Runs = []*report.Run{found.Run}
 		err = nil
@@ -88,13 +92,54 @@ func Explore(ctx context.Context, program Program, o Options) (*report.Report, e
 	return r, err
 }
 
+// runAll carries out the runs without faults, and then those with an accident. Runs that reach the Deadline are left out.
+func (e *explorer) runAll(ctx context.Context, only []scenario.Scenario, budgetEnd time.Time) error {
+	if !e.Deadline.IsZero() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, e.Deadline)
+		defer cancel()
+	}
+	err := e.learn(ctx)
+	if err == nil {
+		err = e.tryAccidents(ctx, only, budgetEnd)
+	}
+	if errors.Is(err, context.DeadlineExceeded) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		e.outOfTime.Store(true)
+		err = nil
+	}
+	if err == nil && e.outOfTime.Load() && len(e.report.Runs) == 0 {
+		return judge.Undecided("the -timeout of go test leaves no time for a run with an accident: raise it")
+	}
+	return err
+}
+
+// hasTimeForRun reports whether a further run can be expected to end before the Deadline.
+func (e *explorer) hasTimeForRun() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !e.Deadline.IsZero() && time.Until(e.Deadline) < e.longest+e.Outage {
+		e.outOfTime.Store(true)
+	}
+	return !e.outOfTime.Load()
+}
+
+// noteDuration is deferred by a run that has begun at some time.
+func (e *explorer) noteDuration(begun time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.longest = max(e.longest, time.Since(begun))
+}
+
 // tryAccidents tries the scenarios that the user has named, or else those of a plan.
-func (e *explorer) tryAccidents(ctx context.Context, only []scenario.Scenario, deadline time.Time) error {
+func (e *explorer) tryAccidents(ctx context.Context, only []scenario.Scenario, budgetEnd time.Time) error {
 	if len(only) > 0 {
-		return e.tryAll(ctx, only, len(only), deadline)
+		return e.tryAll(ctx, only, len(only), budgetEnd)
 	}
 	traits := e.program.Traits()
 	p := plan.New(e.forPlan(traits), e.baseline, e.Runs)
+	for _, s := range scenario.InPattern(e.Filter) {
+		p.Include(s)
+	}
 	defer e.noteUntried(p)
 	switch {
 	case !plan.HasPoints(traits, e.baseline):
@@ -105,11 +150,11 @@ func (e *explorer) tryAccidents(ctx context.Context, only []scenario.Scenario, d
 	if !e.headStart.Load().isFor(p.Scenarios[0]) {
 		e.dropHeadStart()
 	}
-	return e.tryAll(ctx, p.Scenarios, p.Total, deadline)
+	return e.tryAll(ctx, p.Scenarios, p.Total, budgetEnd)
 }
 
-// tryAll tries some of a total of scenarios, several at a time. The first one begins even after the deadline.
-func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, total int, deadline time.Time) error {
+// tryAll tries some of a total of scenarios, several at a time. The first one begins even if the budget is spent.
+func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, total int, budgetEnd time.Time) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	runs := make([]*report.Run, len(scenarios))
@@ -130,16 +175,19 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 	}
 	for i, s := range scenarios {
 		slots <- struct{}{}
-		if ctx.Err() != nil || (i > 0 && time.Now().After(deadline)) {
+		if ctx.Err() != nil || (i > 0 && time.Now().After(budgetEnd)) || !e.hasTimeForRun() {
 			<-slots
 			break
 		}
 		wg.Go(func() {
 			defer func() { <-slots }()
+			defer e.noteDuration(time.Now())
 			if ended, err := e.try(ctx, s); err != nil {
 				cancel(err)
 			} else if ctx.Err() == nil {
 				record(i, ended)
+			} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				e.noteCutOff(s)
 			}
 		})
 	}
@@ -147,7 +195,7 @@ func (e *explorer) tryAll(ctx context.Context, scenarios []scenario.Scenario, to
 	slots <- struct{}{}
 	e.report.Confirm(e.baseline.Normal, e.controls(ctx))
 	wg.Wait()
-	e.noteLeftOut(len(scenarios), total, deadline)
+	e.noteLeftOut(len(scenarios), total, budgetEnd)
 	return context.Cause(ctx)
 }
 
@@ -243,15 +291,29 @@ func (e *explorer) note(weight report.Weight, notes ...string) {
 	}
 }
 
+// noteCutOff notes a run that was under way at the Deadline.
+func (e *explorer) noteCutOff(s scenario.Scenario) {
+	e.outOfTime.Store(true)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.cutOff = append(e.cutOff, s.String())
+}
+
 // noteLeftOut says how many of a total of scenarios had no run, and why.
-func (e *explorer) noteLeftOut(planned, total int, deadline time.Time) {
+func (e *explorer) noteLeftOut(planned, total int, budgetEnd time.Time) {
 	r := e.report
 	r.LeftOut = total - len(r.Runs)
 	switch {
 	case r.LeftOut == 0:
+	case e.outOfTime.Load():
+		note := fmt.Sprintf("Left out: %d of %d runs, to end before the -timeout of go test. Raise it to try them.", r.LeftOut, total)
+		if len(e.cutOff) > 0 {
+			note += " These had begun, but were not done in time, and may hang: " + strings.Join(e.cutOff, ", ") + "."
+		}
+		r.Note(report.Urgent, "%s", note)
 	case len(r.Runs) == planned:
 		r.Note(report.Untried, "Left out: %d of %d runs, over the limit of %d. The points are a sample.", r.LeftOut, total, e.Runs)
-	case time.Now().After(deadline):
+	case time.Now().After(budgetEnd):
 		r.Note(report.Untried, "Left out: %d of %d runs, over the budget of %v.", r.LeftOut, total, e.Budget)
 	default:
 		r.Note(report.Untried, "Left out: %d of %d runs.", r.LeftOut, total)

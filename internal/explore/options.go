@@ -28,8 +28,12 @@ type Options struct {
 	// Runs is the most runs with an accident. None begins when the Budget is spent.
 	Runs   int
 	Budget time.Duration
+	// Deadline is when the runs of a Go test must have ended, because of its -timeout. The zero time means none.
+	Deadline time.Time
 	// Only are the names of runs that replace the plan.
 	Only []string
+	// Filter is the pattern of go test -run. The plan includes the runs that it names, so that any record can be replayed.
+	Filter string
 	// Also are the names of accidents that the plan has only on request, or "all".
 	Also []string
 	// Skip are the accidents that the plan leaves out: everywhere, or only at a moment, as in "rebalance@work".

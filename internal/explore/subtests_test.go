@@ -138,6 +138,15 @@ var subjects = map[string]struct {
 	"encoding": {want: "could not tell: no record of orders contains an id", test: func(t *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-0", hurry(t, c, "b3JkZXIt"))
 	}},
+	"batch": {passes: true, want: `(?s)Without faults: 5 records.*3 were fine.*5 of 8 runs`, test: func(t *testing.T, c *minikafka.Cluster) {
+		client := producer(t, c, kgo.ManualFlushing())
+		for i := range 5 {
+			client.Produce(t.Context(), kgo.StringRecord(fmt.Sprint("order-", i)), nil)
+		}
+		if err := client.Flush(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}},
 	"broken": {want: "fails without faults", test: func(t *testing.T, _ *minikafka.Cluster) { t.Error("broken") }},
 	"idle":   {want: "never connected", test: func(*testing.T, *minikafka.Cluster) {}},
 }
@@ -152,8 +161,8 @@ func TestSubject(t *testing.T) {
 	minikafka.Explore(t, s.test, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{VirtualTime: true, Runs: 3, FailOn: s.failOn}))
 }
 
-func goTest(t *testing.T, subject, run string) (output string, passed bool) {
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.timeout=2m", "-test.run="+run)
+func goTest(t *testing.T, subject, run string, flags ...string) (output string, passed bool) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"-test.v", "-test.timeout=2m", "-test.run=" + run}, flags...)...)
 	cmd.Env = append(os.Environ(), subjectEnv+"="+subject)
 	out, err := cmd.CombinedOutput()
 	return string(out), err == nil
@@ -164,7 +173,7 @@ func TestVerdictsOfSubtests(t *testing.T) {
 	for name, s := range subjects {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if out, passed := goTest(t, name, "TestSubject"); passed != s.passes || !regexp.MustCompile(s.want).MatchString(out) || strings.Contains(out, "panic") {
+			if out, passed := goTest(t, name, "^TestSubject$"); passed != s.passes || !regexp.MustCompile(s.want).MatchString(out) || strings.Contains(out, "panic") {
 				t.Errorf("passed: %v; want %v and %s in:\n%s", passed, s.passes, s.want, out)
 			}
 		})
@@ -177,6 +186,43 @@ func TestRunReplaysOneSubtest(t *testing.T) {
 	out, passed := goTest(t, "silent", run)
 	if passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") || !strings.Contains(out, "go test -run '"+run+"'") {
 		t.Errorf("passed: %v\n%s", passed, out)
+	}
+}
+
+func TestRunReplaysARecordInsideABatch(t *testing.T) {
+	t.Parallel()
+	out, passed := goTest(t, "batch", "^TestSubject$/no-leader@orders/0#2$")
+	if !passed || !strings.Contains(out, "1 run with an accident: 1 was fine") || !strings.Contains(out, "when record 2 arrives") {
+		t.Errorf("passed: %v\n%s", passed, out)
+	}
+}
+
+// TestInRealTime loses a record in its first run with an accident. Its third run never ends.
+func TestInRealTime(t *testing.T) {
+	if os.Getenv(subjectEnv) == "" {
+		t.Skip("other tests run this one in a process of its own")
+	}
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+		careless(t, c)
+		if strings.Contains(t.Name(), "no-leader") {
+			select {}
+		}
+	}, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{Outage: 100 * time.Millisecond}))
+}
+
+func TestExploreEndsBeforeTheTimeout(t *testing.T) {
+	t.Parallel()
+	for timeout, want := range map[string]string{
+		"15s": `(?s)Lost: "order-2".*Left out: 22 of 24 runs, to end before the -timeout.*may hang: no-leader@orders/0#3\.\n`,
+		"3s":  `could not tell: the -timeout of go test leaves no time`,
+	} {
+		t.Run(timeout, func(t *testing.T) {
+			t.Parallel()
+			out, passed := goTest(t, "real time", "TestInRealTime", "-test.timeout="+timeout)
+			if passed || !regexp.MustCompile(want).MatchString(out) || strings.Contains(out, "panic") {
+				t.Errorf("passed: %v; want %s in:\n%s", passed, want, out)
+			}
+		})
 	}
 }
 

@@ -30,7 +30,7 @@ func (Test) Traits() scenario.Traits { return scenario.Traits{} }
 func (test Test) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	r := &TestRun{Spec: spec}
 	err := test(ctx, r)
-	if err == nil && spec.Faultless() {
+	if err == nil && spec.Faultless() && ctx.Err() == nil {
 		err = r.diagnose()
 	}
 	return r.result, err
@@ -81,6 +81,9 @@ func (r *TestRun) End(failed, skipped, hung bool) *report.Run {
 	r.result = r.armed.Judge(o, ending, took, r.err)
 	return r.result.Report
 }
+
+// Abandon ends the accident of a run that will not be judged, so that its test can finish.
+func (r *TestRun) Abandon() { r.armed.Accident.End() }
 
 func (r *TestRun) observe() (run.Observation, error) {
 	if err := r.armed.Repair(); err != nil {

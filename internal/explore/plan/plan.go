@@ -8,7 +8,8 @@
 //  3. The series are ranked: strong accidents at records and commits, then those that only hit a coordinator or a
 //     framework's state, then the rest.
 //  4. For a command, the series that the table of accidents ranks first move to the front (first.go).
-//  5. The series take turns, one point each. Further records of a request that has had its turn come last.
+//  5. The series take turns, one point each. The records of one request are one point. Only a command, whose batches
+//     often depend on timing, also gets the further records of each request, and these come last.
 //
 // A plan is a pure function of the options and the baseline.
 package plan
@@ -53,9 +54,22 @@ func New(o Options, b *scenario.Baseline, limit int) *Plan {
 	return p
 }
 
+// Include adds a scenario at a record that the plan has passed over. It ignores one that does not suit the program, or whose
+// accident the plan does not have at that topic.
+func (p *Plan) Include(s scenario.Scenario) {
+	isSibling := func(planned scenario.Scenario) bool {
+		return planned.Accident == s.Accident && planned.Topic == s.Topic
+	}
+	isSent := s.Topic != "" && p.baseline.Skipped[s.Target] < s.Nth && s.Nth <= p.baseline.Last[s.Target]
+	if isSent && slices.ContainsFunc(p.Scenarios, isSibling) && !slices.Contains(p.Scenarios, s) {
+		p.Scenarios = append(p.Scenarios, s)
+		p.Total = max(p.Total, len(p.Scenarios))
+	}
+}
+
 // HasPoints reports whether a program has work that an accident can meet: a record, a request, or input for a command.
 func HasPoints(t scenario.Traits, b *scenario.Baseline) bool {
-	return len(samples(b, 1, false)) > 0 || (t.Command && b.Input.Delivered)
+	return len(samples(b, 1, t)) > 0 || (t.Command && b.Input.Delivered)
 }
 
 // series is one accident at all points of a sample.
@@ -117,8 +131,7 @@ func (p *Plan) allSeries(limit int) (all []series) {
 			all = append(all, series{accident: a, sample: s})
 		}
 	}
-	// A test that asks for nothing new keeps the order of its runs.
-	for _, s := range samples(p.baseline, limit, o.Traits.Command || len(o.Also) > 0) {
+	for _, s := range samples(p.baseline, limit, o.Traits) {
 		for _, a := range scenario.Accidents {
 			add(a, s)
 		}

@@ -122,16 +122,42 @@ func TestPlanTriesOtherRequestsFirst(t *testing.T) {
 	}
 }
 
-func TestPlanOfATestStaysAsReleased(t *testing.T) {
+func TestPlanOfATestHasOnePointForEachRequest(t *testing.T) {
 	t.Parallel()
 	const want = "[crash-before-replication@orders/0#6 crash-before-answer@orders/0#6 no-leader@orders/0#6 " +
-		"crash-before-replication@OffsetCommit#2 crash-before-answer@OffsetCommit#2 no-leader@OffsetCommit#2 leader-moves@orders/0#1]"
-	if scenarios, total := planOf(Options{}, 6, 3, 7); fmt.Sprint(scenarios) != want || total != 9*8 {
+		"crash-before-replication@OffsetCommit#2 crash-before-answer@OffsetCommit#2 no-leader@OffsetCommit#2 leader-moves@orders/0#3]"
+	const requests, accidents = 5, 8
+	if scenarios, total := planOf(Options{}, 6, 3, 7); fmt.Sprint(scenarios) != want || total != requests*accidents {
 		t.Errorf("%d scenarios, first %v", total, scenarios)
 	}
 	scenarios, _ := planOf(Options{Also: []string{"write-refused"}, Skip: []string{"no-leader"}}, 6, 3, 1000)
-	if len(recordsOf(scenarios, accident.WriteRefused)) != 6 || len(recordsOf(scenarios, accident.NoLeader)) != 0 {
+	if len(recordsOf(scenarios, accident.WriteRefused)) != 2 || len(recordsOf(scenarios, accident.NoLeader)) != 0 {
 		t.Errorf("asked for other accidents: %v", scenarios)
+	}
+}
+
+func TestPlanIncludesTheRecordThatAPatternNames(t *testing.T) {
+	t.Parallel()
+	orders := accident.Target{Topic: "shop.orders"}
+	b := &scenario.Baseline{
+		Normal: &judge.Normal{}, Brokers: 3, Last: watch.Counts{orders: 5},
+		Batches: map[accident.Target][]watch.Batch{orders: {{Last: 5}}},
+	}
+	for pattern, want := range map[string][]int{
+		`^TestShop/pause@shop\.orders/0#2$`:      {5, 2},
+		`^TestShop$/^pause@shop.orders$/^0#2$`:   {5, 2},
+		`TestShop/pause@shop.orders/0#5`:         {5},
+		`TestShop/pause@shop.orders/0#6`:         {5},
+		`TestShop|TestBills/pause@bills/0#2`:     {5},
+		`TestShop/write-refused@shop.orders/0#2`: {5},
+	} {
+		p := New(Options{}, b, 100)
+		for _, s := range scenario.InPattern(pattern) {
+			p.Include(s)
+		}
+		if got := recordsOf(p.Scenarios, "pause"); !slices.Equal(got, want) || p.Total != 7+len(want) {
+			t.Errorf("%s: %d scenarios, and pause at the records %v, want %v", pattern, p.Total, got, want)
+		}
 	}
 }
 

@@ -21,8 +21,8 @@ type sample struct {
 }
 
 // samples returns one for each topic, and then one for each type of request. Each has up to limit distinct points and repeats.
-// Without byRequest, all points are distinct, and no topic is state.
-func samples(base *scenario.Baseline, limit int, byRequest bool) (all []sample) {
+// Only a command has repeats.
+func samples(base *scenario.Baseline, limit int, traits scenario.Traits) (all []sample) {
 	byTopic := map[string][]accident.Target{}
 	byPartition := func(a, b accident.Target) int { return cmp.Compare(a.Partition, b.Partition) }
 	for _, t := range slices.SortedFunc(maps.Keys(base.Last), byPartition) {
@@ -33,8 +33,12 @@ func samples(base *scenario.Baseline, limit int, byRequest bool) (all []sample) 
 	}
 	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
 		p := sampleOf(base, limit, byTopic[topic]...)
-		if distinct := onePerRequest(base, limit, byTopic[topic]); byRequest && len(distinct) > 0 {
-			p.repeats = slices.DeleteFunc(p.distinct, func(at scenario.Point) bool { return slices.Contains(distinct, at) })
+		if distinct, requests := onePerRequest(base, limit, byTopic[topic]); requests > 0 {
+			if traits.Command {
+				p.repeats = slices.DeleteFunc(p.distinct, func(at scenario.Point) bool { return slices.Contains(distinct, at) })
+			} else {
+				p.total = requests
+			}
 			p.distinct = distinct
 			p.state = base.Sorts[topic] == judge.State
 		}
@@ -62,8 +66,9 @@ func sampleOf(base *scenario.Baseline, limit int, targets ...accident.Target) (p
 	return p
 }
 
-// onePerRequest samples the requests that have written to some targets in the first run. It takes the last record of each.
-func onePerRequest(base *scenario.Baseline, limit int, targets []accident.Target) (chosen []scenario.Point) {
+// onePerRequest samples the requests that have written to some targets in the first run, and counts them. It takes the last
+// record of each.
+func onePerRequest(base *scenario.Baseline, limit int, targets []accident.Target) (chosen []scenario.Point, requests int) {
 	var points []scenario.Point
 	taken := map[int]bool{}
 	for _, t := range targets {
@@ -80,7 +85,7 @@ func onePerRequest(base *scenario.Baseline, limit int, targets []accident.Target
 	for _, i := range spread(len(points), limit) {
 		chosen = append(chosen, points[i])
 	}
-	return chosen
+	return chosen, len(points)
 }
 
 // spread returns up to limit of count indexes, so that each beginning is an even sample: the last, the first, the middle,

@@ -9,6 +9,7 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -228,6 +229,20 @@ func (r *Report) Count(outcome judge.Outcome) (n int) {
 		}
 	}
 	return n
+}
+
+// MostlyWaited reports whether more than half of the time went into waiting for accidents to end, if the runs have taken
+// turns. The shortest run shows how long the work itself takes at most.
+func (r *Report) MostlyWaited() bool {
+	if len(r.Runs) == 0 {
+		return false
+	}
+	shortest := slices.MinFunc(r.Runs, func(a, b *Run) int { return cmp.Compare(a.Took, b.Took) })
+	var waited time.Duration
+	for _, run := range r.Runs {
+		waited += run.Took - shortest.Took
+	}
+	return waited > r.Took/2
 }
 
 // Weight says how much the subject of a note limits the result. The summary has only the first of the heaviest notes.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
@@ -51,5 +52,27 @@ func TestSummaryBeginsWithADeployAndHasFourMoreLines(t *testing.T) {
 	lines := strings.FieldsFunc(r.String(), func(c rune) bool { return c == '\n' })
 	if len(lines) != 4 || lines[3] != "Not judged in some runs: refusal." || !slices.Contains(r.Scope(), "Left out: a run.") {
 		t.Errorf("the summary is %q, and the page has %q", lines, r.Scope())
+	}
+}
+
+func TestMostlyWaited(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		seconds []time.Duration
+		want    bool
+	}{
+		"outages":   {[]time.Duration{1, 4, 4}, true},
+		"slow work": {[]time.Duration{10, 13, 13}, false},
+		"a replay":  {[]time.Duration{4}, false},
+		"no run":    {nil, false},
+	} {
+		r := New()
+		for _, took := range c.seconds {
+			r.Runs = append(r.Runs, &Run{Took: took * time.Second})
+			r.Took += took * time.Second
+		}
+		if got := r.MostlyWaited(); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
 	}
 }

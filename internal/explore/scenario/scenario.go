@@ -65,6 +65,18 @@ func Parse(name string) (s Scenario, err error) {
 	return s, nil
 }
 
+var nameInText = regexp.MustCompile(`[a-z-]+@[\w.-]+/\w+#\d+`)
+
+// InPattern returns the scenarios at records that a regular expression spells out, such as that of go test -run.
+func InPattern(pattern string) (named []Scenario) {
+	for _, name := range nameInText.FindAllString(strings.NewReplacer(`\`, "", "^", "", "$", "").Replace(pattern), -1) {
+		if s, err := Parse(name); err == nil {
+			named = append(named, s)
+		}
+	}
+	return named
+}
+
 // Check refuses a scenario that cannot be staged for a program, and says what it needs.
 func (s Scenario) Check(t Traits) error {
 	a := s.Accident
