@@ -134,6 +134,19 @@ func TestExploredProgram(t *testing.T) {
 	case "no-source": // as Kafka Streams does when its topic is missing
 		joined := func(context.Context, *kgo.Client, map[string][]int32) { syscall.Exit(0) }
 		connect(kgo.ConsumerGroup("g"), kgo.ConsumeTopics("orders"), kgo.OnPartitionsAssigned(joined)).PollFetches(ctx)
+	case "gives-up": // it has one record, and keeps nothing
+		connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1)).ProduceSync(ctx, kgo.StringRecord("a"))
+		<-ctx.Done()
+	case "waiting-outbox": // it has one row, and tries again only after a pause that is longer than explore waits at first
+		sent := filepath.Join(os.Getenv(runDirEnv), "sent")
+		if _, err := os.Stat(sent); err != nil {
+			c := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
+			for c.ProduceSync(ctx, kgo.StringRecord("a")).FirstErr() != nil {
+				<-time.After(8 * time.Second)
+			}
+			_ = os.WriteFile(sent, nil, 0o600)
+		}
+		<-ctx.Done()
 	case "honest":
 		serve(func(w http.ResponseWriter) { w.WriteHeader(http.StatusServiceUnavailable) })
 	case "silent":
@@ -159,14 +172,17 @@ func TestExploreServices(t *testing.T) {
 	t.Parallel()
 	const (
 		calls = "--drive 'program call' --calls 3 --only no-leader@orders/0#2 -- program "
+		once  = "--service --quiet-for 1s --outage 1s --only write-refused@orders/0#1 -- program "
 		kill  = "--input in=a,b,c --only kill-before-write@orders/0#1 -- "
 	)
 	expectAll(t, exploreOrders+"--quiet-for 3s ", map[string]exploration{
-		"careful":      {kill + "program careful", 0, "3 records in orders.*1 was fine.*Judged: .*missing and repeated records in orders.*has 3 replicas"},
-		"latest":       {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*auto.offset.reset=earliest`},
-		"honest 503":   {calls + "honest", 0, "1 was fine.*call 2 of --drive exited with 1"},
-		"false 200":    {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
-		"dies in call": {calls + "dying", 0, "1 was fine.*starts it again"},
+		"careful":        {kill + "program careful", 0, "3 records in orders.*1 was fine.*Judged: .*missing and repeated records in orders.*has 3 replicas"},
+		"latest":         {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*auto.offset.reset=earliest`},
+		"honest 503":     {calls + "honest", 0, "1 was fine.*call 2 of --drive exited with 1"},
+		"false 200":      {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
+		"dies in call":   {calls + "dying", 0, "1 was fine.*starts it again"},
+		"gives up":       {once + "gives-up", 3, `Lost: "a".*each restart did all the work again`},
+		"waiting outbox": {once + "waiting-outbox", 0, "1 was fine"},
 		"honest when it ends": {
 			"--drive 'program call' --only kill-while-sending@orders/0#2,deploy@orders/0#3 -- program honest", 0, "2 runs with an accident each: 2 were fine",
 		},

@@ -54,6 +54,11 @@ func TestMarkers(t *testing.T) {
 		"numbers/size":     {program: all(numbers, out("size 2 ids 1 2", "size 1 ids 3")), run: out("size 3 ids 1 2 3"), want: "unclear..."},
 		"numbers/bare":     {program: all(numbers, out("1|1", "2|2", "3|3")), run: all(out("1|1", "2|1", "3|3"), killed), want: "unclear..."},
 
+		"count/in a log":  {program: all(orders, out("1", "2", "3")), run: all(out("1", "2", "3", "4"), killed), want: `unclear: out has "4", which...`},
+		"count/in rows":   {program: all(orders, wrote(Results, "n 1", "n 2", "n 3")), run: all(wrote(Results, "n 1", "n 2", "n 3", "n 4"), killed), want: "unclear..."},
+		"count/compacted": {program: all(orders, out("1", "2", "3"), compacted("out")), run: all(out("1", "2", "3", "4"), killed), want: `unclear: out has "4" instead of "3"...`},
+		"count/repeated":  {program: all(orders, out("1", "2", "3")), run: all(out("1", "2", "2", "3"), killed), want: "redelivered"},
+
 		"equal input in a batch": {program: all(reads("a", "b", "a"), out("[a, b, a]")), run: all(out("[a, b]"), killed), want: "unclear..."},
 	})
 }

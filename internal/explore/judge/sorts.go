@@ -35,6 +35,8 @@ func (n *Normal) sortOf(m *model, logs []match.Records) Sort {
 		return Varying
 	case mayBeTable && sameKeys(logs...):
 		return Table
+	case o.Compacted && m.MayOnlyCount() && equalKeys(logs...): // Such a topic refuses records without a key, so an empty key is a key too.
+		return Table
 	case m.Varies && !m.HasMarkers():
 		return Varying
 	case m.Exact:
@@ -57,13 +59,22 @@ func (n *Normal) hasChangelog(o Output) bool {
 
 // sameKeys reports whether all records have keys, and all lists the same ones.
 func sameKeys(lists ...match.Records) bool {
-	var first map[string]bool
-	for i, records := range lists {
-		keys := map[string]bool{}
+	for _, records := range lists {
 		for _, r := range records.All() {
 			if r.Key == "" {
 				return false
 			}
+		}
+	}
+	return equalKeys(lists...)
+}
+
+// equalKeys reports whether all lists have records, and the same keys. The empty key counts as one.
+func equalKeys(lists ...match.Records) bool {
+	var first map[string]bool
+	for i, records := range lists {
+		keys := map[string]bool{}
+		for _, r := range records.All() {
 			keys[r.Key] = true
 		}
 		if i > 0 && !maps.Equal(first, keys) {

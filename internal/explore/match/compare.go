@@ -27,8 +27,8 @@ type Difference struct {
 
 	pattern *Pattern
 	records Records
-	// unknown is the first record that has no marker and no known shape.
-	unknown *Record
+	// unknown is the first record that has no marker and no known shape, and unknownNumber the first such one with a number.
+	unknown, unknownNumber *Record
 }
 
 // Compare compares the records of a run with the pattern.
@@ -39,6 +39,10 @@ func (p *Pattern) Compare(records Records, due Due) *Difference {
 	d.weighGaps(due)
 	// An unknown record does not matter where markers account for all the work, or for all the records of a log.
 	accountedFor := (p.Traced > 0 && p.Untraced() == 0) || (p.Layout == Log && p.Unmarked == 0)
+	if accountedFor && d.unknownNumber != nil && p.MayOnlyCount() { // The markers may be a running count, which this record continues.
+		d.unknown = d.unknownNumber
+		accountedFor = false
+	}
 	if len(d.Missing) == 0 && d.unknown != nil && !accountedFor {
 		d.Unknown = "has " + d.unknown.Quote() + ", which no run without faults had"
 	}
@@ -98,12 +102,20 @@ func (d *Difference) countFingerprints() []int32 {
 		i, known := p.findShape(r)
 		if known {
 			counts[i]++
-		} else if d.unknown == nil {
-			unknown := r
-			d.unknown = &unknown
+		} else {
+			d.noteUnknown(r, f.words)
 		}
 	}
 	return counts
+}
+
+func (d *Difference) noteUnknown(r Record, words []word) {
+	if d.unknown == nil {
+		d.unknown = &r
+	}
+	if d.unknownNumber == nil && slices.ContainsFunc(words, func(w word) bool { return w.number }) {
+		d.unknownNumber = &r
+	}
 }
 
 // findGaps finds the items whose fingerprints are too rare or too frequent.

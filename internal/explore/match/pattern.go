@@ -77,6 +77,13 @@ func (p *Pattern) HasFanOut() bool {
 	return slices.ContainsFunc(p.fingerprints, func(s fingerprint) bool { return s.count > 1 })
 }
 
+// MayOnlyCount reports whether the records name their work by nothing but numbers. These may be a running count, as "1" is
+// after the input "order-1".
+func (p *Pattern) MayOnlyCount() bool {
+	isName := func(s fingerprint) bool { return s.rank != weakNumber && s.rank != wholeRecord }
+	return p.Work.Len() > 0 && p.Records.Len() > 0 && !slices.ContainsFunc(p.fingerprints, isName)
+}
+
 // OnlyCounted reports whether nothing tells the records apart.
 func (p *Pattern) OnlyCounted() bool { return !p.HasMarkers() && !p.distinct }
 

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
@@ -52,7 +53,7 @@ func (s *supervisor) noteLack(ctx context.Context) bool {
 
 // afterLastRestart returns what is to be judged of a run that has had a last restart. Where possible, that is the state
 // before it, so that the restart is not taken for a cause. stalled is set if only the restart has brought some output.
-func (s *supervisor) afterLastRestart(after run.Observation) (_ run.Observation, _ report.Ending, stalled bool) {
+func (s *supervisor) afterLastRestart(ctx context.Context, after run.Observation) (_ run.Observation, _ report.Ending, stalled bool) {
 	b, before := s.spec.Baseline, s.lack.Observation
 	note := func(text string) {
 		before.Events = append(before.Events, judge.Event{At: s.run.Elapsed(), Kind: judge.Noted, Instance: before.Restarts + 1, Text: text})
@@ -62,6 +63,9 @@ func (s *supervisor) afterLastRestart(after run.Observation) (_ run.Observation,
 	switch {
 	case !stalled && !s.lack.awaitsPosition:
 		note("a restart did not bring the missing output")
+		return before, s.lack.ending, false
+	case stalled && !s.spec.Patient && s.keepsNothing(ctx, &after):
+		note("the producer had given up, and each restart did all the work again, so the missing output had not been kept")
 		return before, s.lack.ending, false
 	case !stalled || !s.spec.Patient || missing > 0:
 		return after, s.last.Ending, stalled
@@ -81,4 +85,35 @@ func (s *supervisor) hasStartedOver(after *run.Observation) bool {
 		had, usual := s.lack.Outputs[name].Records.Len(), b.Outputs[name].Records.Len()
 		return 0 < had && had < usual && after.Outputs[name].Records.Len() >= had+usual
 	})
+}
+
+// keepsNothing reports whether a service without work, whose producer has given up on all of an output, writes that output
+// at each start. The last restart cannot show that, because an outbox would also have sent all of it. So this starts one
+// more instance, for which an outbox has nothing left.
+func (s *supervisor) keepsNothing(ctx context.Context, after *run.Observation) bool {
+	b := s.spec.Baseline
+	abandoned := s.lack.Audit.Find(audit.Abandoned)
+	i := slices.IndexFunc(abandoned, func(f audit.Finding) bool {
+		usual := b.Outputs[f.Topic].Records.Len()
+		return usual > 0 && s.lack.Outputs[f.Topic].Records.Len() == 0 && after.Outputs[f.Topic].Records.Len() >= usual
+	})
+	if b.Work() > 0 || i < 0 || s.instances.restart("minikafka ends the program, and") != nil {
+		return false
+	}
+	instance := s.instances.latest()
+	defer instance.Stop(s.grace())
+	topic := abandoned[i].Topic
+	twice := after.Outputs[topic].Records.Len() + b.Outputs[topic].Records.Len()
+	ctx, cancel := context.WithTimeout(ctx, waitsOf(s.command, s.spec).Restart)
+	defer cancel()
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(observeEvery):
+		}
+		if o, err := s.observer.cluster.Observe(); err == nil && o.Outputs[topic].Records.Len() >= twice {
+			return true
+		}
+	}
 }

@@ -30,7 +30,7 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	}
 	ending, stalled := s.last.Ending, false
 	if err == nil && s.lack != nil {
-		o, ending, stalled = s.afterLastRestart(o)
+		o, ending, stalled = s.afterLastRestart(ctx, o)
 	}
 	succeeded := ending.End == judge.Succeeded || ending.End == judge.Stopped
 	if err == nil && succeeded && o.AllAccepted() {
