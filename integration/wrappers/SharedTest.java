@@ -53,10 +53,16 @@ class SharedTest {
         }
     }
 
+    static class Third extends Base {}
+
     @Test
     void subclasses() {
         Outcomes.require(4, Map.of("checksEarly()", "a pen", "expectsAnEarlierRecord()", "1 missing"), Base.class, First.class, Second.class);
         assertThrows(AssertionError.class, Base.kafka::topics); // It has ended with the last test.
+
+        String address = Base.kafka.bootstrapServers();
+        Outcomes.require(1, Map.of(), Third.class); // Surefire starts JUnit anew for each class of a fork, and for a rerun.
+        assertEquals(address, Base.kafka.bootstrapServers());
     }
 
     @Test

@@ -74,6 +74,30 @@ def test_tests_inherit_only_unseen_findings(pytester: pytest.Pytester) -> None:
     result.stdout.no_fnmatch_line("*Lost: *a pen*")
 
 
+@pytest.mark.skipif(not hasattr(pytest, "Subtests"), reason="needs pytest 9")
+def test_a_skipped_subtest_excuses_nothing(pytester: pytest.Pytester) -> None:
+    suite = """
+        import minikafka, pytest
+
+        def test_expects(kafka, subtests):
+            kafka.expect("orders", 3)
+            with subtests.test():
+                pytest.skip("another system")
+
+        @minikafka.explore("--only=write-refused@orders/0#1", topics=["orders:1"])
+        def test_ignores_an_error(kafka, subtests):
+            from confluent_kafka import Producer
+            producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+            producer.produce("orders", "a book")
+            producer.flush()
+            with subtests.test():
+                pytest.skip("another system")
+    """
+    result = run(pytester, suite)
+    result.stdout.fnmatch_lines(["*3 missing*", '*Lost: "a book"*'])
+    assert result.parseoutcomes()["failed"] == 2
+
+
 def test_audit_behind_an_address(pytester: pytest.Pytester) -> None:
     suite = """
         import minikafka, pytest

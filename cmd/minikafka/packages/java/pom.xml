@@ -71,7 +71,12 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.13.0</version>
-        <configuration><compilerArgs><arg>-Xlint:all,-classfile</arg></compilerArgs></configuration>
+        <configuration>
+          <compilerArgs><arg>-Xlint:all,-classfile</arg></compilerArgs>
+          <!-- The sources under org only declare what a later Spring has. The compiler reads them, but writes no class. -->
+          <excludes><exclude>org/**</exclude></excludes>
+          <implicit>none</implicit>
+        </configuration>
       </plugin>
       <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.2</version></plugin>
       <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
@@ -87,12 +92,13 @@
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
             <version>3.3.1</version>
-            <configuration><excludeResources>true</excludeResources></configuration>
+            <configuration><excludeResources>true</excludeResources><excludes><exclude>org/**</exclude></excludes></configuration>
             <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>
           <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.11.2</version>
+            <configuration><excludePackageNames>org.*</excludePackageNames></configuration>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
           <plugin>

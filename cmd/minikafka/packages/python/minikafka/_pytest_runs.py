@@ -92,6 +92,8 @@ class Runs:
     def _judge(self, exploration: Exploration, reports: list[pytest.TestReport]) -> None:
         if isinstance(self.error, OtherCluster):
             raise self.error
+        if isinstance(self.error, pytest.skip.Exception) and not any(report.skipped for report in reports):
+            self.error = None  # only a subtest was skipped
         name = exploration.message["run"]
         if self.hung:
             verdict = exploration.end_run("hung", self.error)

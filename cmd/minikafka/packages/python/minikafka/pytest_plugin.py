@@ -78,9 +78,11 @@ def _has_own_fixtures(item: pytest.Item) -> bool:
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """The accidents of a test that has failed must not hit the next one."""
-    if getattr(item, _PASSED, False):
+    if getattr(item, _PASSED, False):  # Only now is the result final, because subtests report earlier.
         return
     for cluster in _clusters(item):
+        if not cluster._test:
+            _audit(cluster)  # this excuses the unmet expectations of a skipped test when its own cluster closes
         with suppress(RuntimeError):
             cluster.finish_accidents()
 
@@ -91,13 +93,9 @@ def pytest_runtest_makereport(item: pytest.Function, call: pytest.CallInfo[None]
     if report.when == "teardown":
         return
     setattr(item, _PASSED, report.passed)
-    if report.passed:
-        return
-    for cluster in dict.fromkeys([*_clusters(item), *_open_clusters()]):
-        if report.when == "call" and report.failed:
+    if report.when == "call" and report.failed:
+        for cluster in dict.fromkeys([*_clusters(item), *_open_clusters()]):
             report.sections.append(("Audit of Kafka", _audit(cluster)))
-        elif not cluster._test and cluster in _clusters(item):
-            _audit(cluster)  # this excuses the unmet expectations of a skipped test when its own cluster closes
 
 
 def _audit(cluster: Cluster) -> str:

@@ -1,6 +1,9 @@
 package shop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.github.minikafka.Accident;
 import io.github.minikafka.Minikafka;
@@ -9,7 +12,11 @@ import io.github.minikafka.spring.EmbeddedMinikafka;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.Test;
+import org.springframework.aot.generate.GeneratedFiles;
+import org.springframework.aot.generate.InMemoryGeneratedFiles;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.TestConfiguration;
@@ -19,6 +26,7 @@ import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.test.context.DynamicPropertyRegistrar;
+import org.springframework.test.context.aot.TestContextAotGenerator;
 
 /** Suites that have come from Spring's embedded Kafka or from a container. */
 class EmbeddedTest {
@@ -51,6 +59,7 @@ class EmbeddedTest {
         void topics(@Autowired EmbeddedKafkaBroker broker, @Autowired ConsumerFactory<String, String> consumers) {
             template.send("automatic", "a book").join();
             broker.addTopics("added");
+            assertThrows(KafkaException.class, () -> broker.addTopics("added"));
             assertEquals(List.of(2, 2), List.of(kafka.partitions("automatic").size(), kafka.partitions("added").size()));
             assertEquals(1, broker.getBrokersAsString().split(",").length);
             try (var consumer = consumers.createConsumer("readers", "")) {
@@ -104,5 +113,14 @@ class EmbeddedTest {
     void suite() {
         var failures = Map.of("sendsWithoutWaiting()", "12 EUR", "expectsTooMuch()", "1 missing", "lacksAContext()", "@SpringBootTest");
         Outcomes.require(2, failures, Crash.class, Defaults.class, Cached.class, Container.class, Plain.class);
+        assertNull(System.getProperty("spring.embedded.kafka.brokers"));
+        assertNull(System.getProperty("spring.kafka.bootstrap-servers"));
+    }
+
+    @Test
+    void isLeftOutAheadOfTime() {
+        var files = new InMemoryGeneratedFiles();
+        new TestContextAotGenerator(files).processAheadOfTime(Stream.of(Defaults.class));
+        assertFalse(files.getGeneratedFiles(GeneratedFiles.Kind.SOURCE).keySet().toString().contains("Defaults"));
     }
 }

@@ -2,6 +2,8 @@ package io.github.minikafka;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
@@ -12,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * A cluster for JUnit 5: in a static field with {@code @RegisterExtension} for a class, in another field for each test.
  * A static field of a base class serves all subclasses, and its cluster ends after all tests.
+ * If JUnit starts anew in the same JVM, as with Surefire's forks and reruns, an empty cluster takes the same address.
  * If a test fails, it prints the audit. A test fails if an accident of it never happened, or an expectation is unmet.
  */
 public final class MinikafkaExtension extends Minikafka
@@ -19,7 +22,7 @@ public final class MinikafkaExtension extends Minikafka
 
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(MinikafkaExtension.class);
 
-    private boolean endedWithClass;
+    private boolean ended;
 
     /** Starts three brokers. Options are those of {@code minikafka serve}, such as {@code --topic=orders:6}. */
     public MinikafkaExtension(String... options) {
@@ -29,20 +32,29 @@ public final class MinikafkaExtension extends Minikafka
     /** JUnit closes the cluster together with the first context that stores it: that of all tests, of a class, or of one test. */
     @Override
     public synchronized void beforeAll(ExtensionContext context) {
-        if (endedWithClass) { // The base class had tests of its own, and they came first.
-            server = new Server(options.toArray(String[]::new));
-            endedWithClass = false;
+        if (ended) { // The base class's own tests came first, or Surefire has started JUnit anew, for a fork's next class or a rerun.
+            startAgain();
         }
         if (isInherited(context.getRequiredTestClass())) {
-            context.getRoot().getStore(NAMESPACE).getOrComputeIfAbsent(this, key -> (Resource) this::close);
+            context.getRoot().getStore(NAMESPACE).getOrComputeIfAbsent(this, key -> (Resource) this::end);
         }
-        context.getStore(NAMESPACE).getOrComputeIfAbsent(this, key -> (Resource) this::endWithClass);
+        context.getStore(NAMESPACE).getOrComputeIfAbsent(this, key -> (Resource) this::end);
         context.getStore(ExtensionContext.Namespace.create(NAMESPACE, "class")).getOrComputeIfAbsent(this, key -> (Resource) tests::afterTestClass);
     }
 
-    private synchronized void endWithClass() {
-        endedWithClass = true;
+    private synchronized void end() {
+        ended = true;
         close();
+    }
+
+    /** Keeps the address, which a static client or a cached Spring context may still have. */
+    private void startAgain() {
+        List<String> same = new ArrayList<>(options);
+        if (same.stream().noneMatch(option -> option.startsWith("--listen"))) {
+            same.add("--listen=" + bootstrapServers());
+        }
+        server = new Server(same.toArray(String[]::new));
+        ended = false;
     }
 
     private boolean isInherited(Class<?> type) {

@@ -16,6 +16,8 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
@@ -41,7 +43,7 @@ final class BrokerBean implements InvocationHandler {
     }
 
     @Override
-    public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+    public Object invoke(Object proxy, Method method, Object[] arguments) {
         switch (method.getName()) {
             case "getBrokersAsString":
             case "toString":
@@ -71,7 +73,7 @@ final class BrokerBean implements InvocationHandler {
         }
     }
 
-    private void add(Object[] namesOrTopics) throws InterruptedException, ExecutionException {
+    private void add(Object[] namesOrTopics) {
         List<NewTopic> added = new ArrayList<>();
         for (Object topic : namesOrTopics) {
             added.add(topic instanceof NewTopic
@@ -79,6 +81,10 @@ final class BrokerBean implements InvocationHandler {
         }
         try (Admin admin = Admin.create(cluster.clientProperties())) {
             admin.createTopics(added).all().get();
+        } catch (ExecutionException e) { // The interface declares no checked exception, so the proxy must throw none.
+            throw new KafkaException(e);
+        } catch (InterruptedException e) {
+            throw new InterruptException(e);
         }
         added.forEach(topic -> topics.add(topic.name()));
     }

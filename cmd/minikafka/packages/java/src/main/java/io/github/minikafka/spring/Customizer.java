@@ -34,6 +34,9 @@ import org.springframework.util.ClassUtils;
 final class Customizer implements ContextCustomizer {
     private static final String NAME = "embeddedMinikafka"; // of the bean, and of its properties
 
+    /** The earlier values of the system properties that hold an address, or null for those that were not set. */
+    private static final Map<String, String> REPLACED = new HashMap<>();
+
     private final EmbeddedMinikafka annotation;
 
     private Customizer(EmbeddedMinikafka annotation) {
@@ -69,11 +72,29 @@ final class Customizer implements ContextCustomizer {
     }
 
     /** Copies a context's address to the system properties, where tests of Spring's embedded Kafka may look for it. */
-    static void setSystemProperties(ConfigurableEnvironment environment) {
+    static synchronized void setSystemProperties(ConfigurableEnvironment environment) {
         MapPropertySource addresses = (MapPropertySource) environment.getPropertySources().get(NAME);
-        if (addresses != null) {
-            System.getProperties().putAll(addresses.getSource());
+        if (addresses == null) {
+            return;
         }
+        addresses.getSource().forEach((name, address) -> {
+            String earlier = System.setProperty(name, address.toString());
+            if (!REPLACED.containsKey(name)) {
+                REPLACED.put(name, earlier);
+            }
+        });
+    }
+
+    /** Undoes setSystemProperties. In a later context without the annotation, they would outrank application.properties. */
+    static synchronized void restoreSystemProperties() {
+        REPLACED.forEach((name, earlier) -> {
+            if (earlier == null) {
+                System.clearProperty(name);
+            } else {
+                System.setProperty(name, earlier);
+            }
+        });
+        REPLACED.clear();
     }
 
     private Minikafka start(ConfigurableApplicationContext context, List<String> topics) {

@@ -8,6 +8,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.core.annotation.AliasFor;
+import org.springframework.test.context.aot.DisabledInAotMode;
 
 /**
  * Replaces {@code @EmbeddedKafka} on a test with a Spring context. The cluster is a bean of the type {@code Minikafka}, and lives
@@ -17,6 +18,7 @@ import org.springframework.core.annotation.AliasFor;
 @Retention(RetentionPolicy.RUNTIME)
 @Documented
 @Inherited
+@DisabledInAotMode
 @ExtendWith(Listener.Required.class)
 public @interface EmbeddedMinikafka {
     /** Another name for count. */

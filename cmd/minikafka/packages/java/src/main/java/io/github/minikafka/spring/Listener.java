@@ -17,6 +17,8 @@ import org.springframework.util.ClassUtils;
 /** Tells each bean of the type Minikafka when tests begin and end. Spring finds it in META-INF/spring.factories. */
 final class Listener extends AbstractTestExecutionListener {
     private static final Set<Class<?>> SERVED = ConcurrentHashMap.newKeySet();
+    /** The classes that have begun and not ended. There are several if they are nested, or run in parallel. */
+    private static final Set<Class<?>> RUNNING = ConcurrentHashMap.newKeySet();
 
     /** A test ends after its transaction (4000), and before its context is closed as dirty (3000). */
     @Override
@@ -25,10 +27,16 @@ final class Listener extends AbstractTestExecutionListener {
     }
 
     @Override
+    public void beforeTestClass(TestContext test) {
+        RUNNING.add(test.getTestClass());
+        setSystemProperties(test);
+    }
+
+    @Override
     public void beforeTestMethod(TestContext test) {
         SERVED.add(test.getTestClass());
+        setSystemProperties(test);
         for (Minikafka cluster : clusters(test)) {
-            Customizer.setSystemProperties((ConfigurableEnvironment) test.getApplicationContext().getEnvironment());
             TestLifecycle.of(cluster).beforeTest();
         }
     }
@@ -52,8 +60,18 @@ final class Listener extends AbstractTestExecutionListener {
 
     @Override
     public void afterTestClass(TestContext test) {
+        RUNNING.remove(test.getTestClass());
+        if (RUNNING.isEmpty()) {
+            Customizer.restoreSystemProperties();
+        }
         if (!ClassUtils.isInnerClass(test.getTestClass())) { // The enclosing class has not ended yet.
             clusters(test).forEach(cluster -> TestLifecycle.of(cluster).afterTestClass());
+        }
+    }
+
+    private static void setSystemProperties(TestContext test) {
+        if (!clusters(test).isEmpty()) {
+            Customizer.setSystemProperties((ConfigurableEnvironment) test.getApplicationContext().getEnvironment());
         }
     }
 
