@@ -29,8 +29,9 @@ func Exploring(x ExploreOptions) Option { return func(o *Options) { o.Explore = 
 // has three brokers unless opts say otherwise.
 //
 // A run fails if acknowledged records are lost or duplicated, if its topics differ from those of the run
-// without faults, or if test fails or hangs. If the code under test returns an error that its caller would
-// handle, call t.Skip: the failure was reported, so missing records do not count as lost.
+// without faults, or if test fails or hangs. Pass the result of each send to [Cluster.Sent]. These calls
+// then decide for their topic, in place of that comparison. In other topics, missing records do not count as
+// lost if test calls t.Skip, which says that the code under test has reported a failure.
 //
 // Records that test writes with [Cluster.Produce] are treated as input, and get no accidents. test must
 // not call t.Parallel; set [ExploreOptions].Parallel instead.

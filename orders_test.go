@@ -53,14 +53,11 @@ func TestOrderSurvivesACrash(t *testing.T) {
 
 	// The leader stores the next record, and crashes before a follower has a copy.
 	c.Accident(minikafka.CrashBeforeReplication, "orders", 0)
-	order := &kgo.Record{Topic: "orders", Value: []byte("a book")}
-	if err := producer.ProduceSync(t.Context(), order).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	order := &kgo.Record{Topic: "orders", Value: []byte(`{"id": "order-001"}`)}
+	err = producer.ProduceSync(t.Context(), order).FirstErr()
 
-	if got := c.Records("orders"); len(got) != 1 {
-		t.Errorf("want the order once, got %v", got)
-	}
+	// Unless err says otherwise, a record that contains this id must be in the topic.
+	c.Sent("orders", "order-001", err)
 }
 
 func TestCommitSurvivesACrash(t *testing.T) {

@@ -149,6 +149,30 @@ func TestSentFindings(t *testing.T) {
 	}
 }
 
+// A producer gives up while its partition has no leader. Only one that says so passes.
+func TestSentFindsAnIgnoredError(t *testing.T) {
+	t.Parallel()
+	for _, ignores := range []bool{false, true} {
+		r := &recorder{}
+		onGoroutine(func() {
+			c := Start(r, Brokers(3), Topic("orders", 1))
+			producer := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
+			c.Accident(NoLeader, "orders", 0, Outage(time.Millisecond))
+			err := producer.ProduceSync(t.Context(), kgo.StringRecord("order-001")).FirstErr()
+			if ignores {
+				err = nil
+			}
+			c.Sent("orders", "order-001", err)
+		})
+		for _, cleanup := range slices.Backward(r.cleanups) {
+			onGoroutine(cleanup)
+		}
+		if failed := strings.Contains(r.failed, "Lost: 1 record of orders/0: order-001"); failed != ignores || (r.failed != "") != ignores {
+			t.Errorf("a producer that ignores its error (%v) has failed with %q", ignores, r.failed)
+		}
+	}
+}
+
 func TestSentEndsWithItsTest(t *testing.T) {
 	t.Parallel()
 	type steps = []func(*Cluster)

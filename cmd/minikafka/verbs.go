@@ -34,6 +34,8 @@ func newSender(verb string, flags *pflag.FlagSet) sender {
 		return f.send
 	case "expect":
 		return askExpect
+	case "sent":
+		return askSent
 	case "produce":
 		return produceSender(flags)
 	case "events":

@@ -133,7 +133,8 @@ func (t *Test) judge(r, own *audit.Report) Unchecked {
 func isEmpty(r *audit.Report) bool { return len(r.Producers)+len(r.Findings) == 0 }
 
 const gaveUp = "minikafka: a producer has given up on records, or has yet to retry them. They were never acknowledged, " +
-	"so they do not count as lost. To fail the test in this case, pass the records that must arrive to expect (in Go, Expect)."
+	"so they do not count as lost. To fail the test in this case, pass the records that must arrive to expect (in Go, Expect), " +
+	"or the result of each send to sent (in Go, Sent)."
 
 func (t *Test) story(r *audit.Report) string { return strings.TrimSpace(t.Show(r).String()) }
 

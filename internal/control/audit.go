@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -30,6 +31,21 @@ func (e *Executor) expect(req Request) (string, any, error) {
 		total += x.Total()
 	}
 	return fmt.Sprintf("expecting %d more", total), map[string]int64{"expected": total}, nil
+}
+
+// sent tells the audit what a producer has answered: for the id in the arguments, or for the calls in the request.
+func (e *Executor) sent(req Request) (string, any, error) {
+	calls := req.Sent
+	if len(req.Args) > 1 {
+		calls = []sent.Call{{ID: req.Args[1], Failed: len(req.Args) > 2 && req.Args[2] != ""}}
+	}
+	if len(calls) == 0 {
+		return "", nil, badRequest("sent: name an id after the topic")
+	}
+	if err := e.stage.Test(req.Test).Sent(req.Args[0], calls...); err != nil {
+		return "", nil, err
+	}
+	return fmt.Sprintf("noted %d more", len(calls)), map[string]int{"sent": len(calls)}, nil
 }
 
 // audit reports what has happened to the records of all topics, or of some.

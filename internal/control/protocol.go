@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
@@ -51,6 +52,8 @@ type Request struct {
 	// Expected is for expect and audit, AllRecords for audit.
 	Expected   []audit.Expectation `json:"expected,omitempty"`
 	AllRecords bool                `json:"all_records,omitempty"`
+	// Sent is for sent, if it has no id as an argument.
+	Sent []sent.Call `json:"sent,omitempty"`
 	// NoLoss, EndTest and Discard are for unchecked.
 	NoLoss  bool `json:"no_loss,omitempty"`
 	EndTest bool `json:"end_test,omitempty"`

@@ -67,6 +67,13 @@ var Verbs = withAccidents(map[string]Verb{
 		Group: OfState, Use: "expect RECORDS...", do: (*Executor).expect,
 		Short: "Tell the audit which records must arrive: TOPIC=N for a number of records, or TOPIC=@FILE",
 	},
+	"sent": {
+		Group: OfState, Use: "sent TOPIC [ID] [ERROR]", do: (*Executor).sent,
+		Short: "Tell the audit that the send of the record that contains ID has succeeded, or has failed with ERROR",
+		Long: "Tell the audit what a producer has answered for the record that contains ID in its key, its value or a header. Without\n" +
+			"ERROR, the record must be in the topic, once. Without ID, standard input has a JSON array, such as\n" +
+			`[{"id": "order-001"}, {"id": "order-002", "failed": true}].`,
+	},
 	"unchecked": {
 		Group: OfState, Use: "unchecked", Flags: uncheckedFlags, do: (*Executor).unchecked,
 		Short: "Show what a test has not noticed: missing records that it expected, and faults that never applied",

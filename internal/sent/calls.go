@@ -24,8 +24,8 @@ type Call struct {
 	Failed bool   `json:"failed,omitempty"`
 	// Caller identifies the goroutine or thread. Only the calls of one caller have an order.
 	Caller int64 `json:"caller,omitempty"`
-	// Age is how long ago the call was made, if a package for another language has collected it.
-	Age time.Duration `json:"age_ns,omitempty"`
+	// TimeUs is the Unix time of the call in microseconds, if a package for another language has collected it. 0 means now.
+	TimeUs int64 `json:"time_us,omitempty"`
 }
 
 // Goroutine returns the number of the calling goroutine, for [Call.Caller].
@@ -87,16 +87,14 @@ func (c *Calls) Add(calls ...Call) {
 	defer c.mu.Unlock()
 	now := c.now()
 	for _, made := range calls {
-		c.calls = append(c.calls, call{id: made.ID, caller: made.Caller, at: max(now-made.Age, c.firstCall()), failed: made.Failed})
+		at := now
+		// The marks from before the first call have no true time, so no call may seem to precede them.
+		if made.TimeUs != 0 && len(c.calls) > 0 {
+			age := max(time.Since(time.UnixMicro(made.TimeUs)), 0)
+			at = max(time.Since(c.began)-age, c.calls[0].at)
+		}
+		c.calls = append(c.calls, call{id: made.ID, caller: made.Caller, at: at, failed: made.Failed})
 	}
-}
-
-// firstCall returns the time of the first call, or the present if there is none. The marks before it have no true time.
-func (c *Calls) firstCall() time.Duration {
-	if len(c.calls) == 0 {
-		return c.clock
-	}
-	return c.calls[0].at
 }
 
 // NoteStored records that a partition has stored all records up to a position. It must be called before the producer is

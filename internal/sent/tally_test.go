@@ -132,10 +132,11 @@ func reordered(script string) (ids string) {
 			}
 			records = append(records, log.Record{Offset: int64(len(records)), Value: []byte(id)})
 		default:
-			calls.Add(Call{
-				ID: id, Failed: strings.HasSuffix(step, "!"), Caller: int64(strings.Count(step, "'")),
-				Age: time.Duration(strings.Count(step, "<")) * 1500 * time.Millisecond,
-			})
+			made := Call{ID: id, Failed: strings.HasSuffix(step, "!"), Caller: int64(strings.Count(step, "'"))}
+			if strings.HasSuffix(step, "<") {
+				made.TimeUs = time.Now().Add(-1500 * time.Millisecond).UnixMicro()
+			}
+			calls.Add(made)
 		}
 	}
 	tally := calls.Tally()

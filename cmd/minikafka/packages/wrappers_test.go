@@ -37,7 +37,7 @@ func TestWrappersHaveEveryEntry(t *testing.T) {
 			if e.Kind == "accident" {
 				require("accident", w.value, strings.TrimPrefix(e.Name, "accident "))
 			} else {
-				require("command", `(\.run|execute|chosen|ask|await)\((.*(control|\)), )?['"]NAME['"]`, e.Name)
+				require("command", `(\.run|execute(Sync)?|chosen|ask|await)\((.*(control|[)}]["\x60]?), )?['"]NAME['"]`, e.Name)
 			}
 			for _, option := range e.Options {
 				if e.Kind != "" {

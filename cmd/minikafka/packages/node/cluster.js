@@ -10,6 +10,7 @@ const { explainArguments, warnOfUnknown } = require('./guesses.js')
 const { accident, fault, node } = require('./handles.js')
 const { Report, decode, encode } = require('./results.js')
 const { withParameters } = require('./runner.js')
+const { collect, flush } = require('./sent.js')
 
 /** @type {Set<Cluster>} those that this process has started, and not closed */
 const started = new Set()
@@ -68,7 +69,10 @@ class Cluster {
   }
 
   /** @param {unknown[]} command */
-  run(...command) { return execute(['--control', this.control, `--for-test=${this.#test}`, ...command]) }
+  run(...command) {
+    flush(this.control)
+    return execute(['--control', this.control, `--for-test=${this.#test}`, ...command])
+  }
 
   close() {
     started.delete(this)
@@ -104,6 +108,9 @@ class Cluster {
     if (this.#server.limit_ms) return // explore judges its runs itself
     report(await this.run('unchecked', '--end-test', ...options).catch(() => ({}))) // the cluster has ended
   }
+
+  /** @type {api.Cluster['sent']} */
+  sent(topic, id, error) { collect(this.control, this.#test, topic, id, error) }
 
   /** @type {api.Cluster['expect']} */
   async expect(topic, records, ...more) {

@@ -1,5 +1,5 @@
 // Runs the command minikafka.
-const { execFile, spawn } = require('node:child_process')
+const { execFile, spawn, spawnSync } = require('node:child_process')
 const { once } = require('node:events')
 const { join } = require('node:path')
 const { createInterface } = require('node:readline')
@@ -23,6 +23,15 @@ function execute(command, input = '') {
     })
     child.stdin?.on('error', () => {}).end(input) // the exit code says why it has not read everything
   }).then(JSON.parse)
+}
+
+/**
+ * Runs a command that has no result, and waits for it.
+ * @type {(command: unknown[], input: string) => void}
+ */
+function executeSync(command, input) {
+  const { status, stderr, error } = spawnSync(binary, command.map(word), { input, encoding: 'utf8' })
+  if (status !== 0) throw new Error(stderr?.trim() || error?.message || `minikafka: exit code ${status}`)
 }
 
 /**
@@ -99,4 +108,4 @@ async function serve(options) {
   return { ...JSON.parse(line), stop }
 }
 
-module.exports = { binary, clusterFlags, execute, flags, pairs, serve }
+module.exports = { binary, clusterFlags, execute, executeSync, flags, pairs, serve }

@@ -8,6 +8,7 @@ const { clearTimeout, setTimeout } = require('node:timers') // which fake timers
 const { Cluster, started } = require('./cluster.js')
 const { binary, clusterFlags } = require('./command.js')
 const { runningTest, withParameters } = require('./runner.js')
+const { flush } = require('./sent.js')
 
 /** How long before the runner's timeout explore says what to set. */
 const warningMs = 250
@@ -67,6 +68,7 @@ async function converse(child, test, args) {
   let message
   while ((message = await next()).run && child.stdin.writable) {
     const { answer, cause } = await attempt(test, message, args)
+    flush(message.control)
     await refuseOthers()
     firstCause ??= cause
     child.stdin.write(`${answer}\n`)

@@ -49,6 +49,8 @@ export class Cluster extends Closable {
   finishAccidents(): Promise<void>
   /** Calls finishAccidents, makes the remaining checks, and ends the expectations. For tests that share a cluster. */
   finishTest(): Promise<void>
+  /** Says what the send of the record that contains id has returned. Without an error, it must be in the topic, once. */
+  sent(topic: string, id: string, error?: unknown): void
   /** Says how many records, or which ones, must arrive. If some are missing, the test fails unless it calls audit later. */
   expect(topic: string, records: number | Records, ...more: Data[]): Promise<void>
   /** Reports which records were lost, duplicated or reordered, and why. */
@@ -378,8 +380,8 @@ export type Verb =
   // Generated verbs: go test ./cmd/minikafka/packages -update
   | 'accident' | 'add' | 'audit' | 'chaos' | 'crash' | 'cut' | 'delay' | 'disconnect' | 'disk' | 'elect'
   | 'events' | 'expect' | 'fault' | 'groups' | 'heal' | 'hold' | 'isolate' | 'lose' | 'move' | 'pause'
-  | 'power-off' | 'produce' | 'records' | 'release' | 'remove' | 'restart' | 'resume' | 'shutdown' | 'split' | 'stats'
-  | 'status' | 'topics' | 'transactions' | 'unchecked' | 'wait'
+  | 'power-off' | 'produce' | 'records' | 'release' | 'remove' | 'restart' | 'resume' | 'sent' | 'shutdown' | 'split'
+  | 'stats' | 'status' | 'topics' | 'transactions' | 'unchecked' | 'wait'
   // End of generated verbs.
   | 'demo' | 'verbs' | `-${string}`
 

@@ -17,6 +17,7 @@ from ._command import Borrowed, Server, duration, execute, flags, flatten, topic
 from ._guesses import guiding, warn
 from ._handles import Accident, AccidentKind, Effect, Fault, Node
 from ._report import Report
+from ._sent import collect, flush
 from ._state import Batches, Data, Event, Group, Partition, Record, Status, Transaction, encode
 
 __tracebackhide__ = True
@@ -68,6 +69,7 @@ class Cluster:
 
     def run(self, *command: object, stdin: str = "") -> Any:
         """Run a command from `minikafka help`, such as run("split", 0, 1), and return its result."""
+        flush(self.control)
         try:
             return execute("--control", self.control, f"--for-test={self._test}", *command, stdin=stdin)
         except RuntimeError as error:
@@ -140,6 +142,10 @@ class Cluster:
         if self._judged:
             with suppress(RuntimeError):  # the cluster has ended
                 _report(self.run("unchecked", *options))
+
+    def sent(self, topic: str, id: str, error: object = None) -> None:
+        """Say what the send of the record that contains id has returned. Without an error, it must be in the topic, once."""
+        collect(self.control, self._test, topic, id, error)
 
     def expect(self, topic: str, records: int | Data | Iterable[Data], *more: Data) -> None:
         """Say how many records, or which values, must arrive. If some are missing, the test fails unless it calls audit later."""

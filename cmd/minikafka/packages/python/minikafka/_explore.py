@@ -16,6 +16,7 @@ from typing import Any
 
 from ._cluster import Cluster
 from ._command import BINARY, Borrowed, flags, topic_specs
+from ._sent import flush
 
 __tracebackhide__ = True
 
@@ -87,6 +88,7 @@ class Exploration:
     def end_run(self, answer: str, error: BaseException | None) -> Any:
         """Answer "passed", "failed", "skipped" or "hung", and return the verdict."""
         self._first_error = self._first_error or error
+        flush(self.message["control"])
         print(answer, file=self._process.stdin, flush=True)
         return self._read()
 

@@ -111,9 +111,9 @@ public final class Explore {
     /** Runs the test on a thread, which is interrupted if it hangs, and answers the command. */
     private Throwable attempt(Json run) {
         CompletableFuture<Throwable> thrown = new CompletableFuture<>();
+        Server server = new Server(run);
         Thread thread = spawn(() -> {
             try {
-                Server server = new Server(run);
                 onRun.accept(server);
                 test.accept(new Minikafka(server));
                 thrown.complete(null);
@@ -125,6 +125,7 @@ public final class Explore {
         Throwable cause = thrown.completeOnTimeout(late, run.get("limit_ms").number(), TimeUnit.MILLISECONDS).join();
         late.setStackTrace(thread.getStackTrace());
         thread.interrupt();
+        server.sent.flush();
         answers.println(cause == null ? "passed" : cause == late ? "hung" : cause instanceof TestAbortedException ? "skipped" : "failed");
         return cause;
     }

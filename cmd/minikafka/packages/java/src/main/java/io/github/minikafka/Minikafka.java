@@ -92,6 +92,11 @@ public class Minikafka implements AutoCloseable {
         tests.finishTest();
     }
 
+    /** Says what the send of the record that contains id has returned. If error is null, it must be in the topic, once. */
+    public void sent(String topic, String id, Throwable error) {
+        server.sent.add(tests.flag(), topic, id, error);
+    }
+
     /** Says how many records must arrive. If some are missing, the test fails unless it calls report or audit later. */
     public void expect(String topic, int count) {
         ask("expect", topic + "=" + count);

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /** The process of minikafka serve, and the commands that are sent to it. */
 final class Server {
     final Json started;
+    final SentCalls sent = new SentCalls(this);
     private final Process process;
 
     /** A cluster that minikafka explore starts and ends. */
@@ -58,8 +59,13 @@ final class Server {
         return option.equals("--listen") || option.startsWith("--listen=");
     }
 
-    /** Runs a command, and returns what it prints. An AssertionError has its message. */
+    /** Runs a command after the calls of sent so far, and returns what it prints. An AssertionError has its message. */
     String run(String input, Object... arguments) {
+        sent.flush();
+        return execute(input, arguments);
+    }
+
+    String execute(String input, Object... arguments) {
         Process command = start(List.of("--control", started.get("control").text(), List.of(arguments)));
         send(command, input);
         try (InputStream out = command.getInputStream(); InputStream err = command.getErrorStream()) {

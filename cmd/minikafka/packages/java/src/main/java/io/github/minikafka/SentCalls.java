@@ -1,0 +1,66 @@
+package io.github.minikafka;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Collects the calls of {@link Minikafka#sent}, because a command for each would take milliseconds. */
+final class SentCalls {
+    private static final int MOST_CALLS = 50_000; // in one command
+
+    private final Server server;
+    private final Map<List<String>, List<String>> collected = new HashMap<>(); // JSON objects, by test and topic; guarded by this
+
+    SentCalls(Server server) {
+        this.server = server;
+    }
+
+    /** Adds a call. The first one is passed on at once, so that the cluster notes from then on when records are stored. */
+    @SuppressWarnings("deprecation") // Java 11 has no threadId.
+    void add(String testFlag, String topic, String id, Throwable error) {
+        if (id == null || id.isEmpty()) {
+            throw new IllegalArgumentException("minikafka: sent needs a text that the record contains, such as \"order-001\"");
+        }
+        Instant now = Instant.now();
+        String call = "{\"id\":" + quote(id) + ",\"failed\":" + (error != null) + ",\"caller\":" + Thread.currentThread().getId()
+                + ",\"time_us\":" + (now.getEpochSecond() * 1_000_000 + now.getNano() / 1000) + "}";
+        add(List.of(testFlag, topic), call);
+    }
+
+    private synchronized void add(List<String> target, String call) {
+        boolean isFirst = !collected.containsKey(target);
+        List<String> calls = collected.getOrDefault(target, new ArrayList<>());
+        calls.add(call);
+        if (isFirst || calls.size() >= MOST_CALLS) {
+            passOn(target, calls);
+            collected.put(target, new ArrayList<>());
+        }
+    }
+
+    /** Passes on all calls. Every command and every verdict needs them. */
+    synchronized void flush() {
+        Map<List<String>, List<String>> all = Map.copyOf(collected);
+        collected.clear();
+        all.forEach(this::passOn);
+    }
+
+    private void passOn(List<String> target, List<String> calls) {
+        if (!calls.isEmpty()) {
+            server.execute("[" + String.join(",", calls) + "]", target.get(0), "sent", "--", target.get(1));
+        }
+    }
+
+    private static String quote(String text) {
+        StringBuilder json = new StringBuilder("\"");
+        for (char letter : text.toCharArray()) {
+            if (letter < ' ' || letter == '"' || letter == '\\') {
+                json.append(String.format("\\u%04x", (int) letter));
+            } else {
+                json.append(letter);
+            }
+        }
+        return json.append('"').toString();
+    }
+}

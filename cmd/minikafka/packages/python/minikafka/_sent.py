@@ -1,0 +1,56 @@
+"""Collects the calls of Cluster.sent, because a command for each would take milliseconds."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+import json
+import threading
+import time
+
+from ._command import execute
+
+__tracebackhide__ = True
+
+_MOST_CALLS = 50_000  # in one command
+
+# Tests may freeze the clock later. freezegun replaces the functions of modules, but not those inside a partial.
+_counter_ns = functools.partial(time.perf_counter_ns)
+_origin_ns = time.time_ns() - _counter_ns()
+
+_lock = threading.RLock()  # guards _collected, and keeps the commands in the order of their calls
+_collected: dict[str, dict[tuple[str, str], list[dict[str, object]]]] = {}  # by cluster, test and topic
+
+
+def collect(control: str, test: str, topic: str, id: str, error: object) -> None:
+    """Add a call. The first one is passed on at once, so that the cluster notes from then on when records are stored."""
+    if not isinstance(id, str) or not id:
+        raise TypeError(f'minikafka: sent needs a text that the record contains, such as "order-001", not {id!r}')
+    if error is not None and (isinstance(error, bool) or _is_future(error)):
+        raise TypeError(f"minikafka: sent needs the error of the send, or None if it has succeeded, not {error!r}")
+    time_us = (_origin_ns + _counter_ns()) // 1000
+    call: dict[str, object] = {"id": id, "failed": error is not None, "caller": threading.get_native_id(), "time_us": time_us}
+    with _lock:
+        topics = _collected.setdefault(control, {})
+        calls = topics.get((test, topic))
+        if calls is None or len(calls) >= _MOST_CALLS:
+            _pass_on(control, test, topic, [*(calls or []), call])
+            topics[test, topic] = []
+        else:
+            calls.append(call)
+
+
+def _is_future(result: object) -> bool:
+    return inspect.isawaitable(result) or hasattr(result, "add_done_callback") or hasattr(result, "add_errback")
+
+
+def flush(control: str) -> None:
+    """Pass on the calls for a cluster. Every command and every verdict needs them."""
+    with _lock:
+        for (test, topic), calls in _collected.pop(control, {}).items():
+            if calls:
+                _pass_on(control, test, topic, calls)
+
+
+def _pass_on(control: str, test: str, topic: str, calls: list[dict[str, object]]) -> None:
+    execute("--control", control, f"--for-test={test}", "sent", "--", topic, stdin=json.dumps(calls))

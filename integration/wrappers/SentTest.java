@@ -1,0 +1,58 @@
+import static io.github.minikafka.Explore.explore;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.minikafka.Finding;
+import io.github.minikafka.Minikafka;
+import io.github.minikafka.MinikafkaExtension;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The calls of sent reach the cluster before each verdict: .ci/packages java. */
+class SentTest {
+    private static final String ODD = "é\n\"\\<😀";
+
+    @RegisterExtension
+    static MinikafkaExtension kafka = new MinikafkaExtension("--topic=orders:1");
+
+    @Test
+    void findings() {
+        kafka.sent("orders", "order-1", null);
+        kafka.sent("orders", "order-2", null);
+        kafka.sent("orders", "order-3", new IOException("it has failed"));
+        kafka.sent("orders", ODD, null);
+        kafka.produce("orders", "order-2", "{\"id\": \"order-1\"}", ODD, ODD);
+        List<Finding.Kind> kinds = kafka.report().findings().stream().map(Finding::kind).collect(Collectors.toList());
+        assertEquals(List.of(Finding.Kind.DUPLICATED, Finding.Kind.REORDERED), kinds);
+        kafka.sent("orders", "order-4", null);
+        assertTrue(assertThrows(AssertionError.class, kafka::finishTest).getMessage().contains("Lost: 1 record of orders: order-4"));
+        assertThrows(IllegalArgumentException.class, () -> kafka.sent("orders", "", null));
+    }
+
+    @Test
+    void manyCallsOfSeveralThreads() {
+        Exception error = new IOException("it has failed");
+        IntStream.range(0, 60_000).parallel().forEach(i -> kafka.sent("orders", "order-" + i, error));
+        assertTrue(kafka.audit().replaceAll("\\s+", " ").contains("Sends reported: 0 succeeded, 60000 failed."));
+    }
+
+    static void sell(Minikafka cluster) {
+        cluster.produce("orders", "order-1");
+        cluster.sent("orders", "order-1", null);
+        cluster.sent("orders", "order-2", null);
+    }
+
+    @Test
+    void exploreGetsTheLastCall() {
+        try (var runs = explore(SentTest::sell, "--topic=orders:1")) {
+            DynamicTest run = runs.toArray(DynamicTest[]::new)[0];
+            assertTrue(assertThrows(AssertionError.class, run.getExecutable()).getMessage().contains("Lost: \"order-2\""));
+        }
+    }
+}

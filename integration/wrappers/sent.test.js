@@ -1,0 +1,36 @@
+// The calls of sent reach the cluster before each verdict: .ci/packages node.
+const assert = require('node:assert/strict')
+const { test } = require('node:test')
+const { explore, withCluster } = require('minikafka')
+
+const odd = 'é\n"\\<😀'
+const orders = { topics: ['orders:1'] }
+
+test('the findings of sent', withCluster(async (kafka) => {
+  kafka.sent('orders', 'order-1')
+  kafka.sent('orders', 'order-2', null)
+  kafka.sent('orders', 'order-3', new Error('it has failed'))
+  kafka.sent('orders', odd)
+  await kafka.produce('orders', ['order-2', '{"id": "order-1"}'])
+  const { findings } = await kafka.audit()
+  assert.deepEqual(findings.map((f) => [f.kind, f.records[0].value]), [['lost', odd], ['reordered', 'order-1']])
+  kafka.sent('orders', 'order-4')
+  await assert.rejects(kafka.finishTest(), /sends have succeeded[^]*order-4/)
+}, orders))
+
+test('many calls of sent', withCluster(async (kafka) => {
+  for (let i = 0; i < 60_000; i++) kafka.sent('orders', `order-${i}`, 'it has failed')
+  assert.match(String(await kafka.audit()), /Sends reported: 0 succeeded, 60000 failed/)
+}))
+
+test('sent refuses results that are no errors', withCluster((kafka) => {
+  assert.throws(() => kafka.sent('orders', 'order-1', true), /the error of the send/)
+  assert.throws(() => kafka.sent('orders', 'order-1', Promise.resolve()), /the error of the send/)
+  assert.throws(() => kafka.sent('orders', ''), /a text that the record contains/)
+}))
+
+test('explore gets the last call of sent', () => assert.rejects(explore(async (kafka) => {
+  await kafka.produce('orders', 'order-1')
+  kafka.sent('orders', 'order-1')
+  kafka.sent('orders', 'order-2')
+}, orders), /Lost: "order-2"/))

@@ -1,0 +1,94 @@
+"""The calls of sent reach the cluster before each verdict: .ci/packages python."""
+
+from concurrent.futures import Future, ThreadPoolExecutor
+
+import pytest
+
+import minikafka
+from minikafka import Cluster
+
+pytest_plugins = ["pytester"]
+
+ODD = 'é\n"\\<😀'
+
+
+def test_findings(kafka: Cluster) -> None:
+    kafka.create_topic("orders")
+    kafka.sent("orders", "order-1")
+    kafka.sent("orders", "order-2", None)
+    kafka.sent("orders", "order-3", OSError("it has failed"))
+    kafka.sent("orders", ODD)
+    kafka.produce("orders", "order-2", '{"id": "order-1"}')
+    assert [(f["kind"], f["records"][0]["value"]) for f in kafka.audit().findings] == [("lost", ODD), ("reordered", "order-1")]
+    kafka.sent("orders", "order-4")
+    with pytest.raises(AssertionError, match="(?s)sends have succeeded.*order-4"):
+        kafka.finish_test()
+
+
+def test_many_calls_of_several_threads(kafka: Cluster) -> None:
+    def send(thread: int) -> None:
+        for i in range(15_000):
+            kafka.sent("orders", f"order-{thread}-{i:05}", "it has failed" if i else None)
+
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(send, range(4)))
+    assert "Sends reported: 4 succeeded, 59996 failed." in str(kafka.audit())
+
+
+def test_results_that_are_no_errors(kafka: Cluster) -> None:
+    for result in (True, Future[None]()):
+        with pytest.raises(TypeError, match="the error of the send"):
+            kafka.sent("orders", "order-1", result)
+    with pytest.raises(TypeError, match="a text that the record contains"):
+        kafka.sent("orders", "")
+
+
+SUITE = """
+import minikafka, pytest
+from confluent_kafka import Producer
+
+@pytest.fixture(scope="session")
+def shared():
+    with minikafka.Cluster(topics=["orders:1"]) as cluster:
+        yield cluster
+
+def test_first(shared):
+    shared.produce("orders", "order-1", "order-2")
+    shared.sent("orders", "order-1")
+    shared.sent("orders", "order-2")
+
+def test_second(shared):
+    shared.produce("orders", "order-1")
+    shared.sent("orders", "order-1")
+    shared.sent("orders", "order-2")
+
+def test_third(shared):
+    shared.produce("orders", "order-1")
+    shared.sent("orders", "order-1")
+    shared.require_no_loss()
+
+@minikafka.explore(topics=["orders:1"])
+def test_explored(kafka):
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    producer.produce("orders", "order-3")
+    producer.flush()
+    kafka.sent("orders", "order-3")
+    kafka.sent("orders", "order-4")
+"""
+
+
+def test_calls_end_with_their_test(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(test_suite=SUITE)
+    result = pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio", timeout=300)
+    result.assert_outcomes(passed=3, errors=1, failed=1)
+    result.stdout.fnmatch_lines(["*test_second*", "Lost: 1 record of orders: order-2", "*test_explored*", '*Lost: "order-4"*'])
+
+
+def test_explore_without_fixtures() -> None:
+    def sell(kafka: Cluster) -> None:
+        kafka.produce("orders", "order-1")
+        kafka.sent("orders", "order-1")
+        kafka.sent("orders", "order-2")
+
+    with pytest.raises(AssertionError, match='Lost: "order-2"'):
+        minikafka.explore(topics=["orders:1"])(sell)()
