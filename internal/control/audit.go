@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
@@ -35,6 +36,9 @@ func (e *Executor) expect(req Request) (string, any, error) {
 
 // sent tells the audit what a producer has answered: for the id in the arguments, or for the calls in the request.
 func (e *Executor) sent(req Request) (string, any, error) {
+	if err := election.ValidateTopicName(req.Args[0]); err != nil { // The topic may be created later.
+		return "", nil, usageError{err}
+	}
 	calls := req.Sent
 	if len(req.Args) > 1 {
 		calls = []sent.Call{{ID: req.Args[1], Failed: len(req.Args) > 2 && req.Args[2] != ""}}
