@@ -58,6 +58,11 @@ func inTransaction(value string, ends ...kgo.TransactionEndTry) func(*Cluster) {
 		client := newProducer(c, kgo.TransactionalID(value))
 		check(c.t, client.BeginTransaction())
 		check(c.t, client.ProduceSync(client.Context(), kgo.StringRecord(value)).FirstErr())
+		// franz-go can deliver a topic's first record before it has noted the partitions, and would then send no EndTxn.
+		c.Wait("the client to know the partition", func() bool {
+			leader, _, _ := client.PartitionLeader("orders", 0)
+			return leader >= 0
+		})
 		for _, end := range ends {
 			check(c.t, client.EndTransaction(client.Context(), end))
 		}
