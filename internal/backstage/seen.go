@@ -1,6 +1,7 @@
 package backstage
 
 import (
+	"hash/maphash"
 	"maps"
 	"slices"
 
@@ -13,32 +14,32 @@ import (
 type seen struct {
 	// counts decide how many records of a finding are left.
 	counts origin.Counts
-	// names only help to choose the records that such a finding still names.
-	names map[name]int64
+	// names only help to choose the records that such a finding still names. They are counted by [nameOf].
+	names map[uint64]int64
 }
 
-type name struct {
-	topic string
-	audit.Record
+var nameSeed = maphash.MakeSeed()
+
+func nameOf(topic string, r audit.Record) uint64 {
+	return maphash.String(nameSeed, topic) ^ maphash.Comparable(nameSeed, r)
 }
 
 func seenIn(r *audit.Report) seen {
-	s := seen{counts: r.Origins, names: map[name]int64{}}
+	s := seen{counts: r.Origins, names: map[uint64]int64{}}
 	for _, f := range r.Findings {
 		for _, record := range f.All {
-			s.names[name{f.Topic, record}]++
+			s.names[nameOf(f.Topic, record)]++
 		}
 	}
 	return s
 }
 
-// failingIn is seenIn for the findings that fail [Test.NoLoss].
-func failingIn(r *audit.Report) seen {
-	only := audit.Report{Findings: r.Find(failing...)}
-	for _, f := range only.Findings {
-		only.Origins = only.Origins.Add(f.Origins)
+// failingIn is seenIn for the findings that fail [Test.NoLoss], without their names.
+func failingIn(r *audit.Report) (s seen) {
+	for _, f := range r.Find(failing...) {
+		s.counts = s.counts.Add(f.Origins)
 	}
-	return seenIn(&only)
+	return s
 }
 
 // with returns the union of both.
@@ -49,6 +50,9 @@ func (s seen) with(other seen) seen {
 func union[K comparable](a, b map[K]int64) map[K]int64 {
 	if len(b) == 0 {
 		return a
+	}
+	if len(a) == 0 {
+		return b
 	}
 	both := maps.Clone(b)
 	for key, n := range a {
@@ -104,7 +108,7 @@ func (s seen) takeFrom(f *audit.Finding) bool {
 func (s seen) removeNames(f *audit.Finding, taken int64) {
 	var unseen []audit.Record
 	for _, record := range f.All {
-		if key := (name{f.Topic, record}); taken > 0 && s.names[key] > 0 {
+		if key := nameOf(f.Topic, record); taken > 0 && s.names[key] > 0 {
 			s.names[key]--
 			taken--
 		} else {

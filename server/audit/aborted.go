@@ -184,5 +184,5 @@ func (e *evidence) reportAborted(o occurrence) {
 		Cause: "the producer asked to commit a transaction that was aborted because " + o.commit.why + ", and did not send the records again",
 	}
 	f.setRemedy(o.commit.remedy)
-	e.report.add(f.fromAttempt(o.attempt), o.commit.event)
+	e.report.addFrom(o.asOrigin(), f, o.commit.event)
 }

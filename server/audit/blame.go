@@ -47,12 +47,12 @@ func newBreach(topic string, id log.PartitionID, first, last int64, what string)
 	}}
 }
 
-// finding returns the finding with its origins.
-func (b *breach) finding() Finding {
-	if b.Origins != nil {
-		return b.Finding
+func (d *draft) addBreach(b *breach) {
+	if b.Origins != nil { // It is a loss of offsets.
+		d.add(b.Finding, b.blamed...)
+	} else {
+		d.addFrom(b.origin("breach", b.First), b.Finding, b.blamed...)
 	}
-	return b.from("breach", b.First)
 }
 
 func (a *resolvedAttempt) check(r rule) check { return check{r, position{a.epoch, a.first}} }
@@ -122,13 +122,13 @@ func (l *Ledger) blame(logs Logs, d *draft) {
 		case len(causes) == 0 && b.inferred:
 		case len(causes) == 0:
 			b.Kind = BrokenPromise
-			d.add(b.finding(), b.blamed...)
+			d.addBreach(&b)
 		case b.Kind == "":
 			d.note(fmt.Sprintf("In %s, %s%s. This is not a bug of the cluster.", partition(b.Topic, b.Partition), b.Cause, after))
 		case reported.addNew(&b.Finding):
 			b.Cause += after
 			b.setRemedy(l.againstInterference(&b, slices.Concat(direct, indirect)))
-			d.add(b.finding(), b.blamed...)
+			d.addBreach(&b)
 		}
 	}
 }

@@ -105,5 +105,5 @@
 //
 // Any other rule is a method of evidence that adds findings to the report, as in comparison.go. Call it in
 // judge.go. It gets its attempts from [evidence.batches] or [evidence.read], unless it gives their records a reason
-// to stay (settle.go). Its findings need an origin ([Finding.from]). A new kind of finding goes into the lists of kinds.go.
+// to stay (settle.go). Its findings need an origin ([draft.addFrom]). A new kind of finding goes into the lists of kinds.go.
 package audit

@@ -101,8 +101,8 @@ func (d *draft) count(o occurrence, acknowledged int64) {
 	d.totals[source{o.partition.topic, o.producer.identity()}] += acknowledged
 }
 
-// add adds a finding, or its records to one with the same cause.
-func (d *draft) add(f Finding, blamed ...Event) {
+// add adds a finding, or its records to one with the same cause. It returns the sum, which is valid until the next call.
+func (d *draft) add(f Finding, blamed ...Event) *Finding {
 	key := findingKey{kind: f.Kind, topic: f.Topic, group: f.Group, cause: f.Cause, remedy: f.Remedy, partition: f.Partition}
 	if f.Producer != nil {
 		key.producer = *f.Producer
@@ -123,19 +123,26 @@ func (d *draft) add(f Finding, blamed ...Event) {
 			*seqs = append(*seqs, e.Seq)
 		}
 	}
+	return &d.Findings[i]
 }
 
-// from returns the finding with one origin for all its records: a rule or the thing that number counts.
-func (f Finding) from(what string, number int64) Finding {
-	key := origin.Key{Topic: f.Topic, Partition: f.Partition, Group: f.Group, What: what, Number: number}
-	f.Origins = origin.Counts{key: max(f.Count, 1)}
-	return f
+// addFrom is [draft.add] for a finding whose records have one origin.
+func (d *draft) addFrom(from origin.Key, f Finding, blamed ...Event) {
+	sum := d.add(f, blamed...)
+	if sum.Origins == nil {
+		sum.Origins = origin.Counts{}
+	}
+	sum.Origins[from] += max(f.Count, 1)
 }
 
-// fromAttempt is [Finding.from] for the records that were first sent in an attempt.
-func (f Finding) fromAttempt(a *attempt) Finding {
-	f.Origins = origin.Counts{{Topic: f.Topic, What: "attempt", Number: a.order}: f.Count}
-	return f
+// origin returns an origin in the finding's partition or group: a rule, or the thing that number counts.
+func (f *Finding) origin(what string, number int64) origin.Key {
+	return origin.Key{Topic: f.Topic, Partition: f.Partition, Group: f.Group, What: what, Number: number}
+}
+
+// asOrigin returns the origin of the records which were first sent in the attempt.
+func (a *resolvedAttempt) asOrigin() origin.Key {
+	return origin.Key{Topic: a.partition.topic, What: "attempt", Number: a.order}
 }
 
 func (f *Finding) join(other *Finding) {

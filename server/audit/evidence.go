@@ -104,9 +104,7 @@ func (l *Ledger) collect(logs Logs, r *draft) map[log.TopicID]*evidence {
 		all[id.Topic].addPartition(l, p)
 	}
 	for _, a := range l.journal.attempts {
-		copied := *a
-		copied.hashed = slices.Clone(a.hashed)
-		all[a.partition.id.Topic].add(&copied)
+		all[a.partition.id.Topic].add(l.journal.lend(a))
 	}
 	return all
 }

@@ -165,5 +165,5 @@ func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix reme
 		}
 	}
 	f.All = t.report.named(m.text(), f.First, o.timestampMs)
-	t.report.add(f.fromAttempt(m.first().attempt), o.events...)
+	t.report.addFrom(m.first().asOrigin(), f, o.events...)
 }

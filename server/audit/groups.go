@@ -242,6 +242,6 @@ func (e *evidence) groups(p *partitionEvidence) {
 				c.All = append(c.All, r)
 			}
 		}
-		e.report.add(c.from(string(c.Kind), c.First))
+		e.report.addFrom(c.origin(string(c.Kind), c.First), c.Finding)
 	}
 }

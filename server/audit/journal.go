@@ -16,6 +16,8 @@ type journal struct {
 	keptBytes, textBytes int
 	// detachedTo is the order up to which recent batches no longer share the memory of their requests.
 	detachedTo int64
+	// lent is set if a report may still read the records of settled attempts.
+	lent bool
 	// crowded is set if even new streams have no room for findings.
 	crowded bool
 }
@@ -25,6 +27,27 @@ func (j *journal) add(a *attempt) {
 	a.order = j.count
 	j.attempts = append(j.attempts, a)
 	j.recentBytes += a.recentSize()
+}
+
+// lend returns a copy of an attempt for a report. Reports do not change settled records, so those are only copied if a
+// settlement follows.
+func (j *journal) lend(a *attempt) *attempt {
+	copied := *a
+	if a.hasBatch() {
+		copied.hashed = slices.Clone(a.hashed)
+	}
+	j.lent = true
+	return &copied
+}
+
+// reclaim must be called before settled records are changed.
+func (j *journal) reclaim() {
+	for _, a := range j.attempts {
+		if j.lent && !a.hasBatch() {
+			a.hashed = slices.Clone(a.hashed)
+		}
+	}
+	j.lent = false
 }
 
 // reopen makes a settled attempt recent again.

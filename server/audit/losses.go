@@ -3,6 +3,8 @@ package audit
 import (
 	"slices"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/origin"
 )
 
 // losses returns the acknowledged records that are gone, with those apart that a consumer has read.
@@ -93,7 +95,7 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 			e.report.noteUnnamed()
 		}
 		if f.Kind != Unavailable {
-			f = f.from("epoch", int64(x.epoch))
+			f.Origins = origin.Counts{f.origin("epoch", int64(x.epoch)): f.Count}
 		}
 		if x.mixed {
 			e.report.note("Many producers have written to one partition in turn: old records are not told apart by producer.")

@@ -167,7 +167,7 @@ func (t *trace) order(entries []entry, producerOf func(*connection) *connection)
 		f := order.fronts[w]
 		// Equal messages cannot be told apart, so their order is unknown. So is that of messages far from
 		// a failure, because an application's timestamps can go back.
-		identifiable := e.payload != nil && !e.repeated && slices.ContainsFunc(e.attempts, occurrence.nearFailure)
+		identifiable := e.traced && !e.repeated && slices.ContainsFunc(e.attempts, occurrence.nearFailure)
 		if identifiable {
 			t.compareWithFront(&order, e, f)
 		}
@@ -202,7 +202,8 @@ func (t *trace) compareUntraced(order *ordering, a *resolvedAttempt, f *front) {
 		if o.timestampMs >= f.newest.first().timestampMs {
 			return
 		}
-		untraced := t.byHash[o.hash] == nil && t.isFresh(o) && !o.known(isResend|isRepeated)
+		_, traced := t.byHash[o.hash]
+		untraced := !traced && t.isFresh(o) && !o.known(isResend|isRepeated)
 		if untraced && !t.compareWithFront(order, untracedEntry(o), f) {
 			return
 		}

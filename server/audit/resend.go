@@ -11,8 +11,10 @@ import (
 
 // message is a record that an application gave to its producer once.
 type message struct {
-	*payload
 	attempts []occurrence // in the order in which they were sent
+	// unjudged is that of its payload. traced is false if it has none, and only counts for the order.
+	unjudged *record
+	traced   bool
 	// repeated is set if the application has sent other messages with this payload.
 	repeated bool
 	// guessed is set if its attempts can also be several equal messages.
@@ -66,12 +68,14 @@ func bySending(a, b occurrence) int {
 	return cmp.Or(cmp.Compare(a.timestampMs, b.timestampMs), byArrival(a, b))
 }
 
-// messages groups all occurrences into messages.
-func (t *trace) messages() (all []*message) {
-	for _, p := range t.payloads {
+// messages groups all occurrences into messages, and frees the payloads.
+func (t *trace) messages() []*message {
+	all := make([]*message, 0, len(t.payloads))
+	for i, p := range t.payloads {
+		t.payloads[i] = nil
 		for _, occurrences := range p.byAcks() {
 			equal := p.bySequence(occurrences)
-			if applicationRepeats(equal) {
+			if p.common || applicationRepeats(equal) {
 				all = append(all, t.joinRepeated(equal)...)
 			} else {
 				all = append(all, t.joinResends(equal)...)
@@ -100,6 +104,7 @@ func (p *payload) byAcks() (all [][]occurrence) {
 // bySequence makes one message of the occurrences with the same sequence number, and one of each other occurrence.
 func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 	known := map[sequence]*message{}
+	all = make([]*message, 0, len(occurrences))
 	for i, o := range occurrences {
 		key := o.producerEpoch()
 		key.number = o.batch.BaseSequence + o.index
@@ -108,7 +113,7 @@ func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 			continue
 		}
 		// The limited capacity keeps a later append from overwriting the next occurrence.
-		m := &message{payload: p, attempts: occurrences[i : i+1 : i+1]}
+		m := &message{traced: true, unjudged: p.unjudged, attempts: occurrences[i : i+1 : i+1]}
 		all = append(all, m)
 		if key.id >= 0 {
 			known[key] = m
@@ -199,7 +204,7 @@ func applicationRepeats(equal []*message) bool {
 	batches := map[*resolvedAttempt]bool{}
 	for _, m := range equal {
 		next := m.first()
-		if batches[next.resolvedAttempt] || m.common || next.known(isRepeated) {
+		if batches[next.resolvedAttempt] || next.known(isRepeated) {
 			return true
 		}
 		batches[next.resolvedAttempt] = true

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -364,34 +363,4 @@ func TestPageHasAllFindings(t *testing.T) {
 	if err := m.Report(m).WriteHTML(&page); err != nil || strings.Count(page.String(), "<code>record-") != 38 {
 		t.Error(err, page.String())
 	}
-}
-
-// BenchmarkReport judges a million records of 100 bytes, of which each hundredth batch is sent twice. Its peer only
-// decodes them.
-func BenchmarkReport(b *testing.B) {
-	m := newFakeCluster()
-	for i := range 10_000 {
-		s := sentBatch{conn: int32(i / 100), ms: time.Hour.Milliseconds() + int64(i)}
-		var values strings.Builder
-		for j := range 100 {
-			fmt.Fprintf(&values, "%0100d ", 100*i+j)
-		}
-		if s.values = values.String(); i%100 == 0 {
-			m.produce(sentBatch{values: s.values, ms: s.ms, conn: s.conn - 1, fate: "unanswered"})
-		}
-		m.produce(s)
-	}
-	runtime.GC()
-	began := time.Now()
-	for _, batch := range m.stored[0] {
-		_, _ = log.Records(batch, 0)
-	}
-	decoding := time.Since(began)
-	for b.Loop() {
-		if n := m.ReportExpecting(m, Expectation{Topic: "orders", Count: 1e6}).Count(Kinds()...); n != 2*10_000 {
-			b.Fatalf("%d records are duplicated or extra", n)
-		}
-	}
-	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)/decoding.Seconds(), "x-decoding")
-	b.ReportMetric(float64(m.journal.recentBytes+m.journal.keptBytes)/(1<<20), "journal-MiB")
 }

@@ -17,6 +17,7 @@ func (l *Ledger) settle() {
 	if j.recentBytes <= l.bounds.recentBytes {
 		return
 	}
+	j.reclaim()
 	oldest := j.surplus(l.bounds.recentBytes/2, (*attempt).recentSize)
 	for _, a := range oldest {
 		a.state = settling
@@ -360,6 +361,6 @@ func (l *Ledger) countUnjudged(a *attempt) {
 		Producer: a.producer, Cause: a.failureText + notTold, Time: a.respondedAt,
 	}
 	f.setRemedy(a.againstSilence(a.partition.settings))
-	l.settled.add(f.from("unjudged", 0))
+	l.settled.addFrom(f.origin("unjudged", 0), f)
 	l.settled.noteUnnamed()
 }

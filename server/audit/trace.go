@@ -46,7 +46,7 @@ type trace struct {
 	// fresh is set while the journal is settled. It has the payloads that earlier settlements may not be done with.
 	fresh hashFilter
 
-	byHash   map[uint64]*payload
+	byHash   map[uint64]int // into payloads
 	payloads []*payload
 	// untraced has the last record of each batch that is of interest only for the order.
 	untraced []occurrence
@@ -153,7 +153,7 @@ func (t *trace) mayBeResent(a *resolvedAttempt) bool {
 
 // follow returns the messages of all payloads that may have been sent more than once, or without success.
 func (t *trace) follow() []*message {
-	t.byHash = map[uint64]*payload{}
+	t.byHash = map[uint64]int{}
 	t.failedAt = map[int64]bool{}
 	t.confirmed = map[sequence]int32{}
 	for _, a := range t.attempts {
@@ -210,9 +210,12 @@ func (t *trace) selectPayloads() {
 				t.failedAt[o.timestampMs] = true
 			}
 			wanted := unconfirmed || o.mayRepeatForgotten() || twice.mayHave(o.hash)
-			if wanted && t.isFresh(o) && t.byHash[o.hash] == nil {
-				t.byHash[o.hash] = &payload{}
-				t.payloads = append(t.payloads, t.byHash[o.hash])
+			if !wanted || !t.isFresh(o) {
+				continue
+			}
+			if _, known := t.byHash[o.hash]; !known {
+				t.byHash[o.hash] = len(t.payloads)
+				t.payloads = append(t.payloads, &payload{})
 			}
 		}
 	}
@@ -228,7 +231,9 @@ func (t *trace) addBatch(a *resolvedAttempt, selected hashFilter) {
 	for o := range a.occurrences {
 		var p *payload
 		if selected.mayHave(o.hash) {
-			p = t.byHash[o.hash]
+			if i, known := t.byHash[o.hash]; known {
+				p = t.payloads[i]
+			}
 		}
 		switch {
 		case a.unjudged:
@@ -274,8 +279,9 @@ func (p *payload) add(o occurrence) {
 func (t *trace) nameMessages(messages []*message, order ordering) {
 	var wanted []occurrence
 	want := func(m *message) {
-		if m.text() == nil {
-			wanted = append(wanted, slices.MaxFunc(m.attempts, func(a, b occurrence) int { return cmp.Compare(a.order, b.order) }))
+		newest := slices.MaxFunc(m.attempts, func(a, b occurrence) int { return cmp.Compare(a.order, b.order) })
+		if m.text() == nil && newest.hasBatch() {
+			wanted = append(wanted, newest)
 		}
 	}
 	for _, m := range messages {

@@ -39,6 +39,6 @@ func (e *evidence) unreadable() {
 			f.Remedy += ": retries do not help against this " + errorName(a.errorCode)
 		}
 		seen[key] = true
-		e.report.add(f.fromAttempt(a.attempt), a.events...)
+		e.report.addFrom(a.asOrigin(), f, a.events...)
 	}
 }
