@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 func newShared(t *testing.T, opts ...Option) UncheckedCluster {
@@ -63,6 +65,28 @@ func sending(value string, during AccidentKind) func(*Cluster) {
 	}
 }
 
+// givingUp returns a step whose record is stored, but whose producer gets no response and does not retry.
+func givingUp(value string) func(*Cluster) {
+	return func(c *Cluster) {
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.RecordRetries(0))
+		check(c.t, err)
+		defer client.Close()
+		c.Fault(Fault{APIs: []string{"Produce"}, Effect: LoseAnswer})
+		client.ProduceSync(client.Context(), &kgo.Record{Topic: "orders", Value: []byte(value)})
+		c.WaitHealthy()
+	}
+}
+
+// sendingOnce returns a step that sends a record as [sending] does, but without an accident.
+func sendingOnce(value string) func(*Cluster) {
+	return func(c *Cluster) {
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
+		check(c.t, err)
+		defer client.Close()
+		check(c.t, client.ProduceSync(client.Context(), &kgo.Record{Topic: "orders", Value: []byte(value)}).FirstErr())
+	}
+}
+
 func TestTestsInheritNoResults(t *testing.T) {
 	t.Parallel()
 	expect := func(c *Cluster) { c.Expect("orders", Values("a book")...) }
@@ -103,6 +127,14 @@ func TestTestsInheritNoResults(t *testing.T) {
 			{steps: steps{expectOne, produce}, option: strict},
 			{steps: steps{expectOne, expectOne, sending("a cup", CrashBeforeAnswer)}, fails: "1 missing"},
 		},
+		"an equal record is no resend": {
+			{steps: steps{givingUp("a pen"), look}},
+			{steps: steps{sendingOnce("a pen")}, option: strict},
+		},
+		"an equal record excuses no loss": {
+			{steps: steps{givingUp("a pen"), look}},
+			{steps: steps{losePen}, option: strict, fails: "RequireNoLoss", logs: "a pen", omits: "applies fault"},
+		},
 		"a producer gives up": {
 			{steps: steps{sending("a pen", WriteRefused)}, option: strict, logs: "a pen"},
 			{steps: steps{sending("a cup", WriteRefused)}, option: strict, logs: "Expect", omits: "a pen"},
@@ -142,6 +174,53 @@ func TestOverlappingTestsKeepTheirOwnResults(t *testing.T) {
 	bystander := failing
 	failing.steps = []func(*Cluster){sending("a pen", CrashBeforeReplication), func(*Cluster) { bystander.run(t, shared) }}
 	failing.run(t, shared)
+}
+
+// A test that waits in t.Parallel runs after the sequential ones, and inherits as little from them as any later test.
+func TestUseBeforeParallel(t *testing.T) {
+	shared := newShared(t, Topic("bills", 1))
+	t.Run("waits", func(t *testing.T) {
+		c := Use(t, shared, RequireNoLoss())
+		c.Expect("orders", Values("a book")...)
+		c.Produce("bills", 0, Values("a bill")...)
+		t.Parallel()
+		c.Expect("bills", Values("a bill")...)
+		c.Produce("orders", 0, Values("a book")...)
+	})
+	t.Run("loses a record", func(t *testing.T) {
+		c := Use(t, shared)
+		givingUp("a cup")(c)
+		sending("a pen", CrashBeforeReplication)(c)
+		if r := c.Audit(); r.Count(audit.Lost) != 1 {
+			t.Errorf("want a loss:\n%v", r)
+		}
+	})
+	t.Run("sends an equal record", func(t *testing.T) { sendingOnce("a cup")(Use(t, shared, RequireNoLoss())) })
+}
+
+func TestReportLeavesOutOnlyRepairedOutages(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t)
+	t.Run("crashes", func(t *testing.T) { Use(t, shared).Broker(1).Crash() })
+	t.Run("leaves a broker down", func(t *testing.T) { check(t, Use(t, shared).Unchecked().Brokers()[2].Crash()) })
+	var down []int32
+	for _, e := range Use(t, shared).Audit().Timeline {
+		if e.Kind == audit.NodeDown {
+			down = append(down, e.Broker)
+		}
+	}
+	if !slices.Equal(down, []int32{2}) {
+		t.Errorf("the timeline has the outages of the brokers %v, want only 2", down)
+	}
+}
+
+func TestNewChecksInvariants(t *testing.T) {
+	t.Parallel()
+	newShared(t, func(o *Options) {
+		if !o.CheckInvariants {
+			t.Error("a cluster of New has no witness")
+		}
+	})
 }
 
 func TestAPassingCheckLogsWhatWasNotJudged(t *testing.T) {

@@ -132,8 +132,11 @@ func (c *comparison) scanLeader() {
 		return
 	}
 	start, end, err := c.logs.Scan(p.id, from, s.pass)
-	if err != nil || !c.unchanged() {
-		return // Somebody has changed the log meanwhile.
+	if err != nil || !c.unchanged() { // It has no leader, or somebody has changed the log meanwhile.
+		if s.markers.atRisk && p.copies != nil {
+			c.omitOlder()
+		}
+		return
 	}
 	for _, a := range s.awaited {
 		if !p.compacted && a.last() >= start && a.last() < end {

@@ -168,7 +168,7 @@ func (e *evidence) batches(p *partitionEvidence, atRisk bool) []*resolvedAttempt
 
 func (e *evidence) omitOlder() {
 	e.report.Omit("older records of "+e.name,
-		"a fault may have harmed its transactions or compacted values, and they are deleted or too many; lost offsets are still counted")
+		"a fault may have harmed its transactions or compacted values, and they are deleted, unreadable or too many; lost offsets are still counted")
 }
 
 // hash identifies the key, value and headers of a record.
