@@ -117,21 +117,31 @@ func (a *Adapter) add(text string) {
 	if !isNumber(value) || (!reads && !reports) {
 		_, _ = fmt.Fprintln(&a.log, text) // A Tail takes all.
 	}
-	switch old, known := a.lines[value]; {
+	switch {
 	case reads:
-		if !known {
-			a.lines[value] = l
-		}
-		if len(a.readings) < maxReadings {
-			a.readings = append(a.readings, reading{value, l.at})
-		}
-	case reports && old.delivered():
-		old.contradicted = old.contradicted || l.failed()
-		a.lines[value] = old
+		a.addReading(value, l)
 	case reports:
-		l.contradicted = old.failed() && l.delivered()
+		a.addReport(value, l)
+	}
+}
+
+func (a *Adapter) addReading(value string, l line) {
+	if _, known := a.lines[value]; !known {
 		a.lines[value] = l
 	}
+	if len(a.readings) < maxReadings {
+		a.readings = append(a.readings, reading{value, l.at})
+	}
+}
+
+func (a *Adapter) addReport(value string, l line) {
+	old := a.lines[value]
+	contradicts := (old.delivered() && l.failed()) || (old.failed() && l.delivered())
+	if old.delivered() {
+		l = old
+	}
+	l.contradicted = l.contradicted || contradicts
+	a.lines[value] = l
 }
 
 func isNumber(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
