@@ -33,6 +33,14 @@ type client struct {
 	causes map[string]string
 }
 
+// These causes have no test of their own.
+const (
+	missesTruncation = "it [does not notice a truncation](FOUND.md#consumers-miss-records-get-them-again-or-hang)"
+	readsAborted     = "it [ignores the list of aborted transactions](FOUND.md#consumers-miss-records-get-them-again-or-hang)"
+	keepsConnection  = "it [keeps a silent connection](FOUND.md#producers-hang)"
+	fetchesTwice     = "after a change of leader, the retry of an old fetch and a new fetch read the same partition"
+)
+
 var librdkafkaCauses = map[string]string{
 	"duplicated": "`LibrdkafkaDuplicatesRecords`", "recreated-topic": "`LibrdkafkaMissesARecreatedTopic`",
 }
@@ -40,10 +48,11 @@ var librdkafkaCauses = map[string]string{
 var clients = []client{
 	{name: "franz-go", module: "github.com/twmb/franz-go"},
 	{name: "sarama", module: "github.com/IBM/sarama", causes: map[string]string{
-		"refused": "`SaramaGivesUpRecordsWhenClosed`",
+		"refused": "`SaramaGivesUpRecordsWhenClosed`", "skipped": missesTruncation,
 	}},
 	{name: "kafka-go", module: "github.com/segmentio/kafka-go", lacks: reportcard.Transactions, causes: map[string]string{
 		"duplicated": "it has no idempotent producer", "refused": "`KafkaGoGivesUpWithoutALeader`",
+		"skipped": missesTruncation, "aborted-transactions": readsAborted,
 	}},
 	{name: "confluent-kafka-go", module: "github.com/confluentinc/confluent-kafka-go/v2", causes: librdkafkaCauses},
 	{name: "Java", install: java},
@@ -51,15 +60,18 @@ var clients = []client{
 	{name: "kafka-python", install: python("kafka-python", "kafka_python.py"), causes: map[string]string{
 		"producer stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`", "undecided": "`KafkaPythonForgetsItsPartitions`",
 	}},
-	{name: "aiokafka", install: python("aiokafka", "aio.py"), causes: map[string]string{"unread": "`AiokafkaAsksAFormerLeader`"}},
+	{name: "aiokafka", install: python("aiokafka", "aio.py"), causes: map[string]string{
+		"unread": "`AiokafkaAsksAFormerLeader`", "skipped": missesTruncation,
+	}},
 	{name: "kafkajs", install: node("kafkajs", "kafkajs.js"), causes: map[string]string{
 		"lost": "`KafkajsLosesRecords`", "refused": "`KafkajsReusesSequenceNumbers`",
 		"producer stuck": "`KafkajsReusesSequenceNumbers`", "duplicated": "it repeats the stored part of a failed call",
 		"hung-leader": "`KafkajsStaysWithAHungLeader`", "producer crashed": "`KafkajsNeverStartsATransactionAgain`",
+		"skipped": missesTruncation, "silent-connection": keepsConnection,
 	}},
 	{name: "platformatic", install: node("@platformatic/kafka", "platformatic.js"), causes: map[string]string{
 		"producer stuck": "`PlatformaticNeverFindsTheNewLeader`", "unread": "`PlatformaticAsksWithAnOldEpoch`",
-		"skipped": "`PlatformaticMissesATruncation`",
+		"skipped": "`PlatformaticMissesATruncation`", "read again": fetchesTwice,
 	}},
 }
 

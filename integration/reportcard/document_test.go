@@ -3,6 +3,7 @@ package reportcard_test
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -25,7 +26,7 @@ The settings are safe: ` + "`acks=all`" + `, an idempotent producer if the clien
 has no transactions.
 
 The times in a cell are how long the producer and the consumer took to recover. The clients have short backoffs, and their default
-timeouts. They ran on Linux with two cores, which other programs kept busy, so differences of a few seconds mean nothing.
+timeouts. They ran on MACHINE, so differences of a few seconds mean nothing.
 
 Each cell was run once, and some of these failures need bad luck. ` + "`make report-card`" + ` runs
 [minikafka report-card](../CLIENTS.md) with each of [the adapters](../../integration/reportcard/programs), and writes this page.
@@ -74,10 +75,20 @@ func writeDocument(t *testing.T, columns []column) {
 			sections.WriteString("\n" + notes.String())
 		}
 	}
-	content := introduction + head + "\n" + line + "\n" + table.String() + sections.String()
+	content := strings.Replace(introduction, "MACHINE", machine(), 1) + head + "\n" + line + "\n" + table.String() + sections.String()
 	if err := os.WriteFile(document, []byte(content), 0o644); err != nil {
 		t.Error(err)
 	}
+}
+
+// machine describes this machine, and on Linux how busy it was in the last 15 minutes.
+func machine() string {
+	text := fmt.Sprintf("%d shared cores (%s/%s)", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH)
+	averages, _ := os.ReadFile("/proc/loadavg")
+	if fields := strings.Fields(string(averages)); len(fields) > 2 {
+		text += " with a load average of " + fields[2]
+	}
+	return text
 }
 
 // markdown keeps the errors of clients from becoming markup.
