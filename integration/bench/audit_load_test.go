@@ -49,14 +49,7 @@ type load struct {
 // TestAuditUnderLoad sends records through twenty crashes, and compares the audit with the client's delivery reports
 // and with the log. It does the same without an audit, to show how much memory the audit adds.
 func TestAuditUnderLoad(t *testing.T) {
-	if *loadSizes == "" {
-		t.Skip("make load runs this test")
-	}
-	for size := range strings.SplitSeq(*loadSizes, ",") {
-		records, err := strconv.Atoi(size)
-		if err != nil || records <= 0 || records%loadCrashes != 0 {
-			t.Fatalf("-records has %q: give multiples of %d", size, loadCrashes)
-		}
+	for _, records := range loadRecords(t) {
 		for _, client := range loadClients {
 			for _, s := range []safety{idempotent, acksAll, acksOne} {
 				t.Run(fmt.Sprintf("%d/%s/%s", records, client.name, s), func(t *testing.T) {
@@ -68,6 +61,21 @@ func TestAuditUnderLoad(t *testing.T) {
 			}
 		}
 	}
+}
+
+// loadRecords returns the sizes of the load tests, and skips the test if there are none.
+func loadRecords(t *testing.T) (sizes []int) {
+	if *loadSizes == "" {
+		t.Skip("make load runs this test")
+	}
+	for size := range strings.SplitSeq(*loadSizes, ",") {
+		records, err := strconv.Atoi(size)
+		if err != nil || records <= 0 || records%loadCrashes != 0 {
+			t.Fatalf("-records has %q: give multiples of %d", size, loadCrashes)
+		}
+		sizes = append(sizes, records)
+	}
+	return sizes
 }
 
 // runLoad returns the peak of the heap, including garbage.
