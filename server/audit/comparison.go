@@ -99,18 +99,17 @@ type numbered struct {
 	timestamp time.Time
 }
 
-// scanLeader checks records, sequence numbers and markers. Without interference it can only find bugs of the cluster, so it
-// then begins at the oldest recent batch.
-func (c *comparison) scanLeader() {
+// newScan returns a scan that has yet to see the acknowledged batches, and the offset at which it begins. Without
+// interference it can only find bugs of the cluster, so that is the offset of the oldest recent batch.
+func (c *comparison) newScan() (s *scan, from int64) {
 	p := c.partition
-	s := &scan{comparison: c, awaited: map[int64]*resolvedAttempt{}, markers: c.newMarkerRule(), previous: map[producerEpoch]numbered{}}
-	from := int64(math.MaxInt64)
+	s = &scan{comparison: c, awaited: map[int64]*resolvedAttempt{}, previous: map[producerEpoch]numbered{}}
+	s.markers = newMarkerRule(s)
+	from = math.MaxInt64
 	// What elections and power cuts remove is known from the offsets alone.
 	mayBeRewritten := c.interfered(interference.ReplacedFile, interference.Handle, interference.Bypass)
 	for _, a := range c.batches(p, mayBeRewritten) {
-		// After an unclean election, the copy of a failed request can be all that is left of a committed record.
-		promised := a.errorCode == 0 || (a.txn != nil && !a.uncommitted)
-		if !promised || a.first < 0 || a.last() >= p.epochEnd(a.epoch) {
+		if !a.promised() {
 			continue
 		}
 		from = min(from, a.first)
@@ -124,19 +123,30 @@ func (c *comparison) scanLeader() {
 	if s.markers.atRisk {
 		from = min(from, s.markers.from)
 	}
+	return s, from
+}
+
+// promised reports whether the newest leader must have the batch.
+func (a *resolvedAttempt) promised() bool {
+	// After an unclean election, the copy of a failed request can be all that is left of a committed record.
+	delivered := a.errorCode == 0 || (a.txn != nil && !a.uncommitted)
+	return delivered && a.first >= 0 && a.last() < a.partition.epochEnd(a.epoch)
+}
+
+// scanLeader checks records, sequence numbers and markers.
+func (c *comparison) scanLeader() {
+	p := c.partition
+	s, from := c.newScan()
 	if from == math.MaxInt64 {
 		return
 	}
-	if !c.exists(p) {
-		s.markers.end(math.MaxInt64, s)
+	if !c.exists(p) || p.copies != nil { // It is deleted, or has no leader.
+		s.markers.end(math.MaxInt64)
 		return
 	}
 	start, end, err := c.logs.Scan(p.id, from, s.pass)
-	if err != nil || !c.unchanged() { // It has no leader, or somebody has changed the log meanwhile.
-		if s.markers.atRisk && p.copies != nil {
-			c.omitOlder()
-		}
-		return
+	if err != nil || !c.unchanged() {
+		return // Somebody has changed the log meanwhile.
 	}
 	for _, a := range s.awaited {
 		if !p.compacted && a.last() >= start && a.last() < end {
@@ -144,7 +154,7 @@ func (c *comparison) scanLeader() {
 			s.found = append(s.found, c.loss(a, "acknowledged records are missing in the log"))
 		}
 	}
-	s.markers.end(start, s)
+	s.markers.end(start)
 	for _, k := range s.judged {
 		delete(c.standing, k)
 	}
@@ -153,7 +163,7 @@ func (c *comparison) scanLeader() {
 
 // pass looks at the next batch of the log.
 func (s *scan) pass(b *log.Batch) {
-	s.markers.pass(b, s)
+	s.markers.pass(b)
 	if b.Control() {
 		return
 	}

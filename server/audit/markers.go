@@ -68,6 +68,7 @@ func (p *partitionLedger) decided() map[int64]decidedBatch {
 
 // markerRule follows the transactions of a partition through a [scan].
 type markerRule struct {
+	*scan
 	// atRisk is set if something has interfered with the partition or with its transactions.
 	atRisk bool
 	// from is the offset of the first batch that is decided, and committedFrom that of the first committed one.
@@ -84,9 +85,9 @@ type unmarkedBatch struct {
 	last, count int64
 }
 
-func (c *comparison) newMarkerRule() *markerRule {
-	p := c.partition
-	m := &markerRule{from: math.MaxInt64, committedFrom: math.MaxInt64, unmarked: map[int64][]unmarkedBatch{}}
+func newMarkerRule(s *scan) *markerRule {
+	p := s.partition
+	m := &markerRule{scan: s, from: math.MaxInt64, committedFrom: math.MaxInt64, unmarked: map[int64][]unmarkedBatch{}}
 	if p.compacted {
 		m.expired = time.Now().Add(-p.deleteRetention)
 	}
@@ -98,24 +99,24 @@ func (c *comparison) newMarkerRule() *markerRule {
 		}
 		owners[b.txn.owner.name] = true
 	}
-	m.atRisk = (p.forgotTransactions || len(owners) > 0) && c.interfered()
+	m.atRisk = (p.forgotTransactions || len(owners) > 0) && s.interfered()
 	for name := range owners {
-		own, coordinator := (&breach{id: p.id, transactionalID: name}).subjects(c.logs)
-		m.atRisk = m.atRisk || len(c.ledger.interference.Kinds(time.Time{}, slices.Concat(own, coordinator)...)) > 0
+		own, coordinator := (&breach{id: p.id, transactionalID: name}).subjects(s.logs)
+		m.atRisk = m.atRisk || len(s.ledger.interference.Kinds(time.Time{}, slices.Concat(own, coordinator)...)) > 0
 	}
 	if m.atRisk && p.forgotTransactions {
-		c.omitOlder()
+		s.omitOlder()
 	}
 	return m
 }
 
 // pass looks at the next batch of the log.
-func (m *markerRule) pass(b *log.Batch, s *scan) {
+func (m *markerRule) pass(b *log.Batch) {
 	if b.Control() {
-		m.checkMarker(b, s)
+		m.checkMarker(b)
 		return
 	}
-	known, ok := s.partition.decided[b.BaseOffset]
+	known, ok := m.partition.decided[b.BaseOffset]
 	if ok && known.txn.producer.id == b.ProducerID && known.arrivedAt.After(m.expired) {
 		unmarked := unmarkedBatch{known, b.BaseOffset + int64(b.LastOffset), int64(b.NumRecords)}
 		m.unmarked[b.ProducerID] = append(m.unmarked[b.ProducerID], unmarked)
@@ -123,7 +124,7 @@ func (m *markerRule) pass(b *log.Batch, s *scan) {
 }
 
 // checkMarker checks that a transaction ends as its producer was told.
-func (m *markerRule) checkMarker(b *log.Batch, s *scan) {
+func (m *markerRule) checkMarker(b *log.Batch) {
 	batches := m.unmarked[b.ProducerID]
 	delete(m.unmarked, b.ProducerID)
 	marker, err := b.Producer()
@@ -134,58 +135,58 @@ func (m *markerRule) checkMarker(b *log.Batch, s *scan) {
 		if known.count == 0 {
 			continue // The cleaner has emptied it.
 		}
-		s.judged = append(s.judged, check{sameOutcome, known.position})
+		m.judged = append(m.judged, check{sameOutcome, known.position})
 		var wrong breach
 		switch {
 		case known.committed == marker.Commit:
 			continue
 		case known.committed:
-			wrong = known.breach(s.partition, Lost, "the transaction was aborted though its producer was told that it is committed")
+			wrong = known.breach(m.partition, Lost, "the transaction was aborted though its producer was told that it is committed")
 		case known.ended:
-			wrong = known.breach(s.partition, AbortedRead, "the transaction was committed though its producer was told that it is aborted")
+			wrong = known.breach(m.partition, AbortedRead, "the transaction was committed though its producer was told that it is aborted")
 		default:
-			wrong = known.breach(s.partition, AbortedRead, "the transaction was committed though it had been aborted because "+known.abortedBecause)
+			wrong = known.breach(m.partition, AbortedRead, "the transaction was committed though it had been aborted because "+known.abortedBecause)
 			wrong.inferred = true
 		}
-		s.found = append(s.found, wrong)
+		m.found = append(m.found, wrong)
 	}
 }
 
 // end reports the transactions without a marker. The log begins at start.
-func (m *markerRule) end(start int64, s *scan) {
+func (m *markerRule) end(start int64) {
 	if m.atRisk && m.committedFrom < start {
-		s.omitOlder()
+		m.omitOlder()
 	}
 	for _, batches := range m.unmarked {
 		if i := slices.IndexFunc(batches, func(b unmarkedBatch) bool { return b.ended }); i >= 0 {
-			s.found = append(s.found, batches[i].breach(s.partition, "", "the transaction has ended, but not in this partition"))
+			m.found = append(m.found, batches[i].breach(m.partition, "", "the transaction has ended, but not in this partition"))
 		}
 	}
-	m.nameRecords(s)
+	m.nameRecords()
 }
 
 // nameRecords reads the log again for the records of the wrong outcomes. So a scan holds on to no batches.
-func (m *markerRule) nameRecords(s *scan) {
+func (m *markerRule) nameRecords() {
 	wrong := map[int64]*breach{}
 	from := int64(math.MaxInt64)
-	for i, b := range s.found {
+	for i, b := range m.found {
 		if b.check.rule == sameOutcome && b.Kind != "" {
-			wrong[b.First] = &s.found[i]
+			wrong[b.First] = &m.found[i]
 			from = min(from, b.First)
 		}
 	}
 	if len(wrong) == 0 {
 		return
 	}
-	_, _, _ = s.logs.Scan(s.partition.id, from, func(b *log.Batch) { // If it fails, the records are only counted.
+	_, _, _ = m.logs.Scan(m.partition.id, from, func(b *log.Batch) { // If it fails, the records are only counted.
 		if named := wrong[b.BaseOffset]; named != nil {
-			named.All = s.report.namedBatch(*b, b.BaseOffset)
+			named.All = m.report.namedBatch(*b, b.BaseOffset)
 		}
 	})
 	// A broker may have taken a batch for the resend of one with other records.
-	for _, a := range s.batches(s.partition, false) {
+	for _, a := range m.batches(m.partition, false) {
 		if named := wrong[a.first]; named != nil && a.duplicate && a.epoch == named.check.epoch {
-			named.All = s.report.namedBatch(a.batch, a.first)
+			named.All = m.report.namedBatch(a.batch, a.first)
 		}
 	}
 }

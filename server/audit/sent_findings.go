@@ -189,11 +189,7 @@ func (c *sentCheck) replaceFindings(audited *auditedRecords, outage Event) {
 	c.report.Findings = []Finding{}
 	clear(c.report.index)
 	audited.unknown = slices.DeleteFunc(audited.unknown, func(f *Finding) bool { return f.Count == 0 })
-	// The log shows whether stored records have ids, but not whether these had.
-	isGone := func(f *Finding) bool { return f.Kind == Lost || f.Kind == ReadThenLost || f.Kind == Abandoned }
-	if slices.ContainsFunc(audited.unknown, isGone) {
-		c.report.Omit("records of "+c.topic+" without an id", "some records that are not in the log are too old to tell whether they had one")
-	}
+	c.noteUnknown(audited.unknown)
 	unsent := c.unsent(outage)
 	for i := range c.IDs {
 		number, id := sent.Number(i), &c.IDs[i]
@@ -219,6 +215,14 @@ func (c *sentCheck) replaceFindings(audited *auditedRecords, outage Event) {
 		if f.Count > 0 || !slices.Contains(decidedBySent, f.Kind) {
 			c.report.add(f)
 		}
+	}
+}
+
+// noteUnknown says if records may or may not have had an id. The log shows that only for the records that it has.
+func (c *sentCheck) noteUnknown(unknown []*Finding) {
+	isGone := func(f *Finding) bool { return f.Kind == Lost || f.Kind == ReadThenLost || f.Kind == Abandoned }
+	if slices.ContainsFunc(unknown, isGone) {
+		c.report.Omit("records of "+c.topic+" without an id", "some records that are not in the log are too old to tell whether they had one")
 	}
 }
 

@@ -231,9 +231,7 @@ func (t *trace) addBatch(a *resolvedAttempt, selected hashFilter) {
 	for o := range a.occurrences {
 		var p *payload
 		if selected.mayHave(o.hash) {
-			if i, known := t.byHash[o.hash]; known {
-				p = t.payloads[i]
-			}
+			p = t.payloadOf(o.hash)
 		}
 		switch {
 		case a.unjudged:
@@ -249,6 +247,14 @@ func (t *trace) addBatch(a *resolvedAttempt, selected hashFilter) {
 	if lastUntraced.record != nil && lastUntraced.isStored() {
 		t.untraced = append(t.untraced, lastUntraced)
 	}
+}
+
+// payloadOf returns a selected payload, or nil.
+func (t *trace) payloadOf(hash uint64) *payload {
+	if i, selected := t.byHash[hash]; selected {
+		return t.payloads[i]
+	}
+	return nil
 }
 
 // nearFailed reports whether a record with a common payload has failed, or can be the resend of one that has.
