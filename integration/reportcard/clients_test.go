@@ -28,8 +28,8 @@ type client struct {
 	install func(t *testing.T) program
 	// lacks is what the library does not have, or "".
 	lacks reportcard.Ability
-	// causes explain results that are not ok, by the row, or else by the problem, or by the outcome if there is none. Most are
-	// tests of integration/defects.
+	// causes explain results that are not ok. A key is a problem, or more precisely "ROW: PROBLEM". Without a problem, the outcome
+	// takes its place. Most causes are tests of integration/defects.
 	causes map[string]string
 }
 
@@ -42,7 +42,7 @@ const (
 )
 
 var librdkafkaCauses = map[string]string{
-	"duplicated": "`LibrdkafkaDuplicatesRecords`", "recreated-topic": "`LibrdkafkaMissesARecreatedTopic`",
+	"duplicated": "`LibrdkafkaDuplicatesRecords`", "recreated-topic: producer stuck": "`LibrdkafkaMissesARecreatedTopic`",
 }
 
 var clients = []client{
@@ -52,7 +52,8 @@ var clients = []client{
 	}},
 	{name: "kafka-go", module: "github.com/segmentio/kafka-go", lacks: reportcard.Transactions, causes: map[string]string{
 		"duplicated": "it has no idempotent producer", "refused": "`KafkaGoGivesUpWithoutALeader`",
-		"skipped": missesTruncation, "aborted-transactions": readsAborted,
+		"skipped": missesTruncation, "read though aborted": readsAborted, "invented": readsAborted,
+		"unread": "probably `KafkaGoForgetsThatItIsAMember`",
 	}},
 	{name: "confluent-kafka-go", module: "github.com/confluentinc/confluent-kafka-go/v2", causes: librdkafkaCauses},
 	{name: "Java", install: java},
@@ -66,12 +67,14 @@ var clients = []client{
 	{name: "kafkajs", install: node("kafkajs", "kafkajs.js"), causes: map[string]string{
 		"lost": "`KafkajsLosesRecords`", "refused": "`KafkajsReusesSequenceNumbers`",
 		"producer stuck": "`KafkajsReusesSequenceNumbers`", "duplicated": "it repeats the stored part of a failed call",
-		"hung-leader": "`KafkajsStaysWithAHungLeader`", "producer crashed": "`KafkajsNeverStartsATransactionAgain`",
-		"skipped": missesTruncation, "silent-connection": keepsConnection,
+		"hung-leader: producer stuck": "`KafkajsStaysWithAHungLeader`", "producer crashed": "`KafkajsNeverStartsATransactionAgain`",
+		"skipped": missesTruncation, "silent-connection: producer stuck": keepsConnection,
+		"hung-leader: lost": "probably `KafkajsReusesSequenceNumbers`",
 	}},
 	{name: "platformatic", install: node("@platformatic/kafka", "platformatic.js"), causes: map[string]string{
 		"producer stuck": "`PlatformaticNeverFindsTheNewLeader`", "unread": "`PlatformaticAsksWithAnOldEpoch`",
 		"skipped": "`PlatformaticMissesATruncation`", "read again": fetchesTwice,
+		"all-brokers-lose-power: unread": "its stream fails, and the JoinGroup of the next consumer times out",
 	}},
 }
 

@@ -1,6 +1,7 @@
 package reportcard_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"runtime"
@@ -103,14 +104,11 @@ func cell(r reportcard.Result) string {
 
 // cause explains a result. Without a known cause, it quotes the card.
 func (c client) cause(r reportcard.Result) string {
-	if cause := c.causes[r.Title]; cause != "" {
-		return cause
-	}
 	keys := lists.Map(r.Problems, func(p reportcard.Problem) string { return string(p) })
 	if len(keys) == 0 {
 		keys = []string{string(r.Outcome)}
 	}
-	causes := lists.Map(keys, func(key string) string { return c.causes[key] })
+	causes := lists.Map(keys, func(key string) string { return cmp.Or(c.causes[r.Title+": "+key], c.causes[key]) })
 	if slices.Contains(causes, "") {
 		return "unknown. " + strings.TrimSuffix(markdown.Replace(r.Cause), ".")
 	}

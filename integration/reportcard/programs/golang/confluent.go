@@ -99,7 +99,7 @@ func retried(f func() error) error {
 
 func confluentConsume(ctx context.Context, addrs []string) error {
 	consumer, err := kafka.NewConsumer(confluentConfig(addrs, kafka.ConfigMap{
-		"group.id": group, "auto.offset.reset": "earliest", "auto.commit.interval.ms": 50, "fetch.wait.max.ms": 50,
+		"group.id": group, "auto.offset.reset": "earliest", "auto.commit.interval.ms": 1000, "fetch.wait.max.ms": 50,
 		"heartbeat.interval.ms": 50,
 	}))
 	if err != nil {
