@@ -112,5 +112,5 @@ func (c client) cause(r reportcard.Result) string {
 	if slices.Contains(causes, "") {
 		return "unknown. " + strings.TrimSuffix(markdown.Replace(r.Cause), ".")
 	}
-	return strings.Join(slices.Compact(causes), ", ")
+	return strings.Join(slices.Compact(causes), "; ")
 }
