@@ -83,6 +83,7 @@ report-card: ## Test all clients through failovers, and write docs/evidence/REPO
 
 books: ## Compare the audit with the books of ten clients in chaos, for 100 seeds (needs the same)
 	cd integration && MINIKAFKA_SEEDS=100 $(GO) test -count=1 -timeout 120m -parallel 6 ./reportcard -run TestBooks -v | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'
+	cd integration && MINIKAFKA_SEEDS=100 $(GO) test -count=1 -timeout 60m -parallel 8 ./sent
 
 books-bugs: ## Put bugs into the audit, one at a time: the comparison with the books must find each (needs the same)
 	cd integration && $(GO) test -count=1 -v -timeout 60m ./promises -run TestBooks -books

@@ -30,7 +30,7 @@ func RequireNoLoss() Option { return func(o *Options) { o.RequireNoLoss = true }
 // If such a record is lost when the test ends, the test fails, unless it has called [Cluster.Audit] after its last
 // call of Sent. A duplicated record fails a test with [RequireNoLoss].
 func (c *Cluster) Sent(topic, id string, err error) {
-	refusal := c.test.Sent(topic, sent.Call{ID: id, Failed: err != nil, Caller: sent.Goroutine()})
+	refusal := c.test.Sent(topic, sent.Call{ID: id, Failed: err != nil, Caller: sent.ThisGoroutine})
 	// A producer's callback may come after the test's end, and its goroutine must go on.
 	if refusal != nil && !hasEnded(c.t) {
 		c.t.Helper()

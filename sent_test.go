@@ -129,6 +129,8 @@ func TestSentFindings(t *testing.T) {
 		"reordered":                 {steps{one, two, storing("order-2", "order-1")}, "reordered: order-1", "the same caller"},
 		"reported in another order": {steps: steps{storing("order-2", "order-1"), one, two}},
 
+		"concurrent": {steps: steps{one, func(c *Cluster) { onGoroutine(func() { two(c) }) }, storing("order-2", "order-1")}},
+
 		"encoded": {steps{storing(base64.StdEncoding.EncodeToString([]byte("order-1"))), one}, "", "may be encoded or compressed"},
 		"deleted": {steps{storing("order-1"), one, func(c *Cluster) { c.DeleteTopic("orders") }}, "", "Not judged: sent records of orders"},
 	} {

@@ -110,6 +110,7 @@ func (b *books) keep(t *testing.T, p program, seed uint64) {
 		front.Expect(topic, minikafka.Values(strconv.Itoa(i))...)
 	}
 	b.expected = front.Audit()
+	b.compareSent(t, r, front)
 }
 
 // replicated reports whether consumers can read all that is stored.

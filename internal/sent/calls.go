@@ -6,12 +6,9 @@
 package sent
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
-	"runtime"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -26,15 +23,6 @@ type Call struct {
 	Caller int64 `json:"caller,omitempty"`
 	// TimeUs is the Unix time of the call in microseconds, if a package for another language has collected it. 0 means now.
 	TimeUs int64 `json:"time_us,omitempty"`
-}
-
-// Goroutine returns the number of the calling goroutine, for [Call.Caller].
-func Goroutine() int64 {
-	var stack [32]byte // "goroutine 12 [running]:"
-	text := bytes.TrimPrefix(stack[:runtime.Stack(stack[:], false)], []byte("goroutine "))
-	digits, _, _ := bytes.Cut(text, []byte(" "))
-	number, _ := strconv.ParseInt(string(digits), 10, 64) // 0 if a later Go changes the text
-	return number
 }
 
 // Position is where a record is stored. It has the leader epoch too, because a truncated log uses its offsets again.
@@ -54,6 +42,7 @@ type Calls struct {
 	mu      sync.Mutex    // guards the following
 	clock   time.Duration // the latest result of now
 	calls   []call
+	callers goroutines
 	marks   map[log.PartitionID][]mark
 	visible bool
 	ended   bool
@@ -73,7 +62,9 @@ type mark struct {
 }
 
 // New returns an empty list of calls.
-func New() *Calls { return &Calls{began: time.Now(), marks: map[log.PartitionID][]mark{}} }
+func New() *Calls {
+	return &Calls{began: time.Now(), callers: goroutines{}, marks: map[log.PartitionID][]mark{}}
+}
 
 // now never returns a time twice, so that it also orders events in a synctest bubble, whose clock may stand still.
 func (c *Calls) now() time.Duration {
@@ -87,6 +78,9 @@ func (c *Calls) Add(calls ...Call) {
 	defer c.mu.Unlock()
 	now := c.now()
 	for _, made := range calls {
+		if made.Caller == ThisGoroutine {
+			made.Caller = c.callers.current()
+		}
 		at := now
 		// The marks from before the first call have no true time, so no call may seem to precede them.
 		if made.TimeUs != 0 && len(c.calls) > 0 {

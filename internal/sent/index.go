@@ -2,6 +2,7 @@ package sent
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 	"slices"
 
@@ -10,27 +11,32 @@ import (
 
 // index finds ids in records. Its cost for each byte does not depend on the number of ids.
 type index struct {
-	numbers map[string]Number
-	lengths []int // of the ids, the longest first
-	// firstBytes and prefixes rule out most places at a small part of the cost of the map. prefixes has a bit for the
-	// hash of the first prefixBytes of each id.
-	firstBytes  [256]bool
-	prefixes    []uint64
-	prefixBytes int
+	numbers  map[string]Number
+	lengths  []int // of the ids, the longest first
+	shortest int
+	// The following rule out most places at a small part of the cost of the map. alphabet has the bytes of all ids, and
+	// firstBytes those with which one begins. prefixes has a bit for the hash of the first prefixBytes of each id.
+	alphabet, firstBytes [256]bool
+	prefixes             []uint64
+	prefixBytes          int
 }
 
 // newIndex returns an index of ids, none of which is empty.
 func newIndex(numbers map[string]Number, ids []ID) *index {
-	x := &index{numbers: numbers, prefixes: make([]uint64, 1<<bits.Len(uint(len(ids)/4))), prefixBytes: 8}
+	x := &index{numbers: numbers, prefixes: make([]uint64, 1<<bits.Len(uint(len(ids)/4))), shortest: math.MaxInt}
 	for _, id := range ids {
 		if !slices.Contains(x.lengths, len(id.Text)) {
 			x.lengths = append(x.lengths, len(id.Text))
 		}
-		x.prefixBytes = min(x.prefixBytes, len(id.Text))
+		x.shortest = min(x.shortest, len(id.Text))
 	}
+	x.prefixBytes = min(x.shortest, 8)
 	slices.Sort(x.lengths)
 	slices.Reverse(x.lengths)
 	for _, id := range ids {
+		for i := range len(id.Text) {
+			x.alphabet[id.Text[i]] = true
+		}
 		x.firstBytes[id.Text[0]] = true
 		word, bit := x.prefixBit([]byte(id.Text[:x.prefixBytes]))
 		*word |= bit
@@ -63,10 +69,29 @@ func (x *index) inRecord(found []Number, r *log.Record) []Number {
 	return slices.Compact(found)
 }
 
-// inText appends the ids that a text contains, except where one is a part of a longer id.
+// inText appends the ids that a text contains. It looks for words that have only bytes of ids, and are long enough for one.
+// Each of them covers one of the places that it probes.
 func (x *index) inText(found []Number, text []byte) []Number {
+	for probe := x.shortest - 1; probe < len(text); probe += x.shortest {
+		if !x.alphabet[text[probe]] {
+			continue
+		}
+		start := probe
+		for start > 0 && x.alphabet[text[start-1]] {
+			start--
+		}
+		for probe < len(text) && x.alphabet[text[probe]] {
+			probe++
+		}
+		found = x.inWord(found, text[start:probe])
+	}
+	return found
+}
+
+// inWord appends the ids that a text contains, except where one is a part of a longer id.
+func (x *index) inWord(found []Number, text []byte) []Number {
 	covered := 0 // the end of the last id that was found
-	for at := 0; at+x.prefixBytes <= len(text); at++ {
+	for at := 0; at+x.shortest <= len(text); at++ {
 		if !x.firstBytes[text[at]] {
 			continue
 		}

@@ -2,6 +2,12 @@ package sent
 
 import "slices"
 
+// HasOneCaller reports whether all successful calls came from the same goroutine or thread.
+func (t *Tally) HasOneCaller() bool {
+	first := slices.IndexFunc(t.calls, func(c call) bool { return !c.failed })
+	return first < 0 || !slices.ContainsFunc(t.calls, func(c call) bool { return !c.failed && c.caller != t.calls[first].caller })
+}
+
 // CheckOrder sets [ID.Reordered], after all records have been counted.
 //
 // The order of calls is not always that of the sends. Concurrent senders may call in any order, and so may a callback or a

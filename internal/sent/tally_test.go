@@ -3,6 +3,7 @@ package sent
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -150,11 +151,45 @@ func reordered(script string) (ids string) {
 	return ids
 }
 
-func TestGoroutinesHaveTheirOwnNumbers(t *testing.T) {
+func TestGoroutinesAreToldApart(t *testing.T) {
 	t.Parallel()
-	other := make(chan int64)
-	go func() { other <- Goroutine() }()
-	if first, second, third := Goroutine(), Goroutine(), <-other; first != second || first == third {
-		t.Errorf("one goroutine has %d and %d, and another %d", first, second, third)
+	calls := New()
+	var running, finished sync.WaitGroup
+	finished.Add(4)
+	for _, id := range []string{"a", "b", "c", "d"} {
+		running.Go(func() {
+			for range 10 * lookUpEvery {
+				calls.Add(Call{ID: id, Caller: ThisGoroutine})
+			}
+			finished.Done()
+			finished.Wait() // so that no other one gets its stack
+		})
+	}
+	running.Wait()
+	ids := map[int64]string{}
+	for _, made := range calls.calls {
+		if other, known := ids[made.caller]; known && other != made.id {
+			t.Fatalf("%s and %s have the same caller", made.id, other)
+		}
+		ids[made.caller] = made.id
+	}
+	if len(ids) != 4 {
+		t.Errorf("the callers are %v, want one for each goroutine", ids)
+	}
+}
+
+// A goroutine for each record often has the stack of the last one.
+func TestGoroutinesThatFollowEachOther(t *testing.T) {
+	t.Parallel()
+	calls := New()
+	callers := map[int64]bool{}
+	for i := range 10 * lookUpEvery {
+		var running sync.WaitGroup
+		running.Go(func() { calls.Add(Call{ID: "a", Caller: ThisGoroutine}) })
+		running.Wait()
+		callers[calls.calls[i].caller] = true
+	}
+	if len(callers) != len(calls.calls) {
+		t.Errorf("%d goroutines count as %d", len(calls.calls), len(callers))
 	}
 }

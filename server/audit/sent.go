@@ -96,6 +96,9 @@ type sentCheck struct {
 	report *draft
 	// whole is set if the logs show all that was stored since the start.
 	whole bool
+	// sequential is set if the calls have one caller, such as a callback. Only then do the reorderings count that the other
+	// rules have found, because the records of concurrent senders have no order.
+	sequential bool
 	// uncommitted are the ids that are in open transactions.
 	uncommitted map[sent.Number]bool
 }
@@ -115,6 +118,7 @@ func compareSent(x Expectation, topics []*evidence, outage Event) {
 		}
 	}
 	c.CheckOrder()
+	c.sequential = c.HasOneCaller()
 	audited := c.identifyFindings()
 	if !c.Visible && c.Strangers > 0 && c.Successes > 0 {
 		c.report.Omit(sent.Unrecognized(x.Topic), fmt.Sprintf(

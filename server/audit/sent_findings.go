@@ -206,7 +206,7 @@ func (c *sentCheck) replaceFindings(audited *auditedRecords, outage Event) {
 	}
 	for _, f := range audited.unknown {
 		// If all records in the log have an id, those that are not remembered have one too, and are judged by now.
-		judged := c.whole && c.Visible && c.Strangers == 0 && f.Kind != Reordered
+		judged := c.whole && c.Visible && c.Strangers == 0 && (f.Kind != Reordered || !c.sequential)
 		if !judged {
 			audited.others = append(audited.others, *f)
 		}
@@ -242,7 +242,7 @@ func (c *sentCheck) keepUnrefuted(number sent.Number, audited *auditedRecords) {
 	if !c.whole {
 		kinds = append(kinds, Duplicated)
 	}
-	if id.Successes > 0 {
+	if id.Successes > 0 && c.sequential {
 		kinds = append(kinds, Reordered)
 	}
 	if r, found := audited.take(number, kinds...); found {
