@@ -263,7 +263,8 @@ func (s *sender) endTransactions() {
 	})
 }
 
-// read makes the reports, and reads the topic. On a busy machine, brokers can store the last requests meanwhile.
+// read makes the reports, and reads the topic. On a busy machine, brokers can store the last requests meanwhile, and a
+// proxy can fail to read a log.
 func (b *books) read(brokers, front, test *minikafka.Cluster) {
 	ends := func() (all []int64) {
 		brokers.Wait("what is stored to be replicated", func() bool {
@@ -277,15 +278,19 @@ func (b *books) read(brokers, front, test *minikafka.Cluster) {
 		})
 		return all
 	}
-	for settled := false; !settled; {
+	for try := 1; try <= 10; try++ {
 		before := ends()
 		b.plain = front.Audit()
 		b.report = test.Audit()
 		b.stored = brokers.Records(topic)
 		inProgress := slices.ContainsFunc(brokers.Audit().Unjudged, func(what string) bool { return strings.HasPrefix(what, "requests in progress") })
-		settled = !inProgress && slices.Equal(before, ends())
+		if !inProgress && slices.Equal(before, ends()) && b.isJudged() {
+			return
+		}
 	}
 }
+
+func (b *books) isJudged() bool { return !slices.Contains(b.report.Unjudged, "sent records of "+topic) }
 
 // truth finds out what has happened to each id, without the audit.
 func (b *books) truth() map[audit.Kind][]string {
@@ -342,7 +347,7 @@ func (b *books) compare(t *testing.T) map[audit.Kind][]string {
 				kind, len(truth[kind]), len(found[kind]), without(truth[kind], found[kind]), without(found[kind], truth[kind]))
 		}
 	}
-	if slices.Contains(b.report.Unjudged, "sent records of "+topic) {
+	if !b.isJudged() {
 		t.Error("the report has not judged the calls")
 	}
 	if t.Failed() {
