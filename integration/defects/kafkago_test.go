@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/server/audit"
@@ -178,5 +179,36 @@ func TestKafkaGoGivesUpWithoutALeader(t *testing.T) {
 	c.Broker(0).Crash()
 	if err := write("during"); err == nil || !strings.Contains(err.Error(), "topic partition has no leader") {
 		t.Errorf("the writer reports %v", err)
+	}
+}
+
+// A reader asks for committed records only. The broker lists the aborted transaction in its response, but the reader
+// returns its record.
+func TestKafkaGoReadsAbortedRecords(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	franz, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.TransactionalID("shop"),
+		kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer franz.Close()
+	transact := func(value string, end kgo.TransactionEndTry) {
+		if err := errors.Join(franz.BeginTransaction(), franz.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr(), franz.EndTransaction(ctx, end)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	transact("aborted", kgo.TryAbort)
+	transact("committed", kgo.TryCommit)
+	if got := franz.PollFetches(ctx).Records(); len(got) != 1 || string(got[0].Value) != "committed" {
+		t.Fatalf("franz-go reads %v, want only the committed record", got)
+	}
+
+	reader := kafka.NewReader(kafka.ReaderConfig{Brokers: c.Addrs(), Topic: "orders", IsolationLevel: kafka.ReadCommitted, MaxWait: time.Second})
+	defer reader.Close()
+	if first, err := reader.ReadMessage(ctx); err != nil || string(first.Value) != "aborted" {
+		t.Errorf("the reader returns %q and %v", first.Value, err)
 	}
 }
