@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage lives fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card books books-bugs load durability outdated
+.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage lives fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card advice books books-bugs load durability outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -80,6 +80,9 @@ verdicts: ## Compare the verdicts of explore with the books of 900 generated pro
 
 report-card: ## Test all clients through failovers, and write docs/evidence/REPORT-CARD.md (needs a C compiler, Java, Python and Node 22)
 	cd integration && $(GO) test -count=1 -timeout 60m -parallel 2 ./reportcard -run TestReportCard -client=all -update
+
+advice: ## Follow the audit's advice with ten clients in each accident, and count the results (needs the same)
+	cd integration && $(GO) test -count=1 -timeout 60m -parallel 8 ./reportcard -run TestAdvice -client=all -v | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'
 
 books: ## Compare the audit with the books of ten clients in chaos, for 100 seeds (needs the same)
 	cd integration && MINIKAFKA_SEEDS=100 $(GO) test -count=1 -timeout 120m -parallel 6 ./reportcard -run TestBooks -v | awk '/^ *(=== |--- PASS)/ {next} {print} /^ok/ {ok = 1} END {exit !ok}'

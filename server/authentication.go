@@ -93,7 +93,7 @@ func (c *conn) shakeHands() error {
 	}
 	_ = t.SetDeadline(deadline(c.server.Settings.ConnectionsMaxIdleMs))
 	if err := t.Handshake(); err != nil {
-		return err
+		return handshakeError(t, err)
 	}
 	if !c.session.Pending() {
 		c.session.Client = security.TLSClient(t.ConnectionState())

@@ -72,6 +72,8 @@ type conn struct {
 	frame    []byte        // a buffer to read the next frame into
 	received int           // bytes of all frames, up to trustedFrame
 	pause    time.Duration // after the last answer, because of quotas
+	// retentionMs has that config of the topics that have got old records. See [conn.auditExpiry].
+	retentionMs map[*broker.TopicSettings]int64
 }
 
 func newConn(s *Server, nc net.Conn, l *listener) *conn {
@@ -199,6 +201,7 @@ func (c *conn) finish() {
 
 func (c *conn) logEnd(err error) {
 	if err != io.EOF && c.ctx.Err() == nil { //nolint:errorlint // ReadFrame returns it bare.
+		c.auditEnding(err)
 		c.explainEnd(err)
 		c.server.Logger.Debug("connection closed", "client", c.net.RemoteAddr(), "clientID", c.clientID, "reason", err)
 	}
@@ -208,7 +211,7 @@ func (c *conn) logEnd(err error) {
 // (connections.max.idle.ms); the rest has a deadline of its own.
 func (c *conn) read() ([]byte, error) {
 	if err := c.unwatch(); err != nil && !c.idleInPause(err) {
-		return nil, err
+		return nil, idleIfTimeout(err)
 	}
 	_ = c.net.SetReadDeadline(deadline(c.server.Settings.ConnectionsMaxIdleMs))
 	head, err := c.in.Peek(4)
@@ -220,7 +223,7 @@ func (c *conn) read() ([]byte, error) {
 		if err == io.EOF && len(head) > 0 { //nolint:errorlint // Peek returns the reader's error bare.
 			err = io.ErrUnexpectedEOF
 		}
-		return nil, err
+		return nil, idleIfTimeout(err)
 	}
 	if size := int(int32(binary.BigEndian.Uint32(head))); size > c.in.Buffered()-4 {
 		_ = c.net.SetReadDeadline(time.Now().Add(readRequestWithin))
@@ -274,6 +277,7 @@ func (c *conn) answer(frame []byte) error {
 			c.auditDropped(frame)
 			return c.unserved(h, a)
 		}
+		c.auditRefusedGreeting(h, body)
 		return c.send(h.CorrelationID, unsupportedApiVersions(offered(c.server.Broker, a)), false)
 	}
 	if c.clientID != string(h.ClientID) {
@@ -294,7 +298,7 @@ func (c *conn) answer(frame []byte) error {
 	c.limitFetch(r)
 	resp, cut, err := c.run(a, r)
 	c.pause = c.throttle(r, len(frame), began, resp)
-	c.audit(r, resp, cut)
+	c.audit(r, resp, cut, err)
 	if err != nil || resp == nil {
 		return err
 	}

@@ -35,12 +35,10 @@ func (c *conn) exchange(clientID string, q kmsg.Request) *audit.Exchange {
 	return &audit.Exchange{Broker: c.server.Config.ID, ClientID: clientID, Address: c.address, Request: q, Arrived: c.arrived}
 }
 
-// audit records what the client is about to be answered.
-func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
+// audit records what the client is about to be answered, or the error that ends its connection.
+func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool, err error) {
 	l := c.server.Config.Audit
-	if q, is := r.Body.(*kmsg.ApiVersionsRequest); is {
-		l.Greeted(r.ClientID, q)
-	}
+	c.auditClient(r, resp, err)
 	if l == nil || !audit.Watches(r.Key) {
 		return
 	}
@@ -59,6 +57,32 @@ func (c *conn) audit(r *broker.Request, resp kmsg.Response, cut bool) {
 	}
 	if c.producing = false; r.Key == kmsg.Produce && x.Response != nil {
 		c.answered = append(c.unreadLocked(), answer{Exchange: x})
+	}
+}
+
+// auditClient records what a request shows of its client.
+func (c *conn) auditClient(r *broker.Request, resp kmsg.Response, err error) {
+	if err != nil {
+		c.auditFailure(r, err)
+	}
+	switch q := r.Body.(type) {
+	case *kmsg.ApiVersionsRequest:
+		c.server.Config.Audit.Greeted(r.ClientID, q)
+	case *kmsg.ProduceRequest:
+		c.auditExpiry(r.Appends)
+	case *kmsg.MetadataRequest:
+		if !c.session.Pending() {
+			x := c.exchange(r.ClientID, q)
+			x.Response = resp
+			c.server.Config.Audit.Answer(x)
+		}
+	}
+}
+
+// auditRefusedGreeting records an ApiVersions request that is too new for the broker. Older versions do not name the library.
+func (c *conn) auditRefusedGreeting(h wire.Header, body []byte) {
+	if q, err := wire.Decode(h, body); err == nil {
+		c.server.Config.Audit.Greeted(string(h.ClientID), q.(*kmsg.ApiVersionsRequest))
 	}
 }
 

@@ -4,9 +4,14 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
+	"os"
+	"syscall"
 
+	"github.com/golang-jwt/jwt/v5"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"
 	"github.com/minikafka/minikafka/server/wire"
@@ -30,11 +35,25 @@ func (c *conn) unserved(h wire.Header, a *broker.API) error {
 	return fmt.Errorf("%w: key %d version %d is not served", wire.ErrUnknownRequest, h.Key, h.Version)
 }
 
-// endings explain the errors for which a broker closes a connection. The first one that matches counts.
-var endings = []struct {
+// refusal explains an error for which a broker closes a connection, in the log and in the audit.
+type refusal struct {
 	err          error
 	what, remedy string
-}{
+}
+
+// The errors of TLS handshakes.
+var (
+	errNoTLS     = errors.New("server: the client does not use TLS")
+	errHandshake = errors.New("server: the TLS handshake has failed")
+)
+
+// refusals are in the order in which they are tried.
+var refusals = []refusal{
+	{errNoTLS, "a client does not use TLS on a listener that requires it", "configure TLS in the client"},
+	{
+		errHandshake, "a client's TLS handshake has failed",
+		"let the client trust the cluster's authority, and give it a valid certificate if the listener requires one",
+	},
 	{
 		wire.ErrFrameSize, "a client's request is too large, or is not in Kafka's protocol",
 		"check that the client uses TLS only if the listener does, and otherwise send less or raise socket.request.max.bytes",
@@ -43,23 +62,40 @@ var endings = []struct {
 	{wire.ErrMalformed, "a client's request is malformed", "check how the client encodes it"},
 	{security.ErrState, "a client has sent a request before it has authenticated", "configure SASL in the client"},
 	{security.ErrMechanism, "a client's SASL mechanism is not enabled", "choose one of sasl.enabled.mechanisms"},
+	{jwt.ErrTokenExpired, "a client's OAuth token has expired", "let the client fetch a new token before the old one expires"},
 	{security.ErrRefused, "a client's credentials are wrong", "check its user, its password and its SASL mechanism"},
 }
 
-// explainEnd tells the user why a connection ends, if the client has sent something that Kafka refuses.
-func (c *conn) explainEnd(err error) {
-	warn := func(what, remedy string) {
-		message := what + ", so its connection is closed, as Kafka does: " + remedy
-		c.server.WarnOfClient(c.clientID, "", message, "host", c.host, "listener", c.listener, "reason", err)
-	}
-	if _, notTLS := errors.AsType[tls.RecordHeaderError](err); notTLS {
-		warn("a client does not use TLS on a listener that requires it", "configure TLS in the client")
-		return
-	}
-	for _, e := range endings {
+// refusalOf explains an error, if the client has sent something that Kafka refuses.
+func refusalOf(err error) (refusal, bool) {
+	for _, e := range refusals {
 		if errors.Is(err, e.err) {
-			warn(e.what, e.remedy)
-			return
+			return e, true
 		}
+	}
+	return refusal{}, false
+}
+
+// handshakeError says why a TLS handshake has failed. A connection that ends before the client has said anything,
+// as that of a health check does, is no failure.
+func handshakeError(t *tls.Conn, err error) error {
+	if _, notTLS := errors.AsType[tls.RecordHeaderError](err); notTLS {
+		return fmt.Errorf("%w: %w", errNoTLS, err)
+	}
+	if t.ConnectionState().Version == 0 && isHangUp(err) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", errHandshake, err)
+}
+
+func isHangUp(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) || socket.Is(err, syscall.ECONNRESET) || socket.Is(err, syscall.EPIPE)
+}
+
+// explainEnd tells the user why a connection ends. A client that hangs up during its handshake may only have been closed.
+func (c *conn) explainEnd(err error) {
+	if e, refused := refusalOf(err); refused && !isHangUp(err) {
+		message := e.what + ", so its connection is closed, as Kafka does: " + e.remedy
+		c.server.WarnOfClient(c.clientID, "", message, "host", c.host, "listener", c.listener, "reason", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/durations"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/quotas"
@@ -18,7 +19,11 @@ func (c *conn) use(r *broker.Request, quota string, used float64) time.Duration 
 	if !ok {
 		return 0
 	}
-	return c.server.meters.Use(quota, entity, limit, used)
+	pause := c.server.meters.Use(quota, entity, limit, used)
+	if pause > 0 && r.Key == kmsg.Produce {
+		c.saw(advice.Setback{Kind: advice.Throttled, Lasts: pause, What: "throttled the client for its quota " + quota, Remedy: "a higher " + quota})
+	}
+	return pause
 }
 
 func userName(r *broker.Request) string { return strings.TrimPrefix(r.Principal, "User:") }

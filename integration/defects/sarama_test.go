@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -90,6 +91,11 @@ func TestSaramaGivesUpRecordsWhenClosed(t *testing.T) {
 	t.Log(report)
 	if abandoned := report.Count(audit.Abandoned); abandoned == 0 || abandoned != int64(len(failed)) {
 		t.Errorf("%d records were abandoned, and %d failed", abandoned, len(failed))
+	}
+	for _, f := range report.Findings {
+		if !strings.Contains(f.Remedy, "before Close") || strings.Contains(f.Remedy, "retries") {
+			t.Errorf("the remedy is %q", f.Remedy)
+		}
 	}
 }
 

@@ -8,7 +8,7 @@ func input(more ...string) []string {
 const threeRows = `--check=test $(sort -u "$MINIKAFKA_RUN_DIR/rows" | wc -l) = 3`
 
 // tooShort is a wait that an outage always outlasts. A failover does so only on a busy machine.
-const tooShort = "^no-leader.*Lost.*flush before exit"
+const tooShort = "^no-leader.*Lost.*a flush before the producer ends"
 
 // careless programs have a mistake each.
 var careless = []program{

@@ -89,7 +89,7 @@ var subjects = map[string]struct {
 			t.Skip(err)
 		}
 	}},
-	"silent": {want: `(?s)Lost: "order-2".*no broker takes over for 3s.*flush before exit.*to Sent`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"silent": {want: `(?s)Lost: "order-2".*no broker takes over for 3s.*a flush before the producer ends.*to Sent`, test: func(t *testing.T, c *minikafka.Cluster) {
 		_ = hurry(t, c, "order-")
 	}},
 	"random": {want: `(?s)1 run lost records, 2 were fine.*Lost: 1 record of orders.*only the number of records`, test: func(t *testing.T, c *minikafka.Cluster) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -115,7 +116,7 @@ func (v *verdict) judgeReadings() {
 			}
 		}
 	}
-	v.addRecords(aborted, AbortedRead, "The consumer fetches with read_committed, but has handed out records of aborted transactions.")
+	v.addRecords(aborted, AbortedRead, capitalized(advice.IgnoresAborted)+".")
 	v.addRecords(invented, Invented, "The consumer has printed values that no broker has sent to it as records.")
 	v.addRecords(repeated, ReadAgain, "The consumer has handed them out again, and neither a rebalance nor an uncommitted offset explains that.")
 }

@@ -20,6 +20,7 @@ type partitionLedger struct {
 	cause            cause      // of the newest change of leaders
 	isr              Event      // its latest change
 	settings         Settings
+	lastProducer     *Producer // nil until it gets records
 	// compacted is set if its cleanup.policy ever had compact. deleteRetention is the shortest since then.
 	compacted       bool
 	deleteRetention time.Duration

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/errorcode"
 	"github.com/minikafka/minikafka/log"
 )
@@ -65,6 +66,20 @@ func (s Settings) replicated(producer *Producer) remedy {
 // waitsForAll reports whether the producer is known to have acks=all.
 func (p *Producer) waitsForAll() bool { return p != nil && p.Acks == -1 }
 
+// asksForNoAcks reports whether the producer is known to have acks=0.
+func (p *Producer) asksForNoAcks() bool { return p != nil && p.Acks == 0 }
+
+// withIdempotence returns what the producer lacks to be idempotent. Libraries refuse idempotence without acks=all.
+func (p *Producer) withIdempotence() remedy {
+	switch {
+	case p == nil:
+		return idempotence
+	case p.Idempotent:
+		return remedy{}
+	}
+	return joinRemedies(" with ", idempotence, acksAll.onlyIf(!p.waitsForAll() && p.library().Has(advice.Idempotence)))
+}
+
 func (s Settings) againstPowerCuts(producer *Producer) remedy {
 	synced := phrase("flush.messages=1").onlyIf(!s.Synced)
 	spread := phrase("brokers that do not lose power at the same time").onlyIf(s.Replicas != 1)
@@ -90,10 +105,10 @@ func (m *message) againstDuplicates(stored occurrence) remedy {
 	producer := stored.producer
 	acknowledgedInTime := stored.errorCode == 0 && !stored.delayed
 	switch {
-	case producer.library().resendsCalls && (producer.Idempotent || acknowledgedInTime):
+	case producer.library().ResendsCalls && (producer.Idempotent || acknowledgedInTime):
 		return onePartition
 	case !producer.Idempotent:
-		return idempotence
+		return producer.withIdempotence()
 	case m.pipelined():
 		return oneInFlight
 	}
@@ -103,27 +118,47 @@ func (m *message) againstDuplicates(stored occurrence) remedy {
 // againstReusedSequences avoids the defects that are known: kafkajs takes numbers back when a part of a call fails,
 // and platformatic starts again at 0 while other calls still use the old producer id.
 func (p *Producer) againstReusedSequences() remedy {
-	if p.library().rewindsSequences {
+	if p.library().RewindsSequences {
 		return onePartition
 	}
 	return oneInFlight
 }
 
 func (m *message) againstReordering() remedy {
-	settings := joinRemedies(", or ", idempotence.onlyIf(!m.first().producer.Idempotent), oneInFlight.onlyIf(m.pipelined()))
+	settings := joinRemedies(", or ", m.first().producer.withIdempotence(), oneInFlight.onlyIf(m.pipelined()))
 	return cmp.Or(settings, noResends)
 }
 
 func (m *message) againstUnknown() remedy {
-	return joinRemedies(", and ", idempotence.onlyIf(!m.first().producer.Idempotent), m.againstGivingUp())
+	return joinRemedies(", and ", m.first().producer.withIdempotence(), m.againstGivingUp())
 }
 
 // againstSilence is for a record with acks=0 that was not stored.
 func (a *attempt) againstSilence(s Settings) remedy {
-	if a.noTopic || a.staleTopicID {
-		return joinRemedies(", and ", existingTopic, joinRemedies(" ", acksAll, phrase("to be told of errors")))
+	told := joinRemedies(" ", acksAll, phrase("to be told of errors"))
+	switch {
+	case a.noTopic || a.staleTopicID:
+		return joinRemedies(", and ", existingTopic, told)
+	case a.setback != nil && againstErrors[a.setback.ErrorCode] != "":
+		return joinRemedies(", and ", phrase(againstErrors[a.setback.ErrorCode]), told)
 	}
 	return s.replicated(a.producer)
+}
+
+// againstErrors has the remedies for errors that each retry would get again.
+var againstErrors = map[int16]string{
+	kerr.MessageTooLarge.Code:          "smaller records and batches, or a higher max.message.bytes",
+	kerr.RecordListTooLarge.Code:       "smaller batches, or a higher segment.bytes",
+	kerr.TopicAuthorizationFailed.Code: "an ACL that lets the producer write to the topic",
+	kerr.InvalidTimestamp.Code:         "timestamps in milliseconds, within message.timestamp.before.max.ms and message.timestamp.after.max.ms",
+}
+
+// avoidance returns what prevents the setback that explains the attempt, if there is one.
+func (a *attempt) avoidance() remedy {
+	if a.setback == nil {
+		return remedy{}
+	}
+	return phrase(a.setback.Remedy)
 }
 
 // lastAnswered returns the last attempt that got a response, or else the last one.
@@ -138,10 +173,6 @@ func (m *message) lastAnswered() occurrence {
 
 func (m *message) againstGivingUp() remedy {
 	last := m.lastAnswered()
-	retries := longRetries
-	if len(m.attempts) > 1 || last.producer.Idempotent {
-		retries = moreRetries
-	}
 	s := last.partition.settings
 	needsAllReplicas := s.Replicas > 0 && s.MinInsyncReplicas >= s.Replicas
 	switch {
@@ -150,13 +181,34 @@ func (m *message) againstGivingUp() remedy {
 	case last.staleTopicID:
 		return phrase("a new producer after a topic is deleted and created again: this one keeps the old topic id")
 	case last.errorCode == noResponse:
-		return retries
+		return joinRemedies(", or ", last.avoidance(), m.retries())
+	case againstErrors[last.errorCode] != "":
+		return phrase(againstErrors[last.errorCode])
 	case !kerr.TypedErrorForCode(last.errorCode).Retriable:
 		return phrase("a producer that handles " + errorName(last.errorCode) + ": the client does not retry it")
 	case last.errorCode == kerr.NotEnoughReplicas.Code && !last.injected && needsAllReplicas:
 		return phrase(fmt.Sprintf("more replicas than min.insync.replicas, which is %d", s.MinInsyncReplicas))
 	}
-	return joinRemedies(": ", retries, phrase("the broker returned "+errorName(last.errorCode)))
+	return joinRemedies(": ", m.retries(), phrase("the broker returned "+errorName(last.errorCode)))
+}
+
+// retries returns what lets the producer send the message again for long enough.
+func (m *message) retries() remedy {
+	last := m.last()
+	producer := last.producer
+	if !producer.Idempotent && len(m.attempts) == 1 {
+		return longRetries
+	}
+	if !producer.Idempotent || !producer.library().DropsRetriesAtClose {
+		return moreRetries
+	}
+	// An idempotent producer has at least one retry. If it has not used that although there was a leader, it was closed.
+	p := last.partition
+	hadLeader := p.leaderGone.IsZero() || (!p.leaderBack.IsZero() && p.leaderBack.Before(last.arrivedAt))
+	if len(m.attempts) == 1 && last.errorCode != noResponse && hadLeader {
+		return resultsFirst
+	}
+	return joinRemedies(", and ", resultsFirst, moreRetries)
 }
 
 func errorName(code int16) string { return errorcode.Name(code) }

@@ -51,6 +51,8 @@ type attempt struct {
 	errorCode int16
 	// failureText begins the cause of a finding, such as "the request got no response".
 	failureText string
+	// setback is what the broker had done to its connection, or nil. A crash or an error code takes its place as the cause.
+	setback *setback
 	// events are those that explain the failure.
 	events []Event
 

@@ -18,6 +18,8 @@ type connection struct {
 	timestamps map[*partitionLedger]int64
 	// lastHeld is when a fault last held up one of its requests.
 	lastHeld time.Time
+	// setback is the latest one, or nil.
+	setback *setback
 	// failed has the first batch of each partition that has failed and has not been resent.
 	failed  map[*partitionLedger]*failure
 	readers map[*partitionLedger]*reader

@@ -116,12 +116,12 @@ func (l *Ledger) noteRoute(a *attempt) {
 		if !p.leaderGone.IsZero() && wasThere {
 			l.disrupt(c, later(p.leaderGone, a.arrivedAt.Add(-maxRetryBackoff)), p.leaderGone)
 		}
-	} else if former := l.nodes[c.routes[p].broker]; former.ongoing() && c.routes[p].broker != a.conn.broker && a.producer.library().resendsCalls {
+	} else if former := l.nodes[c.routes[p].broker]; former.ongoing() && c.routes[p].broker != a.conn.broker && a.producer.library().ResendsCalls {
 		// The client may have learned of the new leader only now, from a call that has failed.
 		l.disrupt(c, later(former.Time, a.arrivedAt.Add(-maxRetryBackoff)), former.Time)
 	}
 	c.routes[p].broker = a.conn.broker
-	c.resendsCalls = a.producer.library().resendsCalls
+	c.resendsCalls = a.producer.library().ResendsCalls
 	if a.conn.client == nil {
 		a.conn.began = a.arrivedAt
 		a.conn.number = l.journal.count

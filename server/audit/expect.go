@@ -155,8 +155,7 @@ type tally struct {
 	others  int64          // records that nobody has named
 	extra   []Finding      // the first of them
 	// known are the findings that explain a missing or extra record, by its value.
-	known    map[explained][]*Finding
-	producer *Producer // the latest one
+	known map[explained][]*Finding
 }
 
 type explained struct {
@@ -227,7 +226,6 @@ func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
 	stored := p.storedAttempts()
 	whole = p.readFrom <= t.start.ends[p.id].offset || (p.forgotAt.IsZero() && !p.shared)
 	for _, a := range p.attempts {
-		t.producer = a.producer
 		if stored[a.first] == a && !a.uncommitted && a.hasBatch() {
 			t.see(a)
 		}
@@ -331,7 +329,7 @@ func (t *tally) reportExtra(count int64, causes []*Finding) {
 }
 
 func (t *tally) reportMissing(count int64, causes []*Finding, outage Event) {
-	unsent := t.unsent(t.start.at, t.producer, outage)
+	unsent := t.unsent(t.start.at, outage)
 	for r := range t.named {
 		h := t.hash(&r)
 		if t.awaited[h] == 0 {
@@ -347,34 +345,4 @@ func (t *tally) reportMissing(count int64, causes []*Finding, outage Event) {
 		t.add(Missing, Finding{Partition: like.Partition, First: -1, Last: -1, Producer: like.Producer, All: []Record{record}}, 1, like)
 	}
 	t.addCount(Missing, count, causes, unsent)
-}
-
-// unsent returns the likely cause of records that were meant to arrive after start, and that no other finding explains.
-// producer is the topic's latest one, or nil. Expect and Sent both use it.
-func (e *evidence) unsent(start time.Time, producer *Producer, outage Event) *Finding {
-	const (
-		never    = "the records never reached a broker: "
-		lingered = "ended while they lingered in it"
-	)
-	f := &Finding{Partition: -1, Cause: never + "the producer may have " + lingered}
-	fix := flush
-	switch n := len(e.attempts); {
-	case len(e.partitions) == 0:
-		f.Cause = "the topic does not exist"
-		fix = remedy{}
-	case n > 0 && e.attempts[n-1].uncommitted:
-		f.Cause = "the last transaction was not committed"
-		fix = sendAgain
-	case outage.Seq > 0 && !outage.Time.Before(start):
-		f.Cause = fmt.Sprintf("%sthe producer may have given up after broker %d %s, or %s", never, outage.Broker, outage.Text, lingered)
-		f.Time = outage.Time
-		f.Events = []int64{outage.Seq}
-		fix = joinRemedies(", and ", longRetries, flush)
-		e.report.blamed[outage.Seq] = outage
-	}
-	if producer != nil {
-		fix = fix.in(producer.Library)
-	}
-	f.setRemedy(fix)
-	return f
 }

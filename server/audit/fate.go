@@ -103,7 +103,7 @@ func (t *trace) duplicated(m *message, copies []occurrence) {
 	if o.producer.Idempotent {
 		cause = o.resendReason() + ", and was sent again with another producer epoch or sequence number"
 	}
-	t.find(Duplicated, m, o, cause, m.againstDuplicates(o), copies...)
+	t.find(Duplicated, m, o, cause, joinRemedies(", or ", o.avoidance(), m.againstDuplicates(o)), copies...)
 }
 
 // unknownStored reports a stored message whose producer saw no success, unless the acknowledgement of a later sequence

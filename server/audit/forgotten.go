@@ -307,7 +307,7 @@ func (m *message) incomplete() bool {
 		return false
 	}
 	last := m.last()
-	return !m.repeated || !last.producer.library().keepsTimestamps || m.unjudged.timestampMs <= last.timestampMs
+	return !m.repeated || !last.producer.library().KeepsTimestamps || m.unjudged.timestampMs <= last.timestampMs
 }
 
 func (d *draft) omitRetries(topic string) {

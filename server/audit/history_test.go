@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -48,7 +49,7 @@ type simulatedProducer struct {
 	clientID string
 	topic    byte
 	acks     int16
-	library  library
+	library  advice.Library
 	// equal producers give all records one value.
 	equal, idempotent, transactional bool
 
@@ -119,7 +120,7 @@ func (h *history) next() int64 {
 
 func (h *history) newProducer(clientID string) *simulatedProducer {
 	p := &simulatedProducer{clientID: clientID, topic: byte(h.IntN(2)), acks: -1, equal: h.IntN(4) == 0, idempotent: h.IntN(2) == 0}
-	p.library = libraries[pick(h.Rand, "franz-go", "librdkafka", "sarama", "kafkajs")]
+	p.library = advice.Libraries[pick(h.Rand, "franz-go", "librdkafka", "sarama", "kafkajs")]
 	p.transactional = p.idempotent && h.IntN(2) == 0
 	if !p.idempotent {
 		p.acks = pick[int16](h.Rand, -1, 1)
@@ -150,7 +151,7 @@ func (h *history) reconnect(p *simulatedProducer, orderly bool) {
 		h.ledger.Closed(broker, fmt.Sprint(p.address), orderly)
 	}
 	p.address = h.next()
-	h.ledger.Greeted(p.clientID, &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: p.library.sign})
+	h.ledger.Greeted(p.clientID, &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: p.library.Signs[0]})
 }
 
 func (h *history) step(p *simulatedProducer) {
@@ -163,7 +164,7 @@ func (h *history) step(p *simulatedProducer) {
 		b := p.retries[0]
 		p.retries = p.retries[1:]
 		for i := range b.records {
-			if !p.library.keepsTimestamps {
+			if !p.library.KeepsTimestamps {
 				b.records[i].Timestamp = time.Now().UnixMilli()
 			}
 		}
@@ -259,7 +260,7 @@ func (h *history) send(p *simulatedProducer, b *pendingBatch) {
 		l.store(&x.Appends[0], p.txn).acknowledged = true
 		h.ledger.Answer(x)
 		// No audit can recognize the resend of an acknowledged batch that only has a new timestamp.
-		recognizable := p.idempotent || p.library.keepsTimestamps || p.library.resendsCalls
+		recognizable := p.idempotent || p.library.KeepsTimestamps || p.library.ResendsCalls
 		if !recognizable || !h.fault() {
 			return
 		}

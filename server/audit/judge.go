@@ -66,6 +66,7 @@ type snapshot struct {
 	outage   Event
 	disk     diskFailure
 	closed   map[string]time.Time
+	setbacks []*setback
 }
 
 // snapshot copies what a report needs. The caller holds mu.
@@ -74,6 +75,7 @@ func (l *Ledger) snapshot(logs Logs) *snapshot {
 	return &snapshot{
 		ledger: l, logs: logs, draft: d, topics: l.collect(logs, d), expected: slices.Clone(l.expected),
 		nodes: maps.Clone(l.nodes), outage: l.lastOutage, disk: l.disk, closed: maps.Clone(l.closedTopics),
+		setbacks: slices.Clone(l.setbacks),
 	}
 }
 
@@ -88,6 +90,7 @@ func (s *snapshot) report(expected []Expectation) *Report {
 		if withCalls[e.name].Sent != nil {
 			e.wholeRecords = map[Record][]*log.Record{}
 		}
+		e.setbacks = s.setbacks
 		named[e.name] = append(named[e.name], e)
 		for _, p := range e.partitions {
 			e.inspect(p, s.nodes[p.leader.Broker], l.powerCut(p.id))
@@ -101,7 +104,8 @@ func (s *snapshot) report(expected []Expectation) *Report {
 		d.Origins = d.Origins.Add(f.Origins)
 	}
 	topicsOf := func(x Expectation) []*evidence {
-		return append([]*evidence{{report: d, seed: l.seed, closed: s.closed[x.Topic].After(x.start.at)}}, named[x.Topic]...)
+		none := &evidence{name: x.Topic, report: d, seed: l.seed, closed: s.closed[x.Topic].After(x.start.at), setbacks: s.setbacks}
+		return append([]*evidence{none}, named[x.Topic]...)
 	}
 	for _, x := range sums {
 		compare(x, topicsOf(x), s.outage)

@@ -53,6 +53,7 @@ type Ledger struct {
 	conns                map[connectionKey]*connection
 	clients              map[string]*client  // by client id
 	libraries            map[string]greeting // by client id
+	setbacks             []*setback          // the latest last
 	clientsInUse         int                 // when they were last pruned
 	expected             []Expectation
 	calls                map[string][]*sent.Calls             // of Sent, by topic
@@ -169,6 +170,8 @@ func (l *Ledger) Answer(x *Exchange) {
 		case *kmsg.ProduceRequest:
 			l.produced(x, q)
 			l.noteStored(x.Appends)
+		case *kmsg.MetadataRequest:
+			l.askedForMetadata(x, q)
 		case *kmsg.FetchRequest:
 			l.fetched(x, q)
 		case *kmsg.OffsetFetchRequest:

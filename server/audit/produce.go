@@ -16,6 +16,7 @@ import (
 // produced records what became of the batches of a Produce request.
 func (l *Ledger) produced(x *Exchange, q *kmsg.ProduceRequest) {
 	l.settle()
+	l.recognise(x.ClientID, q)
 	resp, _ := x.Response.(*kmsg.ProduceResponse)
 	n := 0
 	earlier := len(x.attempts)
@@ -124,7 +125,7 @@ func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, erro
 	}
 	b := &outcome.Batch
 	producer := l.producer(Producer{
-		ClientID: x.ClientID, Address: x.Address, Acks: q.Acks, Library: l.libraries[x.ClientID].library,
+		ClientID: x.ClientID, Address: x.Address, Acks: q.Acks, Library: l.libraries[x.ClientID].Library,
 		ID: b.ProducerID, Idempotent: b.ProducerID >= 0, Transactional: b.Transactional(),
 	})
 	arrived := cmp.Or(x.Arrived, l.now)
@@ -136,6 +137,8 @@ func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, erro
 		stream: l.stream(p.topic, x.ClientID), numbering: p.numbering(b), tooOld: q.Version < oldestProduce && b.Magic < 2,
 	}
 	p.usedAt = l.now
+	p.lastProducer = producer
+	a.setback = a.conn.setbackAt(arrived)
 	a.noTopic = p.unknown || p.deleted
 	a.staleTopicID = outcome.ID.Topic != log.TopicID{} && outcome.ID.Topic != p.id.Topic
 	a.unjudged = a.stream.full
@@ -227,6 +230,9 @@ func (l *Ledger) recordFailure(a *attempt) {
 		believed = a.count() // The producer counts them as delivered.
 	}
 	l.count(p, a.producer, believed)
+	if a.errorCode != noResponse {
+		a.setback = nil
+	}
 	switch {
 	case a.tooOld:
 		a.failureText = "the client is too old: Kafka 4 has dropped its version of the Produce request"
@@ -240,7 +246,23 @@ func (l *Ledger) recordFailure(a *attempt) {
 	case down.explains(a):
 		a.failureText += fmt.Sprintf(" because broker %d %s", down.Broker, down.Text)
 		a.events = append(a.events, down.Event)
+		a.setback = nil
+	default:
+		a.failureText += a.whyUnanswered()
 	}
+}
+
+// whyUnanswered continues the text for a request that a running broker has not answered.
+func (a *attempt) whyUnanswered() string {
+	switch {
+	case a.setback != nil:
+		return " because " + a.setback.String()
+	case a.producer.Acks != 0:
+		return ""
+	case !a.conn.lastHeld.Before(a.arrivedAt):
+		return " because of an injected fault"
+	}
+	return " because its connection ended"
 }
 
 // explains reports whether the outage is why an attempt got no response: the broker is still down, or

@@ -1,25 +1,28 @@
 package audit
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/advice"
+)
 
 // remedy is the text that says what prevents a finding, with the well-known settings that it names.
 // The zero value means that nothing has to be done.
 type remedy struct {
 	text     string
-	settings settingSet
+	settings advice.Setting
 }
 
-// settingSet has one bit for each well-known setting.
-type settingSet uint8
+func setting(s advice.Setting) remedy { return remedy{s.String(), s} }
 
 // The well-known settings, by Kafka's names. Client libraries have their own names for most of them.
 var (
-	acksAll     = remedy{"acks=all", 1 << 0}
-	idempotence = remedy{"enable.idempotence=true", 1 << 1}
-	oneInFlight = remedy{"max.in.flight.requests.per.connection=1", 1 << 2}
-	longRetries = remedy{"retries, with a delivery.timeout.ms that outlasts the fault", 1 << 3}
-	earliest    = remedy{"auto.offset.reset=earliest", 1 << 4}
-	flush       = remedy{"a flush before the producer ends", 1 << 5}
+	acksAll     = setting(advice.AcksAll)
+	idempotence = setting(advice.Idempotence)
+	oneInFlight = setting(advice.OneInFlight)
+	longRetries = setting(advice.Retries)
+	earliest    = setting(advice.Earliest)
+	flush       = setting(advice.Flush)
 )
 
 // Other remedies that several findings have.
@@ -29,6 +32,7 @@ var (
 	sendAgain     = phrase("a new transaction for the records of one that is aborted")
 	existingTopic = phrase("writing to a topic and a partition that exist")
 	onePartition  = phrase("one partition in each call of send, chosen by a key or by its number")
+	resultsFirst  = phrase("waiting for the result of each record before Close, which fails those that wait for a retry")
 )
 
 // phrase returns a remedy that names no well-known setting.
@@ -45,7 +49,7 @@ func (r remedy) onlyIf(needed bool) remedy {
 // joinRemedies joins the parts that are not empty.
 func joinRemedies(separator string, parts ...remedy) remedy {
 	var texts []string
-	var settings settingSet
+	var settings advice.Setting
 	for _, part := range parts {
 		if part != (remedy{}) {
 			texts = append(texts, part.text)
@@ -55,25 +59,8 @@ func joinRemedies(separator string, parts ...remedy) remedy {
 	return remedy{strings.Join(texts, separator), settings}
 }
 
-// names reports whether the remedy names a well-known setting.
-func (r remedy) names(setting remedy) bool { return r.settings&setting.settings != 0 }
-
 // in adds a client library's own names for the settings to the text.
-func (r remedy) in(library string) remedy {
-	if libraries[library].lacksIdempotence {
-		r.text = strings.Replace(r.text, idempotence.text, "an idempotent producer, which "+library+" does not have, or consumers that drop duplicates", 1)
-	}
-	var own []string
-	for _, setting := range []remedy{acksAll, idempotence, oneInFlight, longRetries, earliest, flush} {
-		if r.names(setting) {
-			own = append(own, libraries[library].names[setting])
-		}
-	}
-	if names := list("; ", own...); names != "" {
-		r.text += " (in " + library + ": " + names + ")"
-	}
-	return r
-}
+func (r remedy) in(library string) remedy { return phrase(advice.In(library, r.text, r.settings)) }
 
 // setRemedy sets Remedy, with the names that the library of the finding's producer uses.
 func (f *Finding) setRemedy(r remedy) {

@@ -128,7 +128,7 @@ func (t *trace) joinRepeated(equal []*message) (all []*message) {
 	for _, m := range equal {
 		m.repeated = true
 	}
-	if !equal[0].first().producer.library().keepsTimestamps {
+	if !equal[0].first().producer.library().KeepsTimestamps {
 		return t.joinResends(equal)
 	}
 	byPartition := map[int32][]*message{}

@@ -3,6 +3,8 @@ package audit
 import (
 	"slices"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/advice"
 )
 
 // This file has the rules that decide whether an occurrence is the resend of an earlier one. Both always
@@ -14,10 +16,12 @@ func (a *resolvedAttempt) resendReason() string {
 	switch {
 	case a.errorCode != 0:
 		return a.failureText
-	case a.producer.library().resendsCalls && !a.delayed:
+	case a.producer.library().ResendsCalls && !a.delayed:
 		return "the request was acknowledged, but was part of a call that failed"
 	case a.behindFailure != nil:
 		return "the request was sent after one that failed"
+	case a.setback != nil:
+		return "the request got its response too late for the client because " + a.setback.String()
 	}
 	return "the request got its response too late for the client"
 }
@@ -36,7 +40,7 @@ func resendsFailed(failed, next occurrence) bool {
 
 // retriesWholeCall reports whether the client builds new batches for a retry, and leaves the connection open
 // after a timeout. kafkajs and platformatic do, so neither the connection nor the sequence number rules out a resend.
-func retriesWholeCall(failed occurrence) bool { return failed.producer.library().resendsCalls }
+func retriesWholeCall(failed occurrence) bool { return failed.producer.library().ResendsCalls }
 
 // stillAwaited reports whether the client was still waiting for the response to the failed attempt when it sent
 // next. The audit assumes that every client but kafkajs and platformatic closes a connection before it resends
@@ -53,8 +57,8 @@ func numberedAnew(failed, next occurrence) bool {
 
 // gaveUp reports whether the client has given up on a failed attempt, because next has another timestamp and its
 // library keeps timestamps in retries. The Java client, librdkafka, franz-go, kafka-python and aiokafka do.
-func gaveUp(client library, failed, next occurrence) bool {
-	return client.keepsTimestamps && failed.timestampMs != next.timestampMs
+func gaveUp(client advice.Library, failed, next occurrence) bool {
+	return client.KeepsTimestamps && failed.timestampMs != next.timestampMs
 }
 
 // sameBatch reports whether next is certain to be a resend although the application sends equal records: the very same batch
@@ -74,7 +78,7 @@ func (m *message) resendsAcknowledged(next occurrence) bool {
 		switch {
 		case acked.errorCode != 0 || acked.producer.Acks == 0:
 			return false
-		case acked.producer.library().resendsCalls:
+		case acked.producer.library().ResendsCalls:
 			return repeatsFailedCall(acked, next)
 		case !sameRecord(acked, next):
 			return false
@@ -88,7 +92,7 @@ func possiblyResent(acked, next occurrence) bool {
 	if !acked.uncertain || acked.errorCode != 0 || acked.producer.Acks == 0 || !next.arrivedAt.After(acked.arrivedAt) {
 		return false
 	}
-	return acked.producer.library().resendsCalls || (sameRecord(acked, next) && acked.conn != next.conn)
+	return acked.producer.library().ResendsCalls || (sameRecord(acked, next) && acked.conn != next.conn)
 }
 
 // maxRetryBackoff is the longest pause before a retry that kafkajs makes by default. That of platformatic is shorter.

@@ -268,7 +268,7 @@ func TestResends(t *testing.T) {
 func TestRequestIsNotItsOwnRetry(t *testing.T) {
 	t.Parallel()
 	m := newFakeCluster()
-	m.Greeted("", &kmsg.ApiVersionsRequest{Version: 2})
+	m.Greeted("", &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: "kafkajs"})
 	m.produce(sentBatch{values: "a", beside: "b"})
 	first := occurrence{resolvedAttempt: &resolvedAttempt{attempt: m.journal.attempts[0]}}
 	second := occurrence{resolvedAttempt: &resolvedAttempt{attempt: first.attempt}}

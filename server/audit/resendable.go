@@ -108,7 +108,7 @@ func (a *attempt) fromDeposedLeader() bool { return a.epoch < a.partition.leader
 // a request has timed out, just before it would have handled the response. But a program that ends does the same.
 func (l *Ledger) markAfterHangUp(c *connection) {
 	for a := range l.journal.since(c.unreadSince(l.now)) {
-		if a.conn == c && !a.producer.library().resendsCalls && a.mayHaveTimedOut(l.now) {
+		if a.conn == c && !a.producer.library().ResendsCalls && a.mayHaveTimedOut(l.now) {
 			a.uncertain = true
 		}
 	}
@@ -117,7 +117,7 @@ func (l *Ledger) markAfterHangUp(c *connection) {
 // markUncertainCalls marks the last attempts of kafkajs or platformatic if a call may have failed without a sign: a response
 // was slow, or a broker is down that the client is not known to use. They do not close a connection after a timeout.
 func (l *Ledger) markUncertainCalls(latest *attempt) {
-	if !latest.producer.library().resendsCalls {
+	if !latest.producer.library().ResendsCalls {
 		return
 	}
 	waited := latest.respondedAt.Sub(latest.arrivedAt)

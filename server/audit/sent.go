@@ -181,18 +181,3 @@ func (c *sentCheck) producerAt(partition int32, offset int64) *Producer {
 	}
 	return nil
 }
-
-// latestProducer returns the producer that was the last to begin writing to the topic, or nil.
-func (c *sentCheck) latestProducer() *Producer {
-	var latest offsetRange
-	for _, e := range c.topics {
-		for _, p := range e.partitions {
-			for _, r := range p.acked {
-				if !r.since.Before(latest.since) && !r.producer.inherited() {
-					latest = r
-				}
-			}
-		}
-	}
-	return latest.sender()
-}

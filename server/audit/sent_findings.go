@@ -289,14 +289,17 @@ func (c *sentCheck) reportLost(number sent.Number, audited *auditedRecords, unse
 // reportedAsSuccess adds to a finding about records that were not stored that the code under test has not said so.
 func reportedAsSuccess(f Finding) Finding {
 	f.Cause = "the send was reported as successful, but " + f.Cause
-	f.Remedy = list(", or ", "waiting for the result of each send and passing on its error", f.Remedy)
+	if !f.Producer.asksForNoAcks() { // That producer gets no result.
+		f.Remedy = list(", or ", "waiting for the result of each send and passing on its error", f.Remedy)
+	}
 	return f
 }
 
 // unsent returns the cause of lost ids that no other finding explains.
 func (c *sentCheck) unsent(outage Event) Finding {
-	producer := c.latestProducer()
-	f := *c.topics[len(c.topics)-1].unsent(c.start.at, producer, outage)
+	topic := c.topics[len(c.topics)-1]
+	producer := topic.latestProducer(c.start.at)
+	f := *topic.unsent(c.start.at, outage)
 	if producer != nil && producer.Transactional {
 		f = Finding{Partition: -1, Cause: "the transaction was aborted, or the records never reached a broker"}
 	}
@@ -334,6 +337,3 @@ func (c *sentCheck) reportReordered(number sent.Number, audited *auditedRecords)
 	f.Partition = id.Partition
 	c.add(Reordered, id, f, id.First, id.First)
 }
-
-// withIdempotence returns that remedy, unless the producer is known to have it.
-func (p *Producer) withIdempotence() remedy { return idempotence.onlyIf(p == nil || !p.Idempotent) }

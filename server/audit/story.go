@@ -270,7 +270,7 @@ func were(n int64) string {
 func wrap(b *strings.Builder, prefix, text string) {
 	room := screenColumns - utf8.RuneCountInString(prefix)
 	line := ""
-	for _, word := range strings.Fields(visible(text, 4*screenColumns)) {
+	for _, word := range strings.Fields(visible(text, 8*screenColumns)) {
 		word = visible(word, room)
 		if line != "" && columns(line)+1+columns(word) > room {
 			b.WriteString(prefix + line + "\n")

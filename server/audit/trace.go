@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/advice"
 )
 
 // occurrence is a record in a batch that was sent.
@@ -148,7 +150,7 @@ func (t *trace) mayBeResent(a *resolvedAttempt) bool {
 	if !a.needsTracing() || a.producer.Acks == 0 {
 		return false
 	}
-	return !a.producer.Idempotent || t.newEpochs[a.batch.ProducerID] || a.producer.library().resendsCalls
+	return !a.producer.Idempotent || t.newEpochs[a.batch.ProducerID] || a.producer.library().ResendsCalls
 }
 
 // follow returns the messages of all payloads that may have been sent more than once, or without success.
@@ -258,11 +260,11 @@ func (t *trace) payloadOf(hash uint64) *payload {
 }
 
 // nearFailed reports whether a record with a common payload has failed, or can be the resend of one that has.
-func (t *trace) nearFailed(p *payload, o occurrence, client *library) bool {
+func (t *trace) nearFailed(p *payload, o occurrence, client *advice.Library) bool {
 	if o.unconfirmed() || t.failedAt[o.timestampMs] {
 		return true
 	}
-	return !client.keepsTimestamps && (p.owed > 0 || (o.producer.Idempotent && (o.mayBeResend || !o.isStored())))
+	return !client.KeepsTimestamps && (p.owed > 0 || (o.producer.Idempotent && (o.mayBeResend || !o.isStored())))
 }
 
 // commonFrom is the number of occurrences from which on a payload can count as common.

@@ -216,7 +216,7 @@ func TestRemedies(t *testing.T) {
 			return c
 		}},
 		"more retries, with a delivery.timeout.ms that outlasts the fault, instead of sending again after an error " +
-			"(in franz-go: kgo.RecordRetries and kgo.RecordDeliveryTimeout)": {"duplicated a", func(t *testing.T, safe bool) audited {
+			"(in franz-go: no kgo.RecordRetries(n); kgo.RecordDeliveryTimeout(5 * time.Minute); kgo.AlwaysRetryEOF())": {"duplicated a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.ErrorAfterWork, Error: "NOT_LEADER_OR_FOLLOWER"})
 			send := func() error {
@@ -241,7 +241,8 @@ func TestRemedies(t *testing.T) {
 			c.read(1, false)
 			return c
 		}},
-		"a flush before the producer ends (in franz-go: Flush before Close)": {"missing b", func(t *testing.T, safe bool) audited {
+		"a flush before the producer ends: if there is one, look at the error of each send " +
+			"(in franz-go: Flush before Close)": {"missing b", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Expect("orders", minikafka.Values("a", "b")...)
 			producer := client(t, c.Cluster, kgo.DefaultProduceTopic("orders"), kgo.ManualFlushing())

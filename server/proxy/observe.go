@@ -67,9 +67,13 @@ func (c *conn) observeEnd(orderly bool) {
 	c.proxy.stage.Ledger.Closed(c.node.id, c.address, orderly)
 }
 
-// greet tells the audit of a request with which a client introduces itself.
+// greet tells the audit of a request that shows the library of a client.
 func (l *leaders) greet(h wire.Header, body []byte) {
-	if l != nil && kmsg.Key(h.Key) == kmsg.ApiVersions {
+	switch key := kmsg.Key(h.Key); {
+	case l == nil:
+	case key == kmsg.Metadata:
+		l.ledger.Answer(&audit.Exchange{ClientID: string(h.ClientID), Request: &kmsg.MetadataRequest{Version: h.Version}})
+	case key == kmsg.ApiVersions:
 		if q, err := wire.Decode(h, body); err == nil {
 			l.ledger.Greeted(string(h.ClientID), q.(*kmsg.ApiVersionsRequest))
 		}

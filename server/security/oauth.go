@@ -53,8 +53,9 @@ var bearerMessage = regexp.MustCompile(`^n,(?:a=([^,]+))?,\x01(?:[A-Za-z]+=[^\x0
 
 // bearerExchange is an exchange of OAUTHBEARER with one client (OAuthBearerSaslServer).
 type bearerExchange struct {
-	issuer  *TokenIssuer
-	refused bool // the client has been told, and must confirm it
+	issuer *TokenIssuer
+	// refused is what is wrong with the token. The client has been told that it is invalid, and must confirm that.
+	refused error
 }
 
 // invalidToken is the answer to a token that is refused.
@@ -62,15 +63,16 @@ const invalidToken = `{"status":"invalid_token"}`
 
 // Next answers a token, or the confirmation that the client knows of its refusal.
 func (b *bearerExchange) Next(token []byte) ([]byte, *Client, error) {
-	if b.refused && string(token) == "\x01" {
-		return nil, nil, Refusal(invalidToken)
+	if b.refused != nil && string(token) == "\x01" {
+		return nil, nil, fmt.Errorf("%w: %w", Refusal(invalidToken), b.refused)
 	}
 	m := bearerMessage.FindSubmatch(token)
 	if m == nil {
 		return nil, nil, fmt.Errorf("%w: not a message of OAUTHBEARER", ErrRefused)
 	}
 	client, err := b.issuer.check(string(m[2]))
-	if b.refused = err != nil; b.refused {
+	b.refused = err
+	if err != nil {
 		return []byte(invalidToken), nil, nil
 	}
 	if id := string(m[1]); id != "" && "User:"+id != client.Principal {

@@ -124,6 +124,9 @@ func (s *Session) Answer(q kmsg.Request) (kmsg.Response, error) {
 			return s.authenticate(a), nil
 		}
 		s.failure = fmt.Errorf("%w: %s", ErrState, kmsg.NameForKey(q.Key()))
+		if b, is := s.exchange.(*bearerExchange); is && b.refused != nil { // The client has overlooked the refusal.
+			s.failure = fmt.Errorf("%w: %w", ErrRefused, b.refused)
+		}
 		if resp := faults.Refuse(q, kerr.IllegalSaslState.Code); resp != nil {
 			return resp, nil
 		}

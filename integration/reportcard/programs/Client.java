@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.io.StringReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,10 @@ public class Client {
         }
         if (env.containsKey("ACKS")) {
             config.putAll(Map.of("enable.idempotence", "false", "acks", env.get("ACKS"), "retries", env.get("RETRIES")));
+        }
+        if (env.containsKey("SETTINGS")) { // only these, as the audit's advice prints them
+            config.keySet().removeIf(name -> name.toString().contains("backoff"));
+            config.load(new StringReader(env.get("SETTINGS")));
         }
         try (var producer = new KafkaProducer<String, String>(config);
                 var in = new BufferedReader(new InputStreamReader(System.in))) {

@@ -1,5 +1,6 @@
 """aiokafka with safe settings: produce|transact|consume BOOTSTRAP."""
 
+import ast
 import asyncio
 import os
 import sys
@@ -28,7 +29,11 @@ async def produce(config):
         config |= {"request_timeout_ms": int(timeout)}
     if acks := os.getenv("ACKS"):
         config |= {"acks": int(acks)}  # it has no setting for retries
-    async with AIOKafkaProducer(**config, enable_idempotence=not acks) as producer:
+    config |= {"enable_idempotence": not acks}
+    if settings := os.getenv("SETTINGS"):  # only these, as the audit's advice prints them
+        pairs = (line.split("=") for line in settings.splitlines())
+        config = {"bootstrap_servers": config["bootstrap_servers"], **{name: ast.literal_eval(value) for name, value in pairs}}
+    async with AIOKafkaProducer(**config) as producer:
         async for partition, value, key in lines():
             try:
                 future = await producer.send("orders", value.encode(), key, partition=partition)

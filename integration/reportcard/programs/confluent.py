@@ -17,11 +17,15 @@ def produce(config):
         config |= {"socket.timeout.ms": timeout, "request.timeout.ms": timeout, "message.timeout.ms": 2 * timeout}
     if acks := os.getenv("ACKS"):
         config |= {"enable.idempotence": False, "acks": acks, "retries": os.environ["RETRIES"]}
+    if settings := os.getenv("SETTINGS"):  # only these, as the audit's advice prints them
+        config = {"bootstrap.servers": config["bootstrap.servers"], **dict(line.split("=") for line in settings.splitlines())}
     producer = Producer(config)
     for line in sys.stdin:
         partition, value, *key = line.split()
         producer.produce("orders", value, key[0] if key else None, partition=int(partition), on_delivery=sent)
         producer.poll(0)
+        if settings:  # its outcome must not wait for the next line
+            producer.flush()
     producer.flush()
 
 

@@ -1,5 +1,6 @@
 """kafka-python with safe settings: produce|transact|consume BOOTSTRAP."""
 
+import ast
 import os
 import sys
 import threading
@@ -18,6 +19,9 @@ def produce(config):
         config |= {"request_timeout_ms": int(timeout)}
     if acks := os.getenv("ACKS"):
         config |= {"enable_idempotence": False, "acks": int(acks), "retries": int(os.environ["RETRIES"])}
+    if settings := os.getenv("SETTINGS"):  # only these, as the audit's advice prints them
+        pairs = (line.split("=") for line in settings.splitlines())
+        config = {"bootstrap_servers": config["bootstrap_servers"], **{name: ast.literal_eval(value) for name, value in pairs}}
     producer = KafkaProducer(**config)  # idempotent by default
     for line in sys.stdin:
         partition, value, *key = line.split()

@@ -1,13 +1,21 @@
 // kafkajs with safe settings: produce|transact|consume BOOTSTRAP.
 const { createInterface } = require('node:readline')
+const { runInNewContext } = require('node:vm')
 const { Kafka } = require('kafkajs')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, ONE_PARTITION, RETRIES, TIMEOUT_MS } = process.env
+const { ACKS, ONE_PARTITION, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
+// With settings, as the audit's advice prints them, the producer has no others.
+const given = { client: { clientId: 'shop' }, producer: {}, send: { acks: Number(ACKS ?? -1) } }
+runInNewContext(SETTINGS ?? '', {
+  Kafka: function (options) { Object.assign(given.client, options) },
+  producer: options => Object.assign(given.producer, options),
+  send: options => Object.assign(given.send, options)
+})
 const kafka = new Kafka({
   ...(TIMEOUT_MS && { requestTimeout: Number(TIMEOUT_MS), enforceRequestTimeout: true }),
   brokers: bootstrap.split(','),
-  retry: { initialRetryTime: 50, maxRetryTime: 50, retries: 2000 },
+  ...(SETTINGS ? given.client : { retry: { initialRetryTime: 50, maxRetryTime: 50, retries: 2000 } }),
   logCreator: () => entry => console.error(entry.label, entry.namespace, JSON.stringify(entry.log))
 })
 
@@ -18,7 +26,8 @@ const record = line => {
 
 // One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together.
 async function produce () {
-  const producer = kafka.producer(ACKS ? { retry: { retries: Number(RETRIES) } } : { idempotent: true, maxInFlightRequests: 1 })
+  const usual = ACKS ? { retry: { retries: Number(RETRIES) } } : { idempotent: true, maxInFlightRequests: 1 }
+  const producer = kafka.producer(SETTINGS ? given.producer : usual)
   await producer.connect()
   let waiting = []
   let sending = Promise.resolve()
@@ -29,7 +38,7 @@ async function produce () {
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {
-      await producer.send({ topic: 'orders', acks: Number(ACKS ?? -1), messages })
+      await producer.send({ topic: 'orders', ...given.send, messages })
     } catch (e) {
       outcome = `failed: ${e}`
     }

@@ -1,10 +1,13 @@
 // @platformatic/kafka with safe settings: produce|transact|consume BOOTSTRAP.
 const { once } = require('node:events')
 const { createInterface } = require('node:readline')
-const { Consumer, Producer, stringDeserializers, stringSerializers } = require('@platformatic/kafka')
+const { runInNewContext } = require('node:vm')
+const { Consumer, ProduceAcks, Producer, stringDeserializers, stringSerializers } = require('@platformatic/kafka')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, RETRIES, TIMEOUT_MS } = process.env
+const { ACKS, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
+// With settings, as the audit's advice prints them, the producer has no others.
+const { acks = Number(ACKS ?? -1), ...settings } = runInNewContext(`({ ${SETTINGS?.replaceAll('\n', ', ') ?? ''} })`, { ProduceAcks })
 const explain = e => [e, ...(e.errors ?? [])].join('; ').replaceAll('\n', ' ')
 
 const config = {
@@ -25,7 +28,8 @@ const record = line => {
 
 // One request at a time. Records that come meanwhile are sent together.
 async function produce () {
-  const producer = new Producer({ ...config, idempotent: !ACKS, serializers: stringSerializers })
+  const options = SETTINGS ? { clientId: mode, bootstrapBrokers: config.bootstrapBrokers, ...settings } : { ...config, idempotent: !ACKS }
+  const producer = new Producer({ ...options, serializers: stringSerializers })
   let waiting = []
   let sending = Promise.resolve()
   const send = async () => {
@@ -34,7 +38,7 @@ async function produce () {
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {
-      await producer.send({ acks: Number(ACKS ?? -1), messages })
+      await producer.send({ acks, messages })
     } catch (e) {
       outcome = `failed: ${explain(e)}`
     }

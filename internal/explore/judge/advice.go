@@ -2,7 +2,11 @@ package judge
 
 import (
 	"cmp"
+	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // Cause is the mistake behind a finding. Advice and grouping follow from it.
@@ -52,10 +56,12 @@ const (
 	ObjectedAfterEnd Cause = "objected-after-restart"
 )
 
-// advice explains a cause. A finding is shown together with those of the cause like, as one change often removes both.
-type advice struct {
+// explanation is the advice for a cause. A finding is shown together with those of the cause like, as one change often removes both.
+type explanation struct {
 	why, fix string
 	like     Cause
+	// names are the settings whose text is in fix. They are spelled as the program's library has them.
+	names advice.Setting
 }
 
 const (
@@ -66,15 +72,17 @@ const (
 	recoverOrExit = "give each call a time limit, and recover or exit, also if a worker ends; if the program does so, suspect the client library"
 )
 
-var advices = map[Cause]advice{
+var advices = map[Cause]explanation{
 	NeverStored: {
-		why:  "the records were never stored: either the program has ignored the error of a send, or it has ended without waiting for one",
-		fix:  checkErrors + "; if the program does not wait for each send, also flush before exit",
-		like: IgnoredError,
+		why:   "the records were never stored: either the program has ignored the error of a send, or it has ended without waiting for one",
+		fix:   checkErrors + "; if the program does not wait for each send, also " + advice.Flush.String(),
+		names: advice.Flush,
+		like:  IgnoredError,
 	},
 	NoFlush: {
-		why: "the program has ended before Kafka had acknowledged its records",
-		fix: "flush before exit, and fail if records are left when the time is up",
+		why:   "the program has ended before Kafka had acknowledged its records",
+		fix:   advice.Flush.String() + ", and an error if records are left when the time is up",
+		names: advice.Flush,
 	},
 	IgnoredError: {
 		why: "a send failed, and the program continued as if it had succeeded",
@@ -122,8 +130,9 @@ var advices = map[Cause]advice{
 		fix: "store the row and its event in one transaction, as with an outbox, or do the missing work when a call is repeated",
 	},
 	ReadAborted: {
-		why: "the program has processed a record of an aborted transaction",
-		fix: "isolation.level=read_committed",
+		why:   "the program has processed a record of an aborted transaction",
+		fix:   advice.ReadCommitted.String(),
+		names: advice.ReadCommitted,
 	},
 	TakenForDone: {
 		why: "the record was delivered again, and the program has skipped it as if it were done",
@@ -150,8 +159,9 @@ var advices = map[Cause]advice{
 		fix: "note a record as sent, or remove it from its source, only when Kafka has acknowledged it",
 	},
 	ResetToEnd: {
-		why: "the group had no committed offset, so the consumer began at the end of the log when it joined again",
-		fix: "auto.offset.reset=earliest (in kafkajs: fromBeginning; in sarama: Consumer.Offsets.Initial = OffsetOldest)",
+		why:   "the group had no committed offset, so the consumer began at the end of the log when it joined again",
+		fix:   advice.Earliest.String(),
+		names: advice.Earliest,
 	},
 	Unordered: {
 		why: "several input records write one row, and the one that is handled last wins; there is no order between partitions or workers",
@@ -188,9 +198,9 @@ var advices = map[Cause]advice{
 	Unexpected: {why: tooOften, fix: "send each record once; if all these records are right, expect more"},
 	Stuck:      {fix: recoverOrExit}, // nothing shows why, but this helps in any case
 	SlowBatch: {
-		why: "the consumer needs longer for a batch than its group allows, so it loses its partitions before it can commit",
-		fix: "take fewer records at a time (max.poll.records), commit after each record, or raise max.poll.interval.ms " +
-			"(in kafkajs: call heartbeat, or raise sessionTimeout)",
+		why:   "the consumer needs longer for a batch than its group allows, so it loses its partitions before it can commit",
+		fix:   "a commit after each record, or " + advice.SlowPolls.String(),
+		names: advice.SlowPolls,
 	},
 	FixedPartitions: {
 		why: "the program has not read the new partitions: its list of partitions is fixed, or it makes that list only at its start",
@@ -205,7 +215,7 @@ var advices = map[Cause]advice{
 }
 
 // adviceWithoutInput replaces the advice that speaks of input and offsets, for a program that consumes nothing.
-var adviceWithoutInput = map[Cause]advice{
+var adviceWithoutInput = map[Cause]explanation{
 	SkippedOnError: {
 		why: "the program continued as if its work had succeeded, although something that it needs was broken",
 		fix: "retry the work, or report an error",
@@ -224,7 +234,7 @@ var adviceWithoutInput = map[Cause]advice{
 }
 
 // writtenAgain replaces the advice for [SentAgain] in --results, which no producer writes.
-var writtenAgain = advice{
+var writtenAgain = explanation{
 	why: "the program has stored the same work again, although it did not get its input again",
 	fix: "make each write idempotent, as with a unique id, so that the program's own retries add nothing",
 }
@@ -253,10 +263,39 @@ func (h *History) advise(f Finding) Finding {
 		}
 		if cause != Unknown {
 			whys = append(whys, a.why)
-			fixes = append(fixes, a.fix)
+			fixes = append(fixes, h.fitted(cause, a))
 		}
 	}
 	f.Why = cmp.Or(f.Why, strings.Join(whys, "\nor: "))
 	f.Fix = strings.Join(fixes, "\nor: ")
 	return f
+}
+
+// failedSends are the causes whose advice is to look at the result of a send.
+var failedSends = []Cause{NeverStored, IgnoredError, CommitAfterError, AnswerAfterError, EarlyAnswer}
+
+// fitted returns a fix for the program's library, without what the brokers have seen it do already.
+func (h *History) fitted(cause Cause, a explanation) string {
+	library := h.library()
+	switch {
+	case cause == ReadAborted && h.ReadsCommitted:
+		return advice.IgnoresAborted
+	case cause == SentAgain && a != writtenAgain && !advice.Libraries[library].Has(advice.Idempotence):
+		return advice.In(library, advice.Idempotence.String(), advice.Idempotence)
+	case slices.Contains(failedSends, cause) && h.asksForNoAcks():
+		return advice.In(library, advice.AcksAll.String()+", because a producer with acks=0 gets no errors; then "+a.fix, advice.AcksAll|a.names)
+	}
+	return advice.In(library, a.fix, a.names)
+}
+
+func (h *History) asksForNoAcks() bool {
+	return slices.ContainsFunc(h.Audit.Producers, func(t audit.Total) bool { return t.Producer.Acks == 0 })
+}
+
+// library returns the program's client library, or "" if it is unknown or there are several.
+func (h *History) library() string {
+	if len(h.Libraries) != 1 {
+		return ""
+	}
+	return h.Libraries[0]
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -143,6 +144,10 @@ func (j *judge) checkUnsent(a audit.Finding) {
 	}
 	f := j.audited(a)
 	f.Kind = audit.Missing
+	if advice.BlamesRefusal(a.Cause) {
+		j.addCompared(f)
+		return
+	}
 	if j.Restarts > 0 || j.Accident.repeatsWork() {
 		f.Why = ""
 	}

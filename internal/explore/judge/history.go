@@ -47,6 +47,10 @@ type History struct {
 	PollInterval time.Duration `json:"poll_interval_ns,omitempty"`
 	// Clients are the names and versions of the program's client libraries, and its client ids.
 	Clients []string `json:"clients,omitempty"`
+	// Libraries are those that were recognised, by the names of internal/advice.
+	Libraries []string `json:"libraries,omitempty"`
+	// ReadsCommitted is set if the program has fetched records, and always with isolation.level=read_committed.
+	ReadsCommitted bool `json:"reads_committed,omitempty"`
 	// Sent are the topics for which a test has called Sent.
 	Sent []string `json:"sent,omitempty"`
 	// Audit includes what the user expects.

@@ -62,6 +62,8 @@ func NewObserver(spec Spec, c engine.Cluster, w *watch.Watch) Observer {
 func (v Observer) Observe() (o Observation, err error) {
 	o.Trace = v.Watch.Trace()
 	o.Clients = o.Trace.Clients
+	o.Libraries = o.Trace.Libraries
+	o.ReadsCommitted = o.Trace.ReadsCommitted && !o.Trace.ReadsUncommitted
 	o.Session = o.Trace.Session
 	o.PollInterval = o.Trace.PollInterval
 	o.Requests = map[string]int{}

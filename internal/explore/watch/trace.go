@@ -60,6 +60,10 @@ type Trace struct {
 	Unacknowledged        bool // it uses acks=0
 	// ReadsUncommitted is set if a fetch has asked for the records of aborted transactions too.
 	ReadsUncommitted bool
+	// ReadsCommitted is set if a fetch has asked not to get them.
+	ReadsCommitted bool
+	// Libraries are the client libraries that were recognised.
+	Libraries []string
 }
 
 // Batch is the records of a target in one request.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/control/accident"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/faults"
@@ -36,6 +37,7 @@ type Watch struct {
 	committed Offsets // by group and partition
 	requests  int
 	restarted bool
+	clients   map[string]advice.Client // by client id
 	// rejoined has the partitions that were not fetched again since the last join, and whether their end was asked for.
 	rejoined   map[accident.Target]bool
 	milestones [milestoneCount]time.Time
@@ -62,6 +64,7 @@ func New(noise map[string]bool) *Watch {
 			Batches: map[accident.Target][]Batch{}, Joins: map[string]kmsg.Request{},
 		},
 		committed: Offsets{},
+		clients:   map[string]advice.Client{},
 		rejoined:  map[accident.Target]bool{},
 		noise:     noise,
 		writes:    map[string]burst{},
@@ -77,6 +80,12 @@ func (w *Watch) Trace() Trace {
 	defer w.mu.Unlock()
 	t := w.trace
 	t.Clients = slices.Clone(t.Clients)
+	for _, c := range w.clients {
+		if c.Library != "" && !slices.Contains(t.Libraries, c.Library) {
+			t.Libraries = append(t.Libraries, c.Library)
+		}
+	}
+	slices.Sort(t.Libraries)
 	t.Seen = maps.Clone(t.Seen)
 	t.Workload = maps.Clone(t.Workload)
 	t.Starts = maps.Clone(t.Starts)
@@ -126,6 +135,9 @@ func (w *Watch) See(q *faults.Request, from Sender, target accident.Target, nth 
 	}
 	w.trace.Connected = true
 	w.trace.Session = max(w.trace.Session, sessionOf(q.Body))
+	if from == FromProgram {
+		w.recognise(q)
+	}
 	w.follow(q, &class)
 	return class
 }
@@ -212,8 +224,17 @@ func (w *Watch) follow(q *faults.Request, class *Class) {
 	}
 }
 
+// namesKept limits the names and the ids of clients that a trace has.
+const namesKept = 32
+
+func (w *Watch) recognise(q *faults.Request) {
+	if c, known := w.clients[q.ClientID]; known || len(w.clients) < namesKept {
+		c.See(q.ClientID, q.Body)
+		w.clients[q.ClientID] = c
+	}
+}
+
 func (w *Watch) handshake(names ...string) {
-	const namesKept = 32
 	w.trace.Handshakes++
 	for _, name := range names {
 		if len(w.trace.Clients) < namesKept && !slices.Contains(w.trace.Clients, name) {
@@ -227,6 +248,7 @@ func (w *Watch) fetch(q *faults.Request) (fetched []accident.Target) {
 	switch body := q.Body.(type) {
 	case *kmsg.FetchRequest:
 		w.trace.ReadsUncommitted = w.trace.ReadsUncommitted || body.IsolationLevel == 0
+		w.trace.ReadsCommitted = w.trace.ReadsCommitted || body.IsolationLevel != 0
 		for _, t := range body.Topics {
 			for _, p := range t.Partitions {
 				fetched = append(fetched, w.read(q.TopicName(t.Topic, t.TopicID), p.Partition, p.FetchOffset))

@@ -10,6 +10,14 @@ import (
 )
 
 func confluentConfig(addrs []string, more kafka.ConfigMap) *kafka.ConfigMap {
+	if len(settings) > 0 {
+		config := kafka.ConfigMap{"bootstrap.servers": strings.Join(addrs, ",")}
+		for _, line := range settings {
+			name, value, _ := strings.Cut(line, "=")
+			config[name] = value
+		}
+		return &config
+	}
 	config := kafka.ConfigMap{"bootstrap.servers": strings.Join(addrs, ","), "reconnect.backoff.ms": 50, "reconnect.backoff.max.ms": 50}
 	maps.Copy(config, more)
 	if impatient {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -10,6 +11,9 @@ import (
 // franz returns a client that retries. Without AlwaysRetryEOF, it would fail its records if a broker crashes before its first
 // response on a connection.
 func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
+	if len(settings) > 0 {
+		return kgo.NewClient(slices.Concat(opts, franzSettings(), []kgo.Opt{kgo.SeedBrokers(addrs...)})...)
+	}
 	if impatient {
 		opts = append(opts, kgo.ProduceRequestTimeout(timeout/2), kgo.RequestTimeoutOverhead(timeout/2))
 	}

@@ -26,6 +26,10 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 	if careless {
 		writer.RequiredAcks, writer.MaxAttempts = kafka.RequiredAcks(acks), retries+1
 	}
+	if len(settings) > 0 {
+		writer = &kafka.Writer{Addr: writer.Addr, Topic: topic, Async: true, BatchTimeout: 1, Balancer: writer.Balancer, Completion: writer.Completion}
+		assign(writer, ": ")
+	}
 	// The transport gives its first request for metadata only MetadataTTL, and refuses all records until one has succeeded.
 	client := &kafka.Client{Addr: writer.Addr, Transport: writer.Transport}
 	for range tries {

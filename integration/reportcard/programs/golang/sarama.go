@@ -8,11 +8,15 @@ import (
 
 func saramaConfig() *sarama.Config {
 	c := sarama.NewConfig()
+	c.Producer.Partitioner = sarama.NewManualPartitioner
+	c.Producer.Return.Successes = true
+	if len(settings) > 0 {
+		assign(c, " = ")
+		return c
+	}
 	c.Metadata.Retry.Max, c.Metadata.Retry.Backoff = tries, backoff
 	c.Producer.Retry.Max, c.Producer.Retry.Backoff = tries, backoff
 	c.Producer.RequiredAcks, c.Producer.Idempotent, c.Net.MaxOpenRequests = sarama.WaitForAll, true, 1
-	c.Producer.Partitioner = sarama.NewManualPartitioner
-	c.Producer.Return.Successes = true
 	c.Producer.Transaction.Retry.Max, c.Producer.Transaction.Retry.Backoff = tries, backoff
 	c.Consumer.IsolationLevel, c.Consumer.Offsets.Initial = sarama.ReadCommitted, sarama.OffsetOldest
 	c.Consumer.Retry.Backoff, c.Consumer.MaxWaitTime = backoff, backoff

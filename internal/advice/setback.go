@@ -1,0 +1,48 @@
+package advice
+
+import (
+	"strings"
+	"time"
+)
+
+// SetbackKind says what a broker has done to a client.
+type SetbackKind int
+
+// The kinds of setbacks.
+const (
+	// Refused means that the client cannot write at all, as with a wrong password.
+	Refused SetbackKind = iota
+	// Closed means that a broker has closed a connection, and would accept another.
+	Closed
+	// Throttled means that a quota delays the client.
+	Throttled
+	// Failed means that a broker has closed a connection because a request with acks=0 has failed.
+	Failed
+	// Expired means that records were older than retention.ms when they arrived.
+	Expired
+)
+
+// Setback is something that a broker has seen or done, and that can explain why records are missing or were sent again.
+type Setback struct {
+	Kind   SetbackKind
+	Broker int32
+	// ClientID is "" if the client has not sent one yet. Address is host:port of its connection.
+	ClientID, Address string
+	// Topic is "" unless the setback concerns only one.
+	Topic string
+	// What continues a sentence that begins with the broker, such as "closed the connection because it was idle".
+	// For [Expired] it is a whole sentence.
+	What string
+	// Remedy is "" if the client's retries are enough.
+	Remedy string
+	// Lasts is how long the client is [Throttled].
+	Lasts time.Duration
+	// ErrorCode is that of a request that has [Failed].
+	ErrorCode int16
+}
+
+// NotAdmitted begins the cause of missing records whose producer was [Refused].
+const NotAdmitted = "the records could not be sent: "
+
+// BlamesRefusal reports whether the cause of a finding is that the producer was [Refused].
+func BlamesRefusal(cause string) bool { return strings.Contains(strings.ToLower(cause), NotAdmitted) }

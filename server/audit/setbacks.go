@@ -1,0 +1,189 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/advice"
+)
+
+// This file keeps what brokers have seen of clients beside their records, and explains with it the records that no
+// broker has received.
+
+const (
+	// setbacksKept is how many different setbacks the ledger remembers.
+	setbacksKept = 256
+	// expiryNotesKept is the number of notes from which on records that expire on arrival get no further one.
+	expiryNotesKept = 32
+)
+
+// setback is an [advice.Setback] that has happened. It does not change.
+type setback struct {
+	advice.Setback
+	at time.Time
+	// stranger is set if its client had never been admitted, so that nobody knows which topics it wanted.
+	stranger bool
+}
+
+func (s *setback) String() string { return fmt.Sprintf("broker %d %s", s.Broker, s.What) }
+
+// Saw records a setback of a client. If it ends a request, it must be called before [Ledger.Answer].
+// It is for minikafka's own packages.
+func (l *Ledger) Saw(s advice.Setback) {
+	l.update(func(l *Ledger) { l.addSetback(s) })
+}
+
+func (l *Ledger) addSetback(seen advice.Setback) {
+	if seen.Kind == advice.Expired {
+		if len(l.settled.Limits) < expiryNotesKept {
+			l.settled.note(seen.What)
+		}
+		return
+	}
+	s := &setback{Setback: seen, at: l.now, stranger: !l.libraries[seen.ClientID].admitted}
+	conn := l.conns[connectionKey{s.Broker, s.Address}]
+	if s.Kind == advice.Closed && (conn == nil || conn.client == nil) {
+		return // It has never carried records.
+	}
+	if s.Kind == advice.Failed || s.Kind == advice.Throttled {
+		conn = l.connection(&Exchange{Broker: s.Broker, Address: s.Address, ClientID: s.ClientID})
+	}
+	if conn != nil && s.Topic == "" {
+		conn.setback = s
+	}
+	l.setbacks = slices.DeleteFunc(l.setbacks, func(old *setback) bool {
+		return old.Kind == s.Kind && old.ClientID == s.ClientID && old.Topic == s.Topic
+	})
+	if len(l.setbacks) == setbacksKept {
+		l.setbacks = slices.Delete(l.setbacks, 0, 1)
+	}
+	l.setbacks = append(l.setbacks, s)
+}
+
+// askedForMetadata notes the library of a client, and the topics that ACLs hide from it.
+func (l *Ledger) askedForMetadata(x *Exchange, q *kmsg.MetadataRequest) {
+	l.recognise(x.ClientID, q)
+	resp, _ := x.Response.(*kmsg.MetadataResponse)
+	if resp == nil {
+		return
+	}
+	for _, t := range resp.Topics {
+		if t.ErrorCode == kerr.TopicAuthorizationFailed.Code && t.Topic != nil {
+			l.addSetback(advice.Setback{
+				Kind: advice.Refused, Broker: x.Broker, ClientID: x.ClientID, Topic: *t.Topic, Remedy: againstErrors[t.ErrorCode],
+				What: "refused the topic's metadata with " + errorName(t.ErrorCode),
+			})
+		}
+	}
+}
+
+// setbackAt returns what has happened to the connection of a request that arrived at some time, or nil. A broker
+// reads the next request of a throttled client just after the pause.
+func (c *connection) setbackAt(arrived time.Time) *setback {
+	s := c.setback
+	if s != nil && s.Kind == advice.Throttled && arrived.After(s.at.Add(s.Lasts+unreadFor)) {
+		return nil
+	}
+	return s
+}
+
+// concerns reports whether the setback can have kept the records of a producer from a topic. The producer is nil if no
+// broker has seen it.
+func (s *setback) concerns(topic string, producer *Producer) bool {
+	own := producer != nil && producer.ClientID == s.ClientID
+	switch {
+	case s.Topic != "" && s.Topic != topic:
+		return false
+	case s.Kind == advice.Refused:
+		return own || producer == nil || s.stranger
+	case s.Kind == advice.Closed:
+		return own && !producer.Idempotent // An idempotent producer has retries.
+	}
+	return own
+}
+
+// latestSetback returns the latest one since start that concerns a producer, or nil. Refusals come before all others.
+func (e *evidence) latestSetback(start time.Time, producer *Producer) (latest *setback) {
+	for _, s := range e.setbacks {
+		outranked := latest != nil && latest.Kind == advice.Refused && s.Kind != advice.Refused
+		if !s.at.Before(start) && s.concerns(e.name, producer) && !outranked {
+			latest = s
+		}
+	}
+	return latest
+}
+
+// latestProducer returns the producer that has last sent records to the topic, or nil if none has since start.
+func (e *evidence) latestProducer(start time.Time) (producer *Producer) {
+	for _, p := range e.partitions {
+		if p.lastProducer != nil && !p.usedAt.Before(start) {
+			producer = p.lastProducer
+			start = p.usedAt
+		}
+	}
+	return producer
+}
+
+// The parts of causes for records that no broker has received.
+const (
+	neverReached = "the records never reached a broker"
+	lingered     = "ended while they lingered in it"
+)
+
+// unsent returns the cause of records that were meant to arrive after start, and that no other finding explains. It
+// states what the brokers have seen, and offers anything else as a possibility. Expect and Sent both use it.
+func (e *evidence) unsent(start time.Time, outage Event) *Finding {
+	producer := e.latestProducer(start)
+	seen := e.latestSetback(start, producer)
+	f := &Finding{Partition: -1}
+	var fix remedy
+	switch n := len(e.attempts); {
+	case seen != nil && seen.Kind == advice.Refused:
+		f.Cause = advice.NotAdmitted + seen.String()
+		f.Time = seen.at
+		fix = phrase(seen.Remedy)
+	case len(e.partitions) == 0:
+		f.Cause = "the topic does not exist"
+		fix = existingTopic
+	case n > 0 && e.attempts[n-1].uncommitted:
+		f.Cause = "the last transaction was not committed"
+		fix = sendAgain
+	case outage.Seq > 0 && !outage.Time.Before(start) && (seen == nil || outage.Time.After(seen.at)):
+		fix = f.blameGivingUp(producer, fmt.Sprintf("broker %d %s", outage.Broker, outage.Text), "")
+		f.Time = outage.Time
+		f.Events = []int64{outage.Seq}
+		e.report.blamed[outage.Seq] = outage
+	case seen != nil:
+		fix = f.blameGivingUp(producer, seen.String(), seen.Remedy)
+		f.Time = seen.at
+	case producer.asksForNoAcks():
+		f.Cause = neverReached + notTold + "; it may also have " + lingered
+		fix = joinRemedies(", and ", acksAll, flush)
+	default:
+		f.Cause = neverReached + ", and no broker saw why: the producer may have " + lingered + ", or have refused them itself"
+		fix = joinRemedies(": ", flush, phrase("if there is one, look at the error of each send"))
+	}
+	if producer != nil {
+		fix = fix.in(producer.Library)
+	}
+	f.setRemedy(fix)
+	if producer.asksForNoAcks() {
+		f.Producer = producer
+	}
+	return f
+}
+
+// blameGivingUp sets the cause of records that a producer may have given up after an event, and returns the remedy.
+// avoidance is what prevents the event, or "".
+func (f *Finding) blameGivingUp(producer *Producer, event, avoidance string) remedy {
+	if producer.asksForNoAcks() {
+		f.Cause = neverReached + ": " + event + notTold
+		return joinRemedies(", and ", phrase(avoidance), acksAll, longRetries)
+	}
+	f.Cause = fmt.Sprintf("%s: the producer may have given up after %s, or %s", neverReached, event, lingered)
+	return joinRemedies(", or ", phrase(avoidance), joinRemedies(", and ", longRetries, flush))
+}

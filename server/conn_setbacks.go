@@ -1,0 +1,112 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/security"
+)
+
+// errIdle ends a connection on which no request has come for connections.max.idle.ms.
+var errIdle = errors.New("server: the connection is idle")
+
+// idleIfTimeout adds [errIdle] to the error of a wait for the next request, if that has timed out.
+func idleIfTimeout(err error) error {
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return fmt.Errorf("%w: %w", errIdle, err)
+	}
+	return err
+}
+
+// saw tells the audit of a setback of this connection.
+func (c *conn) saw(s advice.Setback) {
+	s.Broker = c.server.Config.ID
+	s.ClientID = c.clientID
+	s.Address = c.address
+	c.server.Config.Audit.Saw(s)
+}
+
+// auditEnding tells the audit why the broker closes the connection, if a rule of Kafka demands that.
+func (c *conn) auditEnding(err error) {
+	switch e, refused := refusalOf(err); {
+	case refused:
+		what := "refused a connection"
+		if errors.Is(err, security.ErrRefused) {
+			what = "refused the authentication"
+		}
+		if c.clientID != "" {
+			what += fmt.Sprintf(" of %.40q", c.clientID)
+		}
+		what += ", because " + strings.Replace(e.what, "a client", "the client", 1)
+		c.saw(advice.Setback{Kind: advice.Refused, What: what, Remedy: e.remedy})
+	case errors.Is(err, errIdle):
+		c.saw(advice.Setback{Kind: advice.Closed, What: "closed the connection, which was idle for connections.max.idle.ms"})
+	case errors.Is(err, security.ErrExpired):
+		c.saw(advice.Setback{
+			Kind: advice.Closed, What: "closed the connection, whose SASL session had expired",
+			Remedy: "a client that authenticates again before its token or connections.max.reauth.ms runs out",
+		})
+	}
+}
+
+// auditFailure tells the audit of the error with which a request ends its connection.
+func (c *conn) auditFailure(r *broker.Request, err error) {
+	q, produces := r.Body.(*kmsg.ProduceRequest)
+	code := broker.ErrorCode(err)
+	if produces && q.Acks == 0 && code != kerr.UnknownServerError.Code && c.ctx.Err() == nil {
+		c.saw(advice.Setback{Kind: advice.Failed, ErrorCode: code, What: "closed the connection after the error " + errorcode.Name(code)})
+		return
+	}
+	c.auditEnding(err)
+}
+
+// auditExpiry tells the audit of stored batches that are already older than the retention of their topic. A test may
+// choose a very short retention, so a batch that is younger than a minute does not count.
+func (c *conn) auditExpiry(appends []audit.Append) {
+	now := time.Now()
+	for i := range appends {
+		a := &appends[i]
+		ageMs := now.UnixMilli() - a.Batch.MaxTimestamp
+		if a.First < 0 || a.Batch.MaxTimestamp < 0 || ageMs < time.Minute.Milliseconds() || !c.expired(a.Topic, ageMs) {
+			continue
+		}
+		what := "Records for " + a.Topic + " had timestamps older than its retention.ms when they arrived, so retention deletes " +
+			"them at its next check, unless their segment has newer ones."
+		if now.Sub(time.Unix(a.Batch.MaxTimestamp, 0)).Abs() < 10*365*24*time.Hour {
+			what += " The timestamps look like seconds, but Kafka takes milliseconds."
+		}
+		c.saw(advice.Setback{Kind: advice.Expired, Topic: a.Topic, What: what})
+	}
+}
+
+// expired reports whether the retention of a topic deletes records whose own timestamps have some age.
+func (c *conn) expired(topic string, ageMs int64) bool {
+	image := c.server.Image()
+	t := image.Topics[topic]
+	if t == nil || broker.InternalTopic(topic) {
+		return false
+	}
+	s := c.server.TopicSettings(image, t)
+	if !s.Deletes || s.Rules.LogAppendTime {
+		return false
+	}
+	retentionMs, known := c.retentionMs[s]
+	if !known {
+		retentionMs = c.server.Values(image).Topic(t.Configs).Settings().RetentionMs
+		if c.retentionMs == nil {
+			c.retentionMs = map[*broker.TopicSettings]int64{}
+		}
+		c.retentionMs[s] = retentionMs
+	}
+	return retentionMs >= 0 && ageMs > retentionMs
+}

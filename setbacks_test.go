@@ -1,0 +1,213 @@
+package minikafka
+
+import (
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// visit is a test in virtual time whose clients send single requests.
+type visit struct {
+	*Cluster
+	t *testing.T
+}
+
+func runVisit(t *testing.T, opts []Option, play func(visit)) (report *Report) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, append([]Option{Topic("orders", 1), InMemory(), LogLevel(slog.LevelError)}, opts...)...)
+		play(visit{c, t})
+		synctest.Wait()
+		report = c.Audit()
+	})
+	return report
+}
+
+func (v visit) dial() net.Conn {
+	conn, err := v.DialContext(v.t.Context(), "tcp", v.Addrs()[0])
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	v.t.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
+
+// send sends requests on a new connection. Some of them end it.
+func (v visit) send(clientID string, requests ...kmsg.Request) *rawclient.Conn {
+	conn := rawclient.New(v.dial(), clientID)
+	for _, q := range requests {
+		_, _ = conn.Request(q)
+	}
+	return conn
+}
+
+func orderAt(acks int16, value string, timestampMs int64) *kmsg.ProduceRequest {
+	return &kmsg.ProduceRequest{Version: 7, Acks: acks, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: rawclient.NewBatch(value).At(timestampMs).Bytes()}},
+	}}}
+}
+
+func orderNow(acks int16, value string) kmsg.Request {
+	return orderAt(acks, value, time.Now().UnixMilli())
+}
+
+func (v visit) logIn(clientID, mechanism, token string, then ...kmsg.Request) *rawclient.Conn {
+	login := []kmsg.Request{&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism}, &kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte(token)}}
+	return v.send(clientID, append(login, then...)...)
+}
+
+func (v visit) expiredToken() string {
+	token := v.OAuthToken("ann", time.Second)
+	<-time.After(time.Minute)
+	return "n,,\x01auth=Bearer " + token + "\x01\x01"
+}
+
+func (v visit) limitProducers(bytesPerSecond float64) {
+	v.send("admin", &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{
+		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id"}},
+		Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: "producer_byte_rate", Value: bytesPerSecond}},
+	}}})
+	<-time.After(time.Second)
+}
+
+// Each case expects one record more than it stores. want matches the cause and the remedy of the first finding.
+func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
+	t.Parallel()
+	const password, guess, unseen = "\x00ann\x00secret", "\x00ann\x00guess", "no broker saw why"
+	user := []Option{User("ann", "secret")}
+	metadata := &kmsg.MetadataRequest{Version: 9, Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}
+	for name, test := range map[string]struct {
+		opts []Option
+		play func(visit)
+		want string
+	}{
+		"nothing": {nil, func(v visit) { v.send("shop", orderNow(-1, "a")) }, unseen},
+		"acks=0":  {nil, func(v visit) { v.send("shop", orderNow(0, "a")) }, "acks=0 is not told.*; acks=all"},
+		"a wrong password": {
+			user, func(v visit) { v.logIn("shop", "PLAIN", guess) }, `refused the authentication of "shop".*credentials are wrong; check its user`,
+		},
+		"a wrong password of another program": {user, func(v visit) {
+			v.logIn("shop", "PLAIN", password, orderNow(-1, "a"))
+			v.logIn("billing", "PLAIN", password, metadata)
+			v.logIn("billing", "PLAIN", guess)
+		}, unseen},
+		"an expired token": {user, func(v visit) {
+			v.logIn("shop", "OAUTHBEARER", v.expiredToken(), &kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte{1}})
+		}, "authentication.*token has expired; .*a new token"},
+		"an expired token whose refusal is overlooked": {
+			user, func(v visit) { v.logIn("shop", "OAUTHBEARER", v.expiredToken(), metadata) }, "token has expired",
+		},
+		"an expired session": {append(user, Config("connections.max.reauth.ms", "5000")), func(v visit) {
+			conn := v.logIn("shop", "PLAIN", password, orderNow(-1, "a"))
+			<-time.After(time.Minute)
+			_, _ = conn.Request(metadata)
+		}, "SASL session had expired.*; a client that authenticates again"},
+		"an unknown authority": {[]Option{TLS()}, func(v visit) {
+			_ = tls.Client(v.dial(), &tls.Config{ServerName: "localhost"}).Handshake()
+		}, "TLS handshake has failed; let the client trust"},
+		"a check of the port": {[]Option{TLS()}, func(v visit) { _ = v.dial().Close() }, unseen},
+		"no ACL": {
+			[]Option{Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
+			func(v visit) { v.send("shop", metadata) }, "TOPIC_AUTHORIZATION_FAILED; an ACL",
+		},
+		"an idle connection": {nil, func(v visit) {
+			v.send("shop", orderNow(0, "a"))
+			<-time.After(11 * time.Minute)
+		}, "idle for connections.max.idle.ms.*; acks=all"},
+		"an idle connection without records": {nil, func(v visit) {
+			v.send("shop", metadata)
+			<-time.After(11 * time.Minute)
+			v.send("shop", orderNow(1, "a"))
+		}, unseen},
+		"a quota": {nil, func(v visit) {
+			v.limitProducers(10)
+			v.send("shop", orderNow(-1, strings.Repeat("a", 1000)))
+		}, "throttled the client for its quota producer_byte_rate.*; a higher producer_byte_rate"},
+		"a refusal with acks=0": {
+			[]Option{Config("message.max.bytes", "50")}, func(v visit) { v.send("shop", orderNow(0, "a")) },
+			"failed because .* MESSAGE_TOO_LARGE.*; smaller records.*max.message.bytes",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			report := runVisit(t, test.opts, func(v visit) {
+				test.play(v)
+				synctest.Wait()
+				v.ExpectCount("orders", len(v.Records("orders"))+1)
+			})
+			missing := report.Find(audit.Missing)
+			if len(missing) != 1 || !regexp.MustCompile(test.want).MatchString(missing[0].Cause+"; "+missing[0].Remedy) {
+				t.Errorf("want a missing record with %q, got: %v", test.want, report)
+			}
+		})
+	}
+}
+
+func TestDuplicateNamesTheQuota(t *testing.T) {
+	t.Parallel()
+	report := runVisit(t, nil, func(v visit) {
+		v.limitProducers(100)
+		impatient := v.send("shop", orderNow(-1, strings.Repeat("a", 2000)))
+		second := orderNow(-1, "b")
+		if err := impatient.Send(second); err != nil {
+			v.t.Fatal(err)
+		}
+		<-time.After(time.Second)
+		_ = impatient.Close()
+		v.send("shop", second)
+		<-time.After(time.Minute)
+	})
+	if found := report.Duplicated(); len(found) != 1 || !strings.Contains(found[0].Cause, "quota producer_byte_rate") {
+		t.Errorf("want a duplicate because of the quota, got: %v", report)
+	}
+}
+
+func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
+	t.Parallel()
+	const week = 7 * 24 * time.Hour
+	before := func(age time.Duration) func() int64 { return func() int64 { return time.Now().Add(-age).UnixMilli() } }
+	seconds := func() int64 { return time.Now().Unix() }
+	for name, test := range map[string]struct {
+		opts      []Option
+		timestamp func() int64
+		want      string
+	}{
+		"seconds":           {nil, seconds, "older than its retention.ms.*look like seconds"},
+		"just too old":      {nil, before(week + time.Second), `older than its retention.ms.*newer ones\.$`},
+		"just young enough": {nil, before(week - time.Second), "^$"},
+		"no timestamp":      {nil, func() int64 { return -1 }, "^$"},
+		"no retention":      {[]Option{Config("log.retention.ms", "-1")}, seconds, "^$"},
+		"the broker's time": {[]Option{Config("log.message.timestamp.type", "LogAppendTime")}, seconds, "^$"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			report := runVisit(t, test.opts, func(v visit) { v.send("shop", orderAt(-1, "a", test.timestamp())) })
+			if notes := strings.Join(report.Limits, " "); report.Acknowledged != 1 || !regexp.MustCompile(test.want).MatchString(notes) {
+				t.Errorf("want notes like %q, got: %v", test.want, report)
+			}
+		})
+	}
+}
+
+// A broker before Kafka 2.4 refuses the only request in which a client names its library.
+func TestLibraryIsRecognisedByAnOldBroker(t *testing.T) {
+	t.Parallel()
+	report := runVisit(t, []Option{KafkaVersion("2.3")}, func(v visit) {
+		named := &kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: "kafka-python", ClientSoftwareVersion: "3.0"}
+		_ = v.send("billing").Send(named)
+		synctest.Wait()
+		v.send("billing", &kmsg.ApiVersionsRequest{Version: 2}, &kmsg.MetadataRequest{Version: 8}, orderNow(1, "a"))
+	})
+	if len(report.Producers) != 1 || report.Producers[0].Producer.Library != "kafka-python" {
+		t.Errorf("the producers are %+v, want one of kafka-python", report.Producers)
+	}
+}
