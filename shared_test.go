@@ -117,6 +117,10 @@ func TestTestsInheritNoResults(t *testing.T) {
 			{steps: steps{losePen}, option: strict, fails: "RequireNoLoss", logs: "a pen", omits: "a cup"},
 			{option: strict},
 		},
+		"a loss in an earlier topic of the same name": {
+			{steps: steps{losePen, look}},
+			{steps: steps{recreate, losePen}, option: strict, fails: "RequireNoLoss", logs: "1 record of orders/0"},
+		},
 		"a loss that nobody has seen": {
 			{steps: steps{look, losePen}},
 			{},
@@ -181,11 +185,9 @@ func TestUseBeforeParallel(t *testing.T) {
 	shared := newShared(t, Topic("bills", 1))
 	t.Run("waits", func(t *testing.T) {
 		c := Use(t, shared, RequireNoLoss())
-		c.Expect("orders", Values("a book")...)
 		c.Produce("bills", 0, Values("a bill")...)
 		t.Parallel()
 		c.Expect("bills", Values("a bill")...)
-		c.Produce("orders", 0, Values("a book")...)
 	})
 	t.Run("loses a record", func(t *testing.T) {
 		c := Use(t, shared)
@@ -196,6 +198,33 @@ func TestUseBeforeParallel(t *testing.T) {
 		}
 	})
 	t.Run("sends an equal record", func(t *testing.T) { sendingOnce("a cup")(Use(t, shared, RequireNoLoss())) })
+}
+
+// Each of these tests has lost a record, and still answers for it after another one has seen that.
+func TestOpenTestKeepsItsLoss(t *testing.T) {
+	for name, waits := range map[string]bool{"a waiting test": true, "the same test": false} {
+		shared := newShared(t)
+		var own *Cluster
+		t.Run(name, func(t *testing.T) {
+			t.Run("loses", func(t *testing.T) {
+				own = Use(t, shared)
+				t.Cleanup(func() {
+					if r := own.Audit(); r.Count(audit.Lost) != 1 {
+						t.Errorf("want a loss:\n%v", r)
+					}
+				})
+				if waits {
+					sending("a pen", CrashBeforeReplication)(own)
+					t.Parallel()
+					return
+				}
+				second := Use(t, shared)
+				sending("a pen", CrashBeforeReplication)(second)
+				second.Audit()
+			})
+			t.Run("looks", func(t *testing.T) { Use(t, shared).Audit() })
+		})
+	}
 }
 
 func TestReportLeavesOutOnlyRepairedOutages(t *testing.T) {

@@ -1,10 +1,12 @@
 package backstage
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/origin"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -32,7 +34,7 @@ func (s *Stage) BeginTest(name string) *Test {
 func (t *Test) End() { t.end(false) }
 
 // EndAlone is [Test.End] for a test that has not run beside another one. The other open tests are its parents, or wait in
-// t.Parallel. For those that wait, it counts as an earlier test.
+// t.Parallel. Those that wait ignore the findings that it has caused and seen.
 func (t *Test) EndAlone() { t.end(true) }
 
 func (t *Test) end(alone bool) {
@@ -47,38 +49,44 @@ func (t *Test) end(alone bool) {
 	s.tests.past = past{skip: skip, seen: s.tests.past.seen.with(t.seen), ended: time.Now()}
 	owner.past.seen = s.tests.past.seen // It outlives the others.
 	delete(s.tests.open, t)
-	// The end of a parallel test must not come between the attempts of another one.
-	if alone || len(s.tests.open) == 0 {
-		written := s.Ledger.EndTests(t.began)
-		for other := range s.tests.open {
-			if isParent := strings.HasPrefix(t.name, other.name+"/"); !isParent && other.name != "" {
-				other.follow(s.tests.past, written)
-			}
+	waiting := 0
+	for other := range s.tests.open {
+		if alone && other.waitsFor(t) {
+			other.past.seen = other.past.seen.with(seen{counts: t.caused, names: t.seen.names})
+			other.past.ended = s.tests.past.ended
+			waiting++
 		}
+	}
+	// The end of one test must not come between the attempts of another one.
+	if waiting == len(s.tests.open) {
+		s.Ledger.EndTests()
 	}
 	t.past = s.tests.past
 	t.expected = nil
 	t.seen = seen{}
 	t.seenFailing = seen{}
+	t.caused = nil
 	t.pending = pending{}
 }
 
-// follow gives a waiting test a later past. In the topics that were not written meanwhile, its own records still count.
-func (t *Test) follow(later past, written []string) {
-	earlier := t.past.skip
-	t.past = later
-	if later.skip == nil { // There is no audit.
-		return
-	}
-	t.past.skip = func(x audit.Expectation) audit.Expectation {
-		if slices.Contains(written, x.Topic) {
-			return later.skip(x)
+// waitsFor reports whether an open test waits in t.Parallel while another one runs alone. Only the same test and its
+// parents do not.
+func (t *Test) waitsFor(running *Test) bool {
+	return t.name != "" && !strings.HasPrefix(running.name+"/", t.name+"/")
+}
+
+// see records that the test has seen the findings of a report. The caller holds the lock.
+func (t *Test) see(r *audit.Report) {
+	t.seen = t.seen.with(seenIn(r))
+	t.seenFailing = t.seenFailing.with(failingIn(r))
+	caused := maps.Clone(r.Origins)
+	for _, f := range r.Findings {
+		// A finding has the time of its first record, which an earlier test may have seen.
+		if f.Time.Before(t.began) && !t.past.seen.hasPartOf(&f) {
+			maps.DeleteFunc(caused, func(key origin.Key, _ int64) bool { return f.Origins[key] > 0 })
 		}
-		return earlier(x)
 	}
-	for i, x := range t.expected {
-		t.expected[i] = t.past.skip(x)
-	}
+	t.caused = union(t.caused, caused)
 }
 
 // removeFrom returns a copy of a report without the findings that earlier tests have seen, and without their events. An

@@ -61,6 +61,15 @@ func union[K comparable](a, b map[K]int64) map[K]int64 {
 	return both
 }
 
+func (s seen) hasPartOf(f *audit.Finding) bool {
+	for key := range f.Origins {
+		if s.counts[key] > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // removeFrom returns a copy of a report without the records that were seen.
 func (s seen) removeFrom(r *audit.Report) *audit.Report {
 	rest := *r

@@ -108,9 +108,9 @@ func (t *Test) endSent() {
 	if len(topics) == 0 {
 		return
 	}
-	audited := seenIn(t.stage.PeekAudit().Only(topics...))
+	audited := t.stage.PeekAudit().Only(topics...)
 	defer t.lock()()
-	t.seen = t.seen.with(audited)
+	t.see(audited)
 	for _, calls := range t.sent {
 		calls.End()
 	}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/origin"
 	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
@@ -26,6 +27,7 @@ type Test struct {
 	expected    []audit.Expectation // those of the owner are in the ledger instead, and count for every report
 	seen        seen
 	seenFailing seen                   // only the findings that fail NoLoss
+	caused      origin.Counts          // only those that have arisen since it began
 	sent        map[string]*sent.Calls // by topic
 	idsVisible  bool
 	pending
@@ -134,7 +136,6 @@ func (t *Test) Show(r *audit.Report) *audit.Report {
 		own.Limits = append(slices.Clone(own.Limits), "The findings that earlier tests have seen are left out.")
 	}
 	defer t.lock()()
-	t.seen = t.seen.with(seenIn(r))
-	t.seenFailing = t.seenFailing.with(failingIn(r))
+	t.see(r)
 	return own
 }

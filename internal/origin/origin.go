@@ -2,10 +2,12 @@
 // name more or fewer of its records, but its origins stay. So tests that share a cluster know which records others have seen.
 package origin
 
+import "github.com/minikafka/minikafka/log"
+
 // Key is where records come from.
 type Key struct {
 	Topic, Group string
-	Partition    int32
+	Partition    log.PartitionID // with the topic's id, because a name can be used again
 	// What is the name of a rule, or of the thing that Number counts.
 	What   string
 	Number int64

@@ -51,7 +51,7 @@ func (d *draft) addBreach(b *breach) {
 	if b.Origins != nil { // It is a loss of offsets.
 		d.add(b.Finding, b.blamed...)
 	} else {
-		d.addFrom(b.origin("breach", b.First), b.Finding, b.blamed...)
+		d.addFrom(b.origin(b.id, "breach", b.First), b.Finding, b.blamed...)
 	}
 }
 

@@ -19,6 +19,8 @@ type draft struct {
 	breaches []breach
 	// textRoom is how many more bytes of keys and values may be copied.
 	textRoom int
+	// repeats is set if a verdict may depend on an application's habit of sending equal records.
+	repeats bool
 }
 
 func newDraft() *draft {
@@ -37,6 +39,7 @@ func (d *draft) clone() *draft {
 		c.add(f)
 	}
 	c.breaches = slices.Clone(d.breaches)
+	c.repeats = d.repeats
 	c.Limits = slices.Clone(d.Limits)
 	c.Unjudged = slices.Clone(d.Unjudged)
 	maps.Copy(c.totals, d.totals)
@@ -135,9 +138,9 @@ func (d *draft) addFrom(from origin.Key, f Finding, blamed ...Event) {
 	sum.Origins[from] += max(f.Count, 1)
 }
 
-// origin returns an origin in the finding's partition or group: a rule, or the thing that number counts.
-func (f *Finding) origin(what string, number int64) origin.Key {
-	return origin.Key{Topic: f.Topic, Partition: f.Partition, Group: f.Group, What: what, Number: number}
+// origin returns an origin in a partition: a rule, or the thing that number counts.
+func (f *Finding) origin(id log.PartitionID, what string, number int64) origin.Key {
+	return origin.Key{Topic: f.Topic, Partition: id, Group: f.Group, What: what, Number: number}
 }
 
 // asOrigin returns the origin of the records which were first sent in the attempt.

@@ -242,6 +242,6 @@ func (e *evidence) groups(p *partitionEvidence) {
 				c.All = append(c.All, r)
 			}
 		}
-		e.report.addFrom(c.origin(string(c.Kind), c.First), c.Finding)
+		e.report.addFrom(c.origin(p.id, string(c.Kind), c.First), c.Finding)
 	}
 }

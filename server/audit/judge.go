@@ -144,7 +144,7 @@ func (l *Ledger) draft() *draft {
 	}
 	d.breaches = append(d.breaches, l.breaches...)
 	for _, f := range l.violations {
-		d.addFrom(f.origin(f.Cause, 0), f)
+		d.addFrom(f.origin(log.PartitionID{}, f.Cause, 0), f)
 	}
 	if l.disk.text != "" {
 		d.Omit("a failed disk", l.disk.text+", so it may have lost acknowledged records")

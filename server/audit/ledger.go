@@ -327,19 +327,12 @@ func (l *Ledger) Note(e Event) {
 }
 
 // EndTests records that tests which share the cluster have ended, and that no other one is running. No later record is the
-// resend of one that they have sent. It returns the topics that were written since some time, and is for minikafka's own packages.
-func (l *Ledger) EndTests(since time.Time) (written []string) {
+// resend of one that they have sent. It is for minikafka's own packages.
+func (l *Ledger) EndTests() {
 	l.update(func(l *Ledger) {
 		l.round++
 		l.timeline.notes++ // Later batches must not join their events.
-		written = nil
-		for _, p := range l.partitions {
-			if p.usedAt.After(since) && !p.deleted {
-				written = append(written, p.topic)
-			}
-		}
 	})
-	return written
 }
 
 // Break records a broken promise that somebody else has found in the brokers' own decisions.

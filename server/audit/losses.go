@@ -95,7 +95,7 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 			e.report.noteUnnamed()
 		}
 		if f.Kind != Unavailable {
-			f.Origins = origin.Counts{f.origin("epoch", int64(x.epoch)): f.Count}
+			f.Origins = origin.Counts{f.origin(p.id, "epoch", int64(x.epoch)): f.Count}
 		}
 		if x.mixed {
 			e.report.note("Many producers have written to one partition in turn: old records are not told apart by producer.")

@@ -29,7 +29,7 @@ func (l *Ledger) noteTransactional(a *attempt) {
 	if l.transactionalBatches >= l.bounds.transactional {
 		l.transactionalBatches = 0
 		for _, p := range l.partitions {
-			older := (len(p.transactional) + 1) / 2
+			older := len(p.transactional) / 2
 			p.forgotTransactions = p.forgotTransactions || older > 0
 			p.transactional = slices.Clone(p.transactional[older:])
 			l.transactionalBatches += len(p.transactional)
@@ -213,8 +213,10 @@ func (l *Ledger) noteInterference(a *attempt) {
 	if !a.duplicate || t.after.IsZero() {
 		return
 	}
+	mayBeForgotten := a.partition.forgotTransactions
 	for _, earlier := range slices.Backward(a.partition.transactional) {
 		if earlier.respondedAt.Before(t.began) {
+			mayBeForgotten = false
 			break
 		}
 		stored := earlier.offset == a.first && !earlier.duplicate
@@ -225,5 +227,7 @@ func (l *Ledger) noteInterference(a *attempt) {
 	if !a.partition.forgotAt.IsZero() {
 		l.settled.omitRetries(a.partition.topic) // The earlier batch may have had other records.
 	}
-	l.interference.Add(interference.ReusedSequence, interference.TransactionalID(t.owner.name))
+	if !mayBeForgotten {
+		l.interference.Add(interference.ReusedSequence, interference.TransactionalID(t.owner.name))
+	}
 }

@@ -125,6 +125,7 @@ func (p *payload) bySequence(occurrences []occurrence) (all []*message) {
 // joinRepeated is [trace.joinResends] for a payload that the application has sent more than once. A library that keeps the
 // timestamps in a retry also keeps the partition.
 func (t *trace) joinRepeated(equal []*message) (all []*message) {
+	t.report.repeats = true
 	for _, m := range equal {
 		m.repeated = true
 	}
@@ -188,11 +189,13 @@ func (t *trace) admitGuess(m *message, failed, resend occurrence) {
 	}
 }
 
+const possiblyDuplicated = "possibly duplicated"
+
 // noteIfPossiblyResent says in the report that a new message can also be a resend, for which there is no evidence.
 func (t *trace) noteIfPossiblyResent(previous *message, next occurrence) {
 	acked := previous.last()
 	if possiblyResent(acked, next) && acked.isStored() && next.isStored() {
-		t.report.note(fmt.Sprintf("Records of %s are possibly duplicated: %s sent equal records again, and may have timed out. "+
+		t.report.note(fmt.Sprintf("Records of %s are "+possiblyDuplicated+": %s sent equal records again, and may have timed out. "+
 			"But no broker saw a reason for a retry, so the application may have meant to. To be sure, use Expect.", t.name, next.producer.describe()))
 	}
 }

@@ -361,6 +361,6 @@ func (l *Ledger) countUnjudged(a *attempt) {
 		Producer: a.producer, Cause: a.failureText + notTold, Time: a.respondedAt,
 	}
 	f.setRemedy(a.againstSilence(a.partition.settings))
-	l.settled.addFrom(f.origin("unjudged", 0), f)
+	l.settled.addFrom(f.origin(a.partition.id, "unjudged", 0), f)
 	l.settled.noteUnnamed()
 }

@@ -192,6 +192,9 @@ func (l *Ledger) closeTopic(id log.TopicID) {
 			return false
 		}
 		e.add(a)
+		if a.txn.uncommitted() && l.transactions[a.txn.producer] == a.txn {
+			e.omitAborted() // Its commit may still fail.
+		}
 		a.partition.forgotAt = later(a.partition.forgotAt, a.respondedAt)
 		l.journal.recentBytes -= a.recentSize()
 		return true

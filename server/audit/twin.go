@@ -47,7 +47,8 @@ func (l *Ledger) reportWithTwin(logs Logs, expected []Expectation) *Report {
 		large, small := own.report(expected), twin.report(expected)
 		wrong := difference(small, large)
 		first = cmp.Or(first, large)
-		if wrong == "" || !maps.Equal(countsOf(first), countsOf(large)) {
+		// The twin does not know that an application has sent the same value before. AUDIT.md lists that limit.
+		if wrong == "" || own.draft.repeats || !maps.Equal(countsOf(first), countsOf(large)) {
 			return large
 		}
 		if try == tries {
@@ -81,7 +82,8 @@ func difference(small, large *Report) string {
 		}
 	}
 	for _, note := range large.Limits {
-		if !slices.Contains(small.Limits, note) {
+		isDoubt := strings.Contains(note, possiblyDuplicated) // It is about the latest batches, and no finding.
+		if !isDoubt && !slices.Contains(small.Limits, note) {
 			return "silently lacks the note: " + note
 		}
 	}
