@@ -298,6 +298,10 @@ func (k *compaction) write(t *fileTx, d *draft, last bool) error {
 		return err
 	}
 	d.publish = append(d.publish, func() { k.changed = k.changed || len(k.batch) > 0 })
+	hasReplacedSynced := slices.ContainsFunc(k.batch, func(s *stored) bool { return d.synced.holds(s.index) })
+	if hasReplacedSynced && t.deletesDurably() {
+		return t.keepUpTo(d, d.tail.index) // with the records that made these obsolete
+	}
 	return nil
 }
 

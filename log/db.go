@@ -75,6 +75,8 @@ type DB struct {
 	cached atomic.Int64 // bytes in all caches
 	w      writer
 	buffer buffer
+	// largeFrom is the size from which on deletions are durable at once; see undo_deleted.go.
+	largeFrom int64
 
 	mu    sync.Mutex // guards parts; not held during I/O
 	parts map[PartitionID]*Partition
@@ -105,7 +107,11 @@ func Open(path string, opts Options) (*DB, error) {
 }
 
 func (d *DB) open(path string) (err error) {
-	d.bolt, d.file, err = OpenFile(path)
+	open := OpenFile
+	if c := d.opts.Commits; c != nil && c.Checked {
+		open = openChecked
+	}
+	d.bolt, d.file, err = open(path)
 	if err != nil {
 		return err
 	}
@@ -123,6 +129,8 @@ func newDB(opts Options) *DB {
 		parts:   map[PartitionID]*Partition{},
 		touched: map[*Partition]struct{}{},
 		kept:    map[uint64]struct{}{},
+
+		largeFrom: largeFileBytes,
 	}
 	d.w.commit = d.commit
 	d.eraser = eraser{db: d, stepsPerCommit: 1, prefix: map[*Partition]struct{}{}}
@@ -175,7 +183,7 @@ func (d *DB) Crash() error {
 }
 
 // PowerOff closes the file as if the power had failed: it undoes everything after the
-// last sync, truncations included.
+// last sync, truncations included. In a file of 1 MiB or more, deleted records stay deleted.
 func (d *DB) PowerOff() error {
 	return d.shut(false, d.undoAll)
 }

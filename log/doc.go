@@ -40,13 +40,16 @@
 // Options.SyncEveryAppend each commit is synced. A real power cut may damage the file,
 // unless that option is set or Options.Commits asks for safe commits.
 //
+// A file of 1 MiB or more needs the pages of deleted records, so it makes deletions durable
+// at once. PowerOff still loses the appends since the last sync, except in a compacted log
+// that has deleted synced records since: their newer values must stay, so it was synced.
+//
 // With Options.Temporary the latest appends are committed later. They survive Crash, but not
 // a process that is really killed. If their commit fails, every further use of the file fails.
 //
 // # Caveats
 //
-// The file does not shrink, but the pages of deleted records are used again. Deleted
-// records of the last sync keep their pages until the next one, or a [Purge]. A lookup
+// The file does not shrink, but the pages of deleted records are used again. A lookup
 // by time may have to walk the log after its start was trimmed or when timestamps are
 // not in order. The log has no segment files; see [Retention].
 package log

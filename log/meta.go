@@ -37,6 +37,9 @@ func stateKey(id PartitionID, kind byte, suffix []byte) []byte {
 	return append(b, suffix...)
 }
 
+// statePrefix returns the beginning of all state keys of a partition.
+func statePrefix(id PartitionID) []byte { return appendID([]byte{'p'}, id) }
+
 // bucketName returns the name of the bucket with the partition's entries.
 func bucketName(id PartitionID) []byte {
 	return appendID([]byte{'e'}, id)
@@ -60,6 +63,8 @@ type meta struct {
 	// checkpoint).
 	cleanedTo int64
 }
+
+func (m *meta) compacted() bool { return m.cleanedTo > 0 || m.cleanedBytes != 0 }
 
 const metaVersion = 1
 

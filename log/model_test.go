@@ -146,6 +146,7 @@ type modelRun struct {
 	r       *rand.Rand
 	path    string
 	opts    Options
+	large   bool // the file counts as large
 	d       *DB
 	logs    map[PartitionID]*modelLog
 	durable map[PartitionID]*modelLog
@@ -189,6 +190,7 @@ func (m *modelRun) open() {
 	d, err := Open(m.path, m.opts)
 	m.check(err)
 	m.d = d
+	m.check(setLarge(d, m.large))
 }
 
 func cloneLogs(logs map[PartitionID]*modelLog) map[PartitionID]*modelLog {
@@ -341,6 +343,7 @@ func (m *modelRun) raise() {
 	m.check(p.RaiseLogStart(offset))
 	if offset > l.logStart {
 		l.raise(offset)
+		m.trimmed(p.id)
 	}
 }
 
@@ -368,6 +371,9 @@ func (m *modelRun) reset() {
 	}
 	l.base = lf.base.Clone()
 	l.producers = lf.base.Clone()
+	if m.large && m.durable[p.id] != nil {
+		m.durable[p.id] = l.clone()
+	}
 }
 
 func (m *modelRun) setTerm() {
@@ -380,6 +386,9 @@ func (m *modelRun) delete() {
 	id := m.id()
 	m.check(m.d.Delete(id))
 	delete(m.logs, id)
+	if m.large {
+		delete(m.durable, id)
+	}
 }
 
 func (m *modelRun) highWatermark() {
@@ -466,12 +475,13 @@ func (m *modelRun) do() {
 func TestModel(t *testing.T) {
 	t.Parallel()
 	seed := seed.New(t)
-	for i, opts := range []Options{{}, {CacheBytes: 1}, {CacheBytes: 20000}, {SyncEveryAppend: true}, {Temporary: true}, {Temporary: true, CacheBytes: 1}} {
+	small := []Options{{}, {CacheBytes: 1}, {CacheBytes: 20000}, {SyncEveryAppend: true}, {Temporary: true}, {Temporary: true, CacheBytes: 1}}
+	for i, opts := range append(small, Options{}, Options{CacheBytes: 1}, Options{Temporary: true}) {
 		t.Run(strconv.Itoa(i), func(t *testing.T) {
 			t.Parallel()
 			m := &modelRun{
 				t: t, r: rand.New(rand.NewPCG(seed, uint64(i))), path: filepath.Join(t.TempDir(), "broker-1.db"), opts: opts,
-				logs: map[PartitionID]*modelLog{}, durable: map[PartitionID]*modelLog{},
+				logs: map[PartitionID]*modelLog{}, durable: map[PartitionID]*modelLog{}, large: i >= len(small),
 			}
 			m.open()
 			defer func() { _ = m.d.Crash() }()

@@ -36,6 +36,11 @@ func OpenFile(path string) (b *bolt.DB, file *os.File, err error) {
 	if err := readFile(path, checkUnclosed); err != nil {
 		return nil, nil, err
 	}
+	return openChecked(path)
+}
+
+// openChecked is [OpenFile] for a file whose pages are known to be intact.
+func openChecked(path string) (b *bolt.DB, file *os.File, err error) {
 	b, file, err = openBolt(path, &bolt.Options{
 		NoGrowSync:      true,
 		NoFreelistSync:  true,

@@ -173,8 +173,13 @@ func (t *fileTx) remove(d *draft) error {
 	if err := t.moveToTrash(d); err != nil {
 		return err
 	}
-	for _, k := range t.stateKeys(stateKey(p.id, 0, nil)[:1+idBytes]) {
+	for _, k := range t.stateKeys(statePrefix(p.id)) {
 		if err := t.putState(k, nil); err != nil {
+			return err
+		}
+	}
+	if t.deletesDurably() {
+		if err := t.forgetImage(d); err != nil {
 			return err
 		}
 	}
@@ -292,7 +297,7 @@ func (p *Partition) LogStartOffset() int64 {
 func (p *Partition) Compacted() bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	return p.meta.cleanedTo > 0 || p.meta.cleanedBytes != 0
+	return p.meta.compacted()
 }
 
 // LogEndOffset returns the offset of the next record.

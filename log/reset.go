@@ -68,6 +68,7 @@ func (p *Partition) Reset(s ResetState) error {
 
 func (t *fileTx) reset(d *draft, s ResetState, producers *Producers) error {
 	p := d.p
+	wasSynced := d.synced.existed
 	if err := t.moveToTrash(d); err != nil {
 		return err
 	}
@@ -97,5 +98,8 @@ func (t *fileTx) reset(d *draft, s ResetState, producers *Producers) error {
 		p.generation++
 		p.openedAt = 0
 	})
+	if wasSynced && t.deletesDurably() {
+		return t.keepUpTo(d, d.tail.index)
+	}
 	return nil
 }

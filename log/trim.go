@@ -120,5 +120,5 @@ func (tr *trim) run(t *fileTx, d *draft) error {
 		return err
 	}
 	d.publish = append(d.publish, func() { p.cache.trim(p.meta.prevIndex) })
-	return nil
+	return t.keepTrim(d)
 }

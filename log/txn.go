@@ -117,7 +117,9 @@ func (t *fileTx) publish() {
 			f()
 		}
 		p.mu.Unlock()
-		if d.synced.noted {
+		if d.gone {
+			delete(t.db.touched, p)
+		} else if d.synced.noted {
 			t.db.touched[p] = struct{}{}
 		}
 	}
@@ -140,9 +142,11 @@ func (t *fileTx) putState(key, value []byte) error {
 }
 
 // stateKeys lists the keys of the state bucket that start with prefix.
-func (t *fileTx) stateKeys(prefix []byte) [][]byte {
+func (t *fileTx) stateKeys(prefix []byte) [][]byte { return keysWithPrefix(t.state(), prefix) }
+
+func keysWithPrefix(b *bolt.Bucket, prefix []byte) [][]byte {
 	var keys [][]byte
-	c := t.state().Cursor()
+	c := b.Cursor()
 	for k, _ := c.Seek(prefix); k != nil && bytes.HasPrefix(k, prefix); k, _ = c.Next() {
 		keys = append(keys, bytes.Clone(k))
 	}

@@ -34,13 +34,17 @@ const abortedBytes = 32
 // putAborted stores the list. What is aborted later is found again by replaying the
 // log from the newest snapshot.
 func (t *fileTx) putAborted(p *Partition, list []abortedTxn) error {
+	return t.putState(stateKey(p.id, stateAborted, nil), encodeAborted(list))
+}
+
+func encodeAborted(list []abortedTxn) []byte {
 	b := make([]byte, 0, len(list)*abortedBytes)
 	for _, a := range list {
 		for _, v := range []int64{a.producerID, a.first, a.last, a.stable} {
 			b = binary.BigEndian.AppendUint64(b, uint64(v))
 		}
 	}
-	return t.putState(stateKey(p.id, stateAborted, nil), b)
+	return b
 }
 
 func parseAborted(b []byte) ([]abortedTxn, error) {

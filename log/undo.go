@@ -14,7 +14,7 @@ import (
 // change of a partition after a sync records its first and last entry, so that later
 // entries are known by their index. Entries and state of the sync point are copied
 // before they are deleted or overwritten. Deleted logs and trimmed entries are not
-// erased until the next sync. A sync empties the bucket.
+// erased until the next sync, unless the file is large (undo_deleted.go). A sync empties the bucket.
 //
 // Its keys start with one of these bytes.
 const (
@@ -98,15 +98,19 @@ func (t *fileTx) saveState(key []byte) error {
 	if t.db.opts.SyncEveryAppend {
 		return nil
 	}
-	uk := append([]byte{undoState}, key...)
-	if t.undo().Get(uk) != nil {
+	if t.undo().Get(append([]byte{undoState}, key...)) != nil {
 		return nil
 	}
-	old := t.state().Get(key)
-	if old == nil {
+	return t.putUndoState(key, t.state().Get(key))
+}
+
+// putUndoState sets the value to which PowerOff takes a key of the state bucket back; nil deletes the key.
+func (t *fileTx) putUndoState(key, value []byte) error {
+	uk := append([]byte{undoState}, key...)
+	if value == nil {
 		return boltfile.Put(t.undo(), uk, []byte{0})
 	}
-	return boltfile.Put(t.undo(), uk, append([]byte{1}, old...))
+	return boltfile.Put(t.undo(), uk, append([]byte{1}, value...))
 }
 
 // clearUndo makes the transaction a sync point.

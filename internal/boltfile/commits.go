@@ -15,6 +15,9 @@ type Commits struct {
 	// called, or "". After an error it closes that file, and calls CopyFailed.
 	Copy       string
 	CopyFailed func(error)
+	// Checked says that [CheckPages] has passed the file, and that nobody has written to it since. Opening it then
+	// needs no second check.
+	Checked bool
 }
 
 // Synced reports whether each commit must be synced.
