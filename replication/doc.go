@@ -7,7 +7,7 @@
 // The package knows nothing of Kafka requests. It does not choose leaders either: an
 // [Assignment] names the leader.
 //
-// raft runs only while a partition has work (rest.go, dormant.go).
+// raft runs only while a partition has work (rest.go, dormant.go, settled.go).
 //
 // # Ten rules for using raft
 //

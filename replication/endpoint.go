@@ -27,6 +27,10 @@ func (r *Replica) handleAppend(ctx context.Context, m *appendMsg) (*appendReply,
 		if epoch > m.Epoch {
 			return r.reply(raft.AppendEntriesResponse{Term: termOf(epoch)}), nil
 		}
+		if in.epoch == m.Epoch && m.Compare {
+			equal := r.lastIndex() == m.Request.PrevLogEntry && r.setWatermarks(ctx, m.watermarks)
+			return r.reply(raft.AppendEntriesResponse{Success: equal}), nil
+		}
 		if in.epoch == m.Epoch && r.continues(m) {
 			if a, err := r.copy(ctx, in, m); a != nil || err != nil {
 				return a, err

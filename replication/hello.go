@@ -90,7 +90,8 @@ func (r *Replica) restartedLocked(from int32, m *helloMsg, matches bool) bool {
 		f.end, f.matchIndex, f.brokerEpoch = -1, 0, m.BrokerEpoch
 	}
 	f.highWatermark, f.leaderLogStart = -1, -1
-	if !matches || m.LastIndex < r.log.LastIndex() {
+	// Without an entry of the leader's term, the follower does not know that it is aligned.
+	if !matches || m.LastIndex < r.log.LastIndex() || r.settledLocked() {
 		r.askFollowersLocked() // A request in flight may have been answered before the restart.
 	}
 	return true

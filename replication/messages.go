@@ -17,6 +17,8 @@ type appendMsg struct {
 	Terms []log.TermStart
 	// Start, if set, is where the follower begins if it cannot continue its own log.
 	Start *log.ResetState
+	// Compare asks only whether the aligned log ends at Request.PrevLogEntry. raft does not see such a message.
+	Compare bool
 }
 
 // probeMsg is what a dormant leader sends instead of an empty entry.

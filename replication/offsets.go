@@ -79,16 +79,21 @@ func (r *Replica) EpochEnd(current, epoch int32) (log.EpochStart, error) {
 		return log.EpochStart{Epoch: -1, Offset: -1}, err
 	}
 	e, end := r.epochEnd(epoch, v)
-	if e < 0 && epoch == v.epoch {
-		return log.EpochStart{Epoch: epoch, Offset: v.end}, nil // raft's first entry in this term is on its way
-	}
 	return log.EpochStart{Epoch: e, Offset: end}, nil
 }
 
-// epochEnd is [log.Partition.EpochEnd], also for the epochs in which the replica was dormant.
+// epochEnd is [log.Partition.EpochEnd], also for the epochs in which the replica was dormant, and for those of which a
+// leader has no entry yet.
 func (r *Replica) epochEnd(epoch int32, v view) (int32, int64) {
 	if v.end == 0 && epoch >= 0 && epoch <= v.epoch {
 		return epoch, 0
 	}
-	return r.log.EpochEnd(epoch)
+	found, end := r.log.EpochEnd(epoch)
+	if found >= 0 || !v.leading || epoch < 0 || epoch > v.epoch {
+		return found, end
+	}
+	if withRecords := r.log.EpochAt(v.end - 1); epoch < v.epoch && withRecords >= 0 {
+		return withRecords, v.end
+	}
+	return epoch, v.end
 }

@@ -56,6 +56,7 @@ type view struct {
 	start, end, highWatermark, lastStable int64
 	epoch                                 int32
 	epochStart                            int64 // the log end when the leader began to lead
+	leading                               bool
 }
 
 func (v view) limit(i Isolation) int64 {
@@ -78,7 +79,7 @@ func (r *Replica) view(epoch int32, onlyLeader bool) (view, error) {
 	return view{
 		start: r.log.LogStartOffset(), end: r.log.LogEndOffset(),
 		highWatermark: r.log.HighWatermark(), lastStable: r.lastStableLocked(),
-		epoch: r.epoch, epochStart: r.epochStart,
+		epoch: r.epoch, epochStart: r.epochStart, leading: r.leading,
 	}, nil
 }
 

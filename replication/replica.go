@@ -36,6 +36,7 @@ type Replica struct {
 	mu             sync.Mutex // guards the fields below
 	in             *instance  // nil between roles; never nil while leading
 	dormant        bool       // see dormant.go; changed under transition too
+	hasRun         bool       // raft has been started; see settled.go; changed under transition too
 	leading        bool
 	offline        bool  // the store has failed
 	ended          error // why the replica was stopped; nil while it runs
@@ -156,10 +157,11 @@ func (r *Replica) lead(a Assignment) {
 	r.epochStart = r.log.LogEndOffset()
 	r.tracked = a.LeaderEpoch
 	r.followLocked(a)
+	settled := r.maySettleLocked(a)
 	r.mu.Unlock()
 	r.manager.Witness.leads(r, a.LeaderEpoch)
 	in := newInstance(r, a.LeaderEpoch, append(terms, log.TermStart{Term: termOf(a.LeaderEpoch), Index: last + 1}))
-	if !r.dormant && !r.start(in, nil) {
+	if !r.dormant && !settled && !r.start(in, nil) {
 		return
 	}
 	r.observe(Change{Kind: Led, Epoch: a.LeaderEpoch, Unclean: a.Unclean})
@@ -171,6 +173,9 @@ func (r *Replica) lead(a Assignment) {
 	}
 	if r.dormant {
 		r.probeLocked()
+	}
+	if settled {
+		r.compareFollowersLocked()
 	}
 	r.advanceLocked()
 	r.expandISRLocked()

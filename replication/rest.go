@@ -70,6 +70,7 @@ func (r *Replica) wakeWith(b log.Batch, p *Pending) error {
 func (r *Replica) start(in *instance, first []byte) bool {
 	r.mu.Lock()
 	r.dormant = false
+	r.hasRun = true
 	r.mu.Unlock()
 	if err := in.start(r.replicas, first); err != nil {
 		r.failed(err)
