@@ -62,9 +62,7 @@ func (f *fsm) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 // ApplyBatch applies entries, publishes one image for all of them, and then returns
 // the results to their proposers.
 func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
-	last := f.state.Load()
-	e := newEdit(last.image, last.hidden, f.rules)
-	var results []result
+	var commands []loggedCommand
 	for _, l := range entries {
 		if l.Type != raft.LogCommand {
 			continue
@@ -74,14 +72,32 @@ func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
 			f.logger.Error("skipping an entry of the controller's log", "index", l.Index, "error", err)
 			continue
 		}
+		commands = append(commands, loggedCommand{cmd, l.Term, l.Index, proposal})
+	}
+	f.applyCommands(commands)
+	return make([]any, len(entries))
+}
+
+// loggedCommand is a decoded entry.
+type loggedCommand struct {
+	Command
+	term, index, proposal uint64
+}
+
+// applyCommands is [fsm.ApplyBatch] for entries that are decoded.
+func (f *fsm) applyCommands(commands []loggedCommand) {
+	last := f.state.Load()
+	e := newEdit(last.image, last.hidden, f.rules)
+	var results []result
+	for _, cmd := range commands {
 		term, index, changed := e.Term, e.Index, e.changed
-		e.Term, e.Index, e.changed = l.Term, l.Index, false
+		e.Term, e.Index, e.changed = cmd.term, cmd.index, false
 		answer, err := cmd.apply(e)
 		if !e.changed {
 			e.Term, e.Index = term, index
 		}
 		e.changed = e.changed || changed
-		results = append(results, result{proposal, answer, err})
+		results = append(results, result{cmd.proposal, answer, err})
 	}
 	if e.changed {
 		m := e.Image
@@ -92,7 +108,6 @@ func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
 	for _, r := range results {
 		f.proposals.applied(r)
 	}
-	return make([]any, len(entries))
 }
 
 // savedState is a snapshot: the image with a list of topics instead of both maps.

@@ -61,7 +61,7 @@ func (c *Contents) replay(tx *bolt.Tx, format string, f *fsm) error {
 		}
 		c.Last, c.Removals = log.Progress{Term: meta.Term, Index: meta.Index}, true
 	}
-	var commands []*raft.Log
+	var commands []loggedCommand
 	cursor := tx.Bucket(bucketLog).Cursor()
 	for k, v := cursor.Seek(indexKey(c.Last.Index + 1)); k != nil; k, v = cursor.Next() {
 		var l raft.Log
@@ -69,13 +69,14 @@ func (c *Contents) replay(tx *bolt.Tx, format string, f *fsm) error {
 			return errEntry
 		}
 		c.Last = log.Progress{Term: l.Term, Index: l.Index}
-		if _, cmd, err := decode(l.Data); err == nil && l.Type == raft.LogCommand {
-			commands, c.Removals = append(commands, &l), c.Removals || removes(cmd)
+		if proposal, cmd, err := decode(l.Data); err == nil && l.Type == raft.LogCommand {
+			commands = append(commands, loggedCommand{cmd, l.Term, l.Index, proposal})
+			c.Removals = c.Removals || removes(cmd)
 		} else if !ofRaft(&l) {
 			return errEntry
 		}
 	}
-	f.ApplyBatch(commands)
+	f.applyCommands(commands)
 	return nil
 }
 

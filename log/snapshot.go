@@ -208,13 +208,14 @@ func (p *Partition) producersAt(tx *bolt.Tx, index uint64) (*Producers, []aborte
 	p.mu.RUnlock()
 	// Not p.snapshots: appends may have changed that list since the transaction began.
 	prefix := stateKey(p.id, stateSnapshot, nil)
-	for _, key := range (&fileTx{tx: tx}).stateKeys(prefix) {
+	state := tx.Bucket([]byte(bucketState))
+	for _, key := range keysWithPrefix(state, prefix) {
 		if s, err := entryIndex(key[len(prefix):]); err == nil && s <= index {
 			r.at = max(r.at, s)
 		}
 	}
 	var err error
-	r.state, err = parseProducers(tx.Bucket([]byte(bucketState)).Get(stateKey(p.id, stateSnapshot, entryKey(r.at))))
+	r.state, err = parseProducers(state.Get(stateKey(p.id, stateSnapshot, entryKey(r.at))))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -222,7 +223,7 @@ func (p *Partition) producersAt(tx *bolt.Tx, index uint64) (*Producers, []aborte
 		r.state.Expire(p.db.opts.Now().UnixMilli(), d.Milliseconds())
 	}
 	r.reached(r.at)
-	if tx.Bucket(p.name) == nil || r.at >= index {
+	if r.at >= index || tx.Bucket(p.name) == nil {
 		return r.state, nil, nil
 	}
 	v, err := p.viewUpTo(tx, last)

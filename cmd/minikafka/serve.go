@@ -42,7 +42,8 @@ the line is an object that also names the control socket and the directory with 
   minikafka serve --listen 127.0.0.1:0 --with-parent --control ./kafka.sock    # for test runners`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				warn(cmd.ErrOrStderr(), "the arguments %q are ignored: write --topic=NAME for a topic, and --set=NAME=VALUE for a config", args)
+				advice := cmp.Or(adviseOnLeftover(args), "write --topic=NAME for a topic, and --set=NAME=VALUE for a config")
+				warn(cmd.ErrOrStderr(), "the arguments %q are ignored: %s", args, advice)
 			}
 			ctx, stop := context.WithCancel(lifetime(cmd.Context(), f.withParent))
 			defer stop()
@@ -66,6 +67,12 @@ the line is an object that also names the control socket and the directory with 
 	}
 	f.register(cmd, cmp.Or(o.env(listenEnv), "127.0.0.1:9092"))
 	f.console.register(cmd)
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if advice := adviseOnLeftover(cmd.Flags().Args()); advice != "" {
+			return fmt.Errorf("%w after %q: %s", err, cmd.Flags().Arg(0), advice)
+		}
+		return flagError(cmd, err)
+	})
 	cmd.Flags().BoolVar(&stopOnInput, "stop-on-input", false, "shut down when standard input gets a line: for Windows, which has no SIGTERM")
 	return cmd
 }
@@ -73,7 +80,8 @@ the line is an object that also names the control socket and the directory with 
 // withCluster runs a cluster until use returns. Standard output gets the line of serve before
 // the socket answers, so that a script can read it after minikafka wait.
 func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use func(c engine.Cluster, s started) error) (err error) {
-	options, err := f.optionsWithLog(stderr)
+	progress := &startLine{terminal: stderr}
+	options, err := f.optionsWithLog(progress)
 	if err != nil {
 		return err
 	}
@@ -94,7 +102,7 @@ func (f *serveFlags) withCluster(o *clientOptions, stdout, stderr io.Writer, use
 	}
 	options.OnDisk = true // the files for clients need a directory
 	options.SafeCommits, options.AcceptLoss = !f.noSync, f.acceptLoss
-	c, err := startCluster(options)
+	c, err := startShowing(progress, options)
 	if socket.Is(err, syscall.EADDRINUSE) {
 		err = fmt.Errorf("%w: choose another with --listen, or 127.0.0.1:0 for free ports", err)
 	}

@@ -28,6 +28,10 @@ func ISROf(topic string, partition int32, ids []int32) string {
 // Healthy says what WaitHealthy waits for.
 const Healthy = "a healthy cluster"
 
+// StartStep is the message of the debug records in which a cluster reports the steps of its start. Their only attribute
+// describes the step.
+const StartStep = "the cluster is starting"
+
 // Deadline returns a context that ends with the cluster's time limit.
 func (s *Stage) Deadline() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), s.Patience)

@@ -103,6 +103,7 @@ func (d *Dir) Members() []int32 {
 func (d *Dir) checkBrokers() (err error) {
 	ids := slices.Sorted(slices.Values(append(d.Members(), d.nodes(BrokerFile)...)))
 	for _, id := range slices.Compact(ids) {
+		d.step("checking", id)
 		var harmed error
 		if d.brokers[id], harmed, err = d.broker(id); err != nil {
 			return err

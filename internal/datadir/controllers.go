@@ -56,6 +56,7 @@ func (d *Dir) controller(id int32) (source string, c *election.Contents, err err
 func (d *Dir) chooseCopy(own *election.Contents, damage error) (source string, c *election.Contents, err error) {
 	name := ControllerFile(0)
 	second, copyDamage := d.inspectController(copyFile)
+	d.copyIsCurrent = own != nil && second != nil && own.Commit == second.Commit && own.Last == second.Last
 	lastCommit := d.commits.get(name)
 	switch {
 	case own != nil && own.Commit >= lastCommit:
@@ -152,7 +153,7 @@ func (d *Dir) alignCopies(source string) error {
 	case copyFile:
 		return d.restoreController()
 	default:
-		if d.copyIsCurrent() {
+		if d.copyIsCurrent {
 			return nil
 		}
 		if err := d.duplicate(source, copyFile); err != nil {
@@ -160,12 +161,6 @@ func (d *Dir) alignCopies(source string) error {
 		}
 	}
 	return nil
-}
-
-func (d *Dir) copyIsCurrent() bool {
-	own, _ := d.inspectController(ControllerFile(0))
-	second, _ := d.inspectController(copyFile)
-	return own != nil && second != nil && own.Commit == second.Commit && own.Last == second.Last
 }
 
 // restoreController replaces the only controller's file with the second copy.

@@ -30,6 +30,8 @@ type Options struct {
 	SafeCommits, AcceptLoss bool
 	// Warn receives what the user should know. It may be called until the directory is closed.
 	Warn func(message string)
+	// Step, if set, is told of each step of the start that takes time in proportion to the data.
+	Step func(step string)
 }
 
 // Dir is a data directory, which is locked until it is closed.
@@ -56,6 +58,7 @@ type Dir struct {
 	images          []*election.Image // of each controller that has a file
 	newest          string            // the controller's file with the longest log
 	removals        bool              // see election.Contents
+	copyIsCurrent   bool              // the second copy equals the only controller's file, as of its last check
 }
 
 // BrokerFile returns the name of a broker's file.
@@ -147,6 +150,13 @@ func (d *Dir) Close() {
 		}
 	}
 	d.unlock()
+}
+
+// step reports what is done to a broker's file.
+func (d *Dir) step(doing string, broker int32) {
+	if info, err := os.Stat(d.path(BrokerFile(broker))); err == nil && d.options.Step != nil {
+		d.options.Step(fmt.Sprintf("%s %s (%d MB)", doing, info.Name(), info.Size()/1e6))
+	}
 }
 
 func (d *Dir) path(name string) string { return filepath.Join(d.options.Path, name) }

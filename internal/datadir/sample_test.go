@@ -172,7 +172,7 @@ func whole(t *testing.T, c *cluster.Cluster, opts ...kgo.Opt) {
 }
 
 // running returns the files of a running cluster, as the death of its process would leave them.
-func running(t *testing.T, c *cluster.Cluster) (f files) {
+func running(t testing.TB, c *cluster.Cluster) (f files) {
 	t.Helper()
 	must(t, c.Wait("a moment without writes", func() bool {
 		f = read(t, c.DataDir())

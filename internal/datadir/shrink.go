@@ -44,22 +44,30 @@ func (d *Dir) shrink() {
 			large = append(large, id)
 		}
 	}
-	for _, step := range []func(broker int32) error{d.punchHoles, d.purge, d.compact} {
+	failed := map[int32]error{}
+	for attempt := range purgeAttempts {
 		for _, id := range large {
-			if err := step(id); err != nil {
+			if attempt == 0 || failed[id] != nil {
+				failed[id] = d.purge(id, attempt == 0)
+			}
+		}
+	}
+	for _, id := range large {
+		for _, err := range []error{failed[id], d.compact(id)} {
+			if err != nil {
 				d.options.Warn(fmt.Sprintf("cannot give back all unused space of %s: %v", d.path(BrokerFile(id)), err))
 			}
 		}
 	}
 }
 
-// punchHoles frees the blocks of a file's unused pages, where the system can. That needs no room.
-func (d *Dir) punchHoles(broker int32) error {
-	return boltfile.PunchHoles(d.path(BrokerFile(broker)))
-}
+// purgeAttempts is for a full disk. The first attempt then frees the pages that are unused already, and the second one
+// those that it can erase with that room.
+const purgeAttempts = 3
 
-// purge erases the deleted data in a file. That needs room for a few pages.
-func (d *Dir) purge(broker int32) error {
+// purge erases the deleted data in a file, which needs room for a few pages. Even if that fails, it frees the blocks of
+// unused pages, where the system can. unchanged says that the file is as Open has checked it.
+func (d *Dir) purge(broker int32, unchanged bool) error {
 	// The last entries of one controller may never be committed, so all must agree.
 	assigned := func(id log.PartitionID) bool {
 		return slices.ContainsFunc(d.images, func(m *election.Image) bool {
@@ -67,15 +75,12 @@ func (d *Dir) purge(broker int32) error {
 			return p != nil && slices.Contains(p.Replicas, broker)
 		})
 	}
+	d.step("erasing deleted data in", broker)
 	name := BrokerFile(broker)
-	attempt := func() error {
-		err := log.Purge(d.path(name), d.Commits(name, func(error) {}), assigned)
-		return cmp.Or(err, d.punchHoles(broker))
-	}
-	if attempt() == nil {
-		return nil
-	}
-	return attempt() // if the disk has become full, what was erased until then has made room
+	commits := d.Commits(name, func(error) {})
+	commits.Checked = unchanged
+	err := log.Purge(d.path(name), commits, assigned)
+	return cmp.Or(err, boltfile.PunchHoles(d.path(name)))
 }
 
 // compact replaces a file with a copy that has no unused pages, if these are a quarter of it. That needs
@@ -90,6 +95,7 @@ func (d *Dir) compact(broker int32) error {
 	if err != nil || 3*unused < used {
 		return err
 	}
+	d.step("shrinking", broker)
 	fresh := path + newSuffix
 	defer os.Remove(fresh)
 	if err := boltfile.Compact(path, fresh); err != nil {

@@ -66,7 +66,7 @@ func (e ownEngine) Changes() []<-chan struct{} {
 	return sources
 }
 
-func (e ownEngine) Describe(context.Context) string { return e.cluster.statusNow().String() }
+func (e ownEngine) Describe(context.Context) string { return e.cluster.statusNow().brief() }
 
 func (e ownEngine) NodeStatus() any { return e.cluster.NodeStatus() }
 

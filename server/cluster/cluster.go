@@ -135,7 +135,7 @@ func (c *Cluster) openFiles(o Options) (brokers []broker.Config, err error) {
 		c.files, err = temporaryFiles(c.id, o.OnDisk, c.advice.Logger)
 		return c.layout.brokers, err
 	}
-	c.files, err = storedFiles(o, c.advice.Logger, func(err error) {
+	c.files, err = storedFiles(o, &c.advice, func(err error) {
 		c.logger.Error("cannot write to the data directory: make room or repair the disk, and restart the cluster", "error", err)
 		c.failStart(fmt.Errorf("%w: %w", ErrDataDir, err))
 	})
@@ -151,23 +151,23 @@ func (c *Cluster) openFiles(o Options) (brokers []broker.Config, err error) {
 
 // start starts all nodes and waits until clients can use them.
 func (c *Cluster) start(acceptLoss bool) (err error) {
-	ctx, cancel := c.deadline()
-	defer cancel()
-	ctx, c.failStart = context.WithCancelCause(ctx)
+	var starting context.Context // has no deadline, because each step has its own
+	starting, c.failStart = context.WithCancelCause(context.Background())
 	defer func() {
-		if cause := context.Cause(ctx); errors.Is(cause, ErrDataDir) {
+		if cause := context.Cause(starting); errors.Is(cause, ErrDataDir) {
 			err = cause
 		}
 	}()
+	c.advice.reportStep("starting the nodes")
 	for _, n := range c.nodes.controllers {
 		if err := n.start(); err != nil {
 			return err
 		}
 	}
 	if c.files.data != nil && len(c.files.data.Members()) > 0 {
-		err = c.reopen(ctx, acceptLoss)
+		err = c.reopen(starting, acceptLoss)
 	} else {
-		err = c.startBrokers(ctx)
+		err = c.startBrokers(starting)
 	}
 	if err == nil && c.files.data != nil {
 		c.files.data.Brokers = c.layout.ids()
@@ -176,6 +176,8 @@ func (c *Cluster) start(acceptLoss bool) (err error) {
 	if err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(starting, c.stage.Patience)
+	defer cancel()
 	if err := c.createUsers(ctx, c.layout.brokers[0].Users); err != nil {
 		return err
 	}
@@ -187,7 +189,7 @@ func (c *Cluster) startBrokers(ctx context.Context) error {
 	if err := cmp.Or(lists.Parallel(c.Brokers(), (*Node).start)...); err != nil {
 		return err // one is enough: the others mostly say the same
 	}
-	return c.stage.Await(ctx, "all brokers to join the cluster", c.nodes.allJoined)
+	return c.awaitJoined(ctx)
 }
 
 // Close ends all nodes and removes their files if they are temporary. With a data

@@ -38,10 +38,10 @@ func temporaryFiles(clusterID string, onDisk bool, advice *slog.Logger) (f files
 }
 
 // storedFiles locks and checks the data directory of the options.
-func storedFiles(o Options, advice *slog.Logger, diskFailed func(error)) (files, error) {
+func storedFiles(o Options, advice *adviser, diskFailed func(error)) (files, error) {
 	data, err := datadir.Open(datadir.Options{
 		Path: o.DataDir, Controllers: o.Controllers, SafeCommits: o.SafeCommits, AcceptLoss: o.AcceptLoss,
-		Warn: func(message string) { advice.Warn(message) },
+		Warn: func(message string) { advice.Warn(message) }, Step: advice.reportStep,
 	})
 	if err != nil {
 		return files{}, err

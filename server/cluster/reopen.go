@@ -119,8 +119,10 @@ func (s storedCluster) progress(broker int32, id log.PartitionID) log.Progress {
 	return log.Progress{Term: uint64(p.LeaderEpoch) + 1}
 }
 
-// reopen starts the brokers of a stored cluster.
-func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
+// reopenController lets the controller choose the replicas that may lead.
+func (c *Cluster) reopenController(ctx context.Context, acceptLoss bool) error {
+	ctx, cancel := context.WithTimeout(ctx, c.stage.Patience)
+	defer cancel()
 	// This comes first, because it clears the last known leaders, which Reopen sets.
 	if err := c.applyMinISR(ctx); err != nil {
 		return err
@@ -130,13 +132,18 @@ func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
 	if acceptLoss { // a log may be empty because its file is missing or old
 		progress = stored.data.Progress
 	}
-	err := c.stage.Await(ctx, "an active controller", func() bool {
+	return c.stage.Await(ctx, "an active controller", func() bool {
 		n := c.nodes.activeController()
 		return n != nil && n.controlling().Reopen(ctx, progress) == nil
 	})
-	if err != nil {
+}
+
+// reopen starts the brokers of a stored cluster.
+func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
+	if err := c.reopenController(ctx, acceptLoss); err != nil {
 		return err
 	}
+	stored := c.stored()
 	for _, n := range c.Brokers() {
 		if stored.data.Lost(n.ID()) {
 			c.advice.Warn("the broker's file is missing or empty: it copies from the others", "broker", n.ID())
@@ -146,6 +153,7 @@ func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
 		return err
 	}
 	stored.warnOfOptions(c.nodes.image(), c.TopicConfigs)
+	c.advice.reportStep("waiting for replicas to be in sync")
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()
 	_ = c.WaitHealthyContext(ctx) // large logs are copied while clients work

@@ -186,6 +186,49 @@ func (s Status) String() string {
 	return out.String()
 }
 
+// describedPartitions limits the partitions in an error.
+const describedPartitions = 20
+
+// brief is [Status.String] for an error. Of many partitions it shows those in most trouble, and counts the others.
+func (s Status) brief() string {
+	busy := slices.DeleteFunc(slices.Clone(s.Partitions), PartitionState.idle)
+	if len(busy) <= describedPartitions {
+		return s.String()
+	}
+	s.Partitions = slices.Clone(s.Partitions)
+	slices.SortStableFunc(s.Partitions, func(a, b PartitionState) int { return cmp.Compare(a.health(), b.health()) })
+	rest := s.Partitions[describedPartitions:]
+	s.Partitions = s.Partitions[:describedPartitions]
+	counts := map[health]int{}
+	for _, p := range rest {
+		counts[p.health()]++
+	}
+	return s.String() + fmt.Sprintf("and %d more partitions, of which %d have no leader and %d are under-replicated\n",
+		len(rest), counts[lacksLeader], counts[lacksReplicas])
+}
+
+// health orders partitions by how much they may explain of an error.
+type health int
+
+const (
+	lacksLeader health = iota
+	lacksReplicas
+	inSync
+	inSyncAndIdle
+)
+
+func (p PartitionState) health() health {
+	switch {
+	case p.Leader < 0:
+		return lacksLeader
+	case len(p.ISR) < len(p.Replicas):
+		return lacksReplicas
+	case p.idle():
+		return inSyncAndIdle
+	}
+	return inSync
+}
+
 func (s Status) writePartitions(out *strings.Builder) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	line(w, "PARTITION\tLEADER\tEPOCH\tISR\tELR\tLOG START\tHW\tLOG ENDS")
