@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -190,6 +191,9 @@ func (f *serveFlags) options() (cluster.Options, error) {
 	}
 	if err := f.addSettings(&o); err != nil {
 		return o, err
+	}
+	if cmp.Or(f.engine, os.Getenv("MINIKAFKA_ENGINE")) != "kafka" {
+		f.notes = append(f.notes, serverconfig.Unused(&o)...)
 	}
 	f.notes = append(f.notes, serverconfig.SpreadPorts(&o)...)
 	if name := "default.replication.factor"; o.Brokers > 1 && o.Configs[name] == "" {

@@ -60,8 +60,12 @@ func readFileVariables(s Settings) (err error) {
 func (s Settings) separateTopics() {
 	separators := "\n\"'" + s.take("create.topics.separator")
 	words := strings.FieldsFunc(s.take("create.topics"), func(c rune) bool { return strings.ContainsRune(separators, c) })
-	s.fill("create.topics", strings.Join(words, ","))
+	s.fill("create.topics", configOption.ReplaceAllString(strings.Join(words, ","), ","))
 }
+
+// configOption matches what may stand before a topic's config, because wurstmeister's image passes the text after the
+// cleanup policy on to kafka-topics.
+var configOption = regexp.MustCompile(`[\s,]+--config[=\s,]+`)
 
 func variableOf(setting string) string {
 	return "KAFKA_" + strings.ToUpper(strings.ReplaceAll(setting, ".", "_"))

@@ -55,7 +55,25 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 		}
 		o.Configs[name] = s[name]
 	}
-	return slices.Concat(notes, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note("settings without effect here: ", unused)), nil
+	return slices.Concat(notes, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note(withoutEffect, unused)), nil
+}
+
+const withoutEffect = "settings without effect here: "
+
+// Unused returns a line that names the configs of the options that have no effect, if there are any.
+func Unused(o *cluster.Options) []string {
+	var unused []string
+	for _, layer := range append(slices.Collect(maps.Values(o.BrokerConfigs)), o.Configs, o.ControllerConfigs) {
+		for name := range layer {
+			// The cluster refuses unknown configs, and those about security that it cannot enforce.
+			c := configs.Lookup(configs.Broker, configs.Base(name))
+			if c != nil && !c.Effect && name != ProtocolMap && configs.CheckSecurity(name, layer[name]) == nil {
+				unused = append(unused, printable(name, layer[name]))
+			}
+		}
+	}
+	slices.Sort(unused)
+	return note(withoutEffect, slices.Compact(unused))
 }
 
 // numberedHost is the end of a listener's host such as kafka-2 or broker1.

@@ -63,6 +63,7 @@ func TestSettings(t *testing.T) {
 		{"KAFKA_NODE_ID=3", map[string]string{"/mnt/shared/config/server.properties": "node.id=1\nbroker.rack = r "}, "BrokerIDs:[3 4] Racks:[r r]"},
 		{"", map[string]string{"/mnt/shared/config/server.properties": "services:\n  kafka:"}, "no config of a broker"},
 		{"KAFKA_CREATE_TOPICS=a:1:1,b:3:1:compact", nil, "{Name:b Partitions:3 ReplicationFactor:1 Replicas:map[] Configs:map[cleanup.policy:compact]"},
+		{"KAFKA_CREATE_TOPICS=a:1:1:delete␣--config=retention.ms=5␣--config␣segment.ms=6,b:3:1", nil, "Configs:map[cleanup.policy:delete retention.ms:5 segment.ms:6]} {Name:b"},
 		{"KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", nil, "offsets.topic.replication.factor:2"},
 		{"DATA_DIR=d KAFKA_LOG_DIRS=/d KAFKA_A__B___C=1 KAFKA_NUM_IO_THREADS=1 KAFKA_SSL_KEY_PASSWORD=p", nil, `here: a_b-c, log.dirs, num.io.threads, ssl.key.password"]`},
 		{"KAFKA_PROCESS_ROLES=controller", nil, "remove this node"},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/configs"
@@ -11,43 +12,61 @@ import (
 
 // startTasks starts what the broker does without being asked.
 func (b *Broker) startTasks() {
-	b.every("log.retention.check.interval.ms", b.retain)
+	b.Spawn(b.retainRegularly)
 	if b.Settings.LogCleanerEnable {
-		b.every("log.cleaner.backoff.ms", b.compact)
+		b.Spawn(func() { b.every("log.cleaner.backoff.ms", b.compact) })
 	}
-	b.every("producer.id.expiration.check.interval.ms", b.expireProducers)
+	b.Spawn(func() { b.every("producer.id.expiration.check.interval.ms", b.expireProducers) })
 	b.Spawn(b.reportHungWrites)
+}
+
+// retainRegularly applies retention after the initial delay, and then at its interval (LogManager.startup). Unless the
+// delay is set, a shorter interval also shortens it, so that tests need only one config.
+func (b *Broker) retainRegularly() {
+	const delayConfig, intervalConfig = "log.initial.task.delay.ms", "log.retention.check.interval.ms"
+	delay := b.Static.Ms(delayConfig)
+	if _, isSet := b.Config.Static[delayConfig]; !isSet {
+		delay = min(delay, b.Static.Ms(intervalConfig))
+	}
+	select {
+	case <-time.After(delay):
+	case <-b.Ctx.Done():
+		return
+	}
+	hasReplicas := func(m *election.Image) bool { return m != nil }
+	if b.await(b.Ctx, hasReplicas) && b.Pass(b.Ctx) == nil {
+		b.retain(time.Now())
+	}
+	b.every(intervalConfig, b.retain)
 }
 
 // shortestInterval keeps a periodic task from using a whole core. With log.cleaner.backoff.ms=0,
 // Kafka's cleaner does not pause at all.
 const shortestInterval = 10 * time.Millisecond
 
-// every calls f at the interval that a config names, unless the broker is paused. A change of
-// the config takes effect at once, not after the old interval.
+// every calls f at the interval that a config names, unless the broker is paused, and returns when
+// the broker stops. A change of the config takes effect at once, not after the old interval.
 func (b *Broker) every(config string, f func(now time.Time)) {
 	interval := max(b.Static.Ms(config), shortestInterval)
-	b.Spawn(func() {
-		ticker := time.NewTicker(interval)
-		defer ticker.Stop()
-		for {
-			changed := b.reconfigured.Next() // before the config is read, so that no change is missed
-			configured := max(b.currentValues().Ms(config), shortestInterval)
-			if configured != interval {
-				interval = configured
-				ticker.Reset(interval)
-			}
-			select {
-			case <-ticker.C:
-				if b.Pass(b.Ctx) == nil {
-					f(time.Now())
-				}
-			case <-changed:
-			case <-b.Ctx.Done():
-				return
-			}
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for {
+		changed := b.reconfigured.Next() // before the config is read, so that no change is missed
+		configured := max(b.currentValues().Ms(config), shortestInterval)
+		if configured != interval {
+			interval = configured
+			ticker.Reset(interval)
 		}
-	})
+		select {
+		case <-ticker.C:
+			if b.Pass(b.Ctx) == nil {
+				f(time.Now())
+			}
+		case <-changed:
+		case <-b.Ctx.Done():
+			return
+		}
+	}
 }
 
 // currentValues returns the broker's configs, also before it has any metadata.
