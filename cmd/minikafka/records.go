@@ -28,27 +28,33 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 	if !utf8.ValidString(req.Contains) { // JSON would change it, and the search would find nothing
 		return fmt.Errorf("--contains %q: write the text in UTF-8", req.Contains)
 	}
+	if req.Key != nil && !utf8.ValidString(*req.Key) {
+		return fmt.Errorf("--key %q: write the key in UTF-8", *req.Key)
+	}
+	req.Packed = true
 	ctx := cmd.Context()
 	if req.Reading.Follow {
 		ctx = whileRead(ctx, cmd.OutOrStdout())
 	}
 	p := newRecordPrinter(cmd.OutOrStdout(), o.json, req.Reading.Follow)
 	search := progress{out: io.Discard}
-	if req.Contains != "" && !req.Reading.Follow && isTerminal(cmd.ErrOrStderr()) {
+	isSearch := req.Contains != "" || req.Key != nil
+	if isSearch && !req.Reading.Follow && isTerminal(cmd.ErrOrStderr()) {
 		search = progress{out: cmd.ErrOrStderr(), total: countOffsets(ctx, o, req.Args[0])}
 	}
 	for {
-		var now control.Page
-		_, err := o.call(ctx, req, &now)
+		now, packed, err := nextPage(ctx, o, &req)
 		search.erase()
 		if err != nil {
 			return err
 		}
-		req.Reading = now.Reading
 		for _, r := range now.Records {
 			p.print(r)
 		}
-		if len(now.Records)+now.Searched == 0 && !now.Reading.Follow {
+		if err := control.Unpack(packed, p.print); err != nil {
+			return failure(err)
+		}
+		if now.Searched == 0 && !now.Reading.Follow {
 			err := p.finish(cmd.ErrOrStderr())
 			if !o.json {
 				warnOfBlocked(cmd.ErrOrStderr(), now)
@@ -58,8 +64,20 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 		if err := p.out.Flush(); err != nil {
 			return err
 		}
-		search.show(now)
+		search.show(now.Searched, p.printed)
 	}
+}
+
+// nextPage asks for a page, and moves the request behind it. The page has the records itself if the cluster is of an
+// earlier release, which cannot pack them.
+func nextPage(ctx context.Context, o *clientOptions, req *control.Request) (page control.Page, packed []byte, err error) {
+	resp, err := o.call(ctx, *req, &page)
+	if req.Packed && strings.Contains(resp.Error, `unknown field "packed"`) {
+		req.Packed = false
+		resp, err = o.call(ctx, *req, &page)
+	}
+	req.Reading = page.Reading
+	return page, resp.Packed, err
 }
 
 // warnOfBlocked warns if open transactions have hidden records, which may include committed ones.
@@ -88,15 +106,14 @@ func countOffsets(ctx context.Context, o *clientOptions, where string) (total in
 
 // progress is a line of a terminal that shows how far a search has come.
 type progress struct {
-	out                    io.Writer
-	total, searched, found int64
-	width                  int // of the line on the screen
+	out             io.Writer
+	total, searched int64
+	width           int // of the line on the screen
 }
 
-func (p *progress) show(page control.Page) {
-	p.searched += int64(page.Searched)
-	p.found += int64(len(page.Records))
-	p.width, _ = fmt.Fprintf(p.out, "searched %d of about %d records, found %d; Ctrl-C stops", p.searched, max(p.total, p.searched), p.found)
+func (p *progress) show(searched int, found int64) {
+	p.searched += int64(searched)
+	p.width, _ = fmt.Fprintf(p.out, "searched %d of about %d records, found %d; Ctrl-C stops", p.searched, max(p.total, p.searched), found)
 }
 
 func (p *progress) erase() {
@@ -113,11 +130,12 @@ type recordPrinter struct {
 	// before and end are what an array needs before the next record, and at its end.
 	before, end string
 	unmarked    map[string]int // values that look committed and are not, by their state
+	printed     int64
 }
 
 // newRecordPrinter returns a printer. With lines, records are not in an array.
 func newRecordPrinter(out io.Writer, asJSON, lines bool) *recordPrinter {
-	p := &recordPrinter{out: bufio.NewWriter(out), terminal: isTerminal(out), unmarked: map[string]int{}}
+	p := &recordPrinter{out: bufio.NewWriterSize(out, 64<<10), terminal: isTerminal(out), unmarked: map[string]int{}}
 	if asJSON {
 		p.json = json.NewEncoder(p.out)
 		p.json.SetEscapeHTML(false)
@@ -129,6 +147,7 @@ func newRecordPrinter(out io.Writer, asJSON, lines bool) *recordPrinter {
 }
 
 func (p *recordPrinter) print(r control.Found) {
+	p.printed++
 	if p.json != nil {
 		_, _ = p.out.WriteString(p.before)
 		_ = p.json.Encode(newRecordResult(r))
@@ -144,8 +163,11 @@ func (p *recordPrinter) print(r control.Found) {
 		_, _ = p.out.WriteString(forPeople(r))
 		return
 	}
-	_, _ = p.out.Write(append(r.Value, '\n'))
-	p.unmarked[r.Transaction]++
+	_, _ = p.out.Write(r.Value)
+	_ = p.out.WriteByte('\n')
+	if r.Transaction != "" {
+		p.unmarked[r.Transaction]++
+	}
 }
 
 // returnAlone lets a value overwrite its own beginning, and its mark.

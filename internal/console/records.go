@@ -79,7 +79,7 @@ func (v views) read(ctx context.Context, q recordsQuery, s cluster.PartitionStat
 	if err != nil || from < 0 || from >= s.HighWatermark {
 		return nil, err
 	}
-	page, err := v.executor.Search(ctx, part(s.Topic, s.Partition, max(from, s.LogStart), s.HighWatermark), "", share)
+	page, err := v.executor.Search(ctx, part(s.Topic, s.Partition, max(from, s.LogStart), s.HighWatermark), control.Filter{}, share)
 	return page.Records, err
 }
 
@@ -92,8 +92,9 @@ func part(topic string, partition int32, from, to int64) *cluster.Reading {
 }
 
 type searchQuery struct {
-	Topic, Text string
-	Limit       int
+	control.Filter
+	Topic string
+	Limit int
 	// Reading is that of the last answer; nil begins a search.
 	Reading *cluster.Reading
 }
@@ -114,7 +115,7 @@ func (v views) search(ctx context.Context, q searchQuery) (object, error) {
 	if len(q.Reading.Partitions) == 0 {
 		return nil, fmt.Errorf("no partition of %s has a leader", q.Topic)
 	}
-	page, err := v.executor.Search(ctx, q.Reading, q.Text, min(max(1, q.Limit), pageRecords))
+	page, err := v.executor.Search(ctx, q.Reading, q.Filter, min(max(1, q.Limit), pageRecords))
 	records := append([]record{}, lists.Map(page.Records, shorten)...)
 	return object{"records": records, "reading": page.Reading, "searched": page.Searched, "offline": offline}, err
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"syscall"
 	"time"
@@ -79,8 +80,20 @@ func exchange(ctx context.Context, path string, req Request) (resp Response, err
 	if err := json.NewEncoder(conn).Encode(req); err != nil {
 		return resp, fmt.Errorf("the request did not reach the cluster: %v", err) //nolint:errorlint // EPIPE would pass for a closed standard output.
 	}
-	if err := json.NewDecoder(conn).Decode(&resp); err != nil {
+	resp, err = readResponse(conn)
+	if err != nil {
 		return resp, fmt.Errorf("the cluster ended before it responded: %w", err)
 	}
 	return resp, nil
+}
+
+func readResponse(conn io.Reader) (resp Response, err error) {
+	line := json.NewDecoder(conn)
+	if err := line.Decode(&resp); err != nil || resp.PackedBytes <= 0 {
+		return resp, err
+	}
+	rest := make([]byte, len("\n")+resp.PackedBytes)
+	_, err = io.ReadFull(io.MultiReader(line.Buffered(), conn), rest)
+	resp.Packed = rest[len("\n"):]
+	return resp, err
 }

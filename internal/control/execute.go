@@ -86,7 +86,8 @@ func respond(text string, value any, err error) Response {
 	if err != nil {
 		return failure(err)
 	}
-	return Response{Text: escape.Lines(strings.TrimSpace(text)), Result: encoded}
+	page, _ := value.(Page)
+	return Response{Text: escape.Lines(strings.TrimSpace(text)), Result: encoded, Packed: page.packed, PackedBytes: len(page.packed)}
 }
 
 // codes are the values of [Response.Code]. The first that fits an error counts.

@@ -37,9 +37,11 @@ type Request struct {
 	// Records and Acks are for produce.
 	Records []cluster.Record `json:"records,omitempty"`
 	Acks    string           `json:"acks,omitempty"`
-	// Reading and Contains are for records.
+	// Reading and the next three are for records. Packed asks for [Response.Packed] instead of [Page.Records].
 	Reading  *cluster.Reading `json:"reading,omitempty"`
 	Contains string           `json:"contains,omitempty"`
+	Key      *string          `json:"key,omitempty"`
+	Packed   bool             `json:"packed,omitempty"`
 	// KafkaVersion and Listen are for restart.
 	KafkaVersion string `json:"kafka_version,omitempty"`
 	Listen       string `json:"listen,omitempty"`
@@ -85,4 +87,7 @@ type Response struct {
 	Usage  bool            `json:"usage,omitempty"`
 	Text   string          `json:"text,omitempty"`
 	Result json.RawMessage `json:"result,omitempty"`
+	// Packed are records for [Unpack]. They follow the line, which has their length as PackedBytes.
+	Packed      []byte `json:"-"`
+	PackedBytes int    `json:"packed_bytes,omitempty"`
 }

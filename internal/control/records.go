@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -22,7 +23,19 @@ func recordsFlags(flags *pflag.FlagSet, req *Request) {
 	flags.BoolVar(&req.Reading.Follow, "follow", false, "wait for new records, until Ctrl-C or until nobody reads standard output")
 	flags.BoolVar(&req.Reading.Uncommitted, "uncommitted", false, "also print records of open and aborted transactions")
 	flags.StringVar(&req.Contains, "contains", "", "print only records with this `text` in their key, value or headers, also if JSON escapes it")
+	flags.Var(keyFlag{&req.Key}, "key", "print only records with exactly this `key`")
 }
+
+// keyFlag is a string flag that stays nil unless it is set, because a key may be empty.
+type keyFlag struct{ key **string }
+
+func (f keyFlag) Set(key string) error {
+	*f.key = &key
+	return nil
+}
+
+func (keyFlag) String() string { return "" }
+func (keyFlag) Type() string   { return "string" }
 
 // Found is a record that was read.
 type Found struct {
@@ -39,6 +52,8 @@ type Page struct {
 	Searched int
 	// Blocked is set on the last page. It has the offsets at which an open transaction has ended the reading, by partition.
 	Blocked map[int32]int64 `json:",omitempty"`
+
+	packed []byte // replaces Records if the request asks for it
 }
 
 // records reads the next page.
@@ -51,10 +66,14 @@ func (e *Executor) records(req Request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	page, err := e.Search(req.Context(), req.Reading, req.Contains, 0)
+	page, err := e.Search(req.Context(), req.Reading, Filter{Text: req.Contains, Key: req.Key}, 0)
 	hasEnded := err == nil && page.Searched == 0 && !req.Reading.Follow
 	if hasEnded && !req.Reading.Uncommitted {
 		page.Blocked = e.blocked(req.Context(), req.Reading)
+	}
+	if req.Packed {
+		page.packed = pack(page.Records)
+		page.Records = nil
 	}
 	return "", page, err
 }
@@ -79,15 +98,15 @@ func (e *Executor) blocked(ctx context.Context, r *cluster.Reading) map[int32]in
 // searchTurn is how long a search goes on without a match before it reports its progress.
 const searchTurn = 200 * time.Millisecond
 
-// Search continues a reading, and returns the next records that contain a text: at most limit, unless that is 0.
-func (e *Executor) Search(ctx context.Context, r *cluster.Reading, text string, limit int) (Page, error) {
+// Search continues a reading, and returns the next records that pass a filter: at most limit, unless that is 0.
+func (e *Executor) Search(ctx context.Context, r *cluster.Reading, filter Filter, limit int) (Page, error) {
 	page := Page{Reading: r}
 	for began := time.Now(); len(page.Records) == 0 && time.Since(began) < searchTurn && ctx.Err() == nil; {
 		records, err := e.cluster.Read(r)
 		if err != nil || len(records) == 0 {
 			return page, err
 		}
-		page.add(records, text, limit)
+		page.add(records, filter, limit)
 	}
 	if !r.Uncommitted {
 		return page, ctx.Err()
@@ -95,16 +114,19 @@ func (e *Executor) Search(ctx context.Context, r *cluster.Reading, text string, 
 	return page, e.mark(ctx, r.Topic, page.Records)
 }
 
-// add keeps the records that contain a text. At the limit, it leaves the rest for the next page.
-func (p *Page) add(records []cluster.Record, text string, limit int) {
-	wanted := []byte(text)
+// add keeps the records that pass a filter. At the limit, it leaves the rest for the next page.
+func (p *Page) add(records []cluster.Record, filter Filter, limit int) {
+	wanted := []byte(filter.Text)
+	if filter == (Filter{}) && limit == 0 {
+		p.Records = slices.Grow(p.Records, len(records))
+	}
 	for _, r := range records {
 		if limit > 0 && len(p.Records) == limit {
 			p.Reading.Next[r.Partition] = r.Offset
 			return
 		}
 		p.Searched++
-		if matches(r, wanted) {
+		if filter.hasKey(r) && matches(r, wanted) {
 			p.Records = append(p.Records, Found{Record: r})
 		}
 	}

@@ -20,7 +20,7 @@ func search(t testing.TB, e *Executor, r cluster.Reading, text string, limit int
 	t.Helper()
 	var found []string
 	for {
-		page, err := e.Search(t.Context(), &r, text, limit)
+		page, err := e.Search(t.Context(), &r, Filter{Text: text}, limit)
 		must(t, err)
 		if page.Searched == 0 {
 			return strings.Join(found, " ")
@@ -128,7 +128,7 @@ func heapGrowthMB(b *testing.B, e *Executor) float64 {
 	}
 	before, most := live(), 0.0
 	for r := (cluster.Reading{Topic: "orders", Uncommitted: true}); ; {
-		page, err := e.Search(b.Context(), &r, `00,"item"`, 0)
+		page, err := e.Search(b.Context(), &r, Filter{Text: `00,"item"`}, 0)
 		must(b, err)
 		if page.Searched == 0 {
 			return most

@@ -11,6 +11,18 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
+// Filter selects records. Its zero value selects all.
+type Filter struct {
+	// Text must be in the key, the value or a header.
+	Text string
+	// Key must be the whole key, unless it is nil. An empty one does not select records without a key.
+	Key *string
+}
+
+func (f Filter) hasKey(r cluster.Record) bool {
+	return f.Key == nil || (r.Key != nil && string(r.Key) == *f.Key)
+}
+
 // matches reports whether a record has a text in its key, its value or a header.
 func matches(r cluster.Record, text []byte) bool {
 	inHeader := func(h cluster.Header) bool { return contains([]byte(h.Key), text) || contains(h.Value, text) }

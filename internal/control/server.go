@@ -79,4 +79,7 @@ func answer(conn net.Conn, do func(Request) Response) {
 		resp = do(req.WithContext(ctx))
 	}
 	_ = json.NewEncoder(conn).Encode(resp) // the client may have gone
+	if len(resp.Packed) > 0 {
+		_, _ = conn.Write(resp.Packed)
+	}
 }

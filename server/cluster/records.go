@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -226,7 +227,7 @@ func Decode(b *log.Batch, partition int32, from int64) ([]Record, error) {
 }
 
 func publicRecords(page backstage.Page) []Record {
-	var records []Record
+	records := slices.Grow([]Record(nil), len(page.Records))
 	for _, r := range page.Records {
 		records = append(records, Record{
 			Partition: page.Partition,
