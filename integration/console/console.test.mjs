@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import './guide.mjs'
+import './project.mjs'
 import { browser, folder, open, run, start } from './harness.mjs'
 
 // No timer changes the ISR, however slow the machine is.

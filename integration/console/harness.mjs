@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -31,7 +32,7 @@ export async function run(command, ...args) {
 
 /** Runs serve or proxy until the test ends. @param {Test} t @param {string[]} args */
 export async function start(t, ...args) {
-  const control = `--control=${await mkdtemp(join(folder, 'cluster-'))}/socket`
+  const socket = `${await mkdtemp(join(folder, 'cluster-'))}/socket`, control = `--control=${socket}`
   const child = spawn('minikafka', [args[0], '--console', ...args.slice(1), control, '--json', '--listen=127.0.0.1:0', '--with-parent'])
   const ended = once(child, 'exit')
   const stop = () => child.kill() && ended
@@ -49,6 +50,13 @@ export async function start(t, ...args) {
       const { code, output } = await run('minikafka', control, ...args)
       assert.equal(code, 0, output)
       return output
+    },
+    /** Sends a request to the control socket, which costs less than a command. @param {object} request */
+    async ask(request) {
+      const connection = connect(socket)
+      connection.write(`${JSON.stringify(request)}\n`)
+      const [response] = await once(createInterface(connection), 'line')
+      assert.equal(JSON.parse(response).error, undefined)
     },
     /** @param {number} acks @param {import('kafkajs').Message[]} messages @param {string} [clientId] */
     async send(acks, messages, clientId) {

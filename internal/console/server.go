@@ -93,7 +93,7 @@ func (s *Server) Serve(c engine.Cluster, e *control.Executor, t Timers) {
 	mux.HandleFunc("GET /{token}/{file}", serveFile)
 	for name, handler := range map[string]http.Handler{
 		"about": answer(v.about), "status": answer(v.status), "picture": answer(v.picture), "records": answer(v.records),
-		"configs": answer(v.configs), "audit": answer(v.audit), "do": answer(v.do),
+		"configs": answer(v.configs), "sizes": answer(v.sizes), "audit": answer(v.audit), "do": answer(v.do),
 		"search": answer(v.search), "value": answer(v.value), "transactions": answer(v.transactions), "partition": answer(v.partition),
 	} {
 		mux.Handle("POST /{token}/api/"+name, handler)

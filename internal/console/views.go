@@ -2,10 +2,16 @@ package console
 
 import (
 	"context"
+	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -62,6 +68,39 @@ func (v views) configs(_ context.Context, q struct{ Topic string }) (object, err
 	return object{"all": all, "changed": changed}, err
 }
 
+// sizesWithin is how long the page waits for a broker's sizes.
+const sizesWithin = 5 * time.Second
+
+// sizes returns the bytes of each topic. A partition counts once, with its largest replica on the brokers that respond.
+func (v views) sizes(ctx context.Context, _ struct{}) (map[string]int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, sizesWithin)
+	defer cancel()
+	logDirs := func(n engine.Node) []kmsg.DescribeLogDirsResponseDir {
+		if n.State() != cluster.Running {
+			return nil
+		}
+		resp, err := v.stage.Ask(ctx, n.ID(), &kmsg.DescribeLogDirsRequest{Version: 1})
+		if err != nil {
+			return nil
+		}
+		return resp.(*kmsg.DescribeLogDirsResponse).Dirs
+	}
+	largest := map[place]int64{}
+	for _, dir := range slices.Concat(lists.Parallel(v.cluster.Brokers(), logDirs)...) {
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				at := place{t.Topic, p.Partition}
+				largest[at] = max(largest[at], p.Size)
+			}
+		}
+	}
+	sizes := map[string]int64{}
+	for at, size := range largest {
+		sizes[at.Topic] += size
+	}
+	return sizes, nil
+}
+
 const maxFindings = 100
 
 // audit returns the worst findings, and what they have cost: the page rests accordingly.
@@ -69,7 +108,9 @@ func (v views) audit(context.Context, struct{}) (object, error) {
 	v.stage.Settle()
 	began := time.Now()
 	r := v.stage.PeekAudit().Brief()
+	redelivered := r.Count(audit.Redelivered) // is normal, and gets one line
+	r.Findings = slices.DeleteFunc(r.Findings, func(f audit.Finding) bool { return f.Kind == audit.Redelivered })
 	more := max(0, len(r.Findings)-maxFindings)
 	r.Timeline, r.Findings = nil, r.Findings[:len(r.Findings)-more]
-	return object{"report": r, "more": more, "took_ms": time.Since(began).Milliseconds()}, nil
+	return object{"report": r, "more": more, "redelivered": redelivered, "took_ms": time.Since(began).Milliseconds()}, nil
 }

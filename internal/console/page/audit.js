@@ -30,19 +30,23 @@ export async function audit(signal) {
 export function auditCard() {
   const again = button('Audit now', () => audit().then(() => loops.audit.restart()))
   if (!state.audit) return card('Audit', again, note('Auditing…'))
-  const { report, more } = state.audit
-  const clean = report.limits ? h('p.finding.warn', {}, 'No findings, but not everything was judged.') : h('p.finding.good', {}, 'Nothing lost, duplicated or reordered.')
+  const { report, more, redelivered } = state.audit, findings = report.findings ?? []
+  const clean = report.limits ? h('p.finding.warn', {}, findings.length === 0 ? 'No findings, but not everything was judged.' : 'Not everything was judged.') : h('p.finding.good', {}, 'Nothing lost, duplicated or reordered.')
   return card('Audit', again,
-    h('div.findings', { 'aria-live': 'polite' }, report.findings?.length ? report.findings.map(finding) : clean),
+    h('div.findings', { 'aria-live': 'polite' }, findings.every(isHarmless) && clean, findings.map(finding)),
+    redelivered > 0 && note(`${count(redelivered, 'record')} ${redelivered === 1 ? 'was' : 'were'} delivered again, which is normal when consumers restart.`),
     more > 0 && note(`${count(more, 'more finding')}: see minikafka audit --html.`),
     report.limits?.map(limit => note(limit)),
     note(`${count(report.acknowledged, 'record')} acknowledged by ${toTheSecond(report.to)}`))
 }
 
 /** @param {Finding} f */
+const isHarmless = f => f.kind === 'unavailable'
+
+/** @param {Finding} f */
 function finding(f) {
   const open = () => go({ tab: 'Cluster', topic: f.topic, partition: Math.max(0, f.partition) })
-  return h(`article.finding.${['redelivered', 'unavailable'].includes(f.kind) ? 'warn' : 'bad'}`, {},
+  return h(`article.finding.${isHarmless(f) ? 'warn' : 'bad'}`, {},
     h('h3', {}, `${count(f.count, 'record')} ${f.kind} `, f.topic && button(nameOf(f), open, { class: 'link' })),
     f.records?.map(r => h('div.cell', { title: r.value }, h('span', {}, r.key && `${r.key} = `, r.value), r.offset >= 0 && h('small', {}, `offset ${r.offset}`))),
     h('p', {}, f.cause),

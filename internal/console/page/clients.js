@@ -3,20 +3,22 @@
 import { execute } from './api.js'
 import { tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, patch, select, table } from './dom.js'
-import { acksOf, nameOf, number, zone } from './format.js'
+import { acksOf, count, nameOf, number, zone } from './format.js'
+import { filtered, filterField, list, redraw } from './lists.js'
 import { state } from './state.js'
 
 const maxRows = 100
 
 /** @type {Group[]} */
 let groups = []
+let chosenGroup = ''
 /** @type {Batches[]} */
 let producers = []
 
 const restMs = () => 1000 + 3 * [...state.topics.values()].flat().length
 
 export const groupsTab = {
-  draw: () => groups.length > 0 ? groups.map(groupCard) : card('Groups', null, note('No groups yet. Start a consumer with a group.id.')),
+  draw: () => groups.length > 0 ? groupCards() : card('Groups', null, note('No groups yet. Start a consumer with a group.id.')),
   /** @param {AbortSignal} signal */
   async load(signal) {
     groups = /** @type {Group[]} */ ((await execute({ verb: 'groups', args: [] }, signal)).result)
@@ -24,29 +26,72 @@ export const groupsTab = {
   },
 }
 
-/** The partitions that a group has or has had, the furthest behind first. @param {Group} group */
+/** The topics that a group reads or has read. @param {Group} group */
+const topicsOf = group => [...new Set([...group.offsets.map(o => o.topic), ...group.members.flatMap(m => Object.keys(m.assigned ?? {}))])]
+
+/**
+ * The partitions of a group's topics, the furthest behind first. Without a commit, all records may be unread.
+ * A number is -1 if it is unknown.
+ * @param {Group} group
+ */
 function positions(group) {
-  const assigned = group.members.flatMap(m => Object.entries(m.assigned ?? {}))
-    .flatMap(([topic, all]) => all.map(partition => ({ topic, partition, offset: -1 })))
-  return [...new Map([...assigned, ...group.offsets].map(o => [nameOf(o), o])).values()].map(o => {
-    const end = state.topics.get(o.topic)?.[o.partition]?.high_watermark ?? -1
-    return { ...o, end, lag: o.offset < 0 || end < 0 ? -1 : Math.max(0, end - o.offset) }
+  const committed = new Map(group.offsets.map(o => [nameOf(o), o.offset]))
+  const commits = group.type !== 'share'
+  return topicsOf(group).flatMap(topic => state.topics.get(topic) ?? []).map(p => {
+    const offset = committed.get(nameOf(p)) ?? -1, end = p.high_watermark
+    return { name: nameOf(p), offset, end, lag: commits && end >= 0 ? Math.max(0, end - (offset < 0 ? p.log_start : offset)) : -1 }
   }).sort((a, b) => b.lag - a.lag)
 }
 
 /** @param {Group} group */
+function lagBadges(group) {
+  const known = positions(group).filter(p => p.lag >= 0)
+  const committed = known.filter(p => p.offset >= 0), others = known.filter(p => p.offset < 0 && p.lag > 0)
+  const sum = (/** @type {{lag: number}[]} */ some) => some.reduce((total, p) => total + p.lag, 0)
+  return [
+    committed.length > 0 && badge(`lag ${number(sum(committed))}`, sum(known) > 0 ? 'warn' : 'good'), ' ',
+    others.length > 0 && badge(`${count(sum(others), 'record')} in ${count(others.length, 'partition')} without a commit`, 'warn'),
+  ]
+}
+
+/** @param {Group} group */
+const stateBadge = group => badge(group.state || 'no coordinator', group.state === 'Stable' ? 'good' : '')
+
+/** Lists the groups, and shows the chosen one, or else the first. */
+function groupCards() {
+  const shown = filtered('group', groups, group => [group.id, ...topicsOf(group)])
+  const chosen = shown.find(group => group.id === chosenGroup) ?? shown.at(0)
+  const choose = (/** @type {Group} */ group) => {
+    chosenGroup = group.id
+    redraw()
+  }
+  return [
+    card('Groups', filterField('group', 'a group or its topic'), list('group', groups.length, ['Group', 'State', 'Members', 'Lag'], shown.map(group => [
+      button(group.id, () => choose(group), { class: 'link', 'aria-current': group === chosen }), stateBadge(group), group.members.length, lagBadges(group),
+    ]))),
+    chosen && groupCard(chosen),
+  ]
+}
+
+/** @param {ReturnType<positions>[number]} p */
+function positionRow({ name, offset, end, lag }) {
+  const known = (/** @type {number} */ n) => n < 0 ? '–' : number(n)
+  return [name, known(offset), known(end), offset < 0 && lag > 0 ? `up to ${number(lag)}` : known(lag)]
+}
+
+/** @param {Group} group */
 function groupCard(group) {
-  const all = positions(group), known = all.filter(p => p.lag >= 0), lag = known.reduce((sum, p) => sum + p.lag, 0)
+  const all = positions(group)
   return card(group.id, [
-    badge(group.state || 'no coordinator', group.state === 'Stable' ? 'good' : ''),
+    stateBadge(group),
     group.type && badge(`${group.type}, on broker ${group.coordinator}`),
-    known.length > 0 && badge(`lag ${number(lag)}`, lag > 0 ? 'warn' : 'good'),
+    lagBadges(group),
     button('Reset offsets', () => resetOffsets(group)),
     button('Delete the group', () => ask(`Delete ${group.id} with its offsets?`, 'Delete', [], () => tidy({ verb: 'groups delete', args: [group.id] }))),
   ], group.members.length === 0 ? note('No members.') : table(['Client', 'Member', 'Host', 'Partitions'], group.members.map(m => [
     m.client_id, h('code', {}, m.id), m.host, Object.entries(m.assigned ?? {}).map(([topic, some]) => h('div', {}, `${topic}: ${some.join(', ')}`)),
   ])),
-  table(['Partition', 'Committed', 'High watermark', 'Lag'], all.slice(0, maxRows).map(p => [nameOf(p), ...[p.offset, p.end, p.lag].map(n => n < 0 ? '–' : number(n))])),
+  table(['Partition', 'Committed', 'High watermark', 'Lag'], all.slice(0, maxRows).map(positionRow)),
   all.length > maxRows && note(`These are the ${maxRows} partitions with the most lag.`))
 }
 
@@ -69,8 +114,10 @@ function resetOffsets(group) {
 }
 
 export const producersTab = {
-  draw: () => card('Producers', null, producers.length === 0 ? note('No producer has sent anything yet.')
-    : table(['Client', 'acks', 'Idempotent', 'Records', 'Batches', 'Records per batch', 'Bytes per batch', 'Refused', 'Compression'], producers.map(producerRow))),
+  draw: () => producers.length === 0 ? card('Producers', null, note('No producer has sent anything yet.'))
+    : card('Producers', filterField('producer', 'a part of the client id'), list('producer', producers.length,
+      ['Client', 'acks', 'Idempotent', 'Records', 'Batches', 'Records per batch', 'Bytes per batch', 'Refused', 'Compression'],
+      filtered('producer', producers, p => [p.client_id]).map(producerRow))),
   /** @param {AbortSignal} signal */
   async load(signal) {
     const before = producers.length

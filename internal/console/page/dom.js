@@ -2,7 +2,7 @@
 
 /** @typedef {Record<string, string | number | boolean | undefined | ((event: Event) => unknown)>} Attributes */
 
-const handlers = /** @type {const} */ (['onclick', 'onchange', 'onsubmit'])
+const handlers = /** @type {const} */ (['onclick', 'onchange', 'oninput', 'onsubmit'])
 
 /** Makes an element, such as "p.note". @param {string} selector @param {Attributes} attributes @param {Child[]} children */
 export function h(selector, attributes = {}, ...children) {
@@ -66,7 +66,7 @@ export const field = (label, control, help) => h('div.field', {}, h('label', {},
 
 /** @param {string} name @param {(string | number)[]} options @param {string | number} value @param {(value: string) => void} [choose] */
 export const select = (name, options, value = options[0], choose) => field(name, h('select',
-  { name, value, 'aria-label': name, onchange: event => choose?.(/** @type {HTMLSelectElement} */ (event.target).value) },
+  { name, value, title: value, 'aria-label': name, onchange: event => choose?.(/** @type {HTMLSelectElement} */ (event.target).value) },
   options.map(option => h('option', { selected: option === value }, option))))
 
 /** @param {string[]} heads @param {Child[][]} rows */

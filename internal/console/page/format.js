@@ -50,10 +50,12 @@ export function splitSchema(bytes) {
 /** @param {Bytes} bytes */
 export const show = (bytes, cut = false) => bytes === null ? 'null' : textOf(bytes, cut) ?? dump(bytesOf(bytes))
 
-/** Shows the first 78 bytes: as text, or else their readable parts after a schema id or eight bytes in hexadecimal. @param {Bytes} bytes */
+export const previewBytes = 78
+
+/** Shows the first bytes: as text, or else their readable parts after a schema id or eight bytes in hexadecimal. @param {Bytes} bytes */
 export function preview(bytes) {
   if (bytes === null) return 'null'
-  const start = bytes.slice(0, 104), cut = start !== bytes, binary = bytesOf(start)
+  const start = bytes.slice(0, previewBytes / 3 * 4), cut = start !== bytes, binary = bytesOf(start)
   const { id, rest } = splitSchema(start)
   const words = (/** @type {Uint8Array} */ some) => readable(some).replace(/\.{4,}/g, '...')
   const text = id ? `schema ${id} | ${textOf(rest, cut) ?? words(bytesOf(rest))}`
@@ -82,6 +84,12 @@ export const number = n => numbers.format(n)
 
 /** @param {number} n @param {string} noun */
 export const count = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`
+
+/** Writes a size such as 1.5 MB. @param {number} bytes */
+export function size(bytes) {
+  const units = ['B', 'kB', 'MB', 'GB'], unit = Math.max(0, units.findLastIndex((_, i) => bytes >= 1000 ** i))
+  return `${number(bytes / 1000 ** unit)}\u00a0${units[unit]}`
+}
 
 /** The time zone of all times that the page shows and takes: the browser's. */
 export const zone = Intl.DateTimeFormat().resolvedOptions().timeZone

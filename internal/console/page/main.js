@@ -67,6 +67,7 @@ addEventListener('hashchange', () => {
   readAddress()
   draw()
 })
+addEventListener('redraw', drawMain)
 await loadStatus()
 loops.status.run(loadStatus, draw)
 loops.audit.run(loadAudit, drawAside)

@@ -76,6 +76,7 @@ function draw() {
       ]),
     page.records.length === 0 ? note(tail ? 'Waiting for records.' : 'No more records.')
       : recordTable(tail ? page.records.toReversed() : page.records),
+    read.length > 1 && read.length !== state.topics.get(state.topic)?.length && note('The topic has more partitions. Choose one of them at the top, or search all.'),
     page.offline.length > 0 && h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}.`))
 }
 

@@ -2,21 +2,26 @@
 
 import { api } from './api.js'
 import { badge, button, dialog, h, note, table } from './dom.js'
-import { bytesOf, count, dateTime, indent, preview, show, splitSchema, zone } from './format.js'
+import { bytesOf, count, dateTime, indent, show, splitSchema, zone } from './format.js'
+import { excerpt, findHit, highlight } from './hits.js'
 import { state } from './state.js'
 
-/** @param {Stored[]} records */
-export const recordTable = records => table(['Partition', 'Offset', `Time (${zone})`, 'Key', 'Value', 'Headers'], records.map(row))
+/** @param {Stored[]} records @param {Wanted} wanted what to highlight */
+export const recordTable = (records, wanted = { text: '', key: '' }) =>
+  table(['Partition', 'Offset', `Time (${zone})`, 'Key', 'Value', 'Headers'], records.map(r => row(r, wanted)))
 
 /** @param {Stored} r */
 const mark = r => r.Transaction && badge(r.Transaction, r.Transaction === 'aborted' ? 'bad' : 'warn')
 
-/** @param {Stored} r */
-function row(r) {
-  const brief = (/** @type {Bytes} */ bytes) => h(bytes === null ? 'i.note' : 'code', {}, preview(bytes))
+/** @param {Stored} r @param {Wanted} wanted */
+function row(r, wanted) {
+  const { text, key } = wanted
+  const brief = (/** @type {Bytes} */ bytes, hit = text) => h(bytes === null ? 'i.note' : 'code', {}, bytes === null ? 'null' : excerpt(bytes, hit))
+  const hasHit = (/** @type {{Key: string, Value: Bytes}} */ x) => Boolean(text && (x.Key.includes(text) || findHit(x.Value, text)))
+  const headers = r.Headers?.toSorted((a, b) => +hasHit(b) - +hasHit(a)) ?? []
   return [
-    r.Partition, [button(r.Offset, () => inspect(r), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], dateTime(r.Timestamp),
-    brief(r.Key), brief(r.Value), [r.Headers?.slice(0, 3).map(x => h('div', {}, `${x.Key}: `, brief(x.Value))), r.Headers?.[3] && '…'],
+    r.Partition, [button(r.Offset, () => inspect(r, wanted), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], dateTime(r.Timestamp),
+    brief(r.Key, key || text), brief(r.Value), [headers.slice(0, 3).map(x => h('div', {}, highlight(x.Key, text), ': ', brief(x.Value))), headers[3] && '…'],
   ]
 }
 
@@ -25,22 +30,22 @@ const meanings = {
   open: 'Its transaction has not ended: consumers with read_committed wait for that.',
 }
 
-/** Shows a key or a value in full. @param {Bytes} bytes */
-function content(bytes, cut = false) {
+/** Shows a key or a value in full. @param {Bytes} bytes @param {string} hit */
+function content(bytes, hit, cut = false) {
   const { id, rest } = splitSchema(bytes)
-  return [id && note(`Schema id ${id} of a Schema Registry is in the first 5 bytes. This follows:`), h('pre', {}, indent(show(rest, cut)))]
+  return [id && note(`Schema id ${id} of a Schema Registry is in the first 5 bytes. This follows:`), h('pre', {}, highlight(indent(show(rest, cut)), hit))]
 }
 
-/** @param {Stored} r */
-function inspect(r) {
+/** @param {Stored} r @param {Wanted} wanted */
+function inspect(r, { text, key }) {
   const { topic } = state, shown = bytesOf(r.Value ?? '').length, cut = shown < r.Size
   dialog(`${topic}/${r.Partition}, offset ${r.Offset}`, note(`${dateTime(r.Timestamp)}, ${zone}`),
     r.Transaction && h('p', {}, mark(r), ' ', meanings[r.Transaction]),
-    h('h3', {}, 'Key'), content(r.Key),
+    h('h3', {}, 'Key'), content(r.Key, key || text),
     h('div.title', {}, h('h3', {}, `Value, ${count(r.Size, 'byte')}`), r.Value !== null && button('Save the value', () => save(topic, r))),
-    content(r.Value, cut),
+    content(r.Value, text, cut),
     cut && note(`These are the first ${count(shown, 'byte')}. Save the value to get all.`),
-    r.Headers && table(['Header', 'Value'], r.Headers.map(x => [x.Key, h('pre', {}, show(x.Value))])))
+    r.Headers && table(['Header', 'Value'], r.Headers.map(x => [highlight(x.Key, text), h('pre', {}, highlight(show(x.Value), text))])))
 }
 
 /** Downloads a whole value. @param {string} topic @param {Stored} r */

@@ -15,14 +15,14 @@ export const searching = () => search !== undefined
 
 export function endSearch() {
   search = undefined
-  const input = /** @type {HTMLInputElement | null} */ (byId('text'))
-  if (input) input.value = ''
+  const inputs = /** @type {HTMLFormElement | null} */ (byId('search'))
+  inputs?.reset()
 }
 
-/** @param {string} text */
-function begin(text) {
+/** @param {Strings} values */
+function begin({ text, key }) {
   const total = (state.topics.get(state.topic) ?? []).reduce((sum, p) => sum + p.high_watermark - p.log_start, 0)
-  search = text ? { text, total, phase: 'running', records: [], offline: [], searched: 0, found: 0 } : undefined
+  search = text || key ? { text, key, total, phase: 'running', records: [], offline: [], searched: 0, found: 0 } : undefined
   loops.tab.restart()
 }
 
@@ -34,7 +34,7 @@ export async function loadSearch(signal) {
     return 1000
   }
   const shown = s.records.length === pageRows ? [] : s.records // A full page stays until there is another match.
-  const answer = await api('search', { topic: state.topic, text: s.text, reading: s.reading, limit: pageRows - shown.length }, signal)
+  const answer = await api('search', { topic: state.topic, text: s.text, key: s.key || null, reading: s.reading, limit: pageRows - shown.length }, signal)
   s.reading = answer.reading
   s.searched += answer.searched
   s.found += answer.records.length
@@ -50,8 +50,9 @@ export function searchForm() {
     endSearch()
     loops.tab.restart()
   }
-  return form('search', ({ text }) => begin(text),
+  return form('search', begin,
     field('Search', h('input', { id: 'text', name: 'text', placeholder: 'text in a key, a value or a header' })),
+    field('Exact key', h('input', { name: 'key' })),
     h('button', {}, 'Find'),
     search && button('End the search', end))
 }
@@ -71,6 +72,6 @@ export function searchResults() {
       !done && button(s.phase === 'running' ? 'Stop' : 'Continue', toggle)),
     s.offline.length > 0 && h('p.problem', {}, `Partition ${s.offline.join(', ')} has no leader, and is not searched.`),
     s.found > s.records.length && note(`These are the matches ${number(s.found - s.records.length + 1)} to ${number(s.found)}.`),
-    s.records.length > 0 && recordTable(s.records),
+    s.records.length > 0 && recordTable(s.records, s),
   ]
 }

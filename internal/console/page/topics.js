@@ -3,11 +3,14 @@
 import { api } from './api.js'
 import { click, tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, table } from './dom.js'
-import { lines, number } from './format.js'
+import { lines, number, size } from './format.js'
+import { filtered, filterField, list, redraw } from './lists.js'
 import { block, bootstrap, go, isInternal, loadStatus, state } from './state.js'
 
 /** @type {Answers['configs'] | undefined} */
 let configs
+/** @type {Map<string, number>} */
+let sizes = new Map()
 
 export const topicsTab = {
   draw: () => state.topic ? [listCard(), partitionsCard(), configsCard()] : welcomeCard(),
@@ -15,6 +18,8 @@ export const topicsTab = {
   /** @param {AbortSignal} signal */
   async load(signal) {
     if (state.topic) configs = await api('configs', { topic: state.topic }, signal)
+    redraw() // The sizes may take longer.
+    sizes = new Map(Object.entries(await api('sizes', {}, signal)))
     return 3000
   },
 }
@@ -46,10 +51,11 @@ function health(partitions) {
 }
 
 function listCard() {
-  return card('Topics', button('Create a topic', createTopic), table(['Topic', 'Partitions', 'Replicas', 'Offsets', 'State'],
-    [...state.topics].sort(([a], [b]) => +isInternal(a) - +isInternal(b)).map(([topic, all]) => [
-      button(topic, () => go({ topic, partition: 0 }), { class: 'link' }), number(all.length), all[0].replicas.length,
-      number(all.reduce((sum, p) => sum + p.high_watermark - p.log_start, 0)), health(all),
+  const topics = filtered('topic', [...state.topics], ([topic]) => [topic]).sort(([a], [b]) => +isInternal(a) - +isInternal(b))
+  return card('Topics', [filterField('topic', 'a part of the name'), button('Create a topic', createTopic)],
+    list('topic', state.topics.size, ['Topic', 'Partitions', 'Replicas', 'Offsets', 'Size', 'State'], topics.map(([topic, all]) => [
+      button(topic, () => go({ topic, partition: 0 }), { class: 'link', 'aria-current': topic === state.topic }), number(all.length), all[0].replicas.length,
+      number(all.reduce((sum, p) => sum + p.high_watermark - p.log_start, 0)), sizes.has(topic) ? size(sizes.get(topic) ?? 0) : '–', health(all),
     ])))
 }
 

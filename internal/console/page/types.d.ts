@@ -55,7 +55,8 @@ interface Answers {
   partition: number
   transactions: Record<number, Stored['Transaction']>
   configs: { all: Strings, changed: Strings }
-  audit: { report: AuditReport, more: number, took_ms: number }
+  sizes: Record<string, number>
+  audit: { report: AuditReport, more: number, redelivered: number, took_ms: number }
   do: { error?: string, text?: string, result: unknown }
 }
 
@@ -67,8 +68,10 @@ interface Recording { brokers: number[], controllers: number, topics: [string, n
 /** A line of a test. It may fail if it is optional. */
 interface Step extends Command, Result { optional?: boolean, note?: string }
 interface Replay { brokers: number[], controllers: number, steps: Step[] }
+/** What a search looks for. An empty text or key selects all records. */
+interface Wanted { text: string, key: string }
 /** A search of a topic. Its records are the page of matches on the screen. */
-interface Search {
-  text: string, phase: 'running' | 'paused' | 'done', reading?: object, records: Stored[], offline: number[]
+interface Search extends Wanted {
+  phase: 'running' | 'paused' | 'done', reading?: object, records: Stored[], offline: number[]
   total: number, searched: number, found: number
 }

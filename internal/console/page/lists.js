@@ -1,0 +1,34 @@
+// Long lists: a filter, and a table that scrolls by itself, so that what follows it stays in view.
+
+import { field, h, note, table } from './dom.js'
+import { count, number } from './format.js'
+
+/** The filter of each list, by what it lists. @type {Strings} */
+const filters = {}
+
+/** Draws the page again, without asking the server. */
+export const redraw = () => dispatchEvent(new Event('redraw'))
+
+/** @param {string} noun @param {string} placeholder */
+export const filterField = (noun, placeholder) => h('div.filter', {}, field('Filter', h('input', {
+  type: 'search', placeholder, value: filters[noun] ?? '',
+  oninput: event => {
+    filters[noun] = /** @type {HTMLInputElement} */ (event.target).value
+    redraw()
+  },
+})))
+
+/**
+ * Returns the items whose names have each word of the filter, in any case.
+ * @template Item @param {string} noun @param {Item[]} all @param {(item: Item) => string[]} names
+ */
+export function filtered(noun, all, names) {
+  const words = (filters[noun] ?? '').toLowerCase().split(/\s+/)
+  return all.filter(item => words.every(word => names(item).some(name => name.toLowerCase().includes(word))))
+}
+
+/** @param {string} noun @param {number} total how many there are without the filter @param {string[]} heads @param {Child[][]} rows */
+export const list = (noun, total, heads, rows) => [
+  h('div.list', {}, table(heads, rows)),
+  note(rows.length === total ? count(total, noun) : `${number(rows.length)} of ${count(total, noun)}`),
+]
