@@ -9,7 +9,7 @@ BENCHTIME     ?= 1s
 TARGET        ?= minikafka
 
 .DEFAULT_GOAL := help
-.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage lives fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card advice books books-bugs load durability outdated
+.PHONY: help check test virtual race stress swarm swarm-bugs starved chaos damage lives week fuzz integration windows bench bench-kafka console bench-console lint fmt vuln dist conformance reference kafka explore verdicts report-card advice books books-bugs load durability outdated
 
 help: ## List these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -47,6 +47,9 @@ damage: ## Open and repair data directories after 2,000 flipped bits, count the 
 
 lives: ## Run 2,000 generated lives of a data directory: writes, faults, kills, and starts with other options
 	GOGC=400 MINIKAFKA_SEED=1 MINIKAFKA_SEEDS=200 $(GO) test -count=1 -timeout 60m ./internal/testkit/lives
+
+week: ## Live through a week of serve in short, and print disk, memory and threads for each day (needs Linux)
+	$(GO) test -count=1 -v -timeout 60m ./cmd/minikafka -run TestWeek -days 7
 
 fuzz: ## Run each fuzz target for FUZZTIME
 	@$(GO) list ./... | while read -r pkg; do \

@@ -20,6 +20,7 @@ jobs:
           - chaos
           - damage
           - lives
+          - week
           - starved
           - stress
           - verdicts
