@@ -121,7 +121,7 @@ func reordered(script string) (ids string) {
 	for step := range strings.FieldsSeq(script) {
 		id := strings.ToLower(step[:1])
 		if strings.Contains(script, "<") {
-			time.Sleep(time.Second)
+			<-time.After(time.Second)
 		}
 		switch {
 		case step == "|":

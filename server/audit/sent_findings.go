@@ -204,6 +204,11 @@ func (c *sentCheck) replaceFindings(audited *auditedRecords, outage Event) {
 			c.keepUnrefuted(number, audited)
 		}
 	}
+	c.keepOthers(audited)
+}
+
+// keepOthers puts the findings back that the calls do not decide.
+func (c *sentCheck) keepOthers(audited *auditedRecords) {
 	for _, f := range audited.unknown {
 		// If all records in the log have an id, those that are not remembered have one too, and are judged by now.
 		judged := c.whole && c.Visible && c.Strangers == 0 && (f.Kind != Reordered || !c.sequential)
