@@ -16,7 +16,7 @@ import (
 // Problem is something that has gone wrong in a row.
 type Problem string
 
-// The problems of a producer, and those of a consumer. docs/CLIENTS.md describes them.
+// The problems of a producer, and those of a consumer.
 const (
 	Lost            Problem = "lost"
 	Duplicated      Problem = "duplicated"
