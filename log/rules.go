@@ -79,7 +79,7 @@ func SplitProduced(records []byte) (Batch, error) {
 		return Batch{}, err
 	}
 	if size == 0 {
-		return Batch{}, refuse(ErrInvalidRecord, "Produce requests must have at least one record batch per partition")
+		return Batch{}, refuse(ErrInvalidRecord, "Produce requests must have at least one record batch per partition%s", explainLength(records))
 	}
 	if records[batchMagicAt] != 2 {
 		return Batch{}, refuse(ErrInvalidRecord, "Produce requests are only allowed to contain record batches with magic version 2")

@@ -45,7 +45,7 @@ func checkBatch(b *Batch, r *Rules) error {
 		return err
 	}
 	if !b.ValidCRC() {
-		return refuse(ErrCorruptMessage, "Record is corrupt (stored crc = %d) in topic partition %s.", b.CRC, r.TopicPartition)
+		return refuse(ErrCorruptMessage, "Record is corrupt (stored crc = %d) in topic partition %s. %s", b.CRC, r.TopicPartition, b.explainCRC())
 	}
 	if b.Codec() > CodecZstd {
 		return refuse(ErrUndecodableRecords, "Unknown compression type id: %d", b.Codec())
@@ -92,15 +92,17 @@ type validation struct {
 func (v *validation) scanPlain() error {
 	payload := v.b.Raw[batchRecordsAt:]
 	var r Record
-	var err error
 	for i := range v.b.NumRecords {
-		if payload, err = v.b.nextRecord(payload, &r, nil); err != nil {
-			return refuse(ErrInvalidRecord, "Record %d: %v", i, err)
+		rest, err := v.b.nextRecord(payload, &r, nil)
+		if err != nil {
+			return refuse(ErrInvalidRecord, "Record %d: %v", i, explainRecord(payload, err))
 		}
+		payload = rest
 		v.check(i, r.Timestamp, recordInfo{offsetDelta: int32(r.Offset - v.b.BaseOffset), keyBytes: sizeOf(r.Key), valueBytes: sizeOf(r.Value)})
 	}
 	if len(payload) > 0 && v.b.NumRecords > 0 {
-		return refuse(ErrInvalidRecord, "Incorrect declared batch size, records still remaining in file")
+		return refuse(ErrInvalidRecord, "Incorrect declared batch size, records still remaining in file: %d bytes follow the %d records that the batch counts",
+			len(payload), v.b.NumRecords)
 	}
 	return nil
 }
@@ -123,7 +125,7 @@ func (v *validation) scanCompressed() error {
 	for i := range v.b.NumRecords {
 		info, err := s.next()
 		if err != nil {
-			return streamError(i, err)
+			return streamError(i, v.b.explainCompressed(i, err))
 		}
 		v.reordered = v.reordered || info.offsetDelta != i
 		v.check(i, v.b.timestampOf(info.timestampDelta), info)

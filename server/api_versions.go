@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -23,6 +24,11 @@ var softwareName = regexp.MustCompile(`^[a-zA-Z0-9]+(?:[\-.]+[a-zA-Z0-9]+)*$`)
 func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, error) {
 	resp := q.ResponseKind().(*kmsg.ApiVersionsResponse)
 	if err := checkApiVersions(r.Broker, q); err != nil {
+		if hasInvalidSoftware(q) {
+			r.Warn("a client's software name or version is invalid, so its request is refused, as Kafka does: "+
+				"use only letters and digits, with dots or hyphens between them",
+				"ClientSoftwareName", fmt.Sprintf("%.100s", q.ClientSoftwareName), "ClientSoftwareVersion", fmt.Sprintf("%.100s", q.ClientSoftwareVersion))
+		}
 		resp.ErrorCode = broker.ErrorCode(err)
 		return resp, nil
 	}
@@ -50,8 +56,12 @@ func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, 
 	return resp, nil
 }
 
+func hasInvalidSoftware(q *kmsg.ApiVersionsRequest) bool {
+	return q.Version >= 3 && (!softwareName.MatchString(q.ClientSoftwareName) || !softwareName.MatchString(q.ClientSoftwareVersion))
+}
+
 func checkApiVersions(b *broker.Broker, q *kmsg.ApiVersionsRequest) error {
-	if q.Version >= 3 && (!softwareName.MatchString(q.ClientSoftwareName) || !softwareName.MatchString(q.ClientSoftwareVersion)) {
+	if hasInvalidSoftware(q) {
 		return kerr.InvalidRequest
 	}
 	switch {

@@ -267,7 +267,7 @@ func (c *conn) answer(frame []byte) error {
 		return c.answerToken(frame)
 	}
 	began := time.Now()
-	h, body, err := wire.ParseHeader(frame)
+	h, body, err := c.parseHeader(frame)
 	if err != nil {
 		return err
 	}
@@ -280,10 +280,7 @@ func (c *conn) answer(frame []byte) error {
 		c.auditRefusedGreeting(h, body)
 		return c.send(h.CorrelationID, unsupportedApiVersions(offered(c.server.Broker, a)), false)
 	}
-	if c.clientID != string(h.ClientID) {
-		c.clientID = string(h.ClientID)
-	}
-	q, err := wire.Decode(h, body)
+	q, err := c.decode(h, body)
 	if err != nil {
 		return err
 	}

@@ -1,16 +1,20 @@
 package server
 
 import (
+	"bytes"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"syscall"
 
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/once"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"
@@ -21,18 +25,60 @@ import (
 // is nil if no version is served.
 func (c *conn) unserved(h wire.Header, a *broker.API) error {
 	r := &broker.Request{Broker: c.server.Broker, Key: kmsg.Key(h.Key), Version: h.Version, ClientID: string(h.ClientID), Host: c.host}
+	speaks := r.Broker.Config.Release
 	switch {
-	case a != nil && h.Version < a.Served:
+	case kmsg.RequestForKey(h.Key) == nil:
+		c.server.WarnOfClient(r.ClientID, strconv.Itoa(int(h.Key)), "a client's request has an unknown key, so its connection is closed, as Kafka does: "+
+			"check the request's header, and the length of the request before it", "host", c.host, "key", h.Key, "version", h.Version)
+	case a == nil:
+		r.Warn("a client's request is not served by minikafka, so its connection is closed: let the client send only those that ApiVersions lists")
+	case h.Version < 0:
+		r.Warn("a client's request has a negative version, so its connection is closed, as Kafka does: check the request's header")
+	case h.Version < a.Served && !release.Before(speaks.Name, "4.0"):
 		r.Warn("a client's request is too old for Kafka 4, so its connection is closed, as Kafka does: "+
 			"upgrade the client, or set a newer protocol version in it", "oldestVersion", a.Served)
-	case a != nil && offered(r.Broker, a).MaxVersion >= a.Served:
-		r.Warn("a client's request is too new for Kafka "+r.Broker.Config.Release.Name+", so its connection is closed, as Kafka does: "+
+	case h.Version < a.Served && h.Version <= speaks.Newest(a.Key):
+		r.Warn("a client's request is too old for minikafka, so its connection is closed, although Kafka "+speaks.Name+" serves it: "+
+			"upgrade the client, or set a newer protocol version in it", "oldestVersion", a.Served)
+	case offered(r.Broker, a).MaxVersion >= a.Served:
+		r.Warn("a client's request is too new for Kafka "+speaks.Name+", so its connection is closed, as Kafka does: "+
 			"let the client ask for the versions", "newestVersion", offered(r.Broker, a).MaxVersion)
-	case kmsg.RequestForKey(h.Key) != nil:
+	default:
 		r.Warn("a client's request is not served, so its connection is closed, as Kafka does with requests that it does not offer: " +
 			"let the client send only those that ApiVersions lists")
 	}
 	return fmt.Errorf("%w: key %d version %d is not served", wire.ErrUnknownRequest, h.Key, h.Version)
+}
+
+// parseHeader splits a frame, and notes its client id. The warning about a wrong header needs that too.
+func (c *conn) parseHeader(frame []byte) (wire.Header, []byte, error) {
+	h, body, err := wire.ParseHeader(frame)
+	if hasID := err == nil || h.ClientID != nil; hasID && c.clientID != string(h.ClientID) {
+		c.clientID = string(h.ClientID)
+	}
+	if errors.Is(err, wire.ErrUnknownRequest) {
+		err = c.unserved(h, nil)
+	}
+	return h, body, err
+}
+
+// decode decodes a body. Kafka ignores bytes after the last field, but they usually mean that the fields before them were
+// misread, so they get a warning.
+func (c *conn) decode(h wire.Header, body []byte) (kmsg.Request, error) {
+	q, surplus, err := wire.DecodeWithSurplus(h, body)
+	if surplus > 0 && !isPaddedByLibrdkafka(q, body, surplus) {
+		r := &broker.Request{Broker: c.server.Broker, Key: kmsg.Key(h.Key), Version: h.Version, ClientID: c.clientID, Host: c.host}
+		r.Warn("a client's request has bytes after its last field, which are ignored, as Kafka does: the fields before them may have been misread, "+
+			"so check that the client writes the fields of this version, with compact lengths and tagged fields only if it is flexible",
+			"flexible", q.IsFlexible(), "bodyBytes", len(body), "ignoredBytes", surplus)
+	}
+	return q, err
+}
+
+// isPaddedByLibrdkafka reports whether a request asks for the metadata of all topics with a count of four bytes instead of one.
+// That does no harm, and the users of librdkafka cannot change it.
+func isPaddedByLibrdkafka(q kmsg.Request, body []byte, surplus int) bool {
+	return q.Key() == kmsg.Metadata.Int16() && q.IsFlexible() && surplus == 3 && bytes.HasPrefix(body, []byte{0, 0, 0, 0})
 }
 
 // refusal explains an error for which a broker closes a connection, in the log and in the audit.
@@ -94,8 +140,19 @@ func isHangUp(err error) bool {
 
 // explainEnd tells the user why a connection ends. A client that hangs up during its handshake may only have been closed.
 func (c *conn) explainEnd(err error) {
-	if e, refused := refusalOf(err); refused && !isHangUp(err) {
-		message := e.what + ", so its connection is closed, as Kafka does: " + e.remedy
-		c.server.WarnOfClient(c.clientID, "", message, "host", c.host, "listener", c.listener, "reason", err)
+	var message string
+	switch e, refused := refusalOf(err); {
+	case refused && !isHangUp(err):
+		message = e.what + ", so its connection is closed, as Kafka does: " + e.remedy
+	case errors.Is(err, wire.ErrTooMany) || errors.Is(err, wire.ErrTooLarge): // Older releases have no such limits.
+		message = "a client's request or its response has too many elements, so its connection is closed: " +
+			"check how the client encodes the count, or ask for less at a time"
+	default:
+		return
 	}
+	mistake := ""
+	if errors.Is(err, wire.ErrHeader) || errors.Is(err, wire.ErrMalformed) || errors.Is(err, wire.ErrTooMany) {
+		mistake = once.WithoutNumbers(err.Error())
+	}
+	c.server.WarnOfClient(c.clientID, mistake, message, "host", c.host, "listener", c.listener, "reason", err)
 }

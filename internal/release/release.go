@@ -1,5 +1,6 @@
 // Package release knows which requests and features each release of Apache Kafka has. A broker
-// speaks as an older release by offering less. Its handlers are the same for all releases.
+// speaks as an older release by offering less. Its handlers are the same for all releases. The configs
+// that differ are in server/configs/older.tsv.
 package release
 
 import (
@@ -14,6 +15,9 @@ import (
 
 // Latest is the name of the release that brokers speak as by default.
 const Latest = "4.4"
+
+// StaticConfig is the static config that tells a controller the name of its release. Users cannot set it.
+const StaticConfig = "minikafka.release"
 
 // Release is what the brokers of a release offer. It does not change.
 type Release struct {
@@ -49,6 +53,21 @@ func Find(version string) (*Release, error) {
 	}
 	return nil, fmt.Errorf("unknown Kafka version %q: choose one of %s", version, strings.Join(known, ", "))
 }
+
+// Before reports whether a release is older than another one. An empty or unknown name means [Latest].
+func Before(name, other string) bool {
+	position := func(name string) int {
+		if i := slices.IndexFunc(changes, func(r Release) bool { return r.Name == name }); i >= 0 {
+			return i
+		}
+		return len(changes) - 1
+	}
+	return position(name) < position(other)
+}
+
+// LowersMinISR reports whether acks=all needs no more replicas than a partition has, even if min.insync.replicas is
+// higher (Partition.effectiveMinIsr).
+func (r *Release) LowersMinISR() bool { return !Before(r.Name, "3.7") }
 
 // Newest returns the newest version of a request, or -1 if the release lacks the request.
 func (r *Release) Newest(key kmsg.Key) int16 {

@@ -2,11 +2,13 @@ package recordapi
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/internal/once"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 )
@@ -30,9 +32,16 @@ func (p *producing) warn() {
 		if errors.Is(part.err, log.ErrInvalidTimestamp) {
 			args = append(args, "brokerTime", p.arrived.UTC().Format(time.RFC3339))
 		}
-		p.r.Warn(what+", so it is refused, as Kafka does: "+remedy, args...)
+		mistake := p.r.Key.Name()
+		if what == unreadable { // There are many ways to encode a batch wrongly, and each gets a warning.
+			mistake += once.WithoutNumbers(strings.ReplaceAll(reason, " "+part.topic+"-", " "))
+		}
+		about := []any{"host", p.r.Host, "request", p.r.Key.Name(), "version", p.r.Version}
+		p.r.Broker.WarnOfClient(p.r.ClientID, mistake, what+", so it is refused, as Kafka does: "+remedy, append(about, args...)...)
 	}
 }
+
+const unreadable = "a client's batch cannot be read"
 
 // explain says what is wrong with a batch, and what to change. Both are empty if the error is not the client's mistake.
 func explain(err error) (what, remedy string) {
@@ -50,10 +59,11 @@ func explain(err error) (what, remedy string) {
 		return "a client's batch is larger than a segment", "send less, or raise the topic's segment.bytes"
 	case errors.Is(err, log.ErrInvalidTimestamp):
 		return "a client's batch has an invalid timestamp", "use the current time, which begins in the year 2000 in a synctest bubble, " +
-			"or raise the brokers' log.message.timestamp.after.max.ms or log.message.timestamp.before.max.ms"
+			"or raise the brokers' log.message.timestamp.after.max.ms or log.message.timestamp.before.max.ms, " +
+			"and before Kafka 4.0 also log.message.timestamp.difference.max.ms"
 	case len(invalid.Records) > 0:
 		return "a client's batch has an invalid record", "correct the record; in a compacted topic, each one needs a key"
 	}
-	return "a client's batch cannot be read", "if you encode batches yourself, correct their length, CRC and record count; " +
+	return unreadable, "if you encode batches yourself, correct what the reason names, and write the numbers in a record as zigzag varints; " +
 		"otherwise try another compression or another client"
 }

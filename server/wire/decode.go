@@ -10,15 +10,22 @@ import (
 
 // Decode checks the body of a request with [Scan], and decodes it.
 func Decode(h Header, body []byte) (kmsg.Request, error) {
-	if err := Scan(h.Key, h.Version, body); err != nil {
-		return nil, err
+	q, _, err := DecodeWithSurplus(h, body)
+	return q, err
+}
+
+// DecodeWithSurplus is like [Decode], and also returns the number of bytes that it has ignored after the last field.
+func DecodeWithSurplus(h Header, body []byte) (q kmsg.Request, surplus int, err error) {
+	surplus, err = scan(h.Key, h.Version, body)
+	if err != nil {
+		return nil, 0, err
 	}
-	q := kmsg.RequestForKey(h.Key)
+	q = kmsg.RequestForKey(h.Key)
 	q.SetVersion(h.Version)
 	if err := q.ReadFrom(body); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+		return nil, 0, fmt.Errorf("%w: %s version %d: %w", ErrMalformed, kmsg.NameForKey(h.Key), h.Version, err)
 	}
-	return q, nil
+	return q, surplus, nil
 }
 
 // DecodeProduce decodes a frame if it is a valid Produce request. Otherwise q is nil.

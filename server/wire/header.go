@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Header is the header of a request (RequestHeader).
@@ -19,29 +21,31 @@ type Header struct {
 // ErrUnknownRequest for keys that clients may not use, and ErrHeader.
 func ParseHeader(frame []byte) (Header, []byte, error) {
 	if len(frame) < 10 {
-		return Header{}, nil, fmt.Errorf("%w: %d bytes", ErrHeader, len(frame))
+		return Header{}, nil, fmt.Errorf("%w: the request has %d bytes, but a header needs at least 10", ErrHeader, len(frame))
 	}
 	h := Header{
 		Key:           int16(binary.BigEndian.Uint16(frame)),
 		Version:       int16(binary.BigEndian.Uint16(frame[2:])),
 		CorrelationID: int32(binary.BigEndian.Uint32(frame[4:])),
 	}
-	if !known(h.Key) {
-		return h, nil, fmt.Errorf("%w: key %d", ErrUnknownRequest, h.Key)
-	}
 	// The length has 2 bytes in flexible versions too (RequestHeader.json).
 	size := int(int16(binary.BigEndian.Uint16(frame[8:])))
 	rest := frame[10:]
-	if size > len(rest) {
-		return h, nil, fmt.Errorf("%w: client id of %d bytes, %d left", ErrHeader, size, len(rest))
-	}
-	if size >= 0 {
+	idFits := size <= len(rest)
+	if idFits && size >= 0 {
 		h.ClientID, rest = rest[:size:size], rest[size:]
+	}
+	if !known(h.Key) {
+		return h, nil, fmt.Errorf("%w: key %d", ErrUnknownRequest, h.Key)
+	}
+	if !idFits {
+		return h, nil, fmt.Errorf("%w: %s version %d, field ClientID: its length is %d, but only %d bytes are left; "+
+			"that length is an int16 in flexible versions too", ErrHeader, kmsg.NameForKey(h.Key), h.Version, size, len(rest))
 	}
 	if from := requests[h.Key].flexible; from >= 0 && h.Version >= int16(from) {
 		w := walker{buf: rest, left: math.MaxInt}
 		if !w.tags(nil) {
-			return h, nil, fmt.Errorf("%w: tagged fields: %w", ErrHeader, w.err)
+			return h, nil, fmt.Errorf("%w: %s version %d, field TaggedFields: %s (%w)", ErrHeader, kmsg.NameForKey(h.Key), h.Version, w.problem, w.err)
 		}
 		rest = rest[w.pos:]
 	}

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
@@ -32,30 +34,42 @@ func MaxAllocation(bodyLen int) int {
 // where Kafka does, and adds up the memory that decoding needs. It does not check values: a
 // boolean may be 2. Like Kafka it ignores bytes after the body.
 //
-// Errors are ErrUnknownRequest, ErrMalformed, ErrTooMany and ErrTooLarge. Without an error
-// Scan allocates nothing.
+// Errors are ErrUnknownRequest, ErrMalformed, ErrTooMany and ErrTooLarge. The last three name
+// the request and the field. Without an error Scan allocates nothing.
 func Scan(key, version int16, body []byte) error {
+	_, err := scan(key, version, body)
+	return err
+}
+
+// scan is Scan, and also returns the number of bytes after the last field.
+func scan(key, version int16, body []byte) (surplus int, _ error) {
 	p, ok := find(key, version)
 	if !ok {
-		return fmt.Errorf("%w: key %d version %d", ErrUnknownRequest, key, version)
+		return 0, fmt.Errorf("%w: key %d version %d", ErrUnknownRequest, key, version)
 	}
 	w := walker{buf: body, left: MaxAllocation(len(body))}
 	if !w.walk(ops[p.start:p.end]) {
-		return fmt.Errorf("%w: key %d version %d, at byte %d of %d", w.err, key, version, w.pos, len(body))
+		return 0, fmt.Errorf("%w: %s version %d, field %s, at byte %d of %d: %s",
+			w.err, kmsg.NameForKey(key), version, w.path(p), w.pos, len(body), w.problem)
 	}
-	return nil
+	return len(body) - w.pos, nil
 }
 
 // A walker walks one body.
 type walker struct {
 	buf  []byte
 	pos  int
-	left int   // the bytes that decoding may still allocate
-	err  error // set before a method returns false
+	left int // the bytes that decoding may still allocate
+
+	// These are set when a method returns false. trail leads from the field that is wrong up to the request.
+	err     error
+	problem string
+	trail   []step
 }
 
-func (w *walker) fail(err error) bool {
+func (w *walker) fail(err error, problem string) bool {
 	w.err = err
+	w.problem = problem
 	return false
 }
 
@@ -81,6 +95,7 @@ func (w *walker) walk(fields []op) bool {
 			panic("wire: a tagged field outside of tags")
 		}
 		if !ok {
+			w.trail = append(w.trail, step{field: f})
 			return false
 		}
 		i += int(f.body)
@@ -88,9 +103,11 @@ func (w *walker) walk(fields []op) bool {
 	return true
 }
 
+const endsEarly = "the request ends before this field is complete"
+
 func (w *walker) skip(n int) bool {
 	if n > len(w.buf)-w.pos {
-		return w.fail(ErrMalformed)
+		return w.fail(ErrMalformed, endsEarly)
 	}
 	w.pos += n
 	return true
@@ -99,7 +116,7 @@ func (w *walker) skip(n int) bool {
 // spend counts n bytes that decoding allocates.
 func (w *walker) spend(n int) bool {
 	w.left -= n
-	return w.left >= 0 || w.fail(ErrTooLarge)
+	return w.left >= 0 || w.fail(ErrTooLarge, "decoding so many small elements would take too much memory")
 }
 
 // rounded returns the most that the allocator uses for n bytes: it rounds up to its next
@@ -114,20 +131,25 @@ func (w *walker) str(f *op) bool {
 	case n < 0:
 		return true
 	case n > MaxStringBytes:
-		return w.fail(ErrMalformed)
+		return w.fail(ErrMalformed, fmt.Sprintf("its length is %d, but a string has at most %d bytes", n, MaxStringBytes))
 	}
 	// Strings of up to one byte need no allocation.
 	cost := int(f.mem)
 	if n > 1 {
 		cost += rounded(n)
 	}
-	return w.skip(n) && w.spend(cost)
+	return (w.skip(n) || w.tooLong(n)) && w.spend(cost)
 }
 
 // byt walks bytes, which kmsg does not copy.
 func (w *walker) byt(f *op) bool {
 	n, ok := w.length(f, 4)
-	return ok && (n < 0 || w.skip(n))
+	return ok && (n < 0 || w.skip(n) || w.tooLong(n))
+}
+
+// tooLong fails for a length that exceeds the rest of the request.
+func (w *walker) tooLong(n int) bool {
+	return w.fail(ErrMalformed, fmt.Sprintf("its length is %d, but only %d bytes are left", n, len(w.buf)-w.pos))
 }
 
 func (w *walker) arr(f *op, elem []op) bool {
@@ -138,11 +160,11 @@ func (w *walker) arr(f *op, elem []op) bool {
 	case n <= 0:
 		return true
 	case n > MaxArrayElements:
-		return w.fail(ErrTooMany)
+		return w.fail(ErrTooMany, fmt.Sprintf("its count is %d, but an array has at most %d elements", n, MaxArrayElements))
 	}
 	// kmsg wants at least a byte for each element.
-	if n*max(int(f.n), 1) > len(w.buf)-w.pos {
-		return w.fail(ErrMalformed)
+	if least, rest := n*max(int(f.n), 1), len(w.buf)-w.pos; least > rest {
+		return w.fail(ErrMalformed, fmt.Sprintf("its count is %d, which needs at least %d bytes, but only %d are left", n, least, rest))
 	}
 	if !w.spend(rounded(n * int(f.mem))) {
 		return false
@@ -150,8 +172,9 @@ func (w *walker) arr(f *op, elem []op) bool {
 	if len(elem) == 0 {
 		return w.skip(n * int(f.n))
 	}
-	for range n {
+	for i := range n {
 		if !w.walk(elem) {
+			w.trail = append(w.trail, step{element: i})
 			return false
 		}
 	}
@@ -167,7 +190,7 @@ func (w *walker) opt(f *op, fields []op) bool {
 	case present == -1:
 		return true
 	case present < 0:
-		return w.fail(ErrMalformed)
+		return w.fail(ErrMalformed, fmt.Sprintf("its first byte is %d, but must be -1 for null, or 1", present))
 	}
 	return w.spend(rounded(int(f.mem))) && w.walk(fields)
 }
@@ -186,7 +209,7 @@ func (w *walker) tags(known []op) bool {
 		return ok
 	}
 	if n > MaxTaggedFields {
-		return w.fail(ErrTooMany)
+		return w.fail(ErrTooMany, fmt.Sprintf("its count is %d, but a struct has at most %d tagged fields", n, MaxTaggedFields))
 	}
 	unknown := 0
 	for range n {
@@ -196,7 +219,7 @@ func (w *walker) tags(known []op) bool {
 			return false
 		}
 		if uint64(size) > uint64(len(w.buf)-w.pos) {
-			return w.fail(ErrMalformed)
+			return w.fail(ErrMalformed, fmt.Sprintf("the size of tag %d is %d, but only %d bytes are left", tag, size, len(w.buf)-w.pos))
 		}
 		if fields := content(known, tag); fields == nil {
 			unknown++
@@ -224,8 +247,14 @@ func content(known []op, tag uint32) []op {
 // within walks the content of a known tagged field. Its size must be exact: Kafka continues
 // after the content, but kmsg after the size.
 func (w *walker) within(size int, fields []op) bool {
-	end := w.pos + size
-	return w.walk(fields) && (w.pos == end || w.fail(ErrMalformed))
+	start := w.pos
+	if !w.walk(fields) {
+		return false
+	}
+	if used := w.pos - start; used != size {
+		return w.fail(ErrMalformed, fmt.Sprintf("the size of a tag is %d, but its content has %d bytes", size, used))
+	}
+	return true
 }
 
 // length reads the length of a string, of bytes or of an array: a number of the given
@@ -241,7 +270,7 @@ func (w *walker) length(f *op, width int) (int, bool) {
 		// subtract in 64, and then lack bytes.
 		n = int(int32(u - 1))
 		if n < -1 && f.do != arr {
-			return 0, w.fail(ErrMalformed)
+			return 0, w.fail(ErrMalformed, fmt.Sprintf("its length is %d", n))
 		}
 	} else {
 		if !w.skip(width) {
@@ -253,10 +282,15 @@ func (w *walker) length(f *op, width int) (int, bool) {
 			n = int(int32(binary.BigEndian.Uint32(w.buf[w.pos-4:])))
 		}
 	}
-	if n < 0 {
-		return -1, f.null || w.fail(ErrMalformed)
+	switch {
+	case n >= 0:
+		return n, true
+	case f.null:
+		return -1, true
+	case f.compact:
+		return -1, w.fail(ErrMalformed, "it must not be null, and a compact length is the real length plus one")
 	}
-	return n, true
+	return -1, w.fail(ErrMalformed, "it must not be null, but its length is negative")
 }
 
 // uvarint reads a number of at most 5 bytes and 32 bits.
@@ -266,8 +300,11 @@ func (w *walker) uvarint() (uint32, bool) {
 		return uint32(w.buf[w.pos-1]), true
 	}
 	x, n := binary.Uvarint(w.buf[w.pos:])
-	if n <= 0 || n > binary.MaxVarintLen32 || x > math.MaxUint32 {
-		return 0, w.fail(ErrMalformed)
+	if n == 0 {
+		return 0, w.fail(ErrMalformed, endsEarly)
+	}
+	if n < 0 || n > binary.MaxVarintLen32 || x > math.MaxUint32 {
+		return 0, w.fail(ErrMalformed, "it has a varint of more than 32 bits")
 	}
 	w.pos += n
 	return uint32(x), true

@@ -27,6 +27,9 @@ const (
 type program struct {
 	start, end uint16 // in ops
 	retains    bool   // has bytes, which kmsg does not copy
+	// names has kmsg's name for each op, separated by spaces. That of an array's element may be empty. A skip
+	// lists its fields with their sizes, as in "Acks:2,TimeoutMillis:4".
+	names string
 }
 
 // A request is the programs of one API key, from version 0.

@@ -372,321 +372,321 @@ var ops = [...]op{
 
 // programs are the parts of ops that belong to one version of one request.
 var programs = [...]program{
-	{0, 6, true},        // Produce 0
-	{0, 6, true},        // Produce 1
-	{0, 6, true},        // Produce 2
-	{6, 13, true},       // Produce 3
-	{6, 13, true},       // Produce 4
-	{6, 13, true},       // Produce 5
-	{6, 13, true},       // Produce 6
-	{6, 13, true},       // Produce 7
-	{6, 13, true},       // Produce 8
-	{13, 23, true},      // Produce 9
-	{13, 23, true},      // Produce 10
-	{13, 23, true},      // Produce 11
-	{13, 23, true},      // Produce 12
-	{23, 33, true},      // Produce 13
-	{33, 37, false},     // Fetch 0
-	{33, 37, false},     // Fetch 1
-	{33, 37, false},     // Fetch 2
-	{37, 41, false},     // Fetch 3
-	{41, 45, false},     // Fetch 4
-	{45, 49, false},     // Fetch 5
-	{45, 49, false},     // Fetch 6
-	{49, 56, false},     // Fetch 7
-	{49, 56, false},     // Fetch 8
-	{56, 63, false},     // Fetch 9
-	{56, 63, false},     // Fetch 10
-	{63, 71, false},     // Fetch 11
-	{71, 93, false},     // Fetch 12
-	{93, 115, false},    // Fetch 13
-	{93, 115, false},    // Fetch 14
-	{115, 137, false},   // Fetch 15
-	{115, 137, false},   // Fetch 16
-	{115, 137, false},   // Fetch 17
-	{115, 137, false},   // Fetch 18
-	{137, 141, false},   // ListOffsets 0
-	{141, 145, false},   // ListOffsets 1
-	{145, 149, false},   // ListOffsets 2
-	{145, 149, false},   // ListOffsets 3
-	{149, 153, false},   // ListOffsets 4
-	{149, 153, false},   // ListOffsets 5
-	{153, 161, false},   // ListOffsets 6
-	{153, 161, false},   // ListOffsets 7
-	{153, 161, false},   // ListOffsets 8
-	{153, 161, false},   // ListOffsets 9
-	{161, 170, false},   // ListOffsets 10
-	{161, 170, false},   // ListOffsets 11
-	{170, 172, false},   // Metadata 0
-	{172, 174, false},   // Metadata 1
-	{172, 174, false},   // Metadata 2
-	{172, 174, false},   // Metadata 3
-	{174, 177, false},   // Metadata 4
-	{174, 177, false},   // Metadata 5
-	{174, 177, false},   // Metadata 6
-	{174, 177, false},   // Metadata 7
-	{177, 180, false},   // Metadata 8
-	{180, 185, false},   // Metadata 9
-	{185, 191, false},   // Metadata 10
-	{191, 197, false},   // Metadata 11
-	{191, 197, false},   // Metadata 12
-	{191, 197, false},   // Metadata 13
-	{197, 203, false},   // OffsetCommit 0
-	{203, 211, false},   // OffsetCommit 1
-	{211, 220, false},   // OffsetCommit 2
-	{211, 220, false},   // OffsetCommit 3
-	{211, 220, false},   // OffsetCommit 4
-	{220, 228, false},   // OffsetCommit 5
-	{228, 236, false},   // OffsetCommit 6
-	{236, 245, false},   // OffsetCommit 7
-	{245, 257, false},   // OffsetCommit 8
-	{245, 257, false},   // OffsetCommit 9
-	{257, 269, false},   // OffsetCommit 10
-	{269, 273, false},   // OffsetFetch 0
-	{269, 273, false},   // OffsetFetch 1
-	{273, 277, false},   // OffsetFetch 2
-	{273, 277, false},   // OffsetFetch 3
-	{273, 277, false},   // OffsetFetch 4
-	{273, 277, false},   // OffsetFetch 5
-	{277, 283, false},   // OffsetFetch 6
-	{283, 290, false},   // OffsetFetch 7
-	{290, 299, false},   // OffsetFetch 8
-	{299, 310, false},   // OffsetFetch 9
-	{310, 321, false},   // OffsetFetch 10
-	{321, 322, false},   // FindCoordinator 0
-	{322, 324, false},   // FindCoordinator 1
-	{322, 324, false},   // FindCoordinator 2
-	{324, 327, false},   // FindCoordinator 3
-	{327, 331, false},   // FindCoordinator 4
-	{327, 331, false},   // FindCoordinator 5
-	{327, 331, false},   // FindCoordinator 6
-	{331, 338, true},    // JoinGroup 0
-	{338, 345, true},    // JoinGroup 1
-	{338, 345, true},    // JoinGroup 2
-	{338, 345, true},    // JoinGroup 3
-	{338, 345, true},    // JoinGroup 4
-	{345, 353, true},    // JoinGroup 5
-	{353, 363, true},    // JoinGroup 6
-	{353, 363, true},    // JoinGroup 7
-	{363, 374, true},    // JoinGroup 8
-	{363, 374, true},    // JoinGroup 9
-	{374, 377, false},   // Heartbeat 0
-	{374, 377, false},   // Heartbeat 1
-	{374, 377, false},   // Heartbeat 2
-	{377, 381, false},   // Heartbeat 3
-	{381, 386, false},   // Heartbeat 4
-	{386, 388, false},   // LeaveGroup 0
-	{386, 388, false},   // LeaveGroup 1
-	{386, 388, false},   // LeaveGroup 2
-	{388, 392, false},   // LeaveGroup 3
-	{392, 398, false},   // LeaveGroup 4
-	{398, 405, false},   // LeaveGroup 5
-	{405, 411, true},    // SyncGroup 0
-	{405, 411, true},    // SyncGroup 1
-	{405, 411, true},    // SyncGroup 2
-	{411, 418, true},    // SyncGroup 3
-	{418, 427, true},    // SyncGroup 4
-	{427, 438, true},    // SyncGroup 5
-	{438, 440, false},   // DescribeGroups 0
-	{438, 440, false},   // DescribeGroups 1
-	{438, 440, false},   // DescribeGroups 2
-	{440, 443, false},   // DescribeGroups 3
-	{440, 443, false},   // DescribeGroups 4
-	{443, 447, false},   // DescribeGroups 5
-	{443, 447, false},   // DescribeGroups 6
-	{447, 447, false},   // ListGroups 0
-	{447, 447, false},   // ListGroups 1
-	{447, 447, false},   // ListGroups 2
-	{447, 448, false},   // ListGroups 3
-	{448, 451, false},   // ListGroups 4
-	{451, 456, false},   // ListGroups 5
-	{321, 322, false},   // SASLHandshake 0
-	{321, 322, false},   // SASLHandshake 1
-	{447, 447, false},   // ApiVersions 0
-	{447, 447, false},   // ApiVersions 1
-	{447, 447, false},   // ApiVersions 2
-	{456, 459, false},   // ApiVersions 3
-	{456, 459, false},   // ApiVersions 4
-	{459, 464, false},   // ApiVersions 5
-	{464, 474, false},   // CreateTopics 0
-	{474, 484, false},   // CreateTopics 1
-	{474, 484, false},   // CreateTopics 2
-	{474, 484, false},   // CreateTopics 3
-	{474, 484, false},   // CreateTopics 4
-	{484, 498, false},   // CreateTopics 5
-	{484, 498, false},   // CreateTopics 6
-	{484, 498, false},   // CreateTopics 7
-	{498, 501, false},   // DeleteTopics 0
-	{498, 501, false},   // DeleteTopics 1
-	{498, 501, false},   // DeleteTopics 2
-	{498, 501, false},   // DeleteTopics 3
-	{501, 505, false},   // DeleteTopics 4
-	{501, 505, false},   // DeleteTopics 5
-	{505, 511, false},   // DeleteTopics 6
-	{511, 515, false},   // DeleteRecords 0
-	{511, 515, false},   // DeleteRecords 1
-	{515, 523, false},   // DeleteRecords 2
-	{523, 525, false},   // InitProducerID 0
-	{523, 525, false},   // InitProducerID 1
-	{525, 528, false},   // InitProducerID 2
-	{528, 531, false},   // InitProducerID 3
-	{528, 531, false},   // InitProducerID 4
-	{528, 531, false},   // InitProducerID 5
-	{531, 534, false},   // OffsetForLeaderEpoch 0
-	{531, 534, false},   // OffsetForLeaderEpoch 1
-	{534, 537, false},   // OffsetForLeaderEpoch 2
-	{537, 541, false},   // OffsetForLeaderEpoch 3
-	{541, 549, false},   // OffsetForLeaderEpoch 4
-	{549, 554, false},   // AddPartitionsToTxn 0
-	{549, 554, false},   // AddPartitionsToTxn 1
-	{549, 554, false},   // AddPartitionsToTxn 2
-	{554, 561, false},   // AddPartitionsToTxn 3
-	{561, 570, false},   // AddPartitionsToTxn 4
-	{561, 570, false},   // AddPartitionsToTxn 5
-	{570, 573, false},   // AddOffsetsToTxn 0
-	{570, 573, false},   // AddOffsetsToTxn 1
-	{570, 573, false},   // AddOffsetsToTxn 2
-	{573, 577, false},   // AddOffsetsToTxn 3
-	{573, 577, false},   // AddOffsetsToTxn 4
-	{577, 579, false},   // EndTxn 0
-	{577, 579, false},   // EndTxn 1
-	{577, 579, false},   // EndTxn 2
-	{579, 582, false},   // EndTxn 3
-	{579, 582, false},   // EndTxn 4
-	{579, 582, false},   // EndTxn 5
-	{582, 588, false},   // WriteTxnMarkers 0
-	{588, 597, false},   // WriteTxnMarkers 1
-	{597, 606, false},   // WriteTxnMarkers 2
-	{606, 614, false},   // TxnOffsetCommit 0
-	{606, 614, false},   // TxnOffsetCommit 1
-	{614, 622, false},   // TxnOffsetCommit 2
-	{622, 635, false},   // TxnOffsetCommit 3
-	{622, 635, false},   // TxnOffsetCommit 4
-	{622, 635, false},   // TxnOffsetCommit 5
-	{635, 648, false},   // TxnOffsetCommit 6
-	{648, 653, false},   // DescribeACLs 0
-	{653, 659, false},   // DescribeACLs 1
-	{659, 666, false},   // DescribeACLs 2
-	{659, 666, false},   // DescribeACLs 3
-	{666, 672, false},   // CreateACLs 0
-	{672, 679, false},   // CreateACLs 1
-	{679, 688, false},   // CreateACLs 2
-	{679, 688, false},   // CreateACLs 3
-	{688, 694, false},   // DeleteACLs 0
-	{694, 701, false},   // DeleteACLs 1
-	{701, 710, false},   // DeleteACLs 2
-	{701, 710, false},   // DeleteACLs 3
-	{710, 715, false},   // DescribeConfigs 0
-	{715, 721, false},   // DescribeConfigs 1
-	{715, 721, false},   // DescribeConfigs 2
-	{721, 727, false},   // DescribeConfigs 3
-	{727, 735, false},   // DescribeConfigs 4
-	{735, 742, false},   // AlterConfigs 0
-	{735, 742, false},   // AlterConfigs 1
-	{742, 752, false},   // AlterConfigs 2
-	{752, 757, false},   // AlterReplicaLogDirs 0
-	{752, 757, false},   // AlterReplicaLogDirs 1
-	{757, 765, false},   // AlterReplicaLogDirs 2
-	{765, 768, false},   // DescribeLogDirs 0
-	{765, 768, false},   // DescribeLogDirs 1
-	{768, 773, false},   // DescribeLogDirs 2
-	{768, 773, false},   // DescribeLogDirs 3
-	{768, 773, false},   // DescribeLogDirs 4
-	{768, 773, false},   // DescribeLogDirs 5
-	{773, 774, true},    // SASLAuthenticate 0
-	{773, 774, true},    // SASLAuthenticate 1
-	{774, 776, true},    // SASLAuthenticate 2
-	{776, 782, false},   // CreatePartitions 0
-	{776, 782, false},   // CreatePartitions 1
-	{782, 791, false},   // CreatePartitions 2
-	{782, 791, false},   // CreatePartitions 3
-	{791, 795, false},   // CreateDelegationToken 0
-	{791, 795, false},   // CreateDelegationToken 1
-	{795, 801, false},   // CreateDelegationToken 2
-	{801, 809, false},   // CreateDelegationToken 3
-	{809, 811, true},    // RenewDelegationToken 0
-	{809, 811, true},    // RenewDelegationToken 1
-	{811, 814, true},    // RenewDelegationToken 2
-	{809, 811, true},    // ExpireDelegationToken 0
-	{809, 811, true},    // ExpireDelegationToken 1
-	{811, 814, true},    // ExpireDelegationToken 2
-	{814, 817, false},   // DescribeDelegationToken 0
-	{814, 817, false},   // DescribeDelegationToken 1
-	{817, 822, false},   // DescribeDelegationToken 2
-	{817, 822, false},   // DescribeDelegationToken 3
-	{438, 440, false},   // DeleteGroups 0
-	{438, 440, false},   // DeleteGroups 1
-	{448, 451, false},   // DeleteGroups 2
-	{448, 451, false},   // DeleteGroups 3
-	{822, 826, false},   // ElectLeaders 0
-	{826, 831, false},   // ElectLeaders 1
-	{831, 838, false},   // ElectLeaders 2
-	{838, 846, false},   // IncrementalAlterConfigs 0
-	{846, 857, false},   // IncrementalAlterConfigs 1
-	{857, 866, false},   // AlterPartitionAssignments 0
-	{866, 875, false},   // AlterPartitionAssignments 1
-	{875, 881, false},   // ListPartitionReassignments 0
-	{881, 885, false},   // OffsetDelete 0
-	{885, 890, false},   // DescribeClientQuotas 0
-	{890, 897, false},   // DescribeClientQuotas 1
-	{897, 905, false},   // AlterClientQuotas 0
-	{905, 917, false},   // AlterClientQuotas 1
-	{917, 921, false},   // DescribeUserSCRAMCredentials 0
-	{921, 932, true},    // AlterUserSCRAMCredentials 0
-	{932, 939, false},   // DescribeQuorum 0
-	{932, 939, false},   // DescribeQuorum 1
-	{932, 939, false},   // DescribeQuorum 2
-	{939, 945, false},   // UpdateFeatures 0
-	{945, 952, false},   // UpdateFeatures 1
-	{945, 952, false},   // UpdateFeatures 2
-	{952, 954, false},   // DescribeCluster 0
-	{954, 956, false},   // DescribeCluster 1
-	{956, 958, false},   // DescribeCluster 2
-	{958, 963, false},   // DescribeProducers 0
-	{963, 965, false},   // UnregisterBroker 0
-	{448, 451, false},   // DescribeTransactions 0
-	{965, 969, false},   // ListTransactions 0
-	{969, 974, false},   // ListTransactions 1
-	{974, 980, false},   // ListTransactions 2
-	{980, 994, false},   // ConsumerGroupHeartbeat 0
-	{994, 1009, false},  // ConsumerGroupHeartbeat 1
-	{443, 447, false},   // ConsumerGroupDescribe 0
-	{443, 447, false},   // ConsumerGroupDescribe 1
-	{1009, 1011, false}, // GetTelemetrySubscriptions 0
-	{1011, 1014, true},  // PushTelemetry 0
-	{447, 448, false},   // ListConfigResources 0
-	{1014, 1016, false}, // ListConfigResources 1
-	{1016, 1025, false}, // DescribeTopicPartitions 0
-	{1025, 1032, false}, // ShareGroupHeartbeat 0
-	{1025, 1032, false}, // ShareGroupHeartbeat 1
-	{443, 447, false},   // ShareGroupDescribe 0
-	{443, 447, false},   // ShareGroupDescribe 1
-	{1032, 1050, false}, // ShareFetch 0
-	{1050, 1068, false}, // ShareFetch 1
-	{1068, 1086, false}, // ShareFetch 2
-	{1086, 1100, false}, // ShareAcknowledge 0
-	{1086, 1100, false}, // ShareAcknowledge 1
-	{1100, 1114, false}, // ShareAcknowledge 2
-	{1114, 1122, false}, // AddRaftVoter 0
-	{1122, 1131, false}, // AddRaftVoter 1
-	{1131, 1134, false}, // RemoveRaftVoter 0
-	{1134, 1142, false}, // InitializeShareGroupState 0
-	{1142, 1150, false}, // ReadShareGroupState 0
-	{1150, 1161, false}, // WriteShareGroupState 0
-	{1161, 1172, false}, // WriteShareGroupState 1
-	{1172, 1180, false}, // DeleteShareGroupState 0
-	{1142, 1150, false}, // ReadShareGroupStateSummary 0
-	{1142, 1150, false}, // ReadShareGroupStateSummary 1
-	{1180, 1250, false}, // StreamsGroupHeartbeat 0
-	{1180, 1250, false}, // StreamsGroupHeartbeat 1
-	{443, 447, false},   // StreamsGroupDescribe 0
-	{1250, 1254, false}, // StreamsGroupDescribe 1
-	{1254, 1262, false}, // DescribeShareGroupOffsets 0
-	{1254, 1262, false}, // DescribeShareGroupOffsets 1
-	{1262, 1270, false}, // AlterShareGroupOffsets 0
-	{1270, 1275, false}, // DeleteShareGroupOffsets 0
-	{1275, 1316, false}, // StreamsGroupTopologyDescriptionUpdate 0
-	{963, 965, false},   // UnregisterController 0
+	{0, 6, true, "Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                                             // Produce 0
+	{0, 6, true, "Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                                             // Produce 1
+	{0, 6, true, "Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                                             // Produce 2
+	{6, 13, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                              // Produce 3
+	{6, 13, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                              // Produce 4
+	{6, 13, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                              // Produce 5
+	{6, 13, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                              // Produce 6
+	{6, 13, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                              // Produce 7
+	{6, 13, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records"},                                                                              // Produce 8
+	{13, 23, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records TaggedFields TaggedFields TaggedFields"},                                      // Produce 9
+	{13, 23, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records TaggedFields TaggedFields TaggedFields"},                                      // Produce 10
+	{13, 23, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records TaggedFields TaggedFields TaggedFields"},                                      // Produce 11
+	{13, 23, true, "TransactionID Acks:2,TimeoutMillis:4 Topics Topic Partitions Partition:4 Records TaggedFields TaggedFields TaggedFields"},                                      // Produce 12
+	{23, 33, true, "TransactionID Acks:2,TimeoutMillis:4 Topics TopicID:16 Partitions Partition:4 Records TaggedFields TaggedFields TaggedFields"},                                 // Produce 13
+	{33, 37, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4 Topics Topic Partitions"},                                                                                              // Fetch 0
+	{33, 37, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4 Topics Topic Partitions"},                                                                                              // Fetch 1
+	{33, 37, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4 Topics Topic Partitions"},                                                                                              // Fetch 2
+	{37, 41, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4 Topics Topic Partitions"},                                                                                   // Fetch 3
+	{41, 45, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1 Topics Topic Partitions"},                                                                  // Fetch 4
+	{45, 49, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1 Topics Topic Partitions"},                                                                  // Fetch 5
+	{45, 49, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1 Topics Topic Partitions"},                                                                  // Fetch 6
+	{49, 56, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics Topic Partitions ForgottenTopics Topic Partitions"},      // Fetch 7
+	{49, 56, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics Topic Partitions ForgottenTopics Topic Partitions"},      // Fetch 8
+	{56, 63, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics Topic Partitions ForgottenTopics Topic Partitions"},      // Fetch 9
+	{56, 63, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics Topic Partitions ForgottenTopics Topic Partitions"},      // Fetch 10
+	{63, 71, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics Topic Partitions ForgottenTopics Topic Partitions Rack"}, // Fetch 11
+	{71, 93, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,FetchOffset:8,LastFetchedEpoch:4,LogStartOffset:8,PartitionMaxBytes:4 TaggedFields  ReplicaDirectoryID:16  HighWatermark:8 TaggedFields ForgottenTopics Topic Partitions TaggedFields Rack TaggedFields  ClusterID  ID:4,Epoch:8 TaggedFields"},            // Fetch 12
+	{93, 115, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics TopicID:16 Partitions Partition:4,CurrentLeaderEpoch:4,FetchOffset:8,LastFetchedEpoch:4,LogStartOffset:8,PartitionMaxBytes:4 TaggedFields  ReplicaDirectoryID:16  HighWatermark:8 TaggedFields ForgottenTopics TopicID:16 Partitions TaggedFields Rack TaggedFields  ClusterID  ID:4,Epoch:8 TaggedFields"}, // Fetch 13
+	{93, 115, false, "ReplicaID:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics TopicID:16 Partitions Partition:4,CurrentLeaderEpoch:4,FetchOffset:8,LastFetchedEpoch:4,LogStartOffset:8,PartitionMaxBytes:4 TaggedFields  ReplicaDirectoryID:16  HighWatermark:8 TaggedFields ForgottenTopics TopicID:16 Partitions TaggedFields Rack TaggedFields  ClusterID  ID:4,Epoch:8 TaggedFields"}, // Fetch 14
+	{115, 137, false, "MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics TopicID:16 Partitions Partition:4,CurrentLeaderEpoch:4,FetchOffset:8,LastFetchedEpoch:4,LogStartOffset:8,PartitionMaxBytes:4 TaggedFields  ReplicaDirectoryID:16  HighWatermark:8 TaggedFields ForgottenTopics TopicID:16 Partitions TaggedFields Rack TaggedFields  ClusterID  ID:4,Epoch:8 TaggedFields"},            // Fetch 15
+	{115, 137, false, "MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics TopicID:16 Partitions Partition:4,CurrentLeaderEpoch:4,FetchOffset:8,LastFetchedEpoch:4,LogStartOffset:8,PartitionMaxBytes:4 TaggedFields  ReplicaDirectoryID:16  HighWatermark:8 TaggedFields ForgottenTopics TopicID:16 Partitions TaggedFields Rack TaggedFields  ClusterID  ID:4,Epoch:8 TaggedFields"},            // Fetch 16
+	{115, 137, false, "MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics TopicID:16 Partitions Partition:4,CurrentLeaderEpoch:4,FetchOffset:8,LastFetchedEpoch:4,LogStartOffset:8,PartitionMaxBytes:4 TaggedFields  ReplicaDirectoryID:16  HighWatermark:8 TaggedFields ForgottenTopics TopicID:16 Partitions TaggedFields Rack TaggedFields  ClusterID  ID:4,Epoch:8 TaggedFields"},            // Fetch 17
+	{115, 137, false, "MaxWaitMillis:4,MinBytes:4,MaxBytes:4,IsolationLevel:1,SessionID:4,SessionEpoch:4 Topics TopicID:16 Partitions Partition:4,CurrentLeaderEpoch:4,FetchOffset:8,LastFetchedEpoch:4,LogStartOffset:8,PartitionMaxBytes:4 TaggedFields  ReplicaDirectoryID:16  HighWatermark:8 TaggedFields ForgottenTopics TopicID:16 Partitions TaggedFields Rack TaggedFields  ClusterID  ID:4,Epoch:8 TaggedFields"},            // Fetch 18
+	{137, 141, false, "ReplicaID:4 Topics Topic Partitions"},                                                                                                                      // ListOffsets 0
+	{141, 145, false, "ReplicaID:4 Topics Topic Partitions"},                                                                                                                      // ListOffsets 1
+	{145, 149, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions"},                                                                                                     // ListOffsets 2
+	{145, 149, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions"},                                                                                                     // ListOffsets 3
+	{149, 153, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions"},                                                                                                     // ListOffsets 4
+	{149, 153, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions"},                                                                                                     // ListOffsets 5
+	{153, 161, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,Timestamp:8 TaggedFields TaggedFields TaggedFields"},                 // ListOffsets 6
+	{153, 161, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,Timestamp:8 TaggedFields TaggedFields TaggedFields"},                 // ListOffsets 7
+	{153, 161, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,Timestamp:8 TaggedFields TaggedFields TaggedFields"},                 // ListOffsets 8
+	{153, 161, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,Timestamp:8 TaggedFields TaggedFields TaggedFields"},                 // ListOffsets 9
+	{161, 170, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,Timestamp:8 TaggedFields TaggedFields TimeoutMillis:4 TaggedFields"}, // ListOffsets 10
+	{161, 170, false, "ReplicaID:4,IsolationLevel:1 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,Timestamp:8 TaggedFields TaggedFields TimeoutMillis:4 TaggedFields"}, // ListOffsets 11
+	{170, 172, false, "Topics Topic"},                          // Metadata 0
+	{172, 174, false, "Topics Topic"},                          // Metadata 1
+	{172, 174, false, "Topics Topic"},                          // Metadata 2
+	{172, 174, false, "Topics Topic"},                          // Metadata 3
+	{174, 177, false, "Topics Topic AllowAutoTopicCreation:1"}, // Metadata 4
+	{174, 177, false, "Topics Topic AllowAutoTopicCreation:1"}, // Metadata 5
+	{174, 177, false, "Topics Topic AllowAutoTopicCreation:1"}, // Metadata 6
+	{174, 177, false, "Topics Topic AllowAutoTopicCreation:1"}, // Metadata 7
+	{177, 180, false, "Topics Topic AllowAutoTopicCreation:1,IncludeClusterAuthorizedOperations:1,IncludeTopicAuthorizedOperations:1"},                                          // Metadata 8
+	{180, 185, false, "Topics Topic TaggedFields AllowAutoTopicCreation:1,IncludeClusterAuthorizedOperations:1,IncludeTopicAuthorizedOperations:1 TaggedFields"},                // Metadata 9
+	{185, 191, false, "Topics TopicID:16 Topic TaggedFields AllowAutoTopicCreation:1,IncludeClusterAuthorizedOperations:1,IncludeTopicAuthorizedOperations:1 TaggedFields"},     // Metadata 10
+	{191, 197, false, "Topics TopicID:16 Topic TaggedFields AllowAutoTopicCreation:1,IncludeTopicAuthorizedOperations:1 TaggedFields"},                                          // Metadata 11
+	{191, 197, false, "Topics TopicID:16 Topic TaggedFields AllowAutoTopicCreation:1,IncludeTopicAuthorizedOperations:1 TaggedFields"},                                          // Metadata 12
+	{191, 197, false, "Topics TopicID:16 Topic TaggedFields AllowAutoTopicCreation:1,IncludeTopicAuthorizedOperations:1 TaggedFields"},                                          // Metadata 13
+	{197, 203, false, "Group Topics Topic Partitions Partition:4,Offset:8 Metadata"},                                                                                            // OffsetCommit 0
+	{203, 211, false, "Group Generation:4 MemberID Topics Topic Partitions Partition:4,Offset:8,Timestamp:8 Metadata"},                                                          // OffsetCommit 1
+	{211, 220, false, "Group Generation:4 MemberID RetentionTimeMillis:8 Topics Topic Partitions Partition:4,Offset:8 Metadata"},                                                // OffsetCommit 2
+	{211, 220, false, "Group Generation:4 MemberID RetentionTimeMillis:8 Topics Topic Partitions Partition:4,Offset:8 Metadata"},                                                // OffsetCommit 3
+	{211, 220, false, "Group Generation:4 MemberID RetentionTimeMillis:8 Topics Topic Partitions Partition:4,Offset:8 Metadata"},                                                // OffsetCommit 4
+	{220, 228, false, "Group Generation:4 MemberID Topics Topic Partitions Partition:4,Offset:8 Metadata"},                                                                      // OffsetCommit 5
+	{228, 236, false, "Group Generation:4 MemberID Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata"},                                                        // OffsetCommit 6
+	{236, 245, false, "Group Generation:4 MemberID InstanceID Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata"},                                             // OffsetCommit 7
+	{245, 257, false, "Group Generation:4 MemberID InstanceID Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata TaggedFields TaggedFields TaggedFields"},      // OffsetCommit 8
+	{245, 257, false, "Group Generation:4 MemberID InstanceID Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata TaggedFields TaggedFields TaggedFields"},      // OffsetCommit 9
+	{257, 269, false, "Group Generation:4 MemberID InstanceID Topics TopicID:16 Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata TaggedFields TaggedFields TaggedFields"}, // OffsetCommit 10
+	{269, 273, false, "Group Topics Topic Partitions"},                                                                                                                  // OffsetFetch 0
+	{269, 273, false, "Group Topics Topic Partitions"},                                                                                                                  // OffsetFetch 1
+	{273, 277, false, "Group Topics Topic Partitions"},                                                                                                                  // OffsetFetch 2
+	{273, 277, false, "Group Topics Topic Partitions"},                                                                                                                  // OffsetFetch 3
+	{273, 277, false, "Group Topics Topic Partitions"},                                                                                                                  // OffsetFetch 4
+	{273, 277, false, "Group Topics Topic Partitions"},                                                                                                                  // OffsetFetch 5
+	{277, 283, false, "Group Topics Topic Partitions TaggedFields TaggedFields"},                                                                                        // OffsetFetch 6
+	{283, 290, false, "Group Topics Topic Partitions TaggedFields RequireStable:1 TaggedFields"},                                                                        // OffsetFetch 7
+	{290, 299, false, "Groups Group Topics Topic Partitions TaggedFields TaggedFields RequireStable:1 TaggedFields"},                                                    // OffsetFetch 8
+	{299, 310, false, "Groups Group MemberID MemberEpoch:4 Topics Topic Partitions TaggedFields TaggedFields RequireStable:1 TaggedFields"},                             // OffsetFetch 9
+	{310, 321, false, "Groups Group MemberID MemberEpoch:4 Topics TopicID:16 Partitions TaggedFields TaggedFields RequireStable:1 TaggedFields"},                        // OffsetFetch 10
+	{321, 322, false, "CoordinatorKey"},                                                                                                                                 // FindCoordinator 0
+	{322, 324, false, "CoordinatorKey CoordinatorType:1"},                                                                                                               // FindCoordinator 1
+	{322, 324, false, "CoordinatorKey CoordinatorType:1"},                                                                                                               // FindCoordinator 2
+	{324, 327, false, "CoordinatorKey CoordinatorType:1 TaggedFields"},                                                                                                  // FindCoordinator 3
+	{327, 331, false, "CoordinatorType:1 CoordinatorKeys  TaggedFields"},                                                                                                // FindCoordinator 4
+	{327, 331, false, "CoordinatorType:1 CoordinatorKeys  TaggedFields"},                                                                                                // FindCoordinator 5
+	{327, 331, false, "CoordinatorType:1 CoordinatorKeys  TaggedFields"},                                                                                                // FindCoordinator 6
+	{331, 338, true, "Group SessionTimeoutMillis:4 MemberID ProtocolType Protocols Name Metadata"},                                                                      // JoinGroup 0
+	{338, 345, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID ProtocolType Protocols Name Metadata"},                                             // JoinGroup 1
+	{338, 345, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID ProtocolType Protocols Name Metadata"},                                             // JoinGroup 2
+	{338, 345, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID ProtocolType Protocols Name Metadata"},                                             // JoinGroup 3
+	{338, 345, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID ProtocolType Protocols Name Metadata"},                                             // JoinGroup 4
+	{345, 353, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID InstanceID ProtocolType Protocols Name Metadata"},                                  // JoinGroup 5
+	{353, 363, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID InstanceID ProtocolType Protocols Name Metadata TaggedFields TaggedFields"},        // JoinGroup 6
+	{353, 363, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID InstanceID ProtocolType Protocols Name Metadata TaggedFields TaggedFields"},        // JoinGroup 7
+	{363, 374, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID InstanceID ProtocolType Protocols Name Metadata TaggedFields Reason TaggedFields"}, // JoinGroup 8
+	{363, 374, true, "Group SessionTimeoutMillis:4,RebalanceTimeoutMillis:4 MemberID InstanceID ProtocolType Protocols Name Metadata TaggedFields Reason TaggedFields"}, // JoinGroup 9
+	{374, 377, false, "Group Generation:4 MemberID"},                                                                                                                    // Heartbeat 0
+	{374, 377, false, "Group Generation:4 MemberID"},                                                                                                                    // Heartbeat 1
+	{374, 377, false, "Group Generation:4 MemberID"},                                                                                                                    // Heartbeat 2
+	{377, 381, false, "Group Generation:4 MemberID InstanceID"},                                                                                                         // Heartbeat 3
+	{381, 386, false, "Group Generation:4 MemberID InstanceID TaggedFields"},                                                                                            // Heartbeat 4
+	{386, 388, false, "Group MemberID"},                                                                                                                                 // LeaveGroup 0
+	{386, 388, false, "Group MemberID"},                                                                                                                                 // LeaveGroup 1
+	{386, 388, false, "Group MemberID"},                                                                                                                                 // LeaveGroup 2
+	{388, 392, false, "Group Members MemberID InstanceID"},                                                                                                              // LeaveGroup 3
+	{392, 398, false, "Group Members MemberID InstanceID TaggedFields TaggedFields"},                                                                                    // LeaveGroup 4
+	{398, 405, false, "Group Members MemberID InstanceID Reason TaggedFields TaggedFields"},                                                                             // LeaveGroup 5
+	{405, 411, true, "Group Generation:4 MemberID GroupAssignment MemberID MemberAssignment"},                                                                           // SyncGroup 0
+	{405, 411, true, "Group Generation:4 MemberID GroupAssignment MemberID MemberAssignment"},                                                                           // SyncGroup 1
+	{405, 411, true, "Group Generation:4 MemberID GroupAssignment MemberID MemberAssignment"},                                                                           // SyncGroup 2
+	{411, 418, true, "Group Generation:4 MemberID InstanceID GroupAssignment MemberID MemberAssignment"},                                                                // SyncGroup 3
+	{418, 427, true, "Group Generation:4 MemberID InstanceID GroupAssignment MemberID MemberAssignment TaggedFields TaggedFields"},                                      // SyncGroup 4
+	{427, 438, true, "Group Generation:4 MemberID InstanceID ProtocolType Protocol GroupAssignment MemberID MemberAssignment TaggedFields TaggedFields"},                // SyncGroup 5
+	{438, 440, false, "Groups "},                                               // DescribeGroups 0
+	{438, 440, false, "Groups "},                                               // DescribeGroups 1
+	{438, 440, false, "Groups "},                                               // DescribeGroups 2
+	{440, 443, false, "Groups  IncludeAuthorizedOperations:1"},                 // DescribeGroups 3
+	{440, 443, false, "Groups  IncludeAuthorizedOperations:1"},                 // DescribeGroups 4
+	{443, 447, false, "Groups  IncludeAuthorizedOperations:1 TaggedFields"},    // DescribeGroups 5
+	{443, 447, false, "Groups  IncludeAuthorizedOperations:1 TaggedFields"},    // DescribeGroups 6
+	{447, 447, false, ""},                                                      // ListGroups 0
+	{447, 447, false, ""},                                                      // ListGroups 1
+	{447, 447, false, ""},                                                      // ListGroups 2
+	{447, 448, false, "TaggedFields"},                                          // ListGroups 3
+	{448, 451, false, "StatesFilter  TaggedFields"},                            // ListGroups 4
+	{451, 456, false, "StatesFilter  TypesFilter  TaggedFields"},               // ListGroups 5
+	{321, 322, false, "Mechanism"},                                             // SASLHandshake 0
+	{321, 322, false, "Mechanism"},                                             // SASLHandshake 1
+	{447, 447, false, ""},                                                      // ApiVersions 0
+	{447, 447, false, ""},                                                      // ApiVersions 1
+	{447, 447, false, ""},                                                      // ApiVersions 2
+	{456, 459, false, "ClientSoftwareName ClientSoftwareVersion TaggedFields"}, // ApiVersions 3
+	{456, 459, false, "ClientSoftwareName ClientSoftwareVersion TaggedFields"}, // ApiVersions 4
+	{459, 464, false, "ClientSoftwareName ClientSoftwareVersion ClusterID NodeID:4 TaggedFields"},                                                                                                                      // ApiVersions 5
+	{464, 474, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas Configs Name Value TimeoutMillis:4"},                                                                    // CreateTopics 0
+	{474, 484, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas Configs Name Value TimeoutMillis:4,ValidateOnly:1"},                                                     // CreateTopics 1
+	{474, 484, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas Configs Name Value TimeoutMillis:4,ValidateOnly:1"},                                                     // CreateTopics 2
+	{474, 484, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas Configs Name Value TimeoutMillis:4,ValidateOnly:1"},                                                     // CreateTopics 3
+	{474, 484, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas Configs Name Value TimeoutMillis:4,ValidateOnly:1"},                                                     // CreateTopics 4
+	{484, 498, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas TaggedFields Configs Name Value TaggedFields TaggedFields TimeoutMillis:4,ValidateOnly:1 TaggedFields"}, // CreateTopics 5
+	{484, 498, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas TaggedFields Configs Name Value TaggedFields TaggedFields TimeoutMillis:4,ValidateOnly:1 TaggedFields"}, // CreateTopics 6
+	{484, 498, false, "Topics Topic NumPartitions:4,ReplicationFactor:2 ReplicaAssignment Partition:4 Replicas TaggedFields Configs Name Value TaggedFields TaggedFields TimeoutMillis:4,ValidateOnly:1 TaggedFields"}, // CreateTopics 7
+	{498, 501, false, "TopicNames  TimeoutMillis:4"},                                                                                                                             // DeleteTopics 0
+	{498, 501, false, "TopicNames  TimeoutMillis:4"},                                                                                                                             // DeleteTopics 1
+	{498, 501, false, "TopicNames  TimeoutMillis:4"},                                                                                                                             // DeleteTopics 2
+	{498, 501, false, "TopicNames  TimeoutMillis:4"},                                                                                                                             // DeleteTopics 3
+	{501, 505, false, "TopicNames  TimeoutMillis:4 TaggedFields"},                                                                                                                // DeleteTopics 4
+	{501, 505, false, "TopicNames  TimeoutMillis:4 TaggedFields"},                                                                                                                // DeleteTopics 5
+	{505, 511, false, "Topics Topic TopicID:16 TaggedFields TimeoutMillis:4 TaggedFields"},                                                                                       // DeleteTopics 6
+	{511, 515, false, "Topics Topic Partitions TimeoutMillis:4"},                                                                                                                 // DeleteRecords 0
+	{511, 515, false, "Topics Topic Partitions TimeoutMillis:4"},                                                                                                                 // DeleteRecords 1
+	{515, 523, false, "Topics Topic Partitions Partition:4,Offset:8 TaggedFields TaggedFields TimeoutMillis:4 TaggedFields"},                                                     // DeleteRecords 2
+	{523, 525, false, "TransactionalID TransactionTimeoutMillis:4"},                                                                                                              // InitProducerID 0
+	{523, 525, false, "TransactionalID TransactionTimeoutMillis:4"},                                                                                                              // InitProducerID 1
+	{525, 528, false, "TransactionalID TransactionTimeoutMillis:4 TaggedFields"},                                                                                                 // InitProducerID 2
+	{528, 531, false, "TransactionalID TransactionTimeoutMillis:4,ProducerID:8,ProducerEpoch:2 TaggedFields"},                                                                    // InitProducerID 3
+	{528, 531, false, "TransactionalID TransactionTimeoutMillis:4,ProducerID:8,ProducerEpoch:2 TaggedFields"},                                                                    // InitProducerID 4
+	{528, 531, false, "TransactionalID TransactionTimeoutMillis:4,ProducerID:8,ProducerEpoch:2 TaggedFields"},                                                                    // InitProducerID 5
+	{531, 534, false, "Topics Topic Partitions"},                                                                                                                                 // OffsetForLeaderEpoch 0
+	{531, 534, false, "Topics Topic Partitions"},                                                                                                                                 // OffsetForLeaderEpoch 1
+	{534, 537, false, "Topics Topic Partitions"},                                                                                                                                 // OffsetForLeaderEpoch 2
+	{537, 541, false, "ReplicaID:4 Topics Topic Partitions"},                                                                                                                     // OffsetForLeaderEpoch 3
+	{541, 549, false, "ReplicaID:4 Topics Topic Partitions Partition:4,CurrentLeaderEpoch:4,LeaderEpoch:4 TaggedFields TaggedFields TaggedFields"},                               // OffsetForLeaderEpoch 4
+	{549, 554, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Topics Topic Partitions"},                                                                                    // AddPartitionsToTxn 0
+	{549, 554, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Topics Topic Partitions"},                                                                                    // AddPartitionsToTxn 1
+	{549, 554, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Topics Topic Partitions"},                                                                                    // AddPartitionsToTxn 2
+	{554, 561, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Topics Topic Partitions TaggedFields TaggedFields"},                                                          // AddPartitionsToTxn 3
+	{561, 570, false, "Transactions TransactionalID ProducerID:8,ProducerEpoch:2,VerifyOnly:1 Topics Topic Partitions TaggedFields TaggedFields TaggedFields"},                   // AddPartitionsToTxn 4
+	{561, 570, false, "Transactions TransactionalID ProducerID:8,ProducerEpoch:2,VerifyOnly:1 Topics Topic Partitions TaggedFields TaggedFields TaggedFields"},                   // AddPartitionsToTxn 5
+	{570, 573, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Group"},                                                                                                      // AddOffsetsToTxn 0
+	{570, 573, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Group"},                                                                                                      // AddOffsetsToTxn 1
+	{570, 573, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Group"},                                                                                                      // AddOffsetsToTxn 2
+	{573, 577, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Group TaggedFields"},                                                                                         // AddOffsetsToTxn 3
+	{573, 577, false, "TransactionalID ProducerID:8,ProducerEpoch:2 Group TaggedFields"},                                                                                         // AddOffsetsToTxn 4
+	{577, 579, false, "TransactionalID ProducerID:8,ProducerEpoch:2,Commit:1"},                                                                                                   // EndTxn 0
+	{577, 579, false, "TransactionalID ProducerID:8,ProducerEpoch:2,Commit:1"},                                                                                                   // EndTxn 1
+	{577, 579, false, "TransactionalID ProducerID:8,ProducerEpoch:2,Commit:1"},                                                                                                   // EndTxn 2
+	{579, 582, false, "TransactionalID ProducerID:8,ProducerEpoch:2,Commit:1 TaggedFields"},                                                                                      // EndTxn 3
+	{579, 582, false, "TransactionalID ProducerID:8,ProducerEpoch:2,Commit:1 TaggedFields"},                                                                                      // EndTxn 4
+	{579, 582, false, "TransactionalID ProducerID:8,ProducerEpoch:2,Commit:1 TaggedFields"},                                                                                      // EndTxn 5
+	{582, 588, false, "Markers ProducerID:8,ProducerEpoch:2,Committed:1 Topics Topic Partitions CoordinatorEpoch:4"},                                                             // WriteTxnMarkers 0
+	{588, 597, false, "Markers ProducerID:8,ProducerEpoch:2,Committed:1 Topics Topic Partitions TaggedFields CoordinatorEpoch:4 TaggedFields TaggedFields"},                      // WriteTxnMarkers 1
+	{597, 606, false, "Markers ProducerID:8,ProducerEpoch:2,Committed:1 Topics Topic Partitions TaggedFields CoordinatorEpoch:4,TransactionVersion:1 TaggedFields TaggedFields"}, // WriteTxnMarkers 2
+	{606, 614, false, "TransactionalID Group ProducerID:8,ProducerEpoch:2 Topics Topic Partitions Partition:4,Offset:8 Metadata"},                                                // TxnOffsetCommit 0
+	{606, 614, false, "TransactionalID Group ProducerID:8,ProducerEpoch:2 Topics Topic Partitions Partition:4,Offset:8 Metadata"},                                                // TxnOffsetCommit 1
+	{614, 622, false, "TransactionalID Group ProducerID:8,ProducerEpoch:2 Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata"},                                  // TxnOffsetCommit 2
+	{622, 635, false, "TransactionalID Group ProducerID:8,ProducerEpoch:2,Generation:4 MemberID InstanceID Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata TaggedFields TaggedFields TaggedFields"},      // TxnOffsetCommit 3
+	{622, 635, false, "TransactionalID Group ProducerID:8,ProducerEpoch:2,Generation:4 MemberID InstanceID Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata TaggedFields TaggedFields TaggedFields"},      // TxnOffsetCommit 4
+	{622, 635, false, "TransactionalID Group ProducerID:8,ProducerEpoch:2,Generation:4 MemberID InstanceID Topics Topic Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata TaggedFields TaggedFields TaggedFields"},      // TxnOffsetCommit 5
+	{635, 648, false, "TransactionalID Group ProducerID:8,ProducerEpoch:2,Generation:4 MemberID InstanceID Topics TopicID:16 Partitions Partition:4,Offset:8,LeaderEpoch:4 Metadata TaggedFields TaggedFields TaggedFields"}, // TxnOffsetCommit 6
+	{648, 653, false, "ResourceType:1 ResourceName Principal Host Operation:1,PermissionType:1"},                                                                                                                             // DescribeACLs 0
+	{653, 659, false, "ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1"},                                                                                                       // DescribeACLs 1
+	{659, 666, false, "ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1 TaggedFields"},                                                                                          // DescribeACLs 2
+	{659, 666, false, "ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1 TaggedFields"},                                                                                          // DescribeACLs 3
+	{666, 672, false, "Creations ResourceType:1 ResourceName Principal Host Operation:1,PermissionType:1"},                                                                                                                   // CreateACLs 0
+	{672, 679, false, "Creations ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1"},                                                                                             // CreateACLs 1
+	{679, 688, false, "Creations ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1 TaggedFields TaggedFields"},                                                                   // CreateACLs 2
+	{679, 688, false, "Creations ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1 TaggedFields TaggedFields"},                                                                   // CreateACLs 3
+	{688, 694, false, "Filters ResourceType:1 ResourceName Principal Host Operation:1,PermissionType:1"},                                                                                                                     // DeleteACLs 0
+	{694, 701, false, "Filters ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1"},                                                                                               // DeleteACLs 1
+	{701, 710, false, "Filters ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1 TaggedFields TaggedFields"},                                                                     // DeleteACLs 2
+	{701, 710, false, "Filters ResourceType:1 ResourceName ResourcePatternType:1 Principal Host Operation:1,PermissionType:1 TaggedFields TaggedFields"},                                                                     // DeleteACLs 3
+	{710, 715, false, "Resources ResourceType:1 ResourceName ConfigNames "},                                                                                                                                                  // DescribeConfigs 0
+	{715, 721, false, "Resources ResourceType:1 ResourceName ConfigNames  IncludeSynonyms:1"},                                                                                                                                // DescribeConfigs 1
+	{715, 721, false, "Resources ResourceType:1 ResourceName ConfigNames  IncludeSynonyms:1"},                                                                                                                                // DescribeConfigs 2
+	{721, 727, false, "Resources ResourceType:1 ResourceName ConfigNames  IncludeSynonyms:1,IncludeDocumentation:1"},                                                                                                         // DescribeConfigs 3
+	{727, 735, false, "Resources ResourceType:1 ResourceName ConfigNames  TaggedFields IncludeSynonyms:1,IncludeDocumentation:1 TaggedFields"},                                                                               // DescribeConfigs 4
+	{735, 742, false, "Resources ResourceType:1 ResourceName Configs Name Value ValidateOnly:1"},                                                                                                                             // AlterConfigs 0
+	{735, 742, false, "Resources ResourceType:1 ResourceName Configs Name Value ValidateOnly:1"},                                                                                                                             // AlterConfigs 1
+	{742, 752, false, "Resources ResourceType:1 ResourceName Configs Name Value TaggedFields TaggedFields ValidateOnly:1 TaggedFields"},                                                                                      // AlterConfigs 2
+	{752, 757, false, "Dirs Dir Topics Topic Partitions"},                                                                                                                                                                    // AlterReplicaLogDirs 0
+	{752, 757, false, "Dirs Dir Topics Topic Partitions"},                                                                                                                                                                    // AlterReplicaLogDirs 1
+	{757, 765, false, "Dirs Dir Topics Topic Partitions TaggedFields TaggedFields TaggedFields"},                                                                                                                             // AlterReplicaLogDirs 2
+	{765, 768, false, "Topics Topic Partitions"},                                                                                                            // DescribeLogDirs 0
+	{765, 768, false, "Topics Topic Partitions"},                                                                                                            // DescribeLogDirs 1
+	{768, 773, false, "Topics Topic Partitions TaggedFields TaggedFields"},                                                                                  // DescribeLogDirs 2
+	{768, 773, false, "Topics Topic Partitions TaggedFields TaggedFields"},                                                                                  // DescribeLogDirs 3
+	{768, 773, false, "Topics Topic Partitions TaggedFields TaggedFields"},                                                                                  // DescribeLogDirs 4
+	{768, 773, false, "Topics Topic Partitions TaggedFields TaggedFields"},                                                                                  // DescribeLogDirs 5
+	{773, 774, true, "SASLAuthBytes"},                                                                                                                       // SASLAuthenticate 0
+	{773, 774, true, "SASLAuthBytes"},                                                                                                                       // SASLAuthenticate 1
+	{774, 776, true, "SASLAuthBytes TaggedFields"},                                                                                                          // SASLAuthenticate 2
+	{776, 782, false, "Topics Topic Count:4 Assignment Replicas TimeoutMillis:4,ValidateOnly:1"},                                                            // CreatePartitions 0
+	{776, 782, false, "Topics Topic Count:4 Assignment Replicas TimeoutMillis:4,ValidateOnly:1"},                                                            // CreatePartitions 1
+	{782, 791, false, "Topics Topic Count:4 Assignment Replicas TaggedFields TaggedFields TimeoutMillis:4,ValidateOnly:1 TaggedFields"},                     // CreatePartitions 2
+	{782, 791, false, "Topics Topic Count:4 Assignment Replicas TaggedFields TaggedFields TimeoutMillis:4,ValidateOnly:1 TaggedFields"},                     // CreatePartitions 3
+	{791, 795, false, "Renewers PrincipalType PrincipalName MaxLifetimeMillis:8"},                                                                           // CreateDelegationToken 0
+	{791, 795, false, "Renewers PrincipalType PrincipalName MaxLifetimeMillis:8"},                                                                           // CreateDelegationToken 1
+	{795, 801, false, "Renewers PrincipalType PrincipalName TaggedFields MaxLifetimeMillis:8 TaggedFields"},                                                 // CreateDelegationToken 2
+	{801, 809, false, "OwnerPrincipalType OwnerPrincipalName Renewers PrincipalType PrincipalName TaggedFields MaxLifetimeMillis:8 TaggedFields"},           // CreateDelegationToken 3
+	{809, 811, true, "HMAC RenewTimeMillis:8"},                                                                                                              // RenewDelegationToken 0
+	{809, 811, true, "HMAC RenewTimeMillis:8"},                                                                                                              // RenewDelegationToken 1
+	{811, 814, true, "HMAC RenewTimeMillis:8 TaggedFields"},                                                                                                 // RenewDelegationToken 2
+	{809, 811, true, "HMAC ExpiryPeriodMillis:8"},                                                                                                           // ExpireDelegationToken 0
+	{809, 811, true, "HMAC ExpiryPeriodMillis:8"},                                                                                                           // ExpireDelegationToken 1
+	{811, 814, true, "HMAC ExpiryPeriodMillis:8 TaggedFields"},                                                                                              // ExpireDelegationToken 2
+	{814, 817, false, "Owners PrincipalType PrincipalName"},                                                                                                 // DescribeDelegationToken 0
+	{814, 817, false, "Owners PrincipalType PrincipalName"},                                                                                                 // DescribeDelegationToken 1
+	{817, 822, false, "Owners PrincipalType PrincipalName TaggedFields TaggedFields"},                                                                       // DescribeDelegationToken 2
+	{817, 822, false, "Owners PrincipalType PrincipalName TaggedFields TaggedFields"},                                                                       // DescribeDelegationToken 3
+	{438, 440, false, "Groups "},                                                                                                                            // DeleteGroups 0
+	{438, 440, false, "Groups "},                                                                                                                            // DeleteGroups 1
+	{448, 451, false, "Groups  TaggedFields"},                                                                                                               // DeleteGroups 2
+	{448, 451, false, "Groups  TaggedFields"},                                                                                                               // DeleteGroups 3
+	{822, 826, false, "Topics Topic Partitions TimeoutMillis:4"},                                                                                            // ElectLeaders 0
+	{826, 831, false, "ElectionType:1 Topics Topic Partitions TimeoutMillis:4"},                                                                             // ElectLeaders 1
+	{831, 838, false, "ElectionType:1 Topics Topic Partitions TaggedFields TimeoutMillis:4 TaggedFields"},                                                   // ElectLeaders 2
+	{838, 846, false, "Resources ResourceType:1 ResourceName Configs Name Op:1 Value ValidateOnly:1"},                                                       // IncrementalAlterConfigs 0
+	{846, 857, false, "Resources ResourceType:1 ResourceName Configs Name Op:1 Value TaggedFields TaggedFields ValidateOnly:1 TaggedFields"},                // IncrementalAlterConfigs 1
+	{857, 866, false, "TimeoutMillis:4 Topics Topic Partitions Partition:4 Replicas TaggedFields TaggedFields TaggedFields"},                                // AlterPartitionAssignments 0
+	{866, 875, false, "TimeoutMillis:4,AllowReplicationFactorChange:1 Topics Topic Partitions Partition:4 Replicas TaggedFields TaggedFields TaggedFields"}, // AlterPartitionAssignments 1
+	{875, 881, false, "TimeoutMillis:4 Topics Topic Partitions TaggedFields TaggedFields"},                                                                  // ListPartitionReassignments 0
+	{881, 885, false, "Group Topics Topic Partitions"},                                                                                                      // OffsetDelete 0
+	{885, 890, false, "Components EntityType MatchType:1 Match Strict:1"},                                                                                   // DescribeClientQuotas 0
+	{890, 897, false, "Components EntityType MatchType:1 Match TaggedFields Strict:1 TaggedFields"},                                                         // DescribeClientQuotas 1
+	{897, 905, false, "Entries Entity Type Name Ops Key Value:8,Remove:1 ValidateOnly:1"},                                                                   // AlterClientQuotas 0
+	{905, 917, false, "Entries Entity Type Name TaggedFields Ops Key Value:8,Remove:1 TaggedFields TaggedFields ValidateOnly:1 TaggedFields"},               // AlterClientQuotas 1
+	{917, 921, false, "Users Name TaggedFields TaggedFields"},                                                                                               // DescribeUserSCRAMCredentials 0
+	{921, 932, true, "Deletions Name Mechanism:1 TaggedFields Upsertions Name Mechanism:1,Iterations:4 Salt SaltedPassword TaggedFields TaggedFields"},      // AlterUserSCRAMCredentials 0
+	{932, 939, false, "Topics Topic Partitions Partition:4 TaggedFields TaggedFields TaggedFields"},                                                         // DescribeQuorum 0
+	{932, 939, false, "Topics Topic Partitions Partition:4 TaggedFields TaggedFields TaggedFields"},                                                         // DescribeQuorum 1
+	{932, 939, false, "Topics Topic Partitions Partition:4 TaggedFields TaggedFields TaggedFields"},                                                         // DescribeQuorum 2
+	{939, 945, false, "TimeoutMillis:4 FeatureUpdates Feature MaxVersionLevel:2,AllowDowngrade:1 TaggedFields TaggedFields"},                                // UpdateFeatures 0
+	{945, 952, false, "TimeoutMillis:4 FeatureUpdates Feature MaxVersionLevel:2,UpgradeType:1 TaggedFields ValidateOnly:1 TaggedFields"},                    // UpdateFeatures 1
+	{945, 952, false, "TimeoutMillis:4 FeatureUpdates Feature MaxVersionLevel:2,UpgradeType:1 TaggedFields ValidateOnly:1 TaggedFields"},                    // UpdateFeatures 2
+	{952, 954, false, "IncludeClusterAuthorizedOperations:1 TaggedFields"},                                                                                  // DescribeCluster 0
+	{954, 956, false, "IncludeClusterAuthorizedOperations:1,EndpointType:1 TaggedFields"},                                                                   // DescribeCluster 1
+	{956, 958, false, "IncludeClusterAuthorizedOperations:1,EndpointType:1,IncludeFencedBrokers:1 TaggedFields"},                                            // DescribeCluster 2
+	{958, 963, false, "Topics Topic Partitions TaggedFields TaggedFields"},                                                                                  // DescribeProducers 0
+	{963, 965, false, "BrokerID:4 TaggedFields"},                                                                                                            // UnregisterBroker 0
+	{448, 451, false, "TransactionalIDs  TaggedFields"},                                                                                                     // DescribeTransactions 0
+	{965, 969, false, "StateFilters  ProducerIDFilters TaggedFields"},                                                                                       // ListTransactions 0
+	{969, 974, false, "StateFilters  ProducerIDFilters DurationFilterMillis:8 TaggedFields"},                                                                // ListTransactions 1
+	{974, 980, false, "StateFilters  ProducerIDFilters DurationFilterMillis:8 TransactionalIDPattern TaggedFields"},                                         // ListTransactions 2
+	{980, 994, false, "Group MemberID MemberEpoch:4 InstanceID RackID RebalanceTimeoutMillis:4 SubscribedTopicNames  ServerAssignor Topics TopicID:16 Partitions TaggedFields TaggedFields"},                       // ConsumerGroupHeartbeat 0
+	{994, 1009, false, "Group MemberID MemberEpoch:4 InstanceID RackID RebalanceTimeoutMillis:4 SubscribedTopicNames  SubscribedTopicRegex ServerAssignor Topics TopicID:16 Partitions TaggedFields TaggedFields"}, // ConsumerGroupHeartbeat 1
+	{443, 447, false, "Groups  IncludeAuthorizedOperations:1 TaggedFields"},                                                      // ConsumerGroupDescribe 0
+	{443, 447, false, "Groups  IncludeAuthorizedOperations:1 TaggedFields"},                                                      // ConsumerGroupDescribe 1
+	{1009, 1011, false, "ClientInstanceID:16 TaggedFields"},                                                                      // GetTelemetrySubscriptions 0
+	{1011, 1014, true, "ClientInstanceID:16,SubscriptionID:4,Terminating:1,CompressionType:1 Metrics TaggedFields"},              // PushTelemetry 0
+	{447, 448, false, "TaggedFields"},                                                                                            // ListConfigResources 0
+	{1014, 1016, false, "ResourceTypes TaggedFields"},                                                                            // ListConfigResources 1
+	{1016, 1025, false, "Topics Topic TaggedFields ResponsePartitionLimit:4 Cursor Topic Partition:4 TaggedFields TaggedFields"}, // DescribeTopicPartitions 0
+	{1025, 1032, false, "GroupID MemberID MemberEpoch:4 RackID SubscribedTopicNames  TaggedFields"},                              // ShareGroupHeartbeat 0
+	{1025, 1032, false, "GroupID MemberID MemberEpoch:4 RackID SubscribedTopicNames  TaggedFields"},                              // ShareGroupHeartbeat 1
+	{443, 447, false, "GroupIDs  IncludeAuthorizedOperations:1 TaggedFields"},                                                    // ShareGroupDescribe 0
+	{443, 447, false, "GroupIDs  IncludeAuthorizedOperations:1 TaggedFields"},                                                    // ShareGroupDescribe 1
+	{1032, 1050, false, "GroupID MemberID ShareSessionEpoch:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4 Topics TopicID:16 Partitions Partition:4,PartitionMaxBytes:4 AcknowledgementBatches FirstOffset:8,LastOffset:8 AcknowledgeTypes TaggedFields TaggedFields TaggedFields ForgottenTopicsData TopicID:16 Partitions TaggedFields TaggedFields"},                                      // ShareFetch 0
+	{1050, 1068, false, "GroupID MemberID ShareSessionEpoch:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,MaxRecords:4,BatchSize:4 Topics TopicID:16 Partitions Partition:4 AcknowledgementBatches FirstOffset:8,LastOffset:8 AcknowledgeTypes TaggedFields TaggedFields TaggedFields ForgottenTopicsData TopicID:16 Partitions TaggedFields TaggedFields"},                                 // ShareFetch 1
+	{1068, 1086, false, "GroupID MemberID ShareSessionEpoch:4,MaxWaitMillis:4,MinBytes:4,MaxBytes:4,MaxRecords:4,BatchSize:4,ShareAcquireMode:1,IsRenewAck:1 Topics TopicID:16 Partitions Partition:4 AcknowledgementBatches FirstOffset:8,LastOffset:8 AcknowledgeTypes TaggedFields TaggedFields TaggedFields ForgottenTopicsData TopicID:16 Partitions TaggedFields TaggedFields"}, // ShareFetch 2
+	{1086, 1100, false, "GroupID MemberID ShareSessionEpoch:4 Topics TopicID:16 Partitions Partition:4 AcknowledgementBatches FirstOffset:8,LastOffset:8 AcknowledgeTypes TaggedFields TaggedFields TaggedFields TaggedFields"},                                                                                                                                                       // ShareAcknowledge 0
+	{1086, 1100, false, "GroupID MemberID ShareSessionEpoch:4 Topics TopicID:16 Partitions Partition:4 AcknowledgementBatches FirstOffset:8,LastOffset:8 AcknowledgeTypes TaggedFields TaggedFields TaggedFields TaggedFields"},                                                                                                                                                       // ShareAcknowledge 1
+	{1100, 1114, false, "GroupID MemberID ShareSessionEpoch:4,IsRenewAck:1 Topics TopicID:16 Partitions Partition:4 AcknowledgementBatches FirstOffset:8,LastOffset:8 AcknowledgeTypes TaggedFields TaggedFields TaggedFields TaggedFields"},                                                                                                                                          // ShareAcknowledge 2
+	{1114, 1122, false, "ClusterID TimeoutMillis:4,VoterID:4,VoterDirectoryID:16 Listeners Name Host Port:2 TaggedFields TaggedFields"},                                                                                                                                                                                                                                               // AddRaftVoter 0
+	{1122, 1131, false, "ClusterID TimeoutMillis:4,VoterID:4,VoterDirectoryID:16 Listeners Name Host Port:2 TaggedFields AckWhenCommitted:1 TaggedFields"},                                                                                                                                                                                                                            // AddRaftVoter 1
+	{1131, 1134, false, "ClusterID VoterID:4,VoterDirectoryID:16 TaggedFields"},                                                                                                                                                                                          // RemoveRaftVoter 0
+	{1134, 1142, false, "GroupID Topics TopicID:16 Partitions Partition:4,StateEpoch:4,StartOffset:8 TaggedFields TaggedFields TaggedFields"},                                                                                                                            // InitializeShareGroupState 0
+	{1142, 1150, false, "GroupID Topics TopicID:16 Partitions Partition:4,LeaderEpoch:4 TaggedFields TaggedFields TaggedFields"},                                                                                                                                         // ReadShareGroupState 0
+	{1150, 1161, false, "GroupID Topics TopicID:16 Partitions Partition:4,StateEpoch:4,LeaderEpoch:4,StartOffset:8 StateBatches FirstOffset:8,LastOffset:8,DeliveryState:1,DeliveryCount:2 TaggedFields TaggedFields TaggedFields TaggedFields"},                         // WriteShareGroupState 0
+	{1161, 1172, false, "GroupID Topics TopicID:16 Partitions Partition:4,StateEpoch:4,LeaderEpoch:4,StartOffset:8,DeliveryCompleteCount:4 StateBatches FirstOffset:8,LastOffset:8,DeliveryState:1,DeliveryCount:2 TaggedFields TaggedFields TaggedFields TaggedFields"}, // WriteShareGroupState 1
+	{1172, 1180, false, "GroupID Topics TopicID:16 Partitions Partition:4 TaggedFields TaggedFields TaggedFields"},                                                                                                                                                       // DeleteShareGroupState 0
+	{1142, 1150, false, "GroupID Topics TopicID:16 Partitions Partition:4,LeaderEpoch:4 TaggedFields TaggedFields TaggedFields"},                                                                                                                                         // ReadShareGroupStateSummary 0
+	{1142, 1150, false, "GroupID Topics TopicID:16 Partitions Partition:4,LeaderEpoch:4 TaggedFields TaggedFields TaggedFields"},                                                                                                                                         // ReadShareGroupStateSummary 1
+	{1180, 1250, false, "Group MemberID MemberEpoch:4,EndpointInformationEpoch:4 InstanceID RackID RebalanceTimeoutMillis:4 Topology Epoch:4 Subtopologies SubtopologyID SourceTopics  SourceTopicRegex  StateChangelogTopics Topic NumPartitions:4,ReplicationFactor:2 Configs Key Value TaggedFields TaggedFields RepartitionSinkTopics  RepartitionSourceTopics Topic NumPartitions:4,ReplicationFactor:2 Configs Key Value TaggedFields TaggedFields CopartitionGroups SourceTopics SourceTopicRegex RepartitionSourceTopics TaggedFields TaggedFields TaggedFields ActiveTasks SubtopologyID Partitions TaggedFields StandbyTasks SubtopologyID Partitions TaggedFields WarmupTasks SubtopologyID Partitions TaggedFields ProcessID UserEndpoint Host Port:2 TaggedFields ClientTags Key Value TaggedFields TaskOffsets SubtopologyID Partition:4,Offset:8 TaggedFields TaskEndOffsets SubtopologyID Partition:4,Offset:8 TaggedFields ShutdownApplication:1 TaggedFields"}, // StreamsGroupHeartbeat 0
+	{1180, 1250, false, "Group MemberID MemberEpoch:4,EndpointInformationEpoch:4 InstanceID RackID RebalanceTimeoutMillis:4 Topology Epoch:4 Subtopologies SubtopologyID SourceTopics  SourceTopicRegex  StateChangelogTopics Topic NumPartitions:4,ReplicationFactor:2 Configs Key Value TaggedFields TaggedFields RepartitionSinkTopics  RepartitionSourceTopics Topic NumPartitions:4,ReplicationFactor:2 Configs Key Value TaggedFields TaggedFields CopartitionGroups SourceTopics SourceTopicRegex RepartitionSourceTopics TaggedFields TaggedFields TaggedFields ActiveTasks SubtopologyID Partitions TaggedFields StandbyTasks SubtopologyID Partitions TaggedFields WarmupTasks SubtopologyID Partitions TaggedFields ProcessID UserEndpoint Host Port:2 TaggedFields ClientTags Key Value TaggedFields TaskOffsets SubtopologyID Partition:4,Offset:8 TaggedFields TaskEndOffsets SubtopologyID Partition:4,Offset:8 TaggedFields ShutdownApplication:1 TaggedFields"}, // StreamsGroupHeartbeat 1
+	{443, 447, false, "Groups  IncludeAuthorizedOperations:1 TaggedFields"},                                                 // StreamsGroupDescribe 0
+	{1250, 1254, false, "Groups  IncludeAuthorizedOperations:1,IncludeTopologyDescription:1 TaggedFields"},                  // StreamsGroupDescribe 1
+	{1254, 1262, false, "Groups GroupID Topics Topic Partitions TaggedFields TaggedFields TaggedFields"},                    // DescribeShareGroupOffsets 0
+	{1254, 1262, false, "Groups GroupID Topics Topic Partitions TaggedFields TaggedFields TaggedFields"},                    // DescribeShareGroupOffsets 1
+	{1262, 1270, false, "GroupID Topics Topic Partitions Partition:4,StartOffset:8 TaggedFields TaggedFields TaggedFields"}, // AlterShareGroupOffsets 0
+	{1270, 1275, false, "GroupID Topics Topic TaggedFields TaggedFields"},                                                   // DeleteShareGroupOffsets 0
+	{1275, 1316, false, "Group MemberID TopologyEpoch:4 Subtopologies SubtopologyID Nodes Name NodeType:1 SourceTopics  SinkTopic Stores  Successors  TaggedFields TaggedFields GlobalStores Name NodeType:1 SourceTopics  SinkTopic Stores  Successors  TaggedFields Name NodeType:1 SourceTopics  SinkTopic Stores  Successors  TaggedFields TaggedFields TaggedFields TaggedFields"}, // StreamsGroupTopologyDescriptionUpdate 0
+	{963, 965, false, "ControllerID:4 TaggedFields"}, // UnregisterController 0
 }
 
 // requests are the programs of each request, by API key.

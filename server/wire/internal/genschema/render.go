@@ -37,11 +37,11 @@ func (t *tables) addProgram(label string, fields []op) {
 	ops := emit(fields)
 	code := strings.Join(ops, "")
 	if t.seen[code] == "" {
-		t.seen[code] = fmt.Sprintf("{%d, %d, %t}", t.count, t.count+len(ops), retains(fields))
+		t.seen[code] = fmt.Sprintf("%d, %d, %t", t.count, t.count+len(ops), retains(fields))
 		t.ops = append(t.ops, fmt.Sprintf("// %s\n%s\n", label, code))
 		t.count += len(ops)
 	}
-	t.programs = append(t.programs, fmt.Sprintf("%s, // %s\n", t.seen[code], label))
+	t.programs = append(t.programs, fmt.Sprintf("{%s, %q}, // %s\n", t.seen[code], strings.Join(names(fields), " "), label))
 }
 
 // addRequest appends the request whose programs were added last. flexible is its first flexible
@@ -62,6 +62,19 @@ func emit(ops []op) (out []string) {
 		fields := field("n", o.n) + field("mem", o.mem) + field("body", len(body)) + field("null", o.null) + field("compact", o.compact)
 		out = append(out, "{do: "+o.do+fields+"},")
 		out = append(out, body...)
+	}
+	return out
+}
+
+// names returns the names of ops, in the order of emit.
+func names(ops []op) (out []string) {
+	for _, o := range ops {
+		name := strings.Join(o.names, ",")
+		if o.do == "tags" {
+			name = "TaggedFields"
+		}
+		out = append(out, name)
+		out = append(out, names(o.body)...)
 	}
 	return out
 }

@@ -17,6 +17,8 @@ type op struct {
 	null, compact bool
 	mem, n        int
 	body          []op // the element of an array, the fields of a struct, the known tags of tags
+	// names has the name of the field. A run has several, each with the field's size after a colon.
+	names []string
 }
 
 // An unroller unrolls one readFrom for one version.
@@ -24,6 +26,7 @@ type unroller struct {
 	version  int
 	flexible bool
 	sizes    map[string]int
+	lastSize int   // of the field that was read last, if that is fixed
 	err      error // about the first code that it does not know
 }
 
@@ -129,8 +132,12 @@ func (u *unroller) assign(ops []op, s *ast.AssignStmt) []op {
 	switch read, known := primitives[text(s.Rhs[0])]; {
 	case read.do == "skip" && len(ops) > 0 && ops[len(ops)-1].do == "skip":
 		ops[len(ops)-1].n += read.n
+		u.lastSize = read.n
 	case known:
 		ops = append(ops, read)
+		u.lastSize = read.n
+	case fieldOf(s) != "" && len(ops) > 0:
+		u.name(&ops[len(ops)-1], fieldOf(s))
 	case text(s.Lhs[0]) == "isFlexible":
 		u.flexible = u.cond(s.Rhs[0])
 	case text(s) == "v = &vv": // a string that is never null, behind a pointer
@@ -139,6 +146,24 @@ func (u *unroller) assign(ops []op, s *ast.AssignStmt) []op {
 		u.expect(!reads(s) || text(s) == "b := kbin.Reader{Src: src}", "read", s)
 	}
 	return ops
+}
+
+var ownField = regexp.MustCompile(`^s\.(\w+) = (v|new\(\w+\))$`)
+
+// fieldOf returns X for s.X = v and for s.X = new(T), and otherwise "".
+func fieldOf(s ast.Stmt) string {
+	if m := ownField.FindStringSubmatch(text(s)); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+// name names the field that was read last.
+func (u *unroller) name(last *op, field string) {
+	if last.do == "skip" {
+		field = fmt.Sprint(field, ":", u.lastSize)
+	}
+	last.names = append(last.names, field)
 }
 
 // stringBytes is the memory of a string that kmsg keeps behind a pointer, without its text.
@@ -169,7 +194,8 @@ var primitives = map[string]op{
 func (u *unroller) ifStmt(ops []op, s *ast.IfStmt) []op {
 	switch {
 	case text(s.Init) == "present := b.Int8()":
-		return append(ops, op{do: "opt", mem: u.allocated(s.Body.List[0]), body: u.fields(s.Body.List)})
+		first := s.Body.List[0]
+		return append(ops, op{do: "opt", mem: u.allocated(first), body: u.fields(s.Body.List), names: []string{fieldOf(first)}})
 	case s.Init != nil:
 		u.expect(text(s.Init) == "err := b.Complete()", "if", s.Init)
 		return ops
