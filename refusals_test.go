@@ -2,7 +2,9 @@ package minikafka
 
 import (
 	"crypto/tls"
+	"encoding/binary"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -49,11 +51,16 @@ func TestRefusalsAreExplained(t *testing.T) {
 	}{
 		"a healthy producer":  {client: produce(9, -1, past.Bytes())},
 		"a check of the port": {option: TLS(), client: func(net.Conn) {}},
+		"librdkafka's count":  {client: write("\x00\x00\x00\x12\x00\x03\x00\x0c\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00")},
 		"an injected error":   {prepare: failing, client: produce(9, -1, past.Bytes())},
 
 		"a dropped version":  {client: send(&kmsg.DescribeConfigsRequest{}), want: "request=DescribeConfigs version=0 oldestVersion=1"},
 		"a large request":    {option: Config("socket.request.max.bytes", "50"), client: produce(9, 1, past.Bytes()), want: "socket.request.max.bytes"},
-		"a malformed body":   {client: write("\x00\x00\x00\x0b\x00\x03\x00\x01\x00\x00\x00\x01\x00\x00\x00"), want: "request is malformed"},
+		"a malformed body":   {client: write("\x00\x00\x00\x0b\x00\x03\x00\x01\x00\x00\x00\x01\x00\x00\x00"), want: "Metadata version 1, field Topics"},
+		"a malformed header": {client: write("\x00\x00\x00\x0a\x00\x03\x00\x09\x00\x00\x00\x01\x00\x00"), want: "Metadata version 9, field TaggedFields"},
+		"an unknown key":     {client: write("\x00\x00\x00\x0c\x03\xe7\x00\x00\x00\x00\x00\x01\x00\x02me"), want: "key=999"},
+		"surplus bytes":      {client: write("\x00\x00\x00\x0c\x00\x12\x00\x00\x00\x00\x00\x01\x00\x00zz"), want: "ignoredBytes=2"},
+		"a software name":    {client: send(&kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: "my client"}), want: `"my client"`},
 		"unexpected TLS":     {client: useTLS, want: "uses TLS only if"},
 		"missing TLS":        {option: TLS(), client: send(&kmsg.MetadataRequest{}), want: "configure TLS"},
 		"missing SASL":       {option: User("ann", "secret"), client: send(&kmsg.MetadataRequest{}), want: "configure SASL"},
@@ -99,5 +106,81 @@ func TestRefusalsAreExplained(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// logAfter returns the log of a cluster that has got some frames, each on a connection of its own.
+func logAfter(t *testing.T, frames [][]byte, opts ...Option) (log []string) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &recorder{}
+		c := Start(r, append(opts, Topic("orders", 1), InMemory())...)
+		defer r.end()
+		for _, frame := range frames {
+			conn, err := c.DialContext(t.Context(), "tcp", c.Addrs()[0])
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...)) // Some end their connections.
+			synctest.Wait()
+			_ = conn.Close()
+		}
+		log = r.logs
+	})
+	return log
+}
+
+func frameOf(clientID string, q kmsg.Request) []byte {
+	return kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(nil, q, 1)[4:]
+}
+
+func TestEachMistakeGetsOneWarning(t *testing.T) {
+	t.Parallel()
+	cut := func(topic string, bytes int) []byte {
+		frame := frameOf("shop", &kmsg.MetadataRequest{Version: 9, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}})
+		return frame[:len(frame)-bytes]
+	}
+	produce := func(value string, damage func([]byte) []byte) []byte {
+		return frameOf("shop", &kmsg.ProduceRequest{Version: 9, Topics: []kmsg.ProduceRequestTopic{{
+			Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: damage(rawclient.NewBatch(value).At(1).Bytes())}},
+		}}})
+	}
+	checksum := func(batch []byte) []byte {
+		batch[len(batch)-1]++
+		return batch
+	}
+	headers := func(batch []byte) []byte { return rawclient.Seal(checksum(batch)) }
+	log := logAfter(t, [][]byte{cut("a", 1), cut("orders", 1), cut("a", 2), produce("a", checksum), produce("bc", checksum), produce("a", headers)})
+	wanted := []string{"field TaggedFields", "field IncludeTopicAuthorizedOperations", "The expected crc is", "its header count is -1"}
+	if !slices.EqualFunc(log, wanted, strings.Contains) {
+		t.Errorf("want %q, got the log %q", wanted, log)
+	}
+}
+
+func TestFloodOfMistakesLeavesRoomForOtherClients(t *testing.T) {
+	t.Parallel()
+	unknown := func(clientID string, key uint16) []byte {
+		frame := frameOf(clientID, &kmsg.ApiVersionsRequest{})
+		binary.BigEndian.PutUint16(frame, key)
+		return frame
+	}
+	var frames [][]byte
+	for key := range uint16(200) {
+		frames = append(frames, unknown("fuzzer", 1000+key))
+	}
+	if log := logAfter(t, append(frames, unknown("shop", 1000))); len(log) != 51 || !strings.Contains(log[50], "clientID=shop") {
+		t.Errorf("want 50 lines for the flood and one for the other client, got %q", log)
+	}
+}
+
+func TestOlderVersionIsNotBlamedForWhatIsMissing(t *testing.T) {
+	t.Parallel()
+	frames := [][]byte{frameOf("shop", &kmsg.ProduceRequest{Version: 2})}
+	for version, wanted := range map[string][]string{
+		"3.9": {"lack the record formats 0 and 1", "although Kafka 3.9 serves it"},
+		"4.0": {"too old for Kafka 4, so its connection is closed, as Kafka does"},
+	} {
+		if log := logAfter(t, frames, KafkaVersion(version)); !slices.EqualFunc(log, wanted, strings.Contains) {
+			t.Errorf("as %s: want %q, got the log %q", version, wanted, log)
+		}
 	}
 }

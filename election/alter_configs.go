@@ -115,7 +115,7 @@ func (e *edit) validOverrides(r ConfigResource, configs map[string]string) error
 	if err := ValidateTopicName(r.Topic); err != nil {
 		return err
 	}
-	if err := e.configRules.ValidateTopic(configs); err != nil {
+	if err := e.validateTopic(configs); err != nil {
 		return err
 	}
 	if e.Topics[r.Topic] == nil {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"strconv"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/release"
 )
 
 // The configs that the controller reads itself.
@@ -14,6 +16,16 @@ const (
 	defaultRFConfig     = "default.replication.factor"
 	deleteTopicConfig   = "delete.topic.enable"
 )
+
+// validateTopic checks a topic's configs by the rules of the release in the active controller's claim. So a stored command
+// keeps its effect if the cluster is started as another release.
+func (e *edit) validateTopic(configs map[string]string) error {
+	type byRelease interface{ ForRelease(name string) ConfigRules }
+	if rules, is := e.configRules.(byRelease); is {
+		return rules.ForRelease(e.Static[release.StaticConfig]).ValidateTopic(configs)
+	}
+	return e.configRules.ValidateTopic(configs)
+}
 
 // static is the value of a static broker config, or its default.
 func (e *edit) static(name string) string {

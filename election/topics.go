@@ -112,7 +112,7 @@ func (e *edit) validateNew(n *NewTopic) error {
 	if other := e.colliding(n.Name); other != "" {
 		return fail(ErrInvalidTopic, "Topic '%s' collides with existing topic: %s", n.Name, other)
 	}
-	return e.configRules.ValidateTopic(n.Configs)
+	return e.validateTopic(n.Configs)
 }
 
 // newPartitions assigns replicas to a new topic.

@@ -105,7 +105,7 @@ func (r *Replica) checkAppendLocked(acks int16) error {
 	if err := r.usableLocked(-1, true); err != nil {
 		return err
 	}
-	if acks == -1 && len(r.isr.committed) < r.minISRLocked() {
+	if acks == -1 && len(r.isr.committed) < r.minISRForAcksLocked() {
 		return ErrNotEnoughReplicas
 	}
 	return nil

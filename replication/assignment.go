@@ -28,6 +28,8 @@ type Settings struct {
 	MinInsyncReplicas int   // min.insync.replicas, which may exceed the number of replicas
 	FlushMessages     int64 // flush.messages, 0: never
 	FlushMs           int64 // flush.ms, 0: never
+	// StrictMinISR makes acks=all need MinInsyncReplicas even if there are fewer replicas, as before Kafka 3.7.
+	StrictMinISR bool
 	// LeaderThrottle limits what this replica sends, FollowerThrottle what it copies.
 	LeaderThrottle, FollowerThrottle Throttle
 }

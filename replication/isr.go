@@ -125,6 +125,14 @@ func (r *Replica) minISRLocked() int {
 	return max(1, min(r.settings.MinInsyncReplicas, len(r.replicas)))
 }
 
+// minISRForAcksLocked returns the number of in-sync replicas that acks=all needs.
+func (r *Replica) minISRForAcksLocked() int {
+	if r.settings.StrictMinISR {
+		return max(1, r.settings.MinInsyncReplicas)
+	}
+	return r.minISRLocked()
+}
+
 // advanceLocked raises a leader's high watermark as far as the followers allow, and
 // finishes the appends below it.
 func (r *Replica) advanceLocked() {
@@ -149,7 +157,7 @@ func (r *Replica) advanceLocked() {
 		r.sendWatermarksLocked()
 	}
 	var err error
-	if r.isr.maximalSize() < r.minISRLocked() {
+	if r.isr.maximalSize() < r.minISRForAcksLocked() {
 		err = ErrNotEnoughReplicasAfterAppend
 	}
 	for len(r.waiting) > 0 && r.waiting[0].appended.Last < next {

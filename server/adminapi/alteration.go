@@ -93,7 +93,7 @@ func (alt *alteration) check(b *broker.Broker, command *election.AlterConfigs) (
 		}
 		next, err := alt.apply(now, command.Replace)
 		if err == nil {
-			err = cmp.Or(configs.Rules{}.CheckBrokerChange(next, alt.name != ""), checkSecurityChange(b, now, next))
+			err = cmp.Or(configs.Rules{Release: b.Static.Release}.CheckBrokerChange(next, alt.name != ""), checkSecurityChange(b, now, next))
 		}
 		return resource, err
 	case configs.Topic:

@@ -90,6 +90,9 @@ func New(c Config) *Broker {
 		c.Timing.HungDisk = max(c.Timing.Replication.LagTime, leastHungDisk)
 	}
 	static := configs.BrokerValues{Static: c.Static}
+	if c.Release != nil {
+		static.Release = c.Release.Name
+	}
 	b := &Broker{
 		Metadata:   Metadata{known: make(chan struct{})},
 		Config:     c,

@@ -16,7 +16,7 @@ import (
 
 // Values are the broker's configs as of an image.
 func (b *Broker) Values(m *election.Image) configs.BrokerValues {
-	return configs.BrokerValues{Own: m.BrokerConfigs[b.Config.ID], Cluster: m.ClusterConfigs, Static: b.Config.Static}
+	return configs.BrokerValues{Own: m.BrokerConfigs[b.Config.ID], Cluster: m.ClusterConfigs, Static: b.Config.Static, Release: b.Static.Release}
 }
 
 // GroupValues are the configs of a group.
@@ -74,6 +74,7 @@ func (b *Broker) TopicSettings(m *election.Image, t *election.Topic) *TopicSetti
 	}
 	s = newTopicSettings(b.Values(m).Topic(t.Configs).Settings())
 	s.overrides = t.Configs
+	s.replication.StrictMinISR = b.Config.Release != nil && !b.Config.Release.LowersMinISR()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.topics[t.ID] = s

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/server/network"
 )
 
@@ -25,19 +26,25 @@ func (a *adviser) explain(o Options, l *layout) {
 		a.Info("clients must be able to reach the advertised addresses: if they cannot, they only time out",
 			"advertised", strings.Join(o.Advertise, ","))
 	}
+	if release.Before(l.release.Name, "4.0") {
+		a.Warn("unlike Kafka " + l.release.Name + ", these brokers lack the record formats 0 and 1, and the request versions that Kafka 4 has dropped")
+	}
 	for _, warning := range l.warnings {
 		a.Warn(warning)
 	}
-	a.checkMinISR(l.brokers[0].Static[minISR], len(l.brokers))
+	a.checkMinISR(l.release, l.brokers[0].Static[minISR], len(l.brokers))
 }
 
 // checkMinISR warns once of a min.insync.replicas above the number of replicas. Kafka
-// accepts it, and then requires only as many as there are.
-func (a *adviser) checkMinISR(value string, replicas int) {
+// accepts it, and then requires only as many as there are, or before 3.7 refuses acks=all.
+func (a *adviser) checkMinISR(r *release.Release, value string, replicas int) {
+	effect := "acks=all requires fewer replicas than min.insync.replicas, because the topic has no more: "
+	if !r.LowersMinISR() {
+		effect = "acks=all is always refused, as Kafka " + r.Name + " does if a topic has fewer replicas than min.insync.replicas: "
+	}
 	if n, _ := strconv.Atoi(value); n > replicas {
 		a.highMinISR.Do(func() {
-			a.Warn("acks=all requires fewer replicas than min.insync.replicas, because the topic has no more: "+
-				"start more brokers, or create topics with more replicas", minISR, n, "replicas", replicas)
+			a.Warn(effect+"start more brokers, or create topics with more replicas", minISR, n, "replicas", replicas)
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/configs"
 )
@@ -113,6 +114,7 @@ func (n *Node) startController() error {
 	config.Logger = c.logger.With("controller", n.ID())
 	config.Fabric = c.nodes.fabric
 	config.Rules = configs.Rules{}
+	config.Static = merged(config.Static, map[string]string{release.StaticConfig: c.layout.release.Name})
 	config.ClusterID = c.id
 	config.Commits = c.files.commits(datadir.ControllerFile(n.ID()))
 	life, err := election.StartController(config)

@@ -63,7 +63,7 @@ func plan(o Options) (*layout, error) {
 	case o.Timings.Forward <= 0:
 		return nil, badOption("Timings.Forward of %v: it must be positive", o.Timings.Forward)
 	}
-	for _, step := range []func(Options) error{l.planBrokers, l.planListeners, l.planConfigs, l.planRelease, l.planFeatures, l.planTopics} {
+	for _, step := range []func(Options) error{l.planBrokers, l.planListeners, l.planRelease, l.planConfigs, l.planFeatures, l.planTopics} {
 		if err := step(o); err != nil {
 			return nil, err
 		}
@@ -252,16 +252,17 @@ func (l *layout) planConfigs(o Options) error {
 		}
 		layers = append(layers, layer)
 	}
+	rules := configs.Rules{Release: l.release.Name}
 	for _, layer := range layers {
 		for _, name := range slices.Sorted(maps.Keys(layer)) {
 			if option := reserved[name]; option != "" {
 				return badOption("config %s follows from the option %s", name, option)
 			}
-			if !configs.IsBroker(name) {
+			if rules.Lookup(configs.Broker, configs.Base(name)) == nil {
 				return unknownConfig(name)
 			}
 		}
-		if err := configs.CheckStatic(layer); err != nil {
+		if err := rules.CheckStatic(layer); err != nil {
 			return badOption("%v", err)
 		}
 	}

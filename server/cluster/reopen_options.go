@@ -67,7 +67,7 @@ func (s storedCluster) warnOfOptions(current *election.Image, topicConfigs func(
 	for _, t := range s.layout.topics {
 		if kept := stored.Topics[t.Name]; kept != nil {
 			actual, _ := topicConfigs(t.Name) // If it fails, all configs differ.
-			warnings = append(warnings, keptTopic(t, kept, actual)...)
+			warnings = append(warnings, s.layout.keptTopic(t, kept, actual)...)
 		}
 	}
 	slices.Sort(warnings)
@@ -79,10 +79,12 @@ func (s storedCluster) warnOfOptions(current *election.Image, topicConfigs func(
 // hiddenConfigs describes the static configs over which a stored dynamic config takes precedence.
 func (l *layout) hiddenConfigs(stored *election.Image) (warnings []string) {
 	for _, b := range l.brokers {
-		static := configs.BrokerValues{Static: b.Static}
-		effective := configs.BrokerValues{Static: b.Static, Cluster: stored.ClusterConfigs, Own: stored.BrokerConfigs[b.ID]}
+		static := configs.BrokerValues{Static: b.Static, Release: l.release.Name}
+		effective := static
+		effective.Cluster = stored.ClusterConfigs
+		effective.Own = stored.BrokerConfigs[b.ID]
 		for name := range merged(l.asked.Configs, l.asked.BrokerConfigs[b.ID]) {
-			config := configs.Lookup(configs.Broker, name)
+			config := configs.Rules{Release: l.release.Name}.Lookup(configs.Broker, name)
 			if config == nil { // it is one of a listener, and those cannot change
 				continue
 			}
@@ -182,7 +184,7 @@ func (l *layout) keptAccess(stored *election.Image) (warnings []string) {
 }
 
 // keptTopic describes how a topic of the options differs from the stored one, which has the configs actual.
-func keptTopic(t Topic, stored *election.Topic, actual map[string]string) (warnings []string) {
+func (l *layout) keptTopic(t Topic, stored *election.Topic, actual map[string]string) (warnings []string) {
 	partitions := len(stored.Partitions)
 	replicas := len(stored.Partitions[0].Replicas)
 	askedReplicas := cmp.Or(t.ReplicationFactor, len(t.Replicas[0]), replicas)
@@ -197,9 +199,10 @@ func keptTopic(t Topic, stored *election.Topic, actual map[string]string) (warni
 		warnings = append(warnings, fmt.Sprintf("topic %s keeps the replicas that it has in the data directory: partition %d is on the brokers %s, not %s",
 			t.Name, p, ids(stored.Partitions[p].Replicas), ids(t.Replicas[p])))
 	}
-	asked := configs.BrokerValues{}.Topic(t.Configs)
+	asked := configs.BrokerValues{Release: l.release.Name}.Topic(t.Configs)
+	rules := configs.Rules{Release: l.release.Name}
 	for name, value := range t.Configs {
-		switch config := configs.Lookup(configs.Topic, name); {
+		switch config := rules.Lookup(configs.Topic, name); {
 		case config == nil:
 			warnings = append(warnings, fmt.Sprintf("topic %s: the unknown config %s has no effect", t.Name, name))
 		case !isValid(config, value) || asked.Value(name) != actual[name]:

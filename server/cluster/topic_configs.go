@@ -13,9 +13,10 @@ func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	values := configs.BrokerValues{Own: m.BrokerConfigs[n.ID()], Cluster: m.ClusterConfigs, Static: n.config.Static}.Topic(t.Configs)
+	speaks := n.currentConfig().Release.Name
+	values := configs.BrokerValues{Own: m.BrokerConfigs[n.ID()], Cluster: m.ClusterConfigs, Static: n.config.Static, Release: speaks}.Topic(t.Configs)
 	all := map[string]string{}
-	for _, config := range configs.All(configs.Topic) {
+	for _, config := range (configs.Rules{Release: speaks}).All(configs.Topic) {
 		all[config.Name] = values.Value(config.Name)
 	}
 	return all, nil

@@ -119,14 +119,14 @@ func (c *Cluster) newTopic(t Topic) election.NewTopic {
 	n := election.NewTopic{Name: t.Name, Configs: t.Configs}
 	value := cmp.Or(t.Configs[minISR], c.layout.brokers[0].Static[minISR])
 	if len(t.Replicas) > 0 {
-		c.advice.checkMinISR(value, len(t.Replicas[0]))
+		c.advice.checkMinISR(c.layout.release, value, len(t.Replicas[0]))
 		n.Partitions = -1
 		n.ReplicationFactor = -1
 		n.Assignment = t.Replicas
 		return n
 	}
 	replicas := cmp.Or(t.ReplicationFactor, min(maxDefaultReplicas, len(c.Brokers())))
-	c.advice.checkMinISR(value, replicas)
+	c.advice.checkMinISR(c.layout.release, value, replicas)
 	n.Partitions = int32(t.Partitions)
 	n.ReplicationFactor = int16(replicas)
 	return n

@@ -39,7 +39,7 @@ func (b BrokerValues) DescribeGroup(overrides map[string]string) []Entry {
 
 func (b BrokerValues) describe(s Scope, source Source, overrides map[string]string) []Entry {
 	var entries []Entry
-	for _, c := range listed(s, overrides) {
+	for _, c := range b.listed(s, overrides) {
 		v, _ := b.resolve(c, layer{overrides, source})
 		e := c.entry(&v)
 		if _, ok := overrides[c.Name]; ok {
@@ -60,7 +60,7 @@ func (b BrokerValues) describe(s Scope, source Source, overrides map[string]stri
 // (ConfigurationControlManager.computeEffectiveTopicConfigs).
 func (b BrokerValues) CreatedTopic(overrides map[string]string) []Entry {
 	var entries []Entry
-	for _, c := range listed(Topic, overrides) {
+	for _, c := range b.listed(Topic, overrides) {
 		value, source := b.resolve(c, layer{overrides, FromTopic})
 		e := c.entry(&value)
 		e.Source = source
@@ -73,7 +73,7 @@ func (b BrokerValues) CreatedTopic(overrides map[string]string) []Entry {
 // knows, and unknown ones that are set (ConfigHelper.createBrokerConfigEntry).
 func (b BrokerValues) DescribeBroker() []Entry {
 	var entries []Entry
-	for _, c := range catalogue().described[Broker] {
+	for _, c := range b.rules().All(Broker) {
 		var value *string
 		if v, ok := b.Value(c.Name); ok {
 			value = &v
@@ -87,7 +87,7 @@ func (b BrokerValues) DescribeBroker() []Entry {
 		maps.Copy(set, l.set)
 	}
 	for name := range set {
-		if c := Lookup(Broker, name); c == nil || c.Internal {
+		if c := b.rules().Lookup(Broker, name); c == nil || c.Internal {
 			entries = append(entries, b.setEntry(name))
 		}
 	}
@@ -100,7 +100,7 @@ func (b BrokerValues) DescribeBroker() []Entry {
 func (b BrokerValues) DescribeCluster() []Entry {
 	var entries []Entry
 	for _, name := range slices.Sorted(maps.Keys(b.Cluster)) {
-		e := BrokerValues{Cluster: b.Cluster}.setEntry(name)
+		e := BrokerValues{Cluster: b.Cluster, Release: b.Release}.setEntry(name)
 		e.Synonyms = slices.DeleteFunc(e.Synonyms, func(s Synonym) bool { return s.Source != FromCluster })
 		entries = append(entries, e)
 	}
@@ -109,8 +109,8 @@ func (b BrokerValues) DescribeCluster() []Entry {
 
 // listed returns the configs of a scope that are described, sorted by name: internal
 // ones only if they are set (ConfigHelper.allConfigs).
-func listed(s Scope, set map[string]string) []*Config {
-	all := All(s)
+func (b BrokerValues) listed(s Scope, set map[string]string) []*Config {
+	all := b.rules().All(s)
 	for name := range set {
 		if c := Lookup(s, name); c != nil && c.Internal {
 			all = append(all, c)
@@ -140,7 +140,7 @@ func (c *Config) entry(value *string) Entry {
 func (b BrokerValues) setEntry(name string) Entry {
 	e := Entry{Name: name, Sensitive: true, ReadOnly: true}
 	base, ofListener := listenerConfig(name)
-	if c := Lookup(Broker, base); c != nil && !ofListener {
+	if c := b.rules().Lookup(Broker, base); c != nil && !ofListener {
 		if e = c.entry(nil); c.Internal {
 			e.Doc = ""
 		}
@@ -182,7 +182,7 @@ func (b BrokerValues) brokerSynonyms(name string, sensitive bool) []Synonym {
 		}
 	}
 	for _, s := range names {
-		if c := Lookup(Broker, s.name); c != nil && c.Default != nil {
+		if c := b.rules().Lookup(Broker, s.name); c != nil && c.Default != nil {
 			add(s.name, c.Default, FromDefault)
 		}
 	}

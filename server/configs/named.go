@@ -16,7 +16,7 @@ const rackTags = "streams.rack.aware.assignment.tags"
 // limits with election.ErrInvalidConfig (GroupConfig.validate).
 func (b BrokerValues) ValidateGroup(set map[string]string) error {
 	unknown := func(name string) error { return invalid("Unknown group config name: " + name) }
-	if err := validate(Group, set, unknown, b.withinLimits); err != nil {
+	if err := b.rules().validate(Group, set, unknown, b.withinLimits); err != nil {
 		return err
 	}
 	// Not in withinLimits: parsing removes duplicates.
@@ -87,7 +87,7 @@ func ValidateClientMetrics(set map[string]string) error {
 	unknown := func(name string) error {
 		return refuse(election.ErrInvalidRequest, "Unknown client metrics configuration: "+name)
 	}
-	return validate(ClientMetrics, set, unknown, func(c *Config, value string) error {
+	return Rules{}.validate(ClientMetrics, set, unknown, func(c *Config, value string) error {
 		switch c.Name {
 		case "interval.ms":
 			const least, most = 100, 3_600_000

@@ -12,13 +12,16 @@ import (
 
 // Rules is the catalogue as the controller uses it (election.ConfigRules). Errors have
 // Kafka's message and wrap an error of package election.
-type Rules struct{}
+type Rules struct {
+	// Release is the name of the release whose rules these are, such as 3.9. "" means the latest.
+	Release string
+}
 
 // ValidateTopic refuses unknown configs and invalid values with
 // election.ErrInvalidConfig (LogConfig.validate).
-func (Rules) ValidateTopic(configs map[string]string) error {
+func (r Rules) ValidateTopic(configs map[string]string) error {
 	unknown := func(name string) error { return invalid("Unknown topic config name: " + name) }
-	if err := validate(Topic, configs, unknown, func(*Config, string) error { return nil }); err != nil {
+	if err := r.validate(Topic, configs, unknown, func(*Config, string) error { return nil }); err != nil {
 		return err
 	}
 	t := BrokerValues{}.Topic(configs)
@@ -35,12 +38,12 @@ func (Rules) ValidateTopic(configs map[string]string) error {
 
 // validate checks the configs of a resource in the order of their names. unknown makes the error
 // for a name that the scope lacks, and more checks a value that is valid in the catalogue.
-func validate(s Scope, set map[string]string, unknown func(name string) error, more validator) error {
+func (r Rules) validate(s Scope, set map[string]string, unknown func(name string) error, more validator) error {
 	if err := checkLengths(set); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(set)) {
-		c := Lookup(s, name)
+		c := r.Lookup(s, name)
 		if c == nil {
 			return unknown(name)
 		}
@@ -86,9 +89,9 @@ func (Rules) Default(name string) string {
 // (DynamicBrokerConfig.validate). Known configs must be dynamic and have valid values;
 // unknown ones are accepted. one means the configs of one broker, not of all. Errors are
 // election.ErrInvalidRequest.
-func (Rules) CheckBrokerChange(configs map[string]string, one bool) error {
+func (r Rules) CheckBrokerChange(configs map[string]string, one bool) error {
 	names := slices.Sorted(maps.Keys(configs))
-	fixed, bare, each := restricted(names)
+	fixed, bare, each := r.restricted(names)
 	switch {
 	case fixed != nil:
 		return refuseNames("Cannot update these configs dynamically", fixed)
@@ -97,7 +100,7 @@ func (Rules) CheckBrokerChange(configs map[string]string, one bool) error {
 	}
 	for _, name := range names {
 		base, _ := listenerConfig(name)
-		if c := Lookup(Broker, base); c != nil && c.Update != ReadOnly {
+		if c := r.Lookup(Broker, base); c != nil && c.Update != ReadOnly {
 			if _, err := c.Parse(configs[name]); err != nil {
 				return refuse(election.ErrInvalidRequest, err.Error())
 			}
@@ -114,10 +117,10 @@ func (Rules) CheckBrokerChange(configs map[string]string, one bool) error {
 
 // restricted returns the broker configs that may not change freely at run time: fixed ones never
 // change, bare ones lack the prefix of a listener, and each must be set for one broker at a time.
-func restricted(names []string) (fixed, bare, each []string) {
+func (r Rules) restricted(names []string) (fixed, bare, each []string) {
 	for _, name := range names {
 		base, listener := listenerConfig(name)
-		switch c := Lookup(Broker, base); {
+		switch c := r.Lookup(Broker, base); {
 		case listener:
 			if base != "max.connections" && base != "max.connection.creation.rate" && base != "num.network.threads" {
 				each = append(each, name)
@@ -142,10 +145,13 @@ func isStore(name string) bool {
 
 // CheckStatic refuses invalid values among the configs that a broker is started with.
 // Like Kafka it accepts unknown names. See also [CheckTogether].
-func CheckStatic(configs map[string]string) error {
+func CheckStatic(configs map[string]string) error { return Rules{}.CheckStatic(configs) }
+
+// CheckStatic is like the function [CheckStatic], for the release.
+func (r Rules) CheckStatic(configs map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		base, _ := listenerConfig(name)
-		if c := Lookup(Broker, base); c != nil {
+		if c := r.Lookup(Broker, base); c != nil {
 			if _, err := c.Parse(configs[name]); err != nil {
 				return invalid(err.Error())
 			}

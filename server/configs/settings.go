@@ -58,8 +58,9 @@ func (s *TopicSettings) LogAppendTime() bool { return s.MessageTimestampType == 
 func (t TopicValues) Settings() TopicSettings {
 	var s TopicSettings
 	read(&s, t.Value)
+	t.limitTimestamps(&s)
 	if v, ok := t.overrides[internalSegmentBytes]; ok {
-		if parsed, err := mustLookup(Topic, internalSegmentBytes).Parse(v); err == nil {
+		if parsed, err := t.broker.mustLookup(Topic, internalSegmentBytes).Parse(v); err == nil {
 			s.SegmentBytes = int32(mustInt(internalSegmentBytes, parsed))
 		}
 	}

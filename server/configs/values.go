@@ -32,6 +32,8 @@ type BrokerValues struct {
 	Own     map[string]string // dynamic configs of this broker
 	Cluster map[string]string // dynamic configs of all brokers
 	Static  map[string]string // what the broker was started with
+	// Release is the name of the release whose configs these are, such as 3.9. "" means the latest.
+	Release string
 }
 
 // layer is one place where configs are set.
@@ -63,7 +65,7 @@ func (b BrokerValues) Listener(name string) BrokerValues {
 // layer that sets a synonym hides the config in weaker layers
 // (DynamicBrokerConfig.overrideProps). Value panics if Kafka does not know the name.
 func (b BrokerValues) Value(name string) (value string, ok bool) {
-	c := mustLookup(Broker, name)
+	c := b.mustLookup(Broker, name)
 	for _, l := range b.layers() {
 		if v, set := l.set[name]; set {
 			if parsed, err := c.Parse(v); err == nil {
@@ -117,7 +119,7 @@ func (b BrokerValues) Topic(overrides map[string]string) TopicValues {
 
 // Value returns the effective value of a topic config; no topic config is null.
 func (t TopicValues) Value(name string) string {
-	v, _ := t.broker.resolve(mustLookup(Topic, name), layer{t.overrides, FromTopic})
+	v, _ := t.broker.resolve(t.broker.mustLookup(Topic, name), layer{t.overrides, FromTopic})
 	return v
 }
 
@@ -135,7 +137,7 @@ func (b BrokerValues) resolve(c *Config, own layer) (string, Source) {
 	for _, l := range b.layers() {
 		for _, s := range synonyms(c.Broker) {
 			if v, ok := l.set[s.name]; ok {
-				if converted, err := s.convert(v); err == nil {
+				if converted, err := b.convert(s, v); err == nil {
 					return converted, l.source
 				}
 			}
@@ -151,8 +153,8 @@ func (b BrokerValues) resolve(c *Config, own layer) (string, Source) {
 
 // convert converts a synonym's value to the unit of the topic config. Negative values
 // mean unlimited.
-func (s synonym) convert(value string) (string, error) {
-	parsed, err := mustLookup(Broker, s.name).Parse(value)
+func (b BrokerValues) convert(s synonym, value string) (string, error) {
+	parsed, err := b.mustLookup(Broker, s.name).Parse(value)
 	if err != nil || s.unit == 0 {
 		return parsed, err
 	}
@@ -176,7 +178,7 @@ func (b BrokerValues) Group(overrides map[string]string) GroupValues {
 
 // Value returns the effective value of a group config, within the broker's limits.
 func (g GroupValues) Value(name string) string {
-	v, source := g.broker.resolve(mustLookup(Group, name), layer{g.overrides, FromGroup})
+	v, source := g.broker.resolve(g.broker.mustLookup(Group, name), layer{g.overrides, FromGroup})
 	if source == FromGroup {
 		return g.broker.clamped(name, v)
 	}
@@ -225,8 +227,8 @@ func mustFloat(name, value string) float64 {
 	return d
 }
 
-func mustLookup(s Scope, name string) *Config {
-	c := Lookup(s, name)
+func (b BrokerValues) mustLookup(s Scope, name string) *Config {
+	c := b.rules().Lookup(s, name)
 	if c == nil {
 		panic(fmt.Sprintf("configs: unknown config %q", name))
 	}
