@@ -119,6 +119,11 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			[]Option{Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
 			func(v visit) { v.send("shop", metadata) }, "TOPIC_AUTHORIZATION_FAILED; an ACL",
 		},
+		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, `\(in sarama: Close\)`},
+		"clients of two libraries": {nil, func(v visit) {
+			v.send("sarama", metadata)
+			v.send("kgo", metadata)
+		}, "each send$"},
 		"an idle connection": {nil, func(v visit) {
 			v.send("shop", orderNow(0, "a"))
 			<-time.After(11 * time.Minute)
@@ -133,7 +138,8 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			v.send("shop", orderNow(-1, strings.Repeat("a", 1000)))
 		}, "throttled the client for its quota producer_byte_rate.*; a higher producer_byte_rate"},
 		"a refusal with acks=0": {
-			[]Option{Config("message.max.bytes", "50")}, func(v visit) { v.send("shop", orderNow(0, "a")) },
+			[]Option{Config("message.max.bytes", "50")},
+			func(v visit) { v.send("shop", orderNow(0, "a")) },
 			"failed because .* MESSAGE_TOO_LARGE.*; smaller records.*max.message.bytes",
 		},
 	} {

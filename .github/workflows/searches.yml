@@ -24,6 +24,7 @@ jobs:
           - starved
           - stress
           - verdicts
+          - advice
           - books
           - books-bugs
           - load

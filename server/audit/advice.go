@@ -125,8 +125,11 @@ func (p *Producer) againstReusedSequences() remedy {
 }
 
 func (m *message) againstReordering() remedy {
-	settings := joinRemedies(", or ", m.first().producer.withIdempotence(), oneInFlight.onlyIf(m.pipelined()))
-	return cmp.Or(settings, noResends)
+	if producer := m.first().producer; !producer.Idempotent {
+		// The library's lines are only those for idempotence, because the user would paste them all.
+		return joinRemedies(", or ", producer.withIdempotence(), phrase(oneInFlight.text).onlyIf(m.pipelined()))
+	}
+	return cmp.Or(oneInFlight.onlyIf(m.pipelined()), noResends)
 }
 
 func (m *message) againstUnknown() remedy {

@@ -30,8 +30,8 @@ type evidence struct {
 	texts       int   // how many records have one
 	outside     bool  // see [Ledger.Outside]
 	extraCopies int64 // copies of messages beyond their first
-	// setbacks are those of all clients. They are only set for the comparison with what was meant to arrive.
-	setbacks []*setback
+	// clientEvidence is only set for a report.
+	clientEvidence
 	// wholeRecords are the records behind the texts of findings. It is nil unless the topic has calls of Sent.
 	wholeRecords map[Record][]*log.Record
 }

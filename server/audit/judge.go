@@ -66,7 +66,7 @@ type snapshot struct {
 	outage   Event
 	disk     diskFailure
 	closed   map[string]time.Time
-	setbacks []*setback
+	clients  clientEvidence
 }
 
 // snapshot copies what a report needs. The caller holds mu.
@@ -75,7 +75,7 @@ func (l *Ledger) snapshot(logs Logs) *snapshot {
 	return &snapshot{
 		ledger: l, logs: logs, draft: d, topics: l.collect(logs, d), expected: slices.Clone(l.expected),
 		nodes: maps.Clone(l.nodes), outage: l.lastOutage, disk: l.disk, closed: maps.Clone(l.closedTopics),
-		setbacks: slices.Clone(l.setbacks),
+		clients: clientEvidence{slices.Clone(l.setbacks), l.onlyLibrary()},
 	}
 }
 
@@ -90,7 +90,7 @@ func (s *snapshot) report(expected []Expectation) *Report {
 		if withCalls[e.name].Sent != nil {
 			e.wholeRecords = map[Record][]*log.Record{}
 		}
-		e.setbacks = s.setbacks
+		e.clientEvidence = s.clients
 		named[e.name] = append(named[e.name], e)
 		for _, p := range e.partitions {
 			e.inspect(p, s.nodes[p.leader.Broker], l.powerCut(p.id))
@@ -104,7 +104,7 @@ func (s *snapshot) report(expected []Expectation) *Report {
 		d.Origins = d.Origins.Add(f.Origins)
 	}
 	topicsOf := func(x Expectation) []*evidence {
-		none := &evidence{name: x.Topic, report: d, seed: l.seed, closed: s.closed[x.Topic].After(x.start.at), setbacks: s.setbacks}
+		none := &evidence{name: x.Topic, report: d, seed: l.seed, closed: s.closed[x.Topic].After(x.start.at), clientEvidence: s.clients}
 		return append([]*evidence{none}, named[x.Topic]...)
 	}
 	for _, x := range sums {

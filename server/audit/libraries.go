@@ -23,6 +23,20 @@ func (l *Ledger) Greeted(clientID string, q *kmsg.ApiVersionsRequest) {
 	l.update(func(l *Ledger) { l.recognise(clientID, q) })
 }
 
+// onlyLibrary returns the library of all clients, or "" if they have several. A producer that has sent no records is among them.
+func (l *Ledger) onlyLibrary() (only string) {
+	for _, g := range l.libraries {
+		if g.at.IsZero() {
+			continue // It only sends records, as the cluster's own methods do.
+		}
+		if g.Library == "" || (only != "" && g.Library != only) {
+			return ""
+		}
+		only = g.Library
+	}
+	return only
+}
+
 // recognise learns from a request which library uses a client id.
 func (l *Ledger) recognise(clientID string, q kmsg.Request) {
 	l.pruneClients()

@@ -29,6 +29,12 @@ type setback struct {
 	stranger bool
 }
 
+// clientEvidence is what is known of all clients when a report is made.
+type clientEvidence struct {
+	setbacks    []*setback
+	onlyLibrary string // see [Ledger.onlyLibrary]
+}
+
 func (s *setback) String() string { return fmt.Sprintf("broker %d %s", s.Broker, s.What) }
 
 // Saw records a setback of a client. If it ends a request, it must be called before [Ledger.Answer].
@@ -167,10 +173,11 @@ func (e *evidence) unsent(start time.Time, outage Event) *Finding {
 		f.Cause = neverReached + ", and no broker saw why: the producer may have " + lingered + ", or have refused them itself"
 		fix = joinRemedies(": ", flush, phrase("if there is one, look at the error of each send"))
 	}
+	library := e.onlyLibrary
 	if producer != nil {
-		fix = fix.in(producer.Library)
+		library = producer.Library
 	}
-	f.setRemedy(fix)
+	f.setRemedy(fix.in(library))
 	if producer.asksForNoAcks() {
 		f.Producer = producer
 	}

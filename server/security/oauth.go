@@ -73,7 +73,7 @@ func (b *bearerExchange) Next(token []byte) ([]byte, *Client, error) {
 	client, err := b.issuer.check(string(m[2]))
 	b.refused = err
 	if err != nil {
-		return []byte(invalidToken), nil, nil
+		return []byte(invalidToken), nil, nil //nolint:nilerr // The client's confirmation gets the error.
 	}
 	if id := string(m[1]); id != "" && "User:"+id != client.Principal {
 		return nil, nil, refusal("Authentication failed: Client requested an authorization id (%s) that is different from the token's principal name (%s)",

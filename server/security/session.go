@@ -123,10 +123,7 @@ func (s *Session) Answer(q kmsg.Request) (kmsg.Response, error) {
 		if a, is := q.(*kmsg.SASLAuthenticateRequest); is {
 			return s.authenticate(a), nil
 		}
-		s.failure = fmt.Errorf("%w: %s", ErrState, kmsg.NameForKey(q.Key()))
-		if b, is := s.exchange.(*bearerExchange); is && b.refused != nil { // The client has overlooked the refusal.
-			s.failure = fmt.Errorf("%w: %w", ErrRefused, b.refused)
-		}
+		s.failure = s.unexpected(q)
 		if resp := faults.Refuse(q, kerr.IllegalSaslState.Code); resp != nil {
 			return resp, nil
 		}
@@ -143,6 +140,14 @@ func (s *Session) Answer(q kmsg.Request) (kmsg.Response, error) {
 	default: // no request at all
 	}
 	return nil, fmt.Errorf("%w: %s", ErrState, kmsg.NameForKey(q.Key()))
+}
+
+// unexpected returns the error for a request that comes in the middle of an exchange.
+func (s *Session) unexpected(q kmsg.Request) error {
+	if b, is := s.exchange.(*bearerExchange); is && b.refused != nil { // The client has overlooked the refusal.
+		return fmt.Errorf("%w: %w", ErrRefused, b.refused)
+	}
+	return fmt.Errorf("%w: %s", ErrState, kmsg.NameForKey(q.Key()))
 }
 
 // leastRepeat is the least time between two authentications on a connection.
