@@ -83,12 +83,13 @@ func TestLeaderThatCommitsOrDiscardsRecordsIsNotSettled(t *testing.T) {
 				c.must(0, 1, "not committed")
 			}
 			c.restartAll()
+			c.fabric.Cut(fabric.Broker(0), fabric.Broker(1))
 			if unclean {
 				c.electUnclean(0)
 			} else {
 				c.elect(0, 0)
 			}
-			c.wantAllInSync()
+			synctest.Wait()
 			if term := c.replica(0).Log().Term(); term != 3 {
 				t.Errorf("unclean %t: the log ends in term %d", unclean, term)
 			}
