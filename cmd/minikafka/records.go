@@ -25,11 +25,8 @@ import (
 
 // askRecords prints records page by page.
 func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error {
-	if !utf8.ValidString(req.Contains) { // JSON would change it, and the search would find nothing
-		return fmt.Errorf("--contains %q: write the text in UTF-8", req.Contains)
-	}
-	if req.Key != nil && !utf8.ValidString(*req.Key) {
-		return fmt.Errorf("--key %q: write the key in UTF-8", *req.Key)
+	if err := checkFilter(req); err != nil {
+		return err
 	}
 	req.Packed = true
 	ctx := cmd.Context()
@@ -66,6 +63,17 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 		}
 		search.show(now.Searched, p.printed)
 	}
+}
+
+// checkFilter refuses texts that are not UTF-8. JSON would change them, and the search would find nothing.
+func checkFilter(req control.Request) error {
+	if !utf8.ValidString(req.Contains) {
+		return fmt.Errorf("--contains %q: write the text in UTF-8", req.Contains)
+	}
+	if req.Key != nil && !utf8.ValidString(*req.Key) {
+		return fmt.Errorf("--key %q: write the key in UTF-8", *req.Key)
+	}
+	return nil
 }
 
 // nextPage asks for a page, and moves the request behind it. The page has the records itself if the cluster is of an
