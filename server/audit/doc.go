@@ -74,7 +74,7 @@
 // The rules that each settlement applies (trace.go, aborted.go, unreadable.go) have kept what they need. Only an attempt that
 // comes after its other attempts are forgotten is new to them. forgotten.go notices that, and the report says what it has not judged.
 //
-// All other rules read attempts with [evidence.batches], which notes that older ones are missing, or take the older ones from
+// All other rules read attempts with [evidence.remembered], which notes that older ones are missing, or take the older ones from
 // the log, as [evidence.read] and markers.go do. What a comparison with the log has found stays in the ledger (comparison.go).
 //
 // In each of minikafka's own tests on a cluster, a second ledger with tiny bounds sees the same traffic, and each report is
@@ -104,6 +104,6 @@
 // lists the cases that cannot be decided.
 //
 // Any other rule is a method of evidence that adds findings to the report, as in comparison.go. Call it in
-// judge.go. It gets its attempts from [evidence.batches] or [evidence.read], unless it gives their records a reason
+// judge.go. It gets its attempts from [evidence.remembered] or [evidence.read], unless it gives their records a reason
 // to stay (settle.go). Its findings need an origin ([draft.addFrom]). A new kind of finding goes into the lists of kinds.go.
 package audit

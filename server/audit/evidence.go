@@ -24,7 +24,7 @@ type evidence struct {
 	seed       maphash.Seed
 	partitions map[int32]*partitionEvidence
 	// attempts are those in the journal, in the order of their responses. They are complete only for the rules that each
-	// settlement applies too. Any other rule calls [evidence.batches] or [evidence.read].
+	// settlement applies too. Any other rule calls [evidence.remembered] or [evidence.read].
 	attempts    []*resolvedAttempt
 	closed      bool  // it stands for deleted topics whose records are forgotten
 	texts       int   // how many records have one
@@ -158,19 +158,23 @@ func (e *evidence) add(a *attempt) {
 	}
 }
 
-// batches returns the attempts of a partition that still have their batches. If the rule that asks could find more than
-// bugs of the cluster in the others, or in a deleted log, atRisk must be set. The report then says what is not judged.
-func (e *evidence) batches(p *partitionEvidence, atRisk bool) []*resolvedAttempt {
-	recent := slices.DeleteFunc(slices.Clone(p.attempts), func(a *resolvedAttempt) bool { return !a.hasBatch() })
-	if atRisk && (!p.forgotAt.IsZero() || (len(recent) > 0 && p.deleted)) {
+// remembered returns the attempts of a partition for a rule that settlements do not apply. If that rule could find more than
+// bugs of the cluster in forgotten records, or in a deleted log, atRisk must be set. The report then says what is not judged.
+func (e *evidence) remembered(p *partitionEvidence, atRisk bool) []*resolvedAttempt {
+	if atRisk && (!p.forgotAt.IsZero() || (len(p.attempts) > 0 && p.deleted)) {
 		e.omitOlder()
 	}
-	return recent
+	return p.attempts
+}
+
+// batches is [evidence.remembered] for a rule that needs whole batches.
+func (e *evidence) batches(p *partitionEvidence, atRisk bool) []*resolvedAttempt {
+	return slices.DeleteFunc(slices.Clone(e.remembered(p, atRisk)), func(a *resolvedAttempt) bool { return !a.hasBatch() })
 }
 
 func (e *evidence) omitOlder() {
 	e.report.Omit("older records of "+e.name,
-		"a fault may have harmed its transactions or compacted values, and they are deleted, unreadable or too many; lost offsets are still counted")
+		"after such faults some losses only show in the records themselves, which are too many, deleted or unreadable; lost offsets are still counted")
 }
 
 // hash identifies the key, value and headers of a record.

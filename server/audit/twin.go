@@ -45,7 +45,7 @@ func (l *Ledger) reportWithTwin(logs Logs, expected []Expectation) *Report {
 		l.mu.Unlock()
 
 		large, small := own.report(expected), twin.report(expected)
-		wrong := difference(small, large)
+		wrong := difference(withoutOrder(small), withoutOrder(large))
 		first = cmp.Or(first, large)
 		// The twin does not know that an application has sent the same value before. AUDIT.md lists that limit.
 		if wrong == "" || own.draft.repeats || !maps.Equal(countsOf(first), countsOf(large)) {
@@ -55,6 +55,14 @@ func (l *Ledger) reportWithTwin(logs Logs, expected []Expectation) *Report {
 			panic(fmt.Sprintf("audit: a ledger with tiny bounds %s\n\nwith tiny bounds: %v\nwith the usual bounds: %v", wrong, small, large))
 		}
 	}
+}
+
+// withoutOrder leaves out reordered records. They depend on whether a client's timestamps can be trusted, which takes
+// more than the twin's one batch to find out. TestTinyBounds and make load compare them.
+func withoutOrder(r *Report) *Report {
+	rest := *r
+	rest.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind == Reordered })
+	return &rest
 }
 
 // difference says how the report of a ledger with smaller bounds is wrong, or returns "". It must invent nothing.

@@ -13,7 +13,9 @@ import (
 func (e *evidence) verify(p *partitionEvidence) {
 	stored, lost := map[int64][]*resolvedAttempt{}, map[int64][]*resolvedAttempt{}
 	oldest := int64(math.MaxInt64)
-	for _, a := range p.attempts {
+	waitsForOne := func(r offsetRange) bool { return !r.producer.waitsForAll() }
+	mayLose := len(p.lost) > 0 || !p.settings.Clean || slices.ContainsFunc(p.acked, waitsForOne)
+	for _, a := range e.remembered(p, mayLose) {
 		switch {
 		case a.first < 0 || a.falseDuplicate || a.uncommitted:
 			continue
