@@ -20,7 +20,7 @@ import (
 const (
 	// maxLineBytes is how much is kept of each line that an adapter prints.
 	maxLineBytes = 1000
-	// maxReadings is how many lines of a consumer are kept. No row has so many records.
+	// maxReadings is how many lines of a consumer, and how many different values of any adapter, are kept. No row has so many records.
 	maxReadings = 200_000
 )
 
@@ -117,7 +117,8 @@ func (a *Adapter) add(text string) {
 	if !isNumber(value) || (!reads && !reports) {
 		_, _ = fmt.Fprintln(&a.log, text) // A Tail takes all.
 	}
-	switch {
+	switch _, known := a.lines[value]; {
+	case !known && len(a.lines) >= maxReadings:
 	case reads:
 		a.addReading(value, l)
 	case reports:

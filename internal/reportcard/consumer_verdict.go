@@ -43,6 +43,9 @@ func (v *verdict) judgeConsumers() {
 	}
 	v.judgeReadings()
 	v.addRecords(v.outOfOrder(), ReadOutOfOrder, "The consumer has handed them out after later records of their partitions.")
+	if v.row.writes && v.stalled && len(v.problems) == 0 { // It has caught up, but the row had given up its failover by then.
+		v.add(Unread, fmt.Sprintf("The consumer needed more than %v to read the stored records, so the row could not continue.", v.timeout))
+	}
 }
 
 // judgeConsumerExits reports whether a consumer has crashed, or has ended although it had more to read.

@@ -32,6 +32,7 @@ func batchOf(t *testing.T, value string, options log.BatchOptions) []byte {
 //	reset:      a fetch gets OFFSET_OUT_OF_RANGE
 //	exit:7      consumer a exits with this code
 //	loss:       the cluster loses records
+//	stall:      the failover is given up, because the consumer has not read in time
 func play(t *testing.T, history string) Result {
 	t.Helper()
 	o := newObserver()
@@ -69,6 +70,8 @@ func play(t *testing.T, history string) Result {
 			v.consumers[0].exit = exit{true, int(n)}
 		case "loss":
 			v.excused = 1
+		case "stall":
+			v.stalled = true
 		}
 	}
 	v.observed = o.observation()
@@ -99,6 +102,10 @@ func TestConsumerVerdicts(t *testing.T) {
 		"fetch:0123 a:0123 commit:4 loss: fetch:01 a:01":  "ok, 1.0 s",
 		"fetch:0123 a:0123 commit:4 loss: a:01":           "2 read again, 1.0 s",
 
+		// A consumer that catches up too late has not been through the failover.
+		"fetch:0123 a:01 stall: a:23": "unread, 3.0 s",
+		"fetch:0123 a:01 stall:":      "2 unread, not recovered",
+
 		"fetch:0123 a:0123 exit:0":      "ok, 1.0 s",
 		"fetch:0123 a:01 exit:0":        "consumer ended, not recovered",
 		"fetch:0123 a:01 exit:7":        "consumer crashed, not recovered",
@@ -109,6 +116,18 @@ func TestConsumerVerdicts(t *testing.T) {
 		if got := r.Verdict + ", " + r.ConsumerRecoveryText(); got != want {
 			t.Errorf("%s: %s, want %s", history, got, want)
 		}
+	}
+}
+
+func TestEndlessOutputIsBounded(t *testing.T) {
+	t.Parallel()
+	a := &Adapter{lines: map[string]line{}}
+	for value := range maxReadings + 10 {
+		a.add(strconv.Itoa(value))
+		a.add(strconv.Itoa(value) + " delivered")
+	}
+	if len(a.lines) != maxReadings || len(a.readings) != maxReadings {
+		t.Errorf("%d lines and %d readings are kept, want %d", len(a.lines), len(a.readings), maxReadings)
 	}
 }
 
