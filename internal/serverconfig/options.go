@@ -12,6 +12,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/release"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
@@ -66,7 +67,7 @@ func Unused(o *cluster.Options) []string {
 	for _, layer := range append(slices.Collect(maps.Values(o.BrokerConfigs)), o.Configs, o.ControllerConfigs) {
 		for name := range layer {
 			// The cluster refuses unknown configs, and those about security that it cannot enforce.
-			c := configs.Lookup(configs.Broker, configs.Base(name))
+			c := lookup(name, o)
 			if c != nil && !c.Effect && name != ProtocolMap && configs.CheckSecurity(name, layer[name]) == nil {
 				unused = append(unused, printable(name, layer[name]))
 			}
@@ -127,9 +128,18 @@ func printable(name, value string) string {
 	return strings.Trim(strconv.Quote(name), `"`)
 }
 
+// lookup finds a broker config as the release of the options defines it, or nil.
+func lookup(name string, o *cluster.Options) *configs.Config {
+	var rules configs.Rules
+	if r, err := release.Find(o.KafkaVersion); err == nil { // The cluster refuses an unknown version.
+		rules.Release = r.Name
+	}
+	return rules.Lookup(configs.Broker, configs.Base(name))
+}
+
 // matters reports whether the cluster applies a setting, or must refuse it.
 func (s Settings) matters(name string, o *cluster.Options) bool {
-	c := configs.Lookup(configs.Broker, configs.Base(name))
+	c := lookup(name, o)
 	if c == nil || ofProcess.MatchString(name) {
 		return false
 	}

@@ -33,6 +33,7 @@ func describe(t *testing.T, variables string, files map[string]string) string {
 		return fmt.Sprint("no settings: ", err)
 	}
 	o := cluster.Options{Brokers: 2, Configs: map[string]string{"num.partitions": "7"}, Users: map[string]string{}}
+	o.KafkaVersion = source.Env["VERSION"]
 	if source.Env["BROKERS"] == "1" {
 		o.Brokers = 1
 	}
@@ -66,6 +67,8 @@ func TestSettings(t *testing.T) {
 		{"KAFKA_CREATE_TOPICS=a:1:1:delete␣--config=retention.ms=5␣--config␣segment.ms=6,b:3:1", nil, "Configs:map[cleanup.policy:delete retention.ms:5 segment.ms:6]} {Name:b"},
 		{"KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", nil, "offsets.topic.replication.factor:2"},
 		{"DATA_DIR=d KAFKA_LOG_DIRS=/d KAFKA_A__B___C=1 KAFKA_NUM_IO_THREADS=1 KAFKA_SSL_KEY_PASSWORD=p", nil, `here: a_b-c, log.dirs, num.io.threads, ssl.key.password"]`},
+		{"VERSION=3.9.1 KAFKA_NODE_ID=1 KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS=5", nil, "log.message.timestamp.difference.max.ms:5"},
+		{"VERSION=4.0 KAFKA_NODE_ID=1 KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS=5", nil, "without effect here: log.message.timestamp.difference.max.ms"},
 		{"KAFKA_PROCESS_ROLES=controller", nil, "remove this node"},
 		{"KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:1,2@b:1", nil, "does not join the other nodes"},
 		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://[::1]:1", nil, "Listen:[:1] Advertise:[[::1]:1]"},
