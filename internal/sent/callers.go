@@ -21,14 +21,18 @@ type goroutine struct {
 	calls  int
 }
 
-// lookUpEvery is the number of first calls, and the interval of the later ones, for which a goroutine is looked up.
-const lookUpEvery = 100
+// A goroutine is looked up for each of its first exactCalls, and then at an interval. So only after that many calls can the
+// first calls of its successor count as its own.
+const (
+	exactCalls  = 10_000
+	lookUpEvery = 100
+)
 
 func (all goroutines) current() int64 {
 	var onStack byte
 	address := uintptr(unsafe.Pointer(&onStack)) //nolint:gosec // The address is only compared.
 	g := all[address]
-	if g == nil || g.calls < lookUpEvery || g.calls%lookUpEvery == 0 {
+	if g == nil || g.calls < exactCalls || g.calls%lookUpEvery == 0 {
 		if number := goroutineNumber(); g == nil || g.number != number {
 			g = &goroutine{number: number}
 			all[address] = g

@@ -158,7 +158,7 @@ func TestGoroutinesAreToldApart(t *testing.T) {
 	finished.Add(4)
 	for _, id := range []string{"a", "b", "c", "d"} {
 		running.Go(func() {
-			for range 10 * lookUpEvery {
+			for range exactCalls + 10*lookUpEvery {
 				calls.Add(Call{ID: id, Caller: ThisGoroutine})
 			}
 			finished.Done()
@@ -183,13 +183,18 @@ func TestGoroutinesThatFollowEachOther(t *testing.T) {
 	t.Parallel()
 	calls := New()
 	callers := map[int64]bool{}
-	for i := range 10 * lookUpEvery {
+	const goroutines = 200
+	for i := range goroutines {
 		var running sync.WaitGroup
-		running.Go(func() { calls.Add(Call{ID: "a", Caller: ThisGoroutine}) })
+		running.Go(func() {
+			for range 1 + i%2*150 {
+				calls.Add(Call{ID: "a", Caller: ThisGoroutine})
+			}
+		})
 		running.Wait()
-		callers[calls.calls[i].caller] = true
+		callers[calls.calls[len(calls.calls)-1].caller] = true
 	}
-	if len(callers) != len(calls.calls) {
-		t.Errorf("%d goroutines count as %d", len(calls.calls), len(callers))
+	if len(callers) != goroutines {
+		t.Errorf("%d goroutines count as %d", goroutines, len(callers))
 	}
 }
