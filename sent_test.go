@@ -232,6 +232,25 @@ func TestSentEndsWithItsTest(t *testing.T) {
 	}
 }
 
+// A proxy's audit does not judge records with acks=0. The calls of Sent do, as long as the log has the records.
+func TestSentWarnsOnlyOfWhatItHasNotJudged(t *testing.T) {
+	t.Parallel()
+	type steps = []func(*Cluster)
+	send := func(c *Cluster) {
+		before := len(c.Records("orders"))
+		producer := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck()))
+		check(c.t, producer.ProduceSync(producer.Context(), kgo.StringRecord("order-1")).FirstErr())
+		c.Wait("the record to be stored", func() bool { return len(c.Records("orders")) > before })
+	}
+	one := succeeded("order-1")
+	expect := func(c *Cluster) { c.ExpectCount("orders", 1) }
+	remove := func(c *Cluster) { c.DeleteTopic("orders") }
+	shared := Connect(t, newShared(t).Addrs()...).Unchecked()
+	sharingTest{steps: steps{send, one}}.run(t, shared)
+	sharingTest{steps: steps{send, one, expect}, logs: "could not check records with acks=0"}.run(t, shared)
+	sharingTest{steps: steps{send, one, remove}, logs: "could not check sent records of orders, so"}.run(t, shared)
+}
+
 func TestSentAroundTheEndOfItsCluster(t *testing.T) {
 	t.Parallel()
 	for want, steps := range map[string][]func(*Cluster){

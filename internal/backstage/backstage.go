@@ -116,12 +116,15 @@ func (s *Stage) Settle() bool {
 	return true
 }
 
+// unsettled is what a report calls "not judged" if [Stage.Settle] has timed out.
+const unsettled = "an accident"
+
 // Audit makes a report after [Stage.Settle].
 func (s *Stage) Audit(report func() *audit.Report) *audit.Report {
 	settled := s.Settle()
 	r := report()
 	if !settled {
-		r.Omit("an accident", "it is still under way")
+		r.Omit(unsettled, "it is still under way")
 	}
 	return r
 }

@@ -90,6 +90,16 @@ func (t *Test) judgeSent(u *Unchecked, r *audit.Report, unchecked []string) {
 	}
 }
 
+// unjudgedBySent returns the notes of a report that leave the calls for some topics in doubt. The others are about the
+// audit's own rules, which the calls do not need.
+func unjudgedBySent(r *audit.Report, topics []string) []string {
+	doubts := []string{unsettled}
+	for _, topic := range topics {
+		doubts = append(doubts, sent.Unread(topic))
+	}
+	return slices.DeleteFunc(slices.Clone(r.Unjudged), func(what string) bool { return !slices.Contains(doubts, what) })
+}
+
 // namesSuccess reports whether a finding names the id of a successful send.
 func namesSuccess(calls *sent.Calls, findings []audit.Finding) bool {
 	named := map[string]bool{}

@@ -40,6 +40,7 @@ type pending struct {
 	cutOff  []int32 // brokers that a wait for a leader has returned although they were cut off
 	repeat  bool    // NoLoss has passed before an accident was over
 	hasSent bool    // Sent was called
+	expects bool    // Expect was called
 }
 
 // tests are the tests of a stage.
@@ -76,6 +77,7 @@ func (t *Test) lock() (unlock func()) {
 func (t *Test) Expect(x audit.Expectation) error {
 	isOwner := t == t.stage.Owner()
 	defer t.lock()()
+	t.expects = true
 	return t.expect(x, isOwner)
 }
 

@@ -187,14 +187,18 @@ func (t *Test) Unchecked() Unchecked {
 	r := t.Report()
 	t.judgeSent(&u, r.Only(append(t.SentTopics(), p.topics...)...), p.topics)
 	r = r.Only(p.topics...)
+	unjudged := r.Unjudged
+	if !p.expects {
+		unjudged = unjudgedBySent(r, p.topics)
+	}
 	switch {
 	case u.Unmet != "" || len(p.topics) == 0:
 	case len(r.Find(audit.Missing)) > 0:
 		u.Unmet = "minikafka: expected records are missing, and the test has not looked at the audit:\n" + t.story(r)
 	case len(r.Find(audit.Extra)) > 0:
 		u.warn("there are more records than expected in %q: the audit lists them as extra", p.topics)
-	case len(r.Unjudged) > 0:
-		u.warn("the audit could not check %s, so the expectations may be unmet", strings.Join(r.Unjudged, ", "))
+	case len(unjudged) > 0:
+		u.warn("the audit could not check %s, so the expectations may be unmet", strings.Join(unjudged, ", "))
 	}
 	return u
 }

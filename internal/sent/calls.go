@@ -144,3 +144,6 @@ func (c *Calls) currentMarks() map[log.PartitionID][]mark {
 
 // Unrecognized is what an audit calls "not judged" if no record of a topic contains an id.
 func Unrecognized(topic string) string { return "the ids of " + topic }
+
+// Unread is what an audit calls "not judged" if it cannot read all records of a topic.
+func Unread(topic string) string { return "sent records of " + topic }

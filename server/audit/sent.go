@@ -127,7 +127,7 @@ func compareSent(x Expectation, topics []*evidence, outage Event) {
 		return
 	}
 	if !c.whole {
-		c.report.Omit("sent records of "+x.Topic, "a part of the log was deleted, or cannot be read")
+		c.report.Omit(sent.Unread(x.Topic), "a part of the log was deleted, or cannot be read")
 	}
 	c.replaceFindings(audited, outage)
 }
