@@ -95,6 +95,11 @@ func TestSentFindings(t *testing.T) {
 	late := kgo.Record{Value: []byte(strings.Repeat("-", 300) + "order-1")}
 	lose := func(value string) func(*Cluster) { return sending(value, CrashBeforeReplication) }
 	one, two := succeeded("order-1"), succeeded("order-2")
+	crashAll := func(c *Cluster) {
+		for _, broker := range c.Brokers() {
+			broker.Crash()
+		}
+	}
 	for name, row := range map[string]struct {
 		steps          steps
 		findings, says string
@@ -133,6 +138,11 @@ func TestSentFindings(t *testing.T) {
 
 		"encoded": {steps{storing(base64.StdEncoding.EncodeToString([]byte("order-1"))), one}, "", "may be encoded or compressed"},
 		"deleted": {steps{storing("order-1"), one, func(c *Cluster) { c.DeleteTopic("orders") }}, "", "Not judged: sent records of orders"},
+
+		"stored, and down":     {steps{storing("order-1"), one, crashAll}, "unavailable: order-1", "Not judged: sent records of orders"},
+		"never sent, and down": {steps{storing("order-1"), one, crashAll, two}, "lost: order-2; unavailable: order-1", "may have given up"},
+		"down from the start":  {steps{crashAll, one}, "lost: order-1", "may have given up"},
+		"encoded, and down":    {steps{storing("b3JkZXItMQ=="), one, crashAll}, "unavailable: b3JkZXItMQ==", "may be encoded or compressed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -237,18 +247,20 @@ func TestSentWarnsOnlyOfWhatItHasNotJudged(t *testing.T) {
 	t.Parallel()
 	type steps = []func(*Cluster)
 	send := func(c *Cluster) {
-		before := len(c.Records("orders"))
 		producer := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck()))
 		check(c.t, producer.ProduceSync(producer.Context(), kgo.StringRecord("order-1")).FirstErr())
-		c.Wait("the record to be stored", func() bool { return len(c.Records("orders")) > before })
+		c.Wait("the record to be stored", func() bool { return len(c.Records("orders")) > 0 })
 	}
 	one := succeeded("order-1")
 	expect := func(c *Cluster) { c.ExpectCount("orders", 1) }
 	remove := func(c *Cluster) { c.DeleteTopic("orders") }
-	shared := Connect(t, newShared(t).Addrs()...).Unchecked()
-	sharingTest{steps: steps{send, one}}.run(t, shared)
-	sharingTest{steps: steps{send, one, expect}, logs: "could not check records with acks=0"}.run(t, shared)
-	sharingTest{steps: steps{send, one, remove}, logs: "could not check sent records of orders, so"}.run(t, shared)
+	for _, test := range []sharingTest{
+		{steps: steps{send, one}},
+		{steps: steps{send, one, expect}, logs: "could not check records with acks=0"},
+		{steps: steps{send, one, remove}, logs: "could not check sent records of orders, so"},
+	} {
+		test.run(t, Connect(t, newShared(t).Addrs()...).Unchecked())
+	}
 }
 
 func TestSentAroundTheEndOfItsCluster(t *testing.T) {

@@ -96,6 +96,8 @@ type sentCheck struct {
 	report *draft
 	// whole is set if the logs show all that was stored since the start.
 	whole bool
+	// unread are the ids that were stored in the other parts of the logs. It is nil if the ledger does not know all of them.
+	unread map[sent.Number]bool
 	// sequential is set if the calls have one caller, such as a callback. Only then do the reorderings count that the other
 	// rules have found, because the records of concurrent senders have no order.
 	sequential bool
@@ -109,11 +111,15 @@ func compareSent(x Expectation, topics []*evidence, outage Event) {
 		Tally: x.Sent.Tally(), topic: x.Topic, start: x.start, topics: topics, report: topics[0].report,
 		whole: !topics[0].closed, uncommitted: map[sent.Number]bool{},
 	}
+	if c.whole {
+		c.unread = map[sent.Number]bool{}
+	}
 	c.report.sent[x.Topic] = sendTotal{c.Calls, c.Successes}
 	for _, e := range topics {
 		for _, p := range e.partitions {
 			if !c.read(e, p) {
 				c.whole = false
+				c.recall(e, p)
 			}
 		}
 	}
@@ -159,6 +165,44 @@ func (c *sentCheck) read(e *evidence, p *partitionEvidence) (whole bool) {
 		return err
 	})
 	return p.readFrom <= from
+}
+
+// recall finds out from the attempts which ids a partition has stored, if its log does not show that. A test may end while
+// the broker is still down that its producer has given up on.
+func (c *sentCheck) recall(e *evidence, p *partitionEvidence) {
+	if c.unread == nil || e.outside || p.shared || !p.forgotAt.IsZero() {
+		c.unread = nil
+		return
+	}
+	for _, a := range p.storedAttempts() {
+		wasRead := !p.deleted && a.first >= p.readFrom
+		if wasRead || !c.start.precedes(p.id, position{a.epoch, a.first}) {
+			continue
+		}
+		records, err := log.Records(a.batch, maxDecodedBytes)
+		if err != nil {
+			c.unread = nil
+			return
+		}
+		for i := range records {
+			c.noteUnread(c.Find(&records[i]))
+		}
+	}
+}
+
+func (c *sentCheck) noteUnread(ids []sent.Number) {
+	if len(ids) == 0 {
+		c.Strangers++
+	}
+	for _, number := range ids {
+		c.unread[number] = true
+		c.Visible = true
+	}
+}
+
+// isLost reports whether a send has succeeded, and no record can have its id.
+func (c *sentCheck) isLost(number sent.Number) bool {
+	return c.IDs[number].Lost() && c.unread != nil && !c.unread[number]
 }
 
 func (c *sentCheck) noteUncommitted(records []log.Record) {

@@ -195,7 +195,7 @@ func (c *sentCheck) replaceFindings(audited *auditedRecords, outage Event) {
 	for i := range c.IDs {
 		number, id := sent.Number(i), &c.IDs[i]
 		switch {
-		case id.Lost() && c.whole:
+		case c.isLost(number):
 			c.reportLost(number, audited, unsent)
 		case id.Duplicated():
 			c.reportDuplicated(number, audited)
