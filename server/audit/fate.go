@@ -114,8 +114,13 @@ func (t *trace) unknownStored(m *message, copies []occurrence) {
 		acknowledged := o.partition.rangeAt(o.first) != nil && !o.partition.forgotAt.IsZero()
 		return o.producer.Idempotent && (o.confirmed || acknowledged || t.confirmed[o.producerEpoch()] > o.batch.BaseSequence)
 	}
-	if o := copies[0]; !slices.ContainsFunc(copies, confirmed) {
+	o := copies[0]
+	tookItsOffsets := func(a *resolvedAttempt) bool { return a.falseDuplicate && a.first == o.first }
+	switch {
+	case !slices.ContainsFunc(copies, confirmed):
 		t.find(UnknownStored, m, o, o.resendReason()+", but its records were stored", m.againstUnknown(), o)
+	case !o.partition.forgotAt.IsZero() && slices.ContainsFunc(o.partition.attempts, tookItsOffsets):
+		t.report.omitRetries(t.name) // The acknowledgement of its offsets may be that of the other records.
 	}
 }
 
