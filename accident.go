@@ -84,12 +84,21 @@ func (c *Cluster) TransactionAccident(kind AccidentKind, transactionalID string,
 	return c.arm(kind, accident.Target{TransactionalID: transactionalID}, opts)
 }
 
+// unreadWithin is how long the end of a test waits for a request that may begin its accident. With acks=0, a send
+// returns before a broker has read the record.
+const unreadWithin = time.Second
+
 func (c *Cluster) arm(kind AccidentKind, target accident.Target, opts []AccidentOption) *Accident {
 	c.t.Helper()
 	h, err := accident.Arm(c.cluster, apply(accident.Accident{Kind: kind, Target: target}, opts))
 	check(c.t, err)
 	c.t.Cleanup(func() {
 		c.t.Helper()
+		if !h.Happened() && !over(c.t.(*guarded).TB) {
+			ctx, cancel := context.WithTimeout(context.Background(), unreadWithin)
+			defer cancel()
+			_ = h.Wait(ctx) // It is no error if the outage lasts longer.
+		}
 		err := h.Err()
 		h.End() // the cluster may outlive a subtest
 		err = cmp.Or(err, h.Wait(context.Background()))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -301,4 +302,18 @@ func TestUseBehindAProxy(t *testing.T) {
 	sharingTest{steps: []func(*Cluster){expect}, fails: "1 missing"}.run(t, shared)
 	sharingTest{steps: []func(*Cluster){expect, produce}, option: RequireNoLoss()}.run(t, shared)
 	sharingTest{steps: []func(*Cluster){expect}, fails: "1 missing"}.run(t, shared)
+}
+
+// With acks=0 a send returns before a broker has read its record, and the test may end in between.
+func TestAccidentWaitsForARecordOnItsWay(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, Brokers(3), Topic("orders", 1))
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DisableIdempotentWrite(),
+			kgo.RequiredAcks(kgo.NoAck()), kgo.ProducerLinger(100*time.Millisecond))
+		check(t, err)
+		t.Cleanup(client.Close)
+		c.Accident(CrashBeforeReplication, "orders", 0)
+		client.Produce(client.Context(), &kgo.Record{Topic: "orders", Value: []byte("a book")}, nil)
+	})
 }
