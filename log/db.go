@@ -183,7 +183,7 @@ func (d *DB) Crash() error {
 }
 
 // PowerOff closes the file as if the power had failed: it undoes everything after the
-// last sync, truncations included. In a file of 1 MiB or more, deleted records stay deleted.
+// last sync, truncations included. In a file of 1 MiB or more, deleted batches stay deleted.
 func (d *DB) PowerOff() error {
 	return d.shut(false, d.undoAll)
 }

@@ -30,7 +30,8 @@ func (m *modelRun) trimmed(id PartitionID) {
 	last, _ := old.last()
 	m.durable[id] = now.clone()
 	m.durable[id].truncate(last + 1)
-	m.durable[id].term = m.d.lookup(id).meta.term
+	_, lastTerm := m.durable[id].last()
+	m.durable[id].term = max(m.d.lookup(id).meta.term, lastTerm)
 }
 
 func TestPagesOfSyncedRecordsAreFreedWithoutASync(t *testing.T) {

@@ -107,7 +107,7 @@ func (c *cluster) start(id int32) {
 	c.mu.Unlock()
 	n.manager = replication.NewManager(replication.ManagerConfig{
 		Broker: id, DB: db, Call: n, Fabric: c.fabric, ISR: c, Holds: c.holds, Witness: c.witness, Timing: c.timing,
-		Logger: slog.New(slog.DiscardHandler), BrokerEpoch: n.epoch.Load, FetchMaxBytes: fetchMaxBytes,
+		Logger: slog.New(slog.DiscardHandler), BrokerEpoch: n.epoch.Load, FetchMaxBytes: fetchMaxBytes, FirstStart: true,
 	})
 	n.port, err = c.fabric.Join(fabric.Broker(id), func(ctx context.Context, from fabric.Node, msg any) (any, error) {
 		answer, handled, err := n.manager.Handle(ctx, from, msg)

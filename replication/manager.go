@@ -34,6 +34,8 @@ type ManagerConfig struct {
 	// FetchMaxBytes limits one message to a follower outside the ISR
 	// (replica.fetch.max.bytes).
 	FetchMaxBytes int64
+	// FirstStart is set if the broker starts with its cluster, whose first leaders have the longest logs.
+	FirstStart bool
 	// BrokerEpoch returns this broker's current epoch.
 	BrokerEpoch func() int64
 	// Observe, if set, is called with each change of leaders and ISRs, and each truncation. It

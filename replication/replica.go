@@ -36,6 +36,7 @@ type Replica struct {
 	mu             sync.Mutex // guards the fields below
 	in             *instance  // nil between roles; never nil while leading
 	dormant        bool       // see dormant.go; changed under transition too
+	hasFollowed    bool       // another broker has led since this one started; see settled.go
 	hasRun         bool       // raft has been started; see settled.go; changed under transition too
 	leading        bool
 	offline        bool  // the store has failed
@@ -104,6 +105,7 @@ func (r *Replica) become(a Assignment) {
 	changed := newEpoch || a.PartitionEpoch > r.partitionEpoch
 	r.leader, r.epoch, r.partitionEpoch = a.Leader, a.LeaderEpoch, a.PartitionEpoch
 	r.replicas, r.settings = a.Replicas, a.Settings
+	r.hasFollowed = r.hasFollowed || (a.Leader >= 0 && a.Leader != r.manager.Broker)
 	r.followLocked(a)
 	if changed {
 		r.commitLocked(a.ISR)

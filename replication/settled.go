@@ -2,15 +2,16 @@ package replication
 
 import "github.com/hashicorp/raft"
 
-// A leader is settled if it has not run raft since its broker started, and all of its records were committed before.
-// That is the usual state when a cluster starts again. Such a leader commits nothing, so it needs no entry in its term,
-// and begins at rest. It aligns each follower with a message without entries. If a follower turns out to lack entries,
-// or there is any other work, raft starts as it does after any rest.
+// A leader is settled if it is the first one since the cluster started, has not run raft, and all of its records were
+// committed before. Such a leader commits nothing, so it needs no entry in its term, and begins at rest. It aligns each
+// follower with a message without entries. If a follower turns out to lack entries, or there is any other work, raft
+// starts as it does after any rest.
 
-// maySettleLocked reports whether a replica that begins to lead is settled. After an unclean election the entry is
-// needed: it marks the leader's log as later than those that the election has given up.
+// maySettleLocked reports whether a replica that begins to lead is settled. Only the first leader is known to have the
+// longest log. Any other needs the entry, which marks its log as later than those that the election has given up.
 func (r *Replica) maySettleLocked(a Assignment) bool {
-	return !r.dormant && !r.hasRun && !a.Unclean && r.log.HighWatermark() == r.log.LogEndOffset()
+	isFirstLeader := r.manager.FirstStart && !r.hasFollowed && !a.Unclean
+	return isFirstLeader && !r.dormant && !r.hasRun && r.log.HighWatermark() == r.log.LogEndOffset()
 }
 
 // settledLocked reports whether the replica is a leader that is still settled.

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -83,6 +84,9 @@ func nextPage(ctx context.Context, o *clientOptions, req *control.Request) (page
 	if req.Packed && strings.Contains(resp.Error, `unknown field "packed"`) {
 		req.Packed = false
 		resp, err = o.call(ctx, *req, &page)
+	}
+	if strings.Contains(resp.Error, `unknown field "key"`) {
+		err = errors.New("--key: the running cluster is of an earlier release: start it again with this command, or use --contains")
 	}
 	req.Reading = page.Reading
 	return page, resp.Packed, err

@@ -130,7 +130,7 @@ func (b *Broker) Join(accepting <-chan struct{}) error {
 		Broker: b.Config.ID, DB: b.DB, Call: b.port, Fabric: b.Config.Fabric,
 		ISR: isrChanger{b}, Holds: b.Config.Holds, Witness: b.Config.Witness,
 		Logger: b.Logger, Timing: b.Config.Timing.Replication, BrokerEpoch: b.epoch.Load, BeforeRead: b.beforeRead,
-		FetchMaxBytes: int64(b.Settings.ReplicaFetchMaxBytes), Observe: b.observe,
+		FetchMaxBytes: int64(b.Settings.ReplicaFetchMaxBytes), Observe: b.observe, FirstStart: b.Config.FirstStart,
 	})
 	b.client = election.StartClient(election.ClientConfig{
 		BrokerID: b.Config.ID, Rack: b.Config.Rack, Endpoints: endpoints,

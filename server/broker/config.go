@@ -80,6 +80,9 @@ type Config struct {
 	// block. DiskFailed is called next.
 	AppendsLost func(err error)
 
+	// FirstStart is set if the broker starts with its cluster, and not after a fault.
+	FirstStart bool
+
 	// The instruments of tests, which a cluster's brokers share. Each may be nil.
 	Holds   *replication.Holds
 	Witness *replication.Witness

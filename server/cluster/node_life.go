@@ -83,6 +83,7 @@ func (n *Node) startBroker() error {
 		n.audit(Running)
 	}
 	config := n.config
+	config.FirstStart = life == 1
 	config.Path = path
 	config.Listeners = listeners
 	config.DiskFailed = n.diskFailed(life)

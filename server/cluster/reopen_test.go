@@ -103,3 +103,44 @@ func TestReopenSpreadsTheLeaders(t *testing.T) {
 		})
 	}
 }
+
+// Only the first leader after a start may do without an entry in its term. Otherwise the next start would prefer the
+// longer log of its predecessor.
+func TestReopenKeepsWhatAFailoverHasGivenUp(t *testing.T) {
+	t.Parallel()
+	for name, restarts := range map[string]bool{"the successor has followed": false, "the successor has restarted": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				opts := []minikafka.Option{
+					minikafka.Brokers(2), minikafka.DataDir(t.TempDir()), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1)),
+					minikafka.Config("min.insync.replicas", "2"),
+				}
+				c := minikafka.Start(t, opts...)
+				c.Produce("orders", 0, minikafka.Values("kept")...)
+				c.Close()
+
+				c = minikafka.Start(t, opts...)
+				c.WaitHealthy()
+				if restarts {
+					c.Broker(1).Shutdown()
+				}
+				release := c.HoldReplication("orders", 0)
+				c.Broker(0).Produce("orders", 0, minikafka.Values("given up")...)
+				c.Broker(0).Crash()
+				release()
+				if restarts {
+					c.Broker(1).Restart()
+				}
+				c.WaitLeader("orders", 0)
+				c.Close()
+
+				c = minikafka.Start(t, opts...)
+				c.WaitHealthy()
+				if got := minikafka.Strings(c.Records("orders")); !slices.Equal(got, []string{"kept"}) {
+					t.Errorf("the records are %q", got)
+				}
+			})
+		})
+	}
+}
