@@ -14,6 +14,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/faults"
 )
 
 // visit is a test in virtual time whose clients send single requests.
@@ -187,8 +188,8 @@ func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
 		timestamp func() int64
 		want      string
 	}{
-		"seconds":           {nil, seconds, "older than its retention.ms.*look like seconds"},
-		"just too old":      {nil, before(week + time.Second), `older than its retention.ms.*newer ones\.$`},
+		"seconds":           {nil, seconds, "older than its retention.ms.*look like seconds.*in milliseconds, or .*LogAppendTime"},
+		"just too old":      {nil, before(week + time.Second), `older than its retention.ms.*newer ones\. Send recent .*LogAppendTime\.$`},
 		"just young enough": {nil, before(week - time.Second), "^$"},
 		"no timestamp":      {nil, func() int64 { return -1 }, "^$"},
 		"no retention":      {[]Option{Config("log.retention.ms", "-1")}, seconds, "^$"},
@@ -199,6 +200,57 @@ func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
 			report := runVisit(t, test.opts, func(v visit) { v.send("shop", orderAt(-1, "a", test.timestamp())) })
 			if notes := strings.Join(report.Limits, " "); report.Acknowledged != 1 || !regexp.MustCompile(test.want).MatchString(notes) {
 				t.Errorf("want notes like %q, got: %v", test.want, report)
+			}
+			verdict, _, _ := strings.Cut(strings.Join(strings.Fields(report.String()), " "), `"shop"`)
+			if strings.Contains(verdict, "see the note") != (len(report.Limits) > 0) {
+				t.Errorf("the verdict must point to the note, and only if there is one: %v", report)
+			}
+		})
+	}
+}
+
+// A broker cannot tell a producer without retries from one that has ended while it waited to retry.
+func TestUnansweredRecordGetsRetriesAndFlush(t *testing.T) {
+	t.Parallel()
+	report := runVisit(t, nil, func(v visit) {
+		v.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.CloseBeforeWork})
+		v.send("shop", orderNow(-1, "a"))
+	})
+	found := report.Find(audit.Abandoned)
+	if len(found) != 1 || !regexp.MustCompile("^retries, .*, and a flush").MatchString(found[0].Remedy) {
+		t.Errorf("want an abandoned record with retries and a flush, got: %v", report)
+	}
+}
+
+func TestAdviceSaysWhenItsValuesAreTooShort(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		clientID string
+		outage   time.Duration
+		ends     bool
+		want     bool
+	}{
+		"just short enough": {"rdkafka", 290 * time.Second, true, false},
+		"just too long":     {"rdkafka", 301 * time.Second, true, true},
+		"still going on":    {"rdkafka", 301 * time.Second, false, true},
+		"without values":    {"shop", 301 * time.Second, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			report := runVisit(t, []Option{Brokers(1)}, func(v visit) {
+				v.send(test.clientID, &kmsg.MetadataRequest{Version: 9}, orderNow(-1, "a"))
+				v.ExpectCount("orders", 2)
+				v.Broker(0).Crash()
+				<-time.After(test.outage)
+				if test.ends {
+					v.Broker(0).Restart()
+					v.WaitHealthy()
+					<-time.After(time.Minute)
+				}
+			})
+			missing := report.Find(audit.Missing)
+			if len(missing) != 1 || strings.Contains(missing[0].Remedy, "too short") != test.want {
+				t.Errorf("want a missing record, and too short values: %t; got: %v", test.want, report)
 			}
 		})
 	}

@@ -1,5 +1,10 @@
 package advice
 
+import (
+	"strings"
+	"time"
+)
+
 // Library is what is known of a client library.
 type Library struct {
 	// Signs are the words by which it is recognised, in the name that it gives in ApiVersions or in its default client id.
@@ -35,7 +40,20 @@ func librdkafka(signs ...string) Library {
 	}
 }
 
-// Libraries are the known libraries by their names. The values for [Retries] outlast a fault of about five minutes.
+// RetriesOutlast is about the longest fault that the libraries' values for [Retries] outlast.
+const RetriesOutlast = 5 * time.Minute
+
+// HasRetryValues reports whether advice has the values of some library for [Retries].
+func HasRetryValues(text string) bool {
+	for _, l := range Libraries {
+		if lines := l.Lines[Retries]; len(lines) > 0 && strings.Contains(text, strings.Join(lines, "; ")) {
+			return true
+		}
+	}
+	return false
+}
+
+// Libraries are the known libraries by their names.
 var Libraries = map[string]Library{
 	"Java": {
 		Signs: []string{"apache-kafka-java"}, KeepsTimestamps: true,

@@ -41,6 +41,9 @@ type Setback struct {
 	ErrorCode int16
 }
 
+// TooOld follows the topic in the note about records that have [Expired].
+const TooOld = " had timestamps older than its retention.ms when they arrived"
+
 // NotAdmitted begins the cause of missing records whose producer was [Refused].
 const NotAdmitted = "the records could not be sent: "
 

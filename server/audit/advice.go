@@ -184,9 +184,11 @@ func (m *message) againstGivingUp() remedy {
 	case last.staleTopicID:
 		return phrase("a new producer after a topic is deleted and created again: this one keeps the old topic id")
 	case last.errorCode == noResponse:
-		return joinRemedies(", or ", last.avoidance(), m.retries())
+		// The producer may have ended while it waited to retry. Some libraries drop such a record even when they are closed.
+		flushed := flush.onlyIf(!last.producer.Idempotent || !last.producer.library().DropsRetriesAtClose)
+		return joinRemedies(", or ", last.avoidance(), joinRemedies(", and ", m.retries(), flushed))
 	case againstErrors[last.errorCode] != "":
-		return phrase(againstErrors[last.errorCode])
+		return phrase(againstErrors[last.errorCode] + ": the broker returned " + errorName(last.errorCode))
 	case !kerr.TypedErrorForCode(last.errorCode).Retriable:
 		return phrase("a producer that handles " + errorName(last.errorCode) + ": the client does not retry it")
 	case last.errorCode == kerr.NotEnoughReplicas.Code && !last.injected && needsAllReplicas:
@@ -212,6 +214,28 @@ func (m *message) retries() remedy {
 		return resultsFirst
 	}
 	return joinRemedies(", and ", resultsFirst, moreRetries)
+}
+
+// warnOfLongOutage adds to a finding's remedy that a library's values for retries are too short, if the finding's
+// partitions have had no leader for longer than those values outlast. now is the time of the report.
+func (f *Finding) warnOfLongOutage(topics []*evidence, now time.Time) {
+	if !advice.HasRetryValues(f.Remedy) {
+		return
+	}
+	var longest time.Duration
+	for _, e := range topics {
+		for number, p := range e.partitions {
+			back := cmp.Or(p.leaderBack, now)
+			concerned := !p.unknown && (f.Partition < 0 || f.Partition == number)
+			if concerned && !p.leaderGone.IsZero() && !back.Before(f.Time) {
+				longest = max(longest, back.Sub(p.leaderGone))
+			}
+		}
+	}
+	if longest >= advice.RetriesOutlast {
+		f.Remedy += fmt.Sprintf("; these values are too short for this outage, so raise them: they outlast about %.0f minutes, "+
+			"and a partition had no leader for %v", advice.RetriesOutlast.Minutes(), longest.Round(time.Second))
+	}
 }
 
 func errorName(code int16) string { return errorcode.Name(code) }

@@ -113,6 +113,10 @@ func (s *snapshot) report(expected []Expectation) *Report {
 	for _, x := range withCalls {
 		compareSent(x, topicsOf(x), s.outage)
 	}
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		f.warnOfLongOutage(named[f.Topic], d.To)
+	}
 	return d.finish()
 }
 

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/minikafka/minikafka/internal/advice"
 )
 
 const (
@@ -64,6 +66,9 @@ func (r *Report) verdict() []string {
 		sentences[len(sentences)-1] += " All expected records arrived."
 	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, AbortedRead, Reordered)) == 0:
 		sentences[len(sentences)-1] += " This covers what reached a broker."
+	}
+	if slices.ContainsFunc(r.Limits, func(note string) bool { return strings.Contains(note, advice.TooOld) }) {
+		sentences[len(sentences)-1] += " But some records were too old for retention.ms when they arrived: see the note."
 	}
 	if len(r.Unjudged) > 0 {
 		sentences[0] = "Not judged: " + visible(strings.Join(r.Unjudged, ", "), 85) + ". " + sentences[0]

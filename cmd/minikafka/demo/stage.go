@@ -174,6 +174,8 @@ func (s *stage) audit() (remedy string) {
 	for _, f := range report.Findings {
 		remedy, _, _ = strings.Cut(f.Remedy, " (in ") // without the names of franz-go
 		remedy, _, _ = strings.Cut(remedy, ":")       // and without details
+		// Brokers cannot see that the demo's producer has waited for its result.
+		remedy = strings.TrimSuffix(remedy, ", and a flush before the producer ends")
 	}
 	return remedy
 }
