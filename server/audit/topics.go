@@ -213,6 +213,9 @@ func (l *Ledger) closeTopic(id log.TopicID) {
 // free removes all references to a partition.
 func (l *Ledger) free(p *partitionLedger) {
 	if p.end > 0 {
+		if len(l.closedTopics) >= closedKept {
+			clear(l.closedTopics)
+		}
 		l.closedTopics[p.topic] = later(l.closedTopics[p.topic], p.forgotAt)
 	}
 	if p.unknown {
