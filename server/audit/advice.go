@@ -31,6 +31,9 @@ type Settings struct {
 // Configure records the settings of a partition.
 func (l *Ledger) Configure(topic string, id log.PartitionID, s Settings) {
 	l.update(func(l *Ledger) {
+		if l.closedIDs[id.Topic] != "" {
+			return
+		}
 		p := l.partition(topic, id)
 		p.settings = s
 		if p.producerExpiration == 0 || s.ProducerExpiration < p.producerExpiration {

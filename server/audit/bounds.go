@@ -39,7 +39,7 @@ const (
 	// watchedFor is how long an acknowledged batch may be resent.
 	watchedFor      = 2 * maxRetryBackoff
 	totalsKept      = 1 << 16 // of a producer in a topic
-	closedKept      = 1 << 16 // names of deleted topics
+	closedKept      = 1 << 16 // names and ids of deleted topics
 	unknownKept     = 1 << 12 // partitions that do not exist
 	readersKept     = 1 << 8  // for each partition
 	untracedKept    = 1 << 18

@@ -34,9 +34,10 @@ type Ledger struct {
 	partitions   map[log.PartitionID]*partitionLedger
 	topics       map[string]log.TopicID // the newest of each name
 	byTopic      map[log.TopicID][]*partitionLedger
-	unknown      int                  // how many of the partitions do not exist
-	deleted      []log.TopicID        // the oldest first
-	closedTopics map[string]time.Time // by name, when a deleted topic got the last record that is forgotten
+	unknown      int                    // how many of the partitions do not exist
+	deleted      []log.TopicID          // the oldest first
+	closedTopics map[string]time.Time   // by name, when a deleted topic got the last record that is forgotten
+	closedIDs    map[log.TopicID]string // the names of those topics, of which a paused broker may still report
 	nodes        map[int32]outage
 	lastOutage   Event // the last broker that went down
 	// inherited are the log ends with which partitions began, also those of internal topics. They are above 0 if
@@ -92,7 +93,7 @@ func newLedger(limits bounds, interfered *interference.Record) *Ledger {
 		transactions: map[producerEpoch]*transaction{}, owners: map[string]*owner{},
 		totals: totals{}, conns: map[connectionKey]*connection{}, libraries: map[string]greeting{},
 		inherited: map[log.PartitionID]int64{}, clients: map[string]*client{},
-		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]time.Time{}, streams: map[string]map[string]*stream{},
+		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]time.Time{}, closedIDs: map[log.TopicID]string{}, streams: map[string]map[string]*stream{},
 		bounds: limits, settled: newDraft(),
 	}
 }
@@ -257,7 +258,7 @@ func (l *Ledger) newLeader(s Leadership) {
 	if _, known := l.inherited[s.ID]; !known {
 		l.inherited[s.ID] = s.Log.End
 	}
-	if s.Internal {
+	if s.Internal || l.closedIDs[s.ID.Topic] != "" {
 		return
 	}
 	p := l.partition(s.Topic, s.ID)

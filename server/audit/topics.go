@@ -204,6 +204,10 @@ func (l *Ledger) closeTopic(id log.TopicID) {
 		l.free(p)
 	}
 	delete(l.byTopic, id)
+	if len(l.closedIDs) >= closedKept {
+		clear(l.closedIDs)
+	}
+	l.closedIDs[id] = e.name
 	if l.topics[e.name] == id {
 		delete(l.topics, e.name)
 		delete(l.streams, e.name)

@@ -14,7 +14,7 @@ import (
 // twin with tiny bounds, which gets the same changes ([Ledger.update]). Each report is compared with that of the twin.
 
 // twinBounds settle each batch when the next request comes, and leave room for the findings of a small test.
-var twinBounds = bounds{recentBytes: 1, watchedBytes: 32 << 10, keptBytes: 128 << 10, ranges: 1, producers: 1, transactional: 64}
+var twinBounds = bounds{recentBytes: 1, watchedBytes: 32 << 10, keptBytes: 128 << 10, ranges: 1, producers: 1, transactional: 64, deleted: 16}
 
 // inOwnTest reports whether this program is a test of minikafka itself. Benchmarks measure what users get, and the tests
 // of this package choose their own bounds.
@@ -48,7 +48,9 @@ func (l *Ledger) reportWithTwin(logs Logs, expected []Expectation) *Report {
 		wrong := difference(withoutOrder(small), withoutOrder(large))
 		first = cmp.Or(first, large)
 		// The twin does not know that an application has sent the same value before. AUDIT.md lists that limit.
-		if wrong == "" || own.draft.repeats || !maps.Equal(countsOf(first), countsOf(large)) {
+		// And Sent changes the kinds of findings only as far as it has judged them.
+		isComparable := !own.draft.repeats && (len(small.sent) == 0 || len(small.Unjudged) == 0)
+		if wrong == "" || !isComparable || !maps.Equal(countsOf(first), countsOf(large)) {
 			return large
 		}
 		if try == tries {
@@ -82,7 +84,13 @@ func difference(small, large *Report) string {
 	if admitted {
 		return ""
 	}
-	for what, n := range largeCounts {
+	return omission(small, large)
+}
+
+// omission says what only the large report has, or returns "".
+func omission(small, large *Report) string {
+	smallCounts := countsOf(small)
+	for what, n := range countsOf(large) {
 		// Bugs of the cluster are only looked for in the latest batches.
 		explained := what.kind == BrokenPromise || (what.kind == Reordered && slices.Contains(small.Limits, oldOrder))
 		if n > smallCounts[what] && !explained {
