@@ -47,6 +47,7 @@ func TestUseAfterClose(t *testing.T) {
 		"Lose":                       func(c *minikafka.Cluster) { c.Lose(c.Broker(0), c.Broker(1), 1) },
 		"Expect":                     func(c *minikafka.Cluster) { c.Expect("orders") },
 		"ExpectCount":                func(c *minikafka.Cluster) { c.ExpectCount("orders", 1) },
+		"Sent":                       func(c *minikafka.Cluster) { c.Sent("orders", "order-1", nil) },
 		"Heal":                       func(c *minikafka.Cluster) { c.Heal() },
 		"HoldReplication":            func(c *minikafka.Cluster) { c.HoldReplication("orders", 0) },
 		"Fault":                      func(c *minikafka.Cluster) { c.Fault(faults.Fault{Error: "REQUEST_TIMED_OUT"}) },
