@@ -105,7 +105,7 @@ func (r *Replica) become(a Assignment) {
 	changed := newEpoch || a.PartitionEpoch > r.partitionEpoch
 	r.leader, r.epoch, r.partitionEpoch = a.Leader, a.LeaderEpoch, a.PartitionEpoch
 	r.replicas, r.settings = a.Replicas, a.Settings
-	r.hasFollowed = r.hasFollowed || (a.Leader >= 0 && a.Leader != r.manager.Broker)
+	r.noteLeaderLocked(a.Leader)
 	r.followLocked(a)
 	if changed {
 		r.commitLocked(a.ISR)

@@ -14,6 +14,13 @@ func (r *Replica) maySettleLocked(a Assignment) bool {
 	return isFirstLeader && !r.dormant && !r.hasRun && r.log.HighWatermark() == r.log.LogEndOffset()
 }
 
+// noteLeaderLocked notes if another broker leads.
+func (r *Replica) noteLeaderLocked(leader int32) {
+	if leader >= 0 && leader != r.manager.Broker {
+		r.hasFollowed = true
+	}
+}
+
 // settledLocked reports whether the replica is a leader that is still settled.
 func (r *Replica) settledLocked() bool { return r.leading && !r.dormant && !r.hasRun }
 
