@@ -31,7 +31,7 @@ var styles = []struct {
 	}},
 	{"ignoring errors", func(s *sender) {
 		id := s.next()
-		<-s.send(id)
+		<-s.send(id) //nolint:errcheck // That is the mistake of this style.
 		s.tellInOrder(id, nil)
 	}},
 	{"sending again", func(s *sender) {
