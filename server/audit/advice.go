@@ -221,7 +221,8 @@ func (m *message) retries() remedy {
 
 // warnOfLongOutage adds to a finding's remedy that a library's values for retries are too short, if the finding's
 // partitions have had no leader for longer than those values outlast. now is the time of the report.
-func (f *Finding) warnOfLongOutage(topics []*evidence, now time.Time) {
+// As a method, it would lead users' builds from a Finding to the generic types of the logs.
+func warnOfLongOutage(f *Finding, topics []*evidence, now time.Time) {
 	if !advice.HasRetryValues(f.Remedy) {
 		return
 	}

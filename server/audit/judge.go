@@ -115,7 +115,7 @@ func (s *snapshot) report(expected []Expectation) *Report {
 	}
 	for i := range d.Findings {
 		f := &d.Findings[i]
-		f.warnOfLongOutage(named[f.Topic], d.To)
+		warnOfLongOutage(f, named[f.Topic], d.To)
 	}
 	return d.finish()
 }
