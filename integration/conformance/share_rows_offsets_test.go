@@ -34,7 +34,7 @@ func shareOffsetRows() []row {
 			check(e, "its start offset", fmt.Sprint(e.describeShare(made, t, 1)), "{0 0 1 2}")
 			s.leave()
 			check(e, "end of the session", s.fetchAs(e.A, shareFetch{none: true}, -1).top, none)
-			s.disconnect() // The leader forgets the group by this.
+			s.letLeaderForget()
 			check(e, "unknown topic", fmt.Sprint(e.alterShare(s.group, unknown())), "[NONE UNKNOWN_TOPIC_OR_PARTITION(3)]")
 			check(e, "without members", fmt.Sprint(e.alterShare(s.group, t)), "[NONE NONE]")
 			check(e, "start offset", e.shareStart(s, t), "1")
@@ -50,7 +50,7 @@ func shareOffsetRows() []row {
 			check(e, "unknown group", fmt.Sprint(e.deleteShare(e.group(), t)), "[GROUP_ID_NOT_FOUND(69) UNKNOWN_SERVER_ERROR(-1)]")
 			s.leave()
 			check(e, "end of the session", s.fetchAs(e.A, shareFetch{none: true}, -1).top, none)
-			s.disconnect() // The leader forgets the group by this.
+			s.letLeaderForget()
 			check(e, "unknown topic", fmt.Sprint(e.deleteShare(s.group, unknown())), "[NONE UNKNOWN_TOPIC_OR_PARTITION(3)]")
 			check(e, "without members", fmt.Sprint(e.deleteShare(s.group, t)), "[NONE NONE]")
 			check(e, "start offset", e.shareStart(s, t), "-1")

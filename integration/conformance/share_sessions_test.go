@@ -216,6 +216,13 @@ func (s *sharer) acknowledges(broker int32, t topic, acks ...acked) {
 	check(s.e, "acknowledgement", s.acks(broker, t, acks...), none)
 }
 
+// letLeaderForget disconnects the last member of a group, after which the leader forgets the group. No request shows
+// when it has, and a new session would prevent it.
+func (s *sharer) letLeaderForget() {
+	s.disconnect()
+	s.e.pause(500 * time.Millisecond)
+}
+
 // disconnect ends the member's connection, and with it the session.
 func (s *sharer) disconnect() {
 	_ = s.session.conn.Close() // Nothing is read from it any more.

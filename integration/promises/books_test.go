@@ -25,8 +25,8 @@ var auditBugs = []bug{
 	},
 	{
 		"find nothing unknown-stored", "server/audit/fate.go",
-		"!slices.ContainsFunc(copies, confirmed) {",
-		"!slices.ContainsFunc(copies, confirmed) && !BUG {",
+		"!slices.ContainsFunc(copies, confirmed):",
+		"!slices.ContainsFunc(copies, confirmed) && !BUG:",
 	},
 	{
 		"find nothing duplicated", "server/audit/fate.go",
