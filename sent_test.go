@@ -44,8 +44,8 @@ func sendingRecords(during AccidentKind, records ...kgo.Record) func(*Cluster) {
 	}
 }
 
-// sendingInVain returns a step whose record a broker refuses for good.
-func sendingInVain(value string) func(*Cluster) {
+// sendingRefused returns a step whose record a broker refuses with an error that no client retries.
+func sendingRefused(value string) func(*Cluster) {
 	return func(c *Cluster) {
 		defer c.Fault(Fault{Topic: "orders", APIs: []string{"Produce"}, Error: "INVALID_RECORD"}).Remove()
 		sendingRecords("", *kgo.StringRecord(value))(c)
@@ -107,7 +107,7 @@ func TestSentFindings(t *testing.T) {
 		"stored":                     {steps: steps{storing(`{"id":"order-1"}`), one}},
 		"failed":                     {steps: steps{refused("order-1")}},
 		"failed, but stored":         {steps: steps{storing("order-1"), refused("order-1")}},
-		"failed and refused":         {steps: steps{sendingInVain("order-1"), refused("order-1")}},
+		"failed and refused":         {steps: steps{sendingRefused("order-1"), refused("order-1")}},
 		"failed and lost":            {steps: steps{lose("order-1"), refused("order-1")}},
 		"sent twice":                 {steps: steps{storing("order-1", "order-1"), one, one}},
 		"committed":                  {steps: steps{inTransaction("order-1", kgo.TryCommit), one}},
@@ -117,7 +117,7 @@ func TestSentFindings(t *testing.T) {
 
 		"never sent":           {steps{storing("order-1"), one, two}, "lost: order-2", "never reached a broker"},
 		"lost":                 {steps{lose(`{"id":"order-1"}`), one}, "lost: order-1", "before broker 1, the next leader, had a copy; acks=all"},
-		"refused":              {steps{sendingInVain("order-1"), one}, "lost: order-1", "reported as successful, but"},
+		"refused":              {steps{sendingRefused("order-1"), one}, "lost: order-1", "reported as successful, but"},
 		"aborted":              {steps{storing("order-1"), one, inTransaction("order-2", kgo.TryAbort), two}, "lost: order-2", "reported as successful, but"},
 		"open":                 {steps{inTransaction("order-1"), one}, "lost: order-1", "has not been committed"},
 		"lost beyond the text": {steps{sendingRecords(CrashBeforeReplication, late), one}, "lost: order-1", "had a copy"},

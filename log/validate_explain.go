@@ -13,7 +13,7 @@ import (
 // explainedBytes is how much of a compressed batch is read again to find its mistake.
 const explainedBytes = 1 << 20
 
-// explainLength continues the error for a records field without a complete batch. It returns "" if there is not even a length.
+// explainLength continues the error for a records field without a complete batch. It returns "" if the field is too short for a length.
 func explainLength(records []byte) string {
 	if len(records) < batchOverhead {
 		return ""

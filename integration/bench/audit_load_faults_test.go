@@ -15,7 +15,7 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// The tests of this file make sure that there is something to find. Each has as many rounds as TestAuditUnderLoad has crashes.
+// The tests of this file cause findings on purpose. Each has as many rounds as TestAuditUnderLoad has crashes.
 
 func startLoad(t *testing.T, s safety, opts ...minikafka.Option) *load {
 	return &load{safety: s, Cluster: minikafka.Start(t, append([]minikafka.Option{
