@@ -69,7 +69,7 @@ reference: ## Run it on a real Apache Kafka (downloads it; needs Java 17 and Mav
 	cd integration && $(GO) test -count=1 -timeout 60m ./conformance -target=reference
 
 kafka: ## Run the tests of the Go API and those of defects on the Apache Kafka in KAFKA_HOME (needs Java 17)
-	MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -p 1 -parallel 1 -timeout 60m . ./server/engine ./internal/control/accident
+	MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -p 1 -parallel 1 -timeout 60m . ./server/engine ./internal/accident
 	cd integration && MINIKAFKA_ENGINE=kafka $(GO) test -count=1 -v -parallel 1 -timeout 60m ./defects
 
 explore: ## Explore all programs and frameworks of integration/explore (needs Java, Python, Node, curl, PostgreSQL and rsyslog-kafka)

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 )
 
 // AccidentKind names an accident, such as [CrashBeforeReplication], for [Cluster.Accident].

@@ -20,8 +20,8 @@ import (
 
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/export"
-	"github.com/minikafka/minikafka/internal/explore/process"
 	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/process"
 )
 
 // tell prints and saves the report. Its error has the exit code.

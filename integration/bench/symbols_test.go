@@ -96,7 +96,7 @@ func TestRootPackageImportsNothingOfTheCommand(t *testing.T) {
 		root + "/internal/control",
 		root + "/internal/explore/done",
 		root + "/internal/explore/export",
-		root + "/internal/explore/process",
+		root + "/internal/process",
 		root + "/internal/explore/supervisor",
 		root + "/internal/reportcard",
 	}

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
 )

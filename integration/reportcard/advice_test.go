@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/control/accident"
-	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/internal/reportcard"
 	"github.com/minikafka/minikafka/server/audit"
 )

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/explore/process"
 	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/process"
 )
 
 const (

@@ -3,7 +3,7 @@ package inject
 import (
 	"fmt"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/txnwriter"
 	"github.com/minikafka/minikafka/server/cluster"
 )

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/cluster"

@@ -3,7 +3,7 @@ package report
 import (
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 )
 

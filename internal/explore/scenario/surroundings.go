@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

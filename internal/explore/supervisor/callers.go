@@ -8,7 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/server/faults"
 )

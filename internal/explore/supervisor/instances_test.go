@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/explore/inject"
-	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/process"
 )
 
 func TestProgramThatHasExitedIsNotReplaced(t *testing.T) {

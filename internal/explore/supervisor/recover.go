@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
-	"github.com/minikafka/minikafka/internal/explore/process"
 	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/process"
 )
 
 // recover does what production would do after the end of an instance, and reports whether there is a next one.

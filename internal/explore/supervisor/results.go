@@ -10,7 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
-	"github.com/minikafka/minikafka/internal/explore/process"
+	"github.com/minikafka/minikafka/internal/process"
 )
 
 var errResults = errors.New("--results")

@@ -12,11 +12,11 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/done"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
-	"github.com/minikafka/minikafka/internal/explore/process"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/server/engine"
 )
 

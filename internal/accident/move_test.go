@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/control/accident"
+	"github.com/minikafka/minikafka/internal/accident"
 )
 
 // The old leader hears of both elections at once, so it never steps down.
