@@ -31,7 +31,10 @@ func (m *modelRun) trimmed(id PartitionID) {
 	m.durable[id] = now.clone()
 	m.durable[id].truncate(last + 1)
 	_, lastTerm := m.durable[id].last()
-	m.durable[id].term = max(m.d.lookup(id).meta.term, lastTerm)
+	p := m.d.lookup(id)
+	p.mu.RLock() // The trim has started the eraser, whose commits publish the partition's state.
+	defer p.mu.RUnlock()
+	m.durable[id].term = max(p.meta.term, lastTerm)
 }
 
 func TestPagesOfSyncedRecordsAreFreedWithoutASync(t *testing.T) {
