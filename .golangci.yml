@@ -36,7 +36,7 @@ linters:
     forbidigo:
       forbid:
         - pattern: ^time\.Sleep$
-          msg: wait on a channel, a condition or a timer instead
+          msg: use notify.Sleep, which ends with its context, or say in a nolint comment why this sleep need not
         - pattern: ^fmt\.Print(|f|ln)$
           msg: log with log/slog; a command writes to the writer it was given
     revive:
@@ -126,6 +126,10 @@ linters:
       # Tables of cases are data, and a scenario reads best in one piece.
       - path: _test\.go
         linters: [funlen, cyclop]
+      # Tests sleep to let virtual time pass, or because a duration is what they test.
+      - path: _test\.go|internal/testkit/|integration/
+        linters: [forbidigo]
+        text: time\.Sleep
 
 formatters:
   enable: [gofumpt, gci]

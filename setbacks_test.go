@@ -68,7 +68,7 @@ func (v visit) logIn(clientID, mechanism, token string, then ...kmsg.Request) *r
 
 func (v visit) expiredToken() string {
 	token := v.OAuthToken("ann", time.Second)
-	<-time.After(time.Minute)
+	time.Sleep(time.Minute)
 	return "n,,\x01auth=Bearer " + token + "\x01\x01"
 }
 
@@ -77,7 +77,7 @@ func (v visit) limitProducers(bytesPerSecond float64) {
 		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id"}},
 		Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: "producer_byte_rate", Value: bytesPerSecond}},
 	}}})
-	<-time.After(time.Second)
+	time.Sleep(time.Second)
 }
 
 // Each case expects one record more than it stores. want matches the cause and the remedy of the first finding.
@@ -109,7 +109,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		},
 		"an expired session": {append(user, Config("connections.max.reauth.ms", "5000")), func(v visit) {
 			conn := v.logIn("shop", "PLAIN", password, orderNow(-1, "a"))
-			<-time.After(time.Minute)
+			time.Sleep(time.Minute)
 			_, _ = conn.Request(metadata)
 		}, "SASL session had expired.*; a client that authenticates again"},
 		"an unknown authority": {[]Option{TLS()}, func(v visit) {
@@ -127,11 +127,11 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		}, "each send$"},
 		"an idle connection": {nil, func(v visit) {
 			v.send("shop", orderNow(0, "a"))
-			<-time.After(11 * time.Minute)
+			time.Sleep(11 * time.Minute)
 		}, "idle for connections.max.idle.ms.*; acks=all"},
 		"an idle connection without records": {nil, func(v visit) {
 			v.send("shop", metadata)
-			<-time.After(11 * time.Minute)
+			time.Sleep(11 * time.Minute)
 			v.send("shop", orderNow(1, "a"))
 		}, unseen},
 		"a quota": {nil, func(v visit) {
@@ -168,10 +168,10 @@ func TestDuplicateNamesTheQuota(t *testing.T) {
 		if err := impatient.Send(second); err != nil {
 			v.t.Fatal(err)
 		}
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		_ = impatient.Close()
 		v.send("shop", second)
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 	})
 	if found := report.Duplicated(); len(found) != 1 || !strings.Contains(found[0].Cause, "quota producer_byte_rate") {
 		t.Errorf("want a duplicate because of the quota, got: %v", report)
@@ -241,11 +241,11 @@ func TestAdviceSaysWhenItsValuesAreTooShort(t *testing.T) {
 				v.send(test.clientID, &kmsg.MetadataRequest{Version: 9}, orderNow(-1, "a"))
 				v.ExpectCount("orders", 2)
 				v.Broker(0).Crash()
-				<-time.After(test.outage)
+				time.Sleep(test.outage)
 				if test.ends {
 					v.Broker(0).Restart()
 					v.WaitHealthy()
-					<-time.After(time.Minute)
+					time.Sleep(time.Minute)
 				}
 			})
 			missing := report.Find(audit.Missing)

@@ -23,7 +23,7 @@ func TestSlowControllersKeepTheirLeader(t *testing.T) {
 		var slow bool
 		c.commits = &boltfile.Commits{Done: func(uint64, error) {
 			if slow {
-				<-time.After(2 * time.Second)
+				time.Sleep(2 * time.Second)
 			}
 		}}
 		defer c.run().stop()
@@ -55,9 +55,9 @@ func TestCutOffFollowerDoesNotDisturb(t *testing.T) {
 				c.startBrokers(1)
 				term := c.brokers[1].Image().Term
 				c.fabric.Split([]fabric.Node{fabric.Controller(3)}, from)
-				<-time.After(10 * time.Second)
+				time.Sleep(10 * time.Second)
 				c.fabric.Heal()
-				<-time.After(10 * time.Second)
+				time.Sleep(10 * time.Second)
 				if now := c.brokers[1].Image().Term; now != term || !c.controllers[1].Active() {
 					t.Errorf("term %d, then %d", term, now)
 				}
@@ -82,7 +82,7 @@ func TestMajorityElectsSoon(t *testing.T) {
 				minority := nodes[:random.IntN(3)]
 				c.fabric.Heal()
 				c.fabric.Split(minority, nodes[len(minority):])
-				<-time.After(15 * c.timing.ElectionTimeout)
+				time.Sleep(15 * c.timing.ElectionTimeout)
 				active := slices.DeleteFunc(slices.Clone(nodes), func(n fabric.Node) bool { return !c.controllers[n.ID].Active() })
 				if len(active) != 1 || slices.Contains(minority, active[0]) {
 					t.Fatalf("MINIKAFKA_SEED=%d: %v are active while %v are cut off", n, active, minority)

@@ -37,7 +37,7 @@ func chaos(t *testing.T, timing election.Timing, seed uint64) {
 	confirmed := map[string]bool{}
 	for i := range 60 {
 		c.disturb(r)
-		<-time.After(time.Duration(r.Int64N(int64(2 * timing.SessionTimeout))))
+		time.Sleep(time.Duration(r.Int64N(int64(2 * timing.SessionTimeout))))
 		b := c.brokers[1+r.Int32N(3)]
 		if b == nil {
 			continue
@@ -118,7 +118,7 @@ func (c *cluster) recover() {
 			return m.Brokers[1].Alive() && m.Brokers[2].Alive() && m.Brokers[3].Alive()
 		})
 	}
-	<-time.After(time.Minute)
+	time.Sleep(time.Minute)
 	synctest.Wait()
 }
 

@@ -258,7 +258,7 @@ func (c *cluster) outgrowLog(b *broker) {
 		})
 	}
 	wg.Wait()
-	<-time.After(5 * time.Minute)
+	time.Sleep(5 * time.Minute)
 }
 
 // TestCatchUpBySnapshot restarts a controller after the others have deleted the entries

@@ -20,7 +20,7 @@ func TestQuorum(t *testing.T) {
 		defer c.stop()
 		c.startBrokers(1, 2)
 		c.createTopic(c.brokers[1], "a", 1, 1, nil)
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		ask := func() *election.Quorum {
 			q, err := c.brokers[2].Quorum(c.ctx())
 			if err != nil {

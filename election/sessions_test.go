@@ -48,7 +48,7 @@ func TestSilentBrokerIsFenced(t *testing.T) {
 		} {
 			t.Run(end.name+" "+timing.SessionTimeout.String(), func(t *testing.T) {
 				virtual(t, timing, func(c *cluster) {
-					<-time.After(time.Minute)
+					time.Sleep(time.Minute)
 					end.fall(c)
 					took := c.fencedAfter()
 					t.Logf("fenced after %v", took)
@@ -88,7 +88,7 @@ func TestSlowBrokerIsFencedOnlyIfImpaired(t *testing.T) {
 				c.brokers[1].Stop()
 				test.fault(c.fabric)
 				for _, wait := range []time.Duration{1200 * time.Millisecond, time.Minute} {
-					<-time.After(wait)
+					time.Sleep(wait)
 					if fenced := c.controllers[1].Image().Brokers[1].Fenced; fenced != test.fenced {
 						c.t.Errorf("fenced is %v after %v", fenced, wait)
 					}
@@ -103,7 +103,7 @@ func TestHealthyBrokerIsNeverFenced(t *testing.T) {
 		t.Run(timing.SessionTimeout.String(), func(t *testing.T) {
 			virtual(t, timing, func(c *cluster) {
 				before := c.brokers[1].Image()
-				<-time.After(10 * time.Minute)
+				time.Sleep(10 * time.Minute)
 				if m := c.brokers[1].Image(); m != before {
 					t.Errorf("something happened in ten quiet minutes: %s", describe(m))
 				}
@@ -136,9 +136,9 @@ func TestPausedBrokerReturns(t *testing.T) {
 	virtual(t, fast(), func(c *cluster) {
 		before := c.brokers[2].Image()
 		c.fabric.Pause(fabric.Broker(1))
-		<-time.After(700 * time.Millisecond)
+		time.Sleep(700 * time.Millisecond)
 		c.fabric.Resume(fabric.Broker(1))
-		<-time.After(10 * time.Second)
+		time.Sleep(10 * time.Second)
 		if c.brokers[2].Image() != before {
 			t.Error("a short pause fenced a broker")
 		}
@@ -162,9 +162,9 @@ func TestPausedControllerFencesNobody(t *testing.T) {
 			virtual(t, timing, func(c *cluster) {
 				before := c.brokers[2].Image()
 				c.fabric.Pause(fabric.Controller(1))
-				<-time.After(10 * time.Minute)
+				time.Sleep(10 * time.Minute)
 				c.fabric.Resume(fabric.Controller(1))
-				<-time.After(10 * time.Minute)
+				time.Sleep(10 * time.Minute)
 				if m := c.brokers[2].Image(); m != before {
 					t.Errorf("something happened: %s", describe(m))
 				}
@@ -187,7 +187,7 @@ func TestRestartedBroker(t *testing.T) {
 	})
 	t.Run("E18 after the old session", func(t *testing.T) {
 		virtual(t, kafka(), func(c *cluster) {
-			<-time.After(time.Minute)
+			time.Sleep(time.Minute)
 			c.brokers[1].crash()
 			start := time.Now()
 			c.startBrokers(1)
@@ -199,7 +199,7 @@ func TestRestartedBroker(t *testing.T) {
 	})
 	t.Run("E18 after a clean shutdown too", func(t *testing.T) {
 		virtual(t, kafka(), func(c *cluster) {
-			<-time.After(time.Minute)
+			time.Sleep(time.Minute)
 			if err := c.brokers[1].ControlledShutdown(c.ctx()); err != nil {
 				t.Fatal(err)
 			}
@@ -239,7 +239,7 @@ func TestControlledShutdown(t *testing.T) {
 						t.Errorf("broker %d does not know of the move", id)
 					}
 				}
-				<-time.After(time.Minute)
+				time.Sleep(time.Minute)
 				if !c.controllers[1].Image().Brokers[1].Fenced {
 					t.Error("the broker came back after its shutdown was granted")
 				}
@@ -252,7 +252,7 @@ func TestControlledShutdown(t *testing.T) {
 // that broker is fenced.
 func TestShutdownWaitsForThePaused(t *testing.T) {
 	virtual(t, kafka(), func(c *cluster) {
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		c.fabric.Pause(fabric.Broker(3))
 		short, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
@@ -292,7 +292,7 @@ func TestReadyGatesUnfencing(t *testing.T) {
 		defer c.stop()
 		ready := make(chan struct{})
 		b := c.startBroker(1, func(cfg *election.ClientConfig) { cfg.Ready = ready })
-		<-time.After(time.Hour)
+		time.Sleep(time.Hour)
 		if m := b.Image(); m.Brokers[1] == nil || !m.Brokers[1].Fenced {
 			t.Error("unfenced before it was ready")
 		}
@@ -345,7 +345,7 @@ func TestUnfencingNeedsTheImage(t *testing.T) {
 				}
 			}
 		})
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if !c.controllers[1].Image().Brokers[1].Fenced {
 			t.Error("unfenced before it had applied its registration")
 		}
@@ -413,7 +413,7 @@ func TestPeriodicElections(t *testing.T) {
 			c.fabric.Pause(fabric.Broker(1))
 			c.fencedAfter()
 			b = c.brokers[2]
-			<-time.After(10 * time.Minute)
+			time.Sleep(10 * time.Minute)
 			if p := partition(b.Image()); p.Leader != -1 {
 				t.Errorf("elected uncleanly without being allowed: %+v", *p)
 			}

@@ -17,7 +17,7 @@ func slowBroker(slow *time.Duration) func(*election.ClientConfig) {
 		note := c.OnImage
 		c.OnImage = func(m *election.Image) {
 			if *slow > 0 {
-				<-time.After(*slow)
+				time.Sleep(*slow)
 			}
 			note(m)
 		}

@@ -14,13 +14,13 @@ func TestSizeAfterTrimmingWhileCompacting(t *testing.T) {
 	t.Parallel()
 	for delay := range 4 {
 		synctest.Test(t, func(t *testing.T) {
-			p := testPartition(t, testDB(t, Options{BeforeCommit: func(int) error { <-time.After(2 * time.Second); return nil }}), 0)
+			p := testPartition(t, testDB(t, Options{BeforeCommit: func(int) error { time.Sleep(2 * time.Second); return nil }}), 0)
 			for range 5 {
 				keyed(t, p, BatchOptions{}, "k", "v")
 			}
 			var cleaner sync.WaitGroup
 			cleaner.Go(func() { compactNow(t, p, everySegment(5), true) })
-			<-time.After(time.Duration(1+delay) * time.Second)
+			time.Sleep(time.Duration(1+delay) * time.Second)
 			if err := p.RaiseLogStart(2); err != nil {
 				t.Error(err)
 			}

@@ -377,7 +377,7 @@ func TestBubble(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := time.Duration(0)
 		d, err := Open(path, Options{BeforeCommit: func(int) error {
-			<-time.After(slow)
+			time.Sleep(slow)
 			return nil
 		}})
 		if err != nil {

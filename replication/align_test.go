@@ -37,7 +37,7 @@ func (c *cluster) during(check func()) {
 	for range 200 {
 		synctest.Wait()
 		check()
-		<-time.After(slowLink / 10)
+		time.Sleep(slowLink / 10)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestManyAppendsWaitForASlowDiskInVirtualTime(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T, c *cluster) {
 		c.change(func(*replication.Assignment) {
-			c.disk = func(int32) error { <-time.After(time.Millisecond); return nil }
+			c.disk = func(int32) error { time.Sleep(time.Millisecond); return nil }
 		})
 		c.must(0, -1, "first")
 		var all sync.WaitGroup
@@ -221,7 +221,7 @@ func TestJoiningReplicaCountsUntilTheControllerDecides(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(2 * c.timing.LagTime)
+		time.Sleep(2 * c.timing.LagTime)
 		c.publish()
 		synctest.Wait()
 		if _, err := p.Result(); !errors.Is(err, replication.ErrTimedOut) {

@@ -341,7 +341,7 @@ func (c *cluster) wait(what string, cond func() bool) {
 		if time.Now().After(until) {
 			c.t.Fatalf("waited %v for %s\n%s", deadline, what, c)
 		}
-		<-time.After(time.Millisecond)
+		time.Sleep(time.Millisecond)
 	}
 }
 

@@ -85,7 +85,7 @@ func TestISROfUnusedPartitionNeedsContact(t *testing.T) {
 			inBubble(t, func(_ *testing.T, c *cluster) {
 				repair := fault(c)
 				c.elect(1, 1, 2)
-				<-time.After(2 * c.timing.LagTime)
+				time.Sleep(2 * c.timing.LagTime)
 				c.wantISR(1, "[1]")
 				repair()
 				c.wantISR(1, "[0 1 2]")

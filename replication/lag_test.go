@@ -14,12 +14,12 @@ func TestFollowersGetTimeForARecordAfterAPause(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(_ *testing.T, c *cluster) {
 		for _, record := range []string{"first", "second"} {
-			<-time.After(3*c.timing.LagTime - time.Millisecond) // until just before the ISR is checked
+			time.Sleep(3*c.timing.LagTime - time.Millisecond) // until just before the ISR is checked
 			release := c.holds.Hold(c.id)
 			c.must(0, 1, record)
-			<-time.After(time.Millisecond)
+			time.Sleep(time.Millisecond)
 			c.wantISR(0, "[0 1 2]")
-			<-time.After(c.timing.LagTime / 2)
+			time.Sleep(c.timing.LagTime / 2)
 			c.wantISR(0, "[0]")
 			release()
 			c.wantISR(0, "[0 1 2]")
@@ -50,7 +50,7 @@ func TestSlowFollowerLeavesTheISROnlyIfImpaired(t *testing.T) {
 				c.brokers[0].late.Store(&late)
 				test.fault(c.fabric)
 				c.must(0, 1, "b")
-				<-time.After(3 * c.timing.LagTime)
+				time.Sleep(3 * c.timing.LagTime)
 				c.wantISR(0, test.isr)
 			})
 		})
@@ -63,10 +63,10 @@ func TestFollowerThatCannotHearOfItsLeaderLeavesTheISR(t *testing.T) {
 		c.change(func(a *replication.Assignment) { a.LeaderEpoch++ })
 		c.publishTo(0)
 		c.publishTo(1)
-		<-time.After(3 * c.timing.LagTime)
+		time.Sleep(3 * c.timing.LagTime)
 		c.wantISR(0, "[0 1 2]")
 		c.fabric.Cut(fabric.Controller(0), fabric.Broker(2))
-		<-time.After(c.timing.LagTime)
+		time.Sleep(c.timing.LagTime)
 		c.wantISR(0, "[0 1]")
 	})
 }
@@ -83,7 +83,7 @@ func TestWatermarksAreNotRepeatedToAShorterLog(t *testing.T) {
 		if err := errors.Join(c.replica(1).Log().TruncateFrom(2), c.replica(0).RaiseLogStart(1)); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		if n := c.brokers[0].calls.Load() - before; n > 5 {
 			t.Errorf("the leader has sent %d messages", n)
 		}
@@ -104,7 +104,7 @@ func TestLeaderWithAnOldMinimumCommitsNothingWithoutTheELR(t *testing.T) {
 		c.mu.Unlock()
 		defer c.holds.Hold(c.id)()
 		c.must(0, 1, "b")
-		<-time.After(2 * c.timing.LagTime)
+		time.Sleep(2 * c.timing.LagTime)
 		c.publish()
 		c.wantISR(0, "[0]")
 		if hw := c.replica(0).State().HighWatermark; hw != 1 {

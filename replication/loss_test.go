@@ -258,7 +258,7 @@ func TestHelloOvertakesAnAnswer(t *testing.T) {
 		c.publishTo(1)
 		synctest.Wait()
 		close(late)
-		<-time.After(3 * c.timing.LagTime)
+		time.Sleep(3 * c.timing.LagTime)
 		c.wantEverywhere("0:0:a 1:0:b")
 		c.wantISR(0, "[0 1 2]")
 	})

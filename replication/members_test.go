@@ -72,12 +72,12 @@ func TestThrottle(t *testing.T) {
 				for range 3 {
 					c.must(0, -1, strings.Repeat("x", fetchMaxBytes-1000)) // in-sync followers are not slowed
 				}
-				<-time.After(time.Minute) // these bytes no longer count
+				time.Sleep(time.Minute) // these bytes no longer count
 				start := time.Now()
 				c.change(func(a *replication.Assignment) { a.Replicas = []int32{0, 1, 2} })
 				c.publish()
 				for len(c.replica(0).State().ISR) < 3 && time.Since(start) < never {
-					<-time.After(time.Second / 4)
+					time.Sleep(time.Second / 4)
 				}
 				if got := time.Since(start); got < test.want || got > test.want+time.Second {
 					t.Errorf("the replica joined after %v, want %v", got, test.want)

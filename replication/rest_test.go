@@ -16,7 +16,7 @@ import (
 // nextTick returns at the moment of a tick, at which idle replicas begin to rest.
 func (c *cluster) nextTick() {
 	every := c.timing.LagTime / 2
-	<-time.After(time.Until(time.Now().Truncate(every).Add(every)))
+	time.Sleep(time.Until(time.Now().Truncate(every).Add(every)))
 }
 
 func (c *cluster) wantResting() {
@@ -35,11 +35,11 @@ func TestWakingTakesNoTime(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *cluster) {
 		const write = 100 * time.Millisecond
 		c.change(func(*replication.Assignment) {
-			c.disk = func(int32) error { <-time.After(write); return nil }
+			c.disk = func(int32) error { time.Sleep(write); return nil }
 		})
 		for _, value := range []string{"a", "b"} {
 			c.wantResting()
-			<-time.After(time.Minute) // the tick writes a checkpoint
+			time.Sleep(time.Minute) // the tick writes a checkpoint
 			from := time.Now()
 			c.must(0, -1, value)
 			if took := time.Since(from); took != 2*write {

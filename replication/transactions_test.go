@@ -80,7 +80,7 @@ func TestDuplicateBehindManyMarkers(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *cluster) {
 		c.must(0, -1, "a")
 		c.change(func(*replication.Assignment) {
-			c.disk = func(int32) error { <-time.After(time.Millisecond); return nil }
+			c.disk = func(int32) error { time.Sleep(time.Millisecond); return nil }
 		})
 		stored := c.queue(c.transactional(0, "b"))
 		for range 10 {

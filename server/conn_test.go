@@ -353,7 +353,7 @@ func TestIdleAfterAWait(t *testing.T) {
 		c := pipeConn(b)
 		send(t, c, frame(1, kmsg.NewPtrHeartbeatRequest()))
 		<-h.begun
-		time.Sleep(time.Hour) //nolint:forbidigo // Virtual: a wait is not idle.
+		time.Sleep(time.Hour) // Virtual: a wait is not idle.
 		close(h.release)
 		receive(t, c, 1)
 		start := time.Now()
@@ -451,7 +451,7 @@ func TestSlowRequestIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := bubbleBroker()
 		c := pipeConn(b)
-		time.Sleep(time.Minute) //nolint:forbidigo // Virtual: the connection may be idle.
+		time.Sleep(time.Minute) // Virtual: the connection may be idle.
 		start := time.Now()
 		send(t, c, frame(1, versionsRequest(0))[:6])
 		b.AwaitGoroutines()

@@ -14,12 +14,12 @@ func TestProgressInALog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		update, end := showProgress(&out)
-		<-time.After(40 * time.Second)
+		time.Sleep(40 * time.Second)
 		update(explore.Progress{Done: 1, Planned: 9})
 		update(explore.Progress{Done: 2, Planned: 9})
-		<-time.After(40 * time.Second)
+		time.Sleep(40 * time.Second)
 		update(explore.Progress{Done: 2, Planned: 9, Controls: 3})
-		<-time.After(20 * time.Second)
+		time.Sleep(20 * time.Second)
 		end()
 		want := "After 30s: Running without faults\nAfter 1m0s: 2 of 9 runs\nAfter 1m30s: 2 of 9 runs, and 3 control runs\n"
 		if out.String() != want {

@@ -142,7 +142,7 @@ func TestExploredProgram(t *testing.T) {
 		if _, err := os.Stat(sent); err != nil {
 			c := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
 			for c.ProduceSync(ctx, kgo.StringRecord("a")).FirstErr() != nil {
-				<-time.After(8 * time.Second)
+				time.Sleep(8 * time.Second)
 			}
 			_ = os.WriteFile(sent, nil, 0o600)
 		}

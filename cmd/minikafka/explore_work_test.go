@@ -120,7 +120,7 @@ func (w worker) batching() {
 	c := w.join(kgo.DisableAutoCommit())
 	for {
 		records := c.PollFetches(w.ctx).Records()
-		<-time.After(3 * time.Second)
+		time.Sleep(3 * time.Second)
 		w.write(records...)
 		_ = c.CommitRecords(w.ctx, records...)
 	}
@@ -134,7 +134,7 @@ func (w worker) pool() {
 	go func() {
 		for r := range tasks {
 			for c.CommittedOffsets()["in"][0].Offset <= r.Offset {
-				<-time.After(10 * time.Millisecond)
+				time.Sleep(10 * time.Millisecond)
 			}
 			w.write(r)
 		}

@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 		if code := produce(os.Args[2], os.Args[3:]); code != 0 {
 			os.Exit(code)
 		}
-		<-time.After(2 * patience)
+		time.Sleep(2 * patience)
 	default:
 		main()
 	}

@@ -34,7 +34,7 @@ func TestASlowStartShowsItsProgress(t *testing.T) {
 		advice := slog.New(stepHandler{slog.NewTextHandler(line, nil), line})
 		wantAfter := func(pause time.Duration, want string) {
 			t.Helper()
-			<-time.After(pause)
+			time.Sleep(pause)
 			synctest.Wait()
 			if got := screen(terminal.String()); got != want {
 				t.Errorf("the terminal shows %q, want %q", got, want)

@@ -70,7 +70,7 @@ func heap() int64 {
 // percent.
 func processor(d time.Duration) float64 {
 	start := cputime.Used()
-	<-time.After(d)
+	time.Sleep(d)
 	return 100 * float64(cputime.Used()-start) / float64(d)
 }
 

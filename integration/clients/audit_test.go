@@ -231,7 +231,7 @@ func refusedFirst(a *audited) {
 		p.send(1)
 		refused.Wait(1)
 		p.send(1)
-		<-time.After(wait)
+		time.Sleep(wait)
 		refused.Remove()
 		p.outcomes()
 		if a.safe || !slices.IsSortedFunc(a.c.Records(topic, 0), func(a, b cluster.Record) int { return bytes.Compare(a.Value, b.Value) }) {

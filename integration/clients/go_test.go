@@ -26,7 +26,7 @@ func scenarios(t *testing.T, client scenario.Client) {
 			if s.Virtual {
 				synctest.Test(t, func(t *testing.T) {
 					// The last cleanup: goroutines of sarama's end a moment after Close.
-					t.Cleanup(func() { <-time.After(time.Minute) })
+					t.Cleanup(func() { time.Sleep(time.Minute) })
 					s.Run(&scenario.Env{TB: t, Client: client, Virtual: true})
 				})
 				return

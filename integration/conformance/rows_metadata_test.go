@@ -305,7 +305,7 @@ func alterRows() []row {
 				return func(p partition) error { return is("replicas", fmt.Sprint(p.replicas), fmt.Sprint(want)) }
 			}
 			e.waitPartition(t, "the new replica", replicas(e.A, e.C, e.B))
-			<-time.After(time.Second) // it must not end by itself
+			time.Sleep(time.Second) // it must not end by itself
 			req := request(kmsg.NewPtrListPartitionReassignmentsRequest(), 0)
 			req.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{{Topic: t.name, Partitions: []int32{0}}}
 			listed := ask[*kmsg.ListPartitionReassignmentsResponse](e, e.controller(), req).Topics

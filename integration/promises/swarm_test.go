@@ -40,7 +40,7 @@ var formerBugs = []bug{
 		"count a queued marker as replicated", "server/txnapi/write_txn_markers.go",
 		"	return b.AppendMarker(",
 		`	if queued, _ := replica.MarkerWritten(m.ProducerID, m.ProducerEpoch); BUG && bumps(m) && queued {
-		for end := replica.Log().LogEndOffset(); ctx.Err() == nil; <-time.After(time.Millisecond) {
+		for end := replica.Log().LogEndOffset(); ctx.Err() == nil; time.Sleep(time.Millisecond) {
 			if hw, leads := replica.LeaderWatermark(); leads && hw >= end {
 				return nil
 			}

@@ -113,7 +113,7 @@ func (w *workload) check(err error) {
 }
 
 // settle gives the brokers time for what they do by themselves.
-func (w *workload) settle() { <-time.After(100 * time.Millisecond) }
+func (w *workload) settle() { time.Sleep(100 * time.Millisecond) }
 
 // repair restarts all brokers, and makes the first replicas leaders again.
 func (w *workload) repair() {

@@ -43,7 +43,7 @@ func start(t *testing.T, p program, args ...string) *reportcard.Adapter {
 }
 
 // moment lets the client continue for a moment.
-func moment() { <-time.After(300 * time.Millisecond) }
+func moment() { time.Sleep(300 * time.Millisecond) }
 
 // send sends the next record, to each partition in turn.
 func (r *run) send() {
@@ -75,7 +75,7 @@ func (r *run) keepSending(interval time.Duration) (finish func()) {
 
 // await waits for a client, and reports whether it was in time.
 func await(limit time.Duration, cond func() bool) bool {
-	for begin := time.Now(); !cond(); <-time.After(10 * time.Millisecond) {
+	for begin := time.Now(); !cond(); time.Sleep(10 * time.Millisecond) {
 		if time.Since(begin) > limit {
 			return false
 		}

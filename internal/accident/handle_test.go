@@ -49,7 +49,7 @@ func TestVirtualTime(t *testing.T) {
 func TestAuditWaitsForTheFate(t *testing.T) {
 	virtual(t, func(t *testing.T, c *minikafka.Cluster) {
 		c.Accident(minikafka.CrashBeforeReplication, "orders", 0, minikafka.Outage(time.Hour))
-		<-time.After(2 * time.Second)
+		time.Sleep(2 * time.Second)
 		c.Leader("orders", 0).Produce("orders", 0, cluster.Values("a")...)
 		r := c.Audit()
 		if r.Count(audit.Lost) != 1 || len(r.Limits) > 0 || strings.Contains(r.String(), "only broker") {

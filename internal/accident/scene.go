@@ -123,7 +123,7 @@ func (s *scene) lastAnswer() {
 	})
 	s.request.pass()
 	s.until(s.request.Finished())
-	<-time.After(flight)
+	time.Sleep(flight) //nolint:forbidigo // It is short, and Close waits for the crash that follows anyway.
 }
 
 // drop ends the request without an answer.

@@ -77,7 +77,7 @@ func Open(o Options) (*Dir, error) {
 	}
 	unlock, err := lock(o.Path)
 	if errors.Is(err, ErrInUse) {
-		<-time.After(lockWait)
+		time.Sleep(lockWait) //nolint:forbidigo // It is short, and happens once.
 		unlock, err = lock(o.Path)
 	}
 	if errors.Is(err, ErrInUse) { // after other errors the files' own locks must do

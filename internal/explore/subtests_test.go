@@ -100,7 +100,7 @@ var subjects = map[string]struct {
 	}},
 	"starting-over": {want: `(?s)Duplicated: "order-0", "order-1".*instead of sending again`, test: func(t *testing.T, c *minikafka.Cluster) {
 		if hurry(t, c, "order-") != nil {
-			<-time.After(5 * time.Second)
+			time.Sleep(5 * time.Second)
 			_ = sell(t.Context(), producer(t, c), "order-")
 		}
 	}},

@@ -1,7 +1,11 @@
 // Package notify lets goroutines wait for the next change of something.
 package notify
 
-import "sync"
+import (
+	"context"
+	"sync"
+	"time"
+)
 
 // Notifier is a channel that is closed at the next change. A waiter takes the
 // channel first, then looks at the state, then waits, and so misses no change. The
@@ -37,6 +41,16 @@ func Closed(c <-chan struct{}) bool {
 	case <-c:
 		return true
 	default:
+		return false
+	}
+}
+
+// Sleep waits for a time, or until ctx ends. It reports whether the whole time has passed.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
 		return false
 	}
 }

@@ -104,10 +104,11 @@ func (p *Instance) await() {
 	}
 	// A shell dies of SIGTERM at once, while the service behind it is still shutting down.
 	for p.stopped.Load() && !notify.Closed(p.killed) && p.alive() {
-		<-time.After(poll)
+		time.Sleep(poll) //nolint:forbidigo // The end of the context kills the instance, which ends the loop.
 	}
-	for end := time.Now().Add(lingering); p.alive() && time.Now().Before(end); <-time.After(poll) {
+	for end := time.Now().Add(lingering); p.alive() && time.Now().Before(end); {
 		p.signal(syscall.SIGKILL)
+		time.Sleep(poll) //nolint:forbidigo // Children must also be killed after the context has ended.
 	}
 	select {
 	case <-p.copied:

@@ -105,7 +105,7 @@ func TestKillReachesOrphans(t *testing.T) {
 
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); <-time.After(poll) {
+	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(poll) {
 		if time.Now().After(deadline) {
 			t.Fatal("timed out waiting until", what)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -239,10 +240,7 @@ func (r *run) await(limit time.Duration, cond func() bool) bool {
 
 // sleep returns after some time, or with an error when the run ends.
 func (r *run) sleep(d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-r.ctx.Done():
-	}
+	notify.Sleep(r.ctx, d)
 	return r.ctx.Err()
 }
 

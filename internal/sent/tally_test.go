@@ -121,7 +121,7 @@ func reordered(script string) (ids string) {
 	for step := range strings.FieldsSeq(script) {
 		id := strings.ToLower(step[:1])
 		if strings.Contains(script, "<") {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 		}
 		switch {
 		case step == "|":

@@ -16,7 +16,7 @@ func Accept(l net.Listener) (net.Conn, error) {
 		if !OutOfFiles(err) {
 			return conn, err
 		}
-		<-time.After(retryAccept)
+		time.Sleep(retryAccept) //nolint:forbidigo // Closing the listener ends the loop.
 	}
 }
 

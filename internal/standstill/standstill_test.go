@@ -32,7 +32,7 @@ func TestTimeoutIsExactInARunningProcess(t *testing.T) {
 			expired <- time.Since(begin)
 			return len(expired) == 2
 		})()
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if len(expired) != 2 || <-expired != timeout || <-expired != 2*timeout {
 			t.Error("the timeout has not expired exactly twice, and on time")
 		}

@@ -28,7 +28,7 @@ func TestLinkIsImpairedUntilItsDelayedMessagesArrive(t *testing.T) {
 		want("during the delay", true)
 		f.Delay(a, b, 0, 0)
 		want("while the message is on its way", true)
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		want("afterwards", false)
 	})
 }

@@ -104,7 +104,7 @@ func runHistory(seed uint64, limits bounds) *history {
 		producers = append(producers, h.newProducer(fmt.Sprint("client-", i)))
 	}
 	for range pick(h.Rand, 30, 100, 300) {
-		<-time.After(pick[time.Duration](h.Rand, 1, 1, 1, 5, 100) * time.Millisecond)
+		time.Sleep(pick[time.Duration](h.Rand, 1, 1, 1, 5, 100) * time.Millisecond)
 		h.step(pick(h.Rand, producers...))
 		h.disturb(h.logs[partitionOf(byte(h.IntN(2)), h.Int32N(2))])
 	}

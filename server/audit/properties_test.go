@@ -90,7 +90,7 @@ func runProgram(r *rand.Rand, withFaults bool) (*Report, string) {
 	}
 	p := &program{Rand: r, values: pick(r, 1, 5, 1000), idempotent: r.IntN(3) == 0}
 	for range 2 + r.IntN(20) {
-		<-time.After(duration(r))
+		time.Sleep(duration(r))
 		s := p.next(time.Since(m.from).Milliseconds())
 		m.produce(s)
 		if withFaults && r.IntN(2) == 0 {

@@ -78,7 +78,7 @@ func (m *fakeCluster) produce(s sentBatch) {
 	arrived := time.Now().Add(-time.Microsecond)
 	if s.took != 0 {
 		arrived = time.Now()
-		<-time.After(s.took)
+		time.Sleep(s.took)
 	}
 	batch := m.batch(s, s.values)
 	a := Append{Topic: "orders", ID: log.PartitionID{Partition: s.partition}, Batch: batch, First: -1, Last: -1, Refused: true}
@@ -242,7 +242,7 @@ func TestResends(t *testing.T) {
 				m := newFakeCluster()
 				m.Greeted("", &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: tc.software})
 				for _, s := range tc.batches {
-					<-time.After(time.Millisecond + s.pause)
+					time.Sleep(time.Millisecond + s.pause)
 					m.produce(s)
 				}
 				r := m.Report(m)

@@ -27,7 +27,7 @@ func withSmallJournal(t *testing.T, software string, test func(*testing.T, *fake
 func (m *fakeCluster) repeat(n int, s sentBatch) {
 	values := s.values
 	for i := range n {
-		<-time.After(time.Millisecond)
+		time.Sleep(time.Millisecond)
 		s.ms = time.Since(m.from).Milliseconds()
 		s.values = strings.ReplaceAll(values, "#", fmt.Sprint(i))
 		m.produce(s)
@@ -56,7 +56,7 @@ func TestReorderingStays(t *testing.T) {
 		m.repeat(1, sentBatch{values: "a", fate: "refused"})
 		m.repeat(1, sentBatch{values: "b"})
 		for _, then := range []string{"a", "c"} {
-			<-time.After(2 * watchedFor)
+			time.Sleep(2 * watchedFor)
 			m.repeat(500, sentBatch{values: then + "#", partition: 1})
 			m.repeat(1, sentBatch{values: then})
 			if r := m.Report(m); named(r) != "reordered a" || len(r.Limits) > 0 {
@@ -71,7 +71,7 @@ func TestLongOutageLeavesNothing(t *testing.T) {
 	withSmallJournal(t, "sarama", func(t *testing.T, m *fakeCluster) {
 		m.repeat(1000, sentBatch{values: "a b", fate: "refused"})
 		m.repeat(1, sentBatch{values: "a b"})
-		<-time.After(2 * watchedFor)
+		time.Sleep(2 * watchedFor)
 		m.repeat(1000, sentBatch{values: "#"})
 		if r := m.Report(m); len(r.Findings)+len(r.Limits) > 0 || m.journal.keptBytes > 2*attemptBytes {
 			t.Errorf("%d bytes are kept:\n%v", m.journal.keptBytes, r)
@@ -125,7 +125,7 @@ func TestShortLivedProducersLeave(t *testing.T) {
 		m.bounds.producers = 10
 		m.repeat(1, sentBatch{values: "x"})
 		for i := range int32(1000) {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			m.Greeted(fmt.Sprint(i), &kmsg.ApiVersionsRequest{ClientSoftwareName: "kgo"})
 			m.repeat(1, sentBatch{values: "x", client: fmt.Sprint(i), id: int64(i) + 1, conn: i + 1, then: "close"})
 		}

@@ -42,7 +42,7 @@ func withPrices(t *testing.T, f func(c prices)) {
 // tick replaces the value of another key once a second, so that the cleaner has work.
 func (c prices) tick(seconds int) {
 	for i := range seconds {
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		c.Produce("prices", 0, minikafka.Record{Key: []byte("clock"), Value: fmt.Append(nil, i)})
 	}
 }
@@ -114,7 +114,7 @@ func TestAuditOfAWriteToAnInternalTopic(t *testing.T) {
 			if err := admin.ProduceSync(t.Context(), &kgo.Record{Topic: "__consumer_offsets", Key: []byte("key")}).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 		}
 		c.Wait("compaction", func() bool { return len(c.Records("__consumer_offsets")) < 3 })
 		if r := c.Audit(); len(r.Findings) > 0 {

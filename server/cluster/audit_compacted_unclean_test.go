@@ -36,7 +36,7 @@ func keyedOrder(producer int64, key string, values ...string) *kmsg.ProduceReque
 func (m meddler) compactAway(values ...string) {
 	remains := func(r minikafka.Record) bool { return slices.Contains(values, string(r.Value)) }
 	m.Wait("compaction", func() bool {
-		<-time.After(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		m.Produce("orders", 0, minikafka.Record{Key: []byte("clock"), Value: []byte("new")})
 		return !slices.ContainsFunc(m.Broker(0).Records("orders", 0), remains)
 	})
@@ -112,7 +112,7 @@ func (m meddler) crashWhileWriting(q *kmsg.ProduceRequest) {
 	defer conn.Close()
 	var request sync.WaitGroup
 	request.Go(func() { _, _ = conn.Request(q) })
-	<-time.After(100 * time.Millisecond)
+	time.Sleep(100 * time.Millisecond)
 	m.Broker(0).Crash()
 	request.Wait()
 	m.Broker(0).Disk(minikafka.Disk{})

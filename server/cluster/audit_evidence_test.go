@@ -61,7 +61,7 @@ func TestDelayIsEvidenceOnlyIfAFaultCausesIt(t *testing.T) {
 					if err := producer.ProduceSync(t.Context(), record).FirstErr(); err != nil {
 						t.Fatal(err)
 					}
-					<-time.After(2 * time.Second)
+					time.Sleep(2 * time.Second)
 				}
 				send("first")
 				tc.fault(c)

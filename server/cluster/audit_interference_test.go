@@ -45,7 +45,7 @@ func meddle(t *testing.T, test func(m meddler), options ...minikafka.Option) {
 // request returns the response, and its first error.
 func (m meddler) request(broker int32, q kmsg.Request) (kmsg.Response, error) {
 	m.t.Helper()
-	<-time.After(10 * time.Millisecond) // Markers are written meanwhile.
+	time.Sleep(10 * time.Millisecond) // Markers are written meanwhile.
 	pipe, err := m.DialContext(m.t.Context(), "tcp", m.Broker(broker).Addr())
 	m.must(nil, err)
 	conn := rawclient.New(pipe, "meddler")
@@ -88,7 +88,7 @@ func (m meddler) payment(sequence int32, value string) *kmsg.ProduceRequest {
 
 func (m meddler) end(commit bool) {
 	m.succeed(2, &kmsg.EndTxnRequest{Version: 3, TransactionalID: "payer", ProducerID: m.producer, Commit: commit})
-	<-time.After(10 * time.Millisecond)
+	time.Sleep(10 * time.Millisecond)
 }
 
 // reports checks the records of all findings, and that a finding or a note names a cause.
@@ -140,7 +140,7 @@ func TestAbortMarkerIsLost(t *testing.T) {
 			return 0
 		},
 		"the transaction times out": func(m meddler) int16 {
-			<-time.After(2 * time.Minute)
+			time.Sleep(2 * time.Minute)
 			init := &kmsg.InitProducerIDRequest{Version: 2, TransactionalID: kmsg.StringPtr("payer"), TransactionTimeoutMillis: 60_000}
 			return m.succeed(2, init).(*kmsg.InitProducerIDResponse).ProducerEpoch
 		},
@@ -225,7 +225,7 @@ func TestRetryAfterTheProducerHasExpired(t *testing.T) {
 			q := orderOf(-1, "")
 			q.Topics[0].Partitions[0].Records = rawclient.NewBatch("a").At(time.Now().UnixMilli()).From(77, 0, 0).Bytes()
 			m.succeed(0, q)
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 		}
 		if n := len(m.Records("orders", 0)); n != 2 {
 			m.t.Errorf("the log has %d records, want 2", n)
@@ -260,7 +260,7 @@ func TestUncleanElectionOfACompactedPartition(t *testing.T) {
 		m.succeed(0, m.payment(1, "committed"))
 		m.end(true)
 		for slices.Contains(minikafka.Strings(m.Broker(0).Records("orders", 0)), "aborted") {
-			<-time.After(100 * time.Millisecond)
+			time.Sleep(100 * time.Millisecond)
 			m.must(m.Unchecked().Produce("orders", 0, minikafka.Record{Key: []byte("other"), Value: []byte("x")}))
 		}
 		m.Broker(0).Shutdown()

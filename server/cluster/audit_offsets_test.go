@@ -34,7 +34,7 @@ func TestAuditOfACoordinatorWhoseHighWatermarkIsBehind(t *testing.T) {
 			}
 		}
 		c.Broker(0).Crash()
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		if p := c.Partition("__consumer_offsets", 0); p.Leader != 1 || p.HighWatermark == p.Log(1).LogEnd {
 			t.Errorf("want broker 1 to lead, with a high watermark that is behind: %+v", p)
 		}

@@ -36,7 +36,7 @@ func (c till) commit(producer *kgo.Client, succeeds bool) {
 	}
 }
 
-func (c till) outlast() { <-time.After(15 * time.Second) }
+func (c till) outlast() { time.Sleep(15 * time.Second) }
 
 // abortCases have what the audit finds, and the reasons in the events of aborts. The first reason is the cause.
 var abortCases = map[string]struct {
@@ -155,7 +155,7 @@ func TestAuditOfACommitThatASuccessorOvertakes(t *testing.T) {
 		first := c.begin("first", "a")
 		c.Fault(faults.Fault{APIs: []string{"EndTxn"}, DelayAnswer: 5 * time.Second})
 		go func() { _ = first.EndTransaction(t.Context(), kgo.TryCommit) }()
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		second := c.begin("second", "b")
 		first.Close()
 		c.commit(second, true)

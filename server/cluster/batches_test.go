@@ -101,7 +101,7 @@ func TestBatches(t *testing.T) {
 					<-tick.C
 					send()
 				}
-				<-time.After(time.Second) // Flush would not wait for the last linger
+				time.Sleep(time.Second) // Flush would not wait for the last linger
 				p := cl.Batches().Client("app")
 				if p.Records != records || p.Refused != 0 || p.Duplicates != 0 || len(p.Partitions) != 1 || p.Partitions[0].Topic != "orders" {
 					t.Errorf("%d records counted of %d: %+v", p.Records, records, p)

@@ -301,7 +301,7 @@ func TestStopOfChaos(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				<-time.After(time.Minute)
+				time.Sleep(time.Minute)
 				run.Stop()
 				if err := run.Wait(); err != nil {
 					t.Error(err)
@@ -316,7 +316,7 @@ func TestStopOfChaos(t *testing.T) {
 					}
 				}
 				c.Chaos(2, o)
-				<-time.After(time.Minute)
+				time.Sleep(time.Minute)
 				c.Close()
 				refused(t, c, cluster.ErrClosed, "", func(c *minikafka.Cluster) { c.Chaos(3, o) })
 				step := strings.TrimSpace(run.Steps()[0].String())
@@ -341,7 +341,7 @@ func TestChaosWaitsForRegistration(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if n := strings.Count(log.String(), "a fault begins"); n != 1 {
 			t.Errorf("%d brokers have lost power before the first one was registered again, want 1", n)
 		}

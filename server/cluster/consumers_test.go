@@ -97,7 +97,7 @@ func (w *crew) work(cl *kgo.Client) {
 			if err == nil || errors.Is(err, kgo.ErrClientClosed) || w.ctx.Err() != nil {
 				break
 			}
-			<-time.After(10 * time.Millisecond) // The group rebalances.
+			time.Sleep(10 * time.Millisecond) // The group rebalances.
 		}
 	}
 }
@@ -142,7 +142,7 @@ func (w *crew) send(d time.Duration) {
 		haste = 100
 	}
 	for ; d > 0; d -= interval {
-		<-time.After(interval / haste)
+		time.Sleep(interval / haste)
 		r := kgo.StringRecord(fmt.Sprintf("order %d", len(w.sent)))
 		if err := w.produce.ProduceSync(w.ctx, r).FirstErr(); err != nil {
 			w.t.Fatal(err)

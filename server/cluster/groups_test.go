@@ -212,7 +212,7 @@ func TestCommittedOffsetsNeverGoBack(t *testing.T) {
 }
 
 func passes(random *rand.Rand) {
-	<-time.After(time.Duration(random.IntN(8000)) * time.Millisecond)
+	time.Sleep(time.Duration(random.IntN(8000)) * time.Millisecond)
 }
 
 // committer commits offsets that ascend.
@@ -226,7 +226,7 @@ type committer struct {
 func (g *committer) run(ctx context.Context) {
 	g.acked = -1
 	for offset := int64(1); ctx.Err() == nil; offset++ {
-		<-time.After(100 * time.Millisecond) // in a bubble no time passes while anybody works
+		time.Sleep(100 * time.Millisecond) // in a bubble no time passes while anybody works
 		if g.commit(ctx, offset) {
 			g.acked = offset
 		}

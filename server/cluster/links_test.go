@@ -311,7 +311,7 @@ func TestConsumerAboveTheHighWatermark(t *testing.T) {
 		if hw := c.Partition("orders", 0).HighWatermark; hw != 0 {
 			t.Fatalf("the high watermark is %d: the consumer is not above it", hw)
 		}
-		<-time.After(100 * time.Millisecond)
+		time.Sleep(100 * time.Millisecond)
 		c.Produce("orders", 0, minikafka.Values("b")...)
 		if got := cl.PollFetches(within(t, time.Minute)).Records(); len(got) != 1 || string(got[0].Value) != "b" {
 			t.Errorf("then it read %v", got)
@@ -328,9 +328,9 @@ func TestWatermarkAfterAReset(t *testing.T) {
 		one, two := c.Broker((leader.ID()+1)%3), c.Broker((leader.ID()+2)%3)
 		c.Delay(leader, two, time.Second, 0)
 		leader.Produce("orders", 0, minikafka.Values("x")...)
-		<-time.After(time.Second / 2) // one has the record by now, two has not
+		time.Sleep(time.Second / 2) // one has the record by now, two has not
 		c.Lose(leader, one, 1)
-		<-time.After(time.Second) // two has, so the high watermark has moved
+		time.Sleep(time.Second) // two has, so the high watermark has moved
 		c.Lose(leader, one, 0)
 		if hw := c.Partition("orders", 0).Log(one.ID()).HighWatermark; hw != 0 {
 			t.Fatalf("the message was not lost: the follower knows of the high watermark %d", hw)

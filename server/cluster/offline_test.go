@@ -32,11 +32,11 @@ func TestFailedLeaderIsReplacedWhenAControllerReturns(t *testing.T) {
 		if _, err := c.Produce("orders", 0, Record{Value: []byte("refused")}); err == nil {
 			t.Fatal("the failed store has taken a record")
 		}
-		<-time.After(5 * time.Minute) // longer than a request looks for a controller
+		time.Sleep(5 * time.Minute) // longer than a request looks for a controller
 		for _, n := range c.Controllers() {
 			must(n.Restart())
 		}
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if p := c.nodes.knownImage().Partition(id); p.Leader == leader.ID() {
 			t.Fatalf("%v is offline, and still leads: %+v", leader, *p)
 		}

@@ -99,7 +99,7 @@ func TestPauseOfIdleConnections(t *testing.T) {
 		}
 		ask(fetched, q) // waits for records, with the connection watched
 		b.Pause()
-		<-time.After(10 * time.Minute)
+		time.Sleep(10 * time.Minute)
 		b.Resume()
 		ask(fresh, kmsg.NewPtrApiVersionsRequest())
 		ask(fetched, kmsg.NewPtrApiVersionsRequest())
@@ -146,7 +146,7 @@ func TestPauseOfTheOnlyController(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
 		c.Controller().Pause()
 		epoch := c.Partition("orders", 0).LeaderEpoch
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		c.Produce("orders", 0, minikafka.Values("x")...)
 		if now := c.Partition("orders", 0).LeaderEpoch; now != epoch {
 			t.Errorf("a paused controller has had another leader elected, for epoch %d", now)

@@ -58,7 +58,7 @@ func (s queueStage) must(errs ...error) {
 
 // pass lets virtual time pass.
 func (queueStage) pass(d time.Duration) {
-	<-time.After(d)
+	time.Sleep(d)
 	synctest.Wait()
 }
 

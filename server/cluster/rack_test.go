@@ -54,7 +54,7 @@ func TestConsumersReadInTheirRack(t *testing.T) {
 		near.Restart()
 		c.WaitHealthy()
 		before := fromNear.Hits()
-		<-time.After(10 * time.Second) // Then the client asks the leader again.
+		time.Sleep(10 * time.Second) // Then the client asks the leader again.
 		read("with it again")
 		read("from there")
 		if fromNear.Hits() == before {

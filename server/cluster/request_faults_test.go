@@ -256,7 +256,7 @@ func TestDelays(t *testing.T) {
 				t.Fatal(err)
 			}
 			h.Wait(1)
-			<-time.After(9 * time.Second)
+			time.Sleep(9 * time.Second)
 			if got := values(c.Records("orders", 0)); got != tc.during {
 				t.Errorf("%+v: %q is stored after nine seconds, want %q", tc.fault, got, tc.during)
 			}
@@ -284,7 +284,7 @@ func TestDelayedRequestOfAClientThatIsGone(t *testing.T) {
 		}
 		h.Wait(1)
 		_ = gone.Close()
-		<-time.After(10 * time.Minute)
+		time.Sleep(10 * time.Minute)
 		c.Produce("orders", 0, minikafka.Values("early")...)
 		if got := values(c.Records("orders", 0)); got != "early" {
 			t.Errorf("before the delay ends: %q", got)
@@ -309,7 +309,7 @@ func TestDelaysAndNodes(t *testing.T) {
 		}
 		synctest.Wait()
 		b.Pause()
-		<-time.After(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		if got := values(b.Records("orders", 0)); got != "" {
 			t.Errorf("a paused broker has stored %q", got)
 		}

@@ -30,9 +30,9 @@ func TestFirstCheckOfRetention(t *testing.T) {
 				})
 				for _, due := range []time.Duration{c.first, c.second} {
 					k.Produce("orders", 0, cluster.Values("stale")...)
-					<-time.After(time.Until(begin.Add(due - time.Second)))
+					time.Sleep(time.Until(begin.Add(due - time.Second)))
 					before := len(k.Records("orders"))
-					<-time.After(2 * time.Second)
+					time.Sleep(2 * time.Second)
 					if after := len(k.Records("orders")); before != 1 || after != 0 {
 						t.Errorf("%d records just before %v, and %d just after", before, due, after)
 					}

@@ -205,7 +205,7 @@ func TestRandomShareGroup(t *testing.T) {
 			case n < 18:
 				turn(members[r.IntN(2)], false)
 			case n < 19:
-				<-time.After(10 * time.Second)
+				time.Sleep(10 * time.Second)
 			default:
 				b := c.Broker(r.Int32N(3))
 				b.Crash()
@@ -216,7 +216,7 @@ func TestRandomShareGroup(t *testing.T) {
 			}
 		}
 		for range 30 {
-			<-time.After(4 * time.Second)
+			time.Sleep(4 * time.Second)
 			turn(members[0], true)
 		}
 		for o := range last {

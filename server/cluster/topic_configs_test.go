@@ -204,7 +204,7 @@ func (c configured) put(age time.Duration, key string, value []byte) {
 
 // left returns the values after the broker has had time to clean up. A tombstone is "gone".
 func (c configured) left() string {
-	<-time.After(time.Second)
+	time.Sleep(time.Second)
 	var all []string
 	for _, r := range c.Records(c.name) {
 		all = append(all, cmp.Or(string(r.Value), "gone"))
@@ -261,7 +261,7 @@ func (c configured) size() string {
 func (c configured) powerCut() string {
 	defer c.DeleteTopic(c.name) // Its config syncs the whole file.
 	c.put(0, "k", []byte("a"))
-	<-time.After(time.Second)
+	time.Sleep(time.Second)
 	c.Broker(0).PowerOff()
 	c.restart(0)
 	return c.left()
@@ -274,7 +274,7 @@ func (c configured) lastLeader() string {
 	c.Broker(0).Crash()
 	c.Broker(1).Restart()
 	defer c.restart(0)
-	<-time.After(5 * time.Second)
+	time.Sleep(5 * time.Second)
 	return fmt.Sprint(c.Partition(c.name, 0).Leader)
 }
 

@@ -16,7 +16,7 @@ func TestISROfEmptyTopicsAroundACut(t *testing.T) {
 		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("before", 1))
 		c.Cut(c.Broker(0), c.Broker(1))
 		c.CreateTopic("after", 1)
-		<-time.After(time.Minute)
+		time.Sleep(time.Minute)
 		if p := c.Partition("before", 0); len(p.ISR) != 2 {
 			t.Errorf("created before the cut: %v", p)
 		}

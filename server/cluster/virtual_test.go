@@ -131,7 +131,7 @@ func recordsASecond(t *testing.T, n int) {
 	defer cl.Close()
 	begin := time.Now()
 	for i := range n {
-		<-time.After(time.Second)
+		time.Sleep(time.Second)
 		if err := cl.ProduceSync(t.Context(), kgo.StringRecord(fmt.Sprint(i))).FirstErr(); err != nil {
 			t.Fatal(err)
 		}

@@ -80,7 +80,7 @@ func TestOneWarningOfTooManyFiles(t *testing.T) {
 		o := cluster.NewOptions()
 		o.Brokers = 3
 		o.Network = exhaustedNetwork{network.NewPipes()}
-		warnings := warningsOf(t, o, func(*cluster.Cluster) { <-time.After(7 * time.Second) })
+		warnings := warningsOf(t, o, func(*cluster.Cluster) { time.Sleep(7 * time.Second) })
 		if strings.Count(warnings, "cannot accept") != 1 || !strings.Contains(warnings, "ulimit -n") {
 			t.Error(warnings)
 		}

@@ -46,10 +46,10 @@ func runWorkload(t *testing.T, s setting) string {
 	w.configureGroup(s.in(configs.Group))
 	w.useFeatureOf(s.config.Name)
 	for range 4 { // The cleaner needs one pass to find a tombstone, and another to remove it.
-		<-time.After(round)
+		time.Sleep(round)
 		w.put("other", []byte("value"))
 	}
-	<-time.After(round)
+	time.Sleep(round)
 	w.expect("plain", "the record is gone", func(r cluster.Record) bool { return string(r.Value) == "kept" })
 	w.expect("compacted", "the tombstone is gone", func(r cluster.Record) bool { return r.Value == nil })
 	w.expectOffset()
@@ -135,7 +135,7 @@ func (w *workload) coordinator(of int8) int32 {
 		return 0
 	}
 	w.check("FindCoordinator", resp.ErrorCode)
-	<-time.After(time.Millisecond) // Virtual time only passes when the coordinator has loaded its state.
+	time.Sleep(time.Millisecond) // Virtual time only passes when the coordinator has loaded its state.
 	return resp.NodeID
 }
 

@@ -385,7 +385,7 @@ func (b *bench) has(key, newest, committed string) {
 
 // after lets time pass.
 func after(d time.Duration) {
-	<-time.After(d)
+	time.Sleep(d)
 	synctest.Wait()
 }
 

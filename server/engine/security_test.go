@@ -171,7 +171,7 @@ func TestSessionsEnd(t *testing.T) {
 			if err := client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
-			<-time.After(30 * time.Second)
+			time.Sleep(30 * time.Second)
 		}
 		if tokens.Hits() < 60 || connections.Load() > 10 {
 			t.Errorf("the client authenticated %d times in an hour, on %d connections", tokens.Hits(), connections.Load())

@@ -101,11 +101,13 @@ func listenTCP(address string) (net.Listener, error) {
 // is starting another one at the moment, that one has a copy of the old listener until it
 // executes its program.
 func listenAgain(address string) (net.Listener, error) {
-	for begin := time.Now(); ; <-time.After(time.Millisecond) {
+	begin := time.Now()
+	for {
 		l, err := listenTCP(address)
 		if !socket.Is(err, syscall.EADDRINUSE) || time.Since(begin) > time.Second {
 			return l, err
 		}
+		time.Sleep(time.Millisecond) //nolint:forbidigo // The loop ends within a second.
 	}
 }
 

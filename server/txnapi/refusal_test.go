@@ -121,7 +121,7 @@ func TestFatalErrorsAreLogged(t *testing.T) {
 		"a commit after the timeout": {
 			act: func(p *producer) int16 {
 				p.produce(12, p.batch(0).InTransaction())
-				<-time.After(2 * time.Second)
+				time.Sleep(2 * time.Second)
 				return p.commit()
 			},
 			want: kerr.InvalidTxnState,

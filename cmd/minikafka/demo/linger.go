@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/notify"
 )
 
 // linger shows what producers with different settings make of the same records.
@@ -43,7 +44,7 @@ func (s *stage) batches(setting string, records int, interval time.Duration, opt
 	begin := time.Now()
 	for i := range records {
 		if interval > 0 {
-			<-time.After(time.Until(begin.Add(time.Duration(i) * interval)))
+			notify.Sleep(s.ctx, time.Until(begin.Add(time.Duration(i)*interval)))
 		}
 		client.Produce(s.ctx, kgo.StringRecord(strings.Repeat("x", 100)), nil)
 	}

@@ -23,7 +23,7 @@ func main() {
 	var acknowledged atomic.Int64
 	go func() {
 		for last := time.Now(); ; last = time.Now() {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			_, _ = fmt.Fprintln(os.Stdout, float64(acknowledged.Swap(0))/time.Since(last).Seconds())
 		}
 	}()

@@ -49,11 +49,11 @@ func (p busyProgram) handle(order int) {
 	if slices.Contains(books.read("seen"), order) {
 		return
 	}
-	<-time.After(p.beforeGap)
+	time.Sleep(p.beforeGap)
 	if p.has(marksEarly) {
 		books.write("seen", order)
 	}
-	<-time.After(p.handler - p.beforeGap)
+	time.Sleep(p.handler - p.beforeGap)
 	p.store(order)
 	if p.has(sendsTwice) && order <= p.sentTwice {
 		p.store(order)
@@ -130,7 +130,7 @@ func (p busyProgram) consumeAlone(running context.Context) {
 }
 
 func awaitSecondPartition(client *kgo.Client) {
-	for ; ; <-time.After(time.Second) {
+	for ; ; time.Sleep(time.Second) {
 		topics, _ := kadm.NewClient(client).ListTopics(context.Background(), "in") // the next round asks again
 		if len(topics["in"].Partitions) > 1 {
 			return

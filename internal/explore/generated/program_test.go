@@ -106,7 +106,7 @@ func (p *program) send(text string, numbers ...int) {
 			p.books.write("stopped", numbers[0])
 			select {}
 		case p.shape == outbox:
-			<-time.After(outboxPause)
+			time.Sleep(outboxPause)
 		case p.mistake == overtakes:
 			p.late = append(p.late, numbers...)
 			return

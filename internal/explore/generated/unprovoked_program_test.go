@@ -57,7 +57,7 @@ func (p unprovokedProgram) consumeUntilEvicted(running context.Context) {
 		}
 		books.write("batches", orderIn(batch[0]))
 		for _, r := range batch {
-			<-time.After(p.handler)
+			time.Sleep(p.handler)
 			if !p.idempotent || !slices.Contains(books.read("seen"), orderIn(r)) {
 				p.store(orderIn(r))
 			}
@@ -83,7 +83,7 @@ func (p unprovokedProgram) updateInPool(running context.Context) {
 			slices.Reverse(batch)
 		}
 		for _, r := range batch {
-			<-time.After(p.handler)
+			time.Sleep(p.handler)
 			order := orderIn(r)
 			if p.has(lastWins) || order > latest[order%p.accounts] {
 				latest[order%p.accounts] = order

@@ -90,7 +90,7 @@ func (g *gate) open(drop bool) {
 func (b *barrier) wait(ctx context.Context, request *heldRequest) (kmsg.Response, error) {
 	<-b.lifted
 	if b.fetchesLast && isFetch(request.body) {
-		Sleep(ctx, SlowResponse)
+		notify.Sleep(ctx, SlowResponse)
 	}
 	if b.drops || notify.Closed(request.hungUp) {
 		return nil, errDropped

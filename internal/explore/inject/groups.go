@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -67,7 +68,7 @@ func (s *Steps) visit(g cluster.GroupState, like kmsg.Request, joined func()) {
 		member = s.joinConsumers(ctx, g, *like, joined)
 	}
 	<-s.resumed
-	Sleep(ctx, SlowResponse)
+	notify.Sleep(ctx, SlowResponse)
 	evict(s.env.Cluster, g, member)
 }
 
@@ -94,7 +95,7 @@ func (s *Steps) joinConsumers(ctx context.Context, g cluster.GroupState, q kmsg.
 	response, _ := backstage.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
 	if first, _ := response.(*kmsg.ConsumerGroupHeartbeatResponse); first != nil && first.ErrorCode == 0 {
 		joined()
-		Sleep(ctx, time.Duration(first.HeartbeatIntervalMillis)*time.Millisecond)
+		notify.Sleep(ctx, time.Duration(first.HeartbeatIntervalMillis)*time.Millisecond)
 	}
 	return q.MemberID
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/notify"
 )
 
 const (
@@ -60,7 +61,7 @@ func (s *Steps) killed() error {
 	// Unread requests can hide the end of a connection from the broker. A client that has survived connects again.
 	s.Drop()
 	before := s.Watch().Trace().Handshakes
-	waited := Sleep(s.ctx, reconnectWithin)
+	waited := notify.Sleep(s.ctx, reconnectWithin)
 	switch {
 	case s.Watch().Trace().Handshakes > before:
 		return judge.Undecided("the kill has missed: the program's client is still running, as in a container or a daemon. " +

@@ -11,6 +11,7 @@ import (
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/notify"
 )
 
 // ErrMissed means that a step could not be taken, for example because the program had already exited.
@@ -57,7 +58,7 @@ func (s *Steps) miss(why string) error {
 func (s *Steps) Watch() *watch.Watch { return s.env.Watch }
 
 // Sleep waits for a time, or until the run ends.
-func (s *Steps) Sleep(d time.Duration) { Sleep(s.ctx, d) }
+func (s *Steps) Sleep(d time.Duration) { notify.Sleep(s.ctx, d) }
 
 // Until waits for a condition, and reports whether it has come in time.
 func (s *Steps) Until(within time.Duration, cond func() bool) bool { return Until(s.ctx, within, cond) }

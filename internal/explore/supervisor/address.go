@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/internal/socket"
 )
 
@@ -50,7 +50,7 @@ func (c *Command) findAddress(ctx context.Context, first *Run) (*Run, error) {
 // dials reports whether somebody connects to an address while the program has not found its cluster. Most programs
 // have found it before the address is taken.
 func dials(ctx context.Context, w *watch.Watch, address string) bool {
-	inject.Sleep(ctx, 2*time.Second)
+	notify.Sleep(ctx, 2*time.Second)
 	searching := func() bool { return ctx.Err() == nil && !w.Trace().Connected }
 	if !searching() {
 		return false

@@ -15,6 +15,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/internal/process"
 )
 
@@ -120,7 +121,7 @@ func (d *driver) attempt(ctx context.Context, i int) bool {
 // rightly refuse a call forever whose first attempt has taken effect.
 func (d *driver) repeat(ctx context.Context, i int, accident inject.Injection) {
 	instance, since := d.instances.latest(), time.Now()
-	for inject.Sleep(ctx, callAgain) && !d.call(ctx, i) {
+	for notify.Sleep(ctx, callAgain) && !d.call(ctx, i) {
 		inOutage := accident.Status().UnderWay && d.pacedUntil == nil
 		if latest := d.instances.latest(); latest != instance || inOutage {
 			instance = latest
@@ -218,7 +219,7 @@ func (d *driver) collect(ctx context.Context, i int) {
 	}
 	var caused map[string]match.Records
 	outputs := d.outputs
-	for end := time.Now().Add(within); inject.Sleep(ctx, inject.PollInterval); {
+	for end := time.Now().Add(within); notify.Sleep(ctx, inject.PollInterval); {
 		quiet, _ := d.cluster.Watch.Quiet()
 		overdue := time.Now().After(end)
 		if quiet < inject.PollInterval && !overdue {

@@ -83,7 +83,7 @@ func (w *Watch) Ignores(topic string) bool {
 // requests are on their way.
 func (w *Watch) Settle(while time.Duration) {
 	for range 10 {
-		<-time.After(while)
+		time.Sleep(while) //nolint:forbidigo // It is short, and a run that has ended still needs its last requests.
 		if quiet, begun := w.Quiet(); !begun || quiet >= while {
 			return
 		}

@@ -29,7 +29,7 @@ func (r *run) step() {
 		steps = append(steps, r.breakNode, r.breakNode, r.breakNode, r.restartNode, r.breakReplication, r.changeBrokers)
 	}
 	pick(r.life, steps...)()
-	<-time.After(pick(r.life, 0, 0, time.Millisecond, 30*time.Millisecond, 700*time.Millisecond, 2*time.Second))
+	time.Sleep(pick(r.life, 0, 0, time.Millisecond, 30*time.Millisecond, 700*time.Millisecond, 2*time.Second))
 	synctest.Wait()
 }
 

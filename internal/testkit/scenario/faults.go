@@ -53,7 +53,7 @@ func refuseFirst(e *Env, c ProducerConfig) []string {
 	})
 	first := p.Send("first")
 	h.Wait(1)
-	<-time.After(time.Second)
+	time.Sleep(time.Second)
 	second := p.Send("second")
 	for value, done := range map[string]<-chan error{"first": first, "second": second} {
 		if err := e.result(value, done); err != nil {

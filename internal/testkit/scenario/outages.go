@@ -130,7 +130,7 @@ func leaderIsCutOff(e *Env) {
 	e.send(one, "lost")
 	never := all.Send("never acknowledged")
 	c.Wait("another leader", func() bool { return e.partition().Leader != old.ID() })
-	<-time.After(10 * time.Second) // some clients wait for 30 s
+	time.Sleep(10 * time.Second) // some clients wait for 30 s
 	// Not with a client: it might have found the next leader by now.
 	old.Produce(Topic, 0, minikafka.Values("lost, too")...)
 	e.pending("never acknowledged", never)

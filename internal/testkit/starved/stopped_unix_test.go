@@ -45,7 +45,7 @@ func throttle(t *testing.T, stopped, running time.Duration) {
 			return
 		}
 		_ = child.Process.Signal(syscall.SIGSTOP) // It may have ended.
-		<-time.After(stopped)
+		time.Sleep(stopped)
 		_ = child.Process.Signal(syscall.SIGCONT)
 		turn = time.After(running)
 	}

@@ -321,4 +321,4 @@ func pick[T any](rng *rand.Rand, of ...T) T { return of[rng.IntN(len(of))] }
 
 func oneIn(rng *rand.Rand, n int) bool { return rng.IntN(n) == 0 }
 
-func sleep(ms int) { <-time.After(time.Duration(ms) * time.Millisecond) }
+func sleep(ms int) { time.Sleep(time.Duration(ms) * time.Millisecond) }

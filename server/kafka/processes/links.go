@@ -1,6 +1,7 @@
 package processes
 
 import (
+	"context"
 	"encoding/binary"
 	"io"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/notify"
 )
 
 // Link is the way from one node to another.
@@ -190,20 +192,19 @@ func (s *switchboard) pass(client net.Conn, target string, to int32) {
 	if _, err := node.Write(head); err != nil {
 		return
 	}
-	ended := make(chan struct{}, 2)
-	go func() { s.relay(node, client, c.Link); ended <- struct{}{} }()
-	go func() { s.relay(client, node, Link{c.To, c.From}); ended <- struct{}{} }()
-	<-ended
+	ctx, end := context.WithCancel(context.Background())
+	go func() { s.relay(ctx, node, client, c.Link); end() }()
+	go func() { s.relay(ctx, client, node, Link{c.To, c.From}); end() }()
+	<-ctx.Done()
 }
 
-// relay passes on what is sent on a link until one end closes.
-func (s *switchboard) relay(to io.Writer, from io.Reader, l Link) {
+// relay passes on what is sent on a link until one end closes, or ctx ends.
+func (s *switchboard) relay(ctx context.Context, to io.Writer, from io.Reader, l Link) {
 	type packet struct {
 		data []byte
 		due  time.Time
 	}
-	sent, ended := make(chan packet, 64), make(chan struct{})
-	defer close(ended)
+	sent := make(chan packet, 64)
 	go func() {
 		defer close(sent)
 		for {
@@ -211,7 +212,7 @@ func (s *switchboard) relay(to io.Writer, from io.Reader, l Link) {
 			n, err := from.Read(data)
 			select {
 			case sent <- packet{data[:n], time.Now().Add(s.of(l).late())}:
-			case <-ended:
+			case <-ctx.Done():
 				return
 			}
 			if err != nil {
@@ -220,8 +221,8 @@ func (s *switchboard) relay(to io.Writer, from io.Reader, l Link) {
 		}
 	}()
 	for p := range sent {
-		if wait := time.Until(p.due); wait > 0 {
-			<-time.After(wait)
+		if wait := time.Until(p.due); wait > 0 && !notify.Sleep(ctx, wait) {
+			return
 		}
 		if _, err := to.Write(p.data); err != nil {
 			return

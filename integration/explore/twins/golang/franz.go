@@ -69,7 +69,7 @@ func commitsPastGap(running context.Context) {
 		for _, r := range records {
 			workers.Go(func() {
 				if r.Offset%3 == 1 { // some orders take longer
-					<-time.After(500 * time.Millisecond)
+					time.Sleep(500 * time.Millisecond)
 				}
 				send(client, "orders", fmt.Appendf(nil, "order %s is billed", r.Value))
 				if !careful {

@@ -41,7 +41,7 @@ func file(name string) string { return filepath.Join(os.Getenv("MINIKAFKA_RUN_DI
 
 // store stands for a database, which is down while the file "down" exists.
 func store(order []byte) error {
-	<-time.After(50 * time.Millisecond)
+	time.Sleep(50 * time.Millisecond)
 	if _, err := os.Stat(file("down")); err == nil {
 		return errors.New("the database is down")
 	}
@@ -57,7 +57,7 @@ func store(order []byte) error {
 func retry(running context.Context, work func() error) {
 	for failed(work()) {
 		check(running.Err())
-		<-time.After(500 * time.Millisecond)
+		time.Sleep(500 * time.Millisecond)
 	}
 }
 

@@ -36,7 +36,7 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 		if _, err := client.Metadata(context.Background(), &kafka.MetadataRequest{Topics: []string{topic}}); err == nil {
 			break
 		}
-		<-time.After(backoff)
+		time.Sleep(backoff)
 	}
 	for r := range records {
 		if err := writer.WriteMessages(context.Background(), kafka.Message{Key: r.key, Value: []byte(r.value), WriterData: r}); err != nil {
