@@ -35,7 +35,7 @@ func TestTheEndOfATest(t *testing.T) {
 		"a look":                 {steps: steps{expect, look}},
 		"a look before":          {steps: steps{look, expect}, fails: "a book"},
 		"a look without checks":  {steps: steps{expect, func(c *Cluster) { c.Unchecked().Audit() }}},
-		"a console's look":       {steps: steps{expect, func(c *Cluster) { backstage.Of(c.cluster).PeekAudit() }}, fails: "a book"},
+		"a console's look":       {steps: steps{expect, func(c *Cluster) { backstage.Of(c.cluster).Owner().Report() }}, fails: "a book"},
 		"an early close":         {steps: steps{expect, (*Cluster).Close}, fails: "a book"},
 		"a look after the close": {steps: steps{expect, (*Cluster).Close, look}},
 		"extra records":          {steps: steps{expect, produce, produce}, logs: `more records than expected in ["orders"]: the audit lists them`},

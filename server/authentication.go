@@ -101,19 +101,6 @@ func (c *conn) shakeHands() error {
 	return nil
 }
 
-// handle calls a request's handler, if the client's session allows it, for what the client may ask.
-func (c *conn) handle(a *broker.API, r *broker.Request) (kmsg.Response, error) {
-	resp, err := c.session.Answer(r.Body)
-	if err != nil || resp != nil {
-		c.delayFailure(err)
-		return resp, err
-	}
-	if c.server.acls == nil {
-		return a.Handle(r)
-	}
-	return c.server.acls.Handle(r, c.parts(r, a.Handle))
-}
-
 // answerToken answers a token that is not part of a request.
 func (c *conn) answerToken(token []byte) error {
 	answer, err := c.session.Token(token)

@@ -322,6 +322,19 @@ func (c *conn) run(a *broker.API, r *broker.Request) (resp kmsg.Response, cut bo
 	return resp, cut, err
 }
 
+// handle calls a request's handler, if the client's session allows it, for what the client may ask.
+func (c *conn) handle(a *broker.API, r *broker.Request) (kmsg.Response, error) {
+	resp, err := c.session.Answer(r.Body)
+	if err != nil || resp != nil {
+		c.delayFailure(err)
+		return resp, err
+	}
+	if c.server.acls == nil {
+		return a.Handle(r)
+	}
+	return c.server.acls.Handle(r, c.parts(r, a.Handle))
+}
+
 // send writes an answer at once. With cut it writes the first half, and returns an error.
 func (c *conn) send(correlationID int32, resp kmsg.Response, cut bool) error {
 	buf, _ := c.server.buffers.Get().(*[]byte)

@@ -17,4 +17,34 @@
 // Crash and PowerOff break the connections before anything else: no answer leaves that the file
 // does not keep. Shutdown first moves the leaderships away and answers the requests in progress.
 // All return when every goroutine of the broker has ended.
+//
+// # Folders
+//
+// The broker:
+//
+//   - broker is the state that request handlers use.
+//   - recordapi and adminapi handle the requests about records and about metadata.
+//   - wire reads and writes frames, and network carries them over TCP or in memory.
+//   - configs is the catalogue of Kafka's configs.
+//   - security, acls and quotas decide who a client is, what it may do, and how much.
+//
+// The coordinators:
+//
+//   - coordinator keeps state in the partitions of an internal topic.
+//   - groups, transactions, share and sharecoordinator are that state, and its rules.
+//   - groupapi, txnapi and shareapi handle their requests.
+//
+// The test API:
+//
+//   - cluster runs all nodes of a cluster, and breaks them.
+//   - faults makes chosen requests fail.
+//   - engine is the interface that minikafka's clusters share with those of Apache Kafka.
+//   - kfake offers the API of franz-go's kfake.
+//
+// The tools:
+//
+//   - audit finds out which records were lost, why, and what prevents it.
+//   - batches counts the batches that producers send.
+//   - proxy puts faults and the audit in front of any Kafka cluster.
+//   - kafka runs tests on Apache Kafka, behind that proxy.
 package server

@@ -92,7 +92,7 @@ func (f *runFlags) run(cmd *cobra.Command, o clientOptions, args []string) error
 		if code, err = execute(cmd.Context(), child); err != nil {
 			return err
 		}
-		r := backstage.Of(c).AuditExpecting(f.expected...)
+		r := c.(engine.Expecter).AuditExpecting(f.expected...)
 		if f.fails(r) {
 			code = exitFound
 		}

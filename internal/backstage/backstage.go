@@ -7,6 +7,9 @@
 //     [Node] is the same for brokers and controllers.
 //   - The methods of the stage are written once for both engines: waits, faults of requests, the reading of
 //     records, the notes of the timeline, the turns of accidents, and the checks at the end of a [Test].
+//
+// There are two ways to get the audit's report. [Test.Audit] is for a test that looks at it, and so decides for itself
+// about its findings. [Test.Report] changes nothing.
 package backstage
 
 import (
@@ -118,16 +121,6 @@ func (s *Stage) Settle() bool {
 
 // unsettled is what a report calls "not judged" if [Stage.Settle] has timed out.
 const unsettled = "an accident"
-
-// Audit makes a report after [Stage.Settle].
-func (s *Stage) Audit(report func() *audit.Report) *audit.Report {
-	settled := s.Settle()
-	r := report()
-	if !settled {
-		r.Omit(unsettled, "it is still under way")
-	}
-	return r
-}
 
 // Close ends the outage of an accident under way, and waits for its end. No other begins.
 func (s *Stage) Close() {

@@ -53,10 +53,8 @@ type Engine interface {
 
 	// Expect tells the audit what is meant to arrive.
 	Expect(x audit.Expectation) error
-	// AuditExpecting makes a report with expectations that count only for this report.
-	AuditExpecting(expected ...audit.Expectation) *audit.Report
-	// PeekAudit makes a report that does not count as a test's look at the audit. See [Stage.NoteAudit].
-	PeekAudit(expected ...audit.Expectation) *audit.Report
+	// AuditLogs compares the ledger with the logs, or returns the last report of a closed cluster. Only [Test.Report] calls it.
+	AuditLogs(expected ...audit.Expectation) *audit.Report
 
 	// PartitionCount returns the number of a topic's partitions.
 	PartitionCount(ctx context.Context, topic string) (int, error)

@@ -118,7 +118,7 @@ func (t *Test) endSent() {
 	if len(topics) == 0 {
 		return
 	}
-	audited := t.stage.PeekAudit().Only(topics...)
+	audited := t.stage.Owner().Report().Only(topics...)
 	defer t.lock()()
 	t.see(audited)
 	for _, calls := range t.sent {

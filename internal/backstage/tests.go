@@ -114,7 +114,7 @@ func (t *Test) Audit(topics []string, expected ...audit.Expectation) *audit.Repo
 	return t.Show(r)
 }
 
-// Report makes a report with the findings of all tests. It does not count as a look at the audit.
+// Report makes a report with the findings of all tests, after [Stage.Settle]. It does not count as a look at the audit.
 func (t *Test) Report(expected ...audit.Expectation) *audit.Report {
 	unlock := t.lock()
 	own := slices.Clone(t.expected)
@@ -122,7 +122,12 @@ func (t *Test) Report(expected ...audit.Expectation) *audit.Report {
 	for _, x := range expected {
 		own = slices.DeleteFunc(own, func(replaced audit.Expectation) bool { return replaced.Topic == x.Topic && replaced.Sent == nil })
 	}
-	return t.stage.PeekAudit(append(own, expected...)...)
+	settled := t.stage.HasEnded() || t.stage.Settle()
+	r := t.stage.AuditLogs(append(own, expected...)...)
+	if !settled {
+		r.Omit(unsettled, "it is still under way")
+	}
+	return r
 }
 
 // Own returns a report without the findings that earlier tests have seen, and without their events.

@@ -107,7 +107,7 @@ const maxFindings = 100
 func (v views) audit(context.Context, struct{}) (object, error) {
 	v.stage.Settle()
 	began := time.Now()
-	r := v.stage.PeekAudit().Brief()
+	r := v.stage.Owner().Report().Brief()
 	redelivered := r.Count(audit.Redelivered) // is normal, and gets one line
 	r.Findings = slices.DeleteFunc(r.Findings, func(f audit.Finding) bool { return f.Kind == audit.Redelivered })
 	more := max(0, len(r.Findings)-maxFindings)

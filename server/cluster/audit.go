@@ -28,15 +28,7 @@ func (c *Cluster) Expect(x audit.Expectation) error {
 // AuditExpecting is [Cluster.Audit] with expectations that replace those of their topics, for this report.
 func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
 	c.Backstage().NoteAudit()
-	return c.report(expected...)
-}
-
-func (c *Cluster) report(expected ...audit.Expectation) *audit.Report {
-	if c.closing.Load() {
-		<-c.ended
-		return c.audited
-	}
-	return c.stage.Audit(func() *audit.Report { return c.audit(true, expected...) })
+	return c.Backstage().Owner().Report(expected...)
 }
 
 // brokenPromises are errors for what the audit has found that Kafka never does.

@@ -40,12 +40,13 @@ func (e ownEngine) TopicConfigs(topic string) (map[string]string, error) {
 
 func (e ownEngine) Expect(x audit.Expectation) error { return e.cluster.Expect(x) }
 
-func (e ownEngine) AuditExpecting(expected ...audit.Expectation) *audit.Report {
-	return e.cluster.AuditExpecting(expected...)
-}
-
-func (e ownEngine) PeekAudit(expected ...audit.Expectation) *audit.Report {
-	return e.cluster.report(expected...)
+func (e ownEngine) AuditLogs(expected ...audit.Expectation) *audit.Report {
+	c := e.cluster
+	if c.closing.Load() {
+		<-c.ended
+		return c.audited
+	}
+	return c.audit(true, expected...)
 }
 
 func (e ownEngine) Changes() []<-chan struct{} {

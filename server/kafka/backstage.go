@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/proxy"
@@ -50,12 +51,11 @@ func (e kafkaEngine) TopicConfigs(topic string) (map[string]string, error) {
 
 func (e kafkaEngine) Expect(x audit.Expectation) error { return e.cluster.Expect(x) }
 
-func (e kafkaEngine) AuditExpecting(expected ...audit.Expectation) *audit.Report {
-	return e.cluster.AuditExpecting(expected...)
-}
-
-func (e kafkaEngine) PeekAudit(expected ...audit.Expectation) *audit.Report {
-	return e.cluster.report(expected...)
+func (e kafkaEngine) AuditLogs(expected ...audit.Expectation) *audit.Report {
+	if notify.Closed(e.cluster.closed) {
+		return e.cluster.audited
+	}
+	return e.cluster.audit(expected...)
 }
 
 func (e kafkaEngine) Stall(topic string, partition int32) (release func(), err error) {

@@ -126,16 +126,7 @@ func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
 // AuditExpecting implements [engine.Expecter].
 func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
 	c.Backstage().NoteAudit()
-	return c.report(expected...)
-}
-
-func (c *Cluster) report(expected ...audit.Expectation) *audit.Report {
-	select {
-	case <-c.closed:
-		return c.audited
-	default:
-		return c.Backstage().Audit(func() *audit.Report { return c.audit(expected...) })
-	}
+	return c.Backstage().Owner().Report(expected...)
 }
 
 func (c *Cluster) audit(expected ...audit.Expectation) *audit.Report {

@@ -87,7 +87,7 @@ func (v Observer) Observe() (o Observation, err error) {
 		return o, err
 	}
 	o.Sent = backstage.Of(v.Cluster).Owner().SentTopics()
-	o.Audit = *backstage.Of(v.Cluster).AuditExpecting(v.Expect...)
+	o.Audit = *v.Cluster.(engine.Expecter).AuditExpecting(v.Expect...)
 	return o, nil
 }
 
