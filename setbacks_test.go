@@ -153,7 +153,10 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			})
 			missing := report.Find(audit.Missing)
 			if len(missing) != 1 || !regexp.MustCompile(test.want).MatchString(missing[0].Cause+"; "+missing[0].Remedy) {
-				t.Errorf("want a missing record with %q, got: %v", test.want, report)
+				t.Fatalf("want a missing record with %q, got: %v", test.want, report)
+			}
+			if f := missing[0]; f.ClientRefused != strings.Contains(f.Cause, "could not be sent") {
+				t.Errorf("ClientRefused is %v for the cause %q", f.ClientRefused, f.Cause)
 			}
 		})
 	}

@@ -80,8 +80,8 @@ func (c *conn) auditExpiry(appends []audit.Append) {
 		if a.First < 0 || a.Batch.MaxTimestamp < 0 || ageMs < time.Minute.Milliseconds() || !c.expired(a.Topic, ageMs) {
 			continue
 		}
-		what := "Records for " + a.Topic + advice.TooOld +
-			", so retention deletes them at its next check, unless their segment has newer ones."
+		what := "Records for " + a.Topic + " had timestamps older than its retention.ms when they arrived, " +
+			"so retention deletes them at its next check, unless their segment has newer ones."
 		if now.Sub(time.Unix(a.Batch.MaxTimestamp, 0)).Abs() < 10*365*24*time.Hour {
 			what += " The timestamps look like seconds, but Kafka takes milliseconds."
 		}

@@ -78,7 +78,7 @@ func checkFilter(req control.Request) error {
 }
 
 // nextPage asks for a page, and moves the request behind it. The page has the records itself if the cluster is of an
-// earlier release, which cannot pack them.
+// earlier release, which cannot pack them. Those releases name an unknown field only in the text of their error.
 func nextPage(ctx context.Context, o *clientOptions, req *control.Request) (page control.Page, packed []byte, err error) {
 	resp, err := o.call(ctx, *req, &page)
 	if req.Packed && strings.Contains(resp.Error, `unknown field "packed"`) {

@@ -36,10 +36,6 @@ func flagError(cmd *cobra.Command, err error) error {
 
 // whyInvalid explains the value of a flag by the flag's type, because each release of pflag has other words for it.
 func whyInvalid(invalid *pflag.InvalidValueError) error {
-	cause := errors.Unwrap(invalid)
-	if !regexp.MustCompile(`^(strconv\.|time: |must be )`).MatchString(cause.Error()) {
-		return cause // It is from one of our own types.
-	}
 	switch strings.TrimSuffix(invalid.GetFlag().Value.Type(), "Slice") {
 	case "duration":
 		return errors.New("write a time such as 500ms or 2m")
@@ -51,7 +47,7 @@ func whyInvalid(invalid *pflag.InvalidValueError) error {
 		}
 		return errors.New("this is not a number")
 	default:
-		return cause
+		return errors.Unwrap(invalid) // It is from one of our own types.
 	}
 }
 

@@ -1,7 +1,6 @@
 package advice
 
 import (
-	"strings"
 	"time"
 )
 
@@ -40,12 +39,3 @@ type Setback struct {
 	// ErrorCode is that of a request that has [Failed].
 	ErrorCode int16
 }
-
-// TooOld follows the topic in the note about records that have [Expired].
-const TooOld = " had timestamps older than its retention.ms when they arrived"
-
-// NotAdmitted begins the cause of missing records whose producer was [Refused].
-const NotAdmitted = "the records could not be sent: "
-
-// BlamesRefusal reports whether the cause of a finding is that the producer was [Refused].
-func BlamesRefusal(cause string) bool { return strings.Contains(strings.ToLower(cause), NotAdmitted) }

@@ -32,6 +32,8 @@ type Report struct {
 	// Origins are those of all findings, also of the ones that Sent has replaced. They are for minikafka's own packages.
 	Origins origin.Counts `json:"-"`
 
+	// hasExpired is set if a note says that records were older than retention.ms when they arrived.
+	hasExpired bool
 	// The numbers by topic, for Only.
 	totals   totals
 	expected map[string]int64
@@ -79,6 +81,8 @@ type Finding struct {
 	Group    string    `json:"group,omitempty"` // the consumer group
 	// Cause is a sentence: what did it.
 	Cause string `json:"cause"`
+	// ClientRefused is set if the cause is that brokers refused a client before it could send, as for a wrong password.
+	ClientRefused bool `json:"client_refused,omitempty"`
 	// Time is when it happened.
 	Time time.Time `json:"time"`
 	// Events are the [Event.Seq] of the events that it blames. The timeline has them.

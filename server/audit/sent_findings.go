@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/log"
 )
@@ -306,7 +305,7 @@ func (c *sentCheck) unsent(outage Event) Finding {
 	topic := c.topics[len(c.topics)-1]
 	producer := topic.latestProducer(c.start.at)
 	f := *topic.unsent(c.start.at, outage)
-	if producer != nil && producer.Transactional && !advice.BlamesRefusal(f.Cause) {
+	if producer != nil && producer.Transactional && !f.ClientRefused {
 		f = Finding{Partition: -1, Cause: "the transaction was aborted, or the records never reached a broker"}
 	}
 	return reportedAsSuccess(f)

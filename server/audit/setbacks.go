@@ -47,6 +47,7 @@ func (l *Ledger) addSetback(seen advice.Setback) {
 	if seen.Kind == advice.Expired {
 		if len(l.settled.Limits) < expiryNotesKept {
 			l.settled.note(seen.What)
+			l.settled.hasExpired = true
 		}
 		return
 	}
@@ -149,7 +150,8 @@ func (e *evidence) unsent(start time.Time, outage Event) *Finding {
 	var fix remedy
 	switch n := len(e.attempts); {
 	case seen != nil && seen.Kind == advice.Refused:
-		f.Cause = advice.NotAdmitted + seen.String()
+		f.Cause = "the records could not be sent: " + seen.String()
+		f.ClientRefused = true
 		f.Time = seen.at
 		fix = phrase(seen.Remedy)
 	case len(e.partitions) == 0:

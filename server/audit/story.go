@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/minikafka/minikafka/internal/advice"
 )
 
 const (
@@ -67,7 +65,7 @@ func (r *Report) verdict() []string {
 	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, AbortedRead, Reordered)) == 0:
 		sentences[len(sentences)-1] += " This covers what reached a broker."
 	}
-	if slices.ContainsFunc(r.Limits, func(note string) bool { return strings.Contains(note, advice.TooOld) }) {
+	if r.hasExpired {
 		sentences[len(sentences)-1] += " But some records were too old for retention.ms when they arrived: see the note."
 	}
 	if len(r.Unjudged) > 0 {

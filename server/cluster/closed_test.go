@@ -18,7 +18,7 @@ func TestUseAfterClose(t *testing.T) {
 	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1))
 	c.Chaos(1, cluster.ChaosOptions{For: time.Hour, Every: time.Hour})
 	var fault *minikafka.FaultHandle
-	if err := try(c, func(c *minikafka.Cluster) {
+	if err := c.Try(func(c *minikafka.Cluster) {
 		fault = c.Fault(faults.Fault{Effect: faults.Observe})
 		c.Close()
 		fault.Wait(1)
@@ -81,7 +81,7 @@ func TestUseAfterClose(t *testing.T) {
 		"MoveTransactionCoordinator": func(c *minikafka.Cluster) { c.MoveTransactionCoordinator("copy", 1) },
 	}
 	for name, do := range fails {
-		if err := try(c, do); !errors.Is(err, cluster.ErrClosed) {
+		if err := c.Try(do); !errors.Is(err, cluster.ErrClosed) {
 			t.Errorf("%s: %v, want %v", name, err, cluster.ErrClosed)
 		}
 	}

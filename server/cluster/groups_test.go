@@ -318,3 +318,13 @@ func TestGroupsOfEveryType(t *testing.T) {
 		}
 	})
 }
+
+// groups are all groups that can be asked for.
+func groups(t *testing.T, c *minikafka.Cluster) []cluster.GroupState {
+	t.Helper()
+	all, err := c.Unchecked().Groups()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}

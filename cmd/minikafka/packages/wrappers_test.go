@@ -10,7 +10,7 @@ import (
 )
 
 // TestWrappersHaveEveryEntry looks for each command, option of a fault and kind of finding in
-// the sources of the wrappers. .ci/packages runs their methods.
+// the code of the wrappers, without its comments. .ci/packages runs their methods.
 func TestWrappersHaveEveryEntry(t *testing.T) {
 	t.Parallel()
 	// The patterns stand for a value of a type, and for an option. NAME is in any spelling.
@@ -25,7 +25,7 @@ func TestWrappersHaveEveryEntry(t *testing.T) {
 		}
 		var source []byte
 		for _, f := range files {
-			source = append(source, f.content...)
+			source = append(source, withoutComments(f.name, f.content)...)
 		}
 		require := func(what, pattern, name string) {
 			spellings := strings.NewReplacer("-", "[-_]?", " ", `['"], ['"]`).Replace(name)
@@ -47,6 +47,28 @@ func TestWrappersHaveEveryEntry(t *testing.T) {
 		}
 		for _, kind := range audit.Kinds() {
 			require("kind of finding", w.value, string(kind))
+		}
+	}
+}
+
+// withoutComments removes the comments from a source file, and Python's docstrings too.
+func withoutComments(name string, source []byte) []byte {
+	comment := `(?s:/\*.*?\*/)|//.*`
+	if strings.HasSuffix(name, ".py") {
+		comment = `(?s:""".*?""")|#.*`
+	}
+	const literal = `"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'` // It is kept, even if it contains what begins a comment.
+	return regexp.MustCompile(comment+"|("+literal+")").ReplaceAll(source, []byte("$1"))
+}
+
+func TestCommentsAreNoEntries(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, source, want string }{
+		{"a.py", "\"\"\"self.run(\"crash\")\n\"\"\"f('#') # self.run('crash')", "f('#') "},
+		{"a.js", "/* this.run('crash')\n*/f('//') // this.run('crash')", "f('//') "},
+	} {
+		if got := withoutComments(c.name, []byte(c.source)); string(got) != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -144,7 +143,7 @@ func (j *judge) checkUnsent(a audit.Finding) {
 	}
 	f := j.audited(a)
 	f.Kind = audit.Missing
-	if advice.BlamesRefusal(a.Cause) {
+	if a.ClientRefused {
 		j.addCompared(f)
 		return
 	}

@@ -244,6 +244,10 @@ func TestFindingKeepsWhatTheAuditKnows(t *testing.T) {
 			t.Errorf("after %s, the cause of missing records is %q", name, f.Why)
 		}
 	}
+	refused := audited(audit.Finding{Kind: audit.Missing, Topic: "out", Cause: "its cause", ClientRefused: true})
+	if f := (trial{program: job, run: all(refused, restarted)}).verdict().Findings[0]; f.Why != "its cause" {
+		t.Errorf("after a restart, the cause for a refused client is %q", f.Why)
+	}
 }
 
 func TestExceptionsToCalls(t *testing.T) {

@@ -78,19 +78,23 @@ func (c *Command) diagnose(r *run.Result, left remains, occasion string) error {
 	return withOutput(c.withFurtherOptions(err, r, left), r.Report.Output)
 }
 
+// noInputError is an error that names all options for a program without input.
+type noInputError struct{ error }
+
+func (e noInputError) Unwrap() error { return e.error }
+
 // withFurtherOptions adds to an error the options that the next try would ask for, unless it names them already.
 func (c *Command) withFurtherOptions(err error, r *run.Result, left remains) error {
-	if err == nil {
-		return nil
+	if err == nil || errors.As(err, &noInputError{}) {
+		return err
 	}
 	var further []string
-	lacks := func(option string) bool { return !strings.Contains(err.Error(), option) }
 	reads := slices.Sorted(maps.Keys(r.Trace.Reads))
-	if len(reads) > 0 && r.Input.Records == 0 && len(c.Inputs) == 0 && c.Drive == "" && lacks("--input") {
+	if len(reads) > 0 && r.Input.Records == 0 && len(c.Inputs) == 0 && c.Drive == "" {
 		further = append(further, inputOptions(reads)+", because it has no input")
 	}
 	showsWork := slices.ContainsFunc(slices.Collect(maps.Keys(r.Outputs)), func(name string) bool { return !slices.Contains(left.restless, name) })
-	if len(reads) > 0 && !showsWork && !isAtWork(r) && c.Results == "" && c.Check == "" && lacks("--results") {
+	if len(reads) > 0 && !showsWork && !isAtWork(r) && c.Results == "" && c.Check == "" {
 		further = append(further, "--results 'COMMAND' if its results are not in Kafka")
 	}
 	if len(further) == 0 {
@@ -177,7 +181,7 @@ func (c *Command) idleness(r *run.Result, left remains) error {
 	case len(reads) > 0 && r.Input.Records > 0:
 		return judge.Undecided("the program has not read its input in %s, because it starts at the end of the log: use %s, which waits for it", topics, inputOptions(reads))
 	case len(reads) > 0:
-		return judge.Undecided("the program has no input in %s: add %s (or =@FILE), %s; %s", topics, inputOptions(reads), alsoResults, addDrive)
+		return noInputError{judge.Undecided("the program has no input in %s: add %s (or =@FILE), %s; %s", topics, inputOptions(reads), alsoResults, addDrive)}
 	case len(c.Inputs) > 0 && r.End == judge.TimedOut:
 		return judge.Undecided("the program has not read its input in time: if it was still starting, raise --timeout")
 	case c.Drive != "":

@@ -135,6 +135,9 @@ function warnOfUnknown(object, type) {
   }))
 }
 
+/** The errors that show a signature already. A method may have called another. */
+const explained = new WeakSet()
+
 /**
  * Makes the methods of a class show their signature when they reject their arguments.
  * @param {any} prototype
@@ -146,7 +149,8 @@ function explainArguments(prototype, type) {
     /** @param {any} error */
     const explain = (error) => {
       const isUsage = error instanceof TypeError || error?.code === 2 // the command's exit code
-      if (isUsage && !error.message.includes('\nThe method is ')) {
+      if (isUsage && !explained.has(error)) {
+        explained.add(error)
         const message = `${error.message}\nThe method is ${withOptions(members(type).get(name) ?? name)}`
         Object.assign(error, { message, stack: error.stack.replace(error.message, () => message) })
       }

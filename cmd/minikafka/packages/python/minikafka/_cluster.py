@@ -23,7 +23,7 @@ from ._state import Batches, Data, Event, Group, Partition, Record, Status, Tran
 __tracebackhide__ = True
 
 _BLOCKED_LOOP = (
-    "This wait has blocked asyncio's event loop, so no client in that loop could send. "
+    "A wait blocks asyncio's event loop, so no client in that loop can send meanwhile. "
     "Wait on a thread instead, as in: await asyncio.to_thread(accident.wait)"
 )
 
@@ -73,8 +73,7 @@ class Cluster:
         try:
             return execute("--control", self.control, f"--for-test={self._test}", *command, stdin=stdin)
         except RuntimeError as error:
-            timed_out = "timed out" in str(error) or "never happened" in str(error)
-            if "wait" in command[:2] and timed_out and _in_event_loop():
+            if "wait" in command[:2] and _in_event_loop():
                 raise RuntimeError(f"{error}\n{_BLOCKED_LOOP}") from None
             raise
 

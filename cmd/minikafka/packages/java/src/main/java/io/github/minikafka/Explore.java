@@ -28,6 +28,7 @@ public final class Explore {
     private final PrintStream answers;
     private final CompletableFuture<String> log;
     private final Consumer<Server> onRun;
+    private boolean hasRun;
     private boolean ended;
 
     private Explore(ThrowingConsumer<Minikafka> test, Consumer<Server> onRun, List<String> options) {
@@ -105,6 +106,7 @@ public final class Explore {
             return result("summary", run, null);
         }
         Throwable cause = attempt(run);
+        hasRun = true;
         return result(run.get("run").text(), read(), cause);
     }
 
@@ -132,10 +134,10 @@ public final class Explore {
 
     private Json read() {
         if (!messages.hasNext()) {
-            String advice = "\nIf its clients belong to another Minikafka, as the beans of a Spring context do, "
+            String advice = "\nIf the test's clients belong to another Minikafka, as the beans of a Spring context do, "
                     + "name that one first: Explore.explore(kafka, test)";
             String message = log.join();
-            throw new IllegalStateException(message.contains("never connected") ? message + advice : message);
+            throw new IllegalStateException(hasRun ? message + advice : message);
         }
         return Json.parse(messages.next());
     }
