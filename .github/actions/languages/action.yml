@@ -6,7 +6,8 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version-file: go.mod
+        go-version: 1.26.x
+        check-latest: true
         cache-dependency-path: "**/go.sum"
     - uses: actions/setup-java@v5
       with:
