@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // target is a running cluster to measure.
@@ -36,9 +35,7 @@ func startKfake(b *testing.B) target {
 
 // startMinikafka starts ours with three brokers.
 func startMinikafka(b *testing.B, opts ...minikafka.Option) (target, *minikafka.Cluster) {
-	c := minikafka.Start(b, append([]minikafka.Option{
-		minikafka.Brokers(3), func(o *cluster.Options) { o.CheckInvariants = false },
-	}, opts...)...)
+	c := minikafka.Start(b, append([]minikafka.Option{minikafka.Brokers(3)}, opts...)...)
 	return target{name: "minikafka", seeds: c.Addrs()}, c
 }
 
