@@ -10,11 +10,9 @@ import (
 
 func TestExploreCannotTellWithoutItsTools(t *testing.T) {
 	t.Parallel()
-	for _, tool := range []string{"ps", "lsof"} {
-		x := newExploring(t)
-		if err := os.WriteFile(filepath.Join(x.dir, tool), []byte("#!/bin/sh\nexit 126"), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		x.expect(exploreRows+"--drive 'program enqueue' -- program in-order", 1, "could not tell: .*"+tool+" has failed.*install it")
+	x := newExploring(t)
+	if err := os.WriteFile(filepath.Join(x.dir, "lsof"), []byte("#!/bin/sh\nexit 126"), 0o700); err != nil {
+		t.Fatal(err)
 	}
+	x.expect(exploreRows+"--drive 'program enqueue' -- program in-order", 1, "could not tell: .*lsof has failed.*install it")
 }

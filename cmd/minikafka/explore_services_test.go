@@ -270,7 +270,12 @@ func TestExploreNoticesAKillThatMisses(t *testing.T) {
 
 func TestKilledExploreLeavesNoProgram(t *testing.T) {
 	t.Parallel()
-	cmd := newExploring(t).shell(exploreOrders + `-- sh -c 'shop a; sleep 600 & kill -KILL $PPID; wait'`)
+	leavesNoProcess(t, newExploring(t).shell(exploreOrders+`-- sh -c 'shop a; sleep 600 & kill -KILL $PPID; wait'`))
+}
+
+// leavesNoProcess runs a command, and checks that all its descendants end. They inherit a pipe, which is then closed.
+func leavesNoProcess(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
 	alive, held, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

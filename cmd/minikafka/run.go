@@ -171,6 +171,8 @@ func execute(ctx context.Context, child *exec.Cmd) (code int, err error) {
 	if err := child.Start(); err != nil {
 		return 0, cannotStart(err)
 	}
+	dismiss := process.Guard(child.Process)
+	defer dismiss()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -37,7 +37,7 @@ func (a *application) survive(crashed ...func() *minikafka.Node) {
 	a.t.Helper()
 	done := func() bool {
 		select {
-		case line := <-a.lines:
+		case line := <-a.Lines:
 			a.t.Fatalf("the application ended: %s", line)
 		default:
 		}

@@ -82,10 +82,10 @@ func (r *reading) joinHere() *member {
 // collect keeps what the program tells.
 func (m *member) collect() {
 	defer close(m.ended)
-	for line := range m.lines {
+	for line := range m.Lines {
 		var e event
-		if json.Unmarshal(line, &e) != nil {
-			e = event{"failed", string(line)}
+		if json.Unmarshal([]byte(line), &e) != nil {
+			e = event{"failed", line}
 		}
 		m.tell(e)
 	}
@@ -123,14 +123,14 @@ func (m *member) leave() {
 		return
 	}
 	m.t.Helper()
-	_ = m.in.Close() // What is wrong with the program its end tells.
+	_ = m.In.Close() // What is wrong with the program its end tells.
 	select {
 	case <-m.ended:
 	case <-time.After(patience):
 		m.t.Fatalf("%s: after %s still waiting for its end", m.name, patience)
 	}
-	if err := <-m.process.ended; err != nil {
-		m.t.Fatalf("%s: %v", m.name, err)
+	if code := m.Wait(); code != 0 {
+		m.t.Fatalf("%s exited with %d", m.name, code)
 	}
 }
 

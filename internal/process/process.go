@@ -91,6 +91,26 @@ func Start(ctx context.Context, c Command) (*Instance, error) {
 	return p, nil
 }
 
+// StartWithInput is like [Start], and returns a pipe to the command's standard input. The pipe is closed when the instance has ended.
+func StartWithInput(ctx context.Context, c Command) (*Instance, io.WriteCloser, error) {
+	stdin, in, err := os.Pipe()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer stdin.Close()
+	c.Stdin = stdin
+	p, err := Start(ctx, c)
+	if err != nil {
+		_ = in.Close()
+		return nil, nil, err
+	}
+	go func() {
+		defer in.Close()
+		<-p.done
+	}()
+	return p, in, nil
+}
+
 // await returns when the command and its children have ended.
 func (p *Instance) await() {
 	_ = p.cmd.Wait() // the exit code is in cmd.ProcessState

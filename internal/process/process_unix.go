@@ -3,6 +3,7 @@
 package process
 
 import (
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -32,16 +33,32 @@ func Quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\'
 // letRun does nothing, because the command is running already.
 func (p *Instance) letRun() (dismiss func()) { return func() {} }
 
-// guardScript kills the process group and the session $0, unless it gets a line before its input ends.
-const guardScript = `read line || { kill -KILL "-$0"; pkill -KILL -s "$0"; }`
+// killSession kills the process group and the session $0.
+const killSession = `kill -KILL "-$0"; pkill -KILL -s "$0"`
 
-// guard starts a shell that kills the instance if this process dies.
-func (p *Instance) guard() (dismiss func()) {
-	cmd := exec.Command("/bin/sh", "-c", guardScript, strconv.Itoa(p.cmd.Process.Pid))
+// killTree kills the process $0 and its descendants. Each is stopped first, so that it starts no further ones.
+const killTree = `end() {
+	kill -STOP "$1" || return
+	for child in $(cat /proc/"$1"/task/*/children || pgrep -P "$1"); do end "$child"; done
+	kill -KILL "$1"
+}
+end "$0"`
+
+// guard kills the instance if this process dies.
+func (p *Instance) guard() (dismiss func()) { return runAtDeath(killSession, p.cmd.Process) }
+
+// Guard kills a child and its descendants if this process dies before it calls dismiss. It is for a child that keeps
+// the terminal, and so cannot have a session of its own as with [Start].
+func Guard(child *os.Process) (dismiss func()) { return runAtDeath(killTree, child) }
+
+// runAtDeath starts a shell that waits for a line from dismiss. If its input ends instead, this process has died, and
+// the shell runs the script with the child's id in $0.
+func runAtDeath(script string, child *os.Process) (dismiss func()) {
+	cmd := exec.Command("/bin/sh", "-c", "read line && exit; "+script, strconv.Itoa(child.Pid))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	pipe, err := cmd.StdinPipe()
 	if err != nil || cmd.Start() != nil {
-		return func() {} // the instance runs without a guard
+		return func() {} // the child runs without a guard
 	}
 	return func() {
 		_, _ = pipe.Write([]byte("\n")) // if either fails, the guard has gone

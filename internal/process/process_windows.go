@@ -2,6 +2,7 @@ package process
 
 import (
 	"errors"
+	"os"
 	"os/exec"
 	"regexp"
 	"runtime"
@@ -52,6 +53,9 @@ type family struct {
 	mu  sync.Mutex
 	job windows.Handle // 0 if there is none
 }
+
+// Guard does nothing on Windows, where a child that was not started with [Start] can outlive this process.
+func Guard(*os.Process) (dismiss func()) { return func() {} }
 
 // guard puts the command into a job that Windows kills if this process dies, and lets it run.
 func (p *Instance) guard() (dismiss func()) {

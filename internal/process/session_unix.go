@@ -35,7 +35,7 @@ func (p *Instance) members() []member {
 	if hasProc {
 		return procMembers(inSession)
 	}
-	all, err := psMembers(inSession)
+	all, err := psMembers(systemPS, inSession)
 	p.noteBlind(err)
 	if group := p.cmd.Process.Pid; err != nil && syscall.Kill(-group, 0) == nil {
 		return []member{{pid: -group, group: group}} // the process group still gets signals
@@ -51,7 +51,7 @@ func (p *Instance) sockets() []tcpSocket {
 	if hasProc {
 		return procSockets(all)
 	}
-	sockets, err := lsofSockets(all)
+	sockets, err := lsofSockets(systemLsof, all)
 	p.noteBlind(err)
 	return sockets
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,15 +23,24 @@ const toolLimit = 30 * time.Second
 // errHidden is the failure of a tool that leaves out, without an error, the processes that it may not look at.
 var errHidden = errors.New("it does not show even this process")
 
-func toolFailure(tool string, cause error) error {
-	return fmt.Errorf("%s has failed (%w): install it, or allow it in your sandbox", tool, cause)
+func toolFailure(name string, cause error) error {
+	return fmt.Errorf("%s has failed (%w): install it, or allow it in your sandbox", name, cause)
 }
 
-// ask returns the output of a tool of the system. If the PATH lacks the tool, it is taken from dir, where macOS has it.
-func ask(dir, tool string, args ...string) (string, error) {
-	path, err := exec.LookPath(tool)
+// tool is a program of the system: the path or name to try first, and the one to use if that is missing.
+type tool struct{ first, fallback string }
+
+var (
+	// On macOS only Apple's own ps may read the processor time, and Nix puts another one into the PATH.
+	systemPS   = tool{"/bin/ps", "ps"}
+	systemLsof = tool{"lsof", "/usr/sbin/lsof"}
+)
+
+// ask returns the output of the tool.
+func (t tool) ask(args ...string) (string, error) {
+	path, err := exec.LookPath(t.first)
 	if err != nil {
-		path = dir + "/" + tool
+		path = t.fallback
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), toolLimit)
 	defer cancel()
@@ -40,15 +50,15 @@ func ask(dir, tool string, args ...string) (string, error) {
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	if err != nil {
-		err = toolFailure(tool, err)
+		err = toolFailure(filepath.Base(path), err)
 	}
 	return string(out), err
 }
 
 // psMembers asks ps for the wanted processes.
-func psMembers(wanted func(pid int) bool) (all []member, err error) {
+func psMembers(ps tool, wanted func(pid int) bool) (all []member, err error) {
 	// Each column has its own -o, because BSD takes all that follows "=" for a heading.
-	out, err := ask("/bin", "ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "stat=", "-o", "time=")
+	out, err := ps.ask("-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "stat=", "-o", "time=")
 	self := os.Getpid()
 	showsSelf := false
 	for line := range strings.Lines(out) {
@@ -83,9 +93,9 @@ func parseCPU(text string) (sum time.Duration) {
 }
 
 // lsofSockets asks lsof for the TCP sockets of processes.
-func lsofSockets(members []member) (sockets []tcpSocket, err error) {
+func lsofSockets(lsof tool, members []member) (sockets []tcpSocket, err error) {
 	pids := lists.Map(members, func(m member) string { return strconv.Itoa(m.pid) })
-	out, err := ask("/usr/sbin", "lsof", "-n", "-P", "-w", "-a", "-p", strings.Join(pids, ","), "-iTCP", "-Ts", "-FnT")
+	out, err := lsof.ask("-n", "-P", "-w", "-a", "-p", strings.Join(pids, ","), "-iTCP", "-Ts", "-FnT")
 	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == 1 && len(exit.Stderr) == 0 {
 		err = nil // a process has no socket, or has ended
 	}
@@ -101,15 +111,15 @@ func lsofSockets(members []member) (sockets []tcpSocket, err error) {
 		}
 	}
 	if err == nil && len(sockets) == 0 {
-		return nil, checkLsof()
+		return nil, checkLsof(lsof)
 	}
 	return sockets, err
 }
 
 // checkLsof fails if lsof does not show this process. An empty list of sockets then says nothing.
-func checkLsof() error {
+func checkLsof(lsof tool) error {
 	self := strconv.Itoa(os.Getpid())
-	out, err := ask("/usr/sbin", "lsof", "-n", "-P", "-t", "-p", self)
+	out, err := lsof.ask("-n", "-P", "-t", "-p", self)
 	if err == nil && strings.TrimSpace(out) != self {
 		return toolFailure("lsof", errHidden)
 	}

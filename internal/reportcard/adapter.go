@@ -76,16 +76,12 @@ func (l line) failed() bool    { return strings.HasPrefix(l.outcome, "failed") }
 
 // StartAdapter starts a command, with env in addition to the environment of this process.
 func StartAdapter(ctx context.Context, command, env []string, stderr io.Writer) (*Adapter, error) {
-	stdin, in, err := os.Pipe()
+	a := &Adapter{lines: map[string]line{}}
+	var err error
+	a.process, a.In, err = process.StartWithInput(ctx, process.Command{
+		Args: command, Env: append(os.Environ(), env...), Stdout: a, Stderr: io.MultiWriter(&a.log, stderr),
+	})
 	if err != nil {
-		return nil, err
-	}
-	defer stdin.Close()
-	a := &Adapter{In: in, lines: map[string]line{}}
-	stderr = io.MultiWriter(&a.log, stderr)
-	a.process, err = process.Start(ctx, process.Command{Args: command, Env: append(os.Environ(), env...), Stdin: stdin, Stdout: a, Stderr: stderr})
-	if err != nil {
-		_ = in.Close()
 		return nil, fmt.Errorf("%w: %w", ErrCannotStart, err)
 	}
 	return a, nil
@@ -191,7 +187,4 @@ func (a *Adapter) exit() exit {
 }
 
 // Kill ends the adapter, and waits for that.
-func (a *Adapter) Kill() {
-	a.process.Kill()
-	_ = a.In.Close() // It may be closed already.
-}
+func (a *Adapter) Kill() { a.process.Kill() }

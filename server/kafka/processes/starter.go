@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// Starter starts processes that end with this one, however that ends. They are all started from one thread that lives until
-// Close: Linux kills a child when the thread that started it ends, and Go ends threads as it likes.
+// Starter starts processes that on Linux end with this one, even if it is killed. They are all started from one thread that lives
+// until Close: Linux kills a child when the thread that started it ends, and Go ends threads as it likes.
 type Starter struct {
 	forks chan func()
 	once  sync.Once
