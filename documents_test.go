@@ -3,6 +3,7 @@ package minikafka_test
 import (
 	"bytes"
 	"flag"
+	"fmt"
 	"go/ast"
 	"go/doc"
 	"go/parser"
@@ -137,6 +138,14 @@ func TestReadmeQuotesTheConformanceTable(t *testing.T) {
 		t.Fatal("docs/evidence/CONFORMANCE.md has no totals for minikafka")
 	}
 	if want := row[2] + " of the " + row[1] + " situations"; !strings.Contains(read(t, "README.md"), want) {
+		t.Errorf("README.md does not say %q", want)
+	}
+}
+
+func TestReadmeCountsTheDifferences(t *testing.T) {
+	t.Parallel()
+	_, list, _ := strings.Cut(read(t, "ARCHITECTURE.md"), "\n## Differences from Kafka\n")
+	if want := fmt.Sprintf("[%d deliberate differences]", strings.Count(list, "\n- ")); !strings.Contains(read(t, "README.md"), want) {
 		t.Errorf("README.md does not say %q", want)
 	}
 }

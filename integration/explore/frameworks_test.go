@@ -236,9 +236,9 @@ func withPostgres(command func(testing.TB) ([]string, []string)) func(testing.TB
 // would leave out the power cut.
 func BenchmarkServices(b *testing.B) {
 	kinds := []accident.Kind{"kill-while-sending", "kill-before-write", "kill-before-answer", "deploy", "rebalance"}
-	for _, story := range accident.Stories {
-		if story.Kind != accident.SilentConnection { // It is tried only on request.
-			kinds = append(kinds, story.Kind)
+	for _, definition := range accident.Definitions {
+		if definition.Kind != accident.SilentConnection { // It is tried only on request.
+			kinds = append(kinds, definition.Kind)
 		}
 	}
 	var flags []string

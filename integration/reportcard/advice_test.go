@@ -107,16 +107,16 @@ func TestAdvice(t *testing.T) {
 			golang = buildGolang(t)
 		}
 		p := c.program(t, golang)
-		for _, story := range accident.Stories {
-			if isSample && !slices.Contains(adviceSample[c.name], story.Kind) {
+		for _, definition := range accident.Definitions {
+			if isSample && !slices.Contains(adviceSample[c.name], definition.Kind) {
 				continue
 			}
-			t.Run(c.name+"/"+string(story.Kind), func(t *testing.T) {
+			t.Run(c.name+"/"+string(definition.Kind), func(t *testing.T) {
 				t.Parallel()
-				result := followInCell(t, c.name, p, story.Kind)
+				result := followInCell(t, c.name, p, definition.Kind)
 				mu.Lock()
 				defer mu.Unlock()
-				cells[result] = append(cells[result], c.name+"/"+string(story.Kind))
+				cells[result] = append(cells[result], c.name+"/"+string(definition.Kind))
 			})
 		}
 	}
@@ -153,7 +153,7 @@ type follower struct {
 	kind         accident.Kind
 	settings     []string // later ones replace earlier ones
 	topicConfigs map[string]string
-	story        string // of the rounds so far
+	definition        string // of the rounds so far
 }
 
 // follow returns when the findings are gone, or the advice has no further setting.

@@ -1,5 +1,3 @@
-// Package accident stages accidents: short stories that wait for a client's request, play out
-// around it, and repair the cluster.
 package accident
 
 import (
@@ -15,10 +13,10 @@ import (
 	"github.com/minikafka/minikafka/server/engine"
 )
 
-// Kind is the name of a story.
+// Kind is the name of an accident.
 type Kind string
 
-// The kinds of accidents. [Stories] describes them.
+// The kinds of accidents. [Definitions] describes them.
 const (
 	CrashBeforeWrite       Kind = "crash-before-write"
 	CrashBeforeReplication Kind = "crash-before-replication"
@@ -71,7 +69,7 @@ type Accident struct {
 	// Nth is the record or request at which it happens, counted from 1 since it was armed.
 	// 0 means 1.
 	Nth int `json:"nth"`
-	// Outage is how long the cluster stays broken. 0 means the story's default.
+	// Outage is how long the cluster stays broken. 0 means the accident's default.
 	Outage time.Duration `json:"outage_ns"`
 	// Early allows a topic that does not exist yet.
 	Early bool `json:"-"`
@@ -80,7 +78,7 @@ type Accident struct {
 // withDefaults fills in what was left out, and spells the request as kmsg does.
 func (a Accident) withDefaults() Accident {
 	a.Nth = cmp.Or(a.Nth, 1)
-	a.Outage = cmp.Or(a.Outage, StoryOf(a.Kind).Outage)
+	a.Outage = cmp.Or(a.Outage, DefinitionOf(a.Kind).Outage)
 	switch {
 	case a.Group != "":
 		a.Request = cmp.Or(a.Request, kmsg.OffsetCommit.Name())
@@ -95,7 +93,7 @@ func (a Accident) withDefaults() Accident {
 	return a
 }
 
-// String tells the story in a sentence.
+// String describes the accident in a sentence.
 func (a Accident) String() string {
 	a = a.withDefaults()
 	role := "leader"
@@ -106,14 +104,14 @@ func (a Accident) String() string {
 	if a.Request != "" {
 		what = a.Request + " request"
 	}
-	return StoryOf(a.Kind).Tell(fmt.Sprintf("the %s of %v", role, a.Target), fmt.Sprintf("%s %d", what, a.Nth), a.Outage.String())
+	return DefinitionOf(a.Kind).Tell(fmt.Sprintf("the %s of %v", role, a.Target), fmt.Sprintf("%s %d", what, a.Nth), a.Outage.String())
 }
 
 // check refuses an accident that cannot happen in a cluster.
 func (a Accident) check(c engine.Cluster) error {
-	story := StoryOf(a.Kind)
+	definition := DefinitionOf(a.Kind)
 	switch {
-	case story.play == nil:
+	case definition.play == nil:
 		return refuse("unknown accident %q: see minikafka help accident", a.Kind)
 	case a.Nth < 1:
 		return refuse("an accident at number %d: count from 1", a.Nth)
@@ -123,10 +121,10 @@ func (a Accident) check(c engine.Cluster) error {
 		return refuse("the request %q does not fit %v: choose %s", a.Request, a.Target, strings.Join(a.requests(), ", "))
 	case a.Topic == "" && a.Request == "":
 		return refuse("an accident needs a topic, a group or a transactional id")
-	case a.Topic == "" && story.OfRecords():
+	case a.Topic == "" && definition.OfRecords():
 		return refuse("%s happens to records: name a topic, not %v", a.Kind, a.Target)
 	case a.Topic == "" || a.Early:
-		return story.fits("the cluster", len(c.Brokers()))
+		return definition.fits("the cluster", len(c.Brokers()))
 	case a.Partition == AnyPartition:
 		a.Partition = 0
 	}
@@ -134,7 +132,7 @@ func (a Accident) check(c engine.Cluster) error {
 	if err != nil {
 		return err
 	}
-	return story.fits(a.Topic, len(p.Replicas))
+	return definition.fits(a.Topic, len(p.Replicas))
 }
 
 func refuse(format string, args ...any) error {

@@ -73,9 +73,9 @@ func (h *Handle) begin(q *faults.Request) bool {
 	return true
 }
 
-// play plays the story, repairs the cluster, and gives up the turn.
+// play lets the accident happen, repairs the cluster, and gives up the turn.
 func (h *Handle) play(r *request, p cluster.PartitionState) {
-	story := StoryOf(h.accident.Kind)
+	definition := DefinitionOf(h.accident.Kind)
 	s := &scene{cluster: h.cluster, stage: h.stage, was: p, request: r, decide: sync.OnceFunc(func() { close(h.decided) })}
 	s.outageUntil = func(event <-chan struct{}) {
 		if s.err == nil {
@@ -84,10 +84,10 @@ func (h *Handle) play(r *request, p cluster.PartitionState) {
 	}
 	s.replicate() // earlier records are no part of the accident
 	s.was.ISR = s.state().ISR
-	s.do(func() error { return story.fits(fmt.Sprintf("%s/%d", p.Topic, p.Partition), len(s.was.ISR)) })
+	s.do(func() error { return definition.fits(fmt.Sprintf("%s/%d", p.Topic, p.Partition), len(s.was.ISR)) })
 	if s.err == nil {
-		h.stage.Note(string(story.Kind), -1, "accident: %v", h.accident)
-		story.play(s)
+		h.stage.Note(string(definition.Kind), -1, "accident: %v", h.accident)
+		definition.play(s)
 	}
 	err := s.repair()
 	h.mu.Lock()
@@ -95,9 +95,9 @@ func (h *Handle) play(r *request, p cluster.PartitionState) {
 	h.state = Repaired
 	if err != nil {
 		h.state = Failed
-		h.err = fmt.Errorf("minikafka: the accident %s failed: %w", story.Kind, err)
+		h.err = fmt.Errorf("minikafka: the accident %s failed: %w", definition.Kind, err)
 	}
-	h.stage.Note(string(h.state), -1, "accident %s: %s", story.Kind, h.state)
+	h.stage.Note(string(h.state), -1, "accident %s: %s", definition.Kind, h.state)
 	s.decide()
 	h.finish()
 	<-h.stage.Turn

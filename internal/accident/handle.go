@@ -61,7 +61,7 @@ type Handle struct {
 
 	mu   sync.Mutex // guards the following
 	trap *faults.Handle
-	// refusal is nil unless the story refuses the request. body is that of the request that was caught.
+	// refusal is nil unless the accident refuses the request. body is that of the request that was caught.
 	refusal *faults.Handle
 	body    kmsg.Request
 	state   State
@@ -76,7 +76,7 @@ func Arm(c engine.Cluster, a Accident) (*Handle, error) {
 		accident: a, cluster: c, stage: backstage.Of(c), state: Armed,
 		begun: make(chan struct{}), decided: make(chan struct{}), done: make(chan struct{}), ended: make(chan struct{}),
 	}
-	if err := StoryOf(a.Kind).Supported(c); err != nil {
+	if err := DefinitionOf(a.Kind).Supported(c); err != nil {
 		return nil, err
 	}
 	if notify.Closed(h.stage.Closed) {
@@ -99,10 +99,10 @@ func Arm(c engine.Cluster, a Accident) (*Handle, error) {
 	return h, nil
 }
 
-// armRefusal sets a fault for the request that will be caught, if the story refuses it. A request does not meet faults
+// armRefusal sets a fault for the request that will be caught, if the accident refuses it. A request does not meet faults
 // that are added after its arrival.
 func (h *Handle) armRefusal() (err error) {
-	refusal := StoryOf(h.accident.Kind).refusal
+	refusal := DefinitionOf(h.accident.Kind).refusal
 	if refusal == nil {
 		return nil
 	}

@@ -26,14 +26,14 @@ func virtual(t *testing.T, test func(*testing.T, *minikafka.Cluster), opts ...mi
 
 func TestVirtualTime(t *testing.T) {
 	t.Parallel()
-	for _, story := range accident.Stories {
-		t.Run(string(story.Kind), func(t *testing.T) {
+	for _, definition := range accident.Definitions {
+		t.Run(string(definition.Kind), func(t *testing.T) {
 			virtual(t, func(t *testing.T, c *minikafka.Cluster) {
 				begin := time.Now()
-				a := c.Accident(story.Kind, "orders", 0, minikafka.Outage(time.Minute))
+				a := c.Accident(definition.Kind, "orders", 0, minikafka.Outage(time.Minute))
 				_, _ = c.Unchecked().Produce("orders", 0, cluster.Values("a")...) // some accidents fail it
 				a.Wait()
-				if took := time.Since(begin); took < time.Minute && story.Kind != accident.LeaderMoves && story.Kind != accident.WriteRefused {
+				if took := time.Since(begin); took < time.Minute && definition.Kind != accident.LeaderMoves && definition.Kind != accident.WriteRefused {
 					t.Errorf("the outage took %v", took)
 				}
 				if p := c.Partition("orders", 0); len(p.ISR) != 3 {

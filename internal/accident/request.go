@@ -22,7 +22,7 @@ var (
 	errSilent     = fmt.Errorf("the connection went silent in an accident: %w", errorcode.Err(kerr.NotLeaderForPartition.Code))
 )
 
-// request is the request that an accident has caught. The story decides when it is carried
+// request is the request that an accident has caught. The accident decides when it is carried
 // out, and whether it is answered.
 type request struct {
 	*faults.Request
@@ -38,7 +38,7 @@ func newRequest(q *faults.Request) *request {
 	return r
 }
 
-// serve handles the request as the story says.
+// serve handles the request as the accident says.
 func (r *request) serve() (kmsg.Response, error) {
 	select {
 	case <-r.working:

@@ -15,7 +15,7 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
-// scene has the steps that stories are made of. After an error, steps do nothing.
+// scene has the steps that accidents are made of. After an error, steps do nothing.
 type scene struct {
 	cluster engine.Cluster
 	stage   *backstage.Stage
@@ -180,7 +180,7 @@ func (s *scene) revive(id int32) error {
 	return n.Restart()
 }
 
-// repair undoes what the story has broken, even if it failed, and returns all errors.
+// repair undoes what the accident has broken, even if it failed, and returns all errors.
 func (s *scene) repair() error {
 	s.request.pass()
 	errs := []error{s.err}

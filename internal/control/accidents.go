@@ -32,7 +32,7 @@ moment for that request, and then repairs it.
 
 // withAccidents adds an entry for each accident to the table.
 func withAccidents(table map[string]Verb) map[string]Verb {
-	for _, s := range accident.Stories {
+	for _, s := range accident.Definitions {
 		story := s.Tell("The leader", "the record", "the outage")
 		table["accident "+string(s.Kind)] = Verb{
 			Kind: Accident, Undo: "accident end", needs: backstage.ControlNodes, Use: string(s.Kind) + " TARGET", Short: story, Long: story + ".\n\n" + accidentHelp,

@@ -153,7 +153,7 @@ func (p *Plan) possible(a *scenario.Accident, at scenario.Point) bool {
 	switch {
 	case a.NeedsCommand && !p.options.Traits.Command:
 		why = "a test is not killed and started again. The command minikafka explore does that"
-	case accident.StoryOf(a.Name).Replicas > cmp.Or(b.Replicas[at.Topic], b.Brokers):
+	case accident.DefinitionOf(a.Name).Replicas > cmp.Or(b.Replicas[at.Topic], b.Brokers):
 		why = "accidents that need a second replica of " + cmp.Or(at.Topic, "a coordinator")
 	case a.LacksSIGSTOP():
 		why = a.String() + " needs SIGSTOP"

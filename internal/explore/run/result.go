@@ -78,9 +78,9 @@ func (r *Run) normal() *judge.Normal {
 }
 
 func unsupported(c engine.Cluster) (kinds []accident.Kind) {
-	for _, story := range accident.Stories {
-		if story.Supported(c) != nil {
-			kinds = append(kinds, story.Kind)
+	for _, definition := range accident.Definitions {
+		if definition.Supported(c) != nil {
+			kinds = append(kinds, definition.Kind)
 		}
 	}
 	return kinds

@@ -83,7 +83,7 @@ func (s Scenario) Check(t Traits) error {
 	switch {
 	case !t.Command && (a.NeedsCommand || s.Moment != ""):
 		return fmt.Errorf("%v: a test cannot be killed, started or given work: use the command minikafka explore", s)
-	case s.Request != "" && accident.StoryOf(a.Name).OfRecords():
+	case s.Request != "" && accident.DefinitionOf(a.Name).OfRecords():
 		return fmt.Errorf("%v happens to records: name a point such as orders/0#1", a)
 	case a.LacksOption(t):
 		return fmt.Errorf("%v needs %s", s, a.Option.Usage)
@@ -129,14 +129,14 @@ func (s Scenario) Story(outage time.Duration) string {
 		story := cmp.Or(s.Accident.StoryAt[s.Moment], s.Accident.Story)
 		return strings.NewReplacer("WHAT", s.InWords(), "WHEN", s.when(), "OUTAGE", outage.String()).Replace(story)
 	case s.Request != "":
-		return accident.StoryOf(s.Accident.Name).Tell("the coordinator", s.InWords(), outage.String())
+		return accident.DefinitionOf(s.Accident.Name).Tell("the coordinator", s.InWords(), outage.String())
 	}
 	return s.ofCluster(outage).String()
 }
 
 // hasFunction reports whether the function in the entry stages the accident at this point, and not package accident.
 func (s Scenario) hasFunction() bool {
-	return s.Moment != "" || accident.StoryOf(s.Accident.Name).Kind == ""
+	return s.Moment != "" || accident.DefinitionOf(s.Accident.Name).Kind == ""
 }
 
 func (s Scenario) ofCluster(outage time.Duration) accident.Accident {

@@ -42,7 +42,7 @@ func TestInputComesJustBeforeATimedCommit(t *testing.T) {
 
 func TestEachAccidentIsTried(t *testing.T) {
 	t.Parallel()
-	for _, s := range accident.Stories {
+	for _, s := range accident.Definitions {
 		if _, err := Named(string(s.Kind)); err != nil {
 			t.Errorf("add %s to Accidents", s.Kind)
 		}
@@ -65,7 +65,7 @@ func FuzzStepNames(f *testing.F) {
 func TestEntriesAreComplete(t *testing.T) {
 	t.Parallel()
 	for _, a := range Accidents {
-		needsFunction := len(a.Moments) > 0 || accident.StoryOf(a.Name).Kind == ""
+		needsFunction := len(a.Moments) > 0 || accident.DefinitionOf(a.Name).Kind == ""
 		if a.Applies == nil || (needsFunction && (a.Stage == nil || a.Story == "")) {
 			t.Errorf("%v lacks Applies, Stage or Story", a)
 		}
@@ -90,7 +90,7 @@ func TestReferenceHasEveryAccident(t *testing.T) {
 	var want, got []string
 	for _, a := range Accidents {
 		switch {
-		case accident.StoryOf(a.Name).Kind != "": // docs/reference/ACCIDENTS.md has it
+		case accident.DefinitionOf(a.Name).Kind != "": // docs/reference/ACCIDENTS.md has it
 		case a.Planned == OnRequest:
 			want = append(want, fmt.Sprintf("`%v`, only with `--also`", a))
 		case a.Option != nil:

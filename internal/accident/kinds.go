@@ -14,8 +14,8 @@ import (
 	"github.com/minikafka/minikafka/server/engine"
 )
 
-// Story is a kind of accident.
-type Story struct {
+// Definition says what a kind of accident needs and does.
+type Definition struct {
 	Kind Kind
 	// Replicas is how many in-sync replicas it needs.
 	Replicas int
@@ -24,7 +24,7 @@ type Story struct {
 
 	play     func(*scene)
 	sentence string
-	// refusal is the error that the request gets, if the story refuses it.
+	// refusal is the error that the request gets, if the accident refuses it.
 	refusal *kerr.Error
 }
 
@@ -37,8 +37,8 @@ const (
 	silentOutage = 2 * time.Minute
 )
 
-// Stories are all kinds of accidents.
-var Stories = []Story{
+// Definitions are all kinds of accidents.
+var Definitions = []Definition{
 	{CrashBeforeWrite, 1, 0, crashBeforeWrite, "WHO crashes when WHAT arrives", nil},
 	{CrashBeforeReplication, 2, 0, crashBeforeReplication, "WHO crashes before its followers have WHAT", nil},
 	{CrashBeforeAnswer, 1, 0, crashBeforeAnswer, "WHO crashes when WHAT is replicated, before it responds", nil},
@@ -54,38 +54,38 @@ var Stories = []Story{
 	{SilentConnection, 1, silentOutage, silentConnection, "WHO stays healthy, but the connection that brings WHAT goes silent for up to OUTAGE", nil},
 }
 
-// StoryOf returns the zero Story for an unknown kind.
-func StoryOf(k Kind) Story {
-	if i := slices.IndexFunc(Stories, func(s Story) bool { return s.Kind == k }); i >= 0 {
-		return Stories[i]
+// DefinitionOf returns the zero Definition for an unknown kind.
+func DefinitionOf(k Kind) Definition {
+	if i := slices.IndexFunc(Definitions, func(d Definition) bool { return d.Kind == k }); i >= 0 {
+		return Definitions[i]
 	}
-	return Story{}
+	return Definition{}
 }
 
-// Tell tells the story in a sentence, with words for the broker, the request and the outage.
-func (s Story) Tell(who, what, outage string) string {
-	return strings.NewReplacer("WHO", who, "WHAT", what, "OUTAGE", outage).Replace(s.sentence)
+// Tell describes the accident in a sentence, with words for the broker, the request and the outage.
+func (d Definition) Tell(who, what, outage string) string {
+	return strings.NewReplacer("WHO", who, "WHAT", what, "OUTAGE", outage).Replace(d.sentence)
 }
 
-// OfRecords reports whether the story can happen only to records, and not to a request to a coordinator.
-func (s Story) OfRecords() bool { return s.refusal != nil }
+// OfRecords reports whether the accident can happen only to records, and not to a request to a coordinator.
+func (d Definition) OfRecords() bool { return d.refusal != nil }
 
-// Supported returns an error if the engine of a cluster cannot stage the story.
-func (s Story) Supported(c engine.Cluster) error {
+// Supported returns an error if the engine of a cluster cannot stage the accident.
+func (d Definition) Supported(c engine.Cluster) error {
 	stage := backstage.Of(c)
 	if !stage.Can(backstage.ControlNodes) {
 		return fmt.Errorf("%w: accidents need the nodes, which run elsewhere", engine.ErrUnsupported)
 	}
-	if s.Kind == PowerCut && !stage.Can(backstage.BreakDisks) {
+	if d.Kind == PowerCut && !stage.Can(backstage.BreakDisks) {
 		return fmt.Errorf("%w: %s needs minikafka's own brokers: a process that is killed loses nothing that it has written",
-			engine.ErrUnsupported, s.Kind)
+			engine.ErrUnsupported, d.Kind)
 	}
 	return nil
 }
 
-func (s Story) fits(where string, replicas int) error {
-	if replicas < s.Replicas {
-		return refuse("%s needs %d in-sync replicas, and %s has %d: use more brokers and replicas", s.Kind, s.Replicas, where, replicas)
+func (d Definition) fits(where string, replicas int) error {
+	if replicas < d.Replicas {
+		return refuse("%s needs %d in-sync replicas, and %s has %d: use more brokers and replicas", d.Kind, d.Replicas, where, replicas)
 	}
 	return nil
 }

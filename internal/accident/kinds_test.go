@@ -54,8 +54,8 @@ func wantRecords(t *testing.T, c *minikafka.Cluster, topic string, want ...strin
 	}
 }
 
-// TestStories lets each accident meet a careful client, and then a careless one.
-func TestStories(t *testing.T) {
+// TestKinds lets each accident meet a careful client, and then a careless one.
+func TestKinds(t *testing.T) {
 	t.Parallel()
 	plain, once := kgo.DisableIdempotentWrite(), kgo.RecordRetries(0)
 	careless := map[accident.Kind]struct {
@@ -75,17 +75,17 @@ func TestStories(t *testing.T) {
 		accident.AllBrokersDown:         {[]kgo.Opt{plain, once}, true, audit.Abandoned, 0},
 	}
 	c := start(t)
-	for _, story := range accident.Stories {
-		if story.Kind == accident.WriteRefused || story.Kind == accident.PowerCut || story.Kind == accident.SilentConnection {
+	for _, definition := range accident.Definitions {
+		if definition.Kind == accident.WriteRefused || definition.Kind == accident.PowerCut || definition.Kind == accident.SilentConnection {
 			continue // these have tests of their own
 		}
-		t.Run(string(story.Kind), func(t *testing.T) {
-			c, safe, risky := c.For(t), "careful-"+string(story.Kind), "careless-"+string(story.Kind)
+		t.Run(string(definition.Kind), func(t *testing.T) {
+			c, safe, risky := c.For(t), "careful-"+string(definition.Kind), "careless-"+string(definition.Kind)
 			c.WaitHealthy()
-			unclean := strconv.FormatBool(story.Kind == accident.UncleanElection)
+			unclean := strconv.FormatBool(definition.Kind == accident.UncleanElection)
 			c.CreateTopic(safe, 1)
 			c.CreateTopic(risky, 1, minikafka.TopicConfig("unclean.leader.election.enable", unclean))
-			a := c.Accident(story.Kind, safe, 0, minikafka.Nth(2), minikafka.Outage(200*time.Millisecond))
+			a := c.Accident(definition.Kind, safe, 0, minikafka.Nth(2), minikafka.Outage(200*time.Millisecond))
 			careful := client(t, c, kgo.DefaultProduceTopic(safe))
 			for _, value := range []string{"a", "b", "c"} {
 				if err := careful.ProduceSync(deadline(t), kgo.StringRecord(value)).FirstErr(); err != nil {
@@ -102,8 +102,8 @@ func TestStories(t *testing.T) {
 			}
 
 			c.WaitHealthy()
-			want := careless[story.Kind]
-			a = c.Accident(story.Kind, risky, 0, minikafka.Outage(time.Hour))
+			want := careless[definition.Kind]
+			a = c.Accident(definition.Kind, risky, 0, minikafka.Outage(time.Hour))
 			producer := client(t, c, want.client...)
 			err := producer.ProduceSync(deadline(t), &kgo.Record{Topic: risky, Value: []byte(risky)}).FirstErr()
 			if (err != nil) != want.fails || !a.Happened() {
@@ -200,15 +200,15 @@ func TestSilentConnection(t *testing.T) {
 // TestCoordinators commits an offset and a transaction through each accident.
 func TestCoordinators(t *testing.T) {
 	t.Parallel()
-	for _, story := range accident.Stories {
-		if story.OfRecords() {
+	for _, definition := range accident.Definitions {
+		if definition.OfRecords() {
 			continue
 		}
-		t.Run(string(story.Kind), func(t *testing.T) {
+		t.Run(string(definition.Kind), func(t *testing.T) {
 			t.Parallel()
 			c, outage := start(t), minikafka.Outage(100*time.Millisecond)
 			before := c.Coordinator("readers")
-			a := c.GroupAccident(story.Kind, "readers", outage)
+			a := c.GroupAccident(definition.Kind, "readers", outage)
 			admin := kadm.NewClient(client(t, c))
 			var offsets kadm.Offsets
 			offsets.AddOffset("orders", 0, 0, -1)
@@ -218,13 +218,13 @@ func TestCoordinators(t *testing.T) {
 			}
 			c.Wait("the commit", func() bool { return admin.CommitAllOffsets(deadline(t), "readers", offsets) == nil })
 			a.Wait()
-			if now := c.Coordinator("readers"); story.Outage == 0 && now == before {
+			if now := c.Coordinator("readers"); definition.Outage == 0 && now == before {
 				t.Errorf("%v still coordinates the group", now)
 			}
 			c.Wait("the committed offset", func() bool { return len(c.Group("readers").Offsets) == 1 })
 
 			c.WaitHealthy()
-			a = c.TransactionAccident(story.Kind, "copy", outage)
+			a = c.TransactionAccident(definition.Kind, "copy", outage)
 			p := client(t, c, kgo.TransactionalID("copy"), kgo.TransactionTimeout(5*time.Minute))
 			id, epoch, err := p.ProducerID(deadline(t))
 			if err = errors.Join(err, p.BeginTransaction(), p.ProduceSync(deadline(t), kgo.StringRecord("a")).FirstErr()); err != nil {

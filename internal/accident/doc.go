@@ -1,0 +1,13 @@
+// Package accident lets accidents happen to a cluster. An accident waits for a client's request, causes faults
+// around it, and then repairs the cluster.
+//
+// To add one:
+//
+//  1. Give it a [Kind] in accident.go.
+//  2. In kinds.go, add it to [Definitions], and write its function with the steps of scene.go. Test it in kinds_test.go.
+//     The command "minikafka accident" and the console now offer it.
+//  3. Export its name in the root package's accident.go, and in the wrappers in cmd/minikafka/packages: Accident.java,
+//     index.d.ts and _handles.py. Then run "go test ./cmd/minikafka/packages -update".
+//  4. Say in internal/explore/scenario/table.go where explore tries it. That entry needs no function.
+//  5. Add a row to docs/reference/ACCIDENTS.md, and check with "make advice" that the audit's remedies work against it.
+package accident
