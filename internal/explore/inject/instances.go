@@ -59,8 +59,8 @@ func (s *Steps) killed() error {
 	case <-time.After(hangUpWithin):
 	}
 	// Unread requests can hide the end of a connection from the broker. A client that has survived connects again.
-	s.Drop()
 	before := s.Watch().Trace().Handshakes
+	s.Drop()
 	waited := notify.Sleep(s.ctx, reconnectWithin)
 	switch {
 	case s.Watch().Trace().Handshakes > before:
