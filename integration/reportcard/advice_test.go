@@ -153,7 +153,7 @@ type follower struct {
 	kind         accident.Kind
 	settings     []string // later ones replace earlier ones
 	topicConfigs map[string]string
-	definition        string // of the rounds so far
+	story        string // of the rounds so far
 }
 
 // follow returns when the findings are gone, or the advice has no further setting.

@@ -18,7 +18,7 @@ func TestUseAfterClose(t *testing.T) {
 	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1))
 	c.Chaos(1, cluster.ChaosOptions{For: time.Hour, Every: time.Hour})
 	var fault *minikafka.FaultHandle
-	if err := c.Try(func(c *minikafka.Cluster) {
+	if err := try(c, func(c *minikafka.Cluster) {
 		fault = c.Fault(faults.Fault{Effect: faults.Observe})
 		c.Close()
 		fault.Wait(1)
@@ -81,7 +81,7 @@ func TestUseAfterClose(t *testing.T) {
 		"MoveTransactionCoordinator": func(c *minikafka.Cluster) { c.MoveTransactionCoordinator("copy", 1) },
 	}
 	for name, do := range fails {
-		if err := c.Try(do); !errors.Is(err, cluster.ErrClosed) {
+		if err := try(c, do); !errors.Is(err, cluster.ErrClosed) {
 			t.Errorf("%s: %v, want %v", name, err, cluster.ErrClosed)
 		}
 	}
@@ -103,4 +103,9 @@ func TestUseAfterClose(t *testing.T) {
 			t.Errorf("what does %s do on a closed cluster?", method.Name)
 		}
 	}
+}
+
+// try returns the error with which a method of the cluster would fail its test.
+func try(c *minikafka.Cluster, f func(*minikafka.Cluster)) error {
+	return c.Try(f) //nolint:staticcheck // Unchecked would bypass the methods that are tested.
 }

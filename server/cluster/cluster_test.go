@@ -125,7 +125,7 @@ func TestVerbsOnTheWrongNode(t *testing.T) {
 		{"crash twice", func(c *minikafka.Cluster) { c.Broker(1).Crash(); c.Broker(1).Crash() }, cluster.ErrNotRunning, "is crashed: Restart"},
 	}
 	for _, tc := range cases {
-		if err := c.Try(tc.do); !errors.Is(err, tc.want) || !strings.Contains(err.Error(), tc.says) {
+		if err := try(c, tc.do); !errors.Is(err, tc.want) || !strings.Contains(err.Error(), tc.says) {
 			t.Errorf("%s: %v, want %v, and %q in it", tc.name, err, tc.want, tc.says)
 		}
 	}

@@ -199,7 +199,7 @@ func TestFullDiskOfAFollower(t *testing.T) {
 			t.Errorf("without the follower: %+v", s)
 		}
 		// It comes back, but finds no room for what it has missed.
-		_ = c.Try(func(c *minikafka.Cluster) { c.Broker(follower.ID()).Restart() })
+		_ = try(c, func(c *minikafka.Cluster) { c.Broker(follower.ID()).Restart() })
 		c.Wait("the follower to halt again", halted)
 		follower.Disk(cluster.Disk{})
 		follower.Restart()

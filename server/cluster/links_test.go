@@ -139,7 +139,7 @@ func TestElectionOfWhoeverIsThere(t *testing.T) {
 		c.WaitISR("orders", 0, leader.ID())
 		leader.Crash()
 		c.Wait("no leader", func() bool { return c.Partition("orders", 0).Leader < 0 })
-		if err := c.Try(func(c *minikafka.Cluster) { c.Elect("orders", 0, false) }); err == nil {
+		if err := try(c, func(c *minikafka.Cluster) { c.Elect("orders", 0, false) }); err == nil {
 			t.Error("a clean election found a leader")
 		}
 		if c.Elect("orders", 0, true) == leader {
@@ -276,7 +276,7 @@ func TestBadLinks(t *testing.T) {
 			"no node":                 {cluster.ErrUnknownNode, "nil", func(c *minikafka.Cluster) { c.Split(nil) }},
 			"no broker":               {cluster.ErrUnknownNode, "nil", func(c *minikafka.Cluster) { c.Split(none) }},
 		} {
-			if err := c.Try(tc.do); !errors.Is(err, tc.want) || !strings.Contains(err.Error(), tc.says) {
+			if err := try(c, tc.do); !errors.Is(err, tc.want) || !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("%s: %v, want %v, and %q in it", name, err, tc.want, tc.says)
 			}
 		}

@@ -56,7 +56,7 @@ func TestRemoveBrokerWithoutReplacement(t *testing.T) {
 	if got := c.Partition("orders", 0).Replicas; !slices.Equal(got, []int32{1}) || values(c.Records("orders", 0)) != "paid" {
 		t.Errorf("the replicas are %v", got)
 	}
-	if err := c.Try(func(c *minikafka.Cluster) { c.RemoveBroker(1) }); err == nil || !strings.Contains(err.Error(), "only one") {
+	if err := try(c, func(c *minikafka.Cluster) { c.RemoveBroker(1) }); err == nil || !strings.Contains(err.Error(), "only one") {
 		t.Errorf("removing the last broker: %v", err)
 	}
 }

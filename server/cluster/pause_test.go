@@ -201,7 +201,7 @@ func TestVerbsOnPausedNodes(t *testing.T) {
 // refused fails unless the verb fails with the error and says what to do.
 func refused(t *testing.T, c *minikafka.Cluster, want error, says string, verb func(*minikafka.Cluster)) {
 	t.Helper()
-	if err := c.Try(verb); !errors.Is(err, want) || !strings.Contains(err.Error(), says) {
+	if err := try(c, verb); !errors.Is(err, want) || !strings.Contains(err.Error(), says) {
 		t.Errorf("%v: want %v, and %q in it", err, want, says)
 	}
 }

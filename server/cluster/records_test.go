@@ -80,11 +80,11 @@ func TestProduceIsRefusedAsAClientIs(t *testing.T) {
 		}, kerr.NotEnoughReplicas},
 	}
 	for _, tc := range cases {
-		if err := c.Try(tc.do); !errors.Is(err, tc.want) {
+		if err := try(c, tc.do); !errors.Is(err, tc.want) {
 			t.Errorf("%s: %v, want %v", tc.name, err, tc.want)
 		}
 	}
-	if err := c.Try(func(c *minikafka.Cluster) { c.Broker(1).Produce("safe", 0, minikafka.Values("x")...) }); !errors.Is(err, cluster.ErrNotRunning) {
+	if err := try(c, func(c *minikafka.Cluster) { c.Broker(1).Produce("safe", 0, minikafka.Values("x")...) }); !errors.Is(err, cluster.ErrNotRunning) {
 		t.Errorf("on a crashed broker: %v", err)
 	}
 	c.Broker(1).Restart()
@@ -92,7 +92,7 @@ func TestProduceIsRefusedAsAClientIs(t *testing.T) {
 	if _, err := c.Unchecked().Brokers()[follower.ID()].Produce("safe", 0, minikafka.Values("x")...); !errors.Is(err, kerr.NotLeaderForPartition) {
 		t.Errorf("on a follower: %v", err)
 	}
-	if err := c.Try(func(c *minikafka.Cluster) { c.Broker(follower.ID()).Produce("safe", 0) }); err == nil {
+	if err := try(c, func(c *minikafka.Cluster) { c.Broker(follower.ID()).Produce("safe", 0) }); err == nil {
 		t.Error("a batch without records was taken")
 	}
 }
@@ -107,7 +107,7 @@ func TestBrokerWithoutMetadata(t *testing.T) {
 		c.Controller().Crash()
 		b.Crash()
 		b.Restart()
-		if err := c.Try(func(c *minikafka.Cluster) { c.Broker(0).Produce("orders", 0, minikafka.Values("x")...) }); !errors.Is(err, server.ErrNoMetadata) {
+		if err := try(c, func(c *minikafka.Cluster) { c.Broker(0).Produce("orders", 0, minikafka.Values("x")...) }); !errors.Is(err, server.ErrNoMetadata) {
 			t.Errorf("Produce: %v", err)
 		}
 		if groups := groups(t, c); len(groups) != 0 {
@@ -118,7 +118,7 @@ func TestBrokerWithoutMetadata(t *testing.T) {
 		}
 		c.Controllers()[0].Restart()
 		c.WaitHealthy()
-		if err := c.Try(func(c *minikafka.Cluster) { c.Broker(0).Produce("orders", 0, minikafka.Values("x")...) }); err != nil {
+		if err := try(c, func(c *minikafka.Cluster) { c.Broker(0).Produce("orders", 0, minikafka.Values("x")...) }); err != nil {
 			t.Errorf("Produce: %v", err)
 		}
 	})

@@ -183,7 +183,7 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Broker(0).Shutdown()
-	if err := c.Try(func(c *minikafka.Cluster) { c.Broker(0).RestartAs("3.9") }); !strings.Contains(fmt.Sprint(err), "(transaction.version=2)") {
+	if err := try(c, func(c *minikafka.Cluster) { c.Broker(0).RestartAs("3.9") }); !strings.Contains(fmt.Sprint(err), "(transaction.version=2)") {
 		t.Errorf("a rollback below the feature levels: %v", err)
 	}
 	if got := values(c.Records("orders")); got != "4.4 3.9 4.4 4.0" {
@@ -202,7 +202,7 @@ func TestBrokerAtANewAddress(t *testing.T) {
 	}
 	b, old := c.Broker(0), c.Broker(0).Addr()
 	refused := func(address string) {
-		if err := c.Try(func(c *minikafka.Cluster) { c.Broker(0).RestartAt(address) }); err == nil || b.Addr() != old {
+		if err := try(c, func(c *minikafka.Cluster) { c.Broker(0).RestartAt(address) }); err == nil || b.Addr() != old {
 			t.Fatalf("after a restart at %s, the address is %s, and the error %v", address, b.Addr(), err)
 		}
 	}

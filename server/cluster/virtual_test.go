@@ -29,7 +29,7 @@ func TestWaitTellsTheStateAtItsDeadline(t *testing.T) {
 			t.Errorf("a change of the test's own state after 10 s was seen after %v", took)
 		}
 		begin = time.Now()
-		err := c.Try(func(c *minikafka.Cluster) { c.Wait("pigs to fly", func() bool { return false }) })
+		err := try(c, func(c *minikafka.Cluster) { c.Wait("pigs to fly", func() bool { return false }) })
 		if !errors.Is(err, cluster.ErrTimeout) {
 			t.Fatalf("got %v", err)
 		}
