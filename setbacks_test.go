@@ -2,6 +2,7 @@ package minikafka
 
 import (
 	"crypto/tls"
+	"encoding/json"
 	"log/slog"
 	"net"
 	"regexp"
@@ -204,7 +205,12 @@ func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
 			if notes := strings.Join(report.Limits, " "); report.Acknowledged != 1 || !regexp.MustCompile(test.want).MatchString(notes) {
 				t.Errorf("want notes like %q, got: %v", test.want, report)
 			}
-			verdict, _, _ := strings.Cut(strings.Join(strings.Fields(report.String()), " "), `"shop"`)
+			var decoded Report // as the command gets it
+			encoded, _ := json.Marshal(report)
+			if err := json.Unmarshal(encoded, &decoded); err != nil {
+				t.Fatal(err)
+			}
+			verdict, _, _ := strings.Cut(strings.Join(strings.Fields(decoded.String()), " "), `"shop"`)
 			if strings.Contains(verdict, "see the note") != (len(report.Limits) > 0) {
 				t.Errorf("the verdict must point to the note, and only if there is one: %v", report)
 			}

@@ -130,6 +130,7 @@ func TestExitCodes(t *testing.T) {
 		{"nonsense", env, exitUsage, `unknown command "nonsense": see minikafka --help`},
 		{"crush 1", env, exitUsage, `unknown command "crush": did you mean crash?`},
 		{"topics nonsense", env, exitUsage, `unknown command "nonsense": see minikafka topics --help`},
+		{"fault add --delay-answer 3", env, exitUsage, `or "until-removed"`},
 		{"wait healthy --timeout 5", env, exitUsage, `--timeout "5": write a time such as`},
 		{"serve --with-parent=x", lonely, exitUsage, `--with-parent "x": write true or false`},
 		{"status --nonsense", env, exitUsage, "see minikafka status --help"},

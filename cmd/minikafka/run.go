@@ -168,10 +168,10 @@ func execute(ctx context.Context, child *exec.Cmd) (code int, err error) {
 	if ctx.Err() != nil {
 		return 0, failure(fmt.Errorf("the command was not started: %w", context.Cause(ctx)))
 	}
-	if err := child.Start(); err != nil {
+	dismiss, err := process.StartGuarded(child)
+	if err != nil {
 		return 0, cannotStart(err)
 	}
-	dismiss := process.Guard(child.Process)
 	defer dismiss()
 	ended := make(chan struct{})
 	go func() {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/internal/escape"
 )
 
@@ -36,6 +37,9 @@ func flagError(cmd *cobra.Command, err error) error {
 
 // whyInvalid explains the value of a flag by the flag's type, because each release of pflag has other words for it.
 func whyInvalid(invalid *pflag.InvalidValueError) error {
+	if hint, is := errors.AsType[control.AmountError](invalid); is {
+		return hint
+	}
 	switch strings.TrimSuffix(invalid.GetFlag().Value.Type(), "Slice") {
 	case "duration":
 		return errors.New("write a time such as 500ms or 2m")

@@ -5,9 +5,12 @@
 //
 //  1. Give it a [Kind] in accident.go.
 //  2. In kinds.go, add it to [Definitions], and write its function with the steps of scene.go. Test it in kinds_test.go.
+//     scene.repair must undo a new kind of step, and [Definition.Supported] must name what Apache Kafka lacks for it.
 //     The command "minikafka accident" and the console now offer it.
 //  3. Export its name in the root package's accident.go, and in the wrappers in cmd/minikafka/packages: Accident.java,
 //     index.d.ts and _handles.py. Then run "go test ./cmd/minikafka/packages -update".
-//  4. Say in internal/explore/scenario/table.go where explore tries it. That entry needs no function.
-//  5. Add a row to docs/reference/ACCIDENTS.md, and check with "make advice" that the audit's remedies work against it.
+//  4. Say in internal/explore/scenario/table.go where explore tries it. That entry needs no function. If it is tried
+//     only on request, name it wherever "silent-connection" is listed for explore.
+//  5. Add a row to docs/reference/ACCIDENTS.md, and correct the number of accidents in the manual.
+//  6. Check with "make advice" that the audit's remedies work against it.
 package accident

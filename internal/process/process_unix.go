@@ -3,9 +3,9 @@
 package process
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"syscall"
 )
@@ -33,35 +33,50 @@ func Quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\'
 // letRun does nothing, because the command is running already.
 func (p *Instance) letRun() (dismiss func()) { return func() {} }
 
-// killSession kills the process group and the session $0.
-const killSession = `kill -KILL "-$0"; pkill -KILL -s "$0"`
+// killSession kills the process group and the session $pid.
+const killSession = `kill -KILL "-$pid"; pkill -KILL -s "$pid"`
 
-// killTree kills the process $0 and its descendants. Each is stopped first, so that it starts no further ones.
+// killTree kills the process $pid and its descendants. Each is stopped first, so that it starts no further ones.
 const killTree = `end() {
 	kill -STOP "$1" || return
-	for child in $(cat /proc/"$1"/task/*/children || pgrep -P "$1"); do end "$child"; done
+	for child in $(command -p cat /proc/"$1"/task/*/children || pgrep -P "$1"); do end "$child"; done
 	kill -KILL "$1"
 }
-end "$0"`
+end "$pid"`
 
 // guard kills the instance if this process dies.
-func (p *Instance) guard() (dismiss func()) { return runAtDeath(killSession, p.cmd.Process) }
+func (p *Instance) guard() (dismiss func()) {
+	watch, dismiss := startGuard(killSession)
+	watch(p.cmd.Process)
+	return dismiss
+}
 
-// Guard kills a child and its descendants if this process dies before it calls dismiss. It is for a child that keeps
-// the terminal, and so cannot have a session of its own as with [Start].
-func Guard(child *os.Process) (dismiss func()) { return runAtDeath(killTree, child) }
+// StartGuarded starts a command, and kills it with its descendants if this process dies before it calls dismiss. It is
+// for a command that keeps the terminal, and so cannot have a session of its own as with [Start].
+func StartGuarded(cmd *exec.Cmd) (dismiss func(), err error) {
+	watch, dismiss := startGuard(killTree)
+	if err := cmd.Start(); err != nil {
+		dismiss()
+		return nil, err
+	}
+	watch(cmd.Process)
+	return dismiss, nil
+}
 
-// runAtDeath starts a shell that waits for a line from dismiss. If its input ends instead, this process has died, and
-// the shell runs the script with the child's id in $0.
-func runAtDeath(script string, child *os.Process) (dismiss func()) {
-	cmd := exec.Command("/bin/sh", "-c", "read line && exit; "+script, strconv.Itoa(child.Pid))
+// startGuard starts a shell that reads a child's id from watch, and then waits for the end of its input. Unless dismiss
+// has killed it before, that means that this process has died, and the shell runs the script.
+func startGuard(script string) (watch func(*os.Process), dismiss func()) {
+	cmd := exec.Command("/bin/sh", "-c", "read pid || exit; read nothing; "+script)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	pipe, err := cmd.StdinPipe()
 	if err != nil || cmd.Start() != nil {
-		return func() {} // the child runs without a guard
+		return func(*os.Process) {}, func() {} // the child runs without a guard
 	}
-	return func() {
-		_, _ = pipe.Write([]byte("\n")) // if either fails, the guard has gone
+	// If one of these calls fails, the guard has gone.
+	watch = func(child *os.Process) { _, _ = fmt.Fprintln(pipe, child.Pid) }
+	dismiss = func() {
+		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	}
+	return watch, dismiss
 }

@@ -2,7 +2,6 @@ package process
 
 import (
 	"errors"
-	"os"
 	"os/exec"
 	"regexp"
 	"runtime"
@@ -54,8 +53,8 @@ type family struct {
 	job windows.Handle // 0 if there is none
 }
 
-// Guard does nothing on Windows, where a child that was not started with [Start] can outlive this process.
-func Guard(*os.Process) (dismiss func()) { return func() {} }
+// StartGuarded starts a command. On Windows it can outlive this process.
+func StartGuarded(cmd *exec.Cmd) (dismiss func(), err error) { return func() {}, cmd.Start() }
 
 // guard puts the command into a job that Windows kills if this process dies, and lets it run.
 func (p *Instance) guard() (dismiss func()) {

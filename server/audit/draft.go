@@ -40,7 +40,7 @@ func (d *draft) clone() *draft {
 	}
 	c.breaches = slices.Clone(d.breaches)
 	c.repeats = d.repeats
-	c.hasExpired = d.hasExpired
+	c.ExpiredOnArrival = d.ExpiredOnArrival
 	c.Limits = slices.Clone(d.Limits)
 	c.Unjudged = slices.Clone(d.Unjudged)
 	maps.Copy(c.totals, d.totals)

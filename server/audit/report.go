@@ -29,11 +29,11 @@ type Report struct {
 	Limits []string `json:"limits,omitempty"`
 	// Unjudged names in a few words what the verdict does not cover. Limits have the reasons.
 	Unjudged []string `json:"unjudged,omitempty"`
+	// ExpiredOnArrival is set if records were older than retention.ms when they arrived. Limits name their topics.
+	ExpiredOnArrival bool `json:"expired_on_arrival,omitempty"`
 	// Origins are those of all findings, also of the ones that Sent has replaced. They are for minikafka's own packages.
 	Origins origin.Counts `json:"-"`
 
-	// hasExpired is set if a note says that records were older than retention.ms when they arrived.
-	hasExpired bool
 	// The numbers by topic, for Only.
 	totals   totals
 	expected map[string]int64

@@ -47,7 +47,7 @@ func (l *Ledger) addSetback(seen advice.Setback) {
 	if seen.Kind == advice.Expired {
 		if len(l.settled.Limits) < expiryNotesKept {
 			l.settled.note(seen.What)
-			l.settled.hasExpired = true
+			l.settled.ExpiredOnArrival = true
 		}
 		return
 	}

@@ -65,7 +65,7 @@ func (r *Report) verdict() []string {
 	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, AbortedRead, Reordered)) == 0:
 		sentences[len(sentences)-1] += " This covers what reached a broker."
 	}
-	if r.hasExpired {
+	if r.ExpiredOnArrival {
 		sentences[len(sentences)-1] += " But some records were too old for retention.ms when they arrived: see the note."
 	}
 	if len(r.Unjudged) > 0 {
