@@ -273,23 +273,6 @@ func TestKilledExploreLeavesNoProgram(t *testing.T) {
 	leavesNoProcess(t, newExploring(t).shell(exploreOrders+`-- sh -c 'shop a; sleep 600 & kill -KILL $PPID; wait'`))
 }
 
-// leavesNoProcess runs a command, and checks that all its descendants end. They inherit a pipe, which is then closed.
-func leavesNoProcess(t *testing.T, cmd *exec.Cmd) {
-	t.Helper()
-	alive, held, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer alive.Close()
-	cmd.ExtraFiles = []*os.File{held}
-	_ = cmd.Run()
-	held.Close()
-	_ = alive.SetReadDeadline(time.Now().Add(patience))
-	if _, err := io.ReadAll(alive); err != nil {
-		t.Errorf("a process is left: %v", err)
-	}
-}
-
 func TestInputNamesWhatItDrops(t *testing.T) {
 	t.Parallel()
 	x := newExploring(t)

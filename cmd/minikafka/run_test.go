@@ -3,11 +3,14 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -140,6 +143,23 @@ func TestKilledRunLeavesNoProgram(t *testing.T) {
 	leavesNoProcess(t, cmd)
 	if code := process.ExitCode(cmd.ProcessState); code != 128+int(syscall.SIGKILL) {
 		t.Errorf("run was not killed, but exited with %d", code)
+	}
+}
+
+// leavesNoProcess runs a command, and checks that all its descendants end. They inherit a pipe, which is then closed.
+func leavesNoProcess(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	alive, held, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer alive.Close()
+	cmd.ExtraFiles = []*os.File{held}
+	_ = cmd.Run()
+	held.Close()
+	_ = alive.SetReadDeadline(time.Now().Add(patience))
+	if _, err := io.ReadAll(alive); err != nil {
+		t.Errorf("a process is left: %v", err)
 	}
 }
 

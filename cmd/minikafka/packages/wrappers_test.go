@@ -25,7 +25,7 @@ func TestWrappersHaveEveryEntry(t *testing.T) {
 		}
 		var source []byte
 		for _, f := range files {
-			source = append(source, withoutComments(f.name, f.content)...)
+			source = append(source, withoutComments(w.files, f.content)...)
 		}
 		require := func(what, pattern, name string) {
 			spellings := strings.NewReplacer("-", "[-_]?", " ", `['"], ['"]`).Replace(name)
