@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -334,7 +335,7 @@ func TestStopOfChaos(t *testing.T) {
 // it may have lost records.
 func TestChaosWaitsForRegistration(t *testing.T) {
 	t.Parallel()
-	var log strings.Builder
+	var log process.Tail // The nodes write to it while the test reads.
 	inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
 		c.Split(c.Controller())
 		run, err := c.Unchecked().Chaos(1, cluster.ChaosOptions{For: time.Hour, Every: 5 * time.Second, Kinds: []cluster.Mishap{cluster.MishapPowerOff}})
