@@ -244,8 +244,14 @@ func (f *follower) play(t *testing.T) *audit.Report {
 		configs = append(configs, minikafka.TopicConfig(name, value))
 	}
 	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, 1, configs...), minikafka.WaitTimeout(starting), minikafka.LogLevel(slog.LevelError))
+	// kafka-go refreshes its metadata at random times, and retries until it has seen that there is no leader. An outage of a
+	// fixed length would test its luck.
+	lastsUntilOutcomes := f.library == "kafka-go" && f.kind == accident.NoLeader
 	var outage []minikafka.AccidentOption
-	if f.kind == accident.SilentConnection {
+	switch {
+	case lastsUntilOutcomes:
+		outage = append(outage, minikafka.Outage(starting))
+	case f.kind == accident.SilentConnection:
 		outage = append(outage, minikafka.Outage(accident.DefaultOutage))
 	}
 	staged := c.Accident(f.kind, topic, 0, outage...)
@@ -273,6 +279,9 @@ func (f *follower) play(t *testing.T) *audit.Report {
 	wait("the first outcome", func() bool { return producer.Outcome("0") != "" })
 	fmt.Fprintln(producer.In, "0 1")
 	wait("the second outcome", func() bool { return producer.Outcome("1") != "" })
+	if lastsUntilOutcomes {
+		staged.End()
+	}
 	staged.Wait()
 	c.Expect(topic, minikafka.Values("0", "1")...)
 	report := c.Audit()
