@@ -59,7 +59,7 @@ var clients = []client{
 	{name: "Java", install: java},
 	{name: "confluent-kafka", install: python("confluent-kafka", "confluent.py"), causes: librdkafkaCauses},
 	{name: "kafka-python", install: python("kafka-python", "kafka_python.py"), causes: map[string]string{
-		"producer stuck": "`KafkaPythonForgetsToCommit`", "unread": "`KafkaPythonForgetsItsPartitions`", "undecided": "`KafkaPythonForgetsItsPartitions`",
+		"producer stuck": "`KafkaPythonForgetsToCommit`",
 	}},
 	{name: "aiokafka", install: python("aiokafka", "aio.py"), causes: map[string]string{
 		"unread": "`AiokafkaAsksAFormerLeader`", "skipped": missesTruncation,

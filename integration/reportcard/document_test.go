@@ -87,7 +87,7 @@ func machine() string {
 	text := fmt.Sprintf("%d shared cores (%s/%s)", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH)
 	averages, _ := os.ReadFile("/proc/loadavg")
 	if fields := strings.Fields(string(averages)); len(fields) > 2 {
-		text += " with a load average of " + fields[2]
+		text += " with a load average of " + fields[2] + ", their own load included"
 	}
 	return text
 }

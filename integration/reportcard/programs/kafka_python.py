@@ -59,6 +59,8 @@ def consume(config):
     consumer = KafkaConsumer(
         "orders", **config, group_id="readers", auto_offset_reset="earliest", enable_auto_commit=False,
         isolation_level="read_committed", fetch_max_wait_ms=50, heartbeat_interval_ms=50)
+    # Without this metadata, some starts meet the defect of TestKafkaPythonForgetsItsPartitions, and there is no card.
+    consumer.partitions_for_topic("orders")
     end = threading.Thread(target=sys.stdin.read, daemon=True)
     end.start()
     while end.is_alive():
