@@ -277,7 +277,7 @@ func transactionFailoverRows() []row {
 			e.refusesAll(small)
 			p.commit()
 			e.wait("the decision", func() error { return p.inState("PrepareCommit") })
-			e.pause(200 * time.Millisecond)
+			e.pause(200 * time.Millisecond) // No request shows that the marker was refused.
 			e.setConfig(t, "max.message.bytes", "1000000")
 			e.wait("the larger size to be in force", func() error { return is("response", e.produce(e.A, small).code, none) })
 			e.pause(200 * time.Millisecond)

@@ -255,7 +255,7 @@ func TestSaramaForgetsToSend(t *testing.T) {
 		send("first")
 		again.Wait(1)
 		send("second")
-		time.Sleep(50 * time.Millisecond) // until sarama has queued it
+		time.Sleep(50 * time.Millisecond) // Nothing shows when sarama has queued it.
 		again.Remove()
 		if !receive(producer.Successes(), 1) {
 			t.Fatal("the first record was not acknowledged")

@@ -42,7 +42,8 @@ func start(t *testing.T, p program, args ...string) *reportcard.Adapter {
 	return adapter
 }
 
-// moment lets the client continue for a moment.
+// moment is the time between two steps of a failover. It waits for no event: a client may be backing off, and no record
+// may be lost however far it has come.
 func moment() { time.Sleep(300 * time.Millisecond) }
 
 // send sends the next record, to each partition in turn.
