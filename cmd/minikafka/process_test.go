@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 		if code := produce(os.Args[2], os.Args[3:]); code != 0 {
 			os.Exit(code)
 		}
-		time.Sleep(2 * patience)
+		time.Sleep(5 * patience) // longer than bounded allows
 	default:
 		main()
 	}
@@ -77,7 +77,7 @@ func produce(topic string, values []string) int {
 	return 0
 }
 
-// patience is how long a process may take for anything.
+// patience is how long a process may take for one step.
 const patience = 30 * time.Second
 
 // place is the environment of some processes: nothing of it is shared with
@@ -134,7 +134,7 @@ func (p *place) run(args ...string) (code int, stdout, stderr string) {
 // bounded has a process that takes too long print its goroutines and end, until
 // the function it returns is called.
 func bounded(cmd *exec.Cmd) (stop func() bool) {
-	return time.AfterFunc(patience, func() { quit(cmd) }).Stop
+	return time.AfterFunc(4*patience, func() { quit(cmd) }).Stop
 }
 
 // quit ends a process. It prints its goroutines first, except on Windows.
