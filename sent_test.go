@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 var errSend = errors.New("the send has failed")
@@ -40,6 +42,7 @@ func sendingRecords(during AccidentKind, records ...kgo.Record) func(*Cluster) {
 		for _, r := range records {
 			client.Produce(client.Context(), &r, nil)
 		}
+		franz.AwaitPartitions(c.t, client, "orders")
 		check(c.t, client.Flush(client.Context()))
 	}
 }
@@ -58,11 +61,7 @@ func inTransaction(value string, ends ...kgo.TransactionEndTry) func(*Cluster) {
 		client := newProducer(c, kgo.TransactionalID(value))
 		check(c.t, client.BeginTransaction())
 		check(c.t, client.ProduceSync(client.Context(), kgo.StringRecord(value)).FirstErr())
-		// franz-go can deliver a topic's first record before it has noted the partitions, and would then send no EndTxn.
-		c.Wait("the client to know the partition", func() bool {
-			leader, _, _ := client.PartitionLeader("orders", 0)
-			return leader >= 0
-		})
+		franz.AwaitPartitions(c.t, client, "orders")
 		for _, end := range ends {
 			check(c.t, client.EndTransaction(client.Context(), end))
 		}

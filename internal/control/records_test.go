@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -55,6 +56,7 @@ func TestUncommittedRecordsAreMarked(t *testing.T) {
 	begin := func(id string) func(kgo.TransactionEndTry) {
 		ctx, client := clientOf(t, e, kgo.TransactionalID(id), kgo.DefaultProduceTopic("orders"))
 		must(t, client.BeginTransaction(), client.ProduceSync(ctx, kgo.StringRecord("payment")).FirstErr())
+		franz.AwaitPartitions(t, client, "orders")
 		return func(commit kgo.TransactionEndTry) { must(t, client.EndTransaction(ctx, commit)) }
 	}
 	open, aborted, committed := begin("open"), begin("aborted"), begin("committed")

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -157,6 +158,7 @@ func TestARepairLeavesNoTransactionOpen(t *testing.T) {
 	must(t, cl.BeginTransaction(), cl.ProduceSync(ctx, kgo.StringRecord("half")).FirstErr())
 	produce(t, c, "beside")
 	produce(t, c, "DAMAGED")
+	franz.AwaitPartitions(t, cl, "orders")
 	must(t, cl.EndTransaction(ctx, kgo.TryCommit), c.Close())
 	all := read(t, o.DataDir)
 	for name, data := range all {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -135,6 +136,7 @@ func fill(t *testing.T, addrs []string, opts ...kgo.Opt) {
 	for i := range sampleTransactions {
 		must(t, cl.BeginTransaction())
 		must(t, cl.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte(sampleValue(i))}).FirstErr())
+		franz.AwaitPartitions(t, cl, "orders")
 		must(t, cl.EndTransaction(ctx, i%3 != 1))
 	}
 	var offsets kadm.Offsets

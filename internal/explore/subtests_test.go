@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -143,6 +144,7 @@ var subjects = map[string]struct {
 		for i := range 5 {
 			client.Produce(t.Context(), kgo.StringRecord(fmt.Sprint("order-", i)), nil)
 		}
+		franz.AwaitPartitions(t, client, "orders")
 		if err := client.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -60,6 +61,7 @@ func (c prices) begin(value string) {
 
 func (c prices) end(how kgo.TransactionEndTry) {
 	c.t.Helper()
+	franz.AwaitPartitions(c.t, c.writer, "prices")
 	if err := c.writer.EndTransaction(c.t.Context(), how); err != nil {
 		c.t.Fatal(err)
 	}

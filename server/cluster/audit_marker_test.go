@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 // A leader crashes before its follower has heard that a transaction's marker is committed. The follower is then alone, so
@@ -21,6 +22,7 @@ func TestMarkerAboveTheHighWatermarkOfANewLeader(t *testing.T) {
 	if err := errors.Join(producer.BeginTransaction(), producer.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr()); err != nil {
 		t.Fatal(err)
 	}
+	franz.AwaitPartitions(t, producer, "orders")
 	c.MoveLeader("__transaction_state", 0, 2)
 	c.Delay(c.Broker(0), c.Broker(1), 200*time.Millisecond, 0)
 	if err := producer.EndTransaction(ctx, kgo.TryCommit); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -24,6 +25,7 @@ func (c till) begin(clientID string, values ...string) *kgo.Client {
 	c.Wait("the end of the transaction before", func() bool { return producer.BeginTransaction() == nil })
 	for _, v := range values {
 		c.must(nil, producer.ProduceSync(c.t.Context(), kgo.StringRecord(v)).FirstErr())
+		franz.AwaitPartitions(c.t, producer, "orders")
 	}
 	return producer
 }

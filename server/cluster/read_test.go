@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -68,6 +69,7 @@ func TestReadFollows(t *testing.T) {
 			if got := readOn(t, c, committed); got != "" {
 				t.Errorf("read %q of an open transaction", got)
 			}
+			franz.AwaitPartitions(t, p, "orders")
 			if err := p.EndTransaction(t.Context(), tx.end); err != nil {
 				t.Fatal(err)
 			}

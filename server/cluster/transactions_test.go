@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 // committedValues are what a read_committed consumer sees of a topic until it has
@@ -54,6 +55,7 @@ func TestTransactions(t *testing.T) {
 		if err := p.Flush(ctx); err != nil {
 			t.Fatal(err)
 		}
+		franz.AwaitPartitions(t, p, "out")
 		if err := p.EndTransaction(ctx, kgo.TransactionEndTry(i%2 == 0)); err != nil {
 			t.Fatal(err)
 		}

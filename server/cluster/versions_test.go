@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -91,7 +92,9 @@ func TestEveryKafkaVersion(t *testing.T) {
 			c := minikafka.Start(t, minikafka.KafkaVersion(version), minikafka.Topic("orders", 1))
 			ctx := within(t, time.Minute)
 			p := client(t, c, kgo.TransactionalID("writer"), kgo.DefaultProduceTopic("orders"))
-			err := errors.Join(p.BeginTransaction(), p.ProduceSync(ctx, kgo.StringRecord("a")).FirstErr(), p.EndTransaction(ctx, kgo.TryCommit))
+			err := errors.Join(p.BeginTransaction(), p.ProduceSync(ctx, kgo.StringRecord("a")).FirstErr())
+			franz.AwaitPartitions(t, p, "orders")
+			err = errors.Join(err, p.EndTransaction(ctx, kgo.TryCommit))
 			if err != nil {
 				t.Fatal(err)
 			}

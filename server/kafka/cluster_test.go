@@ -13,6 +13,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/kafka"
@@ -94,8 +95,12 @@ func work(t *testing.T, c *minikafka.Cluster) {
 	}
 	if err := errors.Join(
 		client.CommitUncommittedOffsets(t.Context()), client.BeginTransaction(),
-		client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("c")}).FirstErr(), client.EndTransaction(t.Context(), kgo.TryCommit),
+		client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("c")}).FirstErr(),
 	); err != nil {
+		t.Fatal(err)
+	}
+	franz.AwaitPartitions(t, client, "orders")
+	if err := client.EndTransaction(t.Context(), kgo.TryCommit); err != nil {
 		t.Fatal(err)
 	}
 	c.Wait("the end of the transaction", func() bool { return strings.HasPrefix(c.Transaction("shop").State, "Complete") })

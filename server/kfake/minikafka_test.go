@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/kfake"
 )
@@ -90,6 +91,7 @@ func TestTransactionWithOldVersions(t *testing.T) {
 		for range 2 {
 			equal(t, "begin", p.BeginTransaction(), nil)
 			equal(t, "produce", p.ProduceSync(patient(t), &kgo.Record{Topic: "orders"}).FirstErr(), nil)
+			franz.AwaitPartitions(t, p, "orders")
 			equal(t, "commit", p.EndTransaction(patient(t), kgo.TryCommit), nil)
 		}
 	}

@@ -1,0 +1,33 @@
+// Package franz keeps tests clear of a race in the oldest release of franz-go that go.mod allows.
+package franz
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/notify"
+)
+
+// test is what testing.TB and minikafka.TB have in common.
+type test interface {
+	Helper()
+	Fatalf(format string, args ...any)
+}
+
+// AwaitPartitions waits until a producer has noted the partitions of a topic for which it has been given records.
+// franz-go can send the first of these records earlier. Flush would then split their batch, and EndTransaction would send no EndTxn.
+func AwaitPartitions(tb test, producer *kgo.Client, topic string) {
+	tb.Helper()
+	ctx, cancel := context.WithTimeout(producer.Context(), time.Minute)
+	defer cancel()
+	for {
+		if leader, _, _ := producer.PartitionLeader(topic, 0); leader >= 0 {
+			return
+		}
+		if !notify.Sleep(ctx, time.Millisecond) {
+			tb.Fatalf("timed out waiting for the producer to note the partitions of %s", topic)
+		}
+	}
+}
