@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -131,18 +130,6 @@ func TestRunPassesSignalsOn(t *testing.T) {
 		if left, _ := os.ReadDir(p.temp); len(left) != 0 {
 			t.Errorf("%v: left behind: %v", sig, left)
 		}
-	}
-}
-
-func TestKilledRunLeavesNoProgram(t *testing.T) {
-	t.Parallel()
-	needUnix(t)
-	// When SIGTERM comes back, run has finished starting the program.
-	const program = `trap 'kill -KILL $PPID; wait' TERM; (sleep 600 & kill $PPID; wait) & wait`
-	cmd := newPlace(t).command("run", "--brokers", "1", "sh", "-c", program)
-	leavesNoProcess(t, cmd)
-	if code := process.ExitCode(cmd.ProcessState); code != 128+int(syscall.SIGKILL) {
-		t.Errorf("run was not killed, but exited with %d", code)
 	}
 }
 

@@ -36,13 +36,22 @@ func (p *Instance) letRun() (dismiss func()) { return func() {} }
 // killSession kills the process group and the session $pid.
 const killSession = `kill -KILL "-$pid"; pkill -KILL -s "$pid"`
 
-// killTree kills the process $pid and its descendants. Each is stopped first, so that it starts no further ones.
-const killTree = `end() {
+// killTree kills the process $pid and its descendants. Each is stopped first, so that it starts no further ones. But if
+// their process group is just becoming an orphan, that stop makes the kernel send SIGHUP to all of them. A parent may
+// then die before its children are known, so the whole tree is listed beforehand.
+const killTree = `children() {
+	command -p cat /proc/"$1"/task/*/children || pgrep -P "$1"
+}
+tree() {
+	echo "$1"
+	for child in $(children "$1"); do tree "$child"; done
+}
+end() {
 	kill -STOP "$1" || return
-	for child in $(command -p cat /proc/"$1"/task/*/children || pgrep -P "$1"); do end "$child"; done
+	for child in $(children "$1"); do end "$child"; done
 	kill -KILL "$1"
 }
-end "$pid"`
+for member in $(tree "$pid"); do end "$member"; done`
 
 // guard kills the instance if this process dies.
 func (p *Instance) guard() (dismiss func()) {
