@@ -31,6 +31,8 @@ type (
 		Text    string `json:"text"`
 		Fails   bool   `json:"fails"`
 		Skipped bool   `json:"skipped"`
+		// Unconnected is set if no client has connected to the run's cluster.
+		Unconnected bool `json:"unconnected,omitempty"`
 	}
 )
 
@@ -61,7 +63,7 @@ func (f *exploreFlags) serveWrapper(ctx context.Context, cmd *cobra.Command, clu
 				return ctx.Err()
 			case answer := <-answers:
 				ended := r.End(answer == "failed", answer == "skipped", answer == "hung")
-				return out.Encode(wrapperVerdict{ended.Verdict(), ended.Fails(), !ended.Happened()})
+				return out.Encode(wrapperVerdict{ended.Verdict(), ended.Fails(), !ended.Happened(), !r.Connected()})
 			}
 		})
 	})

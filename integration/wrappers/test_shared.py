@@ -152,6 +152,9 @@ def test_a_wait_in_the_event_loop(kafka: Cluster) -> None:
             accident.wait(0.01)
         with pytest.raises(RuntimeError, match="flush the producer$"):
             await asyncio.to_thread(accident.wait, 0.01)
+        with pytest.raises(RuntimeError, match="99") as refusal:
+            kafka.run("accident", "wait", 99)
+        assert "asyncio" not in str(refusal.value)
 
     asyncio.run(wait())
     accident.end()

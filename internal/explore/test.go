@@ -82,6 +82,9 @@ func (r *TestRun) End(failed, skipped, hung bool) *report.Run {
 	return r.result.Report
 }
 
+// Connected reports whether a client had connected to the cluster when the run ended.
+func (r *TestRun) Connected() bool { return r.result.Trace.Connected }
+
 // Abandon ends the accident of a run that will not be judged, so that its test can finish.
 func (r *TestRun) Abandon() { r.armed.Accident.End() }
 

@@ -70,12 +70,8 @@ class Cluster:
     def run(self, *command: object, stdin: str = "") -> Any:
         """Run a command from `minikafka help`, such as run("split", 0, 1), and return its result."""
         flush(self.control)
-        try:
-            return execute("--control", self.control, f"--for-test={self._test}", *command, stdin=stdin)
-        except RuntimeError as error:
-            if "wait" in command[:2] and _in_event_loop():
-                raise RuntimeError(f"{error}\n{_BLOCKED_LOOP}") from None
-            raise
+        hint = _BLOCKED_LOOP if "wait" in command[:2] and _in_event_loop() else ""
+        return execute("--control", self.control, f"--for-test={self._test}", *command, stdin=stdin, hint=hint)
 
     def close(self) -> None:
         """End the cluster. It first calls finish_test, and so it can fail."""

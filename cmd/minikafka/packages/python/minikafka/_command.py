@@ -15,14 +15,16 @@ from typing import Any
 __tracebackhide__ = True  # pytest shows the user's line, not these
 
 BINARY = str(Path(__file__).with_name("minikafka.exe" if os.name == "nt" else "minikafka"))
+_EXIT_FAILED = 1  # the cluster could not carry out a valid command
 
 
-def execute(*command: object, stdin: str = "") -> Any:
-    """Run a command, and return its result. A RuntimeError has its message."""
+def execute(*command: object, stdin: str = "", hint: str = "") -> Any:
+    """Run a command, and return its result. A RuntimeError has its message, and the hint if the command was valid."""
     words = map(str, flatten(command))
     done = subprocess.run([BINARY, "--json", *words], input=stdin, capture_output=True, encoding="utf-8")
     if done.returncode != 0:
-        raise RuntimeError(done.stderr.strip() or done.stdout.strip() or f"minikafka: exit code {done.returncode}")
+        message = done.stderr.strip() or done.stdout.strip() or f"minikafka: exit code {done.returncode}"
+        raise RuntimeError(f"{message}\n{hint}" if hint and done.returncode == _EXIT_FAILED else message)
     return json.loads(done.stdout, object_hook=Fields)
 
 

@@ -28,7 +28,7 @@ public final class Explore {
     private final PrintStream answers;
     private final CompletableFuture<String> log;
     private final Consumer<Server> onRun;
-    private boolean hasRun;
+    private boolean unconnected;
     private boolean ended;
 
     private Explore(ThrowingConsumer<Minikafka> test, Consumer<Server> onRun, List<String> options) {
@@ -106,8 +106,9 @@ public final class Explore {
             return result("summary", run, null);
         }
         Throwable cause = attempt(run);
-        hasRun = true;
-        return result(run.get("run").text(), read(), cause);
+        Json verdict = read();
+        unconnected = verdict.get("unconnected").isTrue();
+        return result(run.get("run").text(), verdict, cause);
     }
 
     /** Runs the test on a thread, which is interrupted if it hangs, and answers the command. */
@@ -137,7 +138,7 @@ public final class Explore {
             String advice = "\nIf the test's clients belong to another Minikafka, as the beans of a Spring context do, "
                     + "name that one first: Explore.explore(kafka, test)";
             String message = log.join();
-            throw new IllegalStateException(hasRun ? message + advice : message);
+            throw new IllegalStateException(unconnected ? message + advice : message);
         }
         return Json.parse(messages.next());
     }
