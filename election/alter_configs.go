@@ -54,7 +54,7 @@ func (e *edit) alterConfigs(r ConfigResource, changes []ConfigChange, replace bo
 		e.setOverrides(r, next)
 	}
 	// Kafka writes a broker's config even if its value stays the same.
-	if e.elrOn() && (old[minISRConfig] != next[minISRConfig] || r.IsBroker && named[minISRConfig]) {
+	if e.elrOn() && (old[minISRConfig] != next[minISRConfig] || (r.IsBroker && named[minISRConfig])) {
 		e.clearELR(r)
 	}
 	return nil

@@ -48,7 +48,7 @@ func CheckSecurity(name, value string) error {
 	value, err := c.Parse(value)
 	switch ofListener, _ := listenerConfig(name); {
 	case c.Name == "sasl.jaas.config":
-		if value != "" && !loginModule.MatchString(value) || strings.Contains(value, "unsecuredValidator") {
+		if (value != "" && !loginModule.MatchString(value)) || strings.Contains(value, "unsecuredValidator") {
 			return fmt.Errorf("%s: use Kafka's PlainLoginModule, ScramLoginModule, or OAuthBearerLoginModule without validator options", name)
 		}
 	case (!c.Effect || ofListener != c.Name) && value != *cmp.Or(c.Default, new("")):
