@@ -90,6 +90,10 @@ var Libraries = map[string]Library{
 			ReadCommitted: {"Consumer.IsolationLevel = sarama.ReadCommitted"},
 		},
 		instead: map[Setting]string{SlowPolls: "a higher Consumer.Group.Rebalance.Timeout"},
+		limits: map[Setting]string{
+			Idempotence: "Close then fails the records that wait for a retry, so wait for the result of each record first",
+			Retries:     "with idempotence, sarama pauses between retries only since 1.49.0",
+		},
 	},
 	"kafka-go": {
 		Signs: []string{"kafka-go"},
