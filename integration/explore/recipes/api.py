@@ -6,9 +6,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from confluent_kafka import Producer
 
-producer = Producer(
-    {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "enable.idempotence": True, "message.timeout.ms": 2500}
-)
+producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "enable.idempotence": True})
 
 
 class Orders(BaseHTTPRequestHandler):
