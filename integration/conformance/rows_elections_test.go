@@ -17,19 +17,28 @@ func electionRows() []row {
 			e.put(t, "b") // Acknowledged when C is out of the ISR.
 			e.waitISR(t, e.A)
 			e.next("the controller is killed", "C copies again")
-			e.wait("C to copy, and to be told of it", func() error { // A has seen by then that C is in sync.
-				got := e.fetch(e.C, read{topic: t})
-				return is("answer and high watermark", fmt.Sprint(got.code, got.highWatermark), fmt.Sprint(none, 2))
-			})
+			waitForC := func(highWatermark int) {
+				e.wait("C to copy, and to be told of it", func() error {
+					got := e.fetch(e.C, read{topic: t})
+					return is("answer and high watermark", fmt.Sprint(got.code, got.highWatermark), fmt.Sprint(none, highWatermark))
+				})
+			}
+			waitForC(2)
+			// C has a record before A knows that, and no request shows whether A has begun the expansion. But C gets the
+			// next record only after A has heard from it, so each further record lets A find C in sync.
+			e.put(t, "c")
+			waitForC(3)
+			e.put(t, "d")
+			waitForC(4)
 			checkSet(e, "in-sync replicas", e.partition(t).isr, e.A)
 			e.next("C copies nothing once more")
-			w := writing(t, "c")
+			w := writing(t, "e")
 			w.timeout = e.target.Timing.Lag * 3 / 2 // Until then it would wait for C anyway, which has been in sync.
 			check(e, "acks=all", e.produce(e.A, w).code, requestTimedOut)
-			check(e, "records that can be read", fmt.Sprint(e.fetch(e.A, read{topic: t}).values()), "[a b]")
+			check(e, "records that can be read", fmt.Sprint(e.fetch(e.A, read{topic: t}).values()), "[a b c d]")
 			e.next("the controller is back")
 			e.waitISR(t, e.A, e.C)
-			e.holds(t, "a", "b", "c")
+			e.holds(t, "a", "b", "c", "d", "e")
 		}},
 		{id: "E20", title: "no controller and a dead follower: acks=all times out, acks=1 goes on", during: noController, run: func(e *env) {
 			t := e.topic(on(e.A, e.C))
