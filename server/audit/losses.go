@@ -10,23 +10,32 @@ import (
 // losses returns the acknowledged records that are gone, with those apart that a consumer has read.
 func (p *partitionLedger) losses() (all []loss) {
 	for _, x := range p.lost {
-		read, rest := x.cut(p.readTo(&x.offsetRange))
-		all = append(all, loss{offsetRange: read, cause: x.cause, kind: ReadThenLost}, loss{offsetRange: rest, cause: x.cause, kind: Lost})
+		if x.txn.uncommitted() {
+			continue
+		}
+		rest := x.offsetRange
+		for _, s := range p.readOf(&rest) {
+			var unread, read offsetRange
+			unread, rest = rest.cut(s.from)
+			read, rest = rest.cut(s.to)
+			all = appendRanges(all, loss{unread, x.cause, Lost}, loss{read, x.cause, ReadThenLost})
+		}
+		all = appendRanges(all, loss{rest, x.cause, Lost})
 	}
-	return slices.DeleteFunc(all, func(x loss) bool { return x.txn.uncommitted() })
+	return all
 }
 
-// readTo is the offset up to which a consumer has read a range.
-func (p *partitionLedger) readTo(r *offsetRange) int64 {
-	to := r.first
+// readOf returns the spans that consumers have read and that overlap with a range, in the order of their offsets.
+func (p *partitionLedger) readOf(r *offsetRange) []span {
+	var read []span
 	for _, c := range p.readers {
 		for _, s := range c.spans {
 			if s.epoch == r.epoch && s.from <= r.last && s.to > r.first {
-				to = max(to, min(s.to, r.last+1))
+				read = append(read, s)
 			}
 		}
 	}
-	return to
+	return union(read)
 }
 
 // survivingEnd is [partitionLedger.epochEnd], or for a partition without a leader that of its best replica.
