@@ -187,6 +187,19 @@ func TestSequenceNumberIsReused(t *testing.T) {
 	}
 }
 
+// The broker takes the batch of the aborted transaction for a resend, and does not store it. So nobody can read it.
+func TestSequenceNumberIsReusedInAnAbortedTransaction(t *testing.T) {
+	meddle(t, func(m meddler) {
+		m.begin()
+		m.succeed(0, m.payment(0, "first"))
+		m.end(true)
+		m.begin()
+		m.succeed(0, m.payment(0, "second"))
+		m.end(false)
+		m.finds("")
+	})
+}
+
 func TestWriteOutsideATransactionWithoutVerification(t *testing.T) {
 	meddle(t, func(m meddler) {
 		m.succeed(0, m.payment(0, "a"))
