@@ -44,6 +44,25 @@ func TestWriteIsAnsweredWhenCommitted(t *testing.T) {
 	})
 }
 
+// A read can reach the shard before the signal that the high watermark has moved. Its caller may have seen that already.
+func TestReadFollowsTheHighWatermark(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b := newBench(t, newDisk())
+		b.lead(0)
+		b.disk.change(func() { b.disk.frozen = true })
+		write := b.write(put("a", "1"))
+		write.waits()
+
+		b.disk.mu.Lock()
+		b.disk.hw = 1
+		b.disk.mu.Unlock()
+		if got := b.committed("a"); got != "1" {
+			t.Errorf("a is %q as of the high watermark, want 1", got)
+		}
+		write.gets(nil)
+	})
+}
+
 // TestOperationsWithoutRecordsWaitForThoseBefore: a heartbeat is not answered before the
 // records written earlier are committed (semantics 8.2). Errors are answered at once.
 func TestOperationsWithoutRecordsWaitForThoseBefore(t *testing.T) {
