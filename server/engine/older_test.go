@@ -85,6 +85,9 @@ func TestAsKafka39(t *testing.T) {
 		t.Errorf("the commit has raised the producer's epoch to %d", epoch)
 	}
 
+	// Without this wait, the next coordinator may write the marker again. That would sync all topics before the power cut.
+	c.Wait("the transaction to be complete", func() bool { return c.Transaction("writer").State == "CompleteCommit" })
+
 	// The ISR shrinks to the leader, which then loses its power. The follower returns first.
 	create("unclean", minikafka.TopicConfig("unclean.leader.election.enable", "true"))
 	create("power", minikafka.TopicConfig("min.insync.replicas", "2"))
