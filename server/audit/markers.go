@@ -53,9 +53,9 @@ func (p *partitionLedger) decided() map[int64]decidedBatch {
 	for i := range p.transactional {
 		b := &p.transactional[i]
 		earlier, known := all[b.offset]
-		// A duplicate stores nothing. It matters only if another transaction was committed with it.
-		addsNothing := known && b.duplicate && (b.txn == earlier.txn || b.txn.uncommitted())
-		if b.offset < p.epochEnd(b.epoch) && !addsNothing {
+		isRetry := known && b.duplicate && b.txn == earlier.txn
+		hasNoEffect := b.duplicate && b.txn.uncommitted() // It has stored nothing, and nobody counts on its records.
+		if b.offset < p.epochEnd(b.epoch) && !isRetry && !hasNoEffect {
 			all[b.offset] = decidedBatch{b, b.txn.outcomeFor(b.arrivedAt, b.respondedAt)}
 		}
 	}
@@ -184,9 +184,9 @@ func (m *markerRule) nameRecords() {
 			named.All = m.report.namedBatch(*b, b.BaseOffset)
 		}
 	})
-	// A broker may have taken a batch for the resend of one with other records. Then that batch is the lost one.
+	// A broker may have taken a batch for the resend of one with other records.
 	for _, a := range m.batches(m.partition, false) {
-		if named := wrong[a.first]; named != nil && named.Kind == Lost && a.duplicate && a.epoch == named.check.epoch {
+		if named := wrong[a.first]; named != nil && a.duplicate && !a.uncommitted && a.epoch == named.check.epoch {
 			named.All = m.report.namedBatch(a.batch, a.first)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -187,14 +188,38 @@ func TestSequenceNumberIsReused(t *testing.T) {
 	}
 }
 
-// The broker takes the batch of the aborted transaction for a resend, and does not store it. So nobody can read it.
-func TestSequenceNumberIsReusedInAnAbortedTransaction(t *testing.T) {
+// Three transactions send one sequence number, so only the first one's record is stored. They end in all possible ways.
+func TestTransactionsWithOneSequenceNumber(t *testing.T) {
+	values := []string{"first", "second", "third"}
+	for commits := range 1 << len(values) {
+		t.Run(strconv.Itoa(commits), func(t *testing.T) {
+			meddle(t, func(m meddler) {
+				var lost []string
+				for i, value := range values {
+					commit := commits&(1<<i) != 0
+					m.begin()
+					m.succeed(0, m.payment(0, value))
+					m.end(commit)
+					if commit && i > 0 {
+						lost = append(lost, "lost", value)
+					}
+				}
+				m.finds(strings.Join(lost, " "))
+			})
+		})
+	}
+}
+
+// The ledger's twin forgets the batch that was stored, and knows only its duplicates.
+func TestManyDuplicatesInAnAbortedTransaction(t *testing.T) {
 	meddle(t, func(m meddler) {
 		m.begin()
 		m.succeed(0, m.payment(0, "first"))
 		m.end(true)
 		m.begin()
-		m.succeed(0, m.payment(0, "second"))
+		for range 100 {
+			m.succeed(0, m.payment(0, "second"))
+		}
 		m.end(false)
 		m.finds("")
 	})
