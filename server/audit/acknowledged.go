@@ -64,6 +64,8 @@ type loss struct {
 	offsetRange
 	cause cause
 	kind  Kind // in a report
+	// wasReadable is set in a report if a consumer has read it, or a later record of its epoch. So it was committed.
+	wasReadable bool
 }
 
 // cause is what a change of leaders was about.

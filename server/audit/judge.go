@@ -155,7 +155,7 @@ func (l *Ledger) draft() *draft {
 	}
 	l.noteOldOrder(d)
 	for _, p := range l.partitions {
-		if p.forgotReads > 0 && len(p.groups) > 0 {
+		if p.forgotReads > 0 && (len(p.groups) > 0 || len(p.losses()) > 0) {
 			d.Omit("old reads of "+p.topic, "too many connections have read it")
 		}
 	}

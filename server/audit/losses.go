@@ -9,33 +9,37 @@ import (
 
 // losses returns the acknowledged records that are gone, with those apart that a consumer has read.
 func (p *partitionLedger) losses() (all []loss) {
+	if len(p.lost) == 0 {
+		return nil
+	}
+	var reads []span
+	for _, r := range p.readers {
+		reads = append(reads, r.spans...)
+	}
+	reads = union(reads)
 	for _, x := range p.lost {
-		if x.txn.uncommitted() {
-			continue
+		if !x.txn.uncommitted() {
+			all = appendRanges(all, x.split(reads)...)
 		}
-		rest := x.offsetRange
-		for _, s := range p.readOf(&rest) {
-			var unread, read offsetRange
-			unread, rest = rest.cut(s.from)
-			read, rest = rest.cut(s.to)
-			all = appendRanges(all, loss{unread, x.cause, Lost}, loss{read, x.cause, ReadThenLost})
-		}
-		all = appendRanges(all, loss{rest, x.cause, Lost})
 	}
 	return all
 }
 
-// readOf returns the spans that consumers have read and that overlap with a range, in the order of their offsets.
-func (p *partitionLedger) readOf(r *offsetRange) []span {
-	var read []span
-	for _, c := range p.readers {
-		for _, s := range c.spans {
-			if s.epoch == r.epoch && s.from <= r.last && s.to > r.first {
-				read = append(read, s)
-			}
+// split divides a loss into the parts that were read and the others. The reads are a [union].
+func (x loss) split(reads []span) (parts []loss) {
+	rest := x.offsetRange
+	for _, s := range reads {
+		if s.epoch != x.epoch || s.to <= rest.first || rest.empty() {
+			continue
 		}
+		var unread, read offsetRange
+		unread, rest = rest.cut(s.from)
+		read, rest = rest.cut(s.to)
+		parts = append(parts,
+			loss{offsetRange: unread, cause: x.cause, kind: Lost, wasReadable: true},
+			loss{offsetRange: read, cause: x.cause, kind: ReadThenLost, wasReadable: true})
 	}
-	return union(read)
+	return append(parts, loss{offsetRange: rest, cause: x.cause, kind: Lost})
 }
 
 // survivingEnd is [partitionLedger.epochEnd], or for a partition without a leader that of its best replica.
@@ -76,7 +80,7 @@ func (e *evidence) inspect(p *partitionEvidence, down outage, powerCut time.Time
 	for _, r := range p.acked {
 		kept, lost := r.cut(p.bestReplicaEnd(r.epoch, true))
 		_, away := kept.cut(p.bestReplicaEnd(r.epoch, false))
-		p.lost = append(p.lost, loss{lost, gone, Lost}, loss{away, stopped, Unavailable})
+		p.lost = append(p.lost, loss{offsetRange: lost, cause: gone, kind: Lost}, loss{offsetRange: away, cause: stopped, kind: Unavailable})
 	}
 }
 
@@ -109,7 +113,7 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 		if x.mixed {
 			e.report.note("Many producers have written to one partition in turn: old records are not told apart by producer.")
 		}
-		if f.Kind == Unavailable || disk.explains(&f, &x) || x.cause.explains(&f, &x.offsetRange, p.settings) {
+		if f.Kind == Unavailable || disk.explains(&f, &x) || x.cause.explains(&f, &x, p.settings) {
 			e.report.add(f, x.cause.events...)
 			continue
 		}
@@ -144,8 +148,8 @@ func (p *partitionEvidence) finding(x *loss, contents map[position]Record) Findi
 }
 
 // explains reports whether the change of leaders accounts for a loss. If so, it says how to prevent the loss.
-func (c *cause) explains(f *Finding, r *offsetRange, s Settings) bool {
-	committed := f.Kind == ReadThenLost || r.producer.waitsForAll()
+func (c *cause) explains(f *Finding, r *loss, s Settings) bool {
+	committed := r.wasReadable || r.producer.waitsForAll()
 	power := !c.powerCut.Before(r.since)
 	switch {
 	case c.unclean:

@@ -3,6 +3,7 @@ package audit
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka/log"
@@ -38,6 +39,43 @@ func TestOnlyWhatWasReadIsReadThenLost(t *testing.T) {
 					t.Fatalf("with %d producers, the offsets %v are %s, want %v", producers, got, kind, want[kind])
 				}
 			}
+		}
+	}
+}
+
+// A read shows that the earlier records were replicated too. So acks=all would not have saved them from a power cut.
+func TestRecordsBeforeAReadWereCommitted(t *testing.T) {
+	t.Parallel()
+	s := newFakePartition(t)
+	s.acks = 1
+	for _, value := range []string{"before", "read", "after"} {
+		s.produce(0, 0, -1, -1, log.Record{Value: []byte(value)})
+	}
+	s.partitions[s.id].reader(s.connection(&Exchange{}), "shop", 1).add(span{0, 1, 2})
+	s.Node(0, "lost power", true, true)
+	s.stored = nil
+	s.lead(0, 0)
+
+	r := s.Report(s)
+	ofPowerCut := slices.DeleteFunc(r.Lost(), func(f Finding) bool { return !strings.Contains(f.Remedy, "flush.messages=1") })
+	if got := namedOffsets(ofPowerCut); !slices.Equal(got, []int64{0, 1}) {
+		t.Errorf("flush.messages is the remedy for the offsets %v, want 0 and 1:\n%v", got, r)
+	}
+}
+
+func TestLossWithForgottenReaders(t *testing.T) {
+	t.Parallel()
+	for readers, want := range map[int][]string{readersKept: nil, readersKept + 1: {"old reads of orders"}} {
+		s := newFakePartition(t)
+		s.produce(0, 0, -1, -1, log.Record{Value: []byte("a book")})
+		for i := range readers {
+			consumer := s.connection(&Exchange{Address: fmt.Sprint("consumer:", i)})
+			s.partitions[s.id].reader(consumer, "shop", 0).add(span{0, 0, 1})
+		}
+		s.stored = nil
+		s.lead(1, 0)
+		if got := s.Report(s).Unjudged; !slices.Equal(got, want) {
+			t.Errorf("with %d readers, %q is not judged, want %q", readers, got, want)
 		}
 	}
 }

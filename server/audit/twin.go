@@ -74,7 +74,7 @@ func difference(small, large *Report) string {
 	smallCounts, largeCounts := countsOf(small), countsOf(large)
 	for what, n := range smallCounts {
 		// A lost offset counts unless its record is known to have another copy.
-		if mayCountMore := admitted && what.kind.isLoss(); n > largeCounts[what] && !mayCountMore {
+		if mayCountMore := admitted && (what.kind == Lost || what.kind == ReadThenLost); n > largeCounts[what] && !mayCountMore {
 			return fmt.Sprintf("counts too many %s records in %s", what.kind, what.topic)
 		}
 	}
@@ -109,8 +109,6 @@ func omission(small, large *Report) string {
 	return ""
 }
 
-func (k Kind) isLoss() bool { return k == Lost || k == ReadThenLost }
-
 type kindInTopic struct {
 	kind  Kind
 	topic string
@@ -142,7 +140,8 @@ func inventedRecord(small, large *Report) string {
 	for _, f := range small.Findings {
 		what := kindInTopic{f.Kind, f.Topic}
 		for _, r := range f.All {
-			if !f.Kind.isLoss() && !unnamed[what] && !named[what][r.Value] {
+			mayBeExtra := f.Kind == Lost || (f.Kind == ReadThenLost && len(small.Unjudged) > 0)
+			if !mayBeExtra && !unnamed[what] && !named[what][r.Value] {
 				return fmt.Sprintf("the %s record %q in %s", f.Kind, r.Value, f.Topic)
 			}
 		}

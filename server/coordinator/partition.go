@@ -182,7 +182,7 @@ func (p *partition) serve(moved <-chan struct{}) (again bool) {
 // runEvents empties the inbox and reports whether the state may have changed.
 func (p *partition) runEvents() (changed bool) {
 	events := p.take()
-	changed = p.commit() // Each event sees what was committed before it came.
+	changed = p.commit() // Their callers may already know that the high watermark has moved.
 	for i, e := range events {
 		e.f()
 		events[i] = event{}
