@@ -124,6 +124,7 @@ func TestTopicsFromOutside(t *testing.T) {
 		t.Errorf("broker %d leads, want the next replica", got)
 	}
 	c.Broker(1).Restart()
+	c.WaitISR("orders", 0) // From outside, a broker counts as running only when the others have heard of it.
 	p.WaitHealthy()
 	if got := p.Elect("orders", 0, false).ID(); got != 1 {
 		t.Errorf("broker %d leads after the election, want the preferred one", got)
