@@ -72,7 +72,8 @@ func TestFlawedAdapters(t *testing.T) {
 			"consumes, hands out all it fetches", "--only aborted-transactions,log-truncation --timeout 10s", exitFound,
 			[]string{
 				`aborted-transactions: 15 read though aborted, \d invented\n`, "log-truncation: 10 skipped\n", `Skipped: 40 \(orders/0, offset 10\), 41 `,
-				`errors that brokers gave this client:\s+Fetch: NOT_LEADER_OR_FOLLOWER, \d+ times, last from broker`,
+				// It also fetches from the restarted broker, whose log may still end before its offset.
+				`errors that brokers gave this client:(\s+Fetch: .*)*\s+Fetch: NOT_LEADER_OR_FOLLOWER, \d+ times, last from broker`,
 			},
 		},
 		{"none", "--set message.max.bytes=20 --only pause", exitFailed, []string{"Produce: MESSAGE_TOO_LARGE, once from broker 0"}},
