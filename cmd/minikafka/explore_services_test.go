@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -32,7 +33,8 @@ func TestExploredProgram(t *testing.T) {
 	ctx := t.Context()
 	connect := func(options ...kgo.Opt) *kgo.Client {
 		client, _ := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(os.Getenv("SPRING_KAFKA_BOOTSTRAP_SERVERS"), ",")...),
-			kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))...)
+			kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(100*time.Millisecond), franz.RefreshOften(),
+			kgo.FetchMaxWait(100*time.Millisecond))...)
 		return client
 	}
 	group, member := "g", kgo.ClientID("member")

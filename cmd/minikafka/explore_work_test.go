@@ -17,6 +17,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 // workers are further commands "program NAME". Most write a line for each record of "in" to the file "rows".
@@ -61,7 +63,7 @@ type worker struct{ ctx context.Context }
 
 func (worker) connect(options ...kgo.Opt) *kgo.Client {
 	client, _ := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(os.Getenv("SPRING_KAFKA_BOOTSTRAP_SERVERS"), ",")...),
-		kgo.MetadataMinAge(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))...)
+		kgo.MetadataMinAge(100*time.Millisecond), franz.RefreshOften(), kgo.FetchMaxWait(100*time.Millisecond))...)
 	return client
 }
 

@@ -20,6 +20,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/internal/properties"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -132,7 +133,8 @@ func (f flaws) produce(opts []kgo.Opt) int {
 }
 
 func (f flaws) consume(opts []kgo.Opt) (code int) {
-	opts = append(opts, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.HeartbeatInterval(100*time.Millisecond))
+	opts = append(opts, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.HeartbeatInterval(100*time.Millisecond),
+		franz.RefreshOften())
 	if !f.has("reads uncommitted") {
 		opts = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}

@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 // The variables of the program.
@@ -82,7 +84,8 @@ func must[T any](value T, err error) T {
 
 func connect(options ...kgo.Opt) *kgo.Client {
 	return must(kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(os.Getenv(brokersEnv), ",")...), kgo.ProducerLinger(0),
-		kgo.MetadataMinAge(50*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))...))
+		kgo.MetadataMinAge(50*time.Millisecond), franz.RefreshOften(),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))...))
 }
 
 func (p *program) produce(topic string, m message) bool {

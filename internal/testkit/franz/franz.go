@@ -1,4 +1,4 @@
-// Package franz keeps tests clear of a race in the oldest release of franz-go that go.mod allows.
+// Package franz keeps tests clear of races in the oldest release of franz-go that go.mod allows.
 package franz
 
 import (
@@ -31,3 +31,8 @@ func AwaitPartitions(tb test, producer *kgo.Client, topic string) {
 		}
 	}
 }
+
+// RefreshOften makes a client ask for metadata every second. It needs a kgo.MetadataMinAge that is no longer than that.
+// On a busy machine, a consumer can miss the metadata for which it waits before it lists its offsets. It then fetches
+// nothing until the next refresh, which by default comes after five minutes.
+func RefreshOften() kgo.Opt { return kgo.MetadataMaxAge(time.Second) }
