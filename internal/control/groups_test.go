@@ -115,13 +115,14 @@ func TestAResetCausesNoFinding(t *testing.T) {
 
 func TestSkippedRecordsOutliveAReset(t *testing.T) {
 	e := newExecutor(t)
-	write(t, e, "orders", 0, cluster.Values("a")...)
+	// With "b" still in its buffer, the member sends no further fetch, which could outlive it and get the later records.
+	write(t, e, "orders", 0, cluster.Values("a", "b")...)
 	member := join(t, e, 0, 0)
-	must(t, member.CommitRecords(t.Context(), &kgo.Record{Topic: "orders", Offset: 2, LeaderEpoch: -1}))
+	must(t, member.CommitRecords(t.Context(), &kgo.Record{Topic: "orders", Offset: 3, LeaderEpoch: -1}))
 	member.Close()
-	write(t, e, "orders", 0, cluster.Values("b", "c", "d")...)
+	write(t, e, "orders", 0, cluster.Values("c", "d", "e")...)
 	script(t, e, "groups reset readers --to=end")
-	if found := e.cluster.Audit().Findings; len(found) != 1 || found[0].Kind != audit.Skipped || found[0].First != 1 || found[0].Last != 2 {
+	if found := e.cluster.Audit().Findings; len(found) != 1 || found[0].Kind != audit.Skipped || found[0].First != 2 || found[0].Last != 3 {
 		t.Errorf("%+v", found)
 	}
 }
