@@ -15,6 +15,7 @@ func noFlush(s *stage, safe bool) {
 	s.Expect(topic, minikafka.Values(string(record.Value))...)
 	s.say("the audit is told to expect %q in the topic %s", record.Value, topic)
 	client := s.client(kgo.ProducerLinger(time.Minute))
+	s.check(client.Ping(s.ctx)) // The advice names the producer's library only if a broker has met it.
 	client.Produce(s.ctx, record, nil)
 	s.say("producer: takes %q, and waits for more records to fill a batch (linger.ms)", record.Value)
 	if safe {
