@@ -386,10 +386,12 @@ func (c *cluster) entriesFrom(id int32, from uint64) string {
 	for i := l.FirstIndex(); i > 0 && i <= l.LastIndex(); i++ {
 		e, err := l.Entry(i)
 		if err != nil {
-			if i >= l.LastIndex() || i < l.FirstIndex() {
-				break // truncated or reset meanwhile
-			}
-			c.t.Fatalf("broker %d: hole at index %d: %v", id, i, err)
+			// The log may be truncated or reset meanwhile. Its file shows that a moment before its bounds do.
+			c.wait(fmt.Sprintf("the hole at index %d of broker %d to close (%v)", i, id, err), func() bool {
+				_, err := l.Entry(i)
+				return err == nil || i >= l.LastIndex() || i < l.FirstIndex()
+			})
+			break
 		}
 		if e.Term < term {
 			c.t.Fatalf("broker %d: term falls from %d to %d at index %d", id, term, e.Term, i)
