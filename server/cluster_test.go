@@ -233,18 +233,22 @@ func (c *cluster) createTopic(name string, partitions int32, factor int16, topic
 	}
 }
 
-// anyImage is the metadata of some broker.
-func (c *cluster) anyImage() *election.Image {
+// oldestImage is the metadata that all running brokers have reached.
+func (c *cluster) oldestImage() (oldest *election.Image) {
 	for _, b := range c.brokers {
-		return b.Image()
+		if image := b.Image(); oldest == nil || image.Index < oldest.Index {
+			oldest = image
+		}
 	}
-	c.t.Fatal("no broker runs")
-	return nil
+	if oldest == nil {
+		c.t.Fatal("no broker runs")
+	}
+	return oldest
 }
 
 func (c *cluster) id(topic string, partition int32) log.PartitionID {
 	c.t.Helper()
-	t := c.anyImage().Topics[topic]
+	t := c.oldestImage().Topics[topic]
 	if t == nil {
 		c.t.Fatalf("no topic %s", topic)
 	}
@@ -275,7 +279,7 @@ func (c *cluster) inSync(topic string, partition int32, n int) {
 	c.t.Helper()
 	id := c.id(topic, partition)
 	c.eventually(fmt.Sprintf("%d replicas of %s-%d in sync", n, topic, partition), func() bool {
-		p := c.anyImage().Partition(id)
+		p := c.oldestImage().Partition(id)
 		return p != nil && len(p.ISR) == n
 	})
 }

@@ -28,7 +28,7 @@ func (c *cluster) find(groups ...string) []kmsg.FindCoordinatorResponseCoordinat
 func TestFindCoordinatorCreatesTheTopic(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, nil)
-	if c.anyImage().Topics[offsetsTopic] != nil {
+	if c.oldestImage().Topics[offsetsTopic] != nil {
 		t.Error("the topic is there, and nobody has asked for it")
 	}
 	began := time.Now()
@@ -88,7 +88,7 @@ func TestOffsetsTopicDeleted(t *testing.T) {
 		t.Errorf("fetched %d after the topic was deleted", got)
 	}
 	c.eventually("a new topic", func() bool {
-		t := c.anyImage().Topics[offsetsTopic]
+		t := c.oldestImage().Topics[offsetsTopic]
 		return t != nil && t.ID != old.Topic
 	})
 	if err := adm.CommitAllOffsets(c.ctx(), "g", o); err != nil {
@@ -153,7 +153,7 @@ func TestCoordinatorLoadsACompactedLog(t *testing.T) {
 	}
 	c.inSync(offsetsTopic, 0, 2)
 	c.crash(coordinator)
-	c.eventually("another coordinator", func() bool { return c.anyImage().Partition(id).Leader != coordinator })
+	c.eventually("another coordinator", func() bool { return c.oldestImage().Partition(id).Leader != coordinator })
 	adm = c.kadm()
 	for _, group := range []string{"g0", "g1"} {
 		got, err := adm.FetchOffsets(c.ctx(), group)

@@ -31,7 +31,7 @@ func TestCreatedTopicServesAtOnce(t *testing.T) {
 	}
 	for p := range int32(6) {
 		id := c.id("orders", p)
-		leader := c.anyImage().Partition(id).Leader
+		leader := c.oldestImage().Partition(id).Leader
 		if s := c.brokers[leader].Replicas.Replica(id); s == nil || !s.State().Leading {
 			t.Errorf("the leader of partition %d does not serve", p)
 		}

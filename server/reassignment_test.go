@@ -61,12 +61,12 @@ func TestReassignment(t *testing.T) {
 		c.eventually("another record", func() bool { return sent.Load() > before })
 	}
 	more()
-	epoch := c.anyImage().Topics["orders"].Partitions[0].LeaderEpoch
+	epoch := c.oldestImage().Topics["orders"].Partitions[0].LeaderEpoch
 	c.reassigned(adm, 2, 3)
-	if p := c.anyImage().Topics["orders"].Partitions[0]; p.Leader != 2 || p.LeaderEpoch != epoch+1 {
+	if p := c.oldestImage().Topics["orders"].Partitions[0]; p.Leader != 2 || p.LeaderEpoch != epoch+1 {
 		t.Errorf("after a move away from the leader: %+v, the epoch was %d", *p, epoch)
 	}
-	if p := c.anyImage().Topics["orders"].Partitions[0]; p.Reassigning() {
+	if p := c.oldestImage().Topics["orders"].Partitions[0]; p.Reassigning() {
 		t.Errorf("it has ended, and is still in progress: %+v", *p)
 	}
 	listed, err := adm.ListPartitionReassignments(c.ctx(), nil)
@@ -93,7 +93,7 @@ func TestReassignmentList(t *testing.T) {
 	adm := c.kadm()
 	c.reassigned(adm, 1, 2)
 	c.crash(3)
-	c.eventually("broker 3 fenced", func() bool { return c.anyImage().Brokers[3].Fenced })
+	c.eventually("broker 3 fenced", func() bool { return c.oldestImage().Brokers[3].Fenced })
 	adm = c.kadm() // does not know of the dead broker
 	var req kadm.AlterPartitionAssignmentsReq
 	req.Assign("orders", 0, []int32{2, 3})
@@ -134,7 +134,7 @@ func TestReassignmentList(t *testing.T) {
 	if got := list(); got != "" {
 		t.Errorf("after it was cancelled: %s", got)
 	}
-	p := c.anyImage().Topics["orders"].Partitions[0]
+	p := c.oldestImage().Topics["orders"].Partitions[0]
 	replicas := slices.Sorted(slices.Values(p.Replicas))
 	if !slices.Equal(replicas, []int32{1, 2}) {
 		t.Errorf("after it was cancelled: %+v", *p)
