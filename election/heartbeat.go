@@ -57,8 +57,12 @@ func (c *Client) setLockedOut(lockedOut bool) {
 // beat sends heartbeats until the broker must register again, which it reports, or
 // until there is nothing more to send.
 func (c *Client) beat() (registerAgain bool) {
-	timer := time.NewTimer(0)
+	interval := max(c.cfg.Timing.HeartbeatInterval, time.Millisecond)
+	timer := time.NewTimer(interval)
 	defer timer.Stop()
+	// The first heartbeat needs no timer. In a synctest bubble, timers that are due at once can crash Go's race detector
+	// (https://go.dev/issue/78156).
+	c.kick.ring()
 	ready := c.cfg.Ready // nil once the broker is ready
 	for {
 		select {
@@ -84,6 +88,6 @@ func (c *Client) beat() (registerAgain bool) {
 			close(c.granted)
 			return false
 		}
-		timer.Reset(max(c.cfg.Timing.HeartbeatInterval, time.Millisecond))
+		timer.Reset(interval)
 	}
 }

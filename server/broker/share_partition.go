@@ -43,7 +43,7 @@ type SharePartition struct {
 
 func newSharePartition(b *Broker, name sharecoordinator.Partition, r *replication.Replica, epoch int32) *SharePartition {
 	p := &SharePartition{
-		b: b, name: name, Replica: r, Epoch: epoch, expiry: time.NewTimer(0), watchers: map[chan<- struct{}]struct{}{},
+		b: b, name: name, Replica: r, Epoch: epoch, expiry: time.NewTimer(durations.Forever), watchers: map[chan<- struct{}]struct{}{},
 	}
 	p.ctx, p.cancel = context.WithCancel(b.Ctx)
 	p.state = share.New(p.limits)
