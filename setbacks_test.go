@@ -226,7 +226,7 @@ func TestUnansweredRecordGetsRetriesAndFlush(t *testing.T) {
 		v.send("shop", orderNow(-1, "a"))
 	})
 	found := report.Find(audit.Abandoned)
-	if len(found) != 1 || !regexp.MustCompile("^retries, .*, and a flush").MatchString(found[0].Remedy) {
+	if len(found) != 1 || !regexp.MustCompile("^retries .*, and a flush").MatchString(found[0].Remedy) {
 		t.Errorf("want an abandoned record with retries and a flush, got: %v", report)
 	}
 }

@@ -1,16 +1,13 @@
 package reportcard_test
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"log/slog"
-	"maps"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/accident"
@@ -20,271 +17,197 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// carelessness has the settings with which the producers of a library begin.
-type carelessness struct {
-	// acks are the lines for acks=0, acks=1 and acks=all.
-	acks [3]string
-	// plain turns idempotence off, and hasty retries.
-	plain, hasty string
-	// kafkaNames is set if the library takes Kafka's names for its settings.
-	kafkaNames bool
+// adviceSample has the accidents that run unless -client is given.
+var adviceSample = map[string]accident.Kind{
+	"franz-go": accident.CrashBeforeReplication,
+	"sarama":   accident.CrashBeforeAnswer,
+	"kafka-go": accident.CrashBeforeReplication,
 }
 
-var withKafkaNames = carelessness{[3]string{"acks=0", "acks=1", "acks=all"}, "enable.idempotence=false", "retries=0", true}
-
-var careless = map[string]carelessness{
-	"Java": withKafkaNames, "confluent-kafka": withKafkaNames, "confluent-kafka-go": withKafkaNames,
-	"franz-go": {
-		acks:  [3]string{"kgo.RequiredAcks(kgo.NoAck())", "kgo.RequiredAcks(kgo.LeaderAck())", "kgo.RequiredAcks(kgo.AllISRAcks())"},
-		plain: "kgo.DisableIdempotentWrite()\nkgo.MaxProduceRequestsInflightPerBroker(5)", hasty: "kgo.RecordRetries(0)",
-	},
-	"sarama": {
-		acks:  [3]string{"Producer.RequiredAcks = sarama.NoResponse", "Producer.RequiredAcks = sarama.WaitForLocal", "Producer.RequiredAcks = sarama.WaitForAll"},
-		hasty: "Producer.Retry.Max = 0",
-	},
-	"kafka-go": {
-		acks:  [3]string{"RequiredAcks: kafka.RequireNone", "RequiredAcks: kafka.RequireOne", "RequiredAcks: kafka.RequireAll"},
-		hasty: "MaxAttempts: 1",
-	},
-	"kafka-python": {acks: [3]string{"acks=0", "acks=1", `acks="all"`}, plain: "enable_idempotence=False", hasty: "retries=0"},
-	"aiokafka":     {acks: [3]string{"acks=0", "acks=1", `acks="all"`}, hasty: "request_timeout_ms=2000"},
-	"kafkajs":      {acks: [3]string{"send({ acks: 0 })", "send({ acks: 1 })", "send({ acks: -1 })"}, hasty: "producer({ retry: { retries: 0 } })"},
-	"platformatic": {acks: [3]string{"acks: 0", "acks: 1", "acks: ProduceAcks.ALL"}, hasty: "retries: 0"},
-}
-
-// The results of a cell, from the best to the worst.
-const (
-	noFinding = iota
-	remedied
-	noRemedy
-)
-
-// possibleResults returns those that a cell may have.
-func possibleResults(client string, kind accident.Kind) []int {
-	results := []int{remedied}
-	switch {
-	case kind == accident.WriteRefused, client == "kafka-go" && (kind == accident.NoLeader || kind == accident.CrashBeforeAnswer):
-		return []int{noRemedy}
-	case client == "kafka-go": // On a busy machine it can notice any short election, and gives up then.
-		results = append(results, noRemedy)
-	}
-	if kind == accident.PowerCut || kind == accident.Pause { // The followers or the election may win the race.
-		results = append(results, noFinding)
-	}
-	return results
-}
-
-// saysNoRemedy matches advice which admits that settings are not enough.
-var saysNoRemedy = regexp.MustCompile(`does not have|does not retry`)
-
-// adviceSample has the cells that run unless -client is given.
-var adviceSample = map[string][]accident.Kind{
-	"franz-go": {accident.CrashBeforeReplication},
-	"sarama":   {accident.NoLeader, accident.CrashBeforeAnswer},
-	"kafka-go": {accident.NoLeader},
-}
-
-// TestAdvice lets careless producers meet each accident. It applies the settings that the findings name, as they are
-// printed, and stages the accident again, until there is no finding.
+// TestAdvice applies the safe config of each library on top of careless settings, and lets the producer meet each accident.
+// Its records are an hour old.
 func TestAdvice(t *testing.T) {
 	t.Parallel()
 	chosen := chosenClients(t)
 	isSample := true
 	flag.Visit(func(f *flag.Flag) { isSample = isSample && f.Name != "client" })
 	if isSample {
-		chosen = slices.DeleteFunc(slices.Clone(clients), func(c client) bool { return adviceSample[c.name] == nil })
+		chosen = slices.DeleteFunc(slices.Clone(clients), func(c client) bool { return adviceSample[c.name] == "" })
 	}
-	var mu sync.Mutex
-	var cells [noRemedy + 1][]string
-	t.Cleanup(func() {
-		t.Logf("%d cells have a remedy that works", len(cells[remedied]))
-		t.Logf("%d have none: %v", len(cells[noRemedy]), cells[noRemedy])
-		t.Logf("%d have no finding: %v", len(cells[noFinding]), cells[noFinding])
-	})
 	golang := ""
 	for _, c := range chosen {
 		if c.module != "" && golang == "" {
 			golang = buildGolang(t)
 		}
-		p := c.program(t, golang)
-		for _, definition := range accident.Definitions {
-			if isSample && !slices.Contains(adviceSample[c.name], definition.Kind) {
-				continue
-			}
-			t.Run(c.name+"/"+string(definition.Kind), func(t *testing.T) {
-				t.Parallel()
-				result := followInCell(t, c.name, p, definition.Kind)
-				mu.Lock()
-				defer mu.Unlock()
-				cells[result] = append(cells[result], c.name+"/"+string(definition.Kind))
-			})
-		}
-	}
-}
-
-// followInCell follows the advice for three producers without idempotence: one with acks=0, one without retries, and one
-// with its library's retries. It returns the worst result.
-func followInCell(t *testing.T, library string, p program, kind accident.Kind) (result int) {
-	begin := careless[library]
-	acks := begin.acks[1]
-	topicConfigs := map[string]string{"min.insync.replicas": "1", "unclean.leader.election.enable": fmt.Sprint(kind == accident.UncleanElection)}
-	if kind == accident.TooFewReplicas { // It does no harm to others.
-		acks = begin.acks[2]
-		topicConfigs["min.insync.replicas"] = "2"
-	}
-	stories := ""
-	for _, settings := range [][]string{{begin.plain, acks, begin.hasty}, {begin.plain, acks}, {begin.plain, begin.acks[0]}} {
-		f := follower{t: t, library: library, program: p, kind: kind, topicConfigs: maps.Clone(topicConfigs)}
-		f.settings = strings.FieldsFunc(strings.Join(settings, "\n"), func(r rune) bool { return r == '\n' })
-		result = max(result, f.follow())
-		stories += f.story
-	}
-	if want := possibleResults(library, kind); !slices.Contains(want, result) {
-		t.Errorf("the result is %d, want one of %d:\n%s", result, want, stories)
-	}
-	return result
-}
-
-// follower is a user who does what the advice says.
-type follower struct {
-	t            *testing.T
-	library      string
-	program      program
-	kind         accident.Kind
-	settings     []string // later ones replace earlier ones
-	topicConfigs map[string]string
-	story        string // of the rounds so far
-}
-
-// follow returns when the findings are gone, or the advice has no further setting.
-func (f *follower) follow() int {
-	for result := noFinding; ; result = remedied {
-		report := f.stage()
-		if len(report.Findings) == 0 {
-			return result
-		}
-		changed := false
-		for _, finding := range report.Findings {
-			changed = f.apply(finding) || changed
-		}
-		if changed {
+		current := advised{client: c, program: c.program(t, golang)}
+		if isSample {
+			current.run(t, "sample", func(t *testing.T) { current.survives(t, "produce", adviceSample[c.name]) })
 			continue
 		}
-		promisesMore := func(found audit.Finding) bool { return !saysNoRemedy.MatchString(found.Remedy) }
-		if slices.ContainsFunc(report.Findings, promisesMore) {
-			f.t.Fatalf("the advice was followed, and there is still a finding:\n%s", f.story)
+		current.runAll(t)
+		if install := oldReleases[c.name]; install != nil {
+			advised{client: c, program: install(t), old: true}.runAll(t)
 		}
-		return noRemedy
 	}
 }
 
-var (
-	assignment = regexp.MustCompile(`([a-z.]+)=(\w+)`)
-	ownNames   = regexp.MustCompile(`\(in ([\w-]+): (.*)\)`)
-)
-
-// apply takes the settings from a finding's remedy, and reports whether one of them is new.
-func (f *follower) apply(finding audit.Finding) (changed bool) {
-	f.checkNeeded(finding)
-	var lines []string
-	text := ownNames.ReplaceAllString(finding.Remedy, "")
-	for _, m := range assignment.FindAllStringSubmatch(text, -1) {
-		if value, isOfTopic := f.topicConfigs[m[1]]; isOfTopic {
-			changed = changed || value != m[2]
-			f.topicConfigs[m[1]] = m[2]
-		} else if careless[f.library].kafkaNames {
-			lines = append(lines, m[0])
-		}
-	}
-	if m := ownNames.FindStringSubmatch(finding.Remedy); m != nil {
-		if m[1] != f.library {
-			f.t.Fatalf("the advice is for %s:\n%s", m[1], f.story)
-		}
-		lines = append(lines, strings.Split(m[2], "; ")...)
-	}
-	for _, line := range lines {
-		isFlush := slices.Contains(advice.Libraries[f.library].Lines[advice.Flush], line) // Each adapter does that.
-		if !isFlush && !slices.Contains(f.settings, line) {
-			f.settings = append(f.settings, line)
-			changed = true
-		}
-	}
-	return changed
+// advised is a release of a library whose user follows the advice.
+type advised struct {
+	client
+	program program
+	// old is set if the release lacks the settings for which the config names a version.
+	old bool
 }
 
-// checkNeeded checks that a remedy names nothing that the brokers have seen the producer do.
-func (f *follower) checkNeeded(finding audit.Finding) {
-	p := cmp.Or(finding.Producer, &audit.Producer{})
-	names := func(s advice.Setting) bool { return strings.Contains(finding.Remedy, s.String()) }
-	if (p.Acks == -1 && names(advice.AcksAll)) || (p.Idempotent && names(advice.Idempotence)) {
-		f.t.Errorf("the advice names what the producer does already:\n%s", f.story)
+func (a advised) run(t *testing.T, name string, test func(t *testing.T)) {
+	t.Run(a.name+"@"+a.program.version+"/"+name, func(t *testing.T) {
+		t.Parallel()
+		test(t)
+	})
+}
+
+func (a advised) runAll(t *testing.T) {
+	a.run(t, "careless", a.isToldTheConfig)
+	for _, definition := range accident.Definitions {
+		a.run(t, string(definition.Kind), func(t *testing.T) { a.survives(t, "produce", definition.Kind) })
+	}
+	if a.hasIdempotence() {
+		a.run(t, "transaction", func(t *testing.T) { a.survives(t, "transact", accident.LeaderMoves) })
 	}
 }
 
-// stage returns the audit of one round. A producer with short timeouts may fail to start on a busy machine, and gets further tries.
-func (f *follower) stage() (report *audit.Report) {
-	const tries = 5
-	for range tries {
-		if !f.t.Run("round", func(t *testing.T) { report = f.play(t) }) {
-			f.t.FailNow()
-		}
-		if report != nil {
-			return report
-		}
-	}
-	f.t.Fatalf("the producer does not get its first record to a broker:\n%s", f.story)
-	return nil
+func (a advised) hasIdempotence() bool {
+	return a.name != "kafka-go" && (a.name != "kafka-python" || !a.old)
 }
 
-// play lets the accident happen to the first record, and sends a second one when the first has its outcome. It returns nil
-// if the producer fails before the accident.
-func (f *follower) play(t *testing.T) *audit.Report {
-	var configs []minikafka.TopicOption
-	for name, value := range f.topicConfigs {
-		configs = append(configs, minikafka.TopicConfig(name, value))
+// mayGiveUp reports whether the advice leaves an accident to the application, which then has to send records again.
+func (a advised) mayGiveUp(kind accident.Kind) bool {
+	// kafka-go can notice that there is no leader in any election.
+	return kind == accident.WriteRefused || a.name == "kafka-go" || a.hangsIn(kind)
+}
+
+func (a advised) hangsIn(kind accident.Kind) bool {
+	return a.name == "kafkajs" && kind == accident.SilentConnection
+}
+
+// isToldTheConfig shows that the careless settings lose a record, and that the report then ends with the config.
+func (a advised) isToldTheConfig(t *testing.T) {
+	c := a.startCluster(t)
+	staged := c.Accident(accident.CrashBeforeReplication, topic, 0)
+	p := a.start(t, c, "produce", a.carelessSettings())
+	p.send("0")
+	p.wait("the accident", staged.Happened)
+	staged.Wait()
+	if report := c.Audit(); len(report.Lost()) == 0 || !strings.HasSuffix(report.String(), advice.SafeConfigs(a.name)+"\n") {
+		t.Errorf("want a lost record and the config for %s, got:\n%v", a.name, report)
 	}
-	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, 1, configs...), minikafka.WaitTimeout(starting), minikafka.LogLevel(slog.LevelError))
-	// kafka-go refreshes its metadata at random times, and retries until it has seen that there is no leader. An outage of a
-	// fixed length would test its luck.
-	lastsUntilOutcomes := f.library == "kafka-go" && f.kind == accident.NoLeader
+}
+
+// survives lets an accident happen to the first record, and sends the others without waiting for its result.
+func (a advised) survives(t *testing.T, mode string, kind accident.Kind) {
+	c := a.startCluster(t)
 	var outage []minikafka.AccidentOption
-	switch {
-	case lastsUntilOutcomes:
-		outage = append(outage, minikafka.Outage(starting))
-	case f.kind == accident.SilentConnection:
-		outage = append(outage, minikafka.Outage(accident.DefaultOutage))
+	if kind == accident.SilentConnection {
+		outage = append(outage, minikafka.Outage(time.Hour))
 	}
-	staged := c.Accident(f.kind, topic, 0, outage...)
-	var log process.Tail
-	env := append(slices.Clone(f.program.env), "SETTINGS="+strings.Join(f.settings, "\n"))
-	producer, err := reportcard.StartAdapter(t.Context(), slices.Concat(f.program.command, []string{"produce", c.Bootstrap()}), env, &log)
+	staged := c.Accident(kind, topic, 0, outage...)
+	values := []string{"0", "1", "2", "3", "4"}
+	p := a.start(t, c, mode, a.safeSettings())
+	p.send(values[0])
+	p.wait("the accident", staged.Happened)
+	p.send(values[1:]...)
+	failed := values
+	if !a.hangsIn(kind) {
+		failed = p.failures(values)
+	}
+	p.Kill()
+	if kind != accident.SilentConnection {
+		staged.Wait()
+	}
+	if len(failed) > 0 {
+		if !a.mayGiveUp(kind) {
+			t.Fatalf("record %s %s\n%v\n%s", failed[0], p.Outcome(failed[0]), c.Audit(), &p.log)
+		}
+		t.Logf("%s: a new producer sends %v again", t.Name(), failed)
+		p = a.start(t, c, mode, a.safeSettings())
+		p.send(failed...)
+		if again := p.failures(failed); len(again) > 0 {
+			t.Fatalf("with a new producer, record %s %s", again[0], p.Outcome(again[0]))
+		}
+	}
+	a.checkLog(t, c, values, len(failed) == 0)
+	staged.End()
+}
+
+// checkLog checks that each value is stored once, apart from the duplicates that the advice leaves to consumers.
+func (a advised) checkLog(t *testing.T, c *minikafka.Cluster, want []string, ordered bool) {
+	var stored []string
+	for _, r := range c.Records(topic) {
+		if value := string(r.Value); a.hasIdempotence() || !slices.Contains(stored, value) {
+			stored = append(stored, value)
+		} else {
+			t.Logf("%s: consumers must drop a duplicate of %s", t.Name(), value)
+		}
+	}
+	if !ordered {
+		slices.Sort(stored)
+	}
+	if report := c.Audit(); !slices.Equal(stored, want) || report.Count(audit.Lost, audit.BrokenPromise) > 0 {
+		t.Errorf("the log has %v, want %v, with %q:\n%v", stored, want, a.safeSettings(), report)
+	}
+}
+
+func (a advised) startCluster(t *testing.T) *minikafka.Cluster {
+	options := []minikafka.Option{
+		minikafka.Brokers(3), minikafka.Topic(topic, 1, minikafka.TopicConfig("min.insync.replicas", "2")),
+		minikafka.WaitTimeout(starting), minikafka.LogLevel(slog.LevelError),
+	}
+	if a.old && a.name == "kafka-python" { // Kafka 4.0 has removed versions of requests that it uses.
+		options = append(options, minikafka.KafkaVersion("3.9"))
+	}
+	return minikafka.Start(t, options...)
+}
+
+// advisedProducer is a running adapter that has only the given settings, and its library's defaults.
+type advisedProducer struct {
+	*reportcard.Adapter
+	t   *testing.T
+	log process.Tail
+}
+
+func (a advised) start(t *testing.T, c *minikafka.Cluster, mode string, settings []string) *advisedProducer {
+	p := &advisedProducer{t: t}
+	env := append(slices.Clone(a.program.env), "SETTINGS="+strings.Join(settings, "\n"))
+	var err error
+	p.Adapter, err = reportcard.StartAdapter(t.Context(), slices.Concat(a.program.command, []string{mode, c.Bootstrap()}), env, &p.log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer producer.Kill()
-	f.story += fmt.Sprintf("\nwith %q and %v:\n", f.settings, f.topicConfigs)
-	wait := func(what string, cond func() bool) {
-		if !await(starting, func() bool { return cond() || producer.Ended() }) {
-			t.Fatalf("timed out waiting for %s:\n%s\n%s", what, f.story, &log)
+	t.Cleanup(p.Kill)
+	return p
+}
+
+func (p *advisedProducer) send(values ...string) {
+	for _, value := range values {
+		fmt.Fprintln(p.In, 0, value)
+	}
+}
+
+func (p *advisedProducer) wait(what string, cond func() bool) {
+	const patience = 3 * time.Minute // librdkafka leaves a silent connection after one minute.
+	await(patience, func() bool { return cond() || p.Ended() })
+	if !cond() {
+		p.t.Fatalf("the producer ended or timed out before %s; its first record: %q\n%s", what, p.Outcome("0"), &p.log)
+	}
+}
+
+// failures waits for the outcomes of records, and returns those that were not delivered.
+func (p *advisedProducer) failures(values []string) (failed []string) {
+	for _, value := range values {
+		p.wait("the outcome of "+value, func() bool { return p.Outcome(value) != "" })
+		if p.Outcome(value) != "delivered" {
+			failed = append(failed, value)
 		}
 	}
-
-	fmt.Fprintln(producer.In, "0 0")
-	wait("the accident", func() bool { return staged.Happened() || strings.HasPrefix(producer.Outcome("0"), "failed") })
-	if !staged.Happened() {
-		staged.End()
-		f.story += fmt.Sprintln(producer.Outcome("0"), &log)
-		return nil
-	}
-	wait("the first outcome", func() bool { return producer.Outcome("0") != "" })
-	fmt.Fprintln(producer.In, "0 1")
-	wait("the second outcome", func() bool { return producer.Outcome("1") != "" })
-	if lastsUntilOutcomes {
-		staged.End()
-	}
-	staged.Wait()
-	c.Expect(topic, minikafka.Values("0", "1")...)
-	report := c.Audit()
-	f.story += fmt.Sprintf("0 %s\n1 %s\n%v", producer.Outcome("0"), producer.Outcome("1"), report)
-	return report
+	return failed
 }

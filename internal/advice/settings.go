@@ -1,16 +1,14 @@
-// Package advice is the one table of what the audit, explore and the report card advise: the settings of clients, and how
-// each library spells them. TestAdvice in integration/reportcard applies the producers' settings as they are printed.
+// Package advice is the one table of what the audit, explore and the report card advise. A finding names the [Setting] that
+// explains it, and a report ends with the complete [Config] of the producer's library. TestAdvice in integration/reportcard
+// applies each config to real producers.
 package advice
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // Setting is one thing that a client can do to be safe, or several that are combined with |.
 type Setting uint8
 
-// The settings, in the order in which advice lists them.
+// The settings.
 const (
 	AcksAll Setting = 1 << iota
 	Idempotence
@@ -26,7 +24,7 @@ var texts = map[Setting]string{
 	AcksAll:       "acks=all",
 	Idempotence:   "enable.idempotence=true",
 	OneInFlight:   "max.in.flight.requests.per.connection=1",
-	Retries:       "retries, with a delivery.timeout.ms that outlasts the fault",
+	Retries:       "retries that outlast the fault",
 	Flush:         "a flush before the producer ends",
 	Earliest:      "auto.offset.reset=earliest",
 	ReadCommitted: "isolation.level=read_committed",
@@ -40,29 +38,29 @@ func (s Setting) String() string { return texts[s] }
 const IgnoresAborted = "the consumer already fetches with read_committed, but its library ignores the list of aborted transactions, " +
 	"as kafka-go does: read this topic with another library"
 
-// In completes advice for a library. text contains the String of each of the named settings. A library that is
+// In fits advice to a library. text contains the String of each of the named settings. A library that is
 // not in the table leaves it as it is.
 func In(library, text string, named Setting) string {
 	l := Libraries[library]
-	var own, limits []string
 	for s := AcksAll; s != 0; s <<= 1 {
-		if named&s == 0 {
-			continue
-		}
-		if instead := l.instead[s]; instead != "" {
-			text = strings.Replace(text, s.String(), instead, 1)
-		}
-		for _, line := range l.Lines[s] {
-			if !slices.Contains(own, line) {
-				own = append(own, line)
-			}
-		}
-		if limit := l.limits[s]; limit != "" {
-			limits = append(limits, limit)
+		switch {
+		case named&s == 0:
+		case !l.Has(s):
+			text = strings.Replace(text, s.String(), l.instead[s], 1)
+		case l.spellings[s] != "":
+			text = strings.Replace(text, s.String(), s.String()+" (in "+library+": "+l.spellings[s]+")", 1)
 		}
 	}
-	if len(own) > 0 {
-		text += " (in " + library + ": " + strings.Join(own, "; ") + ")"
+	return text
+}
+
+// SafeConfigFor returns the library if its safe config has one of the named settings, and otherwise "".
+func SafeConfigFor(library string, named Setting) string {
+	l, known := Libraries[library]
+	for _, s := range []Setting{AcksAll, Idempotence, Retries} {
+		if known && named&s != 0 && l.Has(s) {
+			return library
+		}
 	}
-	return strings.Join(append([]string{text}, limits...), "; ")
+	return ""
 }

@@ -7,22 +7,37 @@ import (
 	"github.com/minikafka/minikafka/internal/advice"
 )
 
-// A user who is not told these limits follows the advice, and still loses records.
-func TestAdviceSaysWhenASettingDoesNotHelp(t *testing.T) {
+func TestConfigIsAdvisedOnlyIfItHasTheSetting(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		library string
-		setting advice.Setting
-		limit   string
+		named   advice.Setting
+		want    string
 	}{
-		{"sarama", advice.Idempotence, "wait for the result of each record"},
-		{"sarama", advice.Retries, "only since 1.49.0"},
-		{"kafka-go", advice.Retries, "while a partition has no leader"},
+		{"sarama", advice.Idempotence, "sarama"},
+		{"sarama", advice.Retries | advice.Flush, "sarama"},
+		{"sarama", advice.Flush, ""},
+		{"sarama", advice.Earliest, ""},
+		{"kafka-go", advice.AcksAll, "kafka-go"},
+		{"kafka-go", advice.Idempotence, ""},
+		{"own-client", advice.AcksAll, ""},
 	} {
-		for _, named := range []advice.Setting{test.setting, advice.AcksAll} {
-			got := advice.In(test.library, named.String(), named)
-			if want := named == test.setting; strings.Contains(got, test.limit) != want {
-				t.Errorf("%s gets %q; it should have %q: %t", test.library, got, test.limit, want)
+		if got := advice.SafeConfigFor(test.library, test.named); got != test.want {
+			t.Errorf("%s with the settings %b gets the config of %q, want %q", test.library, test.named, got, test.want)
+		}
+	}
+}
+
+func TestEachConfigIsPrintedOnce(t *testing.T) {
+	t.Parallel()
+	for name, l := range advice.Libraries {
+		text := advice.SafeConfigs(name, "", "own-client", name)
+		if strings.Count(text, "A safe config for") != 1 || len(l.Safe.Lines) == 0 {
+			t.Errorf("want one config with settings for %s, got:\n%s", name, text)
+		}
+		for line := range strings.Lines(text) {
+			if len(line) > 100 {
+				t.Errorf("this line of %s does not fit on a screen: %s", name, line)
 			}
 		}
 	}

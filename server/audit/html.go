@@ -46,6 +46,9 @@ func (r *Report) WriteHTML(w io.Writer) error {
 	for i, s := range sections {
 		p.finding(i+1, s.Finding)
 	}
+	if configs := r.safeConfigs(); configs != "" {
+		p.Addf(`<pre><code>%v</code></pre>`, configs)
+	}
 	p.timeline(r.timeline(sections, pageEvents+(1+eventsBlamed)*len(sections)))
 	p.notes()
 	p.Add(`</body></html>`)

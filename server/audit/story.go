@@ -47,6 +47,9 @@ func (r *Report) String() string {
 	for _, limit := range r.Limits {
 		wrap(b, "Note: ", limit)
 	}
+	if configs := r.safeConfigs(); configs != "" {
+		b.WriteString("\n" + configs + "\n")
+	}
 	return b.String()
 }
 

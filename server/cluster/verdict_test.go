@@ -170,7 +170,7 @@ func TestRemedies(t *testing.T) {
 		want string
 		play func(t *testing.T, safe bool) audited
 	}{
-		"flush.messages=1, or min.insync.replicas=2 and three replicas": {"lost a", func(t *testing.T, safe bool) audited {
+		"flush.messages=1, or min.insync.replicas=2 and three replicas on the topic": {"lost a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, choose(safe, 3, 1), minikafka.TopicConfig("min.insync.replicas", fmt.Sprint(choose(safe, 2, 1))))
 			c.Produce("orders", 0, minikafka.Values("a")...)
 			c.Leader("orders", 0).PowerOff()
@@ -215,8 +215,7 @@ func TestRemedies(t *testing.T) {
 			}
 			return c
 		}},
-		"more retries, with a delivery.timeout.ms that outlasts the fault, instead of sending again after an error " +
-			"(in franz-go: no kgo.RecordRetries(n); kgo.RecordDeliveryTimeout(5 * time.Minute); kgo.AlwaysRetryEOF())": {"duplicated a", func(t *testing.T, safe bool) audited {
+		"retries that outlast the fault, instead of sending again after an error": {"duplicated a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.ErrorAfterWork, Error: "NOT_LEADER_OR_FOLLOWER"})
 			send := func() error {
@@ -241,8 +240,8 @@ func TestRemedies(t *testing.T) {
 			c.read(1, false)
 			return c
 		}},
-		"a flush before the producer ends: if there is one, look at the error of each send " +
-			"(in franz-go: Flush before Close)": {"missing b", func(t *testing.T, safe bool) audited {
+		"a flush before the producer ends (in franz-go: Flush before Close): " +
+			"if there is one, look at the error of each send": {"missing b", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Expect("orders", minikafka.Values("a", "b")...)
 			producer := client(t, c.Cluster, kgo.DefaultProduceTopic("orders"), kgo.ManualFlushing())

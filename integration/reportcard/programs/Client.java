@@ -13,6 +13,8 @@ import org.apache.kafka.common.errors.TimeoutException;
 
 /** Apache Kafka's client with safe settings: produce|transact|consume BOOTSTRAP. */
 public class Client {
+    /** With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old. */
+    static final String SETTINGS = System.getenv("SETTINGS");
     static volatile boolean ended;
 
     public static void main(String[] args) throws Exception {
@@ -23,6 +25,10 @@ public class Client {
             config.put(side + ".serializer", "org.apache.kafka.common.serialization.StringSerializer");
             config.put(side + ".deserializer", "org.apache.kafka.common.serialization.StringDeserializer");
         }
+        if (SETTINGS != null) {
+            config.keySet().removeIf(name -> name.toString().contains("backoff"));
+            config.load(new StringReader(SETTINGS));
+        }
         switch (args[0]) {
             case "produce" -> produce(config);
             case "transact" -> transact(config);
@@ -32,7 +38,8 @@ public class Client {
 
     static ProducerRecord<String, String> record(String line) {
         String[] words = line.split(" ");
-        return new ProducerRecord<>("orders", Integer.parseInt(words[0]), words.length > 2 ? words[2] : null, words[1]);
+        Long timestamp = SETTINGS == null ? null : System.currentTimeMillis() - 3_600_000;
+        return new ProducerRecord<>("orders", Integer.parseInt(words[0]), timestamp, words.length > 2 ? words[2] : null, words[1]);
     }
 
     static void sent(ProducerRecord<String, String> record, Exception e) {
@@ -46,10 +53,6 @@ public class Client {
         }
         if (env.containsKey("ACKS")) {
             config.putAll(Map.of("enable.idempotence", "false", "acks", env.get("ACKS"), "retries", env.get("RETRIES")));
-        }
-        if (env.containsKey("SETTINGS")) { // only these, as the audit's advice prints them
-            config.keySet().removeIf(name -> name.toString().contains("backoff"));
-            config.load(new StringReader(env.get("SETTINGS")));
         }
         try (var producer = new KafkaProducer<String, String>(config);
                 var in = new BufferedReader(new InputStreamReader(System.in))) {

@@ -4,9 +4,14 @@ import ast
 import asyncio
 import os
 import sys
+import time
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.errors import KafkaError
+
+# With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
+SETTINGS = dict(line.split("=") for line in os.getenv("SETTINGS", "").splitlines())
+TIMESTAMP_MS = int((time.time() - 3600) * 1000) if SETTINGS else None
 
 
 async def lines():
@@ -29,14 +34,12 @@ async def produce(config):
         config |= {"request_timeout_ms": int(timeout)}
     if acks := os.getenv("ACKS"):
         config |= {"acks": int(acks)}  # it has no setting for retries
-    config |= {"enable_idempotence": not acks}
-    if settings := os.getenv("SETTINGS"):  # only these, as the audit's advice prints them
-        pairs = (line.split("=") for line in settings.splitlines())
-        config = {"bootstrap_servers": config["bootstrap_servers"], **{name: ast.literal_eval(value) for name, value in pairs}}
+    elif not SETTINGS:
+        config |= {"enable_idempotence": True}
     async with AIOKafkaProducer(**config) as producer:
         async for partition, value, key in lines():
             try:
-                future = await producer.send("orders", value.encode(), key, partition=partition)
+                future = await producer.send("orders", value.encode(), key, partition=partition, timestamp_ms=TIMESTAMP_MS)
             except KafkaError as e:
                 print(value, f"failed: {e!r}", flush=True)
                 continue
@@ -52,7 +55,7 @@ async def transact(config):
             while not committed:
                 try:
                     async with producer.transaction():
-                        await producer.send_and_wait("orders", value.encode(), key, partition=partition)
+                        await producer.send_and_wait("orders", value.encode(), key, partition=partition, timestamp_ms=TIMESTAMP_MS)
                     committed = True
                 except KafkaError as e:
                     print(repr(e), file=sys.stderr)
@@ -77,4 +80,6 @@ async def consume(config):
 
 
 CONFIG = {"bootstrap_servers": sys.argv[2], "retry_backoff_ms": 50}
+if SETTINGS:
+    CONFIG = {"bootstrap_servers": CONFIG["bootstrap_servers"], **{name: ast.literal_eval(value) for name, value in SETTINGS.items()}}
 asyncio.run({"produce": produce, "transact": transact, "consume": consume}[sys.argv[1]](CONFIG))

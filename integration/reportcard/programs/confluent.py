@@ -3,29 +3,39 @@
 import os
 import sys
 import threading
+import time
 
 from confluent_kafka import Consumer, KafkaException, Producer
 
+# With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
+SETTINGS = dict(line.split("=") for line in os.getenv("SETTINGS", "").splitlines())
+TIMESTAMP_MS = int((time.time() - 3600) * 1000) if SETTINGS else 0
+
 
 def sent(error, message):
-    print(message.value().decode(), f"failed: {error}" if error else "delivered", flush=True)
+    outcome = f"failed: {error}" if error else "delivered"
+    print(f"{message.value().decode()} {outcome}\n", end="", flush=True)  # in one write, because two threads may poll
+
+
+def poll_forever(producer):
+    while True:
+        producer.poll(0.1)
 
 
 def produce(config):
-    config = {**config, "enable.idempotence": True, "linger.ms": 0}
+    if not SETTINGS:
+        config = {**config, "enable.idempotence": True, "linger.ms": 0}
     if timeout := int(os.getenv("TIMEOUT_MS", "0")):
         config |= {"socket.timeout.ms": timeout, "request.timeout.ms": timeout, "message.timeout.ms": 2 * timeout}
     if acks := os.getenv("ACKS"):
         config |= {"enable.idempotence": False, "acks": acks, "retries": os.environ["RETRIES"]}
-    if settings := os.getenv("SETTINGS"):  # only these, as the audit's advice prints them
-        config = {"bootstrap.servers": config["bootstrap.servers"], **dict(line.split("=") for line in settings.splitlines())}
     producer = Producer(config)
+    if SETTINGS:  # an outcome must not wait for the next line
+        threading.Thread(target=poll_forever, args=[producer], daemon=True).start()
     for line in sys.stdin:
         partition, value, *key = line.split()
-        producer.produce("orders", value, key[0] if key else None, partition=int(partition), on_delivery=sent)
+        producer.produce("orders", value, key[0] if key else None, partition=int(partition), timestamp=TIMESTAMP_MS, on_delivery=sent)
         producer.poll(0)
-        if settings:  # its outcome must not wait for the next line
-            producer.flush()
     producer.flush()
 
 
@@ -49,7 +59,7 @@ def transact(config):
         while not committed:
             producer.begin_transaction()
             try:
-                producer.produce("orders", value, partition=int(partition))
+                producer.produce("orders", value, partition=int(partition), timestamp=TIMESTAMP_MS)
                 retried(producer.commit_transaction)
                 committed = True
             except KafkaException as e:
@@ -73,4 +83,6 @@ def consume(config):
 
 
 CONFIG = {"bootstrap.servers": sys.argv[2], "reconnect.backoff.ms": 50, "reconnect.backoff.max.ms": 50}
+if SETTINGS:
+    CONFIG = {"bootstrap.servers": sys.argv[2], **SETTINGS}
 {"produce": produce, "transact": transact, "consume": consume}[sys.argv[1]](CONFIG)

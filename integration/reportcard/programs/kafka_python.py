@@ -4,9 +4,14 @@ import ast
 import os
 import sys
 import threading
+import time
 
 from kafka import KafkaConsumer, KafkaProducer
 from kafka.errors import KafkaError
+
+# With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
+SETTINGS = dict(line.split("=") for line in os.getenv("SETTINGS", "").splitlines())
+TIMESTAMP_MS = int((time.time() - 3600) * 1000) if SETTINGS else None
 
 
 def tell(value, outcome):
@@ -19,14 +24,11 @@ def produce(config):
         config |= {"request_timeout_ms": int(timeout)}
     if acks := os.getenv("ACKS"):
         config |= {"enable_idempotence": False, "acks": int(acks), "retries": int(os.environ["RETRIES"])}
-    if settings := os.getenv("SETTINGS"):  # only these, as the audit's advice prints them
-        pairs = (line.split("=") for line in settings.splitlines())
-        config = {"bootstrap_servers": config["bootstrap_servers"], **{name: ast.literal_eval(value) for name, value in pairs}}
     producer = KafkaProducer(**config)  # idempotent by default
     for line in sys.stdin:
         partition, value, *key = line.split()
         try:
-            future = producer.send("orders", value.encode(), key[0].encode() if key else None, partition=int(partition))
+            future = producer.send("orders", value.encode(), key[0].encode() if key else None, partition=int(partition), timestamp_ms=TIMESTAMP_MS)
         except KafkaError as e:
             tell(value, f"failed: {e!r}")
             continue
@@ -46,7 +48,7 @@ def transact(config):
         while not committed:
             producer.begin_transaction()
             try:
-                producer.send("orders", value.encode(), partition=int(partition))
+                producer.send("orders", value.encode(), partition=int(partition), timestamp_ms=TIMESTAMP_MS)
                 producer.commit_transaction()
                 committed = True
             except KafkaError as e:
@@ -77,4 +79,6 @@ def consume(config):
 CONFIG = {
     "bootstrap_servers": sys.argv[2].split(","), "retry_backoff_ms": 50, "reconnect_backoff_ms": 50,
     "reconnect_backoff_max_ms": 50}
+if SETTINGS:
+    CONFIG = {"bootstrap_servers": CONFIG["bootstrap_servers"], **{name: ast.literal_eval(value) for name, value in SETTINGS.items()}}
 {"produce": produce, "transact": transact, "consume": consume}[sys.argv[1]](CONFIG)

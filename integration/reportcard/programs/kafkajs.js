@@ -5,7 +5,7 @@ const { Kafka } = require('kafkajs')
 
 const [mode, bootstrap] = process.argv.slice(2)
 const { ACKS, ONE_PARTITION, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
-// With settings, as the audit's advice prints them, the producer has no others.
+// With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 const given = { client: { clientId: 'shop' }, producer: {}, send: { acks: Number(ACKS ?? -1) } }
 runInNewContext(SETTINGS ?? '', {
   Kafka: function (options) { Object.assign(given.client, options) },
@@ -21,7 +21,7 @@ const kafka = new Kafka({
 
 const record = line => {
   const [partition, value, key] = line.split(' ')
-  return { partition: Number(partition), key, value }
+  return { partition: Number(partition), key, value, ...(SETTINGS && { timestamp: String(Date.now() - 3600_000) }) }
 }
 
 // One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together.
@@ -54,7 +54,7 @@ async function produce () {
 
 // Sends each record in a transaction of its own, until it is committed.
 async function transact () {
-  const producer = kafka.producer({ transactionalId: 'writer', idempotent: true, maxInFlightRequests: 1 })
+  const producer = kafka.producer({ transactionalId: 'writer', idempotent: true, maxInFlightRequests: 1, ...given.producer })
   await producer.connect()
   for await (const line of createInterface({ input: process.stdin })) {
     const message = record(line)

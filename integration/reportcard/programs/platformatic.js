@@ -6,8 +6,13 @@ const { Consumer, ProduceAcks, Producer, stringDeserializers, stringSerializers 
 
 const [mode, bootstrap] = process.argv.slice(2)
 const { ACKS, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
-// With settings, as the audit's advice prints them, the producer has no others.
-const { acks = Number(ACKS ?? -1), ...settings } = runInNewContext(`({ ${SETTINGS?.replaceAll('\n', ', ') ?? ''} })`, { ProduceAcks })
+// With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
+const given = { producer: { clientId: mode, bootstrapBrokers: bootstrap.split(',') }, send: { acks: Number(ACKS ?? -1) } }
+runInNewContext(SETTINGS ?? '', {
+  ProduceAcks,
+  Producer: function (options) { Object.assign(given.producer, options) },
+  send: options => Object.assign(given.send, options)
+})
 const explain = e => [e, ...(e.errors ?? [])].join('; ').replaceAll('\n', ' ')
 
 const config = {
@@ -23,12 +28,12 @@ const config = {
 
 const record = line => {
   const [partition, value, key] = line.split(' ')
-  return { topic: 'orders', partition: Number(partition), key, value }
+  return { topic: 'orders', partition: Number(partition), key, value, ...(SETTINGS && { timestamp: BigInt(Date.now() - 3600_000) }) }
 }
 
 // One request at a time. Records that come meanwhile are sent together.
 async function produce () {
-  const options = SETTINGS ? { clientId: mode, bootstrapBrokers: config.bootstrapBrokers, ...settings } : { ...config, idempotent: !ACKS }
+  const options = SETTINGS ? given.producer : { ...config, idempotent: !ACKS }
   const producer = new Producer({ ...options, serializers: stringSerializers })
   let waiting = []
   let sending = Promise.resolve()
@@ -38,7 +43,7 @@ async function produce () {
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {
-      await producer.send({ acks, messages })
+      await producer.send({ ...given.send, messages })
     } catch (e) {
       outcome = `failed: ${explain(e)}`
     }
@@ -54,7 +59,8 @@ async function produce () {
 
 // Sends each record in a transaction of its own, until it is committed.
 async function transact () {
-  const producer = new Producer({ ...config, idempotent: true, transactionalId: 'writer', serializers: stringSerializers })
+  const options = SETTINGS ? given.producer : { ...config, idempotent: true }
+  const producer = new Producer({ ...options, transactionalId: 'writer', serializers: stringSerializers })
   for await (const line of createInterface({ input: process.stdin })) {
     const message = record(line)
     for (let committed = false; !committed;) {

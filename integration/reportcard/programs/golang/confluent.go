@@ -12,6 +12,9 @@ import (
 func confluentConfig(addrs []string, more kafka.ConfigMap) *kafka.ConfigMap {
 	if len(settings) > 0 {
 		config := kafka.ConfigMap{"bootstrap.servers": strings.Join(addrs, ",")}
+		if id, transacts := more["transactional.id"]; transacts {
+			config["transactional.id"] = id
+		}
 		for _, line := range settings {
 			name, value, _ := strings.Cut(line, "=")
 			config[name] = value
@@ -31,7 +34,10 @@ func confluentConfig(addrs []string, more kafka.ConfigMap) *kafka.ConfigMap {
 
 func confluentMessage(r record) *kafka.Message {
 	name := topic
-	return &kafka.Message{TopicPartition: kafka.TopicPartition{Topic: &name, Partition: r.partition}, Key: r.key, Value: []byte(r.value)}
+	return &kafka.Message{
+		TopicPartition: kafka.TopicPartition{Topic: &name, Partition: r.partition},
+		Key:            r.key, Value: []byte(r.value), Timestamp: timestamp(),
+	}
 }
 
 func confluentProduce(addrs []string, records <-chan record) error {

@@ -17,7 +17,7 @@ func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
 	if impatient {
 		opts = append(opts, kgo.ProduceRequestTimeout(timeout/2), kgo.RequestTimeoutOverhead(timeout/2))
 	}
-	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(backoff), kgo.AlwaysRetryEOF(),
+	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(backoff), alwaysRetryEOF(),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))...)
 }
 
@@ -40,7 +40,7 @@ func franzProduce(addrs []string, records <-chan record) error {
 }
 
 func franzRecord(r record) *kgo.Record {
-	return &kgo.Record{Topic: topic, Partition: r.partition, Key: r.key, Value: []byte(r.value)}
+	return &kgo.Record{Topic: topic, Partition: r.partition, Key: r.key, Value: []byte(r.value), Timestamp: timestamp()}
 }
 
 func franzTransact(addrs []string, records <-chan record) error {

@@ -28,7 +28,7 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 	}
 	if len(settings) > 0 {
 		writer = &kafka.Writer{Addr: writer.Addr, Topic: topic, Async: true, BatchTimeout: 1, Balancer: writer.Balancer, Completion: writer.Completion}
-		assign(writer, ": ")
+		assign(writer)
 	}
 	// The transport gives its first request for metadata only MetadataTTL, and refuses all records until one has succeeded.
 	client := &kafka.Client{Addr: writer.Addr, Transport: writer.Transport}
@@ -39,7 +39,7 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 		time.Sleep(backoff)
 	}
 	for r := range records {
-		if err := writer.WriteMessages(context.Background(), kafka.Message{Key: r.key, Value: []byte(r.value), WriterData: r}); err != nil {
+		if err := writer.WriteMessages(context.Background(), kafka.Message{Key: r.key, Value: []byte(r.value), Time: timestamp(), WriterData: r}); err != nil {
 			sent(r.value, err)
 		}
 	}

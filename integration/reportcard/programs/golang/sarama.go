@@ -11,7 +11,7 @@ func saramaConfig() *sarama.Config {
 	c.Producer.Partitioner = sarama.NewManualPartitioner
 	c.Producer.Return.Successes = true
 	if len(settings) > 0 {
-		assign(c, " = ")
+		assign(c)
 		return c
 	}
 	c.Metadata.Retry.Max, c.Metadata.Retry.Backoff = tries, backoff
@@ -33,7 +33,10 @@ func saramaConfig() *sarama.Config {
 }
 
 func saramaMessage(r record) *sarama.ProducerMessage {
-	return &sarama.ProducerMessage{Topic: topic, Partition: r.partition, Key: sarama.ByteEncoder(r.key), Value: sarama.StringEncoder(r.value), Metadata: r.value}
+	return &sarama.ProducerMessage{
+		Topic: topic, Partition: r.partition, Key: sarama.ByteEncoder(r.key), Value: sarama.StringEncoder(r.value),
+		Metadata: r.value, Timestamp: timestamp(),
+	}
 }
 
 func saramaProduce(addrs []string, records <-chan record) error {

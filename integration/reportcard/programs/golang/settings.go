@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +16,14 @@ import (
 // settings are lines as the audit's advice prints them. If there are any, the producer has only these and its library's
 // defaults: see TestAdvice.
 var settings = strings.FieldsFunc(os.Getenv("SETTINGS"), func(r rune) bool { return r == '\n' })
+
+// timestamp is that of a record: an hour ago if there are settings, and otherwise the library's choice.
+func timestamp() time.Time {
+	if len(settings) == 0 {
+		return time.Time{}
+	}
+	return time.Now().Add(-time.Hour)
+}
 
 var constants = map[string]int64{
 	"time.Millisecond": int64(time.Millisecond), "time.Second": int64(time.Second), "time.Minute": int64(time.Minute),
@@ -39,12 +46,12 @@ func evaluate(expression string) int64 {
 	return product
 }
 
-// assign sets the fields of a struct. In each setting, separator stands between the path of a field and its value.
-func assign(config any, separator string) {
+// assign sets the fields of a struct. Each setting is an assignment, such as "config.Net.MaxOpenRequests = 1".
+func assign(config any) {
 	for _, line := range settings {
-		path, value, _ := strings.Cut(line, separator)
+		path, value, _ := strings.Cut(line, " = ")
 		field := reflect.ValueOf(config).Elem()
-		for name := range strings.SplitSeq(path, ".") {
+		for _, name := range strings.Split(path, ".")[1:] {
 			field = field.FieldByName(name)
 		}
 		if field.Kind() == reflect.Bool {
@@ -55,18 +62,9 @@ func assign(config any, separator string) {
 	}
 }
 
-// franzSettings returns the options that the settings name. "no" before one removes it.
+// franzSettings returns the options that the settings name.
 func franzSettings() (opts []kgo.Opt) {
-	var calls []string
-	for _, line := range settings {
-		call, removes := strings.CutPrefix(line, "no ")
-		name, _, _ := strings.Cut(call, "(")
-		calls = slices.DeleteFunc(calls, func(earlier string) bool { return strings.HasPrefix(earlier, name+"(") })
-		if !removes {
-			calls = append(calls, call)
-		}
-	}
-	for _, call := range calls {
+	for _, call := range settings {
 		opts = append(opts, franzOption(call))
 	}
 	return opts
@@ -83,7 +81,7 @@ func franzOption(call string) kgo.Opt {
 	case "kgo.DisableIdempotentWrite":
 		return kgo.DisableIdempotentWrite()
 	case "kgo.AlwaysRetryEOF":
-		return kgo.AlwaysRetryEOF()
+		return alwaysRetryEOF()
 	case "kgo.MaxProduceRequestsInflightPerBroker":
 		return kgo.MaxProduceRequestsInflightPerBroker(int(evaluate(argument)))
 	case "kgo.RecordRetries":

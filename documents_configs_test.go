@@ -1,0 +1,54 @@
+package minikafka_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/lists"
+)
+
+// safeConfigs returns the end of docs/LOSSES.md.
+func safeConfigs(t *testing.T) string {
+	t.Helper()
+	of := func(library string) advice.Config { return advice.Libraries[library].Safe }
+	var page strings.Builder
+	for _, section := range []struct {
+		title, where string
+		config       advice.Config
+	}{
+		{"franz-go", "Pass these options to `kgo.NewClient`.", of("franz-go")},
+		{"sarama", "Begin with `config := sarama.NewConfig()`.", of("sarama")},
+		{"kafka-go", "Set these fields of the `kafka.Writer` before its first write.", of("kafka-go")},
+		{"Java", "These are properties of `KafkaProducer`.", of("Java")},
+		{"Spring Boot", "These lines belong in `application.properties`.", inSpringBoot(of("Java"))},
+		{"librdkafka", "Confluent's clients for Go, Python and JavaScript take the same names.", of("librdkafka")},
+		{".NET", "These are properties of Confluent's `ProducerConfig`.", of("confluent-kafka-dotnet")},
+		{"kafka-python", "Pass these arguments to `KafkaProducer`.", of("kafka-python")},
+		{"aiokafka", "Pass these arguments to `AIOKafkaProducer`.", of("aiokafka")},
+		{"kafkajs", "Each comment names the call that takes the option.", of("kafkajs")},
+		{"@platformatic/kafka", "Each comment names the call that takes the option.", of("platformatic")},
+	} {
+		fmt.Fprintf(&page, "### %s\n\n%s\n\n```%s\n%v\n```\n\n", section.title, section.where, section.config.Language, section.config)
+	}
+	for library := range advice.Libraries {
+		if !strings.Contains(page.String(), of(library).String()) {
+			t.Errorf("docs/LOSSES.md has no section for %s", library)
+		}
+	}
+	return page.String()
+}
+
+// inSpringBoot spells the config for Java as Spring Boot does, which has fields for only two of its settings.
+func inSpringBoot(config advice.Config) advice.Config {
+	spell := func(setting string) string {
+		if name, _, _ := strings.Cut(setting, "="); name == "acks" || name == "retries" {
+			return "spring.kafka.producer." + setting
+		}
+		return "spring.kafka.producer.properties." + setting
+	}
+	config.Lines = lists.Map(config.Lines, func(line advice.Line) advice.Line { return advice.Line{Code: spell(line.Code)} })
+	config.Remove = lists.Map(config.Remove, spell)
+	return config
+}

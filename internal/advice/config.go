@@ -1,0 +1,82 @@
+package advice
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// configColumns is the width at which the comments of a config are wrapped. Reports indent them further.
+const configColumns = 96
+
+// Config is all that the producer of a library needs to be safe. It is complete because brokers see few of a client's
+// settings, and libraries refuse many combinations.
+type Config struct {
+	// Lines replace the user's values of these settings.
+	Lines []Line
+	// Remove names the settings that must keep their defaults.
+	Remove []string
+	// Outlasts is about the longest time without a leader that the producer survives. It is 0 if no setting decides that.
+	Outlasts time.Duration
+	// Language is that of the lines, by its name in Markdown.
+	Language string
+
+	// duties say what the application must do, because no setting does it.
+	duties string
+}
+
+// Line is one setting, as the user writes it.
+type Line struct {
+	Code string
+	// Since is the first release of the library that accepts the line, or "" if all that are in use do.
+	Since string
+	// Call is the function that takes the setting, if the library has several.
+	Call string
+}
+
+// String returns the config as it can be pasted: all but the settings are comments.
+func (c Config) String() string {
+	mark := "//"
+	if c.Language == "properties" || c.Language == "python" {
+		mark = "#"
+	}
+	var lines []string
+	for _, line := range c.Lines {
+		text := line.Code
+		if line.Call != "" {
+			text += " " + mark + " in " + line.Call + "()"
+		}
+		if line.Since != "" {
+			text += " " + mark + " needs " + line.Since + " or later"
+		}
+		lines = append(lines, text)
+	}
+	if len(c.Remove) > 0 {
+		lines = append(lines, comment(mark, "Remove, if you set them: "+strings.Join(c.Remove, ", ")+".")...)
+	}
+	return strings.Join(append(lines, comment(mark, c.duties)...), "\n")
+}
+
+// comment wraps a text into lines that begin with a mark.
+func comment(mark, text string) (lines []string) {
+	for word := range strings.FieldsSeq(text) {
+		if len(lines) == 0 || len(lines[len(lines)-1])+1+len(word) > configColumns {
+			lines = append(lines, mark)
+		}
+		lines[len(lines)-1] += " " + word
+	}
+	return lines
+}
+
+// SafeConfigs returns the end of a report: one paragraph for each known library among the names, without a final line end.
+// It returns "" if there is none.
+func SafeConfigs(libraries ...string) string {
+	var paragraphs []string
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(libraries))) {
+		if l, known := Libraries[name]; known {
+			text := "A safe config for " + name + ":\n" + l.Safe.String()
+			paragraphs = append(paragraphs, strings.ReplaceAll(text, "\n", "\n  "))
+		}
+	}
+	return strings.Join(paragraphs, "\n\n")
+}

@@ -1,0 +1,142 @@
+package advice
+
+import "time"
+
+// This file has the safe config of each library. After a change, run "make advice", and write docs/LOSSES.md again with
+// "go test . -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
+
+// safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record.
+var safeFranzGo = Config{
+	Language: "go",
+	Lines: []Line{
+		{Code: "kgo.RequiredAcks(kgo.AllISRAcks()),"},
+		{Code: "kgo.AlwaysRetryEOF(),", Since: "1.21.0"},
+	},
+	Remove: []string{"kgo.DisableIdempotentWrite", "kgo.MaxProduceRequestsInflightPerBroker", "kgo.RecordRetries", "kgo.RecordDeliveryTimeout"},
+	duties: "A record can fail when its context ends, so give it one that outlasts a fault.",
+}
+
+var safeSarama = Config{
+	Language: "go",
+	Lines: []Line{
+		{Code: "config.Producer.RequiredAcks = sarama.WaitForAll"},
+		{Code: "config.Producer.Idempotent = true"},
+		{Code: "config.Net.MaxOpenRequests = 1"},
+		{Code: "config.Producer.Retry.Max = 3000"},
+		{Code: "config.Producer.Retry.Backoff = 100 * time.Millisecond"},
+		{Code: "config.Metadata.Retry.Max = 1200"}, // It looks for a leader only that often.
+	},
+	Outlasts: 5 * time.Minute,
+	duties: "Remove a config.Version below 0.11. Before 1.49.0, sarama makes these retries without a pause. " +
+		"Wait for the result of each record before Close, which fails those that wait for a retry.",
+}
+
+// safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.
+var safeKafkaGo = Config{
+	Language: "go",
+	Lines: []Line{
+		{Code: "writer.RequiredAcks = kafka.RequireAll"},
+		{Code: "writer.MaxAttempts = 300"},
+		{Code: "writer.WriteBackoffMax = time.Second"},
+	},
+	duties: "No setting makes kafka-go retry while a partition has no leader, so send a record again after an error. " +
+		"With Async, only Completion gets the error. kafka-go has no idempotent producer, so consumers must drop duplicates.",
+}
+
+var safeJava = Config{
+	Language: "properties",
+	Lines: []Line{
+		{Code: "acks=all"},
+		{Code: "enable.idempotence=true"},
+		{Code: "retries=2147483647"},
+		{Code: "delivery.timeout.ms=300000"},
+	},
+	Remove:   []string{"max.in.flight.requests.per.connection", "request.timeout.ms", "max.block.ms"},
+	Outlasts: 5 * time.Minute,
+}
+
+const librdkafkaDuties = "Keep to one request in flight: with more, librdkafka can lose records when the leader changes."
+
+// safeLibrdkafka sets no message.timeout.ms, because librdkafka refuses one above the timeout of a transaction. The last
+// three settings to remove are other names for those that it sets.
+var safeLibrdkafka = Config{
+	Language: "properties",
+	Lines: []Line{
+		{Code: "acks=all"},
+		{Code: "enable.idempotence=true"},
+		{Code: "retries=2147483647"},
+		{Code: "max.in.flight.requests.per.connection=1"},
+	},
+	Remove:   []string{"message.timeout.ms", "delivery.timeout.ms", "request.required.acks", "message.send.max.retries", "max.in.flight"},
+	Outlasts: 5 * time.Minute,
+	duties:   librdkafkaDuties,
+}
+
+// safeDotnet is safeLibrdkafka with the properties of ProducerConfig.
+var safeDotnet = Config{
+	Language: "csharp",
+	Lines: []Line{
+		{Code: "Acks = Acks.All,"},
+		{Code: "EnableIdempotence = true,"},
+		{Code: "MessageSendMaxRetries = 2147483647,"},
+		{Code: "MaxInFlight = 1,"},
+	},
+	Remove:   []string{"MessageTimeoutMs"},
+	Outlasts: safeLibrdkafka.Outlasts,
+	duties:   librdkafkaDuties,
+}
+
+var safeKafkaPython = Config{
+	Language: "python",
+	Lines: []Line{
+		{Code: `acks="all",`},
+		{Code: "retries=2147483647,"},
+		{Code: "max_in_flight_requests_per_connection=1,"},
+		{Code: "enable_idempotence=True,", Since: "2.2.0"},
+		{Code: "delivery_timeout_ms=300000,", Since: "2.2.0"},
+	},
+	Remove:   []string{"request_timeout_ms", "max_block_ms"},
+	Outlasts: 5 * time.Minute,
+	duties: "With an older release, consumers must drop duplicates. " +
+		"After a send has failed, create a new producer, because the old one can fail all later records.",
+}
+
+// safeAiokafka keeps the default of request_timeout_ms, which is also how long it waits on a silent connection.
+var safeAiokafka = Config{
+	Language: "python",
+	Lines: []Line{
+		{Code: `acks="all",`},
+		{Code: "enable_idempotence=True,"},
+	},
+	Remove:   []string{"request_timeout_ms"},
+	Outlasts: 40 * time.Second,
+	duties: "aiokafka gives up after 40 s without a leader. " +
+		"After a send has failed, create a new producer, because the old one can fail all later records.",
+}
+
+const oneSendAtATime = "Await each send() before the next one, and give it records of only one partition."
+
+var safeKafkajs = Config{
+	Language: "js",
+	Lines: []Line{
+		{Code: "retry: { retries: 300, maxRetryTime: 1000 },", Call: "new Kafka"}, // These are for connecting and for metadata.
+		{Code: "retry: { retries: 300 },", Call: "producer"},
+		{Code: "idempotent: true,", Call: "producer"},
+		{Code: "maxInFlightRequests: 1,", Call: "producer"},
+		{Code: "acks: -1,", Call: "send"},
+	},
+	Outlasts: 5 * time.Minute,
+	duties:   oneSendAtATime + " kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long.",
+}
+
+var safePlatformatic = Config{
+	Language: "js",
+	Lines: []Line{
+		{Code: "idempotent: true,", Call: "new Producer"},
+		{Code: "retries: 300,", Call: "new Producer"},
+		{Code: "retryDelay: 1000,", Call: "new Producer"},
+		{Code: "acks: ProduceAcks.ALL,", Call: "send"},
+	},
+	Outlasts: 5 * time.Minute,
+	duties:   oneSendAtATime,
+}
