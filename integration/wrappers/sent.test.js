@@ -29,6 +29,17 @@ test('sent refuses results that are no errors', withCluster((kafka) => {
   assert.throws(() => kafka.sent('orders', ''), /a text that the record contains/)
 }))
 
+test('only errors excuse a loss', withCluster(async (kafka) => {
+  const metadata = [{ topicName: 'orders', partition: 0, errorCode: 0, baseOffset: '0' }]
+  const results = [metadata, [], { offsets: [] }, { status: 'fulfilled', value: metadata }, 3]
+  const errors = [new Error('no route'), { message: 'timed out', code: -192 }, '', [{ errorCode: 6 }], { status: 'rejected' }, { error: 'refused' }]
+  errors.forEach((error, i) => kafka.sent('orders', `error-${i}`, error))
+  assert.match((await kafka.run('unchecked')).warnings[0], /no route/)
+  results.forEach((result, i) => kafka.sent('orders', `result-${i}`, result))
+  const { findings } = await kafka.audit()
+  assert.deepEqual(findings.map((f) => [f.count, f.records.at(-1).value]), [[5, 'result-4']])
+}, orders))
+
 test('explore gets the last call of sent', () => assert.rejects(explore(async (kafka) => {
   await kafka.produce('orders', 'order-1')
   kafka.sent('orders', 'order-1')

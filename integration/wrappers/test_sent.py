@@ -1,8 +1,10 @@
 """The calls of sent reach the cluster before each verdict: .ci/packages python."""
 
 from concurrent.futures import Future, ThreadPoolExecutor
+from typing import NamedTuple
 
 import pytest
+from confluent_kafka import KafkaError, Producer
 
 import minikafka
 from minikafka import Cluster
@@ -41,6 +43,30 @@ def test_results_that_are_no_errors(kafka: Cluster) -> None:
             kafka.sent("orders", "order-1", result)
     with pytest.raises(TypeError, match="a text that the record contains"):
         kafka.sent("orders", "")
+
+
+class RecordMetadata(NamedTuple):
+    topic: str
+    offset: int
+
+
+def test_only_errors_excuse_a_loss(kafka: Cluster) -> None:
+    kafka.create_topic("other")
+    results: list[object] = [RecordMetadata("orders", 0), [RecordMetadata("orders", 0)], {"offset": 3}, 3]
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    producer.produce("other", "a book", on_delivery=lambda _, message: results.append(message))
+    producer.flush()
+    errors = [TimeoutError(), KafkaError(KafkaError._MSG_TIMED_OUT), "", [None, OSError()], {"error": "refused"}]
+    for i, result in enumerate(results):
+        kafka.sent("orders", f"result-{i}", result)
+    for i, error in enumerate(errors):
+        kafka.sent("orders", f"error-{i}", error)
+    assert [(f["count"], f["records"][-1]["value"]) for f in kafka.audit().findings] == [(5, "result-4")]
+
+
+def test_the_first_error_is_shown(kafka: Cluster) -> None:
+    kafka.sent("orders", "order-1", OSError("no route"))
+    assert "no route" in kafka.run("unchecked")["warnings"][0]
 
 
 SUITE = """

@@ -8,13 +8,13 @@ func (t *Tally) HasOneCaller() bool {
 	return first < 0 || !slices.ContainsFunc(t.calls, func(c call) bool { return !c.failed && c.caller != t.calls[first].caller })
 }
 
-// CheckOrder sets [ID.Reordered], after all records have been counted.
+// checkOrder sets [ID.Reordered].
 //
 // The order of calls is not always that of the sends. Concurrent senders may call in any order, and so may a callback or a
 // loop that collects results. So a record is reordered only if it stands behind another one although the same caller has
 // reported it first, and did so before the other one was stored. Then the call has not waited for a result, and the other
 // record was given to the producer later.
-func (t *Tally) CheckOrder() {
+func (t *Tally) checkOrder() {
 	marks := t.source.currentMarks()
 	for partition, copies := range t.copies {
 		t.checkPartition(copies, marks[partition])

@@ -170,5 +170,6 @@ func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix reme
 		}
 	}
 	f.All = t.report.named(m.text(), f.First, o.timestampMs)
+	t.noteSource(kind, f.Partition, m.last(), f.All...)
 	t.report.addFrom(m.first().asOrigin(), f, o.events...)
 }

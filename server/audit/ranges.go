@@ -11,7 +11,7 @@ import (
 // offsetRange is a range of offsets that were acknowledged.
 type offsetRange struct {
 	epoch int32
-	// mixed is set if it has the records of several producers. They all have the acks of producer.
+	// mixed is set if it has the records of several producers. They all have the acks of producer, and all or none are seeded.
 	mixed       bool
 	first, last int64
 	count       int64 // fewer than the offsets if there are gaps
@@ -92,17 +92,18 @@ const mergedOffsets = 1 << 14
 // are always counted exactly. It drops aborted transactions.
 func mergeRanges(ranges []offsetRange) (merged []offsetRange) {
 	type class struct {
-		epoch int32
-		block int64
-		acks  int16
-		open  *transaction
+		epoch  int32
+		block  int64
+		acks   int16
+		seeded bool
+		open   *transaction
 	}
 	index := map[class]int{}
 	for _, r := range ranges {
 		if !r.txn.uncommitted() {
 			r.txn = nil
 		}
-		key := class{r.epoch, r.first / mergedOffsets, r.producer.Acks, r.txn}
+		key := class{r.epoch, r.first / mergedOffsets, r.producer.Acks, r.producer.seeds(), r.txn}
 		i, known := index[key]
 		switch {
 		case r.txn != nil && r.txn.ended && !r.txn.asked:

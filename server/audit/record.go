@@ -131,7 +131,6 @@ func (e *evidence) setTexts(wanted []occurrence) {
 				records = a.records()
 			}
 			r.text = &text{clip(records[r.index].Key), clip(records[r.index].Value)}
-			e.keepWhole(r.text, &records[r.index])
 			e.report.textRoom -= r.text.size()
 			e.texts++
 		}

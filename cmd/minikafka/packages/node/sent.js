@@ -1,11 +1,13 @@
 // Collects the calls of sent, because a command for each would take milliseconds.
 const { performance } = require('node:perf_hooks') // which fake timers leave alone
+const { types } = require('node:util')
 const { executeSync } = require('./command.js')
 
 /** How many calls one command passes on. */
 const mostCalls = 50_000
+const longestError = 300
 
-/** @typedef {{ id: string, failed: boolean, time_us: number }} Call */
+/** @typedef {{ id: string, failed: boolean, error: string, time_us: number }} Call */
 /** @typedef {{ test: string, topic: string, calls: Call[] }} List */
 
 /** @type {Map<string, List[]>} by cluster */
@@ -22,8 +24,9 @@ function collect(control, test, topic, id, error) {
   if (typeof error === 'boolean' || typeof Object(error).then === 'function') {
     throw new TypeError(`minikafka: sent needs the error of the send, or nothing if it has succeeded, not ${String(error)}`)
   }
-  const failed = error !== undefined && error !== null
-  const call = { id, failed, time_us: Math.ceil((performance.timeOrigin + performance.now()) * 1000) }
+  const failure = typeof error === 'string' ? error : errorIn(error)
+  const text = String(failure?.message || (failure ?? '')).slice(0, longestError)
+  const call = { id, failed: failure !== undefined, error: text, time_us: Math.ceil((performance.timeOrigin + performance.now()) * 1000) }
   const lists = collected.get(control) ?? []
   const list = lists.find((other) => other.test === test && other.topic === topic)
   if (!list) {
@@ -33,6 +36,21 @@ function collect(control, test, topic, id, error) {
   } else if (list.calls.push(call) >= mostCalls) {
     passOn(control, list)
   }
+}
+
+/**
+ * Returns the error in the result of a send, or undefined. What does not look like an error is a success, such as the
+ * metadata from `await send().catch((error) => error)`.
+ * @type {(result: any) => any}
+ */
+function errorIn(result) {
+  if (typeof result !== 'object' || result === null) return undefined
+  if (Array.isArray(result)) return result.map(errorIn).find(Boolean)
+  if (result instanceof Error || types.isNativeError(result)) return result // jest has its own class Error
+  if (result.status === 'rejected') return result.reason ?? result.status // from Promise.allSettled
+  if (result.errorCode) return `error code ${result.errorCode}`
+  const isPlainError = typeof result.message === 'string' && (result.code || result.stack) // as from node-rdkafka
+  return isPlainError ? result : result.error || undefined
 }
 
 /**

@@ -13,6 +13,7 @@ from ._command import execute
 __tracebackhide__ = True
 
 _MOST_CALLS = 50_000  # in one command
+_LONGEST_ERROR = 300
 
 # Tests may freeze the clock later. freezegun replaces the functions of modules, but not those inside a partial.
 _counter_ns = functools.partial(time.perf_counter_ns)
@@ -29,7 +30,10 @@ def collect(control: str, test: str, topic: str, id: str, error: object) -> None
     if error is not None and (isinstance(error, bool) or _is_future(error)):
         raise TypeError(f"minikafka: sent needs the error of the send, or None if it has succeeded, not {error!r}")
     time_us = (_origin_ns + _counter_ns()) // 1000
-    call: dict[str, object] = {"id": id, "failed": error is not None, "caller": threading.get_native_id(), "time_us": time_us}
+    call: dict[str, object] = {"id": id, "caller": threading.get_native_id(), "time_us": time_us}
+    failure = error if isinstance(error, (str, bytes)) else _error_in(error)
+    if failure is not None:
+        call.update(failed=True, error=(str(failure) or repr(failure))[:_LONGEST_ERROR])
     with _lock:
         topics = _collected.setdefault(control, {})
         calls = topics.get((test, topic))
@@ -38,6 +42,17 @@ def collect(control: str, test: str, topic: str, id: str, error: object) -> None
             topics[test, topic] = []
         else:
             calls.append(call)
+
+
+def _error_in(result: object) -> object:
+    """Return the error in the result of a send, or None. What does not look like an error is a success, such as metadata."""
+    kind = result if isinstance(result, type) else type(result)
+    if issubclass(kind, BaseException) or kind.__name__.endswith(("Error", "Failure")):  # also confluent-kafka's KafkaError
+        return result
+    if isinstance(result, (list, tuple)) and not hasattr(result, "error"):  # as from asyncio.gather
+        return next((error for error in map(_error_in, result) if error is not None), None)
+    error = result.get("error") if isinstance(result, dict) else getattr(result, "error", None)
+    return (error() if callable(error) else error) or None  # confluent-kafka's Message has a method
 
 
 def _is_future(result: object) -> bool:
