@@ -16,12 +16,13 @@ type pipeConn struct {
 	local, remote pipeAddr
 	in, out       *stream
 	abort         atomic.Bool // Close resets the connection
+	isServer      bool
 }
 
 func newPipe(client, server pipeAddr) (*pipeConn, *pipeConn) {
 	up, down := newStream(), newStream()
 	return &pipeConn{local: client, remote: server, in: down, out: up},
-		&pipeConn{local: server, remote: client, in: up, out: down}
+		&pipeConn{local: server, remote: client, in: up, out: down, isServer: true}
 }
 
 func (c *pipeConn) Read(p []byte) (int, error) {
@@ -48,7 +49,8 @@ func (c *pipeConn) wrap(op string, err error) error {
 // SetLinger(0) was called or unread bytes were left: then the connection is reset, as with
 // TCP. Close returns ECONNRESET if the other side can no longer read all that was written.
 func (c *pipeConn) Close() error {
-	unread, already := c.in.closeRead()
+	// A server learns at once that its client has gone, so the audit knows which responses have not arrived.
+	unread, already := c.in.closeRead(c.isServer && !c.abort.Load())
 	if already {
 		return c.wrap("close", net.ErrClosed)
 	}

@@ -27,6 +27,9 @@ type stream struct {
 	readClosed  bool // the reading end is closed
 	broken      bool // reset
 	dropped     int  // unread bytes at the reset
+	// unaware is set while the writer cannot know that the reading end is closed. Over TCP it learns that from a reset, and
+	// after a clean close only its next write causes one. So that write succeeds, and its bytes vanish.
+	unaware bool
 
 	readDeadline, writeDeadline deadline
 }
@@ -78,7 +81,11 @@ func (s *stream) write(p []byte) (int, error) {
 			return written, os.ErrDeadlineExceeded
 		case s.broken:
 			return written, syscall.ECONNRESET
+		case s.unaware && !s.finished && len(p) <= pipeBuffer:
+			s.unaware = len(p) == 0
+			return len(p), nil
 		case s.readClosed, s.finished:
+			s.unaware = false
 			return written, syscall.EPIPE
 		case written == len(p):
 			return written, nil
@@ -132,11 +139,14 @@ func (s *stream) grow(want int) {
 }
 
 // closeRead closes the reading end. unread reports whether bytes were left, already
-// whether it was closed before.
-func (s *stream) closeRead() (unread, already bool) {
+// whether it was closed before. With quietly, the next write succeeds unless bytes were left.
+func (s *stream) closeRead(quietly bool) (unread, already bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	unread, already = s.size > 0, s.readClosed
+	if !already {
+		s.unaware = quietly && !unread
+	}
 	s.readClosed = true
 	s.readDeadline.stop()
 	s.changed.Broadcast()

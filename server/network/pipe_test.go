@@ -172,8 +172,30 @@ func TestPipeClose(t *testing.T) {
 			_, err := c.Read(one)
 			return err
 		}, nil},
-		{"write after the other end closed", func(c, s net.Conn) error {
+		{"first write after the server closed", func(c, s net.Conn) error {
 			s.Close()
+			_, err := c.Write(make([]byte, pipeBuffer))
+			return errors.Join(err, c.Close())
+		}, nil},
+		{"write above the buffer after the server closed", func(c, s net.Conn) error {
+			s.Close()
+			_, err := c.Write(make([]byte, pipeBuffer+1))
+			return err
+		}, syscall.EPIPE},
+		{"first write after a reset", func(c, s net.Conn) error {
+			_ = s.(interface{ SetLinger(int) error }).SetLinger(0)
+			s.Close()
+			_, err := c.Write(one)
+			return err
+		}, syscall.EPIPE},
+		{"first write after the client closed", func(c, s net.Conn) error {
+			c.Close()
+			_, err := s.Write(one)
+			return err
+		}, syscall.EPIPE},
+		{"second write after the server closed", func(c, s net.Conn) error {
+			s.Close()
+			_, _ = c.Write(one)
 			_, err := c.Write(one)
 			return err
 		}, syscall.EPIPE},
