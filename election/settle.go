@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -26,7 +27,7 @@ func (c *Client) Settle(ctx context.Context, topics []string) error {
 
 func (c *Controller) awaitSettled(ctx context.Context, msg *awaitSettled) error {
 	index := c.Image().Index
-	patience := time.NewTimer(settlePatience)
+	patience := notify.NewTimer(settlePatience)
 	defer patience.Stop()
 	patient := true
 	for {

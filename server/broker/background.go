@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/configs"
@@ -28,9 +29,7 @@ func (b *Broker) retainRegularly() {
 	if _, isSet := b.Config.Static[delayConfig]; !isSet {
 		delay = min(delay, b.Static.Ms(intervalConfig))
 	}
-	select {
-	case <-time.After(delay):
-	case <-b.Ctx.Done():
+	if !notify.Sleep(b.Ctx, delay) {
 		return
 	}
 	hasReplicas := func(m *election.Image) bool { return m != nil }
@@ -48,17 +47,18 @@ const shortestInterval = 10 * time.Millisecond
 // the broker stops. A change of the config takes effect at once, not after the old interval.
 func (b *Broker) every(config string, f func(now time.Time)) {
 	interval := max(b.Static.Ms(config), shortestInterval)
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
+	timer := notify.NewTimer(interval)
+	defer timer.Stop()
 	for {
 		changed := b.reconfigured.Next() // before the config is read, so that no change is missed
 		configured := max(b.currentValues().Ms(config), shortestInterval)
 		if configured != interval {
 			interval = configured
-			ticker.Reset(interval)
+			timer.Reset(interval)
 		}
 		select {
-		case <-ticker.C:
+		case <-timer.C:
+			timer.Reset(interval)
 			if b.Pass(b.Ctx) == nil {
 				f(time.Now())
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -110,11 +111,4 @@ func (b *Broker) Retry(ctx context.Context, f func() bool) bool {
 }
 
 // Wait pauses for d. It returns false when ctx ends before.
-func Wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
+func Wait(ctx context.Context, d time.Duration) bool { return notify.Sleep(ctx, d) }

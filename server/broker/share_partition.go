@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/share"
@@ -28,7 +29,7 @@ type SharePartition struct {
 	Epoch   int32           // the leader epoch
 	ctx     context.Context // The share-partition's own life.
 	cancel  context.CancelFunc
-	expiry  *time.Timer // fires when a lock may have expired
+	expiry  *notify.Timer // fires when a lock may have expired
 
 	mu     sync.Mutex
 	state  *share.Partition
@@ -43,7 +44,7 @@ type SharePartition struct {
 
 func newSharePartition(b *Broker, name sharecoordinator.Partition, r *replication.Replica, epoch int32) *SharePartition {
 	p := &SharePartition{
-		b: b, name: name, Replica: r, Epoch: epoch, expiry: time.NewTimer(durations.Forever), watchers: map[chan<- struct{}]struct{}{},
+		b: b, name: name, Replica: r, Epoch: epoch, expiry: notify.NewTimer(durations.Forever), watchers: map[chan<- struct{}]struct{}{},
 	}
 	p.ctx, p.cancel = context.WithCancel(b.Ctx)
 	p.state = share.New(p.limits)
@@ -62,6 +63,7 @@ func (p *SharePartition) limits() share.Limits {
 }
 
 func (p *SharePartition) run() {
+	defer p.expiry.Stop()
 	if err := p.load(); err != nil {
 		p.b.Shares.remove(p, err)
 		return

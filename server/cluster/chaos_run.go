@@ -168,12 +168,7 @@ func (r *chaosRunner) conclude() error {
 
 // until waits for a point in time; it returns false if the chaos ends first.
 func (r *chaosRunner) until(at time.Time) bool {
-	select {
-	case <-time.After(time.Until(at)):
-		return r.ctx.Err() == nil
-	case <-r.ctx.Done():
-		return false
-	}
+	return notify.Sleep(r.ctx, time.Until(at)) && r.ctx.Err() == nil
 }
 
 // take waits until the step is allowed. Only run calls it, so there is no deadlock. It returns

@@ -3,12 +3,12 @@ package shareapi
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/share"
@@ -78,7 +78,8 @@ func shareSession(r *broker.Request, q *kmsg.ShareFetchRequest, m share.Member, 
 	if connection == nil {
 		connection = r
 	}
-	timeout := time.After(durations.Millis(q.MaxWaitMillis))
+	timeout := notify.NewTimer(durations.Millis(q.MaxWaitMillis))
+	defer timeout.Stop()
 	for sessions := r.Broker.Shares.Sessions; ; {
 		ended := sessions.Ended()
 		ids, err := sessions.Fetch(m, q.ShareSessionEpoch, add, forget, acks, connection)
@@ -87,7 +88,7 @@ func shareSession(r *broker.Request, q *kmsg.ShareFetchRequest, m share.Member, 
 		}
 		select {
 		case <-ended:
-		case <-timeout:
+		case <-timeout.C:
 			return nil, err
 		case <-r.Ctx.Done():
 			return nil, err
