@@ -16,7 +16,7 @@ func TestAStoreContinuesWhenItsSecondCopyFails(t *testing.T) {
 	commits := &boltfile.Commits{
 		Done: func(uint64, error) {}, Copy: filepath.Join(dir, "copy"), CopyFailed: func(error) { failures++ },
 	}
-	s, _, err := openStore(filepath.Join(dir, "own"), commits, slog.New(slog.DiscardHandler))
+	s, _, err := openStore(ControllerConfig{Path: filepath.Join(dir, "own"), Commits: commits, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestAStoreContinuesWhenItsSecondCopyFails(t *testing.T) {
 		t.Errorf("%d failures were reported, %v", failures, err)
 	}
 
-	s, _, err = openStore(filepath.Join(dir, "own"), nil, slog.New(slog.DiscardHandler))
+	s, _, err = openStore(ControllerConfig{Path: filepath.Join(dir, "own"), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/minikafka/minikafka/log"
@@ -19,8 +20,9 @@ import (
 // storeTest is a store with helpers for tests.
 type storeTest struct {
 	*store
-	t    *testing.T
-	path string
+	t         *testing.T
+	path      string
+	temporary bool
 }
 
 func newStoreTest(t *testing.T) *storeTest {
@@ -33,7 +35,7 @@ func newStoreTest(t *testing.T) *storeTest {
 
 func (s *storeTest) open(wantFresh bool) {
 	s.t.Helper()
-	opened, fresh, err := openStore(s.path, nil, slog.New(slog.DiscardHandler))
+	opened, fresh, err := openStore(ControllerConfig{Path: s.path, Temporary: s.temporary, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil || fresh != wantFresh {
 		s.t.Fatalf("fresh %v, error %v", fresh, err)
 	}
@@ -144,7 +146,34 @@ func TestDamagedFile(t *testing.T) {
 	s.fill()
 	s.check(s.close(true))
 	s.check(os.Truncate(s.path, 3*4096))
-	if _, _, err := openStore(s.path, nil, slog.New(slog.DiscardHandler)); !errors.Is(err, log.ErrCorruptFile) || !strings.Contains(err.Error(), s.path) {
+	if _, _, err := openStore(ControllerConfig{Path: s.path, Logger: slog.New(slog.DiscardHandler)}); !errors.Is(err, log.ErrCorruptFile) || !strings.Contains(err.Error(), s.path) {
 		t.Errorf("a truncated file: %v", err)
+	}
+}
+
+func TestTemporaryStoreCommitsWhenItsBufferIsFull(t *testing.T) {
+	t.Parallel()
+	const room = bufferChanges - 1 // Opening the file is the first change.
+	for _, c := range []struct {
+		entries, kept uint64
+		discarded     bool
+	}{{room - 1, 0, true}, {room, room, true}, {room + 1, room, true}, {room + 1, room + 1, false}} {
+		s := &storeTest{t: t, path: filepath.Join(t.TempDir(), "controller-1.db"), temporary: true}
+		s.open(true)
+		for i := range c.entries {
+			s.check(s.StoreLog(&raft.Log{Index: i + 1, Term: 1}))
+		}
+		failing := func(tx *bolt.Tx) error { return errors.Join(tx.DeleteBucket(bucketLog), io.EOF) }
+		if err := s.update(failing); !errors.Is(err, io.EOF) {
+			t.Errorf("a change that fails returns %v", err)
+		}
+		s.bounds(1, c.entries)
+		s.discarded.Store(c.discarded)
+		s.check(s.close(false))
+		s.open(c.kept == 0)
+		s.bounds(min(1, c.kept), c.kept)
+		s.check(s.DeleteRange(1, c.kept))
+		s.bounds(0, 0)
+		s.check(s.close(false))
 	}
 }

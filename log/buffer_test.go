@@ -1,6 +1,7 @@
 package log
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -8,6 +9,8 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/minikafka/minikafka/internal/boltfile"
 )
 
 // committed counts the entries that bbolt has committed.
@@ -103,6 +106,47 @@ func TestLostBufferEndsTheFile(t *testing.T) {
 	for _, err := range []error{first, p.Append([]Entry{{Index: 2, Term: 1, Kind: KindControl}}, true), d.Close()} {
 		if !errors.Is(err, ErrDisk) || !errors.Is(err, os.ErrClosed) {
 			t.Errorf("got %v, want the error of the commit", err)
+		}
+	}
+}
+
+func TestTemporaryFileIsWrittenOnlyIfItIsKept(t *testing.T) {
+	t.Parallel()
+	for _, discarded := range []bool{false, true} {
+		path := filepath.Join(t.TempDir(), "broker-1.db")
+		if err := os.WriteFile(path, boltfile.Empty(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		d, err := Open(path, Options{Temporary: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		value := []byte("7")
+		if err := d.SetValue("id", value); err != nil {
+			t.Fatal(err)
+		}
+		clear(value)
+		if got, err := d.Value("id"); string(got) != "7" {
+			t.Errorf("the buffered value is %q, %v", got, err)
+		}
+		want := "7"
+		if discarded {
+			want = ""
+			d.Discard()
+		}
+		if err := d.Crash(); err != nil {
+			t.Fatal(err)
+		}
+		content, err := os.ReadFile(path)
+		if untouched := bytes.HasPrefix(content, boltfile.Empty()); err != nil || untouched != discarded {
+			t.Errorf("discarded %v: untouched %v, error %v", discarded, untouched, err)
+		}
+		if d, err = Open(path, Options{Temporary: true}); err != nil {
+			t.Fatal(err)
+		}
+		got, err := d.Value("id")
+		if err := errors.Join(err, d.Close()); err != nil || string(got) != want {
+			t.Errorf("discarded %v: the stored value is %q, %v", discarded, got, err)
 		}
 	}
 }

@@ -132,9 +132,6 @@ func (d *disk) now() Disk {
 
 // use is broker.Config.Disk.
 func (d *disk) use(ctx context.Context, use broker.DiskUse, bytes int) error {
-	if !d.bad.Load() {
-		return nil
-	}
 	takes, changed, err := d.count(use, bytes)
 	if takes > 0 {
 		select {
@@ -210,17 +207,27 @@ func (n *Node) appendsLost(cause error) {
 	if c.isClosed() {
 		return // The audit is over, and the file is about to be removed.
 	}
-	if onPath, is := errors.AsType[*fs.PathError](cause); is {
-		cause = onPath.Err // The path of a file without a name says nothing.
-	}
-	err := fmt.Errorf("%w: %v cannot write its file in %s: %w: make room there, or set TMPDIR to another directory",
-		datadir.ErrTemporaryDisk, n, c.files.place(), cause)
+	cause = withoutPath(cause)
+	err := n.temporaryDiskError(cause)
 	c.logger.Error(err.Error())
 	n.mu.Lock()
 	n.lostAppends = cause
 	n.mu.Unlock()
 	c.violations.addError(err)
 	c.stage.Ledger.DiskFailed(n.ID(), c.files.place(), cause)
+}
+
+// withoutPath removes the path from an error, because that of a file without a name says nothing.
+func withoutPath(err error) error {
+	if onPath, is := errors.AsType[*fs.PathError](err); is {
+		return onPath.Err
+	}
+	return err
+}
+
+func (n *Node) temporaryDiskError(cause error) error {
+	return fmt.Errorf("%w: %v cannot write its file in %s: %w: make room there, or set TMPDIR to another directory",
+		datadir.ErrTemporaryDisk, n, n.cluster.files.place(), cause)
 }
 
 // lifeNow is the number of the current life, or 0.

@@ -1,14 +1,18 @@
 package cluster_test
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/datadir"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -81,4 +85,74 @@ func fillDisk(t *testing.T, how string) {
 		t.Fatalf("%d records are gone, and the audits say:\n%v\n%v", gone, before, after)
 	}
 	t.Log("the audit is right") // The log is printed, because the full disk fails this test.
+}
+
+// A controller works from its buffer until it ends. If it cannot write that, it must not return with older metadata.
+func TestControllerOnAFullTemporaryDisk(t *testing.T) {
+	t.Parallel()
+	const variable = "MINIKAFKA_TEST_FULL_DISK"
+	if os.Getenv(variable) == "" {
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestControllerOnAFullTemporaryDisk$")
+		child.Env = append(os.Environ(), variable+"=controller")
+		if out, err := child.CombinedOutput(); err != nil {
+			t.Errorf("the test has ended with %v, and printed:\n%s", err, out)
+		}
+		return
+	}
+	t.Run("it keeps what it has accepted", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			c, err := minikafka.New()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close() // It reports the broker, which has the same disk.
+			makeRoom := refuseWrites(t)
+			created := 0
+			for created < 100 && c.CreateTopic(cluster.Topic{Name: fmt.Sprint("topic-", created), Partitions: 1}) == nil {
+				created++
+			}
+			if created == 0 || created == 100 {
+				t.Fatalf("%d topics were created, want as many as fit into the buffer", created)
+			}
+			makeRoom()
+			controller := c.Controllers()[0]
+			if err := errors.Join(controller.Crash(), controller.Restart(), c.Brokers()[0].Restart(), c.WaitHealthy()); err != nil {
+				t.Fatal(err)
+			}
+			for i := range created {
+				if _, err := c.Produce(fmt.Sprint("topic-", i), 0, minikafka.Record{}); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	})
+	t.Run("it does not start without that", func(t *testing.T) {
+		c, err := minikafka.New()
+		if err != nil {
+			t.Fatal(err)
+		}
+		makeRoom := refuseWrites(t)
+		crashed := c.Controllers()[0].Crash()
+		makeRoom()
+		for i, err := range []error{crashed, c.Controllers()[0].Restart(), c.Close()} {
+			if !errors.Is(err, datadir.ErrTemporaryDisk) {
+				t.Errorf("step %d returns %v, want the error of the disk", i, err)
+			}
+		}
+	})
+}
+
+// refuseWrites makes each write of this process to a file fail.
+func refuseWrites(t *testing.T) (makeRoom func()) {
+	var before unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_FSIZE, &before); err != nil {
+		t.Fatal(err)
+	}
+	limit := func(bytes uint64) {
+		if err := unix.Setrlimit(unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: bytes, Max: before.Max}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	limit(0)
+	return func() { limit(before.Cur) }
 }
