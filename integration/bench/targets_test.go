@@ -67,6 +67,7 @@ func (t target) client(b testing.TB, opts ...kgo.Opt) *kgo.Client {
 	}
 	cl, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(t.seeds...), kgo.ProducerLinger(0), kgo.RequiredAcks(kgo.AllISRAcks()),
+		kgo.DisableClientMetrics(), // Only kfake asks for them, and they would cost its side 5 ms.
 	}, opts...)...)
 	if err != nil {
 		b.Fatal(err)

@@ -1,0 +1,140 @@
+package bubble
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// begin returns a series that looks at its bubbles often.
+func begin(t *testing.T, budget time.Duration) *Series {
+	s := Begin(budget, 0)
+	t.Cleanup(s.End)
+	s.interval = 5 * time.Millisecond
+	return s
+}
+
+func TestEachMistakeGetsOneSentence(t *testing.T) {
+	t.Parallel()
+	outside := make(chan struct{})
+	const here = `bubble\.TestEach[\w.]+ \(bubble_test\.go:\d+\)`
+	for _, c := range []struct {
+		name   string
+		budget time.Duration
+		test   func(*testing.T)
+		want   string
+	}{
+		{"goroutine that ends late", time.Minute, func(*testing.T) { go time.Sleep(lingering - 1) }, `^$`},
+		{"timer that was not stopped", time.Minute, func(t *testing.T) { time.AfterFunc(time.Second, t.Fail) }, `^$`},
+		{"goroutine that is left", time.Minute, func(*testing.T) {
+			go func() { time.Sleep(lingering + 1) }()
+		}, `^A goroutine has outlived its run in ` + here + `.*close each client`},
+		{"channel from outside", time.Minute, func(*testing.T) {
+			go func() { <-outside }()
+		}, `^the virtual clock cannot advance, because ` + here + ` waits for something outside`},
+		{"mutex", time.Minute, func(*testing.T) {
+			var mu sync.Mutex
+			for range 2 {
+				go func() {
+					mu.Lock()
+					defer mu.Unlock()
+					time.Sleep(time.Second)
+				}()
+			}
+		}, here + ` waits for a mutex: do not hold`},
+		{"cleanup that never returns", 0, func(t *testing.T) { t.Cleanup(func() { select {} }) }, `^a run is still busy after the Budget`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := begin(t, c.budget)
+			err := s.Run(t.Context(), t, func(t *testing.T, _ *Bubble) { c.test(t) })
+			got := s.Leftover()
+			if err != nil {
+				got += err.Error()
+			}
+			if !regexp.MustCompile(c.want).MatchString(got) || strings.Contains(got, "\n") {
+				t.Errorf("got %q, want %s", got, c.want)
+			}
+		})
+	}
+}
+
+func TestRunEndsWithItsContext(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := begin(t, time.Minute).Run(ctx, t, func(*testing.T, *Bubble) { select {} }); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want the error of the context", err)
+	}
+}
+
+func TestNoChannelEntersOrLeavesABubbleInAPool(t *testing.T) {
+	t.Parallel()
+	var pool sync.Pool
+	use := func(t *testing.T, _ *Bubble) {
+		if pool.Get() != nil {
+			t.Error("the pool has kept a channel")
+		}
+		for range 10 {
+			pool.Put(make(chan error))
+		}
+	}
+	use(t, nil)
+	s := begin(t, time.Minute)
+	for range 2 {
+		if err := s.Run(t.Context(), t, use); err != nil {
+			t.Fatal(err)
+		}
+	}
+	use(t, nil)
+}
+
+func TestWatchdog(t *testing.T) {
+	t.Parallel()
+	in := func(state, function string) goroutine {
+		return parse(fmt.Sprintf("goroutine 7 [%s, 2 minutes, synctest bubble 3]:\n%s(0x1)\n\t/src/file.go:12 +0x1f\n", state, function))
+	}
+	reader := in("IO wait", "shop.read")
+	const grace, never = 20, 100
+	for name, c := range map[string]struct {
+		all                  []goroutine
+		advances, overBudget bool
+		looks                int
+		want                 string
+	}{
+		"socket":         {all: []goroutine{in("sleep (durable)", "shop.retry"), reader}, looks: patience, want: "shop.read (file.go:12)"},
+		"cgo":            {all: []goroutine{in("syscall", "kafka._Cfunc_poll")}, looks: patience, want: "leave out VirtualTime"},
+		"franz-go":       {all: []goroutine{in("sync.RWMutex.Lock", "github.com/twmb/franz-go/pkg/kgo.join")}, looks: patience, want: "-tags synctests"},
+		"sarama":         {all: []goroutine{in("chan receive", metricsTicker)}, looks: 1, want: "UseNilMetrics"},
+		"short waits":    {all: []goroutine{reader}, advances: true, looks: never},
+		"slow processor": {all: []goroutine{reader, in("runnable", "shop.send")}, looks: never},
+		"slow disk":      {all: []goroutine{reader, in("syscall", "go.etcd.io/bbolt.write")}, looks: never},
+		"endless loop":   {all: []goroutine{in("running", "shop.send")}, overBudget: true, looks: grace, want: "Budget"},
+	} {
+		w := watchdog{grace: grace}
+		var beats int64
+		var err error
+		for err == nil && w.looks < never {
+			if c.advances {
+				beats++
+			}
+			err = w.look(beats, c.all, c.overBudget)
+		}
+		if w.looks != c.looks || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: got %v after %d looks, want %q after %d", name, err, w.looks, c.want, c.looks)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add(allStacks())
+	f.Fuzz(func(t *testing.T, trace string) {
+		if place := parse(trace).place(); place == "" || strings.Contains(place, "\n") {
+			t.Errorf("the place is %q, want one line", place)
+		}
+	})
+}
