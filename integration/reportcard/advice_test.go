@@ -92,7 +92,7 @@ func (a advised) hangsIn(kind accident.Kind) bool {
 
 // isToldTheConfig shows that the careless settings lose a record, and that the report then ends with the config.
 func (a advised) isToldTheConfig(t *testing.T) {
-	c := a.startCluster(t)
+	c := startSafeCluster(t)
 	staged := c.Accident(accident.CrashBeforeReplication, topic, 0)
 	p := a.start(t, c, "produce", a.carelessSettings())
 	p.send("0")
@@ -105,7 +105,7 @@ func (a advised) isToldTheConfig(t *testing.T) {
 
 // survives lets an accident happen to the first record, and sends the others without waiting for its result.
 func (a advised) survives(t *testing.T, mode string, kind accident.Kind) {
-	c := a.startCluster(t)
+	c := startSafeCluster(t)
 	var outage []minikafka.AccidentOption
 	if kind == accident.SilentConnection {
 		outage = append(outage, minikafka.Outage(time.Hour))
@@ -157,15 +157,9 @@ func (a advised) checkLog(t *testing.T, c *minikafka.Cluster, want []string, ord
 	}
 }
 
-func (a advised) startCluster(t *testing.T) *minikafka.Cluster {
-	options := []minikafka.Option{
-		minikafka.Brokers(3), minikafka.Topic(topic, 1, minikafka.TopicConfig("min.insync.replicas", "2")),
-		minikafka.WaitTimeout(starting), minikafka.LogLevel(slog.LevelError),
-	}
-	if a.old && a.name == "kafka-python" { // Kafka 4.0 has removed versions of requests that it uses.
-		options = append(options, minikafka.KafkaVersion("3.9"))
-	}
-	return minikafka.Start(t, options...)
+func startSafeCluster(t *testing.T) *minikafka.Cluster {
+	return minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, 1, minikafka.TopicConfig("min.insync.replicas", "2")),
+		minikafka.WaitTimeout(starting), minikafka.LogLevel(slog.LevelError))
 }
 
 // advisedProducer is a running adapter that has only the given settings, and its library's defaults.

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -119,7 +118,7 @@ func (v *verdict) judgeReadings() {
 			}
 		}
 	}
-	v.addRecords(aborted, AbortedRead, capitalized(advice.IgnoresAborted)+".")
+	v.addRecords(aborted, AbortedRead, "The consumer fetches with read_committed, but ignores the list of aborted transactions in the response.")
 	v.addRecords(invented, Invented, "The consumer has printed values that no broker has sent to it as records.")
 	v.addRecords(repeated, ReadAgain, "The consumer has handed them out again, and neither a rebalance nor an uncommitted offset explains that.")
 }
