@@ -28,7 +28,7 @@ var safeSarama = Config{
 	},
 	Outlasts: 5 * time.Minute,
 	duties: "Remove a config.Version below 0.11. Before 1.49.0, sarama makes these retries without a pause. " +
-		"Wait for the result of each record before Close, which fails those that wait for a retry.",
+		"Wait for all results before Close, which fails the records that wait for a retry.",
 }
 
 // safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.

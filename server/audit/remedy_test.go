@@ -27,6 +27,15 @@ func TestRemedyForWrongOrder(t *testing.T) {
 	}
 }
 
+func TestReusedSequencesInNodeNeedOneSendAtATime(t *testing.T) {
+	t.Parallel()
+	for _, library := range []string{"kafkajs", "platformatic"} {
+		if fix := (&Producer{Library: library}).againstReusedSequences(); !strings.Contains(fix.text, oneAtATime.text) {
+			t.Errorf("%s gets %q, want %q in it", library, fix.text, oneAtATime.text)
+		}
+	}
+}
+
 func TestReportFromJSONHasTheConfigOnce(t *testing.T) {
 	t.Parallel()
 	const findings = `{"findings": [
