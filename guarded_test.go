@@ -207,7 +207,7 @@ func TestLossAtTheEndOfATest(t *testing.T) {
 				t.Errorf("the test failed with %q", a.failed)
 			}
 			_, err := os.Stat(filepath.Join(a.dir, "audit.html"))
-			if log := strings.Join(a.logs, "\n"); strings.Contains(log, "a book") != tc.report || (err == nil) != tc.report {
+			if log := a.failed + strings.Join(a.logs, "\n"); strings.Contains(log, "a book") != tc.report || (err == nil) != tc.report {
 				t.Errorf("page: %v; log:\n%s", err, log)
 			}
 		})

@@ -3,6 +3,7 @@ package minikafka
 import (
 	"log/slog"
 
+	"github.com/minikafka/minikafka/internal/callsite"
 	"github.com/minikafka/minikafka/server/kafka"
 	"github.com/minikafka/minikafka/server/proxy"
 )
@@ -13,7 +14,9 @@ import (
 // brokers' processes, such as [Node.Crash], skip the test.
 func Connect(t TB, addrs ...string) *Cluster {
 	t.Helper()
-	return ConnectWith(t, ProxyConfig{To: addrs})
+	c := ConnectWith(t, ProxyConfig{To: addrs})
+	c.test.NoteSite(callsite.OfCaller())
+	return c
 }
 
 // ConnectWith is like [Connect], but takes TLS, SASL and other options of the proxy.
@@ -25,6 +28,11 @@ func ConnectWith(t TB, config ProxyConfig) *Cluster {
 	}
 	c, err := kafka.Connect(kafka.Config{Config: config, Wait: proxy.Patience})
 	check(t, err)
-	t.Cleanup(func() { endTest(log, c, false) })
-	return view(c, t)
+	t.Cleanup(func() {
+		t.Helper()
+		endTest(log, c, ending{})
+	})
+	own := view(c, t)
+	own.test.NoteSite(callsite.OfCaller())
+	return own
 }

@@ -31,7 +31,8 @@ class SentTest {
         List<Finding.Kind> kinds = kafka.report().findings().stream().map(Finding::kind).collect(Collectors.toList());
         assertEquals(List.of(Finding.Kind.DUPLICATED, Finding.Kind.REORDERED), kinds);
         kafka.sent("orders", "order-4", null);
-        assertTrue(assertThrows(AssertionError.class, kafka::finishTest).getMessage().contains("Lost: 1 record of orders: order-4"));
+        String failure = assertThrows(AssertionError.class, kafka::finishTest).getMessage();
+        assertTrue(failure.matches("(?s)SentTest.java:\\d+: Lost: \"order-4\" in orders.*"), failure);
         assertThrows(IllegalArgumentException.class, () -> kafka.sent("orders", "", null));
     }
 

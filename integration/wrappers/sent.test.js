@@ -15,7 +15,7 @@ test('the findings of sent', withCluster(async (kafka) => {
   const { findings } = await kafka.audit()
   assert.deepEqual(findings.map((f) => [f.kind, f.records[0].value]), [['lost', odd], ['reordered', 'order-1']])
   kafka.sent('orders', 'order-4')
-  await assert.rejects(kafka.finishTest(), /sends have succeeded[^]*order-4/)
+  await assert.rejects(kafka.finishTest(), { message: /^sent.test.js:\d+: Lost: .*"order-4"/ })
 }, orders))
 
 test('many calls of sent', withCluster(async (kafka) => {

@@ -23,7 +23,7 @@ def test_findings(kafka: Cluster) -> None:
     kafka.produce("orders", "order-2", '{"id": "order-1"}')
     assert [(f["kind"], f["records"][0]["value"]) for f in kafka.audit().findings] == [("lost", ODD), ("reordered", "order-1")]
     kafka.sent("orders", "order-4")
-    with pytest.raises(AssertionError, match="(?s)sends have succeeded.*order-4"):
+    with pytest.raises(AssertionError, match=r'^test_sent.py:\d+: Lost: .*"order-4"'):
         kafka.finish_test()
 
 
@@ -107,7 +107,7 @@ def test_calls_end_with_their_test(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(test_suite=SUITE)
     result = pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio", timeout=300)
     result.assert_outcomes(passed=3, errors=1, failed=1)
-    result.stdout.fnmatch_lines(["*test_second*", "Lost: 1 record of orders: order-2", "*test_explored*", '*Lost: "order-4"*'])
+    result.stdout.fnmatch_lines(["*test_second*", '*: Lost: "order-2" in orders*', "*test_explored*", '*Lost: "order-4"*'])
 
 
 def test_explore_without_fixtures() -> None:

@@ -23,6 +23,8 @@ type Request struct {
 	Args    []string `json:"args,omitempty"`
 	// Test names the test that asks, if tests share the cluster.
 	Test string `json:"test,omitempty"`
+	// Site is the line of that test which asks for a check, such as "test_orders.py:31".
+	Site string `json:"site,omitempty"`
 	// Flags are written as on the command line. They replace the fields below.
 	Flags map[string]string `json:"flags,omitzero"`
 

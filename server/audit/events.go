@@ -22,7 +22,8 @@ type eventQueue struct {
 type queuedEvent struct {
 	Event
 	first, last, count int64
-	notes              int // eventQueue.notes when it was added
+	noAcks             bool // the batches have acks=0
+	notes              int  // eventQueue.notes when it was added
 }
 
 // add adds an event, and returns it with its number.
@@ -52,23 +53,23 @@ func InSync(isr []int32) string {
 }
 
 // batch adds a batch that was acknowledged or refused. Neighbours become one event.
-func (t *eventQueue) batch(e Event, first, last, count int64) *queuedEvent {
+func (t *eventQueue) batch(e queuedEvent) *queuedEvent {
 	for i := len(t.events) - 1; i >= max(0, len(t.events)-eventsJoined); i-- {
 		old := &t.events[i]
 		if old.notes != t.notes {
 			break
 		}
 		samePartition := old.Topic == e.Topic && old.Partition == e.Partition
-		if samePartition && old.Kind == e.Kind && old.Broker == e.Broker {
-			old.first, old.last = min(old.first, first), max(old.last, last)
-			old.count += count
+		if samePartition && old.Kind == e.Kind && old.Broker == e.Broker && old.noAcks == e.noAcks {
+			old.first, old.last = min(old.first, e.first), max(old.last, e.last)
+			old.count += e.count
 			return old
 		}
 		if samePartition {
 			break // The order matters.
 		}
 	}
-	return t.push(queuedEvent{Event: e, first: first, last: last, count: count})
+	return t.push(e)
 }
 
 // eventsJoined is how many events back a neighbour is looked for.
@@ -97,11 +98,15 @@ func (t *eventQueue) since(seq int64) []Event {
 
 func (e *queuedEvent) event() Event {
 	out := e.Event
+	verb := "acknowledge"
+	if e.noAcks {
+		verb = "store"
+	}
 	switch e.Kind {
 	case Acknowledged:
-		out.Text = "acknowledges " + offsets(e.first, e.last)
+		out.Text = verb + "s " + offsets(e.first, e.last)
 	case Refused:
-		out.Text = "does not acknowledge " + records(e.count)
+		out.Text = "does not " + verb + " " + records(e.count)
 	default: // it has its text
 	}
 	return out

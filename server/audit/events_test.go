@@ -6,10 +6,10 @@ import "testing"
 func TestOrderOfBatches(t *testing.T) {
 	t.Parallel()
 	var q eventQueue
-	for i, kind := range []EventKind{Acknowledged, Acknowledged, Refused, Acknowledged} {
-		q.batch(Event{Kind: kind, Topic: "orders"}, int64(i), int64(i), 1)
+	for i, kind := range []EventKind{Acknowledged, Acknowledged, Refused, Acknowledged, Acknowledged} {
+		q.batch(queuedEvent{Event: Event{Kind: kind, Topic: "orders"}, first: int64(i), last: int64(i), count: 1, noAcks: i > 3})
 	}
-	want := []string{"acknowledges offsets 0-1", "does not acknowledge 1 record", "acknowledges offset 3"}
+	want := []string{"acknowledges offsets 0-1", "does not acknowledge 1 record", "acknowledges offset 3", "stores offset 4"}
 	got := q.since(0)
 	for i, e := range got {
 		if len(got) != len(want) || e.Text != want[i] {

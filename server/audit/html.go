@@ -78,8 +78,8 @@ func (p *reportPage) header() {
 	for _, sentence := range verdict[1:] {
 		p.Addf(`<p>%v</p>`, sentence)
 	}
-	p.Addf(`<p class="quiet">%v seconds from %v, %v acknowledged</p>`,
-		seconds(r.To.Sub(r.From)), r.From.Format("2006-01-02 15:04:05 MST"), records(r.Acknowledged))
+	p.Addf(`<p class="quiet">%v seconds from %v, %v %v</p>`,
+		seconds(r.To.Sub(r.From)), r.From.Format("2006-01-02 15:04:05 MST"), records(r.Acknowledged), r.delivered())
 	p.Add(`</header>`)
 }
 

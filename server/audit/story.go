@@ -17,28 +17,23 @@ const (
 )
 
 // String returns the report as text for one screen: the verdict, the worst findings, and what happened on each broker.
+// If the worst finding has a [Finding.Site], the text begins with the findings.
 func (r *Report) String() string {
-	b := &strings.Builder{}
-	for _, sentence := range r.verdict() {
-		wrap(b, "", sentence)
-	}
-	for i, t := range r.Producers {
-		if i == screenProducers {
-			fmt.Fprintf(b, "  and %d more producers\n", len(r.Producers)-i)
-			break
-		}
-		wrap(b, "  ", t.line())
-	}
 	sections, left := r.sections(screenFindings)
+	var paragraphs []string
 	for _, s := range sections {
-		b.WriteString("\n" + s.firstLine() + "\n")
-		wrap(b, "  ", s.Cause)
-		wrap(b, "  ", list("; ", s.sender(), partIf(s.Remedy != "", "prevented by: "+s.Remedy)))
-		wrap(b, "  ", s.others())
+		paragraphs = append(paragraphs, r.describe(s))
 	}
 	if left > 0 {
-		fmt.Fprintf(b, "\n%d more findings are not shown; minikafka audit --html FILE and --json have all.\n", left)
+		paragraphs = append(paragraphs, fmt.Sprintf("%d more findings are not shown; the report's web page and its JSON have all.\n", left))
 	}
+	if len(sections) > 0 && sections[0].Site != "" {
+		paragraphs = append(paragraphs, r.overview())
+	} else {
+		paragraphs = slices.Insert(paragraphs, 0, r.overview())
+	}
+	b := &strings.Builder{}
+	b.WriteString(strings.Join(paragraphs, "\n"))
 	r.timeline(sections, screenEvents).print(b)
 	if n := r.Count(Redelivered); n > 0 {
 		b.WriteString("\n")
@@ -51,6 +46,46 @@ func (r *Report) String() string {
 		b.WriteString("\n" + configs + "\n")
 	}
 	return b.String()
+}
+
+// overview is the verdict, and the totals of the producers.
+func (r *Report) overview() string {
+	b := &strings.Builder{}
+	for _, sentence := range r.verdict() {
+		wrap(b, "", sentence)
+	}
+	for i, t := range r.Producers {
+		if i == screenProducers {
+			fmt.Fprintf(b, "  and %d more producers\n", len(r.Producers)-i)
+			break
+		}
+		wrap(b, "  ", t.line())
+	}
+	wrap(b, "  ", r.unattributed())
+	return b.String()
+}
+
+// unattributed counts the findings that the totals of the producers leave out, so that the numbers add up. It may return "".
+func (r *Report) unattributed() string {
+	var parts []string
+	for _, kind := range []Kind{ReadThenLost, Lost, Missing, Duplicated, Extra, Reordered} {
+		n := r.Count(kind)
+		for _, t := range r.Producers {
+			n -= t.Findings[kind]
+		}
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, kind))
+		}
+	}
+	return partIf(len(parts) > 0 && len(r.Producers) > 0, "producer not known to the brokers: "+strings.Join(parts, ", "))
+}
+
+// delivered is the word for the records in Acknowledged. Those with acks=0 were only sent.
+func (r *Report) delivered() string {
+	if slices.ContainsFunc(r.Producers, func(t Total) bool { return t.Producer.asksForNoAcks() }) {
+		return "sent"
+	}
+	return "acknowledged"
 }
 
 // verdict is the report in a few sentences. What it does not cover comes first.
@@ -80,6 +115,9 @@ func (r *Report) verdict() []string {
 // line is such as `"shop" with acks=1: 10 acknowledged, 2 lost`.
 func (t Total) line() string {
 	line := fmt.Sprintf("%s: %d acknowledged", t.Producer.describe(), t.Acknowledged)
+	if t.Producer.asksForNoAcks() {
+		line = fmt.Sprintf("%s: %d reached a broker", t.Producer.describe(), t.Acknowledged)
+	}
 	for _, kind := range Kinds() {
 		if n := t.Findings[kind]; n > 0 {
 			line += fmt.Sprintf(", %d %s", n, kind)
@@ -99,9 +137,9 @@ func (r *Report) summary() []string {
 		sentences = append(sentences, broken+".")
 	}
 	if n := r.Count(ReadThenLost, Lost); n > 0 {
-		of := fmt.Sprintf("%d of %d acknowledged records", n, r.Acknowledged)
+		of := fmt.Sprintf("%d of %d %s records", n, r.Acknowledged, r.delivered())
 		if n == r.Acknowledged {
-			of = strings.Replace(records(n), " ", " acknowledged ", 1)
+			of = strings.Replace(records(n), " ", " "+r.delivered()+" ", 1)
 		}
 		if r.sends() != "" {
 			of = records(n) // They need not have been acknowledged.
@@ -122,7 +160,7 @@ func (r *Report) summary() []string {
 		found = strings.Join(parts[:last], ", ") + " and " + parts[last]
 	}
 	if len(sentences) == 0 && r.Count(ReadThenLost, Lost, Duplicated, AbortedRead, Reordered) == 0 {
-		none := "No acknowledged record was lost, duplicated or reordered"
+		none := "No " + r.delivered() + " record was lost, duplicated or reordered"
 		if r.Acknowledged == 0 {
 			none = "No record was acknowledged"
 		}
@@ -132,102 +170,6 @@ func (r *Report) summary() []string {
 		sentences = append(sentences, found+".")
 	}
 	return sentences
-}
-
-// section is a finding as a report shows it, which may stand for more of its kind and topic.
-type section struct {
-	Finding
-	more        int // findings
-	moreRecords int64
-}
-
-// sections returns up to limit sections, and the number of findings that are in none of them. Redelivered records are
-// normal, and no section.
-func (r *Report) sections(limit int) (sections []section, left int) {
-	findings := slices.DeleteFunc(r.Find(Kinds()...), func(f Finding) bool { return f.Kind == Redelivered })
-	for _, f := range findings {
-		i := len(sections) - 1
-		likePrevious := i >= 0 && sections[i].Kind == f.Kind && sections[i].Topic == f.Topic
-		if likePrevious && len(findings) > limit {
-			sections[i].more++
-			sections[i].moreRecords += f.Count
-			continue
-		}
-		sections = append(sections, section{Finding: f})
-	}
-	for len(sections) > limit {
-		i := len(sections) - 1
-		for j := i; j > 0; j-- { // Each kind keeps its first section, if possible.
-			if sections[j].Kind == sections[j-1].Kind {
-				i = j
-				break
-			}
-		}
-		left += 1 + sections[i].more
-		sections = slices.Delete(sections, i, i+1)
-	}
-	return sections, left
-}
-
-// others says for which findings the section stands as well.
-func (s section) others() string {
-	if s.more == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d more findings of this kind in topic %s, with %s", s.more, visible(s.Topic, 60), records(s.moreRecords))
-}
-
-// headline is such as "Lost: 2 records of orders/0, offsets 10-11".
-func (f Finding) headline() string {
-	return kindTexts[f.Kind].title + ": " + f.what()
-}
-
-func (f Finding) what() string {
-	if f.Kind == BrokenPromise && f.Topic == "" {
-		return "a rule of replication"
-	}
-	s := records(f.Count) + " of " + visible(f.Topic, 60)
-	if f.Partition >= 0 {
-		s += fmt.Sprintf("/%d", f.Partition)
-	}
-	if f.First >= 0 {
-		s += ", " + offsets(f.First, f.Last)
-	}
-	return s
-}
-
-// firstLine is the headline and the first records, as many as fit: "Lost: 2 records of orders/0, offsets 10-11: k=v, …".
-func (f Finding) firstLine() string {
-	line := f.headline()
-	separator := ": "
-	for i, r := range f.Records {
-		text := visible(r.Value, 60)
-		if r.Key != "" {
-			text = visible(r.Key, 30) + "=" + text
-		}
-		if i > 0 && columns(line+separator+text) > screenColumns-3 {
-			return line + ", …"
-		}
-		line = visible(line+separator+text, screenColumns-3)
-		separator = ", "
-	}
-	if n := len(f.Records); n > 0 && int64(n) < f.Count {
-		line += ", …"
-	}
-	return line
-}
-
-// sender names the producer or the consumer group.
-func (f Finding) sender() string {
-	switch p := f.Producer; {
-	case p == nil && f.Group == "":
-		return ""
-	case p == nil:
-		return fmt.Sprintf(`consumer group "%s"`, visible(f.Group, 40))
-	case p.inherited():
-		return "stored before the cluster was started"
-	}
-	return "sent by " + f.Producer.describe()
 }
 
 // inherited reports whether the producer stands for those of an earlier cluster.

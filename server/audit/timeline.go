@@ -138,7 +138,7 @@ func (t *timeline) text(r row) string {
 
 // print writes a column for each broker.
 func (t *timeline) print(b *strings.Builder) {
-	if len(t.rows) == 0 {
+	if len(t.events) == 0 {
 		return
 	}
 	const left = 11 // columns for the time
@@ -164,7 +164,7 @@ func (t *timeline) print(b *strings.Builder) {
 		wrap(b, prefix, text)
 	}
 	if t.left > 0 {
-		fmt.Fprintf(b, "%d more rows are in the output of minikafka audit --html FILE\n", t.left)
+		fmt.Fprintf(b, "%d more rows are on the report's web page\n", t.left)
 	}
 }
 

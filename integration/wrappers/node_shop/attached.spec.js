@@ -16,7 +16,7 @@ test('a check before the accident is repeated', async () => {
   await kafka.accident('crash-before-replication', 'orders', 0)
   await kafka.requireNoLoss()
   await kafka.produce('orders', 'a pen', { acks: 1 })
-  await expect(kafka.finishTest()).rejects.toThrow(/before its accident was over[^]*a pen/)
+  await expect(kafka.finishTest()).rejects.toThrow(/^attached.spec.js:\d+: [^]*a pen[^]*before its accident was over/)
 }, timeoutMs)
 
 test.each([1, 2])('test %i inherits nothing', async () => {

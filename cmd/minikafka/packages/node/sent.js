@@ -1,13 +1,13 @@
 // Collects the calls of sent, because a command for each would take milliseconds.
 const { performance } = require('node:perf_hooks') // which fake timers leave alone
 const { types } = require('node:util')
-const { executeSync } = require('./command.js')
+const { executeSync, site } = require('./command.js')
 
 /** How many calls one command passes on. */
 const mostCalls = 50_000
 const longestError = 300
 
-/** @typedef {{ id: string, failed: boolean, error: string, time_us: number }} Call */
+/** @typedef {{ id: string, failed: boolean, error: string, site: string, time_us: number }} Call */
 /** @typedef {{ test: string, topic: string, calls: Call[] }} List */
 
 /** @type {Map<string, List[]>} by cluster */
@@ -26,7 +26,7 @@ function collect(control, test, topic, id, error) {
   }
   const failure = typeof error === 'string' ? error : errorIn(error)
   const text = String(failure?.message || (failure ?? '')).slice(0, longestError)
-  const call = { id, failed: failure !== undefined, error: text, time_us: Math.ceil((performance.timeOrigin + performance.now()) * 1000) }
+  const call = { id, failed: failure !== undefined, error: text, site: site(), time_us: Math.ceil((performance.timeOrigin + performance.now()) * 1000) }
   const lists = collected.get(control) ?? []
   const list = lists.find((other) => other.test === test && other.topic === topic)
   if (!list) {

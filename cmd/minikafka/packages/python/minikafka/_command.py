@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import subprocess
+import sys
 import threading
 from collections import deque
 from collections.abc import Iterable, Mapping
@@ -21,11 +22,20 @@ _EXIT_FAILED = 1  # the cluster could not carry out a valid command
 def execute(*command: object, stdin: str = "", hint: str = "") -> Any:
     """Run a command, and return its result. A RuntimeError has its message, and the hint if the command was valid."""
     words = map(str, flatten(command))
-    done = subprocess.run([BINARY, "--json", *words], input=stdin, capture_output=True, encoding="utf-8")
+    env = {**os.environ, "MINIKAFKA_SITE": site()}
+    done = subprocess.run([BINARY, "--json", *words], input=stdin, capture_output=True, encoding="utf-8", env=env)
     if done.returncode != 0:
         message = done.stderr.strip() or done.stdout.strip() or f"minikafka: exit code {done.returncode}"
         raise RuntimeError(f"{message}\n{hint}" if hint and done.returncode == _EXIT_FAILED else message)
     return json.loads(done.stdout, object_hook=Fields)
+
+
+def site() -> str:
+    """Return the line that has called into this package, such as "test_orders.py:31". A failure begins with it."""
+    frame = sys._getframe()
+    while frame.f_back and frame.f_globals.get("__package__") == __package__:
+        frame = frame.f_back
+    return f"{os.path.basename(frame.f_code.co_filename)}:{frame.f_lineno}"
 
 
 class Fields(dict[str, Any]):

@@ -8,7 +8,7 @@ import json
 import threading
 import time
 
-from ._command import execute
+from ._command import execute, site
 
 __tracebackhide__ = True
 
@@ -30,7 +30,7 @@ def collect(control: str, test: str, topic: str, id: str, error: object) -> None
     if error is not None and (isinstance(error, bool) or _is_future(error)):
         raise TypeError(f"minikafka: sent needs the error of the send, or None if it has succeeded, not {error!r}")
     time_us = (_origin_ns + _counter_ns()) // 1000
-    call: dict[str, object] = {"id": id, "caller": threading.get_native_id(), "time_us": time_us}
+    call: dict[str, object] = {"id": id, "site": site(), "caller": threading.get_native_id(), "time_us": time_us}
     failure = error if isinstance(error, (str, bytes)) else _error_in(error)
     if failure is not None:
         call.update(failed=True, error=(str(failure) or repr(failure))[:_LONGEST_ERROR])

@@ -141,7 +141,7 @@ public class Minikafka implements AutoCloseable {
      * judged. If an accident is not over, {@link #finishTest} repeats the check.
      */
     public void requireNoLoss() {
-        TestLifecycle.conclude(ask("unchecked", "--no-loss"));
+        tests.conclude(ask("unchecked", "--no-loss"));
     }
 
     // Topics and records

@@ -8,6 +8,7 @@ public final class TestLifecycle {
     final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
     private final Minikafka cluster;
     private volatile int runningTests; // changed only by synchronized methods
+    private volatile Throwable verdict; // the latest failure whose message is the audit
     private boolean anyPassed; // of the tests that overlap; guarded by this
 
     TestLifecycle(Minikafka cluster) {
@@ -30,7 +31,10 @@ public final class TestLifecycle {
             // A skipped test must not hide findings from later ones. JUnit need not be on the class path.
             boolean failed = failure != null && !failure.getClass().getName().matches(".*(TestAborted|AssumptionViolated|Skip)Exception");
             if (failed && cluster.server.isOwnAndRunning()) {
-                System.err.println("Audit of Kafka: " + cluster.audit());
+                String audit = cluster.audit();
+                if (failure != verdict) {
+                    System.err.println("Audit of Kafka: " + audit);
+                }
             }
             if (runningTests == 1 && anyPassed) {
                 finishTest();
@@ -86,14 +90,16 @@ public final class TestLifecycle {
         }
     }
 
-    static void conclude(Json unchecked) {
+    void conclude(Json unchecked) {
         unchecked.get("warnings").list(Json::text).forEach(System.err::println);
         String doubts = unchecked.get("doubts").text();
         if (doubts != null && !doubts.isEmpty()) {
             System.err.println(doubts);
         }
         if (!unchecked.get("unmet").text().isEmpty()) {
-            throw new AssertionError(unchecked.get("unmet").text());
+            AssertionError failure = new AssertionError(unchecked.get("unmet").text());
+            verdict = failure;
+            throw failure;
         }
     }
 

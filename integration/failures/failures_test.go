@@ -1,0 +1,102 @@
+package failures
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "write the files in testdata")
+
+var subjects = map[string]func(*testing.T){
+	// How many records a paused leader loses depends on how soon it hears of its successor.
+	"sarama":              func(t *testing.T) { saramaDefaults(t, "pause") },
+	"sarama with a pause": func(t *testing.T) { saramaDefaults(t) },
+	"ignored-error":       ignoredError,
+	"kafka-go":            kafkaGoDefaults,
+	"duplicate":           duplicate,
+	"no-flush":            noFlush,
+}
+
+const subjectEnv = "MINIKAFKA_TEST_SUBJECT"
+
+func TestOrders(t *testing.T) {
+	subject := subjects[os.Getenv(subjectEnv)]
+	if subject == nil {
+		t.Skip("other tests run this one in a process of its own")
+	}
+	subject(t)
+}
+
+// failureOf returns what go test prints for a subject.
+func failureOf(t *testing.T, subject string, flags ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"-test.run=TestOrders", "-test.timeout=5m"}, flags...)...)
+	cmd.Env = append(os.Environ(), subjectEnv+"="+subject)
+	out, err := cmd.CombinedOutput()
+	if err == nil {
+		t.Fatalf("the test has passed:\n%s", out)
+	}
+	return string(out)
+}
+
+// withoutTimes sets the times to zero.
+func withoutTimes(text string) string {
+	text = regexp.MustCompile(`\(\d+\.\d\ds\)`).ReplaceAllString(text, "(0.00s)")
+	text = regexp.MustCompile(`, in [\d.m]+s\.`).ReplaceAllString(text, ", in 0s.")
+	text = regexp.MustCompile(`(?m) +$`).ReplaceAllString(text, "")
+	return regexp.MustCompile(`[ \d]\d\.\d{3}  `).ReplaceAllString(text, " 0.000  ")
+}
+
+// inFixedOrder sorts the lines of the subtests and those of the timeline, whose order depends on the scheduler.
+func inFixedOrder(text string) string {
+	return regexp.MustCompile(`(?m)(^( {8}\S| {4}--- FAIL).*\n)+`).ReplaceAllStringFunc(text, func(lines string) string {
+		return strings.Join(slices.Sorted(strings.Lines(lines)), "")
+	})
+}
+
+func TestTexts(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			got, path := withoutTimes(failureOf(t, name)), "testdata/"+name+".txt"
+			if *update {
+				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if want, err := os.ReadFile(path); err != nil || inFixedOrder(got) != inFixedOrder(string(want)) {
+				t.Errorf("the text differs from %s (%v):\n%s", path, err, got)
+			}
+		})
+	}
+}
+
+func TestSaramaFitsOnAScreen(t *testing.T) {
+	t.Parallel()
+	if text := failureOf(t, "sarama with a pause"); strings.Count(text, "\n") > 55 || strings.Count(text, "WaitForAll") != 1 {
+		t.Errorf("want one config in at most 55 lines:\n%s", text)
+	}
+}
+
+func TestDetailsHaveTheTimeline(t *testing.T) {
+	t.Parallel()
+	for _, option := range []string{"-test.v", "-test.run=TestOrders/write-refused@orders/0#1"} {
+		if text := failureOf(t, "ignored-error", option); strings.Count(text, "seconds  broker 0") != 1 {
+			t.Errorf("with %s, want one timeline in:\n%s", option, text)
+		}
+	}
+}
+
+func TestThePageExistsIfItIsNamed(t *testing.T) {
+	t.Parallel()
+	text := failureOf(t, "no-flush", "-test.artifacts", "-test.outputdir="+t.TempDir())
+	if _, err := os.Stat(regexp.MustCompile(`\S+\.html`).FindString(text)); err != nil {
+		t.Errorf("%v:\n%s", err, text)
+	}
+}
