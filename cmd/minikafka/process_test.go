@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,8 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"github.com/minikafka/minikafka/internal/testkit/flawed"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 )
 
@@ -32,6 +30,7 @@ const (
 const (
 	asParent  = "test-parent"  // it runs the command with the other arguments, and waits
 	asService = "test-service" // it prints its brokers, produces, and stays
+	asAdapter = "as-adapter"   // it is an adapter for the report card
 )
 
 func TestMain(m *testing.M) {
@@ -39,7 +38,7 @@ func TestMain(m *testing.M) {
 	case "":
 		os.Exit(m.Run())
 	case asProducer:
-		os.Exit(produce(os.Args[1], os.Args[2:]))
+		os.Exit(flawed.Produce(os.Args[1], os.Args[2:]))
 	}
 	switch {
 	case len(os.Args) > 1 && os.Args[1] == asParent:
@@ -47,34 +46,16 @@ func TestMain(m *testing.M) {
 		child.Stdout, child.Stderr = os.Stdout, os.Stderr
 		_ = child.Run() // the test kills this process first
 	case len(os.Args) == 5 && os.Args[1] == asAdapter:
-		os.Exit(adapt(os.Args[2], os.Args[3], os.Args[4]))
+		os.Exit(flawed.Adapt(os.Args[2], os.Args[3], os.Args[4]))
 	case len(os.Args) > 2 && os.Args[1] == asService:
 		fmt.Fprintln(os.Stdout, os.Getenv("KAFKA_BOOTSTRAP_SERVERS"))
-		if code := produce(os.Args[2], os.Args[3:]); code != 0 {
+		if code := flawed.Produce(os.Args[2], os.Args[3:]); code != 0 {
 			os.Exit(code)
 		}
 		time.Sleep(5 * patience) // longer than bounded allows
 	default:
 		main()
 	}
-}
-
-// produce sends records with acks=1, and returns the exit code.
-func produce(topic string, values []string) int {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	cl, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
-		kgo.DefaultProduceTopic(topic), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
-	for _, value := range values {
-		if err == nil {
-			err = cl.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
-		}
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	return 0
 }
 
 // patience is how long a process may take for one step.

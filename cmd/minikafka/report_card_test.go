@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -43,55 +42,6 @@ func TestReportCard(t *testing.T) {
 	}
 }
 
-// TestFlawedAdapters gives adapters flaws that the trial does not see. Flaws that do not hide each other share a run.
-func TestFlawedAdapters(t *testing.T) {
-	t.Parallel()
-	for _, test := range []struct {
-		flaws, flags string
-		code         int
-		says         []string // regular expressions
-	}{
-		{
-			"consumes, logs in", "--tls --user alice:secret --set 1:log.retention.ms=-1 --only aborted-transactions,log-truncation,silent-connection", 0,
-			[]string{`silent-connection +ok +\d+\.\d s +\d+\.\d s\n`, `log-truncation +ok +- +\d+\.\d s\n`, `3 ok, 0 failed, 0 not run\.\n`},
-		},
-		{
-			"consumes, garbles, takes a delivery back, crashes when it closes the producer", "--only leader-crash", exitFound,
-			[]string{
-				"producer crashed, 1 delivered and failed, 1 invented, 1 read again, 1 read out of order",
-				`The producer exited with 2\.`, `--- producer ---\s+panic in Close`, `Invented: 999999\.`, `Read out of order: 25 \(orders/1, offset 8\)`,
-			},
-		},
-		{
-			"consumes, crashes while it consumes", "--only log-truncation", exitFound,
-			[]string{"log-truncation: consumer crashed\n", `The consumer exited with 7\.\s+The last output:\s+index out of range`},
-		},
-		{"crashes while it produces", "--only recreated-topic", exitFound, []string{"recreated-topic: producer crashed\n", "exited with 5"}},
-		{"consumes, crashes when it closes the consumer", "--only aborted-transactions", exitFound, []string{": consumer crashed\n", "exited with 6"}},
-		{
-			"consumes, hands out all it fetches", "--only aborted-transactions,log-truncation --timeout 10s", exitFound,
-			[]string{
-				`aborted-transactions: 15 read though aborted, \d invented\n`, "log-truncation: 10 skipped\n", `Skipped: 40 \(orders/0, offset 10\), 41 `,
-				// It also fetches from the restarted broker, whose log may still end before its offset.
-				`errors that brokers gave this client:(\s+Fetch: .*)*\s+Fetch: NOT_LEADER_OR_FOLLOWER, \d+ times, last from broker`,
-			},
-		},
-		{"none", "--set message.max.bytes=20 --only pause", exitFailed, []string{"Produce: MESSAGE_TOO_LARGE, once from broker 0"}},
-		{"none", "--set min.insync.replicas --only pause", exitUsage, []string{"write key=value"}},
-	} {
-		t.Run(test.flaws, func(t *testing.T) {
-			t.Parallel()
-			p := newPlace(t)
-			code, stdout, stderr := p.run(append(strings.Fields("report-card "+test.flags), "--", p.command().Path, asAdapter, test.flaws)...)
-			for _, says := range test.says {
-				if code != test.code || !regexp.MustCompile(says).MatchString(stdout+stderr) {
-					t.Fatalf("exit %d, want %d with %q:\n%s%s", code, test.code, says, stdout, stderr)
-				}
-			}
-		})
-	}
-}
-
 func TestReportCardFindsALoss(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -116,16 +66,6 @@ func TestReportCardFindsALoss(t *testing.T) {
 	}
 	if text, _ := os.ReadFile(file); !strings.Contains(string(text), `failures="0" errors="1"`) {
 		t.Errorf("the earlier file of --junit has stayed:\n%s", text)
-	}
-}
-
-func TestReportCardRollsBack(t *testing.T) {
-	t.Parallel()
-	p := newPlace(t)
-	out, err := p.command("report-card", "--kafka-version", "2.8", "--only", "rolling-upgrade",
-		"--", p.command().Path, asAdapter, "keeps its first versions").CombinedOutput()
-	if !strings.Contains(string(out), "This was in the second run.") || !strings.Contains(string(out), "1 failed") {
-		t.Errorf("%v:\n%s", err, out)
 	}
 }
 

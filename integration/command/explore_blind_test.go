@@ -1,6 +1,6 @@
 //go:build unix && (!linux || otherunix)
 
-package main
+package command_test
 
 import (
 	"os"
@@ -10,7 +10,7 @@ import (
 
 func TestExploreCannotTellWithoutItsTools(t *testing.T) {
 	t.Parallel()
-	x := newExploring(t)
+	x := newShell(t)
 	if err := os.WriteFile(filepath.Join(x.dir, "lsof"), []byte("#!/bin/sh\nexit 126"), 0o700); err != nil {
 		t.Fatal(err)
 	}

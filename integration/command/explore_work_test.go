@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package command_test
 
 import (
 	"context"
@@ -48,15 +48,6 @@ var workers = map[string]func(w worker){
 	"isolated":  worker.isolated,
 	"too-old":   worker.tooOld,
 	"summing":   worker.summing,
-}
-
-// TestExploredProgramAtWork runs one of the workers.
-func TestExploredProgramAtWork(t *testing.T) {
-	run := workers[os.Getenv(programEnv)]
-	if run == nil {
-		t.Skip("other tests run this one in a process of its own")
-	}
-	run(worker{t.Context()})
 }
 
 type worker struct{ ctx context.Context }

@@ -1,4 +1,5 @@
-package main
+// Package flawed has clients with known mistakes, which tests of the command run as processes.
+package flawed
 
 import (
 	"bufio"
@@ -24,9 +25,6 @@ import (
 	"github.com/minikafka/minikafka/log"
 )
 
-// asAdapter is the first argument with which the test's program is an adapter.
-const asAdapter = "as-adapter"
-
 // afterTrial is a value that only rows reach. A flaw that begins there passes the trial.
 const afterTrial = "25"
 
@@ -35,8 +33,8 @@ type flaws []string
 
 func (f flaws) has(flaw string) bool { return slices.Contains(f, flaw) }
 
-// adapt is an adapter with some flaws, which are separated by commas. It returns the exit code.
-func adapt(list, mode, bootstrap string) int {
+// Adapt is an adapter for the report card with some flaws, which are separated by commas. It returns the exit code.
+func Adapt(list, mode, bootstrap string) int {
 	f := flaws(strings.Split(list, ", "))
 	if f.has("crashes in " + mode) {
 		fmt.Fprintln(os.Stderr, "no such \x1b[1mmodule"+strings.Repeat("\n  at f\n  at g", 10))

@@ -1,6 +1,6 @@
 //go:build unix
 
-package main
+package command_test
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ func TestFirstAccidentOfAServiceHasAHeadStart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			x := newExploring(t)
+			x := newShell(t)
 			x.expect(fmt.Sprintf(line, c.results), 0, "1 run with an accident: 1 was fine")
 			x.expect("cat runs", 0, c.runs)
 		})
@@ -31,7 +31,7 @@ func TestNoHeadStartWithAnExplicitParallel(t *testing.T) {
 	// Each run notes its start with an x, and its end with a dot.
 	const line = "minikafka explore --topic in:1 --input in=ann,bob --quiet-for 3s --runs 1 --parallel 3 " + countRuns +
 		`--results 'cat $MINIKAFKA_RUN_DIR/rows' --check 'printf . >>runs' -- program in-order`
-	x := newExploring(t)
+	x := newShell(t)
 	x.expect(line, 0, "1 run with an accident: 1 was fine")
 	x.expect("cat runs", 0, `^x\.xx\.\.x`)
 }

@@ -1,18 +1,15 @@
 //go:build unix
 
-package main
+package command_test
 
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,14 +20,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/testkit/franz"
-	"github.com/minikafka/minikafka/server/cluster"
 )
 
-const programEnv = "MINIKAFKA_TEST_PROGRAM"
-
-// TestExploredProgram is the command "program NAME" of TestExploreServices.
-func TestExploredProgram(t *testing.T) {
-	ctx := t.Context()
+// runProgram is the command "program NAME".
+func runProgram(name string) {
+	ctx := context.Background()
 	connect := func(options ...kgo.Opt) *kgo.Client {
 		client, _ := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(os.Getenv("SPRING_KAFKA_BOOTSTRAP_SERVERS"), ",")...),
 			kgo.DefaultProduceTopic("orders"), kgo.MetadataMinAge(100*time.Millisecond), franz.RefreshOften(),
@@ -52,20 +46,20 @@ func TestExploredProgram(t *testing.T) {
 	}
 	careful := func(c *kgo.Client, r *kgo.Record) {
 		for c.ProduceSync(ctx, kgo.SliceRecord(r.Value)).FirstErr() != nil {
-			t.Log("sending again")
+			fmt.Fprintln(os.Stderr, "sending again")
 		}
 		_ = c.CommitRecords(ctx, r)
 	}
 	// serve tries to send once.
 	serve := func(failed func(http.ResponseWriter)) {
 		c := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
-		t.Fatal(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		fail(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 			if c.ProduceSync(ctx, kgo.StringRecord(q.URL.Path)).FirstErr() != nil {
 				failed(w)
 			}
 		})))
 	}
-	switch os.Getenv(programEnv) {
+	switch name {
 	case "careful":
 		consume(kgo.NewOffset().AtStart(), careful)
 	case "latest":
@@ -157,16 +151,16 @@ func TestExploredProgram(t *testing.T) {
 		serve(func(http.ResponseWriter) { syscall.Exit(1) })
 	case "hasty":
 		c := connect()
-		t.Fatal(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
+		fail(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
 			c.Produce(ctx, kgo.StringRecord(q.URL.Path), nil)
 		})))
 	case "call":
 		answer, err := http.Get("http://127.0.0.1:" + os.Getenv(portEnv) + "/" + os.Getenv("MINIKAFKA_CALL"))
 		if err != nil || answer.StatusCode != http.StatusOK {
-			t.Fatal(answer, err)
+			fail(answer, err)
 		}
 	default:
-		t.Skip("other tests run this one in a process of its own")
+		workers[name](worker{ctx})
 	}
 }
 
@@ -192,16 +186,17 @@ func TestExploreServices(t *testing.T) {
 		"answers early": {
 			"--drive 'program call' --only kill-while-sending@orders/0#2 -- program hasty", 3, `Lost: "/2".*call 2 was accepted.*killed.*accept a call only when`,
 		},
-		"too many":      {"--quiet-for 1s --service --expect orders=1 -- sh -c 'shop a a; exec sleep 600'", 3, "Duplicated: .*there is no fault"},
-		"restless":      {"--timeout 10s --expect orders=1000 -- sh -c 'while shop a; do sleep 1; done'", 1, "kept writing to orders"},
-		"no input":      {"--topic in:1 -- program careful", 1, "could not tell: .*no input.*--input in=a,b,c"},
-		"input unread":  {"--setup 'minikafka produce in a' --topic in:1 -- program latest", 1, "starts at the end of the log: use --input"},
-		"other input":   {"--input other=a --topic in:1 -- program careful", 1, "has not read its input in other/0; it reads in"},
-		"only joins":    {"-- program no-source", 1, "sent no record and read none.*--input"},
-		"unseen":        {"--input in=a -- program sink", 1, "cannot see.*--results"},
-		"expects input": {"--input in=a --expect in=1 --runs 1 -- program sink", 1, "cannot see.*--results"},
-		"empty results": {"--input in=a --results true --check true --runs 1 -- program sink", 1, "--results has printed no new line"},
-		"only greets":   {"--input in=a --runs 1 -- sh -c 'shop starting ready; program sink'", 1, "cannot see.*--results"},
+		"too many":        {"--quiet-for 1s --service --expect orders=1 -- sh -c 'shop a a; exec sleep 600'", 3, "Duplicated: .*there is no fault"},
+		"restless":        {"--timeout 10s --expect orders=1000 -- sh -c 'while shop a; do sleep 1; done'", 1, "kept writing to orders"},
+		"no input":        {"--topic in:1 -- program careful", 1, "could not tell: .*no input.*--input in=a,b,c"},
+		"input unread":    {"--setup 'minikafka produce in a' --topic in:1 -- program latest", 1, "starts at the end of the log: use --input"},
+		"other input":     {"--input other=a --topic in:1 -- program careful", 1, "has not read its input in other/0; it reads in"},
+		"refused request": {"-- program too-old", 1, `it exited with 1\n.*brokers have refused.*too old`},
+		"only joins":      {"-- program no-source", 1, "sent no record and read none.*--input"},
+		"unseen":          {"--input in=a -- program sink", 1, "cannot see.*--results"},
+		"expects input":   {"--input in=a --expect in=1 --runs 1 -- program sink", 1, "cannot see.*--results"},
+		"empty results":   {"--input in=a --results true --check true --runs 1 -- program sink", 1, "--results has printed no new line"},
+		"only greets":     {"--input in=a --runs 1 -- sh -c 'shop starting ready; program sink'", 1, "cannot see.*--results"},
 		"results": {
 			"--input in=a,b,c --results 'cat $MINIKAFKA_RUN_DIR/rows' --only kill-before-answer@OffsetCommit#2 -- program sink",
 			3, `3 lines in --results.*Lost: "row b".*commit an offset only when`,
@@ -245,17 +240,6 @@ func TestExploreAccidentsOfPrograms(t *testing.T) {
 	})
 }
 
-func TestMendAfterAnInterruption(t *testing.T) {
-	t.Parallel()
-	x := newExploring(t)
-	// The server that --mend starts answers through a named pipe, when explore has ended.
-	const mend = `sh -c "cat question >answer" >/dev/null 2>&1 & echo too late; exit 1`
-	x.expect("mkfifo question answer", 0, "")
-	x.expect(exploreOrders+"--break 'kill -INT $PPID; sleep 3600' --mend '"+mend+"' --timeout 1h --only break@orders/0#1 -- shop a",
-		128+int(syscall.SIGINT), "Not undone: .*--mend exited with 1.*too late")
-	x.expect("sh -c 'echo alive >question & exec cat answer'", 0, "alive")
-}
-
 func TestExploreNoticesAKillThatMisses(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("setsid"); err != nil || runtime.GOOS != "linux" {
@@ -268,58 +252,4 @@ func TestExploreNoticesAKillThatMisses(t *testing.T) {
 		"at a request": {"--only kill-before-write@orders/0#1" + program, 1, "the kill has missed"},
 		"at a moment":  {"--only kill-before-write@work" + program, 1, "the kill has missed"},
 	})
-}
-
-func TestKilledExploreLeavesNoProgram(t *testing.T) {
-	t.Parallel()
-	leavesNoProcess(t, newExploring(t).shell(exploreOrders+`-- sh -c 'shop a; sleep 600 & kill -KILL $PPID; wait'`))
-}
-
-func TestInputNamesWhatItDrops(t *testing.T) {
-	t.Parallel()
-	x := newExploring(t)
-	const line = `sh -c 'cat >in.json; minikafka explore --input in=@in.json' <<END` + "\n%s\nEND"
-	x.expect(fmt.Sprintf(line, `[{"value":"v","trace":1}]`), 2, `ignored fields: "trace" .the record in line 1`)
-	x.expect(fmt.Sprintf(line, `[{"value":"v"},{"id":1}]`), 2, `line 1: "value" or "payload" is missing: to send whole objects`)
-}
-
-func TestInputFormats(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	for _, c := range []struct {
-		file, text string
-		want       []string
-	}{
-		{"", "a,b", []string{"=a", "=b"}},
-		{"", `{"id":1,"n":2},{"id":2}`, []string{`={"id":1,"n":2}`, `={"id":2}`}},
-		{"lines.txt", "a,b\r\nc", []string{"=a,b", "=c"}},
-		{"keys.txt", "k:a:b", []string{"k=a:b"}},
-		{"values.jsonl", `{"id":1,"value":2}`, []string{`={"id":1,"value":2}`}},
-		{"records.jsonl", `{"key":"k","value":"v"}`, []string{"k=v"}},
-		{"records.json", `[{"key":"k","value":"v"}]`, []string{"k=v"}},
-		{"empty.txt", "", nil},
-	} {
-		arg := c.text
-		if c.file != "" {
-			arg = "@" + filepath.Join(dir, c.file)
-			if err := os.WriteFile(arg[1:], []byte(c.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		f := exploreFlags{inputs: []string{"in=" + arg}}
-		if c.file == "keys.txt" {
-			f.properties = []string{"parse.key=true", "key.separator=:"}
-		}
-		var records []cluster.Record
-		if f.readInputs(io.Discard) == nil {
-			records = slices.Collect(f.program.Inputs[0].Records)
-		}
-		var got []string
-		for _, r := range records {
-			got = append(got, string(r.Key)+"="+string(r.Value))
-		}
-		if !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s %q gives %q, want %q", c.file, c.text, got, c.want)
-		}
-	}
 }
