@@ -6,11 +6,15 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/server/cluster"
 )
+
+// lastRequestWithin is how long a silent client can delay the end of a cluster.
+const lastRequestWithin = 5 * time.Second
 
 // Serve executes requests until stop is called, which returns after the last response.
 func (c *Socket) Serve(do func(Request) Response) (stop func()) {
@@ -28,7 +32,7 @@ func (c *Socket) accept() {
 		if err != nil {
 			return
 		}
-		c.serving.Go(func() { answer(conn, c.doWhenReady) })
+		c.serving.Go(func() { c.answer(conn) })
 	}
 }
 
@@ -56,15 +60,31 @@ func (c *Socket) doWhenReady(req Request) Response {
 	}
 }
 
-// answer reads one request and writes its response.
-func answer(conn net.Conn, do func(Request) Response) {
-	defer conn.Close()
-	_ = conn.SetReadDeadline(time.Now().Add(5 * time.Second)) // a client sends its request at once
-	var req Request
-	var resp Response
+// readRequest waits for a request until the socket is closed. It has no time limit, because a request with many records
+// takes long on a busy machine.
+func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
+	read := make(chan struct{})
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer close(read)
+	watching.Go(func() {
+		select {
+		case <-c.closed:
+			_ = conn.SetReadDeadline(time.Now().Add(lastRequestWithin)) // the client may have gone
+		case <-read:
+		}
+	})
 	in := json.NewDecoder(conn)
 	in.DisallowUnknownFields()
-	if err := in.Decode(&req); err != nil {
+	err = in.Decode(&req)
+	return req, err
+}
+
+// answer reads one request and writes its response.
+func (c *Socket) answer(conn net.Conn) {
+	defer conn.Close()
+	var resp Response
+	if req, err := c.readRequest(conn); err != nil {
 		resp = failure(badRequest(`%v: send a line such as {"verb":"crash","args":["1"]}`, err))
 	} else {
 		ctx, cancel := context.WithCancel(context.Background())
@@ -76,7 +96,7 @@ func answer(conn net.Conn, do func(Request) Response) {
 				_, _ = io.Copy(io.Discard, conn) // until either side closes
 			}()
 		}
-		resp = do(req.WithContext(ctx))
+		resp = c.doWhenReady(req.WithContext(ctx))
 	}
 	_ = json.NewEncoder(conn).Encode(resp) // the client may have gone
 	if len(resp.Packed) > 0 {
