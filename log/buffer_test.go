@@ -150,3 +150,20 @@ func TestTemporaryFileIsWrittenOnlyIfItIsKept(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedCommitBesideTheBufferIsReported(t *testing.T) {
+	t.Parallel()
+	reports := 0
+	d, err := Open(filepath.Join(t.TempDir(), "broker-1.db"), Options{Temporary: true, Lost: func(error) { reports++ }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	appendBatches(t, testPartition(t, d, 0), 1, batchOf(t, 1, BatchOptions{}))
+	if err := errors.Join(d.Flush(), d.file.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if err := d.Sync(); !errors.Is(err, ErrDisk) || reports != 1 {
+		t.Errorf("Sync returns %v after %d calls of Lost, want ErrDisk after one", err, reports)
+	}
+}

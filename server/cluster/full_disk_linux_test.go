@@ -52,7 +52,10 @@ func fillDisk(t *testing.T, how string) {
 	if how == "replicated" {
 		brokers = 3
 	}
-	c := minikafka.Start(t, minikafka.Brokers(brokers), minikafka.Topic("orders", 1), func(o *cluster.Options) { o.OnDisk = how == "named" })
+	// A checkpoint would meet the full disk at any time, perhaps before there is a record to lose.
+	noCheckpoints := minikafka.Config("replica.high.watermark.checkpoint.interval.ms", "3600000")
+	c := minikafka.Start(t, minikafka.Brokers(brokers), minikafka.Topic("orders", 1), noCheckpoints,
+		func(o *cluster.Options) { o.OnDisk = how == "named" })
 	var unlimited unix.Rlimit
 	must := audited{c, t}.must
 	must(nil, unix.Getrlimit(unix.RLIMIT_FSIZE, &unlimited))
