@@ -3,6 +3,9 @@ package wire_test
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"math"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -42,6 +45,43 @@ func TestAppendResponse(t *testing.T) {
 			t.Errorf("key %d version %d: %x, want %x", key, version, out, want)
 		}
 	})
+}
+
+func TestLongErrorMessageIsCut(t *testing.T) {
+	t.Parallel()
+	longest := strings.Repeat("x", math.MaxInt16)
+	for message, want := range map[string]string{
+		longest:            longest,
+		longest + "x":      longest[3:] + "...",
+		longest[4:] + "€€": longest[4:] + "...",
+	} {
+		for version, headerBytes := range map[int16]int{3: 8, 7: 9} {
+			topic := kmsg.CreateTopicsResponseTopic{Topic: "orders", ErrorMessage: &message}
+			out, err := wire.AppendResponse(nil, 1, &kmsg.CreateTopicsResponse{Version: version, Topics: []kmsg.CreateTopicsResponseTopic{topic, topic}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			read := kmsg.CreateTopicsResponse{Version: version}
+			if err := read.ReadFrom(out[headerBytes:]); err != nil {
+				t.Fatalf("version %d, %d bytes: %v", version, len(message), err)
+			}
+			if got := *read.Topics[1].ErrorMessage; got != want {
+				t.Errorf("version %d: a message of %d bytes arrives with %d, want %d", version, len(message), len(got), len(want))
+			}
+		}
+	}
+}
+
+// unencodable is a response as kmsg 1.15.2 treats one with a name that is too long.
+type unencodable struct{ kmsg.ListGroupsResponse }
+
+func (*unencodable) AppendTo([]byte) []byte { return nil }
+
+func TestUnencodableResponseIsAnError(t *testing.T) {
+	t.Parallel()
+	if out, err := wire.AppendResponse([]byte("before"), 1, &unencodable{}); string(out) != "before" || !errors.Is(err, wire.ErrTooLarge) {
+		t.Errorf("AppendResponse returns %q, %v", out, err)
+	}
 }
 
 func fetchResponse(partitions, recordBytes int) *kmsg.FetchResponse {
