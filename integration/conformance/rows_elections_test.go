@@ -24,21 +24,23 @@ func electionRows() []row {
 				})
 			}
 			waitForC(2)
-			// C has a record before A knows that, and no request shows whether A has begun the expansion. But C gets the
-			// next record only after A has heard from it, so each further record lets A find C in sync.
+			// No request shows whether A has begun the expansion, and C has each record before A knows that. But C gets "d"
+			// only after A has heard that it has "c". So A then counts C as caught up, and acknowledges "e" only when it
+			// has heard that C has it too. That begins the expansion at the latest.
 			e.put(t, "c")
 			waitForC(3)
 			e.put(t, "d")
 			waitForC(4)
+			e.put(t, "e")
 			checkSet(e, "in-sync replicas", e.partition(t).isr, e.A)
 			e.next("C copies nothing once more")
-			w := writing(t, "e")
+			w := writing(t, "f")
 			w.timeout = e.target.Timing.Lag * 3 / 2 // Until then it would wait for C anyway, which has been in sync.
 			check(e, "acks=all", e.produce(e.A, w).code, requestTimedOut)
-			check(e, "records that can be read", fmt.Sprint(e.fetch(e.A, read{topic: t}).values()), "[a b c d]")
+			check(e, "records that can be read", fmt.Sprint(e.fetch(e.A, read{topic: t}).values()), "[a b c d e]")
 			e.next("the controller is back")
 			e.waitISR(t, e.A, e.C)
-			e.holds(t, "a", "b", "c", "d", "e")
+			e.holds(t, "a", "b", "c", "d", "e", "f")
 		}},
 		{id: "E20", title: "no controller and a dead follower: acks=all times out, acks=1 goes on", during: noController, run: func(e *env) {
 			t := e.topic(on(e.A, e.C))
