@@ -155,7 +155,8 @@ var storedChanges = []storedChange{
 }
 
 // flagsOfTheProcess change nothing that a directory stores. The settings of --from-env are read as those of --config are.
-var flagsOfTheProcess = strings.Fields("data-dir no-sync accept-loss engine ready-file with-parent log-level console stop-on-input from-env")
+var flagsOfTheProcess = strings.Fields("data-dir no-sync accept-loss engine ready-file with-parent log-level console stop-on-input from-env " +
+	"first-producer-id")
 
 func TestEachFlagOnAStoredDirectory(t *testing.T) {
 	t.Parallel()

@@ -335,3 +335,13 @@ func TestServeSecurely(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestFirstProducerID(t *testing.T) {
+	t.Parallel()
+	for dataDir, want := range map[string]int64{"": 5000, t.TempDir(): 0} {
+		s := newPlace(t).serve("--listen=127.0.0.1:0", "--brokers=1", "--first-producer-id=5000", "--data-dir="+dataDir)
+		if id, _, err := kafkaClient(t, s.bootstrap).ProducerID(t.Context()); id != want || err != nil {
+			t.Errorf("with the data directory %q, the first producer id is %d, %v; want %d", dataDir, id, err, want)
+		}
+	}
+}

@@ -3,7 +3,11 @@ import static org.junit.jupiter.api.Assertions.*;
 import io.github.minikafka.*;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -63,6 +67,37 @@ class SharedTest {
         String address = Base.kafka.bootstrapServers();
         Outcomes.require(1, Map.of(), Third.class); // Surefire starts JUnit anew for each class of a fork, and for a rerun.
         assertEquals(address, Base.kafka.bootstrapServers());
+    }
+
+    static class StaticProducer {
+        @RegisterExtension
+        static final MinikafkaExtension kafka = new MinikafkaExtension("--brokers=1", "--topic=jobs:1");
+        static final KafkaProducer<String, String> service = producer();
+
+        static KafkaProducer<String, String> producer() {
+            return new KafkaProducer<>(kafka.clientProperties(), new StringSerializer(), new StringSerializer());
+        }
+
+        @Test
+        void sharesAPartitionWithANewProducer() throws Exception {
+            service.send(new ProducerRecord<>("jobs", "first")).get();
+            try (var fixtures = producer()) {
+                fixtures.send(new ProducerRecord<>("jobs", "fixture")).get();
+            }
+            service.send(new ProducerRecord<>("jobs", "last")).get();
+            assertEquals(List.of("first", "fixture", "last"), kafka.values("jobs"));
+        }
+    }
+
+    @Test
+    void aStaticProducerOutlivesItsCluster() {
+        try {
+            for (int start = 0; start < 3; start++) {
+                Outcomes.require(1, Map.of(), StaticProducer.class);
+            }
+        } finally {
+            StaticProducer.service.close();
+        }
     }
 
     @Test

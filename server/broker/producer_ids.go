@@ -43,7 +43,7 @@ func (b *Broker) NextProducerID(ctx context.Context) (int64, error) {
 	if !ok {
 		return -1, kerr.CoordinatorLoadInProgress
 	}
-	return id, nil
+	return int64(b.Config.FirstProducerID) + id, nil
 }
 
 // takeProducerID takes an id of the current block, and leases another block in time.

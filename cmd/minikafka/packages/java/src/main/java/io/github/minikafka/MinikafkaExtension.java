@@ -22,7 +22,11 @@ public final class MinikafkaExtension extends Minikafka
 
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(MinikafkaExtension.class);
 
+    /** A broker takes a thousand producer ids at a time, so one cluster does not use up so many. */
+    private static final int PRODUCER_IDS_PER_CLUSTER = 1_000_000;
+
     private boolean ended;
+    private int firstProducerId;
 
     /** Starts three brokers. Options are those of {@code minikafka serve}, such as {@code --topic=orders:6}. */
     public MinikafkaExtension(String... options) {
@@ -47,12 +51,17 @@ public final class MinikafkaExtension extends Minikafka
         close();
     }
 
-    /** Keeps the address, which a static client or a cached Spring context may still have. */
+    /**
+     * Keeps the address, which a static client or a cached Spring context may still have. Such a producer also keeps its id.
+     * If a new producer got the same one, brokers would take the records of one for resends of the other's.
+     */
     private void startAgain() {
         List<String> same = new ArrayList<>(options);
-        if (same.stream().noneMatch(option -> option.startsWith("--listen"))) {
+        if (same.stream().noneMatch(Server::isListen)) {
             same.add("--listen=" + bootstrapServers());
         }
+        firstProducerId += PRODUCER_IDS_PER_CLUSTER;
+        same.add("--first-producer-id=" + Integer.toUnsignedString(firstProducerId));
         server = new Server(same.toArray(String[]::new));
         ended = false;
     }
