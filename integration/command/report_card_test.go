@@ -42,14 +42,22 @@ func TestFlawedAdapters(t *testing.T) {
 				`errors that brokers gave this client:(\s+Fetch: [^\n]*)*\s+Fetch: NOT_LEADER_OR_FOLLOWER, \d+ times, last from broker`,
 			},
 		},
+		{"consumes", "--only coordinator-crash,rebalance-during-a-crash,late-election", 0, []string{"3 ok, 0 failed"}},
+		{"consumes, crashes at a revocation", "--only rebalance-during-a-crash", 3, []string{": consumer crashed\n", "exited with 9"}},
+		{
+			"consumes, stalls at a new coordinator", "--only coordinator-crash --timeout 20s", 3,
+			[]string{`coordinator-crash: \d+ unread\n`, `The group is Stable.*has the partitions \[0 1 2\]\. Last successful heartbeat: \d`},
+		},
 		{"none", "--set message.max.bytes=20 --only pause", 1, []string{"Produce: MESSAGE_TOO_LARGE, once from broker 0"}},
 		{"none", "--set min.insync.replicas --only pause", 2, []string{"write key=value"}},
 		{"keeps its first versions", "--kafka-version 2.8 --only rolling-upgrade", 3, []string{`This was in the second run\.`, "1 failed"}},
 	} {
-		running.Go(func() {
-			t.Run(test.flaws, func(t *testing.T) {
-				newShell(t).expect("minikafka report-card "+test.flags+" -- adapter '"+test.flaws+"'", test.code, test.says...)
+		for _, flaws := range []string{test.flaws, test.flaws + ", has default timings"} {
+			running.Go(func() {
+				t.Run(flaws, func(t *testing.T) {
+					newShell(t).expect("minikafka report-card "+test.flags+" -- adapter '"+flaws+"'", test.code, test.says...)
+				})
 			})
-		})
+		}
 	}
 }

@@ -87,6 +87,8 @@ type Result struct {
 	Recovery time.Duration `json:"recovery_ns,omitempty"`
 	// ConsumerRecovery is the longest time for which a delivered record was not read. It is 0 if some were never read.
 	ConsumerRecovery time.Duration `json:"consumer_recovery_ns,omitempty"`
+	// ConsumerStarved is set if ConsumerRecovery says nothing, because some partition got no record after the failover.
+	ConsumerStarved bool `json:"consumer_starved,omitempty"`
 	// Produced and Consumed say whether the adapter ran as a producer, and as a consumer.
 	Produced bool   `json:"produced,omitempty"`
 	Consumed bool   `json:"consumed,omitempty"`

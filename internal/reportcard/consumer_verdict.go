@@ -37,7 +37,7 @@ func (v *verdict) judgeConsumers() {
 	}
 	skipped, unread := v.missed()
 	if !v.judgeConsumerExits(len(skipped)+len(unread) > 0) {
-		v.addRecords(unread, Unread, fmt.Sprintf("The consumer has not read them within %v.", v.timeout))
+		v.addRecords(unread, Unread, fmt.Sprintf("The consumer has not read them within %v.%s", v.timeout, v.consumerState))
 		v.addRecords(skipped, SkippedRecords, v.cause("The consumer has handed out later records of their partitions.", audit.Skipped))
 	}
 	v.judgeReadings()
@@ -170,6 +170,17 @@ func (v *verdict) consumerRecovery() time.Duration {
 		}
 	}
 	return longest
+}
+
+// starvesConsumer reports whether the producer has stored nothing in some partition after the failover.
+func (v *verdict) starvesConsumer() bool {
+	fed := map[int32]bool{}
+	for _, stored := range v.stored {
+		if value, valid := v.valueOf(stored); valid && value >= v.repaired {
+			fed[stored.Partition] = true
+		}
+	}
+	return !v.row.writes && len(fed) < partitions
 }
 
 // readableSince returns when a record was delivered, or when the failover began if that was later.

@@ -1,6 +1,7 @@
 package reportcard
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -105,7 +106,7 @@ func transactionCoordinatorCrash(r *run) error {
 
 func preferredElection(r *run) error {
 	preferred := r.Brokers()[0]
-	return inOrder(preferred.Shutdown, preferred.Restart, r.WaitHealthy, r.moment, r.lead(0, preferred.ID()))
+	return inOrder(preferred.Shutdown, preferred.Restart, r.WaitHealthy, r.moment, r.awaitDelivery, r.lead(0, preferred.ID()))
 }
 
 func lateElection(r *run) error {
@@ -115,7 +116,21 @@ func lateElection(r *run) error {
 		_, err := r.Elect(topic, 0, false)
 		return err
 	}
-	return inOrder(next.Shutdown, next.Restart, r.WaitHealthy, cut, elect, r.moment, r.Heal, r.WaitHealthy)
+	return inOrder(next.Shutdown, next.Restart, r.WaitHealthy, r.awaitDelivery, cut, elect, r.visited(next), r.Heal, r.WaitHealthy)
+}
+
+// visited waits for a moment, and until the client has sent records to a broker or has asked it for metadata. It gives up
+// on a client that backs off for longer than any usual one.
+func (r *run) visited(b engine.Node) step {
+	const longestBackoff = 10 * time.Second
+	return func() error {
+		visits, err := r.Fault(faults.Fault{APIs: []string{"Produce", "Metadata"}, Brokers: []int32{b.ID()}, Effect: faults.Observe})
+		if err := cmp.Or(err, r.moment()); err != nil {
+			return err
+		}
+		r.await(longestBackoff, func() bool { return visits.Hits() > 0 || r.producer.Ended() })
+		return nil
+	}
 }
 
 func lostAnswer(r *run) error { return r.meet(faults.Fault{Count: 3, Effect: faults.LoseAnswer}) }
@@ -165,7 +180,7 @@ func isJoin(q kmsg.Request) bool {
 
 func connectionResets(r *run) error {
 	reset := r.each(engine.Node.CloseClientConnections)
-	return inOrder(reset, r.moment, reset, r.moment, reset)
+	return inOrder(reset, r.moment, r.awaitDelivery, reset, r.moment, r.awaitDelivery, reset)
 }
 
 // restartWith restarts a broker with changes. It then leads its partition again, so that the client must use it.

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -32,6 +33,10 @@ type observer struct {
 	// readsCommitted is set if a consumer has fetched with isolation.level=read_committed.
 	readsCommitted bool
 	errors         []brokerError // the latest one last
+	// heartbeats has the time of the last successful heartbeat, by member id.
+	heartbeats map[string]time.Time
+	// lastMetadata is the time of the last Metadata request.
+	lastMetadata time.Time
 
 	// refused has the batches of idempotent producers that are refused, and not stored since. The value is true if
 	// a later batch has become the first one of the partition.
@@ -81,16 +86,23 @@ func (e brokerError) String() string {
 }
 
 func newObserver() *observer {
-	return &observer{fetches: map[string]fetches{}, groups: map[int32]*progress{}, refused: map[batchID]bool{}}
+	return &observer{
+		fetches: map[string]fetches{}, groups: map[int32]*progress{}, heartbeats: map[string]time.Time{}, refused: map[batchID]bool{},
+	}
 }
 
 // handle is a [faults.Fault.Handle] that changes nothing.
 func (o *observer) handle(q *faults.Request) (kmsg.Response, error) {
 	response, err := q.Work()
-	if err == nil && response != nil {
+	if err != nil || response == nil {
+		return response, err
+	}
+	// The handlers of a broker that is crashing return errors, which no client gets.
+	isUnsentError := len(errorCodes(reflect.ValueOf(response).Elem())) > 0 && q.Context.Err() != nil
+	if !isUnsentError {
 		o.observe(q.Broker, q.Body, response)
 	}
-	return response, err
+	return response, nil
 }
 
 func (o *observer) observe(broker int32, request kmsg.Request, response kmsg.Response) {
@@ -107,15 +119,33 @@ func (o *observer) observe(broker int32, request kmsg.Request, response kmsg.Res
 	case *kmsg.FetchRequest:
 		o.readsCommitted = o.readsCommitted || q.IsolationLevel == 1
 		o.fetched(response.(*kmsg.FetchResponse))
-	case *kmsg.OffsetCommitRequest:
-		if len(codes) == 0 {
-			o.committed(q)
-		}
-	case *kmsg.OffsetFetchRequest:
-		if len(codes) == 0 {
-			o.toldOffsets(response.(*kmsg.OffsetFetchResponse))
-		}
+	case *kmsg.MetadataRequest:
+		o.lastMetadata = time.Now()
 	}
+	if len(codes) == 0 {
+		o.observeGroup(request, response)
+	}
+}
+
+// observeGroup takes a request that has succeeded.
+func (o *observer) observeGroup(request kmsg.Request, response kmsg.Response) {
+	switch q := request.(type) {
+	case *kmsg.OffsetCommitRequest:
+		o.committed(q)
+	case *kmsg.OffsetFetchRequest:
+		o.toldOffsets(response.(*kmsg.OffsetFetchResponse))
+	case *kmsg.HeartbeatRequest:
+		o.heartbeats[q.MemberID] = time.Now()
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		o.heartbeats[q.MemberID] = time.Now()
+	}
+}
+
+// lastHeartbeat returns the zero time for a member that has had no successful heartbeat.
+func (o *observer) lastHeartbeat(member string) time.Time {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.heartbeats[member]
 }
 
 // errorCodes returns the errors at all levels of a response.
@@ -261,11 +291,12 @@ type observation struct {
 	fetches                   map[string]fetches
 	readsCommitted, overtaken bool
 	lastErrors                []string
+	lastMetadata              time.Time
 }
 
 func (o *observer) observation() observation {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	last := o.errors[max(0, len(o.errors)-shownErrors):]
-	return observation{maps.Clone(o.fetches), o.readsCommitted, o.overtaken, lists.Map(last, brokerError.String)}
+	return observation{maps.Clone(o.fetches), o.readsCommitted, o.overtaken, lists.Map(last, brokerError.String), o.lastMetadata}
 }

@@ -77,7 +77,7 @@ func (w row) skips(o Options, client traits) string {
 
 // runOnce starts a cluster and the adapter, and lets the failover happen. Even with an error, the result has the adapter's output.
 func (w row) runOnce(ctx context.Context, o Options, client traits) (Result, error) {
-	r, err := newRun(ctx, o, w.orders())
+	r, err := newRun(ctx, o, w)
 	if err != nil {
 		return Result{}, err
 	}
@@ -102,7 +102,7 @@ func (r *run) pass(w row, client traits) (Result, error) {
 	if w.writes {
 		err = r.writeThrough(v)
 	} else {
-		err = r.produceThrough(v, consumes)
+		err = r.produceThrough(v, consumes, !slices.Contains(client.lacks, Groups))
 	}
 	v.stalled = errors.Is(err, errStalled)
 	if err != nil && !v.stalled {
@@ -141,8 +141,9 @@ func (r *run) blameExit(v *verdict, err error) (Result, error) {
 	return v.summary(), nil
 }
 
-// produceThrough lets the failover happen while the producer gets records, and waits for its recovery.
-func (r *run) produceThrough(v *verdict, consumes bool) error {
+// produceThrough lets the failover happen while the producer gets records, and waits for its recovery, and for that
+// of the group if the consumer joins one.
+func (r *run) produceThrough(v *verdict, consumes, joins bool) error {
 	mode, pace := modeProduce, 5*time.Millisecond
 	if v.row.needs == Transactions {
 		mode, pace = modeTransact, 50*time.Millisecond
@@ -168,7 +169,11 @@ func (r *run) produceThrough(v *verdict, consumes bool) error {
 	if err != nil {
 		return err
 	}
-	return inOrder(r.moment, func() error { return r.awaitRecovery(v.row) })
+	err = inOrder(r.moment, func() error { return r.awaitRecovery(v.row) })
+	if err == nil && consumes && joins {
+		return r.awaitGroup(v)
+	}
+	return err
 }
 
 // writeThrough lets a failover happen in which the card writes the records. The consumer can read the last ones only at its end.
@@ -203,7 +208,9 @@ func (r *run) endProducer(v *verdict) {
 // endConsumers waits until the consumers have read the log, and notes what they have done. With closes, they exit at the end of
 // their input, and may crash then.
 func (r *run) endConsumers(v *verdict, closes bool) {
-	if r.awaitConsumers(r.timeout, v.stored) && closes {
+	if !r.awaitConsumers(r.timeout-v.idle, v.stored) {
+		v.consumerState = r.describeConsumers()
+	} else if closes {
 		r.closeConsumers()
 	}
 	v.consumers = r.consumptions()

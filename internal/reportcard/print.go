@@ -44,7 +44,12 @@ func (c *Card) summary() string {
 func (r Result) RecoveryText() string { return recoveryText(r.Produced, r.Recovery) }
 
 // ConsumerRecoveryText returns the time of the consumer's recovery as a table shows it.
-func (r Result) ConsumerRecoveryText() string { return recoveryText(r.Consumed, r.ConsumerRecovery) }
+func (r Result) ConsumerRecoveryText() string {
+	if r.ConsumerStarved {
+		return "unknown"
+	}
+	return recoveryText(r.Consumed, r.ConsumerRecovery)
+}
 
 func recoveryText(ran bool, recovery time.Duration) string {
 	switch {

@@ -17,6 +17,8 @@ type row struct {
 	happens func(r *run) error
 	// before, if set, prepares the cluster before the client starts.
 	before func(r *run) error
+	// configs are further configs of the cluster.
+	configs map[string]string
 	// second, if set, is another run, which follows if the first one is ok.
 	second *row
 	// timeout replaces defaultTimeout.
@@ -55,7 +57,8 @@ var rows = []row{
 		description: "A broker was restarted, and becomes the leader again.",
 	},
 	{
-		name: "late-election", happens: lateElection,
+		// The session outlasts the wait for the client, so that the elected broker is not fenced.
+		name: "late-election", happens: lateElection, configs: map[string]string{"broker.session.timeout.ms": "20000"},
 		description: "A broker is elected, and hears of it a moment later than the clients.",
 	},
 	{

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -82,7 +83,7 @@ type run struct {
 	sentAt []time.Time // by value
 }
 
-func newRun(ctx context.Context, o Options, t cluster.Topic) (*run, error) {
+func newRun(ctx context.Context, o Options, w row) (*run, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -92,7 +93,8 @@ func newRun(ctx context.Context, o Options, t cluster.Topic) (*run, error) {
 	options.WaitTimeout = 3 * time.Minute
 	options.CheckInvariants = true
 	options.Configs = map[string]string{"min.insync.replicas": "2", "auto.create.topics.enable": "false"}
-	options.Topics = []cluster.Topic{t}
+	maps.Copy(options.Configs, w.configs)
+	options.Topics = []cluster.Topic{w.orders()}
 	r := &run{command: o.Command, version: o.KafkaVersion, timeout: cmp.Or(o.Timeout, defaultTimeout), observer: newObserver()}
 	options.Refusals = refusalLogger(&r.refusals)
 	files, remove, err := datadir.Temporary()

@@ -62,7 +62,7 @@ func try(ctx context.Context, o Options, chosen []row) (_ traits, err error) {
 			continue
 		}
 		o.Progress("Trying the adapter without faults: " + step.mode)
-		if t.run, err = newRun(ctx, o, orders()); err != nil {
+		if t.run, err = newRun(ctx, o, row{}); err != nil {
 			return traits{}, err
 		}
 		began := time.Now()

@@ -120,3 +120,18 @@ func FuzzOutput(f *testing.F) {
 		}
 	})
 }
+
+func TestConsumerWithoutNewRecordsHasNoRecoveryTime(t *testing.T) {
+	t.Parallel()
+	for stored, want := range map[string]string{"012345": "9.0 s", "01245": "unknown"} {
+		v := facts("hung-leader", "dddtdd", stored)
+		var c consumption
+		for _, value := range stored {
+			c.readings = append(c.readings, reading{string(value), time.Unix(10, 0)})
+		}
+		v.consumers = []consumption{c}
+		if got := v.result().ConsumerRecoveryText(); got != want {
+			t.Errorf("with the records %s, the consumer's recovery is %q, want %q", stored, got, want)
+		}
+	}
+}

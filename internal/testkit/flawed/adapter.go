@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -48,20 +49,30 @@ func Adapt(list, mode, bootstrap string) int {
 	case f.has("never connects"):
 		fmt.Fprintln(os.Stdout, "0\n1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n11")
 		return 0
+	case f.has("stalls at a new coordinator"):
+		return f.consumeAtFirstCoordinator(f.options(bootstrap))
 	case f.has("hands out all it fetches"):
 		return fetchNaively(f.options(bootstrap))
 	}
 	return f.consume(f.options(bootstrap))
 }
 
-// options has short timeouts. With the flaw "logs in", it reads its settings as a program under run does.
-func (f flaws) options(bootstrap string) []kgo.Opt {
-	const backoff = 50 * time.Millisecond
-	opts := []kgo.Opt{
-		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(backoff),
-		kgo.ProduceRequestTimeout(time.Second), kgo.RequestTimeoutOverhead(2 * time.Second), kgo.FetchMaxWait(backoff),
-		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
+// timings are short, unless the adapter keeps those of its library.
+func (f flaws) timings() []kgo.Opt {
+	if f.has("has default timings") {
+		return nil
 	}
+	const backoff = 50 * time.Millisecond
+	return []kgo.Opt{
+		kgo.MetadataMinAge(backoff), kgo.ProduceRequestTimeout(time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
+		kgo.FetchMaxWait(backoff), kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.HeartbeatInterval(2 * backoff),
+		franz.RefreshOften(),
+	}
+}
+
+// options are those of all modes. With the flaw "logs in", the adapter reads its settings as a program under run does.
+func (f flaws) options(bootstrap string) []kgo.Opt {
+	opts := append(f.timings(), kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	switch {
 	case f.has("is too old"):
 		old := kversion.Stable()
@@ -130,13 +141,54 @@ func (f flaws) produce(opts []kgo.Opt) int {
 	return 0
 }
 
-func (f flaws) consume(opts []kgo.Opt) (code int) {
-	opts = append(opts, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.HeartbeatInterval(100*time.Millisecond),
-		franz.RefreshOften())
+func (f flaws) consumer(opts []kgo.Opt) (*kgo.Client, error) {
+	opts = append(opts, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	if !f.has("reads uncommitted") {
 		opts = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}
-	client, err := kgo.NewClient(opts...)
+	if f.has("crashes at a revocation") {
+		opts = append(opts, kgo.OnPartitionsRevoked(func(_ context.Context, _ *kgo.Client, revoked map[string][]int32) {
+			if len(revoked) > 0 {
+				os.Exit(9)
+			}
+		}))
+	}
+	return kgo.NewClient(opts...)
+}
+
+// coordinatorWatch is a hook that notices when a heartbeat goes to another broker than the one at which the consumer joined.
+type coordinatorWatch struct {
+	first atomic.Pointer[kgo.BrokerMetadata]
+	moved atomic.Bool
+}
+
+func (w *coordinatorWatch) OnBrokerWrite(broker kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	if key == kmsg.JoinGroup.Int16() {
+		w.first.CompareAndSwap(nil, &broker)
+	}
+	if key == kmsg.Heartbeat.Int16() && broker.NodeID != w.first.Load().NodeID {
+		w.moved.Store(true)
+	}
+}
+
+// consumeAtFirstCoordinator prints nothing more after its first heartbeat to a new coordinator.
+func (f flaws) consumeAtFirstCoordinator(opts []kgo.Opt) int {
+	var watch coordinatorWatch
+	client, err := f.consumer(append(opts, kgo.WithHooks(&watch)))
+	if err != nil {
+		return 1
+	}
+	for {
+		for _, r := range client.PollFetches(context.Background()).Records() {
+			if !watch.moved.Load() {
+				fmt.Fprintf(os.Stdout, "%s\n", r.Value)
+			}
+		}
+	}
+}
+
+func (f flaws) consume(opts []kgo.Opt) (code int) {
+	client, err := f.consumer(opts)
 	if err != nil {
 		return 1
 	}
