@@ -50,10 +50,16 @@ func runProgram(name string) {
 		}
 		_ = c.CommitRecords(ctx, r)
 	}
-	// serve tries to send once.
+	// serve soon gives up the record of the second call. Others are retried, because on a busy machine the client can
+	// still have the metadata of an outage that is over.
 	serve := func(failed func(http.ResponseWriter)) {
-		c := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
+		patient := connect(kgo.DisableIdempotentWrite())
+		impatient := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
 		fail(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			c := patient
+			if q.URL.Path == "/2" {
+				c = impatient
+			}
 			if c.ProduceSync(ctx, kgo.StringRecord(q.URL.Path)).FirstErr() != nil {
 				failed(w)
 			}
