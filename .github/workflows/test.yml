@@ -28,7 +28,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stages: [lint, build tidy api workflows, unit, newest projects, race, systems, integration, reference, otherunix console, dist packages, installs]
+        stages: [lint, build tidy api workflows, unit, newest projects, race, systems, integration, reference, commands otherunix console, dist packages, installs]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
