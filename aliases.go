@@ -7,7 +7,6 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/network"
 	"github.com/minikafka/minikafka/server/proxy"
 )
 
@@ -20,9 +19,10 @@ import (
 //
 //   - APIs, Brokers, ClientID, Topic, TopicID, Partitions, Group, TransactionalID, Resource and the function Match
 //     choose the requests. A field that is not set matches all of them.
-//   - Skip is the number of matching requests that pass first, and Count the number that fail then: by default one,
+//   - Skip is the number of matching requests that pass first, and Count the number that fail after them: by default one,
 //     or [Always]. Probability and Seed choose among them at random.
-//   - Error is Kafka's name of the error, and TopLevel makes it the error of the whole request. [Effect] is what else happens.
+//   - Error is Kafka's name of the error, and TopLevel makes it the error of the whole request.
+//   - [Effect] says what else happens, such as a lost response.
 //   - DelayRequest and DelayAnswer are durations, or [UntilRemoved]. The function Handle responds instead of the broker.
 //
 // [faults.Fault] has the details:
@@ -70,12 +70,39 @@ type Record = cluster.Record
 type Header = cluster.Header
 
 // Disk says how slow, full or faulty a broker's disk is. Pass it to [Node.Disk]; the zero value is a
-// healthy disk. The fields are documented at [cluster.Disk].
+// healthy disk. The fields of [cluster.Disk] are these:
+//
+//   - SlowWrites, SlowSyncs and SlowReads are durations that are added to each such operation.
+//   - FailWrite, FailSync and FailRead make the nth such operation from now fail with EIO. Only writes of records count.
+//   - FullAfter is the number of bytes that can still be written before writes fail with ENOSPC. 0 means no limit.
 type Disk = cluster.Disk
 
-// Report is the result of [Cluster.Audit], and prints as a short story. Its field Findings has all that has happened to
-// records, and its methods Lost and Duplicated return some of that. A finding has a Topic, a Partition, a Count, its
-// first Records, a Cause and a Remedy. See [audit.Report].
+// Report is the result of [Cluster.Audit], and prints as one screen of text with causes and fixes:
+//
+//	if report := c.Audit(); len(report.Lost()) > 0 {
+//		t.Fatal(report)
+//	}
+//
+// You can ask it the following:
+//
+//   - Lost() returns the findings of acknowledged records that are gone, even if a consumer had read them.
+//   - Duplicated() returns the findings of records that are stored more than once.
+//   - Find(kinds...) returns the findings of some kinds, and Count(kinds...) the number of their records.
+//   - Only(topics...) returns the report for some topics, and WriteHTML(w) writes it as a web page.
+//   - The field Findings has all findings, the worst first. Unjudged says what the audit could not check, and Limits why.
+//
+// A finding has a Kind, a Topic, a Partition, a Count, its first Records, a Cause and a Remedy. The kinds are these:
+//
+//   - "lost" and "read-then-lost": an acknowledged record is gone. Lost() covers both.
+//   - "abandoned" and "unknown-stored": the producer got no acknowledgement, and the record is absent, or stored anyway.
+//   - "duplicated" and "reordered": a record is stored twice, or out of order.
+//   - "missing" and "extra": a topic differs from what [Cluster.Expect] says.
+//   - "skipped" and "redelivered": a consumer group has passed over a record, or read it again.
+//   - "aborted-read": consumers with read_committed can read an aborted record.
+//   - "unavailable": only stopped brokers have an acknowledged record.
+//   - "broken-promise": the cluster has broken one of Kafka's guarantees.
+//
+// [audit.Report] has the remaining fields.
 type Report = audit.Report
 
 // UncheckedCluster is a cluster whose methods return errors, as [New] and [Cluster.Unchecked] return it. It has Addrs,
@@ -88,8 +115,23 @@ type ProxyConfig = proxy.Config
 // ClientNetwork connects clients to brokers, for the option [Network]. See [broker.Network].
 type ClientNetwork = broker.Network
 
-// Options are all settings of a cluster. Each [Option] changes some of them. The fields are documented
-// at [cluster.Options].
+// Options are all settings of a cluster. Each [Option] changes some of them. These fields are set by the function
+// of the same name: [AcceptLoss], [Advertise], [BrokerIDs], [Brokers], [Controllers], [DataDir], [KafkaVersion], [Listen],
+// [Logger], [LogLevel], [Network], [Racks], [RequireNoLoss], [SafeCommits], [Seed], [TLS] and [WaitTimeout].
+//
+// [Topic], [User], [Feature], [Config], [BrokerConfig] and [ControllerConfig] add to Topics, Users, Features, Configs,
+// BrokerConfigs and ControllerConfigs. [Kafka] sets Engine and KafkaHome, [KafkaTimings] sets Timings, and [Exploring] sets Explore.
+//
+// The other fields of [cluster.Options] need an [Option] of your own:
+//
+//   - ClusterID is the cluster's id, by default the one in DataDir or a random one.
+//   - Listeners gives each broker several addresses or protocols. It replaces Listen, Advertise and TLS.
+//   - OnDisk puts the temporary files into a directory, which [Cluster.DataDir] returns.
+//   - FitReplicas lowers the default replication factor, and that of internal topics, to the number of brokers.
+//   - MaxVersions limits the requests that the brokers offer, and their versions.
+//   - Advice is the logger for hints about options, and Refusals the one that explains refused requests.
+//   - NoAudit turns the audit off, so that its reports are empty.
+//   - CheckInvariants checks the rules of replication while the cluster runs. It is on by default.
 type Options = cluster.Options
 
 // TopicSpec describes a topic in the Topics of [Options]. [Topic] adds one. See [cluster.Topic].
@@ -132,10 +174,19 @@ type CutLink = cluster.CutLink
 type SlowLink = cluster.SlowLink
 
 // PartitionState holds the leader, the in-sync replicas and the logs of a partition, as
-// [Cluster.Partition] returns them. The fields are documented at [cluster.PartitionState].
+// [Cluster.Partition] returns them. The fields of [cluster.PartitionState] are these:
+//
+//   - Topic and Partition name the partition.
+//   - Leader is a broker's id, or -1 if there is no leader. It may be a broker that has just crashed.
+//   - LeaderEpoch rises with each election, and PartitionEpoch with each change of the leader, the replicas or the ISR.
+//   - Replicas and ISR are ids of brokers. So are ELR and LastKnownELR, the eligible leader replicas of KIP-966.
+//   - LogStart and HighWatermark are the leader's offsets, or -1 without a leader.
+//   - Logs has a [ReplicaState] for each of the Replicas.
+//   - Held reports whether [Cluster.HoldReplication] is in force.
 type PartitionState = cluster.PartitionState
 
-// ReplicaState holds the offsets of one replica's log in a [PartitionState]. See [cluster.ReplicaState].
+// ReplicaState holds the offsets of one replica's log in a [PartitionState]. It has the id of its Broker, whether that
+// is Leading, and the offsets LogStart, LogEnd and HighWatermark.
 type ReplicaState = cluster.ReplicaState
 
 // GroupState holds the members and the committed offsets of a consumer group, as [Cluster.Group]
@@ -234,67 +285,3 @@ var (
 	ErrDataDir      = cluster.ErrDataDir      // the data directory is damaged, read-only, or does not fit the options
 	ErrInvariant    = cluster.ErrInvariant    // the brokers broke one of Kafka's rules, which is a bug in minikafka
 )
-
-// Broker is an earlier name of [Node].
-//
-// Deprecated: Use [Node].
-type Broker = Node
-
-// Controller is an earlier name of [Node].
-//
-// Deprecated: Use [Node].
-type Controller = Node
-
-// Pipes is a network in memory.
-//
-// Deprecated: Use [InMemory], which creates one.
-type Pipes = network.Pipes
-
-// PipeNetwork returns a network in memory, for the option [Network].
-//
-// Deprecated: Use [InMemory].
-func PipeNetwork() *Pipes { return network.NewPipes() }
-
-// Group returns its arguments as a slice.
-//
-// Deprecated: Pass the nodes to [Cluster.Split].
-func Group(nodes ...*Node) []*Node { return nodes }
-
-// Timing sets the [Timings] that a function returns.
-//
-// Deprecated: Use [KafkaTimings], or set Timings in an [Option] of your own.
-func Timing(timings func() Timings) Option {
-	if timings == nil {
-		return nil
-	}
-	return func(o *Options) { o.Timings = timings() }
-}
-
-// PartitionState is an earlier name of [Cluster.Partition].
-//
-// Deprecated: Use [Cluster.Partition].
-func (c *Cluster) PartitionState(topic string, partition int32) PartitionState {
-	c.t.Helper()
-	return c.Partition(topic, partition)
-}
-
-// Try calls f, and returns the error of the first method that fails in it instead of failing the test.
-//
-// Deprecated: Use [Cluster.Unchecked], whose methods return errors.
-func (c *Cluster) Try(f func(*Cluster)) (err error) {
-	t := &tryTB{TB: c.t}
-	defer func() {
-		if r := recover(); r != nil && r != t {
-			panic(r)
-		}
-		err = t.err
-	}()
-	f(&Cluster{t: t, cluster: c.cluster, test: c.test, damage: c.damage})
-	return nil
-}
-
-// tryTB is the test of [Cluster.Try]. check sets err, and panics with the tryTB.
-type tryTB struct {
-	TB
-	err error
-}

@@ -1,6 +1,6 @@
 package minikafka_test
 
-// README.md and docs/GO.md show the tests of this file.
+// docs/GO.md shows the tests of this file.
 
 import (
 	"context"
@@ -10,33 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/audit"
 )
-
-func TestAcksOneLosesAnOrder(t *testing.T) {
-	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
-	producer, err := kgo.NewClient(
-		kgo.SeedBrokers(c.Addrs()...),
-		kgo.RequiredAcks(kgo.LeaderAck()), // acks=1
-		kgo.DisableIdempotentWrite(),
-	)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer producer.Close()
-
-	// The leader acknowledges the next record, and crashes before a follower has a copy.
-	c.Accident(minikafka.CrashBeforeReplication, "orders", 0)
-	order := &kgo.Record{Topic: "orders", Value: []byte("a book")}
-	if err := producer.ProduceSync(t.Context(), order).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-
-	report := c.Audit()
-	if report.Count(audit.Lost) != 1 {
-		t.Errorf("want one lost record, got: %v", report)
-	}
-}
 
 func TestOrderSurvivesACrash(t *testing.T) {
 	// RequireNoLoss fails the test at its end if a record was lost or duplicated.

@@ -20,6 +20,7 @@ var subjects = map[string]func(*testing.T){
 	"kafka-go":            kafkaGoDefaults,
 	"duplicate":           duplicate,
 	"no-flush":            noFlush,
+	"readme":              testOrders, // README.md shows shop_test.go line by line.
 }
 
 const subjectEnv = "MINIKAFKA_TEST_SUBJECT"
@@ -74,6 +75,26 @@ func TestTexts(t *testing.T) {
 				t.Errorf("the text differs from %s (%v):\n%s", path, err, got)
 			}
 		})
+	}
+}
+
+// TestReadmeQuotesTheFailure checks that the README's example prints what the README shows, apart from times and indentation.
+func TestReadmeQuotesTheFailure(t *testing.T) {
+	t.Parallel()
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	quote := regexp.MustCompile("--- FAIL: TestOrders[^`]+").Find(readme)
+	if quote == nil {
+		t.Fatal("README.md does not show the output of its example")
+	}
+	words := func(text string) string { return strings.Join(strings.Fields(withoutTimes(text)), " ") }
+	text := failureOf(t, "readme")
+	for part := range strings.SplitSeq(string(quote), "…") {
+		if !strings.Contains(words(text), words(part)) {
+			t.Errorf("README.md quotes\n%s\nbut the example prints\n%s", part, text)
+		}
 	}
 }
 
