@@ -49,8 +49,8 @@ func stopping(do func(backstage.Node) error, now string) change {
 }
 
 func restartFlags(flags *pflag.FlagSet, req *Request) {
-	flags.StringVar(&req.KafkaVersion, "kafka-version", "", "let the broker return as this `version` of Kafka")
-	flags.StringVar(&req.Listen, "listen", "", "let the broker return at this `host:port`; port 0 means a free one")
+	flags.StringVar(&req.KafkaVersion, "kafka-version", "", "restart the broker as this `version` of Kafka")
+	flags.StringVar(&req.Listen, "listen", "", "restart the broker at this `host:port`; port 0 means a free one")
 }
 
 func (e *Executor) restart(req Request) (string, any, error) {

@@ -47,7 +47,7 @@ var Verbs = withAccidents(map[string]Verb{
 	},
 	"groups reset": {
 		Use: "reset GROUP [TOPIC[/PARTITION]...]", Flags: resetFlags, do: (*Executor).resetGroup,
-		Short: "Let a group read again, or skip ahead: to the start, the end, an offset or a time", Long: resetHelp,
+		Short: "Make a group read again, or skip ahead: to the start, the end, an offset or a time", Long: resetHelp,
 	},
 	"groups delete": {
 		Use: "delete GROUP...", do: (*Executor).deleteGroups,
@@ -70,7 +70,7 @@ var Verbs = withAccidents(map[string]Verb{
 	"sent": {
 		Group: OfState, Use: "sent TOPIC [ID] [ERROR]", do: (*Executor).sent,
 		Short: "Tell the audit that the send of the record that contains ID has succeeded, or has failed with ERROR",
-		Long: "Tell the audit what a producer has answered for the record that contains ID in its key, its value or a header. Without\n" +
+		Long: "Tell the audit what a producer has returned for the record that contains ID in its key, its value or a header. Without\n" +
 			"ERROR, the record must be in the topic, once. Without ID, standard input has a JSON array, such as\n" +
 			`[{"id": "order-001"}, {"id": "order-002", "failed": true}].`,
 	},
@@ -199,7 +199,7 @@ var Verbs = withAccidents(map[string]Verb{
 	"disk": {
 		Kind: Fault, Undo: "disk", needs: backstage.BreakDisks,
 		Group: OfNodes, Use: "disk BROKER [FAULT=VALUE]...", do: (*Executor).disk,
-		Short: "Make a broker's disk slow, full or faulty, or let it work again", Long: diskHelp,
+		Short: "Make a broker's disk slow, full or faulty, or repair it", Long: diskHelp,
 	},
 
 	"cut": {

@@ -243,22 +243,22 @@ public class Minikafka implements AutoCloseable {
         return records(topic).stream().map(Message::text).collect(Collectors.toList());
     }
 
-    /** Lets a group without members read again from the start: all its partitions, or some, such as "orders/1". */
+    /** Makes a group without members read again from the start: all its partitions, or some, such as "orders/1". */
     public void resetGroupToStart(String group, String... topics) {
         resetGroupTo("start", group, topics);
     }
 
-    /** Lets a group without members skip all records so far. */
+    /** Makes a group without members skip all records so far. */
     public void resetGroupToEnd(String group, String... topics) {
         resetGroupTo("end", group, topics);
     }
 
-    /** Lets a group without members continue at an offset. */
+    /** Makes a group without members continue at an offset. */
     public void resetGroup(String group, long offset, String... topics) {
         resetGroupTo(Long.toString(offset), group, topics);
     }
 
-    /** Lets a group without members continue with the first record at or after a time. */
+    /** Makes a group without members continue with the first record at or after a time. */
     public void resetGroup(String group, Instant time, String... topics) {
         resetGroupTo(time.toString(), group, topics);
     }
@@ -390,14 +390,14 @@ public class Minikafka implements AutoCloseable {
         return ask("chaos", time, Long.toUnsignedString(seed)).get("steps").list(Json::text);
     }
 
-    /** Lets requests of clients fail. */
+    /** Makes requests of clients fail. */
     @SafeVarargs
     @SuppressWarnings("varargs")
     public final Fault fault(Flag<Fault>... options) {
         return new Fault(this, ask("fault", "add", List.of(options)).get("id").integer());
     }
 
-    /** Lets the next request of a kind, such as "Produce", fail with an error, such as "NOT_ENOUGH_REPLICAS". */
+    /** Makes the next request of a kind, such as "Produce", fail with an error, such as "NOT_ENOUGH_REPLICAS". */
     public Fault fault(String api, String error) {
         return fault(api, error, 1);
     }

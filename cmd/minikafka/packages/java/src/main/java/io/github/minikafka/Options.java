@@ -21,7 +21,7 @@ public final class Options {
         return "--set=" + name + "=" + value;
     }
 
-    /** The version of Kafka that the brokers speak as, such as "3.9". */
+    /** The version of Kafka that the brokers act as, such as "3.9". */
     public static String kafkaVersion(String version) {
         return "--kafka-version=" + version;
     }
