@@ -110,6 +110,20 @@ def test_calls_end_with_their_test(pytester: pytest.Pytester) -> None:
     result.stdout.fnmatch_lines(["*test_second*", '*: Lost: "order-2" in orders*', "*test_explored*", '*Lost: "order-4"*'])
 
 
+def test_a_record_without_a_call_is_lost() -> None:
+    def sell(kafka: Cluster) -> None:
+        def delivered(error: object, _: object) -> None:
+            if not error:
+                kafka.sent("orders", "order-1")
+
+        producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+        producer.produce("orders", "order-1", on_delivery=delivered)
+        producer.flush()
+
+    with pytest.raises(AssertionError, match=r'(?s)^test_sent.py:\d+: Lost: "order-1".*wait for the result of each send'):
+        minikafka.explore("--only=write-refused@orders/0#1", topics=["orders:1"])(sell)()
+
+
 def test_explore_without_fixtures() -> None:
     def sell(kafka: Cluster) -> None:
         kafka.produce("orders", "order-1")
