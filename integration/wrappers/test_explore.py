@@ -14,7 +14,7 @@ def sell(kafka: minikafka.Cluster) -> None:
 
 def test_replay_finds_a_loss(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("MINIKAFKA_ONLY", "crash-before-replication@orders/0#1")
-    with pytest.raises(AssertionError, match='(?s)1 run with.*Lost: "a book".*MINIKAFKA_ONLY=crash-before-replication'):
+    with pytest.raises(AssertionError, match='(?s)Lost: "a book".*MINIKAFKA_ONLY=crash-before-replication.*1 run with.*seconds'):
         minikafka.explore(topics=["orders:1"])(sell)()
 
 

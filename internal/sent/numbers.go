@@ -9,8 +9,11 @@ import (
 // surroundings is how many bytes on each side of an id can show that it is a part of a number.
 const surroundings = 40
 
-// timestamp matches the forms of a time that have several groups of digits: ISO 8601, and Unix seconds with a fraction.
-var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?( ?[+-]\d\d:?\d\d)?|\b\d{10}\.\d+`)
+// timestamp matches the forms of a time that have several groups of digits.
+var timestamp = regexp.MustCompile(`(19|20)\d\d-[01]\d-[0-3]\d` + // the date of ISO 8601
+	`|\b\d\d? (Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) \d{4}` + // that of RFC 1123
+	`|(T|\b)\d\d:\d\d:\d\d(\.\d+)?( ?[+-]\d\d:?\d\d)?` + // the time of both
+	`|\b\d{10}\.\d+`) // Unix seconds
 
 // isPartOfNumber reports whether text[from:to] has only digits, and belongs to a longer number or to a timestamp.
 func isPartOfNumber(text []byte, from, to int) bool {
@@ -27,11 +30,23 @@ func isPartOfNumber(text []byte, from, to int) bool {
 		return true
 	}
 	// In binary data, a digit can begin the next field: protobuf's tags for the fields 6 and 7 are digits.
-	if len(after) > 0 && isDigit(after[0]) && !slices.ContainsFunc(before, isBinary) {
+	if len(after) > 0 && isDigit(after[0]) && !endsField(before, to-from) {
 		return true
 	}
 	covers := func(match []int) bool { return start+match[0] <= from && to <= start+match[1] }
 	return slices.ContainsFunc(timestamp.FindAllIndex(text[start:end], -1), covers)
+}
+
+// endsField reports whether an id of some length is at the end of a field of binary data that begins before it.
+func endsField(before []byte, length int) bool {
+	for start := 1; start < len(before); start++ {
+		field := before[start:]
+		isText := bytes.ContainsAny(field, `" `) // A line of JSON follows a control character too.
+		if before[start-1] < ' ' && !isText && endsWithLength(before[:start], len(field)+length) {
+			return true
+		}
+	}
+	return false
 }
 
 // endsWithLength reports whether the last byte is a length as protobuf writes it, or doubled as Avro does.
@@ -43,5 +58,4 @@ func endsWithLength(text []byte, length int) bool {
 	return last == length || last == 2*length
 }
 
-func isDigit(b byte) bool  { return b >= '0' && b <= '9' }
-func isBinary(b byte) bool { return b < ' ' && b != '\t' && b != '\n' && b != '\r' }
+func isDigit(b byte) bool { return b >= '0' && b <= '9' }

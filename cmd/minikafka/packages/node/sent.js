@@ -50,7 +50,7 @@ function errorIn(result) {
   if (result.status === 'rejected') return result.reason ?? result.status // from Promise.allSettled
   if (result.errorCode) return `error code ${result.errorCode}`
   const isPlainError = typeof result.message === 'string' && (result.code || result.stack) // as from node-rdkafka
-  return isPlainError ? result : result.error || undefined
+  return isPlainError ? result : result.error || errorIn(result.errors)
 }
 
 /**

@@ -51,7 +51,9 @@ def _error_in(result: object) -> object:
         return result
     if isinstance(result, (list, tuple)) and not hasattr(result, "error"):  # as from asyncio.gather
         return next((error for error in map(_error_in, result) if error is not None), None)
-    error = result.get("error") if isinstance(result, dict) else getattr(result, "error", None)
+    if isinstance(result, dict):
+        return result.get("error") or _error_in(list(result.values()))
+    error = getattr(result, "error", None)
     return (error() if callable(error) else error) or None  # confluent-kafka's Message has a method
 
 
