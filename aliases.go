@@ -125,7 +125,7 @@ type ClientNetwork = broker.Network
 // The other fields of [cluster.Options] need an [Option] of your own:
 //
 //   - ClusterID is the cluster's id, by default the one in DataDir or a random one.
-//   - FirstProducerID is the first producer id that a new cluster hands out.
+//   - FirstProducerID is the lowest producer id. Raise it if producers outlive an earlier cluster at the same address.
 //   - Listeners gives each broker several addresses or protocols. It replaces Listen, Advertise and TLS.
 //   - OnDisk puts the temporary files into a directory, which [Cluster.DataDir] returns.
 //   - FitReplicas lowers the default replication factor, and that of internal topics, to the number of brokers.
