@@ -1,0 +1,3 @@
+package losses
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package promises
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package reportcard_test
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

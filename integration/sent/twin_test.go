@@ -1,0 +1,3 @@
+package sent
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package export
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

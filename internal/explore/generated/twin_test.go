@@ -1,0 +1,3 @@
+package generated
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

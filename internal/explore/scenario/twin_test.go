@@ -1,0 +1,3 @@
+package scenario
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package watch
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

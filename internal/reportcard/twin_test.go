@@ -1,0 +1,3 @@
+package reportcard
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

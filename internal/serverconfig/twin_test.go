@@ -1,0 +1,3 @@
+package serverconfig_test
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package lives
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package shop
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package starved
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,0 +1,3 @@
+package swarm
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

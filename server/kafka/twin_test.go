@@ -1,0 +1,3 @@
+package kafka_test
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"
