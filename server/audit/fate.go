@@ -52,7 +52,8 @@ func (t *trace) judge(m *message) {
 		t.report.omitRetries(t.name)
 	case settled && noOtherCopies:
 	case m.mayBeDeleted():
-		t.report.Omit("failed requests to "+t.name, "the log no longer shows, or does not show yet, what became of them")
+		t.report.omit(t.name, needAttempts, "failed requests to "+t.name,
+			"the log no longer shows, or does not show yet, what became of them")
 	case settled:
 	case len(copies) > 0:
 		t.unknownStored(m, copies)

@@ -199,7 +199,8 @@ func (l *Ledger) missRepeatedCall(c *client) {
 }
 
 func (d *draft) omitCalls() {
-	d.Omit("some repeated calls", "the client has sent too much between a call and its retry; use Expect to find all duplicates")
+	d.omit(anyTopic, needAttempts, "some repeated calls",
+		"the client has sent too much between a call and its retry; use Expect to find all duplicates")
 }
 
 // suspects are messages of which a partition may have forgotten attempts.
@@ -311,7 +312,7 @@ func (m *message) incomplete() bool {
 }
 
 func (d *draft) omitRetries(topic string) {
-	d.Omit("some retries in "+topic, "they may have other attempts that the audit does not remember")
+	d.omit(topic, needAttempts, "some retries in "+topic, "they may have other attempts that the audit does not remember")
 }
 
 var errFarEnough = errors.New("audit: the rest of the log is not needed")

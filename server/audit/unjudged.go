@@ -1,0 +1,36 @@
+package audit
+
+// This file records which findings each "Not judged" of a report stands for. The twin and the model accept it as an
+// excuse for those, and for no others.
+
+// kindInTopic stands for the findings of one kind in one topic.
+type kindInTopic struct {
+	kind  Kind
+	topic string
+}
+
+// anyTopic is the topic of a "Not judged" that names none.
+const anyTopic = ""
+
+// The kinds of findings that depend on each sort of evidence.
+var (
+	needAttempts = []Kind{Lost, ReadThenLost, Abandoned, Duplicated, UnknownStored, Reordered}
+	needCommits  = []Kind{Abandoned}
+	needOldLog   = []Kind{Lost, ReadThenLost, AbortedRead, Missing, Extra}
+	needWholeLog = []Kind{Missing, Extra}
+	needReads    = []Kind{Lost, ReadThenLost, Skipped, Redelivered}
+	needReplicas = []Kind{Lost, ReadThenLost, Unavailable}
+)
+
+// omit is [Report.Omit] for some kinds of findings in a topic.
+func (d *draft) omit(topic string, kinds []Kind, what, why string) {
+	d.Omit(what, why)
+	for _, kind := range kinds {
+		d.omitted[kindInTopic{kind, topic}] = true
+	}
+}
+
+// omits reports whether the report says that it has not judged all findings of a kind in a topic.
+func (r *Report) omits(kind Kind, topic string) bool {
+	return r.omitted[kindInTopic{kind, topic}] || r.omitted[kindInTopic{kind, anyTopic}]
+}
