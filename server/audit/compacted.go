@@ -129,9 +129,10 @@ type goneRecord struct {
 	of *resolvedAttempt
 }
 
-// promised reports whether the record was acknowledged, and its transaction committed.
+// promised reports whether the record was acknowledged without a transaction, or its transaction was committed.
+// After an unclean election, the copy of a failed request can be all that is left of a committed record.
 func (r *goneRecord) promised() bool {
-	return r.of.errorCode == 0 && (r.of.txn == nil || r.of.outcome.committed)
+	return (r.of.errorCode == 0 && r.of.txn == nil) || r.of.outcome.committed
 }
 
 // findGone walks along the remembered batches and the log.

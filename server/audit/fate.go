@@ -67,13 +67,13 @@ func (t *trace) judge(m *message) {
 // countOnce lets a message count once, however often it was acknowledged, and not as lost if it has survived. It reports
 // whether it has acknowledged offsets.
 func (t *trace) countOnce(m *message, copies []occurrence) (acknowledged bool) {
-	var counted occurrence
+	var seen []occurrence // An earlier position can be acknowledged again when its leader returns.
 	for _, o := range m.attempts {
 		hasOwnOffset := o.first >= 0 && !o.falseDuplicate && !o.offsetUnknown
 		if o.errorCode != 0 || !hasOwnOffset {
 			continue
 		}
-		again := acknowledged && !samePosition(o, counted)
+		again := len(seen) > 0 && !slices.ContainsFunc(seen, func(earlier occurrence) bool { return samePosition(o, earlier) })
 		survived := slices.ContainsFunc(copies, func(c occurrence) bool { return !m.guessed || sameEpoch(c, o) })
 		if (survived || again) && !o.isStored() {
 			o.partition.countedElsewhere[position{o.epoch, o.offset()}] = true
@@ -81,10 +81,9 @@ func (t *trace) countOnce(m *message, copies []occurrence) (acknowledged bool) {
 		if again {
 			t.report.count(o, -1)
 		}
-		counted = o
-		acknowledged = true
+		seen = append(seen, o)
 	}
-	return acknowledged
+	return len(seen) > 0
 }
 
 func samePosition(a, b occurrence) bool {

@@ -140,7 +140,8 @@ type front struct{ newest, latest entry }
 func (t *trace) entries(messages []*message) []entry {
 	entries := make([]entry, 0, len(messages)+len(t.untraced))
 	for _, m := range messages {
-		if copies := m.copies(); len(copies) > 0 && !m.beginningForgotten() && !m.doubtful() {
+		mayLackFirstCopy := m.mayBeDeleted() && !m.first().producer.Idempotent
+		if copies := m.copies(); len(copies) > 0 && !mayLackFirstCopy && !m.beginningForgotten() && !m.doubtful() {
 			entries = append(entries, entry{m, copies[0], slices.MinFunc(m.attempts, byArrival)})
 		}
 	}

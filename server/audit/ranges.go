@@ -144,13 +144,16 @@ func (r *offsetRange) bitsFrom(base int64) *big.Int {
 }
 
 // rangeAt returns the acknowledged range with an offset, or nil.
-func (p *partitionEvidence) rangeAt(offset int64) *offsetRange {
-	after, _ := slices.BinarySearchFunc(p.acked, offset+1, func(r offsetRange, at int64) int { return cmp.Compare(r.first, at) })
+func (p *partitionEvidence) rangeAt(offset int64) *offsetRange { return rangeWith(p.acked, offset) }
+
+// rangeWith returns the one of some sorted ranges that has an offset, or nil.
+func rangeWith(ranges []offsetRange, offset int64) *offsetRange {
+	after, _ := slices.BinarySearchFunc(ranges, offset+1, func(r offsetRange, at int64) int { return cmp.Compare(r.first, at) })
 	for i := after - 1; i >= 0; i-- { // Merged ranges overlap within their block.
-		if p.acked[i].hasOffset(offset) {
-			return &p.acked[i]
+		if ranges[i].hasOffset(offset) {
+			return &ranges[i]
 		}
-		if p.acked[i].first/mergedOffsets < offset/mergedOffsets {
+		if ranges[i].first/mergedOffsets < offset/mergedOffsets {
 			break
 		}
 	}

@@ -24,7 +24,6 @@ type transaction struct {
 	closing, closed  time.Time
 	producer         producerEpoch
 	committed, ended bool
-	unsure           bool // its producer does not know how it has ended
 	// triedCommit and triedAbort are set by requests that got no final response, and may have been carried out.
 	triedCommit, triedAbort bool
 	forgotten               bool // the journal lacks some of its records, or what may have replaced them
@@ -65,6 +64,9 @@ func (t *transaction) uncommitted() bool { return t != nil && !t.committed }
 func (t *transaction) aborted() bool {
 	return t.uncommitted() && (t.ended || (t.abort != nil && !t.doubtful))
 }
+
+// maybeCommitted reports whether only the log can show how the transaction has ended.
+func (t *transaction) maybeCommitted() bool { return t.uncommitted() && t.triedCommit && !t.aborted() }
 
 // failed reports whether the producer has asked for a commit that is not known to be done.
 func (t *transaction) failed() bool { return t.uncommitted() && t.asked }
@@ -257,7 +259,6 @@ func (l *Ledger) ended(x *Exchange, q *kmsg.EndTxnRequest) {
 			l.abortEvent(x.Broker, q.TransactionalID, "its producer asks for that")
 		}
 	case answered && q.Commit && slices.Contains(finalErrors, resp.ErrorCode):
-		t.unsure = true
 		t.asked = true
 		delete(l.transactions, key)
 		l.explainRefusal(t, x.Broker, resp.ErrorCode)
@@ -268,7 +269,6 @@ func (l *Ledger) ended(x *Exchange, q *kmsg.EndTxnRequest) {
 
 // noteOpenOutcome records a request to end the transaction that got no final response from a broker. resp may be nil.
 func (t *transaction) noteOpenOutcome(x *Exchange, q *kmsg.EndTxnRequest, resp *kmsg.EndTxnResponse) {
-	t.unsure = true
 	t.triedCommit = t.triedCommit || q.Commit
 	t.triedAbort = t.triedAbort || !q.Commit
 	if resp != nil && resp.ErrorCode == 0 {

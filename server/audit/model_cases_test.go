@@ -1,0 +1,105 @@
+package audit
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/advice"
+)
+
+// script is a history that a test writes: one idempotent producer sends one batch, perhaps several times.
+type script struct {
+	*history
+	log      *simulatedLog
+	producer *simulatedProducer
+	batch    *pendingBatch
+}
+
+func newScript(limits bounds, proxy, transactional bool) *script {
+	s := &script{history: newHistory(0, limits)}
+	s.ledger.Outside = proxy
+	s.faults = 0
+	s.retention = false
+	s.byCount = true
+	s.log = s.logs[partitionOf(0, 0)]
+	s.producer = &simulatedProducer{acks: -1, library: advice.Libraries["franz-go"], idempotent: true, transactional: transactional}
+	s.restart(s.producer)
+	s.nextBatch()
+	return s
+}
+
+func (s *script) nextBatch() {
+	s.batch = s.newBatch(s.producer, 0)
+	for _, r := range s.batch.records {
+		r.key = r.value
+	}
+}
+
+func (s *script) acknowledge() {
+	time.Sleep(time.Millisecond)
+	s.send(s.producer, s.batch)
+}
+
+// Generated histories meet some of these cases only once in thousands.
+func TestModelOnRareHistories(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		proxy, transactional, compaction bool
+		happen                           func(s *script)
+	}{
+		"an open transaction meets no expectation": {transactional: true, happen: func(s *script) {
+			s.acknowledge()
+			s.nextBatch()
+			s.acknowledge()
+		}},
+		"a refused commit loses its marker": {transactional: true, happen: func(s *script) {
+			s.acknowledge()
+			s.endTransaction(s.producer, commitRefused)
+			s.elect(s.log, s.log.without(1))
+		}},
+		"a first copy returns, and is aborted and cleaned": {transactional: true, compaction: true, happen: func(s *script) {
+			s.loseResponse(s.producer, s.batch, s.producer.exchange(s.log, s.batch))
+			s.elect(s.log, nil)
+			s.acknowledge()
+			s.endTransaction(s.producer, commitSucceeded)
+			s.elect(s.log, s.log.former)
+			for _, end := range []ending{abortRequested, commitSucceeded} {
+				s.nextBatch()
+				s.acknowledge()
+				s.endTransaction(s.producer, end)
+			}
+		}},
+		"a returning leader acknowledges its copy again, which is then lost": {happen: func(s *script) {
+			s.acknowledge()
+			s.elect(s.log, nil)
+			s.acknowledge()
+			s.elect(s.log, s.log.former)
+			s.acknowledge()
+			s.elect(s.log, nil)
+		}},
+		"a request ends after the commit": {proxy: true, transactional: true, happen: func(s *script) {
+			late := s.producer.exchange(s.log, s.batch)
+			late.Response = nil
+			s.acknowledge()
+			s.endTransaction(s.producer, commitSucceeded)
+			s.ledger.Answer(late)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for _, limits := range []bounds{defaultBounds, twinBounds} {
+				synctest.Test(t, func(t *testing.T) {
+					s := newScript(limits, row.proxy, row.transactional)
+					s.compaction = row.compaction
+					row.happen(s)
+					s.finish(t)
+					r := s.ledger.Report(s)
+					if wrong := newModel(s.history, r, map[Kind]int{}).check(); len(wrong) > 0 {
+						t.Errorf("with the bounds %+v, the report is wrong: %q\n%v", limits, wrong, r)
+					}
+				})
+			}
+		})
+	}
+}
