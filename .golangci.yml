@@ -93,7 +93,7 @@ linters:
             - {pkg: github.com/minikafka/minikafka/server$, desc: coordinators are below the server}
             - {pkg: github.com/minikafka/minikafka/server/broker, desc: coordinators are below the broker}
         audit:
-          files: ["**/server/audit/*.go", "!$test"]
+          files: ["**/server/audit/*.go", "**/internal/audit/**", "!$test"]
           deny:
             - {pkg: github.com/minikafka/minikafka/server, desc: the audit knows no brokers}
             - {pkg: github.com/minikafka/minikafka/replication, desc: the audit knows no brokers}

@@ -1,0 +1,131 @@
+package reads
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// scene is a partition whose consumers all have one client id.
+type scene struct {
+	Partition
+	reader *Reader // of the latest connection
+	epoch  int32
+	end    int64 // of epoch 0, once it is over
+}
+
+func (s *scene) epochEnd(epoch int32) int64 {
+	if epoch < s.epoch {
+		return s.end
+	}
+	return math.MaxInt64
+}
+
+// play carries out steps such as "join -1, fetch 0 5, commit 5", and describes the findings of the group.
+func play(t *testing.T, steps string) string {
+	t.Helper()
+	const client, group = "shop", "billing"
+	s := &scene{}
+	for step := range strings.SplitSeq(steps, ", ") {
+		var verb string
+		var offset, to int64
+		_, _ = fmt.Sscan(step, &verb, &offset, &to) // Not every step has numbers.
+		switch verb {
+		case "join":
+			s.reader = nil
+			s.Tell(client, group, offset)
+		case "connect":
+			s.reader = nil
+		case "fetch":
+			s.reader = s.Ask(s.reader, client, offset)
+			s.reader.Read(offset, slices.Values([]Span{{s.epoch, offset, to}}))
+		case "commit":
+			s.Commit(client, group, offset, time.Now(), s.epochEnd)
+		case "other-group-commits":
+			s.Commit(client, "other", offset, time.Now(), s.epochEnd)
+		case "tool-commits":
+			s.Commit("tool", group, offset, time.Now(), s.epochEnd)
+		case "log-starts":
+			s.NoteStart(offset)
+		case "truncate":
+			s.epoch++
+			s.end = offset
+			s.Truncate(offset)
+		case "reset":
+			s.Reset(group, offset, s.epoch, s.epochEnd)
+		case "delete":
+			s.Delete(group, true)
+		default:
+			t.Fatalf("unknown step %q", step)
+		}
+	}
+	names := map[Reason]string{Redelivered: "redelivered", NeverSent: "never sent", Replaced: "replaced", Deleted: "deleted", BeganAtEnd: "began at end"}
+	var found []string
+	for _, f := range s.Findings(group, s.epochEnd) {
+		for _, span := range f.Spans {
+			found = append(found, fmt.Sprintf("%s %d %d", names[f.Reason], span.From, span.To))
+		}
+	}
+	return strings.Join(found, ", ")
+}
+
+func TestFindings(t *testing.T) {
+	t.Parallel()
+	for _, row := range []struct{ name, steps, want string }{
+		{"all is read", "join -1, fetch 0 5, commit 5", ""},
+		{"a commit too far", "join -1, fetch 0 5, commit 6", "never sent 5 6"},
+		{"a jump", "join -1, fetch 0 2, commit 2, fetch 4 6, commit 6", "never sent 2 4"},
+		{"a jump that is not committed", "join -1, fetch 0 2, commit 2, fetch 4 6", ""},
+		{"the group begins at the end", "join -1, fetch 4 6, commit 6", ""},
+		{"its second member begins at the end", "join -1, fetch 0 2, join -1, fetch 4 6, commit 6", "began at end 2 4"},
+		{"retention is faster", "log-starts 4, join 2, fetch 4 6, commit 6", "deleted 2 4"},
+		{"a member misses a truncation", "join -1, fetch 0 5, truncate 3, fetch 5 7, commit 7", "replaced 3 5"},
+		{"a member follows a truncation", "join -1, fetch 0 5, truncate 3, fetch 3 7, commit 7", ""},
+		{"a truncation after the last commit", "join -1, fetch 0 5, commit 5, truncate 3", ""},
+		{"a rebalance", "join -1, fetch 0 5, commit 3, join 3, fetch 3 7", "redelivered 3 5"},
+		{"a rebalance without commits", "join -1, fetch 0 5, join -1, fetch 0 5", ""},
+		{"two groups have one client id", "join -1, fetch 0 5, commit 3, join 3, fetch 3 7, other-group-commits 7", ""},
+		{"a member reconnects", "join -1, fetch 0 5, connect, fetch 5 7, commit 7", ""},
+		{"a member reconnects and goes back", "join -1, fetch 0 5, connect, fetch 4 7, commit 7", "redelivered 4 5"},
+		{"a consumer outside the group", "join -1, fetch 0 5, connect, fetch 0 5, commit 5", ""},
+		{"a tool sets the offset", "join -1, fetch 0 5, commit 5, tool-commits 9", ""},
+		{"a reset forwards", "join -1, fetch 0 2, commit 2, reset 5, join 5, fetch 5 7, commit 7", ""},
+		{"a reset backwards", "join -1, fetch 0 5, commit 5, reset 0, join 0, fetch 0 5, commit 5", ""},
+		{"a reset keeps what was skipped", "join -1, fetch 0 2, commit 2, commit 3, reset 5", "never sent 2 3"},
+		{"a deleted group begins anew", "join -1, fetch 0 5, commit 5, delete, join -1, fetch 0 5, commit 5", ""},
+	} {
+		if got := play(t, row.steps); got != row.want {
+			t.Errorf("%s: the findings are %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+// A consumer asks for the middle of a batch. In its fetch session it is sent the batch again, without asking again.
+func TestMiddleOfABatch(t *testing.T) {
+	t.Parallel()
+	var p Partition
+	r := p.Ask(nil, "shop", 2)
+	for _, from := range []int64{2, -1} {
+		r.Read(from, slices.Values([]Span{{From: 0, To: 4}}))
+	}
+	if read := p.Spans(); !slices.Equal(read, []Span{{From: 2, To: 4}}) {
+		t.Errorf("the consumer has read %v, want the offsets 2 and 3", read)
+	}
+}
+
+func TestTooManyJumpsCountAsRead(t *testing.T) {
+	t.Parallel()
+	for jumps, want := range map[int64]int{spansKept: spansKept, spansKept + 1: 1} {
+		var p Partition
+		r := p.Ask(nil, "shop", 0)
+		for i := range jumps {
+			r.Read(2*i, slices.Values([]Span{{From: 2 * i, To: 2*i + 1}}))
+		}
+		if got := len(p.Spans()); got != want {
+			t.Errorf("%d jumps leave %d spans, want %d", jumps, got, want)
+		}
+	}
+}
