@@ -68,8 +68,8 @@ type attempt struct {
 	disruptedAt, priorDisruption time.Time
 	// delayed is set if a fault has held up the response for so long that the client may have timed out.
 	delayed bool
-	// uncertain is set if the client may have timed out without a disruption. A resend then only causes a note.
-	uncertain bool
+	// timeoutPossible is set if the client may have timed out without a disruption. A resend then only causes a note.
+	timeoutPossible bool
 	// mayBeResend is set if the attempt may itself be the resend of an earlier one.
 	mayBeResend bool
 
@@ -77,8 +77,8 @@ type attempt struct {
 	horizons []horizon
 	// olderThanSettled is set if its records are older than an attempt that was settled before it arrived.
 	olderThanSettled bool
-	// doubtful is set if its records may have other attempts that are forgotten.
-	doubtful bool
+	// incomplete is set if its records may have other attempts that are forgotten.
+	incomplete bool
 	// unjudged is set if its stream was full when it arrived.
 	unjudged bool
 
@@ -195,7 +195,7 @@ func (a *attempt) nearFailure() bool {
 }
 
 // needsTracing reports whether the records of the batch are followed through the logs.
-func (a *attempt) needsTracing() bool { return a.nearFailure() || a.uncertain }
+func (a *attempt) needsTracing() bool { return a.nearFailure() || a.timeoutPossible }
 
 // A timestamp counts as the time of sending if it is this close to the arrival of its batch.
 const (

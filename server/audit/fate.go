@@ -48,7 +48,7 @@ func (t *trace) judge(m *message) {
 	settled := acknowledged || (m.countsAsDelivered() && len(copies) > 0)
 	noOtherCopies := len(m.attempts) == 1 || m.first().producer.Idempotent
 	switch {
-	case m.doubtful():
+	case m.incomplete():
 		t.report.omitRetries(t.name)
 	case settled && noOtherCopies:
 	case m.mayBeDeleted():

@@ -126,11 +126,11 @@ func (l *Ledger) compareWithForgotten(a *attempt) {
 	if a.unjudged && a.needsTracing() {
 		l.omitLater(a)
 	}
-	a.doubtful = a.arrivedAt.Before(a.client.repeatsUntil)
+	a.incomplete = a.arrivedAt.Before(a.client.repeatsUntil)
 	if a.numbering != nil {
 		a.numbering.compare(a)
 	}
-	if a.doubtful {
+	if a.incomplete {
 		l.settled.omitRetries(a.partition.topic)
 	}
 	if !a.retried {
@@ -153,7 +153,7 @@ func (n *numbering) compare(a *attempt) {
 	movedOn := a.errorCode == noResponse && !a.client.resendsCalls
 	switch {
 	case a.storedAgain || (!same && !movedOn):
-		a.doubtful = true
+		a.incomplete = true
 	case a.errorCode != 0:
 		a.retried = true
 	}
@@ -211,7 +211,7 @@ type suspects struct {
 }
 
 // checkForgotten looks in the logs for forgotten attempts of the messages. If one has such an attempt, or the logs cannot
-// rule that out, its batches are doubtful.
+// rule that out, its batches are incomplete.
 func (t *trace) checkForgotten(messages []*message) {
 	all := map[int32]*suspects{}
 	for _, m := range messages {
@@ -237,7 +237,7 @@ func (t *trace) checkForgotten(messages []*message) {
 	for number, s := range all {
 		if p := t.partitions[number]; p == nil || !t.search(p, s) {
 			for hash := range s.byHash {
-				t.doubt(s.byHash[hash])
+				t.markIncomplete(s.byHash[hash])
 			}
 		}
 	}
@@ -251,27 +251,27 @@ func (t *trace) checkPartlyForgotten(m *message) {
 	case len(m.attempts) == 1:
 	case o.known(isSample):
 		t.report.omitCalls()
-		t.doubtAround(m.attempts[1:])
+		t.markIncompleteAround(m.attempts[1:])
 	case partlyKept && m.attempts[1].mayRepeatForgotten():
-		t.doubt([]*message{m})
+		t.markIncomplete([]*message{m})
 	case m.orderUnknown():
 		t.report.omitRetries(t.name)
 	}
 }
 
-// doubtAround marks the batches that may belong to the same calls as some resends.
-func (t *trace) doubtAround(resends []occurrence) {
+// markIncompleteAround marks the batches that may belong to the same calls as some resends.
+func (t *trace) markIncompleteAround(resends []occurrence) {
 	for _, a := range t.attempts {
 		near := func(o occurrence) bool { return a.arrivedAt.Sub(o.arrivedAt).Abs() <= unreadFor }
-		a.doubtful = a.doubtful || slices.ContainsFunc(resends, near)
+		a.incomplete = a.incomplete || slices.ContainsFunc(resends, near)
 	}
 }
 
-func (t *trace) doubt(messages []*message) {
+func (t *trace) markIncomplete(messages []*message) {
 	t.report.omitRetries(t.name)
 	for _, m := range messages {
 		for _, o := range m.attempts {
-			o.doubtful = true
+			o.incomplete = true
 		}
 	}
 }
@@ -294,16 +294,16 @@ func (m *message) beginningForgotten() bool {
 	return slices.ContainsFunc(m.attempts, func(o occurrence) bool { return o.known(isResend) })
 }
 
-// doubtful reports whether the message may have attempts that the trace does not have.
-func (m *message) doubtful() bool {
+// incomplete reports whether the message may have attempts that the trace does not have.
+func (m *message) incomplete() bool {
 	if m.first().producer.Acks == 0 {
 		return false // Nothing is resent.
 	}
-	return m.incomplete() || slices.ContainsFunc(m.attempts, func(o occurrence) bool { return o.doubtful || o.known(isIncomplete) })
+	return m.mayHaveUnjudged() || slices.ContainsFunc(m.attempts, func(o occurrence) bool { return o.incomplete || o.known(isIncomplete) })
 }
 
-// incomplete reports whether a record that came after the stream had run out of room can belong to the message.
-func (m *message) incomplete() bool {
+// mayHaveUnjudged reports whether a record that came after the stream had run out of room can belong to the message.
+func (m *message) mayHaveUnjudged() bool {
 	if m.unjudged == nil {
 		return false
 	}
@@ -329,7 +329,7 @@ func (t *trace) search(p *partitionEvidence, s *suspects) (whole bool) {
 			r := &records[i]
 			hash := t.hash(r)
 			if s.mayBeAttempt(hash, r.Timestamp) && !stored[b.BaseOffset].remembers(r.Offset) {
-				t.doubt(s.byHash[hash])
+				t.markIncomplete(s.byHash[hash])
 				delete(s.byHash, hash)
 			}
 		}

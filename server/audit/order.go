@@ -141,12 +141,12 @@ func (t *trace) entries(messages []*message) []entry {
 	entries := make([]entry, 0, len(messages)+len(t.untraced))
 	for _, m := range messages {
 		mayLackFirstCopy := m.mayBeDeleted() && !m.first().producer.Idempotent
-		if copies := m.copies(); len(copies) > 0 && !mayLackFirstCopy && !m.beginningForgotten() && !m.doubtful() {
+		if copies := m.copies(); len(copies) > 0 && !mayLackFirstCopy && !m.beginningForgotten() && !m.incomplete() {
 			entries = append(entries, entry{m, copies[0], slices.MinFunc(m.attempts, byArrival)})
 		}
 	}
 	for _, o := range t.untraced {
-		if !o.doubtful {
+		if !o.incomplete {
 			entries = append(entries, untracedEntry(o))
 		}
 	}

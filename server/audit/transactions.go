@@ -31,8 +31,8 @@ type transaction struct {
 	abort *abort
 	// asked is set if its producer has asked for the commit, and saw no success.
 	asked bool
-	// doubtful is set if a request for the commit may have been carried out.
-	doubtful bool
+	// commitPossible is set if a request for the commit may have been carried out.
+	commitPossible bool
 	// injected is set if a fault has told its producer that the commit succeeded.
 	injected bool
 }
@@ -62,11 +62,11 @@ func (t *transaction) uncommitted() bool { return t != nil && !t.committed }
 
 // aborted reports whether records are in a transaction that cannot be committed any more.
 func (t *transaction) aborted() bool {
-	return t.uncommitted() && (t.ended || (t.abort != nil && !t.doubtful))
+	return t.uncommitted() && (t.ended || (t.abort != nil && !t.commitPossible))
 }
 
 // maybeCommitted reports whether only the log can show how the transaction has ended.
-func (t *transaction) maybeCommitted() bool { return t.uncommitted() && t.triedCommit && !t.aborted() }
+func (t *transaction) maybeCommitted() bool { return t.uncommitted() && t.commitPossible && !t.ended }
 
 // failed reports whether the producer has asked for a commit that is not known to be done.
 func (t *transaction) failed() bool { return t.uncommitted() && t.asked }
@@ -128,7 +128,7 @@ func (t *transaction) outcomeFor(arrivedAt, respondedAt time.Time) (o outcome) {
 		o.ended = t.ended
 		o.committed = t.committed
 	}
-	aborted := t.abort != nil && !t.doubtful && !t.committed
+	aborted := t.abort != nil && !t.commitPossible && !t.committed
 	if aborted && !respondedAt.After(t.abort.event.Time) {
 		o.abortedBecause = t.abort.why
 	}
@@ -186,7 +186,7 @@ func (l *Ledger) TimedOut(broker int32, transactionalID string, producerID int64
 			t = &transaction{owner: l.owner(transactionalID)}
 		}
 		if t.abort == nil {
-			t.doubtful = false
+			t.commitPossible = false
 			l.timeOut(t, broker)
 		}
 	})
@@ -206,7 +206,7 @@ func (l *Ledger) timeOut(t *transaction, broker int32) {
 
 // noteAbort adds the abort of a transaction to the timeline, unless it may have been committed before.
 func (l *Ledger) noteAbort(t *transaction, broker int32) {
-	if !t.doubtful {
+	if !t.commitPossible {
 		t.abort.event = l.abortEvent(broker, t.owner.name, t.abort.why)
 	}
 }
@@ -276,7 +276,7 @@ func (t *transaction) noteOpenOutcome(x *Exchange, q *kmsg.EndTxnRequest, resp *
 	}
 	if q.Commit {
 		t.asked = true
-		t.doubtful = t.doubtful || !t.abortedBefore(x.Arrived)
+		t.commitPossible = t.commitPossible || !t.abortedBefore(x.Arrived)
 	}
 }
 
@@ -314,5 +314,5 @@ func (t *transaction) failedCommit() *failedCommit {
 	case t.abort == nil:
 		return &failedCommit{abort: abort{why: "no request to commit it succeeded", remedy: sendAgain}}
 	}
-	return &failedCommit{abort: *t.abort, certain: !t.doubtful}
+	return &failedCommit{abort: *t.abort, certain: !t.commitPossible}
 }
