@@ -70,6 +70,19 @@ func TestModelOnRareHistories(t *testing.T) {
 				s.endTransaction(s.producer, end)
 			}
 		}},
+		"the last value of a key is aborted and cleaned, and an older one stays": {transactional: true, compaction: true, happen: func(s *script) {
+			transact := func(key string, end ending) {
+				s.batch.records[0].key = key
+				s.acknowledge()
+				s.endTransaction(s.producer, end)
+				s.nextBatch()
+			}
+			transact("a", commitSucceeded)
+			transact("a", commitSucceeded)
+			s.elect(s.log, s.log.without(1))
+			transact("b", abortRequested)
+			transact("c", commitSucceeded)
+		}},
 		"a returning leader acknowledges its copy again, which is then lost": {happen: func(s *script) {
 			s.acknowledge()
 			s.elect(s.log, nil)

@@ -13,7 +13,7 @@ type fate struct {
 	// copies counts it in the log, without aborted transactions and those that its producer has not committed.
 	// A copy still counts after retention has deleted it, or compaction has replaced it.
 	copies int
-	// leaked is set if a commit marker follows a copy whose transaction was aborted.
+	// leaked is set if the log still has a copy whose transaction was aborted, and a commit marker follows it.
 	leaked bool
 	// overtaken is set if its first copy is behind the first copy of a record that the application sent later.
 	overtaken bool
@@ -49,11 +49,12 @@ var specification = map[Kind]func(fate) bool{
 	Redelivered:   fate.isRedelivered,
 }
 
-// delivered reports whether the application may rely on the record, and failed whether it has got an error instead.
-// Neither holds in a transaction that it has not tried to commit.
+// delivered reports whether the application may rely on the record.
 func (f fate) delivered() bool {
 	return f.ending == commitSucceeded || (f.ending == noTransaction && f.told)
 }
+
+// failed reports whether the application has got an error instead. Neither holds if it has not tried to commit.
 func (f fate) failed() bool {
 	return f.ending == commitRefused || (f.ending == noTransaction && !f.told)
 }

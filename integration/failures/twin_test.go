@@ -1,0 +1,3 @@
+package failures
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

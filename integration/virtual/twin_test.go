@@ -1,0 +1,3 @@
+package virtual
+
+import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"
