@@ -92,7 +92,7 @@ test('wrong names lead to the right ones', async (t) => {
 
 test('the end of a test', async (t) => {
   const said = warnings(t)
-  await assert.rejects(withCluster((kafka) => kafka.expect('orders', 'a book'), { topics: 'orders' }), /missing[^]*a book/)
+  await assert.rejects(withCluster((kafka) => kafka.expect('orders', 'a book'), { topics: 'orders' }), /first.test.js:\d+: Missing: "a book"/)
   await withCluster((kafka) => kafka.expect('orders', 1).then(() => kafka.audit()))()
   assert.equal(said(), '')
   await withCluster((kafka) => kafka.fault({ topic: 'ordres', effect: 'lose-answer' }).then(() => kafka.requireNoLoss()))()
