@@ -77,8 +77,9 @@ func TestModelOnRareHistories(t *testing.T) {
 				s.endTransaction(s.producer, end)
 				s.nextBatch()
 			}
-			transact("a", commitSucceeded)
-			transact("a", commitSucceeded)
+			for range 3 {
+				transact("a", commitSucceeded)
+			}
 			s.elect(s.log, s.log.without(1))
 			transact("b", abortRequested)
 			transact("c", commitSucceeded)
