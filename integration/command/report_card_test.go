@@ -43,9 +43,9 @@ func TestFlawedAdapters(t *testing.T) {
 			},
 		},
 		{"consumes", "--only coordinator-crash,rebalance-during-a-crash,late-election", 0, []string{"3 ok, 0 failed"}},
-		{"consumes, crashes at a revocation", "--only rebalance-during-a-crash", 3, []string{": consumer crashed\n", "exited with 9"}},
+		{"consumes, crashes at a revocation, has a slow heartbeat", "--only rebalance-during-a-crash", 3, []string{": consumer crashed\n", "exited with 9"}},
 		{
-			"consumes, stalls at a new coordinator", "--only coordinator-crash --timeout 20s", 3,
+			"consumes, stalls at a new coordinator, has a slow heartbeat", "--only coordinator-crash --timeout 20s", 3,
 			[]string{`coordinator-crash: \d+ unread\n`, `The group is Stable.*has the partitions \[0 1 2\]\. Last successful heartbeat: \d`},
 		},
 		{"none", "--set message.max.bytes=20 --only pause", 1, []string{"Produce: MESSAGE_TOO_LARGE, once from broker 0"}},

@@ -63,9 +63,13 @@ func (f flaws) timings() []kgo.Opt {
 		return nil
 	}
 	const backoff = 50 * time.Millisecond
+	heartbeat := 2 * backoff
+	if f.has("has a slow heartbeat") { // All else recovers before the consumer hears from its group.
+		heartbeat = 6 * time.Second
+	}
 	return []kgo.Opt{
 		kgo.MetadataMinAge(backoff), kgo.ProduceRequestTimeout(time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
-		kgo.FetchMaxWait(backoff), kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.HeartbeatInterval(2 * backoff),
+		kgo.FetchMaxWait(backoff), kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.HeartbeatInterval(heartbeat),
 		franz.RefreshOften(),
 	}
 }
