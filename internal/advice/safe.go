@@ -24,11 +24,12 @@ var safeSarama = Config{
 		{Code: "config.Net.MaxOpenRequests = 1"},
 		{Code: "config.Producer.Retry.Max = 3000"},
 		{Code: "config.Producer.Retry.Backoff = 100 * time.Millisecond"},
-		{Code: "config.Metadata.Retry.Max = 1200"}, // It looks for a leader only that often.
+		{Code: "config.Metadata.Retry.Max = 60"}, // It looks for a leader only that often, and blocks meanwhile.
 	},
-	Outlasts: 5 * time.Minute,
+	Outlasts: 15 * time.Second,
 	duties: "Remove a config.Version below 0.11. Before 1.49.0, sarama makes these retries without a pause. " +
-		"Wait for all results before Close, which fails the records that wait for a retry.",
+		"Wait for all results before Close, which fails the records that wait for a retry. " +
+		"After 15 s without a leader, sends fail, so repeat them. An unknown topic also holds up sends for that long.",
 }
 
 // safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.

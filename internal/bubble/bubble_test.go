@@ -12,9 +12,8 @@ import (
 )
 
 // begin returns a series that looks at its bubbles often.
-func begin(t *testing.T, budget time.Duration) *Series {
+func begin(budget time.Duration) *Series {
 	s := Begin(budget, 0)
-	t.Cleanup(s.End)
 	s.interval = 5 * time.Millisecond
 	return s
 }
@@ -50,7 +49,7 @@ func TestEachMistakeGetsOneSentence(t *testing.T) {
 		{"cleanup that never returns", 0, func(t *testing.T) { t.Cleanup(func() { select {} }) }, `^a run is still busy after the Budget`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := begin(t, c.budget)
+			s := begin(c.budget)
 			err := s.Run(t.Context(), t, func(t *testing.T, _ *Bubble) { c.test(t) })
 			got := s.Leftover()
 			if err != nil {
@@ -67,7 +66,7 @@ func TestRunEndsWithItsContext(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := begin(t, time.Minute).Run(ctx, t, func(*testing.T, *Bubble) { select {} }); !errors.Is(err, context.Canceled) {
+	if err := begin(time.Minute).Run(ctx, t, func(*testing.T, *Bubble) { select {} }); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want the error of the context", err)
 	}
 }
@@ -84,7 +83,7 @@ func TestNoChannelEntersOrLeavesABubbleInAPool(t *testing.T) {
 		}
 	}
 	use(t, nil)
-	s := begin(t, time.Minute)
+	s := begin(time.Minute)
 	for range 2 {
 		if err := s.Run(t.Context(), t, use); err != nil {
 			t.Fatal(err)
@@ -113,6 +112,7 @@ func TestWatchdog(t *testing.T) {
 		"short waits":    {all: []goroutine{reader}, advances: true, looks: never},
 		"slow processor": {all: []goroutine{reader, in("runnable", "shop.send")}, looks: never},
 		"slow disk":      {all: []goroutine{reader, in("syscall", "go.etcd.io/bbolt.write")}, looks: never},
+		"long outage":    {advances: true, overBudget: true, looks: never},
 		"endless loop":   {all: []goroutine{in("running", "shop.send")}, overBudget: true, looks: grace, want: "Budget"},
 	} {
 		w := watchdog{grace: grace}

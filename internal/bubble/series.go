@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// turn is held by a series. Bubbles must not overlap anywhere in the process, because they would share pools: see [emptyPools].
+// turn is held while a bubble runs. Bubbles must not overlap anywhere in the process, because they would share pools: see [emptyPools].
 var turn sync.Mutex
 
 // Series runs bubbles one after the other. Its methods must not be called concurrently.
@@ -20,19 +20,17 @@ type Series struct {
 	left      []goroutine   // by the first bubble that has left any
 }
 
-// Begin waits until no other series is under way. The budget counts from then on, in real time. windDown is the time for
-// a bubble to end after its context has. The caller must call [Series.End].
+// Begin returns a series whose budget counts from now on, in real time. windDown is the time for a bubble to end after its
+// context has.
 func Begin(budget, windDown time.Duration) *Series {
-	turn.Lock()
 	emptyPools()
 	return &Series{budgetEnd: time.Now().Add(budget), windDown: windDown, interval: lookInterval}
 }
 
-// End lets the next series begin.
-func (s *Series) End() { turn.Unlock() }
-
 // Run runs test in a bubble. After an error the bubble is abandoned. The error is that of ctx, or says what to change.
 func (s *Series) Run(ctx context.Context, t *testing.T, test func(*testing.T, *Bubble)) error {
+	turn.Lock()
+	defer turn.Unlock()
 	defer emptyPools()
 	b := start(t, test)
 	if err := s.await(ctx, b); err != nil {

@@ -11,6 +11,8 @@ const (
 	lookInterval = time.Second
 	// patience is the number of looks for which a bubble may wait for something outside.
 	patience = 10
+	// advancingFactor lengthens the grace while the clock advances. Such a run ends by its own time limit, unless a cleanup hangs.
+	advancingFactor = 12
 )
 
 // metricsTicker is the goroutine that sarama's metrics start. It waits for a ticker from outside, and never ends.
@@ -24,10 +26,11 @@ var errOverBudget = errors.New("a run is still busy after the Budget: " +
 type watchdog struct {
 	grace int // the number of looks that the bubble gets even beyond the budget
 
-	looks   int
-	beats   int64     // at the last look
-	stalled int       // consecutive looks that have found the clock stopped
-	culprit goroutine // at the last of those
+	looks       int
+	beats       int64     // at the last look
+	lastAdvance int       // the last look that has found more beats
+	stalled     int       // consecutive looks that have found the clock stopped
+	culprit     goroutine // at the last of those
 }
 
 // look takes the state of the bubble, and returns an error if it should be abandoned.
@@ -35,6 +38,9 @@ func (w *watchdog) look(beats int64, all []goroutine, overBudget bool) error {
 	w.looks++
 	advanced := beats != w.beats
 	w.beats = beats
+	if advanced {
+		w.lastAdvance = w.looks
+	}
 	if i := slices.IndexFunc(all, func(g goroutine) bool { return g.has(metricsTicker) }); i >= 0 {
 		return explainStall(all[i])
 	}
@@ -48,7 +54,7 @@ func (w *watchdog) look(beats int64, all []goroutine, overBudget bool) error {
 	switch {
 	case w.stalled >= patience:
 		return explainStall(w.culprit)
-	case overBudget && w.looks >= w.grace:
+	case overBudget && (w.looks-w.lastAdvance >= w.grace || w.looks >= advancingFactor*w.grace):
 		return w.cutOff(errOverBudget)
 	}
 	return nil
