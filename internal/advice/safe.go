@@ -40,7 +40,8 @@ var safeKafkaGo = Config{
 		{Code: "writer.MaxAttempts = 300"},
 		{Code: "writer.WriteBackoffMax = time.Second"},
 	},
-	duties: "No setting makes kafka-go retry while a partition has no leader, so send a record again after an error. " +
+	duties: "No setting makes kafka-go retry while a partition has no leader, or after its context has ended, " +
+		"so send a record again after an error. " +
 		"With Async, only Completion gets the error. kafka-go has no idempotent producer, so consumers must drop duplicates.",
 }
 

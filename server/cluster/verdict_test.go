@@ -240,8 +240,8 @@ func TestRemedies(t *testing.T) {
 			c.read(1, false)
 			return c
 		}},
-		"a flush before the producer ends (in franz-go: Flush before Close): " +
-			"if there is one, look at the error of each send": {"missing b", func(t *testing.T, safe bool) audited {
+		"a flush before the producer ends (in franz-go: Flush before Close), and " +
+			"a check of each send's error": {"missing b", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Expect("orders", minikafka.Values("a", "b")...)
 			producer := client(t, c.Cluster, kgo.DefaultProduceTopic("orders"), kgo.ManualFlushing())
@@ -270,8 +270,8 @@ type verdictSpy struct {
 	said *strings.Builder
 }
 
-func (s verdictSpy) Logf(format string, args ...any) { fmt.Fprintf(s.said, format, args...) }
-func (s verdictSpy) Fatalf(string, ...any)           { s.said.WriteString("FAILED") }
+func (s verdictSpy) Logf(format string, args ...any)   { fmt.Fprintf(s.said, format, args...) }
+func (s verdictSpy) Fatalf(format string, args ...any) { s.Logf("FAILED: "+format, args...) }
 
 func TestRequireNoLossAtTheEnd(t *testing.T) {
 	t.Parallel()
