@@ -20,17 +20,13 @@ const ping = "ping"
 const (
 	// pingInterval is the time between pings while a response is awaited.
 	pingInterval = time.Second
-	// pingTimeout is how long a ping may take, and latePingTimeout how long once the request's own timeout has passed.
-	pingTimeout     = 10 * time.Second
-	latePingTimeout = 2 * time.Second
+	// pingTimeout is how long a ping may take. A busy machine must not look like a suspended process.
+	pingTimeout = 10 * time.Second
 )
 
 // Call sends a request and reads the response. A request may take any time, but Call fails if no cluster is running, or
 // if its process stops responding.
 func Call(ctx context.Context, path string, req Request) (Response, error) {
-	if req.Timeout > 0 {
-		return callWatched(ctx, path, req, latePingTimeout)
-	}
 	return callWatched(ctx, path, req, pingTimeout)
 }
 

@@ -18,7 +18,7 @@ func TestCallEndsIfTheClusterIsSuspended(t *testing.T) {
 	t.Cleanup(func() { l.Close() })
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	_, waitErr := Call(ctx, path, Request{Verb: "wait healthy", Timeout: time.Millisecond})
+	_, waitErr := callWatched(ctx, path, Request{Verb: "wait healthy", Timeout: time.Millisecond}, time.Millisecond)
 	_, statusErr := callWatched(ctx, path, Request{Verb: "status"}, time.Millisecond)
 	for _, err := range []error{waitErr, statusErr} {
 		if err == nil || !strings.Contains(err.Error(), "has not responded") {
