@@ -70,11 +70,11 @@ func Start(ctx context.Context, c Command) (*Instance, error) {
 		p.cmd.Stderr = c.Stderr
 	}
 	p.cmd.WaitDelay = time.Second
-	if err := p.cmd.Start(); err != nil {
+	dismiss, err := p.startGuarded()
+	if err != nil {
 		_ = output.Close()
 		return nil, err
 	}
-	dismiss := p.guard()
 	forget := context.AfterFunc(ctx, p.kill)
 	go func() {
 		defer close(p.copied)

@@ -53,17 +53,20 @@ end() {
 }
 for member in $(tree "$pid"); do end "$member"; done`
 
-// guard kills the instance if this process dies.
-func (p *Instance) guard() (dismiss func()) {
-	watch, dismiss := startGuard(killSession)
-	watch(p.cmd.Process)
-	return dismiss
+// startGuarded starts the instance, and kills it if this process dies.
+func (p *Instance) startGuarded() (dismiss func(), err error) {
+	return startWithGuard(p.cmd, killSession)
 }
 
 // StartGuarded starts a command, and kills it with its descendants if this process dies before it calls dismiss. It is
 // for a command that keeps the terminal, and so cannot have a session of its own as with [Start].
 func StartGuarded(cmd *exec.Cmd) (dismiss func(), err error) {
-	watch, dismiss := startGuard(killTree)
+	return startWithGuard(cmd, killTree)
+}
+
+// startWithGuard starts the guard first, because that can take long on a busy machine.
+func startWithGuard(cmd *exec.Cmd, script string) (dismiss func(), err error) {
+	watch, dismiss := startGuard(script)
 	if err := cmd.Start(); err != nil {
 		dismiss()
 		return nil, err

@@ -56,12 +56,15 @@ type family struct {
 // StartGuarded starts a command. On Windows it can outlive this process.
 func StartGuarded(cmd *exec.Cmd) (dismiss func(), err error) { return func() {}, cmd.Start() }
 
-// guard puts the command into a job that Windows kills if this process dies, and lets it run.
-func (p *Instance) guard() (dismiss func()) {
-	return p.runInJob(windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE)
+// startGuarded starts the command, puts it into a job that Windows kills if this process dies, and lets it run.
+func (p *Instance) startGuarded() (dismiss func(), err error) {
+	if err := p.cmd.Start(); err != nil {
+		return nil, err
+	}
+	return p.runInJob(windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE), nil
 }
 
-// letRun is like guard, but the processes outlive their job.
+// letRun is like the end of startGuarded, but the processes outlive their job.
 func (p *Instance) letRun() (dismiss func()) { return p.runInJob(0) }
 
 func (p *Instance) runInJob(limitFlags uint32) (dismiss func()) {
