@@ -14,9 +14,9 @@ import (
 )
 
 // clusterControl is a cluster with a control socket, in this process.
-func clusterControl(t *testing.T) (*minikafka.Cluster, environment) {
+func clusterControl(t *testing.T, options ...minikafka.Option) (*minikafka.Cluster, environment) {
 	t.Helper()
-	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1))
+	c := minikafka.Start(t, append(options, minikafka.Brokers(2), minikafka.Topic("orders", 1))...)
 	env := testEnv(t)
 	socket, err := control.Listen(env, "", "")
 	if err != nil {

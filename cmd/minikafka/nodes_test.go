@@ -5,11 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/minikafka/minikafka"
 )
 
 func TestPartitionsAsNodes(t *testing.T) {
 	t.Parallel()
-	_, env := clusterControl(t) // broker 0 leads orders/0, and broker 1 has the other replica
+	// Broker 0 leads orders/0, and broker 1 has the other replica. With a long session, only a crash moves the leader.
+	_, env := clusterControl(t, minikafka.Config("broker.session.timeout.ms", "600000"))
 	for _, step := range []struct {
 		line string
 		want []string
