@@ -74,7 +74,7 @@ func namedInCode(t *testing.T, root string) map[string]string {
 			return err
 		case d.IsDir():
 			switch d.Name() {
-			case "configs", "integration", "bench", "cmd", "serverconfig", "processes", "testdata", ".git", "dist":
+			case "configs", "advice", "integration", "bench", "cmd", "serverconfig", "processes", "testdata", ".git", "dist":
 				return filepath.SkipDir
 			}
 			return nil
