@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -169,7 +168,7 @@ func TestContextEndsWithTheClient(t *testing.T) {
 			if n == 0 {
 				return
 			}
-			runtime.Gosched() // nothing signals it; await has the deadline
+			time.Sleep(time.Millisecond) // nothing signals it; await has the deadline
 		}
 	}()
 	await(t, "the connection's end", gone)
