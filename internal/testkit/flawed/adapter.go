@@ -150,6 +150,9 @@ func (f flaws) consumer(opts []kgo.Opt) (*kgo.Client, error) {
 	if !f.has("reads uncommitted") {
 		opts = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}
+	if f.has("has a slow heartbeat") { // A cooperative consumer sends its first one early.
+		opts = append(opts, kgo.Balancers(kgo.RangeBalancer()))
+	}
 	if f.has("crashes at a revocation") {
 		opts = append(opts, kgo.OnPartitionsRevoked(func(_ context.Context, _ *kgo.Client, revoked map[string][]int32) {
 			if len(revoked) > 0 {
