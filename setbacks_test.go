@@ -125,7 +125,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		"clients of two libraries": {nil, func(v visit) {
 			v.send("sarama", metadata)
 			v.send("kgo", metadata)
-		}, "each send$"},
+		}, "the producer ends, and a check"},
 		"an idle connection": {nil, func(v visit) {
 			v.send("shop", orderNow(0, "a"))
 			time.Sleep(11 * time.Minute)
