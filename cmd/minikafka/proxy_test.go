@@ -44,8 +44,9 @@ func TestProxy(t *testing.T) {
 	if got := p.must("status"); !strings.Contains(got, "broker 0      running") || !strings.Contains(got, "0:2") {
 		t.Errorf("the status is %s", got)
 	}
-	if code, _, stderr := p.run("crash", "0"); code != exitUsage || !strings.Contains(stderr, "run elsewhere") {
-		t.Errorf("crash: exit %d, %q", code, stderr)
+	// Unlike crash, pause is also refused if the proxy takes a slow broker for one that is down.
+	if code, _, stderr := p.run("pause", "0"); code != exitUsage || !strings.Contains(stderr, "run elsewhere") {
+		t.Errorf("pause: exit %d, %q", code, stderr)
 	}
 }
 

@@ -56,8 +56,12 @@ func beginThrottle() { _ = syscall.Kill(os.Getppid(), syscall.SIGUSR1) }
 // TestStoppedProcess is like a breakpoint in a debugger.
 func TestStoppedProcess(t *testing.T) { testStopped(t, 0) }
 
-// With a delay, all nodes are impaired, so their timeouts apply.
-func TestStoppedProcessWithHarmlessDelay(t *testing.T) { testStopped(t, time.Millisecond) }
+// With a delay, all nodes are impaired, so their timeouts apply. They also do if other tests keep a node from running, so
+// this one needs the machine for itself.
+func TestStoppedProcessWithHarmlessDelay(t *testing.T) {
+	needFlag(t)
+	testStopped(t, time.Millisecond)
+}
 
 func testStopped(t *testing.T, delay time.Duration) {
 	const stopped = 2 * time.Second
