@@ -33,7 +33,7 @@ test('a click loses a record, and the copies lose it again', async t => {
   await ui.see('.truncated', 'removes offset 1')
   await ui.see('.logs th', 'broker 1 leader')
   await ui.page.reload()
-  await repeat(ui, /lost.*a book/s)
+  await repeat(ui, /Lost: .*a book/)
 })
 
 test('the copies repeat a duplicate, and write a record of the page once', async t => {
@@ -46,7 +46,7 @@ test('the copies repeat a duplicate, and write a record of the page once', async
   await ui.press('Write a record')
   await ui.submit({ value: markup.padEnd(500, '.') })
   await ui.see('.finding', markup)
-  assert.equal((await repeat(ui, /duplicated.*a book/s)).match(/<img/g)?.length, 1)
+  assert.equal((await repeat(ui, /Duplicated: .*a book/)).match(/<img/g)?.length, 1)
 })
 
 test('a record that only the leader has is marked, and then truncated', async t => {
@@ -65,7 +65,7 @@ test('a record that only the leader has is marked, and then truncated', async t 
   await ui.press('restart', '[aria-label="broker 0"]')
   await ui.see('.truncated', 'removes offset 1')
   await ui.page.locator('.alone').waitFor({ state: 'detached' })
-  await repeat(ui, /lost.*a book/s)
+  await repeat(ui, /Lost: .*a book/)
 })
 
 test('every fault and accident is a click, and runs as a test', async t => {
