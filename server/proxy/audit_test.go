@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/server/audit"
@@ -163,6 +164,37 @@ func TestAuditOfTheFirstRecord(t *testing.T) {
 	report := p.Audit(t.Context())
 	if found := report.Find(audit.Abandoned); len(found) != 1 || found[0].Records[0].Value != "a book" {
 		t.Error(report)
+	}
+}
+
+// The leader acknowledges a record and crashes before the proxy has learned its leader epoch, or even the topic's id.
+func TestAuditWithoutTheEpoch(t *testing.T) {
+	t.Parallel()
+	for _, x := range []struct {
+		refused  string // the proxy's request
+		wantLost int64
+	}{{"ListOffsets", 0}, {"ListOffsets", 1}, {"Metadata", 0}, {"Metadata", 1}} {
+		t.Run(fmt.Sprint(x), func(t *testing.T) {
+			t.Parallel()
+			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)))
+			p := &play{T: t, c: c, proxy: start(t, c, proxy.Config{})}
+			withoutTopicIDs := kgo.MaxVersions(kversion.V2_4_0())
+			p.producer = newClient(t, p.proxy.Addrs(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), withoutTopicIDs)
+			c.Fault(faults.Fault{
+				APIs: []string{x.refused}, Brokers: []int32{0}, ClientID: "minikafka-proxy", Effect: faults.LoseAnswer, Count: faults.Always,
+			})
+			release := c.HoldReplication("orders", 0)
+			p.send("a book")
+			if x.wantLost == 0 {
+				release()
+				c.Wait("all replicas to have the record", func() bool { return c.Partition("orders", 0).HighWatermark == 1 })
+			}
+			p.crash()
+			release()
+			if r := p.proxy.Audit(t.Context()); r.Acknowledged != 1 || r.Count(audit.Lost) != x.wantLost || len(r.Limits) > 0 {
+				t.Errorf("want %d of 1 records lost:\n%v", x.wantLost, r)
+			}
+		})
 	}
 }
 

@@ -107,7 +107,7 @@ func (l *leaders) expect(ctx context.Context, broker int32, r kmsg.Request) {
 }
 
 // place sets the epochs of batches that a broker has acknowledged. It leaves out those of which it
-// does not know them: rather miss a loss than invent one.
+// does not know them. The audit then looks for these in the log.
 func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Append) []audit.Append {
 	l.mu.Lock()
 	var unknown []string
@@ -119,6 +119,9 @@ func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Appen
 		}
 	}
 	l.mu.Unlock()
+	for _, topic := range unknown {
+		l.watch(topic) // This broker may never respond again.
+	}
 	l.ask(ctx, broker, unknown)
 	l.mu.Lock()
 	defer l.mu.Unlock()
