@@ -20,6 +20,7 @@ import (
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server"
+	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/network"
@@ -44,6 +45,7 @@ type cluster struct {
 	static  map[string]string
 	logger  *slog.Logger
 	syncs   chan struct{} // signalled at each sync
+	batches func(clientID string, arrived time.Time, appends []audit.Append)
 }
 
 func timing() broker.Timing {
@@ -142,7 +144,7 @@ func (c *cluster) start(id int32) *server.Server {
 	b, err := server.Start(broker.Config{
 		ID: id, Listeners: []broker.Listener{{Listen: listen}}, Network: c.tcp, Fabric: c.fabric, Controllers: []int32{1}, Holds: c.holds, Witness: c.witness,
 		Path: filepath.Join(c.dir, "broker-"+strconv.Itoa(int(id))+".db"), ClusterID: clusterID,
-		Static: c.static, Timing: timing(), Logger: c.logger.With("broker", id), Disk: disk,
+		Static: c.static, Timing: timing(), Logger: c.logger.With("broker", id), Disk: disk, Batches: c.batches,
 	})
 	if err != nil {
 		c.t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // A paused leader is replaced. When it resumes it answers what clients have sent
@@ -44,6 +45,32 @@ func TestPausedLeader(t *testing.T) {
 		s := replica.State()
 		return !s.Leading && s.LogEndOffset == 1 && s.LeaderEpoch > 0
 	})
+}
+
+// It keeps that role until it has handled those requests, even if the machine is slow.
+func TestPausedLeaderOnASlowMachine(t *testing.T) {
+	t.Parallel()
+	handling := make(chan struct{})
+	defer close(handling)
+	c := newCluster(t, 3, nil, func(c *cluster) {
+		c.batches = func(string, time.Time, []audit.Append) { <-handling }
+	})
+	c.createTopic("t", 1, 3, nil)
+	leader := c.leader("t", 0)
+	old, conn := c.brokers[leader], c.dial(leader)
+	old.Pause()
+	conn.send(produceRequest("t", 0, 1, batch("lost")))
+	c.eventually("the request arrives", func() bool { return old.Producing(time.Now()) })
+	delete(c.brokers, leader)
+	c.leader("t", 0)
+	c.brokers[leader] = old
+	replica := old.Replicas.Replica(c.id("t", 0))
+
+	old.Resume()
+	time.Sleep(300 * time.Millisecond) // The handler takes this long.
+	if !replica.State().Leading {
+		t.Error("the broker has heard of its successor during the request")
+	}
 }
 
 // A paused coordinator is replaced. When it resumes it does not refuse what its successor

@@ -15,6 +15,8 @@ import (
 const (
 	// resumeFabricAfter is how long after its clients it hears the other nodes again.
 	resumeFabricAfter = 50 * time.Millisecond
+	// holdResumeWithin bounds how much longer that takes on a slow machine. See [Broker.HoldResume].
+	holdResumeWithin = 5 * time.Second
 	// catchUpWithin bounds how long its coordinators then wait for new metadata.
 	catchUpWithin = time.Second
 )
@@ -50,6 +52,7 @@ type pauses struct {
 	mu        sync.Mutex         // one pause or resume at a time
 	gate      gate               // clients, file and periodic tasks
 	interrupt context.CancelFunc // ends the last resume; nil before the first
+	holds     []chan struct{}    // the next resume waits until they are closed
 	// coordinators opens last: a deposed coordinator would refuse what its successor may
 	// allow, with errors that clients do not retry.
 	coordinators gate
@@ -90,8 +93,11 @@ func (b *Broker) Resume() {
 	}
 	resuming, interrupt := context.WithCancel(b.Ctx)
 	b.pauses.interrupt = interrupt
+	holds := b.pauses.holds
+	b.pauses.holds = nil
 	b.pauses.gate.open()
 	b.Spawn(func() {
+		b.awaitHolds(resuming, holds)
 		Wait(resuming, resumeFabricAfter)
 		if !b.ifResuming(resuming, func() { b.Config.Fabric.Resume(fabric.Broker(b.Config.ID)) }) {
 			return
@@ -101,6 +107,35 @@ func (b *Broker) Resume() {
 		_ = b.client.CatchUp(ctx) // Without a controller they continue as they were.
 		b.ifResuming(resuming, b.pauses.coordinators.open)
 	})
+}
+
+// HoldResume lets a request that has come during a pause finish before the broker hears the other nodes again, so that
+// its result does not depend on the machine's speed. It is for minikafka's own packages.
+func (b *Broker) HoldResume() (release func()) {
+	b.pauses.mu.Lock()
+	defer b.pauses.mu.Unlock()
+	if !b.Paused() {
+		return func() {}
+	}
+	released := make(chan struct{})
+	b.pauses.holds = append(b.pauses.holds, released)
+	return func() { close(released) }
+}
+
+// awaitHolds waits for the requests of [Broker.HoldResume], unless a fault may delay them.
+func (b *Broker) awaitHolds(ctx context.Context, holds []chan struct{}) {
+	badDisk := b.Config.DiskIsBad != nil && b.Config.DiskIsBad()
+	if badDisk || b.Config.Faults.Any() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, holdResumeWithin)
+	defer cancel()
+	for _, released := range holds {
+		select {
+		case <-released:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // ifResuming calls f, and returns true, unless the broker has been paused again or stops.
