@@ -15,7 +15,7 @@ import (
 )
 
 // This file decides whether a difference between the audit and the books is one of those in docs/reference/AUDIT.md. The evidence
-// is what the brokers have read and answered, and never what the audit says.
+// is what the brokers have read and answered, and what the client has logged. The audit's own word is never enough.
 
 // recordHistory is what brokers have seen of a record. It is zero if no broker has read the record.
 type recordHistory struct {
@@ -114,6 +114,24 @@ func (r *requests) confirmed(s recordHistory) bool {
 	return slices.ContainsFunc(s.writers, func(w writer) bool { return r.latest[w] > s.arrival })
 }
 
+// clientLog is what the programs of a run have written to their standard error.
+type clientLog struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *clientLog) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+func (l *clientLog) contains(text string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Contains(l.text.String(), text)
+}
+
 // excuse says why the audit cannot know what has happened to a record. It is empty if it can.
 type excuse string
 
@@ -123,7 +141,7 @@ const (
 	answerInvented   excuse = "the client has reported a delivery without an acknowledgement"
 	laterConfirmed   excuse = "a later sequence number was acknowledged"
 	arrivedLate      excuse = "the order has changed before any broker has read the record"
-	timedOutUnseen   excuse = "kafka-go has sent a record again although each copy was acknowledged"
+	timedOutUnseen   excuse = "kafka-go has sent a record again although it was acknowledged"
 	onlyPossibly     excuse = "every copy was acknowledged, and the audit only notes that records are possibly duplicated"
 	lostTwice        excuse = "a proxy has seen no reason for a retry, and counts a lost record once more"
 	proxyWithoutAcks excuse = "a proxy does not judge acks=0"
@@ -188,15 +206,16 @@ func (b *books) whyInvented(kind audit.Kind, value string) excuse {
 func (b *books) told(value string) bool { return b.noAcks || b.seen.of(value).acknowledged > 0 }
 
 // claimed reports whether kafkajs has reported the record as delivered without a reason: see KafkajsLosesRecords in
-// integration/defects. No other client is known to do that.
+// integration/defects. No other client is known to do that. The requests cannot show it, because a
+// connection can end between a broker's success and its response.
 func (b *books) claimed(value string) bool {
-	failed := b.has(audit.Abandoned, value) || b.has(audit.UnknownStored, value)
-	return b.client == "kafkajs" && !failed && !b.told(value)
+	return b.log.contains("without a response for record " + value + ".")
 }
 
 // whyDuplicateMissed excuses a duplicate only if brokers have acknowledged every copy. On a busy machine, a client's timeout
 // can fire without a fault, and the audit must then have a note. kafka-go is the exception: its timeout can fire after
-// it has read the response. It keeps the connection, and gives the retry a new timestamp.
+// it has read the response. It keeps the connection, and gives the retry a new timestamp. The application
+// then seems to repeat that record, so the audit must say that it has not judged any further copies.
 func (b *books) whyDuplicateMissed(value string) excuse {
 	copies := 0
 	for _, record := range b.stored {
@@ -204,8 +223,11 @@ func (b *books) whyDuplicateMissed(value string) excuse {
 			copies++
 		}
 	}
+	acknowledged := b.seen.of(value).acknowledged
 	switch {
-	case b.noAcks || b.seen.of(value).acknowledged < copies:
+	case b.client == "kafka-go" && acknowledged > 1 && slices.Contains(b.plain.Unjudged, "equal records in "+topic):
+		return timedOutUnseen
+	case b.noAcks || acknowledged < copies:
 		return ""
 	case b.client == "kafka-go":
 		return timedOutUnseen

@@ -66,6 +66,7 @@ type books struct {
 	truth   map[audit.Kind][]string // the values of records, by what has happened to them
 	stored  []cluster.Record
 	seen    *requests
+	log     clientLog
 
 	plain, expected *audit.Report // without Expect, and with it
 }
@@ -75,6 +76,7 @@ func (b *books) keep(t *testing.T, p program, seed uint64) {
 	r := &run{t: t, Cluster: minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, partitions),
 		minikafka.Config("min.insync.replicas", "2"), minikafka.WaitTimeout(starting))}
 	r.Fault(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, Handle: b.seen.handle})
+	p.stderr = &b.log
 	front := r.Cluster
 	if b.proxied {
 		front = minikafka.Connect(t, r.Addrs()...)

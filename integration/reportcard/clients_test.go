@@ -2,6 +2,7 @@ package reportcard_test
 
 import (
 	"flag"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ type program struct {
 	version string
 	command []string
 	env     []string
+	stderr  io.Writer // gets a copy, unless it is nil
 }
 
 // client is a column of the report card.

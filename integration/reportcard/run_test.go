@@ -1,7 +1,9 @@
 package reportcard_test
 
 import (
+	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"testing"
 	"time"
@@ -34,7 +36,8 @@ type run struct {
 // start runs a program until its end or that of the test.
 func start(t *testing.T, p program, args ...string) *reportcard.Adapter {
 	t.Helper()
-	adapter, err := reportcard.StartAdapter(t.Context(), slices.Concat(p.command, args), p.env, t.Output())
+	stderr := io.MultiWriter(t.Output(), cmp.Or(p.stderr, io.Discard))
+	adapter, err := reportcard.StartAdapter(t.Context(), slices.Concat(p.command, args), p.env, stderr)
 	if err != nil {
 		t.Fatal(err)
 	}

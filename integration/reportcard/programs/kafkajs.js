@@ -38,7 +38,11 @@ async function produce () {
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {
-      await producer.send({ topic: 'orders', ...given.send, messages })
+      const responses = await producer.send({ topic: 'orders', ...given.send, messages })
+      for (const { partition, value } of messages) {
+        const lacksResponse = given.send.acks !== 0 && !responses.some(r => r.partition === partition)
+        if (lacksResponse) console.error(`send() has resolved without a response for record ${value}.`)
+      }
     } catch (e) {
       outcome = `failed: ${e}`
     }
