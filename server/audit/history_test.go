@@ -213,6 +213,8 @@ func (h *history) reconnect(p *simulatedProducer, orderly bool) {
 
 func (h *history) step(p *simulatedProducer) {
 	switch {
+	case p.transactional && len(p.retries) == 0 && h.fault() && h.IntN(4) == 0:
+		h.loseCommit(p)
 	case p.transactional && len(p.retries) == 0 && h.IntN(6) == 0:
 		h.endTransaction(p, pick(h.Rand, commitSucceeded, commitSucceeded, commitRefused, abortRequested))
 	case !p.transactional && h.fault():
@@ -284,6 +286,14 @@ func (h *history) endTransaction(p *simulatedProducer, end ending) {
 	if l := p.crashed; l != nil && !h.retention && h.IntN(2) == 0 {
 		h.elect(l, l.former) // It may have a first copy, but has no marker.
 	}
+	h.restart(p)
+}
+
+// loseCommit lets a request to commit get no further than a broker's connection. The transaction stays open, and the
+// application continues with another transactional id.
+func (h *history) loseCommit(p *simulatedProducer) {
+	h.ledger.Answer(&Exchange{Request: &kmsg.EndTxnRequest{ProducerID: p.id, ProducerEpoch: p.epoch, Commit: true}})
+	p.txn = nil
 	h.restart(p)
 }
 

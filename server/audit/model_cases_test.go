@@ -53,6 +53,15 @@ func TestModelOnRareHistories(t *testing.T) {
 			s.nextBatch()
 			s.acknowledge()
 		}},
+		"a transaction stays open because its commit is lost": {transactional: true, happen: func(s *script) {
+			s.acknowledge()
+			s.loseCommit(s.producer)
+			for range 2 {
+				s.nextBatch()
+				s.acknowledge()
+				s.endTransaction(s.producer, commitSucceeded)
+			}
+		}},
 		"a refused commit loses its marker": {transactional: true, happen: func(s *script) {
 			s.acknowledge()
 			s.endTransaction(s.producer, commitRefused)
