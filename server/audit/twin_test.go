@@ -28,3 +28,17 @@ func TestNotJudgedExcusesOnlyItsTopicAndKinds(t *testing.T) {
 		}
 	}
 }
+
+func TestUnjudgedSendsExcuseNoFindingOfConsumers(t *testing.T) {
+	t.Parallel()
+	for kind, want := range map[Kind]string{Duplicated: "", Skipped: "silently counts too few skipped records in orders"} {
+		small, large := newDraft(), newDraft()
+		large.add(Finding{Kind: kind, Topic: "orders", Count: 1})
+		small.sent["orders"] = sendTotal{}
+		small.omit("orders", needCommits, "something", "it is forgotten")
+		exempt := incomparable(small.Report, nil)
+		if got := difference(comparablePart(small.Report, exempt), comparablePart(large.Report, exempt)); got != want {
+			t.Errorf("%s: the difference is %q, want %q", kind, got, want)
+		}
+	}
+}
