@@ -198,6 +198,25 @@ func TestAuditWithoutTheEpoch(t *testing.T) {
 	}
 }
 
+// A record whose offset the proxy never learns is not looked for in a later topic of the same name.
+func TestAuditOfARecreatedTopicWithoutTheEpoch(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)))
+	p := &play{T: t, c: c, proxy: start(t, c, proxy.Config{})}
+	p.producer = newClient(t, p.proxy.Addrs(), kgo.DisableIdempotentWrite(), kgo.MaxVersions(kversion.V2_4_0()))
+	fault := c.Fault(faults.Fault{
+		APIs: []string{"ListOffsets"}, Brokers: []int32{0}, ClientID: "minikafka-proxy", Effect: faults.LoseAnswer, Count: faults.Always,
+	})
+	p.send("a book")
+	c.DeleteTopic("orders")
+	c.CreateTopic("orders", 1, minikafka.Replicas(0, 0, 1, 2))
+	fault.Remove()
+	p.send("a pen")
+	if r := p.proxy.Audit(t.Context()); r.Acknowledged != 2 || len(r.Findings) > 0 {
+		t.Errorf("want two records and no finding:\n%v", r)
+	}
+}
+
 // While one partition has no leader yet, the audit counts the records of others.
 func TestAuditDuringElection(t *testing.T) {
 	t.Parallel()

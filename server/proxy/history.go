@@ -28,7 +28,8 @@ func (l *leaders) claims() map[int32][]*claim {
 	all := map[int32][]*claim{}
 	for id, f := range l.partitions {
 		newest := slices.Max(slices.Collect(maps.Keys(f.reigns)))
-		if leader := f.reigns[newest].leader; leader >= 0 && newest > f.epoch && !l.down[leader] {
+		deleted := l.counts[id.Topic] == 0 // Its name may now be that of another topic.
+		if leader := f.reigns[newest].leader; leader >= 0 && newest > f.epoch && !l.down[leader] && !deleted {
 			all[leader] = append(all[leader], &claim{id: id, topic: f.topic, epoch: newest, ends: map[int32]int64{}})
 		}
 	}

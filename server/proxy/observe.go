@@ -106,8 +106,8 @@ func (l *leaders) expect(ctx context.Context, broker int32, r kmsg.Request) {
 	l.ask(ctx, broker, unknown)
 }
 
-// place sets the epochs of batches that a broker has acknowledged. It leaves out those of which it
-// does not know them. The audit then looks for these in the log.
+// place sets the epochs of batches that a broker has acknowledged. If it does not know the epoch, it removes the
+// offsets, or the whole batch if it does not know the topic's id either. The audit then looks for that batch in the log.
 func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Append) []audit.Append {
 	l.mu.Lock()
 	var unknown []string
@@ -127,9 +127,14 @@ func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Appen
 	defer l.mu.Unlock()
 	kept := appends[:0]
 	for _, a := range appends {
-		if a.First < 0 || l.placed(broker, &a) {
-			kept = append(kept, a)
+		if a.First >= 0 && !l.placed(broker, &a) {
+			if l.partitions[a.ID] == nil {
+				continue
+			}
+			a.First = -1
+			a.Last = -1
 		}
+		kept = append(kept, a)
 	}
 	return kept
 }
