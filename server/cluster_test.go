@@ -23,6 +23,7 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/network"
 )
 
@@ -45,6 +46,7 @@ type cluster struct {
 	static  map[string]string
 	logger  *slog.Logger
 	syncs   chan struct{} // signalled at each sync
+	faults  *faults.Set
 	batches func(clientID string, arrived time.Time, appends []audit.Append)
 }
 
@@ -144,7 +146,7 @@ func (c *cluster) start(id int32) *server.Server {
 	b, err := server.Start(broker.Config{
 		ID: id, Listeners: []broker.Listener{{Listen: listen}}, Network: c.tcp, Fabric: c.fabric, Controllers: []int32{1}, Holds: c.holds, Witness: c.witness,
 		Path: filepath.Join(c.dir, "broker-"+strconv.Itoa(int(id))+".db"), ClusterID: clusterID,
-		Static: c.static, Timing: timing(), Logger: c.logger.With("broker", id), Disk: disk, Batches: c.batches,
+		Static: c.static, Timing: timing(), Logger: c.logger.With("broker", id), Disk: disk, Batches: c.batches, Faults: c.faults,
 	})
 	if err != nil {
 		c.t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/faults"
 )
 
 // A paused leader is replaced. When it resumes it answers what clients have sent
@@ -54,7 +55,12 @@ func TestPausedLeaderOnASlowMachine(t *testing.T) {
 	defer close(handling)
 	c := newCluster(t, 3, nil, func(c *cluster) {
 		c.batches = func(string, time.Time, []audit.Append) { <-handling }
+		c.faults = faults.NewSet([]kmsg.Key{kmsg.Produce}, func() {})
 	})
+	watcher := faults.Fault{APIs: []string{"Produce"}, Effect: faults.Observe, Count: faults.Always} // as Explore has one
+	if _, err := c.faults.Trap(watcher, false); err != nil {
+		t.Fatal(err)
+	}
 	c.createTopic("t", 1, 3, nil)
 	leader := c.leader("t", 0)
 	old, conn := c.brokers[leader], c.dial(leader)

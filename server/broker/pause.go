@@ -125,7 +125,8 @@ func (b *Broker) HoldResume() (release func()) {
 // awaitHolds waits for the requests of [Broker.HoldResume], unless a fault may delay them.
 func (b *Broker) awaitHolds(ctx context.Context, holds []chan struct{}) {
 	badDisk := b.Config.DiskIsBad != nil && b.Config.DiskIsBad()
-	if badDisk || b.Config.Faults.Any() {
+	usersFaults := b.Config.Faults.Any() && len(b.Config.Faults.Status()) > 0 // Explore's and the card's traps are not listed.
+	if badDisk || usersFaults {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, holdResumeWithin)
