@@ -19,6 +19,7 @@ import (
 var (
 	library     = flag.String("library", "", "the producer to explore")
 	careless    = flag.Bool("careless", false, "do not wait for all replicas")
+	noDialer    = flag.Bool("no-dialer", false, "use kafka-go's default transport")
 	realTime    = flag.Bool("real-time", false, "explore over TCP and in real time")
 	withMetrics = flag.Bool("metrics", false, "leave sarama's metrics on")
 	parallel    = flag.Int("at-a-time", 0, "the option Parallel")
@@ -52,6 +53,9 @@ func kafkaGo(t *testing.T, c *minikafka.Cluster) {
 	w := &kafka.Writer{Addr: kafka.TCP(c.Addrs()...), Topic: "orders", Transport: &kafka.Transport{Dial: c.DialContext}}
 	if !*careless {
 		w.RequiredAcks = kafka.RequireAll
+	}
+	if *noDialer {
+		w.Transport = nil
 	}
 	defer w.Close()
 	for _, id := range orders {
@@ -134,5 +138,14 @@ func TestWhatExploreSaysOnce(t *testing.T) {
 				t.Errorf("want %q once, and no stacks, in:\n%s", want, out)
 			}
 		})
+	}
+}
+
+// kafka-go's default transport outlives a run, and must not bring its channels into that of another test.
+func TestTwoTestsWithoutTheDialer(t *testing.T) {
+	t.Parallel()
+	raw, _ := command(t, "-library=kafka-go -no-dialer -test.count=2").CombinedOutput() // Both fail.
+	if out := string(raw); strings.Count(out, "give each client c.DialContext") != 2 || strings.Contains(out, "\ngoroutine ") {
+		t.Errorf("want the advice twice, and no stacks, in:\n%s", out)
 	}
 }
