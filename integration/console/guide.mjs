@@ -103,7 +103,7 @@ test('guide: find a record', async t => {
   await ui.see('.progress', /Searched 0 of about \d+ records, found 0.Continue/)
   await ui.page.unrouteAll({ behavior: 'ignoreErrors' })
   for (const progress of [/found 50.Continue/, /found 100.Continue/, /Searched 125 records, found 120/]) {
-    await click(ui, 'after 50 records; "Continue" goes on')
+    await click(ui, 'after 50 records; "Continue" resumes')
     await ui.see('.progress', progress)
   }
   await ui.see('main', 'matches 101 to 120')

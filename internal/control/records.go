@@ -11,7 +11,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-const recordsHelp = `Print the values of a topic's records, one in each line: partition after partition, or as they arrive with --follow.
+const recordsHelp = `Print the values of a topic's records, one per line: partition after partition, or as they arrive with --follow.
 
 With --json, the result is an array of records; with --follow, each line is a record.
 

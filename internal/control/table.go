@@ -158,7 +158,7 @@ var Verbs = withAccidents(map[string]Verb{
 	"shutdown": {
 		Kind: Fault, Undo: "restart", needs: backstage.ControlNodes,
 		Group: OfNodes, Use: "shutdown NODE...", do: onNodes(isActive, stopping(backstage.Node.Shutdown, "has shut down")),
-		Short: "Shut a node down cleanly: other brokers lead before it ends", Long: nodeHelp,
+		Short: "Shut a node down cleanly: other brokers take over first", Long: nodeHelp,
 		Receiver: OnNode, Go: "Shutdown",
 	},
 	"restart": {

@@ -75,8 +75,8 @@ func parseConfigs(pairs []string) (map[string]string, error) {
 
 func createFlags(flags *pflag.FlagSet, req *Request) {
 	configFlags(flags, req)
-	flags.IntVar(&req.Partitions, "partitions", 1, "partitions of the topics that name no number")
-	flags.IntVar(&req.Replicas, "replication-factor", 0, "replicas of the topics that name no number (default: one on each broker, up to three)")
+	flags.IntVar(&req.Partitions, "partitions", 1, "partitions of topics that specify none")
+	flags.IntVar(&req.Replicas, "replication-factor", 0, "replicas of topics that specify none (default: one on each broker, up to three)")
 }
 
 // createTopics creates topics. If one of them is written in a wrong way, it creates none.

@@ -91,7 +91,7 @@ class Node:
         self.cluster.run("resume", self.name)
 
     def shutdown(self) -> None:
-        """Shut a node down cleanly: other brokers lead before it ends. To undo this, call restart."""
+        """Shut a node down cleanly: other brokers take over first. To undo this, call restart."""
         self.cluster.run("shutdown", self.name)
 
     # End of generated node methods.

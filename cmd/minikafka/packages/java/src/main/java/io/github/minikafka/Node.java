@@ -51,7 +51,7 @@ public final class Node {
         cluster.run("resume", name);
     }
 
-    /** Shut a node down cleanly: other brokers lead before it ends. To undo this, call restart. */
+    /** Shut a node down cleanly: other brokers take over first. To undo this, call restart. */
     public void shutdown() {
         cluster.run("shutdown", name);
     }
