@@ -191,7 +191,8 @@ func TestLossAtTheEndOfATest(t *testing.T) {
 			t.Parallel()
 			a := &artist{dir: t.TempDir(), before: tc.before}
 			onGoroutine(func() {
-				c := Start(a, append([]Option{Brokers(3), Topic("orders", 1)}, tc.opts...)...)
+				staysInSync := Config("replica.lag.time.max.ms", "600000")
+				c := Start(a, append([]Option{Brokers(3), Topic("orders", 1), staysInSync}, tc.opts...)...)
 				release := c.HoldReplication("orders", 0)
 				leader := c.Leader("orders", 0)
 				leader.Produce("orders", 0, Values("a book")...)

@@ -19,7 +19,8 @@ func TestFirstRecordsDuringAFailover(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", partitions), minikafka.Config("min.insync.replicas", "2"))
+			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", partitions), minikafka.Config("min.insync.replicas", "2"),
+				minikafka.Config("replica.lag.time.max.ms", "600000")) // Held followers stay in the ISR.
 			cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 				kgo.ProducerLinger(0), kgo.MetadataMinAge(10*time.Millisecond))
 			if err != nil {

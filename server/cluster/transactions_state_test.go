@@ -16,7 +16,8 @@ import (
 // another coordinator.
 func TestTransactionState(t *testing.T) {
 	t.Parallel()
-	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("out", 2), minikafka.Config("min.insync.replicas", "2"))
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("out", 2), minikafka.Config("min.insync.replicas", "2"),
+		minikafka.Config("replica.lag.time.max.ms", "600000")) // Held followers stay in the ISR.
 	if s := c.Transaction("tx"); s.State != cluster.DeadTransaction || s.Coordinator != -1 {
 		t.Errorf("before anything: %v", s)
 	}

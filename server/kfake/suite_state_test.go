@@ -46,7 +46,7 @@ func TestAfterRemoveNode(t *testing.T) {
 	t.Parallel()
 	c := start(t, kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(1))
 	equal(t, "remove", errors.Join(c.RemoveNode(0), c.RemoveNode(1)), nil)
-	cl := connect(t, c, kgo.AllowAutoTopicCreation(), kgo.TransactionalID("shop"))
+	cl := connect(t, c, append(createsTopics, kgo.TransactionalID("shop"))...)
 	for factor, want := range map[int16]int16{-1: 0, 2: kerr.InvalidReplicationFactor.Code} {
 		topic := kmsg.CreateTopicsRequestTopic{Topic: fmt.Sprint("bills", factor), NumPartitions: 1, ReplicationFactor: factor}
 		q := kmsg.CreateTopicsRequest{TimeoutMillis: 60000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}

@@ -43,6 +43,9 @@ func connect(t *testing.T, c *kfake.Cluster, opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
+// createsTopics lets a client wait for a topic that it has asked for. As in Kafka, that is created in the background.
+var createsTopics = []kgo.Opt{kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1)}
+
 func patient(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
@@ -118,7 +121,7 @@ func TestAutoCreationAndDataDir(t *testing.T) {
 	dir := t.TempDir()
 	for run := range int64(2) {
 		c := start(t, kfake.NumBrokers(1), kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(1), kfake.DataDir(dir), kfake.SyncWrites())
-		equal(t, "offset", produce(t, connect(t, c, kgo.AllowAutoTopicCreation())), run)
+		equal(t, "offset", produce(t, connect(t, c, createsTopics...)), run)
 		equal(t, "leader of a second partition", c.LeaderFor("orders", 1), -1)
 		c.Close()
 	}

@@ -65,6 +65,9 @@ func (p *play) loseAnswer() {
 	p.c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.LoseAnswer}) // the cluster would not know of one of the proxy
 }
 
+// staysInSync keeps followers in the ISR while their replication is held, so that one of them can be elected.
+var staysInSync = minikafka.Config("replica.lag.time.max.ms", "600000")
+
 // The proxy finds the same as the cluster, which sees its brokers.
 func TestAudit(t *testing.T) {
 	t.Parallel()
@@ -118,7 +121,7 @@ func TestAudit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := minikafka.Start(t, minikafka.Brokers(3), func(o *cluster.Options) {
+			c := minikafka.Start(t, minikafka.Brokers(3), staysInSync, func(o *cluster.Options) {
 				o.Topics = []cluster.Topic{{Name: "orders", Partitions: 1, Replicas: map[int32][]int32{0: {0, 1, 2}}, Configs: x.configs}}
 			})
 			p := &play{T: t, c: c, proxy: start(t, c, proxy.Config{})}
@@ -176,7 +179,7 @@ func TestAuditWithoutTheEpoch(t *testing.T) {
 	}{{"ListOffsets", 0}, {"ListOffsets", 1}, {"Metadata", 0}, {"Metadata", 1}} {
 		t.Run(fmt.Sprint(x), func(t *testing.T) {
 			t.Parallel()
-			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)))
+			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)), staysInSync)
 			p := &play{T: t, c: c, proxy: start(t, c, proxy.Config{})}
 			withoutTopicIDs := kgo.MaxVersions(kversion.V2_4_0())
 			p.producer = newClient(t, p.proxy.Addrs(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), withoutTopicIDs)
