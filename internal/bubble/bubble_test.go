@@ -138,3 +138,15 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestNetworkSkipsPortsThatAreTaken(t *testing.T) {
+	t.Parallel()
+	var b Bubble
+	b.id.Store(7)
+	n := b.NewNetwork()
+	for _, step := range []struct{ address, want string }{{"host:10008", "host:10008"}, {"host:0", "host:10009"}} {
+		if l, err := n.Listen(step.address); err != nil || l.Addr().String() != step.want {
+			t.Fatalf("listening on %s gives %v and %v, want %s", step.address, l, err, step.want)
+		}
+	}
+}

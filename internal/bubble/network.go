@@ -1,10 +1,12 @@
 package bubble
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strings"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/minikafka/minikafka/server/network"
 )
@@ -30,10 +32,16 @@ func (b *Bubble) NewNetwork() *Network {
 	return n
 }
 
-// Listen is [network.Pipes.Listen], but replaces port 0 by the bubble's next port.
+// Listen is [network.Pipes.Listen], but replaces port 0 by the bubble's next free port.
 func (n *Network) Listen(address string) (net.Listener, error) {
-	if host, anyPort := strings.CutSuffix(address, ":0"); anyPort {
-		address = fmt.Sprintf("%s:%d", host, n.lastPort.Add(1))
+	host, anyPort := strings.CutSuffix(address, ":0")
+	if !anyPort {
+		return n.Pipes.Listen(address)
 	}
-	return n.Pipes.Listen(address)
+	for {
+		l, err := n.Pipes.Listen(fmt.Sprintf("%s:%d", host, n.lastPort.Add(1)))
+		if !errors.Is(err, syscall.EADDRINUSE) {
+			return l, err
+		}
+	}
 }
