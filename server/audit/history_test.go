@@ -293,6 +293,9 @@ func (h *history) endTransaction(p *simulatedProducer, end ending) {
 // application continues with another transactional id.
 func (h *history) loseCommit(p *simulatedProducer) {
 	h.ledger.Answer(&Exchange{Request: &kmsg.EndTxnRequest{ProducerID: p.id, ProducerEpoch: p.epoch, Commit: true}})
+	for _, r := range p.txn.records {
+		r.commitLost = true
+	}
 	p.txn = nil
 	h.restart(p)
 }
