@@ -220,6 +220,22 @@ func TestAuditOfARecreatedTopicWithoutTheEpoch(t *testing.T) {
 	}
 }
 
+// Sent can tell the order of records from their offsets alone.
+func TestSentFindsAReorderingWithoutTheEpoch(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	front := minikafka.Connect(t, c.Addrs()...)
+	p := &play{T: t, producer: newClient(t, front.Addrs())}
+	fault := c.Fault(faults.Fault{APIs: []string{"ListOffsets"}, ClientID: "minikafka-proxy", Effect: faults.LoseAnswer, Count: faults.Always})
+	front.Sent("orders", "order-1", nil)
+	front.Sent("orders", "order-2", nil)
+	p.send("order-2", "order-1")
+	fault.Remove()
+	if r := front.Audit(); r.Count(audit.Reordered) != 1 {
+		t.Errorf("want one reordered record:\n%v", r)
+	}
+}
+
 // While one partition has no leader yet, the audit counts the records of others.
 func TestAuditDuringElection(t *testing.T) {
 	t.Parallel()

@@ -107,7 +107,7 @@ func (l *leaders) expect(ctx context.Context, broker int32, r kmsg.Request) {
 }
 
 // place sets the epochs of batches that a broker has acknowledged. If it does not know the epoch, it removes the
-// offsets, or the whole batch if it does not know the topic's id either. The audit then looks for that batch in the log.
+// first offset, or the whole batch if it does not know the topic's id either. The audit then looks for that batch in the log.
 func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Append) []audit.Append {
 	l.mu.Lock()
 	var unknown []string
@@ -132,7 +132,6 @@ func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Appen
 				continue
 			}
 			a.First = -1
-			a.Last = -1
 		}
 		kept = append(kept, a)
 	}
