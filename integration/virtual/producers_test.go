@@ -1,10 +1,13 @@
 package virtual
 
 import (
+	"context"
 	"flag"
+	"net"
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/IBM/sarama"
@@ -19,7 +22,7 @@ import (
 var (
 	library     = flag.String("library", "", "the producer to explore")
 	careless    = flag.Bool("careless", false, "do not wait for all replicas")
-	noDialer    = flag.Bool("no-dialer", false, "use kafka-go's default transport")
+	noDialer    = flag.Bool("no-dialer", false, "give kafka-go a global transport without the dialer")
 	realTime    = flag.Bool("real-time", false, "explore over TCP and in real time")
 	withMetrics = flag.Bool("metrics", false, "leave sarama's metrics on")
 	parallel    = flag.Int("at-a-time", 0, "the option Parallel")
@@ -48,6 +51,11 @@ func franzGo(t *testing.T, c *minikafka.Cluster) {
 	}
 }
 
+// globalTransport is like kafka-go's DefaultTransport, which finds nobody at a port in memory. But it opens no socket.
+var globalTransport = &kafka.Transport{
+	Dial: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED },
+}
+
 // kafkaGo leaves the goroutines of its transport behind. Its default is acks=0.
 func kafkaGo(t *testing.T, c *minikafka.Cluster) {
 	w := &kafka.Writer{Addr: kafka.TCP(c.Addrs()...), Topic: "orders", Transport: &kafka.Transport{Dial: c.DialContext}}
@@ -55,7 +63,7 @@ func kafkaGo(t *testing.T, c *minikafka.Cluster) {
 		w.RequiredAcks = kafka.RequireAll
 	}
 	if *noDialer {
-		w.Transport = nil
+		w.Transport = globalTransport
 	}
 	defer w.Close()
 	for _, id := range orders {
