@@ -1,11 +1,15 @@
 package audit
 
 import (
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/nodechange"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -29,5 +33,77 @@ func TestRepeatedEpochBeginsAnotherTransaction(t *testing.T) {
 		if same := l.transaction(&kmsg.ProduceRequest{}, batch, now) == open; same != tc.same {
 			t.Errorf("%s: the next batch is in the same transaction: %v, want %v", name, same, tc.same)
 		}
+	}
+}
+
+// historyWithoutFaults returns a history of a cluster in which only the test causes faults.
+func historyWithoutFaults() *history {
+	h := newHistory(1, defaultBounds)
+	h.faults = 0
+	h.ledger.Outside = false
+	return h
+}
+
+// startProducer returns an idempotent producer for the first topic.
+func (h *history) startProducer(clientID string, transactional bool) *simulatedProducer {
+	p := &simulatedProducer{clientID: clientID, acks: -1, idempotent: true, transactional: transactional}
+	p.library = advice.Libraries["franz-go"]
+	h.restart(p)
+	return p
+}
+
+// A producer repeats an aborted transaction, and its commit succeeds without a response. The records are not abandoned,
+// even though another producer's open transaction keeps them from consumers.
+func TestUnansweredCommitBehindAnOpenTransaction(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := historyWithoutFaults()
+		other := h.startProducer("other", true)
+		h.send(other, h.newBatch(other, 0))
+
+		shop := h.startProducer("shop", true)
+		batch := h.newBatch(shop, 0)
+		h.send(shop, batch)
+		h.endTransaction(shop, commitRefused)
+		if r := h.ledger.Report(h); r.Count(Abandoned) != int64(len(batch.records)) {
+			t.Fatalf("want %d abandoned records before the transaction is repeated:\n%v", len(batch.records), r)
+		}
+
+		h.send(shop, batch)
+		h.logs[partitionOf(0, 0)].mark(shop, true)
+		h.loseCommit(shop)
+		if r := h.ledger.Report(h); len(r.Findings) > 0 {
+			t.Errorf("want no finding after the transaction is repeated:\n%v", r)
+		}
+	})
+}
+
+// Another producer's open transaction does not hide what the brokers have seen as the cause of a missing record.
+func TestCauseOfMissingRecordBesideAnOpenTransaction(t *testing.T) {
+	t.Parallel()
+	throttled := advice.Setback{Kind: advice.Throttled, ClientID: "shop", What: "throttled the client"}
+	for cause, happen := range map[string]func(*Ledger){
+		"broker 0 shut down":            func(l *Ledger) { l.NodeChanged(0, nodechange.ShutDown) },
+		"broker 0 throttled the client": func(l *Ledger) { l.Saw(throttled) },
+	} {
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				h := historyWithoutFaults()
+				other := h.startProducer("other", true)
+				h.send(other, h.newBatch(other, 0))
+				h.loseCommit(other)
+
+				shop := h.startProducer("shop", false)
+				batch := h.newBatch(shop, 0)
+				h.send(shop, batch)
+				happen(h.ledger)
+
+				r := h.ledger.ReportExpecting(h, Expectation{Topic: topicName(0), Count: int64(len(batch.records)) + 1})
+				if missing := r.Find(Missing); len(missing) != 1 || !strings.Contains(missing[0].Cause, cause) {
+					t.Errorf("want a missing record whose cause contains %q:\n%v", cause, r)
+				}
+			})
+		})
 	}
 }
