@@ -52,30 +52,74 @@ func (h *history) startProducer(clientID string, transactional bool) *simulatedP
 	return p
 }
 
-// A producer repeats an aborted transaction, and its commit succeeds without a response. The records are not abandoned,
-// even though another producer's open transaction keeps them from consumers.
-func TestUnansweredCommitBehindAnOpenTransaction(t *testing.T) {
+// A producer repeats an aborted transaction, and its commit succeeds without a response. The records are not abandoned.
+func TestUnansweredCommitReplacesAbortedRecords(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		h := historyWithoutFaults()
-		other := h.startProducer("other", true)
+	for name, row := range map[string]struct{ behindOpen, retried, deleted bool }{
+		"behind an open transaction": {behindOpen: true},
+		"after a retry":              {retried: true},
+		"deleted by retention":       {deleted: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				h := historyWithoutFaults()
+				l := h.logs[partitionOf(0, 0)]
+				if row.behindOpen {
+					other := h.startProducer("other", true)
+					h.send(other, h.newBatch(other, 0))
+				}
+				shop := h.startProducer("shop", true)
+				batch := h.newBatch(shop, 0)
+				h.send(shop, batch)
+				h.endTransaction(shop, commitRefused)
+				if r := h.ledger.Report(h); r.Count(Abandoned) != int64(len(batch.records)) {
+					t.Fatalf("want %d abandoned records before the transaction is repeated:\n%v", len(batch.records), r)
+				}
+
+				if row.retried {
+					h.loseResponse(shop, batch, shop.exchange(l, batch))
+				}
+				h.send(shop, batch)
+				l.mark(shop, true)
+				h.loseCommit(shop)
+				if row.deleted {
+					l.Log.Start = l.Log.End
+				}
+				if r := h.ledger.Report(h); len(r.Findings) > 0 {
+					t.Errorf("want no finding after the transaction is repeated:\n%v", r)
+				}
+			})
+		})
+	}
+}
+
+// Records that are missing because of an open transaction are not said to have reached no broker.
+func TestCauseOfRecordsInAnOpenTransaction(t *testing.T) {
+	t.Parallel()
+	sendAnother := func(h *history, _ *simulatedProducer) {
+		other := h.startProducer("other", false)
 		h.send(other, h.newBatch(other, 0))
+	}
+	for cause, happen := range map[string]func(*history, *simulatedProducer){
+		"A transaction is still open":           sendAnother,
+		"The last commit got no final response": (*history).loseCommit,
+	} {
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				h := historyWithoutFaults()
+				shop := h.startProducer("shop", true)
+				h.send(shop, h.newBatch(shop, 0))
+				happen(h, shop)
 
-		shop := h.startProducer("shop", true)
-		batch := h.newBatch(shop, 0)
-		h.send(shop, batch)
-		h.endTransaction(shop, commitRefused)
-		if r := h.ledger.Report(h); r.Count(Abandoned) != int64(len(batch.records)) {
-			t.Fatalf("want %d abandoned records before the transaction is repeated:\n%v", len(batch.records), r)
-		}
-
-		h.send(shop, batch)
-		h.logs[partitionOf(0, 0)].mark(shop, true)
-		h.loseCommit(shop)
-		if r := h.ledger.Report(h); len(r.Findings) > 0 {
-			t.Errorf("want no finding after the transaction is repeated:\n%v", r)
-		}
-	})
+				r := h.ledger.ReportExpecting(h, Expectation{Topic: topicName(0), Count: int64(len(h.records))})
+				if missing := r.Find(Missing); len(missing) != 1 || !strings.Contains(missing[0].Cause, cause) {
+					t.Errorf("want missing records whose cause contains %q:\n%v", cause, r)
+				}
+			})
+		})
+	}
 }
 
 // Another producer's open transaction does not hide what the brokers have seen as the cause of a missing record.

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
@@ -220,19 +221,76 @@ func TestAuditOfARecreatedTopicWithoutTheEpoch(t *testing.T) {
 	}
 }
 
-// Sent can tell the order of records from their offsets alone.
-func TestSentFindsAReorderingWithoutTheEpoch(t *testing.T) {
+// Sent can tell the order of records from their offsets alone, while the proxy's own requests get no response.
+func TestSentJudgesTheOrderWithoutTheEpoch(t *testing.T) {
+	t.Parallel()
+	for _, api := range []string{"ListOffsets", "Metadata"} {
+		for name, callsFirst := range map[string]bool{"reordered": true, "reported afterwards": false} {
+			t.Run(api+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				c := minikafka.Start(t, minikafka.Topic("orders", 1))
+				front := minikafka.Connect(t, c.Addrs()...)
+				p := &play{T: t, producer: newClient(t, front.Addrs())}
+				report := func() {
+					front.Sent("orders", "order-1", nil)
+					front.Sent("orders", "order-2", nil)
+				}
+				fault := c.Fault(faults.Fault{APIs: []string{api}, ClientID: "minikafka-proxy", Effect: faults.LoseAnswer, Count: faults.Always})
+				want := int64(0)
+				if callsFirst {
+					report()
+					p.send("order-2", "order-1")
+					want = 1
+				} else { // Concurrent senders have no order.
+					p.send("order-2", "order-1")
+					report()
+				}
+				fault.Remove()
+				p.send("order-3")
+				front.Sent("orders", "order-3", nil)
+				c.Wait("the proxy to reach the broker", func() bool { return len(front.Audit().Unjudged) == 0 })
+				if r := front.Audit(); r.Count(audit.Reordered) != want {
+					t.Errorf("want %d reordered records:\n%v", want, r)
+				}
+			})
+		}
+	}
+}
+
+// A commit never reaches the coordinator, and the next producer aborts the transaction. An earlier one is still open.
+func TestAuditOfAnAbortBehindAnOpenTransaction(t *testing.T) {
 	t.Parallel()
 	c := minikafka.Start(t, minikafka.Topic("orders", 1))
-	front := minikafka.Connect(t, c.Addrs()...)
-	p := &play{T: t, producer: newClient(t, front.Addrs())}
-	fault := c.Fault(faults.Fault{APIs: []string{"ListOffsets"}, ClientID: "minikafka-proxy", Effect: faults.LoseAnswer, Count: faults.Always})
-	front.Sent("orders", "order-1", nil)
-	front.Sent("orders", "order-2", nil)
-	p.send("order-2", "order-1")
-	fault.Remove()
-	if r := front.Audit(); r.Count(audit.Reordered) != 1 {
-		t.Errorf("want one reordered record:\n%v", r)
+	p := start(t, c, proxy.Config{})
+	commitOnce := kgo.RetryTimeoutFn(func(key int16) time.Duration {
+		if kmsg.Key(key) == kmsg.EndTxn {
+			return time.Nanosecond
+		}
+		return time.Minute
+	})
+	begin := func(id, value string) *kgo.Client {
+		producer := newClient(t, p.Addrs(), kgo.TransactionalID(id), commitOnce)
+		c.Wait("a producer id", func() bool { // A successor gets one when the abort has ended.
+			_, _, err := producer.ProducerID(t.Context())
+			return err == nil
+		})
+		if err := producer.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		(&play{T: t, producer: producer}).send(value)
+		franz.AwaitPartitions(t, producer, "orders")
+		return producer
+	}
+	begin("other", "a pen")
+	shop := begin("shop", "a book")
+
+	c.Fault(faults.Fault{APIs: []string{"EndTxn"}, Effect: faults.CloseBeforeWork, Count: faults.Always})
+	if shop.EndTransaction(t.Context(), kgo.TryCommit) == nil {
+		t.Fatal("the commit has succeeded")
+	}
+	begin("shop", "a lamp")
+	if r := p.Audit(t.Context()); r.Count(audit.Abandoned) != 1 {
+		t.Errorf("want the book as abandoned:\n%v", r)
 	}
 }
 

@@ -87,15 +87,36 @@ func (f finalLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch)
 	if err != nil {
 		return err
 	}
+	aborted, err := f.unstableAborts(topic, id.Partition, o)
+	if err != nil {
+		return err
+	}
 	// Behind that are open transactions, and what is not replicated yet.
 	ctx, cancel := context.WithTimeout(f.ctx, replicatedWithin)
 	defer cancel()
 	return f.proxy.Read(ctx, topic, id.Partition, max(from, o.LastStable), o.End, func(b *log.Batch) error {
-		if b.Control() {
+		if b.Control() || log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
 			return nil
 		}
 		return fn(b)
 	})
+}
+
+// unstableAborts returns the transactions whose abort markers are behind the last stable offset. Brokers list only earlier records as aborted.
+func (f finalLogs) unstableAborts(topic string, partition int32, o Offsets) (aborted []log.AbortedTxn, err error) {
+	previous := map[int64]int64{} // the offset of each producer id's latest marker
+	err = f.proxy.Read(f.ctx, topic, partition, o.LastStable, o.HighWatermark, func(b *log.Batch) error {
+		if !b.Control() {
+			return nil
+		}
+		marker, err := b.Producer()
+		if marker != nil && !marker.Commit {
+			aborted = append(aborted, log.AbortedTxn{ProducerID: b.ProducerID, FirstOffset: previous[b.ProducerID], LastOffset: b.BaseOffset})
+		}
+		previous[b.ProducerID] = b.BaseOffset
+		return err
+	})
+	return aborted, err
 }
 
 // replicatedWithin is how long to wait for the last records of a partition, which consumers cannot

@@ -128,7 +128,8 @@ func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Appen
 	kept := appends[:0]
 	for _, a := range appends {
 		if a.First >= 0 && !l.placed(broker, &a) {
-			if l.partitions[a.ID] == nil {
+			_, _, clientsKnowID := l.proxy.topic("", a.ID.Topic)
+			if l.partitions[a.ID] == nil && !clientsKnowID {
 				continue
 			}
 			a.First = -1
