@@ -299,8 +299,11 @@ func (m *message) incomplete() bool {
 	if m.first().producer.Acks == 0 {
 		return false // Nothing is resent.
 	}
-	return m.mayHaveUnjudged() || slices.ContainsFunc(m.attempts, func(o occurrence) bool { return o.incomplete || o.known(isIncomplete) })
+	return m.mayHaveUnjudged() || slices.ContainsFunc(m.attempts, occurrence.mayLackAttempts)
 }
+
+// mayLackAttempts reports whether the record may have other attempts that are forgotten, or had no room.
+func (o occurrence) mayLackAttempts() bool { return o.incomplete || o.known(isIncomplete) }
 
 // mayHaveUnjudged reports whether a record that came after the stream had run out of room can belong to the message.
 func (m *message) mayHaveUnjudged() bool {

@@ -126,3 +126,19 @@ func TestModelOnRareHistories(t *testing.T) {
 		})
 	}
 }
+
+// These generated histories are as rare, and too long for a script. If the generator changes, search for new numbers.
+func TestModelOnRareNumbers(t *testing.T) {
+	t.Parallel()
+	for name, number := range map[string]uint64{
+		"a late request hides an abandoned record":             1371,
+		"a late request seems to be in another transaction":    3874,
+		"a forgotten copy is in an open transaction":           1890,
+		"the original of an overtaking resend has had no room": 3876721721255037290,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			checkHistory(t, number, map[Kind]int{})
+		})
+	}
+}

@@ -146,7 +146,7 @@ func (t *trace) entries(messages []*message) []entry {
 		}
 	}
 	for _, o := range t.untraced {
-		if !o.incomplete {
+		if !o.mayLackAttempts() {
 			entries = append(entries, untracedEntry(o))
 		}
 	}
