@@ -148,6 +148,8 @@ type Target struct {
 	Controllers bool
 	// Forwards says that every broker takes requests that change the cluster, not the controller alone.
 	Forwards bool
+	// Lags says that a broker shows a new topic before its coordinators know it.
+	Lags bool
 	// Found says that the cluster was running already, with properties of its own.
 	Found bool
 	// Fresh says that a cluster starts so fast that each situation gets one of its own.

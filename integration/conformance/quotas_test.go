@@ -24,7 +24,7 @@ func (e *env) limit(q quota, name string, limit float64) code {
 	req.Entries = []kmsg.AlterClientQuotasRequestEntry{{
 		Entity: q.entity(), Ops: []kmsg.AlterClientQuotasRequestEntryOp{{Key: name, Value: limit, Remove: limit == 0}},
 	}}
-	return code(ask[*kmsg.AlterClientQuotasResponse](e, e.A, req).Entries[0].ErrorCode)
+	return code(ask[*kmsg.AlterClientQuotasResponse](e, e.controller(), req).Entries[0].ErrorCode)
 }
 
 // limits returns the limits of a quota as a broker knows them.

@@ -38,7 +38,7 @@ func expiryRows() []row {
 			check(e, "state", e.describeSharers(s.group).GroupState, "Empty")
 			e.sharer(s.group, t).waitPartitions(t, 1).gets(e.A, shareFetch{topic: t}, "0-0 x1")
 		}},
-		{id: "G60", title: "a topic that is created again has no committed offsets, not even for a moment", apis: []kmsg.Key{kmsg.OffsetCommit, kmsg.OffsetFetch}, run: func(e *env) {
+		{id: "G60", title: "a topic that is created again has no committed offsets", apis: []kmsg.Key{kmsg.OffsetCommit, kmsg.OffsetFetch}, run: func(e *env) {
 			g, t := e.group(), e.topic()
 			for range 3 {
 				check(e, "OffsetCommit", e.commitOffset(g, t, simple(7)), none)

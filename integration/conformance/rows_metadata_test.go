@@ -300,6 +300,7 @@ func alterRows() []row {
 			}
 			check(e, "setting the rate", rate("1", kmsg.IncrementalAlterConfigOpSet), none)
 			defer rate("", kmsg.IncrementalAlterConfigOpDelete)
+			e.waitApplied()
 			check(e, "asking for it", e.reassign(t, []int32{e.A, e.C}), none)
 			replicas := func(want ...int32) func(p partition) error {
 				return func(p partition) error { return is("replicas", fmt.Sprint(p.replicas), fmt.Sprint(want)) }

@@ -17,14 +17,10 @@ func (e *env) limited(name string, limit float64) {
 	e.setLimit(quota{"ANONYMOUS", e.client}, name, limit)
 }
 
-// setLimit sets a limit, and waits until it counts on all brokers: they have applied it when they know the next one.
+// setLimit sets a limit, and waits until it counts on all brokers.
 func (e *env) setLimit(q quota, name string, limit float64) {
 	check(e, "setting "+name, e.limit(q, name, limit), none)
-	next := quota{user: e.freshName()}
-	check(e, "setting another limit", e.limit(next, name, 1), none)
-	for _, broker := range []int32{e.A, e.B, e.C} {
-		e.wait("the quota", func() error { return is("limit", e.limits(broker, next)[name], 1) })
-	}
+	e.waitApplied()
 }
 
 // large is a write of a few kilobytes.

@@ -77,6 +77,7 @@ func deadLetterRows() []row {
 			e.waitTopic(queue.name)
 			check(e, "the letter", e.deadLetters(queue, 1)[0], "= "+headers(t, 0, 1, s.group.name, rejected))
 			e.setConfig(queue, allowed, "false")
+			e.waitApplied()
 			s.acknowledges(e.A, t, acking(ackReject, 1, 1))
 			e.put(t, "c")
 			s.gets(e.A, shareFetch{topic: t}, "2-2 x1")

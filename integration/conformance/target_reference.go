@@ -25,6 +25,7 @@ func referenceTarget() Target {
 		Configs:     true,
 		Controllers: true,
 		Forwards:    true,
+		Lags:        true,
 		Start: func(ctx context.Context, cfg Config) (Cluster, error) {
 			properties, err := cfg.properties()
 			if err != nil {

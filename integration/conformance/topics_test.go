@@ -114,6 +114,25 @@ func (e *env) waitTopic(name string) {
 		}
 		return nil
 	})
+	if e.target.Lags {
+		e.waitApplied()
+	}
+}
+
+// waitApplied waits until all live brokers have applied the changes that the cluster has accepted so far.
+//
+// Apache Kafka applies one batch of changes at a time. It shows the batch in its responses first, and then hands it to its
+// configs, quotas and coordinators. So a change has been applied when the broker shows a later batch. The first of the two
+// harmless quotas that are set here may share its batch with the change, but the second cannot.
+func (e *env) waitApplied() {
+	const name = "producer_byte_rate"
+	for range 2 {
+		marker := quota{user: e.freshName()}
+		check(e, "setting the quota of an unused name", e.limit(marker, name, 1), none)
+		for broker := range e.liveBrokers() {
+			e.wait("a broker to apply all changes", func() error { return is("the last quota", e.limits(broker, marker)[name], 1) })
+		}
+	}
 }
 
 // liveBrokers asks for the brokers that the cluster believes alive.
