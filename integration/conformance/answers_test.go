@@ -48,8 +48,14 @@ func TestAnswers(t *testing.T) {
 	}
 	calls := readLines[call](t, answersFile)
 	got := askAll(t, target, calls, conformance.Config{Defaults: true}, func(*script, call) {})
+	var known []exception
+	if target.Name == "serve" {
+		const config = "*/*/*/default.replication.factor"
+		paths := []string{config + "/Source", config + "/ConfigSynonyms/*"}
+		known = []exception{{target.Software, "DescribeConfigs v* of the broker", paths, "the command needs a flag for Kafka's default"}}
+	}
 	if !*updateFlag {
-		compare(t, target, calls, got, nil)
+		compare(t, target, calls, got, known)
 	} else if target.Name == "reference" {
 		for i := range calls {
 			calls[i].Answer = got[i]
