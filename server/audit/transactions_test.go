@@ -86,8 +86,12 @@ func TestUnansweredCommitReplacesAbortedRecords(t *testing.T) {
 				if row.deleted {
 					l.Log.Start = l.Log.End
 				}
-				if r := h.ledger.Report(h); len(r.Findings) > 0 {
+				r := h.ledger.Report(h)
+				if len(r.Findings) > 0 {
 					t.Errorf("want no finding after the transaction is repeated:\n%v", r)
+				}
+				if r.omits(Abandoned, l.Topic) != row.deleted {
+					t.Errorf(`want a "Not judged" if, and only if, the log does not show the commit:\n%v`, r)
 				}
 			})
 		})
@@ -102,8 +106,8 @@ func TestCauseOfRecordsInAnOpenTransaction(t *testing.T) {
 		h.send(other, h.newBatch(other, 0))
 	}
 	for cause, happen := range map[string]func(*history, *simulatedProducer){
-		"A transaction is still open":           sendAnother,
-		"The last commit got no final response": (*history).loseCommit,
+		"in a transaction that is still open, or": sendAnother,
+		"The last commit got no final response":   (*history).loseCommit,
 	} {
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()

@@ -95,25 +95,32 @@ func (f finalLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch)
 	ctx, cancel := context.WithTimeout(f.ctx, replicatedWithin)
 	defer cancel()
 	return f.proxy.Read(ctx, topic, id.Partition, max(from, o.LastStable), o.End, func(b *log.Batch) error {
-		if b.Control() || log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
+		if b.Control() || aborted[b.BaseOffset] {
 			return nil
 		}
 		return fn(b)
 	})
 }
 
-// unstableAborts returns the transactions whose abort markers are behind the last stable offset. Brokers list only earlier records as aborted.
-func (f finalLogs) unstableAborts(topic string, partition int32, o Offsets) (aborted []log.AbortedTxn, err error) {
-	previous := map[int64]int64{} // the offset of each producer id's latest marker
-	err = f.proxy.Read(f.ctx, topic, partition, o.LastStable, o.HighWatermark, func(b *log.Batch) error {
+// unstableAborts returns the base offsets of the aborted batches from the last stable offset on. Brokers list only earlier ones.
+func (f finalLogs) unstableAborts(topic string, partition int32, o Offsets) (map[int64]bool, error) {
+	aborted := map[int64]bool{}
+	open := map[int64][]int64{} // by producer id
+	err := f.proxy.Read(f.ctx, topic, partition, o.LastStable, o.HighWatermark, func(b *log.Batch) error {
+		if !b.Transactional() {
+			return nil
+		}
 		if !b.Control() {
+			open[b.ProducerID] = append(open[b.ProducerID], b.BaseOffset)
 			return nil
 		}
 		marker, err := b.Producer()
 		if marker != nil && !marker.Commit {
-			aborted = append(aborted, log.AbortedTxn{ProducerID: b.ProducerID, FirstOffset: previous[b.ProducerID], LastOffset: b.BaseOffset})
+			for _, offset := range open[b.ProducerID] {
+				aborted[offset] = true
+			}
 		}
-		previous[b.ProducerID] = b.BaseOffset
+		delete(open, b.ProducerID)
 		return err
 	})
 	return aborted, err
