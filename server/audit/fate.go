@@ -90,11 +90,12 @@ func samePosition(a, b occurrence) bool {
 	return a.partition == b.partition && a.epoch == b.epoch && a.offset() == b.offset()
 }
 
-// mayBeDeleted reports whether the message may have had a copy that the log does not show.
+// mayBeDeleted reports whether the message may have had a copy that the log does not show. The log does not say which
+// of several equal attempts has stored a copy.
 func (m *message) mayBeDeleted() bool {
-	return slices.ContainsFunc(m.attempts, func(o occurrence) bool {
-		return o.offsetUnknown && o.first < 0 && o.logEnd < o.partition.readFrom
-	})
+	notFound := func(o occurrence) bool { return o.offsetUnknown && o.first < 0 }
+	old := func(o occurrence) bool { return o.offsetUnknown && o.logEnd < o.partition.readFrom }
+	return slices.ContainsFunc(m.attempts, notFound) && slices.ContainsFunc(m.attempts, old)
 }
 
 func (t *trace) duplicated(m *message, copies []occurrence) {

@@ -142,7 +142,7 @@ func (l *Ledger) compareWithForgotten(a *attempt) {
 func (n *numbering) compare(a *attempt) {
 	n.usedAt = a.respondedAt
 	number := a.batch.BaseSequence
-	a.storedAgain = a.first >= 0 && !a.duplicate && number <= n.highest
+	a.storedAgain = a.first >= 0 && number <= n.highest && (!a.duplicate || a.revealsAnotherCopy())
 	if a.errorCode == 0 && a.first >= 0 {
 		n.highest = max(n.highest, number)
 	}
@@ -157,6 +157,12 @@ func (n *numbering) compare(a *attempt) {
 	case a.errorCode != 0:
 		a.retried = true
 	}
+}
+
+// revealsAnotherCopy reports whether a duplicate is acknowledged at new offsets, after the partition has lost records.
+// An earlier attempt without a response has then stored it there.
+func (a *attempt) revealsAnotherCopy() bool {
+	return a.errorCode == 0 && len(a.partition.lost) > 0 && !a.partition.hasAcknowledged(a)
 }
 
 // noteHorizons notes the partitions in which records are forgotten that are at least as new as those of the attempt.
@@ -246,13 +252,15 @@ func (t *trace) checkForgotten(messages []*message) {
 // checkPartlyForgotten looks for signs in a message that its neighbours have lost attempts.
 func (t *trace) checkPartlyForgotten(m *message) {
 	o := m.first()
-	partlyKept := !o.hasBatch() && o.errorCode == 0 && int64(len(o.hashed)) < o.count()
+	partlyKept := slices.IndexFunc(m.attempts, func(o occurrence) bool {
+		return !o.hasBatch() && o.errorCode == 0 && int64(len(o.hashed)) < o.count()
+	})
 	switch {
 	case len(m.attempts) == 1:
 	case o.known(isSample):
 		t.report.omitCalls()
 		t.markIncompleteAround(m.attempts[1:])
-	case partlyKept && m.attempts[1].mayRepeatForgotten():
+	case partlyKept >= 0 && slices.ContainsFunc(m.attempts[partlyKept+1:], occurrence.mayRepeatForgotten):
 		t.markIncomplete([]*message{m})
 	case m.orderUnknown():
 		t.report.omitRetries(t.name)

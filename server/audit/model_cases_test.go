@@ -133,8 +133,20 @@ func TestModelOnRareNumbers(t *testing.T) {
 	for name, number := range map[string]uint64{
 		"a late request hides an abandoned record":             1371,
 		"a late request seems to be in another transaction":    3874,
-		"a forgotten copy is in an open transaction":           1890,
+		"a late request comes after the commit":                40034971,
+		"a late request comes after a refused commit":          80008039,
+		"a late original comes between two resends":            40039099,
 		"the original of an overtaking resend has had no room": 3876721721255037290,
+		"a forgotten copy is in an open transaction":           1890,
+		"a resent batch is partly forgotten":                   40004621,
+		"a resent batch is partly forgotten after a refusal":   80028060,
+		"a duplicate reveals a copy without a response":        40004209,
+		"a retried batch returns with its leader":              80027592,
+		"a batch that was acknowledged twice returns":          80000288,
+		"one of two copies without a response is deleted":      120067476,
+		"a settlement does not know an overtaking offset":      40003653,
+		"a settlement distrusts the timestamps":                40054027,
+		"a settlement has kept a record that is lost":          120020552,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -102,6 +102,22 @@ func (l *Ledger) transaction(q *kmsg.ProduceRequest, b *log.Batch, now time.Time
 	return l.transactions[key]
 }
 
+// committedTransaction returns the transaction that has already committed the batch of a late request, or nil. A paused
+// broker can read a request after the commit, and its records must not seem to be in another transaction.
+func (l *Ledger) committedTransaction(late *attempt) *transaction {
+	unanswered := late.errorCode == noResponse && late.first < 0
+	if !unanswered || !late.batch.Transactional() || late.numbering == nil || late.batch.BaseSequence > late.numbering.highest {
+		return nil
+	}
+	for a := range l.journal.all() {
+		sameBatch := a.numbering == late.numbering && a.batch.BaseSequence == late.batch.BaseSequence
+		if sameBatch && a.errorCode == 0 && !a.txn.uncommitted() {
+			return a.txn
+		}
+	}
+	return nil
+}
+
 // unambiguous reports whether no request can have ended the transaction in another way than its producer was told.
 func (t *transaction) unambiguous() bool {
 	if t.committed {

@@ -34,13 +34,24 @@ func (e *evidence) verify(p *partitionEvidence) {
 		if slices.ContainsFunc(stored[b.BaseOffset], isThere) {
 			stored[b.BaseOffset] = slices.DeleteFunc(stored[b.BaseOffset], isThere)
 		} else if i := slices.IndexFunc(lost[b.BaseOffset], func(a *resolvedAttempt) bool { return a.batch.CRC == b.CRC }); i >= 0 {
-			// An acknowledged batch at this offset may be an equal one that the journal has forgotten.
-			lost[b.BaseOffset][i].foundInLog = p.forgotAt.IsZero() || p.rangeAt(b.BaseOffset) == nil
+			p.markFound(lost[b.BaseOffset][i], lost[b.BaseOffset])
 		}
 		return nil
 	})
 	p.unplace(stored)
 	p.excuseFound(lost)
+}
+
+// markFound notes that an attempt is in the log after all, and with it those at its offset that have its sequence number.
+func (p *partitionEvidence) markFound(found *resolvedAttempt, atOffset []*resolvedAttempt) {
+	if !p.forgotAt.IsZero() && p.rangeAt(found.first) != nil {
+		return // The acknowledged batch at this offset may be an equal one that the journal has forgotten.
+	}
+	for _, a := range atOffset {
+		if a == found || (a.producer.Idempotent && a.batchName() == found.batchName()) {
+			a.foundInLog = true
+		}
+	}
 }
 
 // unplace takes the offsets away from the attempts that seemed stored, but are not in the log. The trace then reports

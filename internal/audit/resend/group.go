@@ -165,16 +165,19 @@ func joinOvertaken(messages []*Message) (all []*Message) {
 		if len(delivered) > 0 && delivered[0].first().TimestampMs != m.first().TimestampMs {
 			delivered = nil
 		}
+		overtaken := len(delivered) > 0 && !m.first().countsAsDelivered() && overtakenByResend(m.first(), delivered[0].last())
 		switch {
-		case m.countsAsDelivered():
-			delivered = append(delivered, m)
-			all = append(all, m)
-		case len(delivered) > 0 && overtakenByResend(m.first(), delivered[0].last()):
+		case overtaken && !m.countsAsDelivered():
 			resend := delivered[0]
 			admitGuess(resend, m.first(), resend.last())
 			resend.Guessed = resend.Guessed || m.Guessed
 			resend.Attempts = slices.Concat(m.Attempts, resend.Attempts)
 			delivered = delivered[1:]
+		case overtaken && !m.Repeated && delivered[0].resendsAcknowledged(m.last()): // The original came between two resends.
+			delivered[0].Attempts = slices.Concat(m.Attempts[:1], delivered[0].Attempts, m.Attempts[1:])
+		case m.countsAsDelivered():
+			delivered = append(delivered, m)
+			all = append(all, m)
 		default:
 			all = append(all, m)
 		}
