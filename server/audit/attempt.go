@@ -37,7 +37,7 @@ type attempt struct {
 	offsetUnknown bool
 	// duplicate is set if the broker recognized the sequence numbers, and responded with an earlier batch's offset.
 	duplicate bool
-	// storedAgain is set if it was stored although its sequence number had been acknowledged before.
+	// storedAgain is set if it was stored at new offsets although its sequence number had been acknowledged before.
 	storedAgain bool
 	// injected is set if a fault has responded instead of the broker.
 	injected bool
