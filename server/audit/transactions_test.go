@@ -106,8 +106,8 @@ func TestCauseOfRecordsInAnOpenTransaction(t *testing.T) {
 		h.send(other, h.newBatch(other, 0))
 	}
 	for cause, happen := range map[string]func(*history, *simulatedProducer){
-		"in a transaction that is still open, or": sendAnother,
-		"The last commit got no final response":   (*history).loseCommit,
+		"A transaction is still open":           sendAnother,
+		"The last commit got no final response": (*history).loseCommit,
 	} {
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()
