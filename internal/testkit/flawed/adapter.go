@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -76,7 +77,8 @@ func (f flaws) timings() []kgo.Opt {
 
 // options are those of all modes. With the flaw "logs in", the adapter reads its settings as a program under run does.
 func (f flaws) options(bootstrap string) []kgo.Opt {
-	opts := append(f.timings(), kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	opts := append(f.timings(), kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		franz.RetryEOF(new(net.Dialer).DialContext))
 	switch {
 	case f.has("is too old"):
 		old := kversion.Stable()
@@ -92,8 +94,9 @@ func (f flaws) options(bootstrap string) []kgo.Opt {
 		text, _ := os.ReadFile(filepath.Join(dir, "librdkafka.properties"))
 		config, _ := properties.Parse(string(text))
 		login := plain.Auth{User: config["sasl.username"], Pass: config["sasl.password"]}
+		dialer := &tls.Dialer{Config: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
 		return append(opts, kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
-			kgo.DialTLSConfig(&tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}), kgo.SASL(login.AsMechanism()))
+			franz.RetryEOF(dialer.DialContext), kgo.SASL(login.AsMechanism()))
 	}
 	return opts
 }
@@ -123,8 +126,11 @@ func (f flaws) produce(opts []kgo.Opt) int {
 		if f.has("ignores the partition") {
 			r.Partition = 0
 		}
-		if !f.has("drops "+string(r.Value)) && client.ProduceSync(context.Background(), r).FirstErr() != nil {
-			return 1
+		if !f.has("drops " + string(r.Value)) {
+			if err := client.ProduceSync(context.Background(), r).FirstErr(); err != nil {
+				fmt.Fprintln(os.Stderr, err)
+				return 1
+			}
 		}
 		fmt.Fprintf(os.Stdout, "%s delivered\n", r.Value)
 		if string(r.Value) != afterTrial {

@@ -3,6 +3,9 @@ package franz
 
 import (
 	"context"
+	"errors"
+	"io"
+	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -36,3 +39,23 @@ func AwaitPartitions(tb test, producer *kgo.Client, topic string) {
 // On a busy machine, a consumer can miss the metadata for which it waits before it lists its offsets. It then fetches
 // nothing until the next refresh, which by default comes after five minutes.
 func RefreshOften() kgo.Opt { return kgo.MetadataMaxAge(time.Second) }
+
+// RetryEOF sets a dialer, and makes a client retry if a broker closes a connection before its first response. Otherwise
+// franz-go suspects that SASL is missing, and fails its records. Since 1.21 it has kgo.AlwaysRetryEOF for that.
+func RetryEOF(dial func(ctx context.Context, network, address string) (net.Conn, error)) kgo.Opt {
+	return kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := dial(ctx, network, address)
+		return retriable{c}, err
+	})
+}
+
+// retriable is a connection whose end does not make franz-go give up.
+type retriable struct{ net.Conn }
+
+func (c retriable) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if errors.Is(err, io.EOF) {
+		err = net.ErrClosed
+	}
+	return n, err
+}

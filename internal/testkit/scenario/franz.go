@@ -3,12 +3,12 @@ package scenario
 import (
 	"context"
 	"errors"
-	"io"
-	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 // backoff is the time between a client's retries.
@@ -35,27 +35,11 @@ func (Franz) Code(err error) (int16, bool) {
 func franzOpts(addrs []string, dial Dial) []kgo.Opt {
 	return []kgo.Opt{
 		kgo.SeedBrokers(addrs...),
-		kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
-			c, err := dial(ctx, network, address)
-			return retriable{c}, err
-		}),
+		franz.RetryEOF(dial),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
 		kgo.MetadataMinAge(backoff),
 		kgo.DisableClientMetrics(),
 	}
-}
-
-// retriable is a connection whose end does not make franz-go give up. If there is no answer on a
-// connection at all, franz-go suspects that SASL is missing. Since 1.21 it has
-// kgo.AlwaysRetryEOF for that.
-type retriable struct{ net.Conn }
-
-func (c retriable) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
-	if errors.Is(err, io.EOF) {
-		err = net.ErrClosed
-	}
-	return n, err
 }
 
 // Producer starts a producer.
