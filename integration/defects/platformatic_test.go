@@ -55,7 +55,7 @@ func TestPlatformaticReordersRecords(t *testing.T) {
 	report := c.Audit()
 	t.Log(report)
 	if found := report.Find(audit.Reordered); len(found) != 1 || found[0].Records[0].Value != "a" {
-		t.Error("the record was not reordered")
+		t.Errorf("want a as reordered; the log has %q", minikafka.Strings(c.Records("orders", 0)))
 	}
 }
 

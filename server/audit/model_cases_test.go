@@ -5,6 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/minikafka/minikafka/internal/advice"
 )
 
@@ -153,4 +156,27 @@ func TestModelOnRareNumbers(t *testing.T) {
 			checkHistory(t, number, map[Kind]int{})
 		})
 	}
+}
+
+// platformatic sends later records as a new producer on the same connection, while an earlier one waits for its retry.
+// All of them have the same timestamp.
+func TestNewProducerIDOvertakesARetry(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := historyWithoutFaults()
+		first := &simulatedProducer{clientID: "shop", acks: -1, idempotent: true, library: advice.Libraries["platformatic"]}
+		h.restart(first)
+		second := *first
+		second.id = h.next()
+		earlier, later := h.newBatch(first, 0), h.newBatch(&second, 0)
+
+		refused := first.exchange(h.logs[partitionOf(0, 0)], earlier)
+		refused.Response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode = kerr.NotEnoughReplicas.Code
+		h.ledger.Answer(refused)
+		h.send(&second, later)
+		h.send(first, earlier)
+		if r := h.ledger.Report(h); r.Count(Reordered) != int64(len(earlier.records)) {
+			t.Errorf("want %d reordered records:\n%v", len(earlier.records), r)
+		}
+	})
 }

@@ -217,7 +217,7 @@ func (t *trace) sentBefore(e, ahead entry) bool {
 	switch {
 	case a.partition != e.stored.partition:
 		return false // It was resent to another partition, and Kafka has no order across partitions.
-	case sameEpoch(a, e.stored) && sameEpoch(a, ahead.stored) && !a.producer.library().ResendsCalls:
+	case sameEpoch(a, e.stored) && sameEpoch(a, ahead.stored) && a.producer.keepsOrder():
 		return false // The broker has checked the sequence numbers.
 	case a.timestampMs != b.timestampMs && !t.eventTime:
 		return a.timestampMs < b.timestampMs // also if its first attempt has reached no broker
