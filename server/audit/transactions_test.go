@@ -98,41 +98,18 @@ func TestUnansweredCommitReplacesAbortedRecords(t *testing.T) {
 	}
 }
 
-// Records that are missing because of an open transaction are not said to have reached no broker.
-func TestCauseOfRecordsInAnOpenTransaction(t *testing.T) {
-	t.Parallel()
-	sendAnother := func(h *history, _ *simulatedProducer) {
-		other := h.startProducer("other", false)
-		h.send(other, h.newBatch(other, 0))
-	}
-	for cause, happen := range map[string]func(*history, *simulatedProducer){
-		"A transaction is still open":           sendAnother,
-		"The last commit got no final response": (*history).loseCommit,
-	} {
-		t.Run(cause, func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				h := historyWithoutFaults()
-				shop := h.startProducer("shop", true)
-				h.send(shop, h.newBatch(shop, 0))
-				happen(h, shop)
-
-				r := h.ledger.ReportExpecting(h, Expectation{Topic: topicName(0), Count: int64(len(h.records))})
-				if missing := r.Find(Missing); len(missing) != 1 || !strings.Contains(missing[0].Cause, cause) {
-					t.Errorf("want missing records whose cause contains %q:\n%v", cause, r)
-				}
-			})
-		})
-	}
-}
-
-// Another producer's open transaction does not hide what the brokers have seen as the cause of a missing record.
-func TestCauseOfMissingRecordBesideAnOpenTransaction(t *testing.T) {
+// Missing records may be in an open transaction. But what the brokers have seen of a later producer comes first.
+func TestCauseOfMissingRecordsWithAnOpenTransaction(t *testing.T) {
 	t.Parallel()
 	throttled := advice.Setback{Kind: advice.Throttled, ClientID: "shop", What: "throttled the client"}
-	for cause, happen := range map[string]func(*Ledger){
-		"broker 0 shut down":            func(l *Ledger) { l.NodeChanged(0, nodechange.ShutDown) },
-		"broker 0 throttled the client": func(l *Ledger) { l.Saw(throttled) },
+	for cause, row := range map[string]struct {
+		commitLost, shopSends bool
+		happen                func(*Ledger) // at the end, or nil
+	}{
+		"A transaction is still open":           {shopSends: true},
+		"The last commit got no final response": {commitLost: true},
+		"broker 0 shut down":                    {commitLost: true, shopSends: true, happen: func(l *Ledger) { l.NodeChanged(0, nodechange.ShutDown) }},
+		"broker 0 throttled the client":         {commitLost: true, shopSends: true, happen: func(l *Ledger) { l.Saw(throttled) }},
 	} {
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()
@@ -140,16 +117,20 @@ func TestCauseOfMissingRecordBesideAnOpenTransaction(t *testing.T) {
 				h := historyWithoutFaults()
 				other := h.startProducer("other", true)
 				h.send(other, h.newBatch(other, 0))
-				h.loseCommit(other)
+				if row.commitLost {
+					h.loseCommit(other)
+				}
+				if row.shopSends {
+					shop := h.startProducer("shop", false)
+					h.send(shop, h.newBatch(shop, 0))
+				}
+				if row.happen != nil {
+					row.happen(h.ledger)
+				}
 
-				shop := h.startProducer("shop", false)
-				batch := h.newBatch(shop, 0)
-				h.send(shop, batch)
-				happen(h.ledger)
-
-				r := h.ledger.ReportExpecting(h, Expectation{Topic: topicName(0), Count: int64(len(batch.records)) + 1})
+				r := h.ledger.ReportExpecting(h, Expectation{Topic: topicName(0), Count: int64(len(h.records))})
 				if missing := r.Find(Missing); len(missing) != 1 || !strings.Contains(missing[0].Cause, cause) {
-					t.Errorf("want a missing record whose cause contains %q:\n%v", cause, r)
+					t.Errorf("want missing records whose cause contains %q:\n%v", cause, r)
 				}
 			})
 		})
