@@ -13,12 +13,14 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// A few requests are enough for the tests of this file, because each report is compared with that of a ledger with tiny bounds.
-func TestLedgerHasATwin(t *testing.T) {
-	t.Parallel()
-	ledger := backstage.Of(minikafka.Start(t).Unchecked()).Ledger
-	if reflect.ValueOf(ledger).Elem().FieldByName("twin").IsNil() {
-		t.Error("the ledger has no twin, so our tests do not reach beyond its bounds")
+// A few requests are enough for the tests of this file, because CI compares each report with that of a ledger with tiny bounds.
+func TestLedgerHasATwinOnlyOnRequest(t *testing.T) {
+	for value, want := range map[string]bool{"": false, "0": false, "1": true} {
+		t.Setenv("MINIKAFKA_AUDIT_TWIN", value)
+		ledger := backstage.Of(minikafka.Start(t).Unchecked()).Ledger
+		if got := !reflect.ValueOf(ledger).Elem().FieldByName("twin").IsNil(); got != want {
+			t.Errorf("with MINIKAFKA_AUDIT_TWIN=%q, the ledger has a twin: %v, want %v", value, got, want)
+		}
 	}
 }
 

@@ -1,3 +1,0 @@
-package conformance_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package explore_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

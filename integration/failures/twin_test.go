@@ -1,3 +1,0 @@
-package failures
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

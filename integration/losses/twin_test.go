@@ -1,3 +1,0 @@
-package losses
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package promises
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package reference_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

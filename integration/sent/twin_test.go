@@ -1,3 +1,0 @@
-package sent
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package virtual
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package console_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package control
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

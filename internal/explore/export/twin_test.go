@@ -1,3 +1,0 @@
-package export
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

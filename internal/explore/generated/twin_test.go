@@ -1,3 +1,0 @@
-package generated
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

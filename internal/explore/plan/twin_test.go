@@ -1,3 +1,0 @@
-package plan
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

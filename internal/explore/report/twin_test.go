@@ -1,3 +1,0 @@
-package report
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package scenario
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package supervisor_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

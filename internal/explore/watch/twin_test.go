@@ -1,3 +1,0 @@
-package watch
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

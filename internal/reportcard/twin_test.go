@@ -1,3 +1,0 @@
-package reportcard
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

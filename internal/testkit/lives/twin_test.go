@@ -1,3 +1,0 @@
-package lives
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

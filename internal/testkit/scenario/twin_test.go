@@ -1,3 +1,0 @@
-package scenario_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

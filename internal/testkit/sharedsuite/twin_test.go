@@ -1,3 +1,0 @@
-package shop
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

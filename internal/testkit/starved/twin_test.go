@@ -1,3 +1,0 @@
-package starved
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

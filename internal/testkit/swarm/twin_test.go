@@ -1,3 +1,0 @@
-package swarm
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

@@ -1,3 +1,0 @@
-package configs_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"

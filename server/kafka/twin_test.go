@@ -1,3 +1,0 @@
-package kafka_test
-
-import _ "github.com/minikafka/minikafka/internal/testkit/withtwin"
