@@ -1,7 +1,6 @@
 package server
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -13,24 +12,12 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
-
-var updateReadme = flag.Bool("update", false, "write the list of requests into docs/reference/REQUESTS.md")
 
 // TestRequestsDocument compares the list in docs/reference/REQUESTS.md with the table of APIs.
 func TestRequestsDocument(t *testing.T) {
 	t.Parallel()
-	const path = "../docs/reference/REQUESTS.md"
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, begun := strings.Cut(string(text), "<!-- requests: ")
-	_, rest, opened := strings.Cut(rest, "-->\n")
-	got, _, ended := strings.Cut(rest, "<!-- end of requests -->")
-	if !begun || !opened || !ended {
-		t.Fatalf("%s has no place for the list of requests", path)
-	}
 	var want strings.Builder
 	for i, a := range apis(nil) {
 		if i > 0 {
@@ -39,15 +26,8 @@ func TestRequestsDocument(t *testing.T) {
 		fmt.Fprintf(&want, "%s %d-%d", a.Key.Name(), a.Served, a.Max)
 	}
 	want.WriteString(".\n")
-	if got == want.String() {
-		return
-	}
-	if !*updateReadme {
-		t.Fatalf("%s does not list the requests that are served: go test ./server -run TestRequestsDocument -update writes them", path)
-	}
-	if err := os.WriteFile(path, []byte(strings.Replace(string(text), "-->\n"+got+"<!-- end", "-->\n"+want.String()+"<!-- end", 1)), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	list := golden.Between("<!-- requests: written by `go test ./server -run TestRequestsDocument -update` -->\n", "<!-- end of requests -->")
+	golden.File{Path: "../docs/reference/REQUESTS.md", Part: list}.Check(t, want.String())
 }
 
 // keysOfKafka are the requests that brokers of Apache Kafka 4.4.0 offer, from

@@ -5,10 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,9 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
-
-var update = flag.Bool("update", false, "write the examples of --json into docs/reference/JSON.md")
 
 // jsonCommands are the examples, in an order in which they work.
 var jsonCommands = []string{
@@ -71,24 +68,8 @@ func TestJSON(t *testing.T) {
 	}
 
 	const path, marker = "../../docs/reference/JSON.md", "<!-- written by `go test ./cmd/minikafka -run TestJSON -update` -->\n"
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, got, marked := strings.Cut(string(text), marker)
-	want := describe(examples)
-	switch {
-	case !marked:
-		t.Errorf("%s lacks the line %s", path, marker)
-	case shape(got) == shape(want):
-	case !*update:
-		t.Errorf("%s does not show what --json prints: go test ./cmd/minikafka -run TestJSON -update writes it", path)
-	default:
-		want = strings.ReplaceAll(want, p.dir, "/run/user/1000")
-		if err := os.WriteFile(path, []byte(before+marker+want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	page := golden.File{Path: path, Part: regexp.MustCompile(regexp.QuoteMeta(marker) + `(?s)(.*)`), Normalize: shape}
+	page.Check(t, strings.ReplaceAll(describe(examples), p.dir, "/run/user/1000"))
 }
 
 // useCluster begins a transaction, and commits the offset of a group.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/minikafka/minikafka/integration/conformance"
 	"github.com/minikafka/minikafka/integration/reference"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
 // answersFile has the calls that TestAnswers makes, one a line, and what Apache Kafka answers to them.
@@ -54,7 +55,7 @@ func TestAnswers(t *testing.T) {
 		paths := []string{config + "/Source", config + "/ConfigSynonyms/*"}
 		known = []exception{{target.Software, "DescribeConfigs v* of the broker", paths, "the command needs a flag for Kafka's default"}}
 	}
-	if !*updateFlag {
+	if !golden.Updating() {
 		compare(t, target, calls, got, known)
 	} else if target.Name == "reference" {
 		for i := range calls {

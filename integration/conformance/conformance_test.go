@@ -16,6 +16,7 @@ import (
 
 	"github.com/minikafka/minikafka/integration/conformance"
 	"github.com/minikafka/minikafka/integration/reference"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
 // The flags of a run.
@@ -23,7 +24,6 @@ var (
 	targetFlag = flag.String("target", os.Getenv("MINIKAFKA_TARGET"), "what to run against: minikafka (the default), serve, reference, kfake, or host:port,host:port of a running cluster")
 	rowsFlag   = flag.String("rows", "", "run only these rows: ids, separated by commas")
 	quickFlag  = flag.Bool("quick", false, "of the rows that break nodes run one of each kind")
-	updateFlag = flag.Bool("update", false, "write the results to testdata, and docs/evidence/CONFORMANCE.md")
 )
 
 // row is one line of the conformance table.
@@ -75,7 +75,7 @@ func TestConformance(t *testing.T) {
 		}
 		r.close(t)
 	}
-	if *updateFlag && !*quickFlag {
+	if golden.Updating() && !*quickFlag {
 		seen.write(t)
 	}
 }
@@ -301,7 +301,7 @@ func (r *run) judge(t *testing.T, row row, seen result) {
 	switch {
 	case seen.Pending != "" && r.target.Found: // Nothing is known of it.
 		t.Skipf("pending: %v", seen)
-	case seen.word() != known.word() && !*updateFlag:
+	case seen.word() != known.word() && !golden.Updating():
 		t.Errorf("%s: %v; known is %q: %v", seen.word(), seen, known.word(), known)
 	case seen.word() != "yes":
 		t.Skipf("%s: %v", seen.word(), seen)

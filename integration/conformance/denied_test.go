@@ -10,6 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/integration/conformance"
 	"github.com/minikafka/minikafka/integration/reference"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
 // denied is what Apache Kafka answers to a call of TestAnswers when the client has few rights or none: one line of a file.
@@ -65,7 +66,7 @@ func deniedCalls(t *testing.T) (conformance.Target, []call) {
 	if !target.Configs || *rowsFlag != "" {
 		t.Skip("the calls need a cluster of their own, as it is when it is new")
 	}
-	if target.Name == "reference" && !*updateFlag {
+	if target.Name == "reference" && !golden.Updating() {
 		t.Skip("its answers are known; -update asks again")
 	}
 	if target.Fresh {
@@ -81,7 +82,7 @@ func deniedCalls(t *testing.T) (conformance.Target, []call) {
 func compareDenied(t *testing.T, target conformance.Target, name string, calls []call, answers []any, exceptions []exception) {
 	t.Helper()
 	file := filepath.Join("testdata", name+"-"+reference.Version+".jsonl")
-	if *updateFlag && target.Name == "reference" {
+	if golden.Updating() && target.Name == "reference" {
 		lines := make([]denied, len(calls))
 		for i := range calls {
 			lines[i] = denied{calls[i].Call, answers[i]}

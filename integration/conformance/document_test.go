@@ -1,14 +1,13 @@
 package conformance_test
 
 import (
-	"bytes"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/conformance"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
 // document is where the table is written out.
@@ -25,31 +24,12 @@ func reasons() map[string]string {
 
 // TestDocument holds docs/evidence/CONFORMANCE.md to the results in testdata. With -update it writes it.
 func TestDocument(t *testing.T) {
-	if *updateFlag && *targetFlag != "" {
-		t.Cleanup(func() { writeDocument(t) }) // After the run.
+	check := func() { golden.File{Path: document}.Check(t, string(makeDocument(t))) }
+	if golden.Updating() && *targetFlag != "" {
+		t.Cleanup(check) // After the run.
 		return
 	}
-	if *updateFlag {
-		writeDocument(t)
-		return
-	}
-	got, err := os.ReadFile(document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(got, makeDocument(t)) {
-		t.Errorf("%s is out of date: go test ./conformance -run TestDocument -update", document)
-	}
-}
-
-func writeDocument(t *testing.T) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(document), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(document, makeDocument(t), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	check()
 }
 
 // column is a target in the document.

@@ -3,7 +3,6 @@
 package explore_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -16,8 +15,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
 )
-
-var update = flag.Bool("update", false, "write the rows of the services that are explored into docs/evidence/FRAMEWORKS.md")
 
 const (
 	tablePage = "../../docs/evidence/FRAMEWORKS.md"

@@ -1,16 +1,15 @@
 package failures
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "write the files in testdata")
+	"github.com/minikafka/minikafka/internal/testkit/golden"
+)
 
 var subjects = map[string]func(*testing.T){
 	// How many records a paused leader loses depends on how soon it hears of its successor.
@@ -65,15 +64,7 @@ func TestTexts(t *testing.T) {
 	for _, name := range []string{"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, path := withoutTimes(failureOf(t, name)), "testdata/"+name+".txt"
-			if *update {
-				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if want, err := os.ReadFile(path); err != nil || inFixedOrder(got) != inFixedOrder(string(want)) {
-				t.Errorf("the text differs from %s (%v):\n%s", path, err, got)
-			}
+			golden.File{Path: "testdata/" + name + ".txt", Normalize: inFixedOrder}.Check(t, withoutTimes(failureOf(t, name)))
 		})
 	}
 }

@@ -2,7 +2,6 @@ package reference_test
 
 import (
 	"context"
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,13 +12,12 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/reference"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-//nolint:gochecknoglobals // A flag of the test binary.
-var update = flag.Bool("update", false, "run the tools against Apache Kafka, and write what they print to testdata/tools.txt")
-
 // TestTools runs Kafka's command line tools against minikafka, and compares what they print with what they print on Apache Kafka.
+// With -update, it runs them against Apache Kafka, and records what they print.
 func TestTools(t *testing.T) {
 	reference.Require(t)
 	const path = "testdata/tools.txt"
@@ -27,7 +25,7 @@ func TestTools(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *update {
+	if golden.Updating() {
 		c := start(t, reference.Config{Format: []string{"--release-version", "4.2"}, Properties: authorizer()})
 		if err := os.WriteFile(path, []byte(runTools(t, c.Addrs()[1], string(recorded))), 0o644); err != nil {
 			t.Fatal(err)

@@ -13,11 +13,11 @@ import (
 
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
 var (
-	cardFlag   = flag.String("card", "", "flags for minikafka report-card, such as --kafka-version 3.9")
-	updateFlag = flag.Bool("update", false, "write the document, instead of failing where a result is not ok")
+	cardFlag = flag.String("card", "", "flags for minikafka report-card, such as --kafka-version 3.9")
 )
 
 // TestReportCard grades clients with the command.
@@ -27,7 +27,7 @@ func TestReportCard(t *testing.T) {
 	command := filepath.Join(t.TempDir(), "minikafka")
 	install.Output(t, "go", "build", "-C", "../..", "-o", command, "./cmd/minikafka")
 	columns := make([]column, len(chosen))
-	if *updateFlag {
+	if golden.Updating() {
 		t.Cleanup(func() { writeDocument(t, columns) })
 	}
 	golang := ""
@@ -54,7 +54,7 @@ func TestReportCard(t *testing.T) {
 					t.Errorf("the adapter seems to have no %s", ability)
 				}
 			}
-			if err != nil && !*updateFlag {
+			if err != nil && !golden.Updating() {
 				t.Error(err)
 			}
 		})

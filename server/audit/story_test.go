@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/xml"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -13,9 +12,9 @@ import (
 	"strings"
 	"testing"
 	"time"
-)
 
-var update = flag.Bool("update", false, "write testdata/*.txt")
+	"github.com/minikafka/minikafka/internal/testkit/golden"
+)
 
 // start is when the clusters of the tests start.
 func start() time.Time {
@@ -128,19 +127,8 @@ func hostile() *Report {
 func TestString(t *testing.T) {
 	t.Parallel()
 	for name, r := range reports() {
-		got, path := r.String(), filepath.Join("testdata", name+".txt")
-		if *update {
-			if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		want, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got != string(want) {
-			t.Errorf("%s differs (go test ./server/audit -update writes it):\n%s", path, got)
-		}
+		got := r.String()
+		golden.File{Path: filepath.Join("testdata", name+".txt")}.Check(t, got)
 		lines := strings.Split(got, "\n")
 		if len(lines) > 50 {
 			t.Errorf("%s has %d lines", name, len(lines))

@@ -2,17 +2,14 @@ package configs_test
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 )
-
-var update = flag.Bool("update", false, "write docs/reference/CONFIGS.md")
 
 const documentPath = "../../docs/reference/CONFIGS.md"
 
@@ -92,20 +89,5 @@ func marks(c *configs.Config) string {
 // TestDocument compares docs/reference/CONFIGS.md with the catalogue.
 func TestDocument(t *testing.T) {
 	t.Parallel()
-	want := document(t)
-	if *update {
-		if err := os.MkdirAll("../../docs", 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(documentPath, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := os.ReadFile(documentPath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(got) != want {
-		t.Errorf("%s differs from the catalogue: run go test ./server/configs -run TestDocument -update", documentPath)
-	}
+	golden.File{Path: documentPath}.Check(t, document(t))
 }

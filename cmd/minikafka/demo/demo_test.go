@@ -3,8 +3,6 @@ package demo_test
 import (
 	"bytes"
 	"context"
-	"flag"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,9 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/minikafka/minikafka/cmd/minikafka/demo"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
-
-var update = flag.Bool("update", false, "write what the demos print to testdata")
 
 // TestAll compares what the demos print with testdata.
 func TestAll(t *testing.T) {
@@ -29,19 +26,7 @@ func TestAll(t *testing.T) {
 				t.Fatalf("%v\n%s", err, out.String())
 			}
 			got := measured.ReplaceAllString(out.String(), "  N")
-			path := filepath.Join("testdata", d.Name+".txt")
-			if *update {
-				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-			want, err := os.ReadFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got != string(want) {
-				t.Errorf("the demo prints\n%s\nwant\n%s", got, want)
-			}
+			golden.File{Path: filepath.Join("testdata", d.Name+".txt")}.Check(t, got)
 			for line := range strings.Lines(got) {
 				if utf8.RuneCountInString(line) > 101 {
 					t.Errorf("longer than 100 columns: %s", line)

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"reflect"
 	"regexp"
 	"slices"
@@ -12,11 +10,8 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
-
-var update = flag.Bool("update", false, "write the code that is generated from the table of verbs")
-
-const updateCommand = "go test ./cmd/minikafka/packages -update"
 
 const javaDir = "java/src/main/java/io/github/minikafka/"
 
@@ -85,25 +80,7 @@ func TestGeneratedCode(t *testing.T) {
 func checkParts(t *testing.T, all []part) {
 	t.Helper()
 	for _, p := range all {
-		content, err := os.ReadFile(p.path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		match := p.place.FindSubmatchIndex(content)
-		if match == nil {
-			t.Fatalf("%s has no place that matches %s", p.path, p.place)
-		}
-		begin, end := match[2], match[3]
-		if string(content[begin:end]) == p.text {
-			continue
-		}
-		if !*update {
-			t.Errorf("%s does not follow the code that it is generated from: run %s", p.path, updateCommand)
-			continue
-		}
-		if err := os.WriteFile(p.path, slices.Concat(content[:begin], []byte(p.text), content[end:]), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		golden.File{Path: p.path, Part: p.place}.Check(t, p.text)
 	}
 }
 
