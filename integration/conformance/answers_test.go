@@ -21,7 +21,7 @@ import (
 )
 
 // answersFile has the calls that TestAnswers makes, one a line, and what Apache Kafka answers to them.
-var answersFile = filepath.Join("testdata", "answers-"+reference.Version+".jsonl") //nolint:gochecknoglobals // It does not change.
+var answersFile = filepath.Join("testdata", "answers-"+reference.Version+".jsonl")
 
 // call is one line of the file.
 type call struct {

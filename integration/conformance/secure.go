@@ -25,8 +25,6 @@ func Listeners() map[string]string {
 const SessionMs = 2500
 
 // Authority signs the certificates of all clusters with Config.Secure, and of their clients.
-//
-//nolint:gochecknoglobals // It does not change.
 var Authority = sync.OnceValue(func() *security.Authority {
 	a, err := security.NewAuthority()
 	if err != nil {

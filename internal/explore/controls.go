@@ -22,7 +22,7 @@ type controlRuns struct {
 func (e *explorer) controls(ctx context.Context) judge.Controls {
 	return func(c judge.Change) *judge.Control {
 		once, _ := e.controlRuns.byChange.LoadOrStore(c.String(), sync.OnceValue(func() *judge.Control { return e.runControl(ctx, c) }))
-		return once.(func() *judge.Control)() //nolint:forcetypeassert // The map has nothing else.
+		return once.(func() *judge.Control)()
 	}
 }
 

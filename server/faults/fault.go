@@ -111,7 +111,7 @@ type installed struct {
 
 // compile checks a fault, and looks up its names.
 func (s *Set) compile(f Fault) (*installed, error) {
-	i := &installed{Fault: f, random: rand.New(rand.NewPCG(f.Seed, 0))} //nolint:gosec // reproducible on purpose
+	i := &installed{Fault: f, random: rand.New(rand.NewPCG(f.Seed, 0))}
 	i.Brokers, i.Partitions = slices.Clone(f.Brokers), slices.Clone(f.Partitions)
 	var unknownAPI, unknownError error
 	i.keys, unknownAPI = s.keysOf(f.APIs)

@@ -60,7 +60,6 @@ type epochMetadata struct {
 	configs   []keyValue
 }
 
-//nolint:gochecknoglobals // It never changes.
 var noEpochMetadata = epochMetadata{validated: -1}
 
 // newModern returns an empty group that is not in the shard yet. Its first epoch is 1

@@ -73,8 +73,6 @@ const (
 
 // group is a group of any type (Kafka's Group). Epochs are those of the timeline: the last committed
 // offset, or timeline.Latest.
-//
-//nolint:interfacebloat // It is what Kafka's Group is.
 type group interface {
 	id() string
 	kind() kind

@@ -51,7 +51,7 @@ func TestCrashWhileAFunctionSleeps(t *testing.T) {
 }
 
 // The test is not parallel, because it replaces standard error.
-func TestRefusalIsExplained(t *testing.T) { //nolint:paralleltest // See above.
+func TestRefusalIsExplained(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
 	equal(t, "create", err, nil)
 	defer file.Close()

@@ -221,7 +221,7 @@ func (r row) weight() (form string, weight *big.Rat) {
 	if _, isNumber := amount(r.cells[0].text); isNumber && len(numbers) > 2 { // it may be a serial id, which does not add up
 		numbers = slices.Delete(numbers, 1, 2)
 	}
-	factors := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(form))), 0)) //nolint:gosec // They must be the same each time.
+	factors := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(form))), 0)) // They must be the same each time.
 	weight = new(big.Rat)
 	for _, text := range numbers {
 		factor := new(big.Rat).SetFloat64(1 + factors.Float64())

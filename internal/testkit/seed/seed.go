@@ -24,14 +24,14 @@ func New(t TB) uint64 {
 // Rand returns random numbers with a seed from New.
 func Rand(t TB) *rand.Rand {
 	t.Helper()
-	return rand.New(rand.NewPCG(New(t), 0)) //nolint:gosec // These numbers protect nothing.
+	return rand.New(rand.NewPCG(New(t), 0))
 }
 
 // Several returns n consecutive seeds, and logs the first, which is MINIKAFKA_SEED or else random.
 // MINIKAFKA_SEEDS multiplies n. Without it, MINIKAFKA_SEED is the only seed.
 func Several(t TB, n int) []uint64 {
 	t.Helper()
-	first := rand.Uint64() //nolint:gosec // This number protects nothing.
+	first := rand.Uint64()
 	text := os.Getenv("MINIKAFKA_SEED")
 	if text != "" {
 		var err error
