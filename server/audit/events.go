@@ -46,6 +46,9 @@ func (t *eventQueue) push(e queuedEvent) *queuedEvent {
 
 // InSync is the text of an event of the kind [ISR].
 func InSync(isr []int32) string {
+	if len(isr) == 0 {
+		return "no broker is in sync"
+	}
 	if len(isr) == 1 {
 		return fmt.Sprintf("only broker %d is in sync", isr[0])
 	}

@@ -17,3 +17,12 @@ func TestOrderOfBatches(t *testing.T) {
 		}
 	}
 }
+
+func TestInSync(t *testing.T) {
+	t.Parallel()
+	for size, want := range []string{"no broker is in sync", "only broker 1 is in sync", "brokers 1 2 are in sync"} {
+		if got := InSync([]int32{1, 2}[:size]); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -33,7 +33,7 @@ type reportPage struct {
 
 // WriteHTML writes the report as one page without scripts or links to other files. It has all findings.
 func (r *Report) WriteHTML(w io.Writer) error {
-	sections, _ := r.sections(len(r.Findings))
+	sections, _ := r.sections(len(r.Findings) + len(r.FailedSends))
 	p := &reportPage{report: r}
 	p.head()
 	p.Add(`<body>`)

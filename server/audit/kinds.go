@@ -40,6 +40,13 @@ const (
 	Redelivered Kind = "redelivered"
 )
 
+// The kinds of [Report.FailedSends]. With failedSend, it is unknown whether the record is in the log.
+const (
+	failedSend      Kind = "failed"
+	failedNotStored Kind = "failed, not stored"
+	failedButStored Kind = "failed, but stored"
+)
+
 // Kinds are all kinds, the worst first.
 func Kinds() []Kind {
 	return []Kind{
@@ -62,6 +69,10 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	Unavailable:   {"Unavailable", "only on stopped brokers", "The records return when one of these brokers leads again."},
 	Skipped:       {"Skipped", "skipped by a consumer group", "The group has committed a later offset, but was never sent the records."},
 	UnknownStored: {"Stored without a response", "stored without a response", "The records are in the log, but their producer was not told so."},
+
+	failedSend:      {"Send failed", "", "The send has returned an error. The audit cannot tell whether the records are in the log."},
+	failedNotStored: {"Send failed, not stored", "", "The send has returned an error, and the records are not in the log."},
+	failedButStored: {"Send failed, but stored", "", "The send has returned an error, but the records are in the log."},
 }
 
 // countedInSummary are the kinds whose numbers follow that of lost records in the first sentence of a report, in that order.

@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -62,6 +63,11 @@ func (r *Report) overview() string {
 		wrap(b, "  ", t.line())
 	}
 	wrap(b, "  ", r.unattributed())
+	for _, topic := range slices.Sorted(maps.Keys(r.sent)) {
+		if first := r.sent[topic].firstError; first != "" {
+			wrap(b, "  ", "first error of a send to "+topic+": "+visible(first, 3*screenColumns))
+		}
+	}
 	return b.String()
 }
 

@@ -29,6 +29,7 @@ func play(t *testing.T, steps string) string {
 	t.Helper()
 	const client, group = "shop", "billing"
 	s := &scene{}
+	logEnd := int64(100)
 	for step := range strings.SplitSeq(steps, ", ") {
 		var verb string
 		var offset, to int64
@@ -50,6 +51,8 @@ func play(t *testing.T, steps string) string {
 			s.Commit("tool", group, offset, time.Now(), s.epochEnd)
 		case "log-starts":
 			s.NoteStart(offset)
+		case "log-ends":
+			logEnd = offset
 		case "truncate":
 			s.epoch++
 			s.end = offset
@@ -64,7 +67,7 @@ func play(t *testing.T, steps string) string {
 	}
 	names := map[Reason]string{Redelivered: "redelivered", NeverSent: "never sent", Replaced: "replaced", Deleted: "deleted", BeganAtEnd: "began at end"}
 	var found []string
-	for _, f := range s.Findings(group, s.epochEnd) {
+	for _, f := range s.Findings(group, logEnd, s.epochEnd) {
 		for _, span := range f.Spans {
 			found = append(found, fmt.Sprintf("%s %d %d", names[f.Reason], span.From, span.To))
 		}
@@ -77,6 +80,10 @@ func TestFindings(t *testing.T) {
 	for _, row := range []struct{ name, steps, want string }{
 		{"all is read", "join -1, fetch 0 5, commit 5", ""},
 		{"a commit too far", "join -1, fetch 0 5, commit 6", "never sent 5 6"},
+		{"a commit beyond the log's end", "join -1, fetch 0 5, commit 9, log-ends 5", ""},
+		{"the log grows below that commit", "join -1, fetch 0 5, commit 9, log-ends 6", "never sent 5 6"},
+		{"a commit of truncated records", "join -1, fetch 0 5, truncate 3, commit 5, log-ends 3", ""},
+		{"a jump in records of unseen producers", "join -1, fetch 0 2, fetch 4 6, commit 6, log-ends 0", "never sent 2 4"},
 		{"a jump", "join -1, fetch 0 2, commit 2, fetch 4 6, commit 6", "never sent 2 4"},
 		{"a jump that is not committed", "join -1, fetch 0 2, commit 2, fetch 4 6", ""},
 		{"the group begins at the end", "join -1, fetch 4 6, commit 6", ""},
