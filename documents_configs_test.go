@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/lists"
 )
 
 // safeConfigs returns the end of docs/LOSSES.md.
@@ -22,7 +21,7 @@ func safeConfigs(t *testing.T) string {
 		{"sarama", "Begin with `config := sarama.NewConfig()`.", of("sarama")},
 		{"kafka-go", "Set these fields of the `kafka.Writer` before its first write.", of("kafka-go")},
 		{"Java", "These are properties of `KafkaProducer`.", of("Java")},
-		{"Spring Boot", "These lines belong in `application.properties`.", inSpringBoot(of("Java"))},
+		{"Spring Boot", "These lines belong in `application.properties`.", advice.SpringBoot()},
 		{"librdkafka", "Confluent's clients for Go, Python and JavaScript take the same names.", of("librdkafka")},
 		{".NET", "These are properties of Confluent's `ProducerConfig`.", of("confluent-kafka-dotnet")},
 		{"kafka-python", "Pass these arguments to `KafkaProducer`.", of("kafka-python")},
@@ -38,17 +37,4 @@ func safeConfigs(t *testing.T) string {
 		}
 	}
 	return page.String()
-}
-
-// inSpringBoot spells the config for Java as Spring Boot does, which has fields for only two of its settings.
-func inSpringBoot(config advice.Config) advice.Config {
-	spell := func(setting string) string {
-		if name, _, _ := strings.Cut(setting, "="); name == "acks" || name == "retries" {
-			return "spring.kafka.producer." + setting
-		}
-		return "spring.kafka.producer.properties." + setting
-	}
-	config.Lines = lists.Map(config.Lines, func(line advice.Line) advice.Line { return advice.Line{Code: spell(line.Code)} })
-	config.Remove = lists.Map(config.Remove, spell)
-	return config
 }

@@ -74,9 +74,12 @@ func SafeConfigs(libraries ...string) string {
 	var paragraphs []string
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(libraries))) {
 		if l, known := Libraries[name]; known {
-			text := "A safe config for " + name + ":\n" + l.Safe.String()
-			paragraphs = append(paragraphs, strings.ReplaceAll(text, "\n", "\n  "))
+			paragraphs = append(paragraphs, l.Safe.paragraph(name))
 		}
 	}
 	return strings.Join(paragraphs, "\n\n")
+}
+
+func (c Config) paragraph(name string) string {
+	return strings.ReplaceAll("A safe config for "+name+":\n"+c.String(), "\n", "\n  ")
 }
