@@ -19,6 +19,8 @@ var subjects = map[string]func(*testing.T){
 	"kafka-go":            kafkaGoDefaults,
 	"duplicate":           duplicate,
 	"no-flush":            noFlush,
+	"failed-send":         failedSend,
+	"stalled-group":       stalledGroup,
 	"readme":              testOrders, // README.md shows shop_test.go line by line.
 }
 
@@ -48,6 +50,8 @@ func failureOf(t *testing.T, subject string, flags ...string) string {
 func withoutTimes(text string) string {
 	text = regexp.MustCompile(`\(\d+\.\d\ds\)`).ReplaceAllString(text, "(0.00s)")
 	text = regexp.MustCompile(`, in [\d.m]+s\.`).ReplaceAllString(text, ", in 0s.")
+	text = regexp.MustCompile(`[\d.]+s ago`).ReplaceAllString(text, "0.0s ago")
+	text = regexp.MustCompile(` +note +the test may have closed.*\n`).ReplaceAllString(text, "") // It depends on that time.
 	text = regexp.MustCompile(`(?m) +$`).ReplaceAllString(text, "")
 	return regexp.MustCompile(`[ \d]\d\.\d{3}  `).ReplaceAllString(text, " 0.000  ")
 }
@@ -61,7 +65,7 @@ func inFixedOrder(text string) string {
 
 func TestTexts(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush"} {
+	for _, name := range []string{"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush", "failed-send", "stalled-group"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			golden.File{Path: "testdata/" + name + ".txt", Normalize: inFixedOrder}.Check(t, withoutTimes(failureOf(t, name)))

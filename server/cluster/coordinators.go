@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -72,6 +73,19 @@ func (co coordinators) groupIDs(ctx context.Context) []string {
 func (co coordinators) group(ctx context.Context, id string) GroupState {
 	of, coordinator := co.ask(consumerOffsets, id)
 	return DescribeGroup(ctx, of, coordinator, id)
+}
+
+// whyNone says why a group has no coordinator.
+func (co coordinators) whyNone(group string) string {
+	if co.nodes.image() == nil {
+		return "no node has the cluster's metadata"
+	}
+	_, number := co.find(consumerOffsets, group)
+	p := co.nodes.partition(consumerOffsets, number)
+	if p == nil {
+		return consumerOffsets + " has not been created, which takes as many running brokers as offsets.topic.replication.factor"
+	}
+	return fmt.Sprintf("%s/%d has no running leader; its replicas are on the brokers %v", consumerOffsets, number, p.Replicas)
 }
 
 // transactionalIDs returns the ids whose coordinators can be reached, sorted.

@@ -83,7 +83,7 @@ func TestFindings(t *testing.T) {
 		{"a commit beyond the log's end", "join -1, fetch 0 5, commit 9, log-ends 5", ""},
 		{"the log grows below that commit", "join -1, fetch 0 5, commit 9, log-ends 6", "never sent 5 6"},
 		{"a commit of truncated records", "join -1, fetch 0 5, truncate 3, commit 5, log-ends 3", ""},
-		{"a jump in records of unseen producers", "join -1, fetch 0 2, fetch 4 6, commit 6, log-ends 0", "never sent 2 4"},
+		{"a jump in records of unseen producers", "join -1, fetch 0 2, commit 2, fetch 4 6, commit 6, log-ends 0", "never sent 2 4"},
 		{"a jump", "join -1, fetch 0 2, commit 2, fetch 4 6, commit 6", "never sent 2 4"},
 		{"a jump that is not committed", "join -1, fetch 0 2, commit 2, fetch 4 6", ""},
 		{"the group begins at the end", "join -1, fetch 4 6, commit 6", ""},
@@ -133,6 +133,25 @@ func TestTooManyJumpsCountAsRead(t *testing.T) {
 		}
 		if got := len(p.Spans()); got != want {
 			t.Errorf("%d jumps leave %d spans, want %d", jumps, got, want)
+		}
+	}
+}
+
+func TestPosition(t *testing.T) {
+	t.Parallel()
+	var p Partition
+	fetch := func(client string, from, to int64) {
+		p.Ask(nil, client, from).Read(from, slices.Values([]Span{{From: from, To: to}}))
+	}
+	p.Tell("shop", "billing", -1)
+	fetch("shop", 2, 3)
+	fetch("shop", 3, 4) // on a new connection
+	fetch("tool", 0, 8)
+	p.Tell("shop", "shipping", 5)
+	fetch("shop", 5, 9)
+	for group, want := range map[string]Position{"billing": {BeganAt: 2, Fetched: 4}, "shipping": {Fetched: 9}} {
+		if got, known := p.Position(group); got != want || !known {
+			t.Errorf("%s is at %+v, want %+v", group, got, want)
 		}
 	}
 }

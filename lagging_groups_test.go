@@ -1,0 +1,58 @@
+package minikafka
+
+import (
+	"regexp"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestTimeoutDescribesLaggingGroups(t *testing.T) {
+	t.Parallel()
+	join := func(c *Cluster, opts ...kgo.Opt) *kgo.Client {
+		client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DisableAutoCommit(),
+			kgo.ConsumerGroup("invoicing"), kgo.ConsumeTopics("orders"), kgo.RebalanceTimeout(time.Hour))...)
+		check(c.t, err)
+		c.t.Cleanup(client.Close)
+		return client
+	}
+	commit := func(c *Cluster, offset int, opts ...kgo.Opt) *kgo.Client {
+		client := join(c, opts...)
+		check(c.t, client.CommitRecords(client.Context(), client.PollFetches(client.Context()).Records()[offset-1]))
+		return client
+	}
+	for name, row := range map[string]struct {
+		stage func(*Cluster)
+		want  string
+	}{
+		"no lag": {func(c *Cluster) { commit(c, 2) }, `^[^"]*$`},
+		"slow":   {func(c *Cluster) { commit(c, 1) }, `lag of 1\n.*Stable; broker 0 is its coordinator; members: "kgo".*committed 1, fetched up to 2, log end 2`},
+		"closed": {func(c *Cluster) { commit(c, 1).Close() }, `Empty, without members.*"kgo" left the group`},
+		"latest": {func(c *Cluster) { join(c, kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())) }, `it began at 2`},
+		"rebalance": {func(c *Cluster) {
+			commit(c, 1, kgo.SessionTimeout(10*time.Minute), kgo.HeartbeatInterval(5*time.Minute))
+			time.Sleep(time.Second) // The first heartbeat comes early.
+			join(c)
+		}, `PreparingRebalance.*members: "kgo", "kgo"`},
+		"offline": {func(c *Cluster) {
+			commit(c, 1).Close()
+			c.Broker(0).Crash()
+		}, `no coordinator: __consumer_offsets/\d+ has no running leader; its replicas are on the brokers \[0\]`},
+		"refused": {func(c *Cluster) { join(c, kgo.SessionTimeout(time.Hour)) }, `sent JoinGroup and got INVALID_SESSION_TIMEOUT`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := Start(t, Topic("orders", 1))
+				c.Produce("orders", 0, Values("a book", "a pen")...)
+				row.stage(c)
+				err := c.Unchecked().Wait("an invoice", func() bool { return false })
+				if !regexp.MustCompile("(?s)" + row.want).MatchString(err.Error()) {
+					t.Errorf("want %q in: %v", row.want, err)
+				}
+			})
+		})
+	}
+}
