@@ -29,6 +29,7 @@ func (o *clientOptions) call(ctx context.Context, req control.Request, result an
 	}
 	req.Test = o.test
 	req.Site = o.env(siteEnv)
+	req.Framework = o.env(frameworkEnv)
 	switch resp, err = control.Call(ctx, path, req); {
 	case ctx.Err() != nil || err != nil:
 		return resp, failure(cmp.Or(context.Cause(ctx), err))

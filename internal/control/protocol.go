@@ -25,6 +25,8 @@ type Request struct {
 	Test string `json:"test,omitempty"`
 	// Site is the line of that test which asks for a check, such as "test_orders.py:31".
 	Site string `json:"site,omitempty"`
+	// Framework is "spring-boot" if that configures the clients of the test.
+	Framework string `json:"framework,omitempty"`
 	// Flags are written as on the command line. They replace the fields below.
 	Flags map[string]string `json:"flags,omitzero"`
 
@@ -53,9 +55,10 @@ type Request struct {
 	Nth    int           `json:"nth,omitempty"`
 	At     string        `json:"request,omitempty"`
 	Outage time.Duration `json:"outage_ns,omitempty"`
-	// Expected is for expect and audit, AllRecords for audit.
+	// Expected is for expect and audit, AllRecords and Lag for audit.
 	Expected   []audit.Expectation `json:"expected,omitempty"`
 	AllRecords bool                `json:"all_records,omitempty"`
+	Lag        bool                `json:"lag,omitempty"`
 	// Sent is for sent, if it has no id as an argument.
 	Sent []sent.Call `json:"sent,omitempty"`
 	// NoLoss, EndTest and Discard are for unchecked.

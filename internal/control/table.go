@@ -58,7 +58,7 @@ var Verbs = withAccidents(map[string]Verb{
 		Short: "Show transactional producers, or one of them",
 	},
 	"audit": {
-		Group: OfState, Use: "audit [TOPIC...]", do: (*Executor).audit,
+		Group: OfState, Use: "audit [TOPIC...]", do: (*Executor).audit, Flags: auditFlags,
 		Short: "Show which records were lost, duplicated or reordered, and why",
 		Long: "Show which records were lost, duplicated or reordered since the cluster started, what caused it, and which\n" +
 			"setting would have prevented it. Name topics to see only their records.",

@@ -31,7 +31,7 @@ public final class TestLifecycle {
             // A skipped test must not hide findings from later ones. JUnit need not be on the class path.
             boolean failed = failure != null && !failure.getClass().getName().matches(".*(TestAborted|AssumptionViolated|Skip)Exception");
             if (failed && cluster.server.isOwnAndRunning()) {
-                String audit = cluster.audit();
+                String audit = cluster.run("audit", "--lag");
                 if (failure != verdict) {
                     System.err.println("Audit of Kafka: " + audit);
                 }
@@ -97,7 +97,7 @@ public final class TestLifecycle {
             System.err.println(doubts);
         }
         if (!unchecked.get("unmet").text().isEmpty()) {
-            AssertionError failure = new AssertionError(unchecked.get("unmet").text());
+            AssertionError failure = Server.verdict(unchecked.get("unmet").text(), null);
             verdict = failure;
             throw failure;
         }
