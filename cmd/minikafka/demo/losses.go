@@ -46,6 +46,35 @@ func noRetries(s *stage, safe bool) {
 	s.show()
 }
 
+// minISR: the ISR shrinks to the leader, which then loses what it has not written to its disk.
+func minISR(s *stage, safe bool) {
+	minimum := "1"
+	if safe {
+		minimum = "2"
+	}
+	s.start(3, "min.insync.replicas", minimum)
+	s.Broker(1).Shutdown()
+	s.Broker(2).Shutdown()
+	s.WaitISR(topic, 0, 0)
+	s.say("brokers 1 and 2 stop, so the in-sync replicas (the ISR) shrink to broker 0")
+	requests := s.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.Observe, Count: faults.Always})
+	outcome := s.send(kgo.SeedBrokers(s.Broker(0).Addr()))
+	if safe {
+		requests.Wait(2)
+		s.say("producer: is refused with NOT_ENOUGH_REPLICAS, and tries again and again")
+		s.Broker(1).Restart()
+		s.say("broker 1 is back, and copies the record")
+	}
+	outcome()
+	s.Broker(0).PowerOff()
+	s.say("broker 0 loses power before the record is on its disk")
+	s.Broker(0).Restart()
+	s.WaitHealthy()
+	s.say("broker 0 is back")
+	s.leads()
+	s.show()
+}
+
 // uncleanElection: the only broker that runs has missed the record.
 func uncleanElection(s *stage, safe bool) {
 	s.start(2, "unclean.leader.election.enable", strconv.FormatBool(!safe))
