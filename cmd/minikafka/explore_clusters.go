@@ -53,7 +53,7 @@ func (f *exploreFlags) placeClusters(c *clusters) {
 	f.plan.ParallelIsDefault = f.plan.Parallel == 0
 	f.plan.Parallel = cmp.Or(f.plan.Parallel, 4*runtime.GOMAXPROCS(0))
 	if c.fixed() {
-		f.plan.Parallel = 1
+		f.plan.Serial = "all clusters have the same ports"
 	} else {
 		f.program.BuiltInAddress = cmp.Or(c.env(listenEnv), "127.0.0.1:9092")
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/IBM/sarama"
-	"github.com/rcrowley/go-metrics"
 
 	"github.com/minikafka/minikafka"
 )
@@ -16,13 +15,10 @@ func placeOrder(producer sarama.SyncProducer, id string) error {
 }
 
 func testOrders(t *testing.T) {
-	metrics.UseNilMetrics = true // for virtual time
-	x := minikafka.ExploreOptions{VirtualTime: true, Also: []string{"write-refused"}}
+	x := minikafka.ExploreOptions{Strict: true, Parallel: 32}
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
 		config := sarama.NewConfig() // use your production config here
 		config.Producer.Return.Successes = true
-		config.Net.Proxy.Enable = true // for virtual time
-		config.Net.Proxy.Dialer = c    // for virtual time
 		producer, err := sarama.NewSyncProducer(c.Addrs(), config)
 		if err != nil {
 			t.Fatal(err)

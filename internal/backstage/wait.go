@@ -34,7 +34,16 @@ const StartStep = "the cluster is starting"
 
 // Deadline returns a context that ends with the cluster's time limit.
 func (s *Stage) Deadline() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.Background(), s.Patience)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return context.WithTimeout(context.Background(), max(s.Patience, time.Until(s.waitsLastUntil)))
+}
+
+// ExtendWaits keeps later waits from giving up before some time.
+func (s *Stage) ExtendWaits(until time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.waitsLastUntil = until
 }
 
 // Wait waits within the cluster's time limit for a condition that may depend on anything. It

@@ -18,8 +18,10 @@ const (
 // metricsTicker is the goroutine that sarama's metrics start. It waits for a ticker from outside, and never ends.
 const metricsTicker = "go-metrics.(*meterArbiter).tick"
 
+const withoutVirtualTime = "replace VirtualTime with Parallel: 32"
+
 var errOverBudget = errors.New("a run is still busy after the Budget: " +
-	"raise that, or look for a loop that never sleeps and for a cleanup that never returns")
+	"raise that, look for a loop that never sleeps and for a cleanup that never returns, or " + withoutVirtualTime)
 
 // watchdog decides whether to give up on a bubble. It counts looks and not time, so a stop at a breakpoint counts only once.
 // And it tells a slow machine from a stopped clock, because there some goroutine is ready to run.
@@ -70,16 +72,19 @@ func (w *watchdog) cutOff(reason error) error {
 
 func explainStall(g goroutine) error {
 	what := "something outside its run"
-	remedy := "create its channels and timers inside the test, give each client the cluster's dialer, or leave out VirtualTime"
+	remedy := "create its channels and timers inside the test, give each client the cluster's dialer, or " + withoutVirtualTime
 	switch {
 	case g.has(metricsTicker):
 		remedy = "for sarama, set metrics.UseNilMetrics = true (github.com/rcrowley/go-metrics)"
 	case g.waitsForMutex() && g.waitsIn("kgo."):
 		what = "a mutex"
-		remedy = "use franz-go 1.21 or later with go test -tags synctests, or leave out VirtualTime"
+		remedy = "use franz-go 1.21 or later with go test -tags synctests, or " + withoutVirtualTime
+	case g.waitsForMutex() && g.waitsIn("sarama."):
+		what = "a mutex"
+		remedy = "sarama holds it while it waits, so " + withoutVirtualTime
 	case g.waitsForMutex():
 		what = "a mutex"
-		remedy = "do not hold that mutex while waiting, or leave out VirtualTime"
+		remedy = "do not hold that mutex while waiting, or " + withoutVirtualTime
 	}
 	return fmt.Errorf("the virtual clock cannot advance, because %s waits for %s: %s", g.place(), what, remedy)
 }

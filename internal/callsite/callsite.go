@@ -15,6 +15,20 @@ func OfCaller() string {
 	return fmt.Sprintf("%s:%d", path.Base(file), line)
 }
 
+// OfPanic returns the innermost calls of a goroutine that panics, without those of Go's runtime. Call it in the
+// function that recovers.
+func OfPanic() (stack []string) {
+	const thisAndItsCaller = 3
+	counters := make([]uintptr, 20)
+	frames := runtime.CallersFrames(counters[:runtime.Callers(thisAndItsCaller, counters)])
+	for frame, _ := frames.Next(); frame.PC != 0; frame, _ = frames.Next() {
+		if !strings.HasPrefix(frame.Function, "runtime.") {
+			stack = append(stack, fmt.Sprintf("%s (%s:%d)", path.Base(frame.Function), frame.File, frame.Line))
+		}
+	}
+	return stack
+}
+
 // Prefix puts a site before a text, as compilers do.
 func Prefix(site, text string) string {
 	if site == "" {
@@ -31,11 +45,12 @@ var spellings = []struct{ golang, python, others string }{
 	{"use Expect", "use expect", "use expect"},
 	{"or Expect", "or expect", "or expect"},
 	{`Also: []string{"write-refused"}`, "--also=write-refused", "--also=write-refused"},
+	{`minikafka.Config("min.insync.replicas", "2")`, "--set=min.insync.replicas=2", "--set=min.insync.replicas=2"},
 }
 
 // Spell rewrites a message that has Go's names of minikafka's calls for the language of a site.
 func Spell(site, message string) string {
-	if strings.Contains(site, ".go:") {
+	if isGo(site) {
 		return message
 	}
 	for _, s := range spellings {
@@ -47,6 +62,16 @@ func Spell(site, message string) string {
 	}
 	return message
 }
+
+// Option returns an option of an exploration that takes a list. Go has a field for it, and the other languages have a flag.
+func Option(site, field, flag string, values ...string) string {
+	if isGo(site) {
+		return fmt.Sprintf("%s: %#v", field, values)
+	}
+	return flag + "=" + strings.Join(values, ",")
+}
+
+func isGo(site string) bool { return strings.Contains(site, ".go:") }
 
 // Records names some of a number of records, and their place: `"a", "b" and 3 more in orders/0`. The place may be "".
 func Records(quotes []string, count int64, place string) string {

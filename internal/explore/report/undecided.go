@@ -17,7 +17,11 @@ func howToSettle(d judge.Doubt, rules judge.Rules) string {
 	case rules.Test && d.State:
 		return "explore the consumer as a program, with minikafka explore and --input, so that control runs can explain this"
 	case rules.Test:
-		return "give each record an id that is the same in every run, such as order-1"
+		advice = "give each record an id that is the same in every run, such as order-1"
+		if d.Output != "" {
+			advice += "; or if that topic does not matter, add the option " + rules.HowToIgnore(d.Output)
+		}
+		return advice
 	case !d.State:
 		advice = "give each input record or call an id that appears in its output, such as order-1, or " + advice
 	case d.NoControls:

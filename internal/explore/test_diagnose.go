@@ -1,0 +1,104 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/callsite"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/sent"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+const giveTheDialer = "in virtual time, give each client c.DialContext as its dialer, or for sarama set Net.Proxy.Enable = true and Net.Proxy.Dialer = c"
+
+// diagnose returns why a run without faults is of no use, or nil.
+func (r *TestRun) diagnose() error {
+	result := &r.result
+	switch {
+	case result.Report == nil:
+		return judge.Undecided("the test did not run %s", r.Occasion)
+	case r.err != nil:
+		return cmp.Or(result.Failure(r.Occasion), judge.Undecided("%v", r.err))
+	case result.End == judge.Failed && result.Objection == "":
+		return judge.Undecided("the test is skipped %s, which says that its code has failed: to skip the whole exploration, do so before it begins", r.Occasion)
+	case !result.Trace.Connected || (r.virtual && !result.Trace.HasClient):
+		return r.diagnoseUnconnected()
+	case len(result.Stack) > 0:
+		return nil // The finding has the stack.
+	}
+	if err := cmp.Or(result.Failure(r.Occasion), r.noSuccess(), r.unrecognized()); err != nil {
+		return err
+	}
+	err := result.Timeout(r.Occasion)
+	if err != nil && r.virtual { // One of several clients may be retrying a real socket.
+		return fmt.Errorf("%w: in virtual time, check that each client has the cluster's dialer", err)
+	}
+	return err
+}
+
+// diagnoseUnconnected is for a run to whose cluster no client has connected. Its producer may lack the cluster's address
+// or dialer, or may have been closed too early.
+func (r *TestRun) diagnoseUnconnected() error {
+	result := &r.result
+	remedy := "give each client the addresses of its run's cluster"
+	if r.virtual {
+		remedy = giveTheDialer
+	}
+	passed := result.End == judge.Succeeded
+	if len(result.Stack) > 0 || (passed && result.Report.Fails()) {
+		result.Warning = "No client has connected. If the finding does not explain that: " + remedy + "."
+		return nil
+	}
+	if passed {
+		remedy += "; and flush each producer before it is closed"
+	}
+	cause := cmp.Or(result.Failure(r.Occasion), judge.Undecided("the program never connected to its cluster"))
+	if result.FailedSends > 0 {
+		return fmt.Errorf("%w, and its first send has failed with %.300q: %s", cause, result.SendError, remedy)
+	}
+	return fmt.Errorf("%w: %s", cause, remedy)
+}
+
+// noSuccess returns an error if sends have failed, and none has succeeded. No accident could lose a record of such a test.
+func (r *TestRun) noSuccess() (first error) {
+	h := &r.result.History
+	for _, topic := range slices.Sorted(maps.Keys(h.Sends)) {
+		s := h.Sends[topic]
+		if s.Delivered > 0 {
+			return nil
+		}
+		if len(s.Undelivered) > 0 {
+			first = cmp.Or(first, sendsFail(topic, s.Undelivered[0].Error))
+		}
+	}
+	// For topics without calls of Sent, only the brokers know the results.
+	for topic, out := range h.Outputs {
+		isUnreported := !slices.Contains(h.Sent, topic) && !slices.Contains(r.Rules.Ignored, topic)
+		if isUnreported && out.Records.Len() > 0 {
+			return nil
+		}
+	}
+	if refused := h.Audit.Find(audit.Abandoned); len(refused) > 0 && !r.result.Report.Fails() {
+		first = cmp.Or(first, sendsFail(refused[0].Topic, refused[0].Cause))
+	}
+	return first
+}
+
+func sendsFail(topic, firstError string) error {
+	return judge.Undecided("the sends fail without faults: for %s, the first error was %.300q", report.Printable(topic), firstError)
+}
+
+// unrecognized returns an error if the records of a topic do not contain their ids.
+func (r *TestRun) unrecognized() error {
+	for _, topic := range slices.Sorted(maps.Keys(r.result.Sends)) {
+		if slices.Contains(r.result.Audit.Unjudged, sent.Unrecognized(topic)) {
+			return judge.Undecided("no record of %s contains an id that was passed %s: the payload may be encoded or compressed, "+
+				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic), callsite.Spell(r.Rules.Site, "to Sent"))
+		}
+	}
+	return nil
+}
