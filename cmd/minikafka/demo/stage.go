@@ -174,8 +174,9 @@ func (s *stage) audit() (remedy string) {
 	for _, f := range report.Findings {
 		remedy, _, _ = strings.Cut(f.Remedy, " (in ") // without the names of franz-go
 		remedy, _, _ = strings.Cut(remedy, ":")       // and without details
-		// Brokers cannot see that the demo's producer has waited for its result.
-		remedy = strings.TrimSuffix(remedy, ", and a flush before the producer ends")
+		// The audit also names precautions and alternatives that the safe run does not use.
+		remedy, _, _ = strings.Cut(remedy, ", and ")
+		remedy = strings.TrimPrefix(remedy, "flush.messages=1, or ")
 	}
 	return remedy
 }
