@@ -20,7 +20,7 @@ var breaches = map[string]struct {
 	"timeout":             {shop{Settings: settings{ShortTimeout: true}}, "undelivered", `no shorter timeout.*\s+or: .*Accept: .*"undelivered"}`},
 	"checked errors":      {shop{IgnoresErrors: true}, "lost", "passing on its error"},
 	"flush":               {shop{Settings: settings{Lingers: true}, NeverCloses: true}, "lost", "a flush before"},
-	"order":               {shop{Requeues: true}, "reordered", `\s+or: .*Accept: .*"reordered"}`},
+	"order":               {shop{Requeues: true}, "reordered", `holding back later records.*\s+or: .*Accept: .*"reordered"}`},
 	"three replicas":      {shop{Replicas: 2}, "unsafe", "three replicas, in production"},
 	"min.insync.replicas": {shop{MinISR: "1"}, "unsafe", "min.insync.replicas=2 in production"},
 	"clean elections":     {shop{Unclean: "true"}, "lost", "unclean.leader.election.enable=false"},
