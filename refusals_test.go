@@ -184,3 +184,16 @@ func TestOlderVersionIsNotBlamedForWhatIsMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestOldLibrdkafkaGetsAWarning(t *testing.T) {
+	t.Parallel()
+	for software, want := range map[string]int{
+		"librdkafka 1.7.0": 1, "confluent-kafka-python 1.6.1-rdkafka-1.6.1": 1, "confluent-kafka-python 1.7.0-rdkafka-1.8.2": 0, "kgo 1.7.0": 0,
+	} {
+		name, version, _ := strings.Cut(software, " ")
+		q := &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: name, ClientSoftwareVersion: version}
+		if log := logAfter(t, [][]byte{frameOf("shop", q)}); len(log) != want {
+			t.Errorf("%s: want %d warnings, got %q", software, want, log)
+		}
+	}
+}

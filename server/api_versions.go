@@ -16,6 +16,10 @@ import (
 // expression, it needs no backtracking, which takes 32 kB.
 var softwareName = regexp.MustCompile(`^[a-zA-Z0-9]+(?:[\-.]+[a-zA-Z0-9]+)*$`)
 
+// oldLibrdkafka matches the name and the version of librdkafka 1.6 and 1.7, also in a wrapper. They send no ListOffsets
+// to a broker without its version 0, so no request shows their trouble.
+var oldLibrdkafka = regexp.MustCompile(`rdkafka[ -]v?1\.[67]\.`)
+
 // apiVersions serves ApiVersions (18), versions 0-5.
 //
 // From v3 on the client names its software; v4 shows features whose lowest level is 0, which
@@ -31,6 +35,10 @@ func apiVersions(r *broker.Request, q *kmsg.ApiVersionsRequest) (kmsg.Response, 
 		}
 		resp.ErrorCode = broker.ErrorCode(err)
 		return resp, nil
+	}
+	if oldLibrdkafka.MatchString(q.ClientSoftwareName + " " + q.ClientSoftwareVersion) {
+		r.Warn("a client's librdkafka is too old to consume from minikafka or Kafka 4, because it cannot look up the start or the end " +
+			"of a partition there: upgrade it to 1.8.2 or later")
 	}
 	speaks := r.Broker.Config.Release
 	for _, a := range r.Broker.APIs {
