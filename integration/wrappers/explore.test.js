@@ -17,3 +17,14 @@ test('explore says how a test ends without faults', async () => {
   await assert.rejects(explore((_, gaveUp) => gaveUp()), /skipped its test/)
   await assert.rejects(explore(() => new Promise(() => {}), { options: ['--timeout=10ms'] }), /was not done/)
 })
+
+test('a failure has the summary once, without a stack of ours', async () => {
+  const context = { diagnostic: assert.fail, test: assert.fail }
+  const losing = explore(async (kafka) => {
+    const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer()
+    await producer.connect()
+    await producer.disconnect()
+    kafka.sent('orders', 'a book')
+  }, { topics: ['orders:1'] })
+  await assert.rejects(losing(context), { stack: /Lost: "a book"[^]*\n {4}at explore$/ })
+})

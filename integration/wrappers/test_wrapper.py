@@ -135,6 +135,24 @@ def test_processes(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
         Cluster(configs={"no.such.config": 1})
 
 
+def test_failure_describes_a_stalled_group(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(
+        test_invoices="""
+        from confluent_kafka import Consumer
+
+        def test_invoices(kafka):
+            kafka.create_topic("orders")
+            kafka.run("produce", "orders", "a book", "a pen")
+            consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "invoicing", "auto.offset.reset": "earliest"})
+            consumer.subscribe(["orders"])
+            consumer.poll(30)
+            consumer.close()
+            assert False
+        """
+    )
+    pytester.runpytest_subprocess().stdout.fnmatch_lines(['Group "invoicing" has a lag of 1', "*Empty, without members*"])
+
+
 def test_failures_in_pytest(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(
         test_shop="""
