@@ -14,13 +14,14 @@ jobs:
       fail-fast: false
       matrix:
         system: [macos-latest, windows-latest]
+        go: [1.26.x, 1.27.x] # On Linux, the stages unit and newest use these two.
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: ${{ matrix.go }}
           check-latest: true
       - run: go test -timeout 20m ./...
 

@@ -16,11 +16,14 @@ type goroutine struct {
 	stack  string // two lines for each call, the innermost first
 }
 
-// parse reads a trace that begins as in "goroutine 7 [select, 2 minutes, synctest bubble 3]:".
+// parse reads a trace that begins as in "goroutine 7 [select, 2 minutes, synctest bubble 3]:". The goroutine's pprof labels
+// may be inside the brackets in Go 1.26, and follow them from Go 1.27 on.
 func parse(trace string) (g goroutine) {
-	header, stack, _ := strings.Cut(trace, "]:\n")
+	header, stack, _ := strings.Cut(trace, "\n")
 	g.stack = stack
 	_, header, _ = strings.Cut(header, "[")
+	header, _, _ = strings.Cut(header, "]")
+	header, _, _ = strings.Cut(header, " labels:{")
 	g.state, _, _ = strings.Cut(header, ",")
 	_, id, _ := strings.Cut(header, "synctest bubble ")
 	_, _ = fmt.Sscanf(id, "%d", &g.bubble) // It fails outside of bubbles.
