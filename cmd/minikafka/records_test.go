@@ -248,11 +248,14 @@ func TestScript(t *testing.T) {
 	_, script, _ := strings.Cut(string(document), "    #!/usr/bin/env bash\n")
 	script, last, _ := strings.Cut(script, "tail -1 ")
 	p := newPlace(t)
-	cmd := p.command("-c", script+"tail -1")
+	// Up to version 4, bash keeps a subshell as the parent of a command in <(...). With this function, every version does.
+	const likeOldBash = `minikafka() { command minikafka "$@"; return; }` + "\n"
+	cmd := p.command("-c", likeOldBash+script+"tail -1")
 	if err := os.Symlink(cmd.Path, filepath.Join(p.temp, "minikafka")); err != nil {
 		t.Fatal(err)
 	}
 	cmd.Path, cmd.Dir, cmd.Env = bash, p.dir, append(cmd.Env, "PATH="+p.temp+":"+os.Getenv("PATH"))
+	cmd.WaitDelay = patience // The output stays open until the cluster has ended.
 	defer bounded(cmd)()
 	out, err := cmd.CombinedOutput()
 	last, _, _ = strings.Cut(strings.TrimLeft(last, " #"), "\n")
