@@ -59,10 +59,11 @@ test('guide: find a record', async t => {
   const ui = await open(t, cluster.url)
   const large = Buffer.concat([Buffer.from('\0\0\0\0\x2a\x0cAlice\x1aalice@shop.test'), Buffer.alloc(100000, 0xff), Buffer.from('needle')])
   await cluster.send(1, [
-    ...Array.from({ length: 120 }, (_, i) => ({ partition: i % 3, value: `{"order":${i},"item":"hay"}` })),
+    ...Array.from({ length: 119 }, (_, i) => ({ partition: i % 3, value: `{"order":${i},"item":"hay"}` })),
     { partition: 1, key: 'needle', value: 'in the key' },
     { partition: 2, value: 'in a header', headers: { trace: 'a needle' } },
     { partition: 39, value: large },
+    { partition: 39, value: 'hay that ends the batch of the large value' },
   ])
   const producer = cluster.client().producer({ transactionalId: 'till', maxInFlightRequests: 1, idempotent: true })
   t.after(() => producer.disconnect())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/log"
@@ -23,7 +24,7 @@ type LeaderLog struct {
 	Start, LastStable, HighWatermark, End int64
 	// Behind is set while a new leader's high watermark may be lower than that of the old leader.
 	Behind bool
-	// Batches calls fn for the batches between two offsets. With committed, it leaves out those of
+	// Batches calls fn for the batches that overlap a range of offsets. With committed, it leaves out those of
 	// aborted transactions. After [ErrNoLeader], the reading looks for the leader again.
 	Batches func(ctx context.Context, from, to int64, committed bool, fn func(*log.Batch) error) error
 }
@@ -262,12 +263,13 @@ func (r reader) read(u *unread) (Page, error) {
 		if err != nil {
 			return err
 		}
+		records = slices.DeleteFunc(records, func(r log.Record) bool { return r.Offset >= u.end })
 		page.Records = append(page.Records, records...)
 		bytes += decodedBytes(records)
 		if bytes < pageBytes {
 			return nil
 		}
-		next = fetched.NextOffset(b)
+		next = min(next, fetched.NextOffset(b))
 		return errPageFull
 	})
 	if err != nil && !errors.Is(err, errPageFull) {

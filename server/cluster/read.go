@@ -38,6 +38,8 @@ func (e ownEngine) PartitionCount(_ context.Context, topic string) (int, error) 
 	return max(1, e.cluster.nodes.partitionCount(topic)), nil
 }
 
+var errEndOfRange = errors.New("the range of offsets has ended")
+
 func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (backstage.LeaderLog, error) {
 	c := e.cluster
 	if err := c.missing(topic, partition); err != nil {
@@ -47,19 +49,31 @@ func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (
 	if replica == nil {
 		return backstage.LeaderLog{}, noLeader{c, topic, partition}
 	}
+	s := replica.State()
 	batches := func(_ context.Context, from, to int64, committed bool, fn func(*log.Batch) error) error {
 		var aborted []log.AbortedTxn
 		if committed {
 			aborted = replica.Log().AbortedTxns(0, to)
 		}
-		err := readBatches(replica, from, to, aborted, fn)
+		// The log leaves out a batch that reaches beyond its limit, so the limit is the end of a batch.
+		err := scan(replica, from, max(to, s.HighWatermark), func(b *log.Batch) error {
+			if b.BaseOffset >= to {
+				return errEndOfRange
+			}
+			if log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
+				return nil
+			}
+			return fn(b)
+		})
+		if errors.Is(err, errEndOfRange) {
+			return nil
+		}
 		_, leading := c.nodes.leading(topic, partition)
 		if err != nil && leading != replica {
 			return ErrNoLeader // The broker has just crashed.
 		}
 		return err
 	}
-	s := replica.State()
 	return backstage.LeaderLog{
 		Start:         s.LogStartOffset,
 		LastStable:    s.LastStable,

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -159,6 +160,23 @@ func TestReadFromAnOffset(t *testing.T) {
 	c.Produce("orders", 0, minikafka.Values("placed", "paid")...)
 	if got := readOn(t, c, &cluster.Reading{Topic: "orders", Next: map[int32]int64{0: 1}}); got != "paid" {
 		t.Errorf("read %q", got)
+	}
+}
+
+func TestReadEachRangeOfOffsets(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	all := []string{"a", "b", "c", "d", "e", "f"}
+	for batch := range slices.Chunk(all, 3) {
+		c.Produce("orders", 0, minikafka.Values(batch...)...)
+	}
+	for to := range int64(len(all) + 1) {
+		for from := range to + 1 {
+			records, err := c.Unchecked().Read(&cluster.Reading{Topic: "orders", Next: map[int32]int64{0: from}, Ends: map[int32]int64{0: to}})
+			if got := minikafka.Strings(records); err != nil || !slices.Equal(got, all[from:to]) {
+				t.Errorf("from %d to %d: read %q, %v", from, to, got, err)
+			}
+		}
 	}
 }
 
