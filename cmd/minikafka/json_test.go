@@ -20,7 +20,7 @@ import (
 
 // jsonCommands are the examples, in an order in which they work.
 var jsonCommands = []string{
-	"topics create payments:2", "topics", "topics list", "topics describe payments", "events", "topics alter payments --set retention.ms=-1", "topics empty payments", "topics delete payments",
+	"topics create payments:2", "topics", "topics list", "events", "topics alter payments --set retention.ms=-1", "topics describe payments", "topics empty payments", "topics delete payments",
 	"produce orders book --key 7", "records orders",
 	"wait healthy", "wait leader orders/0", "wait isr orders/0",
 	"fault add --api Metadata --effect observe", "fault wait 1", "fault list", "fault remove 1",

@@ -120,7 +120,7 @@ var Verbs = withAccidents(map[string]Verb{
 	"topics list": {Use: "list", Short: "List topics", do: (*Executor).topics},
 	"topics describe": {
 		Use: "describe [TOPIC...]", do: (*Executor).describeTopics,
-		Short: "Show the partitions of topics: leaders, replicas and offsets",
+		Short: "Show the leaders, replicas and offsets of topics, and the configs set on them",
 	},
 	"topics delete": {
 		Use: "delete TOPIC...", do: (*Executor).deleteTopics,

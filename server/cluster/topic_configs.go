@@ -21,3 +21,14 @@ func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
 	}
 	return all, nil
 }
+
+func (e ownEngine) TopicOverrides(topics []string) map[string]map[string]string {
+	m := e.cluster.metadata()
+	all := map[string]map[string]string{}
+	for _, topic := range topics {
+		if m != nil && m.Topics[topic] != nil {
+			all[topic] = merged(m.Topics[topic].Configs)
+		}
+	}
+	return all
+}
