@@ -114,10 +114,11 @@ func (b *beat) unassigned() bool {
 	return false
 }
 
-// assignShares brings the target assignment up to date and gives the member its part.
+// assignShares brings the target assignment up to date and gives the member its part. While the next
+// assignment must wait, the target can still have topics that the member has left.
 func (b *beat) assignShares() error {
 	epoch, target, err := b.updateTarget()
-	if err != nil || b.updated.epoch == epoch && b.updated.assigned.equal(allAt(target, 0)) {
+	if err != nil {
 		return err
 	}
 	subscribed := b.group.view(b.updated).topicIDs(b.updated, b.shard.ctx.Image())
