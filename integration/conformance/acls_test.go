@@ -40,6 +40,11 @@ func denying(a acl) acl {
 	return a
 }
 
+func fromHost(host string, a acl) acl {
+	a.Host = host
+	return a
+}
+
 // createACLs returns the codes that the creation of ACLs is answered with.
 func (e *env) createACLs(acls ...acl) (codes []code) {
 	req := request(kmsg.NewPtrCreateACLsRequest(), 3)

@@ -8,7 +8,7 @@ import (
 
 // aclAdminRows are about changing the cluster, and about ACLs themselves.
 func aclAdminRows() []row {
-	return append(aclRequestRows(), []row{
+	return slices.Concat(aclRequestRows(), aclEntryRows(), []row{
 		{id: "L28", title: "creating a topic needs a right to its name, or to the cluster; its configs are shown to who may see them", run: func(e *env) {
 			name := e.freshName()
 			create := func(name string) (got kmsg.CreateTopicsResponseTopic) {
@@ -67,7 +67,7 @@ func aclAdminRows() []row {
 				check(e, "of the cluster", got.AuthorizedOperations, 0)
 			})
 		}},
-	}...)
+	})
 }
 
 // aclRequestRows are about the requests for ACLs.
@@ -144,4 +144,37 @@ func aclRequestRows() []row {
 			e.wait("the token", func() error { return is("does alice see it", sees(), true) })
 		}},
 	}
+}
+
+// aclEntryRows are about the principals and hosts that an ACL may have.
+func aclEntryRows() []row {
+	return []row{
+		{id: "L38", title: "CreateAcls refuses a principal without a type, and creates the other ACLs of the request", run: func(e *env) {
+			for principal, want := range map[string]code{
+				"alice": invalidRequest, "*": invalidRequest, "": invalidRequest, "Group:a:b": none, "User:": none, ":": none,
+			} {
+				a := allowing(toRead, ofTopics, e.freshName())
+				a.Principal = principal
+				e.checkCreation("the principal "+principal, a, want)
+			}
+		}},
+		{id: "L39", title: "CreateAcls refuses an empty host, and a host with a slash that is not a subnet", run: func(e *env) {
+			for want, hosts := range map[code][]string{
+				none:           {"any name", "10.1.2.3/32", "10.1.2.3/0", "010.001.2.3/08", "fd00::/128", "[fd00::]/064"},
+				invalidRequest: {"", "/10.1.2.3", "10.1.2.3/33", "10.1.2/8", "256.0.0.0/8", "10.0.0.0/008", "fd00::/129", "::ffff:10.0.0.0/104"},
+			} {
+				for _, host := range hosts {
+					e.checkCreation("the host "+host, fromHost(host, allowing(toRead, ofTopics, e.freshName())), want)
+				}
+			}
+		}},
+	}
+}
+
+// checkCreation creates an ACL together with a valid one, checks which of them were stored, and deletes both.
+func (e *env) checkCreation(what string, a acl, want code) {
+	valid := allowing(toWrite, ofTopics, a.ResourceName)
+	check(e, "responses for "+what, text(e.createACLs(a, valid)), text([]code{want, none}))
+	check(e, "was the ACL stored for "+what, len(e.deleteACLs(a).MatchingACLs) > 0, want == none)
+	check(e, "valid ACLs beside "+what, len(e.deleteACLs(valid).MatchingACLs), 1)
 }

@@ -92,6 +92,12 @@ func aclRuleRows() []row {
 			a.Principal, a.Host = "User:*", "127.0.0.1"
 			return []acl{a}
 		}),
+		rule("L46", "an ACL can allow or deny a subnet", rights{none, topicDenied, none}, func(t topic) []acl {
+			return []acl{fromHost("127.0.0.0/31", ofTopic(toDoAll, t)), fromHost("127.9.9.9/8", denying(ofTopic(toWrite, t)))}
+		}),
+		rule("L47", "an ACL for another subnet, or for all of IPv6, does not apply to a client of IPv4", refused, func(t topic) []acl {
+			return []acl{fromHost("127.0.0.2/31", ofTopic(toDoAll, t)), fromHost("::/0", ofTopic(toDoAll, t))}
+		}),
 	}
 }
 

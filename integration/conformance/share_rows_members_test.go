@@ -111,6 +111,18 @@ func shareMemberRows() []row {
 			first.waitPartitions(t, 0, second)
 			check(e, "partitions of the topic that is left", len(first.partitions(u)), 1)
 		}},
+		{id: "S09", title: "a member of a share group loses a topic that it leaves at once, also while the next assignment must wait", run: func(e *env) {
+			t, u := e.topic(), e.topic()
+			s := e.sharer(e.group(), t, u).waitPartitions(t, 1).waitPartitions(u, 1)
+			check(e, "setting the interval", e.setGroupConfig(s.group, "share.assignment.interval.ms", "15000"), none)
+			e.topic(on(s.group.coordinator)) // The coordinator then knows the config.
+			s.topics = []string{u.name}
+			s.beat()
+			check(e, "partitions of the topic that it has left", len(s.partitions(t)), 0)
+			check(e, "partitions of the other topic", len(s.partitions(u)), 1)
+			s.beat()
+			check(e, "partitions of the first topic after another heartbeat", len(s.partitions(t)), 0)
+		}},
 		{id: "S07", title: "a topic that there is not yet is assigned when it is made, and not any more when it is deleted", run: func(e *env) {
 			made := topic{name: e.freshName()}
 			s := e.sharer(e.group(), made)

@@ -69,6 +69,9 @@ func Before(name, other string) bool {
 // higher (Partition.effectiveMinIsr).
 func (r *Release) LowersMinISR() bool { return !Before(r.Name, "3.7") }
 
+// KnowsSubnets reports whether the host of an ACL can be a subnet (KIP-1276). Older releases take any host for plain text.
+func (r *Release) KnowsSubnets() bool { return !Before(r.Name, "4.4") }
+
 // Newest returns the newest version of a request, or -1 if the release lacks the request.
 func (r *Release) Newest(key kmsg.Key) int16 {
 	if version, has := r.requests[key]; has {

@@ -5,12 +5,14 @@
 package acls
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/subnet"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/faults"
@@ -81,7 +83,8 @@ func (c *client) may(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name strin
 // concerns reports whether an ACL is about the client and an operation. What allows to change a
 // resource allows to describe it too.
 func (c *client) concerns(a *election.ACL, op kmsg.ACLOperation) bool {
-	if a.Principal != c.principal && a.Principal != "User:*" || a.Host != c.host && a.Host != "*" {
+	namesPrincipal := a.Principal == c.principal || a.Principal == "User:*"
+	if !namesPrincipal || !c.isAt(a.Host) {
 		return false
 	}
 	own := kmsg.ACLOperation(a.Operation)
@@ -99,6 +102,21 @@ func (c *client) concerns(a *election.ACL, op kmsg.ACLOperation) bool {
 	default:
 		return false
 	}
+}
+
+// isAt reports whether the host of an ACL includes the client's address.
+func (c *client) isAt(host string) bool {
+	if host == "*" || host == c.host {
+		return true
+	}
+	own, err := netip.ParseAddr(c.host)
+	if err != nil {
+		return false
+	}
+	if address, err := netip.ParseAddr(host); err == nil {
+		return address == own // Kafka writes ::1 as 0:0:0:0:0:0:0:1.
+	}
+	return c.broker.Config.Release.KnowsSubnets() && subnet.Parse(host).Contains(own.WithZone(""))
 }
 
 // mayWriteSomewhere reports whether there may be a topic that the client may write to

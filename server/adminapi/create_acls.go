@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/subnet"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -24,15 +26,12 @@ func CreateACLs(r *broker.Request, q *kmsg.CreateACLsRequest) (kmsg.Response, er
 		if err := checkNumbers(int8(c.ResourceType), int8(c.ResourcePatternType), int8(c.Operation), int8(c.PermissionType)); err != nil {
 			return nil, err
 		}
+		errs[i] = checkACL(r.Broker, c)
 		switch {
 		case c.ResourceType == kmsg.ACLResourceTypeAny, int8(c.ResourcePatternType) < election.PatternLiteral,
 			c.Operation == kmsg.ACLOperationAny, c.PermissionType == kmsg.ACLPermissionTypeAny:
 			all = cmp.Or(all, error(kerr.UnknownServerError))
-		case c.ResourceName == "":
-			errs[i] = invalid("Invalid empty resource name")
-		case c.ResourceType == kmsg.ACLResourceTypeCluster && c.ResourceName != election.ClusterResource:
-			errs[i] = invalid("The only valid name for the CLUSTER resource is %s", election.ClusterResource)
-		default:
+		case errs[i] == nil:
 			command.ACLs = append(command.ACLs, election.ACL{
 				Resource: int8(c.ResourceType), Name: c.ResourceName, Pattern: int8(c.ResourcePatternType),
 				Principal: c.Principal, Host: c.Host, Operation: int8(c.Operation), Permission: int8(c.PermissionType),
@@ -48,6 +47,38 @@ func CreateACLs(r *broker.Request, q *kmsg.CreateACLsRequest) (kmsg.Response, er
 		resp.Results = append(resp.Results, out)
 	}
 	return resp, nil
+}
+
+// checkACL refuses an unusable name, principal or host (AclControlManager.validateNewAcl).
+func checkACL(b *broker.Broker, c *kmsg.CreateACLsRequestCreation) error {
+	switch {
+	case c.ResourceName == "":
+		return invalid("Invalid empty resource name")
+	case c.ResourceType == kmsg.ACLResourceTypeCluster && c.ResourceName != election.ClusterResource:
+		return invalid("The only valid name for the CLUSTER resource is %s", election.ClusterResource)
+	case !strings.Contains(c.Principal, ":"):
+		return invalid("Could not parse principal from `%s` (no colon is present separating the principal type from the principal name)", c.Principal)
+	case b.Config.Release.KnowsSubnets():
+		return checkHost(c.Host, b.Image().Features["metadata.version"])
+	}
+	return nil
+}
+
+// subnetsLevel is the first level of metadata.version that allows subnets: 4.4-IV1.
+const subnetsLevel = 32
+
+func checkHost(host string, metadataLevel int16) error {
+	switch {
+	case host == "":
+		return invalid("Host pattern cannot be null or empty")
+	case !strings.Contains(host, "/"):
+		return nil
+	case metadataLevel < subnetsLevel:
+		return broker.Refuse(kerr.UnsupportedVersion, "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.")
+	case !subnet.Parse(host).IsValid():
+		return invalid("Invalid CIDR notation '%s': write a subnet such as 10.0.0.0/8 or fd00::/8", host)
+	}
+	return nil
 }
 
 // errACLNumber closes the connection, as an IllegalArgumentException does in Kafka.
