@@ -24,10 +24,13 @@ import (
 //	go test -run TestFormats/NAME -write-with /path/to/minikafka
 var writeWith = flag.String("write-with", "", "the command with which TestFormats writes its directory first")
 
+// withUncheckedACLs is the directory of the last release that stored ACLs with any principal and host.
+const withUncheckedACLs = "4-3c794baf"
+
 // TestFormats opens a directory of each format.
 func TestFormats(t *testing.T) {
 	t.Parallel()
-	for _, format := range []string{"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4", "4-f0ffb8c4", "4-2685c740", "4-6db527d3"} {
+	for _, format := range []string{"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4", "4-f0ffb8c4", "4-2685c740", "4-6db527d3", withUncheckedACLs} {
 		t.Run(format, func(t *testing.T) {
 			path, o := fmt.Sprintf("testdata/format-%s.zip", format), options(t.TempDir())
 			var login []kgo.Opt
@@ -65,6 +68,31 @@ func TestFormats(t *testing.T) {
 	}
 }
 
+func TestUncheckedACLsCanBeDeleted(t *testing.T) {
+	t.Parallel()
+	o := options(t.TempDir())
+	o.Configs["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+	o.Configs["super.users"] = "User:ANONYMOUS"
+	unzip(t, "testdata/format-"+withUncheckedACLs+".zip", o.DataDir)
+	c := start(t, o)
+	ctx, cl := client(t, c.Addrs())
+	results, err := kadm.NewClient(cl).DeleteACLs(ctx, uncheckedACLs())
+	must(t, err, c.Close())
+	deleted := 0
+	for _, r := range results {
+		deleted += len(r.Deleted)
+	}
+	if deleted != 4 {
+		t.Errorf("%d of 4 ACLs were deleted: %+v", deleted, results)
+	}
+}
+
+// uncheckedACLs are four ACLs, of which Kafka refuses three.
+func uncheckedACLs() *kadm.ACLBuilder {
+	return kadm.NewACLs().Deny("eve", "User:eve").DenyHosts("10.0.0.0/8", "10.0.0.0/33").
+		Topics("orders").Operations(kadm.OpWrite).ResourcePatternType(kadm.ACLPatternLiteral)
+}
+
 func unzip(t *testing.T, path, dir string) {
 	archive, err := zip.OpenReader(path)
 	must(t, err)
@@ -94,6 +122,8 @@ func writeFormat(t *testing.T, path string, o cluster.Options, login []kgo.Opt) 
 	if login != nil {
 		ctx, cl := client(t, addrs, login...)
 		_, err := kadm.NewClient(cl).CreateACLs(ctx, bobReads())
+		must(t, err)
+		_, err = kadm.NewClient(cl).CreateACLs(ctx, uncheckedACLs())
 		must(t, err)
 	}
 	must(t, cmd.Process.Signal(os.Interrupt), cmd.Wait())
