@@ -64,6 +64,7 @@ func (c *Cluster) Partition(topic string, partition int32) (PartitionState, erro
 // Leader is the broker that leads a partition. It fails when the partition has no
 // leader that is running: after a fault, [Cluster.WaitLeader] waits for the next.
 func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
+	c.finishAppointment(election.PartitionRef{Topic: topic, Partition: partition})
 	_, p := findIn(c.metadata(), topic, partition)
 	if p == nil {
 		return nil, c.unknownPartition(topic, partition)
