@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,17 @@ var usualFlags = map[string]string{
 	"partition":        "name the partition as an argument, such as orders/0",
 	"replicas":         "write the topic as name:partitions:replicas",
 	"port":             "use --listen 127.0.0.1:PORT",
+}
+
+const inBackground = "serve stays in the foreground: start it with & at the end, and then run minikafka wait healthy"
+
+// usualFlagsOf has such flags of single commands.
+var usualFlagsOf = map[string]map[string]string{
+	"minikafka serve": {"d": inBackground, "detach": inBackground, "daemon": inBackground},
+	"minikafka topics alter": {
+		"partitions":         "topics alter changes only configs, so add partitions with an admin client or kafka-topics.sh",
+		"replication-factor": "topics alter changes only configs, so change replicas with an admin client or kafka-reassign-partitions.sh",
+	},
 }
 
 // noSubcommand checks the arguments of a command that takes only subcommands: an argument is a name that none of them has.
@@ -56,10 +68,12 @@ func adviseOnFlag(cmd *cobra.Command, name string) string {
 		flags := lists.Map(meant, func(name string) string { return "--" + name })
 		return "did you mean " + strings.Join(flags, " or ") + "? Otherwise " + help
 	}
-	if advice := usualFlags[name]; advice != "" {
+	if advice := cmp.Or(usualFlagsOf[cmd.CommandPath()][name], usualFlags[name]); advice != "" {
 		return advice + "; " + help
 	}
-	if slices.Contains(names, "set") {
+	// Configs have several words, and --override is the flag of kafka-server-start.sh.
+	mayBeConfig := strings.ContainsAny(name, ".-_") || name == "override"
+	if mayBeConfig && slices.Contains(names, "set") {
 		return "for a Kafka config, write --set=NAME=VALUE; " + help
 	}
 	return help

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -33,6 +34,18 @@ func flagError(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("--%s %q: %w", invalid.GetFlag().Name, invalid.GetValue(), whyInvalid(invalid))
 	}
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
+}
+
+// warnOfTildes warns of directories as in --data-dir=~/kafka, where most shells do not expand the tilde.
+func warnOfTildes(cmd *cobra.Command, _ []string) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		kind, _ := pflag.UnquoteUsage(f)
+		first, _, _ := strings.Cut(filepath.ToSlash(f.Value.String()), "/")
+		if kind == "directory" && first == "~" {
+			warn(cmd.ErrOrStderr(), "--%s %q uses a directory named ~ in the current directory: for your home directory, write $HOME instead of ~",
+				f.Name, f.Value)
+		}
+	})
 }
 
 // whyInvalid explains the value of a flag by the flag's type, because each release of pflag has other words for it.
