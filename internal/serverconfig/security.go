@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -94,10 +95,12 @@ func (s Settings) addUsers(users map[string]string) error {
 	return nil
 }
 
-// withoutUsers names the listeners on which no password works yet.
+// withoutUsers names the listeners that need a password, but on which none works yet.
 func withoutUsers(o *cluster.Options) (notes []string) {
 	for _, l := range o.Listeners {
-		if l.Protocol.SASL() && len(security.PlainUsers(configs.BrokerValues{Static: o.Configs}.Listener(l.Name).Static, o.Users)) == 0 {
+		values := configs.BrokerValues{Static: o.Configs}.Listener(l.Name)
+		onlyTokens := slices.Equal(values.List("sasl.enabled.mechanisms"), []string{"OAUTHBEARER"})
+		if l.Protocol.SASL() && !onlyTokens && len(security.PlainUsers(values.Static, o.Users)) == 0 {
 			notes = append(notes, "the listener "+l.Name+" has no users: add them with --user, or with KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS")
 		}
 	}

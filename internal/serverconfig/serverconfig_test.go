@@ -146,3 +146,17 @@ func TestSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestTokensNeedNoUsers(t *testing.T) {
+	t.Parallel()
+	for variable, want := range map[string]bool{
+		"KAFKA_SASL_ENABLED_MECHANISMS=OAUTHBEARER":                        false,
+		"KAFKA_LISTENER_NAME_SASL_SSL_SASL_ENABLED_MECHANISMS=OAUTHBEARER": false,
+		"KAFKA_SASL_ENABLED_MECHANISMS=OAUTHBEARER,PLAIN":                  true,
+	} {
+		got := describe(t, "KAFKA_LISTENERS=SASL_SSL://:1 "+variable, nil)
+		if !strings.Contains(got, "mechanisms:OAUTHBEARER") || strings.Contains(got, "has no users") != want {
+			t.Errorf("%s: %s", variable, got)
+		}
+	}
+}
