@@ -345,3 +345,21 @@ func TestFirstProducerID(t *testing.T) {
 		}
 	}
 }
+
+func TestEachStartHasOtherProducerIDs(t *testing.T) {
+	t.Parallel()
+	firstID := func(flags ...string) int64 {
+		s := newPlace(t).serve(append(flags, "--listen=127.0.0.1:0", "--brokers=1")...)
+		id, _, err := kafkaClient(t, s.bootstrap).ProducerID(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return id
+	}
+	if one, other := firstID(), firstID(); one == other {
+		t.Errorf("both clusters begin at the producer id %d", one)
+	}
+	if id := firstID("--first-producer-id=0"); id != 0 {
+		t.Errorf("with --first-producer-id=0, the first producer id is %d", id)
+	}
+}

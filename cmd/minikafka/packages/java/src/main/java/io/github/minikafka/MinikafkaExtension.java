@@ -22,11 +22,7 @@ public final class MinikafkaExtension extends Minikafka
 
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(MinikafkaExtension.class);
 
-    /** A broker takes a thousand producer ids at a time, so one cluster does not use up so many. */
-    private static final int PRODUCER_IDS_PER_CLUSTER = 1_000_000;
-
     private boolean ended;
-    private int firstProducerId;
 
     /** Starts three brokers. Options are those of {@code minikafka serve}, such as {@code --topic=orders:6}. */
     public MinikafkaExtension(String... options) {
@@ -52,16 +48,15 @@ public final class MinikafkaExtension extends Minikafka
     }
 
     /**
-     * Keeps the address, which a static client or a cached Spring context may still have. Such a producer also keeps its id.
-     * If a new producer got the same one, brokers would take the records of one for resends of the other's.
+     * Keeps the address, which a static client or a cached Spring context may still have. Such a producer also keeps its id,
+     * so the new cluster must begin at a random one.
      */
     private void startAgain() {
         List<String> same = new ArrayList<>(options);
         if (same.stream().noneMatch(Server::isListen)) {
             same.add("--listen=" + bootstrapServers());
         }
-        firstProducerId += PRODUCER_IDS_PER_CLUSTER;
-        same.add("--first-producer-id=" + Integer.toUnsignedString(firstProducerId));
+        same.removeIf(option -> option.startsWith("--first-producer-id="));
         server = new Server(same.toArray(String[]::new));
         ended = false;
     }
