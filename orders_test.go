@@ -1,6 +1,6 @@
 package minikafka_test
 
-// docs/GO.md shows the tests of this file.
+// docs/GO.md shows the first test of this file, and links to the second.
 
 import (
 	"context"

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Errors of batch validation, in Kafka's words; server/errors.go maps them.
+// Errors of batch validation, in Kafka's words; server/broker/errors.go maps them.
 var (
 	ErrInvalidRecord       = errors.New("log: invalid record")             // 87
 	ErrCorruptMessage      = errors.New("log: corrupt message")            // 2

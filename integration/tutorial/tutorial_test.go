@@ -30,16 +30,10 @@ type outcome struct {
 
 // outcomes has an entry for each command, in the order of the page.
 var outcomes = []outcome{
-	{"install", 0, nil},
-	{"healthy cluster", 0, nil},
-	{"explore", 3, []string{"Lost:", "acks=all", "check the error of each send", "Duplicated:", "enable.idempotence=true"}},
-	{"replay", 3, []string{"the next leader, had a copy", "crashed"}},
-	{"failing test", 1, []string{
-		"--- FAIL: TestOrdersSurviveACrash/crash-before-replication",
-		"--- FAIL: TestOrdersSurviveACrash/crash-before-answer",
-		"--- FAIL: TestRefusedOrderIsAnError",
-	}},
+	{"failing test", 1, []string{"Lost:", "acks=all", "passing on its error", "Duplicated:", `Accept: []string{"duplicated"}`}},
+	{"replay", 1, []string{"leads orders/0 from offset 0", "crashed"}},
 	{"passing test", 0, []string{"ok  \tgithub.com/minikafka/minikafka/docs/tutorial"}},
+	{"install", 0, nil},
 	{"explore the fix", 0, []string{"reported a failure"}},
 }
 
@@ -56,11 +50,12 @@ func TestTutorial(t *testing.T) {
 		t.Fatalf("the tutorial has %d commands, but there are %d outcomes", len(steps), len(outcomes))
 	}
 	bin := t.TempDir()
-	steps[0].run(t, bin, outcomes[0]) // installs the command for the others
-	for i := 1; i < len(steps); i++ {
-		t.Run(outcomes[i].name, func(t *testing.T) {
-			t.Parallel()
-			steps[i].run(t, bin, outcomes[i])
+	for i, want := range outcomes {
+		t.Run(want.name, func(t *testing.T) {
+			if want.name != "install" { // The others begin when the command is installed.
+				t.Parallel()
+			}
+			steps[i].run(t, bin, want)
 		})
 	}
 }

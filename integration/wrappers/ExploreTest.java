@@ -11,7 +11,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 
-/** How the verdicts of explore reach JUnit. The example of docs/EXPLORE.md is the test that passes. */
+/** How the verdicts of explore reach JUnit. The first example of docs/JAVA.md is the test that passes. */
 class ExploreTest {
     static void sell(Minikafka kafka) throws Exception {
         Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers(), "acks", "1");
@@ -21,12 +21,38 @@ class ExploreTest {
     }
 
     @Test
-    void findsALoss() {
-        try (var runs = explore(ExploreTest::sell, "--topic=orders:1", "--runs=1")) {
-            DynamicTest run = runs.toArray(DynamicTest[]::new)[2];
+    void findsALossOneRunAtATime() {
+        try (var runs = explore(ExploreTest::sell, "--topic=orders:1", "--runs=1", "--parallel=2")) {
+            DynamicTest[] all = runs.toArray(DynamicTest[]::new);
+            DynamicTest run = all[2];
             assertEquals("crash-before-replication@orders/0#1", run.getDisplayName());
             assertTrue(assertThrows(AssertionError.class, run.getExecutable()).getMessage().contains("Lost: \"a book\""));
+            DynamicTest summary = all[3];
+            assertTrue(assertThrows(AssertionError.class, summary.getExecutable()).getMessage().contains("--parallel has no effect"));
         }
+    }
+
+    static void giveUp(Minikafka kafka) throws Exception {
+        Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers(), "retries", "0");
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>("heartbeats", "alive")).get();
+            producer.send(new ProducerRecord<>("orders", "order-001"), (metadata, error) -> kafka.sent("orders", "order-001", error));
+        }
+    }
+
+    static void giveUpStrictly(String option) throws Throwable {
+        try (var runs = explore(ExploreTest::giveUp, "--topic=orders:1", "--topic=heartbeats:1",
+                "--strict", "--ignore-topic=heartbeats", "--only=leader-moves@orders/0#1", option)) {
+            DynamicTest summary = runs.reduce((earlier, later) -> later).orElseThrow();
+            summary.getExecutable().execute();
+        }
+    }
+
+    @Test
+    void strictAndItsExceptions() throws Throwable {
+        String failure = assertThrows(AssertionError.class, () -> giveUpStrictly("--accept=unsafe")).getMessage();
+        assertTrue(failure.contains("Undelivered: \"order-001\""), failure);
+        giveUpStrictly("--accept=undelivered,unsafe");
     }
 
     @Test

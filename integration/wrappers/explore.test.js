@@ -1,20 +1,34 @@
-// How the verdicts of explore reach the runner. The example of docs/EXPLORE.md is the test that passes.
+// How the verdicts of explore reach the runner. The first example of docs/NODE.md is the test that passes.
 const assert = require('node:assert')
 const { test } = require('node:test')
 const { Kafka } = require('kafkajs')
 const { explore } = require('minikafka')
 
-test('explore finds a loss', () => assert.rejects(explore(async (kafka) => {
+test('explore finds a loss, one run at a time', () => assert.rejects(explore(async (kafka) => {
   const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer()
   await producer.connect()
   await producer.send({ topic: 'orders', acks: 1, messages: [{ value: 'a book' }] })
   await producer.disconnect()
-}, { topics: ['orders:1'], options: ['--runs=1'] }), /Lost: "a book"/))
+}, { topics: ['orders:1'], options: ['--runs=1', '--parallel=2'] }), /Lost: "a book"[^]*--parallel has no effect/))
+
+test('--strict and its exceptions', async () => {
+  const giveUp = (...options) => explore(async (kafka) => {
+    const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer({ retry: { retries: 0 } })
+    await producer.connect()
+    await producer.send({ topic: 'heartbeats', messages: [{ value: 'alive' }] })
+    const error = await producer.send({ topic: 'orders', messages: [{ value: 'order-001' }] }).then(() => null, (error) => error)
+    kafka.sent('orders', 'order-001', error)
+    await producer.disconnect()
+  }, { topics: ['orders:1', 'heartbeats:1'], options: ['--strict', '--ignore-topic=heartbeats', '--only=leader-moves@orders/0#1', ...options] })()
+
+  await assert.rejects(giveUp(), /--accept=unsafe[^]*--accept=undelivered/)
+  await giveUp('--accept=undelivered', '--accept=unsafe')
+})
 
 test('explore says how a test ends without faults', async () => {
   const cause = new Error('broken')
   await assert.rejects(explore(() => { throw cause }), { message: /fails without faults/, cause })
-  await assert.rejects(explore((_, gaveUp) => gaveUp()), /skipped its test/)
+  await assert.rejects(explore((_, gaveUp) => gaveUp()), /the test is skipped/)
   await assert.rejects(explore(() => new Promise(() => {}), { options: ['--timeout=10ms'] }), /was not done/)
 })
 

@@ -1,4 +1,4 @@
-"""How the verdicts of explore reach pytest. The example of docs/EXPLORE.md is the test that passes."""
+"""How the verdicts of explore reach pytest. The first example of docs/PYTHON.md is the test that passes."""
 
 import pytest
 from confluent_kafka import Producer
@@ -18,6 +18,25 @@ def test_replay_finds_a_loss(monkeypatch: pytest.MonkeyPatch) -> None:
         minikafka.explore(topics=["orders:1"])(sell)()
 
 
+def test_strict_and_its_exceptions() -> None:
+    def give_up(kafka: minikafka.Cluster) -> None:
+        producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "retries": 0})
+        producer.produce("heartbeats", "alive")
+        producer.produce("orders", "order-001", on_delivery=lambda error, _: kafka.sent("orders", "order-001", error))
+        producer.flush()
+
+    topics = ["orders:1", "heartbeats:1"]
+    strict = ["--strict", "--ignore-topic=heartbeats", "--only=crash-before-answer@orders/0#1"]
+    with pytest.raises(AssertionError, match="(?s)--accept=unsafe.*--accept=undelivered"):
+        minikafka.explore(*strict, topics=topics)(give_up)()
+    minikafka.explore(*strict, "--accept=undelivered", "--accept=unsafe", topics=topics)(give_up)()
+
+
+def test_runs_take_turns() -> None:
+    with pytest.raises(AssertionError, match="--parallel has no effect"):
+        minikafka.explore("--runs=1", "--parallel=2", topics=["orders:1"])(sell)()
+
+
 def test_error_without_faults_is_the_cause() -> None:
     async def broken(kafka: minikafka.Cluster) -> None:
         raise KeyError(kafka)
@@ -28,5 +47,5 @@ def test_error_without_faults_is_the_cause() -> None:
 
 
 def test_skip_reaches_the_command() -> None:
-    with pytest.raises(RuntimeError, match="skipped its test"):
+    with pytest.raises(RuntimeError, match="the test is skipped"):
         minikafka.explore()(lambda kafka: pytest.skip())()
