@@ -229,3 +229,47 @@ func TestJoiningReplicaCountsUntilTheControllerDecides(t *testing.T) {
 		}
 	})
 }
+
+// Watermarks travel apart from the records, so they can arrive early or late.
+func TestWatermarksOfAFollower(t *testing.T) {
+	rules(t, map[string]func(c *cluster){
+		"it takes none before it has truncated for their leader": func(c *cluster) {
+			c.holds.Hold(c.id)
+			c.send("diverged")
+			c.elect(1, 1, 2)
+			c.want("it accepts those of the new leader", c.replica(0).ReceiveWatermarks(1, 1, 0), false)
+			c.want("it accepts those of the old epoch", c.replica(0).ReceiveWatermarks(0, 1, 0), false)
+			c.want("the high watermark", c.stateOf(0).HighWatermark, 0)
+		},
+		"they end at its log end": func(c *cluster) {
+			c.send("a")
+			c.want("it accepts them", c.replica(1).ReceiveWatermarks(0, 3, 2), true)
+			c.want("the high watermark", c.stateOf(1).HighWatermark, 1)
+			c.want("the log start", c.stateOf(1).LogStartOffset, 1)
+		},
+		"the high watermark does not fall within an epoch": func(c *cluster) {
+			c.send("a")
+			c.replica(1).ReceiveWatermarks(0, 0, 0)
+			c.want("the high watermark", c.stateOf(1).HighWatermark, 1)
+		},
+		"it falls to that of a new leader": func(c *cluster) {
+			c.send("a")
+			c.crash(2)
+			c.crash(0)
+			c.start(0)
+			c.elect(0, 0, 1, 2)
+			c.want("the high watermark", c.stateOf(1).HighWatermark, 0)
+		},
+		"they still arrive after a restart has interrupted their message": func(c *cluster) {
+			c.send("a")
+			c.slowDisk(1, time.Second)
+			c.want("the error of the deletion", c.replica(0).RaiseLogStart(1), nil)
+			c.slowDisk(1, 0)
+			c.crash(1)
+			c.start(1)
+			c.publish()
+			c.send("b")
+			c.want("the high watermark", c.stateOf(1).HighWatermark, 2)
+		},
+	})
+}

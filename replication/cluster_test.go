@@ -33,6 +33,7 @@ type cluster struct {
 	id      log.PartitionID
 	dir     string
 	brokers map[int32]*node
+	options []option
 
 	mu     sync.Mutex
 	state  replication.Assignment
@@ -57,12 +58,15 @@ type node struct {
 	late atomic.Pointer[chan struct{}]
 }
 
-func newCluster(t testing.TB, brokers int, min int) *cluster {
+// An option changes the config of each broker.
+type option func(*replication.ManagerConfig)
+
+func newCluster(t testing.TB, brokers int, min int, options ...option) *cluster {
 	c := &cluster{
 		t: t, fabric: fabric.New(), holds: replication.NewHolds(), witness: replication.NewWitness(func(v string) { t.Error(v) }), dir: t.TempDir(),
 		timing:  replication.Timing{LagTime: time.Hour, LagNeedsFault: true, RetryISR: time.Millisecond, CheckpointInterval: time.Hour},
 		id:      log.PartitionID{Topic: log.TopicID{1}, Partition: 0},
-		brokers: map[int32]*node{}, epochs: map[int32]int64{},
+		brokers: map[int32]*node{}, epochs: map[int32]int64{}, options: options,
 	}
 	for i := range int32(brokers) {
 		c.state.Replicas = append(c.state.Replicas, i)
@@ -105,10 +109,14 @@ func (c *cluster) start(id int32) {
 	n.epoch.Store(c.next)
 	c.epochs[id] = c.next
 	c.mu.Unlock()
-	n.manager = replication.NewManager(replication.ManagerConfig{
+	config := replication.ManagerConfig{
 		Broker: id, DB: db, Call: n, Fabric: c.fabric, ISR: c, Holds: c.holds, Witness: c.witness, Timing: c.timing,
 		Logger: slog.New(slog.DiscardHandler), BrokerEpoch: n.epoch.Load, FetchMaxBytes: fetchMaxBytes, FirstStart: true,
-	})
+	}
+	for _, change := range c.options {
+		change(&config)
+	}
+	n.manager = replication.NewManager(config)
 	n.port, err = c.fabric.Join(fabric.Broker(id), func(ctx context.Context, from fabric.Node, msg any) (any, error) {
 		answer, handled, err := n.manager.Handle(ctx, from, msg)
 		if !handled {

@@ -13,10 +13,10 @@ import (
 )
 
 // inBubble runs f with three brokers in virtual time, where a test can wait until nothing happens.
-func inBubble(t *testing.T, f func(*testing.T, *cluster)) {
+func inBubble(t *testing.T, f func(*testing.T, *cluster), options ...option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, 3, 1)
+		c := newCluster(t, 3, 1, options...)
 		synctest.Wait()
 		f(t, c)
 	})

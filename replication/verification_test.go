@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
@@ -121,4 +122,62 @@ func TestCheckProducer(t *testing.T) {
 			t.Errorf("%s: %v, want %v", test.what, err, test.want)
 		}
 	}
+}
+
+func TestVerifications(t *testing.T) {
+	verify := func(c *cluster, b log.Batch) *log.Verification {
+		c.t.Helper()
+		v, err := c.replica(0).Verify(b, false)
+		c.want("the error of the verification", err, nil)
+		return v
+	}
+	appends := func(c *cluster, b log.Batch, v *log.Verification, want error) {
+		c.t.Helper()
+		if _, err := c.replica(0).AppendVerified(b, -1, v); !errors.Is(err, want) {
+			c.t.Errorf("the batch with sequence %d gets %v, want %v", b.BaseSequence, err, want)
+		}
+	}
+	rules(t, map[string]func(c *cluster){
+		"a batch must not overtake an earlier one that is being verified": func(c *cluster) {
+			first, second := c.transactional(3, "a"), c.transactional(4, "b")
+			verify(c, second)
+			v := verify(c, first)
+			appends(c, second, verify(c, second), log.ErrOutOfOrderSequence)
+			appends(c, first, v, nil)
+		},
+		"a new producer epoch replaces the verification of the old one": func(c *cluster) {
+			old, next := c.transactional(0, "a"), c.batch(log.BatchOptions{ProducerID: 7, ProducerEpoch: 1, Transactional: true}, "b")
+			ofOld, ofNext := verify(c, old), verify(c, next)
+			appends(c, old, ofOld, log.ErrInvalidTxnState)
+			appends(c, next, ofNext, nil)
+		},
+		"a queued batch opens a transaction, and a queued marker ends it": func(c *cluster) {
+			c.must(0, -1, "a")
+			c.slowDisk(0, time.Second)
+			c.queue(c.transactional(0, "b"))
+			c.want("the next batch needs a verification", verify(c, c.transactional(1, "c")) != nil, false)
+			time.Sleep(time.Minute)
+			c.queue(c.abort())
+			c.want("after the marker it needs one", verify(c, c.transactional(1, "c")) != nil, true)
+			offsets := log.ProducerBatch{ProducerID: 7, BaseSequence: -1, Transactional: true, MustVerify: true}
+			c.want("the error of late offsets", c.replica(0).CheckProducer(offsets, nil), log.ErrInvalidTxnState)
+		},
+		"a new leader epoch needs a new verification": func(c *cluster) {
+			b := c.transactional(0, "a")
+			offsets := log.ProducerBatch{ProducerID: 7, BaseSequence: -1, Transactional: true, MustVerify: true, Verification: verify(c, b)}
+			c.elect(0, 0, 1, 2)
+			c.want("the error with the old one", c.replica(0).CheckProducer(offsets, nil), replication.ErrNotLeader)
+			c.want("the error of a follower", c.replica(1).CheckProducer(log.ProducerBatch{}, nil), replication.ErrNotLeader)
+			appends(c, b, verify(c, b), nil)
+		},
+		"a marker waits for the followers, and one that bumps needs an unused epoch": func(c *cluster) {
+			c.cutOff(2)
+			c.queue(c.transactional(0, "a"))
+			_, err := c.replica(0).AppendMarker(c.abort(), true)
+			c.want("the epoch is refused", errors.Is(err, log.ErrInvalidProducerEpoch), true)
+			p, err := c.replica(0).AppendMarker(c.abort(), false)
+			c.want("the error", err, nil)
+			c.wantResult(p, 1, replication.ErrTimedOut)
+		},
+	})
 }
