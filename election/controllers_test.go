@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -357,4 +358,28 @@ func TestFileErrors(t *testing.T) {
 	if err := start(text); err == nil {
 		t.Error("a file in another format was opened")
 	}
+}
+
+func TestReopenChoosesTheLongestLog(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, fast(), 0).run()
+		defer c.stop()
+		c.startBrokers(1, 2, 3)
+		replicas := c.createTopic(c.brokers[1], "t", 1, 3, nil).Partitions[0].Replicas
+		for _, b := range c.brokers {
+			b.crash()
+		}
+		clear(c.brokers)
+		for rule, logs := range map[string][]log.Progress{
+			"more entries":                    {{Term: 1, Index: 4}, {Term: 1, Index: 5}, {Term: 1, Index: 3}},
+			"a later term with fewer entries": {{Term: 1, Index: 9}, {Term: 2, Index: 5}, {Term: 1, Index: 9}},
+			"the first of equal logs":         {{}, {Term: 1, Index: 5}, {Term: 1, Index: 5}},
+		} {
+			err := c.controllers[0].Reopen(c.ctx(), func(id int32, _ log.PartitionID) log.Progress { return logs[slices.Index(replicas, id)] })
+			if isr := partition(c.controllers[0].Image()).ISR; err != nil || !same(isr, replicas[1]) {
+				t.Errorf("%s: the ISR is %v (%v), want the second of %v", rule, isr, err, replicas)
+			}
+		}
+	})
 }

@@ -1,6 +1,9 @@
 package election
 
-import "testing"
+import (
+	"errors"
+	"testing"
+)
 
 // TestElection runs scripts; script_test.go defines their words. E01 and so on number the
 // behaviours of Kafka. A state is: leader, leader epoch, partition epoch, ISR, ELR, last
@@ -36,6 +39,14 @@ func TestElection(t *testing.T) {
 	both("the last replica leads when its disk has recovered", "isr 1; offline 1; recovered 1", "1 e2 p3 isr[1]", nil)
 	both("a replica that fails while its disk hangs stays offline", "offline 1; failed 1; recovered 1; isr 2 3 1",
 		"2 e1 p1 isr[2 3]", ErrIneligibleReplica)
+	both("a replica's failure does not end that of its disk", "offline 1; other-failed 1; isr 2 3 1", "2 e1 p1 isr[2 3]", ErrIneligibleReplica)
+	both("the failure of another replica changes nothing", "other-failed 1", "1 e0 p0 isr[1 2 3]", nil)
+	both("a failed replica, stored by a release", "released; failed 1", "2 e1 p1 isr[2 3]", nil)
+	add("a recovery that a release has stored elects nobody", "released; isr 1; offline 1; recovered 1", "", "-1 e1 p2 isr[1]", nil)
+	both("a fenced broker begins no shutdown", "fence 3; shutdown 3; unfence 3; isr 1 2 3", "1 e0 p2 isr[1 2 3]", nil)
+	both("an ISR has the leader", "isr 2 3", "1 e0 p0 isr[1 2 3]", ErrInvalidRequest)
+	both("an ISR has no member twice", "isr 1 2 2", "1 e0 p0 isr[1 2 3]", ErrInvalidRequest)
+	both("an ISR has only replicas", "reassign 1 2; isr 1 2 3", "1 e1 p1 isr[1 2]", ErrInvalidRequest)
 
 	// E08: the last member dies.
 	add("E08 all dead but one that fell behind", "isr 1; fence 1",
@@ -84,6 +95,7 @@ func TestElection(t *testing.T) {
 	add("E25 unclean, none alive", "fence 1 2 3; unclean",
 		"-1 e3 p3 isr[] elr[3] last[3]", "-1 e3 p3 isr[3]", ErrEligibleNotAvailable)
 	both("unclean needs no config", "isr 1; fence 1; unclean", "2 e2 p3 isr[2] recovering", nil)
+	both("unclean elects the first replica", "fence 1; unfence 1; isr 2; fence 2; unclean", "1 e3 p4 isr[1] recovering", nil)
 	both("rebalance", "fence 1; unfence 1; isr 2 3 1; sweep preferred", "1 e2 p3 isr[2 3 1]", nil)
 	both("rebalance ignores replicas outside the ISR", "fence 1; unfence 1; sweep preferred", "2 e1 p1 isr[2 3]", nil)
 
@@ -246,6 +258,15 @@ func TestReassignment(t *testing.T) {
 		both("back to the old replicas", "reassign 2 3; reassign 1 2", "1 e1 p2 isr[1 2]", nil),
 		both("a target that removes nothing keeps the list", "reassign 2 3; reassign 1 2 3", "1 e0 p2 isr[1 2] of[1 2 3] adding[3] removing[1]", nil),
 		both("stored by a release, it keeps its effect", "released; reassign 1 2 3; reassign 1 2 3; cancel", "1 e0 p2 isr[1 2]", ErrNoReassignment),
+		both("a removal waits for the other replicas", "isr 1; reassign 2", "1 e0 p2 isr[1] of[2 1] adding[] removing[1]", nil),
+		both("a release forgets what was to be removed", "released; reassign 2 3; reassign 1 2 3", "1 e0 p2 isr[1 2]", nil),
+		both("the lists are sorted", "reassign 2 1; reassign 3", "1 e0 p2 isr[1 2] of[3 1 2] adding[3] removing[1 2]", nil),
+		both("also the added replicas", "reassign 1; reassign 3 2", "1 e1 p2 isr[1] of[3 2 1] adding[2 3] removing[1]", nil),
+		both("a new epoch on request", "new-epoch", "1 e1 p1 isr[1 2]", nil),
+		{
+			name: "a new epoch keeps the last leader", script: "isr 1; fence 1; new-epoch",
+			on: "-1 e2 p3 isr[] elr[1] last[1]", off: "-1 e2 p3 isr[1]",
+		},
 		both("cancel", "reassign 2 3; cancel", "1 e1 p2 isr[1 2]", nil),
 		both("A20 cancel nothing", "cancel", "1 e0 p0 isr[1 2]", ErrNoReassignment),
 		{
@@ -267,5 +288,31 @@ func TestReassignment(t *testing.T) {
 		both("unknown broker", "reassign 1 9", "1 e0 p0 isr[1 2]", ErrInvalidAssignment),
 		both("twice the same broker", "reassign 1 1", "1 e0 p0 isr[1 2]", ErrInvalidAssignment),
 		both("the leader dies on the way", "reassign 2 3; fence 1", "2 e1 p2 isr[2] of[2 3 1] adding[3] removing[1]", nil),
+	})
+}
+
+func TestElectionOfNamedPartitions(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, true, 1, 2)
+	w.create([]int32{1, 2}, nil)
+	if err := w.run("fence 1; unfence 1; isr 1 2"); err != nil {
+		t.Fatal(err)
+	}
+	for _, result := range w.must(&ElectLeaders{Partitions: []PartitionRef{{"t", -1}, {"t", 1}}}).([]ElectResult) {
+		if !errors.Is(result.Err, ErrUnknownTopicOrPartition) {
+			t.Errorf("the request names only unknown partitions, but has the result %+v", result)
+		}
+	}
+}
+
+// A cluster starts again, and broker 2 has the longest log.
+func TestElectionAfterReopening(t *testing.T) {
+	t.Parallel()
+	runRows(t, []row{
+		{name: "all brokers are fenced", script: "reopen 2; unclean", on: "-1 e1 p1 isr[2] last[2]", err: ErrEligibleNotAvailable},
+		{name: "the old ELR is forgotten", min: "3", script: "fence 3; reopen 2", on: "-1 e1 p2 isr[2] last[2]"},
+		{name: "the longest log leads", script: "reopen 2; unfence 1 3 2", on: "2 e2 p2 isr[2]"},
+		{name: "no unclean election during the start", script: "allow-unclean true; reopen 2; unfence 1 3", on: "-1 e1 p1 isr[2] last[2]"},
+		{name: "but afterwards", script: "allow-unclean true; reopen 2; unfence 1 3 2; fence 2", on: "1 e3 p3 isr[1] recovering"},
 	})
 }

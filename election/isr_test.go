@@ -39,7 +39,9 @@ func TestAlterPartitionOrder(t *testing.T) {
 	cmd.Partition.Partition = -1
 	refused(ErrUnknownTopicOrPartition, "2 negative partition")
 	cmd.Partition = id
+	cmd.PartitionEpoch--
 	refused(ErrNotController, "3 leader epoch ahead")
+	cmd.PartitionEpoch++
 	cmd.LeaderEpoch -= 2
 	refused(ErrNotController, "3 partition epoch ahead goes before 4")
 	cmd.PartitionEpoch -= 2

@@ -198,6 +198,11 @@ func (w *world) step(step string) error {
 		return w.must(&AlterReassignments{AllowReplicationFactorChange: true, Partitions: []Reassignment{
 			{PartitionRef: PartitionRef{"t", 0}, Replicas: numbers(rest)},
 		}}).([]ElectResult)[0].Err
+	case "new-epoch":
+		same := Reassignment{PartitionRef: PartitionRef{"t", 0}, Replicas: w.partition().Replicas, NewEpoch: true}
+		return w.must(&AlterReassignments{Partitions: []Reassignment{same}}).([]ElectResult)[0].Err
+	case "reopen":
+		w.must(&reopen{Longest: map[string][][]int32{"t": {numbers(rest)}}})
 	case "cancel":
 		return w.must(&AlterReassignments{Partitions: []Reassignment{{PartitionRef: PartitionRef{"t", 0}}}}).([]ElectResult)[0].Err
 	case "min", "allow-unclean":
@@ -240,6 +245,8 @@ func (w *world) brokerStep(verb, rest string) error {
 			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id)}
 		case "failed": // Only its replica of the partition.
 			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id), Partitions: []log.PartitionID{{Topic: w.image.Topics["t"].ID}}}
+		case "other-failed": // Only its replica of another partition.
+			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id), Partitions: []log.PartitionID{{Partition: 1}}}
 		case "recovered":
 			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id), Recovered: true}
 		case "crashed": // Registers again without a clean shutdown.

@@ -45,6 +45,7 @@ func TestCheckProducer(t *testing.T) {
 		{"overlap with other bounds", five, sent(0, 50, 5, -1), ErrOutOfOrderSequence, -2},
 		{"gap (I03)", []ProducerBatch{sent(0, 0, 3, 0)}, sent(0, 4, 1, -1), ErrOutOfOrderSequence, -2},
 		{"new epoch from 0 (I05)", five, sent(1, 0, 1, -1), nil, -2},
+		{"new epoch with the sequences of a stored batch", []ProducerBatch{sent(0, 0, 3, 0)}, sent(1, 0, 3, -1), nil, -2},
 		{"new epoch from 3 (I06)", five, sent(1, 3, 1, -1), ErrOutOfOrderSequence, -2},
 		{"old epoch (I07)", []ProducerBatch{sent(1, 0, 3, 0)}, sent(0, 3, 1, -1), ErrInvalidProducerEpoch, -2},
 		{"old epoch, once known (I08)", []ProducerBatch{sent(0, 0, 3, 0), sent(1, 0, 3, 3)}, sent(0, 0, 3, -1), ErrInvalidProducerEpoch, -2},
