@@ -67,6 +67,7 @@ func TestShop(t *testing.T) {
 	metrics.UseNilMetrics = true
 	minikafka.Explore(t, s.test, minikafka.Exploring(s.Options),
 		minikafka.Topic("orders", 1, minikafka.ReplicationFactor(cmp.Or(s.Replicas, 3))),
+		minikafka.Topic("unused", 3, minikafka.ReplicationFactor(1)), // It must not bring a dead leader back.
 		minikafka.Config("min.insync.replicas", cmp.Or(s.MinISR, "2")),
 		minikafka.Config("unclean.leader.election.enable", cmp.Or(s.Unclean, "false")))
 }

@@ -15,14 +15,15 @@ func OfCaller() string {
 	return fmt.Sprintf("%s:%d", path.Base(file), line)
 }
 
-// OfPanic returns the innermost calls of a goroutine that panics, without those of Go's runtime. Call it in the
-// function that recovers.
+// OfPanic returns the innermost calls of a goroutine that panics, without those of Go's runtime and of Explore.
+// Call it in the function that recovers.
 func OfPanic() (stack []string) {
 	const thisAndItsCaller = 3
 	counters := make([]uintptr, 20)
 	frames := runtime.CallersFrames(counters[:runtime.Callers(thisAndItsCaller, counters)])
 	for frame, _ := frames.Next(); frame.PC != 0; frame, _ = frames.Next() {
-		if !strings.HasPrefix(frame.Function, "runtime.") {
+		isOurs := len(stack) > 0 && strings.HasPrefix(frame.Function, "github.com/minikafka/minikafka.")
+		if !isOurs && !strings.HasPrefix(frame.Function, "runtime.") {
 			stack = append(stack, fmt.Sprintf("%s (%s:%d)", path.Base(frame.Function), frame.File, frame.Line))
 		}
 	}

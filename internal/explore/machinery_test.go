@@ -79,6 +79,13 @@ var machinerySubjects = map[string]subject{
 	"disturbed and careless": {
 		test: disturbed(careless), options: inParallel, want: "1 run lost records, 1 run duplicated records", once: "had a finding only beside other runs",
 	},
+	"loss that does not recur": {options: inParallel, want: "1 run lost records, 1 was fine", test: func(t *testing.T, c *minikafka.Cluster) {
+		if strings.Contains(t.Name(), "/alone") {
+			_ = sell(t.Context(), producer(t, c), "order-")
+		} else {
+			careless(t, c)
+		}
+	}},
 	"brokers in the environment": {options: inParallel, passes: true, once: "the environment variable SHOP_BROKERS", test: func(t *testing.T, c *minikafka.Cluster) {
 		t.Setenv("SHOP_BROKERS", c.Bootstrap())
 		reliable(t, c)
