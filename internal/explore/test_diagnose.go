@@ -56,7 +56,7 @@ func (r *TestRun) diagnoseUnconnected() error {
 	if passed {
 		remedy += "; and flush each producer before it is closed"
 	}
-	cause := cmp.Or(result.Failure(r.Occasion), judge.Undecided("the program never connected to its cluster"))
+	cause := cmp.Or(result.Failure(r.Occasion), judge.Undecided("the program never connected to its cluster, and %s", result.Report.How))
 	if result.FailedSends > 0 {
 		return fmt.Errorf("%w, and its first send has failed with %.300q: %s", cause, result.SendError, remedy)
 	}
