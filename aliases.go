@@ -91,7 +91,8 @@ type Disk = cluster.Disk
 //   - Only(topics...) returns the report for some topics, and WriteHTML(w) writes it as a web page.
 //   - The field Findings has all findings, the worst first. Unjudged says what the audit could not check, and Limits why.
 //
-// A finding has a Kind, a Topic, a Partition, a Count, its first Records, a Cause and a Remedy. The kinds are these:
+// A finding has a Kind, a Topic, a Partition, a Count, its first Records, a Cause and a Remedy. In code, name a kind by its
+// constant, such as [audit.Duplicated], because a misspelt string finds nothing. The kinds are these:
 //
 //   - "lost" and "read-then-lost": an acknowledged record is gone. Lost() covers both.
 //   - "abandoned" and "unknown-stored": the producer got no acknowledgement, and the record is absent, or stored anyway.
