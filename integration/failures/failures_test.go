@@ -13,15 +13,17 @@ import (
 
 var subjects = map[string]func(*testing.T){
 	// How many records a paused leader loses depends on how soon it hears of its successor.
-	"sarama":              func(t *testing.T) { saramaDefaults(t, "pause") },
-	"sarama with a pause": func(t *testing.T) { saramaDefaults(t) },
-	"ignored-error":       ignoredError,
-	"kafka-go":            kafkaGoDefaults,
-	"duplicate":           duplicate,
-	"no-flush":            noFlush,
-	"failed-send":         failedSend,
-	"stalled-group":       stalledGroup,
-	"readme":              testOrders, // README.md shows shop_test.go line by line.
+	"sarama":               func(t *testing.T) { saramaDefaults(t, "pause") },
+	"sarama with a pause":  func(t *testing.T) { saramaDefaults(t) },
+	"ignored-error":        ignoredError,
+	"kafka-go":             kafkaGoDefaults,
+	"duplicate":            duplicate,
+	"no-flush":             noFlush,
+	"failed-send":          failedSend,
+	"stalled-group":        stalledGroup,
+	"explored stall":       exploredStall,
+	"stall without faults": stallWithoutFaults,
+	"readme":               testOrders, // README.md shows shop_test.go line by line.
 }
 
 const subjectEnv = "MINIKAFKA_TEST_SUBJECT"
@@ -56,6 +58,12 @@ func withoutTimes(text string) string {
 	return regexp.MustCompile(`[ \d]\d\.\d{3}  `).ReplaceAllString(text, " 0.000  ")
 }
 
+// withoutFailedRuns hides in which runs sends have failed, because that depends on how long an election takes.
+func withoutFailedRuns(text string) string {
+	text = regexp.MustCompile(`\d+ had failed sends, \d+`).ReplaceAllString(text, "… had failed sends, …")
+	return regexp.MustCompile(`\d+ runs? that passed, such as .*"`).ReplaceAllString(text, "… runs that passed, such as …")
+}
+
 // inFixedOrder sorts the lines of the subtests and those of the timeline, whose order depends on the scheduler.
 func inFixedOrder(text string) string {
 	return regexp.MustCompile(`(?m)(^( {8}\S| {4}--- FAIL).*\n)+`).ReplaceAllStringFunc(text, func(lines string) string {
@@ -68,7 +76,7 @@ func TestTexts(t *testing.T) {
 	for _, name := range []string{"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush", "failed-send", "stalled-group"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			golden.File{Path: "testdata/" + name + ".txt", Normalize: inFixedOrder}.Check(t, withoutTimes(failureOf(t, name)))
+			golden.File{Path: "testdata/" + name + ".txt", Normalize: inFixedOrder}.Check(t, withoutFailedRuns(withoutTimes(failureOf(t, name))))
 		})
 	}
 }
@@ -114,5 +122,19 @@ func TestThePageExistsIfItIsNamed(t *testing.T) {
 	text := failureOf(t, "no-flush", "-test.artifacts", "-test.outputdir="+t.TempDir())
 	if _, err := os.Stat(regexp.MustCompile(`\S+\.html`).FindString(text)); err != nil {
 		t.Errorf("%v:\n%s", err, text)
+	}
+}
+
+func TestExploreShowsFailedSendsAndGroups(t *testing.T) {
+	t.Parallel()
+	const group = `Group "invoicing"`
+	text := failureOf(t, "explored stall", "-test.run=TestOrders/crash-before-write@orders/0#3")
+	for _, want := range []string{group, `"order-001" to orders failed, and was not stored`, "for the failed send: retries", "Retry.Max"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in:\n%s", want, text)
+		}
+	}
+	if text := failureOf(t, "stall without faults"); !strings.Contains(text, group) {
+		t.Errorf("want %q in:\n%s", group, text)
 	}
 }

@@ -42,11 +42,26 @@ func stalledGroup(t *testing.T) {
 
 // readOne lets the group "invoicing" commit one of two records, and closes its consumer.
 func readOne(t *testing.T, c *minikafka.Cluster) {
-	c.Produce("orders", 0, minikafka.Values("order-001", "order-002")...)
+	c.Produce("orders", 0, minikafka.Values("a book", "a pen")...)
 	consumer := newProducer(t, c, kgo.ConsumerGroup("invoicing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	records := consumer.PollFetches(t.Context()).Records()
 	if err := consumer.CommitRecords(t.Context(), records[0]); err != nil {
 		t.Fatal(err)
 	}
 	consumer.Close()
+}
+
+// exploredStall leaves a record unread, and fails if its send does.
+func exploredStall(t *testing.T) {
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+		readOne(t, c)
+		sendOnce(t, c)
+	}, minikafka.Topic("orders", 1))
+}
+
+func stallWithoutFaults(t *testing.T) {
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+		readOne(t, c)
+		t.Error("the second invoice never came")
+	}, minikafka.Topic("orders", 1))
 }

@@ -40,6 +40,17 @@ func (r *TestRun) diagnose() error {
 	return err
 }
 
+// withSymptoms adds the failed sends and the lagging groups to the diagnosis of a test that has failed or hung.
+func (r *TestRun) withSymptoms(err error) error {
+	if err == nil || !r.Connected() || r.result.End == judge.Succeeded {
+		return err
+	}
+	for _, line := range report.Symptoms(&r.result.History, r.result.Report.Ending) {
+		err = fmt.Errorf("%w\n%s", err, report.Printable(line))
+	}
+	return err
+}
+
 // diagnoseUnconnected is for a run to whose cluster no client has connected. Its producer may lack the cluster's address
 // or dialer, or may have been closed too early.
 func (r *TestRun) diagnoseUnconnected() error {

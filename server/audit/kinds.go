@@ -40,11 +40,11 @@ const (
 	Redelivered Kind = "redelivered"
 )
 
-// The kinds of [Report.FailedSends]. With failedSend, it is unknown whether the record is in the log.
+// The kinds of [Report.FailedSends] complete "the send ...". With failedSend, it is unknown whether the record is in the log.
 const (
 	failedSend      Kind = "failed"
-	failedNotStored Kind = "failed, not stored"
-	failedButStored Kind = "failed, but stored"
+	failedNotStored Kind = "failed, and was not stored"
+	failedButStored Kind = "failed, but was stored"
 )
 
 // Kinds are all kinds, the worst first.

@@ -76,3 +76,22 @@ func TestMostlyWaited(t *testing.T) {
 		}
 	}
 }
+
+func TestRunsWithFailedSendsAreCountedApart(t *testing.T) {
+	t.Parallel()
+	withError := func(name string, effect judge.Effect, v judge.Verdict) *Run {
+		run := &Run{Name: name}
+		run.SetVerdict(v, &judge.History{Accident: judge.Accident{Effect: effect}, FailedSends: 1, SendError: "no leader"}, judge.Rules{}, "")
+		return run
+	}
+	fine := judge.Verdict{Outcome: judge.Fine}
+	lost := judge.Verdict{Outcome: "lost", Findings: []judge.Finding{{Kind: "lost", Causes: []judge.Cause{judge.Audited}, Fails: true}}}
+	r := New()
+	r.Runs = []*Run{withError("refusal", judge.RefusesWrite, fine), withError("loss", judge.Kills, lost), withError("outage", judge.Kills, fine)}
+	r.Conclude()
+	for _, want := range []string{"1 run lost records, 1 had failed sends, 1 was fine", `errors in 1 run that passed, such as outage: "no leader"`} {
+		if !strings.Contains(r.String(), want) {
+			t.Errorf("want %q in:\n%v", want, r)
+		}
+	}
+}
