@@ -143,7 +143,8 @@ def test_failure_describes_a_stalled_group(pytester: pytest.Pytester) -> None:
         def test_invoices(kafka):
             kafka.create_topic("orders")
             kafka.run("produce", "orders", "a book", "a pen")
-            consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "invoicing", "auto.offset.reset": "earliest"})
+            config = {"group.id": "invoicing", "auto.offset.reset": "earliest"}
+            consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, **config})
             consumer.subscribe(["orders"])
             consumer.poll(30)
             consumer.close()
