@@ -2,7 +2,10 @@ package recordapi
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -226,4 +229,73 @@ func TestFetchNamesAPartitionTwice(t *testing.T) {
 	if parts := requestedParts(q); len(parts) != 1 || parts[0].want.offset != 2 {
 		t.Errorf("%+v", parts)
 	}
+}
+
+func TestWhichSessionIsEvicted(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1000, 0)
+	// Sessions that are older than evictAfter are no longer protected.
+	young, old := now.Add(-evictAfter), now.Add(-evictAfter-1)
+	consumer := func(created, used time.Time, size int) fetchSession {
+		return fetchSession{created: created, used: used, partitionsAtUsed: size}
+	}
+	follower := func(created time.Time) fetchSession {
+		return fetchSession{privileged: true, created: created, used: now, partitionsAtUsed: 1}
+	}
+	for _, row := range []struct {
+		rule       string
+		sessions   []fetchSession
+		byFollower bool
+		left       string
+	}{
+		{"a cache of size 0 has no room", nil, true, "[]"},
+		{"a young session stays", []fetchSession{consumer(young, young, 1)}, false, "[1]"},
+		{"a follower evicts it, however large", []fetchSession{consumer(young, now, 9)}, true, "[]"},
+		{"but not a young follower", []fetchSession{follower(young)}, true, "[1]"},
+		{"a consumer evicts no active follower", []fetchSession{follower(old)}, false, "[1]"},
+		{"nor a session of its own size", []fetchSession{consumer(old, now, 5)}, false, "[1]"},
+		{"the smallest goes first", []fetchSession{consumer(old, now, 2), consumer(old, now, 1), consumer(old, now, 3)}, false, "[1 3]"},
+		{"unless one is stale", []fetchSession{consumer(old, now, 1), consumer(old, old, 9), consumer(old, now, 1)}, false, "[1 3]"},
+	} {
+		s := NewFetchSessions(len(row.sessions))
+		for i, session := range row.sessions {
+			session.id = int32(i + 1)
+			s.byID[session.id] = &session
+		}
+		hasRoom := s.evict(row.byFollower, 5, now)
+		if left := fmt.Sprint(slices.Sorted(maps.Keys(s.byID))); left != row.left || hasRoom != (len(s.byID) < s.limit) {
+			t.Errorf("%s: the sessions %s are left, want %s; there is room: %v", row.rule, left, row.left, hasRoom)
+		}
+	}
+}
+
+// A fault can select a partition that only the session names, and can replace its response.
+func TestSessionUnderAFault(t *testing.T) {
+	t.Parallel()
+	c := newSessionClient(t, 10)
+	id := c.expect(0, 0, []int32{0, 1, 2, 3}, "[0 1 2 3]")
+	for _, row := range []struct {
+		id, epoch int32
+		want      string
+	}{{id, 1, "t 2 t 0 3"}, {id, initialSessionEpoch, "t 2"}, {id, finalSessionEpoch, "t 2"}, {-id, 1, "t 2"}} {
+		var got []string
+		for _, topic := range c.s.Fetched(&kmsg.FetchRequest{
+			SessionID: row.id, SessionEpoch: row.epoch,
+			Topics:          []kmsg.FetchRequestTopic{{Topic: "t", Partitions: []kmsg.FetchRequestTopicPartition{{Partition: 2}}}},
+			ForgottenTopics: []kmsg.FetchRequestForgottenTopic{{Topic: "t", Partitions: []int32{1}}},
+		}) {
+			got = append(got, topic.Topic)
+			for _, p := range topic.Partitions {
+				got = append(got, fmt.Sprint(p.Partition))
+			}
+		}
+		if strings.Join(got, " ") != row.want {
+			t.Errorf("session %d in epoch %d fetches %v, want %s", row.id, row.epoch, got, row.want)
+		}
+	}
+	replaced := []kmsg.FetchResponseTopic{{Topic: "t", Partitions: []kmsg.FetchResponseTopicPartition{{Partition: 3}, {Partition: 9}}}}
+	c.s.Untold(-id, replaced)
+	c.expect(id, 1, nil, "[]")
+	c.s.Untold(id, replaced)
+	c.expect(id, 2, nil, "[3]")
 }
