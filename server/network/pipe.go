@@ -8,6 +8,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/notify"
 )
 
 // pipeBacklog is the number of connections that may wait to be accepted.
@@ -19,6 +21,13 @@ const (
 	firstClientPort = 32768
 )
 
+// A client that redials without a backoff would stop virtual time. So after spinRefusals refused connections at one
+// instant, each further refusal takes spinPause. Earlier ones must take no time, because sarama holds a mutex while it dials.
+const (
+	spinRefusals = 10_000
+	spinPause    = 10 * time.Millisecond
+)
+
 // Pipes is a network in memory. Its connections have deadlines, and a bounded buffer each
 // way, as sockets have. They work inside a testing/synctest bubble. All names mean the same
 // host: only the port of an address matters.
@@ -27,6 +36,9 @@ type Pipes struct {
 	listeners map[int]*pipeListener
 	nextPort  int
 	nextLocal int
+	// refusals counts the refused connections that have followed each other without a gap. The last ends at refusalEnd.
+	refusals   int
+	refusalEnd time.Time
 }
 
 // NewPipes returns the network of one cluster.
@@ -83,10 +95,13 @@ func (p *Pipes) Dial(ctx context.Context, address string) (net.Conn, error) {
 	p.mu.Lock()
 	l := p.listeners[port]
 	local := pipeAddr(net.JoinHostPort("127.0.0.1", strconv.Itoa(p.nextLocal)))
-	p.nextLocal++
+	if l != nil {
+		p.nextLocal++
+	}
 	p.mu.Unlock()
 	refused := &net.OpError{Op: "dial", Net: local.Network(), Source: local, Addr: pipeAddr(address), Err: syscall.ECONNREFUSED}
 	if l == nil {
+		notify.Sleep(ctx, p.countRefusal())
 		return nil, refused
 	}
 	client, server := newPipe(local, l.addr)
@@ -105,6 +120,22 @@ func (p *Pipes) Dial(ctx context.Context, address string) (net.Conn, error) {
 	default:
 		return client, nil
 	}
+}
+
+// countRefusal returns how long the refusal of a connection takes.
+func (p *Pipes) countRefusal() (pause time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	if now.After(p.refusalEnd) {
+		p.refusals = 0
+	}
+	p.refusals++
+	if p.refusals > spinRefusals {
+		pause = spinPause
+	}
+	p.refusalEnd = now.Add(pause)
+	return pause
 }
 
 func splitPipeAddress(address string) (host string, port int, err error) {

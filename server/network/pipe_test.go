@@ -334,3 +334,27 @@ func TestPipeDialHeedsItsContext(t *testing.T) {
 		}
 	})
 }
+
+// franz-go redials a dead transaction coordinator without a backoff.
+func TestRedialingLetsVirtualTimePass(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := NewPipes()
+		redial := func(times int, want time.Duration) {
+			t.Helper()
+			begun := time.Now()
+			for range times {
+				if _, err := p.Dial(t.Context(), "127.0.0.1:1"); !errors.Is(err, syscall.ECONNREFUSED) {
+					t.Fatalf("got %v, want a refusal", err)
+				}
+			}
+			if took := time.Since(begun); took != want {
+				t.Errorf("%d refusals took %v, want %v", times, took, want)
+			}
+		}
+		redial(spinRefusals, 0)
+		redial(3, 3*spinPause)
+		time.Sleep(time.Millisecond)
+		redial(3, 0)
+	})
+}
