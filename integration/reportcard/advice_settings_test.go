@@ -1,6 +1,7 @@
 package reportcard_test
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -39,7 +40,7 @@ var careless = map[string]carelessness{
 	},
 	"sarama": {unsafe: []string{
 		"config.Producer.RequiredAcks = sarama.NoResponse", "config.Producer.Retry.Max = 0", "config.Producer.Retry.Backoff = 0",
-		"config.Metadata.Retry.Max = 0", "config.Net.MaxOpenRequests = 10",
+		"config.Metadata.Retry.Max = 0", "config.Net.MaxOpenRequests = 10", "config.Producer.Transaction.Retry.Max = 0",
 	}},
 	"kafka-go": {unsafe: []string{"writer.RequiredAcks = kafka.RequireNone", "writer.MaxAttempts = 1", "writer.WriteBackoffMax = time.Millisecond"}},
 	"kafka-python": {
@@ -64,35 +65,51 @@ func (a advised) safeSettings() []string {
 	isRemoved := func(setting string) bool { return slices.Contains(config.Remove, settingName.FindString(setting)) }
 	settings := slices.DeleteFunc(slices.Concat(careless[a.name].unsafe, careless[a.name].hasty), isRemoved)
 	for _, line := range config.Lines {
-		switch {
-		case a.old && line.Since != "":
-		case line.Call != "":
+		if line.Call != "" {
 			settings = append(settings, line.Call+"({ "+line.Code+" })")
-		default:
+		} else {
 			settings = append(settings, strings.TrimSuffix(line.Code, ","))
 		}
 	}
 	return settings
 }
 
-// oldReleases install releases that many still use, and that lack some settings of their safe config.
-var oldReleases = map[string]func(t *testing.T) program{"franz-go": oldFranzGo, "kafka-python": oldKafkaPython}
+// release installs a release of the library. current is the program with the current one.
+func (c client) release(t *testing.T, current program, version string) program {
+	p := program{version: version, command: current.command}
+	switch c.name {
+	case "Java":
+		p.command = install.Java(t, filepath.Join("programs", "Client.java"), "org.apache.kafka:kafka-clients:"+version)
+	case "kafkajs", "platformatic":
+		p.env = install.Node(t, advice.Libraries[c.name].Safe.Library+"@"+version)
+	case "confluent-kafka", "kafka-python", "aiokafka":
+		p.env = pythonRelease(t, c.name, version)
+	default:
+		p.command = []string{golangRelease(t, c.module, version), c.name}
+	}
+	return p
+}
 
-// oldFranzGo builds the adapter with the release that minikafka's own go.mod requires.
-func oldFranzGo(t *testing.T) program {
-	const module = "github.com/twmb/franz-go"
-	version := install.Output(t, "go", "list", "-C", "../..", "-m", "-f", "{{.Version}}", module)
+// golangRelease builds the program in Go with a release of one module.
+func golangRelease(t *testing.T, module, version string) string {
 	dir := t.TempDir()
 	modfile := "-modfile=" + filepath.Join(dir, "go.mod")
 	binary := filepath.Join(dir, "golang")
 	install.Output(t, "cp", "programs/golang/go.mod", "programs/golang/go.sum", dir)
-	install.Output(t, "go", "mod", "edit", "-C", "programs/golang", modfile, "-replace="+module+"="+module+"@"+version)
-	install.Output(t, "go", "build", "-C", "programs/golang", modfile, "-mod=mod", "-tags=oldfranz", "-o", binary, ".")
-	return program{version: strings.TrimPrefix(version, "v"), command: []string{binary, "franz-go"}}
+	install.Output(t, "go", "mod", "edit", "-C", "programs/golang", modfile, "-replace="+module+"="+module+"@v"+version)
+	install.Output(t, "go", "build", "-C", "programs/golang", modfile, "-mod=mod", "-o", binary, ".")
+	return binary
 }
 
-// oldKafkaPython installs the only release from 2020 to early 2025. It needs Python 3.11 or earlier.
-func oldKafkaPython(t *testing.T) program {
-	env := install.Requirements(t, filepath.Join("programs", "old_kafka_python.txt"))
-	return script(t, env, filepath.Join("programs", "kafka_python.py"), "python3", "-c", "import kafka; print(kafka.__version__)")
+// pythonRelease returns the environment for a release of a package. Some old ones need Python 3.11 or earlier.
+func pythonRelease(t *testing.T, pkg, version string) []string {
+	requirements := []string{pkg + "==" + version}
+	if pkg == "aiokafka" {
+		requirements = append(requirements, "async-timeout==5.0.1", "packaging==26.4", "typing_extensions==4.16.0", "kafka-python==2.0.2")
+	}
+	list := filepath.Join(t.TempDir(), "requirements.txt")
+	if err := os.WriteFile(list, []byte(strings.Join(requirements, "\n")), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return install.Requirements(t, list)
 }

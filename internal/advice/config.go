@@ -12,6 +12,8 @@ const configColumns = 96
 // Config is all that the producer of a library needs to be safe. It is complete because brokers see few of a client's
 // settings, and libraries refuse many combinations.
 type Config struct {
+	// Library and Since name the oldest release that is known to pass a strict exploration with the config.
+	Library, Since string
 	// Lines replace the user's values of these settings.
 	Lines []Line
 	// Remove names the settings that must keep their defaults.
@@ -28,8 +30,6 @@ type Config struct {
 // Line is one setting, as the user writes it.
 type Line struct {
 	Code string
-	// Since is the first release of the library that accepts the line, or "" if all that are in use do.
-	Since string
 	// Call is the function that takes the setting, if the library has several.
 	Call string
 }
@@ -40,14 +40,11 @@ func (c Config) String() string {
 	if c.Language == "properties" || c.Language == "python" {
 		mark = "#"
 	}
-	var lines []string
+	lines := comment(mark, "Use "+c.Library+" "+c.Since+" or later.")
 	for _, line := range c.Lines {
 		text := line.Code
 		if line.Call != "" {
 			text += " " + mark + " in " + line.Call + "()"
-		}
-		if line.Since != "" {
-			text += " " + mark + " needs " + line.Since + " or later"
 		}
 		lines = append(lines, text)
 	}

@@ -7,16 +7,21 @@ import "time"
 
 // safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record.
 var safeFranzGo = Config{
+	Library:  "franz-go",
+	Since:    "1.21.0",
 	Language: "go",
 	Lines: []Line{
 		{Code: "kgo.RequiredAcks(kgo.AllISRAcks()),"},
-		{Code: "kgo.AlwaysRetryEOF(),", Since: "1.21.0"},
+		{Code: "kgo.AlwaysRetryEOF(),"},
 	},
 	Remove: []string{"kgo.DisableIdempotentWrite", "kgo.MaxProduceRequestsInflightPerBroker", "kgo.RecordRetries", "kgo.RecordDeliveryTimeout"},
-	duties: "A record can fail when its context ends, so give it one that outlasts a fault.",
+	duties: "A record can fail when its context ends, so give it one that outlasts a fault. " +
+		"Before Kafka 4.0, a transaction can fail while it has no coordinator, so abort it and repeat it.",
 }
 
 var safeSarama = Config{
+	Library:  "sarama",
+	Since:    "1.60.1",
 	Language: "go",
 	Lines: []Line{
 		{Code: "config.Producer.RequiredAcks = sarama.WaitForAll"},
@@ -24,16 +29,19 @@ var safeSarama = Config{
 		{Code: "config.Net.MaxOpenRequests = 1"},
 		{Code: "config.Producer.Retry.Max = 3000"},
 		{Code: "config.Producer.Retry.Backoff = 100 * time.Millisecond"},
+		{Code: "config.Producer.Transaction.Retry.Max = 3000"},
 		{Code: "config.Metadata.Retry.Max = 60"}, // It looks for a leader only that often, and blocks meanwhile.
 	},
 	Outlasts: 15 * time.Second,
-	duties: "Remove a config.Version below 0.11. Before 1.49.0, sarama makes these retries without a pause. " +
+	duties: "Remove a config.Version below 0.11. " +
 		"Wait for all results before Close, which fails the records that wait for a retry. " +
 		"After 15 s without a leader, sends fail, so repeat them. An unknown topic also holds up sends for that long.",
 }
 
 // safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.
 var safeKafkaGo = Config{
+	Library:  "kafka-go",
+	Since:    "0.4.39",
 	Language: "go",
 	Lines: []Line{
 		{Code: "writer.RequiredAcks = kafka.RequireAll"},
@@ -46,6 +54,8 @@ var safeKafkaGo = Config{
 }
 
 var safeJava = Config{
+	Library:  "kafka-clients",
+	Since:    "2.1.1",
 	Language: "properties",
 	Lines: []Line{
 		{Code: "acks=all"},
@@ -62,6 +72,8 @@ const librdkafkaDuties = "Keep to one request in flight: with more, librdkafka c
 // safeLibrdkafka sets no message.timeout.ms, because librdkafka refuses one above the timeout of a transaction. The last
 // three settings to remove are other names for those that it sets.
 var safeLibrdkafka = Config{
+	Library:  "librdkafka",
+	Since:    "2.0.2",
 	Language: "properties",
 	Lines: []Line{
 		{Code: "acks=all"},
@@ -76,6 +88,8 @@ var safeLibrdkafka = Config{
 
 // safeDotnet is safeLibrdkafka with the properties of ProducerConfig.
 var safeDotnet = Config{
+	Library:  "Confluent.Kafka",
+	Since:    safeLibrdkafka.Since,
 	Language: "csharp",
 	Lines: []Line{
 		{Code: "Acks = Acks.All,"},
@@ -89,22 +103,25 @@ var safeDotnet = Config{
 }
 
 var safeKafkaPython = Config{
+	Library:  "kafka-python",
+	Since:    "2.2.0",
 	Language: "python",
 	Lines: []Line{
 		{Code: `acks="all",`},
 		{Code: "retries=2147483647,"},
 		{Code: "max_in_flight_requests_per_connection=1,"},
-		{Code: "enable_idempotence=True,", Since: "2.2.0"},
-		{Code: "delivery_timeout_ms=300000,", Since: "2.2.0"},
+		{Code: "enable_idempotence=True,"},
+		{Code: "delivery_timeout_ms=300000,"},
 	},
 	Remove:   []string{"request_timeout_ms", "max_block_ms"},
 	Outlasts: 5 * time.Minute,
-	duties: "With an older release, consumers must drop duplicates. " +
-		"After a send has failed, create a new producer, because the old one can fail all later records.",
+	duties:   "After a send has failed, create a new producer, because the old one can fail all later records.",
 }
 
 // safeAiokafka keeps the default of request_timeout_ms, which is also how long it waits on a silent connection.
 var safeAiokafka = Config{
+	Library:  "aiokafka",
+	Since:    "0.8.0",
 	Language: "python",
 	Lines: []Line{
 		{Code: `acks="all",`},
@@ -119,6 +136,8 @@ var safeAiokafka = Config{
 const oneSendAtATime = "Await each send() before the next one, and give it records of only one partition."
 
 var safeKafkajs = Config{
+	Library:  "kafkajs",
+	Since:    "2.0.0",
 	Language: "js",
 	Lines: []Line{
 		{Code: "retry: { retries: 300, maxRetryTime: 1000 },", Call: "new Kafka"}, // These are for connecting and for metadata.
@@ -132,6 +151,8 @@ var safeKafkajs = Config{
 }
 
 var safePlatformatic = Config{
+	Library:  "@platformatic/kafka",
+	Since:    "2.11.0",
 	Language: "js",
 	Lines: []Line{
 		{Code: "idempotent: true,", Call: "new Producer"},

@@ -78,6 +78,7 @@ public class Client {
                         retried(producer::commitTransaction);
                         committed = true;
                     } catch (KafkaException e) {
+                        System.err.println("aborting " + record.value() + " " + e);
                         retried(producer::abortTransaction);
                     }
                 }

@@ -58,7 +58,7 @@ async def transact(config):
                         await producer.send_and_wait("orders", value.encode(), key, partition=partition, timestamp_ms=TIMESTAMP_MS)
                     committed = True
                 except KafkaError as e:
-                    print(repr(e), file=sys.stderr)
+                    print("aborting", value, repr(e), file=sys.stderr)
             print(value, "delivered", flush=True)
 
 

@@ -63,7 +63,7 @@ def transact(config):
                 retried(producer.commit_transaction)
                 committed = True
             except KafkaException as e:
-                print(e, file=sys.stderr)
+                print("aborting", value, e, file=sys.stderr)
                 retried(producer.abort_transaction)
         print(value, "delivered", flush=True)
 

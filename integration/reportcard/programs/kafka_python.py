@@ -52,7 +52,7 @@ def transact(config):
                 producer.commit_transaction()
                 committed = True
             except KafkaError as e:
-                print(repr(e), file=sys.stderr)
+                print("aborting", value, repr(e), file=sys.stderr)
                 producer.abort_transaction()
         tell(value, "delivered")
 

@@ -4,7 +4,7 @@ const { runInNewContext } = require('node:vm')
 const { Kafka } = require('kafkajs')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, ONE_PARTITION, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
+const { ACKS, ONE_PARTITION, OVERLAP, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
 // With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 const given = { client: { clientId: 'shop' }, producer: {}, send: { acks: Number(ACKS ?? -1) } }
 runInNewContext(SETTINGS ?? '', {
@@ -24,7 +24,8 @@ const record = line => {
   return { partition: Number(partition), key, value, ...(SETTINGS && { timestamp: String(Date.now() - 3600_000) }) }
 }
 
-// One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together.
+// One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together, or with
+// OVERLAP at once.
 async function produce () {
   const usual = ACKS ? { retry: { retries: Number(RETRIES) } } : { idempotent: true, maxInFlightRequests: 1 }
   const producer = kafka.producer(SETTINGS ? given.producer : usual)
@@ -50,7 +51,7 @@ async function produce () {
   }
   for await (const line of createInterface({ input: process.stdin })) {
     waiting.push(record(line))
-    sending = sending.then(send)
+    sending = OVERLAP ? Promise.all([sending, send()]) : sending.then(send)
   }
   await sending
   await producer.disconnect()
@@ -69,7 +70,7 @@ async function transact () {
         await transaction.commit()
         committed = true
       } catch (e) {
-        console.error(e)
+        console.error('aborting', message.value, e)
         await transaction.abort()
       }
     }

@@ -70,7 +70,7 @@ async function transact () {
         await transaction.commit()
         committed = true
       } catch (e) {
-        console.error(explain(e))
+        console.error('aborting', message.value, explain(e))
         await transaction.abort()
       }
     }

@@ -92,6 +92,7 @@ func confluentTransact(addrs []string, records <-chan record) error {
 			}
 			committed = err == nil
 			if err != nil {
+				aborting(r.value, err)
 				if err := retried(func() error { return producer.AbortTransaction(ctx) }); err != nil {
 					return err
 				}

@@ -17,7 +17,7 @@ func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
 	if impatient {
 		opts = append(opts, kgo.ProduceRequestTimeout(timeout/2), kgo.RequestTimeoutOverhead(timeout/2))
 	}
-	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(backoff), alwaysRetryEOF(),
+	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(backoff), kgo.AlwaysRetryEOF(),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }))...)
 }
 
@@ -55,10 +55,13 @@ func franzTransact(addrs []string, records <-chan record) error {
 			if err := client.BeginTransaction(); err != nil {
 				return err
 			}
-			commit := kgo.TransactionEndTry(client.ProduceSync(ctx, franzRecord(r)).FirstErr() == nil)
-			err := client.EndTransaction(ctx, commit)
-			committed = err == nil && commit == kgo.TryCommit
+			err := client.ProduceSync(ctx, franzRecord(r)).FirstErr()
+			if err == nil {
+				err = client.EndTransaction(ctx, kgo.TryCommit)
+			}
+			committed = err == nil
 			if err != nil {
+				aborting(r.value, err)
 				if err := client.EndTransaction(ctx, kgo.TryAbort); err != nil {
 					return err
 				}

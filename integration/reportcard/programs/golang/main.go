@@ -100,3 +100,6 @@ func sent(value string, err error) {
 		fmt.Fprintln(os.Stdout, value, "delivered")
 	}
 }
+
+// aborting logs why the transaction of a record must be repeated.
+func aborting(value string, err error) { fmt.Fprintln(os.Stderr, "aborting", value, err) }

@@ -96,6 +96,7 @@ func saramaTransact(addrs []string, records <-chan record) error {
 			}
 			committed = err == nil
 			if err != nil {
+				aborting(r.value, err)
 				if err := producer.AbortTxn(); err != nil {
 					return err
 				}

@@ -81,7 +81,7 @@ func franzOption(call string) kgo.Opt {
 	case "kgo.DisableIdempotentWrite":
 		return kgo.DisableIdempotentWrite()
 	case "kgo.AlwaysRetryEOF":
-		return alwaysRetryEOF()
+		return kgo.AlwaysRetryEOF()
 	case "kgo.MaxProduceRequestsInflightPerBroker":
 		return kgo.MaxProduceRequestsInflightPerBroker(int(evaluate(argument)))
 	case "kgo.RecordRetries":
