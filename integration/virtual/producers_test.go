@@ -136,7 +136,7 @@ func TestWhatExploreSaysOnce(t *testing.T) {
 	for flags, want := range map[string]string{
 		"-library=kafka-go":                 "call CloseIdleConnections",
 		"-library=sarama-sync -metrics":     "set metrics.UseNilMetrics = true",
-		"-library=sarama-sync -at-a-time=8": "6 were fine",
+		"-library=sarama-sync -at-a-time=8": "1 had failed sends, 5 were fine",
 		"-library=sarama-async -careless":   "6 runs with an accident",
 	} {
 		t.Run(flags, func(t *testing.T) {
