@@ -1,6 +1,8 @@
 package explore_test
 
 import (
+	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -68,6 +70,18 @@ var machinerySubjects = map[string]subject{
 	"long wait":           {test: waitsFor(45 * time.Second), passes: true, want: "3 were fine"},
 	"endless wait":        {test: waitsFor(time.Hour), want: "(?s)timed out waiting for the bill.*3 hung"},
 	"wait with a timeout": {test: waitsFor(45 * time.Second), options: minikafka.WaitTimeout(30 * time.Second), want: "3 failed the check"},
+	"hang that ignores its context": {
+		options: func(o *minikafka.Options) {
+			o.WaitTimeout = time.Hour
+			o.Explore.Timeout = 10 * time.Minute
+		},
+		want: "the cluster has closed after 11m",
+		test: func(_ *testing.T, c *minikafka.Cluster) {
+			begun := time.Now()
+			_ = c.Unchecked().Wait("nothing", func() bool { return false })
+			fmt.Fprintln(os.Stderr, "the cluster has closed after", time.Since(begun))
+		},
+	},
 	"long virtual outage": {test: reliable, passes: true, want: "1 was fine", options: func(o *minikafka.Options) {
 		o.Explore.Outage = time.Hour
 		o.Explore.Runs = 1
