@@ -179,6 +179,7 @@ func idempotenceFailureRows() []row {
 			got := e.produce(e.A, w)
 			check(e, "response", got.code, requestTimedOut)
 			check(e, "base offset", got.base, 0)
+			check(e, "response to a retry while C lacks the batch", e.produce(e.A, w).code, requestTimedOut)
 			w.timeout = 3 * e.target.Timing.Session
 			retry := e.send(conn, w.request())
 			e.next("C is fenced")
