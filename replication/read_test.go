@@ -94,6 +94,17 @@ func TestReading(t *testing.T) {
 			c.elect(0, 0, 1, 2)
 			c.want("in an epoch of which a follower has nothing", c.divergence(1, 4, 3), replication.ErrOffsetOutOfRange)
 		},
+		"a reader must be within the log": func(c *cluster) {
+			c.must(0, -1, "a", "b")
+			c.want("the error of the deletion", c.replica(0).RaiseLogStart(1), nil)
+			for offset, want := range []error{replication.ErrOffsetOutOfRange, nil, nil, replication.ErrOffsetOutOfRange} {
+				q := replication.ReadRequest{Offset: int64(offset), LastEpoch: -1}
+				_, err := c.replica(0).Read(q)
+				c.want(fmt.Sprint("reading at ", offset), err, want)
+				_, err = c.replica(0).Available(q)
+				c.want(fmt.Sprint("waiting at ", offset), err, want)
+			}
+		},
 		"only the leader's high watermark shows what is committed": func(c *cluster) {
 			c.send("a")
 			c.want("on the leader", fmt.Sprint(c.replica(0).LeaderWatermark()), "1 true")

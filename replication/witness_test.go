@@ -65,6 +65,19 @@ func TestWitness(t *testing.T) {
 			_ = s.follower.log.RaiseLogStart(3)
 			s.cuts(s.follower, 2, 0)
 		}},
+		{"a hole", "cannot continue", func(s *scene) { s.hole(s.follower, log.ErrHole) }},
+		{"a commit without a member that has restarted with its whole log", "broker 1 can be elected", func(s *scene) {
+			s.replica(1, 0, 0, 2)
+			s.advancesLocked(s.leader, 4)
+		}},
+		{"a late high watermark after an unclean election", "", func(s *scene) {
+			s.elect(s.diverged, true)
+			s.followsLocked(s.follower, 3)
+		}},
+		{"a truncation for a new leader whose high watermark is behind", "back to 1", func(s *scene) {
+			s.elect(s.follower, false)
+			s.cuts(s.leader, 3, 1)
+		}},
 		{"a truncation and a late commit after an unclean election", "", func(s *scene) {
 			s.elect(s.diverged, true)
 			s.cuts(s.follower, 3, 2)

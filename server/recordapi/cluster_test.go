@@ -25,7 +25,8 @@ const (
 // cluster runs in virtual time. Its topic orders has two partitions on the brokers 0, 1 and 2.
 type cluster struct {
 	*minikafka.Cluster
-	t *testing.T
+	t        *testing.T
+	clientID string
 }
 
 func inCluster(t *testing.T, test func(c cluster), options ...minikafka.Option) {
@@ -37,7 +38,7 @@ func inCluster(t *testing.T, test func(c cluster), options ...minikafka.Option) 
 			minikafka.Topic("orders", 2, minikafka.Replicas(0, 0, 1, 2), minikafka.Replicas(1, 0, 1, 2)),
 			minikafka.Config("replica.lag.time.max.ms", "60000"), minikafka.Config("transaction.state.log.num.partitions", "1"),
 		}, options...)...)
-		test(cluster{c, t})
+		test(cluster{c, t, "test"})
 	})
 }
 
@@ -55,7 +56,7 @@ func (c cluster) dial(broker int32) *rawclient.Conn {
 	pipe, err := c.DialContext(c.t.Context(), "tcp", c.Broker(broker).Addr())
 	c.must(err)
 	c.t.Cleanup(func() { _ = pipe.Close() })
-	conn := rawclient.New(pipe, "test")
+	conn := rawclient.New(pipe, c.clientID)
 	conn.SetTimeout(2 * time.Second)
 	return conn
 }

@@ -2,6 +2,7 @@ package recordapi_test
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 
@@ -70,6 +71,8 @@ func TestFetch(t *testing.T) {
 		c.writeHistory()
 		formerLife := asReplica(follower, c.byID(15, fetch(from(0, 3))))
 		formerLife.ReplicaState.Epoch = 0
+		laterLife := asReplica(follower, c.byID(15, fetch(from(0, 3))))
+		laterLife.ReplicaState.Epoch = math.MaxInt64
 		for _, row := range []struct {
 			rule    string
 			broker  int32
@@ -103,6 +106,7 @@ func TestFetch(t *testing.T) {
 			{"version 15 has its id elsewhere", leader, asReplica(follower, c.byID(15, fetch(from(0, 3)))), "0: 1/4/4 d e"},
 			{"it reads only from the leader", follower, asReplica(0, fetch(from(0, 3))), "0: NOT_LEADER_OR_FOLLOWER"},
 			{"it needs its current broker epoch", leader, formerLife, "0: NOT_LEADER_OR_FOLLOWER"},
+			{"or a later one", leader, laterLife, "0: 1/4/4 d e"},
 			{"it must be assigned, whatever its offset", leader, asReplica(outsider, fetch(from(0, 9))), "0: NOT_LEADER_OR_FOLLOWER"},
 			{"with an epoch, it may know a newer assignment", leader, asReplica(outsider, fetch(inEpochs(3, 2, -1))), "0: UNKNOWN_LEADER_EPOCH"},
 			{"its epoch is checked first", leader, asReplica(outsider, fetch(inEpochs(3, 1, -1))), "0: FENCED_LEADER_EPOCH"},
@@ -199,7 +203,7 @@ func TestIncrementalFetch(t *testing.T) {
 	inCluster(t, func(c cluster) {
 		c.store(0, "a")
 		var session, epoch int32
-		next := func(changed ...fetched) kmsg.Request {
+		next := func(changed ...fetched) *kmsg.FetchRequest {
 			q := fetch(changed...)
 			q.SessionID, q.SessionEpoch, q.MaxWaitMillis = session, epoch, 0
 			epoch++
@@ -213,6 +217,10 @@ func TestIncrementalFetch(t *testing.T) {
 		c.check("so is a divergence", leader, next(inEpochs(2, 0, 0)), "0: 1/1/1 epoch 0 ends at 1")
 		c.check("so is an error", leader, next(from(0, 2)), "0: OFFSET_OUT_OF_RANGE")
 		c.check("an error is repeated", leader, next(), "0: OFFSET_OUT_OF_RANGE")
+		waiting := next(from(0, 1))
+		waiting.MaxWaitMillis = 1000
+		c.check("a request that the next has overtaken is refused", leader, waiting, "INVALID_FETCH_SESSION_EPOCH after 1s",
+			func() { c.succeed(leader, next()) })
 		c.check("a session belongs to one broker", follower, next(), "FETCH_SESSION_ID_NOT_FOUND")
 	})
 }
@@ -237,6 +245,8 @@ func TestReadFromAFailedDisk(t *testing.T) {
 	}
 }
 
+var rackAware = minikafka.Config("replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector")
+
 func inRack(rack string, p fetched) *kmsg.FetchRequest {
 	q := version(11, fetch(p))
 	q.Rack = rack
@@ -249,8 +259,12 @@ func TestPreferredReadReplica(t *testing.T) {
 		c.check("a consumer is sent to its rack", leader, inRack("west", from(0, 0)), "0: 0/1/1 prefer=1")
 		c.check("it does not wait for that", leader, inRack("west", from(0, 1)), "0: 0/1/1 prefer=1")
 		c.check("a rack without a replica reads from the leader", leader, inRack("north", from(0, 0)), "0: 0/1/1 a")
-		c.check("a follower sends nobody away", follower, inRack("east", from(0, 0)), "0: 0/1/1 a")
 		c.check("a replica is not sent away", leader, asReplica(2, inRack("west", from(0, 0))), "0: 0/1/1 a")
+		q := inRack("west", from(0, 0))
+		q.SessionEpoch = 0
+		q.SessionID = c.succeed(leader, q).(*kmsg.FetchResponse).SessionID
+		q.SessionEpoch = 1
+		c.check("a session repeats the preference", leader, q, "0: 0/1/1 prefer=1")
 		c.check("errors come first", leader, inRack("west", inEpochs(0, 1, -1)), "0: UNKNOWN_LEADER_EPOCH")
 		c.MoveLeader("orders", 1, 2)
 		c.check("broker 0 can be preferred", 2, inRack("east", from(1, 0)), "1: 0/0/0 prefer=0")
@@ -264,8 +278,15 @@ func TestPreferredReadReplica(t *testing.T) {
 		c.check("it must have the offset", leader, inRack("west", from(0, 2)), "0: 0/1/1")
 		c.WaitISR("orders", 0, leader)
 		c.check("it must be in sync", leader, inRack("west", from(0, 0)), "0: 0/2/2 a b")
-	}, minikafka.Racks("east", "west", "west", "north"), minikafka.Config("replica.lag.time.max.ms", "2000"),
-		minikafka.Config("replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector"))
+	}, minikafka.Racks("east", "west", "west", "north"), minikafka.Config("replica.lag.time.max.ms", "2000"), rackAware)
+}
+
+func TestNoReplicaIsPreferred(t *testing.T) {
+	inCluster(t, func(c cluster) {
+		c.store(0, "a")
+		c.check("for a consumer without a rack", leader, inRack("", from(0, 0)), "0: 0/1/1 a")
+		c.check("by a follower", follower, inRack("west", from(0, 0)), "0: 0/1/1 a")
+	}, minikafka.Racks("east", "", "west", ""), rackAware)
 }
 
 func TestRacksNeedASelector(t *testing.T) {

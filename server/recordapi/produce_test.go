@@ -236,3 +236,12 @@ func TestProduceWithoutVerification(t *testing.T) {
 		c.check("older versions are not verified", leader, version(11, x.produce(x.to(1, 1))), "1: offset=2 start=0")
 	}, minikafka.Config("transaction.partition.verification.enable", "false"))
 }
+
+func TestAdminClientWritesToInternalTopics(t *testing.T) {
+	inCluster(t, func(c cluster) {
+		c.MoveTransactionCoordinator("x", outsider)
+		c.clientID = "__admin_client"
+		q := produceTo("__transaction_state", 1, keyed(rawclient.NewBatch("a")))
+		c.check("its client id is exempt", outsider, q, "0: offset=0 start=0")
+	})
+}
