@@ -1,6 +1,10 @@
 package audit
 
-import "time"
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/lists"
+)
 
 // The most columns of an event's text that the page shows: in one broker's lane, and across all lanes.
 const (
@@ -15,8 +19,7 @@ const pageLegend = `<p class="quiet legend">` +
 
 // timeline draws the events as a table, with a lane for each broker.
 func (p *reportPage) timeline(t *timeline) {
-	rows := t.page()
-	if len(rows) == 0 {
+	if len(t.rows) == 0 {
 		return
 	}
 	p.Add(`<h2>Timeline</h2><div class="scroll"><table class="timeline">`)
@@ -25,8 +28,9 @@ func (p *reportPage) timeline(t *timeline) {
 		p.Addf(`<th class="lane">broker %v</th>`, id)
 	}
 	p.Add(`</tr>`)
-	for _, row := range rows {
-		p.row(row)
+	l := &lanes{down: map[int32]bool{}, leaders: map[string]int32{}}
+	for _, r := range t.rows {
+		p.row(t, r, l)
 	}
 	p.Add(`</table></div>`)
 	p.Add(pageLegend)
@@ -35,93 +39,64 @@ func (p *reportPage) timeline(t *timeline) {
 	}
 }
 
-func (p *reportPage) row(row pageRow) {
-	isFinding := row.Section > 0
-	if isFinding {
-		p.Addf(`<tr class="section" id="moment-%v">`, row.Section)
+// row draws a row, and applies its events to the lanes.
+func (p *reportPage) row(t *timeline, r row, l *lanes) {
+	before := lists.Map(t.brokers, l.state)
+	if r.section > 0 {
+		p.Addf(`<tr class="section" id="moment-%v">`, r.section)
 	} else {
 		p.Add(`<tr>`)
+		l.apply(t.events[:r.index+1])
 	}
-	p.Addf(`<td class="time" title="%v">%v</td>`, row.Time.Format("15:04:05.000000"), seconds(row.Time.Sub(p.report.From)))
-	switch {
-	case row.Text == "":
-		for _, l := range row.Lanes {
-			p.lane(l)
-		}
-	case isFinding:
+	p.Addf(`<td class="time" title="%v">%v</td>`, r.Time.Format("15:04:05.000000"), seconds(r.Time.Sub(p.report.From)))
+	switch text := t.text(r); {
+	case r.section > 0:
 		p.Addf(`<td class="across" colspan="%v"><a href="#finding-%v"><span class="number">%v</span> %v</a></td>`,
-			len(row.Lanes), row.Section, row.Section, row.Text)
+			len(t.brokers), r.section, r.section, text)
+	case !slices.Contains(t.brokers, r.Broker):
+		p.Addf(`<td class="across" colspan="%v">%v</td>`, len(t.brokers), visible(text, pageRowColumns))
 	default:
-		p.Addf(`<td class="across" colspan="%v">%v</td>`, len(row.Lanes), visible(row.Text, pageRowColumns))
+		for i, id := range t.brokers {
+			p.Add(`<td class="lane"><svg aria-hidden="true">`)
+			p.Addf(`<line class="%v" x1="10" x2="10" y2="14"/>`, before[i])
+			p.Addf(`<line class="%v" x1="10" x2="10" y1="14" y2="100%%"/>`, l.state(id))
+			if id == r.Broker {
+				p.Addf(`<use href="#%v" x="10" y="14"/>`, r.Kind)
+			}
+			p.Addf(`</svg>%v</td>`, partIf(id == r.Broker, visible(text, pageLaneColumns)))
+		}
 	}
 	p.Add(`</tr>`)
 }
 
-func (p *reportPage) lane(l lane) {
-	p.Add(`<td class="lane"><svg aria-hidden="true">`)
-	p.Addf(`<line class="%v" x1="10" x2="10" y2="14"/>`, l.Before)
-	p.Addf(`<line class="%v" x1="10" x2="10" y1="14" y2="100%%"/>`, l.After)
-	if l.Kind != "" {
-		p.Addf(`<use href="#%v" x="10" y="14"/>`, l.Kind)
-	}
-	p.Addf(`</svg>%v</td>`, visible(l.Text, pageLaneColumns))
+// lanes follows the states of the brokers through the events of a timeline.
+type lanes struct {
+	down    map[int32]bool
+	leaders map[string]int32 // by partition
+	next    int              // the index of the first event that is not applied yet
 }
 
-// pageRow is a row of the picture: the text of one broker, and a piece of every broker's lane.
-type pageRow struct {
-	Time    time.Time
-	Section int
-	Text    string // of no broker
-	Lanes   []lane
-}
-
-// lane is a broker's state before and after the event of a row: "down", "leads" or "runs".
-type lane struct {
-	Before, After string
-	Kind          EventKind // "" if the event is another broker's
-	Text          string
-}
-
-func (t *timeline) page() []pageRow {
-	down := map[int32]bool{}
-	leaders := map[string]int32{}
-	state := func(id int32) string {
-		if down[id] {
-			return "down"
+func (l *lanes) apply(events []Event) {
+	for ; l.next < len(events); l.next++ {
+		e := events[l.next]
+		if e.Kind == Leads {
+			l.leaders[partition(e.Topic, e.Partition)] = e.Broker
 		}
-		for _, leader := range leaders {
-			if leader == id {
-				return "leads"
-			}
-		}
-		return "runs"
-	}
-	rows := make([]pageRow, len(t.rows))
-	next := 0
-	for i, r := range t.rows {
-		rows[i] = pageRow{Time: r.Time, Section: r.section, Lanes: make([]lane, len(t.brokers))}
-		for j, id := range t.brokers {
-			rows[i].Lanes[j].Before = state(id)
-		}
-		for ; r.section == 0 && next <= r.index; next++ {
-			e := t.events[next]
-			if e.Kind == Leads {
-				leaders[partition(e.Topic, e.Partition)] = e.Broker
-			}
-			if e.Kind == NodeDown || e.Kind == NodeUp {
-				down[e.Broker] = e.Kind == NodeDown
-			}
-		}
-		rows[i].Text = t.text(r)
-		for j, id := range t.brokers {
-			l := &rows[i].Lanes[j]
-			l.After = state(id)
-			if id == r.Broker {
-				l.Kind = r.Kind
-				l.Text = rows[i].Text
-				rows[i].Text = ""
-			}
+		if e.Kind == NodeDown || e.Kind == NodeUp {
+			l.down[e.Broker] = e.Kind == NodeDown
 		}
 	}
-	return rows
+}
+
+// state returns the class of a broker's line.
+func (l *lanes) state(id int32) string {
+	if l.down[id] {
+		return "down"
+	}
+	for _, leader := range l.leaders {
+		if leader == id {
+			return "leads"
+		}
+	}
+	return "runs"
 }
