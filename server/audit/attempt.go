@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/resend"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -57,26 +58,14 @@ type attempt struct {
 	events []Event
 
 	// failure is set if the attempt is the first one of its connection and partition that failed.
-	// behindFailure is set instead if it was in flight behind such an attempt.
-	failure       *failure
-	behindFailure *failure
-	// resendableFrom is set if the client may have missed or ignored the response. It is the earliest
-	// time at which a resend can arrive. The rules that set it are in resendable.go.
-	resendableFrom time.Time
-	// disruptedAt is set if its client had a disruption before it was done with the attempt. A resend arrives after that
-	// time. priorDisruption is the client's latest one before the attempt. The rules that set them are in disruption.go.
-	disruptedAt, priorDisruption time.Time
+	failure *failure
+	// Evidence has the reasons for a resend. The rules that set them are in resendable.go and disruption.go.
+	resend.Evidence
 	// delayed is set if a fault has held up the response for so long that the client may have timed out.
 	delayed bool
-	// timeoutPossible is set if the client may have timed out without a disruption. A resend then only causes a note.
-	timeoutPossible bool
-	// mayBeResend is set if the attempt may itself be the resend of an earlier one.
-	mayBeResend bool
 
 	// horizons describe the batches that may have the same records, and were forgotten when it arrived.
 	horizons []horizon
-	// olderThanSettled is set if its records are older than an attempt that was settled before it arrived.
-	olderThanSettled bool
 	// incomplete is set if its records may have other attempts that are forgotten.
 	incomplete bool
 	// unjudged is set if its stream was full when it arrived.
@@ -182,20 +171,20 @@ func (a *attempt) unconfirmed() bool { return a.errorCode != 0 || a.offsetUnknow
 func (a *attempt) countsAsDelivered() bool { return a.errorCode == 0 || a.producer.Acks == 0 }
 
 // resendable reports whether the client may have missed or ignored the response.
-func (a *attempt) resendable() bool { return !a.resendableFrom.IsZero() }
+func (a *attempt) resendable() bool { return !a.ResendableFrom.IsZero() }
 
 // disrupted reports whether the client had a disruption before it was done with the attempt.
-func (a *attempt) disrupted() bool { return !a.disruptedAt.IsZero() }
+func (a *attempt) disrupted() bool { return !a.DisruptedAt.IsZero() }
 
 // nearFailure reports whether more than an ordinary acknowledgement is known to have happened to the batch.
 func (a *attempt) nearFailure() bool {
 	unusualResponse := a.unconfirmed() || a.duplicate || a.storedAgain
-	mayBeResent := a.behindFailure != nil || a.resendable() || a.disrupted()
-	return unusualResponse || mayBeResent || a.mayBeResend
+	mayBeResent := a.BehindFailure != 0 || a.resendable() || a.disrupted()
+	return unusualResponse || mayBeResent || a.MayBeResend
 }
 
 // needsTracing reports whether the records of the batch are followed through the logs.
-func (a *attempt) needsTracing() bool { return a.nearFailure() || a.timeoutPossible }
+func (a *attempt) needsTracing() bool { return a.nearFailure() || a.TimeoutPossible }
 
 // A timestamp counts as the time of sending if it is this close to the arrival of its batch.
 const (

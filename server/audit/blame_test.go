@@ -42,7 +42,7 @@ func TestExcusesAreNarrow(t *testing.T) {
 		"the cluster":                 {interference.Cluster(), ""},
 	} {
 		l := NewLedger()
-		l.breaches = breaches
+		l.settled.breaches = breaches
 		l.Interference().Add(interference.PowerCut, tc.subject)
 		r := l.Report(coordinatedLogs{})
 		var broken []string
@@ -73,7 +73,7 @@ func TestEarlierInterferenceExcusesOnlyTransactionsAndDuplicates(t *testing.T) {
 		l.Interference().Add(interference.UncleanElection, interference.Cluster())
 		tc.arrivedAt = l.Interference().Latest(interference.UncleanElection, interference.Cluster()).Add(tc.after)
 		a := resolvedAttempt{attempt: &tc.attempt, partition: &partitionEvidence{}}
-		l.breaches = []breach{a.breach(sameRecords, "it is wrong")}
+		l.settled.breaches = []breach{a.breach(sameRecords, "it is wrong")}
 		if r := l.Report(coordinatedLogs{}); len(r.Find(BrokenPromise)) != tc.broken {
 			t.Errorf("%s: want %d broken promises, got:\n%v", name, tc.broken, r)
 		}

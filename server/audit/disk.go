@@ -24,13 +24,14 @@ func (l *Ledger) DiskFailed(broker int32, dir string, cause error) {
 		if l.disk.text == "" {
 			l.disk.first = l.disk.last
 			l.disk.text = fmt.Sprintf("broker %d could not write its temporary file in %s (%v)", broker, dir, cause)
+			l.settled.omit(anyTopic, needReplicas, "a failed disk", l.disk.text+", so it may have lost acknowledged records")
 		}
 	})
 }
 
 // explains reports whether records were acknowledged before the failure, and lost after it. If so, it blames the disk.
 func (d diskFailure) explains(f *Finding, x *loss) bool {
-	if d.text == "" || x.since.After(d.last) || x.cause.at.Before(d.first) {
+	if x.since.After(d.last) || x.cause.at.Before(d.first) {
 		return false
 	}
 	f.Cause = d.text

@@ -113,7 +113,7 @@ func (t *trace) unknownStored(m *message, copies []occurrence) {
 	confirmed := func(o occurrence) bool {
 		// Its own offsets are acknowledged if a forgotten attempt has succeeded.
 		acknowledged := o.partition.rangeAt(o.first) != nil && !o.partition.forgotAt.IsZero()
-		return o.producer.Idempotent && (o.confirmed || acknowledged || t.confirmed[o.producerEpoch()] > o.batch.BaseSequence)
+		return o.producer.Idempotent && (o.confirmed || acknowledged || t.confirmed[o.numbering] > o.batch.BaseSequence)
 	}
 	o := copies[0]
 	tookItsOffsets := func(a *resolvedAttempt) bool { return a.falseDuplicate && a.first == o.first }

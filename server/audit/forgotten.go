@@ -23,10 +23,10 @@ type stream struct {
 	// newest has the highest timestamp that has arrived for each partition. wentBack is set if an older batch came after it.
 	newest   map[int32]int64
 	wentBack bool
-	// acknowledgedMs has the last timestamp of the latest acknowledged batch for each partition. loadedAt is the order of the
-	// first acknowledged attempt that began in the same millisecond, or 0.
+	// acknowledgedMs has the last timestamp of the latest acknowledged batch for each partition. underLoad is set once the next
+	// one has begun in the same millisecond.
 	acknowledgedMs map[int32]int64
-	loadedAt       int64
+	underLoad      bool
 	// troubled is set if the latest settlement had to decode its batches.
 	troubled bool
 	// full is set if its findings have used up their room.
@@ -65,14 +65,12 @@ func (l *Ledger) stream(topic, clientID string) *stream {
 
 // noteLoad notes if an acknowledged batch shares a millisecond with the previous one.
 func (s *stream) noteLoad(a *attempt) {
-	if a.errorCode != 0 || a.duplicate || s.loadedAt > 0 {
-		return
+	if number := a.partition.id.Partition; a.errorCode == 0 && !a.duplicate {
+		previous, known := s.acknowledgedMs[number]
+		s.underLoad = s.underLoad || (known && previous == a.batch.BaseTimestamp)
+		s.acknowledgedMs[number] = a.batch.MaxTimestamp
 	}
-	number := a.partition.id.Partition
-	if previous, known := s.acknowledgedMs[number]; known && previous == a.batch.BaseTimestamp {
-		s.loadedAt = a.order
-	}
-	s.acknowledgedMs[number] = a.batch.MaxTimestamp
+	a.UnderLoad = s.underLoad
 }
 
 // forget notes that records of an acknowledged attempt have left the journal.
@@ -103,9 +101,6 @@ type storedBatch struct {
 func (p *partitionLedger) numbering(b *log.Batch) *numbering {
 	if b.ProducerID < 0 {
 		return nil
-	}
-	if p.numberings == nil {
-		p.numberings = map[producerEpoch]*numbering{}
 	}
 	key := producerEpoch{b.ProducerID, b.ProducerEpoch}
 	if p.numberings[key] == nil {
@@ -168,7 +163,6 @@ func (a *attempt) revealsAnotherCopy() bool {
 // noteHorizons notes the partitions in which records are forgotten that are at least as new as those of the attempt.
 func (a *attempt) noteHorizons() {
 	b := &a.batch
-	a.olderThanSettled = a.partition.forgotAt.UnixMilli() >= b.BaseTimestamp
 	a.horizons = nil
 	if a.errorCode != 0 && a.producer.Acks != 0 { // Its resend may have overtaken it.
 		for _, h := range a.stream.horizons {
@@ -178,7 +172,7 @@ func (a *attempt) noteHorizons() {
 		}
 		return
 	}
-	if h, known := a.stream.horizons[a.partition]; known && a.mayBeResend && h.firstMs >= b.BaseTimestamp {
+	if h, known := a.stream.horizons[a.partition]; known && a.MayBeResend && h.firstMs >= b.BaseTimestamp {
 		recognized := b.ProducerID >= 0 && (h.producer.id != b.ProducerID || h.producer.epoch == b.ProducerEpoch)
 		if !recognized && a.producer.Acks != 0 && a.isSendTime(b.BaseTimestamp) {
 			a.horizons = []horizon{h}
@@ -201,11 +195,7 @@ func (l *Ledger) forgetCall(a *attempt) {
 // missRepeatedCall notes that a client has a reason to repeat a forgotten call.
 func (l *Ledger) missRepeatedCall(c *client) {
 	c.repeatsUntil = l.now.Add(maxRetryBackoff)
-	l.settled.omitCalls()
-}
-
-func (d *draft) omitCalls() {
-	d.omit(anyTopic, needAttempts, "some repeated calls",
+	l.settled.omit(anyTopic, needAttempts, "some repeated calls",
 		"the client has sent too much between a call and its retry; use Expect to find all duplicates")
 }
 
@@ -251,27 +241,11 @@ func (t *trace) checkForgotten(messages []*message) {
 
 // checkPartlyForgotten looks for signs in a message that its neighbours have lost attempts.
 func (t *trace) checkPartlyForgotten(m *message) {
-	o := m.first()
 	partlyKept := slices.IndexFunc(m.attempts, func(o occurrence) bool {
 		return !o.hasBatch() && o.errorCode == 0 && int64(len(o.hashed)) < o.count()
 	})
-	switch {
-	case len(m.attempts) == 1:
-	case o.known(isSample):
-		t.report.omitCalls()
-		t.markIncompleteAround(m.attempts[1:])
-	case partlyKept >= 0 && slices.ContainsFunc(m.attempts[partlyKept+1:], occurrence.mayRepeatForgotten):
+	if partlyKept >= 0 && slices.ContainsFunc(m.attempts[partlyKept+1:], occurrence.mayRepeatForgotten) {
 		t.markIncomplete([]*message{m})
-	case m.orderUnknown():
-		t.report.omitRetries(t.name)
-	}
-}
-
-// markIncompleteAround marks the batches that may belong to the same calls as some resends.
-func (t *trace) markIncompleteAround(resends []occurrence) {
-	for _, a := range t.attempts {
-		near := func(o occurrence) bool { return a.arrivedAt.Sub(o.arrivedAt).Abs() <= unreadFor }
-		a.incomplete = a.incomplete || slices.ContainsFunc(resends, near)
 	}
 }
 
@@ -282,19 +256,6 @@ func (t *trace) markIncomplete(messages []*message) {
 			o.incomplete = true
 		}
 	}
-}
-
-// orderUnknown reports whether a late attempt has changed the place of the message among records that are forgotten.
-func (m *message) orderUnknown() bool {
-	if len(m.attempts) == 1 || m.repeated {
-		return false
-	}
-	o := m.first()
-	lateOriginal := o.order > m.last().order && o.timestampMs < m.last().timestampMs
-	if m.beginningForgotten() {
-		return lateOriginal || !m.harmless()
-	}
-	return lateOriginal && o.olderThanSettled
 }
 
 // beginningForgotten reports whether the message had earlier attempts, which failed without doing harm.

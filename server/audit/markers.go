@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -59,11 +60,7 @@ func (p *partitionLedger) decided() map[int64]decidedBatch {
 			all[b.offset] = decidedBatch{b, b.txn.outcomeFor(b.arrivedAt, b.respondedAt)}
 		}
 	}
-	for offset, b := range all {
-		if b.outcome == (outcome{}) {
-			delete(all, offset)
-		}
-	}
+	maps.DeleteFunc(all, func(_ int64, b decidedBatch) bool { return b.outcome == outcome{} })
 	return all
 }
 

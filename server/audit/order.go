@@ -54,7 +54,7 @@ func (l *Ledger) noteLeft(a *attempt) {
 	}
 	var next *connection // It may have been opened while the broker held the request.
 	for other := range l.journal.since(a.arrivedAt) {
-		if k := other.conn; other.client == a.client && k != a.conn && k.broker == a.conn.broker && k.began.After(a.arrivedAt) {
+		if k := other.conn; other.client == a.client && k.broker == a.conn.broker && k.began.After(a.arrivedAt) {
 			next = k
 		}
 	}
@@ -88,7 +88,7 @@ func (a *attempt) noteOrder() {
 	case a.batch.Magic < 2: // It has no valid header.
 	case !a.isSendTime(first):
 		a.stream.noteEventTime()
-	case a.mayBeResend: // A resend may be older than the batch before it.
+	case a.MayBeResend: // A resend may be older than the batch before it.
 	case first < a.conn.timestamps[a.partition]:
 		a.stream.disorder += 10
 	default:
@@ -103,7 +103,7 @@ func (a *attempt) noteOrder() {
 
 // noteSeveralProducers notes if an older connection is still at work beside a newer one to the same broker.
 func (a *attempt) noteSeveralProducers() {
-	if r := a.client.routes[a.partition]; a.errorCode == 0 && a.producer.Acks != 0 && !a.mayBeResend {
+	if r := a.client.routes[a.partition]; a.errorCode == 0 && a.producer.Acks != 0 && !a.MayBeResend {
 		if other := r.acknowledged; other != nil && other.broker == a.conn.broker && other.number > a.conn.number {
 			a.client.several = true
 		}
@@ -154,12 +154,12 @@ func (t *trace) entries(messages []*message) []entry {
 	return entries
 }
 
-// order compares the entries of each producer. producerOf returns the same connection for all those of a producer.
-func (t *trace) order(entries []entry, producerOf func(*connection) *connection) ordering {
+// order compares the entries of each producer.
+func (t *trace) order(entries []entry, producers producers) ordering {
 	order := ordering{fronts: map[writer]*front{}}
 	compared := map[*resolvedAttempt]bool{} // the batches whose untraced records are done
 	for _, e := range entries {
-		w := writer{producerOf(e.stored.conn), e.stored.partition}
+		w := writer{producers.of(e.stored.conn), e.stored.partition}
 		if order.fronts[w] == nil {
 			order.fronts[w] = &front{e, e}
 			compared[e.stored.resolvedAttempt] = true

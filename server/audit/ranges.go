@@ -124,11 +124,6 @@ func (r offsetRange) join(other offsetRange) offsetRange {
 	if other.since.Before(r.since) {
 		r.since = other.since
 	}
-	if r.offsets == nil && other.offsets == nil && r.last+1 == other.first {
-		r.last = other.last
-		r.count += other.count
-		return r
-	}
 	base := min(r.first, other.first)
 	union := r.bitsFrom(base)
 	return r.withOffsets(base, union.Or(union, other.bitsFrom(base)))

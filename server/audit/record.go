@@ -31,10 +31,6 @@ const (
 	isResend
 	// isIncomplete: an equal record came after its stream had run out of room.
 	isIncomplete
-	// isReplaced: it was in a failed transaction and has been sent again, or it is that replacement.
-	isReplaced
-	// isSample: its neighbours in a call of kafkajs or platformatic had no room to be watched.
-	isSample
 )
 
 // known reports whether any of some facts holds.

@@ -179,7 +179,7 @@ func TestBrokenInvariantIsNoAllClear(t *testing.T) {
 	t.Parallel()
 	l := NewLedger()
 	l.Break("epoch 3 there are two leaders")
-	text := (&Report{Acknowledged: 1, Findings: l.violations}).String()
+	text := (&Report{Acknowledged: 1, Findings: l.settled.Findings}).String()
 	if !strings.HasPrefix(text, "This is a bug of minikafka") || strings.Contains(text, "0 records") {
 		t.Error(text)
 	}

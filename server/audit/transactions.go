@@ -102,16 +102,15 @@ func (l *Ledger) transaction(q *kmsg.ProduceRequest, b *log.Batch, now time.Time
 	return l.transactions[key]
 }
 
-// committedTransaction returns the transaction that has already committed the batch of a late request, or nil. A paused
-// broker can read a request after the commit, and its records must not seem to be in another transaction.
-func (l *Ledger) committedTransaction(late *attempt) *transaction {
+// transactionOfResend returns the transaction in which the batch of an unanswered request is already acknowledged, or nil. A paused
+// broker can read a request after that transaction has ended, and its records must not seem to be in another one.
+func (l *Ledger) transactionOfResend(late *attempt) *transaction {
 	unanswered := late.errorCode == noResponse && late.first < 0
 	if !unanswered || !late.batch.Transactional() || late.numbering == nil || late.batch.BaseSequence > late.numbering.highest {
 		return nil
 	}
 	for a := range l.journal.all() {
-		sameBatch := a.numbering == late.numbering && a.batch.BaseSequence == late.batch.BaseSequence
-		if sameBatch && a.errorCode == 0 && !a.txn.uncommitted() {
+		if a.batchName() == late.batchName() && a.errorCode == 0 {
 			return a.txn
 		}
 	}
@@ -170,14 +169,9 @@ func (l *Ledger) initialized(x *Exchange, q *kmsg.InitProducerIDRequest) {
 	case l.Outside && t.pastTimeout(l.now):
 		l.timeOut(t, x.Broker)
 	case q.ProducerID >= 0 && q.Version >= 3: // The producer names itself: it recovers from an error (KIP-360).
-		t.abort = &abort{why: "its producer began a new epoch", remedy: sendAgain}
-		l.noteAbort(t, x.Broker)
+		l.abort(t, x.Broker, "its producer began a new epoch", "")
 	default:
-		t.abort = &abort{
-			why:    "another producer with its transactional id fenced it",
-			remedy: joinRemedies(", or ", phrase("one producer at a time for each transactional.id"), sendAgain),
-		}
-		l.noteAbort(t, x.Broker)
+		l.abort(t, x.Broker, "another producer with its transactional id fenced it", "one producer at a time for each transactional.id")
 	}
 	o.timeout = durations.Millis(q.TransactionTimeoutMillis)
 }
@@ -213,15 +207,13 @@ func (l *Ledger) timeOut(t *transaction, broker int32) {
 	if t.owner.timeout > 0 {
 		why += " of " + t.owner.timeout.String()
 	}
-	t.abort = &abort{
-		why:    why,
-		remedy: joinRemedies(", or ", phrase("a transaction.timeout.ms that outlasts the transaction and the fault"), sendAgain),
-	}
-	l.noteAbort(t, broker)
+	l.abort(t, broker, why, "a transaction.timeout.ms that outlasts the transaction and the fault")
 }
 
-// noteAbort adds the abort of a transaction to the timeline, unless it may have been committed before.
-func (l *Ledger) noteAbort(t *transaction, broker int32) {
+// abort notes why a transaction was aborted for its producer, and what avoids that, or "". The timeline gets the abort, unless the
+// transaction may have been committed before.
+func (l *Ledger) abort(t *transaction, broker int32, why, avoidance string) {
+	t.abort = &abort{why: why, remedy: joinRemedies(", or ", phrase(avoidance), sendAgain)}
 	if !t.commitPossible {
 		t.abort.event = l.abortEvent(broker, t.owner.name, t.abort.why)
 	}
@@ -308,8 +300,7 @@ func (l *Ledger) explainRefusal(t *transaction, broker int32, code int16) {
 	case t.pastTimeout(l.now):
 		l.timeOut(t, broker)
 	default:
-		t.abort = &abort{why: "its commit was refused with " + errorName(code), remedy: sendAgain}
-		l.noteAbort(t, broker)
+		l.abort(t, broker, "its commit was refused with "+errorName(code), "")
 	}
 }
 
