@@ -28,6 +28,7 @@ type simulatedBatch struct {
 	records      []*simulatedRecord // none in a marker
 	conn         simulatedConn      // the one that has stored it
 	acknowledged bool
+	answered     bool // a response with its offsets could not be written
 	txn          *simulatedTransaction
 	commits      bool  // it is a commit marker
 	fetches      []int // for each of its offsets
@@ -37,6 +38,15 @@ func (b *simulatedBatch) end() int64 { return b.BaseOffset + int64(b.NumRecords)
 
 // committed reports whether its producer has committed the batch, or did not need to.
 func (b *simulatedBatch) committed() bool { return b.txn == nil || b.txn.ending == commitSucceeded }
+
+// addLog adds a partition, which the broker with its number leads.
+func (h *history) addLog(topic byte, number int32) *simulatedLog {
+	l := &simulatedLog{Leadership: Leadership{Topic: topicName(topic), ID: partitionOf(topic, number), Broker: number}}
+	l.Log.Epochs = []log.EpochStart{{}}
+	h.logs[l.ID] = l
+	h.ledger.Lead(l.Leadership)
+	return l
+}
 
 func (l *simulatedLog) append(b *simulatedBatch) {
 	b.BaseOffset = l.Log.End
@@ -63,6 +73,7 @@ func (l *simulatedLog) store(a *Append, p *simulatedProducer, records []*simulat
 	a.Refused = false
 	a.Epoch = l.batches[i].LeaderEpoch
 	a.First = l.batches[i].BaseOffset
+	a.Last = l.batches[i].end() - 1
 	return l.batches[i]
 }
 
@@ -98,11 +109,16 @@ func (l *simulatedLog) without(n int) []*simulatedBatch {
 
 // elect chooses a leader that has some batches.
 func (h *history) elect(l *simulatedLog, batches []*simulatedBatch) {
+	l.Broker = 1 - l.Broker
+	l.Unclean = true
+	h.lead(l, batches)
+}
+
+// lead begins the next leader epoch with some batches.
+func (h *history) lead(l *simulatedLog, batches []*simulatedBatch) {
 	l.former = l.batches
 	l.batches = batches
 	l.Epoch++
-	l.Broker = 1 - l.Broker
-	l.Unclean = true
 	l.Log = History{Start: l.Log.Start}
 	for i, b := range batches {
 		if i == 0 || b.LeaderEpoch != batches[i-1].LeaderEpoch {

@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"fmt"
+	"hash/crc32"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -130,32 +132,55 @@ func TestModelOnRareHistories(t *testing.T) {
 	}
 }
 
-// These generated histories are as rare, and too long for a script. If the generator changes, search for new numbers.
+// These generated histories are as rare, and too long for a script.
 func TestModelOnRareNumbers(t *testing.T) {
 	t.Parallel()
-	for name, number := range map[string]uint64{
-		"a late request hides an abandoned record":             1371,
-		"a late request seems to be in another transaction":    3874,
-		"a late request comes after the commit":                40034971,
-		"a late request comes after a refused commit":          80008039,
-		"a late original comes between two resends":            40039099,
-		"the original of an overtaking resend has had no room": 3876721721255037290,
-		"a forgotten copy is in an open transaction":           1890,
-		"a resent batch is partly forgotten":                   40004621,
-		"a resent batch is partly forgotten after a refusal":   80028060,
-		"a duplicate reveals a copy without a response":        40004209,
-		"a retried batch returns with its leader":              80027592,
-		"a batch that was acknowledged twice returns":          80000288,
-		"one of two copies without a response is deleted":      120067476,
-		"a settlement does not know an overtaking offset":      40003653,
-		"a settlement distrusts the timestamps":                40054027,
-		"a settlement has kept a record that is lost":          120020552,
+	for name, row := range map[string]struct {
+		number   uint64
+		checksum uint32
+	}{
+		"a late request hides an abandoned record":             {1371, 0xedb257ec},
+		"a late request seems to be in another transaction":    {3874, 0xd12a6759},
+		"a late request comes after the commit":                {40034971, 0x4a70d9ab},
+		"a late request comes after a refused commit":          {80008039, 0x111e130b},
+		"a late original comes between two resends":            {40039099, 0x2c73895f},
+		"the original of an overtaking resend has had no room": {3876721721255037290, 0x9a3593be},
+		"a forgotten copy is in an open transaction":           {1890, 0x8fd10fa7},
+		"a resent batch is partly forgotten":                   {40004621, 0x6b634d9},
+		"a resent batch is partly forgotten after a refusal":   {80028060, 0x3dde1ecb},
+		"a duplicate reveals a copy without a response":        {40004209, 0x6629beef},
+		"a retried batch returns with its leader":              {80027592, 0x9b361cd5},
+		"a batch that was acknowledged twice returns":          {80000288, 0xd4f21044},
+		"one of two copies without a response is deleted":      {120067476, 0xf72b26d7},
+		"a settlement does not know an overtaking offset":      {40003653, 0x24b61312},
+		"a settlement distrusts the timestamps":                {40054027, 0xeb943e},
+		"a settlement has kept a record that is lost":          {120020552, 0x71b3defc},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			checkHistory(t, number, map[Kind]int{})
+			if got := checkHistory(t, row.number, map[Kind]int{}).checksum(); got != row.checksum {
+				t.Errorf("history %d has the checksum %#x, want %#x: the generator has replaced it. Take new random numbers from a source "+
+					"of their own. Or turn off the rule that this row needs, and let TestModel find another history", row.number, got, row.checksum)
+			}
 		})
 	}
+}
+
+// checksum covers the settings of a history, what has happened to each record, and all batches that were ever stored.
+func (h *history) checksum() uint32 {
+	b := h.ledger.bounds
+	text := fmt.Appendln(nil, h.ledger.Outside, h.retention, h.compaction, h.byCount,
+		b.recentBytes, b.watchedBytes, b.keptBytes, b.textBytes, b.ranges, b.producers, b.transactional)
+	for _, r := range h.records {
+		p := r.producer
+		text = fmt.Appendln(text, p.acks, p.library.KeepsTimestamps, p.library.ResendsCalls, r.key, r.conns, r.told, r.ending, r.readLate, r.copies)
+	}
+	for i := range byte(2 * simulatedTopics) {
+		for _, stored := range h.logs[partitionOf(i/2, int32(i%2))].ever {
+			text = append(text, stored.Raw...)
+		}
+	}
+	return crc32.ChecksumIEEE(text)
 }
 
 // platformatic sends later records as a new producer on the same connection, while an earlier one waits for its retry.

@@ -80,6 +80,10 @@ func TestCompactedReplicas(t *testing.T) {
 		{sent: "a=1 a=2 b=1", stored: "a=1 - b=1", want: lacks},
 		{sent: "a=1 a=2 b=1", stored: "- - b=1", want: lacks},
 		{sent: "a=1 b=1", stored: "a=2 b=1", want: "broken: broker 1 has other records"},
+		{sent: "a=1 b=1", stored: "c=1 b=1", want: "broken: broker 1 has other records"},
+		{sent: "a a b=1", stored: "a - b=1", expired: true},
+		{sent: "a=1 ? b=1 b=2", stored: "- - - b=2", expired: true},
+		{sent: "a=1 ? b=1", stored: "- c=1 b=1", expired: true, want: lacks},
 		{sent: "a=1 ~a=2 abort", stored: "- ~a=2 abort", want: lacks},
 		{sent: "a=1 a b=1", stored: "- a b=1"},
 		{sent: "a=1 a b=1", stored: "- - b=1", expired: true},
@@ -117,6 +121,7 @@ func TestLastStableOffsetsOfReplicas(t *testing.T) {
 		{"~a=1 b=1 b=2", "~a=1 b=1 b=2", ""},
 		{"- abort b=2", "~a=1 abort b=2", ""},
 		{"- - b=2", "~a=1 - b=2", "broker 1 has a transaction that stays open"},
+		{"~a=1 abort ~a=2", "~a=1 - ~a=2", "broker 1 has a transaction that stays open"},
 		{"~a=1 abort b=2", "~a=1 b=1 b=2", "broken: the last stable offsets differ: a transaction is open on broker 1"},
 	} {
 		s := replicaSet{end: 3, logs: map[int32]*log.Partition{0: replicaOf(t, row.leader), 1: replicaOf(t, row.follower)}}

@@ -13,6 +13,8 @@ type fate struct {
 	// copies counts it in the log, without aborted transactions and those that its producer has not committed.
 	// A copy still counts after retention has deleted it, or compaction has replaced it.
 	copies int
+	// leaks counts its other copies that read_committed consumers get, because a commit marker follows them.
+	leaks int64
 	// leaked is set if the log still has a copy whose transaction was aborted, and a commit marker follows it.
 	leaked bool
 	// overtaken is set if its first copy is behind the first copy of a record that the application sent later.
@@ -23,7 +25,17 @@ type fate struct {
 	fetches int
 	// passed is set if the group has committed an offset after a copy that it was never sent.
 	passed bool
+	// call is what the test has passed to Sent, with an id that only this record has.
+	call call
 }
+
+type call int
+
+const (
+	noCall call = iota
+	callSucceeded
+	callFailed
+)
 
 type ending int
 
@@ -70,3 +82,16 @@ func (f fate) isMissing() bool       { return f.copies < f.expected }
 func (f fate) isExtra() bool         { return f.copies > f.expected }
 func (f fate) isSkipped() bool       { return f.passed }
 func (f fate) isRedelivered() bool   { return f.fetches > 1 }
+
+// specificationWithSent replaces these kinds for a record with a call. Only the call and the log count then, and not what
+// its producer was told. Lost also stands for ReadThenLost.
+var specificationWithSent = map[Kind]func(fate) bool{
+	Lost:          func(f fate) bool { return f.call == callSucceeded && f.readable() == 0 },
+	Duplicated:    func(f fate) bool { return f.readable() > 1 },
+	Reordered:     func(f fate) bool { return f.call == callSucceeded && f.readable() == 1 && f.overtaken },
+	Abandoned:     func(fate) bool { return false },
+	UnknownStored: func(fate) bool { return false },
+}
+
+// readable returns how often a read_committed consumer gets the record.
+func (f fate) readable() int64 { return int64(f.copies) + f.leaks }

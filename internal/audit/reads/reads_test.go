@@ -47,6 +47,8 @@ func play(t *testing.T, steps string) string {
 			s.Commit(client, group, offset, time.Now(), s.epochEnd)
 		case "other-group-commits":
 			s.Commit(client, "other", offset, time.Now(), s.epochEnd)
+		case "tool-fetches":
+			s.Ask(nil, "tool", offset).Read(offset, slices.Values([]Span{{s.epoch, offset, to}}))
 		case "tool-commits":
 			s.Commit("tool", group, offset, time.Now(), s.epochEnd)
 		case "log-starts":
@@ -98,6 +100,11 @@ func TestFindings(t *testing.T) {
 		{"a member reconnects", "join -1, fetch 0 5, connect, fetch 5 7, commit 7", ""},
 		{"a member reconnects and goes back", "join -1, fetch 0 5, connect, fetch 4 7, commit 7", "redelivered 4 5"},
 		{"a consumer outside the group", "join -1, fetch 0 5, connect, fetch 0 5, commit 5", ""},
+		{"another consumer begins before the member", "join 3, fetch 0 1, connect, fetch 3 5, commit 5", ""},
+		{"a member that never asks for its offset goes back", "fetch 0 5, fetch 3 5, commit 5", "redelivered 3 5"},
+		{"another client id reads what is skipped", "join -1, fetch 0 2, tool-fetches 2 4, commit 4", "never sent 2 4"},
+		{"a member keeps its connection through a reset", "join -1, fetch 0 2, commit 2, reset 5, fetch 5 6, commit 7", "never sent 6 7"},
+		{"an unknown group is reset and deleted", "reset 5, delete", ""},
 		{"a tool sets the offset", "join -1, fetch 0 5, commit 5, tool-commits 9", ""},
 		{"a reset forwards", "join -1, fetch 0 2, commit 2, reset 5, join 5, fetch 5 7, commit 7", ""},
 		{"a reset backwards", "join -1, fetch 0 5, commit 5, reset 0, join 0, fetch 0 5, commit 5", ""},

@@ -1,0 +1,93 @@
+package audit
+
+import "testing"
+
+// These rows have what the model lacks: ids that several records contain, causes, and shared clusters.
+func TestSentSituations(t *testing.T) {
+	t.Parallel()
+	play(t, []situation{
+		{"a commit gets no response", "send x, send a txn=7, commit response=none marker=none, sent a", "lost a", "its transaction has not been committed"},
+		{"a commit succeeds without a response", "send a txn=7, commit response=none, sent a", "", ""},
+		{"its record is deleted afterwards", "send a txn=7, commit response=none, delete-records, sent a", "?sent records", ""},
+		{"a record is behind an open transaction", "send x txn=7, send a response=none, sent a", "", ""},
+		{"a transactional producer has not sent a record", "send a txn=7, commit, sent a b", "lost b", "transaction has not been committed, or"},
+		{"a transactional producer is refused", "send a txn=7, commit, setback refused, sent a b", "lost b", "refused it"},
+		{"another producer has not sent a record", "send a, sent a b", "lost b", "passing on its error!transaction"},
+		{"a producer without acks has no result", "send a acks=0, sent a b", "lost b", "!passing on its error"},
+		{"all sends fail beside other records", "send x, failed a", "", ""},
+		{"another topic loses a record with the id", "send a topic=1 acks=1, elect topic=1 keep=0, send a, sent a", "lost a", ""},
+		{"a record goes to another topic", "send x, send a topic=1, sent a", "lost a", "No record with the id"},
+		{"a fault explains more than another topic", "send a topic=1, crash 0, sent a", "lost a", "broker 0 crashed"},
+		{"another topic has the test's input", "send a topic=1 conn=minikafka, sent a", "lost a", "!topic-1"},
+		{"the test sends everything itself", "send a conn=minikafka, sent a", "", "!itself"},
+		{"the test's input gets an error", "send a conn=minikafka, send b, sent b c, failed a", "lost c", "!itself has"},
+		{"input is deleted with its result", "send a conn=minikafka, send a.1 error=INVALID_RECORD, delete-records, sent a", "lost a; ?sent records", ""},
+		{
+			"an application retries with a new payload",
+			"send a.1 response=none, send a.2 conn=2, sent a",
+			"duplicated a", "sent again in another record; the copies of a differ: `a.1` and `a.2`",
+		},
+		{"one copy is longer", "send b.1 b.2 a a.2 a.3, sent a b b", "duplicated a", "`a` and `a.2`"},
+		{"an idempotent producer stores a copy", "send a id=7, send a id=7 seq=1, sent a", "duplicated a", "repeats a whole batch"},
+		{"a copy follows a refusal", "send a, send b error=INVALID_RECORD, send b a, sent a b", "duplicated a", "repeats a whole batch"},
+		{
+			"a copy follows no refusal of this test",
+			"send x error=NOT_ENOUGH_REPLICAS, send x, next-test, send b response=none, send a conn=2, send a conn=2, sent a b",
+			"duplicated a", "after a timeout",
+		},
+		{"two calls explain two copies", "send a response=none, send a conn=2, sent a a", "", ""},
+		{
+			"retention leaves the second copy behind a later record",
+			"sent a b, send a response=none, send b conn=2, send a conn=2, delete-records before=1",
+			"duplicated a; ?sent records", "",
+		},
+		{"an early call gets the cause of a reordering", "sent a b, send a error=NOT_ENOUGH_REPLICAS, send b, send a", "reordered a", "NOT_ENOUGH_REPLICAS"},
+		{"one callback reports a reordering", "send a error=NOT_ENOUGH_REPLICAS, send b, send a, sent b a", "reordered a", ""},
+		{"concurrent senders have no order", "send a error=NOT_ENOUGH_REPLICAS, send b, send a, sent b, sent a caller=2", "", ""},
+		{"two records of one call are lost", "send a.1 a.2 acks=1, elect keep=0, sent a", "lost a", ""},
+		{"a refused record mentions an id that has succeeded", "send a, send b.a error=INVALID_RECORD, sent a b", "lost b", ""},
+		{"a record without a call mentions two ids", "send a b, send a.b error=INVALID_RECORD, sent a b", "abandoned b", ""},
+		{"a later record may replace one without a call", "send a.1, send a.2 error=INVALID_RECORD, send a.3, sent a a", "", ""},
+		{"a record without a call has no time of sending", "send a.1, send a.2 ms=5000 error=INVALID_RECORD, sent a", "", ""},
+		{"an aborted record has no call", "send a.1 txn=7, commit, send a.2 txn=7 seq=1, abort, sent a", "", ""},
+		{"an earlier test has aborted the id", "send a.1 txn=7, abort, next-test, send a.2, sent a a", "", ""},
+		{"an earlier test has stored the id", "send a, next-test, send b, delete-records, sent a b", "lost a; ?sent records", ""},
+		{"an earlier test has abandoned the id", "send a error=INVALID_RECORD, next-test, failed a", "abandoned a", ""},
+		{"a record has an old timestamp", "send x, next-test, send a ms=0 error=INVALID_RECORD, send b ms=0 response=none, failed a b", "", ""},
+		{"a settled transaction may have a record", "bounds recent=1, send a.1 txn=7, abort, send a.2, sent a a", "?older records", ""},
+		{"a repeated call needs no old records", "bounds recent=1, send x, send a, sent a a", "", ""},
+		{"a proxy knows only where a batch ends", "proxy, sent a b, send b stored=unseen, send a stored=unseen", "reordered a", ""},
+		{"a proxy learns of an epoch late", "proxy, elect, sent a b, send b leader-epoch=0, send a leader-epoch=0", "reordered a", ""},
+		{"a proxy has not seen all deleted records", "proxy, send a, delete-records, sent a b", "?sent records", ""},
+		{"a proxy sees a refusal before retention", "proxy, send x, delete-records, send a error=INVALID_RECORD, sent a", "abandoned a; ?sent records", ""},
+		{"deleted records are forgotten", "bounds recent=1, send a, send b, delete-records, sent a b", "?sent records", ""},
+		{"a failed send has no order", "send a error=NOT_ENOUGH_REPLICAS, send b, send a, sent b, failed a", "", ""},
+		{"a refused record mentions a lost id", "send b, send a.b error=INVALID_RECORD, sent a b", "lost a", ""},
+		{"a finding keeps the offsets without an id", "send a x b acks=1, elect keep=0, failed a b", "lost x", "offset 1 "},
+		{
+			"a forgotten loss may have had no id",
+			"bounds recent=1, send x acks=1, send y topic=1, elect keep=0, send a, sent a",
+			"lost 1; ?records without an id", "",
+		},
+		{
+			"an error excuses a forgotten loss",
+			"bounds recent=1, send b acks=1, send y topic=1, elect keep=0, send a, sent a, failed b",
+			"?records without an id", "",
+		},
+		{
+			"it does not if other records have no id",
+			"bounds recent=1, send b acks=1, send y topic=1, elect keep=0, send a x, sent a, failed b",
+			"lost 1; ?records without an id", "",
+		},
+		{
+			"a forgotten loss explains one of two ids",
+			"bounds recent=1, send a acks=1, send y topic=1, elect keep=0, sent a b",
+			"lost b; lost a; ?records without an id", "never reached",
+		},
+		{
+			"an earlier test has had the forgotten loss",
+			"bounds recent=1, send x acks=1, send y topic=1, elect keep=0, next-test, sent a",
+			"lost a; lost 1", "never reached",
+		},
+	})
+}

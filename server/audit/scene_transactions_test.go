@@ -1,0 +1,151 @@
+package audit
+
+import "testing"
+
+func TestEndsOfTransactions(t *testing.T) {
+	t.Parallel()
+	play(t, []situation{
+		{"another producer fences it", "init, send a txn=7, init epoch=1, commit error=PRODUCER_FENCED marker=abort", "abandoned a", "another producer"},
+		{
+			"its successor waits for the abort",
+			"send a txn=7, init error=CONCURRENT_TRANSACTIONS, commit error=PRODUCER_FENCED marker=abort",
+			"abandoned a", "another producer",
+		},
+		{
+			"its successor is refused",
+			"send a txn=7, init error=NOT_COORDINATOR, commit error=INVALID_TXN_STATE marker=abort",
+			"abandoned a", "refused with INVALID_TXN_STATE",
+		},
+		{
+			"no coordinator responds to its successor",
+			"send a txn=7, init epoch=1 response=forged, init response=none, commit error=INVALID_TXN_STATE marker=abort",
+			"abandoned a", "refused with INVALID_TXN_STATE",
+		},
+		{"its producer recovers", "send a txn=7, init id=7 epoch=1, commit error=PRODUCER_FENCED marker=abort", "abandoned a", "began a new epoch"},
+		{
+			"it times out before its successor comes",
+			"init, send a txn=7, timeout, init epoch=1, commit error=PRODUCER_FENCED marker=abort",
+			"abandoned a", "its timeout of 1s",
+		},
+		{"it times out without records", "timeout", "", ""},
+		{
+			"it is fenced before the coordinator notices its age",
+			"init, send a txn=7, wait ms=1000, init epoch=1, commit error=PRODUCER_FENCED marker=abort",
+			"abandoned a", "another producer",
+		},
+		{
+			"a proxy infers the timeout",
+			"proxy, init, send a txn=7, wait ms=1000, init epoch=1, commit error=PRODUCER_FENCED marker=abort",
+			"abandoned a", "its timeout",
+		},
+		{
+			"a proxy sees it fenced in time",
+			"proxy, init, send a txn=7, wait ms=998, init epoch=1, commit error=PRODUCER_FENCED marker=abort",
+			"abandoned a", "another producer",
+		},
+		{"an unanswered commit has not happened", "send a txn=7, commit response=none marker=abort", "abandoned a", "no request to commit it succeeded"},
+		{
+			"a coordinator refuses the commit for now",
+			"send a txn=7, commit error=NOT_COORDINATOR marker=abort",
+			"abandoned a", "no request to commit it succeeded",
+		},
+		{"a fault fakes the commit", "send a txn=7, commit response=forged marker=abort", "abandoned a", "a fault's Handle"},
+		{"an unanswered commit has happened before the fencing", "send a txn=7, commit response=none, init epoch=1, commit response=none marker=none", "", ""},
+		{"its producer aborts after a failed commit", "send a txn=7, commit error=NOT_COORDINATOR marker=none, abort", "", ""},
+		{"its producer aborts after the coordinator", "send a txn=7, timeout, commit error=NOT_COORDINATOR marker=none, abort", "abandoned a", "its timeout"},
+		{"its abort is refused", "send a txn=7, abort error=PRODUCER_FENCED", "", ""},
+		{"an unanswered abort overtakes the commit", "send a txn=7, abort response=none, commit response=none marker=none, commit marker=none", "", ""},
+		{"an unanswered commit overtakes the abort", "send a txn=7, commit response=none, abort response=none marker=none, abort marker=none", "", ""},
+		{"it has equal records", "send a a txn=7, commit error=PRODUCER_FENCED marker=abort", "abandoned a a", ""},
+		{"an open transaction repeats it", "send a txn=7, commit error=PRODUCER_FENCED marker=abort, send a txn=7 epoch=1", "abandoned a", ""},
+		{"a coordinator gives out its epoch again", "send a txn=7, elect keep=0 unclean=yes, init, send b txn=7, commit", "", ""},
+		{
+			"a commit gives out its epoch again",
+			"send a txn=7 epoch=1, elect keep=0 unclean=yes, send b txn=7, commit version=5, send c txn=7 epoch=1, commit epoch=1",
+			"", "",
+		},
+		{
+			"requests that give out no epoch leave it open",
+			"send a txn=7 epoch=1, abort marker=none, abort version=5 marker=none response=none, abort version=5 marker=none response=forged, " +
+				"abort version=5 marker=none error=PRODUCER_FENCED, commit epoch=1, expect a",
+			"", "",
+		},
+		{"a transaction without records ends", "commit version=5", "", ""},
+		{"a request ends after the commit", "proxy, send a txn=7 ms=1, commit, send a txn=7 ms=1 response=none stored=no conn=2, expect a", "", ""},
+		{
+			"a request ends after a refused commit",
+			"proxy, send a txn=7 ms=1, commit error=PRODUCER_FENCED marker=abort, send a txn=7 ms=1 response=none stored=no conn=2",
+			"abandoned a", "",
+		},
+		{"the next transaction has the same epoch", "send a txn=7, abort, send b txn=7 seq=1, commit, expect b", "", ""},
+		{
+			"the next transaction's record gets no response",
+			"send a txn=7, abort, send b txn=7 seq=1 response=none stored=no, commit error=PRODUCER_FENCED marker=abort",
+			"abandoned b", "",
+		},
+		{
+			"a late request belongs to the earlier of two transactions",
+			"send a txn=7 ms=1, abort, send b txn=7 seq=1, commit, send a txn=7 ms=1 response=none stored=no conn=2",
+			"", "",
+		},
+		{
+			"a refusal of a reused sequence number is no late request",
+			"send a txn=7, abort, send b txn=7 error=INVALID_RECORD, commit error=PRODUCER_FENCED marker=abort",
+			"abandoned b", "",
+		},
+		{
+			"a repeated record is lost before an unanswered commit",
+			"send a txn=7, commit error=PRODUCER_FENCED marker=abort, send a txn=7 epoch=1, elect keep=2 unclean=yes, commit epoch=1 response=none",
+			"abandoned a", "",
+		},
+		{"a faked commit is followed by the timeout", "send a txn=7, commit response=forged marker=abort, timeout", "abandoned a", "its timeout"},
+	})
+}
+
+// Brokers are to blame for a wrong marker, unless a test or a client has interfered.
+func TestWrongMarkers(t *testing.T) {
+	t.Parallel()
+	play(t, []situation{
+		{"a committed transaction is aborted", "send a txn=7, commit marker=abort", "broken-promise a", ""},
+		{"an aborted transaction is committed", "send a txn=7, abort marker=commit", "broken-promise a", ""},
+		{"a proxy does not look", "proxy, send a txn=7, abort marker=commit", "", ""},
+		{"a timeout may have come too late", "send a txn=7, timeout, abort error=PRODUCER_FENCED marker=commit", "", ""},
+		{
+			"an election loses the marker of a timeout",
+			"send a txn=7, timeout, elect unclean=yes, send b txn=7 epoch=1, commit epoch=1",
+			"aborted-read a", "because it took longer",
+		},
+		{"a request overlaps with the commit", "send a txn=7, commit response=none, send b txn=7 seq=1, commit marker=abort", "", ""},
+		{
+			"an ordinary retry is no excuse",
+			"send x txn=7, commit, send a txn=7 seq=1 ms=1, send a txn=7 seq=1 ms=1, commit marker=abort",
+			"broken-promise a", "",
+		},
+		{
+			"a client reuses a sequence number after another batch",
+			"send a txn=7, abort, send c txn=7 seq=1, send b txn=7, commit",
+			"lost b", "a defect of the client",
+		},
+		{"the remedy fits the topic", "configure clean=yes, send a txn=7, commit, elect keep=1 unclean=yes, abort", "lost a", "instead of forcing an election"},
+		{
+			"a later election loses the record too",
+			"send a txn=7, commit, elect keep=1 unclean=yes, abort, report, elect keep=0 unclean=yes",
+			"lost a", "!was aborted",
+		},
+		{"a lost marker stays a finding", "send a txn=7, commit, elect keep=1 unclean=yes, abort, report, delete-records", "lost a; ?older records", ""},
+		{"retention deletes a transaction", "send a txn=7, commit, delete-records", "", ""},
+		{"retention deletes an aborted transaction after an election", "send a txn=7, abort, elect unclean=yes, delete-records", "", ""},
+		{"old transactions have no room", "bounds transactional=1, send a txn=7, send b txn=7 seq=1, send c txn=7 seq=2, commit", "", ""},
+		{
+			"old transactions have no room after an election",
+			"bounds transactional=1, send a txn=7, send b txn=7 seq=1, send c txn=7 seq=2, elect unclean=yes",
+			"?older records", "",
+		},
+		{"a settled record loses its marker", "bounds recent=1, send a txn=7, commit, elect keep=1 unclean=yes, abort, send x", "lost a", ""},
+		{"sequence numbers go back", "configure expiration=1000, send a id=7 seq=1, send b id=7", "broken-promise 1", "in another order"},
+		{"sequence numbers wrap around", "configure expiration=1000, send a id=7 seq=2147483647, send b id=7", "", ""},
+		{"the broker may have forgotten the producer", "configure expiration=1000, configure expiration=1, send a id=7 seq=1, send b id=7", "", ""},
+		{"the log has another record", "send a, overwrite b", "broken-promise a", "other records"},
+		{"the log has the record with another timestamp", "send a, overwrite a", "", ""},
+	})
+}
