@@ -108,7 +108,7 @@ func TestWatchdog(t *testing.T) {
 		"socket":         {all: []goroutine{in("sleep (durable)", "shop.retry"), reader}, looks: patience, want: "shop.read (file.go:12)"},
 		"cgo":            {all: []goroutine{in("syscall", "kafka._Cfunc_poll")}, looks: patience, want: "replace VirtualTime with Parallel"},
 		"franz-go":       {all: []goroutine{in("sync.RWMutex.Lock", "github.com/twmb/franz-go/pkg/kgo.join")}, looks: patience, want: "-tags synctests"},
-		"sarama":         {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close")}, looks: patience, want: "so replace VirtualTime with Parallel"},
+		"sarama group":   {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close")}, looks: patience, want: "so replace VirtualTime with Parallel"},
 		"sarama":         {all: []goroutine{in("chan receive", metricsTicker)}, looks: 1, want: "UseNilMetrics"},
 		"short waits":    {all: []goroutine{reader}, advances: true, looks: never},
 		"slow processor": {all: []goroutine{reader, in("runnable", "shop.send")}, looks: never},
