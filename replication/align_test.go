@@ -260,16 +260,13 @@ func TestWatermarksOfAFollower(t *testing.T) {
 			c.elect(0, 0, 1, 2)
 			c.want("the high watermark", c.stateOf(1).HighWatermark, 0)
 		},
-		"they still arrive after a restart has interrupted their message": func(c *cluster) {
+		"they are sent again after the connection has broken": func(c *cluster) {
 			c.send("a")
-			c.slowDisk(1, time.Second)
+			c.fabric.Lose(fabric.Broker(0), fabric.Broker(1), 1)
 			c.want("the error of the deletion", c.replica(0).RaiseLogStart(1), nil)
-			c.slowDisk(1, 0)
-			c.crash(1)
-			c.start(1)
-			c.publish()
-			c.send("b")
-			c.want("the high watermark", c.stateOf(1).HighWatermark, 2)
+			time.Sleep(time.Hour)
+			c.fabric.Heal()
+			c.want("the log start", c.stateOf(1).LogStartOffset, 1)
 		},
 	})
 }

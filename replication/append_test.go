@@ -53,6 +53,11 @@ func TestAcknowledgements(t *testing.T) {
 			c.configure(replication.Settings{MinInsyncReplicas: 4, StrictMinISR: true})
 			c.want("the error", c.replica(0).CheckAppend(-1), replication.ErrNotEnoughReplicas)
 		},
+		"a new minimum needs no new partition epoch": func(c *cluster) {
+			c.state.Settings = replication.Settings{MinInsyncReplicas: 4, StrictMinISR: true}
+			c.publish()
+			c.want("the error", c.replica(0).CheckAppend(-1), replication.ErrNotEnoughReplicas)
+		},
 		"the minimum is checked again after the append": func(c *cluster) {
 			release := c.holds.Hold(c.id)
 			p := c.send("a")
@@ -82,6 +87,14 @@ func TestAcknowledgements(t *testing.T) {
 			p := c.send("a")
 			c.brokers[0].manager.Apply(nil, []replication.Gone{{ID: c.id, Deleted: true}, {Deleted: true}}, c)
 			c.wantResult(p, 0, replication.ErrDeleted)
+		},
+		"a failed disk ends all appends at once": func(c *cluster) {
+			c.cutOff(2)
+			stored := c.send("a")
+			c.change(func(*replication.Assignment) { c.disk = func(int32) error { return log.ErrDisk } })
+			_, err := c.outcome(c.send("b"), -1)
+			c.want("the error of the write", err, replication.ErrOffline)
+			c.wantResult(stored, 0, replication.ErrOffline)
 		},
 		"an entry without records acknowledges no append": func(c *cluster) {
 			c.must(0, -1, "a")
@@ -121,6 +134,9 @@ func TestDuplicates(t *testing.T) {
 			c.send("c")
 			c.wantResult(c.queue(c.batch(idempotent(0), "a", "b")), 0, nil)
 		},
+		"0 is a producer id": func(c *cluster) {
+			c.wantResult(c.queue(c.batch(log.BatchOptions{}, "a"), c.batch(log.BatchOptions{}, "a")), 0, nil)
+		},
 		"a duplicate gets the offset of the queued batch of its own epoch": func(c *cluster) {
 			c.must(0, -1, "a")
 			c.slowDisk(0, time.Second)
@@ -137,7 +153,7 @@ func TestDuplicates(t *testing.T) {
 			for sequence := range int32(9) {
 				synctest.Wait()
 				next := c.queue(c.batch(idempotent(sequence+1), "b"))
-				<-writing.Stored()
+				_, _ = c.outcome(writing, 1) // It is stored, but may not be committed yet.
 				writing = next
 			}
 			c.wantResult(c.queue(c.batch(idempotent(5), "b")), 6, nil)

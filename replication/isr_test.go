@@ -88,6 +88,7 @@ func TestLeavingTheISR(t *testing.T) {
 			c.crash(2)
 			c.setISR(0, 1)
 			c.brokers[0].manager.Apply([]replication.Assignment{old}, nil, c)
+			c.want("the partition epoch", c.stateOf(0).PartitionEpoch, 1)
 			c.wantISR(0, "[0 1]")
 		},
 		"nothing waits for a replica that has been removed": func(c *cluster) {
@@ -292,6 +293,12 @@ func TestProposals(t *testing.T) {
 			time.Sleep(time.Second)
 			m.wantProposed("")
 			c.brokers[0].manager.Apply(nil, nil, c)
+			m.wantProposed(three)
+		},
+		"a refused proposal is also made again with the next check of the ISR": func(c *cluster, m *manualController) {
+			expand(c, m)
+			m.decide(replication.ISRState{}, replication.ErrISRRefused)
+			time.Sleep(c.timing.LagTime / 2)
 			m.wantProposed(three)
 		},
 		"a superseded proposal stays pending, because it may have been accepted": func(c *cluster, m *manualController) {

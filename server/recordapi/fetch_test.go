@@ -221,6 +221,11 @@ func TestIncrementalFetch(t *testing.T) {
 		waiting.MaxWaitMillis = 1000
 		c.check("a request that the next has overtaken is refused", leader, waiting, "INVALID_FETCH_SESSION_EPOCH after 1s",
 			func() { c.succeed(leader, next()) })
+		c.store(1, "b")
+		waiting = next()
+		waiting.MaxWaitMillis = 1000
+		waiting.ForgottenTopics = []kmsg.FetchRequestForgottenTopic{{Topic: "orders", Partitions: []int32{1}}}
+		c.check("a forgotten partition ends no wait", leader, waiting, " after 1s")
 		c.check("a session belongs to one broker", follower, next(), "FETCH_SESSION_ID_NOT_FOUND")
 	})
 }

@@ -245,3 +245,9 @@ func TestAdminClientWritesToInternalTopics(t *testing.T) {
 		c.check("its client id is exempt", outsider, q, "0: offset=0 start=0")
 	})
 }
+
+func TestFirstBatchGetsItsLogAppendTime(t *testing.T) {
+	inCluster(t, func(c cluster) {
+		c.check("offset 0 is stored", leader, produce(1, to(0, "a")), fmt.Sprint("0: offset=0 start=0 time=", time.Now().UnixMilli()))
+	}, minikafka.Config("log.message.timestamp.type", "LogAppendTime"))
+}
