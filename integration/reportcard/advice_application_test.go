@@ -3,6 +3,7 @@ package reportcard_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/internal/reportcard"
 )
@@ -21,6 +23,8 @@ const (
 	dropDuplicates         duty = "consumers must drop duplicates"
 	sendAgain              duty = "send a record again after an error"
 	repeatTransactions     duty = "abort it and repeat it"
+	restartTransactions    duty = "repeat it with a new producer"
+	limitTransactions      duty = "give it a time limit"
 	leaveSilentConnections duty = "create a new producer if a send takes too long"
 )
 
@@ -35,36 +39,50 @@ var orders = []string{"order-001", "order-002", "order-003"}
 
 // placeOrders is the application under test.
 func (a advised) placeOrders(t *testing.T, c *minikafka.Cluster, mode string) {
-	p := a.start(t, c, mode, a.safeSettings())
 	switch {
 	case mode == "transact":
-		for _, id := range orders[:2] {
-			p.send(id)
-			err := p.result(id)
-			c.Sent(topic, id, err)
-			if err != nil {
-				return
-			}
-		}
+		a.sendInTurn(t, c, mode, orders[:2], a.must(restartTransactions))
 	case a.must(sendAgain):
-		for _, id := range orders {
-			for p.send(id); p.result(id) != nil; p.send(id) {
-				time.Sleep(time.Second) // the application's backoff
-				p.Kill()                // An adapter has only one outcome for each value.
-				p = a.start(t, c, mode, a.safeSettings())
-			}
-			c.Sent(topic, id, nil)
-		}
+		a.sendInTurn(t, c, mode, orders, true)
 	default:
-		p.send(orders[0])
-		c.Sent(topic, orders[0], p.result(orders[0]))
-		for _, id := range orders[1:] { // In an accident, the third record comes while the second waits for a retry.
-			p.send(id)
-			await(time.Second, func() bool { return p.Outcome(id) != "" })
+		a.sendOverlapping(t, c, orders)
+	}
+}
+
+// sendInTurn awaits each record before the next one. After an error it ends, or else tries again with a new producer.
+func (a advised) sendInTurn(t *testing.T, c *minikafka.Cluster, mode string, ids []string, triesAgain bool) {
+	p := a.start(t, c, mode, a.safeSettings())
+	for len(ids) > 0 {
+		p.send(ids[0])
+		err := os.ErrDeadlineExceeded
+		if !a.must(limitTransactions) || p.awaitOutcome(ids[0], patience) {
+			err = p.result(ids[0])
 		}
-		for _, id := range orders[1:] {
-			c.Sent(topic, id, p.result(id))
+		c.Sent(topic, ids[0], err)
+		if err == nil {
+			ids = ids[1:]
+			continue
 		}
+		p.Kill()
+		const backoff = 3 * time.Second
+		if !triesAgain || !notify.Sleep(t.Context(), backoff) {
+			return
+		}
+		p = a.start(t, c, mode, a.safeSettings())
+	}
+}
+
+// sendOverlapping awaits only the first record. Each later one may come while others wait for a retry.
+func (a advised) sendOverlapping(t *testing.T, c *minikafka.Cluster, ids []string) {
+	p := a.start(t, c, "produce", a.safeSettings())
+	p.send(ids[0])
+	c.Sent(topic, ids[0], p.result(ids[0]))
+	for _, id := range ids[1:] {
+		p.send(id)
+		await(time.Second, func() bool { return p.Outcome(id) != "" })
+	}
+	for _, id := range ids[1:] {
+		c.Sent(topic, id, p.result(id))
 	}
 }
 
@@ -91,10 +109,14 @@ func (a advised) start(t *testing.T, c *minikafka.Cluster, mode string, settings
 
 func (p *advisedProducer) send(id string) { fmt.Fprintln(p.In, 0, id) }
 
+func (p *advisedProducer) awaitOutcome(id string, limit time.Duration) (inTime bool) {
+	return await(limit, func() bool { return p.outcome(id) != "" || p.Ended() })
+}
+
 // result waits for the outcome of a record, and returns an error unless it was delivered.
 func (p *advisedProducer) result(id string) error {
 	const patience = 3 * time.Minute // librdkafka leaves a silent connection after one minute.
-	if !await(patience, func() bool { return p.outcome(id) != "" || p.Ended() }) {
+	if !p.awaitOutcome(id, patience) {
 		p.t.Fatalf("timed out waiting for the outcome of %s:\n%s", id, &p.log)
 	}
 	switch outcome := p.outcome(id); outcome {

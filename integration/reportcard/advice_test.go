@@ -3,13 +3,17 @@ package reportcard_test
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"log/slog"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/reportcard"
 )
@@ -79,9 +83,10 @@ func safeCluster(more ...minikafka.Option) []minikafka.Option {
 
 func (a advised) explore(t *testing.T, mode string, x minikafka.ExploreOptions) {
 	x.Strict = true
-	x.Parallel = 12
+	x.Parallel = 16
+	x.Timeout = 2 * time.Minute
 	x.Budget = time.Hour
-	if a.must(dropDuplicates) {
+	if a.must(dropDuplicates) || (mode == "transact" && a.must(restartTransactions)) {
 		x.Accept = []string{"duplicated"}
 	}
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) { a.placeOrders(t, c, mode) }, safeCluster(minikafka.Exploring(x))...)
@@ -112,5 +117,28 @@ func (a advised) leavesASilentConnection(t *testing.T) {
 	}
 	if !slices.Equal(stored, orders) {
 		t.Errorf("the log has %v, want %v:\n%v", stored, orders, c.Audit())
+	}
+}
+
+// TestOverlappingSendsAreReordered shows that kafkajs needs the comment of its config: the settings alone do not keep the order.
+func TestOverlappingSendsAreReordered(t *testing.T) {
+	t.Parallel()
+	const overlap = "OVERLAP" // for the adapter, which inherits it
+	install.Node(t)
+	if os.Getenv(overlap) != "" {
+		kafkajs := chosenClients(t)[0]
+		a := advised{kafkajs, kafkajs.install(t)}
+		var ids []string
+		for i := range 10 { // Each send has its own random backoff, so a few could stay in order by chance.
+			ids = append(ids, fmt.Sprintf("order-%03d", i))
+		}
+		strict := minikafka.Exploring(minikafka.ExploreOptions{Strict: true})
+		minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) { a.sendOverlapping(t, c, ids) }, safeCluster(strict)...)
+		return
+	}
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-client=kafkajs", "-test.timeout=10m", "-test.run=^"+t.Name()+"/no-leader@orders/0#2$")
+	cmd.Env = append(os.Environ(), overlap+"=1")
+	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), ": Reordered: ") {
+		t.Errorf("want a failure for reordered records, got %v:\n%s", err, out)
 	}
 }

@@ -8,7 +8,7 @@ import "time"
 // safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record.
 var safeFranzGo = Config{
 	Library:  "franz-go",
-	Since:    "1.21.0",
+	Since:    "1.21.6",
 	Language: "go",
 	Lines: []Line{
 		{Code: "kgo.RequiredAcks(kgo.AllISRAcks()),"},
@@ -16,7 +16,7 @@ var safeFranzGo = Config{
 	},
 	Remove: []string{"kgo.DisableIdempotentWrite", "kgo.MaxProduceRequestsInflightPerBroker", "kgo.RecordRetries", "kgo.RecordDeliveryTimeout"},
 	duties: "A record can fail when its context ends, so give it one that outlasts a fault. " +
-		"Before Kafka 4.0, a transaction can fail while it has no coordinator, so abort it and repeat it.",
+		"A transaction can fail while it has no coordinator, so abort it and repeat it.",
 }
 
 var safeSarama = Config{
@@ -41,7 +41,7 @@ var safeSarama = Config{
 // safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.
 var safeKafkaGo = Config{
 	Library:  "kafka-go",
-	Since:    "0.4.39",
+	Since:    "0.4.42",
 	Language: "go",
 	Lines: []Line{
 		{Code: "writer.RequiredAcks = kafka.RequireAll"},
@@ -104,7 +104,7 @@ var safeDotnet = Config{
 
 var safeKafkaPython = Config{
 	Library:  "kafka-python",
-	Since:    "2.2.0",
+	Since:    "2.3.0",
 	Language: "python",
 	Lines: []Line{
 		{Code: `acks="all",`},
@@ -115,13 +115,14 @@ var safeKafkaPython = Config{
 	},
 	Remove:   []string{"request_timeout_ms", "max_block_ms"},
 	Outlasts: 5 * time.Minute,
-	duties:   "After a send has failed, create a new producer, because the old one can fail all later records.",
+	duties: "After a send has failed, create a new producer, because the old one can fail all later records. " +
+		"A transaction can hang when its coordinator crashes, so give it a time limit. " + restartTransactions,
 }
 
 // safeAiokafka keeps the default of request_timeout_ms, which is also how long it waits on a silent connection.
 var safeAiokafka = Config{
 	Library:  "aiokafka",
-	Since:    "0.8.0",
+	Since:    "0.13.0",
 	Language: "python",
 	Lines: []Line{
 		{Code: `acks="all",`},
@@ -135,6 +136,9 @@ var safeAiokafka = Config{
 
 const oneSendAtATime = "Await each send() before the next one, and give it records of only one partition."
 
+const restartTransactions = "If a transaction fails, repeat it with a new producer. " +
+	"After a failed commit, that can store its records twice."
+
 var safeKafkajs = Config{
 	Library:  "kafkajs",
 	Since:    "2.0.0",
@@ -147,7 +151,8 @@ var safeKafkajs = Config{
 		{Code: "acks: -1,", Call: "send"},
 	},
 	Outlasts: 5 * time.Minute,
-	duties:   oneSendAtATime + " kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long.",
+	duties: oneSendAtATime + " kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long. " +
+		restartTransactions,
 }
 
 var safePlatformatic = Config{
@@ -158,6 +163,7 @@ var safePlatformatic = Config{
 		{Code: "idempotent: true,", Call: "new Producer"},
 		{Code: "retries: 300,", Call: "new Producer"},
 		{Code: "retryDelay: 1000,", Call: "new Producer"},
+		{Code: "timeout: 60000,", Call: "new Producer"}, // This is also the timeout of a transaction, by default 5 s.
 		{Code: "acks: ProduceAcks.ALL,", Call: "send"},
 	},
 	Outlasts: 5 * time.Minute,
