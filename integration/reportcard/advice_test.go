@@ -43,6 +43,7 @@ func TestAdvice(t *testing.T) {
 			inParallel(t, c.name, func(t *testing.T) { current.explore(t, adviceSample[c.name], minikafka.ExploreOptions{Runs: 24}) })
 			continue
 		}
+		inParallel(t, c.name+"/careless", current.isToldTheConfig)
 		inParallel(t, c.name+"@"+current.program.version, current.runAll)
 		if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.name].Safe.Since); oldest != current.program.version {
 			inParallel(t, c.name+"@"+oldest, func(t *testing.T) { advised{c, c.release(t, current.program, oldest)}.runAll(t) })
@@ -64,7 +65,6 @@ type advised struct {
 }
 
 func (a advised) runAll(t *testing.T) {
-	inParallel(t, "careless", a.isToldTheConfig)
 	inParallel(t, "produce", func(t *testing.T) {
 		a.explore(t, "produce", minikafka.ExploreOptions{Also: []string{"all-brokers-down", "power-cut"}})
 	})

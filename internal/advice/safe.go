@@ -137,7 +137,7 @@ var safeAiokafka = Config{
 const oneSendAtATime = "Await each send() before the next one, and give it records of only one partition."
 
 const restartTransactions = "If a transaction fails, repeat it with a new producer. " +
-	"After a failed commit, that can store its records twice."
+	"If its commit had begun, that can store its records twice."
 
 var safeKafkajs = Config{
 	Library:  "kafkajs",
