@@ -14,7 +14,8 @@ import (
 // neither be failed nor written to.
 type guarded struct {
 	TB
-	test string // its testFunction
+	test    string      // its testFunction
+	checked checkedTest // nil if it only guards the log
 
 	mu    sync.Mutex // guards ended, and is held while TB is used
 	ended bool

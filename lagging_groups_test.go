@@ -2,6 +2,7 @@ package minikafka
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,7 +36,15 @@ func TestTimeoutDescribesLaggingGroups(t *testing.T) {
 			commit(c, 1, kgo.SessionTimeout(10*time.Minute), kgo.HeartbeatInterval(5*time.Minute))
 			time.Sleep(time.Second) // The first heartbeat comes early.
 			join(c)
-		}, `PreparingRebalance.*members: "kgo", "kgo"`},
+		}, `PreparingRebalance.*members: "kgo", "kgo".*began to join the group.*a rebalance waits until each member`},
+		"unknown topic": {func(c *Cluster) { commit(c, 2).AddConsumeTopics("typo") }, `do not exist: "typo" \(by "kgo"`},
+		"created later": {func(c *Cluster) {
+			client := commit(c, 2)
+			client.AddConsumeTopics("refunds")
+			time.Sleep(time.Minute)
+			client.Close()
+			c.CreateTopic("refunds", 1)
+		}, `^[^"]*$`},
 		"offline": {func(c *Cluster) {
 			commit(c, 1).Close()
 			c.Broker(0).Crash()
@@ -53,6 +62,35 @@ func TestTimeoutDescribesLaggingGroups(t *testing.T) {
 					t.Errorf("want %q in: %v", row.want, err)
 				}
 			})
+		})
+	}
+}
+
+type failedRecorder struct{ recorder }
+
+func (*failedRecorder) Failed() bool { return true }
+
+func (r *failedRecorder) Fatalf(format string, a ...any) { r.Logf(format, a...) }
+
+func TestFailedTestDescribesAGroupOnce(t *testing.T) {
+	t.Parallel()
+	never := func() bool { return false }
+	for name, wait := range map[string]func(*Cluster){
+		"printed": func(c *Cluster) { c.Wait("an invoice", never) },
+		"ignored": func(c *Cluster) { _ = c.Unchecked().Wait("an invoice", never) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &failedRecorder{}
+			c := Start(r, Topic("orders", 1))
+			c.Produce("orders", 0, Values("a book")...)
+			client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.ConsumerGroup("invoicing"), kgo.ConsumeTopics("orders"))
+			check(t, err)
+			wait(c)
+			client.Close()
+			r.end()
+			if text := strings.Join(r.logs, "\n"); strings.Count(text, `Group "invoicing"`) != 1 {
+				t.Errorf("after a timeout that is %s, want the group once in:\n%s", name, text)
+			}
 		})
 	}
 }

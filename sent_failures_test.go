@@ -25,7 +25,7 @@ func TestAuditDescribesFailedSends(t *testing.T) {
 		"stored":         {steps{sendingValue("order-1"), fails}, `Send failed, but stored: "order-1" in orders/0 .* No broker saw the send fail`},
 		"aborted":        {steps{inTransaction("order-1", kgo.TryAbort), fails}, `not stored: .* The transaction has not been committed`},
 		"encoded":        {steps{sendingValue("b3JkZXItMQ"), fails}, `Send failed: "order-1"`},
-		"before a crash": {steps{fails, restart}, `not stored: .* only the client's error can say why No record`},
+		"before a crash": {steps{fails, restart}, `not stored: .* see the client's error No record`},
 		"after a crash":  {steps{restart, fails}, `when broker 0 crashed why No broker has received .* fix retries that outlast the fault, unless`},
 		"sent again":     {steps{fails, sendingValue("order-1"), succeeded("order-1")}, `^No acknowledged record was lost`},
 	} {

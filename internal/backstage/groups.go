@@ -3,6 +3,8 @@ package backstage
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/lag"
@@ -11,8 +13,8 @@ import (
 // timeToDescribeGroups is how long a failed test waits for coordinators and leaders.
 const timeToDescribeGroups = 3 * time.Second
 
-// LaggingGroups describes the consumer groups that lag, for a test that has failed. It returns "" if there are none, if the
-// cluster is closed, or if it has no audit.
+// LaggingGroups describes the consumer groups that lag, and the missing topics that clients have asked for, for a test that
+// has failed. It returns "" if there are none, if the cluster is closed, or if it has no audit.
 func (s *Stage) LaggingGroups() string {
 	ctx, cancel := context.WithTimeout(context.Background(), timeToDescribeGroups)
 	defer cancel()
@@ -23,7 +25,7 @@ func (s *Stage) laggingGroups(ctx context.Context) string {
 	if s.HasEnded() {
 		return ""
 	}
-	groups := s.Ledger.Groups()
+	groups, unknown := s.Ledger.Groups()
 	for i, g := range groups {
 		if ctx.Err() != nil { // The other groups would seem to have no coordinator.
 			groups = groups[:i]
@@ -32,7 +34,36 @@ func (s *Stage) laggingGroups(ctx context.Context) string {
 		g.Status = s.GroupStatus(ctx, g.ID)
 		g.Partitions = s.withLogs(ctx, g.Partitions)
 	}
-	return lag.Describe(groups, time.Now())
+	unknown = slices.DeleteFunc(unknown, func(t lag.UnknownTopic) bool {
+		_, err := s.LeaderLog(ctx, t.Name, 0)
+		return !errors.Is(err, ErrUnknownTopic)
+	})
+	now := time.Now()
+	return strings.TrimSpace(lag.Describe(groups, now) + "\n" + lag.DescribeUnknown(unknown, now))
+}
+
+// groupsError is a timeout whose text has [Stage.LaggingGroups].
+type groupsError struct{ error }
+
+func (e groupsError) Unwrap() error { return e.error }
+
+// NoteFailure records an error that the test prints as it fails.
+func (t *Test) NoteFailure(err error) {
+	if _, is := errors.AsType[groupsError](err); is {
+		defer t.lock()()
+		t.hasShownGroups = true
+	}
+}
+
+// LaggingGroups is [Stage.LaggingGroups], unless the test has failed with an error that describes them.
+func (t *Test) LaggingGroups() string {
+	unlock := t.lock()
+	hasShown := t.hasShownGroups
+	unlock()
+	if hasShown {
+		return ""
+	}
+	return t.stage.LaggingGroups()
 }
 
 // withLogs adds the offsets of the leaders, and leaves out the partitions of deleted topics.

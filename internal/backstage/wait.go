@@ -104,7 +104,11 @@ func (s *Stage) WithState(err error) error {
 	wait, _ := errors.AsType[waitError](err)
 	ctx, cancel := context.WithTimeout(context.Background(), max(leastToDescribe, wait.waited/10))
 	defer cancel()
-	return fmt.Errorf("%w; the cluster now:\n%s%s", err, s.Describe(ctx), s.laggingGroups(ctx))
+	err = fmt.Errorf("%w; the cluster now:\n%s", err, s.Describe(ctx))
+	if groups := s.laggingGroups(ctx); groups != "" {
+		return groupsError{fmt.Errorf("%w%s", err, groups)}
+	}
+	return err
 }
 
 // errNotYet is the result of a check that has no reason to give.

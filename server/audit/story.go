@@ -26,7 +26,7 @@ func (r *Report) String() string {
 		paragraphs = append(paragraphs, r.describe(s))
 	}
 	if left > 0 {
-		paragraphs = append(paragraphs, fmt.Sprintf("%d more findings are not shown; the report's web page and its JSON have all.\n", left))
+		paragraphs = append(paragraphs, fmt.Sprintf("%d more findings are not shown; the report's web page has all.\n", left))
 	}
 	if len(sections) > 0 && sections[0].Site != "" {
 		paragraphs = append(paragraphs, r.overview())
