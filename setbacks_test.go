@@ -121,7 +121,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			[]Option{Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
 			func(v visit) { v.send("shop", metadata) }, "TOPIC_AUTHORIZATION_FAILED; an ACL",
 		},
-		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, `\(in sarama: Close\)`},
+		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, `\(in sarama: wait for all results, then Close\)`},
 		"clients of two libraries": {nil, func(v visit) {
 			v.send("sarama", metadata)
 			v.send("kgo", metadata)

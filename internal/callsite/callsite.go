@@ -46,7 +46,7 @@ var spellings = []struct{ golang, python, others string }{
 	{"use Expect", "use expect", "use expect"},
 	{"or Expect", "or expect", "or expect"},
 	{`Also: []string{"write-refused"}`, "--also=write-refused", "--also=write-refused"},
-	{`minikafka.Config("min.insync.replicas", "2")`, "--set=min.insync.replicas=2", "--set=min.insync.replicas=2"},
+	{`minikafka.Config("min.insync.replicas", "2")`, `configs={"min.insync.replicas": 2}`, "the option --set=min.insync.replicas=2"},
 }
 
 // Spell rewrites a message that has Go's names of minikafka's calls for the language of a site.
