@@ -143,6 +143,7 @@ func TestModelOnRareNumbers(t *testing.T) {
 		"a late request seems to be in another transaction":    {3874, 0xd12a6759},
 		"a late request comes after the commit":                {40034971, 0x4a70d9ab},
 		"a late request comes after a refused commit":          {80008039, 0x111e130b},
+		"a late request has forgotten replacements":            {5597, 0xa2fead1e},
 		"a late original comes between two resends":            {40039099, 0x2c73895f},
 		"the original of an overtaking resend has had no room": {3876721721255037290, 0x9a3593be},
 		"a forgotten copy is in an open transaction":           {1890, 0x8fd10fa7},

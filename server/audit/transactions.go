@@ -102,16 +102,16 @@ func (l *Ledger) transaction(q *kmsg.ProduceRequest, b *log.Batch, now time.Time
 	return l.transactions[key]
 }
 
-// transactionOfResend returns the transaction in which the batch of an unanswered request is already acknowledged, or nil. A paused
-// broker can read a request after that transaction has ended, and its records must not seem to be in another one.
-func (l *Ledger) transactionOfResend(late *attempt) *transaction {
+// acknowledgedResend returns the attempt in which the batch of an unanswered transactional request is acknowledged, or nil. A paused
+// broker can read a request after its transaction has ended, and its records must not seem to be in another one.
+func (l *Ledger) acknowledgedResend(late *attempt) *attempt {
 	unanswered := late.errorCode == noResponse && late.first < 0
 	if !unanswered || !late.batch.Transactional() || late.numbering == nil || late.batch.BaseSequence > late.numbering.highest {
 		return nil
 	}
 	for a := range l.journal.all() {
 		if a.batchName() == late.batchName() && a.errorCode == 0 {
-			return a.txn
+			return a
 		}
 	}
 	return nil
