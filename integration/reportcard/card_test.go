@@ -16,9 +16,7 @@ import (
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
-var (
-	cardFlag = flag.String("card", "", "flags for minikafka report-card, such as --kafka-version 3.9")
-)
+var cardFlag = flag.String("card", "", "flags for minikafka report-card, such as --kafka-version 3.9")
 
 // TestReportCard grades clients with the command.
 func TestReportCard(t *testing.T) {

@@ -157,7 +157,7 @@ var safeKafkajs = Config{
 
 var safePlatformatic = Config{
 	Library:  "@platformatic/kafka",
-	Since:    "2.11.0",
+	Since:    "2.12.1",
 	Language: "js",
 	Lines: []Line{
 		{Code: "idempotent: true,", Call: "new Producer"},
