@@ -71,7 +71,7 @@ class SharedTest {
 
     static class StaticProducer {
         @RegisterExtension
-        static final MinikafkaExtension kafka = new MinikafkaExtension("--brokers=1", "--topic=jobs:1");
+        static final MinikafkaExtension kafka = new MinikafkaExtension("--brokers=1", "--topic=jobs:1", "--first-producer-id", "7");
         static final KafkaProducer<String, String> service = producer();
 
         static KafkaProducer<String, String> producer() {

@@ -4,6 +4,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
@@ -49,14 +50,14 @@ public final class MinikafkaExtension extends Minikafka
 
     /**
      * Keeps the address, which a static client or a cached Spring context may still have. Such a producer also keeps its id,
-     * so the new cluster must begin at a random one.
+     * so the new cluster must begin at a random one, even if the options name another.
      */
     private void startAgain() {
         List<String> same = new ArrayList<>(options);
         if (same.stream().noneMatch(Server::isListen)) {
             same.add("--listen=" + bootstrapServers());
         }
-        same.removeIf(option -> option.startsWith("--first-producer-id="));
+        same.add("--first-producer-id=" + ThreadLocalRandom.current().nextLong(1L << 32));
         server = new Server(same.toArray(String[]::new));
         ended = false;
     }
