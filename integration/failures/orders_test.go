@@ -44,6 +44,7 @@ func kafkaGoDefaults(t *testing.T) {
 	crash := c.Accident(minikafka.CrashBeforeReplication, "orders", 0)
 	c.Sent("orders", "order-001", writer.WriteMessages(t.Context(), kafka.Message{Value: []byte("order-001")}))
 	crash.Wait()
+	c.WaitISR("orders", 0) // The timeline shows the ISR only when the leader has heard of it.
 }
 
 func duplicate(t *testing.T) {
