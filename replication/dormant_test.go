@@ -94,6 +94,81 @@ func TestISROfUnusedPartitionNeedsContact(t *testing.T) {
 	}
 }
 
+func TestProbes(t *testing.T) {
+	// create gives broker 0 a new partition, of which its followers never hear.
+	create := func(c *cluster) {
+		c.brokers[0].manager.Call = c.brokers[0].port // Only a port knows whether the network has faults.
+		c.id.Partition++
+		c.state.ID = c.id
+		c.publishTo(0)
+	}
+	// probe begins an epoch, and holds back the response of broker 1 to its probe.
+	probe := func(c *cluster) (deliver func()) {
+		late := make(chan struct{})
+		c.brokers[0].late.Store(&late)
+		c.elect(0, 0, 1, 2)
+		synctest.Wait()
+		c.brokers[0].late.Store(nil)
+		return func() { close(late) }
+	}
+	rules(t, map[string]func(c *cluster){
+		"the followers of a new partition need no probe in a network without faults": func(c *cluster) {
+			create(c)
+			c.cutOff(2)
+			time.Sleep(2 * c.timing.LagTime)
+			c.wantISR(0, "[0 1 2]")
+		},
+		"a follower that is cut off from the start leaves the ISR of a new partition": func(c *cluster) {
+			c.cutOff(2)
+			create(c)
+			time.Sleep(2 * c.timing.LagTime)
+			c.wantISR(0, "[0 1]")
+		},
+		"a late response does not undo what the follower has copied since": func(c *cluster) {
+			deliver := probe(c)
+			c.cutOff(2)
+			p := c.send("a")
+			deliver()
+			synctest.Wait()
+			c.fabric.Heal()
+			c.wantResult(p, 0, nil)
+		},
+		"a response from before a restart keeps no follower in the ISR": func(c *cluster) {
+			deliver := probe(c)
+			c.cutOff(1)
+			c.restart(1, c.crash)
+			deliver()
+			time.Sleep(2 * c.timing.LagTime)
+			c.wantISR(0, "[0 2]")
+		},
+	})
+}
+
+// Kafka writes files for new replicas and leaders, so a bad disk shows before the first record.
+func TestUnusedPartitionTouchesTheDisk(t *testing.T) {
+	writers := func(c *cluster, step func()) (wrote [3]bool) {
+		c.change(func(*replication.Assignment) {
+			c.disk = func(broker int32) error { wrote[broker] = true; return nil }
+		})
+		step()
+		synctest.Wait()
+		c.change(func(*replication.Assignment) { c.disk = nil })
+		return wrote
+	}
+	rules(t, map[string]func(c *cluster){
+		"each new replica writes": func(c *cluster) {
+			c.state.ID.Partition++
+			c.want("which brokers write", writers(c, c.publish), "[true true true]")
+		},
+		"only the leader writes in a new epoch": func(c *cluster) {
+			c.want("which brokers write", writers(c, func() { c.elect(1, 0, 1, 2) }), "[false true false]")
+		},
+		"no replica writes for other metadata": func(c *cluster) {
+			c.want("which brokers write", writers(c, c.publish), "[false false false]")
+		},
+	})
+}
+
 func TestLostFirstRecordIsRemovedWithoutASecond(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(_ *testing.T, c *cluster) {

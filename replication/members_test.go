@@ -96,6 +96,32 @@ func TestThrottle(t *testing.T) {
 	}
 }
 
+func TestWhatIsThrottled(t *testing.T) {
+	slow := replication.Throttle{On: true, BytesPerSecond: 1000}
+	large := strings.Repeat("x", 100_000)
+	rules(t, map[string]func(c *cluster){
+		"a follower that lacks no records joins the ISR at once": func(c *cluster) {
+			c.configure(replication.Settings{LeaderThrottle: slow})
+			c.send(large)
+			c.setISR(0, 1)
+			c.wantISR(0, "[0 1 2]")
+		},
+		"bytes count only while the throttle is on, and then also those for the ISR": func(c *cluster) {
+			c.fence(2)
+			c.setISR(0, 1)
+			c.send(large)
+			c.configure(replication.Settings{LeaderThrottle: slow})
+			c.send("a")
+			c.want("the follower's log end within the quota", c.stateOf(2).LogEndOffset, 2)
+			c.cutOff(2)
+			c.send("b")
+			c.send(large)
+			c.fabric.Heal()
+			c.want("its log end when the ISR has used up the quota", c.stateOf(2).LogEndOffset, 3)
+		},
+	})
+}
+
 // TestRule10AReplicaIsGivenBackWithinAnEpoch writes nothing in between. raft believes that
 // the replica has everything, which is only true if its broker has not deleted the log.
 func TestRule10AReplicaIsGivenBackWithinAnEpoch(t *testing.T) {

@@ -59,6 +59,13 @@ func TestReading(t *testing.T) {
 			c.want("the search afterwards", c.lookUp(replication.OffsetRequest{Time: 1001}), "-1 in epoch -1")
 			c.want("the leader is behind afterwards", c.stateOf(0).Behind, false)
 		},
+		"a search by time does not find the record at the high watermark": func(c *cluster) {
+			release := c.holds.Hold(c.id)
+			c.send("a")
+			c.want("before the commit", c.lookUp(replication.OffsetRequest{Time: 1000}), "-1 in epoch -1")
+			release()
+			c.want("after the commit", c.lookUp(replication.OffsetRequest{Time: 1000}), "0 in epoch 0")
+		},
 		"a leader is not behind if its high watermark cannot rise": func(c *cluster) {
 			c.configure(replication.Settings{MinInsyncReplicas: 3})
 			c.crash(2)
@@ -149,6 +156,14 @@ func TestDeletingRecords(t *testing.T) {
 		},
 		"an unused partition has nothing to wait for": func(c *cluster) {
 			deletes(c, 0, -1, 0, nil)
+		},
+		"a deletion also waits for a live follower outside the ISR": func(c *cluster) {
+			c.send("a")
+			c.cutOff(2)
+			c.setISR(0, 1)
+			deletes(c, 0, 1, 0, replication.ErrTimedOut)
+			c.fence(2)
+			deletes(c, 0, 1, 1, nil)
 		},
 		"the wait for a follower ends with the leadership": func(c *cluster) {
 			c.send("a")

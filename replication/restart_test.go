@@ -1,6 +1,7 @@
 package replication_test
 
 import (
+	"context"
 	"math"
 	"testing"
 	"testing/synctest"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
+	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 // restart ends a follower and starts it again. It stays in the ISR.
@@ -59,6 +61,33 @@ func TestReturningFollowers(t *testing.T) {
 			release()
 			c.wantEverywhere("2:0:c 3:0:d")
 		},
+		"a follower that has waited skips the records that were deleted meanwhile": func(c *cluster) {
+			c.fence(1)
+			c.fence(2)
+			c.setISR(0)
+			release := c.holds.Hold(c.id)
+			c.send("a")
+			c.send("b")
+			c.want("the error of the deletion", c.replica(0).RaiseLogStart(2), nil)
+			c.delay(1, time.Second)
+			release()
+			time.Sleep(time.Second)
+			c.want("its log start after the first message", c.stateOf(1).LogStartOffset, 2)
+		},
+		"a log start within a lost batch hides no record of the new leader": func(c *cluster) {
+			c.crash(1)
+			c.setISR(0, 2)
+			c.must(0, -1, "a", "b", "c")
+			c.want("the error of the deletion", c.replica(0).RaiseLogStart(2), nil)
+			synctest.Wait()
+			release := c.holds.Hold(c.id) // So the new leader's first entry is a batch, not an empty one.
+			c.start(1)
+			c.electUnclean(1)
+			c.must(1, 1, "d", "e", "f")
+			release()
+			c.wantISR(1, "[0 1 2]")
+			c.want("the old leader's log start", c.stateOf(0).LogStartOffset, 0)
+		},
 		"a replica whose disk has failed neither leads nor follows": func(c *cluster) {
 			c.send("a")
 			c.change(func(*replication.Assignment) { c.disk = func(int32) error { return log.ErrDisk } })
@@ -71,6 +100,56 @@ func TestReturningFollowers(t *testing.T) {
 			c.must(1, -1, "c")
 			c.wantISR(1, "[1 2]")
 			c.want("its last index", c.replica(0).Log().LastIndex(), last)
+		},
+	})
+}
+
+// slowCaller delays a broker's own messages by a second, but not its responses.
+type slowCaller struct{ replication.Caller }
+
+func (s slowCaller) Call(ctx context.Context, to fabric.Node, msg any) (any, error) {
+	time.Sleep(time.Second)
+	return s.Caller.Call(ctx, to, msg)
+}
+
+func TestHellos(t *testing.T) {
+	delayHellos := func(m *replication.ManagerConfig) { m.Call = slowCaller{m.Call} }
+	// staysInSync checks that a follower with all records stays in the ISR, though it cannot be asked again after its hello.
+	staysInSync := func(c *cluster, leader int32) {
+		synctest.Wait()
+		c.holds.Hold(c.id)
+		time.Sleep(2 * c.timing.LagTime)
+		c.wantISR(leader, "[0 1 2]")
+	}
+	rules(t, map[string]func(c *cluster){
+		"a late hello does not undo what the follower has copied since": func(c *cluster) {
+			c.send("a")
+			c.options = []option{delayHellos}
+			c.restart(1, c.crash)
+			c.send("b")
+			staysInSync(c, 0)
+		},
+		"a late hello does not count if the follower has truncated its log since": func(c *cluster) {
+			c.send("a")
+			release := c.holds.Hold(c.id)
+			c.send("lost")
+			c.crash(0)
+			release()
+			c.options = []option{delayHellos}
+			c.start(0)
+			c.elect(1, 0, 1, 2)
+			staysInSync(c, 1)
+		},
+		"a hello does not replace a follower's first response in an epoch": func(c *cluster) {
+			c.send("a")
+			c.crash(2)
+			release := c.holds.Hold(c.id)
+			c.elect(0, 0, 1)
+			c.start(2)
+			c.publish()
+			c.wantISR(0, "[0 1]")
+			release()
+			c.wantISR(0, "[0 1 2]")
 		},
 	})
 }

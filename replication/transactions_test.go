@@ -59,7 +59,9 @@ func TestRecordsThatAreDeletedDuringAReadStayAborted(t *testing.T) {
 			t.Fatal(err)
 		}
 		var reader sync.WaitGroup
+		reading := make(chan struct{})
 		reader.Go(func() {
+			close(reading)
 			q := replication.ReadRequest{Offset: from, MaxBytes: 2 << 20, Isolation: replication.ReadCommitted, LeaderEpoch: -1, LastEpoch: -1}
 			for got, err := r.Read(q); err == nil; got, err = r.Read(q) {
 				if len(got.Records) > 0 && len(got.Aborted) == 0 {
@@ -67,6 +69,7 @@ func TestRecordsThatAreDeletedDuringAReadStayAborted(t *testing.T) {
 				}
 			}
 		})
+		<-reading // On a busy machine, the deletion would otherwise end before the first read.
 		if err := r.RaiseLogStart(from + 2); err != nil {
 			t.Fatal(err)
 		}
