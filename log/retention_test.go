@@ -31,6 +31,7 @@ func TestRetain(t *testing.T) {
 		{"no limits", []int64{1, 2, 3}, Retention{Ms: -1, Bytes: -1, SegmentBytes: each}, 3, 0},
 		{"by age, whole segments", []int64{1, 2, 3, 100, 101}, Retention{Ms: 50, Bytes: -1, SegmentBytes: 2 * each}, 5, 2},
 		{"by age, a young record keeps its segment and what follows", []int64{1, 100, 2, 3}, Retention{Ms: 50, Bytes: -1, SegmentBytes: 2 * each}, 4, 0},
+		{"by age, the largest timestamp counts, not the last", []int64{100, 1, 2}, Retention{Ms: 50, Bytes: -1, SegmentBytes: 2 * each}, 3, 0},
 		{"by age, all expired: the log is emptied", []int64{1, 2, 3}, Retention{Ms: 50, Bytes: -1, SegmentBytes: 2 * each}, 3, 3},
 		{"exactly as old as allowed", []int64{71, 72}, Retention{Ms: 50, Bytes: -1, SegmentBytes: each}, 2, 0},
 		{"by age, not beyond the bound", []int64{1, 2, 3, 4}, Retention{Ms: 50, Bytes: -1, SegmentBytes: each}, 2, 2},

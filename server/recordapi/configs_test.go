@@ -65,6 +65,15 @@ func TestBoundsOfCompaction(t *testing.T) {
 	}, cleaning("compact")...)
 }
 
+func TestCompactionWaitsForATransactionAtOffsetZero(t *testing.T) {
+	inCluster(t, func(c cluster) {
+		x := c.begin("x", 0)
+		c.succeed(leader, x.produce(keyed(rawclient.NewBatch("x").From(x.producer, 0, 0).InTransaction())))
+		c.storeSlowly("a", "b", "c")
+		c.check("nothing is compacted behind an open transaction", leader, fetch(from(0, 0)), "0: 0/0/4 x a b c")
+	}, cleaning("compact")...)
+}
+
 func TestProducersExpire(t *testing.T) {
 	inCluster(t, func(c cluster) {
 		c.succeed(leader, produce(-1, batchTo(0, rawclient.NewBatch("a").From(7, 0, 0))))
