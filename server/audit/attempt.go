@@ -66,6 +66,8 @@ type attempt struct {
 
 	// horizons describe the batches that may have the same records, and were forgotten when it arrived.
 	horizons []horizon
+	// olderThanSettled is set if its records are older than an attempt that was settled before it arrived.
+	olderThanSettled bool
 	// incomplete is set if its records may have other attempts that are forgotten.
 	incomplete bool
 	// unjudged is set if its stream was full when it arrived.

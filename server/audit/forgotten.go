@@ -163,6 +163,7 @@ func (a *attempt) revealsAnotherCopy() bool {
 // noteHorizons notes the partitions in which records are forgotten that are at least as new as those of the attempt.
 func (a *attempt) noteHorizons() {
 	b := &a.batch
+	a.olderThanSettled = a.partition.forgotAt.UnixMilli() >= b.BaseTimestamp
 	a.horizons = nil
 	if a.errorCode != 0 && a.producer.Acks != 0 { // Its resend may have overtaken it.
 		for _, h := range a.stream.horizons {
@@ -180,9 +181,8 @@ func (a *attempt) noteHorizons() {
 	}
 }
 
-// mayRepeatForgotten reports whether a forgotten record may be another attempt of this one. Of an acknowledged
-// batch, the first record stands for all.
-func (o occurrence) mayRepeatForgotten() bool { return o.index == 0 && len(o.horizons) > 0 }
+// mayRepeatForgotten reports whether a forgotten record may be another attempt of this one.
+func (o occurrence) mayRepeatForgotten() bool { return len(o.horizons) > 0 }
 
 // forgetCall notes that kafkajs or platformatic can repeat an attempt without the audit noticing.
 func (l *Ledger) forgetCall(a *attempt) {
@@ -246,6 +246,8 @@ func (t *trace) checkPartlyForgotten(m *message) {
 	})
 	if partlyKept >= 0 && slices.ContainsFunc(m.attempts[partlyKept+1:], occurrence.mayRepeatForgotten) {
 		t.markIncomplete([]*message{m})
+	} else if m.orderUnknown() {
+		t.report.omitRetries(t.name)
 	}
 }
 
@@ -256,6 +258,19 @@ func (t *trace) markIncomplete(messages []*message) {
 			o.incomplete = true
 		}
 	}
+}
+
+// orderUnknown reports whether a late attempt has changed the place of the message among records that are forgotten.
+func (m *message) orderUnknown() bool {
+	if len(m.attempts) == 1 || m.repeated {
+		return false
+	}
+	o := m.first()
+	lateOriginal := o.order > m.last().order && o.timestampMs < m.last().timestampMs
+	if m.beginningForgotten() {
+		return lateOriginal || !m.harmless()
+	}
+	return lateOriginal && o.olderThanSettled
 }
 
 // beginningForgotten reports whether the message had earlier attempts, which failed without doing harm.

@@ -119,5 +119,20 @@ func TestBeyondTheJournal(t *testing.T) {
 			"bounds recent=1 kept=1, send x error=INVALID_RECORD, send a txn=7, commit error=PRODUCER_FENCED marker=abort",
 			"abandoned x; ?aborted transactions", "",
 		},
+		{
+			"a duplicate has forgotten refusals",
+			"bounds recent=1, send a ms=1 error=NOT_ENOUGH_REPLICAS, send a ms=1, send b, reset, send a ms=1 conn=2",
+			"duplicated a; ?some retries", "",
+		},
+		{
+			"a late original changes the place of a settled record",
+			"bounds recent=1, library kafkajs, send b, send a, send a ms=1 response=none stored=no conn=2, send c",
+			"reordered a; ?some retries", "",
+		},
+		{
+			"a forgotten record comes again within another batch",
+			"bounds recent=1, send b ms=1, send x topic=1, reset, send a b ms=1 conn=2",
+			"?some retries", "",
+		},
 	})
 }
