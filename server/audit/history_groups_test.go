@@ -12,6 +12,7 @@ type simulatedGroup struct {
 	log                 *simulatedLog
 	address             int64
 	position, committed int64
+	highWatermark       int64 // of its last fetch
 }
 
 func (g *simulatedGroup) step() {
@@ -60,6 +61,7 @@ func (g *simulatedGroup) fetch() {
 	const maxBytes = 300
 	l := g.log
 	g.position = max(g.position, l.Log.Start)
+	g.highWatermark = l.Log.End
 	q := kmsg.FetchRequestTopicPartition{FetchOffset: g.position}
 	response := kmsg.FetchResponseTopicPartition{HighWatermark: l.Log.End, LogStartOffset: l.Log.Start}
 	for _, b := range l.batches {

@@ -40,7 +40,10 @@ func play(t *testing.T, steps string) string {
 			s.Tell(client, group, offset)
 		case "connect":
 			s.reader = nil
+		case "high-watermark":
+			s.NoteEnd(offset)
 		case "fetch":
+			s.NoteEnd(to)
 			s.reader = s.Ask(s.reader, client, offset)
 			s.reader.Read(offset, slices.Values([]Span{{s.epoch, offset, to}}))
 		case "commit":
@@ -86,6 +89,7 @@ func TestFindings(t *testing.T) {
 		{"the log grows below that commit", "join -1, fetch 0 5, commit 9, log-ends 6", "never sent 5 6"},
 		{"a commit of truncated records", "join -1, fetch 0 5, truncate 3, commit 5, log-ends 3", ""},
 		{"a jump in records of unseen producers", "join -1, fetch 0 2, commit 2, fetch 4 6, commit 6, log-ends 0", "never sent 2 4"},
+		{"a commit past records of unseen producers", "join -1, fetch 0 2, high-watermark 4, commit 9, log-ends 0", "never sent 2 4"},
 		{"a jump", "join -1, fetch 0 2, commit 2, fetch 4 6, commit 6", "never sent 2 4"},
 		{"a jump that is not committed", "join -1, fetch 0 2, commit 2, fetch 4 6", ""},
 		{"the group begins at the end", "join -1, fetch 4 6, commit 6", ""},
