@@ -243,6 +243,7 @@ func TestReassignment(t *testing.T) {
 	runRows(t, []row{
 		both("begin", "reassign 2 3", "1 e0 p1 isr[1 2] of[2 3 1] adding[3] removing[1]", nil),
 		both("not before all targets are in sync", "reassign 2 3; isr 1 2", "1 e0 p1 isr[1 2] of[2 3 1] adding[3] removing[1]", nil),
+		both("nor while one that stays is behind", "isr 1; reassign 1 2 3; isr 1 3", "1 e0 p3 isr[1 3] of[1 2 3] adding[3] removing[]", nil),
 		both("complete, the leader leaves", "reassign 2 3; isr 1 2 3", "2 e1 p2 isr[2 3]", ErrNewLeaderElected),
 		both("complete, the leader stays", "reassign 1 3; isr 1 2 3", "1 e1 p2 isr[1 3]", nil),
 		both("add only", "reassign 1 2 3; isr 1 2 3", "1 e0 p2 isr[1 2 3]", nil),

@@ -117,6 +117,17 @@ func TestReading(t *testing.T) {
 			c.want("on the leader", fmt.Sprint(c.replica(0).LeaderWatermark()), "1 true")
 			c.want("on a follower", fmt.Sprint(c.replica(1).LeaderWatermark()), "1 false")
 		},
+		"a follower wakes its readers when its high watermark rises": func(c *cluster) {
+			c.send("a")
+			c.cutOff(2)
+			c.send("b")
+			woken := make(chan struct{}, 1)
+			defer c.replica(1).Watch(woken)()
+			c.fence(2)
+			c.setISR(0, 1)
+			c.want("the high watermark", c.stateOf(1).HighWatermark, 2)
+			c.want("the signals to the reader", len(woken), 1)
+		},
 		"a follower that has lost its high watermark gets it again": func(c *cluster) {
 			c.send("a")
 			c.crash(1)
@@ -163,6 +174,16 @@ func TestDeletingRecords(t *testing.T) {
 			c.setISR(0, 1)
 			deletes(c, 0, 1, 0, replication.ErrTimedOut)
 			c.fence(2)
+			deletes(c, 0, 1, 1, nil)
+		},
+		"the wait for a follower ends when it is fenced": func(c *cluster) {
+			c.send("a")
+			c.cutOff(2)
+			c.setISR(0, 1)
+			time.AfterFunc(time.Second, func() {
+				c.fence(2)
+				c.brokers[0].manager.Apply(nil, nil, c)
+			})
 			deletes(c, 0, 1, 1, nil)
 		},
 		"the wait for a follower ends with the leadership": func(c *cluster) {

@@ -226,6 +226,8 @@ func TestIncrementalFetch(t *testing.T) {
 		waiting.MaxWaitMillis = 1000
 		waiting.ForgottenTopics = []kmsg.FetchRequestForgottenTopic{{Topic: "orders", Partitions: []int32{1}}}
 		c.check("a forgotten partition ends no wait", leader, waiting, " after 1s")
+		c.check("the session keeps the leader epoch", leader, next(inEpochs(1, 1, -1)), "0: UNKNOWN_LEADER_EPOCH")
+		c.check("a request corrects it", leader, next(inEpochs(1, 0, -1)), "0: 1/1/1")
 		c.check("a session belongs to one broker", follower, next(), "FETCH_SESSION_ID_NOT_FOUND")
 	})
 }
