@@ -196,7 +196,7 @@ func (p *Producer) describe() string {
 }
 
 func redelivered(n int64) string {
-	return fmt.Sprintf("%s %s sent to a consumer group again, which is normal after a rebalance.", records(n), were(n))
+	return fmt.Sprintf("%s %s sent to a consumer group again, as happens after a rebalance, a restart or a seek.", records(n), were(n))
 }
 
 func records(n int64) string {
