@@ -25,7 +25,7 @@ func (s *Stage) laggingGroups(ctx context.Context) string {
 	if s.HasEnded() {
 		return ""
 	}
-	groups, unknown := s.Ledger.Groups()
+	groups, _ := s.Ledger.Groups()
 	for i, g := range groups {
 		if ctx.Err() != nil { // The other groups would seem to have no coordinator.
 			groups = groups[:i]
@@ -34,12 +34,18 @@ func (s *Stage) laggingGroups(ctx context.Context) string {
 		g.Status = s.GroupStatus(ctx, g.ID)
 		g.Partitions = s.withLogs(ctx, g.Partitions)
 	}
-	unknown = slices.DeleteFunc(unknown, func(t lag.UnknownTopic) bool {
+	unknown := s.UnknownTopics(ctx)
+	now := time.Now()
+	return strings.TrimSpace(lag.Describe(groups, now) + "\n" + lag.DescribeUnknown(unknown, now))
+}
+
+// UnknownTopics returns the topics that clients have asked for, and that still do not exist.
+func (s *Stage) UnknownTopics(ctx context.Context) []lag.UnknownTopic {
+	_, unknown := s.Ledger.Groups()
+	return slices.DeleteFunc(unknown, func(t lag.UnknownTopic) bool {
 		_, err := s.LeaderLog(ctx, t.Name, 0)
 		return !errors.Is(err, ErrUnknownTopic)
 	})
-	now := time.Now()
-	return strings.TrimSpace(lag.Describe(groups, now) + "\n" + lag.DescribeUnknown(unknown, now))
 }
 
 // groupsError is a timeout whose text has [Stage.LaggingGroups].

@@ -50,6 +50,11 @@ var machinerySubjects = map[string]subject{
 	"refused sends without a call": {want: `the sends fail without faults: .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
 		producer(t, c).ProduceSync(t.Context(), &kgo.Record{Timestamp: time.Now().Add(24 * time.Hour)})
 	}},
+	"refused sends beside input": {want: `the sends fail without faults: .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
+		c.Produce("orders", 0, minikafka.Values("order-0")...)
+		producer(t, c).ProduceSync(t.Context(), &kgo.Record{Timestamp: time.Now().Add(24 * time.Hour)})
+	}},
+	"closed after it connects": {test: closeUnflushed, want: `the first error was "client closed": flush each producer`},
 	"closed before it connects": {want: `(?s)Lost: "order-0".*a flush before.*No client has connected.*dialer`, test: func(_ *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-0", nil)
 	}},

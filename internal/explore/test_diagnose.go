@@ -6,14 +6,19 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/callsite"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-const giveTheDialer = "in virtual time, give each client c.DialContext as its dialer, or for sarama set Net.Proxy.Enable = true and Net.Proxy.Dialer = c"
+const (
+	giveTheDialer = "in virtual time, give each client c.DialContext as its dialer, or for sarama set Net.Proxy.Enable = true and Net.Proxy.Dialer = c"
+	flushFirst    = "flush each producer before it is closed"
+)
 
 // diagnose returns why a run without faults is of no use, or nil.
 func (r *TestRun) diagnose() error {
@@ -30,7 +35,7 @@ func (r *TestRun) diagnose() error {
 	case len(result.Stack) > 0:
 		return nil // The finding has the stack.
 	}
-	if err := cmp.Or(result.Failure(r.Occasion), r.noSuccess(), r.unrecognized()); err != nil {
+	if err := cmp.Or(result.Failure(r.Occasion), r.noSuccess(), r.unrecognized(), r.unknownTopic()); err != nil {
 		return err
 	}
 	err := result.Timeout(r.Occasion)
@@ -61,13 +66,16 @@ func (r *TestRun) diagnoseUnconnected() error {
 	}
 	passed := result.End == judge.Succeeded
 	if len(result.Stack) > 0 || (passed && result.Report.Fails()) {
-		result.Warning = "No client has connected. If the finding does not explain that: " + remedy + "."
+		result.Warning = "No client has connected, which the finding may explain. If it does not, " + remedy + "."
 		return nil
 	}
 	if passed {
-		remedy += "; and flush each producer before it is closed"
+		remedy += "; and " + flushFirst
 	}
-	cause := cmp.Or(result.Failure(r.Occasion), judge.Undecided("the program never connected to its cluster, and %s", result.Report.How))
+	cause := judge.Undecided("the program never connected to its cluster")
+	if !passed {
+		cause = cmp.Or(result.Failure(r.Occasion), fmt.Errorf("%w, and %s", cause, result.Report.How))
+	}
 	if result.FailedSends > 0 {
 		return fmt.Errorf("%w, and its first send has failed with %.300q: %s", cause, result.SendError, remedy)
 	}
@@ -89,7 +97,8 @@ func (r *TestRun) noSuccess() (first error) {
 	// For topics without calls of Sent, only the brokers know the results.
 	for topic, out := range h.Outputs {
 		isUnreported := !slices.Contains(h.Sent, topic) && !slices.Contains(r.Rules.Ignored, topic)
-		if isUnreported && out.Records.Len() > 0 {
+		input := r.result.Trace.Workload[watch.WholeTopic(topic)]
+		if isUnreported && out.Records.Len() > input {
 			return nil
 		}
 	}
@@ -100,7 +109,11 @@ func (r *TestRun) noSuccess() (first error) {
 }
 
 func sendsFail(topic, firstError string) error {
-	return judge.Undecided("the sends fail without faults: for %s, the first error was %.300q", report.Printable(topic), firstError)
+	err := judge.Undecided("the sends fail without faults: for %s, the first error was %.300q", report.Printable(topic), firstError)
+	if advice.LacksFlush(firstError) {
+		return fmt.Errorf("%w: %s", err, flushFirst)
+	}
+	return err
 }
 
 // unrecognized returns an error if the records of a topic do not contain their ids.
@@ -109,6 +122,17 @@ func (r *TestRun) unrecognized() error {
 		if slices.Contains(r.result.Audit.Unjudged, sent.Unrecognized(topic)) {
 			return judge.Undecided("no record of %s contains an id that was passed %s: the payload may be encoded or compressed, "+
 				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic), callsite.Spell(r.Rules.Site, "to Sent"))
+		}
+	}
+	return nil
+}
+
+// unknownTopic returns an error if a client of a strict test has asked for a topic that does not exist. No send to it reaches a broker.
+func (r *TestRun) unknownTopic() error {
+	for _, topic := range r.unknownTopics {
+		if !slices.Contains(r.Rules.Ignored, topic.Name) && !r.result.Report.Fails() {
+			return judge.Undecided("a strict test cannot check sends to %s, which a client has asked for, but which does not exist: "+
+				"create that topic, or add the option %s", report.Printable(topic.Name), r.Rules.HowToIgnore(topic.Name))
 		}
 	}
 	return nil
