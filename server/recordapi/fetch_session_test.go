@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -298,4 +299,25 @@ func TestSessionUnderAFault(t *testing.T) {
 	c.expect(id, 1, nil, "[]")
 	c.s.Untold(id, replaced)
 	c.expect(id, 2, nil, "[3]")
+}
+
+func TestSessionKeepsItsTopicsApart(t *testing.T) {
+	t.Parallel()
+	one := []kmsg.FetchRequestTopicPartition{{Partition: 0}}
+	for version, topics := range map[int16][]kmsg.FetchRequestTopic{
+		12: {{Topic: "a", Partitions: one}, {Topic: "b", Partitions: one}},
+		13: {{TopicID: log.TopicID{1}, Partitions: one}, {TopicID: log.TopicID{2}, Partitions: one}},
+	} {
+		s := NewFetchSessions(1)
+		q := &kmsg.FetchRequest{Version: version, Topics: topics}
+		context, err := s.begin(q, requestedParts(q), false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		id, _, err := s.finish(context, []*fetchPart{&context.parts[0], &context.parts[1]})
+		got := s.Fetched(&kmsg.FetchRequest{Version: version, SessionID: id, SessionEpoch: 1})
+		if err != nil || !reflect.DeepEqual(got, topics) {
+			t.Errorf("version %d: a fault sees the topics %v with error %v, want %v", version, got, err, topics)
+		}
+	}
 }
