@@ -149,3 +149,121 @@ func TestWrongMarkers(t *testing.T) {
 		{"the log has the record with another timestamp", "send a, overwrite a", "", ""},
 	})
 }
+
+func TestBatchesOfTransactions(t *testing.T) {
+	t.Parallel()
+	const fenced = "commit error=PRODUCER_FENCED marker=abort"
+	play(t, []situation{
+		{"a stored request is no late one", "send a txn=7, abort, send b txn=7 response=none, " + fenced, "abandoned b", ""},
+		{
+			"a refused batch has no late request",
+			"send a txn=7 error=INVALID_RECORD, send x txn=7 seq=1, abort, send b txn=7 response=none stored=no, " + fenced,
+			"abandoned b", "",
+		},
+		{"only an aborted transaction has the retry", "send a txn=7 ms=1 error=NOT_ENOUGH_REPLICAS, commit, send a txn=7 ms=1, abort", "abandoned a", ""},
+		{
+			"the producer aborts a repetition after a failed commit",
+			"send a txn=7, " + fenced + ", send a txn=7 epoch=1, commit epoch=1 error=NOT_COORDINATOR marker=none, abort epoch=1",
+			"", "",
+		},
+	})
+}
+
+// With recent=2000, the fourth request settles the first two.
+func TestSettledTransactions(t *testing.T) {
+	t.Parallel()
+	const fenced = "commit error=PRODUCER_FENCED marker=abort"
+	const full = "bounds recent=1 kept=1, send z error=INVALID_RECORD, "
+	play(t, []situation{
+		{"only another topic is settled", "bounds recent=2000, send x topic=1, send y topic=1, send a txn=7, send z topic=1, " + fenced, "abandoned a", ""},
+		{
+			"only the later of two equal records is judged",
+			"bounds recent=1, send a txn=7 response=none, send a txn=7 seq=1, " + fenced,
+			"abandoned a; ?aborted transactions", "",
+		},
+		{"a failed transaction of a full stream is forgotten", full + "send a txn=7, " + fenced + ", send y", "abandoned z; ?aborted transactions", ""},
+		{
+			"an aborted transaction takes no room",
+			"bounds recent=1 kept=1, send a txn=7 error=INVALID_RECORD, abort, send b error=INVALID_RECORD",
+			"abandoned b", "",
+		},
+		{
+			"a commit turns out to have come before the fencing",
+			"bounds recent=1, send a txn=7 error=INVALID_RECORD, send b txn=7, commit response=none, init epoch=1, send x, commit marker=none, send y",
+			"abandoned a", "",
+		},
+		{"an open transaction meets no expectation", "bounds recent=1, send a txn=7, send x topic=1, expect a", "missing a", ""},
+		{"a timed out one meets none either", "bounds recent=1, send a txn=7 response=none, timeout, send x topic=1, expect a", "missing a", ""},
+		{
+			"an acknowledged record is committed behind an open transaction",
+			"bounds recent=1, send x txn=8, send a txn=7, abort response=none marker=none, commit, send y topic=1, expect a",
+			"", "",
+		},
+		{
+			"an unacknowledged record is committed behind an open transaction",
+			full + "send x txn=8, send a txn=7 response=none, commit, send y topic=1, expect a",
+			"abandoned z; ?later failed requests", "",
+		},
+		{
+			"another partition needs room twice",
+			"bounds transactional=2, send a txn=7, send b txn=7 seq=1, send c txn=7 p=1, send d txn=7 seq=1 p=1, elect unclean=yes",
+			"?older records", "",
+		},
+		{
+			"a sequence number is reused after older batches had no room",
+			"bounds transactional=2, send x txn=7, send y txn=7 seq=1, send a txn=7 seq=2, abort, send b txn=7 seq=2, commit",
+			"lost b; ?older records", "",
+		},
+		{"a forgotten sequence number is reused", "bounds recent=1, send a txn=7 ms=1, abort, send a txn=7 ms=1, commit", "lost a; ?some retries", ""},
+	})
+}
+
+func TestEvidenceForMarkers(t *testing.T) {
+	t.Parallel()
+	const deleted = "commit, elect unclean=yes, delete-records"
+	playTampered(t, []situation{
+		{"a marker is missing", "send a txn=7, commit marker=none", "broken-promise 1", "not in this partition"},
+		{"another batch has replaced the transaction's", "send a txn=7, commit, overwrite b", "broken-promise a", "!not in this partition"},
+		{"an unacknowledged record is committed", "send a txn=7 response=none, abort marker=commit, elect unclean=yes", "aborted-read a", ""},
+		{"retention deletes a batch that was retried", "send a txn=7 ms=1, send a txn=7 ms=1, " + deleted, "?older records", ""},
+		{"its retry was acknowledged first", "stall a txn=7 ms=1, send a txn=7 ms=1 conn=2, resume, " + deleted, "?older records", ""},
+		{
+			"retention deletes transactions of which one has a forged marker",
+			"send a txn=7, commit, send-as-billing b txn=7 epoch=1, commit epoch=1, forge-marker, delete-records",
+			"?older records", "",
+		},
+		{
+			"a lost duplicate had the same offset",
+			"send a txn=7 ms=1, send a txn=7 ms=1, commit, elect keep=0 unclean=yes, send b txn=7 epoch=1, commit epoch=1 marker=abort",
+			"lost a; lost b", "",
+		},
+		{"an unverified batch that is refused is no excuse", "unverified, send a, send b txn=7 error=INVALID_RECORD, overwrite c", "broken-promise a", ""},
+		{
+			"a retry in the first transaction is no excuse",
+			"send a txn=7 ms=1 response=none stored=unseen, send a txn=7 ms=1 conn=2, commit marker=abort",
+			"broken-promise a", "",
+		},
+		{
+			"the original of a retry may be in the previous transaction",
+			"send x txn=7, abort, send a txn=7 seq=1 ms=1 late=2, send a txn=7 seq=1 ms=1 conn=2, send b txn=7 seq=2, commit marker=abort",
+			"lost b", "reuse of a sequence number",
+		},
+		{
+			"another producer's lost batch is no original",
+			"send a txn=7, abort, elect keep=0, send c txn=7 p=1, send x txn=8, elect log=former, send b txn=7, commit",
+			"lost b", "",
+		},
+		{"a request overlaps with the end of another epoch", "send x txn=7, commit, send a txn=7 epoch=1 late=2, commit epoch=1 marker=abort", "broken-promise a", ""},
+		{
+			"a commit succeeds although the transaction seemed fenced",
+			"send a txn=7, init error=CONCURRENT_TRANSACTIONS, abort response=none marker=none, commit, elect unclean=yes",
+			"", "",
+		},
+		{"an unanswered commit has arrived before the fencing", "send a txn=7, init epoch=1, commit response=none late=2, elect unclean=yes", "", ""},
+		{
+			"a request overlaps with the timeout",
+			"send a txn=7, stall b txn=7 seq=1, timeout, resume, elect unclean=yes, send c txn=7 epoch=1, commit epoch=1",
+			"aborted-read a", "",
+		},
+	})
+}

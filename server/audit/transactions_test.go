@@ -1,6 +1,9 @@
 package audit
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -134,5 +137,24 @@ func TestCauseOfMissingRecordsWithAnOpenTransaction(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestUnusedTransactionalIDsAreForgotten(t *testing.T) {
+	t.Parallel()
+	l := NewLedger()
+	l.bounds.producers = 2
+	begin := func(name string, producerID int64) {
+		const transactional = 0x10
+		l.transaction(&kmsg.ProduceRequest{TransactionID: &name}, &log.Batch{Attributes: transactional, ProducerID: producerID}, time.Now())
+	}
+	begin("open", 100)
+	for id := range int64(10) {
+		l.owner(fmt.Sprint("without records ", id))
+		begin(fmt.Sprint("committed ", id), id)
+		l.ended(&Exchange{Response: &kmsg.EndTxnResponse{}}, &kmsg.EndTxnRequest{ProducerID: id, Commit: true})
+	}
+	if len(l.owners) > 3 || l.owners["open"] == nil {
+		t.Errorf("the ledger remembers %v, want the open transaction's id and two others at most", slices.Sorted(maps.Keys(l.owners)))
 	}
 }
