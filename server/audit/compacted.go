@@ -77,7 +77,7 @@ func (p *partitionEvidence) storedBatches(attempts []*resolvedAttempt) []*resolv
 		case a.first < 0:
 		case !a.duplicate:
 			stored[position{a.epoch, a.first}] = a
-		case a.errorCode == 0 && a.epoch >= 0:
+		case a.errorCode == 0:
 			retries = append(retries, a)
 		}
 	}
@@ -228,8 +228,7 @@ func (c *cleaned) judgeGone() error {
 	for _, r := range slices.Backward(c.gone) {
 		key := string(r.Key)
 		kept, isKept := latest[key]
-		hasNewer := isKept && kept.offset > r.Offset
-		replaced := r.Key == nil || superseded[key] || hasNewer
+		replaced := r.Key == nil || superseded[key] || kept.offset > r.Offset
 		if !replaced && r.promised() {
 			c.judgeLast(&r, isKept && !kept.tombstone)
 		}

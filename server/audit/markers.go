@@ -97,7 +97,7 @@ func newMarkerRule(s *scan) *markerRule {
 		}
 		owners[b.txn.owner.name] = true
 	}
-	m.atRisk = (p.forgotTransactions || len(owners) > 0) && s.interfered()
+	m.atRisk = p.forgotTransactions && s.interfered()
 	for name := range owners {
 		own, coordinator := (&breach{id: p.id, transactionalID: name}).subjects(s.logs)
 		m.atRisk = m.atRisk || len(s.ledger.interference.Kinds(time.Time{}, slices.Concat(own, coordinator)...)) > 0
@@ -217,8 +217,7 @@ func (l *Ledger) noteInterference(a *attempt) {
 			mayBeForgotten = false
 			break
 		}
-		stored := earlier.offset == a.first && !earlier.duplicate
-		if stored && earlier.txn == t && !earlier.arrivedAt.Before(t.after) {
+		if earlier.offset == a.first && earlier.txn == t && !earlier.arrivedAt.Before(t.after) {
 			return // It is an ordinary retry.
 		}
 	}

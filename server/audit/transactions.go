@@ -168,7 +168,7 @@ func (l *Ledger) initialized(x *Exchange, q *kmsg.InitProducerIDRequest) {
 	case t == nil || t.ended || t.abort != nil:
 	case l.Outside && t.pastTimeout(l.now):
 		l.timeOut(t, x.Broker)
-	case q.ProducerID >= 0 && q.Version >= 3: // The producer names itself: it recovers from an error (KIP-360).
+	case q.ProducerID >= 0: // The producer names itself: it recovers from an error (KIP-360).
 		l.abort(t, x.Broker, "its producer began a new epoch", "")
 	default:
 		l.abort(t, x.Broker, "another producer with its transactional id fenced it", "one producer at a time for each transactional.id")
