@@ -253,7 +253,11 @@ func TestEvidenceForMarkers(t *testing.T) {
 			"send a txn=7, abort, elect keep=0, send c txn=7 p=1, send x txn=8, elect log=former, send b txn=7, commit",
 			"lost b", "",
 		},
-		{"a request overlaps with the end of another epoch", "send x txn=7, commit, send a txn=7 epoch=1 late=2, commit epoch=1 marker=abort", "broken-promise a", ""},
+		{
+			"a request overlaps with the end of another epoch",
+			"send x txn=7, commit, send a txn=7 epoch=1 late=2, commit epoch=1 marker=abort",
+			"broken-promise a", "",
+		},
 		{
 			"a commit succeeds although the transaction seemed fenced",
 			"send a txn=7, init error=CONCURRENT_TRANSACTIONS, abort response=none marker=none, commit, elect unclean=yes",
