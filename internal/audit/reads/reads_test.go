@@ -27,7 +27,8 @@ func (s *scene) epochEnd(epoch int32) int64 {
 // play carries out steps such as "join -1, fetch 0 5, commit 5", and describes the findings of the group.
 func play(t *testing.T, steps string) string {
 	t.Helper()
-	const client, group = "shop", "billing"
+	const group = "billing"
+	client := "shop"
 	s := &scene{}
 	logEnd := int64(100)
 	for step := range strings.SplitSeq(steps, ", ") {
@@ -38,6 +39,10 @@ func play(t *testing.T, steps string) string {
 		case "join":
 			s.reader = nil
 			s.Tell(client, group, offset)
+		case "ask": // for the committed offset, on the same connection
+			s.Tell(client, group, offset)
+		case "no-client-id":
+			client = ""
 		case "connect":
 			s.reader = nil
 		case "high-watermark":
@@ -46,10 +51,19 @@ func play(t *testing.T, steps string) string {
 			s.NoteEnd(to)
 			s.reader = s.Ask(s.reader, client, offset)
 			s.reader.Read(offset, slices.Values([]Span{{s.epoch, offset, to}}))
+		case "session-fetch": // It does not repeat the offset.
+			s.reader = s.Ask(s.reader, client, -1)
+			s.reader.Read(-1, slices.Values([]Span{{s.epoch, offset, to}}))
 		case "commit":
 			s.Commit(client, group, offset, time.Now(), s.epochEnd)
 		case "other-group-commits":
 			s.Commit(client, "other", offset, time.Now(), s.epochEnd)
+		case "other-group-asks":
+			s.Tell(client, "other", offset)
+		case "client-deletes-other-group":
+			s.Delete("other", false)
+		case "tool-commits-for-other-group":
+			s.Commit("tool", "other", offset, time.Now(), s.epochEnd)
 		case "tool-fetches":
 			s.Ask(nil, "tool", offset).Read(offset, slices.Values([]Span{{s.epoch, offset, to}}))
 		case "tool-commits":
@@ -101,6 +115,19 @@ func TestFindings(t *testing.T) {
 		{"a rebalance", "join -1, fetch 0 5, commit 3, join 3, fetch 3 7", "redelivered 3 5"},
 		{"a rebalance without commits", "join -1, fetch 0 5, join -1, fetch 0 5", ""},
 		{"two groups have one client id", "join -1, fetch 0 5, commit 3, join 3, fetch 3 7, other-group-commits 7", ""},
+		{
+			"another group has its own client id",
+			"join -1, fetch 0 5, commit 3, join 3, fetch 3 7, tool-fetches 0 7, tool-commits-for-other-group 7",
+			"redelivered 3 5",
+		},
+		{"an idle group is no client without an id", "no-client-id, join -1, fetch 0 5, commit 3, join 3, fetch 3 7, other-group-asks 0", "redelivered 3 5"},
+		{"a deleted group has shared the reader", "join -1, fetch 0 5, other-group-commits 5, client-deletes-other-group, commit 6", "never sent 5 6"},
+		{"a rebalance repeats several fetches", "join -1, fetch 0 2, fetch 2 5, commit 0, join 0, fetch 0 2, fetch 2 5", "redelivered 0 5"},
+		{"the old member fetches where the new one begins", "join -1, fetch 0 5, commit 5, ask 5, fetch 5 7, connect, fetch 5 7, commit 7", "redelivered 5 7"},
+		{"a fetch session continues before the first commit", "join -1, fetch 4 6, ask -1, session-fetch 6 8, commit 8", ""},
+		{"a fetch session continues on a new connection", "session-fetch 2 4, commit 5", "never sent 4 5"},
+		{"a member that never asks for its offset commits the start", "fetch 0 5, commit 0, fetch 0 5", "redelivered 0 5"},
+		{"another consumer waits at the end", "fetch 0 2, connect, fetch 8 8, commit 3", "never sent 2 3"},
 		{"a member reconnects", "join -1, fetch 0 5, connect, fetch 5 7, commit 7", ""},
 		{"a member reconnects and goes back", "join -1, fetch 0 5, connect, fetch 4 7, commit 7", "redelivered 4 5"},
 		{"a consumer outside the group", "join -1, fetch 0 5, connect, fetch 0 5, commit 5", ""},
@@ -160,7 +187,19 @@ func TestPosition(t *testing.T) {
 	fetch("tool", 0, 8)
 	p.Tell("shop", "shipping", 5)
 	fetch("shop", 5, 9)
-	for group, want := range map[string]Position{"billing": {BeganAt: 2, Fetched: 4}, "shipping": {Fetched: 9}} {
+	p.NoteStart(1)
+	p.Tell("archive", "from the log start", -1)
+	fetch("archive", 1, 2)
+	for _, offset := range []int64{3, 6} {
+		p.Tell("mail", "joins twice", -1)
+		fetch("mail", offset, offset+1)
+	}
+	p.Tell("search", "seeks", 2)
+	fetch("search", 4, 5)
+	for group, want := range map[string]Position{
+		"billing": {BeganAt: 2, Fetched: 4}, "shipping": {Fetched: 9},
+		"from the log start": {Fetched: 2}, "joins twice": {BeganAt: 3, Fetched: 7}, "seeks": {Fetched: 5},
+	} {
 		if got, known := p.Position(group); got != want || !known {
 			t.Errorf("%s is at %+v, want %+v", group, got, want)
 		}
