@@ -91,3 +91,35 @@ func TestNothingExcusesRecordsAboveTheHighWatermark(t *testing.T) {
 		t.Errorf("want a broken promise, got:\n%v", r)
 	}
 }
+
+func TestInterferenceWithItsTransactionExcusesABatch(t *testing.T) {
+	t.Parallel()
+	l := NewLedger()
+	l.Interference().Add(interference.Marker, interference.TransactionalID("payer"))
+	a := resolvedAttempt{attempt: &attempt{txn: &transaction{owner: &owner{name: "payer"}}}, partition: &partitionEvidence{}}
+	l.settled.breaches = []breach{a.breach(sameRecords, "it is wrong")}
+	if r := l.Report(coordinatedLogs{}); len(r.Findings) > 0 {
+		t.Errorf("want only a note, got:\n%v", r)
+	}
+}
+
+func TestTwoRulesNoticeOneLoss(t *testing.T) {
+	t.Parallel()
+	l := NewLedger()
+	l.Interference().Add(interference.PowerCut, interference.Cluster())
+	for _, what := range []string{"the batch is gone", "the last value is gone"} {
+		l.settled.breaches = append(l.settled.breaches, breach{Finding: Finding{Kind: Lost, Count: 1, All: []Record{{Value: "a"}}, Cause: what}})
+	}
+	if r := l.Report(coordinatedLogs{}); r.Count(Lost) != 1 {
+		t.Errorf("want one lost record, got:\n%v", r)
+	}
+}
+
+func TestLossThatBreaksAPromiseHasOneOrigin(t *testing.T) {
+	t.Parallel()
+	afterSpecialSteps(t, "send a, elect keep=0", func(t *testing.T, s *scene) {
+		if r := s.report(); r.Count(BrokenPromise) != 1 || len(r.Origins) != 1 {
+			t.Errorf("want one broken promise with one origin, got %v and:\n%v", r.Origins, r)
+		}
+	})
+}

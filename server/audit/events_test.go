@@ -18,6 +18,41 @@ func TestOrderOfBatches(t *testing.T) {
 	}
 }
 
+func TestOnlyBatchesOfOnePartitionAndBrokerAreJoined(t *testing.T) {
+	t.Parallel()
+	for name, second := range map[string]Event{"topic": {Topic: "payments"}, "partition": {Partition: 1}, "broker": {Broker: 1}} {
+		var q eventQueue
+		q.batch(queuedEvent{})
+		q.batch(queuedEvent{Event: second})
+		if len(q.events) != 2 {
+			t.Errorf("a batch of another %s has joined the first", name)
+		}
+	}
+}
+
+func TestFaultSeparatesBatches(t *testing.T) {
+	t.Parallel()
+	var q eventQueue
+	batch := queuedEvent{Event: Event{Kind: Acknowledged, Topic: "orders"}}
+	q.batch(batch)
+	q.add(Event{Kind: Fault})
+	q.batch(batch)
+	if len(q.events) != 3 {
+		t.Errorf("got %+v, want a batch on each side of the fault", q.events)
+	}
+}
+
+func TestOldEventsAreDropped(t *testing.T) {
+	t.Parallel()
+	var q eventQueue
+	for range eventsKept + 1 {
+		q.add(Event{})
+	}
+	if n := len(q.events); n > eventsKept || q.events[n-1].Seq != eventsKept+1 {
+		t.Errorf("the queue has %d events, want at most the latest %d", n, eventsKept)
+	}
+}
+
 func TestInSync(t *testing.T) {
 	t.Parallel()
 	for size, want := range []string{"no broker is in sync", "only broker 1 is in sync", "brokers 1 2 are in sync"} {

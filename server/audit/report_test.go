@@ -1,8 +1,12 @@
 package audit
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
 )
 
 func TestOnlyLeavesOutTheNotesOfOtherTopics(t *testing.T) {
@@ -20,5 +24,43 @@ func TestOnlyLeavesOutTheNotesOfOtherTopics(t *testing.T) {
 	}
 	if r := all.Only("pictures"); r.String() != all.String() || !r.ExpiredOnArrival || len(r.Warnings) != 1 {
 		t.Errorf("want all notes, got the warnings %q and:\n%s", r.Warnings, r)
+	}
+}
+
+func TestOnlyKeepsTheEventsOfBrokers(t *testing.T) {
+	t.Parallel()
+	r := &Report{Timeline: []Event{{Kind: NodeDown}, {Topic: "orders"}, {Topic: "pictures"}}}
+	if got := r.Only("orders").Timeline; !slices.Equal(got, r.Timeline[:2]) {
+		t.Errorf("got %+v, want all events but that of pictures", got)
+	}
+}
+
+func TestJoinedFindingsHaveTheFirstTimeAndEachEventOnce(t *testing.T) {
+	t.Parallel()
+	d := newDraft()
+	crash, none := Event{Seq: 4}, Event{}
+	d.add(Finding{Time: time.Unix(2, 0)}, crash, none)
+	if sum := d.add(Finding{Time: time.Unix(1, 0)}, crash); sum.Time.Unix() != 1 || !slices.Equal(sum.Events, []int64{4}) {
+		t.Errorf("got the second %d and the events %v, want 1 and [4]", sum.Time.Unix(), sum.Events)
+	}
+}
+
+func TestOnlyALargeBatchNeedsRoomForItsTexts(t *testing.T) {
+	t.Parallel()
+	for _, row := range []struct{ records, room, named int }{
+		{records: textsPromised, named: textsPromised},
+		{records: textsPromised + 1},
+		{records: textsPromised + 1, room: 1, named: textsPromised + 1},
+	} {
+		raw, err := log.BuildBatch(make([]log.Record, row.records), log.BatchOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		batch, _, _ := log.ParseBatch(raw)
+		d := newDraft()
+		d.textRoom = row.room
+		if got := len(d.namedBatch(batch, 0)); got != row.named {
+			t.Errorf("%+v: %d records are named", row, got)
+		}
 	}
 }

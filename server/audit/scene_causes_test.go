@@ -1,6 +1,12 @@
 package audit
 
-import "testing"
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/advice"
+)
 
 func TestCausesOfLosses(t *testing.T) {
 	t.Parallel()
@@ -121,6 +127,11 @@ func TestCausesOfFailedRequests(t *testing.T) {
 			"library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, send a id=7 error=NOT_ENOUGH_REPLICAS",
 			"abandoned a", "for a retry, and",
 		},
+		{
+			"a proxy learns of sarama's leader late",
+			"proxy, library sarama, send a id=7 late=5 error=NOT_ENOUGH_REPLICAS",
+			"abandoned a", "before Close!retries",
+		},
 		{"sarama finds no leader", "library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, crash 0", "abandoned a", "for a retry, and"},
 		{"sarama finds a leader too late", "library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, crash 0, elect", "abandoned a", "for a retry, and"},
 		{"sarama gets no response", "library sarama, send a id=7 response=none stored=no", "abandoned a", "for a retry, and!flush"},
@@ -129,6 +140,17 @@ func TestCausesOfFailedRequests(t *testing.T) {
 		{"an outage outlasts the safe config", "library sarama, crash 0, send a response=none stored=no, wait ms=3600000", "abandoned a", "too short"},
 		{"another partition has a long outage", "library sarama, crash 1, send a response=none stored=no, wait ms=3600000", "abandoned a", "!too short"},
 		{"a long outage has ended before", "library sarama, crash 0, wait ms=3600000, restart 0, send a response=none stored=no", "abandoned a", "!too short"},
+		{
+			"the refusal of another topic cuts off no request",
+			"send x, setback refused only=topic-1, send a response=none stored=no",
+			"abandoned a", "!refused it",
+		},
+		{"a closed connection explains a late request", "send x, setback closed, wait ms=60000, send a response=none stored=no", "abandoned a", "closed it"},
+		{
+			"a batch behind a failed one is resent in a new epoch",
+			"send a id=7 error=NOT_ENOUGH_REPLICAS, send b id=7 seq=1, send a id=7 epoch=1 ms=1 conn=2, send b id=7 epoch=1 seq=1 ms=2 conn=2",
+			"duplicated b; reordered a", "sequence number. Fix: max.in.flight",
+		},
 		{"a transaction is abandoned with its offsets", "send a txn=7, commit error=PRODUCER_FENCED marker=abort", "abandoned a", "offset 0 "},
 	})
 }
@@ -165,14 +187,53 @@ func TestCausesOfMissingRecords(t *testing.T) {
 		{"an abandoned record has an old timestamp", "next-test, send a ms=-5 error=INVALID_RECORD, expect a", "abandoned a; missing a", "!no broker saw why"},
 		{"a test gets the offsets of an earlier one", "send a acks=1, next-test, elect keep=0, send b, expect b", "lost a", ""},
 		{"a transaction has been aborted", "send a txn=7, abort, send b, expect b c", "missing c", "!still open"},
+		{"no partition has had an outage", "library sarama, send a acks=0, expect a b", "missing b", "!too short"},
 		{"a producer without acks is named", "send a acks=0, expect a b", "missing b", `sent by "shop" with acks=0`},
 		{"all clients have one library", "library kgo, library kgo client=other, send x client=test topic=1, expect a", "missing a", "in franz-go"},
 		{"a client has an unknown library", "library kgo, library homemade client=other, expect a", "missing a", "!in franz-go"},
 		{"a proxy cannot know who has written deleted records", "proxy, send a, delete-records, expect a b", "?missing records", ""},
 		{"a resend is extra", "send a response=none, send a conn=2, expect a", "duplicated a; extra a", "!more often than expected"},
 		{"a resend was expected", "send a response=none, send a conn=2, send b, expect a a", "duplicated a; extra b", ""},
+		{
+			"an earlier test has a duplicate in another topic",
+			"send x x, send y topic=1 response=none, send y topic=1 conn=2, next-test, send a response=none, send a conn=2, expect count=2",
+			"missing 1; duplicated a; duplicated y; extra 1", "",
+		},
 		{"only a blank value takes the place of a blank line", "send a, expect blanks=1", "extra a", ""},
 		{"values and a count add up", "send a b, expect a count=1", "", ""},
 		{"nothing is expected", "send a, expect", "extra a", ""},
+	})
+}
+
+func TestProxyKnowsOfNoOpenTransaction(t *testing.T) {
+	t.Parallel()
+	afterSpecialSteps(t, "proxy, send a txn=7, abort, send b, expect b c", func(t *testing.T, s *scene) {
+		withoutStableOffsets := struct{ Logs }{s}
+		found, says := summarize(s.ledger.ReportExpecting(withoutStableOffsets, s.expected...))
+		if found != "missing c" || strings.Contains(says, "still open") {
+			t.Errorf("found %q with %q, want a missing record without an open transaction", found, says)
+		}
+	})
+}
+
+func TestOldSetbacksAreDropped(t *testing.T) {
+	t.Parallel()
+	l := NewLedger()
+	for i := range setbacksKept + 1 {
+		l.Saw(advice.Setback{Kind: advice.Refused, ClientID: strconv.Itoa(i)})
+	}
+	if len(l.setbacks) != setbacksKept || l.setbacks[0].ClientID != "1" {
+		t.Errorf("the ledger has %d setbacks from that of client %s on, want all but the first", len(l.setbacks), l.setbacks[0].ClientID)
+	}
+}
+
+func TestUnknownLibraryMayBeTheProducer(t *testing.T) {
+	t.Parallel()
+	afterSpecialSteps(t, "library kgo, library homemade client=other", func(t *testing.T, s *scene) {
+		for range 100 { // The clients are in a map, whose order changes.
+			if only := s.ledger.onlyLibrary(); only != "" {
+				t.Fatalf("all clients count as %s", only)
+			}
+		}
 	})
 }

@@ -1,6 +1,16 @@
 package audit
 
-import "testing"
+import (
+	"fmt"
+	"hash/maphash"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/log"
+)
+
+// beyondText begins a value, so that the rest is not in the text that the audit remembers.
+var beyondText = strings.Repeat(".", shownBytes+1)
 
 // These rows have what the model lacks: ids that several records contain, causes, and shared clusters.
 func TestSentSituations(t *testing.T) {
@@ -90,4 +100,111 @@ func TestSentSituations(t *testing.T) {
 			"lost a; lost 1", "never reached",
 		},
 	})
+}
+
+func TestSentWithRecordsThatAreGoneOrForgotten(t *testing.T) {
+	t.Parallel()
+	const forgottenLoss = "bounds recent=1, send x acks=1, send y topic=1, elect keep=0"
+	play(t, []situation{
+		{"the topic is deleted", "send a, delete-topic, sent a b", "lost b; ?sent records", ""},
+		{
+			"only one partition remembers its deleted records",
+			"bounds recent=1, send a, send b p=1, delete-records, delete-records p=1, sent a b",
+			"?sent records", "",
+		},
+		{"retention deletes half of a batch", "send b a.1, send a.2 error=INVALID_RECORD, delete-records before=1, sent b a a", "lost a; ?sent records", ""},
+		{
+			"a deleted duplicate may have had no id",
+			"bounds recent=1, send x response=none, send x conn=2, send a, delete-records before=2, sent a",
+			"duplicated x; ?sent records", "",
+		},
+		{"an error excuses no forgotten loss if no id is readable", forgottenLoss + ", failed a", "lost 1; ?records without an id", ""},
+		{"a proxy leaves a forgotten loss to the calls", "proxy, " + forgottenLoss + ", send a, sent a", "?older records; ?records without an id", ""},
+		{
+			"concurrent senders have no order in forgotten records",
+			"bounds recent=1, send " + beyondText + "a error=NOT_ENOUGH_REPLICAS, send b, send " + beyondText + "a, send c, sent b c, sent a caller=2",
+			"", "",
+		},
+		{"a forgotten refusal may have had an id", "bounds recent=1, send x error=INVALID_RECORD, send a, sent a", "?records without an id", ""},
+		{
+			"a forgotten loss cannot be compared with a later record",
+			"bounds recent=1, send a.1 acks=1, elect keep=0, send a.2, sent a",
+			"lost a; ?older records", "",
+		},
+		{"a refusal cannot be compared with a forgotten record", "bounds recent=1, send a.1, send a.2 error=INVALID_RECORD, sent a", "?older records", ""},
+		{
+			"a forgotten loss is no example",
+			"bounds recent=1, send a.1 acks=1, send y topic=1, elect keep=0, send a.2, sent a a",
+			"lost a; ?records without an id", "have arrived!but not",
+		},
+		{"an id without a copy needs no forgotten transaction", "bounds recent=1, send a txn=7, abort, send b, sent a b", "lost a", ""},
+		{
+			"a forgotten transaction may have the result of an input",
+			"bounds recent=1, send a conn=minikafka, send a.1 txn=7, abort, send b, sent a b",
+			"?older records", "",
+		},
+		{
+			"a proxy sees the refusal of a record with an event time",
+			"proxy, send x, delete-records, send a ms=5000 error=INVALID_RECORD, sent a",
+			"abandoned a; ?sent records", "",
+		},
+		{"a deleted record may replace an aborted one", "proxy, send x, delete-records, send a txn=7, abort, sent a", "?sent records", ""},
+	})
+}
+
+func TestCausesOfLostIDs(t *testing.T) {
+	t.Parallel()
+	play(t, []situation{
+		{"an open transaction is not another topic", "send a txn=7, sent a", "lost a", "!has a record with this id"},
+		{"an error excuses only one of two refused records", "send a.0, send a.1 a.2 error=INVALID_RECORD, sent a a, failed a", "lost a", ""},
+		{"a repeated call succeeds without a request", "send a error=INVALID_RECORD, failed a, sent a", "lost a", "reported as successful, but"},
+		{"two lost records are examples", "send a.1 b.1 c.1, send a.2 b.2 c.2 error=INVALID_RECORD, sent a a b b c c", "lost a; lost b; lost c", "`b.2`!`c.2`"},
+		{"the test replaces its lost input", "send a acks=1 conn=minikafka, elect keep=0, send a conn=minikafka client=other, sent a", "", ""},
+		{"equal input does not replace an aborted record", "send a conn=minikafka client=test, send a txn=7, abort, sent a", "lost a", "but its transaction"},
+		{"both tests have a refusal", "send a error=INVALID_RECORD, next-test, send b error=INVALID_RECORD, failed b", "abandoned a", ""},
+	})
+}
+
+func TestOnlyTheFirstDuplicatesAreCompared(t *testing.T) {
+	t.Parallel()
+	var ids string
+	for i := range duplicatesCompared {
+		ids += fmt.Sprintf(" id%d", i)
+	}
+	steps := fmt.Sprintf("send%s z.1, send%[1]s z.2, sent%[1]s z", ids)
+	play(t, []situation{{"a later id has copies that differ", steps, "duplicated" + ids + " z", "!differ"}})
+}
+
+func TestLongCopiesAreCutBeforeTheirDifference(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("é", 100)
+	for _, row := range []struct{ a, b, wantA, wantB string }{
+		{"1" + long, "2" + long, visible("1"+long, 80), visible("2"+long, 80)},
+		{long + "-1", long + "-2", "…" + long[:28] + "-1", "…" + long[:28] + "-2"},
+		{"", "a", "", "a"},
+	} {
+		if a, b := aroundDifference(row.a, row.b); a != row.wantA || b != row.wantB {
+			t.Errorf("got %q and %q, want %q and %q", a, b, row.wantA, row.wantB)
+		}
+	}
+}
+
+func TestFirstKeyInTwoPartitionsOfATopic(t *testing.T) {
+	t.Parallel()
+	seed := maphash.MakeSeed()
+	first, second := log.PartitionID{}, log.PartitionID{Partition: 1}
+	for _, count := range []int{4, keysWatched} {
+		keys := keySpread{partitions: map[uint64]log.PartitionID{}}
+		see := func(id log.PartitionID, key string) { keys.see(seed, id, []log.Record{{Key: []byte(key)}}) }
+		for i := range count {
+			see(first, fmt.Sprint(i))
+		}
+		see(second, "new")
+		see(log.PartitionID{Topic: log.TopicID{1}, Partition: 1}, "1") // The topic has been created again.
+		see(second, "2")
+		see(second, "3")
+		if keys.key != "2" || keys.first != 0 || keys.second != 1 {
+			t.Errorf("of %d keys, %q is in the partitions %d and %d, want the key 2 in 0 and 1", count, keys.key, keys.first, keys.second)
+		}
+	}
 }
