@@ -105,6 +105,33 @@ func TestEvidenceForRetries(t *testing.T) {
 			"library kafka-go, send a acks=1 response=none, send a acks=1 conn=2",
 			"duplicated a", "!with acks=all",
 		},
+		{"a broker stores an acknowledged sequence number again", "send a id=7 ms=1, send a id=7 ms=1 stored=again", "duplicated a", ""},
+		{
+			"another producer with the client id succeeds while a batch is behind a failure",
+			"send x ms=1 error=NOT_ENOUGH_REPLICAS, wait ms=2000, send b conn=2, send c conn=2, send d conn=2, send e conn=2, send f conn=2, " +
+				"send g conn=2, send h conn=2, send i conn=2, send j conn=2, send k conn=2, send a ms=2012, send x ms=1, send a ms=2012",
+			"duplicated a; reordered x", "",
+		},
+		{
+			"a second refusal prolongs a failing call",
+			"library kafkajs, send x p=1 error=NOT_ENOUGH_REPLICAS, wait ms=900, send x p=1 error=NOT_ENOUGH_REPLICAS, wait ms=500, send a, " +
+				"send a, send x p=1",
+			"duplicated a", "",
+		},
+		{"a client begins while a leader is paused", "library kafkajs, crash 1, send a, send a, send x p=1", "duplicated a", ""},
+		{
+			"an outage turns out to precede a timeout",
+			"library kafkajs, send a, crash 1, send a, wait ms=300, send x late=304 response=none stored=no, send x, send y p=1",
+			"duplicated a", "",
+		},
+		{"a broker starts long after a connection was cut", "library kafkajs, connect conn=2 cut=yes, wait ms=2000, restart 1, send a, send a", "", ""},
+		{"a leader moves long after a reset", "library kafkajs, send x p=1, reset p=1, wait ms=2000, elect p=1, send a, send a", "", ""},
+		{
+			"old records are refused after two equal calls",
+			"library kafkajs, wait ms=2000, send a, send a, send x ms=0 held=100 error=NOT_ENOUGH_REPLICAS",
+			"abandoned x", "",
+		},
+		{"a broker that was never down reports that it runs", "library kafkajs, wait ms=300, restart 0, send a ms=1 late=300, send a", "", "possibly"},
 	})
 }
 
@@ -133,6 +160,11 @@ func TestConstantPayload(t *testing.T) {
 			"earlier batches have shared a millisecond",
 			"library kgo, send a ms=1, send a ms=1, send a, send a ms=5 response=none, send a ms=5 conn=2",
 			"?equal records", "",
+		},
+		{
+			"an acknowledged sequence number comes again with a new timestamp",
+			"library sarama, send a a a a a a a a a a a a a a a a id=7, reset, send a id=7 seq=16 conn=2, send a id=7 seq=16 conn=3 response=none",
+			"", "",
 		},
 	})
 }
@@ -200,6 +232,52 @@ func TestOrderOfRecords(t *testing.T) {
 			"two requests of a replaced connection are late",
 			"wait ms=100, send c conn=2, send a ms=1 late=50 response=none, send b ms=2 late=50 response=none",
 			"reordered a b; unknown-stored a b", "",
+		},
+		{
+			"the newer connection has replaced another one",
+			"send x conn=3 ms=0 response=none stored=no, wait ms=100, send x b conn=2 ms=0 spread=100, send a ms=1 late=50 response=none",
+			"unknown-stored a", "",
+		},
+		{
+			"neither of two connections gets a response",
+			"wait ms=100, send b conn=2 response=none, send a ms=1 late=50 response=none",
+			"reordered a; unknown-stored b a", "",
+		},
+		{
+			"an older connection only gets an error",
+			"send x conn=3 ms=0, send y conn=4 ms=0, send z conn=3 ms=0 error=INVALID_RECORD, wait ms=100, send b conn=2, " +
+				"send a ms=1 late=50 response=none",
+			"abandoned z; reordered a; unknown-stored a", "",
+		},
+		{
+			"an older connection has had records without acks",
+			"send x conn=3 ms=0 acks=0, send y conn=4 ms=0 acks=0, send z conn=3 ms=0 acks=0, wait ms=100, send b conn=2, " +
+				"send a ms=1 late=50 response=none",
+			"reordered a; unknown-stored a", "",
+		},
+		{
+			"an older connection is read late after a fault",
+			"send x conn=3 ms=0, send y conn=4 ms=0, reset conn=4, send z conn=3 ms=0, wait ms=100, send b conn=2, send a ms=1 late=50 response=none",
+			"reordered a; unknown-stored a", "",
+		},
+		{
+			"two producers with old timestamps share a client id after a fault",
+			"send w conn=5 ms=-600000, reset conn=5, send x conn=3 ms=-600000, send y conn=4 ms=-600000, send z conn=3 ms=-600000, wait ms=100, " +
+				"send b conn=2, send a ms=1 late=50 response=none",
+			"unknown-stored a", "",
+		},
+		{
+			"a late request has a timestamp of the application",
+			"wait ms=100, send b conn=2 ms=-600000, send a ms=-600000 late=50 response=none",
+			"reordered a; unknown-stored a", "",
+		},
+		{"a retry shares its batch with another old record", "send a ms=1 error=NOT_ENOUGH_REPLICAS, send c, send a b ms=1", "reordered a; reordered b", ""},
+		{"the timestamps go back in the middle of a batch", "send x y z ms=0 dip=1, reset, send c conn=2, send a ms=1 conn=2", "", ""},
+		{
+			"an idempotent producer's failed attempt may be deleted",
+			"send x id=7, send a id=7 seq=1 error=REQUEST_TIMED_OUT, send y id=8 client=other, delete-records, send b id=7 epoch=1, " +
+				"send a id=7 epoch=1 seq=1",
+			"reordered a", "",
 		},
 	})
 }
