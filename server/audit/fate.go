@@ -46,11 +46,10 @@ func (t *trace) judge(m *message) {
 		t.duplicated(m, copies)
 	}
 	settled := acknowledged || (m.countsAsDelivered() && len(copies) > 0)
-	noOtherCopies := len(m.attempts) == 1 || m.first().producer.Idempotent
 	switch {
 	case m.incomplete():
 		t.report.omitRetries(t.name)
-	case settled && noOtherCopies:
+	case settled && m.first().producer.Idempotent: // It has no other copies.
 	case m.mayBeDeleted():
 		t.report.omit(t.name, needAttempts, "failed requests to "+t.name,
 			"the log no longer shows, or does not show yet, what became of them")
@@ -69,7 +68,7 @@ func (t *trace) judge(m *message) {
 func (t *trace) countOnce(m *message, copies []occurrence) (acknowledged bool) {
 	var seen []occurrence // An earlier position can be acknowledged again when its leader returns.
 	for _, o := range m.attempts {
-		hasOwnOffset := o.first >= 0 && !o.falseDuplicate && !o.offsetUnknown
+		hasOwnOffset := o.first >= 0 && !o.falseDuplicate
 		if o.errorCode != 0 || !hasOwnOffset {
 			continue
 		}
@@ -131,7 +130,7 @@ const notTold = ", and a producer with acks=0 is not told so"
 func (t *trace) neverStored(m *message) {
 	o := m.attempts[slices.IndexFunc(m.attempts, occurrence.countsAsDelivered)]
 	switch {
-	case o.falseDuplicate && o.sharedID:
+	case o.sharedID:
 		t.report.count(o, 1)
 		t.find(Lost, m, o, "another client had used the same producer id and sequence numbers, so the broker took the records "+
 			"for a resend, as Kafka does", phrase("a new producer when the cluster is replaced"))

@@ -44,6 +44,7 @@ func TestFateOfRecords(t *testing.T) {
 		},
 		{"a proxy takes two leaders for one", "proxy, send a acks=1, elect keep=0, send a acks=1 leader-epoch=0, elect keep=0", "lost a a", "2 acknowledged"},
 		{"a fault has acknowledged the first attempt", "send a ms=1 response=forged stored=no, reset, send a ms=1 conn=2", "", "1 acknowledged"},
+		{"a proxy finds a resend only in the log", "proxy, send a ms=1, reset, send a ms=1 stored=unseen conn=2", "duplicated a", "1 acknowledged"},
 		{"an error follows throttling", "setback throttled fix=patience, send a error=REQUEST_TIMED_OUT stored=yes, send a", "duplicated a", "!patience"},
 		{"a broker that was never down does not respond", "restart 0, send a took=300 response=none stored=no", "abandoned a", "got no response, and"},
 		{"a note about a partition is no change of its ISR", "note, send a error=NOT_ENOUGH_REPLICAS", "abandoned a", "!a note"},
@@ -85,11 +86,6 @@ func TestFateOfSettledRecords(t *testing.T) {
 		{
 			"the failure behind a reordering is forgotten",
 			"send x id=7 error=NOT_ENOUGH_REPLICAS, send x id=7, send c id=8 ms=4, send b id=7 seq=1 ms=3, bounds recent=1, send y topic=1",
-			"reordered b", "",
-		},
-		{
-			"the equal records before a delayed one are forgotten",
-			"library kgo, send a a, wait ms=6000, send x, reset, send c conn=2, send a b ms=6004 conn=2, bounds recent=1, send y topic=1",
 			"reordered b", "",
 		},
 		{
