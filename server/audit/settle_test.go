@@ -119,6 +119,35 @@ func TestNewClientsShareTheRoom(t *testing.T) {
 	})
 }
 
+func TestSmallStreamOutlastsAFullOne(t *testing.T) {
+	t.Parallel()
+	withSmallJournal(t, "kgo", func(t *testing.T, m *fakeCluster) {
+		m.repeat(1, sentBatch{values: "a", fate: "refused"})
+		time.Sleep(2 * watchedFor)
+		m.repeat(1000, sentBatch{values: "#", fate: "refused", client: "other", conn: 7})
+		m.repeat(1, sentBatch{values: "b", fate: "unanswered"})
+		if r := m.Report(m); r.Count(UnknownStored) != 1 {
+			t.Error(r)
+		}
+	})
+}
+
+// Small streams are judged until together they fill the room.
+func TestManySmallStreams(t *testing.T) {
+	t.Parallel()
+	for clients, want := range map[int]int64{200: 1, 400: 0} {
+		withSmallJournal(t, "kgo", func(t *testing.T, m *fakeCluster) {
+			for i := range clients {
+				m.repeat(1, sentBatch{values: "a", fate: "refused", client: fmt.Sprint(i)})
+			}
+			m.repeat(1, sentBatch{values: "b", fate: "unanswered", client: "0"})
+			if got := m.Report(m).Count(UnknownStored); got != want {
+				t.Errorf("with %d clients, %d later failures of the first are judged, want %d", clients, got, want)
+			}
+		})
+	}
+}
+
 func TestShortLivedProducersLeave(t *testing.T) {
 	t.Parallel()
 	withSmallJournal(t, "kafkajs", func(t *testing.T, m *fakeCluster) {
