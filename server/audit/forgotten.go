@@ -211,11 +211,11 @@ type suspects struct {
 func (t *trace) checkForgotten(messages []*message) {
 	all := map[int32]*suspects{}
 	for _, m := range messages {
-		o := m.first()
 		t.checkPartlyForgotten(m)
-		if m.harmless() && (m.repeated || !o.mayRepeatForgotten()) {
+		if m.harmless() && m.repeated {
 			continue
 		}
+		o := m.first()
 		for _, h := range o.horizons {
 			if h.lastMs < o.timestampMs {
 				continue
@@ -242,7 +242,7 @@ func (t *trace) checkForgotten(messages []*message) {
 // checkPartlyForgotten looks for signs in a message that its neighbours have lost attempts.
 func (t *trace) checkPartlyForgotten(m *message) {
 	partlyKept := slices.IndexFunc(m.attempts, func(o occurrence) bool {
-		return !o.hasBatch() && o.errorCode == 0 && int64(len(o.hashed)) < o.count()
+		return o.errorCode == 0 && int64(len(o.hashed)) < o.count()
 	})
 	if partlyKept >= 0 && slices.ContainsFunc(m.attempts[partlyKept+1:], occurrence.mayRepeatForgotten) {
 		t.markIncomplete([]*message{m})
@@ -324,7 +324,7 @@ func (t *trace) search(p *partitionEvidence, s *suspects) (whole bool) {
 	})
 	mayBeLost := slices.ContainsFunc(p.lost, func(x loss) bool {
 		forgotten := x.epoch < s.horizon.epoch || (x.epoch == s.horizon.epoch && x.first <= s.horizon.offset)
-		return forgotten && !x.empty() && x.cause.at.UnixMilli() >= s.sinceMs
+		return forgotten && x.cause.at.UnixMilli() >= s.sinceMs
 	})
 	return !mayBeLost && p.readFrom == 0
 }

@@ -63,10 +63,8 @@ func (r *offsetRange) hasOffset(offset int64) bool {
 	return offset >= r.first && offset <= r.last && (r.offsets == nil || r.offsets.Bit(int(offset-r.first)) == 1)
 }
 
-// has reports whether a batch is in the range.
-func (r *offsetRange) has(a *attempt) bool {
-	return r.epoch == a.epoch && r.hasOffset(a.first) && r.hasOffset(a.last())
-}
+// has reports whether a batch is in the range. Its last record decides, as in [attempt.lost].
+func (r *offsetRange) has(a *attempt) bool { return r.epoch == a.epoch && r.hasOffset(a.last()) }
 
 // sender returns the producer, or nil if they were several.
 func (r *offsetRange) sender() *Producer {
