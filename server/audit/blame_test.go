@@ -117,7 +117,7 @@ func TestTwoRulesNoticeOneLoss(t *testing.T) {
 
 func TestLossThatBreaksAPromiseHasOneOrigin(t *testing.T) {
 	t.Parallel()
-	afterSpecialSteps(t, "send a, elect keep=0", func(t *testing.T, s *scene) {
+	afterSteps(t, "send a, elect keep=0", func(t *testing.T, s *scene) {
 		if r := s.report(); r.Count(BrokenPromise) != 1 || len(r.Origins) != 1 {
 			t.Errorf("want one broken promise with one origin, got %v and:\n%v", r.Origins, r)
 		}

@@ -11,7 +11,7 @@ import (
 func TestCompactedTopics(t *testing.T) {
 	t.Parallel()
 	const unanswered = "send a id=7 ms=1 response=none, "
-	playTampered(t, []situation{
+	play(t, []situation{
 		{"a second report finds a breach once", "send a, overwrite b, compact, report", "broken-promise a", "other records"},
 		{"the leader changes during the report", "send a, compact, meanwhile elect keep=0 unclean=yes and send b and compact", "", ""},
 		{"a retry is acknowledged", unanswered + "send a id=7 ms=1 conn=2, overwrite c, compact", "broken-promise a", ""},

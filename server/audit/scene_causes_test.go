@@ -207,7 +207,7 @@ func TestCausesOfMissingRecords(t *testing.T) {
 
 func TestProxyKnowsOfNoOpenTransaction(t *testing.T) {
 	t.Parallel()
-	afterSpecialSteps(t, "proxy, send a txn=7, abort, send b, expect b c", func(t *testing.T, s *scene) {
+	afterSteps(t, "proxy, send a txn=7, abort, send b, expect b c", func(t *testing.T, s *scene) {
 		withoutStableOffsets := struct{ Logs }{s}
 		found, says := summarize(s.ledger.ReportExpecting(withoutStableOffsets, s.expected...))
 		if found != "missing c" || strings.Contains(says, "still open") {
@@ -229,7 +229,7 @@ func TestOldSetbacksAreDropped(t *testing.T) {
 
 func TestUnknownLibraryMayBeTheProducer(t *testing.T) {
 	t.Parallel()
-	afterSpecialSteps(t, "library kgo, library homemade client=other", func(t *testing.T, s *scene) {
+	afterSteps(t, "library kgo, library homemade client=other", func(t *testing.T, s *scene) {
 		for range 100 { // The clients are in a map, whose order changes.
 			if only := s.ledger.onlyLibrary(); only != "" {
 				t.Fatalf("all clients count as %s", only)

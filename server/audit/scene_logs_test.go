@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,19 +17,11 @@ import (
 
 // This file adds steps to a [scene] that change requests before the ledger sees them, or logs behind its back.
 
-type tamperedScene struct {
-	*scene
-	view    Logs // what the report sees
-	stalled *Exchange
-	// meanwhile are the steps that happen when the report scans a log.
-	meanwhile []string
-}
-
 // tamperings get the rest of their step. Those that send a batch have the words and options of "send".
-var tamperings = map[string]func(s *tamperedScene, rest string){
+var tamperings = map[string]func(s *scene, rest string){
 	// A broker has handled the request, but responds only at "resume".
-	"stall":  func(s *tamperedScene, rest string) { s.stalled = s.prepare(rest) },
-	"resume": func(s *tamperedScene, _ string) { s.ledger.Answer(s.stalled) },
+	"stall":  func(s *scene, rest string) { s.stalled = s.prepare(rest) },
+	"resume": func(s *scene, _ string) { s.ledger.Answer(s.stalled) },
 
 	"send-undecodable":  sendChanged(func(x *Exchange) { x.Appends[0].Batch.Raw[batchHeaderBytes] = 0x7f }),
 	"send-unrecognized": sendChanged(func(x *Exchange) { x.Appends[0].Duplicate = false }),
@@ -42,68 +33,35 @@ var tamperings = map[string]func(s *tamperedScene, rest string){
 	}),
 
 	// These change the first batch of the log.
-	"corrupt": func(s *tamperedScene, _ string) { s.log.batches[0].Raw[batchHeaderBytes]++ },
-	"empty":   func(s *tamperedScene, _ string) { s.log.batches[0].Batch = emptied(s.log.batches[0].Batch) },
-	"stamp":   (*tamperedScene).setLogAppendTime,
+	"corrupt": func(s *scene, _ string) { s.log.batches[0].Raw[batchHeaderBytes]++ },
+	"empty":   func(s *scene, _ string) { s.log.batches[0].Batch = emptied(s.log.batches[0].Batch) },
+	"stamp":   (*scene).setLogAppendTime,
 
-	"compact":       (*tamperedScene).compactLog,
-	"short-cleanup": func(s *tamperedScene, _ string) { s.set(Settings{Compacts: true, DeleteRetention: time.Millisecond}) },
-	"unverified":    func(s *tamperedScene, _ string) { s.set(Settings{Unverified: true}) },
-	"replace-file": func(s *tamperedScene, _ string) {
+	"compact":       (*scene).compactLog,
+	"short-cleanup": func(s *scene, _ string) { s.set(Settings{Compacts: true, DeleteRetention: time.Millisecond}) },
+	"unverified":    func(s *scene, _ string) { s.set(Settings{Unverified: true}) },
+	"replace-file": func(s *scene, _ string) {
 		s.ledger.Interference().Add(interference.ReplacedFile, interference.Partition(s.log.ID))
 	},
-	"forge-marker": func(s *tamperedScene, _ string) {
+	"forge-marker": func(s *scene, _ string) {
 		s.ledger.Interference().Add(interference.Marker, interference.TransactionalID("payments"))
 	},
-	"next-cluster": (*tamperedScene).nextCluster,
+	"next-cluster": (*scene).nextCluster,
 	// The report can read the logs, but knows nothing else of them, such as their last stable offsets.
-	"only-logs": func(s *tamperedScene, _ string) { s.view = struct{ Logs }{s} },
-	"meanwhile": func(s *tamperedScene, rest string) { s.meanwhile = strings.Split(rest, " and ") },
+	"only-logs": func(s *scene, _ string) { s.view = struct{ Logs }{s} },
+	"meanwhile": func(s *scene, rest string) { s.meanwhile = strings.Split(rest, " and ") },
 }
 
-const batchHeaderBytes = 61
-
-// playTampered is [play] with the [tamperings].
-func playTampered(t *testing.T, rows []situation) {
-	t.Helper()
-	for _, row := range rows {
-		t.Run(row.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				s := &tamperedScene{scene: newScene(t)}
-				s.view = s
-				for text := range strings.SplitSeq(row.steps, ", ") {
-					s.step(text)
-				}
-				found, says := summarize(s.ledger.ReportExpecting(s.view, s.expected...))
-				wanted, unwanted, hasUnwanted := strings.Cut(row.says, "!")
-				if found != row.found || !strings.Contains(says, wanted) || (hasUnwanted && strings.Contains(says, unwanted)) {
-					t.Errorf("found %q with %q, want %q with %q", found, says, row.found, row.says)
-				}
-			})
-		})
-	}
-}
-
-func (s *tamperedScene) step(text string) {
-	verb, rest, _ := strings.Cut(text, " ")
-	if tamper := tamperings[verb]; tamper != nil {
-		s.do("wait") // It lets a millisecond pass, and chooses the first partition.
-		tamper(s, rest)
-	} else {
-		s.do(text)
-	}
-}
-
-func (s *tamperedScene) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
+func (s *scene) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
 	for _, text := range s.meanwhile {
 		s.step(text)
 	}
 	s.meanwhile = nil
-	return s.scene.Scan(id, from, fn)
+	return s.history.Scan(id, from, fn)
 }
 
 // prepare sends a batch, and returns its exchange, which the ledger has not seen.
-func (s *tamperedScene) prepare(rest string) *Exchange {
+func (s *scene) prepare(rest string) *Exchange {
 	own := s.ledger
 	s.ledger = NewLedger()
 	s.ledger.from = own.from
@@ -112,18 +70,18 @@ func (s *tamperedScene) prepare(rest string) *Exchange {
 	return s.produced[len(s.produced)-1]
 }
 
-func sendChanged(change func(*Exchange)) func(*tamperedScene, string) {
-	return func(s *tamperedScene, rest string) {
+func sendChanged(change func(*Exchange)) func(*scene, string) {
+	return func(s *scene, rest string) {
 		x := s.prepare(rest)
 		change(x)
 		s.ledger.Answer(x)
 	}
 }
 
-func (s *tamperedScene) set(settings Settings) { s.ledger.Configure(s.log.Topic, s.log.ID, settings) }
+func (s *scene) set(settings Settings) { s.ledger.Configure(s.log.Topic, s.log.ID, settings) }
 
 // nextCluster starts another cluster with the same data directory.
-func (s *tamperedScene) nextCluster(string) {
+func (s *scene) nextCluster(string) {
 	from := s.ledger.from
 	s.ledger = NewLedger()
 	s.ledger.from = from
@@ -132,7 +90,7 @@ func (s *tamperedScene) nextCluster(string) {
 }
 
 // compactLog makes the topic a compacted one, and removes the batch at an offset if the step has one.
-func (s *tamperedScene) compactLog(removed string) {
+func (s *scene) compactLog(removed string) {
 	s.set(Settings{Compacts: true, DeleteRetention: time.Hour})
 	var batches []*log.Batch
 	for _, b := range s.log.batches {
@@ -163,7 +121,7 @@ func replicaWith(t *testing.T, batches []*log.Batch) *log.Partition {
 }
 
 // setLogAppendTime gives the first batch the broker's time, as message.timestamp.type=LogAppendTime does.
-func (s *tamperedScene) setLogAppendTime(string) {
+func (s *scene) setLogAppendTime(string) {
 	const attributesAt, maxTimestampAt, logAppendTime = 22, 35, 0x08
 	b := s.log.batches[0]
 	b.Raw[attributesAt] |= logAppendTime
@@ -191,7 +149,7 @@ func signed(raw []byte) log.Batch {
 func TestComparisonWithTheLog(t *testing.T) {
 	t.Parallel()
 	const retried = "send a id=7 ms=1 response=none, send a id=7 ms=1 conn=2, "
-	playTampered(t, []situation{
+	play(t, []situation{
 		{"a batch is damaged", "send a, corrupt", "broken-promise a", "other records"},
 		{"an equal batch has another leader epoch", "elect, send a ms=1, overwrite a ms=1", "broken-promise a", "other records"},
 		{"a retry was acknowledged for another producer's batch", retried + "overwrite a id=8", "broken-promise a", "other records"},
@@ -214,7 +172,7 @@ func TestComparisonWithTheLog(t *testing.T) {
 
 func TestSearchInTheLog(t *testing.T) {
 	t.Parallel()
-	playTampered(t, []situation{
+	play(t, []situation{
 		{
 			"retention deletes a batch whose offset only a retry has learned",
 			"send a id=7 ms=1 response=none stored=unseen, send a id=7 ms=1 conn=2, delete-records, expect a",
@@ -251,7 +209,7 @@ func TestSearchInTheLog(t *testing.T) {
 
 func TestUndecodableBatches(t *testing.T) {
 	t.Parallel()
-	playTampered(t, []situation{
+	play(t, []situation{
 		{"its producer asks for a commit", "send-undecodable a txn=7 error=CORRUPT_MESSAGE, commit error=INVALID_TXN_STATE marker=none", "abandoned 1", ""},
 		{"its producer aborts", "send-undecodable a txn=7 error=CORRUPT_MESSAGE, abort marker=none", "", ""},
 		{"its retry arrives intact", "send-undecodable a id=7 ms=1 error=CORRUPT_MESSAGE, send a id=7 ms=1", "", ""},

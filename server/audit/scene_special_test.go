@@ -3,7 +3,6 @@ package audit
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -38,23 +37,6 @@ var specialSteps = map[string]func(*scene){
 	"refuse another password": func(s *scene) {
 		s.ledger.Saw(advice.Setback{Kind: advice.Refused, ClientID: "other", What: "refused a password"})
 	},
-}
-
-// afterSpecialSteps plays steps that are [specialSteps] or have [verbs], and then calls check.
-func afterSpecialSteps(t *testing.T, steps string, check func(*testing.T, *scene)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		s := newScene(t)
-		for step := range strings.SplitSeq(steps, ", ") {
-			if special := specialSteps[step]; special != nil {
-				s.do("wait")
-				special(s)
-			} else {
-				s.do(step)
-			}
-		}
-		check(t, s)
-	})
 }
 
 func (s *scene) createThirdTopic(name string) {
@@ -113,7 +95,7 @@ func (s *scene) joinAtWrongBroker() {
 
 func TestSituationsWithSpecialSteps(t *testing.T) {
 	t.Parallel()
-	for _, row := range []situation{
+	play(t, []situation{
 		{"a producer without acks keeps the old topic id", "recreate the topic, send a acks=0 stored=no", "lost a", "a partition that exist"},
 		{
 			"a deleted topic had another producer at the offsets",
@@ -138,17 +120,7 @@ func TestSituationsWithSpecialSteps(t *testing.T) {
 		{"a group reads a record again", "send a, a group reads, it commits the start, a group reads", "redelivered a", ""},
 		{"its new member first gets an error", "send a, a group reads, it commits the start, it finds the new leader", "redelivered a", ""},
 		{"a group skips a record of a later leader", "send a, a group reads, it commits the end, elect, send b, it commits the end", "skipped b", ""},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			afterSpecialSteps(t, row.steps, func(t *testing.T, s *scene) {
-				found, says := summarize(s.report())
-				wanted, unwanted, hasUnwanted := strings.Cut(row.says, "!")
-				if found != row.found || !strings.Contains(says, wanted) || (hasUnwanted && strings.Contains(says, unwanted)) {
-					t.Errorf("found %q with %q, want %q with %q", found, says, row.found, row.says)
-				}
-			})
-		})
-	}
+	})
 }
 
 func TestFailedSendSituations(t *testing.T) {
@@ -170,7 +142,7 @@ func TestFailedSendSituations(t *testing.T) {
 		"only the test's input is stored":    {"send a conn=minikafka, send a.1 error=INVALID_RECORD, failed a", failedNotStored, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			afterSpecialSteps(t, row.steps, func(t *testing.T, s *scene) {
+			afterSteps(t, row.steps, func(t *testing.T, s *scene) {
 				failed := s.report().FailedSends
 				if len(failed) != 1 || failed[0].Kind != row.kind || !strings.HasSuffix(failed[0].Cause, row.cause) || failed[0].Time.IsZero() {
 					t.Errorf("got %+v, want %q with a time and the cause %q", failed, row.kind, row.cause)

@@ -221,7 +221,7 @@ func TestSettledTransactions(t *testing.T) {
 func TestEvidenceForMarkers(t *testing.T) {
 	t.Parallel()
 	const deleted = "commit, elect unclean=yes, delete-records"
-	playTampered(t, []situation{
+	play(t, []situation{
 		{"a marker is missing", "send a txn=7, commit marker=none", "broken-promise 1", "not in this partition"},
 		{"another batch has replaced the transaction's", "send a txn=7, commit, overwrite b", "broken-promise a", "!not in this partition"},
 		{"an unacknowledged record is committed", "send a txn=7 response=none, abort marker=commit, elect unclean=yes", "aborted-read a", ""},
