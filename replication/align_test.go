@@ -260,6 +260,16 @@ func TestWatermarksOfAFollower(t *testing.T) {
 			c.elect(0, 0, 1, 2)
 			c.want("the high watermark", c.stateOf(1).HighWatermark, 0)
 		},
+		"a high watermark that has overtaken its records is sent again": func(c *cluster) {
+			c.send("a")
+			c.fence(2)
+			c.setISR(0, 1)
+			c.delay(1, time.Millisecond)
+			c.slowDisk(2, time.Second)
+			c.send("b")
+			time.Sleep(time.Minute)
+			c.want("the high watermark", c.stateOf(2).HighWatermark, 2)
+		},
 		"they are sent again after the connection has broken": func(c *cluster) {
 			c.send("a")
 			c.fabric.Lose(fabric.Broker(0), fabric.Broker(1), 1)

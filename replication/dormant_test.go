@@ -94,6 +94,17 @@ func TestISROfUnusedPartitionNeedsContact(t *testing.T) {
 	}
 }
 
+// fencedBroker is metadata in which a broker is fenced, and keeps its broker epoch.
+type fencedBroker struct {
+	*cluster
+	broker int32
+}
+
+func (f fencedBroker) Member(id int32) (int64, bool) {
+	epoch, eligible := f.cluster.Member(id)
+	return epoch, eligible && id != f.broker
+}
+
 func TestProbes(t *testing.T) {
 	// create gives broker 0 a new partition, of which its followers never hear.
 	create := func(c *cluster) {
@@ -103,14 +114,7 @@ func TestProbes(t *testing.T) {
 		c.publishTo(0)
 	}
 	// probe begins an epoch, and holds back the response of broker 1 to its probe.
-	probe := func(c *cluster) (deliver func()) {
-		late := make(chan struct{})
-		c.brokers[0].late.Store(&late)
-		c.elect(0, 0, 1, 2)
-		synctest.Wait()
-		c.brokers[0].late.Store(nil)
-		return func() { close(late) }
-	}
+	probe := func(c *cluster) (deliver func()) { return c.withhold(func() { c.elect(0, 0, 1, 2) }) }
 	rules(t, map[string]func(c *cluster){
 		"the followers of a new partition need no probe in a network without faults": func(c *cluster) {
 			create(c)
@@ -123,6 +127,46 @@ func TestProbes(t *testing.T) {
 			create(c)
 			time.Sleep(2 * c.timing.LagTime)
 			c.wantISR(0, "[0 1]")
+		},
+		"a follower that was fenced when the partition was created must respond before it joins the ISR": func(c *cluster) {
+			c.brokers[0].manager.Call = c.brokers[0].port
+			c.id.Partition++
+			c.state.ID, c.state.ISR = c.id, []int32{0, 1}
+			c.brokers[0].manager.Apply([]replication.Assignment{c.state}, nil, fencedBroker{c, 2})
+			c.brokers[0].manager.Apply(nil, nil, c)
+			c.wantISR(0, "[0 1]")
+			c.publishTo(2)
+			c.wantISR(0, "[0 1 2]")
+		},
+		"a fenced follower is probed too, and removes its lost records": func(c *cluster) {
+			release := c.holds.Hold(c.id)
+			c.send("lost")
+			c.fence(0)
+			c.elect(1, 1, 2)
+			release()
+			c.wantEverywhere("")
+		},
+		"a follower with a new broker epoch is probed again": func(c *cluster) {
+			unfence := c.fence(2)
+			c.elect(0, 0, 1)
+			c.wantISR(0, "[0 1]")
+			c.brokers[2].epoch.Store(9)
+			unfence()
+			c.wantISR(0, "[0 1 2]")
+		},
+		"a follower that restarts without records needs no probe to stay in the ISR": func(c *cluster) {
+			c.holds.Hold(c.id)
+			c.restart(1, c.crash)
+			time.Sleep(2 * c.timing.LagTime)
+			c.wantISR(0, "[0 1 2]")
+		},
+		"a probe that was answered before a restart is repeated with the next metadata": func(c *cluster) {
+			deliver := c.withhold(func() { c.elect(0, 0, 2) })
+			c.restart(1, c.crash)
+			deliver()
+			c.wantISR(0, "[0 2]")
+			c.publish()
+			c.wantISR(0, "[0 1 2]")
 		},
 		"a late response does not undo what the follower has copied since": func(c *cluster) {
 			deliver := probe(c)
@@ -159,6 +203,18 @@ func TestUnusedPartitionTouchesTheDisk(t *testing.T) {
 		"each new replica writes": func(c *cluster) {
 			c.state.ID.Partition++
 			c.want("which brokers write", writers(c, c.publish), "[true true true]")
+		},
+		"a new replica also writes if the metadata has other partitions": func(c *cluster) {
+			added := c.state
+			added.ID.Partition++
+			apply := func() { c.brokers[1].manager.Apply([]replication.Assignment{added, c.state}, nil, c) }
+			c.want("which brokers write", writers(c, apply), "[false true false]")
+		},
+		"a follower that restarts with its records does not write": func(c *cluster) {
+			c.send("a")
+			c.crash(1)
+			c.start(1)
+			c.want("which brokers write", writers(c, c.publish), "[false false false]")
 		},
 		"only the leader writes in a new epoch": func(c *cluster) {
 			c.want("which brokers write", writers(c, func() { c.elect(1, 0, 1, 2) }), "[false true false]")

@@ -49,6 +49,25 @@ func TestLeavingTheISR(t *testing.T) {
 			time.Sleep(c.timing.LagTime * 3 / 4)
 			c.wantISR(0, "[0 1 2]")
 		},
+		"frequent checks of the ISR do not shorten the lag time": func(c *cluster) {
+			c.timing.CheckpointInterval = time.Minute // The ISR is checked as often.
+			c.restartAll()
+			c.elect(0, 0, 1, 2)
+			c.send("a")
+			time.Sleep(90 * time.Second)
+			c.cutOff(2)
+			c.send("b")
+			time.Sleep(c.timing.LagTime * 9 / 10)
+			c.wantISR(0, "[0 1 2]")
+		},
+		"a follower that restarts while it lags keeps the rest of its lag time": func(c *cluster) {
+			c.send("a")
+			c.holds.Hold(c.id)
+			c.send("b")
+			c.restart(1, c.crash)
+			time.Sleep(c.timing.LagTime * 3 / 4)
+			c.wantISR(0, "[0 1 2]")
+		},
 		"a follower that copies steadily, but never catches up, leaves": func(c *cluster) {
 			c.must(0, -1, "a")
 			c.delay(2, c.timing.LagTime*2/3)
@@ -90,6 +109,14 @@ func TestLeavingTheISR(t *testing.T) {
 			c.brokers[0].manager.Apply([]replication.Assignment{old}, nil, c)
 			c.want("the partition epoch", c.stateOf(0).PartitionEpoch, 1)
 			c.wantISR(0, "[0 1]")
+		},
+		"the late response of a replica that has been removed is ignored": func(c *cluster) {
+			c.send("a")
+			deliver := c.withhold(func() { c.send("b") })
+			c.assign(func(a *replication.Assignment) { a.Replicas, a.ISR = []int32{0, 2}, []int32{0, 2} })
+			deliver()
+			c.wantResult(c.send("c"), 2, nil)
+			c.wantISR(0, "[0 2]")
 		},
 		"nothing waits for a replica that has been removed": func(c *cluster) {
 			c.must(0, -1, "a")
@@ -161,6 +188,29 @@ func TestJoiningTheISR(t *testing.T) {
 			c.setISR(0, 1)
 			c.wantResult(c.send("a"), 0, nil)
 		},
+		"nor for one that has lost its log and has not responded since": func(c *cluster) {
+			c.send("a")
+			c.cutOff(2)
+			c.restart(2, c.powerOff)
+			c.setISR(0, 1)
+			c.wantResult(c.send("b"), 1, nil)
+		},
+		"nor for one that had everything, but has been silent for the lag time": func(c *cluster) {
+			c.send("a")
+			c.cutOff(2)
+			c.setISR(0, 1)
+			time.Sleep(c.timing.LagTime * 5 / 4)
+			c.wantResult(c.send("b"), 1, nil)
+		},
+		"a follower whose only response had an old broker epoch is asked again": func(c *cluster) {
+			c.send("a")
+			c.change(func(*replication.Assignment) { c.epochs[1] = 9 })
+			c.elect(0, 0, 2)
+			c.wantISR(0, "[0 2]")
+			c.brokers[1].epoch.Store(9)
+			time.Sleep(c.timing.LagTime)
+			c.wantISR(0, "[0 1 2]")
+		},
 		"a follower of an unused partition returns when it is unfenced": func(c *cluster) {
 			unfence := c.fence(2)
 			c.setISR(0, 1)
@@ -214,7 +264,12 @@ func (m *manualController) wantProposed(want string) {
 }
 
 func (m *manualController) decide(state replication.ISRState, err error) {
-	m.decisions <- decision{state, err}
+	m.c.t.Helper()
+	select {
+	case m.decisions <- decision{state, err}:
+	case <-time.After(deadline):
+		m.c.t.Fatal("no proposal waits for a decision")
+	}
 	synctest.Wait()
 }
 
@@ -286,6 +341,14 @@ func TestProposals(t *testing.T) {
 			m.decide(replication.ISRState{}, context.DeadlineExceeded)
 			time.Sleep(c.timing.RetryISR)
 			m.wantProposed(three)
+		},
+		"it is also repeated if the partition has become idle meanwhile": func(c *cluster, m *manualController) {
+			shrink(c, m)
+			c.fabric.Heal()
+			time.Sleep(c.timing.LagTime)
+			m.decide(replication.ISRState{}, context.DeadlineExceeded)
+			time.Sleep(c.timing.RetryISR)
+			m.wantProposed(two)
 		},
 		"a refused proposal is made again with the next metadata": func(c *cluster, m *manualController) {
 			expand(c, m)

@@ -106,6 +106,26 @@ func TestWhatIsThrottled(t *testing.T) {
 			c.setISR(0, 1)
 			c.wantISR(0, "[0 1 2]")
 		},
+		"a follower's own throttle does not slow it while it is in the ISR": func(c *cluster) {
+			c.configure(replication.Settings{FollowerThrottle: slow})
+			c.send(large)
+			c.wantResult(c.send("a"), 1, nil)
+		},
+		"bytes count from the second in which they were sent": func(c *cluster) {
+			c.fence(2)
+			c.setISR(0, 1)
+			c.configure(replication.Settings{LeaderThrottle: slow})
+			c.send("a")
+			time.Sleep(10 * time.Second)
+			c.cutOff(2)
+			c.send("b")
+			c.send(large)
+			c.fabric.Heal()
+			time.Sleep(10 * time.Second)
+			c.want("the follower's log end within the window", c.stateOf(2).LogEndOffset, 2)
+			time.Sleep(time.Second)
+			c.want("its log end after the window", c.stateOf(2).LogEndOffset, 3)
+		},
 		"bytes count only while the throttle is on, and then also those for the ISR": func(c *cluster) {
 			c.fence(2)
 			c.setISR(0, 1)

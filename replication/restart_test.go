@@ -35,6 +35,27 @@ func TestReturningFollowers(t *testing.T) {
 			release()
 			c.wantResult(p, 0, nil)
 		},
+		"a response from before a power cut commits nothing": func(c *cluster) {
+			c.send("a")
+			var p *replication.Pending
+			deliver := c.withhold(func() { p = c.send("b") })
+			release := c.holds.Hold(c.id)
+			c.restart(1, c.powerOff)
+			deliver()
+			c.wantResult(p, 1, replication.ErrTimedOut)
+			release()
+			c.wantResult(p, 1, nil)
+		},
+		"a message that waits for a replica that is removed reaches the next one": func(c *cluster) {
+			c.send("a")
+			c.change(func(a *replication.Assignment) { a.LeaderEpoch++ })
+			c.publishTo(0)
+			c.publishTo(1)
+			synctest.Wait()
+			c.brokers[2].manager.Apply(nil, []replication.Gone{{ID: c.id}}, c)
+			c.publishTo(2)
+			c.wantEverywhere("0:0:a")
+		},
 		"records of an old epoch that a power cut brings back do not count": func(c *cluster) {
 			release := c.holds.Hold(c.id)
 			c.send("lost")
@@ -74,6 +95,20 @@ func TestReturningFollowers(t *testing.T) {
 			time.Sleep(time.Second)
 			c.want("its log start after the first message", c.stateOf(1).LogStartOffset, 2)
 		},
+		"it still gets the other records of that message": func(c *cluster) {
+			c.fence(2)
+			c.setISR(0, 1)
+			c.cutOff(2)
+			c.send("a")
+			c.send("b")
+			c.send("c")
+			release := c.holds.Hold(c.id)
+			c.fabric.Heal()
+			synctest.Wait() // The message with b and c is held.
+			c.want("the error of the deletion", c.replica(0).RaiseLogStart(2), nil)
+			release()
+			c.wantEverywhere("2:0:c")
+		},
 		"a log start within a lost batch hides no record of the new leader": func(c *cluster) {
 			c.crash(1)
 			c.setISR(0, 2)
@@ -87,6 +122,23 @@ func TestReturningFollowers(t *testing.T) {
 			release()
 			c.wantISR(1, "[0 1 2]")
 			c.want("the old leader's log start", c.stateOf(0).LogStartOffset, 0)
+		},
+		"a replica whose disk has failed still learns of a reassignment": func(c *cluster) {
+			c.send("a")
+			c.assign(func(a *replication.Assignment) { a.Replicas, a.ISR = []int32{0, 1}, []int32{0, 1} })
+			c.change(func(*replication.Assignment) { c.disk = func(int32) error { return log.ErrDisk } })
+			c.wantResult(c.send("b"), -1, replication.ErrOffline)
+			c.assign(func(a *replication.Assignment) { a.Replicas = []int32{0, 1, 2} })
+			c.want("the replicas", c.stateOf(0).Replicas, "[0 1 2]")
+		},
+		"a follower whose disk hangs learns of a new leader at once": func(c *cluster) {
+			c.send("a")
+			c.slowDisk(2, 2*c.timing.LagTime)
+			c.send("b")
+			time.Sleep(c.timing.LagTime * 3 / 4) // An idle replica would have begun to rest.
+			from := time.Now()
+			c.elect(1, 0, 1)
+			c.want("the time that the metadata takes", time.Since(from), "0s")
 		},
 		"a replica whose disk has failed neither leads nor follows": func(c *cluster) {
 			c.send("a")
@@ -139,6 +191,13 @@ func TestHellos(t *testing.T) {
 			c.start(0)
 			c.elect(1, 0, 1, 2)
 			staysInSync(c, 1)
+		},
+		"a hello of an earlier epoch does not count": func(c *cluster) {
+			c.send("a")
+			c.options = []option{delayHellos}
+			c.restart(1, c.powerOff)
+			c.elect(0, 0, 1, 2)
+			staysInSync(c, 0)
 		},
 		"a hello does not replace a follower's first response in an epoch": func(c *cluster) {
 			c.send("a")

@@ -54,6 +54,40 @@ func TestEqualLogsStartWithoutRaft(t *testing.T) {
 	})
 }
 
+func TestSettledLeaders(t *testing.T) {
+	rules(t, map[string]func(c *cluster){
+		"a late comparison does not undo what the follower has copied since": func(c *cluster) {
+			c.send("a")
+			c.restartAll()
+			deliver := c.withhold(func() { c.elect(0, 0, 1, 2) })
+			c.cutOff(2)
+			p := c.send("b")
+			deliver()
+			synctest.Wait()
+			c.fabric.Heal()
+			c.wantResult(p, 1, nil)
+		},
+		"a comparison of an earlier epoch brings no follower into the ISR": func(c *cluster) {
+			c.send("a")
+			c.restartAll()
+			deliver := c.withhold(func() { c.elect(0, 0) })
+			c.holds.Hold(c.id)
+			c.elect(0, 0)
+			deliver()
+			c.wantISR(0, "[0]")
+		},
+		"an epoch without entries has an end, even if all records are deleted": func(c *cluster) {
+			c.send("a")
+			c.want("the error of the deletion", c.replica(0).RaiseLogStart(1), nil)
+			c.restartAll()
+			c.elect(0, 0)
+			end, err := c.replica(0).EpochEnd(-1, 1)
+			c.want("the error", err, nil)
+			c.want("the end of epoch 1", end, log.EpochStart{Epoch: 1, Offset: 1})
+		},
+	})
+}
+
 func TestSettledLeaderRepairsLogsThatDiffer(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(_ *testing.T, c *cluster) {

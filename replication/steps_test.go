@@ -106,3 +106,14 @@ func (c *cluster) send(value string) *replication.Pending {
 	synctest.Wait()
 	return p
 }
+
+// withhold runs a step, and keeps broker 0 from getting the responses that broker 1 gives during it.
+func (c *cluster) withhold(step func()) (deliver func()) {
+	synctest.Wait()
+	late := make(chan struct{})
+	c.brokers[0].late.Store(&late)
+	step()
+	synctest.Wait()
+	c.brokers[0].late.Store(nil)
+	return func() { close(late) }
+}

@@ -98,7 +98,8 @@ func TestCheckProducer(t *testing.T) {
 	marker := func(epoch int16, coordinatorEpoch int32) log.ProducerBatch {
 		return log.ProducerBatch{ProducerID: 7, ProducerEpoch: epoch, Base: -1, Control: true, Bumping: true, CoordinatorEpoch: coordinatorEpoch}
 	}
-	last := records(nil)
+	older, last := records(v), records(nil)
+	older.ProducerEpoch = 0
 	last.ProducerEpoch = math.MaxInt16
 	type queue = []log.ProducerBatch
 	for _, test := range []struct {
@@ -112,6 +113,7 @@ func TestCheckProducer(t *testing.T) {
 		{"more records of a transaction", queue{records(v)}, records(nil), nil},
 		{"records after the previous transaction's marker", queue{marker(1, 0)}, records(v), nil},
 		{"records after a marker of another transaction", queue{marker(0, 0)}, records(v), log.ErrInvalidTxnState},
+		{"records after those of an older producer epoch", queue{older}, records(v), nil},
 		{"records after their marker", queue{records(v), marker(2, 0)}, records(v), log.ErrInvalidProducerEpoch},
 		{"a repeated marker", queue{marker(1, 0)}, marker(1, 1), nil},
 		{"a marker whose epoch is in use", queue{records(v)}, marker(1, 0), log.ErrInvalidProducerEpoch},
