@@ -119,12 +119,11 @@ func TestReading(t *testing.T) {
 		},
 		"a follower wakes its readers when its high watermark rises": func(c *cluster) {
 			c.send("a")
-			c.cutOff(2)
+			c.delay(2, 100*time.Millisecond)
 			c.send("b")
 			woken := make(chan struct{}, 1)
 			defer c.replica(1).Watch(woken)()
-			c.fence(2)
-			c.setISR(0, 1)
+			time.Sleep(300 * time.Millisecond)
 			c.want("the high watermark", c.stateOf(1).HighWatermark, 2)
 			c.want("the signals to the reader", len(woken), 1)
 		},
