@@ -155,7 +155,7 @@ func TestPipeDeadlinesAreInVirtualTime(t *testing.T) {
 
 func TestPipeClose(t *testing.T) {
 	t.Parallel()
-	one := make([]byte, 1)
+	oneByte := func() []byte { return make([]byte, 1) } // The cases run in parallel, so they share no buffer.
 	cases := []struct {
 		name string
 		do   func(client, server net.Conn) error
@@ -163,13 +163,13 @@ func TestPipeClose(t *testing.T) {
 	}{
 		{"read after the other end closed", func(c, s net.Conn) error {
 			s.Close()
-			_, err := c.Read(one)
+			_, err := c.Read(oneByte())
 			return err
 		}, io.EOF},
 		{"what was written before a close is still read", func(c, s net.Conn) error {
-			_, _ = s.Write(one)
+			_, _ = s.Write(oneByte())
 			s.Close()
-			_, err := c.Read(one)
+			_, err := c.Read(oneByte())
 			return err
 		}, nil},
 		{"first write after the server closed", func(c, s net.Conn) error {
@@ -185,41 +185,41 @@ func TestPipeClose(t *testing.T) {
 		{"first write after a reset", func(c, s net.Conn) error {
 			_ = s.(interface{ SetLinger(int) error }).SetLinger(0)
 			s.Close()
-			_, err := c.Write(one)
+			_, err := c.Write(oneByte())
 			return err
 		}, syscall.EPIPE},
 		{"first write after the client closed", func(c, s net.Conn) error {
 			c.Close()
-			_, err := s.Write(one)
+			_, err := s.Write(oneByte())
 			return err
 		}, syscall.EPIPE},
 		{"second write after the server closed", func(c, s net.Conn) error {
 			s.Close()
-			_, _ = c.Write(one)
-			_, err := c.Write(one)
+			_, _ = c.Write(oneByte())
+			_, err := c.Write(oneByte())
 			return err
 		}, syscall.EPIPE},
 		{"linger 0 resets, and what was written is lost", func(c, s net.Conn) error {
-			_, _ = s.Write(one)
+			_, _ = s.Write(oneByte())
 			_ = s.(interface{ SetLinger(int) error }).SetLinger(0)
 			s.Close()
-			_, err := c.Read(one)
+			_, err := c.Read(oneByte())
 			return err
 		}, syscall.ECONNRESET},
 		{"closing with unread bytes resets", func(c, s net.Conn) error {
-			_, _ = c.Write(one)
+			_, _ = c.Write(oneByte())
 			s.Close()
-			_, err := c.Read(one)
+			_, err := c.Read(oneByte())
 			return err
 		}, syscall.ECONNRESET},
 		{"read of a closed end", func(c, _ net.Conn) error {
 			c.Close()
-			_, err := c.Read(one)
+			_, err := c.Read(oneByte())
 			return err
 		}, net.ErrClosed},
 		{"write of a closed end", func(c, _ net.Conn) error {
 			c.Close()
-			_, err := c.Write(one)
+			_, err := c.Write(oneByte())
 			return err
 		}, net.ErrClosed},
 		{"closing twice", func(c, _ net.Conn) error {
@@ -228,11 +228,11 @@ func TestPipeClose(t *testing.T) {
 		}, net.ErrClosed},
 		{"half close: the other way stays open", func(c, s net.Conn) error {
 			_ = c.(interface{ CloseWrite() error }).CloseWrite()
-			if _, err := s.Read(one); !errors.Is(err, io.EOF) {
+			if _, err := s.Read(oneByte()); !errors.Is(err, io.EOF) {
 				return fmt.Errorf("read of a finished stream: %w", err)
 			}
-			_, _ = s.Write(one)
-			_, err := c.Read(one)
+			_, _ = s.Write(oneByte())
+			_, err := c.Read(oneByte())
 			return err
 		}, nil},
 	}
