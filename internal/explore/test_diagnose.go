@@ -35,7 +35,7 @@ func (r *TestRun) diagnose() error {
 	case len(result.Stack) > 0:
 		return nil // The finding has the stack.
 	}
-	if err := cmp.Or(result.Failure(r.Occasion), r.noSuccess(), r.unrecognized(), r.unknownTopic()); err != nil {
+	if err := cmp.Or(result.Failure(r.Occasion), r.noSuccess(), r.unrecognized()); err != nil {
 		return err
 	}
 	err := result.Timeout(r.Occasion)
@@ -122,17 +122,6 @@ func (r *TestRun) unrecognized() error {
 		if slices.Contains(r.result.Audit.Unjudged, sent.Unrecognized(topic)) {
 			return judge.Undecided("no record of %s contains an id that was passed %s: the payload may be encoded or compressed, "+
 				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic), callsite.Spell(r.Rules.Site, "to Sent"))
-		}
-	}
-	return nil
-}
-
-// unknownTopic returns an error if a client of a strict test has asked for a topic that does not exist. No send to it reaches a broker.
-func (r *TestRun) unknownTopic() error {
-	for _, topic := range r.unknownTopics {
-		if !slices.Contains(r.Rules.Ignored, topic.Name) && !r.result.Report.Fails() {
-			return judge.Undecided("a strict test cannot check sends to %s, which a client has asked for, but which does not exist: "+
-				"create that topic, or add the option %s", report.Printable(topic.Name), r.Rules.HowToIgnore(topic.Name))
 		}
 	}
 	return nil
