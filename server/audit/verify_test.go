@@ -80,6 +80,9 @@ func TestProxySeesTwoBatchesAtOnePosition(t *testing.T) {
 			if len(r.Findings) != 1 || !strings.Contains(r.Findings[0].Cause, "became leader") {
 				t.Errorf("with %v, want only a loss that the election has caused:\n%v", producers, r)
 			}
+			if got := named(r); !strings.HasPrefix(got, "lost a") || strings.Contains(got, "b") {
+				t.Errorf("with %v, the report says %q, but only a is lost", producers, got)
+			}
 		})
 	}
 }
