@@ -196,3 +196,22 @@ func TestRoomInTheJournal(t *testing.T) {
 		},
 	})
 }
+
+// librdkafka times out on a busy machine, and resends an acknowledged record. The ledger sees a reason only afterwards.
+func TestTwinMayOnlyNoteADuplicate(t *testing.T) {
+	t.Parallel()
+	const steps = "send a ms=1 took=300, close, send a ms=1 conn=2, send x ms=2 conn=2, send y ms=3 conn=2, elect"
+	var small, large *Report
+	afterSteps(t, "bounds recent=1 watched=1000, "+steps, func(_ *testing.T, s *scene) { small = s.report() })
+	afterSteps(t, steps, func(_ *testing.T, s *scene) { large = s.report() })
+	if named(small) != "" || len(small.Unjudged) > 0 || named(large) != "duplicated a" {
+		t.Fatalf("want a duplicate only with the usual bounds:\n%v\n%v", small, large)
+	}
+	if wrong := difference(comparablePart(small, nil), large); wrong != "" {
+		t.Errorf("the report with the note %s", wrong)
+	}
+	small.Limits = nil
+	if difference(comparablePart(small, nil), large) == "" {
+		t.Error("a report without the note passes too")
+	}
+}
