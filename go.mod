@@ -21,7 +21,7 @@ require (
 	go.etcd.io/bbolt v1.4.3 // 1.4.0 is the first with MoveBucket. 1.4.1 to 1.4.3 fix a crash and two kinds of corruption.
 	golang.org/x/sys v0.33.0
 	golang.org/x/text v0.25.0
-	software.sslmate.com/src/go-pkcs12 v0.6.0 // The first that reads stores with PBMAC1.
+	software.sslmate.com/src/go-pkcs12 v0.7.2 // Older ones accept a forged store, for which govulncheck fails the tests of our users.
 )
 
 require (
