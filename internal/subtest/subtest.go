@@ -1,5 +1,5 @@
-// Package subtest runs a subtest that the flags of go test have not chosen. Only a subtest has cleanups and a context
-// that end before its parent continues.
+// Package subtest makes the subtests of an exploration, also those that the flags of go test have not chosen. Only a subtest has
+// cleanups and a context that end before its parent continues.
 package subtest
 
 import (

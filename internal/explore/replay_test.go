@@ -1,0 +1,50 @@
+package explore_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestSubjectsNeighbor has a name that begins like that of TestSubject.
+func TestSubjectsNeighbor(t *testing.T) {
+	t.Skip("a replay line must not choose this test")
+}
+
+func TestReplayLineChoosesOneRun(t *testing.T) {
+	t.Parallel()
+	out, _ := goTest(t, "silent", "^TestSubject$")
+	line := regexp.MustCompile(`go test -run '(.*)'`).FindStringSubmatch(out)
+	if line == nil {
+		t.Fatalf("no replay line in:\n%s", out)
+	}
+	out, passed := goTest(t, "silent", line[1])
+	if passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") || strings.Contains(out, "Neighbor") {
+		t.Errorf("%s has passed: %v\n%s", line[0], passed, out)
+	}
+}
+
+// IDEs and gotestsum repeat a failed subtest by its name.
+func TestRerunOfASubtestFails(t *testing.T) {
+	t.Parallel()
+	anchored := func(name string) string { return "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$" }
+	quoted := func(name string) string { return `^\Q` + strings.ReplaceAll(name, "/", `\E$/^\Q`) + `\E$` }
+	const retrying = "retry that succeeds only after a short outage"
+	for _, c := range []struct{ subject, pattern, want string }{
+		{"careless", anchored("TestSubject/crash-before-replication@orders/0#3/alone"), "1 run lost records"},
+		{"careless", anchored("TestSubject/crash-before-replication@orders/0#3/again"), "1 run lost records"},
+		{"careless", quoted("TestSubject/crash-before-replication@orders/0#2"), "1 run lost records"},
+		{"careless", anchored("TestSubject/crash-before-replication@orders/0#4"), "no accident took place"},
+		{retrying, anchored("TestSubject/no-leader@orders/0#3/short-outage"), "1 run duplicated records"},
+		{retrying, anchored("TestSubject/no-leader@orders/0#3/alone/short-outage"), "1 run duplicated records"},
+		{retrying, anchored("TestSubject/no-leader@orders/0#3/short-outage#01"), "1 run duplicated records"},
+		{"nil map without faults", anchored("TestSubject/without-faults#01"), "nil map"},
+	} {
+		t.Run(c.pattern, func(t *testing.T) {
+			t.Parallel()
+			if out, passed := goTest(t, c.subject, c.pattern); passed || !strings.Contains(out, c.want) {
+				t.Errorf("passed: %v; want %q in:\n%s", passed, c.want, out)
+			}
+		})
+	}
+}

@@ -1,0 +1,42 @@
+package subtest
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"sync"
+	"testing" //nolint:depguard // This package makes subtests.
+)
+
+// Runs makes the subtests of an exploration. The flags of go test choose which runs begin. Each repetition of such a run then
+// takes place too, so the name of any of its subtests leads to the same verdict.
+type Runs struct {
+	t       *testing.T
+	pattern string
+	// begun has the names of the runs that go test has chosen.
+	begun sync.Map
+}
+
+// NewRuns returns the runs of a test. pattern is the value of -run.
+func NewRuns(t *testing.T, pattern string) *Runs { return &Runs{t: t, pattern: pattern} }
+
+// Run is like t.Run with name+variant. A variant, such as "/alone", says why a run is repeated.
+func (r *Runs) Run(name, variant string, test func(*testing.T)) {
+	if _, isRepetition := r.begun.Load(name); isRepetition {
+		// Without a level of its own, a repetition would be called name#01, and a pattern for that leaves out the first run.
+		Force(r.t, r.pattern, name+cmp.Or(variant, "/again"), test)
+		return
+	}
+	r.t.Run(name+variant, func(t *testing.T) {
+		r.begun.Store(name, true)
+		test(t)
+	})
+}
+
+// Command returns the command that chooses one run and no other test. For "", it chooses all runs.
+func (r *Runs) Command(name string) string {
+	path := strings.TrimSuffix(r.t.Name()+"/"+name, "/")
+	// go test matches each level of a name by itself.
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(path), "/", "$/^") + "$"
+	return "go test -run '" + strings.ReplaceAll(pattern, "'", ".") + "'"
+}
