@@ -1,6 +1,6 @@
 package minikafka_test
 
-// docs/GO.md shows the first test of this file, and links to the second.
+// README.md shows the first test of this file. docs/GO.md shows the second, and links to the third.
 
 import (
 	"context"
@@ -11,6 +11,20 @@ import (
 
 	"github.com/minikafka/minikafka"
 )
+
+func TestOrderOutlivesItsLeader(t *testing.T) {
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+	client, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"))
+	defer client.Close()
+	err := client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr()
+
+	c.Leader("orders", 0).Crash()
+	c.WaitLeader("orders", 0)
+
+	if got := c.Records("orders"); err != nil || len(got) != 1 {
+		t.Fatalf("the send returned %v, and the new leader has %v", err, got)
+	}
+}
 
 func TestOrderSurvivesACrash(t *testing.T) {
 	// RequireNoLoss fails the test at its end if a record was lost or duplicated.
