@@ -1,5 +1,5 @@
 // Package socket has the server's end of a client's connection, for the audit: it knows whether the client has hung
-// up, and keeps what the client had sent when the connection was closed. It also compares the errors of sockets.
+// up, and keeps what the client had sent when the connection was closed. It also opens listeners, and compares the errors of sockets.
 package socket
 
 import (

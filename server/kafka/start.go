@@ -22,7 +22,7 @@ import (
 )
 
 // Start starts the controllers and brokers of an unpacked release as processes. home is its
-// directory. It returns when clients can use every broker and topic.
+// directory. It returns when clients can use every broker and topic. No client is served before that.
 func Start(home string, o cluster.Options) (*Cluster, error) {
 	jars, err := findJars(home)
 	if err == nil {
@@ -31,8 +31,9 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	complete := make(chan struct{})
 	front := Config{
-		Config: proxy.Config{Listen: strings.Join(o.Listen, ""), Logger: o.Logger, NoAudit: o.NoAudit},
+		Config: proxy.Config{Listen: strings.Join(o.Listen, ""), Open: complete, Logger: o.Logger, NoAudit: o.NoAudit},
 		Wait:   cmp.Or(o.WaitTimeout, max(o.Timings.Wait, time.Minute)),
 	}
 	if err := front.secure(&o); err != nil {
@@ -63,6 +64,7 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 	if err := c.boot(config, o); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
+	close(complete)
 	return c, nil
 }
 

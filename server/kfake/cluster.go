@@ -41,6 +41,7 @@ func NewCluster(opts ...Opt) (*Cluster, error) {
 		c.Close()
 		return nil, err
 	}
+	close(c.config.network.complete)
 	return c, nil
 }
 

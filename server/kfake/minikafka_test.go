@@ -1,14 +1,17 @@
 package kfake_test
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/audit"
@@ -95,4 +98,35 @@ func TestTransactionWithOldVersions(t *testing.T) {
 			equal(t, "commit", p.EndTransaction(patient(t), kgo.TryCommit), nil)
 		}
 	}
+}
+
+func TestAnEarlyClientFindsItsUserAndItsACLs(t *testing.T) {
+	t.Parallel()
+	ctx := patient(t)
+	described := make(chan error, 1)
+	describe := func(address string) error {
+		cl, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.SASL(scram.Auth{User: "shop", Pass: "secret"}.AsSha256Mechanism()))
+		if err != nil {
+			return err
+		}
+		defer cl.Close()
+		m, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}).RequestWith(ctx, cl)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(m.Topics[0].ErrorCode)
+	}
+	listen := func(network, address string) (net.Listener, error) {
+		l, err := net.Listen(network, address)
+		if err == nil {
+			go func() { described <- describe(l.Addr().String()) }()
+		}
+		return l, err
+	}
+	mayDescribe := kfake.ACL{
+		Resource: kmsg.ACLResourceTypeTopic, Name: "orders", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationDescribe, Allow: true,
+	}
+	start(t, kfake.NumBrokers(1), kfake.ListenFn(listen), kfake.SeedTopics(1, "orders"),
+		kfake.EnableSASL(), kfake.EnableACLs(), kfake.User("SCRAM-SHA-256", "shop", "secret", mayDescribe))
+	equal(t, "Metadata", receive(t, "the early client", described), nil)
 }

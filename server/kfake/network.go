@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/socket"
 	"github.com/minikafka/minikafka/server/network"
 )
 
@@ -37,6 +38,8 @@ type listeners struct {
 	*network.TCP
 	listen func(network, address string) (net.Listener, error)
 	tls    *tls.Config
+	// complete is closed when the users and ACLs exist. Clients wait for that.
+	complete chan struct{}
 }
 
 func (n *listeners) Listen(address string) (l net.Listener, err error) {
@@ -45,10 +48,13 @@ func (n *listeners) Listen(address string) (l net.Listener, err error) {
 	} else {
 		l, err = n.TCP.Listen(address)
 	}
-	if err == nil && n.tls != nil {
+	if err != nil {
+		return nil, err
+	}
+	if n.tls != nil {
 		l = tls.NewListener(l, n.tls)
 	}
-	return l, err
+	return socket.Hold(l, n.complete), nil
 }
 
 func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }

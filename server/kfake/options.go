@@ -33,7 +33,8 @@ type config struct {
 
 // newConfig applies options to kfake's defaults.
 func newConfig(opts []Opt) *config {
-	c := &config{Options: cluster.NewOptions(), network: listeners{TCP: network.NewTCP()}, seeds: map[string]int32{}}
+	c := &config{Options: cluster.NewOptions(), seeds: map[string]int32{}}
+	c.network = listeners{TCP: network.NewTCP(), complete: make(chan struct{})}
 	c.Brokers, c.Network, c.logins, c.Logger = 3, &c.network, map[login]string{}, slog.New(slog.DiscardHandler)
 	c.Configs = map[string]string{
 		"num.partitions": "10", "auto.create.topics.enable": "false", "group.max.session.timeout.ms": "300000",

@@ -45,6 +45,8 @@ type Config struct {
 	// Listen is the address for the broker with the lowest id. The others have the next ports,
 	// or free ones with port 0.
 	Listen string
+	// Open, if set, lets clients wait until it is closed.
+	Open <-chan struct{}
 	// ClientTLS encrypts the connections of clients; nil means without TLS.
 	ClientTLS *tls.Config
 	// Users are passwords by user names. If there are any, clients authenticate with the proxy, instead
@@ -192,6 +194,9 @@ func (p *Proxy) locate(id int32, host string, port int32) (string, int32, error)
 		l, err := socket.Listen(net.JoinHostPort(p.host, strconv.Itoa(p.port)))
 		if err != nil {
 			return "", 0, fmt.Errorf("proxy: broker %d: %w", id, err)
+		}
+		if p.config.Open != nil {
+			l = socket.Hold(l, p.config.Open)
 		}
 		if p.port > 0 {
 			p.port++
