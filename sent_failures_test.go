@@ -26,9 +26,9 @@ func TestAuditDescribesFailedSends(t *testing.T) {
 		"aborted":           {steps{inTransaction("order-1", kgo.TryAbort), fails}, `not stored: .* The transaction has not been committed`},
 		"encoded":           {steps{sendingValue("b3JkZXItMQ"), fails}, `Send failed: "order-1" .* cannot tell whether this one is stored`},
 		"before a crash":    {steps{fails, restart}, `not stored: .* see the client's error No record`},
-		"after a crash":     {steps{restart, fails}, `when broker 0 crashed why No broker has received .* fix retries that outlast the fault, unless`},
+		"after a crash":     {steps{restart, fails}, `when broker 0 crashed why No broker has received .* fix Check first .* Retry for longer`},
 		"after a recovery":  {steps{restart, sendingValue("order-0"), succeeded("order-0"), fails}, `not stored: .* see the client's error No ack`},
-		"before a recovery": {steps{restart, fails, sendingValue("order-0"), succeeded("order-0")}, `when broker 0 crashed .* fix retries`},
+		"before a recovery": {steps{restart, fails, sendingValue("order-0"), succeeded("order-0")}, `when broker 0 crashed .* fix .* Retry for longer`},
 		"sent again":        {steps{fails, sendingValue("order-1"), succeeded("order-1")}, `^No acknowledged record was lost`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -93,9 +93,9 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		want string
 	}{
 		"nothing": {nil, func(v visit) { v.send("shop", orderNow(-1, "a")) }, unseen},
-		"acks=0":  {nil, func(v visit) { v.send("shop", orderNow(0, "a")) }, "acks=0 is not told.*; acks=all"},
+		"acks=0":  {nil, func(v visit) { v.send("shop", orderNow(0, "a")) }, "acks=0 is not told.*; Set acks=all"},
 		"a wrong password": {
-			user, func(v visit) { v.logIn("shop", "PLAIN", guess) }, `refused the authentication of "shop".*credentials are wrong; check its user`,
+			user, func(v visit) { v.logIn("shop", "PLAIN", guess) }, `refused the authentication of "shop".*credentials are wrong; Check the client's user`,
 		},
 		"a wrong password of another program": {user, func(v visit) {
 			v.logIn("shop", "PLAIN", password, orderNow(-1, "a"))
@@ -112,24 +112,24 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			conn := v.logIn("shop", "PLAIN", password, orderNow(-1, "a"))
 			time.Sleep(time.Minute)
 			_, _ = conn.Request(metadata)
-		}, "SASL session had expired.*; a client that authenticates again"},
+		}, "SASL session had expired.*; Make the client authenticate again"},
 		"an unknown authority": {[]Option{TLS()}, func(v visit) {
 			_ = tls.Client(v.dial(), &tls.Config{ServerName: "localhost"}).Handshake()
-		}, "TLS handshake has failed; let the client trust"},
+		}, "TLS handshake has failed; Let the client trust"},
 		"a check of the port": {[]Option{TLS()}, func(v visit) { _ = v.dial().Close() }, unseen},
 		"no ACL": {
 			[]Option{Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
-			func(v visit) { v.send("shop", metadata) }, "TOPIC_AUTHORIZATION_FAILED; an ACL",
+			func(v visit) { v.send("shop", metadata) }, "TOPIC_AUTHORIZATION_FAILED; Add an ACL",
 		},
-		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, `\(in sarama: wait for all results, then Close\)`},
+		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, "Wait for all results before you call Close"},
 		"clients of two libraries": {nil, func(v visit) {
 			v.send("sarama", metadata)
 			v.send("kgo", metadata)
-		}, "the producer ends, and a check"},
+		}, "Flush the producer before"},
 		"an idle connection": {nil, func(v visit) {
 			v.send("shop", orderNow(0, "a"))
 			time.Sleep(11 * time.Minute)
-		}, "idle for connections.max.idle.ms.*; acks=all"},
+		}, "idle for connections.max.idle.ms.*; Set acks=all"},
 		"an idle connection without records": {nil, func(v visit) {
 			v.send("shop", metadata)
 			time.Sleep(11 * time.Minute)
@@ -138,11 +138,11 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		"a quota": {nil, func(v visit) {
 			v.limitProducers(10)
 			v.send("shop", orderNow(-1, strings.Repeat("a", 1000)))
-		}, "throttled the client for its quota producer_byte_rate.*; a higher producer_byte_rate"},
+		}, "throttled the client for its quota producer_byte_rate.*; Raise the quota producer_byte_rate"},
 		"a refusal with acks=0": {
 			[]Option{Config("message.max.bytes", "50")},
 			func(v visit) { v.send("shop", orderNow(0, "a")) },
-			"failed because .* MESSAGE_TOO_LARGE.*; smaller records.*max.message.bytes",
+			"failed because .* MESSAGE_TOO_LARGE.*; Send smaller records.*max.message.bytes",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -226,7 +226,7 @@ func TestUnansweredRecordGetsRetriesAndFlush(t *testing.T) {
 		v.send("shop", orderNow(-1, "a"))
 	})
 	found := report.Find(audit.Abandoned)
-	if len(found) != 1 || !regexp.MustCompile("^retries .*, and a flush").MatchString(found[0].Remedy) {
+	if len(found) != 1 || !regexp.MustCompile("(?s)^Retry .*Flush").MatchString(found[0].Remedy) {
 		t.Errorf("want an abandoned record with retries and a flush, got: %v", report)
 	}
 }

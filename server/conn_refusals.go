@@ -83,7 +83,8 @@ func isPaddedByLibrdkafka(q kmsg.Request, body []byte, surplus int) bool {
 
 // refusal explains an error for which a broker closes a connection, in the log and in the audit.
 type refusal struct {
-	err          error
+	err error
+	// what lacks its article, because the log speaks of "a client" and the audit of "the client". remedy is an imperative.
 	what, remedy string
 }
 
@@ -95,21 +96,21 @@ var (
 
 // refusals are in the order in which they are tried.
 var refusals = []refusal{
-	{errNoTLS, "a client does not use TLS on a listener that requires it", "configure TLS in the client"},
+	{errNoTLS, "client does not use TLS on a listener that requires it", "configure TLS in the client"},
 	{
-		errHandshake, "a client's TLS handshake has failed",
+		errHandshake, "client's TLS handshake has failed",
 		"let the client trust the cluster's authority, and give it a valid certificate if the listener requires one",
 	},
 	{
-		wire.ErrFrameSize, "a client's request is too large, or is not in Kafka's protocol",
+		wire.ErrFrameSize, "client's request is too large, or is not in Kafka's protocol",
 		"check that the client uses TLS only if the listener does, and otherwise send less or raise socket.request.max.bytes",
 	},
-	{wire.ErrHeader, "a client's request has a malformed header", "check how the client encodes it"},
-	{wire.ErrMalformed, "a client's request is malformed", "check how the client encodes it"},
-	{security.ErrState, "a client has sent a request before it has authenticated", "configure SASL in the client"},
-	{security.ErrMechanism, "a client's SASL mechanism is not enabled", "choose one of sasl.enabled.mechanisms"},
-	{jwt.ErrTokenExpired, "a client's OAuth token has expired", "let the client fetch a new token before the old one expires"},
-	{security.ErrRefused, "a client's credentials are wrong", "check its user, its password and its SASL mechanism"},
+	{wire.ErrHeader, "client's request has a malformed header", "check how the client encodes its requests"},
+	{wire.ErrMalformed, "client's request is malformed", "check how the client encodes its requests"},
+	{security.ErrState, "client has sent a request before it has authenticated", "configure SASL in the client"},
+	{security.ErrMechanism, "client's SASL mechanism is not enabled", "choose one of sasl.enabled.mechanisms"},
+	{jwt.ErrTokenExpired, "client's OAuth token has expired", "let the client fetch a new token before the old one expires"},
+	{security.ErrRefused, "client's credentials are wrong", "check the client's user, password and SASL mechanism"},
 }
 
 // refusalOf explains an error, if the client has sent something that Kafka refuses.
@@ -143,7 +144,7 @@ func (c *conn) explainEnd(err error) {
 	var message string
 	switch e, refused := refusalOf(err); {
 	case refused && !isHangUp(err):
-		message = e.what + ", so its connection is closed, as Kafka does: " + e.remedy
+		message = "a " + e.what + ", so its connection is closed, as Kafka does: " + e.remedy
 	case errors.Is(err, wire.ErrTooMany) || errors.Is(err, wire.ErrTooLarge): // Older releases have no such limits.
 		message = "a client's request or its response has too many elements, so its connection is closed: " +
 			"check how the client encodes the count, or ask for less at a time"

@@ -21,7 +21,7 @@ func (c *conn) use(r *broker.Request, quota string, used float64) time.Duration 
 	}
 	pause := c.server.meters.Use(quota, entity, limit, used)
 	if pause > 0 && r.Key == kmsg.Produce {
-		c.saw(advice.Setback{Kind: advice.Throttled, Lasts: pause, What: "throttled the client for its quota " + quota, Remedy: "a higher " + quota})
+		c.saw(advice.Setback{Kind: advice.Throttled, Lasts: pause, What: "throttled the client for its quota " + quota, Remedy: "Raise the quota " + quota + "."})
 	}
 	return pause
 }

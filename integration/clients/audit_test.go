@@ -2,6 +2,7 @@ package clients_test
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +21,7 @@ type careless struct {
 	// with "broker:".
 	configs, remedied []string
 	run               func(a *audited)
-	// kind, values, cause and remedy are what the audit finds. cause and remedy are parts of its sentences.
+	// kind, values, cause and remedy are what the audit finds. cause is a part of its sentence, and remedy a pattern.
 	kind          audit.Kind
 	values        []string
 	cause, remedy string
@@ -33,11 +34,11 @@ var findings = []careless{
 	},
 	{
 		name: "no retries during an election", configs: []string{"retries=0"}, run: crashBeforeCopy,
-		kind: audit.Abandoned, values: []string{"1"}, cause: "got no response because broker", remedy: "retries",
+		kind: audit.Abandoned, values: []string{"1"}, cause: "got no response because broker", remedy: "Retry for longer",
 	},
 	{
 		name: "no retries while too few replicas are in sync", configs: []string{"retries=0"}, run: hungFollowers,
-		kind: audit.Abandoned, values: []string{"1"}, cause: "NOT_ENOUGH_REPLICAS (only broker", remedy: "retries",
+		kind: audit.Abandoned, values: []string{"1"}, cause: "NOT_ENOUGH_REPLICAS (only broker", remedy: "Retry for longer",
 	},
 	{
 		name: "unclean election", run: staleLeader,
@@ -64,7 +65,7 @@ var findings = []careless{
 	{
 		name: "a group that starts at the end", configs: []string{"auto.offset.reset=latest"},
 		remedied: []string{"auto.offset.reset=earliest"},
-		run:      lateMember, kind: audit.Skipped, values: []string{"1"}, cause: "no committed offset", remedy: "auto.offset.reset=earliest",
+		run:      lateMember, kind: audit.Skipped, values: []string{"1"}, cause: "no committed offset", remedy: "earliest|AtStart|OffsetOldest|FirstOffset|fromBeginning",
 	},
 	{
 		name: "a group that reads again", configs: []string{"auto.offset.reset=earliest"}, run: lateMember,
@@ -107,7 +108,7 @@ func (f *careless) check(t *testing.T, r *audit.Report) {
 	t.Helper()
 	var values []string
 	for _, got := range r.Findings {
-		if got.Kind != f.kind || got.Count != 1 || !strings.Contains(got.Cause, f.cause) || !strings.Contains(got.Remedy, f.remedy) {
+		if got.Kind != f.kind || got.Count != 1 || !strings.Contains(got.Cause, f.cause) || !regexp.MustCompile(f.remedy).MatchString(got.Remedy) {
 			t.Errorf("found %+v, want one record, %q because of %q, prevented by %q", got, f.kind, f.cause, f.remedy)
 		}
 		for _, record := range got.Records {

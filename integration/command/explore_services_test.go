@@ -178,8 +178,8 @@ func TestExploreServices(t *testing.T) {
 		kill  = "--input in=a,b,c --only kill-before-write@orders/0#1 -- "
 	)
 	expectAll(t, exploreOrders+"--quiet-for 3s ", map[string]exploration{
-		"careful":        {kill + "program careful", 0, "3 records in orders.*1 was fine.*Judged: .*missing and repeated records in orders.*has 3 replicas"},
-		"latest":         {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*auto.offset.reset=earliest`},
+		"careful":        {kill + "program careful", 0, "3 records in orders.*1 was fine.*Checked: .*missing and repeated records in orders.*has 3 replicas"},
+		"latest":         {kill + "program latest", 3, `3 records in orders.*Lost: "a", "b".*(earliest|AtStart)`},
 		"honest 503":     {calls + "honest", 0, "1 was fine.*call 2 of --drive exited with 1"},
 		"false 200":      {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
 		"dies in call":   {calls + "dying", 0, "1 was fine.*starts it again"},
@@ -190,7 +190,7 @@ func TestExploreServices(t *testing.T) {
 		},
 		"honest in loops": {"--drive 'program call' --only crash-loop@busy,deploy-loop@busy -- program honest", 0, "2 runs with an accident each.*Tried: 2 kinds"},
 		"answers early": {
-			"--drive 'program call' --only kill-while-sending@orders/0#2 -- program hasty", 3, `Lost: "/2".*call 2 was accepted.*killed.*accept a call only when`,
+			"--drive 'program call' --only kill-while-sending@orders/0#2 -- program hasty", 3, `Lost: "/2".*call 2 was accepted.*killed.*Accept a call only when`,
 		},
 		"too many":        {"--quiet-for 1s --service --expect orders=1 -- sh -c 'shop a a; exec sleep 600'", 3, "Duplicated: .*there is no fault"},
 		"restless":        {"--timeout 10s --expect orders=1000 -- sh -c 'while shop a; do sleep 1; done'", 1, "kept writing to orders"},
@@ -205,7 +205,7 @@ func TestExploreServices(t *testing.T) {
 		"only greets":     {"--input in=a --runs 1 -- sh -c 'shop starting ready; program sink'", 1, "cannot see.*--results"},
 		"results": {
 			"--input in=a,b,c --results 'cat $MINIKAFKA_RUN_DIR/rows' --only kill-before-answer@OffsetCommit#2 -- program sink",
-			3, `3 lines in --results.*Lost: "row b".*commit an offset only when`,
+			3, `3 lines in --results.*Lost: "row b".*Commit an offset only when`,
 		},
 	})
 }
@@ -219,7 +219,7 @@ func TestExploreAccidentsOfPrograms(t *testing.T) {
 				"rebalance@idle,all-brokers-down@start,all-brokers-down@idle,bad-record@garbage -- program careful",
 			0, `9 runs with an accident each: [^\n]*were fine. Tried: 6 kinds`,
 		},
-		"refused": {"--only write-refused@orders/0#1 -- program buffering", 3, `Lost: "a".*was refused with INVALID_RECORD.*check the error`},
+		"refused": {"--only write-refused@orders/0#1 -- program buffering", 3, `Lost: "a".*was refused with INVALID_RECORD.*Check the error`},
 		"slow start": { // only the first run starts at once
 			"--outage 1s --only all-brokers-down@start -- sh -c 'mkdir first || sleep 2; program connects-once'", 0, "exited with 1, and minikafka starts it again",
 		},
@@ -227,10 +227,10 @@ func TestExploreAccidentsOfPrograms(t *testing.T) {
 			"--only kill-while-sending@orders/0#1 -- program buffering",
 			3, `Lost: "a".*offset [123] of in/0 was committed.*the program was killed.*instance 2 began at offset [123]`,
 		},
-		"deploy at latest":         {"--only deploy@ready -- program latest", 3, `Lost: "a", "b", "c".*got SIGTERM.*auto.offset.reset=earliest`},
-		"rejoin at latest":         {"--only write-refused@orders/0#1 -- program rejoins", 3, `Lost: "a", "b".*joined again.*auto.offset.reset=earliest`},
+		"deploy at latest":         {"--only deploy@ready -- program latest", 3, `Lost: "a", "b", "c".*got SIGTERM.*(earliest|AtStart)`},
+		"rejoin at latest":         {"--only write-refused@orders/0#1 -- program rejoins", 3, `Lost: "a", "b".*joined again.*(earliest|AtStart)`},
 		"work after a late commit": {"--only rebalance@OffsetCommit#1 -- program stops-at-revoke", 0, "exited with 1, and minikafka starts it again"},
-		"two groups":               {"--only rebalance@idle -- program own-group", 3, `Duplicated: "c".*two instances have processed`},
+		"two groups":               {"--only rebalance@idle -- program own-group", 3, `Duplicated: "c".*Two instances processed`},
 		"poisoned":                 {"--only bad-record@tombstone -- program fragile", 3, `Hung: .*after 3 restarts.*dead-letter topic`},
 		"only alerts":              {broken + " --topic alerts:1 -- env ALERT=down program fragile", 1, "could not tell: .*alerts has records that may or may not be the dead letters.*--ignore-topic alerts"},
 		"dead letters":             {broken + " --topic alerts:1 -- env ALERT=failed:INPUT program fragile", 0, "1 reported a failure"},

@@ -406,10 +406,10 @@ func TestExploreInterruptsWork(t *testing.T) {
 		"rebalance":        {countRuns + "--only rebalance@work -- program spool", 3, `Lost: .*ann.*has just got its input`},
 		"frozen member":    {countRuns + "--only frozen-member@work -- program uploader", 3, `Lost: .*bob.*a second instance takes over`},
 		"dies in a freeze": {countRuns + "--timeout 25s --only frozen-member@work -- program dozing", 3, `Hung: .*the frozen instance continued`},
-		"aborted input":    {"--also aborted-input --runs 1 -- program in-order", 3, `Duplicated: "row ann".*fix +isolation.level=read_committed`},
+		"aborted input":    {"--also aborted-input --runs 1 -- program in-order", 3, `Duplicated: "row ann".*fix .*(?i:read_?committed)`},
 		"committed input":  {"--only aborted-input@ready -- program isolated", 0, "1 was fine"},
-		"crash loop":       {countRuns + "--only crash-loop@busy -- program marking", 3, `Lost: "row ann".*killed again and again.*note a record as done`},
-		"deploy loop":      {countRuns + "--only deploy-loop@busy -- program hurried", 3, `Lost: "row ann".*got SIGTERM.*commit only what is finished`},
+		"crash loop":       {countRuns + "--only crash-loop@busy -- program marking", 3, `Lost: "row ann".*killed again and again.*Mark a record as done`},
+		"deploy loop":      {countRuns + "--only deploy-loop@busy -- program hurried", 3, `Lost: "row ann".*got SIGTERM.*Commit only what is finished`},
 		"careful in loops": {"--parallel 2 --only crash-loop@busy,deploy-loop@busy -- program in-order", 0, "2 runs with an accident each.*Tried: 2 kinds"},
 		"careful":          {"--parallel 2 --only rebalance@work,frozen-member@work -- program in-order", 0, "2 runs with an accident each.*Tried: 2 kinds"},
 	})
@@ -423,10 +423,10 @@ func TestExploreScalesUp(t *testing.T) {
 	)
 	expectAll(t, "", map[string]exploration{
 		"member":          {partitions + "-- program in-order", 0, "1 was fine"},
-		"latest":          {partitions + "-- program newest", 3, `Lost: "row bob".*grew from 1 to 2 partitions.*auto.offset.reset=earliest`},
+		"latest":          {partitions + "-- program newest", 3, `Lost: "row bob".*grew from 1 to 2 partitions.*(earliest|AtStart)`},
 		"offsets in rows": {partitions + "-- program locating", 0, "1 was fine.*Not judged in some runs: the contents of --results"},
 		"slow refresh":    {partitions + "-- program ungrouped", 0, "1 was fine"},
-		"fixed list":      {partitions + "--timeout 15s -- program assigned", 3, "Hung: .*has not read the new partitions"},
+		"fixed list":      {partitions + "--timeout 15s -- program assigned", 3, "Hung: .*did not read the new partitions"},
 		"no claim":        {replicas + "program relay", 3, `Duplicated: "ann", "bob".*claim its work`},
 		"claim":           {replicas + "env CLAIM=1 program relay", 0, "1 was fine"},
 	})
@@ -459,7 +459,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		},
 		"state in its own topic": {
 			"minikafka explore --topic in:1 --topic sums:1 --input in=11,200,3000 --quiet-for 3s --parallel 1 " +
-				"--only kill-before-write@OffsetCommit#2 -- program summing", 3, `Duplicated: sums has .*3411.*3211.*input was applied again`,
+				"--only kill-before-write@OffsetCommit#2 -- program summing", 3, `Duplicated: sums has .*3411.*3211.*input was applied twice`,
 		},
 		"state from --setup": {
 			"minikafka explore --topic in:1 --topic sums:1 --setup 'minikafka produce in 11 200 3000' --quiet-for 3s --parallel 1 " +

@@ -93,7 +93,7 @@ func TestSaramaGivesUpRecordsWhenClosed(t *testing.T) {
 		t.Errorf("%d records were abandoned, and %d failed", abandoned, len(failed))
 	}
 	for _, f := range report.Findings {
-		if !strings.Contains(f.Remedy, "before Close") || strings.Contains(f.Remedy, "retries") {
+		if !strings.Contains(f.Remedy, "before Close") || strings.Contains(f.Remedy, "Retry for") {
 			t.Errorf("the remedy is %q", f.Remedy)
 		}
 	}

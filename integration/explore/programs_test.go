@@ -8,7 +8,7 @@ func input(more ...string) []string {
 const threeRows = `--check=test $(sort -u "$MINIKAFKA_RUN_DIR/rows" | wc -l) = 3`
 
 // tooShort is a wait that an outage always outlasts. A failover does so only on a busy machine.
-const tooShort = "^no-leader.*Lost.*a flush before the producer ends"
+const tooShort = "^no-leader.*Lost.*Flush "
 
 // careless programs have a mistake each.
 var careless = []program{
@@ -18,14 +18,14 @@ var careless = []program{
 	{file: "golang", name: "franz_bulk", want: "Lost.*Acks"},
 	{file: "golang", name: "sarama_defaults", want: "Lost.*WaitForAll"},
 	{file: "golang", name: "kafkago_defaults", want: "Lost.*RequireAll"},
-	{file: "confluent.py", name: "sink_commits_first", want: "Check.*commit only what is stored", flags: input("--parallel=8", threeRows)},
+	{file: "confluent.py", name: "sink_commits_first", want: "Check.*Commit only what is stored", flags: input("--parallel=8", threeRows)},
 	{file: "confluent.py", name: "commits_offset_of_last_record", want: "Duplicated.*offset after the last record", flags: input()},
 	{file: "confluent.py", name: "new_group_at_each_start", want: "Duplicated.*same group.id", flags: input()},
 	{file: "kafka_python.py", name: "sends_again", want: "Duplicated.*instead of sending again"},
 	{file: "aio.py", name: "defaults", want: "Lost.*acks=all"},
 	{file: "Programs.java", name: "shortClose", want: tooShort},
 	{file: "golang", name: "franz_ignores_commit", want: "Lost.*each send and commit"},
-	{file: "golang", name: "kafkago_read_message", want: "Lost.*commit an offset only when", flags: input()},
+	{file: "golang", name: "kafkago_read_message", want: "Lost.*Commit an offset only when", flags: input()},
 }
 
 const atLeastOnce = "--fail-on=lost,reordered,hung"
@@ -54,7 +54,7 @@ var defects = []program{
 	{file: "kafkajs.js", name: "transactions", want: "gave-up.*COMMITTING", flags: at("crash-before-answer@EndTxn#1")},
 	{file: "platformatic.js", name: "two_partitions", want: "Hung", topic: oneLeader, flags: at("leader-moves@orders/1#2")},
 	{file: "platformatic.js", name: "steady", want: "Reordered", topic: oneLeader, flags: at("too-few-replicas@orders/0#2")},
-	{file: "platformatic.js", name: "steady", want: "Lost.*sequence numbers.*await each", topic: oneLeader, flags: at("unclean-election@orders/0#1")},
+	{file: "platformatic.js", name: "steady", want: "Lost.*sequence numbers.*Await each", topic: oneLeader, flags: at("unclean-election@orders/0#1")},
 	{file: "platformatic.js", name: "exactly_once", want: "Duplicated", flags: at("kill-before-answer@EndTxn#1", input()...)},
 	{file: "confluent.py", name: "pipeline", want: "Hung", flags: at("leader-moves@OffsetFetch#1", input()...)},
 	{file: "confluent.py", name: "exactly_once", want: "Hung", flags: at("no-leader@TxnOffsetCommit#3", input()...)},

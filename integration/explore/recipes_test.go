@@ -50,7 +50,7 @@ func TestRecipes(t *testing.T) {
 	bin := buildCommand(t)
 	for i, want := range []string{
 		`Lost: "c".*acks=all`,
-		`Lost: "bill for order-3".*commit an offset only when`,
+		`Lost: "bill for order-3".*Commit an offset only when`,
 		`Lost: "/orders/order-\d".*, though the service accepted the call`,
 	} {
 		t.Run([]string{"script", "consumer", "service"}[i], func(t *testing.T) {

@@ -63,7 +63,7 @@ const (
 	leaderOnly     = "^crash-before-replication.*Lost.*(acks=all|WaitForAll)"
 	notIdempotent  = "^crash-before-answer.*Duplicated.*idempoten"
 	skipsFailure   = "^write-refused.*Lost"
-	commitsEarly   = "^kill-while-sending.*Lost.*commit an offset only when"
+	commitsEarly   = "^kill-while-sending.*Lost.*Commit an offset only when"
 	stuckByRefusal = "^write-refused.*Hung"
 )
 
@@ -160,7 +160,7 @@ var services = []service{
 	{
 		name: "PostgreSQL/commit-first", packages: "psycopg confluent-kafka", options: rows,
 		command: withPostgres(python("postgres_sink.py", "commit-first")),
-		truth:   []string{`Lost: ".".*commit an offset only when`},
+		truth:   []string{`Lost: ".".*Commit an offset only when`},
 	},
 	{
 		name: "PostgreSQL/commit-last", packages: "psycopg confluent-kafka", options: rows,
@@ -264,7 +264,7 @@ var services = []service{
 	{
 		name: "Spring/listener", packages: "spring-boot-starter-kafka", options: orders,
 		command: java("Billing.java", spring),
-		truth:   []string{"^add-partitions.*Lost.*auto.offset.reset=earliest"}, onlyAt: "add-partitions",
+		truth:   []string{"^add-partitions.*Lost.*(earliest|AtStart)"}, onlyAt: "add-partitions",
 		remark: "The default of `auto-offset-reset` is `latest`.",
 	},
 	{

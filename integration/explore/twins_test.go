@@ -41,7 +41,7 @@ var pairs = []pair{
 	{
 		file: "confluent.py", name: "logs_failed_delivery", sample: true,
 		report:  "https://github.com/confluentinc/confluent-kafka-python/issues/762",
-		outcome: "lost", fix: "check the error of each send",
+		outcome: "lost", fix: "Check the error of each send",
 	},
 	{
 		file: "kafkajs.js", name: "not_idempotent",
@@ -58,7 +58,7 @@ var pairs = []pair{
 	{
 		file: "platformatic.js", name: "answers_first", flags: httpService,
 		report:  "https://github.com/raystack/raccoon/issues/38",
-		outcome: "lost", fix: "accept a call only when Kafka has acknowledged",
+		outcome: "lost", fix: "Accept a call only when Kafka has acknowledged",
 	},
 	{
 		file: "kafka_python.py", name: "swallows_error", flags: httpService,
@@ -77,7 +77,7 @@ var pairs = []pair{
 	{
 		file: "golang", name: "shipper_moves_on", flags: []string{`--setup=printf '%s\n' a b c d e f >"$MINIKAFKA_RUN_DIR/log"`},
 		report:  "https://github.com/vectordotdev/vector/issues/13714",
-		outcome: "lost", fix: "check the error of each send",
+		outcome: "lost", fix: "Check the error of each send",
 	},
 	{
 		file: "confluent.py", name: "relay_does_not_claim", flags: []string{"--service", "--also=second-replica"},
@@ -89,7 +89,7 @@ var pairs = []pair{
 	{
 		file: "confluent.py", name: "auto_commit", flags: consumer(),
 		report:  "https://github.com/eclipse-hono/hono/issues/2480",
-		outcome: "lost", fix: "commit an offset only when",
+		outcome: "lost", fix: "Commit an offset only when",
 	},
 	{
 		file: "golang", name: "commits_past_gap", flags: consumer(), sample: true,
@@ -164,7 +164,7 @@ var pairs = []pair{
 	{
 		file: "golang", name: "seen_first", flags: sink(),
 		report:  "https://github.com/sksmith/go-micro-example/pull/58",
-		outcome: "lost", fix: "note a record as done",
+		outcome: "lost", fix: "Mark a record as done",
 	},
 	{
 		file: "golang", name: "commits_whole_batch", flags: sink(),
@@ -180,7 +180,7 @@ func (p pair) program(args ...string) program {
 
 // isMistake reports whether a finding has the true outcome and the right advice.
 func (p pair) isMistake(f report.Finding) bool {
-	return f.Fails && string(judge.KnownAs(f.Kind)) == p.outcome && regexp.MustCompile(p.fix).MatchString(f.Fix)
+	return f.Fails && string(judge.KnownAs(f.Kind)) == p.outcome && regexp.MustCompile("(?i)"+p.fix).MatchString(f.Fix)
 }
 
 func (p pair) shownBy(r *report.Run) bool { return slices.ContainsFunc(r.Findings, p.isMistake) }

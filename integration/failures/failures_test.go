@@ -61,7 +61,7 @@ func withoutTimes(text string) string {
 // withoutFailedRuns hides in which runs sends have failed, because that depends on how long an election takes.
 func withoutFailedRuns(text string) string {
 	text = regexp.MustCompile(`\d+ had failed sends, \d+`).ReplaceAllString(text, "… had failed sends, …")
-	return regexp.MustCompile(`\d+ runs? that passed, such as .*"`).ReplaceAllString(text, "… runs that passed, such as …")
+	return regexp.MustCompile(`\d+ runs? (that passed, .* An example is) .*"`).ReplaceAllString(text, "… runs $1 …")
 }
 
 // inFixedOrder sorts the lines of the subtests and those of the timeline, whose order depends on the scheduler.
@@ -129,7 +129,7 @@ func TestExploreShowsFailedSendsAndGroups(t *testing.T) {
 	t.Parallel()
 	const group = `Group "invoicing"`
 	text := failureOf(t, "explored stall", "-test.run=TestOrders/crash-before-write@orders/0#3")
-	for _, want := range []string{group, `"order-001" to orders failed, and was not stored`, "for the failed send: retries", "Retry.Max"} {
+	for _, want := range []string{group, `"order-001" to orders failed, and was not stored`, "Retry for longer", "Retry.Max"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("want %q in:\n%s", want, text)
 		}

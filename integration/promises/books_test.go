@@ -16,7 +16,7 @@ var auditBugs = []bug{
 	{
 		"call abandoned records lost", "server/audit/fate.go",
 		"	t.find(Abandoned, m, o, cause, m.againstGivingUp())\n",
-		"	if BUG {\n		t.find(Lost, m, o, cause, remedy{})\n		return\n	}\n	t.find(Abandoned, m, o, cause, m.againstGivingUp())\n",
+		"	if BUG {\n		t.find(Lost, m, o, cause, nil)\n		return\n	}\n	t.find(Abandoned, m, o, cause, m.againstGivingUp())\n",
 	},
 	{
 		"find nothing abandoned", "server/audit/fate.go",

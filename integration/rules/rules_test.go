@@ -15,12 +15,12 @@ var breaches = map[string]struct {
 }{
 	"none":                {},
 	"acks=all":            {shop{Settings: settings{AcksOne: true}}, "lost", "acks=all"},
-	"idempotence":         {shop{Settings: settings{NoIdempotence: true}}, "duplicated", `idempoten.*\s+or: .*Accept: \[\]string{"duplicated"}`},
-	"retries":             {shop{Settings: settings{NoRetries: true}}, "undelivered", "retries that outlast"},
-	"timeout":             {shop{Settings: settings{ShortTimeout: true}}, "undelivered", `no shorter timeout.*\s+or: .*Accept: .*"undelivered"}`},
-	"checked errors":      {shop{IgnoresErrors: true}, "lost", "passing on its error"},
-	"flush":               {shop{Settings: settings{Lingers: true}, NeverCloses: true}, "lost", "a flush before"},
-	"order":               {shop{Requeues: true}, "reordered", `holding back later records.*\s+or: .*Accept: .*"reordered"}`},
+	"idempotence":         {shop{Settings: settings{NoIdempotence: true}}, "duplicated", `idempoten.*Accept: \[\]string{"duplicated"}`},
+	"retries":             {shop{Settings: settings{NoRetries: true}}, "undelivered", "Retry for longer than 10 s"},
+	"timeout":             {shop{Settings: settings{ShortTimeout: true}}, "undelivered", `your timeouts.*Accept: .*"undelivered"}`},
+	"checked errors":      {shop{IgnoresErrors: true}, "lost", `return its error.*Skip: \[\]string{"write-refused"}`},
+	"flush":               {shop{Settings: settings{Lingers: true}, NeverCloses: true}, "lost", "Flush|Close"},
+	"order":               {shop{Requeues: true}, "reordered", `Hold back later records.*Accept: .*"reordered"}`},
 	"three replicas":      {shop{Replicas: 2}, "unsafe", "three replicas, in production"},
 	"min.insync.replicas": {shop{MinISR: "1"}, "unsafe", "min.insync.replicas=2 in production"},
 	"clean elections":     {shop{Unclean: "true"}, "lost", "unclean.leader.election.enable=false"},
@@ -39,7 +39,7 @@ func TestEachRuleIsEnforced(t *testing.T) {
 					s.Options.Accept = []string{"duplicated"}
 				}
 				out, kinds := s.explore(t, wholeTest)
-				if kinds != b.kind || (b.fix != "" && !regexp.MustCompile(`  fix  .*`+b.fix).MatchString(out)) {
+				if kinds != b.kind || (b.fix != "" && !regexp.MustCompile(`(?s)  fix  .*(`+b.fix+")").MatchString(out)) {
 					t.Errorf("got the kinds %q, want %q with the fix %q:\n%s", kinds, b.kind, b.fix, out)
 				}
 			})
@@ -63,7 +63,7 @@ func TestClientMustLeaveADeadLeader(t *testing.T) {
 				t.Errorf("without Strict, the leader returns, so the test must pass:\n%s", out)
 			}
 			s.Options.Strict = true
-			if out, kinds := s.explore(t, run); kinds != "hung" || !regexp.MustCompile(`fix .*the addresses of all brokers`).MatchString(out) {
+			if out, kinds := s.explore(t, run); kinds != "hung" || !regexp.MustCompile(`(?s)fix .*the addresses of all brokers`).MatchString(out) {
 				t.Errorf("want a hang at the dead leader:\n%s", out)
 			}
 		})

@@ -15,15 +15,15 @@ func TestConfigIsAdvisedOnlyIfItHasTheSetting(t *testing.T) {
 		want    string
 	}{
 		{"sarama", advice.Idempotence, "sarama"},
-		{"sarama", advice.Retries | advice.Flush, "sarama"},
+		{"sarama", advice.Retries, "sarama"},
 		{"sarama", advice.Flush, ""},
 		{"sarama", advice.Earliest, ""},
 		{"kafka-go", advice.AcksAll, "kafka-go"},
 		{"kafka-go", advice.Idempotence, ""},
 		{"own-client", advice.AcksAll, ""},
 	} {
-		if got := advice.SafeConfigFor(test.library, test.named); got != test.want {
-			t.Errorf("%s with the settings %b gets the config of %q, want %q", test.library, test.named, got, test.want)
+		if got := advice.Join(advice.Flush.Remedy(), test.named.Remedy()).SafeConfigFor(test.library); got != test.want {
+			t.Errorf("%s with the setting %d gets the config of %q, want %q", test.library, test.named, got, test.want)
 		}
 	}
 }

@@ -19,9 +19,9 @@ func TestSavedRuns(t *testing.T) {
 		want    string
 	}{
 		// An agent that sends forever, with --expect, does not look at the result of a send.
-		"agent-drops-one": {"lost", `Lost: "reading-3".*check the error of each send`},
+		"agent-drops-one": {"lost", `Lost: "reading-3".*Check the error of each send`},
 		// A consumer commits a reading that is in no batch yet.
-		"batch-loses-one": {"lost", `Lost: …"bern"….*work    readings/0, offset 3: "bern".*offset 4 of readings/0 was committed.*was sent.*commit an offset only`},
+		"batch-loses-one": {"lost", `Lost: …"bern"….*work    readings/0, offset 3: "bern".*offset 4 of readings/0 was committed.*was sent.*Commit an offset only`},
 		// A correct service sends all calls that came during an outage as one record.
 		"batches-merge": {judge.Fine, `missing and repeated records in batches \(by markers`},
 		// A service responds before its record for a compacted topic is acknowledged.
@@ -74,7 +74,7 @@ func TestSavedRuns(t *testing.T) {
 		"repeat-is-refused": {"lost", `"o-2"}., though --results has the row of the call.*why     a call failed half-way`},
 		"repeat-adds-a-row": {judge.Unclear, `6 lines instead of 5, but orders has no further event`},
 		// The calls put tasks into a topic, and the worker commits before it works.
-		"task-queue": {"lost", `work    tasks/0, offset 1.*offset 2 of tasks/0 was committed.*killed.*commit an offset only`},
+		"task-queue": {"lost", `work    tasks/0, offset 1.*offset 2 of tasks/0 was committed.*killed.*Commit an offset only`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

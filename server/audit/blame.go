@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/interference"
 	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/log"
@@ -134,29 +135,27 @@ func (l *Ledger) blame(logs Logs, d *draft) {
 }
 
 // againstInterference returns the remedy for a loss that some kinds of interference explain.
-func (l *Ledger) againstInterference(b *breach, kinds []interference.Kind) remedy {
+func (l *Ledger) againstInterference(b *breach, kinds []interference.Kind) advice.Remedy {
 	l.mu.Lock()
 	var s Settings
 	if p := l.partitions[b.id]; p != nil {
 		s = p.settings
 	}
 	l.mu.Unlock()
-	var remedies []remedy
+	var remedies []advice.Remedy
 	for _, kind := range kinds {
-		r := map[interference.Kind]remedy{
+		r := map[interference.Kind]advice.Remedy{
 			interference.UncleanElection: s.againstUnclean(b.Producer, false),
 			interference.PowerCut:        s.againstPowerCuts(b.Producer),
 			interference.ReplacedFile:    s.replicated(b.Producer),
 			interference.FailedDisk:      roomOnDisk,
-			interference.Marker:          phrase("aborting only transactions that hang"),
-			interference.ReusedSequence:  phrase("a new producer after a transaction with a failed request"),
-			interference.Unverified:      phrase("transaction.partition.verification.enable=true"),
+			interference.Marker:          advice.Do("Abort only transactions that hang."),
+			interference.ReusedSequence:  advice.Do("Create a new producer after a transaction in which a request has failed."),
+			interference.Unverified:      advice.Do("Set transaction.partition.verification.enable=true."),
 		}[kind]
-		if !slices.Contains(remedies, r) {
-			remedies = append(remedies, r)
-		}
+		remedies = append(remedies, r)
 	}
-	return joinRemedies(", and ", remedies...)
+	return advice.Join(remedies...)
 }
 
 // lostRecords are the records that a report names as lost. Several rules can notice the loss of one record.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/interference"
 )
 
@@ -13,7 +14,7 @@ type diskFailure struct {
 	text        string // "" without a failure
 }
 
-var roomOnDisk = phrase("more room on that disk, or another directory in TMPDIR")
+var roomOnDisk = advice.Do("Free some space on that disk, or set TMPDIR to another directory.")
 
 // DiskFailed records that a broker has lost its latest appends, because the real disk under a directory has
 // failed. It is for minikafka's own packages.

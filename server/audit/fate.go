@@ -3,6 +3,8 @@ package audit
 import (
 	"cmp"
 	"slices"
+
+	"github.com/minikafka/minikafka/internal/advice"
 )
 
 // copies returns the attempts that are in the log, by partition and offset.
@@ -103,7 +105,7 @@ func (t *trace) duplicated(m *message, copies []occurrence) {
 	if o.producer.Idempotent {
 		cause = o.resendReason() + ", and was sent again with another producer epoch or sequence number"
 	}
-	t.find(Duplicated, m, o, cause, joinRemedies(", or ", o.avoidance(), m.againstDuplicates(o)), copies...)
+	t.find(Duplicated, m, o, cause, advice.Join(o.avoidance(), m.againstDuplicates(o)), copies...)
 }
 
 // unknownStored reports a stored message whose producer saw no success, unless the acknowledgement of a later sequence
@@ -133,7 +135,7 @@ func (t *trace) neverStored(m *message) {
 	case o.sharedID:
 		t.report.count(o, 1)
 		t.find(Lost, m, o, "another client had used the same producer id and sequence numbers, so the broker took the records "+
-			"for a resend, as Kafka does", phrase("a new producer when the cluster is replaced"))
+			"for a resend, as Kafka does", advice.Do("Create a new producer when the cluster is replaced."))
 	case o.falseDuplicate:
 		t.report.count(o, 1)
 		t.find(Lost, m, o, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
@@ -151,11 +153,14 @@ func (t *trace) abandoned(m *message) {
 	if len(m.attempts) > 1 {
 		cause = o.failureText + ", and the client gave up after further retries"
 	}
+	if last := m.lastAnswered(); last.errorCode != o.errorCode && last.errorCode != noResponse {
+		cause += "; the last error was " + errorName(last.errorCode)
+	}
 	t.find(Abandoned, m, o, cause, m.againstGivingUp())
 }
 
 // find adds a finding about a message, which blames one of its attempts, and has the offsets of copies in that partition.
-func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix remedy, copies ...occurrence) {
+func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix advice.Remedy, copies ...occurrence) {
 	f := Finding{
 		Kind: kind, Topic: t.name, Partition: o.partition.id.Partition, First: -1, Last: -1, Count: 1,
 		Producer: o.producer, Cause: cause, Time: o.respondedAt,

@@ -3,6 +3,7 @@ package audit
 import (
 	_ "embed" // for the style sheet and the symbols
 	"io"
+	"strings"
 
 	"github.com/minikafka/minikafka/internal/escape"
 )
@@ -101,8 +102,8 @@ func (p *reportPage) finding(number int, f Finding) {
 	p.Addf(`<div><h3>%v: %v</h3>`, kindTexts[f.Kind].title, f.what())
 	p.Addf(`<p class="quiet">%v</p>`, kindTexts[f.Kind].meaning)
 	p.Addf(`<p>%v</p>`, visible(f.Cause, pageSentenceColumns))
-	if f.Remedy != "" {
-		p.Addf(`<p class="remedy">Prevented by: <strong>%v</strong></p>`, visible(f.Remedy, pageSentenceColumns))
+	for step := range strings.Lines(f.Remedy) {
+		p.Addf(`<p class="remedy"><strong>%v</strong></p>`, visible(strings.TrimSpace(step), pageSentenceColumns))
 	}
 	p.Addf(`<p class="quiet sender">%v</p>`, f.sender())
 	if len(f.Records) > 0 {

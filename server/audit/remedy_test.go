@@ -12,12 +12,12 @@ func TestRemedyForWrongOrder(t *testing.T) {
 		producer       Producer
 		remedy, config string
 	}{
-		{Producer{Library: "sarama", Acks: -1}, "enable.idempotence=true", "sarama"},
-		{Producer{Library: "kafka-go", Acks: 0}, "acks=all", "kafka-go"},
-		{Producer{Library: "kafka-go", Acks: -1}, oneAtATime.text, ""},
-		{Producer{Library: "kafkajs", Acks: -1}, oneAtATime.text, ""},
-		{Producer{Library: "kafkajs", Acks: -1, Idempotent: true}, oneAtATime.text, ""},
-		{Producer{Acks: 1}, "enable.idempotence=true with acks=all", ""},
+		{Producer{Library: "sarama", Acks: -1}, "Set enable.idempotence=true.", "sarama"},
+		{Producer{Library: "kafka-go", Acks: 0}, "Set acks=all.", "kafka-go"},
+		{Producer{Library: "kafka-go", Acks: -1}, oneAtATime.In(""), ""},
+		{Producer{Library: "kafkajs", Acks: -1}, oneAtATime.In(""), ""},
+		{Producer{Library: "kafkajs", Acks: -1, Idempotent: true}, oneAtATime.In(""), ""},
+		{Producer{Acks: 1}, "Set enable.idempotence=true and acks=all.", ""},
 	} {
 		f := Finding{Producer: &test.producer}
 		f.setRemedy(test.producer.inOrder())
@@ -30,8 +30,8 @@ func TestRemedyForWrongOrder(t *testing.T) {
 func TestReusedSequencesInNodeNeedOneSendAtATime(t *testing.T) {
 	t.Parallel()
 	for _, library := range []string{"kafkajs", "platformatic"} {
-		if fix := (&Producer{Library: library}).againstReusedSequences(); !strings.Contains(fix.text, oneAtATime.text) {
-			t.Errorf("%s gets %q, want %q in it", library, fix.text, oneAtATime.text)
+		if fix := (&Producer{Library: library}).againstReusedSequences(); !strings.Contains(fix.In(library), oneAtATime.In("")) {
+			t.Errorf("%s gets %q, want %q in it", library, fix.In(library), oneAtATime.In(""))
 		}
 	}
 }

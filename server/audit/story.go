@@ -220,6 +220,14 @@ func were(n int64) string {
 	return "were"
 }
 
+// wrapLines is like [wrap], but keeps the line ends of the text.
+func wrapLines(b *strings.Builder, prefix, text string) {
+	for line := range strings.SplitSeq(text, "\n") {
+		wrap(b, prefix, line)
+		prefix = strings.Repeat(" ", len(prefix))
+	}
+}
+
 // wrap writes text in lines that fit on the screen, below each other behind the prefix.
 func wrap(b *strings.Builder, prefix, text string) {
 	room := screenColumns - utf8.RuneCountInString(prefix)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/durations"
 	"github.com/minikafka/minikafka/log"
 )
@@ -53,7 +54,7 @@ type owner struct {
 // abort is why a transaction was aborted for its producer.
 type abort struct {
 	why    string
-	remedy remedy
+	remedy advice.Remedy
 	event  Event
 }
 
@@ -171,7 +172,7 @@ func (l *Ledger) initialized(x *Exchange, q *kmsg.InitProducerIDRequest) {
 	case q.ProducerID >= 0: // The producer names itself: it recovers from an error (KIP-360).
 		l.abort(t, x.Broker, "its producer began a new epoch", "")
 	default:
-		l.abort(t, x.Broker, "another producer with its transactional id fenced it", "one producer at a time for each transactional.id")
+		l.abort(t, x.Broker, "another producer with its transactional id fenced it", "Run only one producer at a time for each transactional.id.")
 	}
 	o.timeout = durations.Millis(q.TransactionTimeoutMillis)
 }
@@ -207,13 +208,13 @@ func (l *Ledger) timeOut(t *transaction, broker int32) {
 	if t.owner.timeout > 0 {
 		why += " of " + t.owner.timeout.String()
 	}
-	l.abort(t, broker, why, "a transaction.timeout.ms that outlasts the transaction and the fault")
+	l.abort(t, broker, why, "Raise transaction.timeout.ms, so that it outlasts the transaction and the fault.")
 }
 
 // abort notes why a transaction was aborted for its producer, and what avoids that, or "". The timeline gets the abort, unless the
 // transaction may have been committed before.
 func (l *Ledger) abort(t *transaction, broker int32, why, avoidance string) {
-	t.abort = &abort{why: why, remedy: joinRemedies(", or ", phrase(avoidance), sendAgain)}
+	t.abort = &abort{why: why, remedy: advice.Join(advice.Do(avoidance), sendAgain)}
 	if !t.commitPossible {
 		t.abort.event = l.abortEvent(broker, t.owner.name, t.abort.why)
 	}

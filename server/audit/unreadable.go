@@ -1,6 +1,9 @@
 package audit
 
-import "github.com/minikafka/minikafka/log"
+import (
+	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/log"
+)
 
 // unreadable reports the batches that were not stored, and whose records cannot be decoded. Their
 // headers say how many records they have.
@@ -22,11 +25,12 @@ func (e *evidence) unreadable() {
 		f := Finding{
 			Kind: Abandoned, Topic: e.name, Partition: a.partition.id.Partition, First: -1, Last: -1, Count: max(a.count(), 1),
 			Producer: a.producer, Time: a.respondedAt, Cause: "the records cannot be decoded, and " + a.failureText,
-			Remedy: list(", or ", partIf(a.batch.Codec() != log.CodecNone, "another compression.type"), "a client that encodes its batches correctly"),
 		}
+		otherCodec := advice.Do("Try another compression.type.").If(a.batch.Codec() != log.CodecNone)
+		f.setRemedy(advice.Join(otherCodec, advice.Do("Use a client that encodes its batches correctly.")))
 		if a.tooOld {
 			f.Cause = a.failureText
-			f.Remedy = "a newer client, or one that is configured for Kafka 2.1 or later"
+			f.setRemedy(advice.Do("Upgrade the client, or configure it for Kafka 2.1 or later."))
 		}
 		key := batch{a.producer.ClientID, a.partition, a.batch.CRC}
 		switch {
@@ -36,7 +40,7 @@ func (e *evidence) unreadable() {
 		case seen[key]:
 			continue // a resend
 		case a.errorCode != noResponse:
-			f.Remedy += ": retries do not help against this " + errorName(a.errorCode)
+			f.Cause += "; a retry would get the same error"
 		}
 		seen[key] = true
 		e.report.addFrom(a.asOrigin(), f, a.events...)

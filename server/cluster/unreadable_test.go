@@ -58,7 +58,7 @@ func TestClientsThatCannotWork(t *testing.T) {
 				if r.Count(audit.Abandoned) != test.abandoned || r.Count(audit.Lost) != test.lost {
 					t.Errorf("want %d abandoned and %d lost records:\n%v", test.abandoned, test.lost, r)
 				}
-				if test.advice != "" && len(r.Findings) > 0 && !strings.Contains(r.Findings[0].Remedy, test.advice) {
+				if test.advice != "" && len(r.Findings) > 0 && !strings.Contains(r.Findings[0].Cause, test.advice) {
 					t.Errorf("the advice does not name %s:\n%v", test.advice, r)
 				}
 			}, func(o *minikafka.Options) { o.Logger = logger })
@@ -69,8 +69,8 @@ func TestClientsThatCannotWork(t *testing.T) {
 	}
 }
 
-// TestAdviceNamesTheError: that is so also if a client could retry it, and if the last try is not answered.
-func TestAdviceNamesTheError(t *testing.T) {
+// TestCauseNamesTheError: that is so also if a client could retry it, and if the last try is not answered.
+func TestCauseNamesTheError(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"NOT_LEADER_OR_FOLLOWER", "INVALID_TIMESTAMP"} {
 		inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
@@ -81,8 +81,9 @@ func TestAdviceNamesTheError(t *testing.T) {
 			if _, err := dialWire(t, c, c.Broker(0)).Request(q); err == nil {
 				t.Fatal("the second try was answered")
 			}
-			if remedy := (audited{c, t}).finds("abandoned a"); !strings.Contains(remedy, name) {
-				t.Errorf("the advice after %s is %q", name, remedy)
+			audited{c, t}.finds("abandoned a")
+			if cause := c.Audit().Findings[0].Cause; !strings.Contains(cause, name) {
+				t.Errorf("the cause after %s is %q", name, cause)
 			}
 		}, minikafka.Brokers(1))
 	}

@@ -63,7 +63,7 @@ func (c audited) finds(want string) (remedy string) {
 	if strings.Join(got, " ") != want || r.Count(audit.Kinds()...) != int64(len(got)/2) || len(r.Unjudged) > 0 {
 		c.t.Errorf("found %q, want %q:\n%v", got, want, r)
 	}
-	return remedy
+	return strings.ReplaceAll(remedy, "\n", " ")
 }
 
 func (c audited) deleteUpTo(offset int64) {
@@ -166,17 +166,18 @@ func TestVerdictWithoutLeader(t *testing.T) {
 func TestRemedies(t *testing.T) {
 	t.Parallel()
 	choose := func(safe bool, careful, careless int) int { return map[bool]int{true: careful, false: careless}[safe] }
+	const orSync = "To survive a power cut of all replicas, set flush.messages=1 on the topic."
 	for remedy, tc := range map[string]struct {
 		want string
 		play func(t *testing.T, safe bool) audited
 	}{
-		"flush.messages=1, or min.insync.replicas=2 and three replicas on the topic": {"lost a", func(t *testing.T, safe bool) audited {
+		"Set min.insync.replicas=2 on the topic. Give the topic three replicas. " + orSync: {"lost a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, choose(safe, 3, 1), minikafka.TopicConfig("min.insync.replicas", fmt.Sprint(choose(safe, 2, 1))))
 			c.Produce("orders", 0, minikafka.Values("a")...)
 			c.Leader("orders", 0).PowerOff()
 			return c
 		}},
-		"flush.messages=1, or brokers that do not lose power at the same time": {"lost a", func(t *testing.T, safe bool) audited {
+		"Put the replicas on brokers that do not lose power at the same time. " + orSync: {"lost a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 3, minikafka.TopicConfig("min.insync.replicas", "2"))
 			c.Produce("orders", 0, minikafka.Values("a")...)
 			for _, b := range c.Brokers() {
@@ -187,7 +188,7 @@ func TestRemedies(t *testing.T) {
 			}
 			return c
 		}},
-		"waiting for an in-sync replica instead of forcing an election": {"lost a", func(t *testing.T, safe bool) audited {
+		"Wait for an in-sync replica instead of forcing an election.": {"lost a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 2, minikafka.Replicas(0, 0, 1))
 			c.Broker(1).Crash()
 			c.Produce("orders", 0, minikafka.Values("a")...)
@@ -199,7 +200,7 @@ func TestRemedies(t *testing.T) {
 			c.Broker(0).Restart()
 			return c
 		}},
-		"more replicas than min.insync.replicas, which is 2": {"abandoned a", func(t *testing.T, safe bool) audited {
+		"Give the topic more replicas than its min.insync.replicas, which is 2.": {"abandoned a", func(t *testing.T, safe bool) audited {
 			replicas := []int32{0, 1, 2}[:choose(safe, 3, 2)]
 			c := newAudited(t, 3, minikafka.Replicas(0, replicas...), minikafka.TopicConfig("min.insync.replicas", "2"))
 			c.Broker(replicas[len(replicas)-1]).Crash()
@@ -207,7 +208,7 @@ func TestRemedies(t *testing.T) {
 			c.must(c.connect().Request(orderOf(-1, "a")))
 			return c
 		}},
-		"a producer that handles UNKNOWN_SERVER_ERROR: the client does not retry it": {"abandoned a", func(t *testing.T, safe bool) audited {
+		"The client does not retry UNKNOWN_SERVER_ERROR, so return that error to your caller.": {"abandoned a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Error: "UNKNOWN_SERVER_ERROR"})
 			for range choose(safe, 2, 1) {
@@ -215,7 +216,8 @@ func TestRemedies(t *testing.T) {
 			}
 			return c
 		}},
-		"retries that outlast the fault, instead of sending again after an error": {"duplicated a", func(t *testing.T, safe bool) audited {
+		"Leave retries to the client, instead of sending a record again after an error. " +
+			"Retry for longer than the fault lasts, and make your timeouts at least as long.": {"duplicated a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.ErrorAfterWork, Error: "NOT_LEADER_OR_FOLLOWER"})
 			send := func() error {
@@ -228,7 +230,7 @@ func TestRemedies(t *testing.T) {
 			}
 			return c
 		}},
-		"keeping records for longer than the group lags": {"skipped b skipped c", func(t *testing.T, safe bool) audited {
+		"Keep records for longer than the group lags behind.": {"skipped b skipped c", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Produce("orders", 0, minikafka.Values("a")...)
 			c.read(1, true)
@@ -240,8 +242,7 @@ func TestRemedies(t *testing.T) {
 			c.read(1, false)
 			return c
 		}},
-		"a flush before the producer ends (in franz-go: Flush before Close), and " +
-			"a check of each send's error": {"missing b", func(t *testing.T, safe bool) audited {
+		"Wait for each send's result, and return its error. Call Flush before Close.": {"missing b", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Expect("orders", minikafka.Values("a", "b")...)
 			producer := client(t, c.Cluster, kgo.DefaultProduceTopic("orders"), kgo.ManualFlushing())

@@ -165,20 +165,11 @@ func (s *stage) show() {
 	s.say("%s/0 now: %s", topic, cmp.Or(strings.Join(values, ", "), "empty"))
 }
 
-// audit prints what the cluster's audit has found, without the timeline, and returns what
-// prevents it.
-func (s *stage) audit() (remedy string) {
+// audit prints what the cluster's audit has found, without the timeline.
+func (s *stage) audit() {
 	report := s.Audit()
 	paragraphs := strings.Split(report.String(), "\n\n") // the verdict, the findings, the timeline
 	s.printf("\nAudit: %s", strings.TrimSpace(strings.Join(paragraphs[:1+len(report.Findings)], "\n")))
-	for _, f := range report.Findings {
-		remedy, _, _ = strings.Cut(f.Remedy, " (in ") // without the names of franz-go
-		remedy, _, _ = strings.Cut(remedy, ":")       // and without details
-		// The audit also names precautions and alternatives that the safe run does not use.
-		remedy, _, _ = strings.Cut(remedy, ", and ")
-		remedy = strings.TrimPrefix(remedy, "flush.messages=1, or ")
-	}
-	return remedy
 }
 
 // leads waits for a leader, and says which broker it is.

@@ -52,7 +52,7 @@ function finding(f) {
     h('p', {}, f.cause),
     f.producer && h('p', {}, badge(f.producer.client_id), ' ', badge(`acks=${acksOf(f.producer)}`)),
     f.group && h('p', {}, badge(`group ${f.group}`)),
-    f.remedy && h('p', {}, h('b', {}, 'What helps: '), f.remedy))
+    f.remedy?.split('\n').map(step => h('p', {}, h('b', {}, step))))
 }
 
 export function timelineCard() {

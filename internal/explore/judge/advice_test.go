@@ -3,6 +3,7 @@ package judge
 import (
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -16,13 +17,14 @@ func TestAdviceFitsTheProgram(t *testing.T) {
 		cause   Cause
 		want    string
 	}{
-		"an unknown library":          {uses(), ReadAborted, `^isolation.level=read_committed$`},
-		"two libraries":               {uses("kafkajs", "sarama"), ResetToEnd, `^auto.offset.reset=earliest$`},
+		"an unknown library":          {uses(), ReadAborted, `^Set isolation.level=read_committed\.$`},
+		"two libraries":               {uses("kafkajs", "sarama"), ResetToEnd, `^Set auto.offset.reset=earliest\.$`},
 		"the library's own names":     {uses("platformatic"), ResetToEnd, `mode: 'committed', fallbackMode: 'earliest'`},
-		"a setting that it lacks":     {uses("confluent-kafka"), SlowBatch, `record, or a higher max.poll.interval.ms$`},
-		"a setting that it has":       {History{ReadsCommitted: true}, ReadAborted, `library ignores the list of aborted transactions`},
-		"no idempotent producer":      {uses("kafka-go"), SentAgain, `which kafka-go does not have`},
-		"a producer that is not told": {withoutAcks, IgnoredError, `^acks=all.*check the error`},
+		"a setting that it lacks":     {uses("confluent-kafka"), SlowBatch, `^Raise max.poll.interval.ms\.\n`},
+		"a setting that it has":       {History{ReadsCommitted: true}, ReadAborted, `ignores the list of aborted transactions`},
+		"no idempotent producer":      {uses("kafka-go"), SentAgain, `kafka-go has no idempotent producer`},
+		"a producer that is not told": {withoutAcks, IgnoredError, `^Set acks=all.*\nCheck the error`},
+		"a known outage":              {History{Accident: Accident{Outage: 10 * time.Second}}, ShortRetries, `^Retry for longer than 10 s,`},
 	} {
 		if fix := test.history.advise(explain(Finding{}, test.cause)).Fix; !regexp.MustCompile(test.want).MatchString(fix) {
 			t.Errorf("%s: the fix is %q, want %q", name, fix, test.want)

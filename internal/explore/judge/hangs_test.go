@@ -203,7 +203,7 @@ func TestServiceThatSendsMoreThanExpected(t *testing.T) {
 
 func TestAdviceForRepeatedResultsNamesNoProducer(t *testing.T) {
 	t.Parallel()
-	for output, want := range map[string]string{Results: "make each write idempotent", "orders": "idempotent producer"} {
+	for output, want := range map[string]string{Results: "Make each write idempotent", "orders": "idempotent producer"} {
 		if f := (&History{}).advise(explain(Finding{Topic: output}, SentAgain)); !strings.Contains(f.Fix, want) {
 			t.Errorf("the advice for %s is: %s", output, f.Fix)
 		}

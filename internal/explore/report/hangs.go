@@ -38,7 +38,7 @@ func (f *Finding) explainHang(verdict judge.Finding, r *Run, h *judge.History, r
 	if verdict.Defect == "" {
 		return
 	}
-	f.Why = "a defect of the client library, which minikafka's docs/evidence/FOUND.md describes"
+	f.Why = "The client library has a defect, which minikafka's docs/evidence/FOUND.md describes"
 	f.avoidance = &avoidance{option: "--skip", otherwise: f.Fix}
 	if rules.Test {
 		f.avoidance.option = "the option to skip"
@@ -57,5 +57,5 @@ func (f *Finding) adviseSkip() {
 			accidents = append(accidents, name)
 		}
 	}
-	f.Fix = fmt.Sprintf("until the library is fixed, avoid the defect with %s %s\nor: %s", f.avoidance.option, strings.Join(accidents, ","), f.avoidance.otherwise)
+	f.Fix = fmt.Sprintf("Until the library is fixed, avoid the defect with %s %s.\n%s", f.avoidance.option, strings.Join(accidents, ","), f.avoidance.otherwise)
 }

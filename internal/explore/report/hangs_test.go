@@ -23,7 +23,7 @@ func TestHangLeadsWithItsCause(t *testing.T) {
 	}}
 	r.Conclude()
 	for i, want := range []string{
-		`^Hung: this fits the known defect "it never reads".*why +a defect.*--skip leader-moves,no-leader\s+or: exit$`,
+		`^Hung: this fits the known defect "it never reads".*why +The client library has a defect.*--skip leader-moves,no-leader\.\s+exit$`,
 		`^Hung: the program was not done.*0\.00s  output of accepted calls was still missing.*was: panic: a worker has died\s+why +it waits\s+fix +exit$`,
 	} {
 		if got := r.Findings[i].String(); !regexp.MustCompile("(?s)" + want).MatchString(got) {

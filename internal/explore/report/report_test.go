@@ -89,7 +89,7 @@ func TestRunsWithFailedSendsAreCountedApart(t *testing.T) {
 	r := New()
 	r.Runs = []*Run{withError("refusal", judge.RefusesWrite, fine), withError("loss", judge.Kills, lost), withError("outage", judge.Kills, fine)}
 	r.Conclude()
-	for _, want := range []string{"1 run lost records, 1 had failed sends, 1 was fine", `errors in 1 run that passed, such as outage: "no leader"`} {
+	for _, want := range []string{"1 run lost records, 1 had failed sends, 1 was fine", `In 1 run that passed, sends returned errors, so the test did not check their records. An example is outage: "no leader"`} {
 		if !strings.Contains(r.String(), want) {
 			t.Errorf("want %q in:\n%v", want, r)
 		}

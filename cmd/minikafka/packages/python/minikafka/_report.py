@@ -46,7 +46,7 @@ class _Details(TypedDict, total=False):
     all_records: list[Sample]  # all that the audit remembers
     producer: Producer
     group: str
-    remedy: str  # the setting that prevents it
+    remedy: str  # what prevents it, with one sentence on each line
 
 
 class Finding(_Details):

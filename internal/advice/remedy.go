@@ -1,0 +1,78 @@
+package advice
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Remedy says what prevents a finding. Each step is an imperative sentence that is printed on a line of its own, so it must
+// make sense without its neighbours. An alternative begins with its condition: "If your consumers drop duplicates, ...".
+// An empty Remedy means that nothing has to be done.
+type Remedy []step
+
+type step struct {
+	sentence string
+	setting  Setting // 0 if the sentence asks for no well-known setting
+}
+
+// Do returns a remedy with one step for each sentence that is not empty.
+func Do(sentences ...string) (r Remedy) {
+	for _, sentence := range sentences {
+		if sentence != "" {
+			r = append(r, step{sentence: sentence})
+		}
+	}
+	return r
+}
+
+// Join returns the steps of all remedies in their order, without repetitions.
+func Join(remedies ...Remedy) (all Remedy) {
+	for _, s := range slices.Concat(remedies...) {
+		if !slices.Contains(all, s) {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// If returns the remedy if it is needed, and otherwise an empty one.
+func (r Remedy) If(needed bool) Remedy {
+	if !needed {
+		return nil
+	}
+	return r
+}
+
+// Else returns the remedy, or the other one if it is empty.
+func (r Remedy) Else(other Remedy) Remedy {
+	if len(r) == 0 {
+		return other
+	}
+	return r
+}
+
+// In returns the lines of the remedy with the names that a library has for the settings. An unknown library gets Kafka's names.
+func (r Remedy) In(library string) string {
+	l := Libraries[library]
+	var lines []string
+	for _, s := range r {
+		lines = append(lines, cmp.Or(l.instead[s.setting], l.spellings[s.setting], s.sentence))
+		if s.setting == Retries && l.retries != "" {
+			lines = append(lines, l.retries)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// SafeConfigFor returns the library if its safe config has one of the remedy's settings, and otherwise "".
+func (r Remedy) SafeConfigFor(library string) string {
+	l, known := Libraries[library]
+	for _, s := range r {
+		inConfig := s.setting == AcksAll || s.setting == Idempotence || s.setting == Retries
+		if known && inConfig && l.Has(s.setting) {
+			return library
+		}
+	}
+	return ""
+}
