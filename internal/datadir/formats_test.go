@@ -30,7 +30,9 @@ const withUncheckedACLs = "4-3c794baf"
 // TestFormats opens a directory of each format.
 func TestFormats(t *testing.T) {
 	t.Parallel()
-	for _, format := range []string{"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4", "4-f0ffb8c4", "4-2685c740", "4-6db527d3", withUncheckedACLs} {
+	for _, format := range []string{
+		"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4", "4-f0ffb8c4", "4-2685c740", "4-6db527d3", withUncheckedACLs, "4-d5d2519d",
+	} {
 		t.Run(format, func(t *testing.T) {
 			path, o := fmt.Sprintf("testdata/format-%s.zip", format), options(t.TempDir())
 			var login []kgo.Opt
