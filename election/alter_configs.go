@@ -43,7 +43,7 @@ func (e *edit) alterConfigs(r ConfigResource, changes []ConfigChange, replace bo
 		}
 	}
 	if r.IsBroker && e.elrOn() {
-		if err := validMinISR(r.Broker, old, next, named[minISRConfig]); err != nil {
+		if err := validMinISR(r.Broker, next, named[minISRConfig]); err != nil {
 			return err
 		}
 	}
@@ -127,13 +127,12 @@ func (e *edit) validOverrides(r ConfigResource, configs map[string]string) error
 // validMinISR checks a change of broker configs while ELR is on: the cluster then has a
 // min.insync.replicas, and no single broker does (isDisallowedBrokerMinIsrTransition,
 // isDisallowedClusterMinIsrTransition).
-func validMinISR(broker int32, old, next map[string]string, named bool) error {
-	_, had := old[minISRConfig]
+func validMinISR(broker int32, next map[string]string, named bool) error {
 	_, has := next[minISRConfig]
 	switch {
-	case broker >= 0 && (named || had != has):
+	case broker >= 0 && named:
 		return fail(ErrInvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", minISRConfig)
-	case broker < 0 && !has && (named || had):
+	case broker < 0 && !has:
 		return fail(ErrInvalidConfig, "Cluster-level %s cannot be removed while ELR is enabled.", minISRConfig)
 	}
 	return nil

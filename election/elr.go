@@ -45,7 +45,7 @@ func (r rules) lastKnown(p *Partition, named bool, leader int32) []int32 {
 	case !r.elr:
 		// Kafka keeps the old value, which may be wrong when ELR is turned on again.
 		return nil
-	case named && leader == noLeader && len(p.LastKnownELR) == 0 && p.Leader != noLeader:
+	case leader == noLeader && len(p.LastKnownELR) == 0 && p.Leader != noLeader:
 		return []int32{p.Leader}
 	case named && leader != noLeader:
 		return nil
