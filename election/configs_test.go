@@ -4,6 +4,8 @@ import (
 	"errors"
 	"maps"
 	"testing"
+
+	"github.com/minikafka/minikafka/internal/release"
 )
 
 func topicConfig(name string, changes ...ConfigChange) ResourceChange {
@@ -55,6 +57,7 @@ func TestAlterConfigs(t *testing.T) {
 		{name: "append to the default", change: topicConfig("t", app("cleanup.policy", "compact")), got: map[string]string{"old": "1", "cleanup.policy": "delete,compact"}},
 		{name: "append an existing value", change: topicConfig("t", app("cleanup.policy", "delete")), got: map[string]string{"old": "1", "cleanup.policy": "delete"}},
 		{name: "subtract", change: topicConfig("t", sub("cleanup.policy", "delete")), got: map[string]string{"old": "1", "cleanup.policy": ""}},
+		{name: "subtract a missing value", change: topicConfig("t", sub("cleanup.policy", "compact")), got: map[string]string{"old": "1", "cleanup.policy": "delete"}},
 		{name: "A18 append to no list", change: topicConfig("t", app("x", "1")), want: ErrInvalidConfig},
 		{name: "subtract from no list", change: topicConfig("t", sub("x", "1")), want: ErrInvalidConfig},
 		{name: "the catalogue refuses", change: topicConfig("t", set("x", "1"), set("bad", "1")), want: ErrInvalidConfig},
@@ -99,6 +102,30 @@ func TestAlterConfigs(t *testing.T) {
 				t.Errorf("got %v, want %v", got, c.got)
 			}
 		})
+	}
+}
+
+// byRelease is picky only as the release 3.9.
+type byRelease struct{ noRules }
+
+func (byRelease) ForRelease(name string) ConfigRules {
+	if name == "3.9" {
+		return picky{}
+	}
+	return noRules{}
+}
+
+// A controller that replays its log must judge a config as the release did that has stored it.
+func TestAlterConfigsByTheReleaseOfTheClaim(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]error{"3.9": ErrInvalidConfig, "4.0": nil} {
+		w := newWorld(t, true, 1)
+		w.rules = byRelease{}
+		w.create([]int32{1}, nil)
+		w.must(&claim{Static: map[string]string{release.StaticConfig: name}, Revision: latestRevision})
+		if err := w.alterConfig(ConfigResource{Topic: "t"}, "bad", "1"); !errors.Is(err, want) {
+			t.Errorf("as %s: %v, want %v", name, err, want)
+		}
 	}
 }
 
@@ -156,6 +183,9 @@ func TestUpdateFeatures(t *testing.T) {
 		{"negative", []FeatureUpdate{{elrFeature, -1, safeDowngrade}}, false},
 		{"unknown", []FeatureUpdate{{"x", 1, upgradeOnly}}, false},
 		{"unknown type", []FeatureUpdate{{elrFeature, 0, 0}}, false},
+		{"a type above the known ones", []FeatureUpdate{{elrFeature, 0, unsafeDowngrade + 1}}, false},
+		{"metadata too high", []FeatureUpdate{{metadataFeature, 999, upgradeOnly}}, false},
+		{"the same raft version", []FeatureUpdate{{raftFeature, 1, upgradeOnly}}, true},
 		{"metadata downgrade", []FeatureUpdate{{metadataFeature, 20, unsafeDowngrade}}, false},
 		{"raft downgrade", []FeatureUpdate{{raftFeature, 0, safeDowngrade}}, false},
 		{"all or none", []FeatureUpdate{{elrFeature, 0, safeDowngrade}, {"x", 1, upgradeOnly}}, false},
@@ -169,8 +199,8 @@ func TestUpdateFeatures(t *testing.T) {
 		if _, err = w.apply(&UpdateFeatures{Updates: c.updates}); (err == nil) != c.ok || (err != nil && !errors.Is(err, ErrInvalidUpdateVersion)) {
 			t.Errorf("%s: %v", c.name, err)
 		}
-		if !c.ok && w.image != before {
-			t.Errorf("%s: a refused update took effect", c.name)
+		if changes := c.ok && c.updates[0].Level == 0; !changes && w.image != before {
+			t.Errorf("%s: the update took effect", c.name)
 		}
 		if c.ok && c.updates[0].Level == 0 {
 			if _, there := w.image.Features[elrFeature]; there || w.image.FeaturesEpoch <= before.FeaturesEpoch {
@@ -195,6 +225,10 @@ func TestTurnELROn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, false, 1)
 	w.must(&AlterConfigs{Resources: []ResourceChange{brokerConfig(1, set(minISRConfig, "2"), set("x", "1"))}})
+	w.must(&UpdateFeatures{Updates: []FeatureUpdate{{"share.version", 0, safeDowngrade}}})
+	if w.image.BrokerConfigs[1][minISRConfig] != "2" {
+		t.Errorf("another feature has changed the broker's configs to %v", w.image.BrokerConfigs[1])
+	}
 	w.must(&UpdateFeatures{Updates: []FeatureUpdate{{elrFeature, 1, upgradeOnly}}})
 	if w.image.ClusterConfigs[minISRConfig] != "1" || !maps.Equal(w.image.BrokerConfigs[1], map[string]string{"x": "1"}) {
 		t.Errorf("cluster %v, broker %v", w.image.ClusterConfigs, w.image.BrokerConfigs)

@@ -211,6 +211,8 @@ func (w *world) step(step string) error {
 	case "cluster-min", "cluster-allow-unclean":
 		name := map[string]string{"cluster-min": minISRConfig, "cluster-allow-unclean": uncleanConfig}[verb]
 		return w.alterConfig(ConfigResource{IsBroker: true, Broker: -1}, name, rest)
+	case "no-configs": // an AlterConfigs that replaces all configs of the topic
+		return w.must(&AlterConfigs{Resources: []ResourceChange{topicConfig("t")}, Replace: true}).([]error)[0]
 	case "static-allow-unclean":
 		w.must(&claim{Static: map[string]string{uncleanConfig: rest}, Revision: latestRevision})
 	case "released": // a controller of commit ed5f4ff or earlier

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
+const lastEpoch = math.MaxInt16 - 1
+
 // openIn returns a producer with an open transaction in an epoch.
 func (h *harness) openIn(epoch int16) *Transaction {
 	p := *h.producer(id)
@@ -23,7 +25,7 @@ func (h *harness) openIn(epoch int16) *Transaction {
 func TestTimeoutInTheLastEpoch(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
-	p := h.openIn(math.MaxInt16 - 1)
+	p := h.openIn(lastEpoch)
 	h.advance(2 * time.Minute)
 	if _, err := h.Complete(h.decisions[0]); !errors.Is(err, ErrNeedsProducerID) {
 		t.Errorf("completed without a producer id: %v", err)
@@ -62,6 +64,83 @@ func TestStoredEpochsBeyondTheLast(t *testing.T) {
 		h.markers()
 		if s := h.state(id); s.ProducerID == p.ProducerID || s.Epoch != 0 {
 			t.Errorf("%+v: %+v", stored, s)
+		}
+	}
+}
+
+// Without KIP-890, the producer id changes only with the next InitProducerId.
+func TestTimeoutInTheLastEpochWithoutBump(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.level = 1
+	p := h.openIn(lastEpoch)
+	h.advance(2 * time.Minute)
+	h.markers()
+	want(t, "add", h.add(p, 0, p0), kerr.ProducerFenced)
+}
+
+func TestNewProducerIDIsAskedFor(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	first := InitRequest{ID: id, ProducerID: noProducerID, Epoch: noEpoch, Fresh: noProducerID}
+	_, _, err := h.InitProducerID(first)
+	want(t, "the first producer", err, ErrNeedsProducerID)
+	p := h.openIn(lastEpoch)
+	end := EndRequest{ID: id, ProducerID: p.ProducerID, Epoch: p.Epoch, Version: 2, Fresh: noProducerID}
+	_, _, err = h.EndTransaction(end)
+	want(t, "the end of the last epoch", err, ErrNeedsProducerID)
+	end.Version = 0
+	_, err = h.endTxn(end)
+	want(t, "an end that keeps the epoch", err, nil)
+	h.markers()
+	_, _, err = h.InitProducerID(first)
+	want(t, "a successor in the last epoch", err, ErrNeedsProducerID)
+}
+
+// After the producer id has changed, only the last epoch of the previous one is a retry. Any other request is a zombie's.
+func TestRequestsAfterTheProducerIDHasChanged(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		name              string
+		otherID           int64 // is added to the previous producer id
+		epoch             int16
+		hasContinued      bool // the producer has committed a transaction with its new id
+		wantEnd, wantInit error
+	}{
+		{name: "a retry", epoch: lastEpoch},
+		{name: "an earlier epoch", wantEnd: kerr.InvalidProducerIDMapping, wantInit: kerr.ProducerFenced},
+		{name: "an unknown producer id", otherID: -1, epoch: lastEpoch, wantEnd: kerr.InvalidProducerIDMapping, wantInit: kerr.ProducerFenced},
+		{name: "a late retry", epoch: lastEpoch, hasContinued: true, wantEnd: kerr.InvalidProducerIDMapping, wantInit: kerr.ProducerFenced},
+	} {
+		h := newHarness(t)
+		p := h.openIn(lastEpoch)
+		end := EndRequest{ID: id, ProducerID: p.ProducerID, Epoch: p.Epoch, Commit: true, Version: 2}
+		_, err := h.endTxn(end)
+		want(t, "commit", err, nil)
+		h.markers()
+		if test.hasContinued {
+			h.reach(CompleteCommit)
+		}
+		end.ProducerID += test.otherID
+		end.Epoch = test.epoch
+		_, err = h.endTxn(end)
+		want(t, "EndTxn of "+test.name, err, test.wantEnd)
+		_, err = h.init(InitRequest{ID: id, ProducerID: end.ProducerID, Epoch: end.Epoch})
+		want(t, "InitProducerId of "+test.name, err, test.wantInit)
+	}
+}
+
+// A producer that names its last epoch gets a new producer id, and the same one if it retries.
+func TestInitInTheLastEpoch(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	p := *h.producer(id)
+	p.Epoch = lastEpoch
+	h.ids.Set(id, &p)
+	for _, what := range []string{"at first", "a retry"} {
+		got, err := h.init(InitRequest{ID: id, ProducerID: p.ProducerID, Epoch: p.Epoch})
+		if err != nil || got.ProducerID != p.ProducerID+1 || got.Epoch != 0 {
+			t.Errorf("%s: %+v, %v; want the next producer id, in epoch 0", what, got, err)
 		}
 	}
 }

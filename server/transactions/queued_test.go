@@ -59,3 +59,49 @@ func TestOneOfTwoAbortsIsStored(t *testing.T) {
 		t.Errorf("decided %+v", h.decisions)
 	}
 }
+
+// The next coordinator writes no markers for a decision that it cannot commit.
+func TestResumptionFails(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.producer(id)
+	h.reach(PrepareCommit)
+	h.decisions = nil
+	h.holding = true
+	h.Loaded()
+	h.advance(0)
+	h.release(kerr.NotCoordinator)
+	if len(h.decisions) > 0 {
+		t.Errorf("decided %+v", h.decisions)
+	}
+}
+
+// A transaction is complete only when its own markers are written.
+func TestStaleCompletion(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*harness, *Decision){
+		"of an earlier epoch":       func(_ *harness, d *Decision) { d.Epoch-- },
+		"of an earlier producer id": func(_ *harness, d *Decision) { d.ProducerID-- },
+		"of an expired id":          func(_ *harness, d *Decision) { d.ID = "other" },
+		"while the next transaction is open": func(h *harness, _ *Decision) {
+			h.markers()
+			want(h.T, "add", h.add(h.state(id), 0, p0), nil)
+		},
+		"while the next decision is queued": func(h *harness, d *Decision) {
+			h.markers()
+			want(h.T, "add", h.add(h.state(id), 0, p0), nil)
+			h.holding = true
+			_, err := h.endTxn(EndRequest{ID: id, ProducerID: d.ProducerID, Epoch: d.Epoch})
+			want(h.T, "abort", err, nil)
+		},
+	} {
+		h := newHarness(t)
+		h.producer(id)
+		h.reach(PrepareCommit)
+		d := h.decisions[0]
+		change(h, &d)
+		if out, err := h.Complete(d); err != nil || len(out.Records) > 0 {
+			t.Errorf("a completion %s writes %d records, with the error %v", name, len(out.Records), err)
+		}
+	}
+}

@@ -61,6 +61,8 @@ func TestInitWithEpoch(t *testing.T) {
 	want(t, "an old epoch", err, kerr.ProducerFenced)
 	_, err = h.init(InitRequest{ID: id, ProducerID: p.ProducerID + 1, Epoch: 2})
 	want(t, "another producer id", err, kerr.ProducerFenced)
+	_, err = h.init(InitRequest{ID: "expired", ProducerID: p.ProducerID, Epoch: 2})
+	want(t, "a transactional id that the coordinator has forgotten", err, nil)
 }
 
 // TestInitAfterTheEnd tests a producer that has missed the answer to EndTxn, and so sends the
@@ -235,6 +237,15 @@ func TestEndTransactionWithoutBump(t *testing.T) {
 	end.Commit = false
 	_, err = h.endTxn(end)
 	want(t, "abort after commit", err, kerr.InvalidTxnState)
+	want(t, "add to the next", h.add(p, 0, p0), nil)
+	_, err = h.endTxn(end)
+	want(t, "abort", err, nil)
+	h.markers()
+	end.Commit = true
+	_, err = h.endTxn(end)
+	want(t, "commit after abort", err, kerr.InvalidTxnState)
+	_, err = h.endTxn(EndRequest{ID: "other"})
+	want(t, "an unknown id", err, kerr.InvalidProducerIDMapping)
 }
 
 // TestUncommittedStep checks that a step that is not replicated yet blocks the next one, and that
