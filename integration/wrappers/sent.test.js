@@ -40,6 +40,12 @@ test('only errors excuse a loss', withCluster(async (kafka) => {
   assert.deepEqual(findings.map((f) => [f.count, f.records.at(-1).value]), [[5, 'result-4']])
 }, orders))
 
+test('an AggregateError is passed on with its last cause', withCluster(async (kafka) => {
+  const tries = new AggregateError([new Error('Connection closed'), new Error('Connection pool is closed.')], 'produce failed 2 times.')
+  kafka.sent('orders', 'order-1', new AggregateError([tries], 'Producing messages failed.'))
+  assert.match((await kafka.run('unchecked')).warnings[0], /Producing messages failed\. Connection pool is closed\./)
+}, orders))
+
 test('explore gets the last call of sent', () => assert.rejects(explore(async (kafka) => {
   await kafka.produce('orders', 'order-1')
   kafka.sent('orders', 'order-1')

@@ -25,7 +25,7 @@ function collect(control, test, topic, id, error) {
     throw new TypeError(`minikafka: sent needs the error of the send, or nothing if it has succeeded, not ${String(error)}`)
   }
   const failure = typeof error === 'string' ? error : errorIn(error)
-  const text = String(failure?.message || (failure ?? '')).slice(0, longestError)
+  const text = describe(failure).slice(0, longestError)
   const call = { id, failed: failure !== undefined, error: text, site: site(), time_us: Math.ceil((performance.timeOrigin + performance.now()) * 1000) }
   const lists = collected.get(control) ?? []
   const list = lists.find((other) => other.test === test && other.topic === topic)
@@ -51,6 +51,18 @@ function errorIn(result) {
   if (result.errorCode) return `error code ${result.errorCode}`
   const isPlainError = typeof result.message === 'string' && (result.code || result.stack) // as from node-rdkafka
   return isPlainError ? result : result.error || errorIn(result.errors)
+}
+
+/**
+ * Returns the text of an error. An AggregateError, as from @platformatic/kafka, only says that the send has failed, so its
+ * last cause follows.
+ * @type {(error: any) => string}
+ */
+function describe(error) {
+  const chain = new Set([error]) // A set also ends the loop if an error contains itself.
+  for (const link of chain) if (Array.isArray(link?.errors) && link.errors.length) chain.add(link.errors.at(-1))
+  const [first, ...causes] = [...chain].map((link) => String(link?.message || (link ?? '')))
+  return causes.length ? `${first} ${causes.at(-1)}` : first
 }
 
 /**
