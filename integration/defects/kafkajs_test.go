@@ -118,3 +118,23 @@ func TestKafkajsStaysWithAHungLeader(t *testing.T) {
 	out.expect("Request Produce(key: 0, version: 7) timed out")
 	t.Log(c.Audit())
 }
+
+// A broker crashes, so the consumer stops its fetchers to start one for each remaining broker. It is disconnected meanwhile.
+// The new fetchers start all the same, and each of their fetches returns at once.
+func TestKafkajsBlocksTheEventLoop(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0)),
+		minikafka.Config("offsets.topic.num.partitions", "1"))
+	c.Produce("orders", 0, minikafka.Values("a")...)
+	_, out := start(t, env, "node", "programs/kafkajs_consumer.js", c.Broker(0).Addr())
+	out.expect("a")
+
+	// The crash of a broker in use would first cause an error, after which the consumer notices the disconnect.
+	idle := int32(1)
+	if c.Coordinator("readers").ID() == 1 {
+		idle = 2
+	}
+	c.Broker(idle).Crash()
+	out.expect("the event loop is blocked")
+}
