@@ -221,9 +221,10 @@ func TestTable(t *testing.T) {
 func TestParseTopics(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"a":                    "a 1 0 map[] map[];",
-		" a:2 , b:3:1:compact": "a 2 0 map[] map[];b 3 1 map[] map[cleanup.policy:compact];",
-		"a.b=0:1,1:2,c=2":      "a.b 2 0 map[0:[0 1] 1:[1 2]] map[];c 1 0 map[0:[2]] map[];",
+		"a":                      "a 1 0 map[] map[];",
+		" a:2 , b:3:1:compact":   "a 2 0 map[] map[];b 3 1 map[] map[cleanup.policy:compact];",
+		"a.b=0:1,1:2,c=2":        "a.b 2 0 map[0:[0 1] 1:[1 2]] map[];c 1 0 map[0:[2]] map[];",
+		"a,x.y=[0:1,1:2],z.z=[]": "a 1 0 map[] map[x.y:0:1,1:2 z.z:];",
 		"a,retention.ms = 5,cleanup.policy=compact,delete,b": "a 1 0 map[] map[cleanup.policy:compact,delete retention.ms:5];b 1 0 map[] map[];",
 		"": "", "a,,b": "", "a:0": "", "a=x": "", "a:1:x=1": "",
 	} {

@@ -15,13 +15,15 @@ const topicHelp = `A topic is written in one of these ways, and commas separate 
     orders:6                     6 partitions
     orders:6:2                   6 partitions with 2 replicas
     orders:6:2:compact           the same with a cleanup.policy
-    orders:6,retention.ms=1000   with configs
+    orders:6,retention.ms=1000   with configs; put a value with commas in brackets, as in name=[a,b]
     orders=0:1,1:2,2:0           3 partitions with these replicas: brokers 0 and 1 have partition 0,
                                  and broker 0 leads it`
 
 var (
 	countedTopic = regexp.MustCompile(`^([^:=]+)(?::\+?0*([1-9]\d{0,8})(?::\+?0*([1-9]\d{0,3})(?::(compact|delete))?)?)?$`)
 	placement    = regexp.MustCompile(`^\d+(:\d+)*$`)
+	wordsOfList  = regexp.MustCompile(`(?:\[[^]]*]|[^,])*`) // Commas in brackets separate nothing.
+	bracketed    = regexp.MustCompile(`^\[(.*)]$`)
 	spaces       = regexp.MustCompile(`\s*([,:=])\s*`)
 )
 
@@ -30,7 +32,7 @@ func ParseTopics(text string) ([]cluster.Topic, error) { return parseTopics(text
 
 // parseTopics has the numbers for topics that give none.
 func parseTopics(text string, partitions, replicas int) (all []cluster.Topic, err error) {
-	for word := range strings.SplitSeq(spaces.ReplaceAllString(strings.TrimSpace(text), "$1"), ",") {
+	for _, word := range wordsOfList.FindAllString(spaces.ReplaceAllString(strings.TrimSpace(text), "$1"), -1) {
 		if len(all) > 0 && extend(&all[len(all)-1], word) {
 			continue
 		}
@@ -66,7 +68,7 @@ func extend(t *cluster.Topic, word string) bool {
 	key, value, set := strings.Cut(word, "=")
 	switch {
 	case set && (strings.Contains(key, ".") || !placement.MatchString(value)):
-		t.Configs[key] = value
+		t.Configs[key] = bracketed.ReplaceAllString(value, "$1")
 	case (word == "compact" || word == "delete") && t.Configs[cleanupPolicy] != "":
 		t.Configs[cleanupPolicy] += "," + word
 	default:
