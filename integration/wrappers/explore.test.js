@@ -1,6 +1,8 @@
 // How the verdicts of explore reach the runner. The first example of docs/NODE.md is the test that passes.
 const assert = require('node:assert')
+const { execFile } = require('node:child_process')
 const { test } = require('node:test')
+const { promisify } = require('node:util')
 const { Kafka } = require('kafkajs')
 const { explore } = require('minikafka')
 
@@ -42,3 +44,25 @@ test('a failure has the summary once, without a stack of ours', async () => {
   }, { topics: ['orders:1'] })
   await assert.rejects(losing(context), { stack: /Lost: "a book"[^]*\n {4}at explore$/ })
 })
+
+test("node's runner gets the safe config apart from the error, which it prints twice", async () => {
+  const diagnostics = []
+  const careless = explore(async (kafka) => {
+    const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer()
+    await producer.connect()
+    await producer.send({ topic: 'orders', acks: 1, messages: [{ value: 'a book' }] })
+    await producer.disconnect()
+  }, { topics: ['orders:1'], options: ['--runs=1'] })
+  await assert.rejects(careless({ diagnostic: (text) => diagnostics.push(text) }), (error) => !error.message.includes('A safe config for'))
+  assert.match(diagnostics.join(), /^A safe config for kafkajs/)
+  await assert.rejects(careless(), /Lost: [^]*A safe config for kafkajs/)
+})
+
+/** Explores a test in a process of its own. */
+const exploreApart = (body) => promisify(execFile)(process.execPath, [
+  '--eval', `require('minikafka').explore(${body}, { options: ['--timeout=1s'] })()`,
+], { timeout: 300_000, killSignal: 'SIGTERM' })
+
+test('a run that blocks the event loop is named, and its process ends', () => assert.rejects(exploreApart(async () => {
+  for (;;) await null
+}), { killed: false, stderr: /event loop has been blocked for 10s in the run without-faults/ }))

@@ -26,6 +26,11 @@ public final class Json {
         return new Json(value == null ? null : ((Map<?, ?>) value).get(name));
     }
 
+    /** The names of an object's fields; none for null. */
+    List<String> names() {
+        return value == null ? List.of() : ((Map<?, ?>) value).keySet().stream().map(String::valueOf).collect(Collectors.toList());
+    }
+
     /** The value as text, or null. */
     public String text() {
         return Objects.toString(value, null);
