@@ -7,7 +7,7 @@ import (
 	"github.com/minikafka/minikafka"
 )
 
-// breaches break one rule each. docs/LOSSES.md lists the rules.
+// breaches break one rule each. docs/STRICT.md lists the rules.
 var breaches = map[string]struct {
 	shop shop
 	// kind is that of all findings, and fix is a pattern for the advice of one.

@@ -33,9 +33,9 @@ type shop struct {
 func (s shop) test(t *testing.T, c *minikafka.Cluster) {
 	p := libraries[s.Library](t, c, s.Settings)
 	if s.ClosesInCleanup {
-		t.Cleanup(p.close)
+		t.Cleanup(p.Close)
 	} else if !s.NeverCloses {
-		defer p.close()
+		defer p.Close()
 	}
 	var queue []string
 	for _, id := range []string{"order-001", "order-002"} {
@@ -44,14 +44,14 @@ func (s shop) test(t *testing.T, c *minikafka.Cluster) {
 		case s.Requeues:
 			queue = append(queue, id)
 		case s.IgnoresErrors:
-			_ = p.send(id)
+			_ = p.Send(id)
 		default:
-			err = p.send(id)
+			err = p.Send(id)
 		}
 		c.Sent("orders", id, err)
 	}
 	for ; len(queue) > 0; queue = queue[1:] {
-		if p.send(queue[0]) != nil {
+		if p.Send(queue[0]) != nil {
 			queue = append(queue, queue[0])
 		}
 	}

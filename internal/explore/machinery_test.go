@@ -94,9 +94,23 @@ var machinerySubjects = map[string]subject{
 
 	"parallel":             {test: careless, options: inParallel, want: `(?s)1 run lost records, 1 run duplicated records\. Tried[^\n]*\s+Judged.*FAIL: \S+/alone`},
 	"parallel and virtual": {test: reliable, passes: true, once: "One run at a time: Parallel has no effect", options: func(o *minikafka.Options) { o.Explore.Parallel = 2 }},
-	"disturbed":            {test: disturbed(reliable), options: inParallel, passes: true, want: "2 were fine", once: "had a finding only beside other runs"},
+	"disturbed":            {test: disturbed(reliable), options: inParallel, passes: true, want: `(?s)2 were fine.*Lost: "order-9".*One run at a time`, once: "only beside other runs"},
 	"disturbed and careless": {
-		test: disturbed(careless), options: inParallel, want: "1 run lost records, 1 run duplicated records", once: "had a finding only beside other runs",
+		test: disturbed(careless), options: inParallel, want: "1 run lost records, 1 run duplicated records", once: "only beside other runs",
+	},
+	"error that does not recur": {
+		options: onlyWith("leader-moves", minikafka.ExploreOptions{}, func(o *minikafka.Options) {
+			o.Explore.VirtualTime = false
+			o.Explore.Parallel = 4
+			o.Explore.Outage = time.Millisecond
+		}),
+		passes: true, want: `Undelivered: "order-1" in orders. The run leader-moves@orders/0#1 had this finding only beside`, once: "=== RUN   TestSubject/leader-moves@orders/0#1/alone",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			reliable(t, c)
+			if strings.HasSuffix(t.Name(), "#1") {
+				c.Sent("orders", "order-1", os.ErrDeadlineExceeded)
+			}
+		},
 	},
 	"loss that does not recur": {options: inParallel, want: "1 run lost records, 1 was fine", test: func(t *testing.T, c *minikafka.Cluster) {
 		if strings.Contains(t.Name(), "/alone") {

@@ -6,19 +6,12 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/callsite"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
-	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/sent"
-	"github.com/minikafka/minikafka/server/audit"
 )
 
-const (
-	giveTheDialer = "in virtual time, give each client c.DialContext as its dialer, or for sarama set Net.Proxy.Enable = true and Net.Proxy.Dialer = c"
-	flushFirst    = "flush each producer before it is closed"
-)
+const giveTheDialer = "in virtual time, give each client c.DialContext as its dialer, or for sarama set Net.Proxy.Enable = true and Net.Proxy.Dialer = c"
 
 // diagnose returns why a run without faults is of no use, or nil.
 func (r *TestRun) diagnose() error {
@@ -35,7 +28,7 @@ func (r *TestRun) diagnose() error {
 	case len(result.Stack) > 0:
 		return nil // The finding has the stack.
 	}
-	if err := cmp.Or(result.Failure(r.Occasion), r.noSuccess(), r.unrecognized()); err != nil {
+	if err := cmp.Or(result.Failure(r.Occasion), result.CheckSuccess(r.Rules, result.Report.Fails()), r.unrecognized()); err != nil {
 		return err
 	}
 	err := result.Timeout(r.Occasion)
@@ -70,7 +63,7 @@ func (r *TestRun) diagnoseUnconnected() error {
 		return nil
 	}
 	if passed {
-		remedy += "; and " + flushFirst
+		remedy += "; and " + judge.FlushFirst
 	}
 	cause := judge.Undecided("the program never connected to its cluster")
 	if !passed {
@@ -82,44 +75,10 @@ func (r *TestRun) diagnoseUnconnected() error {
 	return fmt.Errorf("%w: %s", cause, remedy)
 }
 
-// noSuccess returns an error if sends have failed, and none has succeeded. No accident could lose a record of such a test.
-func (r *TestRun) noSuccess() (first error) {
-	h := &r.result.History
-	for _, topic := range slices.Sorted(maps.Keys(h.Sends)) {
-		s := h.Sends[topic]
-		if s.Delivered > 0 {
-			return nil
-		}
-		if len(s.Undelivered) > 0 {
-			first = cmp.Or(first, sendsFail(topic, s.Undelivered[0].Error))
-		}
-	}
-	// For topics without calls of Sent, only the brokers know the results.
-	for topic, out := range h.Outputs {
-		isUnreported := !slices.Contains(h.Sent, topic) && !slices.Contains(r.Rules.Ignored, topic)
-		input := r.result.Trace.Workload[watch.WholeTopic(topic)]
-		if isUnreported && out.Records.Len() > input {
-			return nil
-		}
-	}
-	if refused := h.Audit.Find(audit.Abandoned); len(refused) > 0 && !r.result.Report.Fails() {
-		first = cmp.Or(first, sendsFail(refused[0].Topic, refused[0].Cause))
-	}
-	return first
-}
-
-func sendsFail(topic, firstError string) error {
-	err := judge.Undecided("the sends fail without faults: for %s, the first error was %.300q", report.Printable(topic), firstError)
-	if advice.LacksFlush(firstError) {
-		return fmt.Errorf("%w: %s", err, flushFirst)
-	}
-	return err
-}
-
 // unrecognized returns an error if the records of a topic do not contain their ids.
 func (r *TestRun) unrecognized() error {
 	for _, topic := range slices.Sorted(maps.Keys(r.result.Sends)) {
-		if slices.Contains(r.result.Audit.Unjudged, sent.Unrecognized(topic)) {
+		if r.result.Sends[topic].Unrecognized {
 			return judge.Undecided("no record of %s contains an id that was passed %s: the payload may be encoded or compressed, "+
 				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic), callsite.Spell(r.Rules.Site, "to Sent"))
 		}

@@ -1,11 +1,43 @@
 package sent
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/log"
+)
 
 // HasOneCaller reports whether all successful calls came from the same goroutine or thread.
 func (t *Tally) HasOneCaller() bool {
 	first := slices.IndexFunc(t.calls, func(c call) bool { return !c.failed })
 	return first < 0 || !slices.ContainsFunc(t.calls, func(c call) bool { return !c.failed && c.caller != t.calls[first].caller })
+}
+
+// areInTurn reports whether a wrong order can be noticed: all successful calls have one caller, or some caller has waited
+// for a record between two calls.
+func areInTurn(calls []call, marks map[log.PartitionID][]mark) bool {
+	previous := map[int64]time.Duration{} // by caller
+	for _, made := range calls {
+		if made.failed {
+			continue
+		}
+		if at, known := previous[made.caller]; known && isStoredBetween(at, made.at, marks) {
+			return true
+		}
+		previous[made.caller] = made.at
+	}
+	return len(previous) == 1
+}
+
+func isStoredBetween(from, to time.Duration, marks map[log.PartitionID][]mark) bool {
+	for _, some := range marks {
+		i, _ := slices.BinarySearchFunc(some, from, func(m mark, at time.Duration) int { return cmp.Compare(m.at, at) })
+		if i < len(some) && some[i].at < to {
+			return true
+		}
+	}
+	return false
 }
 
 // checkOrder sets [ID.Reordered].

@@ -6,6 +6,6 @@
 //     golden compares a text with a file, and wine knows whether Wine runs the tests.
 //   - Suites: scenario runs failures with every client library, swarm combines random clients and
 //     faults, robust counts goroutines and open files after bad input, starved runs clusters on a busy processor,
-//     and lives restarts a data directory after random faults and kills.
+//     shapes combines the ways to write a strict test with mistakes, and lives restarts a data directory after random faults and kills.
 //   - Example: sharedsuite is the suite of docs/GO.md whose tests share one cluster.
 package testkit

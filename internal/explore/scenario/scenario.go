@@ -34,7 +34,7 @@ func (s Scenario) String() string {
 	return fmt.Sprintf("%v@%v", s.Accident, s.Point)
 }
 
-var syntax = regexp.MustCompile(`^([a-z-]+)@([\w.-]+)(?:(?:/(any|\d{1,9}))?#([1-9]\d{0,8}))?$`)
+var syntax = regexp.MustCompile(`^([a-z-]+)@([\w.*-]+)(?:(?:/(any|\d{1,9}))?#([1-9]\d{0,8}))?$`)
 
 // Parse returns the scenario of a name.
 func Parse(name string) (s Scenario, err error) {
@@ -65,7 +65,7 @@ func Parse(name string) (s Scenario, err error) {
 	return s, nil
 }
 
-var nameInText = regexp.MustCompile(`[a-z-]+@[\w.-]+/\w+#\d+`)
+var nameInText = regexp.MustCompile(`[a-z-]+@[\w.*-]+/\w+#\d+`)
 
 // Spelled returns the text that a regular expression spells out, without its anchors, escapes and quotes.
 func Spelled(pattern string) string {

@@ -1,0 +1,40 @@
+package alias_test
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/explore/alias"
+)
+
+func TestMatch(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ first, second, later, want string }{
+		"fixed":               {"orders", "orders", "orders", "-"},
+		"suffix":              {"orders-ab", "orders-cd", "orders-ef", "orders-*"},
+		"uuid":                {"orders-1a-2b-3c", "orders-4d-5e-6f", "orders-7a-8b-9c", "orders-*"},
+		"counter":             {"orders1", "orders2", "orders17", "orders*"},
+		"time":                {"orders-18-50-01", "orders-18-50-02", "orders-18-51-00", "orders-*"},
+		"all random":          {"ab", "cd", "ef", "*"},
+		"stem by chance":      {"orders-a1", "orders-a2", "orders-b3", "orders-*"},
+		"longer name":         {"run", "run_01", "run-pause", "run*"},
+		"beside a fixed one":  {"orders ab", "orders cd", "orders ef", "- *"},
+		"other order":         {"ab.orders ab.bills", "cd.orders cd.bills", "ef.bills ef.orders", "*.bills *.orders"},
+		"versions":            {"v1-ab v2-ab", "v1-cd v2-cd", "v2-ef v1-ef", "v2-* v1-*"},
+		"one within another":  {"orders-dead-ab orders-ab", "orders-dead-cd orders-cd", "orders-ef orders-dead-ef", "orders-* orders-dead-*"},
+		"twins":               {"t-ab t-cd", "t-ef t-gh", "t-ij t-kl", "t-* t-*.2"},
+		"a stranger is first": {"orders-ab", "orders-cd", "dead-letters orders-ef", "- orders-*"},
+		"one more":            {"orders-ab", "orders-cd", "orders-ef orders-gh", "orders-* -"},
+	} {
+		later := strings.Fields(c.later)
+		aliases := alias.Learn(strings.Fields(c.first), strings.Fields(c.second)).Match(later)
+		var got []string
+		for _, topic := range later {
+			got = append(got, cmp.Or(aliases[topic], "-"))
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %v, want %s", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package explore_test
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// twoOrders leaves no gap.
+func twoOrders(t *testing.T, c *minikafka.Cluster) { sendTwo(t, c, "orders") }
+
+func sendTwo(t *testing.T, c *minikafka.Cluster, topic string, opts ...kgo.Opt) {
+	client := producer(t, c, append(opts, kgo.UnknownTopicRetries(-1))...)
+	for _, id := range []string{"order-0", "order-1"} {
+		c.Sent(topic, id, client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte("ann"), Value: []byte(id)}).FirstErr())
+	}
+}
+
+// sendToPartitions sends one record to each of some partitions of a new topic.
+func sendToPartitions(t *testing.T, c *minikafka.Cluster, partitions ...int32) {
+	c.CreateTopic("wide", 2)
+	client := producer(t, c, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for i, partition := range partitions {
+		id := fmt.Sprint("order-", i)
+		c.Sent("wide", id, client.ProduceSync(t.Context(), &kgo.Record{Topic: "wide", Partition: partition, Value: []byte(id)}).FirstErr())
+	}
+}
+
+// newTopic creates a topic that has another name in each run.
+func newTopic(c *minikafka.Cluster, prefix string) string {
+	name := prefix + "-" + rand.Text()
+	c.CreateTopic(name, 1)
+	return name
+}
+
+// onlyWith returns options whose plan has none of the usual accidents but one. Rules whose accident is skipped have no gap.
+func onlyWith(kind string, x minikafka.ExploreOptions, further ...minikafka.Option) func(*minikafka.Options) {
+	x.Skip = slices.DeleteFunc([]string{
+		"crash-before-write", "crash-before-replication", "crash-before-answer", "no-leader", "leader-moves",
+		"too-few-replicas", "pause", "unclean-election", "write-refused",
+	}, func(other string) bool { return other == kind })
+	x.Also = []string{kind}
+	return strictly(x, further...)
+}
+
+var (
+	noGaps      = minikafka.ExploreOptions{FailOn: []audit.Kind{"untested"}}
+	refusals    = onlyWith("write-refused", minikafka.ExploreOptions{})
+	earlyCrash  = onlyWith("crash-before-replication", noGaps)
+	withSilence = onlyWith("silent-connection", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Timeout: 5 * time.Second})
+)
+
+// waitsAndResends stops waiting for a result after 15 s, and tries a number of times. Its client needs longer to leave a silent connection.
+func waitsAndResends(tries int) func(*testing.T, *minikafka.Cluster) {
+	return func(t *testing.T, c *minikafka.Cluster) {
+		client := producer(t, c, kgo.ProduceRequestTimeout(20*time.Second))
+		err := context.DeadlineExceeded
+		for try := 0; try < tries && err != nil; try++ {
+			result := make(chan error, 1)
+			client.Produce(t.Context(), kgo.StringRecord("order-0"), func(_ *kgo.Record, err error) { result <- err })
+			select {
+			case err = <-result:
+			case <-time.After(15 * time.Second):
+			}
+		}
+		c.Sent("orders", "order-0", err)
+		_ = client.Flush(t.Context())
+	}
+}
+
+// evidenceSubjects show the gaps of a strict test. Package shapes combines the usual shapes of tests with each mistake.
+var evidenceSubjects = map[string]subject{
+	"no gap":                  {test: twoOrders, options: strictly(noGaps), passes: true, want: "18 were fine"},
+	"gap that fails":          {test: reliable, options: strictly(noGaps), want: `subtests_test.go:\d+: Not tested: the order of orders, because`, once: "Not tested"},
+	"untested without Strict": {test: twoOrders, want: `only a strict test can fail on "untested"`, options: func(o *minikafka.Options) { o.Explore.FailOn = noGaps.FailOn }},
+	"untested beside the usual kinds": {options: earlyCrash, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) {
+		sendTwo(t, c, "orders", acks1...)
+	}},
+	"order that does not matter": {
+		test: reliable, options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Accept: []string{"reordered"}}), passes: true,
+	},
+	"only the last record is refused": {
+		options: onlyWith("write-refused", minikafka.ExploreOptions{Runs: 1}), passes: true,
+		want: "the order of wide, because no refused record was followed by another. Raise the limit of 1 run.",
+		test: func(t *testing.T, c *minikafka.Cluster) { sendToPartitions(t, c, 0, 1, 1) },
+	},
+	"slow start that merges the sends": {options: onlyWith("write-refused", noGaps), passes: true, want: "2 runs with", test: func(t *testing.T, c *minikafka.Cluster) {
+		if !strings.HasSuffix(t.Name(), "without-faults") {
+			twoOrders(t, c)
+			return
+		}
+		client := producer(t, c, kgo.ProducerLinger(time.Second))
+		for _, result := range client.ProduceSync(t.Context(), kgo.StringRecord("order-0"), kgo.StringRecord("order-1")) {
+			c.Sent("orders", string(result.Record.Value), result.Err)
+		}
+	}},
+	"spread key": {options: refusals, passes: true, want: `the order of wide, because the key "ann" is in several partitions`, test: func(t *testing.T, c *minikafka.Cluster) {
+		c.CreateTopic("wide", 2)
+		sendTwo(t, c, "wide", kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	}},
+	"one request for each partition": {options: refusals, passes: true, want: "the order of wide, because no partition got two requests", test: func(t *testing.T, c *minikafka.Cluster) {
+		sendToPartitions(t, c, 0, 1)
+	}},
+	"each usual error": {
+		options: refusals, passes: true, want: `2 sends, such as that of "bad-0", fail .*"bad-0 has no items".*\n.*"order-2" fails .*context canceled`,
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			for _, id := range []string{"bad-0", "bad-1"} {
+				c.Sent("orders", id, errors.New(id+" has no items"))
+			}
+			twoOrders(t, c)
+			c.Sent("orders", "order-2", context.Canceled)
+		},
+	},
+	"id that only the input has": {options: refusals, passes: true, want: `only a record that the test itself has produced contains the id "order-7"`, test: func(t *testing.T, c *minikafka.Cluster) {
+		c.Produce("orders", 0, minikafka.Values("order-7")...)
+		twoOrders(t, c)
+		c.Sent("orders", "order-7", nil)
+	}},
+	"topic without a client": {options: refusals, passes: true, want: "the sends to bills, because no client has sent a record there", test: func(t *testing.T, c *minikafka.Cluster) {
+		twoOrders(t, c)
+		c.CreateTopic("bills", 1)
+		c.Produce("bills", 0, minikafka.Values("bill-0")...)
+		c.Sent("bills", "bill-0", nil)
+	}},
+	"one replica that is accepted": {
+		options: strictly(minikafka.ExploreOptions{Accept: []string{"unsafe"}, Skip: []string{"crash-before-answer", "crash-before-write", "no-leader"}}), passes: true,
+		want: "the acks and elections of single, because it has only one replica",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			c.CreateTopic("single", 1, minikafka.ReplicationFactor(1))
+			sendTwo(t, c, "single")
+		},
+	},
+	"ignored topic with calls": {
+		options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Ignore: []string{"other"}}, otherTopic), passes: true, want: "2 runs with",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			twoOrders(t, c)
+			sendTwo(t, c, "other")
+		},
+	},
+	"records that are gone": {options: refusals, want: "must read all records of orders", test: func(t *testing.T, c *minikafka.Cluster) {
+		twoOrders(t, c)
+		if _, err := kadm.NewClient(producer(t, c)).DeleteRecords(t.Context(), kadm.OffsetsList{{Topic: "orders", At: 1}}.Offsets()); err != nil {
+			t.Fatal(err)
+		}
+	}},
+
+	"deleted topic without a call": {options: refusals, passes: true, want: "the sends to bills, because the test does not report their results", test: func(t *testing.T, c *minikafka.Cluster) {
+		twoOrders(t, c)
+		c.CreateTopic("bills", 1)
+		defer c.DeleteTopic("bills")
+		_ = sendTo(t, c, "bills", "bill-0")
+	}},
+	"topic that is deleted during an accident": {options: strict, want: "(?s)1 record in orders.*do not delete orders in this test", test: func(t *testing.T, c *minikafka.Cluster) {
+		defer c.DeleteTopic("orders")
+		reliable(t, c)
+	}},
+
+	"name per run": {options: earlyCrash, want: `(?s)Lost: "order-1" in bills-\*/0.*replay .*bills-\\\*`, test: func(t *testing.T, c *minikafka.Cluster) {
+		sendTwo(t, c, newTopic(c, "bills"), acks1...)
+	}},
+	"name from that of the run": {options: earlyCrash, want: `Lost: "order-1" in TestSubject`, test: func(t *testing.T, c *minikafka.Cluster) {
+		name := regexp.MustCompile(`\W`).ReplaceAllString(t.Name(), "-")
+		c.CreateTopic(name, 1)
+		sendTwo(t, c, name, acks1...)
+	}},
+	"name per run without a call": {options: refusals, want: `has none for beats-\*: .*Ignore: \[\]string{"beats-\*"}`, test: beatsBeside},
+	"name per run that is ignored": {
+		test: beatsBeside, options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Ignore: []string{"beats-*"}}), passes: true, want: "2 runs with",
+	},
+	"no room for a name per run": {
+		options: strictly(minikafka.ExploreOptions{Runs: 9}), passes: true, want: `elections and order of bills-\*, because some accidents were not tried there. Raise the limit of 9 runs.`,
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			sendTwo(t, c, newTopic(c, "bills"))
+			reliable(t, c)
+		},
+	},
+	"names that only differ by chance": {options: refusals, passes: true, want: `the sends to bills-\*.2, because only the random part of its name tells it from bills-\*\.`, test: func(t *testing.T, c *minikafka.Cluster) {
+		sendTwo(t, c, newTopic(c, "bills"))
+		sendTwo(t, c, newTopic(c, "bills"))
+	}},
+	"name per run after a short outage": {
+		options: onlyWith("no-leader", minikafka.ExploreOptions{Accept: []string{"undelivered"}}), want: `(?s)Duplicated: .* in bills-\*.*FAIL: \S+/short-outage`,
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			topic := newTopic(c, "bills")
+			client := producer(t, c, kgo.UnknownTopicRetries(-1))
+			send := func() error {
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+				defer cancel()
+				client.Produce(t.Context(), &kgo.Record{Topic: topic, Value: []byte("bill-0")}, nil)
+				return client.Flush(ctx)
+			}
+			err := send()
+			if err != nil {
+				time.Sleep(3 * time.Second)
+				err = send()
+			}
+			client.Close()
+			c.Sent(topic, "bill-0", err)
+		},
+	},
+
+	"resend during a silence":       {test: waitsAndResends(3), options: withSilence, want: `(?s)Duplicated: "order-0".*silent for up to 2m0s`},
+	"honest error during a silence": {test: waitsAndResends(1), options: withSilence, passes: true, want: "1 had failed sends"},
+}
+
+func beatsBeside(t *testing.T, c *minikafka.Cluster) {
+	_ = sendTo(t, c, newTopic(c, "beats"), "beat")
+	twoOrders(t, c)
+}
+
+func TestReplayOfANamePerRun(t *testing.T) {
+	t.Parallel()
+	out, _ := goTest(t, "name per run", "^TestSubject$")
+	replay := regexp.MustCompile(`go test -run '(.*)'`).FindStringSubmatch(out)
+	if replay == nil {
+		t.Fatalf("want a replay line in:\n%s", out)
+	}
+	if out, passed := goTest(t, "name per run", replay[1]); passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") {
+		t.Errorf("passed: %v\n%s", passed, out)
+	}
+}
+
+func TestReplayHasNoGaps(t *testing.T) {
+	t.Parallel()
+	if out, passed := goTest(t, "gap that fails", "^TestSubject$/^write-refused@orders$/^0#1$"); !passed {
+		t.Errorf("want a pass:\n%s", out)
+	}
+}

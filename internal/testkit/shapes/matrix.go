@@ -1,0 +1,87 @@
+package shapes
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka"
+)
+
+// cellEnv names the combination that a child process explores.
+const cellEnv = "MINIKAFKA_TEST_CELL"
+
+// Matrix is the combinations of shapes and mistakes for one library.
+type Matrix struct {
+	Library Library
+	// IsFranzGo is set if the library knows all [Settings].
+	IsFranzGo bool
+	// Duplicates is set if it has no idempotence.
+	Duplicates bool
+	// Every chooses a sample: only every nth combination runs. 0 means all.
+	Every int
+}
+
+// Test explores each combination in a child process, which runs the calling test again.
+func (m Matrix) Test(t *testing.T) {
+	child := os.Getenv(cellEnv)
+	pattern := "^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$"
+	for i, shape := range shapes {
+		for j, mistake := range mistakes {
+			cell := shape.name + "," + mistake.name
+			switch {
+			case cell == child:
+				m.explore(t, shape, mistake)
+			case child != "" || !m.has(shape, mistake) || (i*len(mistakes)+j)%max(1, m.Every) != 0:
+			default:
+				t.Run(cell, func(t *testing.T) {
+					t.Parallel()
+					cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.timeout=10m", "-test.run="+pattern)
+					cmd.Env = append(os.Environ(), cellEnv+"="+cell)
+					out, err := cmd.CombinedOutput()
+					if wrong := shape.judge(mistake, string(out), err == nil); wrong != "" {
+						t.Errorf("%s:\n%s", wrong, out)
+					}
+				})
+			}
+		}
+	}
+}
+
+func (m Matrix) has(shape shape, mistake mistake) bool {
+	needsFranzGo := shape.needsFranzGo || mistake.cancelsLast
+	return (m.IsFranzGo || !needsFranzGo) && !slices.Contains(shape.impossible, mistake.name)
+}
+
+func (m Matrix) explore(t *testing.T, shape shape, mistake mistake) {
+	x := minikafka.ExploreOptions{Strict: true, VirtualTime: true}
+	if m.Duplicates && !mistake.settings.NoIdempotence {
+		x.Accept = []string{"duplicated"}
+	}
+	test := func(t *testing.T, c *minikafka.Cluster) { shape.test(newShop(t, c, m.Library, mistake, "orders")) }
+	minikafka.Explore(t, test, minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(x))
+}
+
+// judge says what is wrong with the result of an exploration, or returns "".
+func (s shape) judge(m mistake, output string, passed bool) string {
+	has := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(output) }
+	const gap = `\S+: Not tested: `
+	switch {
+	case m.kind == "" && s.gap == "" && output != "PASS\n":
+		return "correct code must pass in silence"
+	case m.kind == "" && s.gap != "" && !has("^"+gap+s.gap+"\nPASS\n$"):
+		return "correct code must pass with only the gap " + s.gap
+	case m.kind == "":
+	case !passed && !has(m.kind):
+		return "the test fails, but not with " + m.kind
+	case passed && m.cancelsLast && has(gap+".*"+m.kind): // Code may cancel a send on purpose.
+	case passed && !slices.Contains(s.untestable, m.name):
+		return "the mistake passes"
+	case passed && !has(gap+".* orders, because"):
+		return "the mistake passes without a gap"
+	}
+	return ""
+}
