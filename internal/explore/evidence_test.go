@@ -94,7 +94,7 @@ var evidenceSubjects = map[string]subject{
 	"only the last record is refused": {
 		options: onlyWith("write-refused", minikafka.ExploreOptions{Runs: 1}), passes: true,
 		want: "the order of wide, because no refused record was followed by another. Raise the limit of 1 run.",
-		test: func(t *testing.T, c *minikafka.Cluster) { sendToPartitions(t, c, 0, 1, 1) },
+		test: func(t *testing.T, c *minikafka.Cluster) { sendToPartitions(t, c, 0, 0, 1) },
 	},
 	"slow start that merges the sends": {options: onlyWith("write-refused", noGaps), passes: true, want: "2 runs with", test: func(t *testing.T, c *minikafka.Cluster) {
 		if !strings.HasSuffix(t.Name(), "without-faults") {
