@@ -30,6 +30,14 @@ def test_records(kafka: Cluster) -> None:
     assert kafka.topics() == []
 
 
+@pytest.mark.parametrize(
+    "options", [["--listen=localhost:0"], ["--listen", "localhost:0"], ["--listener=OUTSIDE:PLAINTEXT:localhost:0"], []]
+)
+def test_options_of_serve(options: list[str]) -> None:
+    with Cluster("--broker-ids=5,6", *options) as kafka:
+        assert [broker["id"] for broker in kafka.status()["brokers"]] == [5, 6]
+
+
 def test_expect(kafka: Cluster) -> None:
     kafka.create_topic("orders")
     kafka.expect("orders", [b"\xff", ODD])

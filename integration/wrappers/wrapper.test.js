@@ -142,3 +142,11 @@ test('versions', async (t) => {
   await kafka.broker(0).restart({ kafkaVersion: '3.9', listen: 'localhost:0' })
   assert.match(JSON.stringify(await kafka.run('events')), /speaks as Kafka 3.9 at localhost:/)
 })
+
+test('options of serve', async () => {
+  for (const address of [['--listen=localhost:0'], ['--listen', 'localhost:0'], ['--listener=OUTSIDE:PLAINTEXT:localhost:0'], []]) {
+    const kafka = await Cluster.start({ options: ['--broker-ids=5,6', ...address] })
+    const { brokers } = await kafka.status().finally(() => kafka.close())
+    assert.deepEqual(brokers.map(({ id }) => id), [5, 6])
+  }
+})

@@ -78,12 +78,17 @@ def duration(seconds: float | str | None) -> str | None:
     return f"{seconds:f}s" if isinstance(seconds, (int, float)) else seconds
 
 
+def has_flag(options: Iterable[object], *names: str) -> bool:
+    return any(str(option).partition("=")[0] in names for option in options)
+
+
 class Server:
     """The process of minikafka serve."""
 
     def __init__(self, *options: str) -> None:
+        free_ports = [] if has_flag(options, "--listen", "--listener") else ["--listen=127.0.0.1:0"]
         self.process = subprocess.Popen(
-            [BINARY, "serve", "--json", "--with-parent", "--stop-on-input", "--listen=127.0.0.1:0", *options],
+            [BINARY, "serve", "--json", "--with-parent", "--stop-on-input", *free_ports, *options],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
