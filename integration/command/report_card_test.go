@@ -39,14 +39,14 @@ func TestFlawedAdapters(t *testing.T) {
 			[]string{
 				`aborted-transactions: 15 read though aborted, \d invented\n`, "log-truncation: 10 skipped\n", `Skipped: 40 \(orders/0, offset 10\), 41 `,
 				// It also fetches from the restarted broker, whose log may still end before its offset.
-				`errors that brokers gave this client:(\s+Fetch: [^\n]*)*\s+Fetch: NOT_LEADER_OR_FOLLOWER, \d+ times, last from broker`,
+				`errors that brokers returned to this client:(\s+Fetch: [^\n]*)*\s+Fetch: NOT_LEADER_OR_FOLLOWER, \d+ times, last from broker`,
 			},
 		},
 		{"consumes", "--only coordinator-crash,rebalance-during-a-crash,late-election", 0, []string{"3 ok, 0 failed"}},
 		{"consumes, crashes at a revocation, has a slow heartbeat", "--only rebalance-during-a-crash", 3, []string{": consumer crashed\n", "exited with 9"}},
 		{
 			"consumes, stalls at a new coordinator, has a slow heartbeat", "--only coordinator-crash --timeout 20s", 3,
-			[]string{`coordinator-crash: \d+ unread\n`, `The group is Stable.*has the partitions \[0 1 2\]\. Last successful heartbeat: \d`},
+			[]string{`coordinator-crash: \d+ unread\n`, `The group is Stable.*has the partitions \[0 1 2\], and sent its last successful heartbeat \d`},
 		},
 		{"none", "--set message.max.bytes=20 --only pause", 1, []string{"Produce: MESSAGE_TOO_LARGE, once from broker 0"}},
 		{"none", "--set min.insync.replicas --only pause", 2, []string{"write key=value"}},

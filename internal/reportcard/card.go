@@ -97,6 +97,9 @@ type Result struct {
 	BrokerErrors []string      `json:"broker_errors,omitempty"`
 	Output       string        `json:"output,omitempty"`
 	Took         time.Duration `json:"took_ns"`
+
+	// mayStillWait is set if the client might have passed with more time.
+	mayStillWait bool
 }
 
 func notRun(outcome Outcome, cause string) Result {
@@ -172,7 +175,7 @@ func (c *Card) runRows(ctx context.Context, o Options, chosen []row, client trai
 	}
 	running.Wait()
 	if c.Count(Skipped) == len(chosen) {
-		c.Undecided = "none of these rows applies"
+		c.Undecided = "none of these rows applies to this adapter"
 	}
 }
 

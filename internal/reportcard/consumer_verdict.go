@@ -37,11 +37,11 @@ func (v *verdict) judgeConsumers() {
 	}
 	skipped, unread := v.missed()
 	if !v.judgeConsumerExits(len(skipped)+len(unread) > 0) {
-		v.addRecords(unread, Unread, fmt.Sprintf("The consumer has not read them within %v.%s", v.timeout, v.consumerState))
-		v.addRecords(skipped, SkippedRecords, v.cause("The consumer has handed out later records of their partitions.", audit.Skipped))
+		v.addRecords(unread, Unread, fmt.Sprintf("The consumer did not read them within %v.%s", v.timeout, v.consumerState))
+		v.addRecords(skipped, SkippedRecords, v.cause("The consumer returned later records of their partitions instead.", audit.Skipped))
 	}
 	v.judgeReadings()
-	v.addRecords(v.outOfOrder(), ReadOutOfOrder, "The consumer has handed them out after later records of their partitions.")
+	v.addRecords(v.outOfOrder(), ReadOutOfOrder, "The consumer returned them after later records of their partitions.")
 	if v.row.writes && v.stalled && len(v.problems) == 0 { // It has caught up, but the row had given up its failover by then.
 		v.add(Unread, fmt.Sprintf("The consumer needed more than %v to read the stored records, so the row could not continue.", v.timeout))
 	}
@@ -119,8 +119,8 @@ func (v *verdict) judgeReadings() {
 		}
 	}
 	v.addRecords(aborted, AbortedRead, "The consumer fetches with read_committed, but ignores the list of aborted transactions in the response.")
-	v.addRecords(invented, Invented, "The consumer has printed values that no broker has sent to it as records.")
-	v.addRecords(repeated, ReadAgain, "The consumer has handed them out again, and neither a rebalance nor an uncommitted offset explains that.")
+	v.addRecords(invented, Invented, "The consumer printed values that no broker had sent to it as records.")
+	v.addRecords(repeated, ReadAgain, "The consumer returned them again, and neither a rebalance nor an uncommitted offset explains that.")
 }
 
 // outOfOrder returns the records that a consumer has handed out for the first time after a later one of their partition. Records

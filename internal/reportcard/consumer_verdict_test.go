@@ -84,6 +84,7 @@ func TestConsumerVerdicts(t *testing.T) {
 		"told:-1 fetch:01 a:01 fetch:23 a:23": "ok, 4.0 s",
 		"fetch:0123 a:01":                     "2 unread, not recovered",
 		"fetch:0123 a:02":                     "1 unread, 1 skipped, not recovered",
+		"fetch:0123 a:023":                    "1 skipped, continued",
 		"fetch:0123 a:0213":                   "1 read out of order, 1.0 s",
 		"fetch:0123 a:01239":                  "1 invented, 1.0 s",
 		"fetch:012 a:0123":                    "1 invented, 1.0 s",

@@ -50,22 +50,25 @@ func (r *run) lastReading() (last time.Time) {
 
 // describeConsumers returns lines about what the brokers know of the consumers, to explain unread records.
 func (r *run) describeConsumers() string {
-	text := "\nLast Metadata request of the client: " + ago(r.observer.observation().lastMetadata) + "."
+	text := "\nThe client " + lastSent("Metadata request", r.observer.observation().lastMetadata) + "."
 	g, err := r.Group(group)
 	if err != nil || g.State == cluster.DeadGroup {
 		return text
 	}
+	if g.State == "" {
+		return text + "\nThe group's coordinator is down or does not respond."
+	}
 	text += fmt.Sprintf("\nThe group is %s, and broker %d is its coordinator.", g.State, g.Coordinator)
 	for _, member := range g.Members {
-		text += fmt.Sprintf("\nMember %s has the partitions %v. Last successful heartbeat: %s.",
-			member.ID, member.Assigned[topic], ago(r.observer.lastHeartbeat(member.ID)))
+		text += fmt.Sprintf("\nMember %s has the partitions %v, and %s.",
+			member.ID, member.Assigned[topic], lastSent("successful heartbeat", r.observer.lastHeartbeat(member.ID)))
 	}
 	return text
 }
 
-func ago(at time.Time) string {
+func lastSent(request string, at time.Time) string {
 	if at.IsZero() {
-		return "none"
+		return "has sent no " + request
 	}
-	return fmt.Sprintf("%.1f s ago", time.Since(at).Seconds())
+	return fmt.Sprintf("sent its last %s %.1f s ago", request, time.Since(at).Seconds())
 }

@@ -46,7 +46,7 @@ func (w row) run(ctx context.Context, o Options, client traits) Result {
 	case errors.Is(err, errKafkaDefect):
 		return notRun(Skipped, fmt.Sprintf("In each of %d runs, %v.", tries, err))
 	case err != nil:
-		undecided := notRun(Undecided, fmt.Sprintf("The row could not be carried out: %v.", err))
+		undecided := notRun(Undecided, fmt.Sprintf("The row could not be run: %v.", err))
 		undecided.Output, undecided.BrokerErrors = result.Output, result.BrokerErrors
 		return undecided
 	case result.Outcome != OK || w.second == nil:
@@ -158,7 +158,7 @@ func (r *run) produceThrough(v *verdict, consumes, joins bool) error {
 	}
 	r.keepSending(pace)
 	if !r.awaitProducer(max(starting, r.timeout), func() bool { return r.everyPartition(warmUp, line.delivered) }) {
-		return errors.New("the producer did not deliver before the failover")
+		return errors.New("the producer did not deliver its records before the failover began")
 	}
 	if err := inOrder(r.awaitFirstReading, r.moment); err != nil {
 		return err
@@ -188,7 +188,7 @@ func (r *run) writeThrough(v *verdict) error {
 func (r *run) awaitFirstReading() error {
 	first, err := r.Records(topic)
 	if err == nil && len(r.consumers) > 0 && !r.awaitConsumers(max(starting, r.timeout), first) {
-		return errors.New("the consumer did not read the records before the failover")
+		return errors.New("the consumer did not read the records before the failover began")
 	}
 	return err
 }

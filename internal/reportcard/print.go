@@ -45,8 +45,11 @@ func (r Result) RecoveryText() string { return recoveryText(r.Produced, r.Recove
 
 // ConsumerRecoveryText returns the time of the consumer's recovery as a table shows it.
 func (r Result) ConsumerRecoveryText() string {
-	if r.ConsumerStarved {
+	switch {
+	case r.ConsumerStarved:
 		return "unknown"
+	case slices.Contains(r.Problems, SkippedRecords) && !slices.Contains(r.Problems, Unread):
+		return "continued" // There is no time, because the skipped records were never read.
 	}
 	return recoveryText(r.Consumed, r.ConsumerRecovery)
 }
@@ -67,8 +70,8 @@ func (r Result) explanation() string {
 		return r.Cause
 	}
 	text := r.Description + "\nCause:" + indented(r.Cause)
-	if slices.Contains(r.Problems, ProducerStuck) || slices.Contains(r.Problems, Unread) {
-		text += "\nIf the client's own timeouts are longer, shorten them, or raise --timeout."
+	if r.mayStillWait {
+		text += "\nThe client may still have been waiting. Shorten its own timeouts, or raise --timeout."
 	}
 	text += listErrors(r.BrokerErrors)
 	if r.Output != "" {
@@ -82,7 +85,7 @@ func listErrors(brokerErrors []string) string {
 	if len(brokerErrors) == 0 {
 		return ""
 	}
-	return "\nThe last errors that brokers gave this client:" + indented(strings.Join(brokerErrors, "\n"))
+	return "\nThe last errors that brokers returned to this client:" + indented(strings.Join(brokerErrors, "\n"))
 }
 
 // indented returns text from an adapter as lines to put below another line.

@@ -46,7 +46,7 @@ func (w row) orders() cluster.Topic {
 var rows = []row{
 	{
 		name: "leader-crash", happens: leaderCrash,
-		description: "The leader of a partition crashes. Another broker leads, and the first one returns.",
+		description: "The leader of a partition crashes. Another broker takes over, and the first one returns.",
 	},
 	{
 		name: "coordinator-crash", happens: coordinatorCrash, needs: Groups,
@@ -54,12 +54,12 @@ var rows = []row{
 	},
 	{
 		name: "preferred-election", happens: preferredElection,
-		description: "A broker was restarted, and becomes the leader again.",
+		description: "A restarted broker becomes the leader again.",
 	},
 	{
 		// The session outlasts the wait for the client, so that the elected broker is not fenced.
 		name: "late-election", happens: lateElection, configs: map[string]string{"broker.session.timeout.ms": "20000"},
-		description: "A broker is elected, and hears of it a moment later than the clients.",
+		description: "A broker is elected leader, but learns of it a moment after the clients do.",
 	},
 	{
 		name: "lost-answer", happens: lostAnswer,
@@ -67,7 +67,7 @@ var rows = []row{
 	},
 	{
 		name: "error-and-lost-answer", happens: errorAndLostAnswer,
-		description: "One partition refuses a request, while the response for another one is lost.",
+		description: "A broker refuses the records for one partition, while the response for another one is lost.",
 	},
 	{
 		name: "all-brokers-down", former: "all-replicas-down", happens: allDown,
@@ -83,11 +83,12 @@ var rows = []row{
 	},
 	{
 		name: "all-brokers-lose-power", former: "power-cut", happens: powerCut,
-		description: "All brokers lose their power, and the records that were not yet synced to disk. No client can prevent that, so they do not count.",
+		description: "All brokers lose power, and with it the records that were not yet synced to disk. " +
+			"The client is not blamed for those, but must deliver all later ones.",
 	},
 	{
 		name: "connection-resets", happens: connectionResets,
-		description: "All connections of clients break, several times.",
+		description: "All client connections are reset several times.",
 	},
 	{
 		name: "transaction-coordinator-crash", happens: transactionCoordinatorCrash, needs: Transactions,
@@ -95,27 +96,27 @@ var rows = []row{
 	},
 	{
 		name: "aborted-transactions", happens: abortedTransactions, writes: true, needs: ReadCommitted,
-		description: "Two producers of the card commit and abort transactions, while a leader crashes. One aborted transaction is larger " +
-			"than a fetch. The consumer must hand out exactly the committed records.",
+		description: "Two of minikafka's own producers commit and abort transactions, while a leader crashes. One aborted transaction is larger " +
+			"than a fetch. The consumer must return exactly the committed records.",
 	},
 	{
 		name: "log-truncation", before: spareCoordinator, happens: logTruncation, writes: true, truncates: true,
-		description: "An unclean election takes records that the consumer has read, and new records get their offsets. " +
+		description: "An unclean election removes records that the consumer has read, and new records get their offsets. " +
 			"The consumer must go back, and miss none of the new ones.",
 	},
 	{
 		name: "rolling-upgrade", happens: rollingUpgrade, upgrades: true,
 		second: &row{before: upgradeEarly, happens: rollback, upgrades: true},
-		description: "The brokers start as Kafka 3.9, or as a --kafka-version before 4.4. One after the other returns as 4.4, and then as the old version again. " +
+		description: "The brokers start as Kafka 3.9, or as your --kafka-version if that is before 4.4. One by one they are upgraded to 4.4, and then rolled back. " +
 			"In a second run, the client starts between the upgrade and the rollback.",
 	},
 	{
 		name: "new-address", happens: newAddress,
-		description: "A broker returns with its id and its records on another port, and leads again.",
+		description: "A broker restarts on another port, keeps its id and its records, and becomes the leader again.",
 	},
 	{
 		name: "recreated-topic", happens: recreatedTopic, deletes: true, mayFail: true,
-		description: "After two changes of leader, the topic is deleted and created again. The producer must deliver again, or report that its topic is gone.",
+		description: "After two leader changes, the topic is deleted and created again. The producer must deliver again, or report that its topic is gone.",
 	},
 	{
 		// The timeout outlasts the minute after which clients usually give up a request.

@@ -26,7 +26,7 @@ const (
 // trialRecords is the number of records with which a mode is tried.
 const trialRecords = 12
 
-var errTrial = errors.New("the adapter does not work without faults")
+var errTrial = errors.New("the adapter fails even without faults")
 
 // traits are what the trial finds out about a client.
 type traits struct {
@@ -129,15 +129,15 @@ func (t *trial) checkSent() error {
 		return fmt.Errorf("it has %v", t.producer.exit())
 	case missing >= 0:
 		return fmt.Errorf("it has stored %d of %d records in the topic %s, and has not printed \"%d delivered\" for the input line \"%d %[4]d\" (%[6]s): "+
-			"send to that topic, print that when the record is acknowledged, and wait for all records before exiting",
+			"send to that topic, print that line when the record is acknowledged, and wait for all records before exiting",
 			len(stored), trialRecords, topic, missing, missing%partitions, t.describe(t.producer))
 	case !ended:
-		return fmt.Errorf("it has not exited %v after the end of its input: close the client then", t.limit)
+		return fmt.Errorf("it was still running %v after the end of its input: close the client and exit when the input ends", t.limit)
 	}
 	v := verdict{records: records, stored: stored, audit: t.Audit()}
 	v.judgeReports()
 	if v.judgeLog(); len(v.words) > 0 {
-		return fmt.Errorf("its %d records have the result %q. %s", trialRecords, v.words[0], v.causes[0])
+		return fmt.Errorf("the result for its %d records is %q. %s", trialRecords, v.words[0], v.causes[0])
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func exitedWell(a *Adapter) bool { return a.Ended() && a.process.Wait() == 0 }
 
 // describe says what an adapter has done instead of its work.
 func (t *trial) describe(a *Adapter) string {
-	state := fmt.Sprintf("it still runs after the --timeout of %v", t.limit.Round(time.Second))
+	state := fmt.Sprintf("it is still running after the --timeout of %v", t.limit.Round(time.Second))
 	if a.Ended() {
 		state = fmt.Sprintf("it has %v", a.exit())
 	}
@@ -168,7 +168,7 @@ func (t *trial) tryTransactions() error {
 		t.lacks = append(t.lacks, Transactions)
 		return nil
 	case len(used) == 0:
-		return fmt.Errorf("it has used no transactional id (%s): if the client has no transactions, exit with 0 at once", t.describe(t.producer))
+		return fmt.Errorf("it has not used a transactional id (%s): if the client has no transactions, exit with 0 at once", t.describe(t.producer))
 	case used[0].ID != transactionalID:
 		return fmt.Errorf("it uses the transactional id %q: use %q", used[0].ID, transactionalID)
 	}

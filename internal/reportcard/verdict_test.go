@@ -69,6 +69,19 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+func TestMoreTimeIsAdvisedOnlyIfTheProducerStillWaits(t *testing.T) {
+	t.Parallel()
+	for outcomes, isAdvised := range map[string]bool{"ddd---": true, "ddt---": true, "dddt--": false, "dddttt": false} {
+		v := facts("hung-leader", outcomes, "012")
+		v.repaired, v.stalled, v.producer.ended = 3, true, false
+		r := v.result()
+		r.Replay = "minikafka report-card"
+		if text := r.explanation(); r.Verdict != "producer stuck" || strings.Contains(text, "--timeout") != isAdvised {
+			t.Errorf("%s: %s: %s", outcomes, r.Verdict, text)
+		}
+	}
+}
+
 func TestLaterLossIsNotBlamedOnThePowerCut(t *testing.T) {
 	t.Parallel()
 	v := facts("power-cut", "dddddd", "345")
@@ -84,7 +97,7 @@ func TestAdviceIsTheAudits(t *testing.T) {
 	v := facts("pause", "dddddd", "2")
 	v.audit.Findings = []audit.Finding{{Kind: audit.Lost, Cause: "the leader changed", Remedy: "Set acks=all.\nGive the topic three replicas."}}
 	v.audit.Producers = []audit.Total{{Producer: audit.Producer{Acks: 1}}}
-	const want = "Lost: 0 (orders/0), 1 (orders/1), 3 (orders/0) and 2 more. Reported as delivered. The leader changed. Set acks=all. Give the topic three replicas.\n" +
+	const want = "Lost: 0 (orders/0), 1 (orders/1), 3 (orders/0) and 2 more. The producer reported them as delivered. The leader changed. Set acks=all. Give the topic three replicas.\n" +
 		"The producer has unsafe settings: acks=1, no idempotence."
 	if cause := v.result().Cause; cause != want {
 		t.Errorf("the cause is %q", cause)
