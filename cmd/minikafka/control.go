@@ -6,10 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/socket"
 )
 
 // environment is os.Getenv, except in tests.
@@ -52,4 +55,14 @@ func (o *clientOptions) print(cmd *cobra.Command, r control.Response) error {
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
 	return failure(err)
+}
+
+// printVerdict prints a result that also decides the exit code. So it ignores a reader that has closed the pipe, for
+// which the command would exit with 0.
+func printVerdict(out io.Writer, result any) error {
+	err := json.NewEncoder(out).Encode(result)
+	if err == nil || socket.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return fmt.Errorf("--json: %w", err)
 }

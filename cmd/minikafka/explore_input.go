@@ -78,9 +78,9 @@ func readInput(text string, lines fixtures.Lines, warnings io.Writer) (in superv
 
 func checkSource(read source) error {
 	records := 0
-	line, err := read(func(int, cluster.Record) error {
+	line, err := read(func(_ int, r cluster.Record) error {
 		records++
-		return nil
+		return fixtures.CheckTimestamp(r)
 	})
 	if err == nil && records == 0 {
 		return errors.New("the file has no records")

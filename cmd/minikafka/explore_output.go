@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -26,17 +25,18 @@ import (
 
 // tell prints and saves the report. Its error has the exit code.
 func (f *exploreFlags) tell(r *report.Report, asJSON bool, stdout io.Writer) error {
+	var unprinted error
 	switch {
 	case f.page == stdoutPage || f.junit == stdoutPage:
 	case asJSON:
-		_ = json.NewEncoder(stdout).Encode(r) // the exit code counts even if nobody reads
+		unprinted = printVerdict(stdout, r)
 	case len(r.Runs) == 0 && r.Undecided != "": // the error says it all
 	case len(f.plan.Only) == 1 && len(r.Runs) == 1:
 		_, _ = fmt.Fprintf(stdout, "%v\n\n%s\n", r, r.Details())
 	default:
 		_, _ = fmt.Fprintln(stdout, r)
 	}
-	switch err := f.save(r, stdout); {
+	switch err := errors.Join(unprinted, f.save(r, stdout)); {
 	case r.Fails():
 		return &exitError{exitFound, err}
 	case r.Interrupted:

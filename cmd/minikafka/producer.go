@@ -114,6 +114,9 @@ func (p *producer) flush() error {
 
 // place gives a record its key and its partition.
 func (p *producer) place(r *cluster.Record) error {
+	if err := fixtures.CheckTimestamp(*r); err != nil {
+		return err
+	}
 	if r.Key == nil {
 		r.Key = p.key
 	}

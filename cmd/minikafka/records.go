@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/hex"
@@ -21,6 +22,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/escape"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -59,7 +61,7 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 			}
 			return err
 		}
-		if err := p.out.Flush(); err != nil {
+		if err := p.flush(); err != nil {
 			return err
 		}
 		search.show(now.Searched, p.printed)
@@ -138,6 +140,7 @@ func (p *progress) erase() {
 type recordPrinter struct {
 	out      *bufio.Writer // its Flush returns all errors
 	json     *json.Encoder // nil for values
+	err      error         // the first one of json
 	terminal bool
 	// before and end are what an array needs before the next record, and at its end.
 	before, end string
@@ -162,7 +165,7 @@ func (p *recordPrinter) print(r control.Found) {
 	p.printed++
 	if p.json != nil {
 		_, _ = p.out.WriteString(p.before)
-		_ = p.json.Encode(newRecordResult(r))
+		p.err = cmp.Or(p.err, p.json.Encode(newRecordResult(r)))
 		if p.before != "" {
 			p.before, p.end = ",", "]\n"
 		}
@@ -213,10 +216,12 @@ func cutSchemaHeader(value []byte) (id uint32, rest []byte, ok bool) {
 	return id, value[headerBytes:], id > 0
 }
 
+func (p *recordPrinter) flush() error { return failure(cmp.Or(p.out.Flush(), p.err)) }
+
 // finish ends the output.
 func (p *recordPrinter) finish(stderr io.Writer) error {
 	_, _ = p.out.WriteString(p.end)
-	err := p.out.Flush()
+	err := p.flush()
 	if aborted, open := p.unmarked[control.Aborted], p.unmarked[control.Open]; aborted+open > 0 {
 		warn(stderr, "not all of these records are committed (aborted: %d, open: %d): --json marks them", aborted, open)
 	}
@@ -228,6 +233,8 @@ type recordResult struct {
 	Partition int32     `json:"partition"`
 	Offset    int64     `json:"offset"`
 	Time      time.Time `json:"time"`
+	// TimeMs is the timestamp if Time cannot hold it.
+	TimeMs int64 `json:"ts,omitempty"`
 	// Key and Value are nil if the record has none. If they are not text, the other fields
 	// have their bytes.
 	Key         *string        `json:"key"`
@@ -246,7 +253,8 @@ type headerResult struct {
 }
 
 func newRecordResult(r control.Found) recordResult {
-	out := recordResult{Partition: r.Partition, Offset: r.Offset, Time: r.Timestamp.UTC(), Transaction: r.Transaction}
+	out := recordResult{Partition: r.Partition, Offset: r.Offset, Transaction: r.Transaction}
+	out.Time, out.TimeMs = escape.Timestamp(r.Timestamp)
 	out.Key, out.KeyBase64 = text(r.Key)
 	out.Value, out.ValueBase64 = text(r.Value)
 	for _, h := range r.Headers {

@@ -2,17 +2,22 @@ package main
 
 import (
 	"bufio"
+	"encoding/json"
 	"errors"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/control"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -103,6 +108,56 @@ func TestRecordsNamesTheTransactionThatHidesThem(t *testing.T) {
 	code, stdout, stderr := command(t, env, "records", "orders")
 	if code != 0 || stdout != "before\n" || !strings.Contains(stderr, "hides all records of orders/0 from offset 1") {
 		t.Errorf("exit %d, %q, %q", code, stdout, stderr)
+	}
+}
+
+func TestJSONHasRecordsWithAnyTimestamp(t *testing.T) {
+	t.Parallel()
+	const lastMs = 253402300799999 // of the year 9999
+	c, env := clusterControl(t, minikafka.KafkaVersion("3.9"), minikafka.Config("replica.lag.time.max.ms", "600000"))
+	for _, ms := range []int64{lastMs, lastMs + 1, math.MaxInt64} {
+		c.Produce("orders", 0, cluster.Record{Timestamp: time.UnixMilli(ms), Value: []byte("a book")})
+	}
+	_, stdout, stderr := command(t, env, "records", "orders", "--json")
+	var records []recordResult
+	if err := json.Unmarshal([]byte(stdout), &records); err != nil || len(records) != 3 {
+		t.Fatalf("%v: %s%s", err, stdout, stderr)
+	}
+	for i, want := range []int64{0, lastMs + 1, math.MaxInt64} {
+		if r := records[i]; r.Time.UnixMilli() != lastMs || r.TimeMs != want {
+			t.Errorf("record %d has the time %v and ts %d, want the end of 9999 and %d", i, r.Time, r.TimeMs, want)
+		}
+	}
+
+	file := filepath.Join(t.TempDir(), "orders.json")
+	if err := os.WriteFile(file, []byte(stdout), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, _, stderr := command(t, env, "produce", "orders", "--format=json", "--file", file)
+	if code == 0 || !strings.Contains(stderr, "line 2") || !strings.Contains(stderr, "write it in milliseconds") {
+		t.Errorf("producing these records: exit %d, %q", code, stderr)
+	}
+
+	leader := c.Leader("orders", 0)
+	c.HoldReplication("orders", 0)
+	leader.Produce("orders", 0, cluster.Record{Timestamp: time.UnixMilli(lastMs + 1), Value: []byte("a pen")})
+	leader.Crash()
+	c.WaitLeader("orders", 0)
+	if _, stdout, stderr := command(t, env, "audit", "--json"); !strings.Contains(stdout, `"value":"a pen","ts":253402300800000`) {
+		t.Errorf("the audit lacks the lost record: %s%s", stdout, stderr)
+	}
+}
+
+type failingWriter struct{ err error }
+
+func (w failingWriter) Write([]byte) (int, error) { return 0, w.err }
+
+func TestAVerdictThatCannotBePrintedIsAnError(t *testing.T) {
+	t.Parallel()
+	for cause, fails := range map[error]bool{syscall.ENOSPC: true, syscall.EPIPE: false} {
+		if err := printVerdict(failingWriter{cause}, "ok"); (err != nil) != fails {
+			t.Errorf("after %q, the error is %v", cause, err)
+		}
 	}
 }
 

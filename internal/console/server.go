@@ -157,7 +157,12 @@ func answer[Query, Result any](f func(context.Context, Query) (Result, error)) h
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
+		encoded, err := json.Marshal(result)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(result) // the browser may be gone
+		_, _ = w.Write(encoded) // the browser may be gone
 	}
 }
