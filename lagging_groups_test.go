@@ -29,7 +29,7 @@ func TestTimeoutDescribesLaggingGroups(t *testing.T) {
 		want  string
 	}{
 		"no lag": {func(c *Cluster) { commit(c, 2) }, `^[^"]*$`},
-		"slow":   {func(c *Cluster) { commit(c, 1) }, `lag of 1\n.*Stable; broker 0 is its coordinator; members: "kgo".*committed 1, fetched up to 2, log end 2`},
+		"slow":   {func(c *Cluster) { commit(c, 1) }, `lag of 1\n.*Stable; broker 0 is its coordinator; members: "kgo".*committed 1, fetched up to 2, high watermark 2, lag 1`},
 		"closed": {func(c *Cluster) { commit(c, 1).Close() }, `Empty, without members.*"kgo" left the group`},
 		"latest": {func(c *Cluster) { join(c, kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())) }, `it began at 2`},
 		"rebalance": {func(c *Cluster) {
@@ -93,4 +93,29 @@ func TestFailedTestDescribesAGroupOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestGroupsOfFinishedTestsAreOnlyNamed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		shared := Start(t, Topic("orders", 1))
+		shared.Produce("orders", 0, Values("a book", "a pen")...)
+		for _, group := range []string{"earlier", "own"} {
+			r := &failedRecorder{}
+			c := Use(r, shared.Unchecked())
+			client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DisableAutoCommit(),
+				kgo.ConsumerGroup(group), kgo.ConsumeTopics("orders"))
+			check(t, err)
+			check(t, client.CommitRecords(t.Context(), client.PollFetches(t.Context()).Records()[0]))
+			client.Close()
+			timeout := c.Unchecked().Wait("an invoice", func() bool { return false })
+			r.end()
+			for _, text := range []string{timeout.Error(), strings.Join(r.logs, "\n")} {
+				describesOnlyOwn := strings.Count(text, "Group ") == 1 && strings.Contains(text, `Group "`+group+`" has a lag of 1`)
+				if !describesOnlyOwn || !strings.Contains(text, `"earlier"`) {
+					t.Errorf("the test of the group %s has printed:\n%s", group, text)
+				}
+			}
+		}
+	})
 }

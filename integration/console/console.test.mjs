@@ -187,6 +187,22 @@ for (const command of ['serve', 'proxy']) {
   })
 }
 
+test('without a coordinator, the page does not say that there are no groups', async t => {
+  const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders', '--set=offsets.topic.num.partitions=1')
+  await cluster.command('groups', 'reset', 'billing', 'orders')
+  await cluster.command('crash', '0')
+  const ui = await open(t, cluster.url)
+  await ui.press('Topics')
+  await ui.see('tr', 'orders11––no leader')
+  await ui.press('Groups')
+  await ui.see('.problem', '__consumer_offsets/0 has no running leader')
+  assert.equal(await ui.page.getByText('No groups').count(), 0)
+  await cluster.command('restart', '0')
+  await ui.see('tr', 'billing')
+  await cluster.command('crash', '0')
+  await ui.see('.card', /billing.*may be out of date/)
+})
+
 test('a key chooses the partition, times have one zone, and a schema id is shown', async t => {
   const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders:6,retention.ms=-1'), ui = await open(t, cluster.url, 'Asia/Tokyo')
   const timestamp = `${Date.parse('2020-01-31T20:00:00Z')}`, header = '\0\0\0\x01\x02'

@@ -3,6 +3,7 @@ package backstage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -14,29 +15,55 @@ import (
 const timeToDescribeGroups = 3 * time.Second
 
 // LaggingGroups describes the consumer groups that lag, and the missing topics that clients have asked for, for a test that
-// has failed. It returns "" if there are none, if the cluster is closed, or if it has no audit.
-func (s *Stage) LaggingGroups() string {
+// has failed. It returns "" if there are none, or if the cluster is closed.
+func (s *Stage) LaggingGroups() string { return s.Owner().describeGroups() }
+
+func (t *Test) describeGroups() string {
+	unlock := t.lock()
+	since := t.past.ended
+	unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), timeToDescribeGroups)
 	defer cancel()
-	return s.laggingGroups(ctx)
+	return t.stage.laggingGroups(ctx, since)
 }
 
-func (s *Stage) laggingGroups(ctx context.Context) string {
+// laggingGroups only names the groups that have been idle since some time, because they belong to finished tests.
+func (s *Stage) laggingGroups(ctx context.Context, since time.Time) string {
 	if s.HasEnded() {
 		return ""
 	}
-	groups, _ := s.Ledger.Groups()
+	watched, _ := s.Ledger.Groups()
+	groups := s.withState(ctx, watched, since)
+	unknown := s.UnknownTopics(ctx)
+	// The other groups come last, because a paused broker may use up the time.
+	ids, err := s.GroupIDs(ctx)
+	var others []*lag.Group
+	for _, id := range ids {
+		if !slices.ContainsFunc(watched, func(g *lag.Group) bool { return g.ID == id }) {
+			// A cluster that runs elsewhere has the groups of other people.
+			others = append(others, &lag.Group{ID: id, IsUnrelated: !s.Can(ControlNodes)})
+		}
+	}
+	others = slices.DeleteFunc(s.withState(ctx, others, since), func(g *lag.Group) bool { return len(g.Partitions) == 0 })
+	now := time.Now()
+	text := lag.Describe(append(groups, others...), now)
+	if text == "" && err != nil && ctx.Err() == nil {
+		text = fmt.Sprintf("It is unknown whether a consumer group lags: %v.", err)
+	}
+	return strings.TrimSpace(text + "\n" + lag.DescribeUnknown(unknown, now))
+}
+
+// withState adds what coordinators and leaders know to the groups, and leaves out those for which no time is left.
+func (s *Stage) withState(ctx context.Context, groups []*lag.Group, since time.Time) []*lag.Group {
 	for i, g := range groups {
 		if ctx.Err() != nil { // The other groups would seem to have no coordinator.
-			groups = groups[:i]
-			break
+			return groups[:i]
 		}
-		g.Status = s.GroupStatus(ctx, g.ID)
+		g.SetStatus(s.GroupStatus(ctx, g.ID))
 		g.Partitions = s.withLogs(ctx, g.Partitions)
+		g.IsUnrelated = g.IsUnrelated || g.IsIdleSince(since)
 	}
-	unknown := s.UnknownTopics(ctx)
-	now := time.Now()
-	return strings.TrimSpace(lag.Describe(groups, now) + "\n" + lag.DescribeUnknown(unknown, now))
+	return groups
 }
 
 // UnknownTopics returns the topics that clients have asked for, and that still do not exist.
@@ -69,7 +96,7 @@ func (t *Test) LaggingGroups() string {
 	if hasShown {
 		return ""
 	}
-	return t.stage.LaggingGroups()
+	return t.describeGroups()
 }
 
 // withLogs adds the offsets of the leaders, and leaves out the partitions of deleted topics.
@@ -87,8 +114,8 @@ func (s *Stage) withLogs(ctx context.Context, partitions []lag.Partition) (exist
 }
 
 // WithGroups adds [Stage.LaggingGroups] to the text of a failure.
-func (s *Stage) WithGroups(failure string) string {
-	if groups := s.LaggingGroups(); groups != "" {
+func (t *Test) WithGroups(failure string) string {
+	if groups := t.describeGroups(); groups != "" {
 		return failure + "\n\n" + groups
 	}
 	return failure

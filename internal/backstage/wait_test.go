@@ -45,6 +45,11 @@ func (pausedEngine) Describe(ctx context.Context) string {
 	return "unknown"
 }
 
+func (pausedEngine) Coordinators(ctx context.Context, _ string) ([]int32, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
 func TestPausedBrokerHardlyProlongsAWait(t *testing.T) {
 	t.Parallel()
 	for limit, want := range map[time.Duration]time.Duration{100 * time.Millisecond: 300 * time.Millisecond, 30 * time.Second: 33 * time.Second} {

@@ -36,6 +36,10 @@ func (e *Executor) emptyTopics(req Request) (string, any, error) {
 // empty deletes a topic's records. Kafka refuses that for a topic that is only compacted, so this one also has the
 // policy delete for a moment.
 func (e *Executor) empty(ctx context.Context, topic string) (err error) {
+	partitions, err := e.partitions(topic)
+	if err != nil {
+		return err
+	}
 	configs, _ := e.stage.TopicConfigs(topic) // the user of a proxy may lack the right
 	compacted := configs[cleanupPolicy] == "compact"
 	if compacted {
@@ -53,7 +57,7 @@ func (e *Executor) empty(ctx context.Context, topic string) (err error) {
 		return code
 	}
 	timeoutMs := int32(e.stage.Patience.Milliseconds())
-	for partition := range int32(e.partitions(topic)) {
+	for partition := range int32(partitions) {
 		q := &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: timeoutMs, Topics: []kmsg.DeleteRecordsRequestTopic{{
 			Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: partition, Offset: -1}}, // the high watermark
 		}}}

@@ -6,11 +6,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/txnwriter"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -63,7 +66,7 @@ func TestPositionsOfAReset(t *testing.T) {
 	script(t, e,
 		`groups reset readers -> bad-request: group "readers" has no offsets`,
 		`groups reset readers bills --to=end -> the new group "readers" continues with bills/0 at 0, bills/1 at 3`,
-		"groups readers -> bills/1: 3",
+		"groups readers -> bills/1: committed 3",
 		"groups reset readers -> bills/1 at 0",
 		"groups reset readers bills/1 --to=2 -> with bills/1 at 2",
 		"groups reset readers --to=9 -> bills/0 at 0, bills/1 at 3",
@@ -76,7 +79,7 @@ func TestPositionsOfAReset(t *testing.T) {
 		"groups reset readers bills nope -> bad-request: unknown topic",
 		"groups reset readers bills/2 -> unknown-topic",
 		"groups delete readers nope -> bad-request: unknown group",
-		"groups readers -> bills/1: 2",
+		"groups readers -> bills/1: committed 2",
 		"topics empty bills",
 		"groups reset readers --to=1 -> bills/1 at 3",
 		"groups delete readers readers",
@@ -174,22 +177,60 @@ func TestLagAndLogStartAreShown(t *testing.T) {
 	e := newExecutor(t)
 	write(t, e, "orders", 0, cluster.Values("a", "b", "c")...)
 	join(t, e, 0, 0).Close()
-	const lag = "orders/0: 1, high watermark 3, lag 2"
+	const lag = "orders/0: committed 1, high watermark 3, lag 2"
 	script(t, e, "groups -> "+lag, "groups readers -> "+lag)
 	if got := string(e.Do(line("groups readers")).Result); !strings.Contains(got, `"offset":1,"high_watermark":3,"lag":2`) {
 		t.Error(got)
 	}
-	script(t, e, "topics empty orders", "groups -> "+lag+", but the records before offset 3 are deleted")
+	script(t, e, "topics empty orders", "groups -> "+lag+"; the records before offset 3 are deleted")
 	if got := e.Do(line("topics describe orders")).Text; !regexp.MustCompile(`LOG START +HW.*\n.* - +3 +3 `).MatchString(got) {
 		t.Error(got)
 	}
+}
+
+func TestAuditShowsEachLagThatGroupsShows(t *testing.T) {
+	e := newExecutor(t)
+	write(t, e, "orders", 0, cluster.Values("a", "b", "c")...)
+	script(t, e, "groups reset billing orders --to=1", "hold orders/0")
+	leader, err := e.cluster.Leader("orders", 0)
+	must(t, err)
+	_, err = leader.Produce("orders", 0, cluster.Values("only the leader has it")...)
+	must(t, err)
+	const lag = "orders/0: committed 1, high watermark 3, lag 2; the log ends at 4"
+	script(t, e, "groups -> "+lag, "audit --lag=true -> "+lag, `audit --lag=true -> Group "billing" has a lag of 2`)
+}
+
+func TestListsAreCompleteOrFail(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1), minikafka.Config("offsets.topic.num.partitions", "2"),
+			minikafka.Config("offsets.topic.replication.factor", "1"), minikafka.Config("transaction.state.log.num.partitions", "2"))
+		e := NewExecutor(c.Unchecked())
+		script(t, e, "crash 0", "crash 1", "groups -> there are no groups", "transactions -> there are no transactions", "restart 0 1")
+		script(t, e, "groups reset billing orders")
+		_, err := txnwriter.New(t.Context(), e.cluster, "writer", "orders")
+		must(t, err)
+
+		down := c.Coordinator("billing")
+		down.Crash()
+		script(t, e, "groups -> timeout: minikafka: timed out waiting for the coordinators that know all groups: __consumer_offsets/",
+			"groups billing -> its coordinator is down", "audit --lag=true -> It is unknown whether a consumer group lags",
+			"transactions -> writer: Empty") // Its topic has a replica on the other broker.
+		c.Broker(1 - down.ID()).Crash()
+		c.Controller().Crash()
+		script(t, e, "transactions -> timeout", "transactions writer -> its coordinator is down",
+			"topics -> orders", "topics describe -> orders/0", "status -> orders/0")
+
+		c.Controllers()[0].Restart()
+		script(t, e, "restart 0 1", "groups -> billing: Empty", "transactions -> writer: Empty")
+	})
 }
 
 func TestLagOfAPartitionWithoutAnOffsetIsUnknown(t *testing.T) {
 	e := newExecutor(t)
 	write(t, e, "orders", 0, cluster.Values("a")...)
 	g := withLag(e.cluster, cluster.GroupState{Members: []cluster.GroupMember{{Assigned: map[string][]int32{"orders": {0}}}}})
-	if !strings.HasSuffix(g.String(), "orders/0: no offset, high watermark 1") || g.Lag[0].Lag != -1 {
+	if !strings.HasSuffix(g.String(), "orders/0: nothing committed, high watermark 1") || g.Lag[0].Lag != -1 {
 		t.Error(g)
 	}
 }

@@ -2,11 +2,9 @@ package control
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/escape"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/lag"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -23,7 +21,7 @@ type partitionLag struct {
 	groupOffset
 	HighWatermark int64 `json:"high_watermark"`
 	Lag           int64 `json:"lag"`
-	logStart      int64
+	text          string
 }
 
 func describeGroup(c engine.Cluster, id string) (groupResult, error) {
@@ -31,23 +29,17 @@ func describeGroup(c engine.Cluster, id string) (groupResult, error) {
 	return withLag(c, g), err
 }
 
-func describeGroups(c engine.Cluster) ([]groupResult, error) {
-	all, err := c.Groups()
-	return append([]groupResult{}, lists.Map(all, func(g cluster.GroupState) groupResult { return withLag(c, g) })...), err
-}
-
 func withLag(c engine.Cluster, g cluster.GroupState) groupResult {
 	result := groupResult{g, []partitionLag{}}
 	for _, o := range positions(g) {
-		lag := partitionLag{groupOffset: o, HighWatermark: -1, Lag: -1}
-		if p, err := c.Partition(o.Topic, o.Partition); err == nil {
-			lag.HighWatermark = p.HighWatermark
-			lag.logStart = p.LogStart
+		p := lag.Partition{Topic: o.Topic, Number: o.Partition, Committed: o.Offset}
+		highWatermark := int64(-1)
+		if s, err := c.Partition(o.Topic, o.Partition); err == nil && s.HighWatermark >= 0 {
+			highWatermark = s.HighWatermark
+			end := max(highWatermark, s.Log(s.Leader).LogEnd)
+			p.Log = &lag.Log{Start: s.LogStart, LastStable: highWatermark, HighWatermark: highWatermark, End: end}
 		}
-		if lag.Offset >= 0 && lag.HighWatermark >= 0 {
-			lag.Lag = max(0, lag.HighWatermark-lag.Offset)
-		}
-		result.Lag = append(result.Lag, lag)
+		result.Lag = append(result.Lag, partitionLag{o, highWatermark, p.Lag(), p.String()})
 	}
 	return result
 }
@@ -73,27 +65,13 @@ func positions(g cluster.GroupState) (all []groupOffset) {
 	return slices.Compact(all)
 }
 
+func (g groupResult) isDead() bool { return g.State == cluster.DeadGroup }
+
 func (g groupResult) String() string {
 	g.Offsets = nil // the lag has them
 	text := g.GroupState.String()
-	for _, lag := range g.Lag {
-		text += "\n  " + lag.String()
+	for _, p := range g.Lag {
+		text += "\n  " + p.text
 	}
 	return text
-}
-
-func (l partitionLag) String() string {
-	name := fmt.Sprintf("%s/%d", escape.Name(l.Topic), l.Partition)
-	switch {
-	case l.Offset < 0 && l.HighWatermark < 0:
-		return name + ": no offset, no leader"
-	case l.Offset < 0:
-		return fmt.Sprintf("%s: no offset, high watermark %d", name, l.HighWatermark)
-	case l.HighWatermark < 0:
-		return fmt.Sprintf("%s: %d, lag unknown without a leader", name, l.Offset)
-	case l.Offset < l.logStart:
-		return fmt.Sprintf("%s: %d, high watermark %d, lag %d, but the records before offset %d are deleted",
-			name, l.Offset, l.HighWatermark, l.Lag, l.logStart)
-	}
-	return fmt.Sprintf("%s: %d, high watermark %d, lag %d", name, l.Offset, l.HighWatermark, l.Lag)
 }

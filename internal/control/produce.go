@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/partitioner"
-	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -87,24 +86,28 @@ type Target struct {
 
 // Place returns the partition of a topic to which Kafka's Java producer sends a key.
 func (e *Executor) Place(topic string, key []byte) (int32, error) {
-	partitions := e.partitions(topic)
-	if partitions == 0 {
-		return 0, fmt.Errorf("%w: %s", cluster.ErrUnknownTopic, topic)
+	partitions, err := e.partitions(topic)
+	if err != nil {
+		return 0, err
 	}
 	return partitioner.OfKey(key, partitions), nil
 }
 
-func (e *Executor) target(none Produced) Target {
+func (e *Executor) target(none Produced) (Target, error) {
+	partitions, err := e.partitions(none.Topic)
+	if err != nil {
+		return Target{}, err
+	}
 	all, _ := e.stage.TopicConfigs(none.Topic) // the user of a proxy may lack the right
 	limit, _ := strconv.Atoi(all["max.message.bytes"])
 	const unknownLimit = 1 << 16
-	t := Target{Produced: none, Partitions: e.partitions(none.Topic), MaxBatchBytes: cmp.Or(limit, unknownLimit)}
+	t := Target{Produced: none, Partitions: partitions, MaxBatchBytes: cmp.Or(limit, unknownLimit)}
 	t.Compacted = strings.Contains(all[cleanupPolicy], "compact")
 	if strings.Contains(all[cleanupPolicy], "delete") && all["message.timestamp.type"] != "LogAppendTime" {
 		ms, _ := strconv.ParseInt(all["retention.ms"], 10, 64)
 		t.RetentionMs = max(0, ms)
 	}
-	return t
+	return t, nil
 }
 
 // produce writes records as one batch.
@@ -124,7 +127,8 @@ func (e *Executor) produce(req Request) (string, any, error) {
 	case acks != acksAll && acks != "-1" && acks != acksLeader:
 		err = badRequest("--acks %q: choose all or 1", req.Acks)
 	case len(req.Records) == 0:
-		return "", e.target(done), nil
+		t, err := e.target(done)
+		return "", t, err
 	case acks != acksLeader:
 		done.First, err = e.cluster.Produce(done.Topic, done.Partition, req.Records...)
 	default:

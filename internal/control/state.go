@@ -2,14 +2,21 @@ package control
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strings"
+	"time"
 
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
 func (e *Executor) status(Request) (string, any, error) {
 	s := e.cluster.Status()
+	if s.ClusterID == "" {
+		return s.String() + "the partitions are unknown, because no broker responds", s, nil
+	}
 	return s.String(), s, nil
 }
 
@@ -26,17 +33,55 @@ func (e *Executor) stats(req Request) (string, any, error) {
 	return "the statistics are reset", result{Verb: req.Verb}, nil
 }
 
+// coordinatorsWithin is how long a list waits for coordinators. That is enough for a failover with the default timings.
+const coordinatorsWithin = 5 * time.Second
+
+// description is a group or a transaction.
+type description interface {
+	fmt.Stringer
+	isDead() bool
+}
+
 // showing shows all groups or transactions, or the one that the argument names.
-func showing[T fmt.Stringer](one func(engine.Cluster, string) (T, error), all func(engine.Cluster) ([]T, error)) action {
+func showing[T description](describe func(engine.Cluster, string) (T, error), list func(*backstage.Stage, context.Context) ([]string, error)) action {
 	return func(e *Executor, req Request) (string, any, error) {
 		if len(req.Args) > 0 {
-			s, err := one(e.cluster, req.Args[0])
+			s, err := describe(e.cluster, req.Args[0])
 			return s.String(), s, err
 		}
-		list, err := all(e.cluster)
-		return shown(list, "there are no "+req.Verb), list, err
+		ctx, cancel := context.WithTimeout(req.Context(), min(coordinatorsWithin, e.stage.Patience))
+		defer cancel()
+		var ids []string
+		err := e.stage.AskUntil(ctx, "the coordinators that know all "+req.Verb, func() (err error) {
+			ids, err = list(e.stage, ctx)
+			return err
+		})
+		if err != nil {
+			return "", nil, fmt.Errorf("%w: try again when the brokers are back, or name one of the %s", err, req.Verb)
+		}
+		all := []T{}
+		for _, id := range ids {
+			s, err := describe(e.cluster, id)
+			if err != nil {
+				return "", nil, err
+			}
+			if !s.isDead() {
+				all = append(all, s)
+			}
+		}
+		return shown(all, "there are no "+req.Verb), all, nil
 	}
 }
+
+// transactionResult is a transactional id in the result of transactions.
+type transactionResult struct{ cluster.TransactionState }
+
+func describeTransaction(c engine.Cluster, id string) (transactionResult, error) {
+	s, err := c.Transaction(id)
+	return transactionResult{s}, err
+}
+
+func (t transactionResult) isDead() bool { return t.State == cluster.DeadTransaction }
 
 // shown describes each element of a list. For an empty list it returns none.
 func shown[T fmt.Stringer](list []T, none string) string {

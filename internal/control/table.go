@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // The groups of commands in the help.
@@ -42,7 +41,7 @@ when its last log directory has failed.`
 var Verbs = withAccidents(map[string]Verb{
 	"status": {Group: OfState, Use: "status", Short: "Show nodes, links and partitions", do: (*Executor).status},
 	"groups": {
-		Group: OfState, Use: "groups [GROUP]", do: showing(describeGroup, describeGroups),
+		Group: OfState, Use: "groups [GROUP]", do: showing(describeGroup, (*backstage.Stage).GroupIDs),
 		Short: "Show consumer groups, or one of them: members, assignment, offsets, lag; reset or delete them",
 	},
 	"groups reset": {
@@ -54,7 +53,7 @@ var Verbs = withAccidents(map[string]Verb{
 		Short: "Delete groups that have no members, with their offsets",
 	},
 	"transactions": {
-		Group: OfState, Use: "transactions [ID]", do: showing(engine.Cluster.Transaction, engine.Cluster.Transactions),
+		Group: OfState, Use: "transactions [ID]", do: showing(describeTransaction, (*backstage.Stage).TransactionalIDs),
 		Short: "Show transactional producers, or one of them",
 	},
 	"audit": {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,6 +27,22 @@ func (co coordinators) find(topic, key string) (n *Node, partition int32) {
 	return n, partition
 }
 
+// all returns the brokers that coordinate a partition of an internal topic. The error names a partition that has none.
+func (co coordinators) all(topic string) (ids []int32, err error) {
+	for p := range int32(co.nodes.partitionCount(topic)) {
+		n, _ := co.nodes.leading(topic, p)
+		switch {
+		case n == nil:
+			err = cmp.Or(err, fmt.Errorf("%s/%d has no running leader", topic, p))
+		case !n.coordinates(topic, p):
+			err = cmp.Or(err, fmt.Errorf("%v is still loading %s/%d", n, topic, p))
+		case !slices.Contains(ids, n.ID()):
+			ids = append(ids, n.ID())
+		}
+	}
+	return ids, err
+}
+
 // createTopic makes a broker create an internal topic unless it exists.
 func (co coordinators) createTopic(topic string) {
 	if image := co.nodes.image(); image == nil || image.Topics[topic] != nil {
@@ -42,7 +59,7 @@ func (co coordinators) createTopic(topic string) {
 // ask returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
 // internal topic does not exist, and fails if its partition has no leader.
 func (co coordinators) ask(topic, key string) (Ask, int32) {
-	if image := co.nodes.image(); image != nil && image.Topics[topic] == nil {
+	if image := co.nodes.knownImage(); image != nil && image.Topics[topic] == nil {
 		return nil, -1
 	}
 	if n, _ := co.find(topic, key); n != nil {

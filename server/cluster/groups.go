@@ -176,7 +176,9 @@ func DescribeGroup(ctx context.Context, of Ask, coordinator int32, id string) Gr
 		}
 	}
 	slices.SortFunc(g.Members, func(a, b GroupMember) int { return cmp.Compare(a.ID, b.ID) })
-	g.committed(ctx, of)
+	if !g.committed(ctx, of) {
+		g.State = ""
+	}
 	return g
 }
 
@@ -312,12 +314,15 @@ func (g *GroupState) streams(ctx context.Context, of Ask) (ok bool) {
 	return true
 }
 
-// committed adds the committed offsets.
-func (g *GroupState) committed(ctx context.Context, of Ask) {
+// committed adds the committed offsets; ok is false if the coordinator has gone meanwhile.
+func (g *GroupState) committed(ctx context.Context, of Ask) (ok bool) {
 	q := &kmsg.OffsetFetchRequest{Version: 8, Groups: []kmsg.OffsetFetchRequestGroup{{Group: g.ID, MemberEpoch: -1}}}
 	resp, ok := ask[*kmsg.OffsetFetchResponse](ctx, of, q)
-	if !ok || len(resp.Groups) == 0 || resp.Groups[0].ErrorCode != 0 {
-		return
+	if !ok || len(resp.Groups) == 0 {
+		return ok
+	}
+	if code := resp.Groups[0].ErrorCode; code != 0 {
+		return !kerr.IsRetriable(kerr.ErrorForCode(code))
 	}
 	for _, t := range resp.Groups[0].Topics {
 		for _, p := range t.Partitions {
@@ -329,13 +334,17 @@ func (g *GroupState) committed(ctx context.Context, of Ask) {
 	slices.SortFunc(g.Offsets, func(a, b GroupOffset) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
+	return true
 }
+
+// unknownState describes a group or a transaction whose State is "".
+const unknownState = "unknown, because its coordinator is down or does not respond"
 
 func deref(s *string) string { return *cmp.Or(s, new("")) }
 
 // String describes the group in a few lines.
 func (g GroupState) String() string {
-	text := fmt.Sprintf("%s: %s", escape.Name(g.ID), cmp.Or(g.State, "unknown"))
+	text := fmt.Sprintf("%s: %s", escape.Name(g.ID), cmp.Or(g.State, unknownState))
 	for _, word := range []string{g.Type, g.Protocol} {
 		if word != "" {
 			text += ", " + escape.Name(word)

@@ -120,7 +120,7 @@ func (c *Cluster) Status() Status {
 // statusNow is [Cluster.Status] without its wait for replication.
 func (c *Cluster) statusNow() Status {
 	s := c.NodeStatus()
-	image := c.nodes.image()
+	image := c.metadata()
 	if image == nil {
 		return s
 	}

@@ -144,7 +144,7 @@ func openSince(ctx context.Context, leader Ask, topic string, partition int32, p
 
 // String describes the transaction in a few lines.
 func (s TransactionState) String() string {
-	text := fmt.Sprintf("%s: %s", escape.Name(s.ID), cmp.Or(s.State, "unknown"))
+	text := fmt.Sprintf("%s: %s", escape.Name(s.ID), cmp.Or(s.State, unknownState))
 	if s.ProducerID >= 0 {
 		text += fmt.Sprintf(", producer %d, epoch %d", s.ProducerID, s.ProducerEpoch)
 	}

@@ -20,6 +20,34 @@ import (
 	"github.com/minikafka/minikafka/server/proxy"
 )
 
+func TestCommandsSayWhatTheyCouldNotAsk(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1),
+		minikafka.Config("offsets.topic.num.partitions", "2"), minikafka.Config("offsets.topic.replication.factor", "1"))
+	outside, err := kafka.Connect(kafka.Config{Config: proxy.Config{To: c.Addrs(), NoAudit: true}, Wait: time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer outside.Close()
+	e := control.NewExecutor(outside)
+	check := func(want, verb string, args ...string) {
+		t.Helper()
+		if resp := e.Do(control.Request{Verb: verb, Args: args}); !strings.Contains(resp.Text+resp.Error, want) {
+			t.Errorf("%s %v: want %q in: %s%s", verb, args, want, resp.Text, resp.Error)
+		}
+	}
+	first := c.Coordinator("billing")
+	first.Crash()
+	check("timed out waiting for the coordinators", "groups")
+	c.Broker(1 - first.ID()).Crash()
+	check("timed out waiting for the coordinators", "transactions")
+	check("its coordinator is down", "groups", "billing")
+	check("cannot list the topics", "topics")
+	check("cannot list the topics", "topics delete", "orders")
+	check("no broker responds", "topics describe")
+	check("no broker responds", "status")
+}
+
 // TestSeesTheSame compares what a cluster knows of itself with what is seen from outside.
 func TestSeesTheSame(t *testing.T) {
 	t.Parallel()

@@ -3,12 +3,14 @@ package kafka
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/proxy"
@@ -69,7 +71,7 @@ func (c *Cluster) asker(broker int32) cluster.Ask {
 // askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
 // internal topic does not exist, and fails if no coordinator is found.
 func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key string) (cluster.Ask, int32) {
-	if !slices.Contains(c.Topics(), topic) {
+	if _, err := c.described(ctx, topic); errors.Is(err, cluster.ErrUnknownTopic) {
 		return nil, -1 // and the question creates no topic
 	}
 	broker, err := c.coordinator(ctx, of, key)
@@ -77,6 +79,21 @@ func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key
 		return func(context.Context, kmsg.Request) (kmsg.Response, error) { return nil, err }, -1
 	}
 	return c.asker(broker), broker
+}
+
+// Coordinators returns all running brokers, because a cluster may hide its internal topics from the proxy's user.
+func (e kafkaEngine) Coordinators(ctx context.Context, topic string) ([]int32, error) {
+	m, err := e.cluster.Metadata(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	running := lists.Map(m.Brokers, func(b kmsg.MetadataResponseBroker) int32 { return b.NodeID })
+	for _, p := range m.Topics[0].Partitions {
+		if !slices.Contains(running, p.Leader) {
+			return running, fmt.Errorf("%s/%d has no running leader", topic, p.Partition)
+		}
+	}
+	return running, nil
 }
 
 // leaderOf finds the leaders of partitions.

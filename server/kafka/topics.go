@@ -39,13 +39,18 @@ func known(code int16, topic string) error {
 func (c *Cluster) Topics() []string {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	m, err := c.Metadata(ctx)
+	names, _ := kafkaEngine{c}.TopicNames(ctx) // The interface has no error.
+	return names
+}
+
+func (e kafkaEngine) TopicNames(ctx context.Context) ([]string, error) {
+	m, err := e.cluster.Metadata(ctx)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	names := lists.Map(m.Topics, func(t kmsg.MetadataResponseTopic) string { return *t.Topic })
 	slices.Sort(names)
-	return names
+	return names, nil
 }
 
 // CreateTopic implements [engine.Topics].

@@ -5,12 +5,14 @@ import { tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, patch, select, table } from './dom.js'
 import { acksOf, count, nameOf, number, zone } from './format.js'
 import { filtered, filterField, list, redraw } from './lists.js'
-import { state } from './state.js'
+import { loops, state } from './state.js'
 
 const maxRows = 100
 
-/** @type {Group[]} */
+/** The last complete list. @type {Group[]} */
 let groups = []
+/** Whether the coordinators have responded since the tab was opened. */
+let isListed = false
 let chosenGroup = ''
 /** @type {Batches[]} */
 let producers = []
@@ -18,10 +20,16 @@ let producers = []
 const restMs = () => 1000 + 3 * [...state.topics.values()].flat().length
 
 export const groupsTab = {
-  draw: () => groups.length > 0 ? groupCards() : card('Groups', null, note('No groups yet. Start a consumer with a group.id.')),
+  draw() {
+    if (groups.length > 0) return groupCards()
+    const isEmpty = isListed && !loops.tab.error
+    return card('Groups', null, note(isEmpty ? 'No groups yet. Start a consumer with a group.id.' : 'Waiting for the coordinators to list their groups.'))
+  },
+  reset: () => { isListed = false },
   /** @param {AbortSignal} signal */
   async load(signal) {
     groups = /** @type {Group[]} */ ((await execute({ verb: 'groups', args: [] }, signal)).result)
+    isListed = true
     return restMs()
   },
 }
@@ -35,11 +43,12 @@ const topicsOf = group => [...new Set([...group.offsets.map(o => o.topic), ...gr
  * @param {Group} group
  */
 function positions(group) {
-  const committed = new Map(group.offsets.map(o => [nameOf(o), o.offset]))
+  const committed = new Map(group.lag.filter(p => p.offset >= 0).map(p => [nameOf(p), p]))
   const commits = group.type !== 'share'
   return topicsOf(group).flatMap(topic => state.topics.get(topic) ?? []).map(p => {
-    const offset = committed.get(nameOf(p)) ?? -1, end = p.high_watermark
-    return { name: nameOf(p), offset, end, lag: commits && end >= 0 ? Math.max(0, end - (offset < 0 ? p.log_start : offset)) : -1 }
+    const records = commits && p.high_watermark >= 0 ? p.high_watermark - p.log_start : -1
+    const { offset, high_watermark: end, lag } = committed.get(nameOf(p)) ?? { offset: -1, high_watermark: p.high_watermark, lag: records }
+    return { name: nameOf(p), offset, end, lag }
   }).sort((a, b) => b.lag - a.lag)
 }
 
@@ -68,7 +77,7 @@ function groupCards() {
   return [
     card('Groups', filterField('group', 'a group or its topic'), list('group', groups.length, ['Group', 'State', 'Members', 'Lag'], shown.map(group => [
       button(group.id, () => choose(group), { class: 'link', 'aria-current': group === chosen }), stateBadge(group), group.members.length, lagBadges(group),
-    ]))),
+    ])), Boolean(loops.tab.error) && note('This list may be out of date, because the last request for it has failed.')),
     chosen && groupCard(chosen),
   ]
 }

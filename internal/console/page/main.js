@@ -34,7 +34,7 @@ function header() {
 }
 
 function drawMain() {
-  if (allDown(state.nodes)) return patch(byId('main'), h('div', { id: 'Cluster' }, nodesCard(), note('All nodes are down. Restart them to see topics and records.')))
+  if (allDown(state.nodes)) return patch(byId('main'), h('div', { id: 'Cluster' }, nodesCard(), note('All nodes are down, or no broker responds. Topics and records appear when a broker is back.')))
   const problem = loops.tab.error ? h('p.problem', {}, explain(loops.tab.error)) : null
   patch(byId('main'), h('div', { id: state.tab }, tabs[state.tab].draw(), problem))
 }

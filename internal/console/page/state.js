@@ -47,8 +47,8 @@ export function block() {
   return state.topics.get(state.topic)?.slice(first, first + blockSize) ?? []
 }
 
-/** Without a node, the cluster knows no topics, and an audit waits until its time limit. @param {Status} status */
-export const allDown = status => ![...status.brokers, ...status.controllers ?? []].some(n => ['running', 'paused'].includes(n.state))
+/** Whether no node can be asked. An audit then waits until its time limit. Apache Kafka has no id while no broker responds. @param {Status} status */
+export const allDown = status => !status.cluster_id || ![...status.brokers, ...status.controllers ?? []].some(n => ['running', 'paused'].includes(n.state))
 
 export const bootstrap = () => state.nodes.brokers.map(b => b.addr).join(',')
 

@@ -50,12 +50,18 @@ function health(partitions) {
   return partitions.every(p => p.isr?.length === p.replicas.length) ? badge('in sync', 'good') : badge('under-replicated', 'warn')
 }
 
+/** A partition without a leader has an unknown number. @param {Partition[]} partitions */
+function countOffsets(partitions) {
+  if (partitions.some(p => p.high_watermark < 0)) return '–'
+  return number(partitions.reduce((sum, p) => sum + p.high_watermark - p.log_start, 0))
+}
+
 function listCard() {
   const topics = filtered('topic', [...state.topics], ([topic]) => [topic]).sort(([a], [b]) => +isInternal(a) - +isInternal(b))
   return card('Topics', [filterField('topic', 'a part of the name'), button('Create a topic', createTopic)],
     list('topic', state.topics.size, ['Topic', 'Partitions', 'Replicas', 'Offsets', 'Size', 'State'], topics.map(([topic, all]) => [
       button(topic, () => go({ topic, partition: 0 }), { class: 'link', 'aria-current': topic === state.topic }), number(all.length), all[0].replicas.length,
-      number(all.reduce((sum, p) => sum + p.high_watermark - p.log_start, 0)), sizes.has(topic) ? size(sizes.get(topic) ?? 0) : '–', health(all),
+      countOffsets(all), sizes.has(topic) ? size(sizes.get(topic) ?? 0) : '–', health(all),
     ])))
 }
 

@@ -18,7 +18,7 @@ interface Partition {
   high_watermark: number, log_start: number, logs: Replica[], held?: boolean
 }
 interface Status {
-  brokers: ClusterNode[], controllers: ClusterNode[] | null, partitions: Partition[] | null
+  cluster_id?: string, brokers: ClusterNode[], controllers: ClusterNode[] | null, partitions: Partition[] | null
   cut?: Link[], slow?: Link[], faults?: { id: number, fault: string }[]
 }
 interface Accident { id: number, topic?: string, partition: number, request?: string, nth: number, story: string, state: string, error?: string }
@@ -35,6 +35,7 @@ interface Group {
   id: string, type?: string, state: string, coordinator: number
   members: { id: string, client_id: string, host: string, assigned: Record<string, number[]> | null }[]
   offsets: { topic: string, partition: number, offset: number }[]
+  lag: { topic: string, partition: number, offset: number, high_watermark: number, lag: number }[]
 }
 interface Batches { client_id: string, producer_id: number, batches: number, records: number, bytes: number, refused: number, codecs: object }
 
