@@ -183,3 +183,36 @@ def test_skipped(kafka): pass
         "*the test hangs here*",
         "*was not done*",
     ])
+
+
+@pytest.mark.parametrize("options", [[], ["--numprocesses=1"]])
+def test_gap_is_a_warning_but_no_error(pytester, options):
+    pytester.makepyfile(HEAD + """
+@minikafka.explore("--strict", "--outage=200ms", "--skip=crash-before-write,crash-before-answer,no-leader,leader-moves,too-few-replicas,pause,unclean-election",
+                   topics=["orders:1"], configs={"min.insync.replicas": 2})
+@pytest.mark.filterwarnings("error")
+def test_shop(kafka):
+    producer = connect(kafka)
+    producer.produce("orders", "order-001", on_delivery=lambda error, _: kafka.sent("orders", "order-001", error))
+    producer.flush()
+""")
+    result = pytester.runpytest_subprocess("--quiet", *options, timeout=600)
+    result.assert_outcomes(passed=1)
+    result.stdout.fnmatch_lines(["*warnings summary*", "*test_gap_is_a_warning_but_no_error.py:*Not tested: the order of orders*"])
+
+
+def test_pytest_timeout_is_not_blamed_on_an_accident(pytester):
+    result = run(pytester, """
+import signal
+
+@pytest.mark.timeout(600)
+@explore
+def test_shop(kafka, runs=[]):
+    sell(connect(kafka))
+    runs.append(kafka)
+    if len(runs) == 3:  # The time is up in the first run with an accident.
+        signal.raise_signal(signal.SIGALRM)
+""")
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["*needs longer than pytest-timeout allows*"])
+    result.stdout.no_fnmatch_line("*MINIKAFKA_ONLY*")

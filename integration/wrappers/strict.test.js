@@ -1,0 +1,66 @@
+// A strict test gives a full verdict in the usual shapes, or warns of what it has not tested.
+const assert = require('node:assert')
+const { randomUUID } = require('node:crypto')
+const { test } = require('node:test')
+const { Kafka } = require('kafkajs')
+const { explore } = require('minikafka')
+
+// Two accidents show the rules that these tests break: crash-before-replication and write-refused.
+const few = '--skip=crash-before-write,crash-before-answer,no-leader,leader-moves,too-few-replicas,pause,unclean-election'
+
+/** Explores a test, and returns its diagnostics. */
+async function strictly(body, ...options) {
+  const diagnostics = []
+  const explored = explore(body, { options: ['--strict', few, '--outage=200ms', ...options], configs: { 'min.insync.replicas': 2 } })
+  await explored({ diagnostic: (text) => diagnostics.push(text) })
+  return diagnostics.join('\n')
+}
+
+const connect = (kafka) => new Kafka({ brokers: kafka.bootstrapServers.split(','), retry: { retries: 300, maxRetryTime: 200 } })
+
+async function place(kafka, { topic = 'orders', acks = -1, batches = [['order-001'], ['order-002']] } = {}) {
+  const producer = connect(kafka).producer({ idempotent: acks === -1, retry: { retries: 300 } })
+  await producer.connect()
+  for (const ids of batches) {
+    const error = await producer.send({ topic, acks, messages: ids.map((value) => ({ value })) }).then(() => null, (error) => error)
+    for (const id of ids) kafka.sent(topic, id, error)
+  }
+  await producer.disconnect()
+}
+
+test('a pass without gaps prints nothing', async () => {
+  assert.equal(await strictly((kafka) => place(kafka), '--topic=orders:1', '--fail-on=untested'), '')
+})
+
+test('one batch shows no order', async () => {
+  const batch = (kafka) => place(kafka, { batches: [['order-001', 'order-002']] })
+  assert.match(await strictly(batch, '--topic=orders:1'), /^Not tested: the order of orders, because .* one request.*$/)
+  await assert.rejects(strictly(batch, '--topic=orders:1', '--fail-on=untested'), /Not tested: the order of orders/)
+})
+
+test('a random topic gets accidents and a replay', async () => {
+  const careless = async (kafka) => {
+    const topic = `orders-${randomUUID()}`
+    await kafka.createTopic(topic)
+    await place(kafka, { topic, acks: 1 })
+  }
+  const failure = await strictly(careless).catch(String)
+  assert.match(failure, /Lost: [^]*MINIKAFKA_ONLY=/)
+  await assert.rejects(strictly(careless, `--only=${/MINIKAFKA_ONLY=(\S+)/.exec(failure)[1]}`), /Lost: [^]*1 run with/)
+})
+
+test('a deleted topic is judged by its settings', () => assert.rejects(strictly(async (kafka) => {
+  await place(kafka)
+  await kafka.deleteTopic('orders')
+}, '--topic=orders:1,min.insync.replicas=1'), /Unsafe: orders/))
+
+test('the topic of the application', async () => {
+  const createWithOneReplica = async (kafka) => {
+    const admin = connect(kafka).admin()
+    await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 1 }] })
+    await admin.disconnect()
+    await place(kafka)
+  }
+  await assert.rejects(strictly(createWithOneReplica), /Unsafe: orders has replication factor 1/)
+  assert.match(await strictly(createWithOneReplica, '--topic=orders:1'), /Not tested: the settings of orders/)
+})

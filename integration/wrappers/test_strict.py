@@ -1,0 +1,93 @@
+"""A strict test gives a full verdict in the usual shapes, or warns of what it has not tested."""
+
+import re
+import uuid
+from collections.abc import Callable
+
+import pytest
+from confluent_kafka import KafkaError, Producer
+from confluent_kafka.admin import AdminClient
+from confluent_kafka.cimpl import NewTopic
+
+import minikafka
+
+Test = Callable[[minikafka.Cluster], None]
+
+# Two accidents show the rules that these tests break: crash-before-replication and write-refused.
+FEW = "--skip=crash-before-write,crash-before-answer,no-leader,leader-moves,too-few-replicas,pause,unclean-election"
+
+
+def strictly(test: Test, *options: str) -> None:
+    minikafka.explore("--strict", FEW, "--outage=200ms", *options, configs={"min.insync.replicas": 2})(test)()
+
+
+def place(kafka: minikafka.Cluster, topic: str = "orders", acks: str = "all", batch: bool = False) -> None:
+    config = {"acks": acks, "enable.idempotence": acks == "all", "linger.ms": 60_000}
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, **config})
+    errors: dict[str, KafkaError | None] = {}
+    ids = ["order-001", "order-002"]
+    for order_id in ids:
+        producer.produce(topic, order_id, on_delivery=lambda error, sent: errors.update({bytes(sent.value() or b"").decode(): error}))
+        if not batch:
+            producer.flush()
+    producer.flush()
+    for order_id in ids:
+        kafka.sent(topic, order_id, errors[order_id])
+
+
+def create_with_one_replica(kafka: minikafka.Cluster) -> None:
+    admin = AdminClient({"bootstrap.servers": kafka.bootstrap_servers})
+    admin.create_topics([NewTopic("orders", 1, 1)])["orders"].exception()  # The topic may exist.
+    place(kafka)
+
+
+def test_pass_without_gaps_prints_nothing(capsys: pytest.CaptureFixture[str], recwarn: pytest.WarningsRecorder) -> None:
+    strictly(place, "--topic=orders:1", "--fail-on=untested")
+    assert capsys.readouterr().out == ""
+    assert not recwarn.list
+
+
+def test_one_batch_shows_no_order() -> None:
+    gap = "Not tested: the order of orders, because .* one request"
+    with pytest.warns(UserWarning, match=gap):
+        strictly(lambda kafka: place(kafka, batch=True), "--topic=orders:1")
+    with pytest.raises(AssertionError, match=gap):
+        strictly(lambda kafka: place(kafka, batch=True), "--topic=orders:1", "--fail-on=untested")
+
+
+def test_random_topic_gets_accidents_and_a_replay(monkeypatch: pytest.MonkeyPatch) -> None:
+    def careless(kafka: minikafka.Cluster) -> None:
+        topic = f"orders-{uuid.uuid4()}"
+        kafka.create_topic(topic)
+        place(kafka, topic, acks="1")
+
+    with pytest.raises(AssertionError, match="Lost: ") as failure:
+        strictly(careless)
+    monkeypatch.setenv("MINIKAFKA_ONLY", re.findall(r"MINIKAFKA_ONLY=(\S+)", str(failure.value))[0])
+    with pytest.raises(AssertionError, match="(?s)Lost: .*1 run with"):
+        strictly(careless)
+
+
+def test_deleted_topic_is_judged_by_its_settings() -> None:
+    def tidy(kafka: minikafka.Cluster) -> None:
+        place(kafka)
+        kafka.delete_topic("orders")
+
+    with pytest.raises(AssertionError, match="Unsafe: orders"):
+        strictly(tidy, "--topic=orders:1,min.insync.replicas=1")
+
+
+def test_topic_of_the_application() -> None:
+    with pytest.raises(AssertionError, match="Unsafe: orders has replication factor 1"):
+        strictly(create_with_one_replica)
+    with pytest.warns(UserWarning, match="Not tested: the settings of orders"):
+        strictly(create_with_one_replica, "--topic=orders:1")
+
+
+def test_replay_without_faults_names_no_run() -> None:
+    def forgetful(kafka: minikafka.Cluster) -> None:
+        place(kafka)
+        kafka.sent("orders", "order-003", None)
+
+    with pytest.raises(AssertionError, match="replay +this test\n"):
+        strictly(forgetful, "--topic=orders:1")
