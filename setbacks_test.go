@@ -3,6 +3,7 @@ package minikafka
 import (
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"net"
 	"regexp"
@@ -219,15 +220,15 @@ func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
 }
 
 // A broker cannot tell a producer without retries from one that has ended while it waited to retry.
-func TestUnansweredRecordGetsRetriesAndFlush(t *testing.T) {
+func TestUnansweredRecordGetsRetriesAndAWait(t *testing.T) {
 	t.Parallel()
 	report := runVisit(t, nil, func(v visit) {
 		v.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.CloseBeforeWork})
 		v.send("shop", orderNow(-1, "a"))
 	})
 	found := report.Find(audit.Abandoned)
-	if len(found) != 1 || !regexp.MustCompile("(?s)^Retry .*Flush").MatchString(found[0].Remedy) {
-		t.Errorf("want an abandoned record with retries and a flush, got: %v", report)
+	if len(found) != 1 || !regexp.MustCompile("^Retry for longer.*\nWait for each").MatchString(found[0].Remedy) {
+		t.Errorf("want an abandoned record with retries and a wait, got: %v", report)
 	}
 }
 
@@ -276,5 +277,48 @@ func TestLibraryIsRecognisedByAnOldBroker(t *testing.T) {
 	})
 	if len(report.Producers) != 1 || report.Producers[0].Producer.Library != "kafka-python" {
 		t.Errorf("the producers are %+v, want one of kafka-python", report.Producers)
+	}
+}
+
+func TestMissingRecordShowsThatItHadNoLeader(t *testing.T) {
+	t.Parallel()
+	report := runVisit(t, []Option{Brokers(2), Topic("lone", 1, Replicas(0, 1))}, func(v visit) {
+		v.Broker(1).Stop()
+		time.Sleep(time.Minute)
+		v.send("shop", &kmsg.MetadataRequest{Version: 9})
+		v.Broker(1).Restart()
+		v.WaitLeader("lone", 0)
+		v.ExpectCount("lone", 1)
+		v.ExpectCount("orders", 1)
+	})
+	for _, f := range report.Find(audit.Missing) {
+		if saysSo := strings.Contains(strings.Join(f.Seen, "\n"), "broker 0 said that lone/0 has no leader"); saysSo != (f.Topic == "lone") {
+			t.Errorf("the finding for %s has the lines %q", f.Topic, f.Seen)
+		}
+	}
+	if report.Count(audit.Missing) != 2 {
+		t.Errorf("want two missing records, got: %v", report)
+	}
+}
+
+func TestMissingRecordShowsAnotherAddress(t *testing.T) {
+	t.Parallel()
+	for host, isShown := range map[string]bool{"127.0.0.1": false, "localhost": false, "kafka.test": true} {
+		free, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+		check(t, err)
+		check(t, free.Close())
+		_, port, _ := net.SplitHostPort(free.Addr().String())
+		c := Start(t, Brokers(1), Topic("orders", 1), Listen(free.Addr().String()), Advertise(host+":"+port), LogLevel(slog.LevelError))
+		c.Produce("orders", 0, Values("the test's own record")...)
+		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", free.Addr().String())
+		check(t, err)
+		_, err = rawclient.New(conn, "shop").Request(&kmsg.MetadataRequest{Version: 9})
+		check(t, errors.Join(err, conn.Close()))
+		c.ExpectCount("orders", 2)
+
+		text := c.Audit().String()
+		if strings.Contains(text, "advertised the address "+c.Addrs()[0]) != isShown || strings.Contains(text, "Flush") == isShown {
+			t.Errorf("with the host %s, want either the address or a flush in:\n%s", host, text)
+		}
 	}
 }

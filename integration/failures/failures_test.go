@@ -21,6 +21,9 @@ var subjects = map[string]func(*testing.T){
 	"no-flush":             noFlush,
 	"failed-send":          failedSend,
 	"stalled-group":        stalledGroup,
+	"fatal-after-error":    fatalAfterError,
+	"dead-letter":          deadLetter,
+	"short-timeout":        shortTimeout,
 	"explored stall":       exploredStall,
 	"stall without faults": stallWithoutFaults,
 	"readme":               testOrders, // README.md shows shop_test.go line by line.
@@ -52,6 +55,7 @@ func failureOf(t *testing.T, subject string, flags ...string) string {
 func withoutTimes(text string) string {
 	text = regexp.MustCompile(`\(\d+\.\d\ds\)`).ReplaceAllString(text, "(0.00s)")
 	text = regexp.MustCompile(`, in [\d.m]+s\.`).ReplaceAllString(text, ", in 0s.")
+	text = regexp.MustCompile(`[ \d]\d\.\d\ds  `).ReplaceAllString(text, " 0.00s  ")
 	text = regexp.MustCompile(`[\d.]+s ago`).ReplaceAllString(text, "0.0s ago")
 	text = regexp.MustCompile(` +note +the test may have closed.*\n`).ReplaceAllString(text, "") // It depends on that time.
 	text = regexp.MustCompile(`(?m) +$`).ReplaceAllString(text, "")
@@ -73,7 +77,10 @@ func inFixedOrder(text string) string {
 
 func TestTexts(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush", "failed-send", "stalled-group"} {
+	for _, name := range []string{
+		"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush", "failed-send", "stalled-group",
+		"fatal-after-error", "dead-letter", "short-timeout",
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			golden.File{Path: "testdata/" + name + ".txt", Normalize: inFixedOrder}.Check(t, withoutFailedRuns(withoutTimes(failureOf(t, name))))

@@ -36,6 +36,11 @@ func Join(remedies ...Remedy) (all Remedy) {
 	return all
 }
 
+// Without returns the steps that the other remedy does not have.
+func (r Remedy) Without(other Remedy) Remedy {
+	return slices.DeleteFunc(slices.Clone(r), func(s step) bool { return slices.Contains(other, s) })
+}
+
 // If returns the remedy if it is needed, and otherwise an empty one.
 func (r Remedy) If(needed bool) Remedy {
 	if !needed {

@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/lists"
@@ -20,13 +21,14 @@ func SpringBoot() Config {
 	return config
 }
 
-// ForFramework rewrites the safe config in a report for the framework that the test has named, because brokers only
-// see the library below it. The only one with its own spelling is "spring-boot".
-func ForFramework(framework, report string) string {
-	if framework != "spring-boot" {
-		return report
+// SafeConfigsIn is like [SafeConfigs], for a test that has named its framework. Brokers only see the library below it.
+// The only framework with its own spelling is "spring-boot".
+func SafeConfigsIn(framework string, libraries []string) string {
+	if framework != "spring-boot" || !slices.Contains(libraries, "Java") {
+		return SafeConfigs(libraries...)
 	}
 	config := SpringBoot()
 	config.duties = "If your own code configures the producer, set these there, without Spring's prefixes."
-	return strings.ReplaceAll(report, SafeConfigs("Java"), config.paragraph("Spring Boot, in application.properties"))
+	others := slices.DeleteFunc(slices.Clone(libraries), func(name string) bool { return name == "Java" })
+	return strings.TrimSpace(config.paragraph("Spring Boot, in application.properties") + "\n\n" + SafeConfigs(others...))
 }

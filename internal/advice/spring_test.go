@@ -7,13 +7,13 @@ import (
 	"github.com/minikafka/minikafka/internal/advice"
 )
 
-func TestForFramework(t *testing.T) {
+func TestSafeConfigsIn(t *testing.T) {
 	t.Parallel()
-	report := advice.SafeConfigs("Java", "librdkafka")
-	if got := advice.ForFramework("", report); got != report {
-		t.Errorf("without a framework, the report becomes:\n%s", got)
+	libraries := []string{"Java", "librdkafka"}
+	if got := advice.SafeConfigsIn("", libraries); got != advice.SafeConfigs(libraries...) {
+		t.Errorf("without a framework, the configs are:\n%s", got)
 	}
-	got := advice.ForFramework("spring-boot", report)
+	got := advice.SafeConfigsIn("spring-boot", libraries)
 	for _, want := range []string{"  spring.kafka.producer.acks=all\n", "  spring.kafka.producer.properties.enable.idempotence=true\n", advice.SafeConfigs("librdkafka")} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q in:\n%s", want, got)

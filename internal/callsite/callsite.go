@@ -38,30 +38,33 @@ func Prefix(site, text string) string {
 	return site + ": " + text
 }
 
-// spellings have Go's words for minikafka's calls, and those of the other languages.
-var spellings = []struct{ golang, python, others string }{
-	{"RequireNoLoss", "require_no_loss", "requireNoLoss"},
-	{"to Sent", "to sent", "to sent"},
-	{"to Expect", "to expect", "to expect"},
-	{"use Expect", "use expect", "use expect"},
-	{"or Expect", "or expect", "or expect"},
-	{`Also: []string{"write-refused"}`, "--also=write-refused", "--also=write-refused"},
-	{`minikafka.Config("min.insync.replicas", "2")`, `configs={"min.insync.replicas": 2}`, "the option --set=min.insync.replicas=2"},
+// methods have the names of minikafka's Go methods in Python, and in the other languages.
+var methods = map[string]struct{ python, others string }{
+	"Sent":          {"sent", "sent"},
+	"Expect":        {"expect", "expect"},
+	"RequireNoLoss": {"require_no_loss", "requireNoLoss"},
 }
 
-// Spell rewrites a message that has Go's names of minikafka's calls for the language of a site.
-func Spell(site, message string) string {
-	if isGo(site) {
-		return message
+// Method returns the name that one of minikafka's Go methods has in the language of a site.
+func Method(site, name string) string {
+	switch {
+	case isGo(site):
+		return name
+	case isPython(site):
+		return methods[name].python
 	}
-	for _, s := range spellings {
-		own := s.others
-		if strings.Contains(site, ".py:") {
-			own = s.python
-		}
-		message = strings.ReplaceAll(message, s.golang, own)
+	return methods[name].others
+}
+
+// BrokerConfig returns what sets a broker config with a numeric value in the language of a site.
+func BrokerConfig(site, name string, value int) string {
+	switch {
+	case isGo(site):
+		return fmt.Sprintf(`minikafka.Config(%q, "%d")`, name, value)
+	case isPython(site):
+		return fmt.Sprintf("configs={%q: %d}", name, value)
 	}
-	return message
+	return fmt.Sprintf("the option --set=%s=%d", name, value)
 }
 
 // Option returns an option of an exploration that takes a list. Go has a field for it, and the other languages have a flag.
@@ -71,6 +74,8 @@ func Option(site, field, flag string, values ...string) string {
 	}
 	return flag + "=" + strings.Join(values, ",")
 }
+
+func isPython(site string) bool { return strings.Contains(site, ".py:") }
 
 func isGo(site string) bool { return strings.Contains(site, ".go:") }
 

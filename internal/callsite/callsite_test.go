@@ -2,16 +2,15 @@ package callsite
 
 import "testing"
 
-func TestSpell(t *testing.T) {
+func TestNamesFitTheLanguage(t *testing.T) {
 	t.Parallel()
-	const message = "pass it to Sent, or set RequireNoLoss"
 	for site, want := range map[string]string{
-		OfCaller():          message,
-		"test_shop.py:3":    "pass it to sent, or set require_no_loss",
-		"shop.go.test.js:3": "pass it to sent, or set requireNoLoss",
-		"ShopTest.kt:3":     "pass it to sent, or set requireNoLoss",
+		OfCaller():          `Sent, RequireNoLoss, minikafka.Config("a.b", "2")`,
+		"test_shop.py:3":    `sent, require_no_loss, configs={"a.b": 2}`,
+		"shop.go.test.js:3": "sent, requireNoLoss, the option --set=a.b=2",
+		"ShopTest.kt:3":     "sent, requireNoLoss, the option --set=a.b=2",
 	} {
-		if got := Spell(site, message); got != want {
+		if got := Method(site, "Sent") + ", " + Method(site, "RequireNoLoss") + ", " + BrokerConfig(site, "a.b", 2); got != want {
 			t.Errorf("%s: got %q, want %q", site, got, want)
 		}
 	}

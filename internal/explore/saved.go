@@ -43,7 +43,8 @@ func JudgeSaved(path string) (*report.Report, error) {
 		saved.Run.Accident.FreezesBroker = known.FreezesBroker
 	}
 	normal := judge.Learn(saved.WithoutFaults...)
-	judged := &report.Run{Name: saved.Name, Story: saved.Story, Findings: []report.Finding{}, Audit: report.AuditText(saved.Run.Audit)}
+	judged := &report.Run{Name: saved.Name, Story: saved.Story, Findings: []report.Finding{}}
+	judged.SetAudit(&saved.Run.Audit)
 	judged.Ending = report.Ending{How: saved.Ending, End: saved.Run.End, Objection: saved.Run.Objection}
 	judged.SetVerdict(judge.WithControls(&saved.Run, normal, saved.Rules, saved.Control), &saved.Run, saved.Rules, "")
 

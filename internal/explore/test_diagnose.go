@@ -79,8 +79,8 @@ func (r *TestRun) diagnoseUnconnected() error {
 func (r *TestRun) unrecognized() error {
 	for _, topic := range slices.Sorted(maps.Keys(r.result.Sends)) {
 		if r.result.Sends[topic].Unrecognized {
-			return judge.Undecided("no record of %s contains an id that was passed %s: the payload may be encoded or compressed, "+
-				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic), callsite.Spell(r.Rules.Site, "to Sent"))
+			return judge.Undecided("no record of %s contains an id that was passed to %s: the payload may be encoded or compressed, "+
+				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic), callsite.Method(r.Rules.Site, "Sent"))
 		}
 	}
 	return nil

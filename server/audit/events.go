@@ -22,8 +22,9 @@ type eventQueue struct {
 type queuedEvent struct {
 	Event
 	first, last, count int64
-	noAcks             bool // the batches have acks=0
-	notes              int  // eventQueue.notes when it was added
+	joined             int64 // how many further batches it stands for
+	noAcks             bool  // the batches have acks=0
+	notes              int   // eventQueue.notes when it was added
 }
 
 // add adds an event, and returns it with its number.
@@ -65,7 +66,7 @@ func (t *eventQueue) batch(e queuedEvent) *queuedEvent {
 		samePartition := old.Topic == e.Topic && old.Partition == e.Partition
 		if samePartition && old.Kind == e.Kind && old.Broker == e.Broker && old.noAcks == e.noAcks {
 			old.first, old.last = min(old.first, e.first), max(old.last, e.last)
-			old.count += e.count
+			old.joined++
 			return old
 		}
 		if samePartition {
@@ -109,7 +110,11 @@ func (e *queuedEvent) event() Event {
 	case Acknowledged:
 		out.Text = verb + "s " + offsets(e.first, e.last)
 	case Refused:
-		out.Text = "does not " + verb + " " + records(e.count)
+		what := records(e.count)
+		if e.joined > 0 { // The batches may be retries of the same records.
+			what = fmt.Sprintf("%d batches", 1+e.joined)
+		}
+		out.Text = "does not " + verb + " " + what
 	default: // it has its text
 	}
 	return out

@@ -18,6 +18,17 @@ func TestOrderOfBatches(t *testing.T) {
 	}
 }
 
+func TestRetriesAreNotCountedAsRecords(t *testing.T) {
+	t.Parallel()
+	var q eventQueue
+	for range 4 {
+		q.batch(queuedEvent{Event: Event{Kind: Refused, Topic: "orders"}, count: 2})
+	}
+	if got := q.since(0); len(got) != 1 || got[0].Text != "does not acknowledge 4 batches" {
+		t.Errorf("four tries of one batch are %+v", got)
+	}
+}
+
 func TestOnlyBatchesOfOnePartitionAndBrokerAreJoined(t *testing.T) {
 	t.Parallel()
 	for name, second := range map[string]Event{"topic": {Topic: "payments"}, "partition": {Partition: 1}, "broker": {Broker: 1}} {

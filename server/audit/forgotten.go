@@ -196,7 +196,7 @@ func (l *Ledger) forgetCall(a *attempt) {
 func (l *Ledger) missRepeatedCall(c *client) {
 	c.repeatsUntil = l.now.Add(maxRetryBackoff)
 	l.settled.omit(anyTopic, needAttempts, "some repeated calls",
-		"the client has sent too much between a call and its retry; use Expect to find all duplicates")
+		"the client sent too much between a call and its retry. To find all duplicates, tell the audit which records to expect")
 }
 
 // suspects are messages of which a partition may have forgotten attempts.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/advice"
 	"github.com/minikafka/minikafka/internal/escape"
 )
 
@@ -47,7 +48,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 	for i, s := range sections {
 		p.finding(i+1, s.Finding)
 	}
-	if configs := r.safeConfigs(); configs != "" {
+	if configs := advice.SafeConfigs(r.librariesWithAdvice()...); configs != "" {
 		p.Addf(`<pre><code>%v</code></pre>`, configs)
 	}
 	p.timeline(r.timeline(sections, pageEvents+(1+eventsBlamed)*len(sections)))
@@ -102,6 +103,9 @@ func (p *reportPage) finding(number int, f Finding) {
 	p.Addf(`<div><h3>%v: %v</h3>`, kindTexts[f.Kind].title, f.what())
 	p.Addf(`<p class="quiet">%v</p>`, kindTexts[f.Kind].meaning)
 	p.Addf(`<p>%v</p>`, visible(f.Cause, pageSentenceColumns))
+	for _, line := range f.Seen {
+		p.Addf(`<p class="quiet">%v</p>`, visible(line, pageSentenceColumns))
+	}
 	for step := range strings.Lines(f.Remedy) {
 		p.Addf(`<p class="remedy"><strong>%v</strong></p>`, visible(strings.TrimSpace(step), pageSentenceColumns))
 	}

@@ -16,6 +16,8 @@ type greeting struct {
 	at time.Time
 	// admitted is set if the client has got as far as asking for metadata or sending records.
 	admitted bool
+	// hasProduced is set if it has sent records.
+	hasProduced bool
 }
 
 // Greeted records how a client has introduced itself.
@@ -42,7 +44,9 @@ func (l *Ledger) recognise(clientID string, q kmsg.Request) {
 	l.pruneClients()
 	g := l.libraries[clientID]
 	g.See(clientID, q)
-	if kmsg.Key(q.Key()) != kmsg.Produce {
+	if kmsg.Key(q.Key()) == kmsg.Produce {
+		g.hasProduced = true
+	} else {
 		g.at = l.now
 	}
 	g.admitted = g.admitted || kmsg.Key(q.Key()) != kmsg.ApiVersions

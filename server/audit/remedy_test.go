@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
 func TestRemedyForWrongOrder(t *testing.T) {
@@ -25,6 +27,42 @@ func TestRemedyForWrongOrder(t *testing.T) {
 			t.Errorf("%+v gets %q and the config of %q, want %q and %q", test.producer, f.Remedy, f.SafeConfigFor, test.remedy, test.config)
 		}
 	}
+}
+
+func TestTextsOfRemedies(t *testing.T) {
+	t.Parallel()
+	var text strings.Builder
+	for _, steps := range []string{
+		"send a acks=1, crash 0, elect keep=0",
+		"configure replicas=1, send a acks=1, power-off 0, elect keep=0 broker=0",
+		"configure clean=yes, send a txn=7, commit, elect keep=1 unclean=yes, abort",
+		"send a acks=1 response=none, send a acks=1 conn=2",
+		"library kafka-go, send a response=none, send a conn=2",
+		"library kafkajs, send a id=7 response=none, send a id=7 seq=1",
+		"send a id=7 response=none, send a id=7 epoch=1 conn=2",
+		"send a id=7, send b id=7 seq=0",
+		"library kafka-go, send a error=NOT_LEADER_OR_FOLLOWER",
+		"library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS",
+		"configure min-isr=3, send a error=NOT_ENOUGH_REPLICAS",
+		"send a error=MESSAGE_TOO_LARGE",
+		"send a error=INVALID_RECORD, sent a",
+		"send a error=INVALID_RECORD, send a topic=1, sent a",
+		"library kgo, send a, sent a b",
+		"send a acks=0, expect a b",
+		"send a, crash 0, expect a b",
+		"send x client=other conn=9, next-test, setback advertised, expect a",
+		"send a txn=7, timeout, commit error=PRODUCER_FENCED marker=abort",
+	} {
+		afterSteps(t, steps, func(_ *testing.T, s *scene) {
+			r := s.report()
+			text.WriteString("# " + steps + "\n")
+			for _, f := range r.Findings {
+				text.WriteString(r.describe(section{Finding: f}))
+			}
+			text.WriteString("\n")
+		})
+	}
+	golden.File{Path: "testdata/remedies.txt"}.Check(t, text.String())
 }
 
 func TestReusedSequencesInNodeNeedOneSendAtATime(t *testing.T) {

@@ -134,9 +134,9 @@ func TestCausesOfFailedRequests(t *testing.T) {
 		},
 		{"sarama finds no leader", "library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, crash 0", "abandoned a", "for a retry. Retry"},
 		{"sarama finds a leader too late", "library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, crash 0, elect", "abandoned a", "for a retry. Retry"},
-		{"sarama gets no response", "library sarama, send a id=7 response=none stored=no", "abandoned a", "for a retry. Retry for!call Close"},
-		{"sarama may have no retries", "library sarama, send a response=none stored=no", "abandoned a", "call Close!for a retry"},
-		{"another library retries while it closes", "send a id=7 response=none stored=no", "abandoned a", "Flush!for a retry"},
+		{"sarama gets no response", "library sarama, send a id=7 response=none stored=no", "abandoned a", "for a retry. Retry for!return its error"},
+		{"sarama may have no retries", "library sarama, send a response=none stored=no", "abandoned a", "return its error!for a retry"},
+		{"another library retries while it closes", "send a id=7 response=none stored=no", "abandoned a", "return its error!for a retry"},
 		{"an outage outlasts the safe config", "library sarama, crash 0, send a response=none stored=no, wait ms=3600000", "abandoned a", "too short"},
 		{"another partition has a long outage", "library sarama, crash 1, send a response=none stored=no, wait ms=3600000", "abandoned a", "!too short"},
 		{"a long outage has ended before", "library sarama, crash 0, wait ms=3600000, restart 0, send a response=none stored=no", "abandoned a", "!too short"},
@@ -203,6 +203,57 @@ func TestCausesOfMissingRecords(t *testing.T) {
 		{"values and a count add up", "send a b, expect a count=1", "", ""},
 		{"nothing is expected", "send a, expect", "extra a", ""},
 	})
+}
+
+func TestBadNewsIsShown(t *testing.T) {
+	t.Parallel()
+	const exists = "send x client=other conn=9, next-test, "
+	play(t, []situation{
+		{"there is none", "send a, expect a b", "missing b", "Flush!Seen"},
+		{"another address", exists + "setback advertised, expect a", "missing a", `Seen: At 0.0s, broker 0 advertised it (client "shop").!Flush`},
+		{"another address is no cause", exists + "setback advertised, expect a", "missing a", "may have given up, or ended before it sent them. Fix:!saw why"},
+		{"the client has reached the address", "setback advertised, send a, expect a b", "missing b", "Flush!Seen"},
+		{"the client has reached it in an earlier test", "send a, next-test, setback advertised, expect b", "missing b", "Flush!Seen"},
+		{"each broker has another address", exists + "setback advertised, setback advertised client=b, expect a", "missing a", `(client "b").!;`},
+		{"no leader", "send a, setback leaderless only=topic-0, expect a b", "missing b", "Retry for longer!Flush"},
+		{"another topic has no leader", "send a, setback leaderless only=topic-1, expect a b", "missing b", "!Seen"},
+		{"another client is told", "send a, setback leaderless client=other, expect a b", "missing b", "!Seen"},
+		{"an earlier test was told", "setback leaderless, next-test, send a, expect a b", "missing b", "!Seen"},
+		{
+			"several brokers say the same",
+			"send a, setback leaderless, wait ms=2000, setback leaderless by=1, expect a b",
+			"missing b", `Seen: At 0.0s and again at 2.0s, several brokers leaderless it (client "shop").`,
+		},
+		{"the cause is not repeated", "send a, setback closed, expect a b", "missing b", "closed it!Seen"},
+		{"a crash does not hide it", "send a, setback leaderless, crash 0, expect a b", "missing b", "leaderless it!Flush"},
+	})
+}
+
+// A broker may close another idle connection after the send has failed.
+func TestFailedSendShowsWhatCameBeforeIt(t *testing.T) {
+	t.Parallel()
+	for steps, want := range map[string]int{
+		"send a, sent a, setback closed, failed b, wait ms=2000, setback closed": 1,
+		"send a, sent a, failed b, wait ms=2000, setback closed":                 0,
+	} {
+		afterSteps(t, steps, func(t *testing.T, s *scene) {
+			if r := s.report(); len(r.FailedSends) != 1 || len(r.FailedSends[0].Seen) != want {
+				t.Errorf("%s: want a failed send with %d lines about its client, got:\n%v", steps, want, r)
+			}
+		})
+	}
+}
+
+func TestHintsDisplaceNoRefusal(t *testing.T) {
+	t.Parallel()
+	l := NewLedger()
+	l.Saw(advice.Setback{Kind: advice.Refused})
+	for i := range setbacksKept {
+		l.Saw(advice.Setback{Kind: advice.NoLeader, Topic: strconv.Itoa(i)})
+	}
+	if len(l.setbacks) != setbacksKept || l.setbacks[0].Kind != advice.Refused || l.setbacks[1].Topic != "1" {
+		t.Errorf("the ledger has %d setbacks, beginning with %+v and %+v", len(l.setbacks), *l.setbacks[0], *l.setbacks[1])
+	}
 }
 
 func TestProxyKnowsOfNoOpenTransaction(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/minikafka/minikafka/internal/audit/story"
 )
 
 const (
@@ -19,7 +21,10 @@ const (
 
 // String returns the report as text for one screen: the verdict, the worst findings, and what happened on each broker.
 // If the worst finding has a [Finding.Site], the text begins with the findings.
-func (r *Report) String() string {
+func (r *Report) String() string { return r.Parts().For("") }
+
+// Parts returns the parts of [Report.String]. It is for minikafka's own packages.
+func (r *Report) Parts() story.Parts {
 	sections, left := r.sections(screenFindings)
 	var paragraphs []string
 	for _, s := range sections {
@@ -33,20 +38,16 @@ func (r *Report) String() string {
 	} else {
 		paragraphs = slices.Insert(paragraphs, 0, r.overview())
 	}
-	b := &strings.Builder{}
-	b.WriteString(strings.Join(paragraphs, "\n"))
-	r.timeline(sections, screenEvents).print(b)
+	var timeline, notes strings.Builder
+	r.timeline(sections, screenEvents).print(&timeline)
 	if n := r.Count(Redelivered); n > 0 {
-		b.WriteString("\n")
-		wrap(b, "", redelivered(n))
+		notes.WriteString("\n")
+		wrap(&notes, "", redelivered(n))
 	}
 	for _, limit := range r.Limits {
-		wrap(b, "Note: ", limit)
+		wrap(&notes, "Note: ", limit)
 	}
-	if configs := r.safeConfigs(); configs != "" {
-		b.WriteString("\n" + configs + "\n")
-	}
-	return b.String()
+	return story.Parts{Paragraphs: paragraphs, Timeline: timeline.String(), Notes: notes.String(), Libraries: r.librariesWithAdvice()}
 }
 
 // overview is the verdict, and the totals of the producers.
@@ -145,7 +146,7 @@ func (r *Report) summary() []string {
 	if n := r.Count(ReadThenLost, Lost); n > 0 {
 		of := fmt.Sprintf("%d of %d %s records", n, r.Acknowledged, r.delivered())
 		if n == r.Acknowledged {
-			of = strings.Replace(records(n), " ", " "+r.delivered()+" ", 1)
+			of = counted(n, r.delivered()+" record")
 		}
 		if r.sends() != "" {
 			of = records(n) // They need not have been acknowledged.
@@ -199,11 +200,13 @@ func redelivered(n int64) string {
 	return fmt.Sprintf("%s %s sent to a consumer group again, as happens after a rebalance, a restart or a seek.", records(n), were(n))
 }
 
-func records(n int64) string {
+func records(n int64) string { return counted(n, "record") }
+
+func counted(n int64, noun string) string {
 	if n == 1 {
-		return "1 record"
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d records", n)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func offsets(first, last int64) string {

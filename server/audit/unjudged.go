@@ -24,9 +24,7 @@ var (
 
 // omit is [Report.Omit] for some kinds of findings in a topic.
 func (d *draft) omit(topic string, kinds []Kind, what, why string) {
-	d.Omit(what, why)
-	d.topicOf[what] = topic
-	d.topicOf[notJudged(what, why)] = topic
+	d.addNote(notJudged(topic, what, why))
 	for _, kind := range kinds {
 		d.omitted[kindInTopic{kind, topic}] = true
 	}

@@ -167,9 +167,7 @@ func (s *stage) show() {
 
 // audit prints what the cluster's audit has found, without the timeline.
 func (s *stage) audit() {
-	report := s.Audit()
-	paragraphs := strings.Split(report.String(), "\n\n") // the verdict, the findings, the timeline
-	s.printf("\nAudit: %s", strings.TrimSpace(strings.Join(paragraphs[:1+len(report.Findings)], "\n")))
+	s.printf("\nAudit: %s", strings.TrimSpace(strings.Join(s.Audit().Parts().Paragraphs, "")))
 }
 
 // leads waits for a leader, and says which broker it is.

@@ -16,7 +16,7 @@ var (
 	exactlyOnce    = advice.Do("Commit offsets and results in one transaction, or make processing idempotent.")
 	checkErrors    = advice.Do("Check the error of each send, and then send again or fail.")
 	byID           = advice.Do("Give each piece of work an id, so that you can recognise and drop a repeat.")
-	closeLast      = advice.Do("Wait for each send's result before you close the producer.")
+	closeLast      = advice.Do("If closing the producer failed the send, wait for its result first.")
 	ignoresAborted = advice.Do("Read this topic with another library: yours fetches with read_committed, but ignores the list of aborted transactions.")
 )
 
