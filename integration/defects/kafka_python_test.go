@@ -32,6 +32,23 @@ func TestKafkaPythonForgetsToCommit(t *testing.T) {
 	}
 }
 
+// The cluster aborts a transaction at its timeout. Then the application sends one more record, and commits. The broker refuses
+// that record, and the producer recovers with a new epoch. The commit returns normally, although both records are gone.
+func TestKafkaPythonCommitsAnAbortedTransaction(t *testing.T) {
+	t.Parallel()
+	env := install.Python(t)
+	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.WaitTimeout(time.Minute))
+	in, out := start(t, env, "python3", "programs/kafka_python_timeout.py", c.Bootstrap())
+	out.expect("sent")
+	c.Wait("the abort", func() bool { return c.Transaction("shop").State == "CompleteAbort" })
+
+	fmt.Fprintln(in, "commit")
+	out.expect("committed")
+	if records := c.Records("orders"); len(records) > 0 {
+		t.Errorf("the transaction was committed: %v", records)
+	}
+}
+
 // A consumer joins a group again, because it has heard of the partitions of its topic. The last answer comes while the
 // application works, and not while it polls. From then on the consumer sends heartbeats, but never reads: it has forgotten
 // which partitions it got.
