@@ -8,6 +8,9 @@ import (
 	"github.com/minikafka/minikafka/internal/advice"
 )
 
+const saramaIntroduction = "Begin with `config := sarama.NewConfig()`, and set no `Version` below 0.11. " +
+	"A `SyncProducer` also needs\n`config.Producer.Return.Successes = true`."
+
 // safeConfigs returns the end of docs/LOSSES.md.
 func safeConfigs(t *testing.T) string {
 	t.Helper()
@@ -18,7 +21,7 @@ func safeConfigs(t *testing.T) string {
 		config       advice.Config
 	}{
 		{"franz-go", "Pass these options to `kgo.NewClient`.", of("franz-go")},
-		{"sarama", "Begin with `config := sarama.NewConfig()`.", of("sarama")},
+		{"sarama", saramaIntroduction, of("sarama")},
 		{"kafka-go", "Set these fields of the `kafka.Writer` before its first write.", of("kafka-go")},
 		{"Java", "These are properties of `KafkaProducer`.", of("Java")},
 		{"Spring Boot", "These lines belong in `application.properties`.", advice.SpringBoot()},

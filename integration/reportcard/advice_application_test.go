@@ -22,7 +22,8 @@ type duty string
 const (
 	dropDuplicates         duty = "consumers must drop duplicates"
 	sendAgain              duty = "send a record again after an error"
-	repeatTransactions     duty = "abort it and repeat it"
+	repeatTransactions     duty = "abort it, and repeat it"
+	repeatCalls            duty = "call it again"
 	restartTransactions    duty = "repeat it with a new producer"
 	limitTransactions      duty = "give it a time limit"
 	leaveSilentConnections duty = "create a new producer if a send takes too long"
@@ -37,20 +38,20 @@ func (a advised) must(d duty) bool {
 
 var orders = []string{"order-001", "order-002", "order-003"}
 
-// placeOrders is the application under test.
+// placeOrders is the application under test. It passes all results to Sent.
 func (a advised) placeOrders(t *testing.T, c *minikafka.Cluster, mode string) {
 	switch {
 	case mode == "transact":
-		a.sendInTurn(t, c, mode, orders[:2], a.must(restartTransactions))
+		_ = a.sendInTurn(t, c, mode, orders[:2], a.must(restartTransactions))
 	case a.must(sendAgain):
-		a.sendInTurn(t, c, mode, orders, true)
+		_ = a.sendInTurn(t, c, mode, orders, true)
 	default:
 		a.sendOverlapping(t, c, orders)
 	}
 }
 
-// sendInTurn awaits each record before the next one. After an error it ends, or else tries again with a new producer.
-func (a advised) sendInTurn(t *testing.T, c *minikafka.Cluster, mode string, ids []string, triesAgain bool) {
+// sendInTurn awaits each record before the next one. After an error it returns that, or else tries again with a new producer.
+func (a advised) sendInTurn(t *testing.T, c *minikafka.Cluster, mode string, ids []string, triesAgain bool) error {
 	p := a.start(t, c, mode, a.safeSettings())
 	for len(ids) > 0 {
 		p.send(ids[0])
@@ -66,10 +67,11 @@ func (a advised) sendInTurn(t *testing.T, c *minikafka.Cluster, mode string, ids
 		p.Kill()
 		const backoff = 3 * time.Second
 		if !triesAgain || !notify.Sleep(t.Context(), backoff) {
-			return
+			return err
 		}
 		p = a.start(t, c, mode, a.safeSettings())
 	}
+	return nil
 }
 
 // sendOverlapping awaits only the first record. Each later one may come while others wait for a retry.
@@ -93,10 +95,12 @@ type advisedProducer struct {
 	log process.Tail
 	// mayRepeat is set if a transaction may succeed at a later attempt. Adapters always repeat it.
 	mayRepeat bool
+	// mayCallAgain is the same for a call that has timed out, such as a commit.
+	mayCallAgain bool
 }
 
 func (a advised) start(t *testing.T, c *minikafka.Cluster, mode string, settings []string) *advisedProducer {
-	p := &advisedProducer{t: t, mayRepeat: a.must(repeatTransactions)}
+	p := &advisedProducer{t: t, mayRepeat: a.must(repeatTransactions), mayCallAgain: a.must(repeatCalls)}
 	env := append(slices.Clone(a.program.env), "SETTINGS="+strings.Join(settings, "\n"))
 	var err error
 	p.Adapter, err = reportcard.StartAdapter(t.Context(), slices.Concat(a.program.command, []string{mode, c.Bootstrap()}), env, &p.log)
@@ -129,10 +133,13 @@ func (p *advisedProducer) result(id string) error {
 	}
 }
 
-// outcome is that of the adapter, or why it has aborted a transaction that the application would not repeat.
+// outcome is that of the adapter, or why it has repeated something that the application would not repeat.
 func (p *advisedProducer) outcome(id string) string {
 	if _, why, aborted := strings.Cut(p.log.String(), "aborting "+id); aborted && !p.mayRepeat {
 		return "aborted:" + why
+	}
+	if _, why, called := strings.Cut(p.log.String(), "calling again after"); called && !p.mayCallAgain {
+		return "timed out:" + why
 	}
 	return p.Outcome(id)
 }

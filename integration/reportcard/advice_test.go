@@ -24,12 +24,12 @@ var releaseFlag = flag.String("release", "", "the release that TestAdvice tries 
 var adviceSample = map[string]string{"franz-go": "produce", "sarama": "transact", "kafka-go": "produce"}
 
 // TestAdvice applies the safe config of each library on top of careless settings, and explores the producer strictly.
-// It does so with the current release, and with the oldest that the config allows. The records are an hour old.
+// It does so with the current release, with the oldest that the config allows, and once more with short timeouts.
+// The records are an hour old.
 func TestAdvice(t *testing.T) {
 	t.Parallel()
 	chosen := chosenClients(t)
-	isSample := true
-	flag.Visit(func(f *flag.Flag) { isSample = isSample && f.Name != "client" })
+	isSample := !hasClientFlag()
 	if isSample {
 		chosen = slices.DeleteFunc(slices.Clone(clients), func(c client) bool { return adviceSample[c.name] == "" })
 	}
@@ -38,15 +38,18 @@ func TestAdvice(t *testing.T) {
 		if c.module != "" && golang == "" {
 			golang = buildGolang(t)
 		}
-		current := advised{c, c.program(t, golang)}
+		current := advised{client: c, program: c.program(t, golang)}
 		if isSample {
 			inParallel(t, c.name, func(t *testing.T) { current.explore(t, adviceSample[c.name], minikafka.ExploreOptions{Runs: 24}) })
 			continue
 		}
 		inParallel(t, c.name+"/careless", current.isToldTheConfig)
 		inParallel(t, c.name+"@"+current.program.version, current.runAll)
+		inParallel(t, c.name+"-impatient", advised{client: c, program: current.program, isImpatient: true}.runAll)
 		if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.name].Safe.Since); oldest != current.program.version {
-			inParallel(t, c.name+"@"+oldest, func(t *testing.T) { advised{c, c.release(t, current.program, oldest)}.runAll(t) })
+			inParallel(t, c.name+"@"+oldest, func(t *testing.T) {
+				advised{client: c, program: c.release(t, current.program, oldest)}.runAll(t)
+			})
 		}
 	}
 }
@@ -62,6 +65,8 @@ func inParallel(t *testing.T, name string, test func(t *testing.T)) {
 type advised struct {
 	client
 	program program
+	// isImpatient is set if the user had made all timeouts short.
+	isImpatient bool
 }
 
 func (a advised) runAll(t *testing.T) {
@@ -70,6 +75,10 @@ func (a advised) runAll(t *testing.T) {
 	})
 	if a.lacks != reportcard.Transactions {
 		inParallel(t, "transact", func(t *testing.T) { a.explore(t, "transact", minikafka.ExploreOptions{}) })
+	}
+	inParallel(t, "commit", a.survivesLongOutagesAtACommit)
+	if a.isImpatient {
+		inParallel(t, "slow-start", a.survivesASlowStart)
 	}
 	if !a.must(leaveSilentConnections) {
 		inParallel(t, "silence", a.leavesASilentConnection)
@@ -107,11 +116,19 @@ func (a advised) isToldTheConfig(t *testing.T) {
 func (a advised) leavesASilentConnection(t *testing.T) {
 	c := minikafka.Start(t, safeCluster()...)
 	defer c.Accident(minikafka.SilentConnection, topic, 0, minikafka.Outage(time.Hour)).End()
+	a.storesAllOrders(t, c)
+}
+
+// survivesASlowStart delays the first responses for longer than the short timeouts. Accidents only begin with the first record.
+func (a advised) survivesASlowStart(t *testing.T) {
+	c := minikafka.Start(t, safeCluster()...)
+	c.Fault(lasting(10*time.Second, minikafka.Fault{DelayAnswer: 2 * time.Second}))
+	a.storesAllOrders(t, c)
+}
+
+func (a advised) storesAllOrders(t *testing.T, c *minikafka.Cluster) {
 	a.placeOrders(t, c, "produce")
-	var stored []string
-	for _, r := range c.Records(topic) {
-		stored = append(stored, string(r.Value))
-	}
+	stored := minikafka.Strings(c.Records(topic))
 	if a.must(dropDuplicates) {
 		stored = slices.Compact(stored)
 	}
@@ -127,7 +144,7 @@ func TestOverlappingSendsAreReordered(t *testing.T) {
 	install.Node(t)
 	if os.Getenv(overlap) != "" {
 		kafkajs := chosenClients(t)[0]
-		a := advised{kafkajs, kafkajs.install(t)}
+		a := advised{client: kafkajs, program: kafkajs.install(t)}
 		var ids []string
 		for i := range 10 { // Each send has its own random backoff, so a few could stay in order by chance.
 			ids = append(ids, fmt.Sprintf("order-%03d", i))

@@ -82,6 +82,11 @@ var clients = []client{
 
 var clientFlag = flag.String("client", "franz-go", "the client to test, or all")
 
+func hasClientFlag() (given bool) {
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "client" })
+	return given
+}
+
 // chosenClients returns the clients that the flag names.
 func chosenClients(t *testing.T) []client {
 	t.Helper()

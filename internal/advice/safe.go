@@ -5,18 +5,22 @@ import "time"
 // This file has the safe config of each library. After a change, run "make advice", and write docs/LOSSES.md again with
 // "go test . -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
 
-// safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record.
+// safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record. Later
+// releases still need AlwaysRetryEOF: without it, they retry for only a minute, and not before a broker has responded.
 var safeFranzGo = Config{
 	Library:  "franz-go",
-	Since:    "1.21.6",
+	Since:    "1.22.4",
 	Language: "go",
 	Lines: []Line{
 		{Code: "kgo.RequiredAcks(kgo.AllISRAcks()),"},
 		{Code: "kgo.AlwaysRetryEOF(),"},
 	},
-	Remove: []string{"kgo.DisableIdempotentWrite", "kgo.MaxProduceRequestsInflightPerBroker", "kgo.RecordRetries", "kgo.RecordDeliveryTimeout"},
-	duties: "A record can fail when its context ends, so give it one that outlasts a fault. " +
-		"A transaction can fail while it has no coordinator, so abort it and repeat it.",
+	Remove: []string{
+		"kgo.DisableIdempotentWrite", "kgo.MaxProduceRequestsInflightPerBroker", "kgo.RecordRetries", "kgo.RecordDeliveryTimeout",
+		"kgo.TransactionTimeout",
+	},
+	duties: "A record fails when its context ends, so give it one that outlasts a fault. " +
+		"If a transaction fails, abort it, and repeat it only if the abort has succeeded.",
 }
 
 var safeSarama = Config{
@@ -28,14 +32,14 @@ var safeSarama = Config{
 		{Code: "config.Producer.Idempotent = true"},
 		{Code: "config.Net.MaxOpenRequests = 1"},
 		{Code: "config.Producer.Retry.Max = 3000"},
-		{Code: "config.Producer.Retry.Backoff = 100 * time.Millisecond"},
 		{Code: "config.Producer.Transaction.Retry.Max = 3000"},
-		{Code: "config.Metadata.Retry.Max = 60"}, // It looks for a leader only that often, and blocks meanwhile.
+		{Code: "config.Metadata.Retry.Max = 60"},            // It looks for a leader only that often, and blocks meanwhile.
+		{Code: "config.Metadata.Timeout = 2 * time.Minute"}, // Otherwise, each of those tries can wait 30 s for each broker.
 	},
+	Remove:   []string{"Metadata.Retry.Backoff", "Producer.Retry.Backoff", "Producer.Transaction.Retry.Backoff", "Producer.Transaction.Timeout"},
 	Outlasts: 15 * time.Second,
-	duties: "Remove a config.Version below 0.11. " +
-		"Wait for all results before Close, which fails the records that wait for a retry. " +
-		"After 15 s without a leader, sends fail, so repeat them. An unknown topic also holds up sends for that long.",
+	duties: "Wait for all results before Close, which fails the records that wait for a retry. " +
+		"If the leader or the topic is missing, a send blocks for 15 s and then fails, so repeat it.",
 }
 
 // safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.
@@ -63,8 +67,9 @@ var safeJava = Config{
 		{Code: "retries=2147483647"},
 		{Code: "delivery.timeout.ms=300000"},
 	},
-	Remove:   []string{"max.in.flight.requests.per.connection", "request.timeout.ms", "max.block.ms"},
+	Remove:   []string{"max.in.flight.requests.per.connection", "request.timeout.ms", "max.block.ms", "transaction.timeout.ms"},
 	Outlasts: 5 * time.Minute,
+	duties:   "If commitTransaction times out, call it again, because the commit may have succeeded.",
 }
 
 const librdkafkaDuties = "Keep to one request in flight: with more, librdkafka can lose records when the leader changes."
@@ -81,7 +86,9 @@ var safeLibrdkafka = Config{
 		{Code: "retries=2147483647"},
 		{Code: "max.in.flight.requests.per.connection=1"},
 	},
-	Remove:   []string{"message.timeout.ms", "delivery.timeout.ms", "request.required.acks", "message.send.max.retries", "max.in.flight"},
+	Remove: []string{
+		"transaction.timeout.ms", "message.timeout.ms", "delivery.timeout.ms", "request.required.acks", "message.send.max.retries", "max.in.flight",
+	},
 	Outlasts: 5 * time.Minute,
 	duties:   librdkafkaDuties,
 }
@@ -97,7 +104,7 @@ var safeDotnet = Config{
 		{Code: "MessageSendMaxRetries = 2147483647,"},
 		{Code: "MaxInFlight = 1,"},
 	},
-	Remove:   []string{"MessageTimeoutMs"},
+	Remove:   []string{"TransactionTimeoutMs", "MessageTimeoutMs"},
 	Outlasts: safeLibrdkafka.Outlasts,
 	duties:   librdkafkaDuties,
 }
@@ -113,9 +120,10 @@ var safeKafkaPython = Config{
 		{Code: "enable_idempotence=True,"},
 		{Code: "delivery_timeout_ms=300000,"},
 	},
-	Remove:   []string{"request_timeout_ms", "max_block_ms"},
+	Remove:   []string{"request_timeout_ms", "max_block_ms", "bootstrap_timeout_ms", "transaction_timeout_ms"},
 	Outlasts: 5 * time.Minute,
 	duties: "After a send has failed, create a new producer, because the old one can fail all later records. " +
+		"A commit can report success although a send has failed, so wait for each send's result first. " +
 		"A transaction can hang when its coordinator crashes, so give it a time limit. " + restartTransactions,
 }
 
@@ -128,7 +136,7 @@ var safeAiokafka = Config{
 		{Code: `acks="all",`},
 		{Code: "enable_idempotence=True,"},
 	},
-	Remove:   []string{"request_timeout_ms"},
+	Remove:   []string{"request_timeout_ms", "transaction_timeout_ms"},
 	Outlasts: 40 * time.Second,
 	duties: "aiokafka gives up after 40 s without a leader. " +
 		"After a send has failed, create a new producer, because the old one can fail all later records.",
@@ -150,6 +158,7 @@ var safeKafkajs = Config{
 		{Code: "maxInFlightRequests: 1,", Call: "producer"},
 		{Code: "acks: -1,", Call: "send"},
 	},
+	Remove:   []string{"requestTimeout"},
 	Outlasts: 5 * time.Minute,
 	duties: oneSendAtATime + " kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long. " +
 		restartTransactions,

@@ -18,6 +18,7 @@ func SpringBoot() Config {
 	config := safeJava
 	config.Lines = lists.Map(config.Lines, func(line Line) Line { return Line{Code: spell(line.Code)} })
 	config.Remove = lists.Map(config.Remove, spell)
+	config.duties = "" // Spring makes the calls that they are about.
 	return config
 }
 

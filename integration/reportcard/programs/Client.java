@@ -60,6 +60,9 @@ public class Client {
                 var record = record(line);
                 producer.send(record, (meta, e) -> sent(record, e));
             }
+            if (env.containsKey("NO_FLUSH")) {
+                producer.close(Duration.ZERO);
+            }
         }
     }
 
@@ -94,7 +97,7 @@ public class Client {
                 method.run();
                 return;
             } catch (TimeoutException e) {
-                System.err.println(e);
+                System.err.println("calling again after " + e);
             }
         }
     }

@@ -44,6 +44,8 @@ async def produce(config):
                 print(value, f"failed: {e!r}", flush=True)
                 continue
             outcomes.append(asyncio.create_task(tell(value, future)))
+        if os.getenv("NO_FLUSH"):
+            await producer.stop()
         await asyncio.gather(*outcomes)
 
 

@@ -36,7 +36,8 @@ def produce(config):
         partition, value, *key = line.split()
         producer.produce("orders", value, key[0] if key else None, partition=int(partition), timestamp=TIMESTAMP_MS, on_delivery=sent)
         producer.poll(0)
-    producer.flush()
+    if not os.getenv("NO_FLUSH"):
+        producer.flush()
 
 
 def retried(method):
@@ -47,6 +48,7 @@ def retried(method):
         except KafkaException as e:
             if not e.args[0].retriable():
                 raise
+            print("calling again after", e, file=sys.stderr)
 
 
 def transact(config):

@@ -34,8 +34,11 @@ def produce(config):
             continue
         future.add_callback(lambda _, value=value: tell(value, "delivered"))
         future.add_errback(lambda e, value=value: tell(value, f"failed: {e!r}"))
-    producer.flush()
-    producer.close()
+    if os.getenv("NO_FLUSH"):
+        producer.close(timeout=0)  # This may raise a timeout.
+    else:
+        producer.flush()
+        producer.close()
 
 
 def transact(config):
@@ -48,7 +51,9 @@ def transact(config):
         while not committed:
             producer.begin_transaction()
             try:
-                producer.send("orders", value.encode(), partition=int(partition), timestamp_ms=TIMESTAMP_MS)
+                future = producer.send("orders", value.encode(), partition=int(partition), timestamp_ms=TIMESTAMP_MS)
+                if SETTINGS:  # as their comment demands
+                    future.get()
                 producer.commit_transaction()
                 committed = True
             except KafkaError as e:

@@ -4,7 +4,7 @@ const { runInNewContext } = require('node:vm')
 const { Kafka } = require('kafkajs')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, ONE_PARTITION, OVERLAP, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
+const { ACKS, NO_FLUSH, ONE_PARTITION, OVERLAP, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
 // With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 const given = { client: { clientId: 'shop' }, producer: {}, send: { acks: Number(ACKS ?? -1) } }
 runInNewContext(SETTINGS ?? '', {
@@ -51,8 +51,10 @@ async function produce () {
   }
   for await (const line of createInterface({ input: process.stdin })) {
     waiting.push(record(line))
+    if (NO_FLUSH) continue
     sending = OVERLAP ? Promise.all([sending, send()]) : sending.then(send)
   }
+  if (NO_FLUSH) await Promise.all([send(), producer.disconnect()])
   await sending
   await producer.disconnect()
 }

@@ -5,7 +5,7 @@ const { runInNewContext } = require('node:vm')
 const { Consumer, ProduceAcks, Producer, stringDeserializers, stringSerializers } = require('@platformatic/kafka')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
+const { ACKS, NO_FLUSH, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
 // With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 const given = { producer: { clientId: mode, bootstrapBrokers: bootstrap.split(',') }, send: { acks: Number(ACKS ?? -1) } }
 runInNewContext(SETTINGS ?? '', {
@@ -51,8 +51,10 @@ async function produce () {
   }
   for await (const line of createInterface({ input: process.stdin })) {
     waiting.push(record(line))
+    if (NO_FLUSH) continue
     sending = sending.then(send)
   }
+  if (NO_FLUSH) await Promise.all([send(), producer.close()])
   await sending
   await producer.close()
 }

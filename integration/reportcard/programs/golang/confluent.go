@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"os"
 	"strings"
 
 	"github.com/confluentinc/confluent-kafka-go/v2/kafka"
@@ -59,7 +61,7 @@ func confluentProduce(addrs []string, records <-chan record) error {
 			sent(r.value, err)
 		}
 	}
-	for producer.Flush(1000) > 0 {
+	for !skipsFlush && producer.Flush(1000) > 0 {
 	}
 	producer.Close()
 	<-reported
@@ -109,6 +111,7 @@ func retried(f func() error) error {
 		if e := (kafka.Error{}); !errors.As(err, &e) || !e.IsRetriable() {
 			return err
 		}
+		fmt.Fprintln(os.Stderr, "calling again after", err)
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,11 +32,19 @@ func franzProduce(addrs []string, records <-chan record) error {
 	if err != nil {
 		return err
 	}
+	var unreported sync.WaitGroup
 	for r := range records {
-		client.Produce(context.Background(), franzRecord(r), func(_ *kgo.Record, err error) { sent(r.value, err) })
+		unreported.Add(1)
+		client.Produce(context.Background(), franzRecord(r), func(_ *kgo.Record, err error) {
+			sent(r.value, err)
+			unreported.Done()
+		})
 	}
-	err = client.Flush(context.Background())
+	if !skipsFlush {
+		err = client.Flush(context.Background())
+	}
 	client.Close()
+	unreported.Wait()
 	return err
 }
 

@@ -28,7 +28,7 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 	}
 	if len(settings) > 0 {
 		writer = &kafka.Writer{Addr: writer.Addr, Topic: topic, Async: true, BatchTimeout: 1, Balancer: writer.Balancer, Completion: writer.Completion}
-		assign(writer)
+		assign(map[string]any{"writer": writer, "transport": kafka.DefaultTransport})
 	}
 	// The transport gives its first request for metadata only MetadataTTL, and refuses all records until one has succeeded.
 	client := &kafka.Client{Addr: writer.Addr, Transport: writer.Transport}

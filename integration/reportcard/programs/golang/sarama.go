@@ -11,7 +11,7 @@ func saramaConfig() *sarama.Config {
 	c.Producer.Partitioner = sarama.NewManualPartitioner
 	c.Producer.Return.Successes = true
 	if len(settings) > 0 {
-		assign(c)
+		assign(map[string]any{"config": c})
 		return c
 	}
 	c.Metadata.Retry.Max, c.Metadata.Retry.Backoff = tries, backoff

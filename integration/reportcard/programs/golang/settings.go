@@ -17,6 +17,9 @@ import (
 // defaults: see TestAdvice.
 var settings = strings.FieldsFunc(os.Getenv("SETTINGS"), func(r rune) bool { return r == '\n' })
 
+// skipsFlush closes the producer at the end of its input, in the quickest way that its library has: see TestEarlyClose.
+var skipsFlush = os.Getenv("NO_FLUSH") != ""
+
 // timestamp is that of a record: an hour ago if there are settings, and otherwise the library's choice.
 func timestamp() time.Time {
 	if len(settings) == 0 {
@@ -46,12 +49,13 @@ func evaluate(expression string) int64 {
 	return product
 }
 
-// assign sets the fields of a struct. Each setting is an assignment, such as "config.Net.MaxOpenRequests = 1".
-func assign(config any) {
+// assign sets the fields of named structs. Each setting is an assignment, such as "config.Net.MaxOpenRequests = 1".
+func assign(variables map[string]any) {
 	for _, line := range settings {
 		path, value, _ := strings.Cut(line, " = ")
-		field := reflect.ValueOf(config).Elem()
-		for _, name := range strings.Split(path, ".")[1:] {
+		names := strings.Split(path, ".")
+		field := reflect.ValueOf(variables[names[0]]).Elem()
+		for _, name := range names[1:] {
 			field = field.FieldByName(name)
 		}
 		if field.Kind() == reflect.Bool {
@@ -86,8 +90,29 @@ func franzOption(call string) kgo.Opt {
 		return kgo.MaxProduceRequestsInflightPerBroker(int(evaluate(argument)))
 	case "kgo.RecordRetries":
 		return kgo.RecordRetries(int(evaluate(argument)))
-	case "kgo.RecordDeliveryTimeout":
-		return kgo.RecordDeliveryTimeout(time.Duration(evaluate(argument)))
+	case "kgo.RequestRetries":
+		return kgo.RequestRetries(int(evaluate(argument)))
+	case "kgo.UnknownTopicRetries":
+		return kgo.UnknownTopicRetries(int(evaluate(argument)))
+	default:
+		return franzDuration(name, time.Duration(evaluate(argument)))
 	}
 	panic(fmt.Sprintf("unknown option %q", call))
+}
+
+func franzDuration(name string, d time.Duration) kgo.Opt {
+	option, known := map[string]kgo.Opt{
+		"kgo.ConnIdleTimeout":        kgo.ConnIdleTimeout(d),
+		"kgo.DialTimeout":            kgo.DialTimeout(d),
+		"kgo.ProduceRequestTimeout":  kgo.ProduceRequestTimeout(d),
+		"kgo.ProducerLinger":         kgo.ProducerLinger(d),
+		"kgo.RecordDeliveryTimeout":  kgo.RecordDeliveryTimeout(d),
+		"kgo.RequestTimeoutOverhead": kgo.RequestTimeoutOverhead(d),
+		"kgo.RetryTimeout":           kgo.RetryTimeout(d),
+		"kgo.TransactionTimeout":     kgo.TransactionTimeout(d),
+	}[name]
+	if !known {
+		panic(fmt.Sprintf("unknown option %q", name))
+	}
+	return option
 }
