@@ -113,6 +113,13 @@ var evidenceSubjects = map[string]subject{
 	"one request for each partition": {options: refusals, passes: true, want: "the order of wide, because no partition got two requests", test: func(t *testing.T, c *minikafka.Cluster) {
 		sendToPartitions(t, c, 0, 1)
 	}},
+	"random keys": {options: refusals, passes: true, want: "the order of wide, because its records share no key", test: func(t *testing.T, c *minikafka.Cluster) {
+		c.CreateTopic("wide", 2)
+		client := producer(t, c)
+		for _, id := range []string{"order-0", "order-1", "order-2"} {
+			c.Sent("wide", id, client.ProduceSync(t.Context(), &kgo.Record{Topic: "wide", Key: []byte(rand.Text()), Value: []byte(id)}).FirstErr())
+		}
+	}},
 	"each usual error": {
 		options: refusals, passes: true, want: `2 sends, such as that of "bad-0", fail .*"bad-0 has no items".*\n.*"order-2" fails .*context canceled`,
 		test: func(t *testing.T, c *minikafka.Cluster) {
@@ -167,17 +174,21 @@ var evidenceSubjects = map[string]subject{
 		reliable(t, c)
 	}},
 
-	"name per run": {options: earlyCrash, want: `(?s)Lost: "order-1" in bills-\*/0.*replay .*bills-\\\*`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"name per run": {options: earlyCrash, want: `(?s)Lost: "order-1" in bills-\*/0.*replay .*bills-\\\.\\\.\\\.`, test: func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"), acks1...)
 	}},
 	"name from that of the run": {options: earlyCrash, want: `Lost: "order-1" in TestSubject`, test: func(t *testing.T, c *minikafka.Cluster) {
-		name := regexp.MustCompile(`\W`).ReplaceAllString(t.Name(), "-")
+		name := strings.NewReplacer("/", "-", "@", "-", "#", "-").Replace(t.Name())
 		c.CreateTopic(name, 1)
 		sendTwo(t, c, name, acks1...)
 	}},
 	"name per run without a call": {options: refusals, want: `has none for beats-\*: .*Ignore: \[\]string{"beats-\*"}`, test: beatsBeside},
 	"name per run that is ignored": {
-		test: beatsBeside, options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Ignore: []string{"beats-*"}}), passes: true, want: "2 runs with",
+		options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Ignore: []string{"beat*"}}), passes: true, want: "2 runs with",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			beatsBeside(t, c)
+			c.Sent(newTopic(c, "beats"), "beat", kgo.ErrClientClosed)
+		},
 	},
 	"no room for a name per run": {
 		options: strictly(minikafka.ExploreOptions{Runs: 9}), passes: true, want: `elections and order of bills-\*, because some accidents were not tried there. Raise the limit of 9 runs.`,
@@ -211,7 +222,12 @@ var evidenceSubjects = map[string]subject{
 		},
 	},
 
-	"resend during a silence":       {test: waitsAndResends(3), options: withSilence, want: `(?s)Duplicated: "order-0".*silent for up to 2m0s`},
+	"resend during a silence": {test: waitsAndResends(3), options: withSilence, want: `(?s)Duplicated: "order-0".*silent for up to 2m0s`},
+	"no time for a silence": {
+		passes: true, want: "(?s)silent for up to 10s.*the resends of orders, because there was no time",
+		options: onlyWith("silent-connection", minikafka.ExploreOptions{}, func(o *minikafka.Options) { o.Explore.VirtualTime = false }),
+		test:    func(t *testing.T, c *minikafka.Cluster) { c.Sent("orders", "order-0", hurry(t, c, "order-")) },
+	},
 	"honest error during a silence": {test: waitsAndResends(1), options: withSilence, passes: true, want: "1 had failed sends"},
 }
 

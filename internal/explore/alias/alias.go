@@ -12,11 +12,25 @@ import (
 	"strings"
 )
 
-// star cannot be a part of a topic's name.
-const star = "*"
+const (
+	// star cannot be a part of a topic's name.
+	star = "*"
+	// dots replace it in the name of a run, because a test may name a topic after its run.
+	dots = "..."
+	// longest leaves room for the rest of such a topic's name.
+	longest = 60
+
+	digits = "0123456789"
+)
 
 // Is reports whether a name is an alias.
 func Is(name string) bool { return strings.Contains(name, star) }
+
+// InRun returns how the name of a run spells a topic.
+func InRun(topic string) string { return strings.ReplaceAll(topic, star, dots) }
+
+// FromRun is the inverse of [InRun].
+func FromRun(text string) string { return strings.ReplaceAll(text, dots, star) }
 
 // Set has the aliases of a test. The zero value has none.
 type Set struct {
@@ -35,7 +49,7 @@ type varying struct {
 var (
 	word = regexp.MustCompile(`[^-_.]+`)
 	// stars matches stars that only separators divide.
-	stars = regexp.MustCompile(`\*([-_.]+\*)+`)
+	stars = regexp.MustCompile(`\*([-_.]*\*)+`)
 )
 
 // Learn compares the topics of two runs. Each list begins with those that have got records, in that order.
@@ -63,17 +77,22 @@ func Learn(first, second []string) Set {
 	return s
 }
 
-// words returns the words of a name. A word that ends in digits also counts without them, since they may be a counter or a time.
+// words returns the words of a name, apart from numbers, which may be a counter or a time. A word that ends in a number
+// also counts without it.
 func words(name string) (all []string) {
+	const shortestStem = 3 // Random words often share a shorter one.
 	for _, w := range word.FindAllString(name, -1) {
-		if stem := withoutNumber(w); stem != "" {
+		switch stem := withoutNumber(w); {
+		case len(stem) >= shortestStem:
 			all = append(all, w, stem)
+		case stem != "":
+			all = append(all, w)
 		}
 	}
 	return all
 }
 
-func withoutNumber(word string) string { return strings.TrimRight(word, "0123456789") }
+func withoutNumber(word string) string { return strings.TrimRight(word, digits) }
 
 // among returns the words that are also in another list.
 func among(words, others []string) []string {
@@ -82,18 +101,20 @@ func among(words, others []string) []string {
 
 // aliasOf replaces the parts of a name that are not among some words.
 func aliasOf(topic string, kept []string) string {
-	const shortestStem = 3 // A random word may keep a shorter one by chance, and a replay needs the same alias.
 	name := word.ReplaceAllStringFunc(topic, func(w string) string {
 		switch stem := withoutNumber(w); {
 		case slices.Contains(kept, w):
 			return w
-		case len(stem) >= shortestStem && slices.Contains(kept, stem):
+		case slices.Contains(among(words(w), kept), stem):
 			return stem + star
 		}
 		return star
 	})
 	if !Is(name) {
-		return name + star
+		name += star
+	}
+	if len(name) > longest {
+		name = star + name[len(name)-longest:]
 	}
 	return stars.ReplaceAllString(name, star)
 }
@@ -113,6 +134,8 @@ func (s Set) Match(topics []string) map[string]string {
 		if i := closest(free, words(topic)); i >= 0 {
 			aliases[topic] = free[i].alias
 			free = slices.Delete(free, i, i+1)
+		} else if i := slices.IndexFunc(topics, func(other string) bool { return Is(aliases[other]) && strings.Contains(topic, other) }); i >= 0 {
+			aliases[topic] = strings.Replace(topic, topics[i], aliases[topics[i]], 1) // such as the topic for its dead letters
 		}
 	}
 	return aliases
@@ -123,8 +146,10 @@ func closest(candidates []varying, name []string) int {
 	best, mostShared := -1, -1
 	for i, v := range candidates {
 		shared := len(among(v.kept, name))
+		// Two random names may share a word with digits.
+		hasPlainWord := slices.ContainsFunc(v.kept, func(w string) bool { return !strings.ContainsAny(w, digits) })
 		switch {
-		case shared == 0 && len(v.kept) > 0:
+		case shared == 0 && hasPlainWord:
 		case shared > mostShared, shared == mostShared && len(v.kept) < len(candidates[best].kept):
 			best, mostShared = i, shared
 		}

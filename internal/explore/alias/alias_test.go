@@ -26,6 +26,10 @@ func TestMatch(t *testing.T) {
 		"twins":               {"t-ab t-cd", "t-ef t-gh", "t-ij t-kl", "t-* t-*.2"},
 		"a stranger is first": {"orders-ab", "orders-cd", "dead-letters orders-ef", "- orders-*"},
 		"one more":            {"orders-ab", "orders-cd", "orders-ef orders-gh", "orders-* -"},
+		"its dead letters":    {"orders-ab", "orders-cd", "orders-ef orders-ef.DLT", "orders-* orders-*.DLT"},
+		"letter by chance":    {"2b5c-b973", "715a-b027", "9f3e-c111", "*"},
+		"word by chance":      {"2b5c-44f6", "715a-44f6", "9f3e-4ec0", "*-44f6"},
+		"long":                {strings.Repeat("a", 99) + "-ab", strings.Repeat("a", 99) + "-cd", strings.Repeat("a", 99) + "-ef", "*" + strings.Repeat("a", 58) + "-*"},
 	} {
 		later := strings.Fields(c.later)
 		aliases := alias.Learn(strings.Fields(c.first), strings.Fields(c.second)).Match(later)

@@ -128,7 +128,7 @@ func (h *History) CheckSuccess(rules Rules, hasFinding bool) error {
 	}
 	// For topics without calls of Sent, only the brokers know the results.
 	for topic, out := range h.Outputs {
-		isUnreported := !slices.Contains(h.Sent, topic) && !slices.Contains(rules.Ignored, topic)
+		isUnreported := !slices.Contains(h.Sent, topic) && !rules.Ignores(topic)
 		hasSuccess = hasSuccess || (isUnreported && out.Records.Len() > out.Seeded)
 	}
 	refused := h.Audit.Find(audit.Abandoned)

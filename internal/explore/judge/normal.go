@@ -226,7 +226,7 @@ func (n *Normal) RestoresFrom(topic string) bool {
 func (n *Normal) Compared(rules Rules) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(n.Sorts)), func(name string) bool {
 		onlyExpected := slices.Contains(rules.Expected, name) && n.models[name].Traced == 0
-		return !n.Sorts[name].Compared() || onlyExpected || slices.Contains(rules.Ignored, name)
+		return !n.Sorts[name].Compared() || onlyExpected || rules.Ignores(name)
 	})
 }
 

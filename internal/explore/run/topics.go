@@ -154,7 +154,7 @@ func (r *Run) AddTopics(o *Observation) {
 		}
 		o.Sends[topic] = s
 	}
-	o.Rename(aliases, r.Rules.Ignored)
+	o.Rename(aliases, r.Rules)
 }
 
 // distinct joins lists, and keeps the first of equal elements.
@@ -168,7 +168,7 @@ func distinct(lists ...[]string) (all []string) {
 }
 
 // Rename gives topics their aliases, as far as plans and verdicts use their names. It leaves ignored topics out of Sends.
-func (o *Observation) Rename(aliases map[string]string, ignored []string) {
+func (o *Observation) Rename(aliases map[string]string, rules judge.Rules) {
 	name := func(topic string) string { return cmp.Or(aliases[topic], topic) }
 	target := func(t accident.Target) accident.Target {
 		t.Topic = name(t.Topic)
@@ -189,9 +189,7 @@ func (o *Observation) Rename(aliases map[string]string, ignored []string) {
 	for i := range o.Audit.Findings {
 		o.Audit.Findings[i].Topic = name(o.Audit.Findings[i].Topic)
 	}
-	for _, topic := range ignored {
-		delete(o.Sends, topic)
-	}
+	maps.DeleteFunc(o.Sends, func(topic string, _ judge.Sends) bool { return rules.Ignores(topic) })
 }
 
 func rekey[M ~map[K]V, K comparable, V any](m M, key func(K) K) M {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/explore/alias"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/watch"
@@ -31,10 +32,10 @@ func (s Scenario) String() string {
 	if s.Faultless() {
 		return WithoutFaults
 	}
-	return fmt.Sprintf("%v@%v", s.Accident, s.Point)
+	return fmt.Sprintf("%v@%s", s.Accident, alias.InRun(s.Point.String()))
 }
 
-var syntax = regexp.MustCompile(`^([a-z-]+)@([\w.*-]+)(?:(?:/(any|\d{1,9}))?#([1-9]\d{0,8}))?$`)
+var syntax = regexp.MustCompile(`^([a-z-]+)@([\w.-]+)(?:(?:/(any|\d{1,9}))?#([1-9]\d{0,8}))?$`)
 
 // Parse returns the scenario of a name.
 func Parse(name string) (s Scenario, err error) {
@@ -58,14 +59,14 @@ func Parse(name string) (s Scenario, err error) {
 	case m[3] == "" && slices.Contains(watch.Requests, m[2]):
 		s.Request = m[2]
 	case err == nil:
-		s.Target = accident.Target{Topic: m[2], Partition: int32(partition)}
+		s.Target = accident.Target{Topic: alias.FromRun(m[2]), Partition: int32(partition)}
 	default:
-		s.Target = watch.WholeTopic(m[2])
+		s.Target = watch.WholeTopic(alias.FromRun(m[2]))
 	}
 	return s, nil
 }
 
-var nameInText = regexp.MustCompile(`[a-z-]+@[\w.*-]+/\w+#\d+`)
+var nameInText = regexp.MustCompile(`[a-z-]+@[\w.-]+/\w+#\d+`)
 
 // Spelled returns the text that a regular expression spells out, without its anchors, escapes and quotes.
 func Spelled(pattern string) string {
