@@ -188,8 +188,9 @@ def test_skipped(kafka): pass
 @pytest.mark.parametrize("options", [[], ["--numprocesses=1"]])
 def test_gap_is_a_warning_but_no_error(pytester, options):
     pytester.makepyfile(HEAD + """
-@minikafka.explore("--strict", "--outage=200ms", "--skip=crash-before-write,crash-before-answer,no-leader,leader-moves,too-few-replicas,pause,unclean-election",
-                   topics=["orders:1"], configs={"min.insync.replicas": 2})
+FEW = "--skip=crash-before-write,crash-before-answer,no-leader,leader-moves,too-few-replicas,pause,unclean-election"
+
+@minikafka.explore("--strict", FEW, "--outage=200ms", topics=["orders:1"], configs={"min.insync.replicas": 2})
 @pytest.mark.filterwarnings("error")
 def test_shop(kafka):
     producer = connect(kafka)
@@ -198,7 +199,7 @@ def test_shop(kafka):
 """)
     result = pytester.runpytest_subprocess("--quiet", *options, timeout=600)
     result.assert_outcomes(passed=1)
-    result.stdout.fnmatch_lines(["*warnings summary*", "*test_gap_is_a_warning_but_no_error.py:*Not tested: the order of orders*"])
+    result.stdout.fnmatch_lines(["*warnings summary*", "*but_no_error.py:*Not tested: the order of orders*"])
 
 
 def test_pytest_timeout_is_not_blamed_on_an_accident(pytester):

@@ -24,15 +24,15 @@ def strictly(test: Test, *options: str) -> None:
 def place(kafka: minikafka.Cluster, topic: str = "orders", acks: str = "all", batch: bool = False) -> None:
     config = {"acks": acks, "enable.idempotence": acks == "all", "linger.ms": 60_000}
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, **config})
-    errors: dict[str, KafkaError | None] = {}
+    errors: dict[bytes | None, KafkaError | None] = {}
     ids = ["order-001", "order-002"]
     for order_id in ids:
-        producer.produce(topic, order_id, on_delivery=lambda error, sent: errors.update({bytes(sent.value() or b"").decode(): error}))
+        producer.produce(topic, order_id, on_delivery=lambda error, sent: errors.update({sent.value(): error}))
         if not batch:
             producer.flush()
     producer.flush()
     for order_id in ids:
-        kafka.sent(topic, order_id, errors[order_id])
+        kafka.sent(topic, order_id, errors[order_id.encode()])
 
 
 def create_with_one_replica(kafka: minikafka.Cluster) -> None:

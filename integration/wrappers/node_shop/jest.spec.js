@@ -1,5 +1,5 @@
 // A suite for jest. The careless shop must fail, and the careful one pass.
-const { describe, expect, test } = require('@jest/globals')
+const { describe, expect, jest: { spyOn }, test } = require('@jest/globals')
 const { Cluster, explore, withCluster } = require('minikafka')
 const { openShop } = require('./shop.js')
 
@@ -35,3 +35,14 @@ describe('concurrent tests', () => {
 })
 
 test('the default timeout', () => expect(explore(() => new Promise(() => {}))()).rejects.toThrow('timeout of 5000 ms'))
+
+test('a gap goes to standard error', async () => {
+  const write = spyOn(process.stderr, 'write').mockImplementation(() => true)
+  const oneSend = explore(async (kafka) => kafka.sent('orders', 'a book', await sell(kafka, -1).catch((error) => error)), {
+    topics: ['orders:1,min.insync.replicas=2'],
+    options: ['--strict', '--skip=crash-before-write,crash-before-replication,crash-before-answer,no-leader,leader-moves,too-few-replicas,pause,unclean-election'],
+  })
+  await oneSend()
+  expect(write).toHaveBeenCalledWith(expect.stringMatching(/^jest.spec.js:\d+: Not tested: the order of orders/))
+  write.mockRestore()
+}, 600_000)

@@ -63,7 +63,7 @@ if (require.main === module) {
   let overdue
   parentPort?.on('message', ({ blockMs, message }) => {
     clearTimeout(overdue)
-    overdue = setTimeout(kill, Math.min(blockMs + heartbeatMs, 2 ** 31 - 1), message)
+    overdue = setTimeout(() => kill(message), Math.min(blockMs + heartbeatMs, 2 ** 31 - 1))
   })
 }
 
