@@ -61,7 +61,8 @@ public class Client {
                 producer.send(record, (meta, e) -> sent(record, e));
             }
             if (env.containsKey("NO_FLUSH")) {
-                producer.close(Duration.ZERO);
+                // This file must also compile with 2.1.1, which lacks that method.
+                KafkaProducer.class.getMethod("close", Duration.class).invoke(producer, Duration.ZERO);
             }
         }
     }
