@@ -11,10 +11,10 @@ import (
 
 const lastEpoch = math.MaxInt16 - 1
 
-// openIn returns a producer with an open transaction in an epoch.
-func (h *harness) openIn(epoch int16) *Transaction {
+// openInLastEpoch returns a producer with an open transaction in its last epoch.
+func (h *harness) openInLastEpoch() *Transaction {
 	p := *h.producer(id)
-	p.Epoch = epoch
+	p.Epoch = lastEpoch
 	h.ids.Set(id, &p)
 	want(h.T, "add", h.add(&p, 2, p0), nil)
 	return &p
@@ -25,7 +25,7 @@ func (h *harness) openIn(epoch int16) *Transaction {
 func TestTimeoutInTheLastEpoch(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
-	p := h.openIn(lastEpoch)
+	p := h.openInLastEpoch()
 	h.advance(2 * time.Minute)
 	if _, err := h.Complete(h.decisions[0]); !errors.Is(err, ErrNeedsProducerID) {
 		t.Errorf("completed without a producer id: %v", err)
@@ -73,7 +73,7 @@ func TestTimeoutInTheLastEpochWithoutBump(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
 	h.level = 1
-	p := h.openIn(lastEpoch)
+	p := h.openInLastEpoch()
 	h.advance(2 * time.Minute)
 	h.markers()
 	want(t, "add", h.add(p, 0, p0), kerr.ProducerFenced)
@@ -85,7 +85,7 @@ func TestNewProducerIDIsAskedFor(t *testing.T) {
 	first := InitRequest{ID: id, ProducerID: noProducerID, Epoch: noEpoch, Fresh: noProducerID}
 	_, _, err := h.InitProducerID(first)
 	want(t, "the first producer", err, ErrNeedsProducerID)
-	p := h.openIn(lastEpoch)
+	p := h.openInLastEpoch()
 	end := EndRequest{ID: id, ProducerID: p.ProducerID, Epoch: p.Epoch, Version: 2, Fresh: noProducerID}
 	_, _, err = h.EndTransaction(end)
 	want(t, "the end of the last epoch", err, ErrNeedsProducerID)
@@ -113,7 +113,7 @@ func TestRequestsAfterTheProducerIDHasChanged(t *testing.T) {
 		{name: "a late retry", epoch: lastEpoch, hasContinued: true, wantEnd: kerr.InvalidProducerIDMapping, wantInit: kerr.ProducerFenced},
 	} {
 		h := newHarness(t)
-		p := h.openIn(lastEpoch)
+		p := h.openInLastEpoch()
 		end := EndRequest{ID: id, ProducerID: p.ProducerID, Epoch: p.Epoch, Commit: true, Version: 2}
 		_, err := h.endTxn(end)
 		want(t, "commit", err, nil)
