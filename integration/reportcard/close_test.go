@@ -88,8 +88,8 @@ func (a advised) failsAStrictTest(t *testing.T) {
 		want = `Lost: "order-002"`
 	}
 	out, err := cmd.CombinedOutput()
-	if err == nil || !strings.Contains(string(out), want) || !strings.Contains(strings.ToLower(string(out)), "flush") {
-		t.Errorf("want a failure with %s that advises a flush, got %v:\n%s", want, err, out)
+	if err == nil || !strings.Contains(string(out), want) || !strings.Contains(string(out), "FAIL: TestClosingShop/without-faults") {
+		t.Errorf("want a failure with %s in the run without faults, got %v:\n%s", want, err, out)
 	}
 }
 
