@@ -255,7 +255,7 @@ func TestExploreNoticesAKillThatMisses(t *testing.T) {
 	const daemon = `setsid sh -c "program careful & while test -d $MINIKAFKA_RUN_DIR; do sleep 0.1; done; kill \$!" >/dev/null 2>&1 & wait`
 	const program = " -- sh -c '" + daemon + "'"
 	expectAll(t, exploreOrders+"--quiet-for 3s --input in=a ", map[string]exploration{
-		"at a request": {"--only kill-before-write@orders/0#1" + program, 1, "the kill has missed"},
-		"at a moment":  {"--only kill-before-write@work" + program, 1, "the kill has missed"},
+		"at a request": {"--only kill-before-write@orders/0#1" + program, 1, "survived the kill"},
+		"at a moment":  {"--only kill-before-write@work" + program, 1, "survived the kill"},
 	})
 }

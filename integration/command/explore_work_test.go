@@ -472,7 +472,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
 		"task queue": {
 			exploreRows + "--quiet-for 3s --drive 'program enqueue' --calls 3 --runs 1 --json -- program in-order",
-			0, `"without_faults":{"--results":3}.*for lack of a suitable point: [^.]*kill-while-sending`,
+			0, `"without_faults":{"--results":3}.*because the program offers no suitable moment: [^.]*kill-while-sending`,
 		},
 	}
 	expectAll(t, "", all)

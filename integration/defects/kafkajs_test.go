@@ -95,7 +95,7 @@ func TestKafkajsReusesSequenceNumbers(t *testing.T) {
 	if stored := minikafka.Strings(c.Records("orders", 1)); !slices.Equal(stored, []string{"a"}) {
 		t.Errorf("partition 1 has %q, not only a", stored)
 	}
-	if lost := c.Audit().Find(audit.Lost); len(lost) != 1 || lost[0].Records[0].Value != "b" || !strings.Contains(lost[0].Cause, "defect of the client") {
+	if lost := c.Audit().Find(audit.Lost); len(lost) != 1 || lost[0].Records[0].Value != "b" || !strings.Contains(lost[0].Cause, "defect in the client") {
 		t.Errorf("the audit calls lost: %+v", lost)
 	} else if !strings.HasPrefix(lost[0].Remedy, "Write to only one partition") {
 		t.Errorf("the remedy is %q", lost[0].Remedy)

@@ -101,6 +101,9 @@ func TestReadmeQuotesTheFailure(t *testing.T) {
 	}
 	words := func(text string) string { return strings.Join(strings.Fields(withoutTimes(text)), " ") }
 	text := failureOf(t, "readme")
+	if lines := strings.Count(text, "\n"); lines > 50 {
+		t.Errorf("the example prints %d lines, want at most 50:\n%s", lines, text)
+	}
 	for part := range strings.SplitSeq(string(quote), "…") {
 		if !strings.Contains(words(text), words(part)) {
 			t.Errorf("README.md quotes\n%s\nbut the example prints\n%s", part, text)

@@ -75,6 +75,14 @@ func Option(site, field, flag string, values ...string) string {
 	return flag + "=" + strings.Join(values, ",")
 }
 
+// OptionName returns the name of an option of an exploration: its field in Go, and otherwise its flag.
+func OptionName(site, field, flag string) string {
+	if isGo(site) {
+		return field
+	}
+	return flag
+}
+
 func isPython(site string) bool { return strings.Contains(site, ".py:") }
 
 func isGo(site string) bool { return strings.Contains(site, ".go:") }

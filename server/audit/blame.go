@@ -125,7 +125,7 @@ func (l *Ledger) blame(logs Logs, d *draft) {
 			b.Kind = BrokenPromise
 			d.addBreach(&b)
 		case b.Kind == "":
-			d.noteOn(b.Topic, fmt.Sprintf("In %s, %s%s. This is not a bug of the cluster.", partition(b.Topic, b.Partition), b.Cause, after))
+			d.noteOn(b.Topic, fmt.Sprintf("In %s, %s%s. This is not a bug in the cluster.", partition(b.Topic, b.Partition), b.Cause, after))
 		case reported.addNew(&b.Finding):
 			b.Cause += after
 			b.setRemedy(l.againstInterference(&b, slices.Concat(direct, indirect)))

@@ -54,7 +54,7 @@ func (t *trace) judge(m *message) {
 	case settled && m.first().producer.Idempotent: // It has no other copies.
 	case m.mayBeDeleted():
 		t.report.omit(t.name, needAttempts, "failed requests to "+t.name,
-			"the log no longer shows, or does not show yet, what became of them")
+			"the log no longer shows what happened to them, or does not show it yet")
 	case settled:
 	case len(copies) > 0:
 		t.unknownStored(m, copies)
@@ -126,7 +126,7 @@ func (t *trace) unknownStored(m *message, copies []occurrence) {
 	}
 }
 
-const notTold = ", and a producer with acks=0 is not told so"
+const notTold = ", and a producer with acks=0 is not told about that"
 
 // neverStored reports a message that its producer counts as delivered, though it has no offset of its own.
 func (t *trace) neverStored(m *message) {
@@ -139,7 +139,7 @@ func (t *trace) neverStored(m *message) {
 	case o.falseDuplicate:
 		t.report.count(o, 1)
 		t.find(Lost, m, o, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
-			"for a resend, as Kafka does: this is a defect of the client", o.producer.againstReusedSequences())
+			"for a resend, as Kafka does: this is a defect in the client", o.producer.againstReusedSequences())
 	case o.producer.Acks == 0:
 		t.find(Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
 	case o.offsetUnknown:

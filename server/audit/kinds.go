@@ -57,7 +57,7 @@ func Kinds() []Kind {
 
 // kindTexts are the words for a kind: its title, what was done to the records, and what that means.
 var kindTexts = map[Kind]struct{ title, done, meaning string }{
-	BrokenPromise: {"Broken promise", "", "Kafka never does this. It is a bug of minikafka: please report it with this page."},
+	BrokenPromise: {"Broken promise", "", "Kafka never does this. It is a bug in minikafka: please report it with this page."},
 	ReadThenLost:  {"Read, then lost", "lost", "A consumer has read records that no longer exist."},
 	Lost:          {"Lost", "lost", "The producer counts the records as stored, but they are gone."},
 	Abandoned:     {"Abandoned", "abandoned", "The records were refused, were aborted or got no response. They were not sent again, and are not in the log."},
@@ -67,7 +67,7 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	Missing:       {"Missing", "missing", "The records were expected, but are not in the log."},
 	Extra:         {"Extra", "extra", "The records are in the log, but were not expected, or not so often."},
 	Unavailable:   {"Unavailable", "only on stopped brokers", "The records return when one of these brokers leads again."},
-	Skipped:       {"Skipped", "skipped by a consumer group", "The group has committed a later offset, but was never sent the records."},
+	Skipped:       {"Skipped", "skipped by a consumer group", "The group committed a later offset, but never received the records."},
 	UnknownStored: {"Stored without a response", "stored without a response", "The records are in the log, but their producer was not told so."},
 
 	failedSend:      {"Send failed", "", "The send has returned an error. The audit cannot tell whether the records are in the log."},

@@ -37,7 +37,7 @@ func TestCausesOfLosses(t *testing.T) {
 		{
 			"one of three replicas loses power",
 			"configure, send a acks=1, power-off 0, elect keep=0 broker=0",
-			"lost a", "has lost what was not synced to its disk. Fix: Set acks=all",
+			"lost a", "lost the records that were not synced to its disk. Fix: Set acks=all",
 		},
 		{"the next leader has not lost power", "send a acks=1, power-off 0, elect keep=0", "lost a", "lost power before broker 1"},
 		{"the leader returns without a power cut", "send a acks=1, crash 0, elect keep=0 broker=0", "lost a", "restarted without the records"},

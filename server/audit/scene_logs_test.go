@@ -202,8 +202,8 @@ func TestSearchInTheLog(t *testing.T) {
 			"send a id=7 ms=1, send a id=7 ms=1 stored=again response=none conn=2, send-at-offset-1 a id=7 ms=1 conn=3",
 			"duplicated a", "",
 		},
-		{"a false duplicate is acknowledged before the original", "stall a id=7, send b id=7 conn=2, resume", "lost b", "a defect of the client"},
-		{"a proxy does not recognize a false duplicate", "proxy, send a id=7, send-unrecognized b id=7", "lost b", "a defect of the client"},
+		{"a false duplicate is acknowledged before the original", "stall a id=7, send b id=7 conn=2, resume", "lost b", "a defect in the client"},
+		{"a proxy does not recognize a false duplicate", "proxy, send a id=7, send-unrecognized b id=7", "lost b", "a defect in the client"},
 	})
 }
 

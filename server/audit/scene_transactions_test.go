@@ -124,7 +124,7 @@ func TestWrongMarkers(t *testing.T) {
 		{
 			"a client reuses a sequence number after another batch",
 			"send a txn=7, abort, send c txn=7 seq=1, send b txn=7, commit",
-			"lost b", "a defect of the client",
+			"lost b", "a defect in the client",
 		},
 		{"the remedy fits the topic", "configure clean=yes, send a txn=7, commit, elect keep=1 unclean=yes, abort", "lost a", "instead of forcing an election"},
 		{

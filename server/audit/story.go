@@ -84,7 +84,7 @@ func (r *Report) unattributed() string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, kind))
 		}
 	}
-	return partIf(len(parts) > 0 && len(r.Producers) > 0, "producer not known to the brokers: "+strings.Join(parts, ", "))
+	return partIf(len(parts) > 0 && len(r.Producers) > 0, "from an unknown producer: "+strings.Join(parts, ", "))
 }
 
 // delivered is the word for the records in Acknowledged. Those with acks=0 were only sent.
@@ -137,7 +137,7 @@ func (t Total) line() string {
 func (r *Report) summary() []string {
 	var sentences, parts []string
 	if n := r.Count(BrokenPromise); len(r.Find(BrokenPromise)) > 0 {
-		broken := "This is a bug of minikafka, please report it: a promise of Kafka was broken"
+		broken := "Please report this bug in minikafka: it broke a guarantee of Kafka"
 		if n > 0 {
 			broken += " for " + records(n)
 		}

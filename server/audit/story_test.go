@@ -180,7 +180,7 @@ func TestBrokenInvariantIsNoAllClear(t *testing.T) {
 	l := NewLedger()
 	l.Break("epoch 3 there are two leaders")
 	text := (&Report{Acknowledged: 1, Findings: l.settled.Findings}).String()
-	if !strings.HasPrefix(text, "This is a bug of minikafka") || strings.Contains(text, "0 records") {
+	if !strings.HasPrefix(text, "Please report this bug in minikafka") || strings.Contains(text, "0 records") {
 		t.Error(text)
 	}
 }

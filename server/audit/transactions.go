@@ -265,7 +265,7 @@ func (l *Ledger) ended(x *Exchange, q *kmsg.EndTxnRequest) {
 		}
 		if !q.Commit && t.abort == nil {
 			t.asked = false // The producer has changed its mind.
-			l.abortEvent(x.Broker, q.TransactionalID, "its producer asks for that")
+			l.abortEvent(x.Broker, q.TransactionalID, "its producer requested the abort")
 		}
 	case answered && q.Commit && slices.Contains(finalErrors, resp.ErrorCode):
 		t.asked = true

@@ -36,7 +36,7 @@ func (e *evidence) unreadable() {
 		switch {
 		case a.producer.Acks == 0:
 			f.Kind = Lost
-			f.Cause += "; a producer with acks=0 is not told so"
+			f.Cause += "; a producer with acks=0 is not told about that"
 		case seen[key]:
 			continue // a resend
 		case a.errorCode != noResponse:

@@ -48,7 +48,7 @@ var abortCases = map[string]struct {
 }{
 	"its own abort": {
 		run:     func(c till) { c.must(nil, c.begin("first", "a").EndTransaction(c.t.Context(), kgo.TryAbort)) },
-		reasons: []string{"its producer asks"},
+		reasons: []string{"its producer requested"},
 	},
 	"a producer that is gone": {
 		run:     func(c till) { c.begin("first", "a"); c.outlast() },

@@ -64,7 +64,7 @@ func (s *Steps) killed() error {
 	waited := notify.Sleep(s.ctx, reconnectWithin)
 	switch {
 	case s.Watch().Trace().Handshakes > before:
-		return judge.Undecided("the kill has missed: the program's client is still running, as in a container or a daemon. " +
+		return judge.Undecided("the program's client survived the kill, perhaps because it runs in a container or a daemon. " +
 			"Stop it, and give explore a command that runs the client as its own child, or leave out the kills with --skip")
 	case !waited:
 		return s.miss("the run ended before it was known whether the kill had hit the program's client")

@@ -16,7 +16,7 @@ var (
 	exactlyOnce    = advice.Do("Commit offsets and results in one transaction, or make processing idempotent.")
 	checkErrors    = advice.Do("Check the error of each send, and then send again or fail.")
 	byID           = advice.Do("Give each piece of work an id, so that you can recognise and drop a repeat.")
-	closeLast      = advice.Do("If closing the producer failed the send, wait for its result first.")
+	closeLast      = advice.Do("If the error comes from closing the producer, wait for the send's result first.")
 	ignoresAborted = advice.Do("Read this topic with another library: yours fetches with read_committed, but ignores the list of aborted transactions.")
 )
 

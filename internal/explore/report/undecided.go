@@ -9,34 +9,37 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
-// howToSettle names the options that decide about a doubt. Its output may be "" for all of them.
+// howToSettle returns sentences with the options that decide about a doubt. Its output may be "" for all of them.
+// The first sentence continues an error, so it begins in lower case, and the last has no full stop.
 func howToSettle(d judge.Doubt, rules judge.Rules) string {
-	const mayBeWrong = "work may have been lost or applied twice, so "
-	advice := "add --check 'COMMAND' that decides"
 	switch {
 	case rules.Test && d.State:
 		return "explore the consumer as a program, with minikafka explore and --input, so that control runs can explain this"
+	case rules.Test && d.Output == "":
+		return sameIDs
 	case rules.Test:
-		advice = "give each record an id that is the same in every run, such as order-1"
-		if d.Output != "" {
-			advice += "; or if that topic does not matter, add the option " + rules.HowToIgnore(d.Output)
-		}
-		return advice
-	case !d.State:
-		advice = "give each input record or call an id that appears in its output, such as order-1, or " + advice
-	case d.NoControls:
-		advice = "give the program its records with --input, so that control runs can explain this, or " + advice
+		return sameIDs + ". If that topic does not matter, add the option " + rules.HowToIgnore(d.Output)
 	}
+	advice := "add a --check 'COMMAND' that tests the result"
+	switch {
+	case !d.State:
+		advice = "give each input record or call an id that appears in its output, such as order-1. If you cannot, " + advice
+	case d.NoControls:
+		advice = "give the program its records with --input, so that control runs can explain this. If you cannot, " + advice
+	}
+	const mayBeWrong = "work may have been lost or applied twice, so "
 	switch {
 	case d.Output == judge.Results && d.Column != "":
-		return mayBeWrong + advice + "; only if " + d.Column + " may differ after an accident, as an automatic id does, leave it out of --results"
+		return mayBeWrong + advice + ". Leave " + d.Column + " out of --results only if it may differ after an accident, as an automatic id does"
 	case d.Output == judge.Results && d.State:
-		return mayBeWrong + advice + "; only if that row may differ after an accident, leave it out of --results"
+		return mayBeWrong + advice + ". Leave that row out of --results only if it may differ after an accident"
 	case d.Output == "" || d.Output == judge.Results:
 		return advice
 	}
-	return "if that topic does not matter, add --ignore-topic " + d.Output + "; otherwise " + advice
+	return "if that topic does not matter, add --ignore-topic " + d.Output + ". Otherwise, " + advice
 }
+
+const sameIDs = "give each record an id that is the same in every run, such as order-1"
 
 // Varies returns the error for an output that cannot be compared.
 func Varies(output string) error {
@@ -56,7 +59,7 @@ func (r *Report) CheckSensitivity(n *judge.Normal, rules judge.Rules) error {
 	}
 	advice := howToSettle(judge.Doubt{}, rules)
 	if r.Noticed[compared[0]].State {
-		advice = "make it show a column that each input record changes, and that is the same in each run, or add --check 'COMMAND' that decides"
+		advice = "make it show a column that each input record changes, and that is the same in each run, or add a --check 'COMMAND' that tests the result"
 	}
 	return judge.Undecided("explore would not notice a missing record in %s: %s", strings.Join(compared, ", "), advice)
 }
