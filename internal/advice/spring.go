@@ -17,7 +17,6 @@ func SpringBoot() Config {
 	}
 	config := safeJava
 	config.Lines = lists.Map(config.Lines, func(line Line) Line { return Line{Code: spell(line.Code)} })
-	config.duties = "" // They are about calls that Spring makes.
 	config.Remove = lists.Map(config.Remove, spell)
 	config.duties = "" // Spring makes the calls that they are about.
 	return config

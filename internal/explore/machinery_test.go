@@ -92,7 +92,7 @@ var machinerySubjects = map[string]subject{
 		o.Explore.Runs = 1
 	}},
 
-	"parallel":             {test: careless, options: inParallel, want: `(?s)1 run lost records, 1 run duplicated records\. Tried[^\n]*\s+Judged.*FAIL: \S+/alone`},
+	"parallel":             {test: careless, options: inParallel, want: `(?s)1 run lost records, 1 run duplicated records\. Tried[^\n]*\s+Checked.*FAIL: \S+/alone`},
 	"parallel and virtual": {test: reliable, passes: true, once: "One run at a time: Parallel has no effect", options: func(o *minikafka.Options) { o.Explore.Parallel = 2 }},
 	"disturbed":            {test: disturbed(reliable), options: inParallel, passes: true, want: `(?s)2 were fine.*Lost: "order-9".*One run at a time`, once: "only beside other runs"},
 	"disturbed and careless": {

@@ -30,7 +30,7 @@ func TestSavedRuns(t *testing.T) {
 		"compressed": {judge.GaveUp, `only the number of records in signups`},
 		// A sink commits first, and so loses the deletion of a user; then an update; and another adds an amount twice.
 		"lost-delete":    {judge.Unclear, `--results has "usr-.*which no run without faults had`},
-		"lost-update":    {judge.Unclear, `"usr-101\|0\|ann@.* instead of "usr-101\|1\|ann@.*if column 2 may differ`},
+		"lost-update":    {judge.Unclear, `"usr-101\|0\|ann@.* instead of "usr-101\|1\|ann@.*Leave column 2 out`},
 		"doubled-amount": {judge.Unclear, `"sku-b2\|214\|berlin" instead of "sku-b2\|107\|berlin".*explore the program again`},
 		// These files have control runs. A sink counts an amount again at each restart of a crash loop.
 		"counted-again": {"duplicated", `Duplicated: --results has "1\|bob\|.*work    tx/0, offset 0: .*A control run had the same result.*the final state in --results \(which`},
@@ -65,13 +65,13 @@ func TestSavedRuns(t *testing.T) {
 		// A logger drops a line, and writes a warning to the same topic.
 		"warning-in-log": {"lost", `Lost: "INFO sold order-2"`},
 		// A poller exits after a failed send, and its next start skips the row.
-		"exits-and-skips": {"lost", `exited with 1.*started again.*why     the next instance has not sent`},
+		"exits-and-skips": {"lost", `exited with 1.*started again.*why     The next instance did not send`},
 		// A correct consumer on aiokafka never reads one of its two partitions.
 		"one-partition-stalls": {"hung", `aiokafka asks a former leader`},
 		// A service is killed between its row and its event, and then takes the repeated call for done.
-		"dual-write": {"lost", `call 2 failed.*call 2 was accepted.*why     a call failed half-way`},
+		"dual-write": {"lost", `call 2 failed.*call 2 was accepted.*why     A call failed half-way`},
 		// After a failed send, one service refuses the repeat because its row exists, and another adds a second row for its first call.
-		"repeat-is-refused": {"lost", `"o-2"}., though --results has the row of the call.*why     a call failed half-way`},
+		"repeat-is-refused": {"lost", `"o-2"}., though --results has the row of the call.*why     A call failed half-way`},
 		"repeat-adds-a-row": {judge.Unclear, `6 lines instead of 5, but orders has no further event`},
 		// The calls put tasks into a topic, and the worker commits before it works.
 		"task-queue": {"lost", `work    tasks/0, offset 1.*offset 2 of tasks/0 was committed.*killed.*Commit an offset only`},
