@@ -130,7 +130,7 @@ var evidenceSubjects = map[string]subject{
 			c.Sent("orders", "order-2", context.Canceled)
 		},
 	},
-	"id that only the input has": {options: refusals, passes: true, want: `only a record that the test itself has produced contains the id "order-7"`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"id that only the input has": {options: refusals, passes: true, want: `the delivery of orders, because only a record that the test itself has produced contains the id "order-7"`, test: func(t *testing.T, c *minikafka.Cluster) {
 		c.Produce("orders", 0, minikafka.Values("order-7")...)
 		twoOrders(t, c)
 		c.Sent("orders", "order-7", nil)
@@ -168,6 +168,11 @@ var evidenceSubjects = map[string]subject{
 		c.CreateTopic("bills", 1)
 		defer c.DeleteTopic("bills")
 		_ = sendTo(t, c, "bills", "bill-0")
+	}},
+	"deleted topic with several partitions": {options: onlyWith("write-refused", noGaps), passes: true, want: "2 runs with", test: func(t *testing.T, c *minikafka.Cluster) {
+		c.CreateTopic("wide", 2)
+		defer c.DeleteTopic("wide")
+		sendTwo(t, c, "wide")
 	}},
 	"topic that is deleted during an accident": {options: strict, want: "(?s)1 record in orders.*do not delete orders in this test", test: func(t *testing.T, c *minikafka.Cluster) {
 		defer c.DeleteTopic("orders")

@@ -1,0 +1,118 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/internal/sent"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// withSends returns a run in which some sends to each topic have succeeded, and one has failed if the number is negative.
+func withSends(topics map[string]int) History {
+	h := History{Sends: map[string]Sends{}}
+	for topic, n := range topics {
+		s := Sends{Results: sent.Results{Delivered: max(n, 0)}}
+		if n < 0 {
+			s.Undelivered = []sent.Call{{ID: "order-1", Failed: true, Error: "too late for " + topic}}
+			h.FailedSends++
+		}
+		h.Sent = append(h.Sent, topic)
+		h.Sends[topic] = s
+	}
+	return h
+}
+
+func strictRules(accepted ...string) Rules {
+	return Rules{Test: true, Strict: true, FailOn: []audit.Kind{Undelivered, Hung, audit.Lost}, Accepted: accepted}
+}
+
+func TestFailedSendInAnAccident(t *testing.T) {
+	t.Parallel()
+	loses := func(h *History) { h.Audit.Findings = []audit.Finding{{Kind: audit.Lost, Topic: "orders", Count: 1}} }
+	hangs := func(h *History) { h.End = TimedOut }
+	refuses := func(h *History) { h.Accident.Effect = RefusesWrite }
+	endsWithoutError := func(end End, objection string) func(*History) {
+		return func(h *History) {
+			h.Sends, h.FailedSends = nil, 0
+			h.End, h.Objection = end, objection
+		}
+	}
+	for name, c := range map[string]struct {
+		change      func(*History)
+		accepted    string
+		undelivered int
+		gaveUp      bool
+	}{
+		"temporary":                {undelivered: 1},
+		"accepted":                 {accepted: "undelivered", gaveUp: true},
+		"refused":                  {change: refuses},
+		"refused and accepted":     {change: refuses, accepted: "undelivered"},
+		"silent":                   {change: func(h *History) { h.Accident.Name = "silent-connection" }},
+		"accident not reached":     {change: func(h *History) { h.Accident.Happened = false }},
+		"after a loss":             {change: loses},
+		"after an accepted loss":   {change: loses, accepted: "lost", undelivered: 1},
+		"after a hang":             {change: hangs},
+		"after an accepted hang":   {change: hangs, accepted: "hung", undelivered: 1},
+		"skipped too":              {change: func(h *History) { h.End = Failed }, undelivered: 1},
+		"only skipped":             {change: endsWithoutError(Failed, ""), undelivered: 1},
+		"only skipped, accepted":   {change: endsWithoutError(Failed, ""), accepted: "undelivered", gaveUp: true},
+		"only failed its check":    {change: endsWithoutError(Failed, "the test failed")},
+		"no failure, but accepted": {change: endsWithoutError(Succeeded, ""), accepted: "undelivered"},
+	} {
+		normal := Learn(withSends(map[string]int{"orders": 1}))
+		h := withSends(map[string]int{"orders": -1})
+		h.Accident = Accident{Name: "no-leader", Happened: true}
+		if c.change != nil {
+			c.change(&h)
+		}
+		rules := strictRules(c.accepted)
+		found := slices.DeleteFunc(Judge(&h, normal, rules).Findings, func(f Finding) bool { return f.Kind != Undelivered })
+		if gaveUp := h.GaveUp(normal, rules); len(found) != c.undelivered || gaveUp != c.gaveUp {
+			t.Errorf("%s: got %d undelivered and GaveUp %v, want %d and %v", name, len(found), gaveUp, c.undelivered, c.gaveUp)
+		}
+	}
+}
+
+func TestCheckSuccess(t *testing.T) {
+	t.Parallel()
+	var oneRecord match.Recorder
+	oneRecord.Add(match.Record{Value: "beat"})
+	for name, c := range map[string]struct {
+		sends map[string]int
+		// output is a topic that has a record, and seeded is 1 if that is input.
+		output                       string
+		seeded                       int
+		strict, hasFinding, refusals bool
+		want                         string
+	}{
+		"success":                       {sends: map[string]int{"orders": 1}, strict: true},
+		"only failures":                 {sends: map[string]int{"orders": -1}, want: "too late for orders"},
+		"only failures, with a finding": {sends: map[string]int{"orders": -1}, hasFinding: true, want: "too late for orders"},
+		"one topic fails":               {sends: map[string]int{"bills": 1, "orders": -1}},
+		"one topic fails, strict":       {sends: map[string]int{"bills": 1, "orders": -1}, strict: true, want: "too late for orders"},
+		"the finding says more":         {sends: map[string]int{"bills": 1, "orders": -1}, strict: true, hasFinding: true},
+		"record without a call":         {sends: map[string]int{"orders": -1}, output: "bills"},
+		"record of a failed send":       {sends: map[string]int{"orders": -1}, output: "orders", want: "too late"},
+		"record that is input":          {sends: map[string]int{"orders": -1}, output: "bills", seeded: 1, want: "too late"},
+		"record that is ignored":        {sends: map[string]int{"orders": -1}, output: "beats", want: "too late"},
+		"refusal without a call":        {refusals: true, want: "refused"},
+		"refusal with a call":           {sends: map[string]int{"orders": -1}, refusals: true, want: "too late"},
+		"refusal with a finding":        {refusals: true, hasFinding: true},
+		"refusal beside a success":      {sends: map[string]int{"bills": 1}, refusals: true, strict: true},
+	} {
+		h := withSends(c.sends)
+		if c.output != "" {
+			h.Outputs = map[string]Output{c.output: {Records: oneRecord.Records(), Seeded: c.seeded}}
+		}
+		if c.refusals {
+			h.Audit.Findings = []audit.Finding{{Kind: audit.Abandoned, Topic: "orders", Cause: "refused"}}
+		}
+		err := h.CheckSuccess(Rules{Strict: c.strict, Ignored: []string{"beats"}}, c.hasFinding)
+		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+	}
+}
