@@ -219,7 +219,7 @@ func TestLeaderMayHaveCopiedACompactedLog(t *testing.T) {
 	for stored, want := range map[string]int64{"a=1 a=2": 0, "- a=2": math.MaxInt64, "_a=1 a=2": math.MaxInt64} {
 		logs := inSyncLogs{replicas: map[int32]*log.Partition{0: replicaOf(t, stored)}}
 		e := &evidence{logs: logs}
-		if got := e.whole(&partitionEvidence{partitionLedger: partitionLedger{compacted: true}}, logs); got != want {
+		if got := e.whole(&partitionEvidence{partitionLedger: partitionLedger{compacted: true, end: 2}}, logs); got != want {
 			t.Errorf("the log %q is whole from offset %d on, want %d", stored, got, want)
 		}
 	}
