@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 const saramaIntroduction = "Begin with `config := sarama.NewConfig()`, and set no `Version` below 0.11. " +

@@ -3,7 +3,7 @@ package minikafka
 import (
 	"time"
 
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/engine"
 )
 

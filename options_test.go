@@ -13,7 +13,7 @@ import (
 )
 
 // TestAcceptLoss opens a directory that lacks the only replica of one of two partitions. TestPowerCut in
-// internal/datadir tests what SafeCommits adds.
+// internal/storage/datadir tests what SafeCommits adds.
 func TestAcceptLoss(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

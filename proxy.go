@@ -3,7 +3,7 @@ package minikafka
 import (
 	"log/slog"
 
-	"github.com/minikafka/minikafka/internal/callsite"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/server/kafka"
 	"github.com/minikafka/minikafka/server/proxy"
 )

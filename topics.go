@@ -3,7 +3,7 @@ package minikafka
 import (
 	"context"
 
-	"github.com/minikafka/minikafka/internal/topicconfig"
+	"github.com/minikafka/minikafka/internal/backstage/topicconfig"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/minikafka/minikafka/internal/standstill"
+	"github.com/minikafka/minikafka/internal/base/standstill"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/release"
 )
 
 // The configs that the controller reads itself.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/release"
 )
 
 func topicConfig(name string, changes ...ConfigChange) ResourceChange {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication/fabric"
 )

@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/notify"
-	"github.com/minikafka/minikafka/internal/standstill"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/base/standstill"
 )
 
 // sessions holds what the active controller knows of brokers but does not write to its

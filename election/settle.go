@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 

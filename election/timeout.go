@@ -3,7 +3,7 @@ package election
 import (
 	"time"
 
-	"github.com/minikafka/minikafka/internal/standstill"
+	"github.com/minikafka/minikafka/internal/base/standstill"
 )
 
 // afterFault is [time.AfterFunc] for a timeout that a busy machine alone must not cause. It calls f after d if

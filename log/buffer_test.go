@@ -10,7 +10,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
 // committed counts the entries that bbolt has committed.

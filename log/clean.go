@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 )
 
 // cleanedTxns tracks transactions during compaction (CleanedTransactionMetadata): which

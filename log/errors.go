@@ -3,7 +3,7 @@ package log
 import (
 	"errors"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
 // Errors of this package. They are wrapped with the partition and the details;

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
 // purgeSteps is how many steps of the eraser share a commit when no appends can be delayed.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
 // Salvage reads what is left in a damaged file, and copies it to a new one. It never writes to the damaged file.

@@ -6,7 +6,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
 // fileTx is one transaction of the writer, with drafts of the partitions that it changes.

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
 // Entries of the last sync point keep their pages until the next sync, which by default comes only when the file is

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 )
 
 // Validate checks a produced batch in Kafka's order (UnifiedLog.

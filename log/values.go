@@ -6,7 +6,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
 // A small entry is one value: header and batch. A large entry is a bucket with header

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/standstill"
+	"github.com/minikafka/minikafka/internal/base/standstill"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 

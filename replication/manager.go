@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/durations"
-	"github.com/minikafka/minikafka/internal/notify"
-	"github.com/minikafka/minikafka/internal/standstill"
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/base/standstill"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication/fabric"
 )

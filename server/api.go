@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/adminapi"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/groupapi"

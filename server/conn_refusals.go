@@ -13,9 +13,9 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/once"
-	"github.com/minikafka/minikafka/internal/release"
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/once"
+	"github.com/minikafka/minikafka/internal/base/release"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"
 	"github.com/minikafka/minikafka/server/wire"

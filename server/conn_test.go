@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 	"github.com/minikafka/minikafka/server/broker"

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
@@ -63,12 +63,12 @@ func TestLatestReleaseHasEverything(t *testing.T) {
 	latest, _ := release.Find(release.Latest)
 	for _, a := range apis(nil) {
 		if got := latest.Newest(a.Key); got != a.Max {
-			t.Errorf("%s is served up to v%d, but internal/release/changes.go says %d", a.Key.Name(), a.Max, got)
+			t.Errorf("%s is served up to v%d, but internal/base/release/changes.go says %d", a.Key.Name(), a.Max, got)
 		}
 	}
 	for name, levels := range election.SupportedFeatures {
 		if got := latest.Features[name]; got != (release.Feature{Min: levels.Min, Max: levels.Max, Default: levels.Max}) {
-			t.Errorf("%s has the levels %v, but internal/release/changes.go says %v", name, levels, got)
+			t.Errorf("%s has the levels %v, but internal/base/release/changes.go says %v", name, levels, got)
 		}
 	}
 }

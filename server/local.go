@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/durations"
-	"github.com/minikafka/minikafka/internal/errorcode"
-	"github.com/minikafka/minikafka/internal/interference"
+	"github.com/minikafka/minikafka/internal/audit/interference"
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/quotas"
 )

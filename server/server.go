@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/acls"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/quotas"

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/minikafka/minikafka/internal/console"
-	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/command/console"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/engine"
 )
 

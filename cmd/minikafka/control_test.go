@@ -14,7 +14,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 )
 

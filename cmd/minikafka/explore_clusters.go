@@ -16,10 +16,10 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/internal/control"
-	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
-	"github.com/minikafka/minikafka/internal/fixtures"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

@@ -17,10 +17,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/export"
 	"github.com/minikafka/minikafka/internal/explore/report"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 // tell prints and saves the report. Its error has the exit code.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/fixtures"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/command/fixtures"
 )
 
 // wholeObjects is the advice for a file whose objects are values, but are read as records.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

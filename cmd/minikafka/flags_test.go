@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

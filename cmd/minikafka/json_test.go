@@ -14,7 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 

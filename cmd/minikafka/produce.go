@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/minikafka/minikafka/internal/control"
-	"github.com/minikafka/minikafka/internal/fixtures"
+	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/minikafka/minikafka/internal/control"
-	"github.com/minikafka/minikafka/internal/fixtures"
-	"github.com/minikafka/minikafka/internal/partitioner"
+	"github.com/minikafka/minikafka/internal/base/partitioner"
+	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

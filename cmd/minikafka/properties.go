@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/properties"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/command/properties"
 	"github.com/minikafka/minikafka/server/security"
 )
 

@@ -21,8 +21,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/minikafka/minikafka/internal/control"
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/base/escape"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

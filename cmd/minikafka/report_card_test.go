@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
 
 func TestReportCard(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/process"
+	"github.com/minikafka/minikafka/internal/base/process"
 )
 
 // TestKilledRunLeavesNoProgram starts run as a shell starts a job, in a process group of its own. The kernel can then send

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/serverconfig"
+	"github.com/minikafka/minikafka/internal/command/serverconfig"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/security"
 )

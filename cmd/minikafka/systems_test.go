@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/report"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 // These tests need no sh, so that run and explore are also tested on Windows.

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/minikafka/minikafka/internal/control"
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/base/escape"
+	"github.com/minikafka/minikafka/internal/command/control"
 )
 
 // flagError says what is wrong with a flag.

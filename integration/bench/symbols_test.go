@@ -69,10 +69,10 @@ func TestHandlersRepeatNoLargeGenericTypes(t *testing.T) {
 		t.Fatal("the handler of EndTxn is missing: these are the symbols of another package")
 	}
 	remedies := map[string]string{
-		"sync.(*HashTrieMap":    "replace the sync.Map with a map and a mutex",
-		"reflect.flag":          "take reflect.Value out of fields and of the signatures of methods",
-		"coordinator/timeline.": "declare the field with a type of internal/versioned",
-		"internal/versioned.":   "keep the types of internal/versioned aliases",
+		"sync.(*HashTrieMap":       "replace the sync.Map with a map and a mutex",
+		"reflect.flag":             "take reflect.Value out of fields and of the signatures of methods",
+		"coordinator/timeline.":    "declare the field with a type of internal/base/versioned",
+		"internal/base/versioned.": "keep the types of internal/base/versioned aliases",
 	}
 	for part, remedy := range remedies {
 		if n := countContaining(names, part); n > 0 {
@@ -92,13 +92,13 @@ func TestRootPackageImportsNothingOfTheCommand(t *testing.T) {
 		"github.com/spf13/pflag",
 		"github.com/twmb/franz-go/pkg/kgo",
 		"golang.org/x/text/encoding",
-		root + "/internal/console",
-		root + "/internal/control",
+		root + "/internal/command/console",
+		root + "/internal/command/control",
 		root + "/internal/explore/done",
 		root + "/internal/explore/export",
-		root + "/internal/process",
+		root + "/internal/base/process",
 		root + "/internal/explore/supervisor",
-		root + "/internal/reportcard",
+		root + "/internal/command/reportcard",
 	}
 	for edge := range strings.SplitSeq(edges, "\n") {
 		if _, imported, _ := strings.Cut(edge, " imports "); slices.Contains(unwanted, imported) {

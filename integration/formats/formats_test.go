@@ -11,8 +11,8 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/escape"
-	"github.com/minikafka/minikafka/internal/properties"
+	"github.com/minikafka/minikafka/internal/base/escape"
+	"github.com/minikafka/minikafka/internal/command/properties"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/proxy"
 	"github.com/minikafka/minikafka/server/security"

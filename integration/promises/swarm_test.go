@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 var swarm = flag.Bool("swarm", false, "run the swarm test with each of the bugs that it must find")

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/notify"
-	"github.com/minikafka/minikafka/internal/process"
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/base/process"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
 
 // A duty is work that a config leaves to the application, in the words of its comment.

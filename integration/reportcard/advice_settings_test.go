@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 // carelessness has the settings of a producer before its user follows the advice.

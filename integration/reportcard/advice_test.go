@@ -14,8 +14,8 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
 
 var releaseFlag = flag.String("release", "", "the release that TestAdvice tries as the oldest, instead of the one that the config names")

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 

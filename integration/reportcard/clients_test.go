@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
 
 // program is how a client is started. Its arguments are produce, transact or consume, and the addresses of the brokers.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
 
 // document is where the report card is written.

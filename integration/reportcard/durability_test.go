@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
 )

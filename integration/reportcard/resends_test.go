@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/reportcard"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
 
 const (

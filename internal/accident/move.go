@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/faults"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 )
 
 // GroupIDs returns the sorted ids of all groups. If a coordinator cannot be asked, it returns an error with the ids that the

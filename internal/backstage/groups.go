@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/lag"
+	"github.com/minikafka/minikafka/internal/audit/lag"
 )
 
 // timeToDescribeGroups is how long a failed test waits for coordinators and leaders.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/fetched"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/log"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/origin"
+	"github.com/minikafka/minikafka/internal/audit/origin"
 	"github.com/minikafka/minikafka/server/audit"
 )
 

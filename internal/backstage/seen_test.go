@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/origin"
+	"github.com/minikafka/minikafka/internal/audit/origin"
 	"github.com/minikafka/minikafka/server/audit"
 )
 

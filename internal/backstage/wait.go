@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // In this file, the parameter what completes the sentence "timed out waiting for".

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/callsite"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 )

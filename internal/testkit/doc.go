@@ -8,4 +8,6 @@
 //     faults, robust counts goroutines and open files after bad input, starved runs clusters on a busy processor,
 //     shapes combines the ways to write a strict test with mistakes, and lives restarts a data directory after random faults and kills.
 //   - Example: sharedsuite is the suite of docs/GO.md whose tests share one cluster.
+//
+// They may import anything, and only tests may import them.
 package testkit

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 )
 
 // Cut stops messages from one node to the other, including answers to calls in the

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/subnet"
+	"github.com/minikafka/minikafka/internal/base/subnet"
 	"github.com/minikafka/minikafka/server/broker"
 )
 

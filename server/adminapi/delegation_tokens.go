@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"
 )

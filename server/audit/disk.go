@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/interference"
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/interference"
 )
 
 // diskFailure is a failure of the real disk under the brokers' temporary files. No test has asked for it.

@@ -6,7 +6,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // eventQueue holds the latest events.

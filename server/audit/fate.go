@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 // copies returns the attempts that are in the log, by partition and offset.

@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/escape"
 )
 
 var (

@@ -3,7 +3,7 @@ package audit
 import (
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // The most columns of an event's text that the page shows: in one broker's lane, and across all lanes.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 func (p *Producer) library() advice.Library { return advice.Libraries[p.Library] }

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 // script is a history that a test writes: one idempotent producer sends one batch, perhaps several times.

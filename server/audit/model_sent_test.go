@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/sent"
+	"github.com/minikafka/minikafka/internal/audit/sent"
 )
 
 // This file lets the applications of a [history] call Sent, and checks the report that has these calls.

@@ -3,7 +3,7 @@ package audit
 import (
 	"encoding/json"
 
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/base/escape"
 )
 
 // MarshalJSON encodes the record with any timestamp. One that JSON has no date for is given in milliseconds, as "ts".

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 func TestCausesOfLosses(t *testing.T) {

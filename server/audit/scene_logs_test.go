@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/interference"
+	"github.com/minikafka/minikafka/internal/audit/interference"
 	"github.com/minikafka/minikafka/log"
 )
 

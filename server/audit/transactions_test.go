@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/nodechange"
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/nodechange"
 	"github.com/minikafka/minikafka/log"
 )
 

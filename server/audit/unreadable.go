@@ -1,7 +1,7 @@
 package audit
 
 import (
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/log"
 )
 

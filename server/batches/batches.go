@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 )

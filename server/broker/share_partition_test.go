@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 )
 
 func TestISODuration(t *testing.T) {

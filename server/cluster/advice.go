@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/network"
 )
 

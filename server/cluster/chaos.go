@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // ChaosRun is a schedule of faults that is being carried out; see [Cluster.Chaos].

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
 )

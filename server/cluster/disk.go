@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/datadir"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/broker"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 )
 
 // Errors of this package; test for them with errors.Is. Every method that acts on the

@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/faults"
 )
 

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/minikafka/minikafka/internal/boltfile"
-	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 )
 
 // files is where the nodes of a cluster keep their data: in a data directory, or in files that end with the cluster.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/datadir"
-	"github.com/minikafka/minikafka/internal/interference"
+	"github.com/minikafka/minikafka/internal/audit/interference"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/log"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/minikafka/minikafka/internal/datadir"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 )
 
 // An empty file that the node takes for its own stands for a bug that loses records in a crash.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // This file has the conditions that the methods of a cluster wait for.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/datadir"
-	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/base/release"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"

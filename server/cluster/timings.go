@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 )

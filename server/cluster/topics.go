@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // CreateTopic creates a topic, and returns when every broker that can be reached

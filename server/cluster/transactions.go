@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/durations"
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/escape"
 )
 
 // DeadTransaction is the state of an unknown or expired transactional id.

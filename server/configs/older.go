@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/release"
 )
 
 // olderConfig is a config as the releases before another one define it.

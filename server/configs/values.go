@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 )
 
 // Source is the place where a value was set, numbered as in the protocol (ConfigSource).

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )

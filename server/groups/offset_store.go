@@ -3,7 +3,7 @@ package groups
 import (
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/versioned"
+	"github.com/minikafka/minikafka/internal/base/versioned"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )

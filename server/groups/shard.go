@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/versioned"
+	"github.com/minikafka/minikafka/internal/base/versioned"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/coordinator/timeline"

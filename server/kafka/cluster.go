@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/durations"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/kafka/processes"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )

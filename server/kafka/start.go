@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/datadir"
-	"github.com/minikafka/minikafka/internal/paths"
-	"github.com/minikafka/minikafka/internal/release"
+	"github.com/minikafka/minikafka/internal/base/paths"
+	"github.com/minikafka/minikafka/internal/base/release"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/kafka/processes"
 	"github.com/minikafka/minikafka/server/network"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/fetched"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/nodechange"
+	"github.com/minikafka/minikafka/internal/audit/nodechange"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/proxy"

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/server/network"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net"
 	"strconv"
 
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/socket"
 )
 
 // These ports are below those that macOS and Windows give to connections, and to programs that ask for a free one.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // pipeBacklog is the number of connections that may wait to be accepted.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/socket"
 )
 
 // portAttempts is how many free ports Listen tries to guard, before it takes one without a guard.

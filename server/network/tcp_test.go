@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/socket"
 )
 
 func TestPortIsKeptWhileNobodyListens(t *testing.T) {

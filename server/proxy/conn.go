@@ -18,8 +18,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/notify"
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/security"

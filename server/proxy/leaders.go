@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/nodechange"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/audit/nodechange"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/security"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/fetched"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 )
 
 // Offsets are where the log of a partition's leader begins and ends.

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/errorcode"
-	"github.com/minikafka/minikafka/internal/fetched"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 )
 
 // WaitLeader waits until a partition has a leader that serves clients, and returns its id.

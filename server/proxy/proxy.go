@@ -24,8 +24,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"
 	"github.com/minikafka/minikafka/server/security"

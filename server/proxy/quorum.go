@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 )
 
 // Quorum asks for the state of the controllers' log.

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/errorcode"
-	"github.com/minikafka/minikafka/internal/fetched"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/log"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/durations"
-	"github.com/minikafka/minikafka/internal/lists"
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/broker"
 )
 

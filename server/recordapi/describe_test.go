@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 )
 

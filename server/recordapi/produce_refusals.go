@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/minikafka/minikafka/internal/errorcode"
-	"github.com/minikafka/minikafka/internal/once"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 )

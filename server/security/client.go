@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/minikafka/minikafka/internal/paths"
+	"github.com/minikafka/minikafka/internal/base/paths"
 )
 
 // ErrSASL wraps what is wrong with the SASL configs of a client.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/minikafka/minikafka/internal/versioned"
+	"github.com/minikafka/minikafka/internal/base/versioned"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/share"

@@ -1,7 +1,7 @@
 package transactions
 
 import (
-	"github.com/minikafka/minikafka/internal/durations"
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/coordinator"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/versioned"
+	"github.com/minikafka/minikafka/internal/base/versioned"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )

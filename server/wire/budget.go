@@ -3,7 +3,7 @@ package wire
 import (
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // A Budget limits the memory of large frames on all connections of a broker, as

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // linger shows what producers with different settings make of the same records.

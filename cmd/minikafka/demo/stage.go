@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 )
 
 const topic = "orders"

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/paths"
+	"github.com/minikafka/minikafka/internal/base/paths"
 )
 
 // compression is the level that archive/zip uses. Higher ones take longer, and save next to nothing.

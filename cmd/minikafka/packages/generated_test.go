@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
@@ -45,7 +45,7 @@ func parts() []part {
 		between("node/index.d.ts", "verbs", typeScriptVerbs()),
 		between(javaDir+"Node.java", "node methods", "\n"+forEach(control.OnNode, javaMethod)),
 		between(javaDir+"Minikafka.java", "cluster methods", "\n"+forEach(control.OnCluster, javaMethod)),
-		between("../../../internal/console/page/golang.js", "calls", consoleCalls()),
+		between("../../../internal/command/console/page/golang.js", "calls", consoleCalls()),
 		between("python/minikafka/_guesses.py", "usual words", usualWords(`    "%s": ["%s"],`, `", "`)),
 		between("node/guesses.js", "usual words", usualWords(`  %s: ['%s'],`, `', '`)),
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/control"
+	"github.com/minikafka/minikafka/internal/command/control"
 )
 
 // This file writes the code for a verb in each language. generated_test.go says where the code goes.

@@ -18,7 +18,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/paths"
+	"github.com/minikafka/minikafka/internal/base/paths"
 )
 
 const (

@@ -4,7 +4,7 @@ package story
 import (
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/advice"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 // Parts are the parts of the text in their order. Each is empty, or ends with a line end.

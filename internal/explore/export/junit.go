@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"io"
 
+	"github.com/minikafka/minikafka/internal/base/junit"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
-	"github.com/minikafka/minikafka/internal/junit"
 )
 
 // JUnit writes a report as JUnit's XML, with a test case for each run. An exploration that could not tell is an error.

@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
-	"github.com/minikafka/minikafka/internal/fixtures"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"

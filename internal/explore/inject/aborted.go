@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/txnwriter"
+	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/explore/judge"
-	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

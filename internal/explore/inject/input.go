@@ -3,9 +3,9 @@ package inject
 import (
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/notify"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 

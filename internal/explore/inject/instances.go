@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/explore/judge"
-	"github.com/minikafka/minikafka/internal/notify"
 )
 
 const (

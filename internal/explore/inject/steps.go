@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/notify"
 )
 
 // ErrMissed means that a step could not be taken, for example because the program had already exited.

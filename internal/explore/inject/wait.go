@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // PollInterval is the time between two looks at something whose change is no event, such as a program's silence.

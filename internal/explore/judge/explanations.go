@@ -1,6 +1,6 @@
 package judge
 
-import "github.com/minikafka/minikafka/internal/advice"
+import "github.com/minikafka/minikafka/internal/audit/advice"
 
 // explanation is the advice for a cause. A finding is shown together with those of the cause like, as one change often removes both.
 type explanation struct {

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/advice"
-	"github.com/minikafka/minikafka/internal/escape"
-	"github.com/minikafka/minikafka/internal/sent"
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/server/audit"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/explore/match"
-	"github.com/minikafka/minikafka/internal/sent"
 	"github.com/minikafka/minikafka/server/audit"
 )
 

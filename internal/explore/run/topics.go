@@ -13,8 +13,8 @@ import (
 
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/judge"
-	"github.com/minikafka/minikafka/internal/lists"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )

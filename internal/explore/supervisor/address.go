@@ -8,10 +8,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/notify"
-	"github.com/minikafka/minikafka/internal/socket"
 )
 
 // errElsewhere ends a run whose program looks for its cluster at another address.

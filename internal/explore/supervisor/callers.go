@@ -8,8 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/internal/process"
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/process"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/server/faults"
 )
 

@@ -9,14 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/notify"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 // callAgain is the pause before a call is repeated.

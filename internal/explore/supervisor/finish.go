@@ -8,12 +8,12 @@ import (
 	"io"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 // finish repairs the cluster after the last instance, and judges the run. It fails only if explore cannot tell at all.

@@ -9,10 +9,10 @@ import (
 	"sync"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/base/partitioner"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/partitioner"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 // instances starts the instances of a command in one run, one after the other. It implements [inject.Instances].

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/inject"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 func TestProgramThatHasExitedIsNotReplaced(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/server/faults"
 )
 

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 // recover does what production would do after the end of an instance, and reports whether there is a next one.

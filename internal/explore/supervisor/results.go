@@ -8,9 +8,9 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 var errResults = errors.New("--results")

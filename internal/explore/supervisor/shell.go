@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/report"
-	"github.com/minikafka/minikafka/internal/process"
 )
 
 // exitError is the exit code of a command that has failed.

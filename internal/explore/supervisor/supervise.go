@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/done"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
@@ -16,7 +17,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/internal/process"
 	"github.com/minikafka/minikafka/server/engine"
 )
 

@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/errorcode"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
-	"github.com/minikafka/minikafka/internal/fetched"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/faults"
 )

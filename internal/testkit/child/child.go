@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/minikafka/minikafka/internal/process"
+	"github.com/minikafka/minikafka/internal/base/process"
 )
 
 // TB is the part of testing.TB that a program needs.

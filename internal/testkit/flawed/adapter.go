@@ -21,8 +21,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/minikafka/minikafka/internal/fetched"
-	"github.com/minikafka/minikafka/internal/properties"
+	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/command/properties"
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/log"
 )

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/paths"
+	"github.com/minikafka/minikafka/internal/base/paths"
 )
 
 // archive is a file with the classes that a broker has loaded (Java's class data sharing). With it, a node starts in half the

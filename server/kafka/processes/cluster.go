@@ -15,9 +15,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/datadir"
-	"github.com/minikafka/minikafka/internal/lists"
-	"github.com/minikafka/minikafka/internal/socket"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 )
 
 // Config says what to run.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/escape"
+	"github.com/minikafka/minikafka/internal/base/escape"
 )
 
 // write puts the node's server.properties and the configuration of its log into its directory.

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/durations"
-	"github.com/minikafka/minikafka/internal/notify"
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // Link is the way from one node to another.

@@ -1,0 +1,5 @@
+// Package base holds no code. Its folders are small helpers that know nothing of a cluster, such as durations without
+// overflow, sockets and child processes.
+//
+// They import only each other. The exception is fetched, which decodes record batches with package log.
+package base

@@ -1,0 +1,116 @@
+package console
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// views answer the page's questions. page/types.d.ts describes the answers.
+type views struct {
+	cluster  engine.Cluster
+	stage    *backstage.Stage
+	executor *control.Executor
+	timers   Timers
+	run      string // differs at each start, so that an open page notices a restart
+}
+
+// Timers are how long the cluster takes to notice failures. Copied tests get the same.
+type Timers struct {
+	Kafka   bool              `json:"kafka"` // --timings kafka
+	Configs map[string]string `json:"configs,omitempty"`
+	// Version is that of --kafka-version, which also decides how the cluster fails over.
+	Version string `json:"version,omitempty"`
+}
+
+type object = map[string]any
+
+// about lists what the cluster can do, with the help of each flag.
+func (v views) about(context.Context, struct{}) (object, error) {
+	verbs, help := control.Table(v.cluster), map[string]string{}
+	for _, verb := range verbs {
+		help[verb.Name] = verb.Long
+		for _, flag := range verb.Options {
+			help[verb.Name+" --"+flag.Name] = flag.Help
+		}
+	}
+	return object{"verbs": verbs, "help": help, "timers": v.timers, "run": v.run}, nil
+}
+
+func (v views) do(ctx context.Context, req control.Request) (control.Response, error) {
+	return v.executor.Do(req.WithContext(ctx)), nil
+}
+
+// status has the time of the audit's clock, which may not be the browser's.
+func (v views) status(context.Context, struct{}) (object, error) {
+	return object{"status": v.cluster.Status(), "accidents": accidents(v.cluster), "time_ms": time.Now().UnixMilli(), "run": v.run}, nil
+}
+
+// configs returns a topic's configs, and again those that differ from Kafka's defaults.
+func (v views) configs(_ context.Context, q struct{ Topic string }) (object, error) {
+	all, err := v.stage.TopicConfigs(q.Topic)
+	changed, defaults := map[string]string{}, configs.BrokerValues{}.Topic(nil)
+	for name, value := range all {
+		if configs.Lookup(configs.Topic, name) != nil && value != defaults.Value(name) {
+			changed[name] = value
+		}
+	}
+	return object{"all": all, "changed": changed}, err
+}
+
+// sizesWithin is how long the page waits for a broker's sizes.
+const sizesWithin = 5 * time.Second
+
+// sizes returns the bytes of each topic. A partition counts once, with its largest replica on the brokers that respond.
+func (v views) sizes(ctx context.Context, _ struct{}) (map[string]int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, sizesWithin)
+	defer cancel()
+	logDirs := func(n engine.Node) []kmsg.DescribeLogDirsResponseDir {
+		if n.State() != cluster.Running {
+			return nil
+		}
+		resp, err := v.stage.Ask(ctx, n.ID(), &kmsg.DescribeLogDirsRequest{Version: 1})
+		if err != nil {
+			return nil
+		}
+		return resp.(*kmsg.DescribeLogDirsResponse).Dirs
+	}
+	largest := map[place]int64{}
+	for _, dir := range slices.Concat(lists.Parallel(v.cluster.Brokers(), logDirs)...) {
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				at := place{t.Topic, p.Partition}
+				largest[at] = max(largest[at], p.Size)
+			}
+		}
+	}
+	sizes := map[string]int64{}
+	for at, size := range largest {
+		sizes[at.Topic] += size
+	}
+	return sizes, nil
+}
+
+const maxFindings = 100
+
+// audit returns the worst findings, and what they have cost: the page rests accordingly.
+func (v views) audit(context.Context, struct{}) (object, error) {
+	v.stage.Settle()
+	began := time.Now()
+	r := v.stage.Owner().Report().Brief()
+	redelivered := r.Count(audit.Redelivered) // is normal, and gets one line
+	r.Findings = slices.DeleteFunc(r.Findings, func(f audit.Finding) bool { return f.Kind == audit.Redelivered })
+	more := max(0, len(r.Findings)-maxFindings)
+	r.Timeline, r.Findings = nil, r.Findings[:len(r.Findings)-more]
+	return object{"report": r, "more": more, "redelivered": redelivered, "took_ms": time.Since(began).Milliseconds()}, nil
+}

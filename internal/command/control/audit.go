@@ -1,0 +1,103 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// auditResult is a report with its text, so that a program needs only one audit for both.
+type auditResult struct {
+	*audit.Report
+	Story string `json:"story"`
+}
+
+// expect tells the audit what is meant to arrive. The sender has read the arguments, which may name its files.
+func (e *Executor) expect(req Request) (string, any, error) {
+	if len(req.Expected) == 0 {
+		return "", nil, badRequest(`expect: the field "expected" is missing`)
+	}
+	e.stage.Test(req.Test).NoteSite(req.Site)
+	total := int64(0)
+	for _, x := range req.Expected {
+		if err := e.stage.Test(req.Test).Expect(x); err != nil {
+			return "", nil, badRequest("%v", err)
+		}
+		total += x.Total()
+	}
+	return fmt.Sprintf("expecting %d more", total), map[string]int64{"expected": total}, nil
+}
+
+// sent tells the audit what a producer has returned: for the id in the arguments, or for the calls in the request.
+func (e *Executor) sent(req Request) (string, any, error) {
+	if err := election.ValidateTopicName(req.Args[0]); err != nil { // The topic may be created later.
+		return "", nil, usageError{err}
+	}
+	calls := req.Sent
+	if len(req.Args) > 1 {
+		failure := strings.Join(req.Args[2:], " ")
+		calls = []sent.Call{{ID: req.Args[1], Failed: failure != "", Error: failure}}
+	}
+	if len(calls) == 0 {
+		return "", nil, badRequest("sent: name an id after the topic")
+	}
+	if err := e.stage.Test(req.Test).Sent(req.Args[0], calls...); err != nil {
+		return "", nil, err
+	}
+	return fmt.Sprintf("noted %d more", len(calls)), map[string]int{"sent": len(calls)}, nil
+}
+
+func auditFlags(flags *pflag.FlagSet, req *Request) {
+	flags.BoolVar(&req.Lag, "lag", false, "also describe the consumer groups that lag, as a failed test does")
+}
+
+// audit reports what has happened to the records of all topics, or of some.
+func (e *Executor) audit(req Request) (string, any, error) {
+	r := e.stage.Test(req.Test).Audit(req.Args, req.Expected...)
+	hasFindings := func(topic string) bool { return len(r.Only(topic).Findings) > 0 } // though it may be deleted
+	if err := e.know(slices.DeleteFunc(slices.Clone(req.Args), hasFindings)); err != nil {
+		return "", nil, err
+	}
+	if !req.AllRecords {
+		r = r.Brief()
+	}
+	story := r.Parts().For(req.Framework)
+	if req.Lag {
+		story = e.stage.Test(req.Test).WithGroups(strings.TrimSpace(story))
+	}
+	return story, auditResult{r, story}, nil
+}
+
+func uncheckedFlags(flags *pflag.FlagSet, req *Request) {
+	flags.BoolVar(&req.NoLoss, "no-loss", false, "show the verdict of requireNoLoss instead")
+	flags.BoolVar(&req.EndTest, "end-test", false, "then end the test, so that later tests do not inherit its results")
+	flags.BoolVar(&req.Discard, "discard", false, "with --end-test, check nothing, because the test has failed or was skipped")
+}
+
+func (e *Executor) unchecked(req Request) (string, any, error) {
+	test := e.stage.Test(req.Test)
+	test.NoteFramework(req.Framework)
+	u := backstage.Unchecked{Warnings: []string{}}
+	switch {
+	case req.NoLoss:
+		test.NoteSite(req.Site)
+		u = test.NoLoss()
+	case !req.Discard:
+		u = test.Unchecked()
+	}
+	if u.Unmet != "" {
+		u.Unmet = test.WithGroups(u.Unmet)
+	}
+	if req.EndTest {
+		test.End()
+	}
+	return cmp.Or(u.String(), "nothing is unchecked"), u, nil
+}

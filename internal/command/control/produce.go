@@ -1,0 +1,143 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/base/partitioner"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+const produceHelp = `Write records: one for each VALUE, or without any, one for each line of standard input.
+
+Lines may have keys, headers and tombstones, with the properties of Kafka's console producer:
+
+    minikafka produce orders --property parse.key=true --property key.separator=: \
+      --property null.marker=NULL
+
+With --format json, the input is what records --json or kcat -J print.
+
+Without a PARTITION, records with a key go where Kafka's producers send them, and others to partition 0. With
+--acks all, records are sent again if a crash of the leader has left no copy of them. With --acks 1 they are not, so a
+crash can lose them. If the command fails, its last records may have been written nevertheless.`
+
+func produceFlags(flags *pflag.FlagSet, req *Request) {
+	flags.StringVar(&req.Acks, "acks", acksAll, "all, or 1 to wait for the leader only")
+}
+
+// The values of --acks.
+const (
+	acksAll    = "all"
+	acksLeader = "1"
+)
+
+// Produced is the result of produce.
+type Produced struct {
+	Verb      string `json:"verb"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// First and Last are -1 if there were no records. They and Partition are -1 if records went to several partitions.
+	First int64 `json:"first_offset"`
+	Last  int64 `json:"last_offset"`
+	Count int   `json:"count"`
+}
+
+func (p Produced) String() string {
+	switch {
+	case p.Partition < 0:
+		return fmt.Sprintf("%d records written to several partitions of %s", p.Count, p.Topic)
+	case p.Count == 0:
+		return "no records"
+	case p.Count == 1:
+		return fmt.Sprintf("one record written to %s/%d, offset %d", p.Topic, p.Partition, p.First)
+	default:
+		return fmt.Sprintf("%d records written to %s/%d, offsets %d to %d", p.Count, p.Topic, p.Partition, p.First, p.Last)
+	}
+}
+
+// Add counts the result of a later request.
+func (p *Produced) Add(next Produced) {
+	switch {
+	case p.Count == 0:
+		*p = next
+	case p.Partition == next.Partition:
+		p.Count += next.Count
+		p.Last = next.Last
+	default:
+		p.Count += next.Count
+		p.Partition = -1
+		p.First = -1
+		p.Last = -1
+	}
+}
+
+// Target is the result of produce without records: what a producer must know to make batches.
+type Target struct {
+	Produced
+	Partitions, MaxBatchBytes int
+	Compacted                 bool
+	// RetentionMs is the age, by a record's own time, at which it is deleted; 0 if it never is.
+	RetentionMs int64
+}
+
+// Place returns the partition of a topic to which Kafka's Java producer sends a key.
+func (e *Executor) Place(topic string, key []byte) (int32, error) {
+	partitions, err := e.partitions(topic)
+	if err != nil {
+		return 0, err
+	}
+	return partitioner.OfKey(key, partitions), nil
+}
+
+func (e *Executor) target(none Produced) (Target, error) {
+	partitions, err := e.partitions(none.Topic)
+	if err != nil {
+		return Target{}, err
+	}
+	all, _ := e.stage.TopicConfigs(none.Topic) // the user of a proxy may lack the right
+	limit, _ := strconv.Atoi(all["max.message.bytes"])
+	const unknownLimit = 1 << 16
+	t := Target{Produced: none, Partitions: partitions, MaxBatchBytes: cmp.Or(limit, unknownLimit)}
+	t.Compacted = strings.Contains(all[cleanupPolicy], "compact")
+	if strings.Contains(all[cleanupPolicy], "delete") && all["message.timestamp.type"] != "LogAppendTime" {
+		ms, _ := strconv.ParseInt(all["retention.ms"], 10, 64)
+		t.RetentionMs = max(0, ms)
+	}
+	return t, nil
+}
+
+// produce writes records as one batch.
+func (e *Executor) produce(req Request) (string, any, error) {
+	topic, partitions, err := parseTopicOrPartition(req.Args[0])
+	if err != nil {
+		return "", nil, err
+	}
+	done := Produced{Verb: req.Verb, Topic: topic, First: -1, Last: -1, Count: len(req.Records)}
+	if len(partitions) > 0 {
+		done.Partition = partitions[0]
+	}
+	if _, err := e.cluster.Partition(done.Topic, done.Partition); err != nil {
+		return "", nil, err
+	}
+	switch acks := strings.ToLower(strings.TrimSpace(req.Acks)); {
+	case acks != acksAll && acks != "-1" && acks != acksLeader:
+		err = badRequest("--acks %q: choose all or 1", req.Acks)
+	case len(req.Records) == 0:
+		t, err := e.target(done)
+		return "", t, err
+	case acks != acksLeader:
+		done.First, err = e.cluster.Produce(done.Topic, done.Partition, req.Records...)
+	default:
+		var leader engine.Node
+		leader, err = e.cluster.WaitLeader(done.Topic, done.Partition)
+		if err == nil {
+			done.First, err = leader.Produce(done.Topic, done.Partition, req.Records...)
+		}
+	}
+	done.Last = done.First + int64(len(req.Records)) - 1
+	return done.String(), done, err
+}

@@ -1,0 +1,105 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// lastRequestWithin is how long a silent client can delay the end of a cluster.
+const lastRequestWithin = 5 * time.Second
+
+// Serve executes requests until stop is called, which returns after the last response.
+func (c *Socket) Serve(do func(Request) Response) (stop func()) {
+	c.do = do
+	close(c.ready)
+	return func() {
+		c.Close()
+		c.serving.Wait()
+	}
+}
+
+func (c *Socket) accept() {
+	for {
+		conn, err := socket.Accept(c.listener)
+		if err != nil {
+			return
+		}
+		c.serving.Go(func() { c.answer(conn) })
+	}
+}
+
+// doWhenReady executes a request when the cluster has started. A ping does not wait for that.
+func (c *Socket) doWhenReady(req Request) Response {
+	if req.Verb == ping {
+		return Response{}
+	}
+	select {
+	case <-c.ready:
+		return c.do(req)
+	default:
+	}
+	var timeout <-chan time.Time
+	if req.Timeout > 0 {
+		timeout = time.After(req.Timeout)
+	}
+	select {
+	case <-c.ready:
+		return c.do(req)
+	case <-timeout:
+		return failure(fmt.Errorf("%w: the cluster is still starting", cluster.ErrTimeout))
+	case <-c.closed:
+		return failure(fmt.Errorf("%w: it could not start", cluster.ErrClosed))
+	}
+}
+
+// readRequest waits for a request until the socket is closed. It has no time limit, because a request with many records
+// takes long on a busy machine.
+func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
+	read := make(chan struct{})
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer close(read)
+	watching.Go(func() {
+		select {
+		case <-c.closed:
+			_ = conn.SetReadDeadline(time.Now().Add(lastRequestWithin)) // the client may have gone
+		case <-read:
+		}
+	})
+	in := json.NewDecoder(conn)
+	in.DisallowUnknownFields()
+	err = in.Decode(&req)
+	return req, err
+}
+
+// answer reads one request and writes its response.
+func (c *Socket) answer(conn net.Conn) {
+	defer conn.Close()
+	var resp Response
+	if req, err := c.readRequest(conn); err != nil {
+		resp = failure(badRequest(`%v: send a line such as {"verb":"crash","args":["1"]}`, err))
+	} else {
+		ctx, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		if req.Version >= 1 {
+			_ = conn.SetReadDeadline(time.Time{})
+			go func() {
+				defer cancel()
+				_, _ = io.Copy(io.Discard, conn) // until either side closes
+			}()
+		}
+		resp = c.doWhenReady(req.WithContext(ctx))
+	}
+	_ = json.NewEncoder(conn).Encode(resp) // the client may have gone
+	if len(resp.Packed) > 0 {
+		_, _ = conn.Write(resp.Packed)
+	}
+}

@@ -1,0 +1,111 @@
+package serverconfig
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/security"
+)
+
+// ProtocolMap is the config with the protocols of listeners.
+const ProtocolMap = "listener.security.protocol.map"
+
+// hosts finds the hosts in a list of listeners.
+var hosts = regexp.MustCompile(`://[^,]*:`)
+
+// ParseListeners reads NAME://host:port,... with a value of [ProtocolMap]. It skips the listeners of controllers.
+func ParseListeners(text, protocols string, controllers ...string) (all []cluster.Listener, err error) {
+	for _, entry := range lists.Split(text) {
+		name, address, ok := strings.Cut(entry, "://")
+		name = strings.ToUpper(name)
+		protocol := cmp.Or(security.ProtocolOf(name, protocols), security.Protocol(name))
+		switch {
+		case !ok:
+			return nil, fmt.Errorf("listener %q: write NAME://host:port", entry)
+		case slices.Contains(controllers, name):
+		case !protocol.Known():
+			return nil, fmt.Errorf("listener %q: give it PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL in %s", name, ProtocolMap)
+		default:
+			all = append(all, cluster.Listener{Name: name, Protocol: protocol, Listen: []string{address}})
+		}
+	}
+	return all, nil
+}
+
+// oldListeners turns the hosts and ports of Kafka before version 3 into listeners. host.name is only advertised.
+func (s Settings) oldListeners() {
+	if s["advertised.listeners"] != "" {
+		return
+	}
+	host, port := s.take("advertised.host.name"), "9092"
+	if s["listeners"] != "" && host == "" {
+		return
+	}
+	host = cmp.Or(host, s.take("host.name"))
+	for _, name := range []string{"port.number", "port"} {
+		if _, err := strconv.Atoi(s[name]); err == nil && s["listeners"] == "" { // Kubernetes sets KAFKA_PORT to a URL
+			port = s.take(name)
+			s["listeners"] = "PLAINTEXT://:" + port
+		}
+	}
+	if host+s["advertised.port"] != "" {
+		s["advertised.listeners"] = "PLAINTEXT://" + net.JoinHostPort(host, cmp.Or(s.take("advertised.port"), port))
+	}
+}
+
+// listeners returns the listeners for clients, or nil if the settings say nothing of them.
+func (s Settings) listeners() ([]cluster.Listener, error) {
+	s.oldListeners()
+	if value, set := s["listeners"]; set && value == "" {
+		return nil, errors.New("listeners is empty: write NAME://host:port, or leave it out")
+	}
+	if s["listeners"]+s["advertised.listeners"]+s["zookeeper.connect"] == "" { // with ZooKeeper, the default listener was enough
+		return nil, nil
+	}
+	protocols, controllers := s.take(ProtocolMap), lists.Split(strings.ToUpper(s.take("controller.listener.names")))
+	all, err := ParseListeners(cmp.Or(s.take("listeners"), "PLAINTEXT://:9092"), protocols, controllers...)
+	if err != nil {
+		return nil, err
+	}
+	advertised, err := ParseListeners(s.take("advertised.listeners"), protocols, controllers...)
+	hostname, _ := os.Hostname()
+	for _, a := range slices.Concat(all, advertised) {
+		host, _, _ := net.SplitHostPort(a.Listen[0])
+		switch i := slices.IndexFunc(all, func(l cluster.Listener) bool { return l.Name == a.Name }); {
+		case i < 0:
+			return nil, fmt.Errorf("advertised.listeners has %s: add it to listeners", a.Name)
+		case strings.HasPrefix(a.Listen[0], ":"):
+			all[i].Advertise = []string{hostname + a.Listen[0]}
+		case a.Listen[0] != all[i].Listen[0] || net.ParseIP(host) == nil: // the cluster would resolve a name
+			all[i].Advertise = a.Listen
+		}
+	}
+	return all, err
+}
+
+// hostName is what clients can resolve. Docker's names may have underscores.
+var hostName = regexp.MustCompile(`^[\pL\pN_.-]*$`)
+
+// checkAddresses refuses addresses in which something was still to be filled in.
+func checkAddresses(l cluster.Listener) error {
+	for _, address := range slices.Concat(l.Advertise, l.Listen) {
+		if err := checkPlaceholder("the listener "+l.Name, address); err != nil {
+			return err
+		}
+		host, _, _ := net.SplitHostPort(address) // the cluster refuses what is not host:port
+		if _, err := netip.ParseAddr(host); err != nil && !hostName.MatchString(host) {
+			return fmt.Errorf("the listener %s has the host %q, which looks like a placeholder: write a name or an IP address", l.Name, host)
+		}
+	}
+	return nil
+}
