@@ -58,10 +58,10 @@ test("node's runner gets the safe config apart from the error, which it prints t
   await assert.rejects(careless(), /Lost: [^]*A safe config for kafkajs/)
 })
 
-/** Explores a test in a process of its own. */
+/** Explores a test in a process of its own. That has a preload which would fail in a worker. */
 const exploreApart = (body) => promisify(execFile)(process.execPath, [
   '--eval', `require('minikafka').explore(${body}, { options: ['--timeout=1s'] })()`,
-], { timeout: 300_000, killSignal: 'SIGTERM' })
+], { timeout: 300_000, killSignal: 'SIGTERM', env: { ...process.env, NODE_OPTIONS: "--import=data:text/javascript,process.chdir('.')" } })
 
 test('a run that blocks the event loop is named, and its process ends', () => assert.rejects(exploreApart(async () => {
   for (;;) await null

@@ -217,3 +217,16 @@ def test_shop(kafka, runs=[]):
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["*needs longer than pytest-timeout allows*"])
     result.stdout.no_fnmatch_line("*MINIKAFKA_ONLY*")
+
+
+def test_error_that_is_its_own_cause(pytester):
+    pytester.makepyfile("""
+import minikafka
+
+@minikafka.explore()
+def test_shop(kafka):
+    error = ValueError("no stock")
+    raise error from error
+""")
+    result = pytester.runpytest_subprocess("--quiet", timeout=600)
+    result.stdout.fnmatch_lines(["*fails without faults*"])

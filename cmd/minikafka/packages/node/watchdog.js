@@ -1,7 +1,7 @@
 // Ends a process whose event loop is blocked during an exploration. No timer of that loop can fire, not even the runner's, so
 // a thread with a loop of its own waits for its heartbeats.
 const { writeSync } = require('node:fs')
-const { clearInterval, clearTimeout, setInterval, setTimeout } = require('node:timers') // which fake timers leave alone
+const { clearInterval, setInterval } = require('node:timers') // which fake timers leave alone
 const { Worker, parentPort } = require('node:worker_threads')
 
 const heartbeatMs = 1000
@@ -17,7 +17,7 @@ const shortestBlockMs = 10_000
  */
 function watchLoop(line) {
   if (hasDebugger()) return { begin() {}, stop() {} } // a breakpoint blocks the loop too
-  const worker = new Worker(__filename, { execArgv: [] })
+  const worker = new Worker(__filename, { execArgv: [], env: {} }) // The user's preloads may not work in a worker.
   worker.unref()
   /** @type {NodeJS.Timeout | undefined} */
   let heartbeats
@@ -60,10 +60,14 @@ function kill(message) {
 
 if (require.main === module) {
   /** @type {NodeJS.Timeout | undefined} */
-  let overdue
+  let ticks
   parentPort?.on('message', ({ blockMs, message }) => {
-    clearTimeout(overdue)
-    overdue = setTimeout(() => kill(message), Math.min(blockMs + heartbeatMs, 2 ** 31 - 1))
+    clearInterval(ticks)
+    // It counts ticks, so that a suspension of the whole process counts as only one.
+    let missed = 0
+    ticks = setInterval(() => {
+      if (++missed * heartbeatMs > blockMs) kill(message)
+    }, heartbeatMs)
   })
 }
 
