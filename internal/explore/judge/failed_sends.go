@@ -118,19 +118,12 @@ func (h *History) GaveUp(normal *Normal, rules Rules) bool {
 // of such a test. A strict test needs a success for each topic. hasFinding is set if the run fails anyway.
 func (h *History) CheckSuccess(rules Rules, hasFinding bool) error {
 	var first error
-	hasSuccess := false
 	for _, topic := range slices.Sorted(maps.Keys(h.Sends)) {
-		s := h.Sends[topic]
-		hasSuccess = hasSuccess || s.Delivered > 0
-		if s.Delivered == 0 && len(s.Undelivered) > 0 {
+		if s := h.Sends[topic]; s.Delivered == 0 && len(s.Undelivered) > 0 {
 			first = cmp.Or(first, sendsFail(topic, s.Undelivered[0].Error))
 		}
 	}
-	// For topics without calls of Sent, only the brokers know the results.
-	for topic, out := range h.Outputs {
-		isUnreported := !slices.Contains(h.Sent, topic) && !rules.Ignores(topic)
-		hasSuccess = hasSuccess || (isUnreported && out.Records.Len() > out.Seeded)
-	}
+	hasSuccess := h.hasSuccess(rules)
 	refused := h.Audit.Find(audit.Abandoned)
 	switch {
 	case hasSuccess && (!rules.Strict || hasFinding):
@@ -139,6 +132,22 @@ func (h *History) CheckSuccess(rules Rules, hasFinding bool) error {
 		return sendsFail(refused[0].Topic, refused[0].Cause)
 	}
 	return first
+}
+
+// hasSuccess reports whether any send has succeeded. For topics without calls of Sent, only the brokers know that.
+func (h *History) hasSuccess(rules Rules) bool {
+	for _, s := range h.Sends {
+		if s.Delivered > 0 {
+			return true
+		}
+	}
+	for topic, out := range h.Outputs {
+		isUnreported := !slices.Contains(h.Sent, topic) && !rules.Ignores(topic)
+		if isUnreported && out.Records.Len() > out.Seeded {
+			return true
+		}
+	}
+	return false
 }
 
 // FlushFirst is the remedy for records that a close has failed.
