@@ -89,7 +89,7 @@ func (c *Cluster) CommittedOffset(group, topic string, partition int32) int64 {
 	return c.Group(group).Offset(topic, partition)
 }
 
-// Groups returns the state of every group, as [Cluster.Group] does for one.
+// Groups returns the state of every group, as [Cluster.Group] does for one. It leaves out those whose coordinator is down.
 func (c *Cluster) Groups() []GroupState {
 	c.t.Helper()
 	all, err := c.cluster.Groups()
@@ -103,7 +103,7 @@ func (c *Cluster) Transaction(id string) TransactionState {
 	return must(c.t, s, err)
 }
 
-// Transactions returns the state of every transactional id.
+// Transactions returns the state of every transactional id. It leaves out those whose coordinator is down.
 func (c *Cluster) Transactions() []TransactionState {
 	c.t.Helper()
 	all, err := c.cluster.Transactions()

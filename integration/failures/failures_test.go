@@ -57,7 +57,7 @@ func withoutTimes(text string) string {
 	text = regexp.MustCompile(`, in [\d.m]+s\.`).ReplaceAllString(text, ", in 0s.")
 	text = regexp.MustCompile(`[ \d]\d\.\d\ds  `).ReplaceAllString(text, " 0.00s  ")
 	text = regexp.MustCompile(`[\d.]+s ago`).ReplaceAllString(text, "0.0s ago")
-	text = regexp.MustCompile(` +note +the test may have closed.*\n`).ReplaceAllString(text, "") // It depends on that time.
+	text = regexp.MustCompile(` +note +this consumer has just left.*\n`).ReplaceAllString(text, "") // It depends on that time.
 	text = regexp.MustCompile(`(?m) +$`).ReplaceAllString(text, "")
 	return regexp.MustCompile(`[ \d]\d\.\d{3}  `).ReplaceAllString(text, " 0.000  ")
 }

@@ -84,7 +84,7 @@ func (r *Report) unattributed() string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, kind))
 		}
 	}
-	return partIf(len(parts) > 0 && len(r.Producers) > 0, "from an unknown producer: "+strings.Join(parts, ", "))
+	return partIf(len(parts) > 0 && len(r.Producers) > 0, "with no known producer: "+strings.Join(parts, ", "))
 }
 
 // delivered is the word for the records in Acknowledged. Those with acks=0 were only sent.
@@ -167,7 +167,7 @@ func (r *Report) summary() []string {
 		found = strings.Join(parts[:last], ", ") + " and " + parts[last]
 	}
 	if len(sentences) == 0 && r.Count(ReadThenLost, Lost, Duplicated, AbortedRead, Reordered) == 0 {
-		none := "No " + r.delivered() + " record was lost, duplicated or reordered"
+		none := "No " + r.delivered() + " record was lost or duplicated" // Brokers cannot see every wrong order.
 		if r.Acknowledged == 0 {
 			none = "No record was acknowledged"
 		}

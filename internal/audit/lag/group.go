@@ -157,7 +157,7 @@ func (g *Group) describe(lagging []Partition, now time.Time) []string {
 		lines = append(lines, "  note    a rebalance waits until each member joins again or times out, also one that is busy or has ended without closing")
 	}
 	if len(g.Clients) == 0 && now.Sub(g.left.at) < cleanupTime {
-		lines = append(lines, "  note    the test may have closed this consumer in its cleanup, after the failure")
+		lines = append(lines, "  note    this consumer has just left; that is not the cause if a cleanup has closed it after the failure")
 	}
 	return lines
 }

@@ -56,7 +56,7 @@ func TestAMemberThatHasJustLeftGetsANote(t *testing.T) {
 	left := time.Now()
 	all.See(0, "shop", &kmsg.ConsumerGroupHeartbeatRequest{MemberEpoch: -1}, &kmsg.ConsumerGroupHeartbeatResponse{}, left)
 	for age, hasNote := range map[time.Duration]bool{cleanupTime - 1: true, cleanupTime: false} {
-		if text := Describe(all.Groups(), left.Add(age)); strings.Contains(text, "the test may have closed") != hasNote {
+		if text := Describe(all.Groups(), left.Add(age)); strings.Contains(text, "this consumer has just left") != hasNote {
 			t.Errorf("after %v, the text is:\n%s", age, text)
 		}
 	}
