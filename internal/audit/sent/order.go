@@ -49,11 +49,19 @@ func isStoredBetween(from, to time.Duration, marks map[log.PartitionID][]mark) b
 func (t *Tally) checkOrder() {
 	marks := t.source.currentMarks()
 	for partition, copies := range t.copies {
-		t.checkPartition(copies, marks[partition])
+		t.checkPartition(copies, marks[partition], func(n Number) bool { return t.IDs[n].Copies == 1 })
+	}
+	for partition, copies := range t.deleted {
+		slices.SortFunc(copies, func(a, b storedCopy) int { return cmp.Compare(a.offset, b.offset) })
+		count := map[Number]int32{}
+		for _, c := range copies {
+			count[c.number]++
+		}
+		t.checkPartition(copies, marks[partition], func(n Number) bool { return t.IDs[n].Copies == 0 && count[n] == 1 })
 	}
 }
 
-func (t *Tally) checkPartition(copies []storedCopy, marks []mark) {
+func (t *Tally) checkPartition(copies []storedCopy, marks []mark, hasOneCopy func(Number) bool) {
 	// ahead has, for each caller, the records so far that no record with a later call follows. The last of them that is
 	// left for a record is the one that was stored last among those with later calls.
 	ahead := map[int64][]storedCopy{}
@@ -67,7 +75,7 @@ func (t *Tally) checkPartition(copies []storedCopy, marks []mark) {
 		for len(later) > 0 && later[len(later)-1].number <= record.number {
 			later = later[:len(later)-1]
 		}
-		if len(later) > 0 && id.Copies == 1 {
+		if len(later) > 0 && hasOneCopy(record.number) {
 			id.Reordered = made.precedes(later[len(later)-1], marks)
 		}
 		ahead[made.caller] = append(later, record)

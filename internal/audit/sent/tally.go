@@ -48,6 +48,8 @@ type Tally struct {
 	index  *index
 	found  []Number // the memory of Find
 	copies map[log.PartitionID][]storedCopy
+	// deleted has the copies that have gone with their topic. They count only for the order.
+	deleted map[log.PartitionID][]storedCopy
 }
 
 // storedCopy is a record with an id.
@@ -63,7 +65,7 @@ func (c *Calls) Tally() *Tally {
 	calls, visible := c.snapshot()
 	t := &Tally{
 		IDs: make([]ID, 0, len(calls)), Calls: int64(len(calls)), Visible: visible,
-		source: c, calls: calls, copies: map[log.PartitionID][]storedCopy{},
+		source: c, calls: calls, copies: map[log.PartitionID][]storedCopy{}, deleted: map[log.PartitionID][]storedCopy{},
 	}
 	numbers := make(map[string]Number, len(calls))
 	for i, made := range calls {
@@ -109,6 +111,11 @@ func (t *Tally) Count(partition log.PartitionID, epoch int32, records []log.Reco
 		}
 	}
 	t.copies[partition] = copies
+}
+
+// Recall notes where a client's record with an id was in a partition that has been deleted. The records may come in any order.
+func (t *Tally) Recall(partition log.PartitionID, at Position, number Number) {
+	t.deleted[partition] = append(t.deleted[partition], storedCopy{number: number, epoch: at.Epoch, offset: at.Offset})
 }
 
 // HasCounted reports whether Count has seen a record with an id at an offset.

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"testing"
+	"testing" //nolint:depguard // The tests of two modules share this package.
 
 	"github.com/minikafka/minikafka"
 )
@@ -65,16 +65,25 @@ func (m Matrix) explore(t *testing.T, shape shape, mistake mistake) {
 	minikafka.Explore(t, test, minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(x))
 }
 
+// gap matches the beginning of a line about a gap.
+const gap = `\S+: Not tested: `
+
+func (s shape) judgeCorrectCode(output string) string {
+	switch {
+	case s.gap == "" && output != "PASS\n":
+		return "correct code must pass in silence"
+	case s.gap != "" && !regexp.MustCompile("^"+gap+s.gap+"\nPASS\n$").MatchString(output):
+		return "correct code must pass with only the gap " + s.gap
+	}
+	return ""
+}
+
 // judge says what is wrong with the result of an exploration, or returns "".
 func (s shape) judge(m mistake, output string, passed bool) string {
 	has := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(output) }
-	const gap = `\S+: Not tested: `
 	switch {
-	case m.kind == "" && s.gap == "" && output != "PASS\n":
-		return "correct code must pass in silence"
-	case m.kind == "" && s.gap != "" && !has("^"+gap+s.gap+"\nPASS\n$"):
-		return "correct code must pass with only the gap " + s.gap
 	case m.kind == "":
+		return s.judgeCorrectCode(output)
 	case !passed && !has(m.kind):
 		return "the test fails, but not with " + m.kind
 	case passed && m.cancelsLast && has(gap+".*"+m.kind): // Code may cancel a send on purpose.

@@ -3,7 +3,7 @@ package shapes
 import (
 	"cmp"
 	"context"
-	"testing"
+	"testing" //nolint:depguard // The tests of two modules share this package.
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"

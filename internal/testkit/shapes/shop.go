@@ -3,7 +3,7 @@ package shapes
 import (
 	"cmp"
 	"sync"
-	"testing"
+	"testing" //nolint:depguard // The tests of two modules share this package.
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
