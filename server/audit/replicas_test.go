@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -87,7 +88,7 @@ func batchAt(t *testing.T, text string, offset int64) log.Batch {
 }
 
 func (v verdict) String() string {
-	text := strings.Join(v.notes, " ")
+	text := strings.Join(lists.Map(v.notes, func(n note) string { return n.text }), " ")
 	for _, f := range v.breaches {
 		text += "broken: " + f.Cause
 	}
