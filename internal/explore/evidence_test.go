@@ -202,6 +202,11 @@ var evidenceSubjects = map[string]subject{
 			reliable(t, c)
 		},
 	},
+	"name per run that is deleted during an accident": {options: strict, want: `could not tell: .*do not delete bills-\* in this test`, test: func(t *testing.T, c *minikafka.Cluster) {
+		topic := newTopic(c, "bills")
+		defer c.DeleteTopic(topic)
+		c.Sent(topic, "bill-0", producer(t, c, kgo.UnknownTopicRetries(-1)).ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte("bill-0")}).FirstErr())
+	}},
 	"names that only differ by chance": {options: refusals, passes: true, want: `the sends to bills-\*.2, because only the random part of its name tells it from bills-\*\.`, test: func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"))
 		sendTwo(t, c, newTopic(c, "bills"))
