@@ -120,7 +120,7 @@ def test_a_record_without_a_call_is_lost() -> None:
         producer.produce("orders", "order-1", on_delivery=delivered)
         producer.flush()
 
-    with pytest.raises(AssertionError, match=r'(?s)^test_sent.py:\d+: Lost: "order-1".*wait for the result of each send'):
+    with pytest.raises(AssertionError, match=r'(?s)^test_sent.py:\d+: Lost: "order-1".*Pass each result to sent'):
         minikafka.explore("--only=write-refused@orders/0#1", topics=["orders:1"])(sell)()
 
 
