@@ -27,6 +27,8 @@ func TestMatch(t *testing.T) {
 		"a stranger is first": {"orders-ab", "orders-cd", "dead-letters orders-ef", "- orders-*"},
 		"one more":            {"orders-ab", "orders-cd", "orders-ef orders-gh", "orders-* -"},
 		"its dead letters":    {"orders-ab", "orders-cd", "orders-ef orders-ef.DLT", "orders-* orders-*.DLT"},
+		"within a fixed one":  {"orders bills-ab", "orders bills-cd", "orders bills-ef orders.DLT", "- bills-* -"},
+		"more shared words":   {"eu-orders-ab orders-ab", "eu-orders-cd orders-cd", "eu-orders-ef orders-ef", "eu-orders-* orders-*"},
 		"letter by chance":    {"2b5c-b973", "715a-b027", "9f3e-c111", "*"},
 		"word by chance":      {"2b5c-44f6", "715a-44f6", "9f3e-4ec0", "*-44f6"},
 		"long":                {strings.Repeat("a", 99) + "-ab", strings.Repeat("a", 99) + "-cd", strings.Repeat("a", 99) + "-ef", "*" + strings.Repeat("a", 58) + "-*"},
@@ -39,6 +41,21 @@ func TestMatch(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %v, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestTwin(t *testing.T) {
+	t.Parallel()
+	set := alias.Learn([]string{"orders-ab", "bills-ab", "bills-cd"}, []string{"orders-ef", "bills-ef", "bills-gh"})
+	for _, c := range []struct{ topic, used, want string }{
+		{"bills-*.2", "orders-* bills-* bills-*.2", "bills-*"},
+		{"bills-*.2", "orders-* bills-*.2", ""},
+		{"bills-*", "orders-* bills-* bills-*.2", ""},
+		{"fixed", "fixed bills-* bills-*.2", ""},
+	} {
+		if got := set.Twin(c.topic, strings.Fields(c.used)); got != c.want {
+			t.Errorf("%s among %s: got %q, want %q", c.topic, c.used, got, c.want)
 		}
 	}
 }

@@ -26,12 +26,15 @@ func withSends(topics map[string]int) History {
 }
 
 func strictRules(accepted ...string) Rules {
-	return Rules{Test: true, Strict: true, FailOn: []audit.Kind{Undelivered, Hung, audit.Lost}, Accepted: accepted}
+	return Rules{Test: true, Strict: true, FailOn: []audit.Kind{Undelivered, Hung, audit.Lost, audit.Duplicated}, Accepted: accepted}
 }
 
 func TestFailedSendInAnAccident(t *testing.T) {
 	t.Parallel()
 	loses := func(h *History) { h.Audit.Findings = []audit.Finding{{Kind: audit.Lost, Topic: "orders", Count: 1}} }
+	duplicates := func(h *History) {
+		h.Audit.Findings = []audit.Finding{{Kind: audit.Duplicated, Topic: "orders", Count: 1}}
+	}
 	hangs := func(h *History) { h.End = TimedOut }
 	refuses := func(h *History) { h.Accident.Effect = RefusesWrite }
 	endsWithoutError := func(end End, objection string) func(*History) {
@@ -54,12 +57,14 @@ func TestFailedSendInAnAccident(t *testing.T) {
 		"accident not reached":     {change: func(h *History) { h.Accident.Happened = false }},
 		"after a loss":             {change: loses},
 		"after an accepted loss":   {change: loses, accepted: "lost", undelivered: 1},
+		"after another finding":    {change: duplicates, undelivered: 1},
 		"after a hang":             {change: hangs},
 		"after an accepted hang":   {change: hangs, accepted: "hung", undelivered: 1},
 		"skipped too":              {change: func(h *History) { h.End = Failed }, undelivered: 1},
 		"only skipped":             {change: endsWithoutError(Failed, ""), undelivered: 1},
 		"only skipped, accepted":   {change: endsWithoutError(Failed, ""), accepted: "undelivered", gaveUp: true},
 		"only failed its check":    {change: endsWithoutError(Failed, "the test failed")},
+		"no failure":               {change: endsWithoutError(Succeeded, "")},
 		"no failure, but accepted": {change: endsWithoutError(Succeeded, ""), accepted: "undelivered"},
 	} {
 		normal := Learn(withSends(map[string]int{"orders": 1}))
@@ -76,6 +81,66 @@ func TestFailedSendInAnAccident(t *testing.T) {
 	}
 }
 
+func TestLeaderThatStaysDownIsACause(t *testing.T) {
+	t.Parallel()
+	for _, staysDown := range []bool{false, true} {
+		h := withSends(map[string]int{"orders": -1})
+		h.Accident = Accident{Name: "crash-before-write", Happened: true, StaysDown: staysDown}
+		found := Judge(&h, Learn(withSends(map[string]int{"orders": 1})), strictRules()).Findings
+		if len(found) != 1 || slices.Contains(found[0].Causes, DeadLeader) != staysDown {
+			t.Errorf("StaysDown is %v: got %+v", staysDown, found)
+		}
+	}
+}
+
+func TestUsualFailuresAreExcused(t *testing.T) {
+	t.Parallel()
+	results := func(delivered int, failed ...string) sent.Results {
+		r := sent.Results{Delivered: delivered}
+		for _, id := range failed {
+			r.Undelivered = append(r.Undelivered, sent.Call{ID: id})
+		}
+		return r
+	}
+	for name, c := range map[string]struct {
+		now  sent.Results
+		want []sent.Call
+	}{
+		"the same":                {results(2, "bad"), nil},
+		"another id in each run":  {results(2, "worse"), nil},
+		"a further failure":       {results(2, "bad", "order-2"), []sent.Call{{ID: "order-2"}}},
+		"a failure that ends all": {results(1, "order-1"), []sent.Call{{ID: "order-1"}}},
+	} {
+		if got := newlyUndelivered(c.now, results(2, "bad")); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestFailedSendWithoutFaults(t *testing.T) {
+	t.Parallel()
+	for text, lacksFlush := range map[string]bool{"client closed": true, "the order has no items": false} {
+		h := withSends(map[string]int{"orders": -1})
+		h.Sends["orders"].Undelivered[0].Error = text
+		found := Judge(&h, nil, strictRules()).Findings
+		if (len(found) == 1 && slices.Contains(found[0].Causes, NoFlush)) != lacksFlush {
+			t.Errorf("%s: got %+v", text, found)
+		}
+		if err := h.CheckSuccess(strictRules(), false); err == nil || strings.Contains(err.Error(), FlushFirst) != lacksFlush {
+			t.Errorf("%s: got %v", text, err)
+		}
+	}
+}
+
+func TestFailureBesideASuccess(t *testing.T) {
+	t.Parallel()
+	h := withSends(map[string]int{"orders": -1})
+	h.Sends["orders"] = Sends{Results: sent.Results{Delivered: 1, Undelivered: h.Sends["orders"].Undelivered}}
+	if err := h.CheckSuccess(strictRules(), false); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestCheckSuccess(t *testing.T) {
 	t.Parallel()
 	var oneRecord match.Recorder
@@ -89,6 +154,8 @@ func TestCheckSuccess(t *testing.T) {
 		want                         string
 	}{
 		"success":                       {sends: map[string]int{"orders": 1}, strict: true},
+		"no sends":                      {strict: true},
+		"a topic without results":       {sends: map[string]int{"bills": 1, "orders": 0}, strict: true},
 		"only failures":                 {sends: map[string]int{"orders": -1}, want: "too late for orders"},
 		"only failures, with a finding": {sends: map[string]int{"orders": -1}, hasFinding: true, want: "too late for orders"},
 		"one topic fails":               {sends: map[string]int{"bills": 1, "orders": -1}},
