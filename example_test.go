@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/overlap"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -175,6 +176,7 @@ func ExampleCluster_Fault_handle() {
 
 // TestMain leaves out what Apache Kafka cannot run, and what cannot skip itself: examples, and tests that fail on purpose.
 func TestMain(m *testing.M) {
+	overlap.Allow()
 	flag.Parse()
 	if os.Getenv("MINIKAFKA_ENGINE") == "kafka" {
 		unsupported := map[string]string{

@@ -328,7 +328,7 @@ func TestCompactRandom(t *testing.T) {
 	now := time.UnixMilli(0)
 	sequence := map[int64]int32{}
 	var durable []Entry
-	for step := range 400 {
+	for step := range seed.Sample(400) {
 		now = now.Add(time.Duration(r.IntN(50)) * time.Millisecond)
 		id := r.Int64N(4)
 		o := BatchOptions{ProducerID: id, BaseSequence: sequence[id], Transactional: true, Codec: Codec(r.IntN(5))}

@@ -474,13 +474,13 @@ func (m *modelRun) do() {
 // TestModel compares the file with its model under random operations.
 func TestModel(t *testing.T) {
 	t.Parallel()
-	seed := seed.New(t)
+	first := seed.New(t)
 	small := []Options{{}, {CacheBytes: 1}, {CacheBytes: 20000}, {SyncEveryAppend: true}, {Temporary: true}, {Temporary: true, CacheBytes: 1}}
 	for i, opts := range append(small, Options{}, Options{CacheBytes: 1}, Options{Temporary: true}) {
 		t.Run(strconv.Itoa(i), func(t *testing.T) {
 			t.Parallel()
 			m := &modelRun{
-				t: t, r: rand.New(rand.NewPCG(seed, uint64(i))), path: filepath.Join(t.TempDir(), "broker-1.db"), opts: opts,
+				t: t, r: rand.New(rand.NewPCG(first, uint64(i))), path: filepath.Join(t.TempDir(), "broker-1.db"), opts: opts,
 				logs: map[PartitionID]*modelLog{}, durable: map[PartitionID]*modelLog{}, large: i >= len(small),
 			}
 			m.open()
@@ -489,7 +489,7 @@ func TestModel(t *testing.T) {
 			if opts.SyncEveryAppend {
 				steps = 200
 			}
-			for m.step = range steps {
+			for m.step = range seed.Sample(steps) {
 				m.do()
 				if m.step%7 == 0 {
 					m.verifyAll()

@@ -283,7 +283,7 @@ func TestFirstRecordWaitsForTheISR(t *testing.T) {
 func TestRandomFaultsAroundFirstRecord(t *testing.T) {
 	t.Parallel()
 	rng := seed.Rand(t)
-	for range 30 {
+	for range seed.Sample(30) {
 		inBubble(t, func(t *testing.T, c *cluster) {
 			f := &faults{cluster: c, rng: rng, acked: map[string]int64{}}
 			steps := []func(){f.crashOne, f.startOne, f.hold, f.electAny, f.cut, f.fabric.Heal, synctest.Wait}

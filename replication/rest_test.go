@@ -126,7 +126,7 @@ func TestAppendsWhileReplicasBeginToRest(t *testing.T) {
 func TestRandomFaultsAndRests(t *testing.T) {
 	t.Parallel()
 	rng := seed.Rand(t)
-	for range 20 {
+	for range seed.Sample(20) {
 		inBubble(t, func(_ *testing.T, c *cluster) {
 			f := &faults{cluster: c, rng: rng, acked: map[string]int64{}}
 			for i := range 30 {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/testkit/flawed"
+	"github.com/minikafka/minikafka/internal/testkit/overlap"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 )
 
@@ -36,6 +37,7 @@ const (
 func TestMain(m *testing.M) {
 	switch os.Getenv(asCommand) {
 	case "":
+		overlap.Allow()
 		os.Exit(m.Run())
 	case asProducer:
 		os.Exit(flawed.Produce(os.Args[1], os.Args[2:]))

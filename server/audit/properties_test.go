@@ -113,7 +113,7 @@ func TestFindingsNeedEvidence(t *testing.T) {
 					r := rand.New(rand.NewPCG(s, 0))
 					ofOther := func(f Finding) bool { return f.Producer != nil && f.Producer.ClientID == "other" }
 					othersFindings := 0
-					for range programsPerSeed {
+					for range seed.Sample(programsPerSeed) {
 						report, story := runProgram(r, withFaults)
 						if len(slices.DeleteFunc(slices.Clone(report.Findings), ofOther)) > 0 {
 							t.Fatalf("%s\n%v", story, report)

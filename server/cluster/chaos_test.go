@@ -239,6 +239,7 @@ func TestChaos(t *testing.T) {
 // The same over sockets, in real time.
 func TestChaosOverTCP(t *testing.T) {
 	t.Parallel()
+	seed.SkipUnlessGiven(t)
 	chaos(t, seed.New(t), cluster.ChaosOptions{For: 2 * time.Second, Every: 200 * time.Millisecond},
 		func(o *cluster.Options) { o.Network = nil }, nil)
 }
@@ -297,7 +298,7 @@ func TestStopOfChaos(t *testing.T) {
 			t.Parallel()
 			var log strings.Builder
 			inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
-				o := cluster.ChaosOptions{For: 24 * time.Hour, Every: 5 * time.Second, Lasting: time.Hour, Kinds: []cluster.Mishap{kind}}
+				o := cluster.ChaosOptions{For: time.Hour, Every: 5 * time.Second, Lasting: time.Hour, Kinds: []cluster.Mishap{kind}}
 				run, err := c.Unchecked().Chaos(1, o)
 				if err != nil {
 					t.Fatal(err)

@@ -80,7 +80,7 @@ func TestRandomRequests(t *testing.T) {
 	t.Parallel()
 	r := seed.Rand(t)
 	hits, served := 0, server.Keys()
-	for range 20_000 {
+	for range seed.Sample(20_000) {
 		q := kmsg.RequestForKey(int16(served[r.IntN(len(served))]))
 		q.SetVersion(int16(r.IntN(int(q.MaxVersion()) + 1)))
 		scramble(r, reflect.ValueOf(q).Elem(), 0)
@@ -110,7 +110,7 @@ func TestRandomRequests(t *testing.T) {
 			t.Fatalf("%s: the request has been changed to %+v", what, q)
 		}
 	}
-	if hits < 1000 {
+	if hits < seed.Sample(1000) {
 		t.Errorf("%d hits only", hits)
 	}
 }

@@ -222,7 +222,7 @@ func (w *mixed) stabilize() {
 func TestRandomMixedGroup(t *testing.T) {
 	t.Parallel()
 	r := seed.Rand(t)
-	for round := range 50 {
+	for round := range seed.Sample(50) {
 		var static map[string]string
 		if round%2 == 0 {
 			static = atOnce()

@@ -22,11 +22,8 @@ import (
 // classic groups and offsets.
 func TestRandomRequests(t *testing.T) {
 	t.Parallel()
+	rounds, steps := seed.Sample(25), 400
 	seed := seed.New(t)
-	rounds, steps := 25, 400
-	if testing.Short() {
-		rounds = 10
-	}
 	for round := range rounds {
 		m := &model{
 			harness: newHarness(t, map[string]string{"group.max.size": "5"}),

@@ -22,6 +22,7 @@ import (
 // not told is stored.
 func TestAuditInChaos(t *testing.T) {
 	t.Parallel()
+	seed.SkipUnlessGiven(t)
 	for _, s := range seed.Several(t, 2) {
 		t.Run(fmt.Sprintf("MINIKAFKA_SEED=%d", s), func(t *testing.T) {
 			t.Parallel()

@@ -22,12 +22,8 @@ import (
 func TestScanAcceptsWhatKmsgWrites(t *testing.T) {
 	t.Parallel()
 	r := seed.Rand(t)
-	rounds := 5
-	if testing.Short() {
-		rounds = 3
-	}
-	eachRequest(func(key, version int16) {
-		for range rounds {
+	for range seed.Sample(5) {
+		eachRequest(func(key, version int16) {
 			body := randomRequest(r, key, version).AppendTo(nil)
 			if err := wire.Scan(key, version, body); err != nil {
 				t.Fatalf("%s: %v\n%x", kmsg.NameForKey(key), err, body)
@@ -41,8 +37,8 @@ func TestScanAcceptsWhatKmsgWrites(t *testing.T) {
 					t.Fatalf("%s v%d cut at %d of %d: %v\n%x", kmsg.NameForKey(key), version, n, len(body), err, body)
 				}
 			}
-		}
-	})
+		})
+	}
 }
 
 // TestScanMutations changes valid requests at every byte. kmsg must decode what Scan accepts,

@@ -16,6 +16,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
+	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -112,6 +113,7 @@ func (b busy) isQuick() bool { return b.handler <= 100*time.Millisecond && !b.ha
 
 func TestBusyProgramsAgreeWithTheBooks(t *testing.T) {
 	t.Parallel()
+	seed.SkipUnlessGiven(t)
 	seeds := quickSeeds(t, func(n uint64) bool { return chooseBusy(n).isQuick() })
 	total := trySeeds(t, seeds, tryBusy)
 	if len(seeds) >= longSearch && (total.showsTooFew() || total.undecided*10 > len(seeds)) {

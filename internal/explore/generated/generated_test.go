@@ -26,6 +26,7 @@ import (
 
 func TestVerdictsAgreeWithTheBooks(t *testing.T) {
 	t.Parallel()
+	seed.SkipUnlessGiven(t)
 	seeds := seed.Several(t, sample)
 	if 1 < len(seeds) && len(seeds) < longSearch { // an outbox can take the whole time limit
 		seeds = slices.DeleteFunc(seeds, func(n uint64) bool { return choose(n).shape == outbox })

@@ -19,6 +19,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
+	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -112,6 +113,7 @@ func (u unprovoked) String() string {
 
 func TestUnprovokedMistakesAgreeWithTheBooks(t *testing.T) {
 	t.Parallel()
+	seed.SkipUnlessGiven(t)
 	seeds := quickSeeds(t, func(n uint64) bool { return chooseUnprovoked(n).isQuick() })
 	total := trySeeds(t, seeds, tryUnprovoked)
 	if len(seeds) >= longSearch && (total.showsTooFew() || total.undecided*20 > len(seeds)) {

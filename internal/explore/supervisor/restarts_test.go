@@ -20,6 +20,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
+	"github.com/minikafka/minikafka/internal/testkit/overlap"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -72,6 +73,7 @@ func TestMain(m *testing.M) {
 			Moments: []scenario.Moment{scenario.AtWork}, OnlyAtMoments: true, NeedsCommand: true, Effect: judge.Kills,
 		})
 	}
+	overlap.Allow()
 	m.Run()
 }
 

@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	cuts     = flag.Int("cuts", 12, "how many images TestPowerCut and the tests of interrupted starts open")
+	cuts     = flag.Int("cuts", seed.Sample(12), "how many images TestPowerCut and the tests of interrupted starts open")
 	childDir = flag.String("child", "", "the directory of a test that runs as a child process")
 )
 

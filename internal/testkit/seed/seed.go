@@ -1,5 +1,8 @@
 // Package seed seeds randomised tests. Tests log their seed, and set MINIKAFKA_SEED to it to
 // repeat a failure.
+//
+// A plain go test must be quick, so it runs a quarter of each sample. With MINIKAFKA_SEED or MINIKAFKA_SEEDS, as in CI,
+// samples have their full size.
 package seed
 
 import (
@@ -13,6 +16,26 @@ type TB interface {
 	Helper()
 	Logf(format string, args ...any)
 	Fatalf(format string, args ...any)
+	Skip(args ...any)
+}
+
+// Given reports whether MINIKAFKA_SEED or MINIKAFKA_SEEDS is set.
+func Given() bool { return os.Getenv("MINIKAFKA_SEED") != "" || os.Getenv("MINIKAFKA_SEEDS") != "" }
+
+// Sample returns how many of n random rounds a test makes. A repetition with the seed begins with the same rounds.
+func Sample(n int) int {
+	if Given() {
+		return n
+	}
+	return (n + 3) / 4
+}
+
+// SkipUnlessGiven leaves a test out of a plain go test, because even one of its seeds takes many seconds of real time.
+func SkipUnlessGiven(t TB) {
+	t.Helper()
+	if !Given() {
+		t.Skip("this test is slow: MINIKAFKA_SEEDS=1 runs it, as CI does")
+	}
 }
 
 // New returns the seed in MINIKAFKA_SEED, or else a random one, and logs it.
@@ -27,7 +50,7 @@ func Rand(t TB) *rand.Rand {
 	return rand.New(rand.NewPCG(New(t), 0))
 }
 
-// Several returns n consecutive seeds, and logs the first, which is MINIKAFKA_SEED or else random.
+// Several returns a [Sample] of n consecutive seeds, and logs the first, which is MINIKAFKA_SEED or else random.
 // MINIKAFKA_SEEDS multiplies n. Without it, MINIKAFKA_SEED is the only seed.
 func Several(t TB, n int) []uint64 {
 	t.Helper()
@@ -45,7 +68,7 @@ func Several(t TB, n int) []uint64 {
 		n = 1
 	}
 	t.Logf("MINIKAFKA_SEED=%d", first)
-	seeds := make([]uint64, n)
+	seeds := make([]uint64, Sample(n))
 	for i := range seeds {
 		seeds[i] = first + uint64(i)
 	}

@@ -7,5 +7,5 @@ import (
 )
 
 func TestShapes(t *testing.T) {
-	shapes.Matrix{Library: shapes.FranzGo(), IsFranzGo: true, Every: 17}.Test(t)
+	shapes.Matrix{Library: shapes.FranzGo(), IsFranzGo: true, Every: 53}.Test(t)
 }

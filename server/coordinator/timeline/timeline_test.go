@@ -48,7 +48,7 @@ func (m *model) at(epoch int64) state {
 func TestTimelineIsWhatAModelIs(t *testing.T) {
 	t.Parallel()
 	random := seed.Rand(t)
-	for range 50 {
+	for range seed.Sample(50) {
 		steps(t, random)
 	}
 }
