@@ -466,7 +466,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 				"--only kill-before-write@OffsetCommit#2 -- program summing", 3, `Duplicated: sums has .*3411.*3211`,
 		},
 		"heartbeats":      {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not compared: beats"},
-		"agent":           {agent + "program agent", 3, "Lost: .*acks=all.*keeps sending"},
+		"agent":           {agent + "program agent", 3, "Lost: .*AllISRAcks.*keeps sending"},
 		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*: if it is slow to start, raise --timeout; otherwise make it use"},
 		"endless results": {input + "--results yes -- true", 1, "--results has printed more than"},
 		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},

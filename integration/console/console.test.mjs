@@ -29,7 +29,7 @@ test('a click loses a record, and the copies lose it again', async t => {
   await ui.see('.watermark', 'high watermark 1')
   await ui.arm('crash-before-replication')
   await cluster.send(1, [{ value: 'a book' }])
-  await ui.see('.finding', /1 record lost.*a book.*shop acks=1.*acks=all/)
+  await ui.see('.finding', /1 record lost.*a book.*shop acks=1.*acks: -1/)
   await ui.see('.truncated', 'removes offset 1')
   await ui.see('.logs th', 'broker 1 leader')
   await ui.page.reload()

@@ -22,7 +22,7 @@ var careless = []program{
 	{file: "confluent.py", name: "commits_offset_of_last_record", want: "Duplicated.*offset after the last record", flags: input()},
 	{file: "confluent.py", name: "new_group_at_each_start", want: "Duplicated.*same group.id", flags: input()},
 	{file: "kafka_python.py", name: "sends_again", want: "Duplicated.*instead of sending again"},
-	{file: "aio.py", name: "defaults", want: "Lost.*acks=all"},
+	{file: "aio.py", name: "defaults", want: `Lost.*acks="all"`},
 	{file: "Programs.java", name: "shortClose", want: tooShort},
 	{file: "golang", name: "franz_ignores_commit", want: "Lost.*each send and commit"},
 	{file: "golang", name: "kafkago_read_message", want: "Lost.*Commit an offset only when", flags: input()},

@@ -46,7 +46,7 @@ var pairs = []pair{
 	{
 		file: "kafkajs.js", name: "not_idempotent",
 		report:  "https://github.com/MaterializeInc/materialize/pull/3306",
-		outcome: "duplicated", fix: "enable.idempotence=true",
+		outcome: "duplicated", fix: "idempotent: true",
 	},
 	{
 		file: "golang", name: "one_replica",

@@ -113,7 +113,7 @@ func TestReadmeQuotesTheFailure(t *testing.T) {
 
 func TestSaramaFitsOnAScreen(t *testing.T) {
 	t.Parallel()
-	if text := failureOf(t, "sarama with a pause"); strings.Count(text, "\n") > 55 || strings.Count(text, "WaitForAll") != 1 {
+	if text := failureOf(t, "sarama with a pause"); strings.Count(text, "\n") > 55 || strings.Count(text, "A safe config") != 1 {
 		t.Errorf("want one config in at most 55 lines:\n%s", text)
 	}
 }

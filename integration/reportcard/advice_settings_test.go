@@ -114,7 +114,7 @@ func (a advised) safeSettings() []string {
 		settings = append(settings, careless[a.name].impatient...)
 	}
 	settings = slices.DeleteFunc(settings, func(setting string) bool {
-		return slices.Contains(config.Remove, settingName.FindStringSubmatch(setting)[1])
+		return slices.Contains(slices.Concat(config.Remove, config.Aliases), settingName.FindStringSubmatch(setting)[1])
 	})
 	for _, line := range config.Lines {
 		if line.Call != "" {

@@ -14,8 +14,8 @@ var breaches = map[string]struct {
 	kind, fix string
 }{
 	"none":                {},
-	"acks=all":            {shop{Settings: settings{AcksOne: true}}, "lost", "acks=all"},
-	"idempotence":         {shop{Settings: settings{NoIdempotence: true}}, "duplicated", `idempoten.*Accept: \[\]string{"duplicated"}`},
+	"acks=all":            {shop{Settings: settings{AcksOne: true}}, "lost", "AllISRAcks|WaitForAll|RequireAll"},
+	"idempotence":         {shop{Settings: settings{NoIdempotence: true}}, "duplicated", `[Ii]dempoten.*Accept: \[\]string{"duplicated"}`},
 	"retries":             {shop{Settings: settings{NoRetries: true}}, "undelivered", "Retry for longer than 10 s"},
 	"timeout":             {shop{Settings: settings{ShortTimeout: true}}, "undelivered", `your timeouts.*Accept: .*"undelivered"}`},
 	"checked errors":      {shop{IgnoresErrors: true}, "lost", `return its error.*Skip: \[\]string{"write-refused"}`},

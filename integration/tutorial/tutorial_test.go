@@ -30,7 +30,7 @@ type outcome struct {
 
 // outcomes has an entry for each command, in the order of the page.
 var outcomes = []outcome{
-	{"failing test", 1, []string{"Lost:", "acks=all", "return its error", "Duplicated:", `Accept: []string{"duplicated"}`}},
+	{"failing test", 1, []string{"Lost:", "kgo.AllISRAcks", "return its error", "Duplicated:", `Accept: []string{"duplicated"}`}},
 	{"replay", 1, []string{"leads orders/0 from offset 0", "crashed"}},
 	{"passing test", 0, []string{"ok  \tgithub.com/minikafka/minikafka/docs/tutorial"}},
 	{"install", 0, nil},

@@ -14,12 +14,12 @@ func TestRemedyForWrongOrder(t *testing.T) {
 		producer       Producer
 		remedy, config string
 	}{
-		{Producer{Library: "sarama", Acks: -1}, "Set enable.idempotence=true.", "sarama"},
-		{Producer{Library: "kafka-go", Acks: 0}, "Set acks=all.", "kafka-go"},
+		{Producer{Library: "sarama", Acks: -1}, "Set config.Producer.Idempotent = true and config.Net.MaxOpenRequests = 1.", "sarama"},
+		{Producer{Library: "kafka-go", Acks: 0}, "Set writer.RequiredAcks = kafka.RequireAll.", "kafka-go"},
 		{Producer{Library: "kafka-go", Acks: -1}, oneAtATime.In(""), ""},
 		{Producer{Library: "kafkajs", Acks: -1}, oneAtATime.In(""), ""},
 		{Producer{Library: "kafkajs", Acks: -1, Idempotent: true}, oneAtATime.In(""), ""},
-		{Producer{Acks: 1}, "Set enable.idempotence=true and acks=all.", ""},
+		{Producer{Acks: 1}, "Set enable.idempotence=true.\nSet acks=all, because idempotence requires it.", ""},
 	} {
 		f := Finding{Producer: &test.producer}
 		f.setRemedy(test.producer.inOrder())

@@ -120,6 +120,7 @@ func (s *stage) client(opts ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(s.Addrs()...),
 		kgo.ClientID("shop"),
+		kgo.SoftwareNameAndVersion("minikafka-demo", "1"), // The audit then names settings in Kafka's words, as the demos do.
 		kgo.DefaultProduceTopic(topic),
 		kgo.MetadataMinAge(backoff),
 		kgo.RecordDeliveryTimeout(2 * time.Minute),

@@ -18,6 +18,8 @@ type Config struct {
 	Lines []Line
 	// Remove names the settings that must keep their defaults.
 	Remove []string
+	// Aliases are other names of the settings in Lines. The user must remove them too.
+	Aliases []string
 	// Outlasts is about the longest time without a leader that the producer survives. It is 0 if no setting decides that.
 	Outlasts time.Duration
 	// Language is that of the lines, by its name in Markdown.
@@ -50,6 +52,10 @@ func (c Config) String() string {
 	}
 	if len(c.Remove) > 0 {
 		lines = append(lines, comment(mark, "Remove, if you set them: "+strings.Join(c.Remove, ", ")+".")...)
+	}
+	if len(c.Aliases) > 0 {
+		const why = "Remove these aliases too, because they can override the lines above: "
+		lines = append(lines, comment(mark, why+strings.Join(c.Aliases, ", ")+".")...)
 	}
 	return strings.Join(append(lines, comment(mark, c.duties)...), "\n")
 }

@@ -16,7 +16,7 @@ type Library struct {
 	// Safe is the config that its producers should have.
 	Safe Config
 
-	// spellings ask for a setting by the library's own name, if Safe does not show that or Kafka's words would mislead.
+	// spellings ask for a setting as the library's users write it, if that differs from Kafka's words.
 	spellings map[Setting]string
 	// instead says what to do in place of a setting that the library does not have.
 	instead map[Setting]string
@@ -27,10 +27,10 @@ type Library struct {
 // Has reports whether the library has a setting. An unknown library is taken to have all.
 func (l Library) Has(s Setting) bool { return l.instead[s] == "" }
 
-// librdkafka returns the entry for librdkafka, or for a library that wraps it.
-func librdkafka(safe Config, signs ...string) Library {
+// librdkafka returns the entry for librdkafka, or for a library that wraps it and keeps the names of its settings.
+func librdkafka(signs ...string) Library {
 	return Library{
-		Signs: signs, KeepsTimestamps: true, Safe: safe,
+		Signs: signs, KeepsTimestamps: true, Safe: safeLibrdkafka,
 		instead: map[Setting]string{SlowPolls: "Raise max.poll.interval.ms."},
 	}
 }
@@ -38,14 +38,26 @@ func librdkafka(safe Config, signs ...string) Library {
 // Libraries are the known libraries by their names.
 var Libraries = map[string]Library{
 	"Java":                       {Signs: []string{"apache-kafka-java"}, KeepsTimestamps: true, Safe: safeJava},
-	"librdkafka":                 librdkafka(safeLibrdkafka, "librdkafka", "rdkafka"),
-	"confluent-kafka":            librdkafka(safeLibrdkafka, "confluent-kafka-python"),
-	"confluent-kafka-go":         librdkafka(safeLibrdkafka, "confluent-kafka-go"),
-	"confluent-kafka-javascript": librdkafka(safeLibrdkafka, "confluent-kafka-javascript"),
-	"confluent-kafka-dotnet":     librdkafka(safeDotnet, "confluent-kafka-dotnet"),
+	"librdkafka":                 librdkafka("librdkafka", "rdkafka"),
+	"confluent-kafka":            librdkafka("confluent-kafka-python"),
+	"confluent-kafka-go":         librdkafka("confluent-kafka-go"),
+	"confluent-kafka-javascript": librdkafka("confluent-kafka-javascript"),
+	"confluent-kafka-dotnet": {
+		Signs: []string{"confluent-kafka-dotnet"}, KeepsTimestamps: true, Safe: safeDotnet,
+		spellings: map[Setting]string{
+			AcksAll:       "Set Acks = Acks.All.",
+			Idempotence:   "Set EnableIdempotence = true.",
+			OneInFlight:   "Set MaxInFlight = 1.",
+			Earliest:      "Set AutoOffsetReset = AutoOffsetReset.Earliest.",
+			ReadCommitted: "Set IsolationLevel = IsolationLevel.ReadCommitted.",
+		},
+		instead: map[Setting]string{SlowPolls: "Raise MaxPollIntervalMs."},
+	},
 	"franz-go": {
 		Signs: []string{"kgo"}, KeepsTimestamps: true, Safe: safeFranzGo,
 		spellings: map[Setting]string{
+			AcksAll:       "Use kgo.RequiredAcks(kgo.AllISRAcks()).",
+			Idempotence:   "Remove kgo.DisableIdempotentWrite.",
 			OneInFlight:   "Call ProduceSync for one record at a time.",
 			Flush:         "Call Flush before Close.",
 			Earliest:      "Use kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), and remove kgo.ConsumeStartOffset.",
@@ -56,22 +68,26 @@ var Libraries = map[string]Library{
 	"sarama": {
 		Signs: []string{"sarama"}, DropsRetriesAtClose: true, Safe: safeSarama,
 		spellings: map[Setting]string{
-			OneInFlight:   "Set Net.MaxOpenRequests = 1.",
+			AcksAll:       "Set config.Producer.RequiredAcks = sarama.WaitForAll.",
+			Idempotence:   "Set config.Producer.Idempotent = true and config.Net.MaxOpenRequests = 1.",
+			OneInFlight:   "Set config.Net.MaxOpenRequests = 1.",
 			Flush:         "Wait for all results before you call Close.",
-			Earliest:      "Set Consumer.Offsets.Initial = sarama.OffsetOldest.",
-			ReadCommitted: "Set Consumer.IsolationLevel = sarama.ReadCommitted.",
+			Earliest:      "Set config.Consumer.Offsets.Initial = sarama.OffsetOldest.",
+			ReadCommitted: "Set config.Consumer.IsolationLevel = sarama.ReadCommitted.",
 		},
-		instead: map[Setting]string{SlowPolls: "Raise Consumer.Group.Rebalance.Timeout."},
+		instead: map[Setting]string{SlowPolls: "Raise config.Consumer.Group.Rebalance.Timeout."},
 	},
 	"kafka-go": {
 		Signs: []string{"kafka-go"}, Safe: safeKafkaGo,
 		retries: "Retry in your own code too, because MaxAttempts does not apply while a partition has no leader.",
 		spellings: map[Setting]string{
+			AcksAll:  "Set writer.RequiredAcks = kafka.RequireAll.",
 			Flush:    "Close the writer before you exit.",
 			Earliest: "Set StartOffset to kafka.FirstOffset.",
 		},
 		instead: map[Setting]string{
 			Idempotence:   "Make your consumers drop duplicates, because kafka-go has no idempotent producer.",
+			OneInFlight:   "Wait for each WriteMessages before you call the next one, and do not use Async.",
 			ReadCommitted: "Read with another library, because kafka-go returns aborted records even with kafka.ReadCommitted.",
 			SlowPolls:     "Raise RebalanceTimeout.",
 		},
@@ -79,23 +95,33 @@ var Libraries = map[string]Library{
 	"kafka-python": {
 		Signs: []string{"kafka-python"}, KeepsTimestamps: true, Safe: safeKafkaPython,
 		spellings: map[Setting]string{
+			AcksAll:       `Set acks="all".`,
+			Idempotence:   "Set enable_idempotence=True.",
 			OneInFlight:   "Set max_in_flight_requests_per_connection=1.",
 			Earliest:      `Set auto_offset_reset="earliest".`,
 			ReadCommitted: `Set isolation_level="read_committed".`,
+			SlowPolls:     "Lower max_poll_records, or raise max_poll_interval_ms.",
 		},
 	},
 	"aiokafka": {
 		Signs: []string{"aiokafka"}, KeepsTimestamps: true, Safe: safeAiokafka,
 		retries: "Set enable_idempotence=True, because aiokafka otherwise gives up after request_timeout_ms.",
 		spellings: map[Setting]string{
+			AcksAll:       `Set acks="all".`,
+			Idempotence:   "Set enable_idempotence=True.",
 			Flush:         "Await stop() before you exit.",
 			Earliest:      `Set auto_offset_reset="earliest".`,
 			ReadCommitted: `Set isolation_level="read_committed".`,
+			SlowPolls:     "Lower max_poll_records, or raise max_poll_interval_ms.",
 		},
+		instead: map[Setting]string{OneInFlight: "Await each send_and_wait() before the next one."},
 	},
 	"kafkajs": {
 		Signs: []string{"kafkajs"}, ResendsCalls: true, RewindsSequences: true, Safe: safeKafkajs,
 		spellings: map[Setting]string{
+			AcksAll:       "Pass acks: -1 to send().",
+			Idempotence:   "Pass idempotent: true to producer().",
+			OneInFlight:   "Pass maxInFlightRequests: 1 to producer().",
 			Flush:         "Await each send() before you disconnect or exit.",
 			Earliest:      "Subscribe with fromBeginning: true.",
 			ReadCommitted: "Set readUncommitted: false.",
@@ -105,7 +131,10 @@ var Libraries = map[string]Library{
 	"platformatic": {
 		Signs: []string{"platformatic"}, ResendsCalls: true, Safe: safePlatformatic,
 		spellings: map[Setting]string{
-			Flush:         "Await each send() before you disconnect or exit.",
+			AcksAll:       "Pass acks: ProduceAcks.ALL to send().",
+			Idempotence:   "Pass idempotent: true to new Producer().",
+			OneInFlight:   "Await each send() before the next one.",
+			Flush:         "Await each send() before you close the producer or exit.",
 			Earliest:      "Consume with mode: 'committed', fallbackMode: 'earliest'.",
 			ReadCommitted: "Set isolationLevel: FetchIsolationLevels.READ_COMMITTED.",
 		},

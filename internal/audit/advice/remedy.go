@@ -14,6 +14,7 @@ type Remedy []step
 type step struct {
 	sentence string
 	setting  Setting // 0 if the sentence asks for no well-known setting
+	reason   string  // a clause that follows "because", or ""
 }
 
 // Do returns a remedy with one step for each sentence that is not empty.
@@ -62,7 +63,11 @@ func (r Remedy) In(library string) string {
 	l := Libraries[library]
 	var lines []string
 	for _, s := range r {
-		lines = append(lines, cmp.Or(l.instead[s.setting], l.spellings[s.setting], s.sentence))
+		sentence := cmp.Or(l.instead[s.setting], l.spellings[s.setting], s.sentence)
+		if s.reason != "" {
+			sentence = strings.TrimSuffix(sentence, ".") + ", because " + s.reason + "."
+		}
+		lines = append(lines, sentence)
 		if s.setting == Retries && l.retries != "" {
 			lines = append(lines, l.retries)
 		}

@@ -74,8 +74,7 @@ var safeJava = Config{
 
 const librdkafkaDuties = "Keep to one request in flight: with more, librdkafka can lose records when the leader changes."
 
-// safeLibrdkafka sets no message.timeout.ms, because librdkafka refuses one above the timeout of a transaction. The last
-// three settings to remove are other names for those that it sets.
+// safeLibrdkafka sets no message.timeout.ms, because librdkafka refuses one above the timeout of a transaction.
 var safeLibrdkafka = Config{
 	Library:  "librdkafka",
 	Since:    "2.0.2",
@@ -86,9 +85,8 @@ var safeLibrdkafka = Config{
 		{Code: "retries=2147483647"},
 		{Code: "max.in.flight.requests.per.connection=1"},
 	},
-	Remove: []string{
-		"transaction.timeout.ms", "message.timeout.ms", "delivery.timeout.ms", "request.required.acks", "message.send.max.retries", "max.in.flight",
-	},
+	Remove:   []string{"transaction.timeout.ms", "message.timeout.ms", "delivery.timeout.ms"},
+	Aliases:  []string{"request.required.acks", "message.send.max.retries", "max.in.flight"},
 	Outlasts: 5 * time.Minute,
 	duties:   librdkafkaDuties,
 }

@@ -34,4 +34,9 @@ var sentences = map[Setting]string{
 func (s Setting) Remedy() Remedy { return s.Worded(sentences[s]) }
 
 // Worded is like [Setting.Remedy], but with a more precise sentence.
-func (s Setting) Worded(sentence string) Remedy { return Remedy{{sentence, s}} }
+func (s Setting) Worded(sentence string) Remedy { return Remedy{{sentence: sentence, setting: s}} }
+
+// Because is like [Setting.Remedy], but the sentence ends with a reason, however a library spells the setting.
+func (s Setting) Because(reason string) Remedy {
+	return Remedy{{sentence: sentences[s], setting: s, reason: reason}}
+}

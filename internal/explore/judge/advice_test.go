@@ -23,7 +23,7 @@ func TestAdviceFitsTheProgram(t *testing.T) {
 		"a setting that it lacks":     {uses("confluent-kafka"), SlowBatch, `^Raise max.poll.interval.ms\.\n`},
 		"a setting that it has":       {History{ReadsCommitted: true}, ReadAborted, `ignores the list of aborted transactions`},
 		"no idempotent producer":      {uses("kafka-go"), SentAgain, `kafka-go has no idempotent producer`},
-		"a producer that is not told": {withoutAcks, IgnoredError, `^Set acks=all.*\nCheck the error`},
+		"a producer that is not told": {withoutAcks, IgnoredError, `^Set writer.RequiredAcks = kafka.RequireAll, because .*\nCheck the error`},
 		"a known outage":              {History{Accident: Accident{Outage: 10 * time.Second}}, ShortRetries, `^Retry for longer than 10 s,`},
 	} {
 		if fix := test.history.advise(explain(Finding{}, test.cause)).Fix; !regexp.MustCompile(test.want).MatchString(fix) {
