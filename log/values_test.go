@@ -42,7 +42,8 @@ func sizedBatch(t testing.TB, size int, key string) []byte {
 		}
 		return raw
 	}
-	for n := max(0, size-90-len(key)); ; n++ {
+	// The overhead is largest for the longest value.
+	for n := max(0, 2*size-len(build(size))); ; n++ {
 		if raw := build(n); len(raw) == size {
 			return raw
 		} else if len(raw) > size {

@@ -24,6 +24,8 @@ jobs:
           go-version: ${{ matrix.go }}
           check-latest: true
       - run: go test -timeout 20m ./...
+        env:
+          MINIKAFKA_SEEDS: 1
 
   stages:
     strategy:

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/testkit/golden"
+	"github.com/minikafka/minikafka/internal/testkit/seed"
 )
 
 // start is when the clusters of the tests start.
@@ -97,7 +98,7 @@ func thousands() *Report {
 		r.Brokers = append(r.Brokers, id)
 	}
 	for _, kind := range []Kind{Lost, Duplicated} {
-		for i := range 3000 {
+		for i := range seed.Sample(3000) {
 			f := lostReport().Findings[0]
 			f.Kind, f.Topic, f.Partition, f.Time = kind, fmt.Sprint("topic-", i/500), int32(i%500), at(1312+i)
 			r.Findings = append(r.Findings, f)

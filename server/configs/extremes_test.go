@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 )
@@ -23,6 +24,7 @@ func TestExtremeValues(t *testing.T) {
 		for end, bound := range typeBounds(c.Type) {
 			t.Run(fmt.Sprintf("%s/%s", c.Name, end), func(t *testing.T) {
 				t.Parallel()
+				seed.SkipOutsideSample(t)
 				s := setting{c, extreme(t, c, bound)}
 				synctest.Test(t, func(t *testing.T) {
 					got := runWorkload(t, s)

@@ -29,6 +29,7 @@ func TestDamage(t *testing.T) {
 	try := func(how, name string, damaged files) {
 		kind, _, _ := strings.Cut(how, " ")
 		t.Run(name+" "+how, func(t *testing.T) {
+			seed.SkipOutsideSample(t)
 			o := options(damaged.write(t, t.TempDir()))
 			c, refusal := cluster.New(o)
 			if refusal == nil {

@@ -19,15 +19,26 @@ type TB interface {
 	Skip(args ...any)
 }
 
+// fraction divides the samples of a plain go test.
+const fraction = 4
+
 // Given reports whether MINIKAFKA_SEED or MINIKAFKA_SEEDS is set.
 func Given() bool { return os.Getenv("MINIKAFKA_SEED") != "" || os.Getenv("MINIKAFKA_SEEDS") != "" }
 
-// Sample returns how many of n random rounds a test makes. A repetition with the seed begins with the same rounds.
+// Sample returns how many of n rounds a test makes. A repetition with the seed should begin with the same rounds.
 func Sample(n int) int {
 	if Given() {
 		return n
 	}
-	return (n + 3) / 4
+	return (n + fraction - 1) / fraction
+}
+
+// SkipOutsideSample leaves three in four cases of a generated table out of a plain go test, at random.
+func SkipOutsideSample(t TB) {
+	t.Helper()
+	if !Given() && rand.IntN(fraction) > 0 {
+		t.Skip("this case is not in the sample: MINIKAFKA_SEEDS=1 runs all, as CI does")
+	}
 }
 
 // SkipUnlessGiven leaves a test out of a plain go test, because even one of its seeds takes many seconds of real time.
