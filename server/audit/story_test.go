@@ -69,7 +69,8 @@ func lostReport() *Report {
 }
 
 // reports are the stories whose text is in testdata.
-func reports() map[string]*Report {
+// reports returns samples. The largest has two kinds of findings in some partitions.
+func reports(partitions int) map[string]*Report {
 	quiet := &Report{From: start(), To: at(900), Acknowledged: 12, Brokers: []int32{1}, Findings: []Finding{
 		{Kind: Redelivered, Topic: "orders", First: 3, Last: 9, Count: 7, Group: "billing"},
 	}}
@@ -88,17 +89,17 @@ func reports() map[string]*Report {
 	mixed.Timeline = append(mixed.Timeline, Event{Time: at(1399), Broker: 3, Kind: Leads, Topic: "orders", Partition: 1, Text: "leads from offset 4"})
 	mixed.Limits = []string{"The values of 20 lost records were forgotten to save memory."}
 	return map[string]*Report{
-		"lost": lostReport(), "mixed": mixed, "redelivered": quiet, "empty": {}, "thousands": thousands(), "hostile": hostile(),
+		"lost": lostReport(), "mixed": mixed, "redelivered": quiet, "empty": {}, "thousands": thousands(partitions), "hostile": hostile(),
 	}
 }
 
-func thousands() *Report {
+func thousands(partitions int) *Report {
 	r := &Report{From: start(), To: at(60000), Acknowledged: 90000}
 	for id := range int32(12) {
 		r.Brokers = append(r.Brokers, id)
 	}
 	for _, kind := range []Kind{Lost, Duplicated} {
-		for i := range seed.Sample(3000) {
+		for i := range partitions {
 			f := lostReport().Findings[0]
 			f.Kind, f.Topic, f.Partition, f.Time = kind, fmt.Sprint("topic-", i/500), int32(i%500), at(1312+i)
 			r.Findings = append(r.Findings, f)
@@ -127,7 +128,7 @@ func hostile() *Report {
 // TestString compares the reports with testdata/*.txt, and that they fit on a screen.
 func TestString(t *testing.T) {
 	t.Parallel()
-	for name, r := range reports() {
+	for name, r := range reports(3000) {
 		got := r.String()
 		golden.File{Path: filepath.Join("testdata", name+".txt")}.Check(t, got)
 		lines := strings.Split(got, "\n")
@@ -146,7 +147,7 @@ func TestString(t *testing.T) {
 // see the pages: go test ./server/audit -run TestWriteHTML -artifacts -outputdir DIR.
 func TestWriteHTML(t *testing.T) {
 	t.Parallel()
-	for name, r := range reports() {
+	for name, r := range reports(seed.Sample(3000)) {
 		var page bytes.Buffer
 		if err := r.WriteHTML(&page); err != nil {
 			t.Fatal(err)
