@@ -18,7 +18,7 @@ type carelessness struct {
 	unsafe []string
 	// hasty ones are so short that they can fail a record without any fault.
 	hasty []string
-	// impatient ones are all other timeouts and limits of retries that the library's producer has. Each is shorter than an outage.
+	// impatient ones are the other timeouts and limits of retries that a producer's requests are subject to. Each is shorter than an outage.
 	impatient []string
 }
 

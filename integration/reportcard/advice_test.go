@@ -121,9 +121,14 @@ func (a advised) leavesASilentConnection(t *testing.T) {
 
 // survivesASlowStart delays the first responses for longer than the short timeouts. Accidents only begin with the first record.
 func (a advised) survivesASlowStart(t *testing.T) {
-	c := minikafka.Start(t, safeCluster()...)
-	c.Fault(lasting(10*time.Second, minikafka.Fault{DelayAnswer: 2 * time.Second}))
-	a.storesAllOrders(t, c)
+	// If all responses are slow, a producer may only ask for its id when they are quick again.
+	for name, apis := range map[string][]string{"all-requests": nil, "producer-id": {"InitProducerID"}} {
+		t.Run(name, func(t *testing.T) {
+			c := minikafka.Start(t, safeCluster()...)
+			c.Fault(lasting(10*time.Second, minikafka.Fault{APIs: apis, DelayAnswer: 2 * time.Second}))
+			a.storesAllOrders(t, c)
+		})
+	}
 }
 
 func (a advised) storesAllOrders(t *testing.T, c *minikafka.Cluster) {

@@ -61,7 +61,7 @@ async function produce () {
 
 // Sends each record in a transaction of its own, until it is committed.
 async function transact () {
-  const producer = kafka.producer({ transactionalId: 'writer', idempotent: true, maxInFlightRequests: 1, ...given.producer })
+  const producer = kafka.producer({ transactionalId: 'writer', ...(SETTINGS ? given.producer : { idempotent: true, maxInFlightRequests: 1 }) })
   await producer.connect()
   for await (const line of createInterface({ input: process.stdin })) {
     const message = record(line)

@@ -121,7 +121,7 @@ var Libraries = map[string]Library{
 		spellings: map[Setting]string{
 			AcksAll:       "Pass acks: -1 to send().",
 			Idempotence:   "Pass idempotent: true to producer().",
-			OneInFlight:   "Pass maxInFlightRequests: 1 to producer().",
+			OneInFlight:   "Await each send() before the next one.",
 			Flush:         "Await each send() before you disconnect or exit.",
 			Earliest:      "Subscribe with fromBeginning: true.",
 			ReadCommitted: "Set readUncommitted: false.",

@@ -6,7 +6,7 @@ import "time"
 // "go test . -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
 
 // safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record. Later
-// releases still need AlwaysRetryEOF: without it, they retry for only a minute, and not before a broker has responded.
+// releases still need AlwaysRetryEOF: without it, 1.22.5 gives up if the coordinator crashes at the first InitProducerID.
 var safeFranzGo = Config{
 	Library:  "franz-go",
 	Since:    "1.22.4",
@@ -23,6 +23,8 @@ var safeFranzGo = Config{
 		"If a transaction fails, abort it, and repeat it only if the abort has succeeded.",
 }
 
+// safeSarama keeps the default of Net.ReadTimeout. If InitProducerID times out, sarama keeps that broken connection. Once that has
+// happened with each broker, the start blocks until it has used all its retries.
 var safeSarama = Config{
 	Library:  "sarama",
 	Since:    "1.60.1",
@@ -36,7 +38,9 @@ var safeSarama = Config{
 		{Code: "config.Metadata.Retry.Max = 60"},            // It looks for a leader only that often, and blocks meanwhile.
 		{Code: "config.Metadata.Timeout = 2 * time.Minute"}, // Otherwise, each of those tries can wait 30 s for each broker.
 	},
-	Remove:   []string{"Metadata.Retry.Backoff", "Producer.Retry.Backoff", "Producer.Transaction.Retry.Backoff", "Producer.Transaction.Timeout"},
+	Remove: []string{
+		"Metadata.Retry.Backoff", "Net.ReadTimeout", "Producer.Retry.Backoff", "Producer.Transaction.Retry.Backoff", "Producer.Transaction.Timeout",
+	},
 	Outlasts: 15 * time.Second,
 	duties: "Wait for all results before Close, which fails the records that wait for a retry. " +
 		"If the leader or the topic is missing, a send blocks for 15 s and then fails, so repeat it.",
@@ -107,6 +111,8 @@ var safeDotnet = Config{
 	duties:   librdkafkaDuties,
 }
 
+// safeKafkaPython keeps the default of connections_max_idle_ms, because kafka-python also closes a connection that waits for a
+// response. If that is the response to InitProducerID, all sends fail.
 var safeKafkaPython = Config{
 	Library:  "kafka-python",
 	Since:    "2.3.0",
@@ -118,7 +124,7 @@ var safeKafkaPython = Config{
 		{Code: "enable_idempotence=True,"},
 		{Code: "delivery_timeout_ms=300000,"},
 	},
-	Remove:   []string{"request_timeout_ms", "max_block_ms", "bootstrap_timeout_ms", "transaction_timeout_ms"},
+	Remove:   []string{"request_timeout_ms", "max_block_ms", "bootstrap_timeout_ms", "connections_max_idle_ms", "transaction_timeout_ms"},
 	Outlasts: 5 * time.Minute,
 	duties: "After a send has failed, create a new producer, because the old one can fail all later records. " +
 		"A commit can report success although a send has failed, so wait for each send's result first. " +
@@ -145,6 +151,7 @@ const oneSendAtATime = "Await each send() before the next one, and give it recor
 const restartTransactions = "If a transaction fails, repeat it with a new producer. " +
 	"If its commit had begun, that can store its records twice."
 
+// safeKafkajs needs no maxInFlightRequests, because since 2.0.0 an idempotent producer sends one request at a time to each broker.
 var safeKafkajs = Config{
 	Library:  "kafkajs",
 	Since:    "2.0.0",
@@ -153,7 +160,6 @@ var safeKafkajs = Config{
 		{Code: "retry: { retries: 300, maxRetryTime: 1000 },", Call: "new Kafka"}, // These are for connecting and for metadata.
 		{Code: "retry: { retries: 300 },", Call: "producer"},
 		{Code: "idempotent: true,", Call: "producer"},
-		{Code: "maxInFlightRequests: 1,", Call: "producer"},
 		{Code: "acks: -1,", Call: "send"},
 	},
 	Remove:   []string{"requestTimeout"},
