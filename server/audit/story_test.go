@@ -68,8 +68,7 @@ func lostReport() *Report {
 	}
 }
 
-// reports are the stories whose text is in testdata.
-// reports returns samples. The largest has two kinds of findings in some partitions.
+// reports are the stories whose text is in testdata. The largest has findings in a number of partitions.
 func reports(partitions int) map[string]*Report {
 	quiet := &Report{From: start(), To: at(900), Acknowledged: 12, Brokers: []int32{1}, Findings: []Finding{
 		{Kind: Redelivered, Topic: "orders", First: 3, Last: 9, Count: 7, Group: "billing"},
