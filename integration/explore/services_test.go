@@ -60,7 +60,7 @@ func tasks(script string) []string {
 
 // The mistakes that several services have.
 const (
-	leaderOnly     = `^crash-before-replication.*Lost.*(acks="all"|ProduceAcks.ALL|WaitForAll)`
+	leaderOnly     = `^crash-before-replication.*Lost.*(acks="?all|ProduceAcks.ALL|WaitForAll)`
 	notIdempotent  = "^crash-before-answer.*Duplicated.*idempoten"
 	skipsFailure   = "^write-refused.*Lost"
 	commitsEarly   = "^kill-while-sending.*Lost.*Commit an offset only when"
