@@ -24,7 +24,7 @@ func TestReportCard(t *testing.T) {
 		{"none", "leader", exitUsage, `unknown row "leader": choose from leader-crash, `},
 		{"does nothing", "pause", exitFailed, `has not printed "0 delivered" for the input line "0 0" (it has exited with 0, and has printed nothing)`},
 		{"crashes in produce", "pause", exitFailed, "it has exited with 7\n    no such \\x1b[1mmodule"},
-		{"crashes in consume", "pause", exitFailed, "if the client has no consumer, exit with 0"},
+		{"crashes in consume", "pause", exitFailed, "If the client has no consumer, exit with 0"},
 		{"ignores the partition", "pause", exitFailed, "8 misplaced"},
 		{"is too old", "pause", exitFailed, "the brokers have refused its requests"},
 		{"consumes, never connects", "log-truncation", exitFailed, "has printed the values 0 to 11, but has fetched only 0 of them"},

@@ -455,7 +455,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 			input + "--quiet-for 3s --topic prices:1 --setup 'minikafka produce prices 12' --only deploy@ready -- program loader", 0, "1 was fine",
 		},
 		"lookup topic ends with a marker": {
-			input + "--quiet-for 1s --topic prices:1 --setup 'program prices' -- program loader", 1, "it has read prices.*transaction marker",
+			input + "--quiet-for 1s --topic prices:1 --setup 'program prices' -- program loader", 1, "stopped at the end of prices.*transaction marker",
 		},
 		"state in its own topic": {
 			"minikafka explore --topic in:1 --topic sums:1 --input in=11,200,3000 --quiet-for 3s --parallel 1 " +
@@ -467,7 +467,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		},
 		"heartbeats":      {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not compared: beats"},
 		"agent":           {agent + "program agent", 3, "Lost: .*AllISRAcks.*keeps sending"},
-		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*: if it is slow to start, raise --timeout; otherwise make it use"},
+		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*is slow to start, raise --timeout.*Make the program use"},
 		"endless results": {input + "--results yes -- true", 1, "--results has printed more than"},
 		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
 		"task queue": {

@@ -97,7 +97,7 @@ func TestKafkajsReusesSequenceNumbers(t *testing.T) {
 	}
 	if lost := c.Audit().Find(audit.Lost); len(lost) != 1 || lost[0].Records[0].Value != "b" || !strings.Contains(lost[0].Cause, "defect in the client") {
 		t.Errorf("the audit calls lost: %+v", lost)
-	} else if !strings.HasPrefix(lost[0].Remedy, "Write to only one partition") {
+	} else if !strings.Contains(lost[0].Remedy, "one call for each partition") {
 		t.Errorf("the remedy is %q", lost[0].Remedy)
 	}
 }

@@ -134,7 +134,7 @@ func command(t testing.TB, flags string) *exec.Cmd {
 func TestWhatExploreSaysOnce(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]string{
-		"-library=kafka-go":                 "call CloseIdleConnections",
+		"-library=kafka-go":                 "Call CloseIdleConnections",
 		"-library=sarama-sync -metrics":     "set metrics.UseNilMetrics = true",
 		"-library=sarama-sync -at-a-time=8": "1 had failed sends, 5 were fine",
 		"-library=sarama-async -careless":   "6 runs with an accident",
@@ -153,7 +153,7 @@ func TestWhatExploreSaysOnce(t *testing.T) {
 func TestTwoTestsWithoutTheDialer(t *testing.T) {
 	t.Parallel()
 	raw, _ := command(t, "-library=kafka-go -no-dialer -test.count=2").CombinedOutput() // Both fail.
-	if out := string(raw); strings.Count(out, "give each client c.DialContext") != 2 || strings.Contains(out, "\ngoroutine ") {
+	if out := string(raw); strings.Count(out, "Give each client c.DialContext") != 2 || strings.Contains(out, "\ngoroutine ") {
 		t.Errorf("want the advice twice, and no stacks, in:\n%s", out)
 	}
 }

@@ -174,7 +174,7 @@ var evidenceSubjects = map[string]subject{
 		defer c.DeleteTopic("wide")
 		sendTwo(t, c, "wide")
 	}},
-	"topic that is deleted during an accident": {options: strict, want: "(?s)1 record in orders.*do not delete orders in this test", test: func(t *testing.T, c *minikafka.Cluster) {
+	"topic that is deleted during an accident": {options: strict, want: "(?s)1 record in orders.*Tried: 8 kinds.*Do not delete orders in this test", test: func(t *testing.T, c *minikafka.Cluster) {
 		defer c.DeleteTopic("orders")
 		reliable(t, c)
 	}},
@@ -187,7 +187,7 @@ var evidenceSubjects = map[string]subject{
 		c.CreateTopic(name, 1)
 		sendTwo(t, c, name, acks1...)
 	}},
-	"name per run without a call": {options: refusals, want: `has none for beats-\*: .*Ignore: \[\]string{"beats-\*"}`, test: beatsBeside},
+	"name per run without a call": {options: refusals, want: `(?s)has none for beats-\*\n.*Ignore: \[\]string{"beats-\*"}`, test: beatsBeside},
 	"name per run that is ignored": {
 		options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Ignore: []string{"beat*"}}), passes: true, want: "2 runs with",
 		test: func(t *testing.T, c *minikafka.Cluster) {
@@ -202,7 +202,7 @@ var evidenceSubjects = map[string]subject{
 			reliable(t, c)
 		},
 	},
-	"name per run that is deleted during an accident": {options: strict, want: `could not tell: .*do not delete bills-\* in this test`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"name per run that is deleted during an accident": {options: strict, want: `could not tell: .*\s+fix +Do not delete bills-\* in this test`, test: func(t *testing.T, c *minikafka.Cluster) {
 		topic := newTopic(c, "bills")
 		defer c.DeleteTopic(topic)
 		c.Sent(topic, "bill-0", producer(t, c, kgo.UnknownTopicRetries(-1)).ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte("bill-0")}).FirstErr())

@@ -43,22 +43,22 @@ func disturbed(test func(*testing.T, *minikafka.Cluster)) func(*testing.T, *mini
 
 // machinerySubjects show that only the code under test decides the result.
 var machinerySubjects = map[string]subject{
-	"refused sends": {want: `the sends fail without faults: .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"refused sends": {want: `the sends fail without faults. .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
 		tomorrow := &kgo.Record{Value: []byte("order-0"), Timestamp: time.Now().Add(24 * time.Hour)}
 		c.Sent("orders", "order-0", producer(t, c).ProduceSync(t.Context(), tomorrow).FirstErr())
 	}},
-	"refused sends without a call": {want: `the sends fail without faults: .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"refused sends without a call": {want: `the sends fail without faults. .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
 		producer(t, c).ProduceSync(t.Context(), &kgo.Record{Timestamp: time.Now().Add(24 * time.Hour)})
 	}},
-	"refused sends beside input": {want: `the sends fail without faults: .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"refused sends beside input": {want: `the sends fail without faults. .*INVALID_TIMESTAMP`, test: func(t *testing.T, c *minikafka.Cluster) {
 		c.Produce("orders", 0, minikafka.Values("order-0")...)
 		producer(t, c).ProduceSync(t.Context(), &kgo.Record{Timestamp: time.Now().Add(24 * time.Hour)})
 	}},
-	"closed after it connects": {test: closeUnflushed, want: `the first error was "client closed": flush each producer`},
+	"closed after it connects": {test: closeUnflushed, want: `the first error was "client closed"\s+fix +Flush each producer`},
 	"closed before it connects": {want: `(?s)Lost: "order-0".*Flush the producer.*No client has connected.*dialer`, test: func(_ *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-0", nil)
 	}},
-	"skipped for -short": {want: "to skip the whole exploration", test: func(t *testing.T, _ *minikafka.Cluster) { t.Skip() }},
+	"skipped for -short": {want: "To skip the whole exploration", test: func(t *testing.T, _ *minikafka.Cluster) { t.Skip() }},
 
 	"nil map after an accident": {
 		want: `(?s)Panic: assignment to entry in nil map\s+when +the leader.*2 more runs.*countInNilMap.*replay .*crash-before-replication@.*3 runs with`,

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
@@ -54,10 +55,11 @@ func JudgeSaved(path string) (*report.Report, error) {
 	r.Confirm(normal, saved.Control)
 	r.Conclude()
 	if judged.Doubt != nil && !r.Fails() {
-		r.Undecided = judged.Doubt.Error()
+		err := judged.Doubt
 		if normal.HasRows() && !normal.HasControls() {
-			r.Undecided += "\nIf an older release has saved this file, it lacks the control runs for rows and totals: explore the program again."
+			err = advice.Add(err, "If an older release has saved this file, explore the program again, because the file lacks the control runs for rows and totals.")
 		}
+		r.Undecided = err.Error()
 	}
 	return r, nil
 }

@@ -35,7 +35,7 @@ func TestSavedRuns(t *testing.T) {
 		// These files have control runs. A sink counts an amount again at each restart of a crash loop.
 		"counted-again": {"duplicated", `Duplicated: --results has "1\|bob\|.*work    tx/0, offset 0: .*A control run had the same result.*the final state in --results \(which`},
 		// A processor has a metric that each process counts anew.
-		"process-metric": {judge.Unclear, `bills shows that it was handled: if that topic does not matter, add --ignore-topic metrics`},
+		"process-metric": {judge.Unclear, `bills shows that it was handled\n.*add --ignore-topic metrics`},
 		// A service that is slow to start sends random values, and sends one again after a timeout.
 		"slow-start": {"duplicated", `Duplicated: 1 record of`},
 		// A correct service refuses its first call after a timeout, and that record is stored all the same.

@@ -6,12 +6,14 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
-const giveTheDialer = "in virtual time, give each client c.DialContext as its dialer, or for sarama set Net.Proxy.Enable = true and Net.Proxy.Dialer = c"
+const giveTheDialer = "Give each client c.DialContext as its dialer, because virtual time needs it. " +
+	"In sarama, set Net.Proxy.Enable = true and Net.Proxy.Dialer = c."
 
 // diagnose returns why a run without faults is of no use, or nil.
 func (r *TestRun) diagnose() error {
@@ -22,7 +24,8 @@ func (r *TestRun) diagnose() error {
 	case r.err != nil:
 		return cmp.Or(result.Failure(r.Occasion), judge.Undecided("%v", r.err))
 	case result.End == judge.Failed && result.Objection == "":
-		return judge.Undecided("the test is skipped %s, which says that its code has failed: to skip the whole exploration, do so before it begins", r.Occasion)
+		return advice.Add(judge.Undecided("the test is skipped %s, which says that its code has failed", r.Occasion),
+			"To skip the whole exploration, skip the test before the exploration begins.")
 	case !result.Trace.Connected || (r.virtual && !result.Trace.HasClient):
 		return r.diagnoseUnconnected()
 	case len(result.Stack) > 0:
@@ -32,8 +35,8 @@ func (r *TestRun) diagnose() error {
 		return err
 	}
 	err := result.Timeout(r.Occasion)
-	if err != nil && r.virtual { // One of several clients may be retrying a real socket.
-		return fmt.Errorf("%w: in virtual time, check that each client has the cluster's dialer", err)
+	if r.virtual { // One of several clients may be retrying a real socket.
+		return advice.Add(err, "Check that each client has the cluster's dialer, because virtual time needs it.")
 	}
 	return err
 }
@@ -53,34 +56,35 @@ func (r *TestRun) withSymptoms(err error) error {
 // or dialer, or may have been closed too early.
 func (r *TestRun) diagnoseUnconnected() error {
 	result := &r.result
-	remedy := "give each client the addresses of its run's cluster"
+	remedy := "Give each client the addresses of its run's cluster."
 	if r.virtual {
 		remedy = giveTheDialer
 	}
 	passed := result.End == judge.Succeeded
 	if len(result.Stack) > 0 || (passed && result.Report.Fails()) {
-		result.Warning = "No client has connected, which the finding may explain. If it does not, " + remedy + "."
+		result.Warning = "No client has connected. The finding may explain that, but the client may also be unable to reach the cluster.\n" + remedy
 		return nil
-	}
-	if passed {
-		remedy += "; and " + judge.FlushFirst
 	}
 	cause := judge.Undecided("the program never connected to its cluster")
 	if !passed {
 		cause = cmp.Or(result.Failure(r.Occasion), fmt.Errorf("%w, and %s", cause, result.Report.How))
 	}
 	if result.FailedSends > 0 {
-		return fmt.Errorf("%w, and its first send has failed with %.300q: %s", cause, result.SendError, remedy)
+		cause = fmt.Errorf("%w. Its first send has failed with %.300q", cause, result.SendError)
 	}
-	return fmt.Errorf("%w: %s", cause, remedy)
+	if passed {
+		return advice.Add(cause, remedy, judge.FlushFirst)
+	}
+	return advice.Add(cause, remedy)
 }
 
 // unrecognized returns an error if the records of a topic do not contain their ids.
 func (r *TestRun) unrecognized() error {
 	for _, topic := range slices.Sorted(maps.Keys(r.result.Sends)) {
 		if r.result.Sends[topic].Unrecognized {
-			return judge.Undecided("no record of %s contains an id that was passed to %s: the payload may be encoded or compressed, "+
-				"so choose an id that stays readable in the key, the value or a header", report.Printable(topic), callsite.Method(r.Rules.Site, "Sent"))
+			return advice.Add(
+				judge.Undecided("no record of %s contains an id that was passed to %s", report.Printable(topic), callsite.Method(r.Rules.Site, "Sent")),
+				"If the payload is encoded or compressed, choose an id that stays readable in the key, the value or a header.")
 		}
 	}
 	return nil

@@ -29,11 +29,11 @@ func (r *Report) addNote(n note) {
 	}
 }
 
-// Omit notes that something was not judged, and why.
+// Omit notes that something was not judged. why follows the word "because".
 func (r *Report) Omit(what, why string) { r.addNote(notJudged(anyTopic, what, why)) }
 
 func notJudged(topic, what, why string) note {
-	return note{text: "Not judged: " + what + ": " + why + ".", topic: topic, unjudged: what}
+	return note{text: "Not judged: " + what + ", because " + why + ".", topic: topic, unjudged: what}
 }
 
 func (r *Report) note(text string) { r.noteOn(anyTopic, text) }

@@ -28,11 +28,11 @@ func TestEvidenceForRetries(t *testing.T) {
 			"library kafkajs, send a p=1, wait ms=300, send a b p=1, send b ms=2 late=301 response=none stored=no",
 			"duplicated a", "",
 		},
-		{"an idempotent client repeats a call", "library kafkajs, send a id=7, reset, send a id=7 seq=1 conn=2", "duplicated a", "Fix: Write to only one partition"},
+		{"an idempotent client repeats a call", "library kafkajs, send a id=7, reset, send a id=7 seq=1 conn=2", "duplicated a", "Fix: If a call of send has"},
 		{
 			"a client repeats a call for another partition",
 			"library kafkajs, send a, send b p=1 error=NOT_ENOUGH_REPLICAS, send a b",
-			"duplicated a", "part of a call that failed, and was sent again though its records were stored. Fix: Write to only one partition",
+			"duplicated a", "part of a call that failed, and was sent again though its records were stored. Fix: If a call of send has",
 		},
 		{"a client repeats a delayed call", "library kafkajs, send a held=300, send a", "duplicated a", "too late for the client!one partition"},
 		{"a client repeats an unanswered call", "library kafkajs, send a response=none, send a", "duplicated a", "!one partition"},
@@ -99,7 +99,7 @@ func TestEvidenceForRetries(t *testing.T) {
 			"duplicated a", "too late",
 		},
 		{"two producer ids have the same epoch and timestamp", "send a id=7 ms=1 error=OUT_OF_ORDER_SEQUENCE_NUMBER, send a id=8 ms=1", "", ""},
-		{"an idempotent call gets no response", "library kafkajs, send a id=7 response=none, send a id=7 seq=1", "duplicated a", "Fix: Write to only one partition"},
+		{"an idempotent call gets no response", "library kafkajs, send a id=7 response=none, send a id=7 seq=1", "duplicated a", "Fix: If a call of send has"},
 		{
 			"kafka-go has no idempotence that could need acks=all",
 			"library kafka-go, send a acks=1 response=none, send a acks=1 conn=2",

@@ -26,7 +26,7 @@ type ID struct {
 	// FromClient is set if a client has sent a record with the id. Seeded records are then input, and no copies.
 	FromClient bool
 
-	call int32 // the index of its first call
+	call, lastCall int32 // the indexes of its first and its last call
 }
 
 // Duplicated reports whether more records have the id than its calls explain. A failed send may have been stored.
@@ -75,6 +75,7 @@ func (c *Calls) Tally() *Tally {
 			numbers[made.id] = number
 			t.IDs = append(t.IDs, ID{Text: made.id, Partition: -1, First: -1, Last: -1, call: int32(i)})
 		}
+		t.IDs[number].lastCall = int32(i)
 		if made.failed {
 			t.IDs[number].Failures++
 		} else {
@@ -149,6 +150,9 @@ func (id *ID) add(partition int32, offset int64) {
 
 // Time returns when the first call for an id was made.
 func (t *Tally) Time(id *ID) time.Time { return t.source.began.Add(t.calls[id.call].at) }
+
+// LastTime returns when the last call for an id was made.
+func (t *Tally) LastTime(id *ID) time.Time { return t.source.began.Add(t.calls[id.lastCall].at) }
 
 // Site returns where the first call for an id was made.
 func (t *Tally) Site(id *ID) string { return t.calls[id.call].site }

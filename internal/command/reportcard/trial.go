@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -92,8 +93,9 @@ func (t *trial) tryProducer() error {
 	}
 	t.keepSending(slowPace)
 	if !t.awaitProducer(t.limit, func() bool { return t.everyPartition(trialRecords, line.delivered) }) {
-		return errors.New("it reports records only at the end of its input: send each line as it comes, " +
-			"let the client report its outcome, and flush standard output after each line")
+		return advice.Add(errors.New("it reports records only at the end of its input"),
+			"Send each line as it comes, and let the client report its outcome.",
+			"Flush standard output after each line.")
 	}
 	return nil
 }
@@ -122,17 +124,20 @@ func (t *trial) checkSent() error {
 	missing := slices.IndexFunc(records, record.missing)
 	switch {
 	case max(failed, missing) >= 0 && t.refusals.String() != "":
-		return errors.New("it has not delivered all records, and the brokers have refused its requests: the last lines below say why")
+		return errors.New("it has not delivered all records, and the brokers have refused its requests. The last lines below say why")
 	case failed >= 0:
-		return fmt.Errorf("it reports %q for record %d: it must send to the topic %s of the brokers in its last argument", records[failed].outcome, failed, topic)
+		return advice.Add(fmt.Errorf("it reports %q for record %d", records[failed].outcome, failed),
+			"Send to the topic "+topic+", and take the brokers from the last argument.")
 	case ended && !exitedWell(t.producer):
 		return fmt.Errorf("it has %v", t.producer.exit())
 	case missing >= 0:
-		return fmt.Errorf("it has stored %d of %d records in the topic %s, and has not printed \"%d delivered\" for the input line \"%d %[4]d\" (%[6]s): "+
-			"send to that topic, print that line when the record is acknowledged, and wait for all records before exiting",
-			len(stored), trialRecords, topic, missing, missing%partitions, t.describe(t.producer))
+		return advice.Add(
+			fmt.Errorf("it has stored %d of %d records in the topic %s, and has not printed \"%d delivered\" for the input line \"%d %[4]d\" (%[6]s)",
+				len(stored), trialRecords, topic, missing, missing%partitions, t.describe(t.producer)),
+			"Send to that topic, and print that line when the record is acknowledged.",
+			"Wait for all records before you exit.")
 	case !ended:
-		return fmt.Errorf("it was still running %v after the end of its input: close the client and exit when the input ends", t.limit)
+		return advice.Add(fmt.Errorf("it was still running %v after the end of its input", t.limit), "Close the client and exit when the input ends.")
 	}
 	v := verdict{records: records, stored: stored, audit: t.Audit()}
 	v.judgeReports()
@@ -168,9 +173,9 @@ func (t *trial) tryTransactions() error {
 		t.lacks = append(t.lacks, Transactions)
 		return nil
 	case len(used) == 0:
-		return fmt.Errorf("it has not used a transactional id (%s): if the client has no transactions, exit with 0 at once", t.describe(t.producer))
+		return advice.Add(fmt.Errorf("it has not used a transactional id (%s)", t.describe(t.producer)), "If the client has no transactions, exit with 0 at once.")
 	case used[0].ID != transactionalID:
-		return fmt.Errorf("it uses the transactional id %q: use %q", used[0].ID, transactionalID)
+		return fmt.Errorf("it uses the transactional id %q instead of %q", used[0].ID, transactionalID)
 	}
 	return t.checkSent()
 }
@@ -194,12 +199,13 @@ func (t *trial) tryConsumer() error {
 	case unread == 0:
 		return t.checkConsumer()
 	case reads.Hits() > 0:
-		return fmt.Errorf("it has printed %d of the values 0 to %d (%s): read all partitions of %s from the earliest offset until the input ends, "+
-			"print each value alone on a line, and flush standard output", trialRecords-unread, trialRecords-1, state, topic)
+		return advice.Add(fmt.Errorf("it has printed %d of the values 0 to %d (%s)", trialRecords-unread, trialRecords-1, state),
+			"Read all partitions of "+topic+" from the earliest offset until the input ends.",
+			"Print each value alone on a line, and flush standard output.")
 	}
 	_ = consumer.In.Close() // An adapter that ignores its mode waits for records to send.
 	if !t.await(t.limit, consumer.Ended) || !exitedWell(consumer) || reads.Hits() > 0 {
-		return fmt.Errorf("it has not tried to read (%s): if the client has no consumer, exit with 0 at once", state)
+		return advice.Add(fmt.Errorf("it has not tried to read (%s)", state), "If the client has no consumer, exit with 0 at once.")
 	}
 	t.lacks = append(t.lacks, Consumer, Groups)
 	return nil
@@ -209,7 +215,8 @@ func (t *trial) tryConsumer() error {
 func (t *trial) checkConsumer() error {
 	observed := t.observer.observation()
 	if n := len(observed.fetches); n < trialRecords {
-		return fmt.Errorf("it has printed the values 0 to %d, but has fetched only %d of them: print what the client reads from %s", trialRecords-1, n, topic)
+		return advice.Add(fmt.Errorf("it has printed the values 0 to %d, but has fetched only %d of them", trialRecords-1, n),
+			"Print what the client reads from "+topic+".")
 	}
 	if !observed.readsCommitted {
 		t.lacks = append(t.lacks, ReadCommitted)
@@ -234,7 +241,7 @@ func (t *trial) checkGroup() error {
 	case len(groups) == 0:
 		t.lacks = append(t.lacks, Groups)
 	case groups[0].ID != group:
-		return fmt.Errorf("it joins the group %q: use %q", groups[0].ID, group)
+		return fmt.Errorf("it joins the group %q instead of %q", groups[0].ID, group)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func begin(budget time.Duration) *Series {
 	return s
 }
 
-func TestEachMistakeGetsOneSentence(t *testing.T) {
+func TestEachMistakeIsExplainedWithoutAStack(t *testing.T) {
 	t.Parallel()
 	outside := make(chan struct{})
 	const here = `bubble\.TestEach[\w.]+ \(bubble_test\.go:\d+\)`
@@ -32,7 +32,7 @@ func TestEachMistakeGetsOneSentence(t *testing.T) {
 		{"timer that was not stopped", time.Minute, func(t *testing.T) { time.AfterFunc(time.Second, t.Fail) }, `^$`},
 		{"goroutine that is left", time.Minute, func(*testing.T) {
 			go func() { time.Sleep(lingering + 1) }()
-		}, `^A goroutine has outlived its run in ` + here + `.*close each client`},
+		}, `^A goroutine has outlived its run in ` + here + `.*\nClose each client`},
 		{"channel from outside", time.Minute, func(*testing.T) {
 			go func() { <-outside }()
 		}, `^the virtual clock cannot advance, because ` + here + ` waits for something outside`},
@@ -45,7 +45,7 @@ func TestEachMistakeGetsOneSentence(t *testing.T) {
 					time.Sleep(time.Second)
 				}()
 			}
-		}, here + ` waits for a mutex: do not hold`},
+		}, here + ` waits for a mutex\s+fix +Do not hold`},
 		{"cleanup that never returns", 0, func(t *testing.T) { t.Cleanup(func() { select {} }) }, `^a run is still busy after the Budget`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestEachMistakeGetsOneSentence(t *testing.T) {
 			if err != nil {
 				got += err.Error()
 			}
-			if !regexp.MustCompile(c.want).MatchString(got) || strings.Contains(got, "\n") {
+			if !regexp.MustCompile(c.want).MatchString(got) || strings.Contains(got, "\ngoroutine ") {
 				t.Errorf("got %q, want %s", got, c.want)
 			}
 		})
@@ -108,7 +108,7 @@ func TestWatchdog(t *testing.T) {
 		"socket":         {all: []goroutine{in("sleep (durable)", "shop.retry"), reader}, looks: patience, want: "shop.read (file.go:12)"},
 		"cgo":            {all: []goroutine{in("syscall", "kafka._Cfunc_poll")}, looks: patience, want: "replace VirtualTime with Parallel"},
 		"franz-go":       {all: []goroutine{in("sync.RWMutex.Lock", "github.com/twmb/franz-go/pkg/kgo.join")}, looks: patience, want: "-tags synctests"},
-		"sarama group":   {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close")}, looks: patience, want: "so replace VirtualTime with Parallel"},
+		"sarama group":   {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close")}, looks: patience, want: "because sarama holds that mutex"},
 		"sarama":         {all: []goroutine{in("chan receive", metricsTicker)}, looks: 1, want: "UseNilMetrics"},
 		"short waits":    {all: []goroutine{reader}, advances: true, looks: never},
 		"slow processor": {all: []goroutine{reader, in("runnable", "shop.send")}, looks: never},

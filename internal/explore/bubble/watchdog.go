@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 const (
@@ -18,10 +20,11 @@ const (
 // metricsTicker is the goroutine that sarama's metrics start. It waits for a ticker from outside, and never ends.
 const metricsTicker = "go-metrics.(*meterArbiter).tick"
 
-const withoutVirtualTime = "replace VirtualTime with Parallel: 32"
+const withoutVirtualTime = "If you cannot, replace VirtualTime with Parallel: 32."
 
-var errOverBudget = errors.New("a run is still busy after the Budget: " +
-	"raise that, look for a loop that never sleeps and for a cleanup that never returns, or " + withoutVirtualTime)
+var errOverBudget = advice.Add(errors.New("a run is still busy after the Budget"),
+	"Look for a loop that never sleeps, and for a cleanup that never returns.",
+	"If the run only needs more time, raise the Budget, or replace VirtualTime with Parallel: 32.")
 
 // watchdog decides whether to give up on a bubble. It counts looks and not time, so a stop at a breakpoint counts only once.
 // And it tells a slow machine from a stopped clock, because there some goroutine is ready to run.
@@ -72,27 +75,27 @@ func (w *watchdog) cutOff(reason error) error {
 
 func explainStall(g goroutine) error {
 	what := "something outside its run"
-	remedy := "create its channels and timers inside the test, give each client the cluster's dialer, or " + withoutVirtualTime
+	if g.waitsForMutex() {
+		what = "a mutex"
+	}
+	err := fmt.Errorf("the virtual clock cannot advance, because %s waits for %s", g.place(), what)
 	switch {
 	case g.has(metricsTicker):
-		remedy = "for sarama, set metrics.UseNilMetrics = true (github.com/rcrowley/go-metrics)"
-	case g.waitsForMutex() && g.waitsIn("kgo."):
-		what = "a mutex"
-		remedy = "use franz-go 1.21 or later with go test -tags synctests, or " + withoutVirtualTime
-	case g.waitsForMutex() && g.waitsIn("sarama."):
-		what = "a mutex"
-		remedy = "sarama holds it while it waits, so " + withoutVirtualTime
-	case g.waitsForMutex():
-		what = "a mutex"
-		remedy = "do not hold that mutex while waiting, or " + withoutVirtualTime
+		return advice.Add(err, "For sarama, set metrics.UseNilMetrics = true (github.com/rcrowley/go-metrics).")
+	case !g.waitsForMutex():
+		return advice.Add(err, "Create its channels and timers inside the test.", "Give each client the cluster's dialer.", withoutVirtualTime)
+	case g.waitsIn("kgo."):
+		return advice.Add(err, "Use franz-go 1.21 or later, and run go test -tags synctests.", withoutVirtualTime)
+	case g.waitsIn("sarama."):
+		return advice.Add(err, "Replace VirtualTime with Parallel: 32, because sarama holds that mutex while it waits.")
 	}
-	return fmt.Errorf("the virtual clock cannot advance, because %s waits for %s: %s", g.place(), what, remedy)
+	return advice.Add(err, "Do not hold that mutex while you wait.", withoutVirtualTime)
 }
 
 func explainLeftover(g goroutine) string {
-	remedy := "close each client and end each goroutine"
+	remedy := "Close each client and end each goroutine before the test returns."
 	if g.has("kafka-go.(*connPool)") || g.has("kafka-go.(*connGroup)") {
-		remedy = "call CloseIdleConnections on the kafka.Transport"
+		remedy = "Call CloseIdleConnections on the kafka.Transport before the test returns."
 	}
-	return fmt.Sprintf("A goroutine has outlived its run in %s, and keeps the run's memory: %s before the test returns.", g.place(), remedy)
+	return fmt.Sprintf("A goroutine has outlived its run in %s, and keeps the run's memory.\n%s", g.place(), remedy)
 }

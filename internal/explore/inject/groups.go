@@ -29,7 +29,7 @@ func (s *Steps) VisitGroups(resumeAfter time.Duration) {
 			continue
 		}
 		if keepsPartitions(g) {
-			s.LeaveUnjudged("a revocation, as this group keeps a single partition where it is: add --topic TOPIC:2 for the input")
+			s.LeaveUnjudged("a revocation, because this group never moves a single partition. Give the input two partitions with --topic TOPIC:2")
 		}
 		visits.Go(func() { s.visit(g, join, joined) })
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
@@ -64,8 +65,9 @@ func (s *Steps) killed() error {
 	waited := notify.Sleep(s.ctx, reconnectWithin)
 	switch {
 	case s.Watch().Trace().Handshakes > before:
-		return judge.Undecided("the program's client survived the kill, perhaps because it runs in a container or a daemon. " +
-			"Stop it, and give explore a command that runs the client as its own child, or leave out the kills with --skip")
+		return advice.Add(judge.Undecided("the program's client survived the kill, perhaps because it runs in a container or a daemon"),
+			"Stop that client, and give explore a command that runs it as its own child.",
+			"If you cannot, leave out the kills with --skip.")
 	case !waited:
 		return s.miss("the run ended before it was known whether the kill had hit the program's client")
 	}

@@ -151,12 +151,12 @@ func (h *History) hasSuccess(rules Rules) bool {
 }
 
 // FlushFirst is the remedy for records that a close has failed.
-const FlushFirst = "flush each producer before it is closed"
+const FlushFirst = "Flush each producer before you close it or exit."
 
 func sendsFail(topic, firstError string) error {
-	err := Undecided("the sends fail without faults: for %s, the first error was %.300q", escape.Lines(topic), firstError)
+	err := Undecided("the sends fail without faults. For %s, the first error was %.300q", escape.Lines(topic), firstError)
 	if advice.LacksFlush(firstError) {
-		return fmt.Errorf("%w: %s", err, FlushFirst)
+		return advice.Add(err, FlushFirst)
 	}
 	return err
 }

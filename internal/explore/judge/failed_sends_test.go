@@ -183,3 +183,32 @@ func TestCheckSuccess(t *testing.T) {
 		}
 	}
 }
+
+func TestConsumerThatReadsBackIsNamed(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		request     string
+		end         End
+		withoutSent bool
+		want        bool
+	}{
+		"it hangs":         {request: "OffsetCommit", end: TimedOut, want: true},
+		"it fails":         {request: "OffsetFetch", end: Failed, want: true},
+		"at a record":      {end: TimedOut},
+		"at a transaction": {request: "EndTxn", end: TimedOut},
+		"without Sent":     {request: "OffsetCommit", end: TimedOut, withoutSent: true},
+	} {
+		h := withSends(map[string]int{"orders": 1})
+		if c.withoutSent {
+			h = History{}
+		}
+		normal := Learn(h)
+		h.Accident = Accident{Name: "leader-moves", Request: c.request, Happened: true}
+		h.End = c.end
+		h.Objection = "the test failed"
+		fix := Judge(&h, normal, strictRules()).Findings[0].Fix
+		if got := strings.HasPrefix(fix, "If the consumer only reads the records back"); got != c.want {
+			t.Errorf("%s: the fix is %q", name, fix)
+		}
+	}
+}

@@ -111,7 +111,7 @@ func (j *judge) checkShared(m *model) {
 	case len(twice) > 0:
 		j.addGaps(m, audit.Duplicated, twice, BothInstances)
 	case m.sort == Counted:
-		j.omit("two instances on one partition, as the records in " + m.name + " cannot be told apart")
+		j.omit("two instances on one partition, because the records in " + m.name + " cannot be told apart")
 	}
 }
 

@@ -6,45 +6,56 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
-// howToSettle returns sentences with the options that decide about a doubt. Its output may be "" for all of them.
-// The first sentence continues an error, so it begins in lower case, and the last has no full stop.
-func howToSettle(d judge.Doubt, rules judge.Rules) string {
+// howToSettle returns the remedy for a doubt, whose output may be "" for all of them.
+func howToSettle(d judge.Doubt, rules judge.Rules) []string {
+	const sameIDs = "Give each record an id that is the same in every run, such as order-1."
 	switch {
 	case rules.Test && d.State:
-		return "explore the consumer as a program, with minikafka explore and --input, so that control runs can explain this"
+		return []string{"Explore the consumer as a program, with minikafka explore and --input, so that control runs can explain this."}
 	case rules.Test && d.Output == "":
-		return sameIDs
+		return []string{sameIDs}
 	case rules.Test:
-		return sameIDs + ". If that topic does not matter, add the option " + rules.HowToIgnore(d.Output)
+		return []string{sameIDs, "If that topic does not matter, add the option " + rules.HowToIgnore(d.Output) + "."}
 	}
-	advice := "add a --check 'COMMAND' that tests the result"
+	steps := []string{"Add a --check 'COMMAND' that tests the result."}
 	switch {
 	case !d.State:
-		advice = "give each input record or call an id that appears in its output, such as order-1. If you cannot, " + advice
+		steps = []string{"Give each input record or call an id that appears in its output, such as order-1.", orCheck}
 	case d.NoControls:
-		advice = "give the program its records with --input, so that control runs can explain this. If you cannot, " + advice
+		steps = []string{"Give the program its records with --input, so that control runs can explain this.", orCheck}
 	}
-	const mayBeWrong = "work may have been lost or applied twice, so "
 	switch {
 	case d.Output == judge.Results && d.Column != "":
-		return mayBeWrong + advice + ". Leave " + d.Column + " out of --results only if it may differ after an accident, as an automatic id does"
+		return append(steps, "Leave "+d.Column+" out of --results only if it may differ after an accident, as an automatic id does.")
 	case d.Output == judge.Results && d.State:
-		return mayBeWrong + advice + ". Leave that row out of --results only if it may differ after an accident"
+		return append(steps, "Leave that row out of --results only if it may differ after an accident.")
 	case d.Output == "" || d.Output == judge.Results:
-		return advice
+		return steps
 	}
-	return "if that topic does not matter, add --ignore-topic " + d.Output + ". Otherwise, " + advice
+	return append(steps, "If that topic does not matter, add --ignore-topic "+d.Output+".")
 }
 
-const sameIDs = "give each record an id that is the same in every run, such as order-1"
+const orCheck = "If you cannot, add a --check 'COMMAND' that tests the result."
+
+// undecided returns the error for a doubt about a run.
+func undecided(run string, d judge.Doubt, rules judge.Rules) error {
+	err := judge.Undecided("in the run %s, %s", Printable(run), Printable(d.Difference))
+	if !rules.Test && d.Output == judge.Results && (d.State || d.Column != "") {
+		err = fmt.Errorf("%w. Work may have been lost or applied twice", err)
+	}
+	return advice.Add(err, lists.Map(howToSettle(d, rules), Printable)...)
+}
 
 // Varies returns the error for an output that cannot be compared.
 func Varies(output string) error {
-	return judge.Undecided("%s differs between runs without faults: if the program keeps state, reset it with --setup 'COMMAND'; "+
-		"otherwise add --expect TOPIC=N or --check 'COMMAND'", output)
+	return advice.Add(judge.Undecided("%s differs between runs without faults", output),
+		"If the program keeps state, reset it with --setup 'COMMAND'.",
+		"If the output is meant to vary, add --expect TOPIC=N or --check 'COMMAND'.")
 }
 
 // CheckSensitivity fails if explore would not notice a missing record in any output that it compares. Call Describe first.
@@ -57,11 +68,11 @@ func (r *Report) CheckSensitivity(n *judge.Normal, rules judge.Rules) error {
 	if i := slices.IndexFunc(compared, n.Varies); i >= 0 {
 		return Varies(compared[i])
 	}
-	advice := howToSettle(judge.Doubt{}, rules)
+	err := judge.Undecided("explore would not notice a missing record in %s", strings.Join(compared, ", "))
 	if r.Noticed[compared[0]].State {
-		advice = "make it show a column that each input record changes, and that is the same in each run, or add a --check 'COMMAND' that tests the result"
+		return advice.Add(err, "Make it show a column that each input record changes, and that is the same in each run.", orCheck)
 	}
-	return judge.Undecided("explore would not notice a missing record in %s: %s", strings.Join(compared, ", "), advice)
+	return advice.Add(err, howToSettle(judge.Doubt{}, rules)...)
 }
 
 // WithRefusals adds to an error what the brokers have logged about the requests that they refused. It returns nil for nil.

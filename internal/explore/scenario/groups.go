@@ -21,7 +21,7 @@ const (
 	fetchWait = 600 * time.Millisecond
 )
 
-const sameInstanceID = "two instances, as the second one would have the same group.instance.id"
+const sameInstanceID = "two instances, because the second one would have the same group.instance.id"
 
 // rebalance lets another member visit the program's groups while the program waits for a response. When the program is
 // idle, there is the time to start a second instance instead.
@@ -82,7 +82,7 @@ func secondInstance(s Script) error {
 	if awaitMembers(s, len(before)+1, second) {
 		s.Shared(shareInput(s))
 	} else {
-		s.LeaveUnjudged("two instances, as the second one did not join beside the first")
+		s.LeaveUnjudged("two instances, because the second one did not join beside the first")
 	}
 	s.StopSecond(second)
 	s.EvictAllBut(before)
@@ -170,7 +170,7 @@ func takeOver(s Script) error {
 		return inject.Ended(second) || (len(members) > 0 && stable)
 	})
 	if !joined || inject.Ended(second) {
-		s.LeaveUnjudged("a frozen member, as a second instance did not take over")
+		s.LeaveUnjudged("a frozen member, because a second instance did not take over")
 		return nil
 	}
 	s.Note("a second instance took over")

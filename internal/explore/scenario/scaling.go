@@ -89,7 +89,7 @@ func secondReplica(s Script) error {
 	s.Until(s.Timeouts().Restart, func() bool { return !isWorkDue(s) && (len(s.Baseline.Calls) < 2 || s.OnlyLastCallLeft()) })
 	s.Sleep(settledAfter)
 	if s.ProgramEnded() || second.Exited() {
-		s.LeaveUnjudged("a second replica, as one of the two has exited")
+		s.LeaveUnjudged("a second replica, because one of the two has exited")
 	}
 	s.Shared(comparedOutputs(s))
 	return nil

@@ -61,7 +61,7 @@ func badRecord(s Script) error {
 // aborted record, but must not see it, and must cope with offsets that have no record.
 func abortedInput(s Script) error {
 	if s.Watch().Trace().ReadsUncommitted {
-		s.LeaveUnjudged("aborted records that are never sent again, which the program would get as it lacks isolation.level=read_committed")
+		s.LeaveUnjudged("aborted records that are never sent again, which the program would get because it lacks isolation.level=read_committed")
 	}
 	return s.WriteAbortedCopy()
 }

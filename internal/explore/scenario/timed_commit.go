@@ -50,7 +50,7 @@ func killAfterCommit(s Script) error {
 
 	delay := time.Since(lastInput)
 	if delay > commitWithin {
-		s.Mistimed("a kill during work in progress, as no commit came soon after the input")
+		s.Mistimed("a kill during work in progress, because no commit came soon after the input")
 	}
 	s.Note(fmt.Sprintf("a commit came %v after the last input", delay.Round(10*time.Millisecond)))
 	s.StoreRequest()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/explore/done"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
@@ -16,11 +17,12 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/watch"
 )
 
+// The remedies that several messages have.
 const (
-	addDrive    = "if it waits for requests or tasks, add --drive 'COMMAND' that makes one"
-	alsoResults = "and --results 'COMMAND' if its results are not in Kafka"
-	addInput    = "if it consumes, add --input TOPIC=a,b,c, which creates the topic, " + alsoResults
-	addResults  = "add --results 'COMMAND' that prints them, or --check 'COMMAND'"
+	addDrive   = "If the program waits for requests or tasks, add --drive 'COMMAND' that makes one."
+	addInput   = "If the program consumes, add --input TOPIC=a,b,c, which also creates the topic."
+	addResults = "If its results are not in Kafka, add --results 'COMMAND' that prints them."
+	slowStart  = "If the program is slow to start, raise --timeout."
 )
 
 // remains is what a run has left that may explain why it is of no use.
@@ -50,7 +52,7 @@ func (c *Command) diagnose(r *run.Result, left remains, occasion string) error {
 	if err := r.Failure(occasion); err != nil {
 		hadWork := len(c.Inputs) > 0 || r.Input.Delivered || len(r.Layouts) > 0
 		if r.Trace.Connected && !hadWork && left.refusals == "" {
-			err = fmt.Errorf("%w, before it sent or read a record; %s", err, addInput)
+			err = advice.Add(fmt.Errorf("%w, before it sent or read a record", err), addInput, addResults)
 		}
 		return withOutput(err, r.Report.Output)
 	}
@@ -58,7 +60,7 @@ func (c *Command) diagnose(r *run.Result, left remains, occasion string) error {
 	case r.Circles() && r.Report.Fails():
 		return nil
 	case r.Circles():
-		return judge.Undecided("the program gets the same records again and again %s: add hung to --fail-on to see why", occasion)
+		return advice.Add(judge.Undecided("the program gets the same records again and again %s", occasion), "Add hung to --fail-on to see why.")
 	}
 	// --results fails without its file or table, so the reason why the program has not created that comes first.
 	var unobserved error
@@ -75,40 +77,31 @@ func (c *Command) diagnose(r *run.Result, left remains, occasion string) error {
 		objection(r, occasion),
 		c.timeout(r, occasion),
 	)
-	return withOutput(c.withFurtherOptions(err, r, left), r.Report.Output)
+	return withOutput(advice.Add(err, c.furtherOptions(r, left)...), r.Report.Output)
 }
 
-// noInputError is an error that names all options for a program without input.
-type noInputError struct{ error }
-
-func (e noInputError) Unwrap() error { return e.error }
-
-// withFurtherOptions adds to an error the options that the next try would ask for, unless it names them already.
-func (c *Command) withFurtherOptions(err error, r *run.Result, left remains) error {
-	if err == nil || errors.As(err, &noInputError{}) {
-		return err
-	}
-	var further []string
+// furtherOptions returns the remedies that the next try would ask for.
+func (c *Command) furtherOptions(r *run.Result, left remains) (sentences []string) {
 	reads := slices.Sorted(maps.Keys(r.Trace.Reads))
-	if len(reads) > 0 && r.Input.Records == 0 && len(c.Inputs) == 0 && c.Drive == "" {
-		further = append(further, inputOptions(reads)+", because it has no input")
+	if len(reads) == 0 {
+		return nil
+	}
+	if r.Input.Records == 0 && len(c.Inputs) == 0 && c.Drive == "" {
+		sentences = append(sentences, giveInput(reads))
 	}
 	showsWork := slices.ContainsFunc(slices.Collect(maps.Keys(r.Outputs)), func(name string) bool { return !slices.Contains(left.restless, name) })
-	if len(reads) > 0 && !showsWork && !isAtWork(r) && c.Results == "" && c.Check == "" {
-		further = append(further, "--results 'COMMAND' if its results are not in Kafka")
+	if !showsWork && !isAtWork(r) && c.Results == "" && c.Check == "" {
+		sentences = append(sentences, addResults)
 	}
-	if len(further) == 0 {
-		return err
-	}
-	return fmt.Errorf("%w; also add %s", err, strings.Join(further, ", and "))
+	return sentences
 }
 
 // isAtWork reports whether the program has committed some of its input, but not all.
 func isAtWork(r *run.Result) bool { return r.Commits() && r.Input.Uncommitted > 0 }
 
-// inputOptions returns an example of --input for each topic.
-func inputOptions(topics []string) string {
-	return "--input " + strings.Join(topics, "=a,b,c --input ") + "=a,b,c"
+// giveInput returns the remedy for a program that finds nothing to read in some topics.
+func giveInput(topics []string) string {
+	return "Give the program its input with --input " + strings.Join(topics, "=a,b,c --input ") + "=a,b,c, or name a file with =@FILE."
 }
 
 // restlessness returns an error if the program kept writing until the time limit. That may also be why it has not got
@@ -118,19 +111,21 @@ func (c *Command) restlessness(r *run.Result, left remains, occasion string) err
 	if len(left.restless) == 0 || c.Job || awaitsOtherWork {
 		return nil
 	}
-	ignore := "leave out heartbeats with --ignore-topic " + left.restless[0]
-	if len(left.restless) > 1 {
-		ignore = "name those with heartbeats in --ignore-topic"
-	}
-	advice := ignore + ", or raise --timeout if that is its work"
+	err := judge.Undecided("the program kept writing to %s %s, and %s", strings.Join(left.restless, ", "), occasion, r.Report.How)
 	if isAtWork(r) {
-		advice = fmt.Sprintf("raise --timeout, because it has committed only %d of %d records; if that does not help, %s",
-			r.Input.Records-r.Input.Uncommitted, r.Input.Records, ignore)
+		err = advice.Add(err, fmt.Sprintf("Raise --timeout, because the program has committed only %d of %d records.",
+			r.Input.Records-r.Input.Uncommitted, r.Input.Records))
+	}
+	for _, topic := range left.restless {
+		err = advice.Add(err, fmt.Sprintf("If %s only gets heartbeats, add --ignore-topic %[1]s.", topic))
+	}
+	if !isAtWork(r) {
+		err = advice.Add(err, "If these records are the program's work, raise --timeout.")
 	}
 	if r.Work() == 0 && len(r.Trace.Reads) == 0 {
-		advice += ", or use --expect " + left.restless[0] + "=N to say when it is done"
+		err = advice.Add(err, "If the program never stops writing, say when it is done with --expect "+left.restless[0]+"=N.")
 	}
-	return judge.Undecided("the program kept writing to %s %s, and %s: %s", strings.Join(left.restless, ", "), occasion, r.Report.How, advice)
+	return err
 }
 
 // refusedCalls returns why not all calls were accepted.
@@ -141,30 +136,24 @@ func refusedCalls(r *run.Result, left remains, occasion string) error {
 	case left.failedCall == nil:
 		return judge.Undecided("the program %s before all calls of --drive had returned", r.Report.How)
 	case !r.Calls[0].Accepted && left.callsConnect:
-		return judge.Undecided("--drive reaches the cluster, but never succeeded: its %v", left.failedCall)
+		return judge.Undecided("--drive reaches the cluster, but never succeeded. Its %v", left.failedCall)
 	case !r.Calls[0].Accepted:
-		return judge.Undecided("--drive never succeeded, and the program %s: does it listen where the call goes, as on $MINIKAFKA_PORT? Its %v",
-			r.Report.How, left.failedCall)
+		return advice.Add(judge.Undecided("--drive never succeeded, and the program %s. Its %v", r.Report.How, left.failedCall),
+			"Make the program listen where the call goes, such as on $MINIKAFKA_PORT.")
 	}
 	return judge.Undecided("--drive fails %s: %v", occasion, left.failedCall)
 }
 
 func (c *Command) neverConnected(r *run.Result, left remains) error {
-	const (
-		address = "make it use $KAFKA_BOOTSTRAP_SERVERS, or pass its built-in address to --listen"
-		slow    = "if it is slow to start, raise --timeout"
-	)
+	const address = "Make the program use $KAFKA_BOOTSTRAP_SERVERS, or pass its built-in address to --listen."
 	err := r.Unconnected()
 	switch {
-	case err == nil:
-		return nil
 	case r.End != judge.TimedOut:
-		return fmt.Errorf("%w: %s, and make sure that it flushes before it exits", err, address)
-	case c.Drive != "" || len(c.Inputs) > 0:
-	case left.onlyWaited:
-		return fmt.Errorf("%w: %s; otherwise %s", err, addDrive, address)
+		return advice.Add(err, address, judge.FlushFirst)
+	case left.onlyWaited && c.Drive == "" && len(c.Inputs) == 0:
+		return advice.Add(err, addDrive, address)
 	}
-	return fmt.Errorf("%w: %s; otherwise %s", err, slow, address)
+	return advice.Add(err, slowStart, address)
 }
 
 // idleness returns why the program has not done the work that would show a mistake.
@@ -173,56 +162,59 @@ func (c *Command) idleness(r *run.Result, left remains) error {
 	topics := strings.Join(reads, ", ")
 	switch {
 	case left.unwritten != "":
-		return judge.Undecided("the program has not read its input in %s; %s", left.unwritten, whyUnread(r.End, reads, left.atMarker))
+		return unreadInput(r.End, reads, left)
 	case r.Input.Delivered || r.ShowsWork():
 		return nil
 	case left.refusals != "":
 		return judge.Undecided("the program has sent no record and read none")
 	case len(reads) > 0 && r.Input.Records > 0:
-		return judge.Undecided("the program has not read its input in %s, because it starts at the end of the log: use %s, which waits for it", topics, inputOptions(reads))
+		return advice.Add(judge.Undecided("the program has not read its input in %s, because it starts at the end of the log", topics), giveInput(reads))
 	case len(reads) > 0:
-		return noInputError{judge.Undecided("the program has no input in %s: add %s (or =@FILE), %s; %s", topics, inputOptions(reads), alsoResults, addDrive)}
+		return advice.Add(judge.Undecided("the program has no input in %s", topics), giveInput(reads), addResults, addDrive)
 	case len(c.Inputs) > 0 && r.End == judge.TimedOut:
-		return judge.Undecided("the program has not read its input in time: if it was still starting, raise --timeout")
+		return advice.Add(judge.Undecided("the program has not read its input in time"), slowStart)
 	case c.Drive != "":
-		return judge.Undecided("the calls of --drive have caused no record: make a call that causes the program to send one")
+		return advice.Add(judge.Undecided("the calls of --drive have caused no record"), "Make a call for which the program sends a record.")
 	case r.End != judge.Succeeded || r.Trace.Count(watch.Joins...) > 0:
-		return judge.Undecided("the program has sent no record and read none: %s; %s", addInput, addDrive)
+		return advice.Add(judge.Undecided("the program has sent no record and read none"), addInput, addResults, addDrive)
 	}
 	return nil
 }
 
-// whyUnread returns what may have kept the program from fetching its input. reads are the topics that it has fetched.
-func whyUnread(end judge.End, reads []string, atMarker string) string {
-	if atMarker != "" && end != judge.Succeeded {
-		return fmt.Sprintf("it has read %s, and gone no further. The last offset there is a transaction marker, so a program "+
-			"that waits for a record at the end offset minus one hangs: compare the consumer's position with the end offset", atMarker)
-	}
-	why := "it reads " + strings.Join(reads, ", ") + ": if that is its input, name it in --input"
-	if len(reads) == 0 {
-		why = "it reads nothing: --input waits for its first fetch, so write records that must be there before " +
-			"with --setup 'minikafka produce TOPIC a b c'; also check that --input names the topic that the program subscribes to"
+// unreadInput returns the error for a program that has never fetched its input. reads are the topics that it has fetched.
+func unreadInput(end judge.End, reads []string, left remains) error {
+	err := judge.Undecided("the program has not read its input in %s", left.unwritten)
+	switch {
+	case left.atMarker != "" && end != judge.Succeeded:
+		return advice.Add(fmt.Errorf("%w. It has stopped at the end of %s, whose last offset is a transaction marker", err, left.atMarker),
+			"Compare the consumer's position with the end offset, instead of waiting for a record at the last offset.")
+	case len(reads) > 0:
+		err = advice.Add(fmt.Errorf("%w, but it reads %s", err, strings.Join(reads, ", ")), "Name the topic that the program reads in --input.")
+	default:
+		err = advice.Add(fmt.Errorf("%w, or any other topic", err),
+			"Check that --input names the topic that the program subscribes to.",
+			"If the records must be there before its first fetch, write them with --setup 'minikafka produce TOPIC a b c'.")
 	}
 	switch end {
 	case judge.Stopped:
-		return why + "; if it was still starting, raise --quiet-for"
+		return advice.Add(err, "If the program is slow to start, raise --quiet-for.")
 	case judge.TimedOut:
-		return why + "; if it was still starting, raise --timeout"
+		return advice.Add(err, slowStart)
 	default:
-		return why
+		return err
 	}
 }
 
 // lackOfResults returns why --results has shown nothing.
 func (c *Command) lackOfResults(r *run.Result, left remains) error {
-	const idle = "the program was idle for a long time, but had neither results nor a commit for its input: " +
-		"if it collects records for longer, raise --quiet-for; otherwise check --results."
 	mayCollect := c.Results != "" && r.End == judge.Stopped && left.uncommitted > 0 && !r.ShowsWork()
 	switch {
-	case mayCollect && left.err != nil:
-		return judge.Undecided("%s %v", idle, left.err)
 	case mayCollect:
-		return judge.Undecided("%s", idle)
+		err := judge.Undecided("the program was idle for a long time, but had neither results nor a commit for its input")
+		if left.err != nil {
+			err = fmt.Errorf("%w; %w", err, left.err)
+		}
+		return advice.Add(err, "If the program collects records for longer, raise --quiet-for.", "Check that --results looks where the program writes.")
 	case left.err != nil:
 		return judge.Undecided("%v", left.err)
 	}
@@ -242,10 +234,11 @@ func (c *Command) timeout(r *run.Result, occasion string) error {
 	case err == nil:
 		return nil
 	case c.Job:
-		return fmt.Errorf("%w: raise --timeout", err)
+		return advice.Add(err, "Raise --timeout.", "If the program never exits, leave out --job.")
 	}
-	return fmt.Errorf("%w, and never became idle: raise --timeout if it needs more time; "+
-		"otherwise see whether it retries a record forever, or --results keeps growing", err)
+	return advice.Add(fmt.Errorf("%w, and never became idle", err),
+		"If the program needs more time, raise --timeout.",
+		"Check that it does not retry a record forever, and that --results does not keep growing.")
 }
 
 // CheckBaseline implements explore.Program. It fails if the program works on input, and nothing shows what becomes of it.
@@ -254,13 +247,15 @@ func (c *Command) CheckBaseline(b *scenario.Baseline, rules judge.Rules, runs []
 	keepsResults := slices.ContainsFunc(runs, func(r run.Result) bool { return !c.beginAlike(r.Behavior.Leftovers, b.Leftovers) })
 	switch {
 	case keepsResults && b.Sorts[judge.Results] != judge.Events && c.Setup != "":
-		return judge.Undecided("--results prints other lines after each --setup: make --setup remove the results of the last run, " +
-			"and leave columns that it fills with random values out of --results")
+		return advice.Add(judge.Undecided("--results prints other lines after each --setup"),
+			"Make --setup remove the results of the last run.",
+			"If --setup fills a column with random values, leave that column out of --results.")
 	case keepsResults && b.Sorts[judge.Results] != judge.Events:
-		return judge.Undecided("--results still prints the results of the last run: remove them with --setup 'COMMAND'")
+		return advice.Add(judge.Undecided("--results still prints the results of the last run"), "Remove them with --setup 'COMMAND'.")
 	case c.Results != "" && b.Outputs[judge.Results].Records.Len() == 0:
-		return judge.Undecided("--results has printed no new line after a run without faults: "+
-			"make it print what the program has done, and remove old results with --setup 'COMMAND'%s", report.Quote(first.Report.Output))
+		return withOutput(advice.Add(judge.Undecided("--results has printed no new line after a run without faults"),
+			"Make --results print what the program has done.",
+			"Remove old results with --setup 'COMMAND'."), first.Report.Output)
 	case c.Check != "" || b.Work() == 0 || seesWork(b, rules, first):
 		return nil
 	}
@@ -269,7 +264,8 @@ func (c *Command) CheckBaseline(b *scenario.Baseline, rules judge.Rules, runs []
 			return report.Varies(name)
 		}
 	}
-	return judge.Undecided("explore cannot see the program's results, because they are not in Kafka: %s", addResults)
+	return advice.Add(judge.Undecided("explore cannot see the program's results, because they are not in Kafka"),
+		"Add --results 'COMMAND' that prints them, or --check 'COMMAND' that tests them.")
 }
 
 // seesWork reports whether an output is judged that shows the program's work. What a consumer sends as it starts shows none.
@@ -284,12 +280,13 @@ func seesWork(b *scenario.Baseline, rules judge.Rules, first *run.Result) bool {
 // Doubt implements explore.Program.
 func (c *Command) Doubt(b *scenario.Baseline, rules judge.Rules, r *report.Report) error {
 	if unstaged := r.Count(judge.NotStaged); 2*unstaged > len(r.Runs) {
-		return judge.Undecided("%d of %d accidents could not be staged: lower --parallel", unstaged, len(r.Runs))
+		return advice.Add(judge.Undecided("%d of %d accidents could not be staged", unstaged, len(r.Runs)), "Lower --parallel.")
 	}
 	knownService := c.Service || b.Endless || c.Quiet != done.DefaultQuiet || len(rules.Expected) > 0
 	if b.Service && b.Work() == 0 && b.StopCode != 0 && !knownService {
-		return judge.Undecided("the program has no input, and was killed by SIGTERM after it had become idle: " +
-			"add --job if it would have ended by itself, as a test suite does, or else --service")
+		return advice.Add(judge.Undecided("the program has no input, and was killed by SIGTERM after it had become idle"),
+			"If it would have ended by itself, as a test suite does, add --job.",
+			"If it is a service, add --service.")
 	}
 	return nil
 }

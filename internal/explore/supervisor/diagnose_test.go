@@ -48,21 +48,21 @@ func TestDiagnosisNamesTheCauseAndAllOptions(t *testing.T) {
 		left    remains
 		want    string
 	}{
-		"heartbeats": {fed, lateRun(3, orders, "bills", "pulse"), beats, "kept writing to pulse .*--ignore-topic pulse, or raise --timeout if that is its work$"},
+		"heartbeats": {fed, lateRun(3, orders, "bills", "pulse"), beats, "kept writing to pulse .*--ignore-topic pulse.*work, raise --timeout.$"},
 		"they hold back the last input": {
 			fed, lateRun(2, orders, "bills", "pulse"), remains{restless: beats.restless, unwritten: "orders/0", holdsBack: true}, "--ignore-topic pulse",
 		},
-		"the input is misnamed": {fed, lateRun(0, []string{"order"}, "pulse"), remains{restless: beats.restless, unwritten: "orders/0"}, "it reads order: "},
-		"a slow start":          {fed, lateRun(0, nil), remains{}, "has not read its input in time: .*raise --timeout$"},
+		"the input is misnamed": {fed, lateRun(0, []string{"order"}, "pulse"), remains{restless: beats.restless, unwritten: "orders/0"}, "but it reads order\n"},
+		"a slow start":          {fed, lateRun(0, nil), remains{}, "has not read its input in time\n.*raise --timeout.$"},
 		"an agent":              {Command{}, lateRun(0, nil, "pulse"), beats, "--expect pulse=N"},
-		"a job":                 {Command{Job: true}, lateRun(0, nil, "pulse"), beats, "without faults: raise --timeout$"},
-		"three options":         {Command{}, lateRun(0, orders, "pulse"), beats, "--ignore-topic pulse.*also add --input orders=a,b,c.*, and --results"},
-		"two inputs":            {Command{}, lateRun(0, []string{"orders", "payments"}), remains{}, "add --input orders=a,b,c --input payments=a,b,c.*--results"},
+		"a job":                 {Command{Job: true}, lateRun(0, nil, "pulse"), beats, "without faults\n.*Raise --timeout.*leave out --job.$"},
+		"three options":         {Command{}, lateRun(0, orders, "pulse"), beats, "--ignore-topic pulse.*--input orders=a,b,c.*add --results"},
+		"two inputs":            {Command{}, lateRun(0, []string{"orders", "payments"}), remains{}, "with --input orders=a,b,c --input payments=a,b,c.*--results.*makes one.$"},
 		"a slow batch":          {fed, circles(true), remains{unwritten: "orders/0", holdsBack: true}, "^<nil>$"},
 		"an accepted one":       {fed, circles(false), remains{}, "could not tell: .*same records again and again.*--fail-on"},
-		"slow work":             {fed, slow, remains{restless: []string{"bills"}}, "not done: raise --timeout, because it has committed only 20 of 30 records.*--ignore-topic bills$"},
+		"slow work":             {fed, slow, remains{restless: []string{"bills"}}, "not done\n +fix +Raise --timeout, .* only 20 of 30 records.*--ignore-topic bills.$"},
 	} {
-		if got := fmt.Sprint(c.command.diagnose(c.run, c.left, "without faults")); !regexp.MustCompile(c.want).MatchString(got) {
+		if got := fmt.Sprint(c.command.diagnose(c.run, c.left, "without faults")); !regexp.MustCompile("(?s)" + c.want).MatchString(got) {
 			t.Errorf("%s: want %s in: %s", name, c.want, got)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
@@ -72,10 +73,10 @@ func (r *results) print(ctx context.Context) ([]byte, error) {
 	err := r.shell.run(ctx, process.Start, process.Command{Line: r.line, Stdout: &stdout, Stderr: &stderr})
 	switch {
 	case stdout.exceeded:
-		return nil, judge.Undecided("%w has printed more than %d MiB or %d lines: make it print only the results of this run, and exit",
-			errResults, maxResultBytes>>20, maxResultLines)
+		return nil, advice.Add(judge.Undecided("%w has printed more than %d MiB or %d lines", errResults, maxResultBytes>>20, maxResultLines),
+			"Make it print only the results of this run, and exit.")
 	case errors.Is(err, errTooSlow) && r.faultless:
-		return nil, judge.Undecided("%w %w: make it print the results so far, and exit", errResults, err)
+		return nil, advice.Add(judge.Undecided("%w %w", errResults, err), "Make it print the results so far, and exit.")
 	case err != nil:
 		return nil, fmt.Errorf("%w %w", errResults, withOutput(err, stderr.String()))
 	}
