@@ -66,3 +66,8 @@ const exploreApart = (body) => promisify(execFile)(process.execPath, [
 test('a run that blocks the event loop is named, and its process ends', () => assert.rejects(exploreApart(async () => {
   for (;;) await null
 }), { killed: false, stderr: /event loop has been blocked for 10s in the run without-faults/ }))
+
+test('a process that is suspended for longer is not killed', () => assert.rejects(exploreApart(async () => {
+  require('node:child_process').execSync(`sleep 3; kill -STOP ${process.pid}; sleep 12; kill -CONT ${process.pid}`) // The watchdog starts first.
+  await new Promise(() => {})
+}), { signal: null, stderr: /was not done after 1s/ }))
