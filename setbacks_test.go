@@ -17,6 +17,7 @@ import (
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
+	"github.com/minikafka/minikafka/server/network"
 )
 
 // visit is a test in virtual time whose clients send single requests.
@@ -301,14 +302,21 @@ func TestMissingRecordShowsThatItHadNoLeader(t *testing.T) {
 	}
 }
 
+// reservedPort gives a broker a listener whose port is known before the start, and which no other test can take.
+type reservedPort struct {
+	ClientNetwork
+	listener net.Listener
+}
+
+func (r reservedPort) Listen(string) (net.Listener, error) { return r.listener, nil }
+
 func TestMissingRecordShowsAnotherAddress(t *testing.T) {
 	t.Parallel()
 	for host, isShown := range map[string]bool{"127.0.0.1": false, "localhost": false, "kafka.test": true} {
 		free, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 		check(t, err)
-		check(t, free.Close())
 		_, port, _ := net.SplitHostPort(free.Addr().String())
-		c := Start(t, Brokers(1), Topic("orders", 1), Listen(free.Addr().String()), Advertise(host+":"+port), LogLevel(slog.LevelError))
+		c := Start(t, Brokers(1), Topic("orders", 1), Network(reservedPort{network.NewTCP(), free}), Advertise(host+":"+port), LogLevel(slog.LevelError))
 		c.Produce("orders", 0, Values("the test's own record")...)
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", free.Addr().String())
 		check(t, err)

@@ -201,7 +201,7 @@ func TestGaps(t *testing.T) {
 
 // matches reports whether a text matches a pattern. The empty pattern asks for an empty text.
 func matches(text, pattern string) bool {
-	return (text == "") == (pattern == "") && regexp.MustCompile(pattern).MatchString(text)
+	return (text == "") == (pattern == "") && regexp.MustCompile("(?s)"+pattern).MatchString(text)
 }
 
 // isUndecided reports whether an error says "could not tell" and matches a pattern. The empty pattern asks for no error.
@@ -299,5 +299,14 @@ func TestUnreportedRecords(t *testing.T) {
 		if err := e.checkUsual(); !isUndecided(err, c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
+	}
+}
+
+func TestIgnoredTopicWithoutRecordsIsNotBlamed(t *testing.T) {
+	t.Parallel()
+	e := explored("orders")
+	e.Ignore = []string{"beats"}
+	if err := e.noPoints(scenario.Traits{}); !isUndecided(err, "sent no record.*Flush") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
-const giveTheDialer = "Give each client c.DialContext as its dialer, because virtual time needs it. " +
+const giveTheDialer = "Give each client c.DialContext as its dialer, because virtual time needs it.\n" +
 	"In sarama, set Net.Proxy.Enable = true and Net.Proxy.Dialer = c."
 
 // diagnose returns why a run without faults is of no use, or nil.

@@ -130,8 +130,8 @@ func (t *timeline) text(r row) string {
 	if r.Broker >= 0 && !slices.Contains(t.brokers, r.Broker) {
 		s = fmt.Sprintf("node %d %s", r.Broker, s)
 	}
-	if name := partition(r.Topic, r.Partition); r.Topic != "" && len(t.partitions) > 1 && !strings.Contains(s, name) {
-		s += " (" + name + ")"
+	if r.Topic != "" && len(t.partitions) > 1 && r.Kind != Leads { // A new leader names its partition.
+		s += " (" + partition(r.Topic, r.Partition) + ")"
 	}
 	return s
 }

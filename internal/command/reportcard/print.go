@@ -73,11 +73,15 @@ func (r Result) explanation() string {
 	if r.mayStillWait {
 		text += "\nThe client may still have been waiting. Shorten its own timeouts, or raise --timeout."
 	}
-	text += listErrors(r.BrokerErrors)
-	if r.Output != "" {
-		text += "\nThe last output:" + indented(r.Output)
+	return text + listErrors(r.BrokerErrors) + lastOutput(r.Output) + "\nReplay: " + r.Replay
+}
+
+// lastOutput returns the output of an adapter as lines to put below another line.
+func lastOutput(output string) string {
+	if output == "" {
+		return ""
 	}
-	return text + "\nReplay: " + r.Replay
+	return "\nThe last output:" + indented(output)
 }
 
 // listErrors returns [Result.BrokerErrors] as lines to put below another line.

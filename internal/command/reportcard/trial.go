@@ -72,7 +72,7 @@ func try(ctx context.Context, o Options, chosen []row) (_ traits, err error) {
 		case err != nil, errors.Is(mistake, ErrCannotStart):
 			return traits{}, cmp.Or(err, mistake)
 		case mistake != nil:
-			details := indented(t.output()) + listErrors(t.observer.observation().lastErrors)
+			details := lastOutput(t.output()) + listErrors(t.observer.observation().lastErrors)
 			return traits{}, fmt.Errorf("%w: with the arguments %q, %w%s", errTrial, step.mode+" BOOTSTRAP", mistake, details)
 		}
 		if step.mode == modeProduce { // Now it is known how fast the adapter starts.
@@ -127,7 +127,7 @@ func (t *trial) checkSent() error {
 		return errors.New("it has not delivered all records, and the brokers have refused its requests. The last lines below say why")
 	case failed >= 0:
 		return advice.Add(fmt.Errorf("it reports %q for record %d", records[failed].outcome, failed),
-			"Send to the topic "+topic+", and take the brokers from the last argument.")
+			"Check that it sends to the topic "+topic+", and takes the brokers from its last argument.")
 	case ended && !exitedWell(t.producer):
 		return fmt.Errorf("it has %v", t.producer.exit())
 	case missing >= 0:
@@ -158,7 +158,7 @@ func (t *trial) describe(a *Adapter) string {
 	if first := a.firstLine(); first != "" {
 		return fmt.Sprintf("%s, and its first line is %q", state, first)
 	}
-	return state + ", and has printed nothing"
+	return state + ", and has printed nothing to standard output"
 }
 
 func (t *trial) tryTransactions() error {

@@ -163,7 +163,7 @@ func (v *verdict) cause(otherwise string, kinds ...audit.Kind) string {
 	if f.Remedy == "" || f.Kind == audit.Abandoned {
 		return cause
 	}
-	return cause + " " + strings.ReplaceAll(f.Remedy, "\n", " ")
+	return cause + "\n" + f.Remedy
 }
 
 // unsafeSettings returns [Card.Unsafe].

@@ -97,7 +97,8 @@ func TestAdviceIsTheAudits(t *testing.T) {
 	v := facts("pause", "dddddd", "2")
 	v.audit.Findings = []audit.Finding{{Kind: audit.Lost, Cause: "the leader changed", Remedy: "Set acks=all.\nGive the topic three replicas."}}
 	v.audit.Producers = []audit.Total{{Producer: audit.Producer{Acks: 1}}}
-	const want = "Lost: 0 (orders/0), 1 (orders/1), 3 (orders/0) and 2 more. The producer reported them as delivered. The leader changed. Set acks=all. Give the topic three replicas.\n" +
+	const want = "Lost: 0 (orders/0), 1 (orders/1), 3 (orders/0) and 2 more. The producer reported them as delivered. The leader changed.\n" +
+		"Set acks=all.\nGive the topic three replicas.\n" +
 		"The producer has unsafe settings: acks=1, no idempotence."
 	if cause := v.result().Cause; cause != want {
 		t.Errorf("the cause is %q", cause)

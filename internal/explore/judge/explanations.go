@@ -37,7 +37,7 @@ var advices = map[Cause]explanation{
 	ShortRetries: {fix: advice.Join(advice.Retries.Remedy(), closeLast)},
 	DeadLeader: {
 		why: "Another broker leads, but the client may still be waiting for the one that crashed",
-		fix: advice.Do("Give the client the addresses of all brokers. If it has them, upgrade its library."),
+		fix: advice.Do("Give the client the addresses of all brokers.", "If the client has them, upgrade its library."),
 	},
 	AwaitsRefused: {fix: advice.Do("Make the test wait only for records whose sends succeeded, because this accident makes one fail.")},
 	IgnoredAbort: {

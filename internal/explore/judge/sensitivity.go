@@ -2,7 +2,6 @@ package judge
 
 import (
 	"maps"
-	"strings"
 
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/server/audit"
@@ -63,7 +62,7 @@ func (n *Normal) Confirm(name string, noticed Sensitivity, controls Controls) Se
 		}
 		if n.notices(name, c.Outputs[name], audit.Lost) {
 			noticed.Missing = true
-			noticed.Withheld, _, _ = strings.Cut(n.work.Name(inputs[i].item), ":") // without its contents
+			noticed.Withheld = n.work.Place(inputs[i].item)
 			return noticed
 		}
 	}

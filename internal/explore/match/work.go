@@ -65,8 +65,16 @@ func (w *Work) Topic(it Item) string {
 	return s.Topic
 }
 
-// Name says which call or input record an item is, or returns "".
+// Name says which call or input record an item is, or returns "". It quotes an input record.
 func (w *Work) Name(it Item) string {
+	if s, i := w.find(it); s != nil && s.Topic != "" {
+		return w.Place(it) + ": " + s.Records.At(i).Quote()
+	}
+	return w.Place(it)
+}
+
+// Place is [Work.Name] without the contents.
+func (w *Work) Place(it Item) string {
 	s, i := w.find(it)
 	switch {
 	case s == nil:
@@ -75,7 +83,7 @@ func (w *Work) Name(it Item) string {
 		return fmt.Sprint("call ", i+1)
 	}
 	r := s.Records.At(i)
-	return fmt.Sprintf("%s/%d, offset %d: %s", s.Topic, r.Partition, r.Offset, r.Quote())
+	return fmt.Sprintf("%s/%d, offset %d", s.Topic, r.Partition, r.Offset)
 }
 
 // All yields the calls and the input records.

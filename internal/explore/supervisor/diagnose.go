@@ -22,6 +22,7 @@ const (
 	addDrive   = "If the program waits for requests or tasks, add --drive 'COMMAND' that makes one."
 	addInput   = "If the program consumes, add --input TOPIC=a,b,c, which also creates the topic."
 	addResults = "If its results are not in Kafka, add --results 'COMMAND' that prints them."
+	fromFile   = "To send the lines of a file, write --input TOPIC=@FILE."
 	slowStart  = "If the program is slow to start, raise --timeout."
 )
 
@@ -101,7 +102,7 @@ func isAtWork(r *run.Result) bool { return r.Commits() && r.Input.Uncommitted > 
 
 // giveInput returns the remedy for a program that finds nothing to read in some topics.
 func giveInput(topics []string) string {
-	return "Give the program its input with --input " + strings.Join(topics, "=a,b,c --input ") + "=a,b,c, or name a file with =@FILE."
+	return "Give the program its input with --input " + strings.Join(topics, "=a,b,c --input ") + "=a,b,c, which waits for its first fetch."
 }
 
 // restlessness returns an error if the program kept writing until the time limit. That may also be why it has not got
@@ -111,7 +112,7 @@ func (c *Command) restlessness(r *run.Result, left remains, occasion string) err
 	if len(left.restless) == 0 || c.Job || awaitsOtherWork {
 		return nil
 	}
-	err := judge.Undecided("the program kept writing to %s %s, and %s", strings.Join(left.restless, ", "), occasion, r.Report.How)
+	err := judge.Undecided("the program kept writing to %s, and %s %s", strings.Join(left.restless, ", "), r.Report.How, occasion)
 	if isAtWork(r) {
 		err = advice.Add(err, fmt.Sprintf("Raise --timeout, because the program has committed only %d of %d records.",
 			r.Input.Records-r.Input.Uncommitted, r.Input.Records))
@@ -136,9 +137,9 @@ func refusedCalls(r *run.Result, left remains, occasion string) error {
 	case left.failedCall == nil:
 		return judge.Undecided("the program %s before all calls of --drive had returned", r.Report.How)
 	case !r.Calls[0].Accepted && left.callsConnect:
-		return judge.Undecided("--drive reaches the cluster, but never succeeded. Its %v", left.failedCall)
+		return judge.Undecided("--drive reaches the cluster, but never succeeded: %v", left.failedCall)
 	case !r.Calls[0].Accepted:
-		return advice.Add(judge.Undecided("--drive never succeeded, and the program %s. Its %v", r.Report.How, left.failedCall),
+		return advice.Add(judge.Undecided("--drive never succeeded, and the program %s: %v", r.Report.How, left.failedCall),
 			"Make the program listen where the call goes, such as on $MINIKAFKA_PORT.")
 	}
 	return judge.Undecided("--drive fails %s: %v", occasion, left.failedCall)
@@ -170,7 +171,7 @@ func (c *Command) idleness(r *run.Result, left remains) error {
 	case len(reads) > 0 && r.Input.Records > 0:
 		return advice.Add(judge.Undecided("the program has not read its input in %s, because it starts at the end of the log", topics), giveInput(reads))
 	case len(reads) > 0:
-		return advice.Add(judge.Undecided("the program has no input in %s", topics), giveInput(reads), addResults, addDrive)
+		return advice.Add(judge.Undecided("the program has no input in %s", topics), giveInput(reads), fromFile, addResults, addDrive)
 	case len(c.Inputs) > 0 && r.End == judge.TimedOut:
 		return advice.Add(judge.Undecided("the program has not read its input in time"), slowStart)
 	case c.Drive != "":
@@ -189,9 +190,9 @@ func unreadInput(end judge.End, reads []string, left remains) error {
 		return advice.Add(fmt.Errorf("%w. It has stopped at the end of %s, whose last offset is a transaction marker", err, left.atMarker),
 			"Compare the consumer's position with the end offset, instead of waiting for a record at the last offset.")
 	case len(reads) > 0:
-		err = advice.Add(fmt.Errorf("%w, but it reads %s", err, strings.Join(reads, ", ")), "Name the topic that the program reads in --input.")
+		err = advice.Add(fmt.Errorf("%w, but it reads %s", err, strings.Join(reads, ", ")), "If that is its input, name it in --input.")
 	default:
-		err = advice.Add(fmt.Errorf("%w, or any other topic", err),
+		err = advice.Add(fmt.Errorf("%w, and it reads no other topic", err),
 			"Check that --input names the topic that the program subscribes to.",
 			"If the records must be there before its first fetch, write them with --setup 'minikafka produce TOPIC a b c'.")
 	}
@@ -255,7 +256,7 @@ func (c *Command) CheckBaseline(b *scenario.Baseline, rules judge.Rules, runs []
 	case c.Results != "" && b.Outputs[judge.Results].Records.Len() == 0:
 		return withOutput(advice.Add(judge.Undecided("--results has printed no new line after a run without faults"),
 			"Make --results print what the program has done.",
-			"Remove old results with --setup 'COMMAND'."), first.Report.Output)
+			"If it prints old results, remove them with --setup 'COMMAND'."), first.Report.Output)
 	case c.Check != "" || b.Work() == 0 || seesWork(b, rules, first):
 		return nil
 	}

@@ -48,7 +48,7 @@ func TestDiagnosisNamesTheCauseAndAllOptions(t *testing.T) {
 		left    remains
 		want    string
 	}{
-		"heartbeats": {fed, lateRun(3, orders, "bills", "pulse"), beats, "kept writing to pulse .*--ignore-topic pulse.*work, raise --timeout.$"},
+		"heartbeats": {fed, lateRun(3, orders, "bills", "pulse"), beats, "kept writing to pulse, .*--ignore-topic pulse.*work, raise --timeout.$"},
 		"they hold back the last input": {
 			fed, lateRun(2, orders, "bills", "pulse"), remains{restless: beats.restless, unwritten: "orders/0", holdsBack: true}, "--ignore-topic pulse",
 		},
@@ -60,7 +60,7 @@ func TestDiagnosisNamesTheCauseAndAllOptions(t *testing.T) {
 		"two inputs":            {Command{}, lateRun(0, []string{"orders", "payments"}), remains{}, "with --input orders=a,b,c --input payments=a,b,c.*--results.*makes one.$"},
 		"a slow batch":          {fed, circles(true), remains{unwritten: "orders/0", holdsBack: true}, "^<nil>$"},
 		"an accepted one":       {fed, circles(false), remains{}, "could not tell: .*same records again and again.*--fail-on"},
-		"slow work":             {fed, slow, remains{restless: []string{"bills"}}, "not done\n +fix +Raise --timeout, .* only 20 of 30 records.*--ignore-topic bills.$"},
+		"slow work":             {fed, slow, remains{restless: []string{"bills"}}, "not done without faults\n +fix +Raise --timeout, .* only 20 of 30 records.*--ignore-topic bills.$"},
 	} {
 		if got := fmt.Sprint(c.command.diagnose(c.run, c.left, "without faults")); !regexp.MustCompile("(?s)" + c.want).MatchString(got) {
 			t.Errorf("%s: want %s in: %s", name, c.want, got)

@@ -99,7 +99,7 @@ func exploreConsumer(t *testing.T, name string) *report.Run {
 	}
 	records := []cluster.Record{{Value: []byte("ann")}, {Value: []byte("bob")}}
 	command := &supervisor.Command{
-		Args: []string{self}, Service: true, Quiet: 2 * time.Second,
+		Args: []string{self}, Service: true, Quiet: 2 * time.Second, Check: "exit 0",
 		Inputs: []supervisor.Input{{Topic: "in", Partitions: 1, Records: slices.Values(records)}},
 	}
 	command.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
@@ -110,7 +110,10 @@ func exploreConsumer(t *testing.T, name string) *report.Run {
 		defer c.Close()
 		return r.Execute(ctx, c, []string{consumerEnv + "=" + c.Bootstrap()})
 	}
-	r, err := explore.Explore(t.Context(), command, explore.Options{Only: []string{name + "@work"}, Replay: func(string) string { return "" }})
+	// The output is not compared, because a starved program seems idle before it has written all of it.
+	r, err := explore.Explore(t.Context(), command, explore.Options{
+		Only: []string{name + "@work"}, Ignore: []string{"out"}, Parallel: 2, Replay: func(string) string { return "" },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
