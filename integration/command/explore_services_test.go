@@ -54,7 +54,8 @@ func runProgram(name string) {
 	// still have the metadata of an outage that is over.
 	serve := func(failed func(http.ResponseWriter)) {
 		patient := connect(kgo.DisableIdempotentWrite())
-		impatient := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
+		// This client gives up when its metadata shows no leader, so it must get new metadata before the outage ends.
+		impatient := connect(kgo.DisableIdempotentWrite(), kgo.RecordRetries(1), kgo.MetadataMinAge(100*time.Millisecond))
 		fail(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 			c := patient
 			if q.URL.Path == "/2" {

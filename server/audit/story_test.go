@@ -49,15 +49,15 @@ func lostReport() *Report {
 			Remedy:   "acks=all with min.insync.replicas=2",
 		}},
 		Timeline: []Event{
-			event(21, 1, Leads, "leads from offset 0"),
+			event(21, 1, Leads, "leads orders/0 from offset 0"),
 			event(102, 1, Acknowledged, "acknowledges 0-3"),
 			event(403, 1, Acknowledged, "acknowledges 4-7"),
 			event(801, 1, Acknowledged, "acknowledges 8-9"),
 			event(1200, -1, Fault, "links between 1 and 2, 3 are cut"),
 			event(1204, 1, Acknowledged, "acknowledges 10-11"),
 			event(1310, 1, NodeDown, "crashes"),
-			event(1312, 2, Leads, "leads from offset 10"),
-			{Time: at(1313), Broker: 3, Kind: Leads, Topic: "other", Text: "leads from offset 3"},
+			event(1312, 2, Leads, "leads orders/0 from offset 10"),
+			{Time: at(1313), Broker: 3, Kind: Leads, Topic: "other", Text: "leads other/0 from offset 3"},
 			event(1313, 2, ISR, "ISR is 2, 3"),
 			event(1320, 2, Refused, "refuses a batch: NOT_ENOUGH_REPLICAS"),
 			event(1325, 2, Refused, "refuses a batch: NOT_ENOUGH_REPLICAS"),
@@ -85,7 +85,7 @@ func reports(partitions int) map[string]*Report {
 		{Kind: Skipped, Topic: "orders", First: 5, Last: 5, Count: 1, Time: at(1900), Group: "billing", Cause: "A member of the group committed offset 6, but was sent the records up to offset 4."},
 		{Kind: Redelivered, Topic: "orders", First: 3, Last: 3, Count: 1},
 	}
-	mixed.Timeline = append(mixed.Timeline, Event{Time: at(1399), Broker: 3, Kind: Leads, Topic: "orders", Partition: 1, Text: "leads from offset 4"})
+	mixed.Timeline = append(mixed.Timeline, Event{Time: at(1399), Broker: 3, Kind: Leads, Topic: "orders", Partition: 1, Text: "leads orders/1 from offset 4"})
 	mixed.Limits = []string{"The values of 20 lost records were forgotten to save memory."}
 	return map[string]*Report{
 		"lost": lostReport(), "mixed": mixed, "redelivered": quiet, "empty": {}, "thousands": thousands(partitions), "hostile": hostile(),
