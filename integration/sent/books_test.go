@@ -322,6 +322,13 @@ func (b *books) truth() map[audit.Kind][]string {
 	return truth
 }
 
+// hidesOrder reports whether a proxy cannot know when a record was stored. It gets no response with acks=0, and after a
+// truncation it cannot tell the record from the lost one that had its offset.
+func (b *books) hidesOrder(r minikafka.Record) bool {
+	isBefore := func(lost audit.Finding) bool { return lost.Partition == r.Partition && lost.First >= 0 && lost.First <= r.Offset }
+	return b.proxied && (b.settings.acks == 0 || slices.ContainsFunc(b.plain.Lost(), isBefore))
+}
+
 // compare fails the test unless the report names exactly the ids of the books, each once. It returns these.
 func (b *books) compare(t *testing.T) map[audit.Kind][]string {
 	truth := b.truth()
@@ -336,9 +343,11 @@ func (b *books) compare(t *testing.T) map[audit.Kind][]string {
 			}
 		}
 	}
-	if b.proxied && b.settings.acks == 0 { // A proxy does not learn when such records are stored.
-		truth[audit.Reordered] = slices.DeleteFunc(truth[audit.Reordered], func(id string) bool { return !slices.Contains(found[audit.Reordered], id) })
+	hidden := map[string]bool{}
+	for _, r := range b.stored {
+		hidden[b.payload.decode(r)] = b.hidesOrder(r)
 	}
+	truth[audit.Reordered] = slices.DeleteFunc(truth[audit.Reordered], func(id string) bool { return hidden[id] && !slices.Contains(found[audit.Reordered], id) })
 	for _, kind := range audit.Kinds() {
 		slices.Sort(truth[kind])
 		slices.Sort(found[kind])
