@@ -325,7 +325,9 @@ func (b *books) truth() map[audit.Kind][]string {
 // hidesOrder reports whether a proxy cannot know when a record was stored. It gets no response with acks=0, and after a
 // truncation it cannot tell the record from the lost one that had its offset.
 func (b *books) hidesOrder(r minikafka.Record) bool {
-	isBefore := func(lost audit.Finding) bool { return lost.Partition == r.Partition && lost.First >= 0 && lost.First <= r.Offset }
+	isBefore := func(lost audit.Finding) bool {
+		return lost.Partition == r.Partition && lost.First >= 0 && lost.First <= r.Offset
+	}
 	return b.proxied && (b.settings.acks == 0 || slices.ContainsFunc(b.plain.Lost(), isBefore))
 }
 
