@@ -74,7 +74,7 @@ func TestKafkajsLosesTheNextRecord(t *testing.T) {
 			out.expect("delivered")
 		}
 		r := c.Audit()
-		if r.Count(audit.Lost) != want || len(c.Records("orders")) != 4-int(want) || want > 0 && !strings.Contains(r.Findings[0].Remedy, "one partition") {
+		if r.Count(audit.Lost) != want || len(c.Records("orders")) != 4-int(want) || want > 0 && !strings.Contains(r.Findings[0].Remedy, "each partition") {
 			t.Errorf("the calls %q should lose %d records:\n%v", calls, want, r)
 		}
 	}
