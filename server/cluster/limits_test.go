@@ -22,7 +22,7 @@ func TestTooManyNodes(t *testing.T) {
 func TestDecodeLimitsExpansion(t *testing.T) {
 	t.Parallel()
 	for what, r := range map[string]log.Record{"bytes": {Value: make([]byte, 64<<20)}, "headers": {Headers: make([]log.Header, 1<<20+1)}} {
-		raw, err := log.BuildBatch([]log.Record{r}, log.BatchOptions{ProducerID: -1, Codec: log.CodecLz4})
+		raw, err := log.BuildBatch([]log.Record{r}, log.BatchOptions{ProducerID: -1, Codec: log.CodecZstd})
 		b, _, unparsed := log.ParseBatch(raw)
 		if err != nil || unparsed != nil {
 			t.Fatal(err, unparsed)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// ErrUndecided means that there is no evidence either way. Its message names the cause, and advice.Add adds the remedy.
+// ErrUndecided means that there is no evidence either way. An error that wraps it names the cause, and usually has a remedy.
 var ErrUndecided = errors.New("could not tell")
 
 // Undecided returns an error that wraps [ErrUndecided]. docs/reference/EXPLORE.md has a row for each message.
