@@ -3,7 +3,8 @@
 //   - Helpers: seed seeds randomised tests, cputime measures processor time, rawclient sends single
 //     requests, requests makes one for every API key, coordinatortest runs a coordinator without a broker,
 //     child talks to a program line by line, flawed has clients with known mistakes, franz avoids races in franz-go,
-//     golden compares a text with a file, overlap runs more waiting tests at once, and wine knows whether Wine runs the tests.
+//     faketest records how a test fails, golden compares a text with a file,
+//     overlap runs more waiting tests at once, and wine knows whether Wine runs the tests.
 //   - Suites: scenario runs failures with every client library, swarm combines random clients and
 //     faults, robust counts goroutines and open files after bad input, starved runs clusters on a busy processor,
 //     shapes combines the ways to write a strict test with mistakes, and lives restarts a data directory after random faults and kills.

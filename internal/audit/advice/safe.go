@@ -3,7 +3,7 @@ package advice
 import "time"
 
 // This file has the safe config of each library. After a change, run "make advice", and write docs/LOSSES.md again with
-// "go test . -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
+// "go test ./docs -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
 
 // safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record. Later
 // releases still need AlwaysRetryEOF: without it, 1.22.5 gives up if the coordinator crashes at the first InitProducerID.

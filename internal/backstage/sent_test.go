@@ -1,31 +1,32 @@
-package minikafka
+package backstage_test
 
 import (
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 var errSend = errors.New("the send has failed")
 
-func succeeded(id string) func(*Cluster) { return func(c *Cluster) { c.Sent("orders", id, nil) } }
-func refused(id string) func(*Cluster)   { return func(c *Cluster) { c.Sent("orders", id, errSend) } }
+func succeeded(id string) func(stage) { return func(c stage) { c.Sent("orders", id, nil) } }
+func refused(id string) func(stage)   { return func(c stage) { c.Sent("orders", id, errSend) } }
 
-func storing(values ...string) func(*Cluster) {
-	return func(c *Cluster) { c.Produce("orders", 0, Values(values...)...) }
+func storing(values ...string) func(stage) {
+	return func(c stage) { c.Produce("orders", 0, minikafka.Values(values...)...) }
 }
 
 // newProducer returns a producer for "orders" that ends with the test.
-func newProducer(c *Cluster, opts ...kgo.Opt) *kgo.Client {
+func newProducer(c stage, opts ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.ClientID("shop"),
 		kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond }))...)
 	check(c.t, err)
@@ -34,8 +35,8 @@ func newProducer(c *Cluster, opts ...kgo.Opt) *kgo.Client {
 }
 
 // sendingRecords returns a step that sends records in one batch with acks=1, during an accident unless that is "".
-func sendingRecords(during AccidentKind, records ...kgo.Record) func(*Cluster) {
-	return func(c *Cluster) {
+func sendingRecords(during minikafka.AccidentKind, records ...kgo.Record) func(stage) {
+	return func(c stage) {
 		client := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.ManualFlushing())
 		if during != "" {
 			defer c.Accident(during, "orders", 0).Wait()
@@ -48,11 +49,11 @@ func sendingRecords(during AccidentKind, records ...kgo.Record) func(*Cluster) {
 	}
 }
 
-func sendingValue(value string) func(*Cluster) { return sendingRecords("", *kgo.StringRecord(value)) }
+func sendingValue(value string) func(stage) { return sendingRecords("", *kgo.StringRecord(value)) }
 
 // sendingElsewhere returns a step that sends a record to the topic "ordres".
-func sendingElsewhere(value string) func(*Cluster) {
-	return func(c *Cluster) {
+func sendingElsewhere(value string) func(stage) {
+	return func(c stage) {
 		c.CreateTopic("ordres", 1)
 		client := newProducer(c)
 		check(c.t, client.ProduceSync(client.Context(), &kgo.Record{Topic: "ordres", Value: []byte(value)}).FirstErr())
@@ -60,16 +61,16 @@ func sendingElsewhere(value string) func(*Cluster) {
 }
 
 // sendingRefused returns a step whose record a broker refuses with an error that no client retries.
-func sendingRefused(value string) func(*Cluster) {
-	return func(c *Cluster) {
-		defer c.Fault(Fault{Topic: "orders", APIs: []string{"Produce"}, Error: "INVALID_RECORD"}).Remove()
+func sendingRefused(value string) func(stage) {
+	return func(c stage) {
+		defer c.Fault(minikafka.Fault{Topic: "orders", APIs: []string{"Produce"}, Error: "INVALID_RECORD"}).Remove()
 		sendingRecords("", *kgo.StringRecord(value))(c)
 	}
 }
 
 // inTransaction returns a step that sends a record in a transaction, and ends that as each of ends says.
-func inTransaction(value string, ends ...kgo.TransactionEndTry) func(*Cluster) {
-	return func(c *Cluster) {
+func inTransaction(value string, ends ...kgo.TransactionEndTry) func(stage) {
+	return func(c stage) {
 		client := newProducer(c, kgo.TransactionalID(rand.Text()))
 		check(c.t, client.BeginTransaction())
 		check(c.t, client.ProduceSync(client.Context(), kgo.StringRecord(value)).FirstErr())
@@ -81,7 +82,7 @@ func inTransaction(value string, ends ...kgo.TransactionEndTry) func(*Cluster) {
 }
 
 // findingsOf returns the findings as "kind: values", with the number of records that they do not name.
-func findingsOf(r *Report) (findings, causes string) {
+func findingsOf(r *minikafka.Report) (findings, causes string) {
 	var all []string
 	for _, f := range r.Findings {
 		text := string(f.Kind) + ":"
@@ -99,14 +100,14 @@ func findingsOf(r *Report) (findings, causes string) {
 
 func TestSentFindings(t *testing.T) {
 	t.Parallel()
-	type steps = []func(*Cluster)
+	type steps = []func(stage)
 	inHeader := func(id string) kgo.Record {
 		return kgo.Record{Value: []byte("a book"), Timestamp: time.Now(), Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(id)}}}
 	}
 	late := kgo.Record{Value: []byte(strings.Repeat("-", 300) + "order-1")}
-	lose := func(value string) func(*Cluster) { return sending(value, CrashBeforeReplication) }
+	lose := func(value string) func(stage) { return sendingRecords(minikafka.CrashBeforeReplication, *kgo.StringRecord(value)) }
 	one, two := succeeded("order-1"), succeeded("order-2")
-	crashAll := func(c *Cluster) {
+	crashAll := func(c stage) {
 		for _, broker := range c.Brokers() {
 			broker.Crash()
 		}
@@ -131,9 +132,9 @@ func TestSentFindings(t *testing.T) {
 		"refused":              {steps{sendingRefused("order-1"), one}, "lost: order-1", "reported as successful, but"},
 		"aborted":              {steps{storing("order-1"), one, inTransaction("order-2", kgo.TryAbort), two}, "lost: order-2", "reported as successful, but"},
 		"open":                 {steps{inTransaction("order-1"), one}, "lost: order-1", "has not been committed"},
-		"lost beyond the text": {steps{sendingRecords(CrashBeforeReplication, late), one}, "lost: order-1", "had a copy"},
+		"lost beyond the text": {steps{sendingRecords(minikafka.CrashBeforeReplication, late), one}, "lost: order-1", "had a copy"},
 		"lost with equal values": {
-			steps{sendingRecords(CrashBeforeReplication, inHeader("order-3"), inHeader("order-1")), refused("order-3"), one},
+			steps{sendingRecords(minikafka.CrashBeforeReplication, inHeader("order-3"), inHeader("order-1")), refused("order-3"), one},
 			"lost: order-1", "had a copy",
 		},
 		"lost without an id": {steps{lose("a pen"), storing("order-1"), one, two}, "lost: order-2; lost: a pen", "never reached"},
@@ -170,16 +171,16 @@ func TestSentFindings(t *testing.T) {
 			steps{sendingValue(string(late.Value) + " a"), sendingValue(string(late.Value) + " b"), one}, "duplicated: order-1", "-order-1 a` and `…-",
 		},
 
-		"duplicated":                {steps{sending("id=order-1", CrashBeforeAnswer), one}, "duplicated: order-1", "sent again though"},
+		"duplicated":                {steps{sendingRecords(minikafka.CrashBeforeAnswer, *kgo.StringRecord("id=order-1")), one}, "duplicated: order-1", "sent again though"},
 		"duplicated after an error": {steps{storing("order-1 a", "order-1 b"), refused("order-1"), one}, "duplicated: order-1", "part of other records"},
 		"failed, but duplicated":    {steps{storing("order-1", "order-1"), refused("order-1")}, "duplicated: order-1", "Send each record once"},
 		"reordered":                 {steps{one, two, storing("order-2", "order-1")}, "reordered: order-1", "the same caller"},
 		"reported in another order": {steps: steps{storing("order-2", "order-1"), one, two}},
 
-		"concurrent": {steps: steps{one, func(c *Cluster) { onGoroutine(func() { two(c) }) }, storing("order-2", "order-1")}},
+		"concurrent": {steps: steps{one, func(c stage) { faketest.Run(func() { two(c) }) }, storing("order-2", "order-1")}},
 
 		"encoded": {steps{storing(base64.StdEncoding.EncodeToString([]byte("order-1"))), one}, "", "payload is encoded"},
-		"deleted": {steps{storing("order-1"), one, func(c *Cluster) { c.DeleteTopic("orders") }}, "", "Not judged: sent records of orders"},
+		"deleted": {steps{storing("order-1"), one, func(c stage) { c.DeleteTopic("orders") }}, "", "Not judged: sent records of orders"},
 
 		"stored, and down":     {steps{storing("order-1"), one, crashAll}, "unavailable: order-1", "Not judged: sent records of orders"},
 		"never sent, and down": {steps{storing("order-1"), one, crashAll, two}, "lost: order-2; unavailable: order-1", "may have given up"},
@@ -188,18 +189,18 @@ func TestSentFindings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := &recorder{}
-			var report *Report
-			onGoroutine(func() {
-				c := Start(r, Brokers(3), Topic("orders", 1))
+			r := &faketest.T{}
+			var report *minikafka.Report
+			faketest.Run(func() {
+				c := start(r, minikafka.Brokers(3), minikafka.Topic("orders", 1))
 				for _, step := range row.steps {
 					step(c)
 				}
 				report = c.Audit()
 			})
-			onGoroutine(r.end)
+			r.End()
 			if report == nil {
-				t.Fatal(r.failed)
+				t.Fatal(r.Failure)
 			}
 			if findings, says := findingsOf(report); findings != row.findings || !strings.Contains(says, row.says) {
 				t.Errorf("found %q, want %q with %q:\n%v", findings, row.findings, row.says, report)
@@ -212,36 +213,34 @@ func TestSentFindings(t *testing.T) {
 func TestSentFindsAnIgnoredError(t *testing.T) {
 	t.Parallel()
 	for _, ignores := range []bool{false, true} {
-		r := &recorder{}
-		onGoroutine(func() {
-			c := Start(r, Brokers(3), Topic("orders", 1))
+		r := &faketest.T{}
+		faketest.Run(func() {
+			c := start(r, minikafka.Brokers(3), minikafka.Topic("orders", 1))
 			producer := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
-			c.Accident(NoLeader, "orders", 0, Outage(time.Millisecond))
+			c.Accident(minikafka.NoLeader, "orders", 0, minikafka.Outage(time.Millisecond))
 			err := producer.ProduceSync(t.Context(), kgo.StringRecord("order-001")).FirstErr()
 			if ignores {
 				err = nil
 			}
 			c.Sent("orders", "order-001", err)
 		})
-		for _, cleanup := range slices.Backward(r.cleanups) {
-			onGoroutine(cleanup)
-		}
-		if failed := strings.Contains(r.failed, `Lost: "order-001" in orders/0`); failed != ignores || (r.failed != "") != ignores {
-			t.Errorf("a producer that ignores its error (%v) has failed with %q", ignores, r.failed)
+		r.End()
+		if failed := strings.Contains(r.Failure, `Lost: "order-001" in orders/0`); failed != ignores || (r.Failure != "") != ignores {
+			t.Errorf("a producer that ignores its error (%v) has failed with %q", ignores, r.Failure)
 		}
 	}
 }
 
 func TestSentEndsWithItsTest(t *testing.T) {
 	t.Parallel()
-	type steps = []func(*Cluster)
-	look := func(c *Cluster) { c.Audit() }
-	recreate := func(c *Cluster) {
+	type steps = []func(stage)
+	look := func(c stage) { c.Audit() }
+	recreate := func(c stage) {
 		c.DeleteTopic("orders")
 		c.CreateTopic("orders", 1)
 	}
-	one, store, strict := succeeded("order-1"), storing("order-1"), RequireNoLoss()
-	lose := sending(`{"id":"order-1"}`, CrashBeforeReplication)
+	one, store, strict := succeeded("order-1"), storing("order-1"), minikafka.RequireNoLoss()
+	lose := sendingRecords(minikafka.CrashBeforeReplication, *kgo.StringRecord(`{"id":"order-1"}`))
 	const lost = `Lost: "order-1" in orders, though`
 	for name, tests := range map[string][]sharingTest{
 		"verdicts": {
@@ -260,8 +259,8 @@ func TestSentEndsWithItsTest(t *testing.T) {
 			{steps: steps{store, one, sendingValue("a pen")}, option: strict, logs: "the test itself has produced", omits: "Note:"},
 			{steps: steps{recreate, store, one}, option: strict},
 			{steps: steps{succeeded("")}, fails: "the id is empty"},
-			{steps: steps{func(c *Cluster) { c.Sent("ordres", "order-1", nil) }}, fails: "does not exist"},
-			{steps: steps{store, one, func(c *Cluster) { c.ExpectCount("orders", 2) }}, fails: "1 missing"},
+			{steps: steps{func(c stage) { c.Sent("ordres", "order-1", nil) }}, fails: "does not exist"},
+			{steps: steps{store, one, func(c stage) { c.ExpectCount("orders", 2) }}, fails: "1 missing"},
 		},
 		"a loss": {
 			{steps: steps{lose, one}, fails: "had a copy"},
@@ -274,7 +273,7 @@ func TestSentEndsWithItsTest(t *testing.T) {
 			{steps: steps{store}, option: strict},
 		},
 		"a loss without an id": {
-			{steps: steps{sending("a pen", CrashBeforeReplication), store, one}},
+			{steps: steps{sendingRecords(minikafka.CrashBeforeReplication, *kgo.StringRecord("a pen")), store, one}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -289,8 +288,8 @@ func TestSentEndsWithItsTest(t *testing.T) {
 
 func TestSentKeepsALossBeyondTheJournal(t *testing.T) {
 	t.Parallel()
-	c := Start(t, Brokers(3), Topic("orders", 1))
-	sendingRecords(CrashBeforeReplication, *kgo.StringRecord("a pen"))(c)
+	c := start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+	sendingRecords(minikafka.CrashBeforeReplication, *kgo.StringRecord("a pen"))(c)
 	producer := newProducer(c, kgo.ProducerBatchCompression(kgo.NoCompression()))
 	for i := range 45 {
 		id := fmt.Sprintf("order-%02d", i)
@@ -305,7 +304,7 @@ func TestSentNotesAKeyInTwoPartitions(t *testing.T) {
 	t.Parallel()
 	const watched = 4096 // as AUDIT.md says
 	for key, warnings := range map[int]int{0: 1, watched - 1: 1, watched: 0, watched + 1: 0} {
-		c := Start(t, Topic("orders", 2))
+		c := start(t, minikafka.Topic("orders", 2))
 		records := []*kgo.Record{{Partition: 1, Key: fmt.Append(nil, key), Value: []byte("order-1")}, {Partition: 0}, {Partition: 1}}
 		for i := range watched + 1 {
 			records = append(records, &kgo.Record{Key: fmt.Append(nil, i)}, &kgo.Record{Key: []byte("0")})
@@ -320,55 +319,53 @@ func TestSentNotesAKeyInTwoPartitions(t *testing.T) {
 // A proxy's audit does not judge records with acks=0. The calls of Sent do, as long as the log has the records.
 func TestSentWarnsOnlyOfWhatItHasNotJudged(t *testing.T) {
 	t.Parallel()
-	type steps = []func(*Cluster)
-	send := func(c *Cluster) {
+	type steps = []func(stage)
+	send := func(c stage) {
 		producer := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck()))
 		check(c.t, producer.ProduceSync(producer.Context(), kgo.StringRecord("order-1")).FirstErr())
 		c.Wait("the record to be stored", func() bool { return len(c.Records("orders")) > 0 })
 	}
 	one := succeeded("order-1")
-	expect := func(c *Cluster) { c.ExpectCount("orders", 1) }
-	remove := func(c *Cluster) { c.DeleteTopic("orders") }
+	expect := func(c stage) { c.ExpectCount("orders", 1) }
+	remove := func(c stage) { c.DeleteTopic("orders") }
 	for _, test := range []sharingTest{
 		{steps: steps{send, one}},
 		{steps: steps{send, one, expect}, logs: "could not check records with acks=0"},
 		{steps: steps{send, one, remove}, logs: "could not check sent records of orders, so"},
 	} {
-		test.run(t, Connect(t, newShared(t).Addrs()...).Unchecked())
+		test.run(t, minikafka.Connect(t, newShared(t).Addrs()...).Unchecked())
 	}
 }
 
 func TestSentAroundTheEndOfItsCluster(t *testing.T) {
 	t.Parallel()
-	for want, steps := range map[string][]func(*Cluster){
-		"order-1":                {succeeded("order-1"), (*Cluster).Close},
-		"call Sent before Close": {(*Cluster).Close, succeeded("order-1")},
+	for want, steps := range map[string][]func(stage){
+		"order-1":                {succeeded("order-1"), stage.Close},
+		"call Sent before Close": {stage.Close, succeeded("order-1")},
 	} {
-		r := &recorder{}
-		var c *Cluster
-		onGoroutine(func() {
-			c = Start(r, Topic("orders", 1))
+		r := &faketest.T{}
+		var c stage
+		faketest.Run(func() {
+			c = start(r, minikafka.Topic("orders", 1))
 			for _, step := range steps {
 				step(c)
 			}
 		})
-		for _, cleanup := range slices.Backward(r.cleanups) {
-			onGoroutine(cleanup)
-		}
+		r.End()
 		returned := false
-		onGoroutine(func() {
+		faketest.Run(func() {
 			c.Sent("orders", "order-2", nil)
 			returned = true
 		})
-		if !strings.Contains(r.failed, want) || !returned {
-			t.Errorf("failed with %q, want %q; a late call has returned: %v", r.failed, want, returned)
+		if !strings.Contains(r.Failure, want) || !returned {
+			t.Errorf("failed with %q, want %q; a late call has returned: %v", r.Failure, want, returned)
 		}
 	}
 }
 
 func TestDuplicateHasTheTimeOfItsLastCall(t *testing.T) {
 	t.Parallel()
-	c := Start(t, Topic("orders", 1))
+	c := start(t, minikafka.Topic("orders", 1))
 	refused("order-1")(c)
 	storing("order-1", "order-1")(c)
 	stored := time.Now()

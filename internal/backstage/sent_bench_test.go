@@ -1,4 +1,4 @@
-package minikafka
+package backstage_test
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/minikafka/minikafka"
 )
 
 // BenchmarkSent compares an audit of a million calls of Sent with reading their topic, whose records have 100 bytes of JSON.
@@ -17,14 +19,14 @@ func BenchmarkSent(b *testing.B) {
 		"random":  func(int) string { return fmt.Sprintf("%016x%016x", rand.Uint64(), rand.Uint64()) },
 	} {
 		b.Run(name, func(b *testing.B) {
-			c := Start(b, Topic("orders", 1))
+			c := start(b, minikafka.Topic("orders", 1))
 			var ids, values []string
 			for i := range count {
 				ids = append(ids, idOf(i))
 				values = append(values, fmt.Sprintf(`{"time":%d,"id":%q,"note":%q}`, time.Now().UnixNano(), ids[i], strings.Repeat("a book ", 8)[:54-len(ids[i])]))
 			}
 			for some := range slices.Chunk(values, 5000) {
-				c.Produce("orders", 0, Values(some...)...)
+				c.Produce("orders", 0, minikafka.Values(some...)...)
 			}
 			calling := timeOf(func() {
 				for _, id := range ids {

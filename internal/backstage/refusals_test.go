@@ -1,4 +1,4 @@
-package minikafka
+package backstage_test
 
 import (
 	"crypto/tls"
@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 )
 
@@ -41,35 +43,37 @@ func TestRefusalsAreExplained(t *testing.T) {
 		return &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism}
 	}
 	wrongPassword := &kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte("\x00ann\x00guess")}
-	failing := func(c *Cluster) { c.Fault(Fault{APIs: []string{"Produce"}, Error: "MESSAGE_TOO_LARGE", Count: Always}) }
+	failing := func(c *minikafka.Cluster) {
+		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "MESSAGE_TOO_LARGE", Count: minikafka.Always})
+	}
 
 	for name, test := range map[string]struct {
-		option  Option
-		prepare func(*Cluster)
+		option  minikafka.Option
+		prepare func(*minikafka.Cluster)
 		client  func(net.Conn)
 		want    string // "" means an empty log
 	}{
 		"a healthy producer":  {client: produce(9, -1, past.Bytes())},
-		"a check of the port": {option: TLS(), client: func(net.Conn) {}},
+		"a check of the port": {option: minikafka.TLS(), client: func(net.Conn) {}},
 		"librdkafka's count":  {client: write("\x00\x00\x00\x12\x00\x03\x00\x0c\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00")},
 		"an injected error":   {prepare: failing, client: produce(9, -1, past.Bytes())},
 
 		"a dropped version":  {client: send(&kmsg.DescribeConfigsRequest{}), want: "request=DescribeConfigs version=0 oldestVersion=1"},
-		"a large request":    {option: Config("socket.request.max.bytes", "50"), client: produce(9, 1, past.Bytes()), want: "socket.request.max.bytes"},
+		"a large request":    {option: minikafka.Config("socket.request.max.bytes", "50"), client: produce(9, 1, past.Bytes()), want: "socket.request.max.bytes"},
 		"a malformed body":   {client: write("\x00\x00\x00\x0b\x00\x03\x00\x01\x00\x00\x00\x01\x00\x00\x00"), want: "Metadata version 1, field Topics"},
 		"a malformed header": {client: write("\x00\x00\x00\x0a\x00\x03\x00\x09\x00\x00\x00\x01\x00\x00"), want: "Metadata version 9, field TaggedFields"},
 		"an unknown key":     {client: write("\x00\x00\x00\x0c\x03\xe7\x00\x00\x00\x00\x00\x01\x00\x02me"), want: "key=999"},
 		"surplus bytes":      {client: write("\x00\x00\x00\x0c\x00\x12\x00\x00\x00\x00\x00\x01\x00\x00zz"), want: "ignoredBytes=2"},
 		"a software name":    {client: send(&kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: "my client"}), want: `"my client"`},
 		"unexpected TLS":     {client: useTLS, want: "uses TLS only if"},
-		"missing TLS":        {option: TLS(), client: send(&kmsg.MetadataRequest{}), want: "configure TLS"},
-		"missing SASL":       {option: User("ann", "secret"), client: send(&kmsg.MetadataRequest{}), want: "configure SASL"},
-		"a wrong mechanism":  {option: User("ann", "secret"), client: send(handshake("GSSAPI")), want: "sasl.enabled.mechanisms"},
-		"a wrong password":   {option: User("ann", "secret"), client: send(handshake("PLAIN"), wrongPassword), want: "credentials are wrong"},
-		"a large batch":      {option: Config("message.max.bytes", "50"), client: produce(9, 1, past.Bytes()), want: "max.message.bytes"},
+		"missing TLS":        {option: minikafka.TLS(), client: send(&kmsg.MetadataRequest{}), want: "configure TLS"},
+		"missing SASL":       {option: minikafka.User("ann", "secret"), client: send(&kmsg.MetadataRequest{}), want: "configure SASL"},
+		"a wrong mechanism":  {option: minikafka.User("ann", "secret"), client: send(handshake("GSSAPI")), want: "sasl.enabled.mechanisms"},
+		"a wrong password":   {option: minikafka.User("ann", "secret"), client: send(handshake("PLAIN"), wrongPassword), want: "credentials are wrong"},
+		"a large batch":      {option: minikafka.Config("message.max.bytes", "50"), client: produce(9, 1, past.Bytes()), want: "max.message.bytes"},
 		"a corrupt batch":    {client: produce(9, 1, corrupt), want: "error=CORRUPT_MESSAGE"},
 		"a future timestamp": {client: produce(9, 0, future), want: "brokerTime=2000-01-01"},
-		"a missing key":      {option: Config("log.cleanup.policy", "compact"), client: produce(9, 1, past.Bytes()), want: "without key"},
+		"a missing key":      {option: minikafka.Config("log.cleanup.policy", "compact"), client: produce(9, 1, past.Bytes()), want: "without key"},
 		"invalid acks":       {client: produce(9, 2, past.Bytes()), want: "set acks"},
 		"zstd too early":     {client: produce(6, 1, zstd.Bytes()), want: "uses zstd"},
 		"a short session":    {client: send(&kmsg.JoinGroupRequest{Group: "g", SessionTimeoutMillis: 100}), want: "timeoutMs=100 minMs=6000"},
@@ -80,13 +84,13 @@ func TestRefusalsAreExplained(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				opts := []Option{Topic("orders", 1), InMemory()}
+				opts := []minikafka.Option{minikafka.Topic("orders", 1), minikafka.InMemory()}
 				if test.option != nil {
 					opts = append(opts, test.option)
 				}
-				r := &recorder{}
-				c := Start(r, opts...)
-				defer r.end()
+				r := &faketest.T{}
+				c := minikafka.Start(r, opts...)
+				defer r.End()
 				if test.prepare != nil {
 					test.prepare(c)
 				}
@@ -100,9 +104,9 @@ func TestRefusalsAreExplained(t *testing.T) {
 					_ = conn.Close()
 				}
 				synctest.Wait()
-				explained := len(r.logs) == 1 && strings.Contains(r.logs[0], test.want) && strings.Contains(r.logs[0], "as Kafka does")
-				if (test.want == "" && len(r.logs) > 0) || (test.want != "" && !explained) {
-					t.Errorf("want %q, got the log %q", test.want, r.logs)
+				explained := len(r.Logs) == 1 && strings.Contains(r.Logs[0], test.want) && strings.Contains(r.Logs[0], "as Kafka does")
+				if (test.want == "" && len(r.Logs) > 0) || (test.want != "" && !explained) {
+					t.Errorf("want %q, got the log %q", test.want, r.Logs)
 				}
 			})
 		})
@@ -110,11 +114,11 @@ func TestRefusalsAreExplained(t *testing.T) {
 }
 
 // logAfter returns the log of a cluster that has got some frames, each on a connection of its own.
-func logAfter(t *testing.T, frames [][]byte, opts ...Option) (log []string) {
+func logAfter(t *testing.T, frames [][]byte, opts ...minikafka.Option) (log []string) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &recorder{}
-		c := Start(r, append(opts, Topic("orders", 1), InMemory())...)
-		defer r.end()
+		r := &faketest.T{}
+		c := minikafka.Start(r, append(opts, minikafka.Topic("orders", 1), minikafka.InMemory())...)
+		defer r.End()
 		for _, frame := range frames {
 			conn, err := c.DialContext(t.Context(), "tcp", c.Addrs()[0])
 			if err != nil {
@@ -124,7 +128,7 @@ func logAfter(t *testing.T, frames [][]byte, opts ...Option) (log []string) {
 			synctest.Wait()
 			_ = conn.Close()
 		}
-		log = r.logs
+		log = r.Logs
 	})
 	return log
 }
@@ -179,7 +183,7 @@ func TestOlderVersionIsNotBlamedForWhatIsMissing(t *testing.T) {
 		"3.9": {"lack the record formats 0 and 1", "although Kafka 3.9 serves it"},
 		"4.0": {"too old for Kafka 4, so its connection is closed, as Kafka does"},
 	} {
-		if log := logAfter(t, frames, KafkaVersion(version)); !slices.EqualFunc(log, wanted, strings.Contains) {
+		if log := logAfter(t, frames, minikafka.KafkaVersion(version)); !slices.EqualFunc(log, wanted, strings.Contains) {
 			t.Errorf("as %s: want %q, got the log %q", version, wanted, log)
 		}
 	}

@@ -1,16 +1,18 @@
-package minikafka
+package backstage_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
 )
 
 func TestSentAdvisesAConfigOnlyIfItHelps(t *testing.T) {
 	t.Parallel()
-	repeatsBatch := func(c *Cluster, send func(...*kgo.Record) error) {
-		c.Accident(WriteRefused, "orders", 1)
+	repeatsBatch := func(c stage, send func(...*kgo.Record) error) {
+		c.Accident(minikafka.WriteRefused, "orders", 1)
 		var err error
 		for range 2 {
 			err = send(kgo.StringRecord("order-1"), &kgo.Record{Partition: 1, Value: []byte("order-2")})
@@ -18,12 +20,12 @@ func TestSentAdvisesAConfigOnlyIfItHelps(t *testing.T) {
 		c.Sent("orders", "order-1", err)
 		c.Sent("orders", "order-2", err)
 	}
-	ignoresError := func(c *Cluster, send func(...*kgo.Record) error) {
-		c.Accident(WriteRefused, "orders", 0)
+	ignoresError := func(c stage, send func(...*kgo.Record) error) {
+		c.Accident(minikafka.WriteRefused, "orders", 0)
 		_ = send(kgo.StringRecord("order-1"))
 		c.Sent("orders", "order-1", nil)
 	}
-	reorders := func(c *Cluster, send func(...*kgo.Record) error) {
+	reorders := func(c stage, send func(...*kgo.Record) error) {
 		c.Sent("orders", "order-1", nil)
 		c.Sent("orders", "order-2", nil)
 		check(c.t, send(kgo.StringRecord("order-2"), kgo.StringRecord("order-1")))
@@ -31,7 +33,7 @@ func TestSentAdvisesAConfigOnlyIfItHelps(t *testing.T) {
 	}
 	plain := kgo.DisableIdempotentWrite()
 	for name, row := range map[string]struct {
-		play           func(c *Cluster, send func(...*kgo.Record) error)
+		play           func(c stage, send func(...*kgo.Record) error)
 		options        []kgo.Opt
 		remedy, config string
 	}{
@@ -43,7 +45,7 @@ func TestSentAdvisesAConfigOnlyIfItHelps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := Start(t, Topic("orders", 2))
+			c := start(t, minikafka.Topic("orders", 2))
 			client := newProducer(c, append(row.options, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 			row.play(c, func(records ...*kgo.Record) error { return client.ProduceSync(t.Context(), records...).FirstErr() })
 

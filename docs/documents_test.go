@@ -1,4 +1,4 @@
-package minikafka_test
+package docs_test
 
 import (
 	"bytes"
@@ -21,9 +21,12 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
+// repository is the directory to which all paths in these tests are relative.
+const repository = ".."
+
 // TestDocumentsNameWhatIsThere checks that the tests, files and links in the documents exist.
 func TestDocumentsNameWhatIsThere(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	tests := map[string]bool{}
 	declared := regexp.MustCompile(`(?m)^func (Test\w+|Benchmark\w+|Example\w+)\(`)
 	documents := []string{"ARCHITECTURE.md", "README.md", "CONTRIBUTING.md", "CHANGELOG.md"}
@@ -72,7 +75,7 @@ func TestDocumentsNameWhatIsThere(t *testing.T) {
 
 // TestReleasedLinksLeadSomewhere checks the pages that the messages and the package descriptions of earlier releases name.
 func TestReleasedLinksLeadSomewhere(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	for _, link := range []string{
 		"docs/CLIENTS.md",
 		"docs/CONFIGS.md",
@@ -121,7 +124,7 @@ func checkLink(t *testing.T, document, link string) {
 
 // TestReadme compares the examples in the documents with the code that runs.
 func TestReadme(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	// The README's test fails on purpose, so its source has a name that go test does not run.
 	asUsersWriteIt := strings.NewReplacer("package failures", "package shop", "package virtual", "package shop", "func testOrders", "func TestOrders")
 	shows(t, "README.md", "crash", standaloneTest(t, "TestOrderOutlivesItsLeader"))
@@ -157,7 +160,7 @@ func sourceOf(t *testing.T, path, name string) string {
 
 // TestReadmeQuotesTheConformanceTable keeps the README's figures equal to the generated ones. A detail that clients ignore is no difference.
 func TestReadmeQuotesTheConformanceTable(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	table := read(t, "docs/evidence/CONFORMANCE.md")
 	want := "|"
 	for _, cluster := range []string{"minikafka", "kfake", "Apache Kafka 4.4.0"} {
@@ -174,7 +177,7 @@ func TestReadmeQuotesTheConformanceTable(t *testing.T) {
 }
 
 func TestReadmeQuotesTheBenchmarks(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	for _, name := range []string{"start", "a whole test", "cold build"} {
 		pattern := regexp.MustCompile(`(?m)^\| ` + name + `[^|]*(\|[^|]+\|[^|]+)\|[^|]+(\|[^|]+\|)$`) // The README leaves out the ratio.
 		row := pattern.FindStringSubmatch(read(t, "docs/evidence/BENCHMARKS.md"))
@@ -188,7 +191,7 @@ func TestReadmeQuotesTheBenchmarks(t *testing.T) {
 }
 
 func TestReadmeCountsTheDifferences(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	_, list, _ := strings.Cut(read(t, "ARCHITECTURE.md"), "\n## Differences from Kafka\n")
 	if want := fmt.Sprintf("[%d deliberate differences]", strings.Count(list, "\n- ")); !strings.Contains(read(t, "README.md"), want) {
 		t.Errorf("README.md does not say %q", want)
@@ -197,7 +200,7 @@ func TestReadmeCountsTheDifferences(t *testing.T) {
 
 // TestReadmeCountsTheDefects counts only the entries that name a test, or a row of the report card.
 func TestReadmeCountsTheDefects(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	count := 0
 	for _, entry := range regexp.MustCompile(`(?m)^- \*\*.*\n(  .*\n)*`).FindAllString(read(t, "docs/evidence/FOUND.md"), -1) {
 		if strings.Contains(entry, "`Test") || strings.Contains(entry, "row [") {
@@ -211,7 +214,7 @@ func TestReadmeCountsTheDefects(t *testing.T) {
 
 // TestTroubleshootingHasEveryMessage compares the tables of messages in the reference with those in the source of explore.
 func TestTroubleshootingHasEveryMessage(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	_, page, found := strings.Cut(read(t, "docs/reference/EXPLORE.md"), "\n## When explore could not tell\n")
 	if !found {
 		t.Fatal("docs/reference/EXPLORE.md has no section for the messages")
@@ -242,7 +245,7 @@ func TestTroubleshootingHasEveryMessage(t *testing.T) {
 
 // TestStrictPageHasEveryGap compares the tables of docs/STRICT.md with the lines "Not tested" in the source of explore.
 func TestStrictPageHasEveryGap(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	_, page, _ := strings.Cut(read(t, "docs/STRICT.md"), "\n## Not tested\n")
 	source := read(t, "internal/explore/evidence.go")
 	checkQuotes(t, "docs/STRICT.md", page, source)
@@ -292,7 +295,7 @@ func standaloneTest(t *testing.T, name string) string {
 // shows checks a marked part of a document, or with -update writes it.
 func shows(t *testing.T, document, part, want string) {
 	t.Helper()
-	begin, end := "<!-- "+part+": written by `go test . -run TestReadme -update` -->\n", "<!-- end of "+part+" -->"
+	begin, end := "<!-- "+part+": written by `go test ./docs -run TestReadme -update` -->\n", "<!-- end of "+part+" -->"
 	golden.File{Path: document, Part: golden.Between(begin, end)}.Check(t, want)
 }
 
@@ -324,7 +327,7 @@ func packageDoc(t *testing.T, dir string) (*doc.Package, []*ast.File) {
 
 // TestDocLinksResolve checks each name in brackets in the comments of this package, also those of the module's other packages.
 func TestDocLinksResolve(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	root, files := packageDoc(t, ".")
 	parsed := map[string]*doc.Package{}
 	resolves := func(link string) bool {
@@ -355,7 +358,7 @@ func TestDocLinksResolve(t *testing.T) {
 
 // TestSignaturesUseOwnNames keeps readers of go doc from having to look up the module's other packages.
 func TestSignaturesUseOwnNames(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	root, _ := packageDoc(t, ".")
 	functions := root.Funcs
 	for _, typ := range root.Types {
@@ -376,7 +379,7 @@ func TestSignaturesUseOwnNames(t *testing.T) {
 
 // TestCommentsNameTheFields checks the aliases that tests use most, because go doc shows no fields of an alias.
 func TestCommentsNameTheFields(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	root, _ := packageDoc(t, ".")
 	for _, value := range []any{
 		minikafka.Fault{},
@@ -403,7 +406,7 @@ func commentOf(p *doc.Package, typeName string) string {
 }
 
 func TestCommentOfReportNamesTheKinds(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	root, _ := packageDoc(t, ".")
 	for _, kind := range audit.Kinds() {
 		if !strings.Contains(commentOf(root, "Report"), fmt.Sprintf("%q", kind)) {
@@ -413,7 +416,7 @@ func TestCommentOfReportNamesTheKinds(t *testing.T) {
 }
 
 func TestPackageCommentShowsATestThatRuns(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	root, _ := packageDoc(t, ".")
 	_, body, _ := strings.Cut(sourceOf(t, "integration/virtual/shop_test.go", "TestShop"), "\n")
 	if !strings.Contains(root.Doc, strings.ReplaceAll(strings.TrimSpace(body), "\n", "\n\t")) {
@@ -423,7 +426,7 @@ func TestPackageCommentShowsATestThatRuns(t *testing.T) {
 
 // TestEveryTypeHasItsOwnDescription keeps aliases from sharing one comment, which go doc would print for each of them.
 func TestEveryTypeHasItsOwnDescription(t *testing.T) {
-	t.Parallel()
+	t.Chdir(repository)
 	root, _ := packageDoc(t, ".")
 	for _, typ := range root.Types {
 		if !strings.HasPrefix(typ.Doc, typ.Name+" ") {

@@ -1,4 +1,4 @@
-package minikafka
+package backstage_test
 
 import (
 	"crypto/tls"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
@@ -22,13 +23,13 @@ import (
 
 // visit is a test in virtual time whose clients send single requests.
 type visit struct {
-	*Cluster
+	*minikafka.Cluster
 	t *testing.T
 }
 
-func runVisit(t *testing.T, opts []Option, play func(visit)) (report *Report) {
+func runVisit(t *testing.T, opts []minikafka.Option, play func(visit)) (report *minikafka.Report) {
 	synctest.Test(t, func(t *testing.T) {
-		c := Start(t, append([]Option{Topic("orders", 1), InMemory(), LogLevel(slog.LevelError)}, opts...)...)
+		c := minikafka.Start(t, append([]minikafka.Option{minikafka.Topic("orders", 1), minikafka.InMemory(), minikafka.LogLevel(slog.LevelError)}, opts...)...)
 		play(visit{c, t})
 		synctest.Wait()
 		report = c.Audit()
@@ -87,10 +88,10 @@ func (v visit) limitProducers(bytesPerSecond float64) {
 func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 	t.Parallel()
 	const password, guess, unseen = "\x00ann\x00secret", "\x00ann\x00guess", "no broker saw why"
-	user := []Option{User("ann", "secret")}
+	user := []minikafka.Option{minikafka.User("ann", "secret")}
 	metadata := &kmsg.MetadataRequest{Version: 9, Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}
 	for name, test := range map[string]struct {
-		opts []Option
+		opts []minikafka.Option
 		play func(visit)
 		want string
 	}{
@@ -110,17 +111,17 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		"an expired token whose refusal is overlooked": {
 			user, func(v visit) { v.logIn("shop", "OAUTHBEARER", v.expiredToken(), metadata) }, "token has expired",
 		},
-		"an expired session": {append(user, Config("connections.max.reauth.ms", "5000")), func(v visit) {
+		"an expired session": {append(user, minikafka.Config("connections.max.reauth.ms", "5000")), func(v visit) {
 			conn := v.logIn("shop", "PLAIN", password, orderNow(-1, "a"))
 			time.Sleep(time.Minute)
 			_, _ = conn.Request(metadata)
 		}, "SASL session had expired.*; Make the client authenticate again"},
-		"an unknown authority": {[]Option{TLS()}, func(v visit) {
+		"an unknown authority": {[]minikafka.Option{minikafka.TLS()}, func(v visit) {
 			_ = tls.Client(v.dial(), &tls.Config{ServerName: "localhost"}).Handshake()
 		}, "TLS handshake has failed; Let the client trust"},
-		"a check of the port": {[]Option{TLS()}, func(v visit) { _ = v.dial().Close() }, unseen},
+		"a check of the port": {[]minikafka.Option{minikafka.TLS()}, func(v visit) { _ = v.dial().Close() }, unseen},
 		"no ACL": {
-			[]Option{Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
+			[]minikafka.Option{minikafka.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
 			func(v visit) { v.send("shop", metadata) }, "TOPIC_AUTHORIZATION_FAILED; Add an ACL",
 		},
 		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, "Wait for all results before you call Close"},
@@ -142,7 +143,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			v.send("shop", orderNow(-1, strings.Repeat("a", 1000)))
 		}, "throttled the client for its quota producer_byte_rate.*; Raise the quota producer_byte_rate"},
 		"a refusal with acks=0": {
-			[]Option{Config("message.max.bytes", "50")},
+			[]minikafka.Option{minikafka.Config("message.max.bytes", "50")},
 			func(v visit) { v.send("shop", orderNow(0, "a")) },
 			"failed because .* MESSAGE_TOO_LARGE.*; Send smaller records.*max.message.bytes",
 		},
@@ -190,7 +191,7 @@ func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
 	before := func(age time.Duration) func() int64 { return func() int64 { return time.Now().Add(-age).UnixMilli() } }
 	seconds := func() int64 { return time.Now().Unix() }
 	for name, test := range map[string]struct {
-		opts      []Option
+		opts      []minikafka.Option
 		timestamp func() int64
 		want      string
 	}{
@@ -198,8 +199,8 @@ func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
 		"just too old":      {nil, before(week + time.Second), `older than its retention.ms.*newer ones\. Send recent .*LogAppendTime\.$`},
 		"just young enough": {nil, before(week - time.Second), "^$"},
 		"no timestamp":      {nil, func() int64 { return -1 }, "^$"},
-		"no retention":      {[]Option{Config("log.retention.ms", "-1")}, seconds, "^$"},
-		"the broker's time": {[]Option{Config("log.message.timestamp.type", "LogAppendTime")}, seconds, "^$"},
+		"no retention":      {[]minikafka.Option{minikafka.Config("log.retention.ms", "-1")}, seconds, "^$"},
+		"the broker's time": {[]minikafka.Option{minikafka.Config("log.message.timestamp.type", "LogAppendTime")}, seconds, "^$"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -207,7 +208,7 @@ func TestRecordsThatExpireOnArrivalGetANote(t *testing.T) {
 			if notes := strings.Join(report.Limits, " "); report.Acknowledged != 1 || !regexp.MustCompile(test.want).MatchString(notes) {
 				t.Errorf("want notes like %q, got: %v", test.want, report)
 			}
-			var decoded Report // as the command gets it
+			var decoded minikafka.Report // as the command gets it
 			encoded, _ := json.Marshal(report)
 			if err := json.Unmarshal(encoded, &decoded); err != nil {
 				t.Fatal(err)
@@ -248,7 +249,7 @@ func TestAdviceSaysWhenItsValuesAreTooShort(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			report := runVisit(t, []Option{Brokers(1)}, func(v visit) {
+			report := runVisit(t, []minikafka.Option{minikafka.Brokers(1)}, func(v visit) {
 				v.send(test.clientID, &kmsg.MetadataRequest{Version: 9}, orderNow(-1, "a"))
 				v.ExpectCount("orders", 2)
 				v.Broker(0).Crash()
@@ -270,7 +271,7 @@ func TestAdviceSaysWhenItsValuesAreTooShort(t *testing.T) {
 // A broker before Kafka 2.4 refuses the only request in which a client names its library.
 func TestLibraryIsRecognisedByAnOldBroker(t *testing.T) {
 	t.Parallel()
-	report := runVisit(t, []Option{KafkaVersion("2.3")}, func(v visit) {
+	report := runVisit(t, []minikafka.Option{minikafka.KafkaVersion("2.3")}, func(v visit) {
 		named := &kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: "kafka-python", ClientSoftwareVersion: "3.0"}
 		_ = v.send("billing").Send(named)
 		synctest.Wait()
@@ -283,7 +284,7 @@ func TestLibraryIsRecognisedByAnOldBroker(t *testing.T) {
 
 func TestMissingRecordShowsThatItHadNoLeader(t *testing.T) {
 	t.Parallel()
-	report := runVisit(t, []Option{Brokers(2), Topic("lone", 1, Replicas(0, 1))}, func(v visit) {
+	report := runVisit(t, []minikafka.Option{minikafka.Brokers(2), minikafka.Topic("lone", 1, minikafka.Replicas(0, 1))}, func(v visit) {
 		v.Broker(1).Stop()
 		time.Sleep(time.Minute)
 		v.send("shop", &kmsg.MetadataRequest{Version: 9})
@@ -304,7 +305,7 @@ func TestMissingRecordShowsThatItHadNoLeader(t *testing.T) {
 
 // reservedPort gives a broker a listener whose port is known before the start, and which no other test can take.
 type reservedPort struct {
-	ClientNetwork
+	minikafka.ClientNetwork
 	listener net.Listener
 }
 
@@ -316,8 +317,8 @@ func TestMissingRecordShowsAnotherAddress(t *testing.T) {
 		free, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 		check(t, err)
 		_, port, _ := net.SplitHostPort(free.Addr().String())
-		c := Start(t, Brokers(1), Topic("orders", 1), Network(reservedPort{network.NewTCP(), free}), Advertise(host+":"+port), LogLevel(slog.LevelError))
-		c.Produce("orders", 0, Values("the test's own record")...)
+		c := minikafka.Start(t, minikafka.Brokers(1), minikafka.Topic("orders", 1), minikafka.Network(reservedPort{network.NewTCP(), free}), minikafka.Advertise(host+":"+port), minikafka.LogLevel(slog.LevelError))
+		c.Produce("orders", 0, minikafka.Values("the test's own record")...)
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", free.Addr().String())
 		check(t, err)
 		_, err = rawclient.New(conn, "shop").Request(&kmsg.MetadataRequest{Version: 9})

@@ -1,4 +1,4 @@
-package minikafka
+package backstage_test
 
 import (
 	"regexp"
@@ -6,13 +6,15 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
 )
 
 func TestAuditDescribesFailedSends(t *testing.T) {
 	t.Parallel()
-	type steps = []func(*Cluster)
+	type steps = []func(stage)
 	fails := refused("order-1")
-	restart := func(c *Cluster) {
+	restart := func(c stage) {
 		c.Broker(0).Crash()
 		c.Broker(0).Restart()
 		c.WaitHealthy()
@@ -33,7 +35,7 @@ func TestAuditDescribesFailedSends(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := Start(t, Topic("orders", 1))
+			c := start(t, minikafka.Topic("orders", 1))
 			for _, step := range row.steps {
 				step(c)
 			}

@@ -1,4 +1,4 @@
-package minikafka_test
+package docs_test
 
 import (
 	"fmt"
