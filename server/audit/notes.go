@@ -1,6 +1,10 @@
 package audit
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/audit/doubt"
+)
 
 // note is an entry of [Report.Limits], with what its text says about itself.
 type note struct {
@@ -8,6 +12,8 @@ type note struct {
 	topic string // or anyTopic
 	// unjudged is its entry in [Report.Unjudged], or "".
 	unjudged string
+	// hides has the kinds of findings that were not judged. It is nil if they are not known.
+	hides []Kind
 	// isWarning is set if it is also in [Report.Warnings].
 	isWarning bool
 	// mayBeDuplicate is set if it is about equal records that can be a resend.
@@ -23,6 +29,10 @@ func (r *Report) addNote(n note) {
 	r.Limits = append(r.Limits, n.text)
 	if n.unjudged != "" {
 		r.Unjudged = append(r.Unjudged, n.unjudged)
+	}
+	if n.hides != nil {
+		doubt.Add(&r.doubts, n.text, n.hides)
+		doubt.Add(&r.doubts, n.unjudged, n.hides)
 	}
 	if n.isWarning {
 		r.Warnings = append(r.Warnings, n.text)

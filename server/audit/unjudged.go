@@ -1,7 +1,7 @@
 package audit
 
 // This file records which findings each "Not judged" of a report stands for. The twin and the model accept it as an
-// excuse for those, and for no others.
+// excuse for those, and for no others. A test shows it only if it checks for one of them.
 
 // kindInTopic stands for the findings of one kind in one topic.
 type kindInTopic struct {
@@ -18,13 +18,15 @@ var (
 	needCommits  = []Kind{Abandoned}
 	needOldLog   = []Kind{Lost, ReadThenLost, AbortedRead, Missing, Extra}
 	needWholeLog = []Kind{Missing, Extra}
-	needReads    = []Kind{Lost, ReadThenLost, Skipped, Redelivered}
+	needReads    = []Kind{Skipped, Redelivered} // A loss is found without them.
 	needReplicas = []Kind{Lost, ReadThenLost, Unavailable}
 )
 
 // omit is [Report.Omit] for some kinds of findings in a topic.
 func (d *draft) omit(topic string, kinds []Kind, what, why string) {
-	d.addNote(notJudged(topic, what, why))
+	n := notJudged(topic, what, why)
+	n.hides = kinds
+	d.addNote(n)
 	for _, kind := range kinds {
 		d.omitted[kindInTopic{kind, topic}] = true
 	}

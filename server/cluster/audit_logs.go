@@ -29,6 +29,11 @@ func (a auditLogs) Partitions(topic log.TopicID) int32 {
 	return int32(len(a.image.TopicsByID[topic].Partitions))
 }
 
+// SkipsCleanTopics reports whether the audit may rely on its earlier reports. The one at the cluster's end reads all topics.
+func (a auditLogs) SkipsCleanTopics() bool {
+	return a.cluster.stage.IsShared() && !a.cluster.closing.Load()
+}
+
 var errNoLeader = errors.New("it has no leader")
 
 // Read implements [audit.Logs].
