@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.minikafka.Minikafka;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -71,6 +73,21 @@ class ExploreTest {
     void saysWhyItCannotExplore() {
         try (var runs = explore(kafka -> Thread.currentThread().join(), "--timeout=10ms")) {
             assertTrue(assertThrows(IllegalStateException.class, runs::toArray).getMessage().contains("was not done"));
+        }
+    }
+
+    @Test
+    void onlyOneRunIsTheFirst() {
+        List<Boolean> answers = new ArrayList<>();
+        try (var shared = new Minikafka("--topic=orders:1")) {
+            try (var runs = explore(shared, kafka -> {
+                sell(kafka);
+                answers.addAll(List.of(kafka.firstRun(), shared.firstRun()));
+            }, "--runs=1")) {
+                runs.toArray();
+            }
+            assertEquals(List.of(true, true, false, false, false, false), answers);
+            assertTrue(shared.firstRun());
         }
     }
 }

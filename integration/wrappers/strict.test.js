@@ -3,7 +3,7 @@ const assert = require('node:assert')
 const { randomUUID } = require('node:crypto')
 const { test } = require('node:test')
 const { Kafka } = require('kafkajs')
-const { explore } = require('minikafka')
+const { explore, withCluster } = require('minikafka')
 
 // Two accidents show the rules that these tests break: crash-before-replication and write-refused.
 const few = '--skip=crash-before-write,crash-before-answer,no-leader,leader-moves,too-few-replicas,pause,unclean-election'
@@ -64,3 +64,22 @@ test('the topic of the application', async () => {
   await assert.rejects(strictly(createWithOneReplica), /Unsafe: orders has replication factor 1/)
   assert.match(await strictly(createWithOneReplica, '--topic=orders:1'), /Not tested: the settings of orders/)
 })
+
+test('a reader that starts before the sends runs only in the first run', async () => {
+  const read = []
+  await strictly(async (kafka) => {
+    const consumer = connect(kafka).consumer({ groupId: 'test', maxWaitTimeInMs: 100 })
+    const allRead = new Promise((resolve) => consumer.on(consumer.events.END_BATCH_PROCESS, () => read.length >= 2 && resolve()))
+    if (kafka.firstRun) {
+      await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+      await consumer.run({ eachMessage: async ({ message }) => { read.push(String(message.value)) } })
+    }
+    await place(kafka)
+    if (!kafka.firstRun) return
+    await allRead
+    await consumer.disconnect()
+  }, '--topic=orders:1', '--fail-on=untested')
+  assert.deepEqual(read, ['order-001', 'order-002'])
+})
+
+test('firstRun is true outside explore', withCluster((kafka) => assert.equal(kafka.firstRun, true)))

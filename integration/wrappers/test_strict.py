@@ -5,7 +5,7 @@ import uuid
 from collections.abc import Callable
 
 import pytest
-from confluent_kafka import KafkaError, Producer
+from confluent_kafka import Consumer, KafkaError, Producer
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
@@ -91,3 +91,20 @@ def test_replay_without_faults_names_no_run() -> None:
 
     with pytest.raises(AssertionError, match="replay +this test\n"):
         strictly(forgetful, "--topic=orders:1")
+
+
+def test_reader_runs_only_in_the_first_run(kafka: minikafka.Cluster) -> None:
+    read: list[bytes | None] = []
+
+    def read_back(kafka: minikafka.Cluster) -> None:
+        place(kafka)
+        if not kafka.first_run:
+            return
+        consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "test", "auto.offset.reset": "earliest"})
+        consumer.subscribe(["orders"])
+        read.extend(message.value() for message in consumer.consume(2, timeout=60))
+        consumer.close()
+
+    strictly(read_back, "--topic=orders:1", "--fail-on=untested")
+    assert read == [b"order-001", b"order-002"]
+    assert kafka.first_run

@@ -4,6 +4,7 @@ import { Cluster } from 'minikafka'
 declare const words: string[]
 
 await using kafka = await Cluster.start()
+kafka.firstRun satisfies boolean
 const [record] = await kafka.records('orders')
 record.value_base64 satisfies string | undefined
 record.valueBytes satisfies Uint8Array | null
@@ -15,6 +16,8 @@ await kafka.run('split', 0, 1)
 await kafka.run(words[0], 1)
 await kafka.run(...words)
 
+// @ts-expect-error
+kafka.firstRun = false
 // @ts-expect-error
 report.find('Lost')
 // @ts-expect-error

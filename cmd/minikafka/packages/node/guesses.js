@@ -145,7 +145,8 @@ const explained = new WeakSet()
  */
 function explainArguments(prototype, type) {
   for (const name of Object.getOwnPropertyNames(prototype).filter((name) => !['constructor', 'run'].includes(name))) {
-    const method = prototype[name]
+    const method = Object.getOwnPropertyDescriptor(prototype, name)?.value
+    if (!method) continue // a getter
     /** @param {any} error */
     const explain = (error) => {
       const isUsage = error instanceof TypeError || error?.code === 2 // the command's exit code

@@ -103,7 +103,7 @@ class Server:
         if not line:
             self.stop()
             raise RuntimeError("minikafka has not started: " + b"".join(self._log).decode(errors="replace").strip())
-        self.started: dict[str, str] = json.loads(line)
+        self.started: dict[str, Any] = json.loads(line)
 
     def _forward_log(self) -> None:
         assert self.process.stderr
@@ -125,7 +125,7 @@ class Server:
 class Borrowed(Server):
     """A cluster that minikafka explore starts and ends."""
 
-    def __init__(self, started: dict[str, str]) -> None:
+    def __init__(self, started: dict[str, Any]) -> None:
         self.started = started
 
     def stop(self) -> None:

@@ -1,7 +1,6 @@
 package io.github.minikafka;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,18 +46,12 @@ public class Minikafka implements AutoCloseable {
 
     /** The directory with ca.pem, client.pem and java.properties. */
     public Path clientFiles() {
-        return Path.of(server.started.get("client_files").text());
+        return server.clientFiles();
     }
 
     /** What a client needs to connect, also with TLS and SASL. */
     public Properties clientProperties() {
-        try (InputStream file = Files.newInputStream(clientFiles().resolve("java.properties"))) {
-            Properties properties = new Properties();
-            properties.load(file);
-            return properties;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return server.clientProperties();
     }
 
     // Accidents, and the audit
@@ -90,6 +83,12 @@ public class Minikafka implements AutoCloseable {
      */
     public void finishTest() {
         tests.finishTest();
+    }
+
+    /** True in the first run of explore, which has no accident, and outside explore. Read records back only then. */
+    public boolean firstRun() {
+        server.askedFirstRun = true;
+        return !server.started.get("repeated").isTrue();
     }
 
     /** Says what the send of the record that contains id has returned. If error is null, it must be in the topic, once. */
