@@ -12,7 +12,7 @@
 // more records than the user expects (unprovoked_test.go, unprovoked_program_test.go). Its exploration ends after the runs
 // without faults.
 //
-// These tests wait for real processes, so they only run with MINIKAFKA_SEED or MINIKAFKA_SEEDS, as in CI.
+// These tests wait for real processes, so they only run with -run, MINIKAFKA_SEED or MINIKAFKA_SEEDS, as in CI.
 // make verdicts runs 300 seeds of each (seeds_test.go). With -save DIRECTORY it keeps the runs with an accident, for
 // minikafka explore --judge.
 package generated

@@ -3,7 +3,6 @@ package datadir_test
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -26,10 +25,15 @@ func TestDamage(t *testing.T) {
 	random := seed.Rand(t)
 	older, killed, closed := sample(t, 1, fillSingles)
 	outcomes := map[string]int{}
-	try := func(how, name string, damaged files) {
-		kind, _, _ := strings.Cut(how, " ")
-		t.Run(name+" "+how, func(t *testing.T) {
+	// The sizes of the files vary, so the place of a damage is logged, and is not a part of the name of its case.
+	try := func(kind, name string, damaged files, place ...any) {
+		t.Run(name+" "+kind, func(t *testing.T) {
 			seed.SkipOutsideSample(t)
+			defer func() {
+				if t.Failed() {
+					t.Log(place...)
+				}
+			}()
 			o := options(damaged.write(t, t.TempDir()))
 			c, refusal := cluster.New(o)
 			if refusal == nil {
@@ -67,7 +71,7 @@ func TestDamage(t *testing.T) {
 				at = at/page*page + at%96 // the structure of a page is at its front
 			}
 			data[at] ^= 1 << bit
-			try(fmt.Sprintf("flipped byte %d bit %d", at, bit), name, good.with(name, string(data)))
+			try("flipped", name, good.with(name, string(data)), "byte", at, "bit", bit)
 		}
 	}
 	for _, outcome := range slices.Sorted(maps.Keys(outcomes)) {

@@ -1,19 +1,24 @@
 // Package seed seeds randomised tests. Tests log their seed, and set MINIKAFKA_SEED to it to
 // repeat a failure.
 //
-// A plain go test must be quick, so it runs a quarter of each sample. With MINIKAFKA_SEED or MINIKAFKA_SEEDS, as in CI,
-// samples have their full size.
+// A plain go test must be quick and repeatable, so it always runs the same quarter of each sample, with seeds from 1.
+// With MINIKAFKA_SEED or MINIKAFKA_SEEDS, as in CI, samples have their full size. A test that -run names is never skipped.
 package seed
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"flag"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"strconv"
 )
 
 // TB is the part of testing.TB that this package uses.
 type TB interface {
 	Helper()
+	Name() string
 	Logf(format string, args ...any)
 	Fatalf(format string, args ...any)
 	Skip(args ...any)
@@ -22,8 +27,32 @@ type TB interface {
 // fraction divides the samples of a plain go test.
 const fraction = 4
 
-// Given reports whether MINIKAFKA_SEED or MINIKAFKA_SEEDS is set.
-func Given() bool { return os.Getenv("MINIKAFKA_SEED") != "" || os.Getenv("MINIKAFKA_SEEDS") != "" }
+// Given reports whether a seed or a number of seeds was asked for.
+func Given() bool { return givenSeed() != "" || os.Getenv("MINIKAFKA_SEEDS") != "" }
+
+// inName matches the seed in the name of a subtest.
+var inName = regexp.MustCompile(`MINIKAFKA_SEED=(\d+)`)
+
+// givenSeed returns MINIKAFKA_SEED, or else the seed of the subtest that -run names, or "".
+func givenSeed() string {
+	named := ""
+	if match := inName.FindStringSubmatch(runPattern()); match != nil {
+		named = match[1]
+	}
+	return cmp.Or(os.Getenv("MINIKAFKA_SEED"), named)
+}
+
+// runPattern returns the value of -run.
+func runPattern() string {
+	run := flag.Lookup("test.run")
+	if run == nil { // The flag does not exist yet while package variables are initialized.
+		return ""
+	}
+	return run.Value.String()
+}
+
+// isPlain reports whether tests may be skipped to save time. Under -run, every test that starts has been asked for.
+func isPlain() bool { return !Given() && runPattern() == "" }
 
 // Sample returns how many of n rounds a test makes. A repetition with the seed should begin with the same rounds.
 func Sample(n int) int {
@@ -33,23 +62,24 @@ func Sample(n int) int {
 	return (n + fraction - 1) / fraction
 }
 
-// SkipOutsideSample leaves three in four cases of a generated table out of a plain go test, at random.
+// SkipOutsideSample leaves three in four cases of a generated table out of a plain go test. It chooses them by their names.
 func SkipOutsideSample(t TB) {
 	t.Helper()
-	if !Given() && rand.IntN(fraction) > 0 {
-		t.Skip("this case is not in the sample: MINIKAFKA_SEEDS=1 runs all, as CI does")
+	hash := sha256.Sum256([]byte(t.Name()))
+	if isPlain() && hash[0]%fraction != 0 {
+		t.Skip("this case is not in the sample: name it with -run, or set MINIKAFKA_SEEDS=1 as CI does")
 	}
 }
 
 // SkipUnlessGiven leaves a test out of a plain go test, because even one of its seeds takes many seconds of real time.
 func SkipUnlessGiven(t TB) {
 	t.Helper()
-	if !Given() {
-		t.Skip("this test is slow: MINIKAFKA_SEEDS=1 runs it, as CI does")
+	if isPlain() {
+		t.Skip("this test is slow: name it with -run, or set MINIKAFKA_SEEDS=1 as CI does")
 	}
 }
 
-// New returns the seed in MINIKAFKA_SEED, or else a random one, and logs it.
+// New returns the first seed of [Several], and logs it.
 func New(t TB) uint64 {
 	t.Helper()
 	return Several(t, 1)[0]
@@ -61,17 +91,19 @@ func Rand(t TB) *rand.Rand {
 	return rand.New(rand.NewPCG(New(t), 0))
 }
 
-// Several returns a [Sample] of n consecutive seeds, and logs the first, which is MINIKAFKA_SEED or else random.
-// MINIKAFKA_SEEDS multiplies n. Without it, MINIKAFKA_SEED is the only seed.
+// Several returns a [Sample] of n consecutive seeds, and logs the first, which is MINIKAFKA_SEED or else 1.
+// MINIKAFKA_SEEDS multiplies n. Without it, MINIKAFKA_SEED is the only seed. By itself, it searches from a random seed.
 func Several(t TB, n int) []uint64 {
 	t.Helper()
-	first := rand.Uint64()
-	text := os.Getenv("MINIKAFKA_SEED")
+	first := uint64(1)
+	text := givenSeed()
 	if text != "" {
 		var err error
 		if first, err = strconv.ParseUint(text, 10, 64); err != nil {
 			t.Fatalf("MINIKAFKA_SEED=%s is not a number: %v", text, err)
 		}
+	} else if Given() {
+		first = rand.Uint64()
 	}
 	if more, err := strconv.Atoi(os.Getenv("MINIKAFKA_SEEDS")); err == nil {
 		n *= more
