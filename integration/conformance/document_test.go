@@ -1,6 +1,7 @@
 package conformance_test
 
 import (
+	"flag"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -10,7 +11,9 @@ import (
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
-// document is where the table is written out.
+var printFlag = flag.Bool("print", false, "make TestDocument print all rows with their recorded results")
+
+// document has the totals of the table, and the differences of minikafka.
 var document = filepath.Join("..", "..", "docs", "evidence", "CONFORMANCE.md")
 
 // reasons says why minikafka differs where it does.
@@ -24,7 +27,10 @@ func reasons() map[string]string {
 
 // TestDocument holds docs/evidence/CONFORMANCE.md to the results in testdata. With -update it writes it.
 func TestDocument(t *testing.T) {
-	check := func() { golden.File{Path: document}.Check(t, string(makeDocument(t))) }
+	if *printFlag {
+		fmt.Print(makeTable(t)) //nolint:forbidigo // go test would indent a log, which is then no Markdown
+	}
+	check := func() { golden.File{Path: document}.Check(t, makeDocument(t)) }
 	if golden.Updating() && *targetFlag != "" {
 		t.Cleanup(check) // After the run.
 		return
@@ -80,22 +86,25 @@ func parts() []part {
 
 const introduction = `# What a Kafka cluster does
 
-Each row describes a situation and what Kafka does in it. A, B and C are three brokers. The columns say whether a cluster does the same:
+[integration/conformance](../../integration/conformance) has a table of situations, and of what Kafka does in each. Each row is a test
+that runs on Apache Kafka, minikafka and kfake. It checks error codes, offsets, epochs, in-sync replicas, what is stored, and whether the
+connection stays open. A row has one of these results:
 
-- yes: it does.
+- yes: the cluster does what the row says.
 - but for a detail: it does, except for a field that clients ignore.
-- differs: it does something else. What it does is below the tables.
+- differs: it does something else.
 - pending: it does not serve the requests yet.
-- not run: the row has no result, and is not counted. The reason is below the tables.
+- not run: the situation cannot be staged there, and the row is not counted. For example, kfake's brokers cannot be paused.
 
-Each row is a test in [integration/conformance](../../integration/conformance). It checks error codes, offsets, epochs, in-sync replicas, what is
-stored, and whether the connection stays open.
+This command prints all rows with their recorded results, each difference of kfake, and why a row was not run. A, B and C are three brokers.
 
-This page is written from the results in integration/conformance/testdata by ` + "`go test ./conformance -target=... -update`" + `.
+    go test -C integration/conformance -run TestDocument -print
+
+<!-- This page is written by go test -C integration/conformance -run TestDocument -update. To record results, replace -run with -target. -->
 
 `
 
-func makeDocument(t *testing.T) []byte {
+func loadColumns(t *testing.T) []column {
 	t.Helper()
 	var columns []column
 	for _, name := range []string{"reference", "minikafka", "kfake"} {
@@ -105,9 +114,37 @@ func makeDocument(t *testing.T) []byte {
 		}
 		columns = append(columns, column{target, loadResults(t, target.File)})
 	}
+	return columns
+}
+
+func makeDocument(t *testing.T) string {
+	t.Helper()
+	columns := loadColumns(t)
 	var b strings.Builder
 	b.WriteString(introduction)
 	summary(&b, columns)
+	for _, c := range columns {
+		if c.target.Name == "minikafka" {
+			remarks(t, &b, c)
+		}
+	}
+	return strings.TrimRight(b.String(), "\n") + "\n"
+}
+
+func TestPrintedTableHasEachRowOnce(t *testing.T) {
+	table := makeTable(t)
+	for _, r := range rows() {
+		if n := strings.Count(table, "\n| "+r.id+" | "+r.title+" |"); n != 1 {
+			t.Errorf("the table has the row %s %d times", r.id, n)
+		}
+	}
+}
+
+// makeTable returns all rows with the results of all targets.
+func makeTable(t *testing.T) string {
+	t.Helper()
+	columns := loadColumns(t)
+	var b strings.Builder
 	for _, p := range parts() {
 		fmt.Fprintf(&b, "## %s\n\n| | situation, and what comes of it |", p.title)
 		for _, c := range columns {
@@ -130,7 +167,7 @@ func makeDocument(t *testing.T) []byte {
 	for _, c := range columns {
 		remarks(t, &b, c)
 	}
-	return []byte(strings.TrimRight(b.String(), "\n") + "\n")
+	return b.String()
 }
 
 // summary counts the words of each column.
@@ -167,7 +204,7 @@ func remarks(t *testing.T, b *strings.Builder, c column) {
 				remark += ". " + why[r.id]
 				delete(why, r.id)
 			}
-			lines = append(lines, fmt.Sprintf("- %s: %s", r.id, remark))
+			lines = append(lines, fmt.Sprintf("- %s: %s\n  - %s", r.id, r.title, remark))
 		}
 		if len(lines) > 0 {
 			fmt.Fprintf(b, "## %s: %s\n\n%s\n\n", c.target.Software, headings[word], strings.Join(lines, "\n"))
