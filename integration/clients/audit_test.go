@@ -34,11 +34,11 @@ var findings = []careless{
 	},
 	{
 		name: "no retries during an election", configs: []string{"retries=0"}, run: crashBeforeCopy,
-		kind: audit.Abandoned, values: []string{"1"}, cause: "got no response because broker", remedy: "Retry for longer",
+		kind: audit.Abandoned, values: []string{"1"}, cause: "got no response because broker", remedy: "retry for longer",
 	},
 	{
 		name: "no retries while too few replicas are in sync", configs: []string{"retries=0"}, run: hungFollowers,
-		kind: audit.Abandoned, values: []string{"1"}, cause: "NOT_ENOUGH_REPLICAS (only broker", remedy: "Retry for longer",
+		kind: audit.Abandoned, values: []string{"1"}, cause: "NOT_ENOUGH_REPLICAS (only broker", remedy: "retry for longer",
 	},
 	{
 		name: "unclean election", run: staleLeader,

@@ -467,7 +467,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		},
 		"heartbeats":      {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not compared: beats"},
 		"agent":           {agent + "program agent", 3, "Lost: .*AllISRAcks.*keeps sending"},
-		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*is slow to start, raise --timeout.*Make the program use"},
+		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*is slow to start, raise --timeout.*make it use"},
 		"endless results": {input + "--results yes -- true", 1, "--results has printed more than"},
 		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
 		"task queue": {

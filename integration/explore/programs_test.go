@@ -18,7 +18,7 @@ var careless = []program{
 	{file: "golang", name: "franz_bulk", want: "Lost.*Acks"},
 	{file: "golang", name: "sarama_defaults", want: "Lost.*WaitForAll"},
 	{file: "golang", name: "kafkago_defaults", want: "Lost.*RequireAll"},
-	{file: "confluent.py", name: "sink_commits_first", want: "Check.*Commit only what is stored", flags: input("--parallel=8", threeRows)},
+	{file: "confluent.py", name: "sink_commits_first", want: "Check.*commit only what is stored", flags: input("--parallel=8", threeRows)},
 	{file: "confluent.py", name: "commits_offset_of_last_record", want: "Duplicated.*offset after the last record", flags: input()},
 	{file: "confluent.py", name: "new_group_at_each_start", want: "Duplicated.*same group.id", flags: input()},
 	{file: "kafka_python.py", name: "sends_again", want: "Duplicated.*instead of sending again"},

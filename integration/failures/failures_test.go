@@ -57,7 +57,6 @@ func withoutTimes(text string) string {
 	text = regexp.MustCompile(`, in [\d.m]+s\.`).ReplaceAllString(text, ", in 0s.")
 	text = regexp.MustCompile(`[ \d]\d\.\d\ds  `).ReplaceAllString(text, " 0.00s  ")
 	text = regexp.MustCompile(`[\d.]+s ago`).ReplaceAllString(text, "0.0s ago")
-	text = regexp.MustCompile(` +note +this consumer has just left.*\n`).ReplaceAllString(text, "") // It depends on that time.
 	text = regexp.MustCompile(`(?m) +$`).ReplaceAllString(text, "")
 	return regexp.MustCompile(`[ \d]\d\.\d{3}  `).ReplaceAllString(text, " 0.000  ")
 }
@@ -139,7 +138,7 @@ func TestExploreShowsFailedSendsAndGroups(t *testing.T) {
 	t.Parallel()
 	const group = `Group "invoicing"`
 	text := failureOf(t, "explored stall", "-test.run=TestOrders/crash-before-write@orders/0#3")
-	for _, want := range []string{group, `"order-001" to orders failed, and was not stored`, "Retry for longer", "Retry.Max"} {
+	for _, want := range []string{group, `"order-001" to orders failed, and was not stored`, "retry for longer", "Retry.Max"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("want %q in:\n%s", want, text)
 		}

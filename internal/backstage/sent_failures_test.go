@@ -23,15 +23,13 @@ func TestAuditDescribesFailedSends(t *testing.T) {
 		steps steps
 		want  string
 	}{
-		"refused":           {steps{sendingRefused("order-1"), fails}, `Send failed, not stored: "order-1" in orders/0 .* refused with INVALID_RECORD`},
-		"stored":            {steps{sendingValue("order-1"), fails}, `Send failed, but stored: "order-1" in orders/0 .* No broker saw the send fail`},
-		"aborted":           {steps{inTransaction("order-1", kgo.TryAbort), fails}, `not stored: .* The transaction has not been committed`},
-		"encoded":           {steps{sendingValue("b3JkZXItMQ"), fails}, `Send failed: "order-1" .* cannot tell whether this one is stored`},
-		"before a crash":    {steps{fails, restart}, `not stored: .* see the client's error No record`},
-		"after a crash":     {steps{restart, fails}, `when broker 0 crashed why No broker has received .* fix Check first .* Retry for longer`},
-		"after a recovery":  {steps{restart, sendingValue("order-0"), succeeded("order-0"), fails}, `not stored: .* see the client's error No ack`},
-		"before a recovery": {steps{restart, fails, sendingValue("order-0"), succeeded("order-0")}, `when broker 0 crashed .* fix .* Retry for longer`},
-		"sent again":        {steps{fails, sendingValue("order-1"), succeeded("order-1")}, `^No acknowledged record was lost`},
+		"refused":        {steps{sendingRefused("order-1"), fails}, `Send failed, not stored: "order-1" in orders/0 .* refused with INVALID_RECORD`},
+		"stored":         {steps{sendingValue("order-1"), fails}, `Send failed, but stored: "order-1" in orders/0 .* No broker saw the send fail`},
+		"aborted":        {steps{inTransaction("order-1", kgo.TryAbort), fails}, `not stored: .* The transaction has not been committed`},
+		"encoded":        {steps{sendingValue("b3JkZXItMQ"), fails}, `Send failed: "order-1" .* cannot tell whether this one is stored`},
+		"before a crash": {steps{fails, restart}, `in orders why No broker has received .* error No record`},
+		"after a crash":  {steps{restart, fails}, `seen At \S+ broker 0 crashed why No broker has received .* error No record`},
+		"sent again":     {steps{fails, sendingValue("order-1"), succeeded("order-1")}, `^No acknowledged record was lost`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -37,10 +37,10 @@ func TestSentAdvisesAConfigOnlyIfItHelps(t *testing.T) {
 		options        []kgo.Opt
 		remedy, config string
 	}{
-		"a repeated batch":                     {repeatsBatch, nil, "only the records that failed", ""},
-		"a repeated batch without idempotence": {repeatsBatch, []kgo.Opt{plain}, "only the records that failed", ""},
+		"a repeated batch":                     {repeatsBatch, nil, "may have repeated a send or a whole batch", ""},
+		"a repeated batch without idempotence": {repeatsBatch, []kgo.Opt{plain}, "may have repeated a send or a whole batch", ""},
 		"an ignored error":                     {ignoresError, []kgo.Opt{plain}, "return its error", ""},
-		"wrong order with idempotence":         {reorders, nil, "to one producer in order", ""},
+		"wrong order with idempotence":         {reorders, nil, "several threads or producers", ""},
 		"wrong order with acks=0":              {reorders, []kgo.Opt{plain, kgo.RequiredAcks(kgo.NoAck())}, "kgo.AllISRAcks", "franz-go"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -54,5 +54,20 @@ func TestSentAdvisesAConfigOnlyIfItHelps(t *testing.T) {
 				t.Errorf("want one finding with the remedy %q and the config of %q, got:\n%v", row.remedy, row.config, r)
 			}
 		})
+	}
+}
+
+func TestOneIDMayGoToTwoTopics(t *testing.T) {
+	t.Parallel()
+	for passed, wantHint := range map[string]bool{"order-1": false, "order-2": true} {
+		c := start(t, minikafka.Topic("orders", 1), minikafka.Topic("journal", 1))
+		journal := []*kgo.Record{{Topic: "journal", Value: []byte("order-1")}, {Topic: "journal", Value: []byte("order-2")}}
+		c.Sent("journal", passed, newProducer(c).ProduceSync(t.Context(), journal...).FirstErr())
+		c.Sent("orders", "order-1", nil)
+
+		r := c.Audit()
+		if lost := r.Lost(); len(lost) != 1 || strings.Contains(lost[0].Remedy, "journal") != wantHint {
+			t.Errorf("after Sent for %s in the journal, want a loss, and a hint at that topic: %t; got:\n%v", passed, wantHint, r)
+		}
 	}
 }

@@ -105,7 +105,9 @@ func TestSentFindings(t *testing.T) {
 		return kgo.Record{Value: []byte("a book"), Timestamp: time.Now(), Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(id)}}}
 	}
 	late := kgo.Record{Value: []byte(strings.Repeat("-", 300) + "order-1")}
-	lose := func(value string) func(stage) { return sendingRecords(minikafka.CrashBeforeReplication, *kgo.StringRecord(value)) }
+	lose := func(value string) func(stage) {
+		return sendingRecords(minikafka.CrashBeforeReplication, *kgo.StringRecord(value))
+	}
 	one, two := succeeded("order-1"), succeeded("order-2")
 	crashAll := func(c stage) {
 		for _, broker := range c.Brokers() {
@@ -172,8 +174,8 @@ func TestSentFindings(t *testing.T) {
 		},
 
 		"duplicated":                {steps{sendingRecords(minikafka.CrashBeforeAnswer, *kgo.StringRecord("id=order-1")), one}, "duplicated: order-1", "sent again though"},
-		"duplicated after an error": {steps{storing("order-1 a", "order-1 b"), refused("order-1"), one}, "duplicated: order-1", "part of other records"},
-		"failed, but duplicated":    {steps{storing("order-1", "order-1"), refused("order-1")}, "duplicated: order-1", "Send each record once"},
+		"duplicated after an error": {steps{storing("order-1 a", "order-1 b"), refused("order-1"), one}, "duplicated: order-1", "other records may contain"},
+		"failed, but duplicated":    {steps{storing("order-1", "order-1"), refused("order-1")}, "duplicated: order-1", "other records may contain the id"},
 		"reordered":                 {steps{one, two, storing("order-2", "order-1")}, "reordered: order-1", "the same caller"},
 		"reported in another order": {steps: steps{storing("order-2", "order-1"), one, two}},
 
@@ -183,8 +185,8 @@ func TestSentFindings(t *testing.T) {
 		"deleted": {steps{storing("order-1"), one, func(c stage) { c.DeleteTopic("orders") }}, "", "Not judged: sent records of orders"},
 
 		"stored, and down":     {steps{storing("order-1"), one, crashAll}, "unavailable: order-1", "Not judged: sent records of orders"},
-		"never sent, and down": {steps{storing("order-1"), one, crashAll, two}, "lost: order-2; unavailable: order-1", "may have given up"},
-		"down from the start":  {steps{crashAll, one}, "lost: order-1", "may have given up"},
+		"never sent, and down": {steps{storing("order-1"), one, crashAll, two}, "lost: order-2; unavailable: order-1", "never reached a broker"},
+		"down from the start":  {steps{crashAll, one}, "lost: order-1", "never reached a broker"},
 		"encoded, and down":    {steps{storing("b3JkZXItMQ=="), one, crashAll}, "unavailable: b3JkZXItMQ==", "payload is encoded"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -84,10 +84,10 @@ func (v visit) limitProducers(bytesPerSecond float64) {
 	time.Sleep(time.Second)
 }
 
-// Each case expects one record more than it stores. want matches the cause and the remedy of the first finding.
+// Each case expects one record more than it stores. want matches the lines "seen", the cause and the remedy of the first finding.
 func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 	t.Parallel()
-	const password, guess, unseen = "\x00ann\x00secret", "\x00ann\x00guess", "no broker saw why"
+	const password, guess, unseen = "\x00ann\x00secret", "\x00ann\x00guess", `^; The records never reached a broker; No broker can see why.* flush\.$`
 	user := []minikafka.Option{minikafka.User("ann", "secret")}
 	metadata := &kmsg.MetadataRequest{Version: 9, Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}
 	for name, test := range map[string]struct {
@@ -96,7 +96,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		want string
 	}{
 		"nothing": {nil, func(v visit) { v.send("shop", orderNow(-1, "a")) }, unseen},
-		"acks=0":  {nil, func(v visit) { v.send("shop", orderNow(0, "a")) }, "acks=0 is not told.*; Set acks=all"},
+		"acks=0":  {nil, func(v visit) { v.send("shop", orderNow(0, "a")) }, "acks=0 is not told.*Set acks=all"},
 		"a wrong password": {
 			user, func(v visit) { v.logIn("shop", "PLAIN", guess) }, `refused the authentication of "shop".*credentials are wrong; Check the client's user`,
 		},
@@ -115,7 +115,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			conn := v.logIn("shop", "PLAIN", password, orderNow(-1, "a"))
 			time.Sleep(time.Minute)
 			_, _ = conn.Request(metadata)
-		}, "SASL session had expired.*; Make the client authenticate again"},
+		}, "SASL session had expired.*Make the client authenticate again"},
 		"an unknown authority": {[]minikafka.Option{minikafka.TLS()}, func(v visit) {
 			_ = tls.Client(v.dial(), &tls.Config{ServerName: "localhost"}).Handshake()
 		}, "TLS handshake has failed; Let the client trust"},
@@ -124,15 +124,15 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 			[]minikafka.Option{minikafka.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")},
 			func(v visit) { v.send("shop", metadata) }, "TOPIC_AUTHORIZATION_FAILED; Add an ACL",
 		},
-		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, "Wait for all results before you call Close"},
+		"a producer that has only asked for metadata": {nil, func(v visit) { v.send("sarama", metadata) }, "waiting for all results before Close"},
 		"clients of two libraries": {nil, func(v visit) {
 			v.send("sarama", metadata)
 			v.send("kgo", metadata)
-		}, "Flush the producer before"},
+		}, unseen},
 		"an idle connection": {nil, func(v visit) {
 			v.send("shop", orderNow(0, "a"))
 			time.Sleep(11 * time.Minute)
-		}, "idle for connections.max.idle.ms.*; Set acks=all"},
+		}, "idle for connections.max.idle.ms.*Set acks=all"},
 		"an idle connection without records": {nil, func(v visit) {
 			v.send("shop", metadata)
 			time.Sleep(11 * time.Minute)
@@ -141,7 +141,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 		"a quota": {nil, func(v visit) {
 			v.limitProducers(10)
 			v.send("shop", orderNow(-1, strings.Repeat("a", 1000)))
-		}, "throttled the client for its quota producer_byte_rate.*; Raise the quota producer_byte_rate"},
+		}, "throttled the client for its quota producer_byte_rate.*Raise the quota producer_byte_rate"},
 		"a refusal with acks=0": {
 			[]minikafka.Option{minikafka.Config("message.max.bytes", "50")},
 			func(v visit) { v.send("shop", orderNow(0, "a")) },
@@ -156,7 +156,7 @@ func TestMissingRecordsGetTheCauseThatBrokersSaw(t *testing.T) {
 				v.ExpectCount("orders", len(v.Records("orders"))+1)
 			})
 			missing := report.Find(audit.Missing)
-			if len(missing) != 1 || !regexp.MustCompile(test.want).MatchString(missing[0].Cause+"; "+missing[0].Remedy) {
+			if len(missing) != 1 || !regexp.MustCompile("(?s)"+test.want).MatchString(strings.Join(missing[0].Seen, "\n")+"; "+missing[0].Cause+"; "+missing[0].Remedy) {
 				t.Fatalf("want a missing record with %q, got: %v", test.want, report)
 			}
 			if f := missing[0]; f.ClientRefused != strings.Contains(f.Cause, "could not be sent") {
@@ -229,42 +229,8 @@ func TestUnansweredRecordGetsRetriesAndAWait(t *testing.T) {
 		v.send("shop", orderNow(-1, "a"))
 	})
 	found := report.Find(audit.Abandoned)
-	if len(found) != 1 || !regexp.MustCompile("^Retry for longer.*\nWait for each").MatchString(found[0].Remedy) {
+	if len(found) != 1 || !regexp.MustCompile("^If .* retry for longer.*\nIf .* wait for the send").MatchString(found[0].Remedy) {
 		t.Errorf("want an abandoned record with retries and a wait, got: %v", report)
-	}
-}
-
-func TestAdviceSaysWhenItsValuesAreTooShort(t *testing.T) {
-	t.Parallel()
-	for name, test := range map[string]struct {
-		clientID string
-		outage   time.Duration
-		ends     bool
-		want     bool
-	}{
-		"just short enough": {"rdkafka", 290 * time.Second, true, false},
-		"just too long":     {"rdkafka", 301 * time.Second, true, true},
-		"still going on":    {"rdkafka", 301 * time.Second, false, true},
-		"without values":    {"shop", 301 * time.Second, true, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			report := runVisit(t, []minikafka.Option{minikafka.Brokers(1)}, func(v visit) {
-				v.send(test.clientID, &kmsg.MetadataRequest{Version: 9}, orderNow(-1, "a"))
-				v.ExpectCount("orders", 2)
-				v.Broker(0).Crash()
-				time.Sleep(test.outage)
-				if test.ends {
-					v.Broker(0).Restart()
-					v.WaitHealthy()
-					time.Sleep(time.Minute)
-				}
-			})
-			missing := report.Find(audit.Missing)
-			if len(missing) != 1 || strings.Contains(missing[0].Remedy, "too short") != test.want {
-				t.Errorf("want a missing record, and too short values: %t; got: %v", test.want, report)
-			}
-		})
 	}
 }
 
@@ -326,8 +292,8 @@ func TestMissingRecordShowsAnotherAddress(t *testing.T) {
 		c.ExpectCount("orders", 2)
 
 		text := c.Audit().String()
-		if strings.Contains(text, "advertised the address "+c.Addrs()[0]) != isShown || strings.Contains(text, "Flush") == isShown {
-			t.Errorf("with the host %s, want either the address or a flush in:\n%s", host, text)
+		if strings.Contains(text, "advertised the address "+c.Addrs()[0]) != isShown {
+			t.Errorf("with the host %s, want the address to be shown: %t; got:\n%s", host, isShown, text)
 		}
 	}
 }

@@ -306,7 +306,7 @@ func TestIgnoredTopicWithoutRecordsIsNotBlamed(t *testing.T) {
 	t.Parallel()
 	e := explored("orders")
 	e.Ignore = []string{"beats"}
-	if err := e.noPoints(scenario.Traits{}); !isUndecided(err, "sent no record.*Flush") {
+	if err := e.noPoints(scenario.Traits{}); !isUndecided(err, "sent no record.*flush") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -55,7 +55,7 @@ var machinerySubjects = map[string]subject{
 		producer(t, c).ProduceSync(t.Context(), &kgo.Record{Timestamp: time.Now().Add(24 * time.Hour)})
 	}},
 	"closed after it connects": {test: closeUnflushed, want: `the first error was "client closed"\s+fix +Flush each producer`},
-	"closed before it connects": {want: `(?s)Lost: "order-0".*Flush the producer.*No client has connected.*dialer`, test: func(_ *testing.T, c *minikafka.Cluster) {
+	"closed before it connects": {want: `(?s)Lost: "order-0".*without a flush.*No client has connected.*dialer`, test: func(_ *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-0", nil)
 	}},
 	"skipped for -short": {want: "To skip the whole exploration", test: func(t *testing.T, _ *minikafka.Cluster) { t.Skip() }},

@@ -65,13 +65,13 @@ func TestSavedRuns(t *testing.T) {
 		// A logger drops a line, and writes a warning to the same topic.
 		"warning-in-log": {"lost", `Lost: "INFO sold order-2"`},
 		// A poller exits after a failed send, and its next start skips the row.
-		"exits-and-skips": {"lost", `exited with 1.*started again.*why     The next instance did not send`},
+		"exits-and-skips": {"lost", `exited with 1.*started again.*why     Possible cause: The next instance did not send`},
 		// A correct consumer on aiokafka never reads one of its two partitions.
 		"one-partition-stalls": {"hung", `aiokafka asks a former leader`},
 		// A service is killed between its row and its event, and then takes the repeated call for done.
-		"dual-write": {"lost", `call 2 failed.*call 2 was accepted.*why     A call failed half-way`},
+		"dual-write": {"lost", `call 2 failed.*call 2 was accepted.*why     Possible cause: A call failed half-way`},
 		// After a failed send, one service refuses the repeat because its row exists, and another adds a second row for its first call.
-		"repeat-is-refused": {"lost", `"o-2"}., though --results has the row of the call.*why     A call failed half-way`},
+		"repeat-is-refused": {"lost", `"o-2"}., though --results has the row of the call.*why     Possible cause: A call failed half-way`},
 		"repeat-adds-a-row": {judge.Unclear, `6 lines instead of 5, but orders has no further event`},
 		// The calls put tasks into a topic, and the worker commits before it works.
 		"task-queue": {"lost", `work    tasks/0, offset 1.*offset 2 of tasks/0 was committed.*killed.*Commit an offset only`},

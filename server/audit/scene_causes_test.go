@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -116,30 +117,8 @@ func TestCausesOfFailedRequests(t *testing.T) {
 		{"a paused broker resumes too late", "crash 0, wait ms=300, restart 0, send a ms=1 response=none stored=no", "abandoned a", "because broker 0 crashed"},
 		{"a request after the pause is cut off", "crash 0, restart 0, send a response=none stored=no", "abandoned a", "!crashed"},
 		{"a pause was long ago", "crash 0, restart 0, wait ms=2000, send a ms=1 response=none stored=no", "abandoned a", "!crashed"},
-		{"sarama closes before its first retry", "library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS", "abandoned a", "before Close!Retry for"},
-		{
-			"sarama closes after an outage has ended",
-			"library sarama, crash 0, elect, send a id=7 error=NOT_ENOUGH_REPLICAS",
-			"abandoned a", "before Close!Retry for",
-		},
-		{
-			"sarama has retried",
-			"library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, send a id=7 error=NOT_ENOUGH_REPLICAS",
-			"abandoned a", "for a retry. Retry",
-		},
-		{
-			"a proxy learns of sarama's leader late",
-			"proxy, library sarama, send a id=7 late=5 error=NOT_ENOUGH_REPLICAS",
-			"abandoned a", "before Close!Retry for",
-		},
-		{"sarama finds no leader", "library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, crash 0", "abandoned a", "for a retry. Retry"},
-		{"sarama finds a leader too late", "library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS, crash 0, elect", "abandoned a", "for a retry. Retry"},
-		{"sarama gets no response", "library sarama, send a id=7 response=none stored=no", "abandoned a", "for a retry. Retry for!return its error"},
-		{"sarama may have no retries", "library sarama, send a response=none stored=no", "abandoned a", "return its error!for a retry"},
-		{"another library retries while it closes", "send a id=7 response=none stored=no", "abandoned a", "return its error!for a retry"},
-		{"an outage outlasts the safe config", "library sarama, crash 0, send a response=none stored=no, wait ms=3600000", "abandoned a", "too short"},
-		{"another partition has a long outage", "library sarama, crash 1, send a response=none stored=no, wait ms=3600000", "abandoned a", "!too short"},
-		{"a long outage has ended before", "library sarama, crash 0, wait ms=3600000, restart 0, send a response=none stored=no", "abandoned a", "!too short"},
+		{"a producer may have no retries", "send a id=7 error=NOT_ENOUGH_REPLICAS", "abandoned a", "Fix: If the client ran out of retries"},
+		{"a producer may end before its retry", "send a id=7 response=none stored=no", "abandoned a", "If the producer ended before"},
 		{
 			"the refusal of another topic cuts off no request",
 			"send x, setback refused only=topic-1, send a response=none stored=no",
@@ -177,20 +156,19 @@ func TestCausesOfMissingRecords(t *testing.T) {
 		{"a connection without records is closed", "send a, connect conn=2 held=100, setback closed conn=2, expect a b", "missing b", "!closed it"},
 		{"an idempotent producer outlasts a closed connection", "send a id=7, setback closed, expect a b", "missing b", "!closed it"},
 		{"a crash follows a setback", "send a, setback throttled, crash 0, expect a b", "missing b", "broker 0 crashed"},
-		{"an earlier test had the faults", "send a acks=0, setback refused, crash 0, next-test, expect b", "missing b", "no broker saw why"},
-		{"an earlier test has abandoned an equal record", "send a error=INVALID_RECORD, next-test, expect a", "abandoned a; missing a", "no broker saw why"},
+		{"an earlier test had the faults", "send a acks=0, setback refused, crash 0, next-test, expect b", "missing b", "No broker can see why!Seen"},
+		{"an earlier test has abandoned an equal record", "send a error=INVALID_RECORD, next-test, expect a", "abandoned a; missing a", "No broker can see why"},
 		{
 			"both tests abandon a record",
 			"send a error=INVALID_RECORD, next-test, send b error=INVALID_RECORD, expect b",
-			"abandoned a b; missing b", "!no broker saw why",
+			"abandoned a b; missing b", "!No broker can see why",
 		},
-		{"an abandoned record has an old timestamp", "next-test, send a ms=-5 error=INVALID_RECORD, expect a", "abandoned a; missing a", "!no broker saw why"},
+		{"an abandoned record has an old timestamp", "next-test, send a ms=-5 error=INVALID_RECORD, expect a", "abandoned a; missing a", "!No broker can see why"},
 		{"a test gets the offsets of an earlier one", "send a acks=1, next-test, elect keep=0, send b, expect b", "lost a", ""},
 		{"a transaction has been aborted", "send a txn=7, abort, send b, expect b c", "missing c", "!still open"},
-		{"no partition has had an outage", "library sarama, send a acks=0, expect a b", "missing b", "!too short"},
 		{"a producer without acks is named", "send a acks=0, expect a b", "missing b", `sent by "shop" with acks=0`},
-		{"all clients have one library", "library kgo, library kgo client=other, send x client=test topic=1, expect a", "missing a", "Flush before Close"},
-		{"a client has an unknown library", "library kgo, library homemade client=other, expect a", "missing a", "!Flush before Close"},
+		{"all clients have one library", "library kgo, library kgo client=other, send x client=test topic=1, expect a", "missing a", "client.Flush"},
+		{"a client has an unknown library", "library kgo, library homemade client=other, expect a", "missing a", "!client.Flush"},
 		{"a proxy cannot know who has written deleted records", "proxy, send a, delete-records, expect a b", "?missing records", ""},
 		{"a resend is extra", "send a response=none, send a conn=2, expect a", "duplicated a; extra a", "!more often than expected"},
 		{"a resend was expected", "send a response=none, send a conn=2, send b, expect a a", "duplicated a; extra b", ""},
@@ -209,13 +187,13 @@ func TestBadNewsIsShown(t *testing.T) {
 	t.Parallel()
 	const exists = "send x client=other conn=9, next-test, "
 	play(t, []situation{
-		{"there is none", "send a, expect a b", "missing b", "Flush!Seen"},
-		{"another address", exists + "setback advertised, expect a", "missing a", `Seen: At 0.0s, broker 0 advertised it (client "shop").!Flush`},
-		{"another address is no cause", exists + "setback advertised, expect a", "missing a", "may have given up, or ended before it sent them. Fix:!saw why"},
-		{"the client has reached the address", "setback advertised, send a, expect a b", "missing b", "Flush!Seen"},
-		{"the client has reached it in an earlier test", "send a, next-test, setback advertised, expect b", "missing b", "Flush!Seen"},
+		{"there is none", "send a, expect a b", "missing b", "flush!Seen"},
+		{"another address", exists + "setback advertised, expect a", "missing a", `Seen: At 0.0s, broker 0 advertised it (client "shop").`},
+		{"another address is no cause", exists + "setback advertised, expect a", "missing a", "never reached a broker. Fix: No broker can see why"},
+		{"the client has reached the address", "setback advertised, send a, expect a b", "missing b", "flush!Seen"},
+		{"the client has reached it in an earlier test", "send a, next-test, setback advertised, expect b", "missing b", "flush!Seen"},
 		{"each broker has another address", exists + "setback advertised, setback advertised client=b, expect a", "missing a", `(client "b").!;`},
-		{"no leader", "send a, setback leaderless only=topic-0, expect a b", "missing b", "Retry for longer!Flush"},
+		{"no leader", "send a, setback leaderless only=topic-0, expect a b", "missing b", "leaderless it!retry"},
 		{"another topic has no leader", "send a, setback leaderless only=topic-1, expect a b", "missing b", "!Seen"},
 		{"another client is told", "send a, setback leaderless client=other, expect a b", "missing b", "!Seen"},
 		{"an earlier test was told", "setback leaderless, next-test, send a, expect a b", "missing b", "!Seen"},
@@ -224,9 +202,25 @@ func TestBadNewsIsShown(t *testing.T) {
 			"send a, setback leaderless, wait ms=2000, setback leaderless by=1, expect a b",
 			"missing b", `Seen: At 0.0s and again at 2.0s, several brokers leaderless it (client "shop").`,
 		},
-		{"the cause is not repeated", "send a, setback closed, expect a b", "missing b", "closed it!Seen"},
-		{"a crash does not hide it", "send a, setback leaderless, crash 0, expect a b", "missing b", "leaderless it!Flush"},
+		{"the cause is not repeated", "send a, setback refused, expect a b", "missing b", "refused it!Seen"},
+		{"a crash does not hide it", "send a, setback leaderless, crash 0, expect a b", "missing b", "leaderless it"},
 	})
+}
+
+func TestFaultBeforeAnUnsentRecordIsNoCause(t *testing.T) {
+	t.Parallel()
+	for _, call := range []string{"sent b", "failed b"} {
+		afterSteps(t, "library sarama, send a, sent a, crash 0, restart 0, wait ms=2000, "+call, func(t *testing.T, s *scene) {
+			r := s.report()
+			f := slices.Concat(r.Findings, r.FailedSends)[0]
+			if strings.Contains(f.Cause, "crashed") || strings.Contains(f.Remedy, "retr") || len(f.Seen) != 1 || f.SafeConfigFor != "sarama" {
+				t.Errorf("%s: want only a line about the crash, and the safe config:\n%v", call, r)
+			}
+			if called := f.Records[0].Time; !f.Time.Equal(called) {
+				t.Errorf("%s: the finding has the time %v, but the call was at %v", call, f.Time, called)
+			}
+		})
+	}
 }
 
 // A broker may close another idle connection after the send has failed.

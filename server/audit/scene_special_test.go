@@ -136,9 +136,8 @@ func TestFailedSendSituations(t *testing.T) {
 		"a forgotten loss may have the id":   {"bounds recent=1, send a acks=1, send y topic=1, elect keep=0, failed a", failedNotStored, "of that time"},
 		"a forgotten abort may have the id":  {"bounds recent=1, send a txn=7, abort, send b, sent b, failed a", failedNotStored, "of that time"},
 		"the client is refused":              {"setback refused, failed a", failedNotStored, "could not be sent: broker 0 refused it"},
-		"the topic does not exist":           {"failed a, misspell the topic", failedNotStored, "The topic does not exist"},
-		"the client is throttled":            {"send b, sent b, setback throttled, failed a", failedNotStored, "before the error, broker 0 throttled it"},
-		"a crash follows the throttling":     {"send b, sent b, setback throttled, crash 0, failed a", failedNotStored, "a record with this id"},
+		"the topic does not exist":           {"failed a, misspell the topic", failedNotStored, "the topic does not exist"},
+		"the client is throttled":            {"send b, sent b, setback throttled, failed a", failedNotStored, "so see the client's error"},
 		"only the test's input is stored":    {"send a conn=minikafka, send a.1 error=INVALID_RECORD, failed a", failedNotStored, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -132,8 +132,8 @@ func TestCauseOfMissingRecordsWithAnOpenTransaction(t *testing.T) {
 				}
 
 				r := h.ledger.ReportExpecting(h, Expectation{Topic: topicName(0), Count: int64(len(h.records))})
-				if missing := r.Find(Missing); len(missing) != 1 || !strings.Contains(missing[0].Cause, cause) {
-					t.Errorf("want missing records whose cause contains %q:\n%v", cause, r)
+				if missing := r.Find(Missing); len(missing) != 1 || !strings.Contains(missing[0].Cause+strings.Join(missing[0].Seen, " "), cause) {
+					t.Errorf("want missing records with %q:\n%v", cause, r)
 				}
 			})
 		})

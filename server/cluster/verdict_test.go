@@ -208,7 +208,7 @@ func TestRemedies(t *testing.T) {
 			c.must(c.connect().Request(orderOf(-1, "a")))
 			return c
 		}},
-		"The client does not retry UNKNOWN_SERVER_ERROR, so return that error to your caller.": {"abandoned a", func(t *testing.T, safe bool) audited {
+		"Clients do not retry UNKNOWN_SERVER_ERROR, so it is up to your code to handle that error.": {"abandoned a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Error: "UNKNOWN_SERVER_ERROR"})
 			for range choose(safe, 2, 1) {
@@ -216,8 +216,8 @@ func TestRemedies(t *testing.T) {
 			}
 			return c
 		}},
-		"Leave retries to the client, instead of sending a record again after an error. " +
-			"Retry for longer than the fault lasts, and make your timeouts at least as long.": {"duplicated a", func(t *testing.T, safe bool) audited {
+		"If your code sends a record again after an error, leave retries to the client. " +
+			"If the client ran out of retries or time, let it retry for longer than the fault lasts.": {"duplicated a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.ErrorAfterWork, Error: "NOT_LEADER_OR_FOLLOWER"})
 			send := func() error {
@@ -242,7 +242,8 @@ func TestRemedies(t *testing.T) {
 			c.read(1, false)
 			return c
 		}},
-		"Wait for each send's result, and return its error. Call Flush before Close.": {"missing b", func(t *testing.T, safe bool) audited {
+		"No broker can see why: your code may have dropped the record, ignored an error such as a timeout, " +
+			"or ended without a flush (client.Flush).": {"missing b", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Expect("orders", minikafka.Values("a", "b")...)
 			producer := client(t, c.Cluster, kgo.DefaultProduceTopic("orders"), kgo.ManualFlushing())

@@ -3,7 +3,6 @@ package advice
 import (
 	"slices"
 	"strings"
-	"time"
 )
 
 // configColumns is the width at which the comments of a config are wrapped. Reports indent them further.
@@ -20,8 +19,6 @@ type Config struct {
 	Remove []string
 	// Aliases are other names of the settings in Lines. The user must remove them too.
 	Aliases []string
-	// Outlasts is about the longest time without a leader that the producer survives. It is 0 if no setting decides that.
-	Outlasts time.Duration
 	// Language is that of the lines, by its name in Markdown.
 	Language string
 

@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// Remedy says what prevents a finding. Each step is an imperative sentence that is printed on a line of its own, so it must
+// Remedy says what prevents a finding. Each step is a sentence that is printed on a line of its own, so it must
 // make sense without its neighbours. An alternative begins with its condition: "If your consumers drop duplicates, ...".
+// A step is an order only if it follows from what a broker has seen. Otherwise it has a condition, or names possibilities.
 // An empty Remedy means that nothing has to be done.
 type Remedy []step
 
@@ -16,6 +17,13 @@ type step struct {
 	setting  Setting // 0 if the sentence asks for no well-known setting
 	reason   string  // a clause that follows "because", or ""
 }
+
+// Unsent names the usual reasons why no broker has received a record. They all look the same to a broker.
+// [Remedy.In] adds how the library flushes.
+var Unsent = Do("No broker can see why: your code may have dropped the record, ignored an error such as a timeout, or ended without a flush.")
+
+// ShowConfig has no sentence. It only makes the report end with the safe config.
+var ShowConfig = Remedy{{setting: Retries}}
 
 // Do returns a remedy with one step for each sentence that is not empty.
 func Do(sentences ...string) (r Remedy) {
@@ -62,10 +70,13 @@ func (r Remedy) Else(other Remedy) Remedy {
 func (r Remedy) In(library string) string {
 	l := Libraries[library]
 	var lines []string
-	for _, s := range r {
+	for _, s := range r.Without(ShowConfig) {
 		sentence := cmp.Or(l.instead[s.setting], l.spellings[s.setting], s.sentence)
 		if s.reason != "" {
 			sentence = strings.TrimSuffix(sentence, ".") + ", because " + s.reason + "."
+		}
+		if s == Unsent[0] && l.flush != "" {
+			sentence = strings.TrimSuffix(sentence, ".") + " (" + l.flush + ")."
 		}
 		lines = append(lines, sentence)
 		if s.setting == Retries && l.retries != "" {

@@ -1,7 +1,5 @@
 package advice
 
-import "time"
-
 // This file has the safe config of each library. After a change, run "make advice", and write docs/LOSSES.md again with
 // "go test ./docs -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
 
@@ -41,7 +39,6 @@ var safeSarama = Config{
 	Remove: []string{
 		"Metadata.Retry.Backoff", "Net.ReadTimeout", "Producer.Retry.Backoff", "Producer.Transaction.Retry.Backoff", "Producer.Transaction.Timeout",
 	},
-	Outlasts: 15 * time.Second,
 	duties: "Wait for all results before Close, which fails the records that wait for a retry. " +
 		"If the leader or the topic is missing, a send blocks for 15 s and then fails, so repeat it.",
 }
@@ -71,9 +68,8 @@ var safeJava = Config{
 		{Code: "retries=2147483647"},
 		{Code: "delivery.timeout.ms=300000"},
 	},
-	Remove:   []string{"max.in.flight.requests.per.connection", "request.timeout.ms", "max.block.ms", "transaction.timeout.ms"},
-	Outlasts: 5 * time.Minute,
-	duties:   "If commitTransaction times out, call it again, because the commit may have succeeded.",
+	Remove: []string{"max.in.flight.requests.per.connection", "request.timeout.ms", "max.block.ms", "transaction.timeout.ms"},
+	duties: "If commitTransaction times out, call it again, because the commit may have succeeded.",
 }
 
 const librdkafkaDuties = "Keep to one request in flight: with more, librdkafka can lose records when the leader changes."
@@ -89,10 +85,9 @@ var safeLibrdkafka = Config{
 		{Code: "retries=2147483647"},
 		{Code: "max.in.flight.requests.per.connection=1"},
 	},
-	Remove:   []string{"transaction.timeout.ms", "message.timeout.ms", "delivery.timeout.ms"},
-	Aliases:  []string{"request.required.acks", "message.send.max.retries", "max.in.flight"},
-	Outlasts: 5 * time.Minute,
-	duties:   librdkafkaDuties,
+	Remove:  []string{"transaction.timeout.ms", "message.timeout.ms", "delivery.timeout.ms"},
+	Aliases: []string{"request.required.acks", "message.send.max.retries", "max.in.flight"},
+	duties:  librdkafkaDuties,
 }
 
 // safeDotnet is safeLibrdkafka with the properties of ProducerConfig.
@@ -106,9 +101,8 @@ var safeDotnet = Config{
 		{Code: "MessageSendMaxRetries = 2147483647,"},
 		{Code: "MaxInFlight = 1,"},
 	},
-	Remove:   []string{"TransactionTimeoutMs", "MessageTimeoutMs"},
-	Outlasts: safeLibrdkafka.Outlasts,
-	duties:   librdkafkaDuties,
+	Remove: []string{"TransactionTimeoutMs", "MessageTimeoutMs"},
+	duties: librdkafkaDuties,
 }
 
 // safeKafkaPython keeps the default of connections_max_idle_ms, because kafka-python also closes a connection that waits for a
@@ -124,8 +118,7 @@ var safeKafkaPython = Config{
 		{Code: "enable_idempotence=True,"},
 		{Code: "delivery_timeout_ms=300000,"},
 	},
-	Remove:   []string{"request_timeout_ms", "max_block_ms", "bootstrap_timeout_ms", "connections_max_idle_ms", "transaction_timeout_ms"},
-	Outlasts: 5 * time.Minute,
+	Remove: []string{"request_timeout_ms", "max_block_ms", "bootstrap_timeout_ms", "connections_max_idle_ms", "transaction_timeout_ms"},
 	duties: "After a send has failed, create a new producer, because the old one can fail all later records. " +
 		"A commit can report success although a send has failed, so wait for each send's result first. " +
 		"A transaction can hang when its coordinator crashes, so give it a time limit. " + restartTransactions,
@@ -140,8 +133,7 @@ var safeAiokafka = Config{
 		{Code: `acks="all",`},
 		{Code: "enable_idempotence=True,"},
 	},
-	Remove:   []string{"request_timeout_ms", "transaction_timeout_ms"},
-	Outlasts: 40 * time.Second,
+	Remove: []string{"request_timeout_ms", "transaction_timeout_ms"},
 	duties: "aiokafka gives up after 40 s without a leader. " +
 		"After a send has failed, create a new producer, because the old one can fail all later records.",
 }
@@ -162,8 +154,7 @@ var safeKafkajs = Config{
 		{Code: "idempotent: true,", Call: "producer"},
 		{Code: "acks: -1,", Call: "send"},
 	},
-	Remove:   []string{"requestTimeout"},
-	Outlasts: 5 * time.Minute,
+	Remove: []string{"requestTimeout"},
 	duties: oneSendAtATime + " kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long. " +
 		restartTransactions,
 }
@@ -179,6 +170,5 @@ var safePlatformatic = Config{
 		{Code: "timeout: 60000,", Call: "new Producer"}, // This is also the timeout of a transaction, by default 5 s.
 		{Code: "acks: ProduceAcks.ALL,", Call: "send"},
 	},
-	Outlasts: 5 * time.Minute,
-	duties:   oneSendAtATime,
+	duties: oneSendAtATime,
 }

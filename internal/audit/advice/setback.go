@@ -25,7 +25,7 @@ const (
 	OtherAddress
 )
 
-// IsHint reports whether setbacks of the kind are only shown, and never named as a cause. Clients usually get over a missing
+// IsHint reports whether setbacks of the kind never explain why a request has failed. Clients usually get over a missing
 // leader, and another address is normal behind a port mapping.
 func (k SetbackKind) IsHint() bool { return k == NoLeader || k == OtherAddress }
 

@@ -23,7 +23,7 @@ var sentences = map[Setting]string{
 	AcksAll:       "Set acks=all.",
 	Idempotence:   "Set enable.idempotence=true.",
 	OneInFlight:   "Set max.in.flight.requests.per.connection=1.",
-	Retries:       "Retry for longer than the fault lasts, and make your timeouts at least as long.",
+	Retries:       "Retry for longer than the fault lasts, and make your timeouts at least as long, if either is shorter now.",
 	Flush:         "Flush the producer before you close it or exit.",
 	Earliest:      "Set auto.offset.reset=earliest.",
 	ReadCommitted: "Set isolation.level=read_committed.",

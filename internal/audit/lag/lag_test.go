@@ -50,18 +50,6 @@ func TestOnlyErrorsThatMatterAreShown(t *testing.T) {
 	}
 }
 
-func TestAMemberThatHasJustLeftGetsANote(t *testing.T) {
-	t.Parallel()
-	var all Requests
-	left := time.Now()
-	all.See(0, "shop", &kmsg.ConsumerGroupHeartbeatRequest{MemberEpoch: -1}, &kmsg.ConsumerGroupHeartbeatResponse{}, left)
-	for age, hasNote := range map[time.Duration]bool{cleanupTime - 1: true, cleanupTime: false} {
-		if text := Describe(all.Groups(), left.Add(age)); strings.Contains(text, "this consumer has just left") != hasNote {
-			t.Errorf("after %v, the text is:\n%s", age, text)
-		}
-	}
-}
-
 func TestManyGroupsStayShort(t *testing.T) {
 	t.Parallel()
 	var all Requests

@@ -20,14 +20,33 @@ func TestAdviceFitsTheProgram(t *testing.T) {
 		"an unknown library":          {uses(), ReadAborted, `^Set isolation.level=read_committed\.$`},
 		"two libraries":               {uses("kafkajs", "sarama"), ResetToEnd, `^Set auto.offset.reset=earliest\.$`},
 		"the library's own names":     {uses("platformatic"), ResetToEnd, `mode: 'committed', fallbackMode: 'earliest'`},
-		"a setting that it lacks":     {uses("confluent-kafka"), SlowBatch, `^Raise max.poll.interval.ms\.\n`},
+		"a setting that it lacks":     {uses("confluent-kafka"), SlowBatch, `:\nRaise max.poll.interval.ms\.\n`},
 		"a setting that it has":       {History{ReadsCommitted: true}, ReadAborted, `ignores the list of aborted transactions`},
 		"no idempotent producer":      {uses("kafka-go"), SentAgain, `kafka-go has no idempotent producer`},
-		"a producer that is not told": {withoutAcks, IgnoredError, `^Set writer.RequiredAcks = kafka.RequireAll, because .*\nCheck the error`},
+		"a producer that is not told": {withoutAcks, IgnoredError, `:\nSet writer.RequiredAcks = kafka.RequireAll, because .*\nCheck the error`},
 		"a known outage":              {History{Accident: Accident{Outage: 10 * time.Second}}, ShortRetries, `^Retry for longer than 10 s,`},
 	} {
 		if fix := test.history.advise(explain(Finding{}, test.cause)).Fix; !regexp.MustCompile(test.want).MatchString(fix) {
 			t.Errorf("%s: the fix is %q, want %q", name, fix, test.want)
+		}
+	}
+}
+
+func TestGuessesArePossibilities(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		finding Finding
+		want    string
+	}{
+		"a guess":              {explain(Finding{}, EarlyCommit), `^Possible cause: An offset .*; If that is the cause:\nCommit`},
+		"two guesses":          {explain(Finding{}, EarlyCommit, CommitOnStop), `^Each of these causes is possible:\n- .*\n- .*; Depending on the cause:\n`},
+		"a guess after a fact": {explain(Finding{Why: "A fact"}, NeverStored), `^A fact\nPossible cause: .*; If that is the cause:\n`},
+		"an observation":       {explain(Finding{}, NewGroup), `^The next instance .*; Use the same`},
+		"a client's error":     {explain(Finding{Kind: Undelivered, Why: "It was closed"}, NoFlush), `^It was closed; Flush`},
+	} {
+		f := new(History).advise(test.finding)
+		if got := f.Why + "; " + f.Fix; !regexp.MustCompile(test.want).MatchString(got) {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package judge
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka/server/audit"
@@ -240,7 +241,7 @@ func TestFindingKeepsWhatTheAuditKnows(t *testing.T) {
 		want bool
 	}{"a pause": {nil, true}, "a restart": {restarted, false}, "a rebalance": {had(Rebalances), false}} {
 		f := trial{program: job, run: all(found(audit.Missing), c.run)}.verdict().Findings[0]
-		if (f.Why == "its cause") != c.want {
+		if strings.HasPrefix(f.Why, "its cause") != c.want {
 			t.Errorf("after %s, the cause of missing records is %q", name, f.Why)
 		}
 	}

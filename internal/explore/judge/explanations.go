@@ -7,9 +7,9 @@ type explanation struct {
 	why  string
 	fix  advice.Remedy
 	like Cause
+	// isObserved is set if the history shows all that why states as a fact. Any other explanation is printed as a possibility.
+	isObserved bool
 }
-
-const tooOften = "The application sent the records more often than expected"
 
 // The remedies that several causes have, or that replace another one.
 var (
@@ -22,7 +22,7 @@ var (
 
 var advices = map[Cause]explanation{
 	NeverStored: {
-		why:  "The records were never stored: the program either ignored the error of a send, or ended without waiting for one",
+		why:  "The program either ignored the error of a send, or ended without waiting for one",
 		fix:  advice.Join(checkErrors, advice.Flush.Remedy()),
 		like: IgnoredError,
 	},
@@ -36,8 +36,9 @@ var advices = map[Cause]explanation{
 	},
 	ShortRetries: {fix: advice.Join(advice.Retries.Remedy(), closeLast)},
 	DeadLeader: {
-		why: "Another broker leads, but the client may still be waiting for the one that crashed",
-		fix: advice.Do("Give the client the addresses of all brokers.", "If the client has them, upgrade its library."),
+		why:        "Another broker leads, but the client may still be waiting for the one that crashed",
+		fix:        advice.Do("If the client has only some addresses, give it the addresses of all brokers.", "If the client has all addresses, upgrade its library."),
+		isObserved: true,
 	},
 	AwaitsRefused: {fix: advice.Do("Make the test wait only for records whose sends succeeded, because this accident makes one fail.")},
 	IgnoredAbort: {
@@ -92,7 +93,7 @@ var advices = map[Cause]explanation{
 			"If you cannot, do the missing work when a call is repeated.",
 		),
 	},
-	ReadAborted: {why: "The program processed a record of an aborted transaction", fix: advice.ReadCommitted.Remedy()},
+	ReadAborted: {why: "The program processed a record of an aborted transaction", fix: advice.ReadCommitted.Remedy(), isObserved: true},
 	TakenForDone: {
 		why: "The record was delivered again, and the program skipped it as if it were done",
 		fix: advice.Do("Mark a record as done, as in a set of processed ids, only when its results are stored and acknowledged."),
@@ -118,8 +119,9 @@ var advices = map[Cause]explanation{
 		fix: advice.Do("Mark a record as sent, or remove it from its source, only when Kafka has acknowledged it."),
 	},
 	ResetToEnd: {
-		why: "The group had no committed offset, so the consumer began at the end of the log when it joined again",
-		fix: advice.Earliest.Remedy(),
+		why:        "The group had no committed offset, so the consumer began at the end of the log when it joined again",
+		fix:        advice.Earliest.Remedy(),
+		isObserved: true,
 	},
 	Unordered: {
 		why: "Several input records write one row, and the one that is handled last wins; there is no order between partitions or workers",
@@ -136,7 +138,10 @@ var advices = map[Cause]explanation{
 		why: "The same input was applied twice",
 		fix: advice.Join(exactlyOnce, advice.Do("If you use Kafka Streams, set processing.guarantee=exactly_once_v2.")),
 	},
-	SentAgain: {why: tooOften, fix: advice.Do("Let an idempotent producer retry, instead of sending again after an error.")},
+	SentAgain: {
+		why: "The application sent the records again after an error",
+		fix: advice.Do("Let an idempotent producer retry, instead of sending again after an error."),
+	},
 	WrongOffset: {
 		why: "Input was processed twice in spite of transactions: their offsets are wrong, or output is written outside them",
 		fix: advice.Do(
@@ -144,28 +149,38 @@ var advices = map[Cause]explanation{
 			"Write all output inside the transaction, and repeat it only if it was aborted.",
 		),
 	},
-	NewGroup: {why: "The next instance joined another group, and read its input again", fix: advice.Do("Use the same group.id at each start.")},
+	NewGroup: {
+		why:        "The next instance joined another group, and read its input again",
+		fix:        advice.Do("Use the same group.id at each start."),
+		isObserved: true,
+	},
 	BothInstances: {
 		why: "Two instances processed the same partition: they are in different groups, or one keeps working on a partition that it has lost",
 		fix: advice.Do("Use the same group.id in all instances.", "Stop the work on a partition when it is revoked."),
 	},
-	DeliveredAgain: {why: "The input was delivered again", fix: exactlyOnce},
+	DeliveredAgain: {why: "The input was delivered again", fix: exactlyOnce, isObserved: true},
 	NoCommitOnStop: {
 		why: "The program ended without committing work that it had finished, so each deploy repeats some work",
 		fix: advice.Do("At SIGTERM, finish the current work, commit it, and close the consumer."),
 	},
 	OffsetsOutside: {
-		why: "The program writes in transactions, but commits its offsets outside them, so it is not exactly-once",
-		fix: advice.Do("Send the offsets with each transaction (sendOffsetsToTransaction), instead of committing them in the consumer."),
+		why:        "The program writes in transactions, but commits its offsets outside them, so it is not exactly-once",
+		fix:        advice.Do("Send the offsets with each transaction (sendOffsetsToTransaction), instead of committing them in the consumer."),
+		isObserved: true,
 	},
 	OffByOne: {
-		why: "The program commits the offset of its last record, so each start gets that record again",
-		fix: advice.Do("Commit the offset after the last record, which is its offset plus one."),
+		why:        "The program commits the offset of its last record, so each start gets that record again",
+		fix:        advice.Do("Commit the offset after the last record, which is its offset plus one."),
+		isObserved: true,
 	},
-	Unexpected: {why: tooOften, fix: advice.Do("Send each record once.", "If all these records are right, expect more.")},
+	Unexpected: {
+		why:        "The records were stored more often than expected",
+		fix:        advice.Do("If the program repeats records, send each one once.", "If all these records are right, expect more."),
+		isObserved: true,
+	},
 	Stuck: { // Nothing shows why, but this helps in any case.
 		fix: advice.Do(
-			"Give each call a time limit, and recover or exit when it runs out or a worker ends.",
+			"If a call has no time limit, give it one, and recover or exit when it runs out or a worker ends.",
 			"If the program does that already, suspect the client library.",
 		),
 	},
@@ -185,7 +200,7 @@ var advices = map[Cause]explanation{
 		why: "The program does not get past a record that it cannot process",
 		fix: advice.Do("Send such a record to a dead-letter topic, or skip it.", "Retry only temporary errors."),
 	},
-	ObjectedAfterEnd: {fix: advice.Do("Commit only what is stored, and make processing idempotent."), like: Objected},
+	ObjectedAfterEnd: {fix: advice.Do("If the restart has lost or repeated work, commit only what is stored, and make processing idempotent."), like: Objected},
 }
 
 // adviceWithoutInput replaces the advice that speaks of input and offsets, for a program that consumes nothing.
@@ -204,7 +219,7 @@ var adviceWithoutInput = map[Cause]explanation{
 		why: "Two instances both did the same work",
 		fix: advice.Do("Make an instance claim its work before it begins, as with a lock on the rows, or run only one instance."),
 	},
-	ObjectedAfterEnd: {fix: advice.Do("Count work as done only when it is stored, and make it safe to repeat.")},
+	ObjectedAfterEnd: {fix: advice.Do("If the restart has lost or repeated work, count it as done only when it is stored, and make it safe to repeat.")},
 }
 
 // writtenAgain replaces the advice for [SentAgain] in --results, which no producer writes.

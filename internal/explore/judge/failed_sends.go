@@ -150,13 +150,13 @@ func (h *History) hasSuccess(rules Rules) bool {
 	return false
 }
 
-// FlushFirst is the remedy for records that a close has failed.
-const FlushFirst = "Flush each producer before you close it or exit."
+// FlushFirst is the remedy for records that a producer may still have held when it ended.
+const FlushFirst = "If a producer is closed or exits without a flush, add one."
 
 func sendsFail(topic, firstError string) error {
 	err := Undecided("the sends fail without faults. For %s, the first error was %.300q", escape.Lines(topic), firstError)
 	if advice.LacksFlush(firstError) {
-		return advice.Add(err, FlushFirst)
+		return advice.Add(err, "Flush each producer before you close it or exit.")
 	}
 	return err
 }

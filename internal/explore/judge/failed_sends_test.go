@@ -126,7 +126,7 @@ func TestFailedSendWithoutFaults(t *testing.T) {
 		if (len(found) == 1 && slices.Contains(found[0].Causes, NoFlush)) != lacksFlush {
 			t.Errorf("%s: got %+v", text, found)
 		}
-		if err := h.CheckSuccess(strictRules(), false); err == nil || strings.Contains(err.Error(), FlushFirst) != lacksFlush {
+		if err := h.CheckSuccess(strictRules(), false); err == nil || strings.Contains(err.Error(), "Flush each producer") != lacksFlush {
 			t.Errorf("%s: got %v", text, err)
 		}
 	}

@@ -140,13 +140,13 @@ func refusedCalls(r *run.Result, left remains, occasion string) error {
 		return judge.Undecided("--drive reaches the cluster, but never succeeded: %v", left.failedCall)
 	case !r.Calls[0].Accepted:
 		return advice.Add(judge.Undecided("--drive never succeeded, and the program %s: %v", r.Report.How, left.failedCall),
-			"Make the program listen where the call goes, such as on $MINIKAFKA_PORT.")
+			"Check that the program listens where the call goes, such as on $MINIKAFKA_PORT.")
 	}
 	return judge.Undecided("--drive fails %s: %v", occasion, left.failedCall)
 }
 
 func (c *Command) neverConnected(r *run.Result, left remains) error {
-	const address = "Make the program use $KAFKA_BOOTSTRAP_SERVERS, or pass its built-in address to --listen."
+	const address = "If the program has another address, make it use $KAFKA_BOOTSTRAP_SERVERS, or pass its built-in address to --listen."
 	err := r.Unconnected()
 	switch {
 	case r.End != judge.TimedOut:
@@ -169,7 +169,7 @@ func (c *Command) idleness(r *run.Result, left remains) error {
 	case left.refusals != "":
 		return judge.Undecided("the program has sent no record and read none")
 	case len(reads) > 0 && r.Input.Records > 0:
-		return advice.Add(judge.Undecided("the program has not read its input in %s, because it starts at the end of the log", topics), giveInput(reads))
+		return advice.Add(judge.Undecided("the program has not read its input in %s, perhaps because it starts at the end of the log", topics), giveInput(reads))
 	case len(reads) > 0:
 		return advice.Add(judge.Undecided("the program has no input in %s", topics), giveInput(reads), fromFile, addResults, addDrive)
 	case len(c.Inputs) > 0 && r.End == judge.TimedOut:
@@ -188,7 +188,7 @@ func unreadInput(end judge.End, reads []string, left remains) error {
 	switch {
 	case left.atMarker != "" && end != judge.Succeeded:
 		return advice.Add(fmt.Errorf("%w. It has stopped at the end of %s, whose last offset is a transaction marker", err, left.atMarker),
-			"Compare the consumer's position with the end offset, instead of waiting for a record at the last offset.")
+			"If the program waits for a record at the last offset, compare the consumer's position with the end offset instead.")
 	case len(reads) > 0:
 		err = advice.Add(fmt.Errorf("%w, but it reads %s", err, strings.Join(reads, ", ")), "If that is its input, name it in --input.")
 	default:
