@@ -1,6 +1,6 @@
 name: searches
 
-# These targets take too long for a pull request.
+# These checks take too long for a pull request.
 on:
   schedule:
     - cron: "17 2 * * 0"
@@ -10,6 +10,14 @@ permissions:
   contents: read
 
 jobs:
+  all:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/languages
+      - run: .ci/run all
+
   search:
     strategy:
       fail-fast: false

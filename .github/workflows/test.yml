@@ -25,15 +25,16 @@ jobs:
           check-latest: true
       - run: go test -timeout 20m ./...
         env:
+          MINIKAFKA_SEED: 1
           MINIKAFKA_SEEDS: 1
 
   stages:
     strategy:
       fail-fast: false
       matrix:
-        stages: [lint, build tidy api workflows, unit, newest projects, race, systems, integration, reference, commands otherunix console, dist packages, installs]
+        stages: [lint, build tidy api, unit, rules, race, clients, packages, conformance examples commands]
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/languages
