@@ -45,19 +45,6 @@ test('a failure has the summary once, without a stack of ours', async () => {
   await assert.rejects(losing(context), { stack: /Lost: "a book"[^]*\n {4}at explore$/ })
 })
 
-test("node's runner gets the safe config apart from the error, which it prints twice", async () => {
-  const diagnostics = []
-  const careless = explore(async (kafka) => {
-    const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer()
-    await producer.connect()
-    await producer.send({ topic: 'orders', acks: 1, messages: [{ value: 'a book' }] })
-    await producer.disconnect()
-  }, { topics: ['orders:1'], options: ['--runs=1'] })
-  await assert.rejects(careless({ diagnostic: (text) => diagnostics.push(text) }), (error) => !error.message.includes('A safe config for'))
-  assert.match(diagnostics.join(), /^A safe config for kafkajs/)
-  await assert.rejects(careless(), /Lost: [^]*A safe config for kafkajs/)
-})
-
 /** Explores a test in a process of its own. That has a preload which would fail in a worker. */
 const exploreApart = (body) => promisify(execFile)(process.execPath, [
   '--eval', `require('minikafka').explore(${body}, { options: ['--timeout=1s'] })()`,

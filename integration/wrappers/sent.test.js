@@ -43,7 +43,15 @@ test('only errors excuse a loss', withCluster(async (kafka) => {
 test('an AggregateError is passed on with its last cause', withCluster(async (kafka) => {
   const tries = new AggregateError([new Error('Connection closed'), new Error('Connection pool is closed.')], 'produce failed 2 times.')
   kafka.sent('orders', 'order-1', new AggregateError([tries], 'Producing messages failed.'))
-  assert.match((await kafka.run('unchecked')).warnings[0], /Producing messages failed\. Connection pool is closed\./)
+  assert.match((await kafka.run('unchecked')).warnings[0], /Producing messages failed\. \(cause: Connection pool is closed\./)
+}, orders))
+
+test('an error is passed on with its innermost cause', withCluster(async (kafka) => {
+  const inner = new Error('no route')
+  const outer = new Error('Failed to send '.repeat(50), { cause: new Error('retries', { cause: inner }) })
+  inner.cause = outer
+  kafka.sent('orders', 'order-1', outer)
+  assert.match((await kafka.run('unchecked')).warnings[0], /Failed to send.* \(cause: no route\)/)
 }, orders))
 
 test('explore gets the last call of sent', () => assert.rejects(explore(async (kafka) => {

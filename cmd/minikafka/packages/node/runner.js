@@ -1,21 +1,65 @@
-// What jest and vitest need of a test's function, and what they tell it.
+// What the runners need of a test's function, and what they tell it.
+const { existsSync, readFileSync } = require('node:fs')
+const { fileURLToPath } = require('node:url')
+const { callerFrame } = require('./command.js')
+
+const { queueMicrotask } = globalThis // A test may fake the timers later.
 
 /**
- * Lets vitest see the test's own parameters after the first few: it reads the names of fixtures from a function's source.
- * The length stays 0, or jest would pass a callback.
- * @template {Function} F
- * @param {F} wrapper
- * @param {Function} test
- * @param {number} own how many parameters minikafka fills
- * @returns {F}
+ * Returns the function for a runner. A test that makes one in its body would pass without running it. So it also runs when it
+ * is awaited, and fails if it is dropped.
+ * @param {(...args: any[]) => Promise<void>} run
+ * @param {Function} test the user's function
+ * @param {number} own how many of its parameters minikafka fills
+ * @returns {import('./index').Runnable}
  */
-function withParameters(wrapper, test, own) {
-  return Object.assign(wrapper, { toString: () => `(${parameters(test).slice(own).join(',')}) => {}` })
+function asTest(run, test, own) {
+  let hasRun = false
+  // The length stays 0, or jest would pass a callback.
+  const wrapper = (/** @type {any[]} */ ...args) => {
+    hasRun = true
+    return run(...args)
+  }
+  const name = calledAsStatement()
+  if (name) {
+    const dropped = new Error(`minikafka: this test never runs: write test(name, ${name}(...)), or await ${name}(...)`)
+    queueMicrotask(() => { // The rest of the statement may still call it.
+      if (!hasRun) throw dropped
+    })
+  }
+  /** @type {Promise<void> | undefined} */
+  let awaited
+  /** @type {PromiseLike<void>} */
+  const awaitable = { then: (resolve, reject) => (awaited ??= wrapper()).then(resolve, reject) }
+  // vitest reads the names of fixtures from a function's source.
+  return Object.assign(wrapper, awaitable, { toString: () => `(${parameters(test).slice(own).join(',')}) => {}` })
 }
+
+/**
+ * Returns the name of the function that the user has called, if that call begins a statement. Only the source shows this,
+ * because the function of a skipped test is never called either.
+ * @returns {string | undefined}
+ */
+function calledAsStatement() {
+  const [, location = '', line, column] = /(?:\(|at )([^(]+):(\d+):(\d+)\)?$/.exec(callerFrame()) ?? []
+  const file = location.startsWith('file:') ? fileURLToPath(location) : location
+  if (!existsSync(file)) return undefined
+  const lines = String(readFileSync(file)).split('\n').slice(0, Number(line))
+  const last = lines.pop() ?? ''
+  const start = Number(column) - 1
+  const before = withoutComments([...lines, last.slice(0, start).replace(/\w+\.$/, '')].join('\n')).trimEnd()
+  return /[{};)]$/.test(before) ? /^(explore|withCluster)\(/.exec(last.slice(start))?.[1] : undefined
+}
+
+/**
+ * Strings are kept, even if they contain what begins a comment.
+ * @param {string} source
+ */
+const withoutComments = (source) => source.replace(/\/\*[^]*?\*\/|\/\/.*|((['"`])(?:\\.|[^\\\n])*?\2)/g, '$1')
 
 /** @param {Function} test */
 function parameters(test) {
-  const source = String(test).replace(/\/\*[^]*?\*\/|\/\/.*/g, '')
+  const source = withoutComments(String(test))
   const [, list = ''] = /^[^(=]*\(([^)]*)/.exec(source) ?? []
   const result = ['']
   let depth = 0
@@ -46,4 +90,4 @@ function runningTest(args) {
   return { timeoutMs: latest.timeout || jest?.testTimeout, alone: true }
 }
 
-module.exports = { runningTest, withParameters }
+module.exports = { asTest, runningTest }

@@ -6,6 +6,8 @@ const { executeSync, site } = require('./command.js')
 /** How many calls one command passes on. */
 const mostCalls = 50_000
 const longestError = 300
+/** A finding shows 200 characters, which must include the cause. */
+const longestWrapper = 80
 
 /** @typedef {{ id: string, failed: boolean, error: string, site: string, time_us: number }} Call */
 /** @typedef {{ test: string, topic: string, calls: Call[] }} List */
@@ -54,15 +56,20 @@ function errorIn(result) {
 }
 
 /**
- * Returns the text of an error. An AggregateError, as from @platformatic/kafka, only says that the send has failed, so its
- * last cause follows.
+ * Returns the text of an error, and that of its innermost cause, because a wrapper may only say that the send has failed.
+ * The cause of an AggregateError, as from @platformatic/kafka, is the last of its errors.
  * @type {(error: any) => string}
  */
 function describe(error) {
   const chain = new Set([error]) // A set also ends the loop if an error contains itself.
-  for (const link of chain) if (Array.isArray(link?.errors) && link.errors.length) chain.add(link.errors.at(-1))
-  const [first, ...causes] = [...chain].map((link) => String(link?.message || (link ?? '')))
-  return causes.length ? `${first} ${causes.at(-1)}` : first
+  for (const link of chain) {
+    const cause = (Array.isArray(link?.errors) && link.errors.at(-1)) || link?.cause
+    if (cause) chain.add(cause)
+  }
+  const [outer, ...causes] = [...chain].map((link) => String(link?.message || (link ?? '')))
+  const inner = causes.at(-1) ?? outer
+  const beginning = outer.slice(0, longestWrapper)
+  return inner === outer || beginning.includes(inner) ? outer : `${beginning} (cause: ${inner})`
 }
 
 /**

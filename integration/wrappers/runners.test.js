@@ -1,0 +1,40 @@
+// No runner or reporter hides a failure.
+const assert = require('node:assert')
+const { execFile } = require('node:child_process')
+const { test } = require('node:test')
+const { promisify } = require('node:util')
+const { withCluster } = require('minikafka')
+
+const suite = 'node_shop/failing.js'
+
+/** Runs Node, which must fail, and returns its output. */
+async function failureOf(...args) {
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined } // With that, it would report to this runner.
+  const { code, stdout, stderr } = await promisify(execFile)(process.execPath, args, { env, timeout: 300_000 }).catch((error) => error)
+  assert.equal(code, 1, stdout + stderr)
+  return stdout + stderr
+}
+
+for (const reporter of ['dot', 'junit', 'spec', 'tap']) {
+  test(`the reporter ${reporter} shows the safe config`, async () => {
+    assert.match(await failureOf('--test', `--test-reporter=${reporter}`, '--test-name-pattern=careless', suite), /Lost: [^]*A safe config for kafkajs/)
+  })
+}
+
+const runners = {
+  node: ['--test-name-pattern=PATTERN', suite],
+  jest: [require.resolve('jest/bin/jest'), '--testNamePattern=PATTERN', '--testTimeout=300000', `--testRegex=${suite}`],
+}
+for (const [name, args] of Object.entries(runners)) {
+  const run = (pattern) => failureOf(...args.map((arg) => arg.replace('PATTERN', pattern)))
+  test(`${name} runs what a test awaits`, async () => assert.match(await run('awaited|returned'), /^(?=[^]*fails without faults)[^]*the body has run/))
+  test(`${name} fails for what a test drops`, async () => assert.match(await run('dropped'), /never runs: write test\(name, explore[^]*name, withCluster/))
+}
+
+test('a test that is skipped or called is not dropped', async (t) => {
+  await t.test('skipped() // too', { skip: true }, // see above;
+    withCluster(assert.fail))
+  await new Promise((resolve, reject) => {
+    withCluster(() => {})().then(resolve, reject)
+  })
+})
