@@ -57,7 +57,7 @@ def test_after(): pass
 
 @pytest.mark.parametrize("change, says", [
     ("del pytest.version_tuple", "*explore needs pytest 7 or later*"),
-    ("sys.modules['_pytest.scope'] = None", "*explore does not work with pytest*"),
+    ("sys.modules['minikafka._pytest_runs'] = None", "*explore does not work with pytest*"),
 ])
 def test_unsupported_pytest_fails_only_explored_tests(pytester, monkeypatch, change, says):
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
@@ -123,6 +123,102 @@ def test_after(kafka, other):
 """).assert_outcomes(passed=3)
 
 
+@pytest.mark.parametrize("tests, passed", [("test_", 3), ("not before", 2)])
+def test_fixture_of_any_name_and_its_dependents(pytester, tests, passed):
+    result = run(pytester, """
+import os
+
+@pytest.fixture(scope="session")
+def bootstrap_servers():
+    with minikafka.Cluster() as cluster:
+        os.environ["BROKERS"] = cluster.bootstrap_servers
+        yield cluster.bootstrap_servers
+
+@pytest.fixture(scope="module")
+def kafka(bootstrap_servers):
+    return {"bootstrap.servers": os.environ["BROKERS"]}
+
+def test_before(kafka):
+    kafka["client.id"] = "shared"
+
+@pytest.mark.parametrize("acks", ["1", "all"])
+@explore
+def test_shop(kafka, acks):
+    assert "client.id" not in kafka
+    sell(Producer({**kafka, "acks": acks, "enable.idempotence": acks == "all"}))
+
+def test_after(kafka, bootstrap_servers):
+    assert kafka["bootstrap.servers"] == os.environ["BROKERS"] == bootstrap_servers
+    assert "orders" not in Producer(kafka).list_topics(timeout=60).topics
+""", "-k", tests)
+    result.assert_outcomes(passed=passed, failed=1)
+    result.stdout.fnmatch_lines(['*Lost: "a book"*'])
+
+
+def test_fixture_with_fixed_ports(pytester):
+    run(pytester, """
+with minikafka.Cluster() as free:
+    ADDRESS = free.bootstrap_servers
+
+@pytest.fixture(scope="session")
+def container():
+    with minikafka.Cluster(f"--listen={ADDRESS}") as cluster:
+        yield cluster
+
+@explore
+def test_shop(container):
+    sell(connect(container))
+
+def test_after(container):
+    assert container.topics() == []
+""").assert_outcomes(passed=2)
+
+
+@pytest.mark.skipif(pytest.version_tuple < (8, 2), reason="its pytest-asyncio has no loop_scope")
+def test_async_fixtures_of_the_session(pytester):
+    result = run(pytester, """
+from aiokafka import AIOKafkaProducer
+
+@pytest_asyncio.fixture(scope="session")
+async def container():
+    with minikafka.Cluster() as cluster:
+        yield cluster
+
+@pytest_asyncio.fixture(scope="session")
+async def producer(container):
+    async with AIOKafkaProducer(bootstrap_servers=container.bootstrap_servers, acks=1) as producer:
+        yield producer
+
+@pytest.mark.asyncio(loop_scope="session")
+@explore
+async def test_shop(producer):
+    await producer.send_and_wait("orders", b"a book")
+
+@pytest.mark.asyncio(loop_scope="session")
+async def test_after(producer):
+    await producer.send_and_wait("orders", b"a pen")
+""")
+    result.assert_outcomes(passed=1, failed=1)
+    result.stdout.fnmatch_lines(['*Lost: "a book"*'])
+
+
+def test_explore_that_never_runs_fails(pytester):
+    pytester.makepyfile(others=HEAD + "@explore\ndef test_other(kafka): pass")
+    result = run(pytester, """
+def test_passes_the_body():
+    minikafka.explore(lambda kafka: None)
+
+def test_decorates_without_a_call():
+    @minikafka.explore("--strict")
+    def body(kafka): pass
+
+def test_only_imports_tests():
+    import others
+""")
+    result.assert_outcomes(failed=2, passed=1)
+    result.stdout.fnmatch_lines(["*takes options, not the test: write @*", "*never runs the result: write @*"])
+
+
 def test_setup_plan_explores_nothing(pytester):
     assert run(pytester, "@explore\ndef test_shop(kafka): pass", "--setup-plan").ret == 0
 
@@ -167,6 +263,14 @@ def test_other_cluster(kafka, elsewhere):
 @explore
 def test_no_cluster(): pass
 
+@pytest.fixture
+def second():
+    with minikafka.Cluster(brokers=1) as cluster:
+        yield cluster
+
+@explore
+def test_two_clusters(elsewhere, second): pass
+
 @minikafka.explore("--timeout=1s")
 def test_hangs(kafka):
     threading.Event().wait()
@@ -175,11 +279,12 @@ def test_hangs(kafka):
 @explore
 def test_skipped(kafka): pass
 """)
-    result.assert_outcomes(errors=1, failed=3, skipped=1)
+    result.assert_outcomes(errors=1, failed=4, skipped=1)
     result.stdout.fnmatch_lines([
         "*must have the function's scope*",
         "*writes to another cluster*",
         "*must use the fixture `kafka`*",
+        "*elsewhere and second each start a cluster*",
         "*the test hangs here*",
         "*was not done*",
     ])

@@ -20,6 +20,7 @@ import pytest
 from ._cluster import Cluster
 from ._command import Server
 from ._explore import Plan
+from ._pytest_fixtures import note_start
 
 if TYPE_CHECKING:
     from ._pytest_runs import Runs
@@ -91,12 +92,16 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+    def start(*options: str) -> Server:
+        server = Server(*options)
+        note_start(fixturedef, request, server, options)
+        return server
+
     runs = _runs(request.session)
+    if runs:
+        runs.fixtures.end_with_run(fixturedef, request)
     previous = Cluster._start
-    if runs and fixturedef.argname == "kafka":
-        Cluster._start = runs.lend
-    elif fixturedef.scope != "function":  # `kafka` may ask for it, but it outlives the run
-        Cluster._start = Server
+    Cluster._start = runs.lend if runs and fixturedef.argname == runs.fixtures.name else start
     yield
     Cluster._start = previous
 
@@ -110,6 +115,8 @@ def _time_limit(item: pytest.Item) -> AbstractContextManager[None]:
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None, Any, None]:
     with _time_limit(item):
         yield
+    if runs := _runs(item.session):
+        runs.after_setup()
 
 
 @pytest.hookimpl(hookwrapper=True, trylast=True)

@@ -14,6 +14,7 @@ __tracebackhide__ = True
 
 _MOST_CALLS = 50_000  # in one command
 _LONGEST_ERROR = 300
+_LONGEST_WRAPPER = 80  # A finding shows 200 characters, which must include the cause.
 
 # Tests may freeze the clock later. freezegun replaces the functions of modules, but not those inside a partial.
 _counter_ns = functools.partial(time.perf_counter_ns)
@@ -33,7 +34,7 @@ def collect(control: str, test: str, topic: str, id: str, error: object) -> None
     call: dict[str, object] = {"id": id, "site": site(), "caller": threading.get_native_id(), "time_us": time_us}
     failure = error if isinstance(error, (str, bytes)) else _error_in(error)
     if failure is not None:
-        call.update(failed=True, error=(str(failure) or repr(failure))[:_LONGEST_ERROR])
+        call.update(failed=True, error=_describe(failure)[:_LONGEST_ERROR])
     with _lock:
         topics = _collected.setdefault(control, {})
         calls = topics.get((test, topic))
@@ -42,6 +43,23 @@ def collect(control: str, test: str, topic: str, id: str, error: object) -> None
             topics[test, topic] = []
         else:
             calls.append(call)
+
+
+def _describe(error: object) -> str:
+    """Return the text of an error, and that of its innermost cause, because a wrapper may only say that the send has failed."""
+    texts = [str(link) or repr(link) for link in with_causes(error)]
+    outer, inner = texts[0], texts[-1]
+    beginning = outer[:_LONGEST_WRAPPER]
+    return outer if inner == outer or inner in beginning else f"{beginning} (cause: {inner})"
+
+
+def with_causes(error: object) -> list[object]:
+    """Return an error, and then those that have led to it."""
+    chain: list[object] = []
+    while error is not None and all(error is not link for link in chain):  # an error can be its own cause
+        chain.append(error)
+        error = getattr(error, "__cause__", None) or getattr(error, "__context__", None)
+    return chain
 
 
 def _error_in(result: object) -> object:
