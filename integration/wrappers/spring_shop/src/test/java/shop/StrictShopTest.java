@@ -22,11 +22,13 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.config.TopicBuilder;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaAdmin;
 import org.springframework.kafka.core.KafkaTemplate;
 
 /** A strict test gives a full verdict in the usual shapes, or warns of what it has not tested. */
 @SpringBootTest
-@EmbeddedMinikafka(count = 3, partitions = 1, brokerProperties = "min.insync.replicas=2")
+@EmbeddedMinikafka(count = 3, topics = {"orders", "gifts", "refunds"}, partitions = 1, brokerProperties = "min.insync.replicas=2")
 class StrictShopTest {
     /** Only write-refused is left. */
     static final String FEW = "--skip=crash-before-write,crash-before-replication,crash-before-answer,no-leader,leader-moves,"
@@ -42,6 +44,16 @@ class StrictShopTest {
         }
 
         @Bean
+        NewTopic gifts() {
+            return TopicBuilder.name("gifts").replicas(1).build();
+        }
+
+        @Bean
+        KafkaAdmin.NewTopics more() {
+            return new KafkaAdmin.NewTopics(TopicBuilder.name("refunds").config("min.insync.replicas", "1").build());
+        }
+
+        @Bean
         NewTopic stock() {
             return TopicBuilder.name("stock").partitions(1).replicas(3).configs(CONFIGS).build();
         }
@@ -54,7 +66,6 @@ class StrictShopTest {
     KafkaTemplate<String, String> template;
 
     void send(Minikafka fresh, String topic, String... ids) {
-        template.getProducerFactory().reset();
         for (String id : ids) {
             fresh.sent(topic, id, template.send(topic, "ann", id).handle((result, error) -> error).join());
         }
@@ -108,10 +119,32 @@ class StrictShopTest {
         requireFailure("MINIKAFKA_ONLY=write-refused@", strictly(fresh -> {
             String topic = "returns-" + UUID.randomUUID();
             fresh.createTopic(topic);
-            template.getProducerFactory().reset();
             template.send(topic, "return-001").exceptionally(ignored -> null).join();
             fresh.sent(topic, "return-001", null);
             fresh.deleteTopic(topic);
+        }));
+    }
+
+    @Test
+    void annotationHidesNoUnsafeTopic() {
+        List<DynamicTest> ending = strictly(fresh -> {
+            send(fresh, "gifts", "gift-001");
+            send(fresh, "refunds", "refund-001");
+        }, "--fail-on=untested");
+        requireFailure("the settings of gifts", ending);
+        requireFailure("the settings of refunds", ending);
+    }
+
+    @Test
+    void springsWrapperHidesNoEarlyClose() {
+        requireFailure("Failed to send (cause: KafkaException: Producer is closed forcefully.)", strictly(fresh -> {
+            send(fresh, "orders", "order-001");
+            var factory = new DefaultKafkaProducerFactory<String, String>(template.getProducerFactory().getConfigurationProperties());
+            factory.updateConfigs(Map.of("linger.ms", 60_000));
+            factory.setPhysicalCloseTimeout(0);
+            var sending = new KafkaTemplate<>(factory).send("orders", "order-002");
+            factory.destroy();
+            fresh.sent("orders", "order-002", sending.handle((result, error) -> error).join());
         }));
     }
 }

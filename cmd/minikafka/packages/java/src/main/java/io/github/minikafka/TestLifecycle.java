@@ -2,9 +2,14 @@ package io.github.minikafka;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 
 /** Tells a cluster when tests begin and end. Only the adapters for test frameworks need this class. */
 public final class TestLifecycle {
+    static final Clients NO_CLIENTS = new Clients() {};
+    /** It is inherited, because a test with a timeout can have a thread of its own. */
+    private static final ThreadLocal<Supplier<Clients>> CLIENTS = new InheritableThreadLocal<>();
+
     final List<Integer> accidents = new CopyOnWriteArrayList<>(); // that are not finished
     private final Minikafka cluster;
     private volatile int runningTests; // changed only by synchronized methods
@@ -113,5 +118,21 @@ public final class TestLifecycle {
     /** Names the running test. Without a name, a command is one of the whole suite, or of a run of explore. */
     String flag() {
         return "--for-test=" + (runningTests > 0 && cluster.server.isOwnAndRunning() ? "java" : "");
+    }
+
+    /** Says how explore finds the clients of this thread's test. null means that it has none. */
+    public static void setClients(Supplier<Clients> find) {
+        CLIENTS.set(find);
+    }
+
+    static Clients clients() {
+        return CLIENTS.get() == null ? NO_CLIENTS : CLIENTS.get().get();
+    }
+
+    /** The clients that outlive a run of explore. They are stopped before a cluster is replaced, and started afterwards. */
+    public interface Clients {
+        default void stop() {}
+
+        default void start(Minikafka cluster) {}
     }
 }

@@ -1,9 +1,7 @@
 package io.github.minikafka.spring;
 
 import io.github.minikafka.Minikafka;
-import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,18 +11,21 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.ExecutionException;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InterruptException;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
- * The EmbeddedKafkaBroker that tests inject and pass to KafkaTestUtils. It is a proxy, because that interface needs Java 17 and
+ * The EmbeddedKafkaBroker that tests inject and pass to KafkaTestUtils. It is a proxy, because that type needs Java 17 and
  * differs between versions.
  */
-final class BrokerBean implements InvocationHandler {
+final class BrokerBean implements MethodInterceptor {
     static final String TYPE = "org.springframework.kafka.test.EmbeddedKafkaBroker";
     private static final Duration ASSIGNED_WITHIN = Duration.ofSeconds(60);
 
@@ -39,11 +40,18 @@ final class BrokerBean implements InvocationHandler {
     }
 
     <T> RootBeanDefinition as(Class<T> type) {
-        return new RootBeanDefinition(type, () -> type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, this)));
+        ProxyFactory proxies = new ProxyFactory();
+        proxies.setTargetClass(type);
+        proxies.addAdvice(this);
+        RootBeanDefinition bean = new RootBeanDefinition(type, () -> type.cast(proxies.getProxy(type.getClassLoader())));
+        bean.setLazyInit(true); // Where it is a class, it loads parts of Apache Kafka's broker.
+        return bean;
     }
 
     @Override
-    public Object invoke(Object proxy, Method method, Object[] arguments) {
+    public Object invoke(MethodInvocation call) {
+        Method method = call.getMethod();
+        Object[] arguments = call.getArguments();
         switch (method.getName()) {
             case "getBrokersAsString":
             case "toString":
@@ -63,10 +71,6 @@ final class BrokerBean implements InvocationHandler {
             case "afterPropertiesSet":
             case "destroy":
                 return null; // The cluster lives as long as the context.
-            case "equals":
-                return proxy == arguments[0];
-            case "hashCode":
-                return hashCode();
             default:
                 throw new UnsupportedOperationException(
                         "minikafka: this EmbeddedKafkaBroker lacks " + method.getName() + ": inject Minikafka, and use its methods");

@@ -65,7 +65,8 @@ final class Customizer implements ContextCustomizer {
         beans.registerBeanDefinition(NAME, bean);
         if (ClassUtils.isPresent(BrokerBean.TYPE, context.getClassLoader())) {
             Class<?> type = ClassUtils.resolveClassName(BrokerBean.TYPE, context.getClassLoader());
-            if (type.isInterface()) { // since Spring for Apache Kafka 3.1
+            // Before Spring for Apache Kafka 3.1 it is a class, whose methods name those of Apache Kafka's broker.
+            if (type.isInterface() || ClassUtils.isPresent("kafka.server.KafkaServer", context.getClassLoader())) {
                 beans.registerBeanDefinition("embeddedKafka", new BrokerBean(cluster, annotation, topics).as(type));
             }
         }

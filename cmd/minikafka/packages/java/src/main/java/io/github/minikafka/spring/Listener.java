@@ -16,6 +16,8 @@ import org.springframework.util.ClassUtils;
 
 /** Tells each bean of the type Minikafka when tests begin and end. Spring finds it in META-INF/spring.factories. */
 final class Listener extends AbstractTestExecutionListener {
+    private static final boolean HAS_SPRING_KAFKA =
+            ClassUtils.isPresent("org.springframework.kafka.core.KafkaTemplate", Listener.class.getClassLoader());
     private static final Set<Class<?>> SERVED = ConcurrentHashMap.newKeySet();
     /** The classes that have begun and not ended. There are several if they are nested, or run in parallel. */
     private static final Set<Class<?>> RUNNING = ConcurrentHashMap.newKeySet();
@@ -35,6 +37,9 @@ final class Listener extends AbstractTestExecutionListener {
     @Override
     public void beforeTestMethod(TestContext test) {
         SERVED.add(test.getTestClass());
+        if (HAS_SPRING_KAFKA && test.hasApplicationContext()) {
+            TestLifecycle.setClients(() -> new ClientBeans(test.getApplicationContext()));
+        }
         setSystemProperties(test);
         for (Minikafka cluster : clusters(test)) {
             TestLifecycle.of(cluster).beforeTest();
@@ -43,6 +48,7 @@ final class Listener extends AbstractTestExecutionListener {
 
     @Override
     public void afterTestMethod(TestContext test) {
+        TestLifecycle.setClients(null);
         Throwable failure = test.getTestException();
         AssertionError first = null;
         for (Minikafka cluster : clusters(test)) {

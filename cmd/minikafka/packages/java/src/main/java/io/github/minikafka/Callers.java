@@ -1,0 +1,35 @@
+package io.github.minikafka;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.StackWalker.StackFrame;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Looks at the code that has called explore. JUnit does not tell a library when a test ends, so it cannot be checked then. */
+final class Callers {
+    private Callers() {}
+
+    /** Reports whether the running test can return dynamic tests to JUnit, or has code that executes them. */
+    static boolean canRunDynamicTests() {
+        List<StackFrame> frames = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).walk(all -> all
+                .dropWhile(frame -> List.of(Callers.class, Explore.class).contains(frame.getDeclaringClass()))
+                .takeWhile(frame -> !frame.getClassName().matches("org\\.junit\\.(platform|jupiter\\.engine)\\..*"))
+                .filter(frame -> !frame.getClassName().matches("(java|jdk)\\..*"))
+                .collect(Collectors.toList()));
+        boolean returnsNothing = !frames.isEmpty() && frames.get(frames.size() - 1).getMethodType().returnType() == void.class;
+        return !returnsNothing || frames.stream().map(StackFrame::getDeclaringClass).anyMatch(Callers::executesDynamicTests);
+    }
+
+    /** A class file has the name of each method that it calls, and only one method gives access to a dynamic test's code. */
+    private static boolean executesDynamicTests(Class<?> type) {
+        try (InputStream file = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
+            return file != null && new String(file.readAllBytes(), ISO_8859_1).contains("getExecutable");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
