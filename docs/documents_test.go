@@ -243,16 +243,17 @@ func TestTroubleshootingHasEveryMessage(t *testing.T) {
 	}
 }
 
-// TestStrictPageHasEveryGap compares the tables of docs/STRICT.md with the lines "Not tested" in the source of explore.
-func TestStrictPageHasEveryGap(t *testing.T) {
+// TestReferenceHasEveryGap compares the tables of docs/reference/TESTS.md with the lines "Not tested" in the source of explore.
+func TestReferenceHasEveryGap(t *testing.T) {
 	t.Chdir(repository)
-	_, page, _ := strings.Cut(read(t, "docs/STRICT.md"), "\n## Not tested\n")
+	_, page, _ := strings.Cut(read(t, "docs/reference/TESTS.md"), "\n## Gaps\n")
+	page, _, _ = strings.Cut(page, "\n## ")
 	source := read(t, "internal/explore/evidence.go")
-	checkQuotes(t, "docs/STRICT.md", page, source)
+	checkQuotes(t, "docs/reference/TESTS.md", page, source)
 	// The first words of a reason end at a part that varies.
 	for _, reason := range regexp.MustCompile(`lack\{+\s*(?:fmt\.Sprintf\()?"(?:%\w )?([^"%]+)`).FindAllStringSubmatch(source, -1) {
 		if !strings.Contains(page, strings.TrimSpace(reason[1])) {
-			t.Errorf("docs/STRICT.md has no row for the reason %q", reason[1])
+			t.Errorf("docs/reference/TESTS.md has no row for the reason %q", reason[1])
 		}
 	}
 }

@@ -12,12 +12,12 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -52,7 +52,7 @@ func (f *exploreFlags) placeClusters(c *clusters) {
 	}
 	f.plan.ParallelIsDefault = f.plan.Parallel == 0
 	f.plan.Parallel = cmp.Or(f.plan.Parallel, 4*runtime.GOMAXPROCS(0))
-	if c.fixed() {
+	if explore.HasFixedPorts(c.options) {
 		f.plan.Serial = "all clusters have the same ports"
 	} else {
 		f.program.BuiltInAddress = cmp.Or(c.env(listenEnv), "127.0.0.1:9092")
@@ -124,15 +124,6 @@ func lockPort(port uint32) (io.Closer, error) {
 type clusters struct {
 	options cluster.Options
 	env     environment
-}
-
-// fixed reports whether the user has chosen ports.
-func (c *clusters) fixed() bool {
-	all := slices.Clone(c.options.Listen)
-	for _, l := range c.options.Listeners {
-		all = append(all, l.Listen...)
-	}
-	return slices.ContainsFunc(all, func(address string) bool { return !strings.HasSuffix(address, ":0") })
 }
 
 // with runs a cluster until use returns, which also gets an empty folder. listen may replace the address.

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -21,39 +20,18 @@ type shop struct {
 	Settings settings
 	Options  minikafka.ExploreOptions
 
-	IgnoresErrors, NeverCloses, ClosesInCleanup bool
-	// Requeues accepts all orders into a queue, and puts a failed one at its end.
-	Requeues bool
-
-	// These describe the topic.
-	Replicas        int
-	MinISR, Unclean string
+	ClosesInCleanup bool
 }
 
 func (s shop) test(t *testing.T, c *minikafka.Cluster) {
 	p := libraries[s.Library](t, c, s.Settings)
 	if s.ClosesInCleanup {
 		t.Cleanup(p.Close)
-	} else if !s.NeverCloses {
+	} else {
 		defer p.Close()
 	}
-	var queue []string
 	for _, id := range []string{"order-001", "order-002"} {
-		var err error
-		switch {
-		case s.Requeues:
-			queue = append(queue, id)
-		case s.IgnoresErrors:
-			_ = p.Send(id)
-		default:
-			err = p.Send(id)
-		}
-		c.Sent("orders", id, err)
-	}
-	for ; len(queue) > 0; queue = queue[1:] {
-		if p.Send(queue[0]) != nil {
-			queue = append(queue, queue[0])
-		}
+		c.Sent("orders", id, p.Send(id))
 	}
 }
 
@@ -66,10 +44,9 @@ func TestShop(t *testing.T) {
 	}
 	metrics.UseNilMetrics = true
 	minikafka.Explore(t, s.test, minikafka.Exploring(s.Options),
-		minikafka.Topic("orders", 1, minikafka.ReplicationFactor(cmp.Or(s.Replicas, 3))),
+		minikafka.Topic("orders", 1),
 		minikafka.Topic("unused", 3, minikafka.ReplicationFactor(1)), // It must not bring a dead leader back.
-		minikafka.Config("min.insync.replicas", cmp.Or(s.MinISR, "2")),
-		minikafka.Config("unclean.leader.election.enable", cmp.Or(s.Unclean, "false")))
+		minikafka.Config("min.insync.replicas", "2"))
 }
 
 const wholeTest = "^TestShop$"

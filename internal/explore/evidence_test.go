@@ -179,7 +179,7 @@ var evidenceSubjects = map[string]subject{
 		reliable(t, c)
 	}},
 
-	"name per run": {options: earlyCrash, want: `(?s)Lost: "order-1" in bills-\*/0.*replay .*bills-\\\.\\\.\\\.`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"name per run": {options: earlyCrash, want: `(?s)Lost: "order-1" in bills-\w+/0.*replay .*bills-\\\.\\\.\\\.`, test: func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"), acks1...)
 	}},
 	"name from that of the run": {options: earlyCrash, want: `Lost: "order-1" in TestSubject`, test: func(t *testing.T, c *minikafka.Cluster) {
@@ -187,7 +187,7 @@ var evidenceSubjects = map[string]subject{
 		c.CreateTopic(name, 1)
 		sendTwo(t, c, name, acks1...)
 	}},
-	"name per run without a call": {options: refusals, want: `(?s)has none for beats-\*\n.*Ignore: \[\]string{"beats-\*"}`, test: beatsBeside},
+	"name per run without a call": {options: refusals, want: `(?s)has none for beats-\w+\n.*Ignore: \[\]string{"beats-\*"}`, test: beatsBeside},
 	"name per run that is ignored": {
 		options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Ignore: []string{"beat*"}}), passes: true, want: "2 runs with",
 		test: func(t *testing.T, c *minikafka.Cluster) {
@@ -196,23 +196,23 @@ var evidenceSubjects = map[string]subject{
 		},
 	},
 	"no room for a name per run": {
-		options: strictly(minikafka.ExploreOptions{Runs: 9}), passes: true, want: `elections and order of bills-\*, because some accidents were not tried there. Raise the limit of 9 runs.`,
+		options: strictly(minikafka.ExploreOptions{Runs: 9}), passes: true, want: `order and elections of bills-\w+, because some accidents were not tried there. Raise the limit of 9 runs.`,
 		test: func(t *testing.T, c *minikafka.Cluster) {
 			sendTwo(t, c, newTopic(c, "bills"))
 			reliable(t, c)
 		},
 	},
-	"name per run that is deleted during an accident": {options: strict, want: `could not tell: .*\s+fix +Do not delete bills-\* in this test`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"name per run that is deleted during an accident": {options: strict, want: `could not tell: .*\s+fix +Do not delete bills-\w+ in this test`, test: func(t *testing.T, c *minikafka.Cluster) {
 		topic := newTopic(c, "bills")
 		defer c.DeleteTopic(topic)
 		c.Sent(topic, "bill-0", producer(t, c, kgo.UnknownTopicRetries(-1)).ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte("bill-0")}).FirstErr())
 	}},
-	"names that only differ by chance": {options: refusals, passes: true, want: `the sends to bills-\*.2, because only the random part of its name tells it from bills-\*\.`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"names that only differ by chance": {options: refusals, passes: true, want: `the sends to bills-\w+, because only the random part of its name tells it from bills-\w+\.`, test: func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"))
 		sendTwo(t, c, newTopic(c, "bills"))
 	}},
 	"name per run after a short outage": {
-		options: onlyWith("no-leader", minikafka.ExploreOptions{Accept: []string{"undelivered"}}), want: `(?s)Duplicated: .* in bills-\*.*FAIL: \S+/short-outage`,
+		options: onlyWith("no-leader", minikafka.ExploreOptions{Accept: []string{"undelivered"}}), want: `(?s)Duplicated: .* in bills-\w+.*FAIL: \S+/short-outage`,
 		test: func(t *testing.T, c *minikafka.Cluster) {
 			topic := newTopic(c, "bills")
 			client := producer(t, c, kgo.UnknownTopicRetries(-1))
@@ -248,13 +248,15 @@ func beatsBeside(t *testing.T, c *minikafka.Cluster) {
 
 func TestReplayOfANamePerRun(t *testing.T) {
 	t.Parallel()
-	out, _ := goTest(t, "name per run", "^TestSubject$")
-	replay := regexp.MustCompile(`go test -run '(.*)'`).FindStringSubmatch(out)
-	if replay == nil {
-		t.Fatalf("want a replay line in:\n%s", out)
-	}
-	if out, passed := goTest(t, "name per run", replay[1]); passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") {
-		t.Errorf("passed: %v\n%s", passed, out)
+	for _, subject := range []string{"name per run", "clock with a loss"} {
+		out, _ := goTest(t, subject, "^TestSubject$")
+		replay := regexp.MustCompile(`go test -run '(.*)'`).FindStringSubmatch(out)
+		if replay == nil {
+			t.Fatalf("want a replay line in:\n%s", out)
+		}
+		if out, passed := goTest(t, subject, replay[1]); passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") {
+			t.Errorf("%s: passed: %v\n%s", subject, passed, out)
+		}
 	}
 }
 

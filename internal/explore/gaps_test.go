@@ -16,6 +16,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // This file tests evidence.go on plain data. evidence_test.go shows that real explorations yield such data.
@@ -46,7 +47,7 @@ func atFirstRecord(kind accident.Kind, topic string) scenario.Scenario {
 
 // explored returns a strict exploration without a gap. Its baseline shares the maps of its first run.
 func explored(topics ...string) *explorer {
-	e := &explorer{Options: Options{Runs: 100}, report: report.New(), usual: []run.Result{usualRun(topics...), usualRun(topics...)}}
+	e := &explorer{Options: Options{Runs: 100, Strict: true}, report: report.New(), usual: []run.Result{usualRun(topics...), usualRun(topics...)}}
 	e.baseline = &scenario.Baseline{Normal: &judge.Normal{History: e.usual[0].History}, Last: watch.Counts{}, Batches: e.usual[0].Trace.Batches}
 	for _, topic := range topics {
 		e.baseline.Last[accident.Target{Topic: topic}] = 2
@@ -218,6 +219,23 @@ func TestRulesAddTheirAccidents(t *testing.T) {
 	o.enforceRules()
 	if !slices.Contains(o.Also, "write-refused") || slices.Contains(o.Also, "") || !slices.Contains(o.FailOn, judge.Unsafe) {
 		t.Errorf("got the accidents %q, and the kinds %q", o.Also, o.FailOn)
+	}
+}
+
+func TestFailOnOnlyAddsToStrict(t *testing.T) {
+	t.Parallel()
+	o := Options{Strict: true, FailOn: []audit.Kind{judge.Untested}}
+	if _, err := o.complete(scenario.Traits{}); err != nil || !slices.Contains(o.FailOn, judge.Hung) || !slices.Contains(o.FailOn, audit.Skipped) {
+		t.Errorf("got the kinds %q, and %v", o.FailOn, err)
+	}
+}
+
+func TestOrderBesideFailedSends(t *testing.T) {
+	t.Parallel()
+	e := explored("orders")
+	allOf(sends(func(s *judge.Sends) { s.Delivered = 1 }), failedSends("bad-0", "bad-1"))(e)
+	if gaps, err := e.weigh(); err != nil || !matches(strings.Join(gaps, ""), "order of orders, because only one of its sends succeeds") {
+		t.Errorf("got %q and %v", gaps, err)
 	}
 }
 

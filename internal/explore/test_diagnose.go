@@ -26,6 +26,8 @@ func (r *TestRun) diagnose() error {
 	case result.End == judge.Failed && result.Objection == "":
 		return advice.Add(judge.Undecided("the test is skipped %s, which says that its code has failed", r.Occasion),
 			"To skip the whole exploration, skip the test before the exploration begins.")
+	case r.returnsTooEarly():
+		return advice.Add(judge.Undecided("only the first run %s", r.workOfFirstRun()), moveFirstRun(r.Rules.Site))
 	case !result.Trace.Connected || (r.virtual && !result.Trace.HasClient):
 		return r.diagnoseUnconnected()
 	case len(result.Stack) > 0:
@@ -39,6 +41,27 @@ func (r *TestRun) diagnose() error {
 		return advice.Add(err, "Check that each client has the cluster's dialer, because virtual time needs it.")
 	}
 	return err
+}
+
+// returnsTooEarly reports whether a test has asked for FirstRun, and has then left out its clients or all calls of Sent.
+func (r *TestRun) returnsTooEarly() bool {
+	result := &r.result
+	if r.First || !result.AskedFirstRun || result.End != judge.Succeeded || len(result.Sent) > 0 {
+		return false
+	}
+	return len(r.Baseline.Sent) > 0 || !result.Trace.HasClient
+}
+
+func (r *TestRun) workOfFirstRun() string {
+	if len(r.Baseline.Sent) > 0 {
+		return "calls " + callsite.Method(r.Rules.Site, "Sent")
+	}
+	return "connects to its cluster"
+}
+
+// moveFirstRun is the remedy for a test that asks for FirstRun too early.
+func moveFirstRun(site string) string {
+	return "Move the line with " + callsite.Method(site, "FirstRun") + " behind all sends and their calls of " + callsite.Method(site, "Sent") + "."
 }
 
 // withSymptoms adds the failed sends and the lagging groups to the diagnosis of a test that has failed or hung.

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/ports"
 	"github.com/minikafka/minikafka/internal/base/socket"
 )
 
@@ -27,7 +28,7 @@ type TCP struct {
 
 // NewTCP returns the network of one cluster.
 func NewTCP() *TCP {
-	return &TCP{guard: guardPort, guards: map[string]io.Closer{}, ports: map[string]bool{}}
+	return &TCP{guard: ports.Guard, guards: map[string]io.Closer{}, ports: map[string]bool{}}
 }
 
 // Listen listens on an address; port 0 picks a free one. It fails if clients of that address could reach another server.

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/base/ports"
 	"github.com/minikafka/minikafka/internal/base/socket"
 )
 
@@ -21,7 +22,7 @@ func TestPortIsKeptWhileNobodyListens(t *testing.T) {
 // claiming returns the network as it is outside Linux.
 func claiming() *TCP {
 	n := NewTCP()
-	n.guard = claimPort
+	n.guard = ports.Claim
 	return n
 }
 
@@ -71,7 +72,7 @@ func TestClaimedPortsAreNotTaken(t *testing.T) {
 		}
 		l.Close() // its broker crashes
 		address := l.Addr().(*net.TCPAddr)
-		if seen[address.String()] || address.Port < firstClaimed || address.Port >= firstClaimed+claimable {
+		if seen[address.String()] || address.Port < ports.FirstClaimed || address.Port >= ports.FirstClaimed+ports.Claimable {
 			t.Fatalf("%v was taken before, or the system may hand it out", address)
 		}
 		seen[address.String()] = true
@@ -88,8 +89,8 @@ func TestPortInUseIsPassedOver(t *testing.T) {
 	n := claiming()
 	defer n.Close()
 	n.guard = func(string) (io.Closer, string) {
-		n.guard = claimPort
-		return claimPort(taken.Addr().String())
+		n.guard = ports.Claim
+		return ports.Claim(taken.Addr().String())
 	}
 	l, err := n.Listen("127.0.0.1:0")
 	if err != nil {

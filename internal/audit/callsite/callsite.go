@@ -5,6 +5,7 @@ package callsite
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"runtime"
 	"strings"
 )
@@ -42,6 +43,8 @@ func Prefix(site, text string) string {
 var methods = map[string]struct{ python, others string }{
 	"Sent":          {"sent", "sent"},
 	"Expect":        {"expect", "expect"},
+	"Produce":       {"produce", "produce"},
+	"FirstRun":      {"first_run", "firstRun"},
 	"RequireNoLoss": {"require_no_loss", "requireNoLoss"},
 }
 
@@ -55,6 +58,21 @@ func Method(site, name string) string {
 	}
 	return methods[name].others
 }
+
+// ReturnUnlessFirstRun returns the line that ends all runs of a test but the first, in the language of a site.
+func ReturnUnlessFirstRun(site string) string {
+	switch {
+	case isGo(site):
+		return "if !c.FirstRun() { return }"
+	case isPython(site):
+		return "if not kafka.first_run: return"
+	case ofJVM.MatchString(site):
+		return "if (!kafka.firstRun()) return;"
+	}
+	return "if (!kafka.firstRun) return"
+}
+
+var ofJVM = regexp.MustCompile(`\.(java|kt|scala|groovy):`)
 
 // BrokerConfig returns what sets a broker config with a numeric value in the language of a site.
 func BrokerConfig(site, name string, value int) string {

@@ -1,4 +1,4 @@
-// Package alias recognises the topics of a strict test that have another name in each run.
+// Package alias recognises the topics of a test that have another name in each run.
 //
 // Such a topic is known by its alias: the words that its name keeps, with a star for the rest, as in "orders-*". The words
 // also tell several such topics apart. The order of their first records decides only a tie, because concurrent senders
@@ -6,7 +6,9 @@
 package alias
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -32,8 +34,19 @@ func InRun(topic string) string { return strings.ReplaceAll(topic, star, dots) }
 // FromRun is the inverse of [InRun].
 func FromRun(text string) string { return strings.ReplaceAll(text, dots, star) }
 
+// HasWord reports whether a name has more than stars, numbers and separators.
+func HasWord(name string) bool { return strings.Trim(name, star+digits+"-_.") != "" }
+
+// Names has the name that each alias stands for in one run.
+type Names map[string]string
+
+// Real returns the name for messages: the one that the test has given a topic.
+func (n Names) Real(topic string) string { return cmp.Or(n[topic], topic) }
+
 // Set has the aliases of a test. The zero value has none.
 type Set struct {
+	// first and second are the topics of the two runs that were compared.
+	first, second []string
 	// fixed are the topics that keep their names.
 	fixed   []string
 	varying []varying
@@ -54,7 +67,7 @@ var (
 
 // Learn compares the topics of two runs. Each list begins with those that have got records, in that order.
 func Learn(first, second []string) Set {
-	var s Set
+	s := Set{first: first, second: second}
 	var others []string
 	for _, topic := range second {
 		if !slices.Contains(first, topic) {
@@ -69,7 +82,7 @@ func Learn(first, second []string) Set {
 		}
 		v := varying{alias: aliasOf(topic, others), kept: among(words(topic), others)}
 		seen[v.alias]++
-		if n := seen[v.alias]; n > 1 {
+		if n := seen[v.alias]; n > 1 { // No word tells it from an earlier topic, so they are numbered.
 			v.alias += fmt.Sprint(".", n)
 		}
 		s.varying = append(s.varying, v)
@@ -110,10 +123,10 @@ func aliasOf(topic string, kept []string) string {
 		}
 		return star
 	})
-	if !Is(name) {
+	if !Is(name) { // The other name has all these words and more, as "run_01" has those of "run".
 		name += star
 	}
-	if len(name) > longest {
+	if len(name) > longest { // Long names tend to begin with that of their test, so the end tells them apart.
 		name = star + name[len(name)-longest:]
 	}
 	return stars.ReplaceAllString(name, star)
@@ -121,6 +134,12 @@ func aliasOf(topic string, kept []string) string {
 
 // Empty reports whether all topics keep their names.
 func (s Set) Empty() bool { return len(s.varying) == 0 }
+
+// Varies reports whether a topic of the first run has another name in the second, and is not just missing there.
+func (s Set) Varies(topic string) bool {
+	own := s.Match(s.first)[topic]
+	return slices.Contains(slices.Collect(maps.Values(s.Match(s.second))), own)
+}
 
 // Match returns the aliases of the topics of a run, which are in the order of [Learn]. Further topics at the end of the list
 // do not change the aliases of the others.
@@ -134,8 +153,12 @@ func (s Set) Match(topics []string) map[string]string {
 		if i := closest(free, words(topic)); i >= 0 {
 			aliases[topic] = free[i].alias
 			free = slices.Delete(free, i, i+1)
-		} else if i := slices.IndexFunc(topics, func(other string) bool { return Is(aliases[other]) && strings.Contains(topic, other) }); i >= 0 {
-			aliases[topic] = strings.Replace(topic, topics[i], aliases[topics[i]], 1) // such as the topic for its dead letters
+			continue
+		}
+		// A new topic may be named after a known one, as that for its dead letters is.
+		isOrigin := func(other string) bool { return Is(aliases[other]) && strings.Contains(topic, other) }
+		if i := slices.IndexFunc(topics, isOrigin); i >= 0 {
+			aliases[topic] = strings.Replace(topic, topics[i], aliases[topics[i]], 1)
 		}
 	}
 	return aliases
@@ -146,12 +169,15 @@ func closest(candidates []varying, name []string) int {
 	best, mostShared := -1, -1
 	for i, v := range candidates {
 		shared := len(among(v.kept, name))
-		// Two random names may share a word with digits.
+		// Two random names may share a word with digits by chance, so only a plain word has to recur.
 		hasPlainWord := slices.ContainsFunc(v.kept, func(w string) bool { return !strings.ContainsAny(w, digits) })
-		switch {
-		case shared == 0 && hasPlainWord:
-		case shared > mostShared, shared == mostShared && len(v.kept) < len(candidates[best].kept):
-			best, mostShared = i, shared
+		if shared == 0 && hasPlainWord {
+			continue
+		}
+		lacksFewer := shared == mostShared && len(v.kept) < len(candidates[best].kept)
+		if shared > mostShared || lacksFewer {
+			best = i
+			mostShared = shared
 		}
 	}
 	return best

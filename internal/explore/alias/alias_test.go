@@ -59,3 +59,32 @@ func TestTwin(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesThatChangeLater(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ usual, later, want string }{
+		"seconds":                    {"orders-1798770000", "orders-1798770001", "orders-*"},
+		"date and time":              {"orders_20270101T055959", "orders_20270101T060000", "orders_20270101T*"},
+		"only the time":              {"orders 1798770000", "orders 1798770001", "- *"},
+		"two clocks":                 {"orders7 bills7", "bills8 orders8", "bills* orders*"},
+		"a further topic":            {"retry-1", "retry-1 retry-2", "- -"},
+		"dead letters instead":       {"bills-1", "dead-1", "-"},
+		"a run that has ended early": {"shard-1 shard-2", "shard-1", "-"},
+	} {
+		usual, later := strings.Fields(c.usual), strings.Fields(c.later)
+		learned, changed := alias.Learn(usual, usual).WithRenumbered(later)
+		replayed := alias.Learn(usual, usual)
+		for known := range strings.FieldsSeq(c.want) {
+			replayed = replayed.With(known)
+		}
+		for _, set := range []alias.Set{learned, replayed} {
+			var got []string
+			for _, topic := range later {
+				got = append(got, cmp.Or(set.Match(later)[topic], "-"))
+			}
+			if strings.Join(got, " ") != c.want || changed != alias.Is(c.want) {
+				t.Errorf("%s: got %v and %v, want %s", name, got, changed, c.want)
+			}
+		}
+	}
+}

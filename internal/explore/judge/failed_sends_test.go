@@ -184,31 +184,37 @@ func TestCheckSuccess(t *testing.T) {
 	}
 }
 
-func TestConsumerThatReadsBackIsNamed(t *testing.T) {
+func TestWhoLacksFirstRun(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		request     string
-		end         End
-		withoutSent bool
-		want        bool
+		site                     string
+		end                      End
+		asked, onlySends, missed bool
+		// line is "" unless the test lacks it.
+		line string
 	}{
-		"it hangs":         {request: "OffsetCommit", end: TimedOut, want: true},
-		"it fails":         {request: "OffsetFetch", end: Failed, want: true},
-		"at a record":      {end: TimedOut},
-		"at a transaction": {request: "EndTxn", end: TimedOut},
-		"without Sent":     {request: "OffsetCommit", end: TimedOut, withoutSent: true},
+		"Go":                    {site: "a_test.go:1", end: TimedOut, line: "`if !c.FirstRun() { return }`"},
+		"Python":                {site: "test_a.py:1", end: Failed, line: "`if not kafka.first_run: return`"},
+		"Node":                  {site: "a.test.ts:1", end: Failed, line: "`if (!kafka.firstRun) return`"},
+		"Java":                  {site: "ATest.java:1", end: Failed, line: "`if (!kafka.firstRun()) return;`"},
+		"it has the line":       {end: Failed, asked: true},
+		"it does not read":      {end: TimedOut, onlySends: true},
+		"there was no accident": {end: Failed, missed: true},
 	} {
 		h := withSends(map[string]int{"orders": 1})
-		if c.withoutSent {
-			h = History{}
+		h.AskedFirstRun = c.asked
+		if !c.onlySends {
+			h.ReadBack = []string{"orders"}
 		}
 		normal := Learn(h)
-		h.Accident = Accident{Name: "leader-moves", Request: c.request, Happened: true}
+		h.Accident = Accident{Name: "leader-moves", Request: "OffsetCommit", Happened: !c.missed}
 		h.End = c.end
 		h.Objection = "the test failed"
-		fix := Judge(&h, normal, strictRules()).Findings[0].Fix
-		if got := strings.HasPrefix(fix, "If the consumer only reads the records back"); got != c.want {
-			t.Errorf("%s: the fix is %q", name, fix)
+		rules := strictRules()
+		rules.Test = true
+		rules.Site = c.site
+		if f := Judge(&h, normal, rules).Findings[0]; f.LacksFirstRun != (c.line != "") || !strings.Contains(f.Fix, c.line) {
+			t.Errorf("%s: got %+v", name, f)
 		}
 	}
 }

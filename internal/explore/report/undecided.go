@@ -20,7 +20,7 @@ func howToSettle(d judge.Doubt, rules judge.Rules) []string {
 	case rules.Test && d.Output == "":
 		return []string{sameIDs}
 	case rules.Test:
-		return []string{sameIDs, "If that topic does not matter, add the option " + rules.HowToIgnore(d.Output) + "."}
+		return []string{sameIDs, "If that topic does not matter, " + rules.HowToIgnore(d.Output) + "."}
 	}
 	steps := []string{"Add a --check 'COMMAND' that tests the result."}
 	switch {

@@ -14,7 +14,9 @@ import (
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/explore/alias"
 	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -26,20 +28,19 @@ type topicNotes struct {
 	mu sync.Mutex // guards the following
 	// written are the topics in the order of their first records.
 	written []string
-	// atFirstRecord and requested are only filled in a strict test without faults.
+	// atFirstRecord and requested are only filled in a run without faults.
 	atFirstRecord map[string]judge.Settings
 	requested     map[string]judge.Settings
 }
 
 // noteTopics gets each request before the accident does.
 func (r *Run) noteTopics(q *faults.Request) {
-	notesSettings := r.Rules.Strict && r.Faultless()
 	for _, p := range accident.Points(q) {
-		if p.Request == "" && r.topics.addWritten(p.Topic) && notesSettings {
+		if p.Request == "" && r.topics.addWritten(p.Topic) && r.Faultless() {
 			r.topics.set(r.topics.atFirstRecord, p.Topic, settingsOf(r.Cluster, p.Topic))
 		}
 	}
-	if create, is := q.Body.(*kmsg.CreateTopicsRequest); is && notesSettings {
+	if create, is := q.Body.(*kmsg.CreateTopicsRequest); is && r.Faultless() {
 		for _, t := range create.Topics {
 			if slices.Contains(r.Cluster.Topics(), t.Topic) {
 				r.topics.set(r.topics.requested, t.Topic, requestedSettings(t))
@@ -115,8 +116,8 @@ func (r *Run) aliases() map[string]string {
 // target returns that of the scenario, with the name that its topic has in this run, as soon as that is known.
 func (r *Run) target() accident.Target {
 	target := r.Scenario.Target
-	for topic, alias := range r.aliases() {
-		if alias == r.Scenario.Topic {
+	for topic, known := range r.aliases() {
+		if known == r.Scenario.Topic {
 			target.Topic = topic
 		}
 	}
@@ -142,7 +143,13 @@ func (r *Run) AddTopics(o *Observation) {
 	}
 	existing := r.Cluster.Topics()
 	o.Topics = distinct(written, existing, o.Sent, o.UnknownTopics)
+	o.AtFirstRecord = atFirstRecord
 	o.Requested = requested
+	for _, topic := range written {
+		if o.Trace.Reads[topic] && o.Trace.Written(topic) > 0 && !r.Rules.Ignores(topic) {
+			o.ReadBack = append(o.ReadBack, topic)
+		}
+	}
 	aliases := r.Baseline.Aliases.Match(o.Topics)
 
 	o.Sends = map[string]judge.Sends{}
@@ -174,22 +181,35 @@ func (o *Observation) Rename(aliases map[string]string, rules judge.Rules) {
 		t.Topic = name(t.Topic)
 		return t
 	}
+	o.Names = alias.Names{}
+	for topic, known := range aliases {
+		o.Names[known] = topic
+	}
 	o.Topics = lists.Map(o.Topics, name)
+	o.ReadBack = lists.Map(o.ReadBack, name)
 	o.UnknownTopics = lists.Map(o.UnknownTopics, name)
 	o.Sent = lists.Map(o.Sent, name)
 	o.Sends = rekey(o.Sends, name)
 	o.Outputs = rekey(o.Outputs, name)
 	o.Sources = rekey(o.Sources, name)
 	o.Layouts = rekey(o.Layouts, name)
+	o.AtFirstRecord = rekey(o.AtFirstRecord, name)
 	o.Requested = rekey(o.Requested, name)
 	o.Trace.Reads = rekey(o.Trace.Reads, name)
 	o.Trace.Seen = rekey(o.Trace.Seen, target)
 	o.Trace.Workload = rekey(o.Trace.Workload, target)
 	o.Trace.Batches = rekey(o.Trace.Batches, target)
-	for i := range o.Audit.Findings {
-		o.Audit.Findings[i].Topic = name(o.Audit.Findings[i].Topic)
-	}
+	o.Audit = *withTopics(o.Audit, name)
 	maps.DeleteFunc(o.Sends, func(topic string, _ judge.Sends) bool { return rules.Ignores(topic) })
+}
+
+// withTopics returns a copy of an audit whose findings have other names for their topics.
+func withTopics(a audit.Report, name func(topic string) string) *audit.Report {
+	a.Findings = slices.Clone(a.Findings)
+	for i := range a.Findings {
+		a.Findings[i].Topic = name(a.Findings[i].Topic)
+	}
+	return &a
 }
 
 func rekey[M ~map[K]V, K comparable, V any](m M, key func(K) K) M {

@@ -66,7 +66,7 @@ func TestNotesOfTopics(t *testing.T) {
 		notesSettings bool
 	}{
 		"strict":      {Spec{Rules: strict}, true},
-		"not strict":  {Spec{}, false},
+		"not strict":  {Spec{}, true},
 		"an accident": {Spec{Rules: strict, Scenario: scenario.Scenario{Accident: &scenario.Accident{}}}, false},
 	} {
 		r, send := newRun(t, c.spec, "orders", "bills")

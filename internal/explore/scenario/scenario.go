@@ -164,6 +164,9 @@ func (s Scenario) Arm(env inject.Env, b *Baseline, outage time.Duration) (inject
 	}
 	env.Name = s.Accident.String()
 	env.Point = s.InWords()
+	if alias.Is(s.Topic) { // The topic has no name yet.
+		env.Point = fmt.Sprint("record ", s.Nth)
+	}
 	env.HoldsInput = s.PrecedesInput()
 	if !s.hasFunction() {
 		return inject.OfCluster(env, s.ofCluster(outage))

@@ -27,10 +27,21 @@ func (r *Runs) Run(name, variant string, test func(*testing.T)) {
 		Force(r.t, r.pattern, name+cmp.Or(variant, "/again"), test)
 		return
 	}
-	r.t.Run(name+variant, func(t *testing.T) {
+	r.t.Run(r.asNamed(name+variant), func(t *testing.T) {
 		r.begun.Store(name, true)
 		test(t)
 	})
+}
+
+// asNamed adds to the name of a run the further levels that -run spells out, as in NAME/alone. Otherwise go test would apply
+// those levels to the subtests of the user's function, and leave them out.
+func (r *Runs) asNamed(name string) string {
+	for _, prefix := range prefixes(r.t.Name(), r.pattern) {
+		if strings.HasPrefix(prefix, name+"/") {
+			return strings.TrimRight(prefix, "/")
+		}
+	}
+	return name
 }
 
 // Command returns the command that chooses one run and no other test. For "", it chooses all runs.

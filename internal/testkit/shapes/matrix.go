@@ -21,21 +21,22 @@ type Matrix struct {
 	IsFranzGo bool
 	// Duplicates is set if it has no idempotence.
 	Duplicates bool
-	// Every chooses a sample: only every nth combination runs. 0 means all.
-	Every int
+	// Sample names the only combinations that run, such as "plain,acks-1". Without any, all run.
+	Sample []string
 }
 
 // Test explores each combination in a child process, which runs the calling test again.
 func (m Matrix) Test(t *testing.T) {
 	child := os.Getenv(cellEnv)
 	pattern := "^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$"
-	for i, shape := range shapes {
-		for j, mistake := range mistakes {
+	for _, shape := range shapes {
+		for _, mistake := range mistakes {
 			cell := shape.name + "," + mistake.name
 			switch {
 			case cell == child:
 				m.explore(t, shape, mistake)
-			case child != "" || !m.has(shape, mistake) || (i*len(mistakes)+j)%max(1, m.Every) != 0:
+			case child != "" || !m.has(shape, mistake):
+			case len(m.Sample) > 0 && !slices.Contains(m.Sample, cell):
 			default:
 				t.Run(cell, func(t *testing.T) {
 					t.Parallel()
@@ -58,7 +59,8 @@ func (m Matrix) has(shape shape, mistake mistake) bool {
 
 func (m Matrix) explore(t *testing.T, shape shape, mistake mistake) {
 	x := minikafka.ExploreOptions{Strict: true, VirtualTime: true}
-	if m.Duplicates && !mistake.settings.NoIdempotence {
+	cannotBeIdempotent := m.Duplicates || mistake.settings.AcksOne
+	if cannotBeIdempotent && !mistake.settings.NoIdempotence {
 		x.Accept = []string{"duplicated"}
 	}
 	test := func(t *testing.T, c *minikafka.Cluster) { shape.test(newShop(t, c, m.Library, mistake, "orders")) }
@@ -78,6 +80,22 @@ func (s shape) judgeCorrectCode(output string) string {
 	return ""
 }
 
+var titleOfFinding = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: (\w+): `)
+
+// judgeExactly asks of a failure that it has only the kind of its mistake, and names the cure.
+func (m mistake) judgeExactly(output string) string {
+	for _, title := range titleOfFinding.FindAllStringSubmatch(output, -1) {
+		if title[1] != m.kind {
+			return "the test also fails with " + title[1]
+		}
+	}
+	findings, _, _ := strings.Cut(output, "A safe config") // The config would name every setting.
+	if !regexp.MustCompile("(?s)" + m.cure).MatchString(findings) {
+		return "the advice lacks " + m.cure
+	}
+	return ""
+}
+
 // judge says what is wrong with the result of an exploration, or returns "".
 func (s shape) judge(m mistake, output string, passed bool) string {
 	has := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(output) }
@@ -86,6 +104,8 @@ func (s shape) judge(m mistake, output string, passed bool) string {
 		return s.judgeCorrectCode(output)
 	case !passed && !has(m.kind):
 		return "the test fails, but not with " + m.kind
+	case !passed && s.isExact:
+		return m.judgeExactly(output)
 	case passed && m.cancelsLast && has(gap+".*"+m.kind): // Code may cancel a send on purpose.
 	case passed && !slices.Contains(s.untestable, m.name):
 		return "the mistake passes"

@@ -21,7 +21,7 @@ type Settings struct {
 	AcksOne, NoIdempotence, NoRetries bool
 	// ShortTimeout gives up after five seconds.
 	ShortTimeout bool
-	// Lingers lets a send return at once, and keeps its record until the producer is flushed.
+	// Lingers lets a send return at once, and keeps its record for [Linger], or until the producer is flushed.
 	Lingers bool
 	// OneAddress gives the client only the address of the first leader.
 	OneAddress bool
@@ -34,6 +34,9 @@ type Settings struct {
 
 // ShortTimeout is the patience of a producer with [Settings.ShortTimeout].
 const ShortTimeout = 5 * time.Second
+
+// Linger is how long a producer with [Settings.Lingers] keeps a record.
+const Linger = 20 * time.Second
 
 // Producer is a client with some [Settings].
 type Producer struct {
@@ -100,7 +103,7 @@ func (s Settings) forFranzGo() []kgo.Opt {
 		opts = append(opts, kgo.RecordDeliveryTimeout(ShortTimeout))
 	}
 	if s.Lingers {
-		opts = append(opts, kgo.ManualFlushing())
+		opts = append(opts, kgo.ProducerLinger(Linger))
 	}
 	if s.Transactions {
 		opts = append(opts, kgo.TransactionalID("shop"))

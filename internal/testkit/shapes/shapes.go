@@ -17,6 +17,8 @@ type shape struct {
 	// untestable are the mistakes that its sends cannot show, and impossible those that its code cannot make.
 	untestable, impossible []string
 	needsFranzGo           bool
+	// isExact is set if each mistake must lead to no other kind of finding, and to its cure.
+	isExact bool
 }
 
 func plain(s *shop) {
@@ -25,10 +27,17 @@ func plain(s *shop) {
 }
 
 var shapes = []shape{
-	{name: "plain", test: plain},
+	{name: "plain", test: plain, isExact: true},
 	{name: "random-name", test: func(s *shop) {
 		s.topic += "-" + rand.Text()
 		plain(s)
+	}},
+	{name: "reads-back", test: readsBack},
+	{name: "reads-back-in-a-group", test: readsBackInGroup},
+	{name: "starts-its-reader-first", test: startsReaderFirst},
+	{name: "reads-back-from-a-random-name", test: func(s *shop) {
+		s.topic += "-" + rand.Text()
+		readsBack(s)
 	}},
 	{name: "second-topic", test: func(s *shop) {
 		s.beside("audit").place()
@@ -55,7 +64,7 @@ var shapes = []shape{
 		s.ensureTopic()
 		s.place()
 	}},
-	{name: "application-finds-its-topic", untestable: []string{"min-isr-1", "one-replica", "unclean"}, test: func(s *shop) {
+	{name: "application-finds-its-topic", untestable: []string{"min-isr-1", "one-replica", "two-replicas", "unclean"}, test: func(s *shop) {
 		s.c.CreateTopic(s.topic, 1)
 		s.ensureTopic()
 		s.place()
@@ -78,7 +87,7 @@ var shapes = []shape{
 	}},
 	{
 		name: "written-only-after-a-failure", gap: "the sends to orders, because it gets records only after a failure.*",
-		untestable: []string{"acks-1", "no-idempotence", "short-timeout", "ignored-error", "cancelled", "retry-reorders", "unclean"},
+		untestable: []string{"acks-1", "no-idempotence", "no-retries", "short-timeout", "ignored-error", "cancelled", "retry-reorders", "unclean"},
 		test: func(s *shop) {
 			s.createTopic(1)
 			main := s.beside("audit")

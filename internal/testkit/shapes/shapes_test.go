@@ -7,5 +7,6 @@ import (
 )
 
 func TestShapes(t *testing.T) {
-	shapes.Matrix{Library: shapes.FranzGo(), IsFranzGo: true, Every: 53}.Test(t)
+	sample := []string{"plain,acks-1", "random-name,none", "random-name,retry-reorders", "reads-back,no-flush"}
+	shapes.Matrix{Library: shapes.FranzGo(), IsFranzGo: true, Sample: sample}.Test(t)
 }

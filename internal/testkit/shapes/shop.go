@@ -13,9 +13,9 @@ import (
 // mistake breaks one rule of a reliable producer, or none.
 type mistake struct {
 	name string
-	// kind is a pattern for the failure that it deserves.
-	kind     string
-	settings Settings
+	// kind is a pattern for the failure that it deserves, and cure one for its advice.
+	kind, cure string
+	settings   Settings
 	// These are mistakes of the code around the producer. The last record is the one that is not flushed, or is cancelled.
 	ignoresErrors, requeues, leavesLast, cancelsLast bool
 	// replicas and configs describe the topic. 0 means three replicas.
@@ -25,16 +25,18 @@ type mistake struct {
 
 var mistakes = []mistake{
 	{name: "none"},
-	{name: "acks-1", kind: "Lost", settings: Settings{AcksOne: true}},
-	{name: "no-idempotence", kind: "Duplicated", settings: Settings{NoIdempotence: true}},
-	{name: "short-timeout", kind: "Undelivered", settings: Settings{ShortTimeout: true}},
-	{name: "ignored-error", kind: "Lost", ignoresErrors: true},
-	{name: "no-flush", kind: "Lost", leavesLast: true},
+	{name: "acks-1", kind: "Lost", cure: "AllISRAcks|WaitForAll|RequireAll", settings: Settings{AcksOne: true}},
+	{name: "no-idempotence", kind: "Duplicated", cure: `[Ii]dempoten.*Accept: \[\]string{"duplicated"}`, settings: Settings{NoIdempotence: true}},
+	{name: "no-retries", kind: "Undelivered", cure: "Retry for longer than 10 s", settings: Settings{NoRetries: true}},
+	{name: "short-timeout", kind: "Undelivered", cure: `your timeouts.*Accept: .*"undelivered"}`, settings: Settings{ShortTimeout: true}},
+	{name: "ignored-error", kind: "Lost", cure: `return its error.*Skip: \[\]string{"write-refused"}`, ignoresErrors: true},
+	{name: "no-flush", kind: "Lost", cure: "Flush|Close", leavesLast: true},
 	{name: "cancelled", kind: "context canceled", cancelsLast: true},
-	{name: "retry-reorders", kind: "Reordered", requeues: true},
-	{name: "min-isr-1", kind: "Unsafe", configs: map[string]string{"min.insync.replicas": "1"}},
-	{name: "one-replica", kind: "Unsafe", replicas: 1},
-	{name: "unclean", kind: "Lost", configs: map[string]string{"unclean.leader.election.enable": "true"}},
+	{name: "retry-reorders", kind: "Reordered", cure: `Hold back later records.*Accept: .*"reordered"}`, requeues: true},
+	{name: "one-replica", kind: "Unsafe", cure: "three replicas, in production", replicas: 1},
+	{name: "two-replicas", kind: "Unsafe", cure: "three replicas, in production", replicas: 2},
+	{name: "min-isr-1", kind: "Unsafe", cure: "Set min.insync.replicas=2", configs: map[string]string{"min.insync.replicas": "1"}},
+	{name: "unclean", kind: "Lost", cure: "unclean.leader.election.enable=false", configs: map[string]string{"unclean.leader.election.enable": "true"}},
 }
 
 // shop is the code under test, which has one mistake, and the test around it.

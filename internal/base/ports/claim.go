@@ -1,4 +1,4 @@
-package network
+package ports
 
 import (
 	"io"
@@ -10,18 +10,18 @@ import (
 )
 
 // These ports are below those that macOS and Windows give to connections, and to programs that ask for a free one.
-const firstClaimed, claimable = 12400, 3000
+const FirstClaimed, Claimable = 12400, 3000
 
-// claimPort keeps a port from other clusters, also those of other processes: it holds the UDP port with the same
+// Claim keeps a port from other clusters, also those of other processes: it holds the UDP port with the same
 // number. For port 0 it tries one at random. If another has the port, guard is nil.
-func claimPort(address string) (guard io.Closer, bound string) {
+func Claim(address string) (guard io.Closer, bound string) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, ""
 	}
 	isPicked := port == "0"
 	if isPicked {
-		port = strconv.Itoa(firstClaimed + rand.IntN(claimable))
+		port = strconv.Itoa(FirstClaimed + rand.IntN(Claimable))
 	}
 	claim, err := net.ListenPacket("udp4", net.JoinHostPort("127.0.0.1", port))
 	if err != nil {

@@ -1,6 +1,6 @@
 //go:build !otherunix
 
-package network
+package ports
 
 import (
 	"io"
@@ -8,11 +8,11 @@ import (
 	"syscall"
 )
 
-// guardPort binds a socket to an address without listening on it. Linux then gives the port
+// Guard binds a socket to an address without listening on it. Linux then gives the port
 // to nobody who asks for a free one, refuses connections to it, and still lets another
 // socket of ours listen on it. bound is the address with its port. If that fails, guard is
 // nil and the port is not kept.
-func guardPort(address string) (guard io.Closer, bound string) {
+func Guard(address string) (guard io.Closer, bound string) {
 	addr, err := netip.ParseAddrPort(address)
 	if err != nil || !addr.Addr().Is4() {
 		return nil, ""
@@ -33,6 +33,15 @@ func guardPort(address string) (guard io.Closer, bound string) {
 		return nil, ""
 	}
 	return descriptor(fd), netip.AddrPortFrom(addr.Addr(), uint16(name.(*syscall.SockaddrInet4).Port)).String()
+}
+
+// guardExclusively is like [Guard], but lets nobody listen on the port, not even a server that asks for it by its number.
+func guardExclusively(address string) io.Closer {
+	guard, _ := Guard(address)
+	if guard != nil { // Only binding needed this option, to get past the closed connections of the last listener.
+		_ = syscall.SetsockoptInt(int(guard.(descriptor)), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 0)
+	}
+	return guard
 }
 
 type descriptor int

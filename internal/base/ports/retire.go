@@ -1,0 +1,32 @@
+// Package ports keeps the port of a stopped broker from other servers, while connections to it are refused.
+package ports
+
+import (
+	"io"
+	"sync"
+)
+
+// mostRetired is enough for 250 clusters of three brokers, and leaves most of the [Claimable] ports to other processes.
+const mostRetired = 750
+
+// retired has the guards of the retired ports, the oldest first. It belongs to the process, as do the clients that a test leaves behind.
+var retired struct {
+	sync.Mutex
+	guards []io.Closer
+}
+
+// Retire keeps the ports of a closed cluster from all later servers, which a client that is still running would otherwise reach.
+// A port is free again when the process ends, or has retired 750 further ones.
+func Retire(addresses []string) {
+	retired.Lock()
+	defer retired.Unlock()
+	for _, address := range addresses {
+		if guard := guardExclusively(address); guard != nil {
+			retired.guards = append(retired.guards, guard)
+		}
+	}
+	for len(retired.guards) > mostRetired {
+		_ = retired.guards[0].Close()
+		retired.guards = retired.guards[1:]
+	}
+}

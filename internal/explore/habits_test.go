@@ -1,0 +1,222 @@
+package explore_test
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/base/ports"
+)
+
+// readTwo fails the test unless it gets two orders before a context ends.
+func readTwo(ctx context.Context, t *testing.T, reader *kgo.Client) {
+	for n := 0; n < 2; n += reader.PollFetches(ctx).NumRecords() {
+		if ctx.Err() != nil {
+			t.Fatalf("the reader has got only %d orders", n)
+		}
+	}
+}
+
+func readsBack(t *testing.T, c *minikafka.Cluster) {
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	readTwo(ctx, t, producer(t, c, kgo.ConsumeTopics("orders")))
+}
+
+type step = func(*testing.T, *minikafka.Cluster)
+
+// inTurn returns a test that takes some steps.
+func inTurn(steps ...step) step {
+	return func(t *testing.T, c *minikafka.Cluster) {
+		for _, take := range steps {
+			take(t, c)
+		}
+	}
+}
+
+func inFirstRun(take step) step {
+	return func(t *testing.T, c *minikafka.Cluster) {
+		if c.FirstRun() {
+			take(t, c)
+		}
+	}
+}
+
+func unreported(t *testing.T, c *minikafka.Cluster) { _ = sell(t.Context(), producer(t, c), "order-") }
+
+func assertsSuccess(t *testing.T, c *minikafka.Cluster) {
+	err := sendTo(t, c, "orders", "order-0")
+	c.Sent("orders", "order-0", err)
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// afterTheClock returns a test whose topic gets another name after each few runs.
+func afterTheClock(runsPerSecond int, opts ...kgo.Opt) step {
+	runs := 0
+	return func(t *testing.T, c *minikafka.Cluster) {
+		topic := fmt.Sprint("bills-", 1798770000+os.Getpid()+runs/runsPerSecond)
+		runs++
+		c.CreateTopic(topic, 1)
+		sendTwo(t, c, topic, opts...)
+	}
+}
+
+func overTCP(o *minikafka.Options) {
+	o.Explore.VirtualTime = false
+	o.Explore.Outage = 100 * time.Millisecond
+}
+
+const (
+	addTheLine  = "fix +Add `if !c.FirstRun\\(\\) { return }` after the last call of Sent"
+	moveTheLine = "Move the line with FirstRun behind all sends"
+	markAsInput = `cluster's Produce, or add the option Ignore: \[\]string{"orders"}`
+)
+
+// habitSubjects are tests as teams write them: they read their records back, and name their topics anew.
+var habitSubjects = map[string]subject{
+	"reader behind the line": {test: inTurn(twoOrders, inFirstRun(readsBack)), options: strictly(noGaps), passes: true, want: "18 runs with an accident each: 18 were fine"},
+	"commit behind the line": {
+		options: onlyWith("leader-moves", noGaps, overTCP), passes: true, want: "2 runs with an accident each: 2 were fine",
+		test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+			reader := producer(t, c, kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("check"))
+			readTwo(t.Context(), t, reader)
+			if err := reader.CommitUncommittedOffsets(t.Context()); err != nil {
+				t.Error(err)
+			}
+		})),
+	},
+	"check behind the line that fails": {test: inTurn(reliable, inFirstRun(readsBack)), options: strict, want: "fails without faults"},
+
+	"reader without the line": {
+		test: inTurn(twoOrders, readsBack), options: strict, once: "got only",
+		want: "(?s)" + addTheLine + ".*" + markAsInput + `.*Only \d of 18 possible runs`,
+	},
+	"reader without the line that hangs": {options: strict, want: "(?s)Hung: .*" + addTheLine + ".* 1 hung", test: func(t *testing.T, c *minikafka.Cluster) {
+		twoOrders(t, c)
+		readTwo(t.Context(), t, producer(t, c, kgo.ConsumeTopics("orders")))
+	}},
+	"reader without the line, beside other runs": {
+		options: onlyWith("write-refused", minikafka.ExploreOptions{Parallel: 4}, overTCP), want: addTheLine, once: "=== RUN   TestSubject/write-refused",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			if assertsSuccess(t, c); !t.Failed() {
+				producer(t, c, kgo.ConsumeTopics("orders")).PollFetches(t.Context())
+			}
+		},
+	},
+	"reader without the line or a refusal": {test: inTurn(twoOrders, readsBack), options: earlyCrash, passes: true, want: "Not tested: the flush of orders.*FirstRun"},
+	"reader before the line": {
+		options: onlyWith("no-leader", noGaps), want: "fix +If the consumer of orders only checks the records, start it only if FirstRun",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			twoOrders(t, c)
+			readTwo(ctx, t, producer(t, c, kgo.ConsumeTopics("orders")))
+			c.FirstRun()
+		},
+	},
+	"assertion without the line": {test: assertsSuccess, options: refusals, want: addTheLine},
+	"assertion before the line":  {test: inTurn(assertsSuccess, inFirstRun(inTurn())), options: refusals, want: "move it behind the line with FirstRun"},
+
+	"line before the sends":   {test: inFirstRun(twoOrders), options: strict, want: `only the first run calls Sent\s+fix +` + moveTheLine},
+	"line before each client": {test: inFirstRun(unreported), want: `only the first run connects.*\s+fix +` + moveTheLine},
+	"line after the first one": {options: refusals, passes: true, want: "the order of orders, because only the first run.*" + moveTheLine, test: inTurn(reliable, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+		c.Sent("orders", "order-1", sendTo(t, c, "orders", "order-1"))
+	}))},
+	"line before Sent": {options: strict, want: moveTheLine, test: inTurn(unreported, inFirstRun(func(_ *testing.T, c *minikafka.Cluster) {
+		c.Sent("orders", "order-0", nil)
+	}))},
+	"line before a second topic": {options: refusals, passes: true, want: `the sends to bills-\w+, because it gets records only in the first run`, test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+		sendTwo(t, c, newTopic(c, "bills"))
+	}))},
+	"all checks behind the line": {test: inTurn(unreported, inFirstRun(readsBack)), passes: true, want: "Not tested: the checks behind FirstRun"},
+
+	"input from a producer":             {test: inTurn(careless, readsBack), want: "(?s)Lost: .*" + markAsInput},
+	"input from a producer with Strict": {test: inTurn(careless, readsBack), options: strict, want: "(?s)has none for orders.*" + markAsInput},
+
+	"name per run without Strict": {passes: true, want: `Not tested: the acks, .* of bills-\w+, because its name differs`, once: "Not tested", test: func(t *testing.T, c *minikafka.Cluster) {
+		twoOrders(t, c)
+		sendTwo(t, c, newTopic(c, "bills"), acks1...)
+	}},
+	"only a name per run without Strict": {want: `no accident can meet bills-\w+, because its name differs`, test: func(t *testing.T, c *minikafka.Cluster) {
+		sendTwo(t, c, newTopic(c, "bills"), acks1...)
+	}},
+	"one replica without Strict": {passes: true, want: "Not tested: the acks and elections of single, because it has only one replica", test: func(t *testing.T, c *minikafka.Cluster) {
+		c.CreateTopic("single", 1, minikafka.ReplicationFactor(1))
+		sendTwo(t, c, "single")
+	}},
+	"name without a fixed word": {options: refusals, want: `(?s)has none for \w{26}\n.*give it a fixed name`, test: func(t *testing.T, c *minikafka.Cluster) {
+		topic := rand.Text()
+		c.CreateTopic(topic, 1)
+		_ = sendTo(t, c, topic, "beat")
+	}},
+	"clock":                {test: afterTheClock(5), options: strictly(noGaps), passes: true, want: `faults: 2 records in bills-\d+\.\s+18 runs with an accident each: 18 were fine`},
+	"clock with a loss":    {test: afterTheClock(3, acks1...), options: earlyCrash, want: `Lost: "order-1" in bills-\d+/0`},
+	"clock without Strict": {test: afterTheClock(3), passes: true, want: `Not tested: .* of bills-\d+, because its name differs`},
+
+	"subtests of its own": {options: overTCP, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) {
+		t.Run("sell", func(t *testing.T) { careless(t, c) })
+	}},
+}
+
+func TestRerunIncludesInnerSubtests(t *testing.T) {
+	t.Parallel()
+	out, passed := goTest(t, "subtests of its own", "^TestSubject$/^crash-before-replication@orders$/^0#3$/^alone$")
+	checkFailure(t, out, passed, "1 run lost records")
+}
+
+func TestMessagesHaveRealNames(t *testing.T) {
+	t.Parallel()
+	if out, _ := goTest(t, "name per run", "^TestSubject$"); strings.Contains(out, "*") || !regexp.MustCompile(`leader of bills-\w{26}/0`).MatchString(out) {
+		t.Errorf("want the topic's own name, and no star:\n%s", out)
+	}
+}
+
+func TestFirstRun(t *testing.T) {
+	if !minikafka.Start(t).FirstRun() {
+		t.Error("FirstRun is false outside an exploration")
+	}
+	var answers []bool
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+		reliable(t, c)
+		answers = append(answers, c.For(t).FirstRun())
+	}, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{VirtualTime: true, Runs: 1}))
+	if got := fmt.Sprint(answers); got != "[true false false]" {
+		t.Errorf("got %s for two runs without faults and one with an accident", got)
+	}
+}
+
+func TestPortsOfARunStayTaken(t *testing.T) {
+	t.Parallel()
+	var used []string
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+		used = append(used, c.Addrs()...)
+		reliable(t, c)
+	}, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{Runs: 1}), overTCP)
+
+	free := 0
+	for _, address := range used {
+		guard, _ := ports.Guard(address)
+		if guard == nil {
+			continue
+		}
+		if l, err := net.Listen("tcp", address); err == nil {
+			free++
+			_ = l.Close()
+		}
+		_ = guard.Close()
+	}
+	if free > 0 {
+		t.Errorf("a cluster could listen on %d of %v", free, used)
+	}
+}

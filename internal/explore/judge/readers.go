@@ -1,0 +1,70 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
+)
+
+// A test that reads what it has sent may be checking its producer, or feeding its consumer. No request shows which, so the
+// advice in this file names both. The test decides with FirstRun, Produce or Ignore.
+
+// isOwnFailure reports whether a test has failed, panicked or hung during an accident, and nothing else has failed its run.
+func (j *judge) isOwnFailure(f Finding) bool {
+	isOwn := f.Kind == FailedCheck || f.Kind == Hung
+	return j.rules.Test && j.Accident.Happened && isOwn && f.Fails && f.Defect == "" && !j.verdict.Fails()
+}
+
+// suggestFirstRun tells a test how to keep the checks that need a healthy cluster out of the runs with an accident.
+func (j *judge) suggestFirstRun(f Finding) Finding {
+	if !j.isOwnFailure(f) {
+		return f
+	}
+	site := j.rules.Site
+	readBack := j.normal.ReadBack
+	wasRefused := j.Accident.does(RefusesWrite) && j.FailedSends > 0
+	switch {
+	case len(readBack) > 0 && !j.normal.AskedFirstRun:
+		f.LacksFirstRun = true
+		f.Mistake = "lacks FirstRun"
+		f.Witnessed = f.Kind == FailedCheck || wasRefused // Any other hang may be caused by a run beside this one.
+		f.Why = "The test reads its own records from " + j.Names.Real(readBack[0]) + ", and an accident can refuse a record or delay a consumer"
+		f.Fix = advice.Join(j.addFirstRun("the assertions and the consumer"), advice.Do(j.rules.HowToMarkAsInput(readBack[0]))).In("")
+	case wasRefused:
+		line := j.addFirstRun("any check or wait that needs each send to succeed")
+		if j.normal.AskedFirstRun {
+			line = advice.Do("If a check or a wait needs each send to succeed, move it behind the line with " + callsite.Method(site, "FirstRun") + ".")
+		}
+		f.Why = cmp.Or(f.Why, "This accident makes a send fail on purpose, and your code has returned an error")
+		f.Fix = advice.Join(advice.Do(f.Fix), line).In("")
+	case len(readBack) > 0:
+		start := "If the consumer of " + j.Names.Real(readBack[0]) + " only checks the records, start it only if " + callsite.Method(site, "FirstRun") + " is true."
+		f.Fix = advice.Do(start, f.Fix).In("")
+	}
+	return f
+}
+
+// addFirstRun returns the remedy that puts the line before some part of the test.
+func (j *judge) addFirstRun(before string) advice.Remedy {
+	sent := callsite.Method(j.rules.Site, "Sent")
+	return advice.Join(
+		advice.Do("Pass each id and error to "+sent+".").If(len(j.normal.Sent) == 0),
+		advice.Do("Add `"+callsite.ReturnUnlessFirstRun(j.rules.Site)+"` after the last call of "+sent+", and before "+before+"."),
+	)
+}
+
+// suggestInput adds to the finding of a producer whose records the test reads in every run.
+func (j *judge) suggestInput(f Finding) Finding {
+	if j.normal != nil && f.Fails && slices.Contains(j.normal.ReadBack, f.Topic) && !j.normal.AskedFirstRun {
+		f.addStep(j.rules.HowToMarkAsInput(f.Topic))
+	}
+	return f
+}
+
+// HowToMarkAsInput returns the sentence for a test that may fill a topic only to test its consumer.
+func (r Rules) HowToMarkAsInput(topic string) string {
+	return "If these records are only the input of a consumer under test, write them with the cluster's " +
+		callsite.Method(r.Site, "Produce") + ", or " + r.HowToIgnore(topic) + "."
+}

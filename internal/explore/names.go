@@ -1,0 +1,47 @@
+package explore
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/explore/alias"
+	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+)
+
+// This file finds the topics of a test whose names differ between runs. A strict test plans its accidents by their aliases. Any
+// other test only gets a gap for them, because accidents there could fail a test that earlier releases have passed.
+
+// learnAliases compares the names in the runs without faults, and in the runs that the user has chosen.
+func (e *explorer) learnAliases(runs []run.Result, chosen []scenario.Scenario) {
+	e.aliases = alias.Learn(runs[0].Topics, runs[len(runs)-1].Topics)
+	for i := range runs {
+		e.aliases, _ = e.aliases.WithRenumbered(runs[i].Topics)
+	}
+	for _, s := range chosen { // A replay may end before the clock changes a name.
+		e.aliases = e.aliases.With(s.Topic)
+	}
+}
+
+// noteNames looks for a name that has changed since the runs without faults, as one with the time in seconds does.
+func (e *explorer) noteNames(r *run.Result) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	var changed bool
+	e.aliases, changed = e.aliases.WithRenumbered(r.Topics)
+	if changed && e.Strict {
+		e.planIsStale.Store(true)
+	}
+}
+
+// withAliases returns copies of the runs without faults in which the topics have their aliases.
+func (e *explorer) withAliases(runs []run.Result) []run.Result {
+	runs = slices.Clone(runs)
+	for i := range runs {
+		r := &runs[i]
+		r.Rename(e.aliases.Match(r.Topics), e.rules)
+		r.Skipped = maps.Clone(r.Trace.Workload)
+		r.Last = maps.Clone(r.Trace.Seen)
+	}
+	return runs
+}
