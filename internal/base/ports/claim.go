@@ -10,7 +10,10 @@ import (
 )
 
 // These ports are below those that macOS and Windows give to connections, and to programs that ask for a free one.
-const FirstClaimed, Claimable = 12400, 3000
+const (
+	FirstClaimed = 12400
+	Claimable    = 3000
+)
 
 // Claim keeps a port from other clusters, also those of other processes: it holds the UDP port with the same
 // number. For port 0 it tries one at random. If another has the port, guard is nil.
