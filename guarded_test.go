@@ -7,68 +7,34 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// recorder is a TB that remembers.
-type recorder struct {
-	logs     []string
-	failed   string
-	cleanups []func()
-}
-
-// end runs the cleanups, as the end of a test does.
-func (r *recorder) end() {
-	for _, f := range slices.Backward(r.cleanups) {
-		f()
-	}
-}
-
-func (*recorder) Helper()                        {}
-func (r *recorder) Cleanup(f func())             { r.cleanups = append(r.cleanups, f) }
-func (r *recorder) Logf(format string, a ...any) { r.logs = append(r.logs, fmt.Sprintf(format, a...)) }
-
-func (r *recorder) Fatalf(format string, a ...any) {
-	r.failed = fmt.Sprintf(format, a...)
-	runtime.Goexit()
-}
-
-// onGoroutine runs f where it may call runtime.Goexit.
-func onGoroutine(f func()) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		f()
-	}()
-	<-done
-}
-
 func TestFailuresFailTheTest(t *testing.T) {
 	t.Parallel()
-	r := &recorder{}
+	r := &faketest.T{}
 	continued := false
-	onGoroutine(func() {
+	faketest.Run(func() {
 		c := Start(r)
 		c.Broker(7)
 		continued = true
 	})
-	r.end()
-	if want := cluster.ErrUnknownNode.Error() + ": broker 7"; !strings.HasPrefix(r.failed, want) || continued {
-		t.Errorf("failed with %q, continued: %v; want %q", r.failed, continued, want)
+	r.End()
+	if want := cluster.ErrUnknownNode.Error() + ": broker 7"; !strings.HasPrefix(r.Failure, want) || continued {
+		t.Errorf("failed with %q, continued: %v; want %q", r.Failure, continued, want)
 	}
 }
 
 // Goroutines that a test leaves behind neither fail it nor write to its log.
 func TestGoroutinesOutliveTheirTest(t *testing.T) {
 	t.Parallel()
-	r := &recorder{}
+	r := &faketest.T{}
 	c := Start(r, Brokers(2))
 	c.Broker(1).Crash()
 	var left sync.WaitGroup
@@ -79,22 +45,22 @@ func TestGoroutinesOutliveTheirTest(t *testing.T) {
 		t.Error("a wait returned though its condition is false")
 	})
 	<-waits
-	r.end()
+	r.End()
 	left.Wait()
-	logs := len(r.logs)
+	logs := len(r.Logs)
 	for _, verb := range []func(){
 		c.Broker(0).Crash, c.Broker(1).Restart, c.Controllers()[0].Restart, c.WaitHealthy, func() { c.Broker(7) },
 		func() { c.Chaos(1, cluster.ChaosOptions{For: time.Second}) },
 	} {
-		onGoroutine(verb)
+		faketest.Run(verb)
 	}
-	if r.failed != "" || len(r.logs) != logs {
-		t.Errorf("after its end the test failed with %q, and logged %q", r.failed, r.logs[logs:])
+	if r.Failure != "" || len(r.Logs) != logs {
+		t.Errorf("after its end the test failed with %q, and logged %q", r.Failure, r.Logs[logs:])
 	}
 }
 
 // strict is a TB whose failures are panics, so that the test itself can meet them.
-type strict struct{ recorder }
+type strict struct{ faketest.T }
 
 func (*strict) Fatalf(format string, a ...any) { panic(fmt.Sprintf(format, a...)) }
 
@@ -114,14 +80,14 @@ func TestFailuresOnTheGoroutineOfATest(t *testing.T) {
 	}
 	says(t, "broker 7", false)
 	t.Run("a subtest", func(t *testing.T) { says(t, "broker 7", true) })
-	r.end()
+	r.End()
 	says(t, "broker 7", false) // as in a cleanup
 	t.Run("another test", func(t *testing.T) { says(t, "broker 7", true) })
 }
 
 // printer is a TB with an Output, as *testing.T is.
 type printer struct {
-	recorder
+	faketest.T
 	out bytes.Buffer
 }
 
@@ -137,8 +103,8 @@ func TestTestLogEndsWithTheTest(t *testing.T) {
 	w.end()
 	logger.Error("late")
 	got := p.out.String()
-	if strings.Count(got, "\n") != 1 || !strings.Contains(got, "level=WARN msg=loud broker=1") || len(p.logs) > 0 {
-		t.Errorf("logged %q, and without Output %q", got, p.logs)
+	if strings.Count(got, "\n") != 1 || !strings.Contains(got, "level=WARN msg=loud broker=1") || len(p.Logs) > 0 {
+		t.Errorf("logged %q, and without Output %q", got, p.Logs)
 	}
 }
 
@@ -150,24 +116,24 @@ func TestAdvice(t *testing.T) {
 		"min.insync.replicas=3 replicas=2": {Brokers(2), Topic("a", 1, TopicConfig("min.insync.replicas", "3"))},
 		"advertised=kafka.test:9092":       {func(o *cluster.Options) { o.Advertise = []string{"kafka.test:9092"} }},
 	} {
-		r := &recorder{}
+		r := &faketest.T{}
 		Start(r, opts...)
-		r.end()
+		r.End()
 		n := 0
-		for _, l := range r.logs {
+		for _, l := range r.Logs {
 			if strings.HasPrefix(l, "minikafka: time=") && strings.Contains(l, want) {
 				n++
 			}
 		}
 		if n != 1 {
-			t.Errorf("%d lines say %q: %q", n, want, r.logs)
+			t.Errorf("%d lines say %q: %q", n, want, r.Logs)
 		}
 	}
 }
 
-// artist is a recorder that keeps artifacts, and has failed before its end if it should.
+// artist is a faketest.T that keeps artifacts, and has failed before its end if it should.
 type artist struct {
-	recorder
+	faketest.T
 	dir    string
 	before bool
 }
@@ -190,7 +156,7 @@ func TestLossAtTheEndOfATest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a := &artist{dir: t.TempDir(), before: tc.before}
-			onGoroutine(func() {
+			faketest.Run(func() {
 				staysInSync := Config("replica.lag.time.max.ms", "600000")
 				c := Start(a, append([]Option{Brokers(3), Topic("orders", 1), staysInSync}, tc.opts...)...)
 				release := c.HoldReplication("orders", 0)
@@ -203,12 +169,12 @@ func TestLossAtTheEndOfATest(t *testing.T) {
 				}
 				c.WaitLeader("orders", 0)
 			})
-			onGoroutine(a.end)
-			if got := strings.Contains(a.failed, "RequireNoLoss"); got != tc.fails || !tc.fails && a.failed != "" {
-				t.Errorf("the test failed with %q", a.failed)
+			a.End()
+			if got := strings.Contains(a.Failure, "RequireNoLoss"); got != tc.fails || !tc.fails && a.Failure != "" {
+				t.Errorf("the test failed with %q", a.Failure)
 			}
 			_, err := os.Stat(filepath.Join(a.dir, "audit.html"))
-			if log := a.failed + strings.Join(a.logs, "\n"); strings.Contains(log, "a book") != tc.report || (err == nil) != tc.report {
+			if log := a.Failure + strings.Join(a.Logs, "\n"); strings.Contains(log, "a book") != tc.report || (err == nil) != tc.report {
 				t.Errorf("page: %v; log:\n%s", err, log)
 			}
 		})

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 )
 
 func TestTimeoutDescribesLaggingGroups(t *testing.T) {
@@ -66,7 +68,7 @@ func TestTimeoutDescribesLaggingGroups(t *testing.T) {
 	}
 }
 
-type failedRecorder struct{ recorder }
+type failedRecorder struct{ faketest.T }
 
 func (*failedRecorder) Failed() bool { return true }
 
@@ -87,8 +89,8 @@ func TestFailedTestDescribesAGroupOnce(t *testing.T) {
 			check(t, err)
 			wait(c)
 			client.Close()
-			r.end()
-			if text := strings.Join(r.logs, "\n"); strings.Count(text, `Group "invoicing"`) != 1 {
+			r.End()
+			if text := strings.Join(r.Logs, "\n"); strings.Count(text, `Group "invoicing"`) != 1 {
 				t.Errorf("after a timeout that is %s, want the group once in:\n%s", name, text)
 			}
 		})
@@ -109,8 +111,8 @@ func TestGroupsOfFinishedTestsAreOnlyNamed(t *testing.T) {
 			check(t, client.CommitRecords(t.Context(), client.PollFetches(t.Context()).Records()[0]))
 			client.Close()
 			timeout := c.Unchecked().Wait("an invoice", func() bool { return false })
-			r.end()
-			for _, text := range []string{timeout.Error(), strings.Join(r.logs, "\n")} {
+			r.End()
+			for _, text := range []string{timeout.Error(), strings.Join(r.Logs, "\n")} {
 				describesOnlyOwn := strings.Count(text, "Group ") == 1 && strings.Contains(text, `Group "`+group+`" has a lag of 1`)
 				if !describesOnlyOwn || !strings.Contains(text, `"earlier"`) {
 					t.Errorf("the test of the group %s has printed:\n%s", group, text)

@@ -11,14 +11,14 @@ import (
 type T struct {
 	Logs     []string
 	Failure  string
-	Cleanups []func()
+	cleanups []func()
 }
 
 // Helper does nothing.
 func (*T) Helper() {}
 
 // Cleanup registers f for End.
-func (t *T) Cleanup(f func()) { t.Cleanups = append(t.Cleanups, f) }
+func (t *T) Cleanup(f func()) { t.cleanups = append(t.cleanups, f) }
 
 // Logf adds a line to Logs.
 func (t *T) Logf(format string, a ...any) { t.Logs = append(t.Logs, fmt.Sprintf(format, a...)) }
@@ -31,7 +31,7 @@ func (t *T) Fatalf(format string, a ...any) {
 
 // End runs all cleanups, as the end of a test does, even if one of them fails.
 func (t *T) End() {
-	for _, cleanup := range slices.Backward(t.Cleanups) {
+	for _, cleanup := range slices.Backward(t.cleanups) {
 		Run(cleanup)
 	}
 }
