@@ -52,14 +52,14 @@ type ACLFilter struct {
 
 // Selects reports whether the filter selects an ACL.
 func (f *ACLFilter) Selects(a ACL) bool {
-	number := func(wanted, v int8) bool { return wanted == aclAny || wanted == v }
-	text := func(wanted *string, v string) bool { return wanted == nil || *wanted == v }
-	named := text(f.Name, a.Name) && number(f.Pattern, a.Pattern)
+	matchesCode := func(wanted, v int8) bool { return wanted == aclAny || wanted == v }
+	matchesText := func(wanted *string, v string) bool { return wanted == nil || *wanted == v }
+	named := matchesText(f.Name, a.Name) && matchesCode(f.Pattern, a.Pattern)
 	if f.Pattern == PatternMatch {
 		named = f.Name == nil || a.AppliesTo(a.Resource, *f.Name)
 	}
-	return named && number(f.Resource, a.Resource) && text(f.Principal, a.Principal) && text(f.Host, a.Host) &&
-		number(f.Operation, a.Operation) && number(f.Permission, a.Permission)
+	return named && matchesCode(f.Resource, a.Resource) && matchesText(f.Principal, a.Principal) && matchesText(f.Host, a.Host) &&
+		matchesCode(f.Operation, a.Operation) && matchesCode(f.Permission, a.Permission)
 }
 
 // CreateACLs adds ACLs (AclControlManager.createAcls). The sender checks them. Result: nil.

@@ -35,8 +35,8 @@ func (e *edit) static(name string) string {
 	return e.configRules.Default(name)
 }
 
-// number parses a value that was validated before.
-func number(s string) int {
+// parseValidInt parses a value that was validated before.
+func parseValidInt(s string) int {
 	n, _ := strconv.Atoi(s)
 	return n
 }

@@ -97,7 +97,7 @@ func TestAlterConfigs(t *testing.T) {
 				}
 				return
 			}
-			e := newEdit(w.image, w.hidden, w.rules)
+			e := newEdit(w.image, w.controllerOnly, w.rules)
 			if got := e.overrides(c.change.Resource); !maps.Equal(got, c.got) {
 				t.Errorf("got %v, want %v", got, c.got)
 			}

@@ -296,7 +296,7 @@ func catchUp(t *testing.T, wipe bool) {
 	if got := c.controllers[away].Image(); !reflect.DeepEqual(got, active) {
 		t.Errorf("got %s\nwant %s", describe(got), describe(active))
 	}
-	// The hidden part of the metadata must be there, too.
+	// The metadata that only controllers know must be there, too.
 	for id := range c.controllers {
 		if id != away {
 			c.crashController(id)

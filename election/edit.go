@@ -8,8 +8,8 @@ import (
 	"github.com/minikafka/minikafka/log"
 )
 
-// hidden is the part of the metadata that brokers do not see.
-type hidden struct {
+// controllerOnly is the part of the metadata that brokers do not see.
+type controllerOnly struct {
 	// NextProducerID is the first id of the next block.
 	NextProducerID int64
 	// Placed is the number of partitions of user topics that were placed
@@ -42,15 +42,15 @@ func (o offline) holds(id log.PartitionID) bool {
 // topics and partitions are shared with the image: a change replaces them.
 type edit struct {
 	Image
-	hidden
+	controllerOnly
 	configRules ConfigRules
 
 	changed bool
 	copied  map[log.TopicID]bool // topics whose list of partitions is the edit's own
 }
 
-func newEdit(m *Image, h hidden, rules ConfigRules) *edit {
-	e := &edit{Image: *m, hidden: h, configRules: rules, copied: map[log.TopicID]bool{}}
+func newEdit(m *Image, h controllerOnly, rules ConfigRules) *edit {
+	e := &edit{Image: *m, controllerOnly: h, configRules: rules, copied: map[log.TopicID]bool{}}
 	e.Brokers, e.Offline = cloned(m.Brokers), cloned(h.Offline)
 	e.Topics, e.TopicsByID = cloned(m.Topics), cloned(m.TopicsByID)
 	e.BrokerConfigs, e.NamedConfigs = cloned(m.BrokerConfigs), cloned(m.NamedConfigs)
@@ -59,7 +59,7 @@ func newEdit(m *Image, h hidden, rules ConfigRules) *edit {
 
 // fork is an edit of this edit that only validates: it is thrown away.
 func (e *edit) fork() *edit {
-	f := newEdit(&e.Image, e.hidden, e.configRules)
+	f := newEdit(&e.Image, e.controllerOnly, e.configRules)
 	f.Index = 0
 	return f
 }

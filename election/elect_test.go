@@ -216,7 +216,7 @@ func TestEffectiveMinISR(t *testing.T) {
 		want    int
 	}{{"5", "1 2", 2}, {"2", "1 2 3", 2}, {"1", "1", 1}} {
 		w.create(numbers(c.rf), map[string]string{minISRConfig: c.min})
-		e := newEdit(w.image, w.hidden, w.rules)
+		e := newEdit(w.image, w.controllerOnly, w.rules)
 		if got := e.effectiveMinISR(e.Topics["t"]); got != c.want {
 			t.Errorf("min.insync.replicas %s on %s: %d", c.min, c.rf, got)
 		}

@@ -30,8 +30,8 @@ type fsm struct {
 
 // state is the newest image with the part of the metadata that brokers do not see.
 type state struct {
-	image  *Image
-	hidden hidden
+	image          *Image
+	controllerOnly controllerOnly
 }
 
 func newFSM(rules ConfigRules, logger *slog.Logger) *fsm {
@@ -51,7 +51,7 @@ func emptyImage() *Image {
 
 func (f *fsm) image() *Image { return f.state.Load().image }
 
-func (f *fsm) publish(m *Image, h hidden) {
+func (f *fsm) publish(m *Image, h controllerOnly) {
 	f.state.Store(&state{m, h})
 	f.changed.Signal()
 }
@@ -87,24 +87,31 @@ type loggedCommand struct {
 // applyCommands is [fsm.ApplyBatch] for entries that are decoded.
 func (f *fsm) applyCommands(commands []loggedCommand) {
 	last := f.state.Load()
-	e := newEdit(last.image, last.hidden, f.rules)
+	e := newEdit(last.image, last.controllerOnly, f.rules)
 	var results []result
 	for _, cmd := range commands {
-		term, index, changed := e.Term, e.Index, e.changed
-		e.Term, e.Index, e.changed = cmd.term, cmd.index, false
+		// A command must see its own place in the log, which becomes the epoch of a broker that it registers.
+		termBefore, indexBefore := e.Term, e.Index
+		e.Term, e.Index = cmd.term, cmd.index
+		// The batch shares one edit, so the flag is cleared to learn whether this command changes anything.
+		changedBefore := e.changed
+		e.changed = false
 		answer, err := cmd.apply(e)
 		if !e.changed {
-			e.Term, e.Index = term, index
+			// An image has the place of its last change. Otherwise that would depend on how each controller batches the entries.
+			e.Term, e.Index = termBefore, indexBefore
 		}
-		e.changed = e.changed || changed
+		e.changed = e.changed || changedBefore
 		results = append(results, result{cmd.proposal, answer, err})
 	}
 	if e.changed {
 		m := e.Image
-		f.publish(&m, e.hidden)
+		f.publish(&m, e.controllerOnly)
 	} else {
-		f.state.Store(&state{last.image, e.hidden})
+		// Brokers need no new image, but what only controllers know may have changed, such as the next producer id.
+		f.state.Store(&state{last.image, e.controllerOnly})
 	}
+	// The results come last, so that a proposer finds its change in the image.
 	for _, r := range results {
 		f.proposals.applied(r)
 	}
@@ -114,14 +121,14 @@ func (f *fsm) applyCommands(commands []loggedCommand) {
 type savedState struct {
 	*Image
 	Topics     []*Topic
-	TopicsByID any `json:",omitempty"` // hides the image's
-	Hidden     hidden
+	TopicsByID any            `json:",omitempty"` // hides the image's
+	Hidden     controllerOnly // stored snapshots have this name
 }
 
 // Snapshot takes the newest image, which never changes.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	s := f.state.Load()
-	return &savedState{Image: s.image, Topics: slices.Collect(maps.Values(s.image.Topics)), Hidden: s.hidden}, nil
+	return &savedState{Image: s.image, Topics: slices.Collect(maps.Values(s.image.Topics)), Hidden: s.controllerOnly}, nil
 }
 
 // Persist writes the snapshot.

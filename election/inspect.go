@@ -42,7 +42,7 @@ func Inspect(path string, rules ConfigRules) (*Contents, error) {
 			return fmt.Errorf("%w: %w", log.ErrCorruptFile, err)
 		}
 		c.Commit, c.Image = tx.Bucket(bucketMeta).Sequence(), f.image()
-		c.StaticMinISR = f.state.Load().hidden.Static[minISRConfig]
+		c.StaticMinISR = f.state.Load().controllerOnly.Static[minISRConfig]
 		return nil
 	})
 	if err != nil || c.Last.Index == 0 {

@@ -30,7 +30,7 @@ func (e *edit) change(t *Topic, i int, c change) bool {
 // effectiveMinISR is min.insync.replicas, but no more than the replication factor of
 // the topic's first partition (RCM.getTopicEffectiveMinIsr).
 func (e *edit) effectiveMinISR(t *Topic) int {
-	return min(number(e.topicConfig(t, minISRConfig)), len(t.Partitions[0].Replicas))
+	return min(parseValidInt(e.topicConfig(t, minISRConfig)), len(t.Partitions[0].Replicas))
 }
 
 // mode is how a topic elects when it loses a leader.

@@ -30,7 +30,7 @@ func TestRandomCommands(t *testing.T) {
 			w.applied = func(index uint64, entry []byte) {
 				entries = append(entries, &raft.Log{Index: index, Term: 1, Data: entry})
 			}
-			start, before, hid := w.next, w.image, w.hidden
+			start, before, hid := w.next, w.image, w.controllerOnly
 			for range 2000 {
 				_, _ = w.apply(randomCommand(r, w.image)) // Many are refused.
 				if t.Failed() {
@@ -78,9 +78,9 @@ func asJSON(t *testing.T, f *fsm) string {
 	b, err := json.Marshal(struct {
 		Topics  map[string]*Topic
 		Brokers map[int32]*Broker
-		Hidden  hidden
+		Hidden  controllerOnly
 		Index   uint64
-	}{p.image.Topics, p.image.Brokers, p.hidden, p.image.Index})
+	}{p.image.Topics, p.image.Brokers, p.controllerOnly, p.image.Index})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,11 +23,11 @@ func (noRules) Default(name string) string {
 
 // world applies commands to an image one by one, as the state machine does.
 type world struct {
-	t      *testing.T
-	image  *Image
-	hidden hidden
-	next   uint64
-	rules  ConfigRules
+	t              *testing.T
+	image          *Image
+	controllerOnly controllerOnly
+	next           uint64
+	rules          ConfigRules
 	// applied, if set, is called with each entry.
 	applied func(index uint64, entry []byte)
 }
@@ -63,10 +63,10 @@ func (w *world) apply(cmd Command) (any, error) {
 	if w.applied != nil {
 		w.applied(w.next, b)
 	}
-	e := newEdit(w.image, w.hidden, w.rules)
+	e := newEdit(w.image, w.controllerOnly, w.rules)
 	e.Term, e.Index = 1, w.next
 	answer, err := read.apply(e)
-	w.hidden = e.hidden
+	w.controllerOnly = e.controllerOnly
 	before := w.image
 	if e.changed {
 		m := e.Image

@@ -69,7 +69,7 @@ func (c *CreateTopics) partitions(e *edit) int {
 		case len(t.Assignment) > 0:
 			total += len(t.Assignment)
 		case t.Partitions == -1:
-			total += number(e.static(numPartitionsConfig))
+			total += parseValidInt(e.static(numPartitionsConfig))
 		default:
 			total += max(0, int(t.Partitions))
 		}
@@ -128,10 +128,10 @@ func (e *edit) newPartitions(n *NewTopic) ([]*Partition, error) {
 	}
 	count, rf := int(n.Partitions), int(n.ReplicationFactor)
 	if count == -1 {
-		count = number(e.static(numPartitionsConfig))
+		count = parseValidInt(e.static(numPartitionsConfig))
 	}
 	if rf == -1 {
-		rf = number(e.static(defaultRFConfig))
+		rf = parseValidInt(e.static(defaultRFConfig))
 	}
 	return e.placedPartitions(n.Name, count, rf)
 }

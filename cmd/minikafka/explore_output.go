@@ -23,8 +23,8 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
-// tell prints and saves the report. Its error has the exit code.
-func (f *exploreFlags) tell(r *report.Report, asJSON bool, stdout io.Writer) error {
+// writeReport prints and saves the report. Its error has the exit code.
+func (f *exploreFlags) writeReport(r *report.Report, asJSON bool, stdout io.Writer) error {
 	var unprinted error
 	switch {
 	case f.page == stdoutPage || f.junit == stdoutPage:
@@ -70,7 +70,7 @@ func (f *exploreFlags) judgeSaved(cmd *cobra.Command, o *clientOptions, args []s
 	if err != nil {
 		return err
 	}
-	return f.tell(r, o.json, cmd.OutOrStdout())
+	return f.writeReport(r, o.json, cmd.OutOrStdout())
 }
 
 // save writes the files that were asked for.

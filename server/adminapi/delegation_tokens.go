@@ -137,12 +137,18 @@ func DescribeDelegationToken(r *broker.Request, q *kmsg.DescribeDelegationTokenR
 	tokens := r.Broker.Image().Tokens
 	for _, id := range slices.Sorted(maps.Keys(tokens)) {
 		t := tokens[id]
-		has := func(principal string) bool { return t.Owner == principal || slices.Contains(t.Renewers, principal) }
+		ownsOrRenews := func(principal string) bool { return t.Owner == principal || slices.Contains(t.Renewers, principal) }
+		// A null list asks for all tokens, and an empty one for none. As in Kafka, a listed owner also matches a renewer.
 		asked := q.Owners == nil || slices.ContainsFunc(q.Owners, func(o kmsg.DescribeDelegationTokenRequestOwner) bool {
-			return has(o.PrincipalType + ":" + o.PrincipalName)
+			return ownsOrRenews(o.PrincipalType + ":" + o.PrincipalName)
 		})
-		if !asked || !has(r.Principal) && !r.May(kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeDelegationToken, id) &&
-			!r.May(kmsg.ACLOperationDescribeTokens, kmsg.ACLResourceTypeUser, t.Owner) {
+		if !asked {
+			continue
+		}
+		visible := ownsOrRenews(r.Principal) ||
+			r.May(kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeDelegationToken, id) ||
+			r.May(kmsg.ACLOperationDescribeTokens, kmsg.ACLResourceTypeUser, t.Owner)
+		if !visible {
 			continue
 		}
 		d := kmsg.DescribeDelegationTokenResponseTokenDetail{TokenID: id, HMAC: security.TokenHMAC(tokenKey(r), id)}
