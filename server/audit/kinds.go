@@ -29,7 +29,8 @@ const (
 	Extra Kind = "extra"
 	// Reordered records are in the log behind records that their producer sent later.
 	Reordered Kind = "reordered"
-	// Skipped records were never sent to a consumer group that has committed a later offset.
+	// Skipped records were never sent to a consumer group that has committed a later offset, or that has
+	// begun again at the end of the log.
 	Skipped Kind = "skipped"
 	// UnknownStored records are in the log, but their producer was not told so.
 	UnknownStored Kind = "unknown-stored"
@@ -67,7 +68,7 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	Missing:       {"Missing", "missing", "The records were expected, but are not in the log."},
 	Extra:         {"Extra", "extra", "The records are in the log, but were not expected, or not so often."},
 	Unavailable:   {"Unavailable", "only on stopped brokers", "The records return when one of these brokers leads again."},
-	Skipped:       {"Skipped", "skipped by a consumer group", "The group committed a later offset, but never received the records."},
+	Skipped:       {"Skipped", "skipped by a consumer group", "The group went on to a later offset, but never received the records."},
 	UnknownStored: {"Stored without a response", "stored without a response", "The records are in the log, but their producer was not told so."},
 
 	failedSend:      {"Send failed", "", "The send has returned an error. The audit cannot tell whether the records are in the log."},

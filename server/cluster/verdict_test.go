@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -163,6 +164,36 @@ func TestVerdictWithoutLeader(t *testing.T) {
 }
 
 // Each case has a finding with the remedy that is its name, and none if that is applied.
+func TestGroupThatHasNeverCommitted(t *testing.T) {
+	t.Parallel()
+	for want, start := range map[string]kgo.Offset{"redelivered a": kgo.NewOffset().AtStart(), "skipped b": kgo.NewOffset().AtEnd()} {
+		c := newAudited(t, 1)
+		visit := func() {
+			var fetches fetchCounter
+			member := client(t, c.Cluster, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(),
+				kgo.ConsumeResetOffset(start), kgo.FetchMaxWait(10*time.Millisecond), kgo.WithHooks(&fetches))
+			c.Wait("the response to a fetch", func() bool { return fetches.Load() > 0 })
+			member.Close()
+			c.Leader("orders", 0).CloseClientConnections() // or its last fetch may still get a record
+		}
+		c.Produce("orders", 0, minikafka.Values("a")...)
+		visit()
+		c.finds("")
+		c.Produce("orders", 0, minikafka.Values("b")...)
+		visit()
+		c.finds(want)
+	}
+}
+
+// fetchCounter counts the responses to a client's Fetch requests.
+type fetchCounter struct{ atomic.Int32 }
+
+func (n *fetchCounter) OnBrokerRead(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, err error) {
+	if key == kmsg.Fetch.Int16() && err == nil {
+		n.Add(1)
+	}
+}
+
 func TestRemedies(t *testing.T) {
 	t.Parallel()
 	choose := func(safe bool, careful, careless int) int { return map[bool]int{true: careful, false: careless}[safe] }

@@ -38,9 +38,9 @@ func play(t *testing.T, steps string) string {
 		switch verb {
 		case "join":
 			s.reader = nil
-			s.Tell(client, group, offset)
+			s.Tell(client, group, offset, logEnd, time.Now())
 		case "ask": // for the committed offset, on the same connection
-			s.Tell(client, group, offset)
+			s.Tell(client, group, offset, logEnd, time.Now())
 		case "no-client-id":
 			client = ""
 		case "connect":
@@ -59,7 +59,7 @@ func play(t *testing.T, steps string) string {
 		case "other-group-commits":
 			s.Commit(client, "other", offset, time.Now(), s.epochEnd)
 		case "other-group-asks":
-			s.Tell(client, "other", offset)
+			s.Tell(client, "other", offset, logEnd, time.Now())
 		case "client-deletes-other-group":
 			s.Delete("other", false)
 		case "tool-commits-for-other-group":
@@ -113,7 +113,6 @@ func TestFindings(t *testing.T) {
 		{"a member follows a truncation", "join -1, fetch 0 5, truncate 3, fetch 3 7, commit 7", ""},
 		{"a truncation after the last commit", "join -1, fetch 0 5, commit 5, truncate 3", ""},
 		{"a rebalance", "join -1, fetch 0 5, commit 3, join 3, fetch 3 7", "redelivered 3 5"},
-		{"a rebalance without commits", "join -1, fetch 0 5, join -1, fetch 0 5", ""},
 		{"two groups have one client id", "join -1, fetch 0 5, commit 3, join 3, fetch 3 7, other-group-commits 7", ""},
 		{
 			"another group has its own client id",
@@ -141,6 +140,34 @@ func TestFindings(t *testing.T) {
 		{"a reset backwards", "join -1, fetch 0 5, commit 5, reset 0, join 0, fetch 0 5, commit 5", ""},
 		{"a reset keeps what was skipped", "join -1, fetch 0 2, commit 2, commit 3, reset 5", "never sent 2 3"},
 		{"a deleted group begins anew", "join -1, fetch 0 5, commit 5, delete, join -1, fetch 0 5, commit 5", ""},
+	} {
+		if got := play(t, row.steps); got != row.want {
+			t.Errorf("%s: the findings are %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+func TestFindingsBeforeTheFirstCommit(t *testing.T) {
+	t.Parallel()
+	const begins, returns = "log-ends 4, join -1, fetch 0 2, ", "join -1, fetch 4 4"
+	for _, row := range []struct{ name, steps, want string }{
+		{"a member begins at the start again", begins + "join -1, fetch 0 4", "redelivered 0 2"},
+		{"a consumer outside the group reads too", begins + "connect, fetch 0 4", ""},
+		{"the group begins at the end", "log-ends 4, " + returns, ""},
+		{"a later member begins at the end", begins + returns, "began at end 2 4"},
+		{"it keeps its connection", begins + "ask -1, fetch 4 4", "began at end 2 4"},
+		{"no member gets a record", "log-ends 2, join -1, fetch 2 2, log-ends 4, " + returns + ", " + returns, "began at end 2 4"},
+		{"it seeks to a record", begins + "join -1, fetch 3 4", ""},
+		{"the first member seeks to the end", begins + "fetch 4 4", ""},
+		{"the first member has gone on with another connection", begins + "connect, fetch 2 4, " + returns, ""},
+		{"another client id has read the records", begins + "tool-fetches 0 4, " + returns, "began at end 2 4"},
+		{"the member goes back", begins + returns + ", fetch 2 3", "began at end 3 4"},
+		{"the topic was emptied before", begins + "log-starts 4, " + returns, ""},
+		{"the topic is emptied afterwards", begins + returns + ", log-starts 4", "began at end 2 4"},
+		{"some of the records are lost", begins + returns + ", truncate 3", "began at end 2 3"},
+		{"a tool has set the offset", begins + "join 4, fetch 4 4", ""},
+		{"the group is reset", begins + returns + ", reset 0", ""},
+		{"the reader may be that of another group", begins + "other-group-asks -1, " + returns + ", connect, fetch 4 4", ""},
 	} {
 		if got := play(t, row.steps); got != row.want {
 			t.Errorf("%s: the findings are %q, want %q", row.name, got, row.want)
@@ -181,20 +208,20 @@ func TestPosition(t *testing.T) {
 	fetch := func(client string, from, to int64) {
 		p.Ask(nil, client, from).Read(from, slices.Values([]Span{{From: from, To: to}}))
 	}
-	p.Tell("shop", "billing", -1)
+	p.Tell("shop", "billing", -1, 0, time.Now())
 	fetch("shop", 2, 3)
 	fetch("shop", 3, 4) // on a new connection
 	fetch("tool", 0, 8)
-	p.Tell("shop", "shipping", 5)
+	p.Tell("shop", "shipping", 5, 0, time.Now())
 	fetch("shop", 5, 9)
 	p.NoteStart(1)
-	p.Tell("archive", "from the log start", -1)
+	p.Tell("archive", "from the log start", -1, 0, time.Now())
 	fetch("archive", 1, 2)
 	for _, offset := range []int64{3, 6} {
-		p.Tell("mail", "joins twice", -1)
+		p.Tell("mail", "joins twice", -1, 0, time.Now())
 		fetch("mail", offset, offset+1)
 	}
-	p.Tell("search", "seeks", 2)
+	p.Tell("search", "seeks", 2, 0, time.Now())
 	fetch("search", 4, 5)
 	for group, want := range map[string]Position{
 		"billing": {BeganAt: 2, Fetched: 4}, "shipping": {Fetched: 9},

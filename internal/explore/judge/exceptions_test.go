@@ -204,17 +204,19 @@ func TestExpectedTopics(t *testing.T) {
 func TestFindingsOfTheAudit(t *testing.T) {
 	t.Parallel()
 	lacksB := out("a", "c")
-	skipped := foundByAudit(audit.Skipped)
+	skipped := all(foundByAudit(audit.Skipped), asked("OffsetCommit"))
 	reset := func(h *History) { h.Input.Reset = true }
 	ordered := all(reads("a", "b"), out("k:a", "k:b"), wrote("copy", "k:a", "k:b"))
 	tryAll(t, map[string]trial{
 		"a broken promise counts in an ignored topic": {
 			program: job, run: foundByAudit(audit.BrokenPromise), rules: Rules{Ignored: []string{"out"}}, want: string(audit.BrokenPromise) + "; audited 1 []",
 		},
-		"a reset explains only skips":      {program: consumer, run: all(audited(acks1), reset), want: "lost; audited 1 [c]"},
-		"a skip needs no reset":            {program: consumer, run: skipped, want: "skipped; audited 1 []"},
-		"a skip explains an accepted loss": {program: consumer, run: all(lacksB, skipped), acceptsLosses: true, want: "skipped; audited 1 []"},
-		"a repeat explains no loss":        {program: job, run: all(lacksB, foundByAudit(audit.Duplicated)), want: "duplicated; audited 1 []; never-stored 1 [b]"},
+		"a reset explains only skips":        {program: consumer, run: all(audited(acks1), reset), want: "lost; audited 1 [c]"},
+		"a program without commits may skip": {program: consumer, run: foundByAudit(audit.Skipped), want: "fine"},
+		"unless it commits without faults":   {program: all(consumer, asked("OffsetCommit")), run: foundByAudit(audit.Skipped), want: "skipped; audited 1 []"},
+		"a skip needs no reset":              {program: consumer, run: skipped, want: "skipped; audited 1 []"},
+		"a skip explains an accepted loss":   {program: consumer, run: all(lacksB, skipped), acceptsLosses: true, want: "skipped; audited 1 []"},
+		"a repeat explains no loss":          {program: job, run: all(lacksB, foundByAudit(audit.Duplicated)), want: "duplicated; audited 1 []; never-stored 1 [b]"},
 		"nor does a loss in another topic": {
 			program: all(job, wrote("copy", "a", "b")), run: all(lacksB, wrote("copy", "b")), want: "lost; never-stored 1 [a]; never-stored 1 [b]",
 		},

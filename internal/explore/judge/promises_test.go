@@ -95,11 +95,11 @@ func TestPromiseOfAConsumer(t *testing.T) {
 		"check of unfinished work": {program: consumer, run: all(committed(2), func(h *History) { h.Objection = "no" }), want: "unfinished"},
 		"reset promises":           {program: consumer, run: all(out("a"), killed, reset), want: "lost; reset-to-end 2 [b c]"},
 		"skipped by a reset": {
-			program: consumer, run: all(out("a", "b"), deployed, audited(audit.Finding{Kind: audit.Skipped, Count: 1}), reset),
+			program: consumer, run: all(out("a", "b"), deployed, asked("OffsetCommit"), audited(audit.Finding{Kind: audit.Skipped, Count: 1}), reset),
 			rules: Rules{FailOn: []audit.Kind{audit.Skipped}}, want: "skipped; reset-to-end 1 []",
 		},
 		"an accepted skip hides nothing": {
-			program: consumer, run: all(lacksB, killed, audited(audit.Finding{Kind: audit.Skipped, Count: 1})), want: "lost...",
+			program: consumer, run: all(lacksB, killed, asked("OffsetCommit"), audited(audit.Finding{Kind: audit.Skipped, Count: 1})), want: "lost...",
 		},
 		"expected number hides nothing": {program: consumer, run: all(out("a", "a", "c"), killed), rules: Rules{Expected: []string{"out"}}, want: "lost; early-commit 1 [b]"},
 
