@@ -46,7 +46,7 @@ var careless = map[string]carelessness{
 		unsafe: []string{
 			"kgo.RequiredAcks(kgo.LeaderAck())", "kgo.DisableIdempotentWrite()", "kgo.MaxProduceRequestsInflightPerBroker(5)", "kgo.RecordRetries(0)",
 		},
-		hasty: []string{"kgo.RecordDeliveryTimeout(time.Second)"},
+		hasty: []string{"kgo.RecordDeliveryTimeout(time.Second)", "kgo.AllowIdempotentProduceCancellation()"},
 		impatient: []string{
 			"kgo.ProduceRequestTimeout(time.Second)", "kgo.RequestTimeoutOverhead(time.Second)", "kgo.DialTimeout(time.Second)",
 			"kgo.ConnIdleTimeout(time.Second)", "kgo.RetryTimeout(time.Second)", "kgo.RequestRetries(0)", "kgo.UnknownTopicRetries(0)",
@@ -106,24 +106,64 @@ func (a advised) carelessSettings() []string { return careless[a.name].unsafe }
 // settingName finds the name of a setting, which in JavaScript follows a call.
 var settingName = regexp.MustCompile(`^(?:.*?\(\{ |config\.)?([\w.]+)`)
 
-// safeSettings applies the safe config to all careless settings. In the adapters, later settings replace earlier ones.
+func nameOf(setting string) string { return settingName.FindStringSubmatch(setting)[1] }
+
+// safeSettings applies the safe config to the user's settings, as its comments say. In the adapters, later settings replace earlier ones.
 func (a advised) safeSettings() []string {
 	config := advice.Libraries[a.name].Safe
 	settings := slices.Concat(careless[a.name].unsafe, careless[a.name].hasty)
 	if a.isImpatient {
 		settings = append(settings, careless[a.name].impatient...)
 	}
-	settings = slices.DeleteFunc(settings, func(setting string) bool {
-		return slices.Contains(slices.Concat(config.Remove, config.Aliases), settingName.FindStringSubmatch(setting)[1])
+	settings = slices.DeleteFunc(settings, func(setting string) bool { // So far, all are below their defaults.
+		return slices.ContainsFunc(config.Floors, func(f advice.Floor) bool { return f.Name == nameOf(setting) })
+	})
+	settings = slices.DeleteFunc(append(settings, a.generous...), func(setting string) bool {
+		return slices.Contains(slices.Concat(config.Remove, config.Aliases), nameOf(setting))
 	})
 	for _, line := range config.Lines {
+		setting := strings.TrimSuffix(line.Code, ",")
 		if line.Call != "" {
-			settings = append(settings, line.Call+"({ "+line.Code+" })")
-		} else {
-			settings = append(settings, strings.TrimSuffix(line.Code, ","))
+			setting = line.Call + "({ " + line.Code + " })"
+		}
+		hasHigher := slices.ContainsFunc(a.generous, func(own string) bool { return nameOf(own) == nameOf(setting) })
+		if !line.IsMinimum || !hasHigher {
+			settings = append(settings, setting)
 		}
 	}
 	return settings
+}
+
+// generous has settings that are more patient than both the defaults and the safe config.
+var generous = map[string][]string{
+	"confluent-kafka":    {"message.timeout.ms=0", "transaction.timeout.ms=600000"},
+	"confluent-kafka-go": {"delivery.timeout.ms=600000", "transaction.timeout.ms=600000"},
+	"Java":               {"delivery.timeout.ms=900000", "request.timeout.ms=400000", "max.block.ms=600000", "transaction.timeout.ms=600000"},
+	"franz-go":           {"kgo.TransactionTimeout(10 * time.Minute)"},
+	"sarama": {
+		"config.Producer.Retry.Max = 10000", "config.Producer.Retry.Backoff = time.Second", "config.Metadata.Retry.Max = 600",
+		"config.Metadata.Timeout = 10 * time.Minute", "config.Net.ReadTimeout = time.Minute", "config.Producer.Transaction.Timeout = 10 * time.Minute",
+	},
+	"kafka-go":     {"writer.MaxAttempts = 1000", "writer.WriteBackoffMax = 2 * time.Second"},
+	"kafka-python": {"delivery_timeout_ms=900000", "request_timeout_ms=60000", "max_block_ms=600000", "transaction_timeout_ms=600000"},
+	"aiokafka":     {"request_timeout_ms=120000", "transaction_timeout_ms=600000"},
+	"kafkajs":      {"new Kafka({ requestTimeout: 60000 })"},
+	"platformatic": {"new Producer({ retries: 1000 })", "new Producer({ timeout: 120000 })"},
+}
+
+func TestAdviceKeepsGenerousValues(t *testing.T) {
+	t.Parallel()
+	for _, c := range clients {
+		effective := map[string]string{}
+		for _, setting := range (advised{client: c, generous: generous[c.name]}).safeSettings() {
+			effective[nameOf(setting)] = setting
+		}
+		for _, own := range generous[c.name] {
+			if got := effective[nameOf(own)]; got != own {
+				t.Errorf("the safe config of %s turns %q into %q", c.name, own, got)
+			}
+		}
+	}
 }
 
 // release installs a release of the library. current is the program with the current one.

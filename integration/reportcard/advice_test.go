@@ -24,7 +24,7 @@ var releaseFlag = flag.String("release", "", "the release that TestAdvice tries 
 var adviceSample = map[string]string{"franz-go": "produce", "sarama": "transact", "kafka-go": "produce"}
 
 // TestAdvice applies the safe config of each library on top of careless settings, and explores the producer strictly.
-// It does so with the current release, with the oldest that the config allows, and once more with short timeouts.
+// It does so with the current release, with the oldest that the config allows, and on top of short and of generous timeouts.
 // The records are an hour old.
 func TestAdvice(t *testing.T) {
 	t.Parallel()
@@ -46,6 +46,7 @@ func TestAdvice(t *testing.T) {
 		inParallel(t, c.name+"/careless", current.isToldTheConfig)
 		inParallel(t, c.name+"@"+current.program.version, current.runAll)
 		inParallel(t, c.name+"-impatient", advised{client: c, program: current.program, isImpatient: true}.runAll)
+		inParallel(t, c.name+"-generous", advised{client: c, program: current.program, generous: generous[c.name]}.outlastsAnElection)
 		if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.name].Safe.Since); oldest != current.program.version {
 			inParallel(t, c.name+"@"+oldest, func(t *testing.T) {
 				advised{client: c, program: c.release(t, current.program, oldest)}.runAll(t)
@@ -67,6 +68,8 @@ type advised struct {
 	program program
 	// isImpatient is set if the user had made all timeouts short.
 	isImpatient bool
+	// generous are the long timeouts and the many retries that the user had set.
+	generous []string
 }
 
 func (a advised) runAll(t *testing.T) {
@@ -117,6 +120,20 @@ func (a advised) leavesASilentConnection(t *testing.T) {
 	c := minikafka.Start(t, safeCluster()...)
 	defer c.Accident(minikafka.SilentConnection, topic, 0, minikafka.Outage(time.Hour)).End()
 	a.storesAllOrders(t, c)
+}
+
+// outlastsAnElection leaves the partition without a leader for longer than sarama and aiokafka wait with only their safe configs.
+// It then commits a transaction, because libraries refuse some combinations of timeouts only with a transactional id.
+func (a advised) outlastsAnElection(t *testing.T) {
+	c := minikafka.Start(t, safeCluster()...)
+	c.Accident(minikafka.NoLeader, topic, 0, minikafka.Outage(50*time.Second))
+	a.storesAllOrders(t, c)
+	if a.lacks == reportcard.Transactions {
+		return
+	}
+	if err := a.sendInTurn(t, minikafka.Start(t, safeCluster()...), "transact", orders[:1], false); err != nil {
+		t.Error(err)
+	}
 }
 
 // survivesASlowStart delays the first responses for longer than the short timeouts. Accidents only begin with the first record.

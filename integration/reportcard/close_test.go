@@ -103,10 +103,15 @@ func TestClosingShop(t *testing.T) {
 	strict := minikafka.Exploring(minikafka.ExploreOptions{Strict: true, Timeout: starting})
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
 		_ = a.sendInTurn(t, c, "produce", orders[:1], false) // It calls Sent.
-		var err error
-		if outcome := a.closeEarly(t, c, orders[1]); strings.HasPrefix(outcome, "failed") {
-			err = errors.New(outcome)
-		}
-		c.Sent(topic, orders[1], err)
+		a.sendWithoutFlush(t, c, orders[1])
 	}, safeCluster(strict)...)
+}
+
+// sendWithoutFlush passes the result of [advised.closeEarly] to Sent.
+func (a advised) sendWithoutFlush(t *testing.T, c *minikafka.Cluster, id string) {
+	var err error
+	if outcome := a.closeEarly(t, c, id); strings.HasPrefix(outcome, "failed") {
+		err = errors.New(outcome)
+	}
+	c.Sent(topic, id, err)
 }

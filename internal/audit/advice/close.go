@@ -12,7 +12,7 @@ import (
 // librdkafka's "Purged in queue", which is also the result of a transaction that is aborted on purpose.
 var closeErrors = []string{
 	"client closed",                                      // franz-go
-	"Producer is closed forcefully",                      // Java and kafka-python
+	"Producer is closed forcefully",                      // Java; the close of kafka-python 3 raises a timeout before it fails any record
 	"Connection pool is closed.",                         // @platformatic/kafka
 	"Client closed while retrying",                       // @platformatic/kafka
 	"Cannot read properties of null (reading 'brokers')", // kafkajs, if the send was waiting for metadata

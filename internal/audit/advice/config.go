@@ -3,6 +3,8 @@ package advice
 import (
 	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // configColumns is the width at which the comments of a config are wrapped. Reports indent them further.
@@ -17,6 +19,8 @@ type Config struct {
 	Lines []Line
 	// Remove names the settings that must keep their defaults.
 	Remove []string
+	// Floors are the settings that may be raised, but not lowered.
+	Floors []Floor
 	// Aliases are other names of the settings in Lines. The user must remove them too.
 	Aliases []string
 	// Language is that of the lines, by its name in Markdown.
@@ -31,7 +35,14 @@ type Line struct {
 	Code string
 	// Call is the function that takes the setting, if the library has several.
 	Call string
+	// IsMinimum is set if a higher value of the user should stay.
+	IsMinimum bool
 }
+
+// Floor is a timeout or a backoff that is safe from its default on.
+type Floor struct{ Name, Default string }
+
+func (f Floor) String() string { return f.Name + " (" + f.Default + ")" }
 
 // String returns the config as it can be pasted: all but the settings are comments.
 func (c Config) String() string {
@@ -39,7 +50,11 @@ func (c Config) String() string {
 	if c.Language == "properties" || c.Language == "python" {
 		mark = "#"
 	}
-	lines := comment(mark, "Use "+c.Library+" "+c.Since+" or later.")
+	introduction := "Use " + c.Library + " " + c.Since + " or later."
+	if slices.ContainsFunc(c.Lines, func(line Line) bool { return line.IsMinimum }) {
+		introduction += " If you allow more retries or time, keep your values."
+	}
+	lines := comment(mark, introduction)
 	for _, line := range c.Lines {
 		text := line.Code
 		if line.Call != "" {
@@ -49,6 +64,10 @@ func (c Config) String() string {
 	}
 	if len(c.Remove) > 0 {
 		lines = append(lines, comment(mark, "Remove, if you set them: "+strings.Join(c.Remove, ", ")+".")...)
+	}
+	if len(c.Floors) > 0 {
+		floors := strings.Join(lists.Map(c.Floors, Floor.String), ", ")
+		lines = append(lines, comment(mark, "Remove, if yours are shorter than the default: "+floors+".")...)
 	}
 	if len(c.Aliases) > 0 {
 		const why = "Remove these aliases too, because they can override the lines above: "

@@ -15,13 +15,15 @@ var safeFranzGo = Config{
 	},
 	Remove: []string{
 		"kgo.DisableIdempotentWrite", "kgo.MaxProduceRequestsInflightPerBroker", "kgo.RecordRetries", "kgo.RecordDeliveryTimeout",
-		"kgo.TransactionTimeout",
+		"kgo.AllowIdempotentProduceCancellation",
 	},
+	Floors: []Floor{{"kgo.TransactionTimeout", "40s"}},
 	duties: "A record fails when its context ends, so give it one that outlasts a fault. " +
+		"If the outcome of a commit is unknown, repeat the commit. " +
 		"If a transaction fails, abort it, and repeat it only if the abort has succeeded.",
 }
 
-// safeSarama keeps the default of Net.ReadTimeout. If InitProducerID times out, sarama keeps that broken connection. Once that has
+// safeSarama allows no short Net.ReadTimeout. If InitProducerID times out, sarama keeps that broken connection. Once that has
 // happened with each broker, the start blocks until it has used all its retries.
 var safeSarama = Config{
 	Library:  "sarama",
@@ -31,16 +33,18 @@ var safeSarama = Config{
 		{Code: "config.Producer.RequiredAcks = sarama.WaitForAll"},
 		{Code: "config.Producer.Idempotent = true"},
 		{Code: "config.Net.MaxOpenRequests = 1"},
-		{Code: "config.Producer.Retry.Max = 3000"},
-		{Code: "config.Producer.Transaction.Retry.Max = 3000"},
-		{Code: "config.Metadata.Retry.Max = 60"},            // It looks for a leader only that often, and blocks meanwhile.
-		{Code: "config.Metadata.Timeout = 2 * time.Minute"}, // Otherwise, each of those tries can wait 30 s for each broker.
+		{Code: "config.Producer.Retry.Max = 3000", IsMinimum: true},
+		{Code: "config.Producer.Transaction.Retry.Max = 3000", IsMinimum: true},
+		{Code: "config.Metadata.Retry.Max = 60", IsMinimum: true},            // It looks for a leader only that often, and blocks meanwhile.
+		{Code: "config.Metadata.Timeout = 2 * time.Minute", IsMinimum: true}, // Otherwise, each of those tries can wait 30 s for each broker.
 	},
-	Remove: []string{
-		"Metadata.Retry.Backoff", "Net.ReadTimeout", "Producer.Retry.Backoff", "Producer.Transaction.Retry.Backoff", "Producer.Transaction.Timeout",
+	Floors: []Floor{
+		{"Metadata.Retry.Backoff", "250ms"}, {"Net.ReadTimeout", "30s"}, {"Producer.Retry.Backoff", "100ms"},
+		{"Producer.Transaction.Retry.Backoff", "100ms"}, {"Producer.Transaction.Timeout", "60s"},
 	},
-	duties: "Wait for all results before Close, which fails the records that wait for a retry. " +
-		"If the leader or the topic is missing, a send blocks for 15 s and then fails, so repeat it.",
+	duties: "The same goes for a BackoffFunc, which overrides its Backoff. " +
+		"Wait for all results before Close, which fails the records that wait for a retry. " +
+		"If the leader or the topic is missing, a send fails once Metadata.Retry.Max or Metadata.Timeout is used up, so repeat it.",
 }
 
 // safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.
@@ -50,13 +54,16 @@ var safeKafkaGo = Config{
 	Language: "go",
 	Lines: []Line{
 		{Code: "writer.RequiredAcks = kafka.RequireAll"},
-		{Code: "writer.MaxAttempts = 300"},
-		{Code: "writer.WriteBackoffMax = time.Second"},
+		{Code: "writer.MaxAttempts = 300", IsMinimum: true},
+		{Code: "writer.WriteBackoffMax = time.Second", IsMinimum: true},
 	},
 	duties: "No setting makes kafka-go retry while a partition has no leader, or after its context has ended, " +
 		"so send a record again after an error, for a limited time. Give the writer the addresses of all brokers. " +
 		"With Async, only Completion gets the error. kafka-go has no idempotent producer, so consumers must drop duplicates.",
 }
+
+// javaTimeouts is for a user who keeps a long request.timeout.ms. The producer would refuse to start.
+const javaTimeouts = "delivery.timeout.ms must exceed request.timeout.ms plus linger.ms."
 
 var safeJava = Config{
 	Library:  "kafka-clients",
@@ -66,13 +73,15 @@ var safeJava = Config{
 		{Code: "acks=all"},
 		{Code: "enable.idempotence=true"},
 		{Code: "retries=2147483647"},
-		{Code: "delivery.timeout.ms=300000"},
+		{Code: "delivery.timeout.ms=300000", IsMinimum: true},
 	},
-	Remove: []string{"max.in.flight.requests.per.connection", "request.timeout.ms", "max.block.ms", "transaction.timeout.ms"},
-	duties: "If commitTransaction times out, call it again, because the commit may have succeeded.",
+	Remove: []string{"max.in.flight.requests.per.connection"},
+	Floors: []Floor{{"request.timeout.ms", "30000"}, {"max.block.ms", "60000"}, {"transaction.timeout.ms", "60000"}},
+	duties: javaTimeouts + " If commitTransaction times out, call it again, because the commit may have succeeded.",
 }
 
-const librdkafkaDuties = "Keep to one request in flight: with more, librdkafka can lose records when the leader changes."
+const librdkafkaDuties = "A message or delivery timeout of 0 means no limit, so keep it. " +
+	"Keep to one request in flight: with more, librdkafka can lose records when the leader changes."
 
 // safeLibrdkafka sets no message.timeout.ms, because librdkafka refuses one above the timeout of a transaction.
 var safeLibrdkafka = Config{
@@ -85,9 +94,16 @@ var safeLibrdkafka = Config{
 		{Code: "retries=2147483647"},
 		{Code: "max.in.flight.requests.per.connection=1"},
 	},
-	Remove:  []string{"transaction.timeout.ms", "message.timeout.ms", "delivery.timeout.ms"},
+	Floors:  []Floor{{"transaction.timeout.ms", "60000"}, {"message.timeout.ms", "300000"}, {"delivery.timeout.ms", "300000"}},
 	Aliases: []string{"request.required.acks", "message.send.max.retries", "max.in.flight"},
 	duties:  librdkafkaDuties,
+}
+
+// safeConfluentJavaScript is safeLibrdkafka with a number for acks, as the types for TypeScript demand.
+func safeConfluentJavaScript() Config {
+	config := safeLibrdkafka
+	config.Lines = append([]Line{{Code: "acks=-1"}}, config.Lines[1:]...)
+	return config
 }
 
 // safeDotnet is safeLibrdkafka with the properties of ProducerConfig.
@@ -101,11 +117,11 @@ var safeDotnet = Config{
 		{Code: "MessageSendMaxRetries = 2147483647,"},
 		{Code: "MaxInFlight = 1,"},
 	},
-	Remove: []string{"TransactionTimeoutMs", "MessageTimeoutMs"},
+	Floors: []Floor{{"TransactionTimeoutMs", "60000"}, {"MessageTimeoutMs", "300000"}},
 	duties: librdkafkaDuties,
 }
 
-// safeKafkaPython keeps the default of connections_max_idle_ms, because kafka-python also closes a connection that waits for a
+// safeKafkaPython allows no short connections_max_idle_ms, because kafka-python also closes a connection that waits for a
 // response. If that is the response to InitProducerID, all sends fail.
 var safeKafkaPython = Config{
 	Library:  "kafka-python",
@@ -116,15 +132,18 @@ var safeKafkaPython = Config{
 		{Code: "retries=2147483647,"},
 		{Code: "max_in_flight_requests_per_connection=1,"},
 		{Code: "enable_idempotence=True,"},
-		{Code: "delivery_timeout_ms=300000,"},
+		{Code: "delivery_timeout_ms=300000,", IsMinimum: true},
 	},
-	Remove: []string{"request_timeout_ms", "max_block_ms", "bootstrap_timeout_ms", "connections_max_idle_ms", "transaction_timeout_ms"},
+	Floors: []Floor{
+		{"request_timeout_ms", "30000"}, {"max_block_ms", "60000"}, {"bootstrap_timeout_ms", "30000"},
+		{"connections_max_idle_ms", "540000"}, {"transaction_timeout_ms", "60000"},
+	},
 	duties: "After a send has failed, create a new producer, because the old one can fail all later records. " +
 		"A commit can report success although a send has failed, so wait for each send's result first. " +
 		"A transaction can hang when its coordinator crashes, so give it a time limit. " + restartTransactions,
 }
 
-// safeAiokafka keeps the default of request_timeout_ms, which is also how long it waits on a silent connection.
+// safeAiokafka does not raise request_timeout_ms, which is also how long it waits on a silent connection.
 var safeAiokafka = Config{
 	Library:  "aiokafka",
 	Since:    "0.13.0",
@@ -133,8 +152,8 @@ var safeAiokafka = Config{
 		{Code: `acks="all",`},
 		{Code: "enable_idempotence=True,"},
 	},
-	Remove: []string{"request_timeout_ms", "transaction_timeout_ms"},
-	duties: "aiokafka gives up after 40 s without a leader. " +
+	Floors: []Floor{{"request_timeout_ms", "40000"}, {"transaction_timeout_ms", "60000"}},
+	duties: "aiokafka gives up after request_timeout_ms without a leader. " +
 		"After a send has failed, create a new producer, because the old one can fail all later records.",
 }
 
@@ -149,12 +168,12 @@ var safeKafkajs = Config{
 	Since:    "2.0.0",
 	Language: "js",
 	Lines: []Line{
-		{Code: "retry: { retries: 300, maxRetryTime: 1000 },", Call: "new Kafka"}, // These are for connecting and for metadata.
-		{Code: "retry: { retries: 300 },", Call: "producer"},
+		{Code: "retry: { retries: 300, maxRetryTime: 1000 },", Call: "new Kafka", IsMinimum: true}, // These are for connecting and for metadata.
+		{Code: "retry: { retries: 300 },", Call: "producer", IsMinimum: true},
 		{Code: "idempotent: true,", Call: "producer"},
 		{Code: "acks: -1,", Call: "send"},
 	},
-	Remove: []string{"requestTimeout"},
+	Floors: []Floor{{"requestTimeout", "30000"}},
 	duties: oneSendAtATime + " kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long. " +
 		restartTransactions,
 }
@@ -165,9 +184,9 @@ var safePlatformatic = Config{
 	Language: "js",
 	Lines: []Line{
 		{Code: "idempotent: true,", Call: "new Producer"},
-		{Code: "retries: 300,", Call: "new Producer"},
-		{Code: "retryDelay: 1000,", Call: "new Producer"},
-		{Code: "timeout: 60000,", Call: "new Producer"}, // This is also the timeout of a transaction, by default 5 s.
+		{Code: "retries: 300,", Call: "new Producer", IsMinimum: true},
+		{Code: "retryDelay: 1000,", Call: "new Producer", IsMinimum: true},
+		{Code: "timeout: 60000,", Call: "new Producer", IsMinimum: true}, // This is also the timeout of a transaction, by default 5 s.
 		{Code: "acks: ProduceAcks.ALL,", Call: "send"},
 	},
 	duties: oneSendAtATime,

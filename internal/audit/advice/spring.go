@@ -7,18 +7,16 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
-// SpringBoot returns the safe config for Java as Spring Boot spells it, which has fields for only two of its settings.
+// SpringBoot returns the safe config for Java as Spring Boot spells it. Spring has fields of its own for acks and retries,
+// but what a user has set in the producer's properties would override those.
 func SpringBoot() Config {
-	spell := func(setting string) string {
-		if name, _, _ := strings.Cut(setting, "="); name == "acks" || name == "retries" {
-			return "spring.kafka.producer." + setting
-		}
-		return "spring.kafka.producer.properties." + setting
-	}
 	config := safeJava
-	config.Lines = lists.Map(config.Lines, func(line Line) Line { return Line{Code: spell(line.Code)} })
-	config.Remove = lists.Map(config.Remove, spell)
-	config.duties = "" // Spring makes the calls that they are about.
+	config.Lines = lists.Map(config.Lines, func(line Line) Line {
+		line.Code = "spring.kafka.producer.properties." + line.Code
+		return line
+	})
+	// Java's duty for commits is left out, because Spring makes those calls.
+	config.duties = "Look for those in spring.kafka.producer.properties and spring.kafka.properties. " + javaTimeouts
 	return config
 }
 
@@ -29,7 +27,7 @@ func SafeConfigsIn(framework string, libraries []string) string {
 		return SafeConfigs(libraries...)
 	}
 	config := SpringBoot()
-	config.duties = "If your own code configures the producer, set these there, without Spring's prefixes."
+	config.duties += " If your own code configures the producer, set these there, without Spring's prefixes."
 	others := slices.DeleteFunc(slices.Clone(libraries), func(name string) bool { return name == "Java" })
 	return strings.TrimSpace(config.paragraph("Spring Boot, in application.properties") + "\n\n" + SafeConfigs(others...))
 }

@@ -14,7 +14,7 @@ func TestSafeConfigsIn(t *testing.T) {
 		t.Errorf("without a framework, the configs are:\n%s", got)
 	}
 	got := advice.SafeConfigsIn("spring-boot", libraries)
-	for _, want := range []string{"  spring.kafka.producer.acks=all\n", "  spring.kafka.producer.properties.enable.idempotence=true\n", advice.SafeConfigs("librdkafka")} {
+	for _, want := range []string{"  spring.kafka.producer.properties.acks=all\n", "producer.properties.retries=", advice.SafeConfigs("librdkafka")} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q in:\n%s", want, got)
 		}

@@ -31,7 +31,7 @@ class CarelessShopTest {
             List<DynamicTest> all = runs.toList();
             String summary = assertThrows(AssertionError.class, all.get(all.size() - 1).getExecutable()).getMessage();
             assertTrue(summary.contains("Lost: \"a book\""), summary);
-            assertTrue(summary.contains("spring.kafka.producer.acks=all"), summary);
+            assertTrue(summary.contains("spring.kafka.producer.properties.acks=all"), summary);
         }
     }
 
