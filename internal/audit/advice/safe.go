@@ -39,8 +39,11 @@ var safeSarama = Config{
 		{Code: "config.Metadata.Timeout = 2 * time.Minute", IsMinimum: true}, // Otherwise, each of those tries can wait 30 s for each broker.
 	},
 	Floors: []Floor{
-		{"Metadata.Retry.Backoff", "250ms"}, {"Net.ReadTimeout", "30s"}, {"Producer.Retry.Backoff", "100ms"},
-		{"Producer.Transaction.Retry.Backoff", "100ms"}, {"Producer.Transaction.Timeout", "60s"},
+		{"Metadata.Retry.Backoff", "250ms"},
+		{"Net.ReadTimeout", "30s"},
+		{"Producer.Retry.Backoff", "100ms"},
+		{"Producer.Transaction.Retry.Backoff", "100ms"},
+		{"Producer.Transaction.Timeout", "60s"},
 	},
 	duties: "The same goes for a BackoffFunc, which overrides its Backoff. " +
 		"Wait for all results before Close, which fails the records that wait for a retry. " +
@@ -135,8 +138,11 @@ var safeKafkaPython = Config{
 		{Code: "delivery_timeout_ms=300000,", IsMinimum: true},
 	},
 	Floors: []Floor{
-		{"request_timeout_ms", "30000"}, {"max_block_ms", "60000"}, {"bootstrap_timeout_ms", "30000"},
-		{"connections_max_idle_ms", "540000"}, {"transaction_timeout_ms", "60000"},
+		{"request_timeout_ms", "30000"},
+		{"max_block_ms", "60000"},
+		{"bootstrap_timeout_ms", "30000"},
+		{"connections_max_idle_ms", "540000"},
+		{"transaction_timeout_ms", "60000"},
 	},
 	duties: "After a send has failed, create a new producer, because the old one can fail all later records. " +
 		"A commit can report success although a send has failed, so wait for each send's result first. " +
