@@ -191,15 +191,32 @@ func (s *Shard) Changed(m *election.Image) {
 	if s.offsets.empty() {
 		return
 	}
+	if deleted := s.deletedTopics(old, m); len(deleted) > 0 {
+		s.topicsDeleted(deleted)
+	}
+}
+
+// sharingContext is the [coordinator.Context] of a broker, whose shards look for deleted topics only once for each image.
+type sharingContext interface {
+	DeletedTopics(from, to *election.Image, find func(from, to *election.Image) map[string][16]byte) map[string][16]byte
+}
+
+// deletedTopics returns the ids of the topics that only the old image has, by name. The caller must not change them.
+func (s *Shard) deletedTopics(old, m *election.Image) map[string][16]byte {
+	if shared, ok := s.ctx.(sharingContext); ok {
+		return shared.DeletedTopics(old, m, findDeletedTopics)
+	}
+	return findDeletedTopics(old, m)
+}
+
+func findDeletedTopics(old, m *election.Image) map[string][16]byte {
 	deleted := map[string][16]byte{}
 	for id, t := range old.TopicsByID {
 		if m.TopicsByID[id] == nil {
 			deleted[t.Name] = id
 		}
 	}
-	if len(deleted) > 0 {
-		s.topicsDeleted(deleted)
-	}
+	return deleted
 }
 
 // longestPrefix is how much of a client id a member id has room for: ids are stored as
