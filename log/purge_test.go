@@ -31,7 +31,7 @@ func TestPurgeLeavesOnlyLiveEntries(t *testing.T) {
 	must(t, d.Crash())
 
 	must(t, Purge(path, nil, func(id PartitionID) bool { return id != unassigned.id }))
-	must(t, boltfile.PunchHoles(path))
+	must(t, boltfile.PunchHoles(path, 0))
 	checkTree(t, path)
 	used, unused, err := boltfile.Usage(path)
 	if err != nil || unused < 10*used {

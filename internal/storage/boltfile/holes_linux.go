@@ -7,9 +7,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// PunchHoles gives the blocks of a file's unused pages back to the file system, if that supports it.
-// It works on a full disk. The file must be intact, and nobody may have it open.
-func PunchHoles(path string) error {
+// HasRoom reports whether a file's disk has ample room for a copy of it.
+func HasRoom(path string) bool {
+	var disk unix.Statfs_t
+	info, err := os.Stat(path)
+	if err != nil || unix.Statfs(path, &disk) != nil {
+		return false
+	}
+	return disk.Bavail*uint64(disk.Bsize) >= 2*uint64(info.Size())
+}
+
+// PunchHoles gives the blocks of a file's unused pages back to the file system, if that supports it. It leaves out
+// holes below minBytes. It works on a full disk. The file must be intact, and nobody may have it open.
+func PunchHoles(path string, minBytes int64) error {
 	free, pageSize, err := freePages(path)
 	if err != nil {
 		return err
@@ -32,7 +42,8 @@ func PunchHoles(path string) error {
 		for end < len(free) && free[end] {
 			end++
 		}
-		if end == first {
+		if end == first || int64(end-first)*pageSize < minBytes {
+			first = end
 			continue
 		}
 		const mode = unix.FALLOC_FL_PUNCH_HOLE | unix.FALLOC_FL_KEEP_SIZE

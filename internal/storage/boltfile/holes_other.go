@@ -3,4 +3,7 @@
 package boltfile
 
 // PunchHoles does nothing on this system.
-func PunchHoles(string) error { return nil }
+func PunchHoles(string, int64) error { return nil }
+
+// HasRoom only matters where [PunchHoles] has an effect.
+func HasRoom(string) bool { return true }

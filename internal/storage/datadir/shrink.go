@@ -53,7 +53,7 @@ func (d *Dir) shrink() {
 		}
 	}
 	for _, id := range large {
-		for _, err := range []error{failed[id], d.compact(id)} {
+		for _, err := range []error{failed[id], d.release(id)} {
 			if err != nil {
 				d.options.Warn(fmt.Sprintf("cannot give back all unused space of %s: %v", d.path(BrokerFile(id)), err))
 			}
@@ -65,8 +65,8 @@ func (d *Dir) shrink() {
 // those that it can erase with that room.
 const purgeAttempts = 3
 
-// purge erases the deleted data in a file, which needs room for a few pages. Even if that fails, it frees the blocks of
-// unused pages, where the system can. unchanged says that the file is as Open has checked it.
+// purge erases the deleted data in a file, which needs room for a few pages. If the disk may be full, it frees the blocks of
+// all unused pages, where the system can. unchanged says that the file is as Open has checked it.
 func (d *Dir) purge(broker int32, unchanged bool) error {
 	// The last entries of one controller may never be committed, so all must agree.
 	assigned := func(id log.PartitionID) bool {
@@ -80,7 +80,22 @@ func (d *Dir) purge(broker int32, unchanged bool) error {
 	commits := d.Commits(name, func(error) {})
 	commits.Checked = unchanged
 	err := log.Purge(d.path(name), commits, assigned)
-	return cmp.Or(err, boltfile.PunchHoles(d.path(name)))
+	if err == nil && boltfile.HasRoom(d.path(name)) {
+		return nil // Holes are slow, and a copy may replace the file anyway.
+	}
+	return cmp.Or(err, boltfile.PunchHoles(d.path(name), 0))
+}
+
+// largeHoleBytes is the size from which a hole is worth its milliseconds on a disk with room.
+const largeHoleBytes = 1 << 20
+
+// release gives back the unused space of a purged file: with a compact copy, or else with holes.
+func (d *Dir) release(broker int32) error {
+	path := d.path(BrokerFile(broker))
+	if err := d.compact(broker); err != nil {
+		return errors.Join(err, boltfile.PunchHoles(path, 0)) // A quota can be used up on a disk with room.
+	}
+	return boltfile.PunchHoles(path, largeHoleBytes)
 }
 
 // compact replaces a file with a copy that has no unused pages, if these are a quarter of it. That needs

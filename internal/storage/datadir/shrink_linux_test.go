@@ -5,11 +5,13 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -107,5 +109,39 @@ func TestAFullDiskGetsTheSpaceOfDeletedData(t *testing.T) {
 		for _, filler := range fillers {
 			must(t, os.Remove(filler))
 		}
+	}
+}
+
+func TestADiskWithRoomGetsFewHoles(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		records         string // k is kept, and d is deleted
+		replaced, holes bool
+	}{
+		"most of the file": {records: "kdddddddddk", replaced: true},
+		"small parts":      {records: strings.Repeat("kkkkkkkd", 8)},
+		"one large part":   {records: strings.Repeat("k", 56) + "ddddddddk", holes: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := options(t.TempDir())
+			o.Brokers = 1
+			o.Topics = []cluster.Topic{{Name: "k", Partitions: 1}, {Name: "d", Partitions: 1}}
+			c := start(t, o)
+			for _, topic := range test.records {
+				_, err := c.Produce(string(topic), 0, cluster.Record{Value: make([]byte, bigRecordBytes)})
+				must(t, err)
+			}
+			must(t, c.DeleteTopic("d"), c.Close())
+			original, err := os.Open(filepath.Join(o.DataDir, datadir.BrokerFile(0)))
+			must(t, err)
+			defer original.Close()
+
+			var before, after unix.Stat_t
+			must(t, unix.Fstat(int(original.Fd()), &before), start(t, o).Close(), unix.Fstat(int(original.Fd()), &after))
+			freed := (before.Blocks - after.Blocks) * 512
+			if (after.Nlink == 0) != test.replaced || (freed >= bigRecordBytes) != test.holes {
+				t.Errorf("the original file has %d names, and %d bytes of it were freed", after.Nlink, freed)
+			}
+		})
 	}
 }
