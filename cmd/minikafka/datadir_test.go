@@ -10,15 +10,18 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -30,6 +33,42 @@ func TestServeRemembersItsNodes(t *testing.T) {
 	p.serve("--data-dir", dir)
 	if s := p.status(); len(s.Brokers) != 2 || s.Brokers[1].ID != 7 || len(s.Controllers) != 2 {
 		t.Errorf("%v", s)
+	}
+}
+
+func TestControlSocketInANewDataDir(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	dir := filepath.Join(p.dir, "data")
+	p.env = append(p.env, controlEnv+"="+filepath.Join(dir, "control.sock"))
+	p.serve("--data-dir", dir, "--no-sync", "--brokers", "1", "--listen", "127.0.0.1:0")
+	if s := p.status(); len(s.Brokers) != 1 {
+		t.Errorf("%v", s)
+	}
+}
+
+func TestSlowSyncsGetAWarning(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		flags *serveFlags
+		took  time.Duration
+		warns bool
+	}{
+		"slow":            {&serveFlags{dataDir: "data"}, slowSync, true},
+		"fast":            {&serveFlags{dataDir: "data"}, slowSync - 1, false},
+		"without syncs":   {&serveFlags{dataDir: "data", noSync: true}, slowSync, false},
+		"temporary files": {&serveFlags{}, slowSync, false},
+	} {
+		var stderr strings.Builder
+		test.flags.warnOfSlowSyncs(func(string) time.Duration { return test.took }, &stderr)
+		if strings.Contains(stderr.String(), "--no-sync is faster, but a real power cut") != test.warns {
+			t.Errorf("%s: the start prints %q", name, stderr.String())
+		}
+	}
+	dir := t.TempDir()
+	serveOnce(t, dir, "--brokers 1", func(engine.Cluster) error { return nil })
+	if datadir.SyncTime(dir) == 0 && runtime.GOOS != "windows" { // Its clock is too coarse.
+		t.Error("the syncs of a data directory cannot be measured")
 	}
 }
 

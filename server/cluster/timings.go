@@ -60,6 +60,7 @@ func FastTimings() Timings {
 			"group.consumer.min.heartbeat.interval.ms":                    "200",
 			"group.initial.rebalance.delay.ms":                            "0",
 			"add.partitions.to.txn.retry.backoff.ms":                      "1",
+			"add.partitions.to.txn.retry.backoff.max.ms":                  "2000", // Unlike Kafka's, our commits may be synced.
 			"group.share.assignment.interval.ms":                          "0",
 			"group.share.heartbeat.interval.ms":                           "200",
 			"group.share.min.heartbeat.interval.ms":                       "200",

@@ -39,6 +39,9 @@ type Socket struct {
 func Listen(env Environment, path, dataDir string) (*Socket, error) {
 	c := &Socket{ready: make(chan struct{}), closed: make(chan struct{})}
 	path = cmp.Or(path, env(SocketEnv))
+	if dataDir != "" {
+		_ = os.MkdirAll(dataDir, 0o755) // The socket may be in it. If this fails, the cluster reports why.
+	}
 	var err error
 	switch {
 	case path != "":
@@ -99,7 +102,6 @@ func (c *Socket) listenInDataDir(env Environment, dataDir string) error {
 	if alive(followFile(path)) {
 		return datadir.InUse(dataDir)
 	}
-	_ = os.MkdirAll(dataDir, 0o755)
 	removeLeftover(path)
 	if c.listen(path) == nil {
 		return nil
