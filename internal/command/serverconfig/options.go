@@ -77,8 +77,8 @@ func Unused(o *cluster.Options) []string {
 	return note(withoutEffect, slices.Compact(unused))
 }
 
-// numberedHost is the end of a listener's host such as kafka-2 or broker1.
-var numberedHost = regexp.MustCompile(`(?i)(?:^|://)((?:[\w-]*(?:kafka|broker))[_-]?\d{1,2})(?:[.:]|$)`)
+// numberedHost is the end of a listener's host such as kafka-2 or broker03. The number 0 or 1 is also common for a single broker.
+var numberedHost = regexp.MustCompile(`(?i)(?:^|://)((?:[\w-]*(?:kafka|broker))[_-]?(?:0?[2-9]|[1-9]\d))(?:[.:]|$)`)
 
 // signsOfOtherNodes names the settings that only make sense beside other brokers or controllers. With several brokers,
 // only the addresses of other controllers count.

@@ -134,7 +134,8 @@ func TestSettings(t *testing.T) {
 		// Other nodes, and volumes.
 		{zk + "BROKERS=1 KAFKA_BROKER_ID=1 KAFKA_ADVERTISED_HOST_NAME=10.0.0.2", nil, `} ["settings without effect`},
 		{zk + "BROKERS=1 KAFKA_BROKER_ID=2", nil, "(broker.id=2), but this cluster does not join the other nodes: keep one node"},
-		{zk + "BROKERS=1 KAFKA_ADVERTISED_HOST_NAME=kafka-1 KAFKA_MIN_INSYNC_REPLICAS=2", nil, "(the host kafka-1, several replicas)"},
+		{zk + "BROKERS=1 KAFKA_ADVERTISED_HOST_NAME=kafka-2 KAFKA_MIN_INSYNC_REPLICAS=2", nil, "(the host kafka-2, several replicas)"},
+		{zk + "BROKERS=1 KAFKA_ADVERTISED_HOST_NAME=kafka1", nil, `} ["settings without effect`},
 		{"BROKERS=1 KAFKA_ZOOKEEPER_CONNECT=a:1,b:1", nil, "(several ZooKeeper servers)"},
 		{"KAFKA_LOG_DIRS=/d", nil, `add --data-dir \"/d\""]`},
 		{"KAFKA_LOG_DIRS=/tmp/d", nil, `} ["settings without effect`},
