@@ -14,8 +14,27 @@ import (
 // GroupIDs returns the sorted ids of all groups. If a coordinator cannot be asked, it returns an error with the ids that the
 // others know.
 func (s *Stage) GroupIDs(ctx context.Context) ([]string, error) {
+	return s.listGroups(ctx, kmsg.ListGroupsRequest{})
+}
+
+// GroupIDsActiveFirst is like [Stage.GroupIDs], but the groups without members come last.
+func (s *Stage) GroupIDsActiveFirst(ctx context.Context) ([]string, error) {
+	all, err := s.GroupIDs(ctx)
+	if err != nil {
+		return all, err
+	}
+	// An error only costs the order. A broker behind a proxy may be too old to list groups by their state.
+	empty, _ := s.listGroups(ctx, kmsg.ListGroupsRequest{Version: 4, StatesFilter: []string{"Empty"}})
+	active := slices.DeleteFunc(all, func(id string) bool {
+		_, isEmpty := slices.BinarySearch(empty, id)
+		return isEmpty
+	})
+	return slices.Concat(active, empty), nil
+}
+
+func (s *Stage) listGroups(ctx context.Context, q kmsg.ListGroupsRequest) ([]string, error) {
 	return s.askCoordinators(ctx, "__consumer_offsets", func(broker int32) (ids []string, err error) {
-		resp, err := s.Ask(ctx, broker, kmsg.NewPtrListGroupsRequest())
+		resp, err := s.Ask(ctx, broker, new(q))
 		if err != nil {
 			return nil, err
 		}

@@ -38,3 +38,14 @@ func Split(value string) (list []string) {
 	}
 	return list
 }
+
+// Filter returns a new slice with the elements for which keep is true. It is never nil.
+func Filter[T any](all []T, keep func(T) bool) []T {
+	kept := []T{}
+	for i := range all {
+		if keep(all[i]) {
+			kept = append(kept, all[i])
+		}
+	}
+	return kept
+}

@@ -53,7 +53,7 @@ type picture struct {
 	sample
 	cursor
 	// Events are those of nodes and of the partition. Eventful is set if any partition has had one.
-	// Acknowledgements do not count.
+	// Acknowledgements and aborts do not count, because they are routine.
 	Events   []audit.Event `json:"events"`
 	Eventful bool          `json:"eventful"`
 	// Cells are the replicas' records from the offset From, by broker.
@@ -83,7 +83,7 @@ func (v views) picture(ctx context.Context, q pictureQuery) (picture, error) {
 		}
 		encoded, err := json.Marshal(p.sample)
 		p.Sum = crc32.ChecksumIEEE(encoded)
-		if p.Sum != q.Sum || p.Eventful {
+		if p.Sum != q.Sum || p.Eventful || len(p.Events) > 0 {
 			p.addCells(v.stage)
 			return p, err
 		}
@@ -119,7 +119,7 @@ func (p *picture) addEvents(ledger *audit.Ledger, at place) {
 		if e.Kind == audit.Acknowledged {
 			continue
 		}
-		p.Eventful = true
+		p.Eventful = p.Eventful || e.Kind != audit.Aborted
 		if e.Topic == "" || at == (place{e.Topic, e.Partition}) {
 			p.Events = append(p.Events, e)
 		}

@@ -19,10 +19,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -87,7 +89,7 @@ func (s *Server) KeepToken(dir string) error {
 
 // Serve shows a cluster in the background, until Close. The executor is that of the control socket.
 func (s *Server) Serve(c engine.Cluster, e *control.Executor, t Timers) {
-	v := views{c, backstage.Of(c), e, t, rand.Text()}
+	v := views{c, backstage.Of(c), e, t, rand.Text(), new(atomic.Pointer[[]audit.Total])}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{token}/{$}", serveFile)
 	mux.HandleFunc("GET /{token}/{file}", serveFile)
@@ -95,6 +97,7 @@ func (s *Server) Serve(c engine.Cluster, e *control.Executor, t Timers) {
 		"about": answer(v.about), "status": answer(v.status), "picture": answer(v.picture), "records": answer(v.records),
 		"configs": answer(v.configs), "sizes": answer(v.sizes), "audit": answer(v.audit), "do": answer(v.do),
 		"search": answer(v.search), "value": answer(v.value), "transactions": answer(v.transactions), "partition": answer(v.partition),
+		"groups": answer(v.groups), "producers": answer(v.producers),
 	} {
 		mux.Handle("POST /{token}/api/"+name, handler)
 	}

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -23,6 +24,8 @@ type views struct {
 	executor *control.Executor
 	timers   Timers
 	run      string // differs at each start, so that an open page notices a restart
+	// audited are the producers of the latest audit, which knows their acks.
+	audited *atomic.Pointer[[]audit.Total]
 }
 
 // Timers are how long the cluster takes to notice failures. Copied tests get the same.
@@ -108,6 +111,8 @@ func (v views) audit(context.Context, struct{}) (object, error) {
 	v.stage.Settle()
 	began := time.Now()
 	r := v.stage.Owner().Report().Brief()
+	v.audited.Store(new(r.Producers))
+	r.Producers = nil
 	redelivered := r.Count(audit.Redelivered) // is normal, and gets one line
 	r.Findings = slices.DeleteFunc(r.Findings, func(f audit.Finding) bool { return f.Kind == audit.Redelivered })
 	more := max(0, len(r.Findings)-maxFindings)

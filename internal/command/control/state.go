@@ -42,6 +42,42 @@ type description interface {
 	isDead() bool
 }
 
+// listIDs waits until all coordinators have listed their groups or transactions.
+func (e *Executor) listIDs(ctx context.Context, what string, list func(*backstage.Stage, context.Context) ([]string, error)) (ids []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, min(coordinatorsWithin, e.stage.Patience))
+	defer cancel()
+	err = e.stage.AskUntil(ctx, "the coordinators that know all "+what, func() (err error) {
+		ids, err = list(e.stage, ctx)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%w: try again when the brokers are back, or name one of the %s", err, what)
+	}
+	return ids, nil
+}
+
+// FirstGroups describes up to limit groups that match, as the command groups does, and counts all groups. Those with members come first.
+func (e *Executor) FirstGroups(ctx context.Context, limit int, matches func(cluster.GroupState) bool) (groups any, total int, err error) {
+	ids, err := e.listIDs(ctx, "groups", (*backstage.Stage).GroupIDsActiveFirst)
+	if err != nil {
+		return nil, 0, err
+	}
+	first := []groupResult{}
+	for _, id := range ids {
+		g, err := e.cluster.Group(id)
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return nil, 0, err
+		}
+		if g.State != cluster.DeadGroup && matches(g) {
+			first = append(first, withLag(e.cluster, g))
+		}
+		if len(first) == limit {
+			break
+		}
+	}
+	return first, len(ids), nil
+}
+
 // showing shows all groups or transactions, or the one that the argument names.
 func showing[T description](describe func(engine.Cluster, string) (T, error), list func(*backstage.Stage, context.Context) ([]string, error)) action {
 	return func(e *Executor, req Request) (string, any, error) {
@@ -49,15 +85,9 @@ func showing[T description](describe func(engine.Cluster, string) (T, error), li
 			s, err := describe(e.cluster, req.Args[0])
 			return s.String(), s, err
 		}
-		ctx, cancel := context.WithTimeout(req.Context(), min(coordinatorsWithin, e.stage.Patience))
-		defer cancel()
-		var ids []string
-		err := e.stage.AskUntil(ctx, "the coordinators that know all "+req.Verb, func() (err error) {
-			ids, err = list(e.stage, ctx)
-			return err
-		})
+		ids, err := e.listIDs(req.Context(), req.Verb, list)
 		if err != nil {
-			return "", nil, fmt.Errorf("%w: try again when the brokers are back, or name one of the %s", err, req.Verb)
+			return "", nil, err
 		}
 		all := []T{}
 		for _, id := range ids {

@@ -64,5 +64,5 @@ export function timelineCard() {
       times[i][0] !== times[i - 1]?.[0] && h('li.day', {}, h('time', {}, `${times[i][0]}, ${zone}`)),
       h(`li.${tones[e.kind] ?? ''}`, {},
         h('time', {}, times[i][1]), h('span', {}, e.broker >= 0 && e.kind !== 'isr' && h('b', {}, `broker ${e.broker} `), e.text)),
-    ])))
+    ])), state.oldAborts > 0 && note(`The timeline leaves out ${count(state.oldAborts, 'earlier abort')}.`))
 }

@@ -1,36 +1,40 @@
 // Consumer groups and producers.
 
-import { execute } from './api.js'
+import { api } from './api.js'
 import { tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, patch, select, table } from './dom.js'
 import { acksOf, count, nameOf, number, zone } from './format.js'
-import { filtered, filterField, list, redraw } from './lists.js'
+import { filterField, filterOf, list, redraw } from './lists.js'
 import { loops, state } from './state.js'
 
 const maxRows = 100
 
-/** The last complete list. @type {Group[]} */
-let groups = []
+/** The last list that the coordinators have given. @type {Answers['groups']} */
+let listed = { groups: [], total: 0 }
 /** Whether the coordinators have responded since the tab was opened. */
 let isListed = false
 let chosenGroup = ''
-/** @type {Batches[]} */
-let producers = []
+/** @type {Answers['producers']} */
+let sending = { producers: [], settings: null, total: 0 }
 
-const restMs = () => 1000 + 3 * [...state.topics.values()].flat().length
+/** A longer list is refreshed more rarely. @param {number} total */
+const restMs = total => 1000 + total / 4 + 3 * [...state.topics.values()].flat().length
+
+/** The server applies the filter, because it sends only the beginning of a long list. */
+const reload = () => loops.tab.restart()
 
 export const groupsTab = {
   draw() {
-    if (groups.length > 0) return groupCards()
+    if (listed.total > 0) return groupCards()
     const isEmpty = isListed && !loops.tab.error
     return card('Groups', null, note(isEmpty ? 'No groups yet. Start a consumer with a group.id.' : 'Waiting for the coordinators to list their groups.'))
   },
   reset: () => { isListed = false },
   /** @param {AbortSignal} signal */
   async load(signal) {
-    groups = /** @type {Group[]} */ ((await execute({ verb: 'groups', args: [] }, signal)).result)
+    listed = await api('groups', { filter: filterOf('group') }, signal)
     isListed = true
-    return restMs()
+    return restMs(listed.total)
   },
 }
 
@@ -68,14 +72,14 @@ const stateBadge = group => badge(group.state || 'no coordinator', group.state =
 
 /** Lists the groups, and shows the chosen one, or else the first. */
 function groupCards() {
-  const shown = filtered('group', groups, group => [group.id, ...topicsOf(group)])
+  const shown = listed.groups
   const chosen = shown.find(group => group.id === chosenGroup) ?? shown.at(0)
   const choose = (/** @type {Group} */ group) => {
     chosenGroup = group.id
     redraw()
   }
   return [
-    card('Groups', filterField('group', 'a group or its topic'), list('group', groups.length, ['Group', 'State', 'Members', 'Lag'], shown.map(group => [
+    card('Groups', filterField('group', 'a group or its topic', reload), list('group', listed.total, ['Group', 'State', 'Members', 'Lag'], shown.map(group => [
       button(group.id, () => choose(group), { class: 'link', 'aria-current': group === chosen }), stateBadge(group), group.members.length, lagBadges(group),
     ])), Boolean(loops.tab.error) && note('This list may be out of date, because the last request for it has failed.')),
     chosen && groupCard(chosen),
@@ -123,23 +127,23 @@ function resetOffsets(group) {
 }
 
 export const producersTab = {
-  draw: () => producers.length === 0 ? card('Producers', null, note('No producer has sent anything yet.'))
-    : card('Producers', filterField('producer', 'a part of the client id'), list('producer', producers.length,
+  draw: () => sending.total === 0 ? card('Producers', null, note('No producer has sent anything yet.'))
+    : card('Producers', filterField('producer', 'a part of the client id', reload), list('producer', sending.total,
       ['Client', 'acks', 'Idempotent', 'Records', 'Batches', 'Records per batch', 'Bytes per batch', 'Refused', 'Compression'],
-      filtered('producer', producers, p => [p.client_id]).map(producerRow))),
+      sending.producers.map(producerRow))),
   /** @param {AbortSignal} signal */
   async load(signal) {
-    const before = producers.length
-    producers = /** @type {{producers: Batches[] | null}} */ ((await execute({ verb: 'stats', args: [] }, signal)).result).producers ?? []
-    state.eventful ||= producers.length > before
-    return restMs()
+    const before = sending.total
+    sending = await api('producers', { filter: filterOf('producer') }, signal)
+    state.eventful ||= sending.total > before
+    return restMs(sending.total)
   },
 }
 
 /** The audit knows the acks. @param {Batches} p */
 function producerRow(p) {
   const idempotent = p.producer_id >= 0
-  const settings = state.audit?.report.producers?.map(t => t.producer).filter(s => s.client_id === p.client_id && s.idempotent === idempotent)
+  const settings = sending.settings?.map(t => t.producer).filter(s => s.client_id === p.client_id && s.idempotent === idempotent)
   return [
     p.client_id, [...new Set(settings?.map(acksOf))].map(acks => badge(acks, acks === 'all' ? 'good' : 'warn')), idempotent ? 'yes' : 'no',
     ...[p.records, p.batches, p.records / p.batches, p.bytes / p.batches, p.refused].map(number), Object.keys(p.codecs).join(', '),

@@ -9,12 +9,15 @@ const filters = {}
 /** Draws the page again, without asking the server. */
 export const redraw = () => dispatchEvent(new Event('redraw'))
 
-/** @param {string} noun @param {string} placeholder */
-export const filterField = (noun, placeholder) => h('div.filter', {}, field('Filter', h('input', {
-  type: 'search', placeholder, value: filters[noun] ?? '',
+/** @param {string} noun */
+export const filterOf = noun => filters[noun] ?? ''
+
+/** @param {string} noun @param {string} placeholder @param {() => unknown} changed */
+export const filterField = (noun, placeholder, changed = redraw) => h('div.filter', {}, field('Filter', h('input', {
+  type: 'search', placeholder, value: filterOf(noun),
   oninput: event => {
     filters[noun] = /** @type {HTMLInputElement} */ (event.target).value
-    redraw()
+    changed()
   },
 })))
 
@@ -23,12 +26,12 @@ export const filterField = (noun, placeholder) => h('div.filter', {}, field('Fil
  * @template Item @param {string} noun @param {Item[]} all @param {(item: Item) => string[]} names
  */
 export function filtered(noun, all, names) {
-  const words = (filters[noun] ?? '').toLowerCase().split(/\s+/)
+  const words = filterOf(noun).toLowerCase().split(/\s+/)
   return all.filter(item => words.every(word => names(item).some(name => name.toLowerCase().includes(word))))
 }
 
 /** @param {string} noun @param {number} total how many there are without the filter @param {string[]} heads @param {Child[][]} rows */
 export const list = (noun, total, heads, rows) => [
   h('div.list', {}, table(heads, rows)),
-  note(rows.length === total ? count(total, noun) : `${number(rows.length)} of ${count(total, noun)}`),
+  note(rows.length === total ? count(total, noun) : `${number(rows.length)} of ${count(total, noun)}; ${number(total - rows.length)} left out`),
 ]

@@ -54,7 +54,7 @@ function readAddress() {
   const [tab, topic = '', number] = location.hash.slice(1).split('/')
   const partition = Number(number) || 0
   if (topic !== state.topic || partition !== state.partition) {
-    Object.assign(state, { topic, partition, picture: undefined, events: [], logs: new Map() })
+    Object.assign(state, { topic, partition, picture: undefined, events: [], oldAborts: 0, logs: new Map() })
     loops.picture.restart()
   }
   state.tab = Object.hasOwn(tabs, tab) ? tab : 'Cluster'
@@ -74,5 +74,5 @@ loops.audit.run(loadAudit, drawAside)
 loops.tab.run(async signal => tabs[state.tab].load?.(signal) ?? 60000, drawMain)
 loops.picture.run(loadPicture, () => {
   if (state.tab === 'Cluster') drawMain()
-  if (state.picture?.eventful) drawAside()
+  if (state.picture?.eventful || state.picture?.events.length) drawAside()
 })

@@ -3,6 +3,7 @@
 import { api, Loop } from './api.js'
 
 const eventsKept = 60
+const abortsKept = 3
 const blockSize = 32
 
 export const about = await api('about')
@@ -20,6 +21,8 @@ export const state = {
   picture: undefined,
   /** @type {TimelineEvent[]} */
   events: [],
+  /** How many aborts of transactions the events leave out. */
+  oldAborts: 0,
   /** The log of each broker when it last ran. @type {Map<number, {log: Replica, cells: Cell[] | null}>} */
   logs: new Map(),
   /** @type {Answers['audit'] | undefined} */
@@ -69,6 +72,14 @@ export async function loadStatus(signal) {
   return 1000 + 3 * (status.partitions?.length ?? 0)
 }
 
+/** Some applications abort transactions all the time, which must not push out a crash. @param {TimelineEvent[]} added */
+function addEvents(added) {
+  const events = [...state.events, ...added]
+  const oldAborts = new Set(events.filter(e => e.kind === 'aborted').slice(0, -abortsKept))
+  state.oldAborts += oldAborts.size
+  state.events = events.filter(e => !oldAborts.has(e)).slice(-eventsKept)
+}
+
 /** @param {AbortSignal} signal */
 export async function loadPicture(signal) {
   const { topic, partition, picture: old } = state
@@ -76,7 +87,7 @@ export async function loadPicture(signal) {
   if (picture.topics !== (old?.topics ?? state.topics.size)) loops.status.restart()
   state.picture = picture
   state.nodes = picture.nodes ?? state.nodes
-  state.events = [...state.events, ...picture.events].slice(-eventsKept)
+  addEvents(picture.events)
   state.eventful ||= picture.eventful
   for (const log of picture.partition?.logs ?? []) {
     if (log.log_end >= 0) state.logs.set(log.broker, { log, cells: picture.cells[log.broker] })

@@ -44,7 +44,7 @@ interface Finding {
   kind: string, topic: string, partition: number, count: number, time: string, cause: string, remedy?: string
   records?: { offset: number, time: string, key?: string, value: string }[], producer?: Producer, group?: string
 }
-interface AuditReport { to: string, acknowledged: number, findings: Finding[] | null, producers?: { producer: Producer }[], limits?: string[] }
+interface AuditReport { to: string, acknowledged: number, findings: Finding[] | null, limits?: string[] }
 
 interface Answers {
   about: { verbs: Verb[], help: Strings, timers: Timers, run: string }
@@ -56,6 +56,8 @@ interface Answers {
   partition: number
   transactions: Record<number, Stored['Transaction']>
   configs: { all: Strings, changed: Strings }
+  groups: { groups: Group[], total: number }
+  producers: { producers: Batches[], settings: { producer: Producer }[] | null, total: number }
   sizes: Record<string, number>
   audit: { report: AuditReport, more: number, redelivered: number, took_ms: number }
   do: { error?: string, text?: string, result: unknown }
