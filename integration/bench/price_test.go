@@ -50,7 +50,7 @@ func BenchmarkWholeTest(b *testing.B) {
 	each := func(start func(testing.TB) []string) float64 {
 		return cpuMs(func() {
 			for range tests {
-				scoped(b, func(t testing.TB) { produceAndCommit(t, target{seeds: start(t)}) })
+				scoped(b, func(t testing.TB) { produceAndCommit(t, target{seeds: start(t)}, "orders") })
 			}
 		}) / tests
 	}
@@ -70,17 +70,20 @@ func BenchmarkWholeTest(b *testing.B) {
 	})
 }
 
-func produceAndCommit(t testing.TB, cluster target) {
+// lastKey is that of the last record of [produceAndCommit].
+const lastKey = "order-99"
+
+func produceAndCommit(t testing.TB, cluster target, topic string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	records := make([]*kgo.Record, 100)
 	for i := range records {
-		records[i] = &kgo.Record{Topic: "orders", Key: fmt.Append(nil, i), Value: value(100)}
+		records[i] = &kgo.Record{Topic: topic, Key: fmt.Append(nil, "order-", i), Value: value(100)}
 	}
 	if err := cluster.client(t).ProduceSync(ctx, records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	reader := cluster.client(t, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	reader := cluster.client(t, kgo.ConsumerGroup("readers-of-"+topic), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
 	for got := 0; got < len(records); {
 		fetches := reader.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {

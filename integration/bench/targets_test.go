@@ -24,7 +24,7 @@ type target struct {
 }
 
 // startKfake starts the peer with three brokers.
-func startKfake(b *testing.B) target {
+func startKfake(b testing.TB) target {
 	c, err := kfake.NewCluster(kfake.NumBrokers(3))
 	if err != nil {
 		b.Fatal(err)

@@ -94,7 +94,7 @@ func BenchmarkWaits(b *testing.B) {
 				c := startFresh(t, side)
 				start.add(side, time.Since(begin))
 				c.create(t, "orders", 6, 3)
-				produceAndCommit(t, c.target)
+				produceAndCommit(t, c.target, "orders")
 			})
 			whole.add(side, time.Since(begin))
 			scoped(b, func(t testing.TB) { failover.add(side, failOver(t, startFresh(t, side))) })

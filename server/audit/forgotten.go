@@ -344,13 +344,16 @@ func (a *resolvedAttempt) remembers(offset int64) bool {
 // resend that shows two connections to have one producer.
 const oldOrder = "The order of older records was checked only once, so some reordered records may not be counted."
 
-func (l *Ledger) noteOldOrder(d *draft) {
-	for _, streams := range l.streams {
-		for id, s := range streams {
-			disrupted := l.clients[id] != nil && !l.clients[id].lastDisruption.IsZero()
-			if disrupted && s.wentBack && len(s.horizons) > 0 {
-				d.note(oldOrder)
-			}
+func (l *Ledger) noteOldOrder(e *evidence) {
+	for id, s := range l.streams[e.name] {
+		if !s.wentBack || len(s.horizons) == 0 {
+			continue
+		}
+		for _, p := range e.partitions {
+			p.provisional = true // The note names no topic, and the client may yet be disrupted in another one.
+		}
+		if c := l.clients[id]; c != nil && !c.lastDisruption.IsZero() {
+			e.report.note(oldOrder)
 		}
 	}
 }
