@@ -130,15 +130,19 @@ var habitSubjects = map[string]subject{
 
 	"line before the sends":   {test: inFirstRun(twoOrders), options: strict, want: `only the first run calls Sent\s+fix +` + moveTheLine},
 	"line before each client": {test: inFirstRun(unreported), want: `only the first run connects.*\s+fix +` + moveTheLine},
-	"line after the first one": {options: refusals, passes: true, want: "the order of orders, because only the first run.*" + moveTheLine, test: inTurn(reliable, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+	"line after the first one": {options: refusals, passes: true, want: "the last sends to orders, because only the first run sends 1 further record. " + moveTheLine, test: inTurn(reliable, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-1", sendTo(t, c, "orders", "order-1"))
 	}))},
 	"line before Sent": {options: strict, want: moveTheLine, test: inTurn(unreported, inFirstRun(func(_ *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-0", nil)
 	}))},
-	"line before a second topic": {options: refusals, passes: true, want: `the sends to bills-\w+, because it gets records only in the first run`, test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+	"line before a second topic": {options: refusals, passes: true, want: `the last sends to bills-\w+, because only the first run sends 2`, test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"))
 	}))},
+	"line before a second topic without Strict": {passes: true, want: `the last sends to bills-\w+`, test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+		sendTwo(t, c, newTopic(c, "bills"))
+	}))},
+	"line after the reader":      {test: inTurn(twoOrders, readsBack, inFirstRun(inTurn())), options: earlyCrash, passes: true, want: "Not tested: the flush of orders"},
 	"all checks behind the line": {test: inTurn(unreported, inFirstRun(readsBack)), passes: true, want: "Not tested: the checks behind FirstRun"},
 
 	"input from a producer":             {test: inTurn(careless, readsBack), want: "(?s)Lost: .*" + markAsInput},
@@ -160,7 +164,10 @@ var habitSubjects = map[string]subject{
 		c.CreateTopic(topic, 1)
 		_ = sendTo(t, c, topic, "beat")
 	}},
-	"clock":                {test: afterTheClock(5), options: strictly(noGaps), passes: true, want: `faults: 2 records in bills-\d+\.\s+18 runs with an accident each: 18 were fine`},
+	"clock": {test: afterTheClock(5), options: strictly(noGaps), passes: true, once: "crashes before its followers have record 2", want: `faults: 2 records in bills-\d+\.\s+18 runs with an accident each: 18 were fine`},
+	"clock beside a random name": {options: earlyCrash, want: `Lost: "order-." in bills-\d+/0`, test: inTurn(afterTheClock(2, acks1...), func(t *testing.T, c *minikafka.Cluster) {
+		sendTwo(t, c, newTopic(c, "bills-audit"))
+	})},
 	"clock with a loss":    {test: afterTheClock(3, acks1...), options: earlyCrash, want: `Lost: "order-1" in bills-\d+/0`},
 	"clock without Strict": {test: afterTheClock(3), passes: true, want: `Not tested: .* of bills-\d+, because its name differs`},
 

@@ -1,10 +1,13 @@
 package explore
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/alias"
+	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
@@ -28,10 +31,28 @@ func (e *explorer) noteNames(r *run.Result) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	var changed bool
-	e.aliases, changed = e.aliases.WithRenumbered(r.Topics)
+	e.aliases, changed = e.aliases.WithRenumbered(lists.Map(r.Topics, r.Names.Real)) // The run may have mistaken the new name for another topic.
 	if changed && e.Strict {
 		e.planIsStale.Store(true)
 	}
+}
+
+// passedRuns returns the runs that the next plan need not repeat, by the scenarios that they have there. The others have missed
+// their topic, or would be replayed by its old name.
+func (e *explorer) passedRuns() map[scenario.Scenario]*report.Run {
+	known := e.usual[0].Topics
+	aliases := e.aliases.Match(lists.Map(known, e.usual[0].Names.Real))
+	rename := func(topic string) string { return cmp.Or(aliases[topic], topic) }
+	passed := map[scenario.Scenario]*report.Run{}
+	for _, r := range e.report.Runs {
+		hasNewName := slices.ContainsFunc(r.Topics, func(topic string) bool { return !slices.Contains(known, topic) })
+		if r.Happened() && r.IsClean() && !hasNewName {
+			r.Scenario.Topic = rename(r.Scenario.Topic)
+			r.Topics = lists.Map(r.Topics, rename)
+			passed[r.Scenario] = r
+		}
+	}
+	return passed
 }
 
 // withAliases returns copies of the runs without faults in which the topics have their aliases.

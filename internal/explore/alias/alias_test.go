@@ -67,6 +67,7 @@ func TestNamesThatChangeLater(t *testing.T) {
 		"date and time":              {"orders_20270101T055959", "orders_20270101T060000", "orders_20270101T*"},
 		"only the time":              {"orders 1798770000", "orders 1798770001", "- *"},
 		"two clocks":                 {"orders7 bills7", "bills8 orders8", "bills* orders*"},
+		"one within another":         {"orders-audit-7 orders-7", "orders-8 orders-audit-8", "orders-* orders-audit-*"},
 		"a further topic":            {"retry-1", "retry-1 retry-2", "- -"},
 		"dead letters instead":       {"bills-1", "dead-1", "-"},
 		"a run that has ended early": {"shard-1 shard-2", "shard-1", "-"},

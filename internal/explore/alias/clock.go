@@ -1,7 +1,6 @@
 package alias
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,13 +26,14 @@ func (s Set) WithRenumbered(later []string) (_ Set, changed bool) {
 	return s, changed
 }
 
-// With gives an alias from an earlier exploration to the first topic with a number that it fits, unless the set has that alias.
+// With gives an alias from an earlier exploration to the first topic that has numbers for its stars, unless the set has that alias.
 func (s Set) With(alias string) Set {
 	if !Is(alias) || slices.ContainsFunc(s.varying, func(v varying) bool { return v.alias == alias }) {
 		return s
 	}
+	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(alias), `\*`, `\d[-_.\d]*`) + "$")
 	for _, known := range s.fixed {
-		if fits, _ := path.Match(alias, known); fits && number.MatchString(known) {
+		if pattern.MatchString(known) {
 			const otherTime = "999999999999"
 			return s.withRenamed(known, strings.ReplaceAll(alias, star, otherTime))
 		}

@@ -26,10 +26,14 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 	readBack := j.normal.ReadBack
 	wasRefused := j.Accident.does(RefusesWrite) && j.FailedSends > 0
 	switch {
+	case len(j.Stack) > 0: // The stack explains a panic, which may be in the code under test.
+		if len(readBack) > 0 && !j.normal.AskedFirstRun {
+			f.addStep("If the panic is in a check of the records, add `" + callsite.ReturnUnlessFirstRun(site) + "` before the test reads them.")
+		}
 	case len(readBack) > 0 && !j.normal.AskedFirstRun:
 		f.LacksFirstRun = true
 		f.Mistake = "lacks FirstRun"
-		f.Witnessed = f.Kind == FailedCheck || wasRefused // Any other hang may be caused by a run beside this one.
+		f.Witnessed = f.Kind == FailedCheck // A hang may be caused by a run beside this one.
 		f.Why = "The test reads its own records from " + j.Names.Real(readBack[0]) + ", and an accident can refuse a record or delay a consumer"
 		f.Fix = advice.Join(j.addFirstRun("the assertions and the consumer"), advice.Do(j.rules.HowToMarkAsInput(readBack[0]))).In("")
 	case wasRefused:

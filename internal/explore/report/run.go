@@ -191,6 +191,9 @@ func (r *Run) Troubles() (all []Trouble) {
 	return all
 }
 
+// IsClean reports whether the run has shown nothing that would fail the exploration.
+func (r *Run) IsClean() bool { return len(r.Troubles())+len(r.unsafeTopics) == 0 }
+
 // LacksFirstRun reports whether only the test itself has failed or hung, and it reads its records back in every run.
 func (r *Run) LacksFirstRun() bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.lacksFirstRun })
