@@ -1,5 +1,6 @@
 import static io.github.minikafka.Explore.explore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -88,6 +89,19 @@ class ExploreTest {
             }
             assertEquals(List.of(true, true, false, false, false, false), answers);
             assertTrue(shared.firstRun());
+        }
+    }
+
+    @Test
+    void commandKnowsThatTheTestHasAskedForFirstRun() {
+        try (var runs = explore(kafka -> {
+            if (kafka.firstRun()) {
+                sell(kafka);
+            }
+        }, "--topic=orders:1")) {
+            String message = assertThrows(IllegalStateException.class, runs::toArray).getMessage();
+            assertTrue(message.contains("Move the line with firstRun"), message);
+            assertFalse(message.contains("another Minikafka"), message);
         }
     }
 }

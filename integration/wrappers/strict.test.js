@@ -2,6 +2,7 @@
 const assert = require('node:assert')
 const { randomUUID } = require('node:crypto')
 const { test } = require('node:test')
+const { inspect } = require('node:util')
 const { Kafka } = require('kafkajs')
 const { explore, withCluster } = require('minikafka')
 
@@ -83,3 +84,12 @@ test('a reader that starts before the sends runs only in the first run', async (
 })
 
 test('firstRun is true outside explore', withCluster((kafka) => assert.equal(kafka.firstRun, true)))
+
+test('the command knows whether the test has asked for firstRun', async () => {
+  await assert.rejects(strictly((kafka) => kafka.firstRun && place(kafka), '--topic=orders:1'), /Move the line with firstRun/)
+  await assert.rejects(strictly(async (kafka) => {
+    inspect([kafka, { ...kafka }, JSON.stringify(kafka)])
+    await place(kafka)
+    assert.equal((await kafka.records('orders')).length, 2)
+  }, '--topic=orders:1'), /Add `if \(!kafka.firstRun/)
+})

@@ -1,5 +1,6 @@
 """A strict test gives a full verdict in the usual shapes, or warns of what it has not tested."""
 
+import copy
 import re
 import uuid
 from collections.abc import Callable
@@ -108,3 +109,16 @@ def test_reader_runs_only_in_the_first_run(kafka: minikafka.Cluster) -> None:
     strictly(read_back, "--topic=orders:1", "--fail-on=untested")
     assert read == [b"order-001", b"order-002"]
     assert kafka.first_run
+
+
+def test_command_knows_whether_the_test_has_asked_for_first_run() -> None:
+    with pytest.raises(RuntimeError, match="Move the line with first_run"):
+        strictly(lambda kafka: place(kafka) if kafka.first_run else None, "--topic=orders:1")
+
+    def only_looks(kafka: minikafka.Cluster) -> None:
+        print(repr(kafka), vars(copy.copy(kafka)), hasattr(kafka, "first"))
+        place(kafka)
+        assert len(kafka.records("orders")) == 2
+
+    with pytest.raises(AssertionError, match="Add `if not kafka.first_run"):
+        strictly(only_looks, "--topic=orders:1")

@@ -130,6 +130,9 @@ class StrictShopTest {
         List<DynamicTest> ending = strictly(fresh -> {
             send(fresh, "gifts", "gift-001");
             send(fresh, "refunds", "refund-001");
+            if (fresh.firstRun()) {
+                assertEquals(List.of("gift-001"), fresh.values("gifts"));
+            }
         }, "--fail-on=untested");
         requireFailure("the settings of gifts", ending);
         requireFailure("the settings of refunds", ending);

@@ -32,7 +32,6 @@ final class ClientBeans implements TestLifecycle.Clients {
     // As they were before the exploration:
     private final List<MessageListenerContainer> listeners;
     private final Set<String> assignments;
-    private boolean isFirstRun = true;
 
     ClientBeans(ApplicationContext context) {
         this.context = context;
@@ -42,10 +41,7 @@ final class ClientBeans implements TestLifecycle.Clients {
 
     @Override
     public void start(Minikafka cluster) {
-        if (isFirstRun) {
-            isFirstRun = false;
-            TopicBeans.requestHidden(cluster, beans(NewTopic.class), beans(KafkaAdmin.NewTopics.class));
-        }
+        TopicBeans.requestHidden(cluster, beans(NewTopic.class), beans(KafkaAdmin.NewTopics.class));
         listeners.forEach(MessageListenerContainer::start);
         // The test may have waited for its listeners in a @BeforeEach, which does not run again.
         // An accident can keep them from joining, so the test also begins when the time is up.
