@@ -69,7 +69,7 @@ var findings = []careless{
 	},
 	{
 		name: "a group that reads again", configs: []string{"auto.offset.reset=earliest"}, run: lateMember,
-		kind: audit.Redelivered, values: []string{"0"}, cause: "read again",
+		kind: audit.Redelivered, values: []string{"0"}, cause: "fetched the records again",
 	},
 }
 
