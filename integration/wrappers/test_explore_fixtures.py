@@ -155,6 +155,40 @@ def test_after(kafka, bootstrap_servers):
     result.stdout.fnmatch_lines(['*Lost: "a book"*'])
 
 
+def test_clusters_of_earlier_tests_do_not_confuse_the_choice(pytester):
+    run(pytester, """
+@pytest.fixture(scope="session")
+def shared():
+    with minikafka.Cluster("--listen=127.0.0.1:0") as cluster:
+        yield cluster
+
+@pytest.fixture
+def own():
+    with minikafka.Cluster() as cluster:
+        yield cluster
+
+def test_before(kafka, shared, own):
+    sell(connect(shared))
+
+@pytest.mark.skip
+@explore
+def test_skipped(kafka, shared, own): pass
+
+class TestOverride:
+    @pytest.fixture
+    def kafka(self, request):
+        return request.getfixturevalue(request.param)
+
+    @pytest.mark.parametrize("kafka", ["own", "shared"], indirect=True)
+    @explore
+    def test_shop(self, kafka, shared):
+        sell(connect(kafka))
+
+def test_after(shared):
+    assert "orders" in shared.topics()
+""").assert_outcomes(passed=4, skipped=1)
+
+
 def test_fixture_with_fixed_ports(pytester):
     run(pytester, """
 with minikafka.Cluster() as free:

@@ -101,7 +101,9 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
     if runs:
         runs.fixtures.end_with_run(fixturedef, request)
     previous = Cluster._start
-    Cluster._start = runs.lend if runs and fixturedef.argname == runs.fixtures.name else start
+    # The chosen fixture may leave the start to another one, with getfixturevalue. That one must not outlive the run.
+    is_delegate = runs and previous == runs.lend and fixturedef.scope == "function"
+    Cluster._start = runs.lend if runs and (fixturedef.argname == runs.fixtures.name or is_delegate) else start
     yield
     Cluster._start = previous
 

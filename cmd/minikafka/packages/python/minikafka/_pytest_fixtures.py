@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import os
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -29,7 +30,9 @@ class _Start:
 
 def note_start(definition: Any, request: pytest.FixtureRequest, server: Server, options: Sequence[str]) -> None:
     first_port = server.started["bootstrap_servers"].split(",")[0].rpartition(":")[2]
-    setattr(definition, _START, _Start(request, first_port, has_flag(options, "--listen", "--listener", "--data-dir")))
+    addresses = re.findall(r"--listen(?:er)?[= ](\S+)", " ".join(map(str, options)))
+    has_fixed_ports = not all(address.endswith(":0") for address in addresses)
+    setattr(definition, _START, _Start(request, first_port, has_fixed_ports or has_flag(options, "--data-dir")))
 
 
 class Fixtures:
@@ -46,9 +49,10 @@ class Fixtures:
         self._shared_variables: dict[str, str] = {}
 
     def with_clusters(self) -> list[str]:
-        """After a setup, return the names of the test's fixtures that have started a cluster, also for an earlier test."""
+        """After a setup, return the test's other fixtures that have started a cluster, also for an earlier test."""
         self._used = list(self._item._request.fixturenames)  # with those from getfixturevalue
-        return [name for name in self._used if any(hasattr(definition, _START) for definition in self._named(name))]
+        others = [name for name in self._used if name != self.name]
+        return [name for name in others if any(hasattr(definition, _START) for definition in self._named(name))]
 
     def choose(self, name: str) -> None:
         """Give the cluster of each run to this fixture."""
