@@ -1,7 +1,9 @@
 import static io.github.minikafka.Explore.explore;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.github.minikafka.Minikafka;
+import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -27,6 +29,13 @@ class PlainExploreTest {
             }
         }
 
+        @Test
+        void inAnotherThread() {
+            assertTimeoutPreemptively(Duration.ofMinutes(5), () -> {
+                explore(kafka -> fail());
+            });
+        }
+
         @TestFactory
         DynamicTest factory() {
             return DynamicTest.dynamicTest("dynamic", () -> explore(kafka -> fail()));
@@ -41,7 +50,7 @@ class PlainExploreTest {
     @Test
     void suite() {
         var failures = Map.of("careless", "Lost: ", "shared()", "fails without faults", "dynamic", "fails without faults",
-                "crash-before-replication@orders/0#1", "Lost: ", "summary", "Lost: ");
+                "crash-before-replication@orders/0#1", "Lost: ", "summary", "Lost: ", "inAnotherThread()", "fails without faults");
         Outcomes.require(3, failures, Suite.class);
     }
 }

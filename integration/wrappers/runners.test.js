@@ -3,6 +3,7 @@ const assert = require('node:assert')
 const { execFile } = require('node:child_process')
 const { test } = require('node:test')
 const { promisify } = require('node:util')
+const { compileFunction } = require('node:vm')
 const { withCluster } = require('minikafka')
 
 const suite = 'node_shop/failing.js'
@@ -30,6 +31,11 @@ for (const [name, args] of Object.entries(runners)) {
   test(`${name} runs what a test awaits`, async () => assert.match(await run('awaited|returned'), /^(?=[^]*fails without faults)[^]*the body has run/))
   test(`${name} fails for what a test drops`, async () => assert.match(await run('dropped'), /never runs: write test\(name, explore[^]*name, withCluster/))
 }
+
+test('a test needs no source', () => {
+  const unreadable = compileFunction('return withCluster(() => {})', ['withCluster'], { filename: 'file:///a%2Fb.js' })
+  assert.equal(typeof unreadable(withCluster), 'function')
+})
 
 test('a test that is skipped or called is not dropped', async (t) => {
   await t.test('skipped() // too', { skip: true }, // see above;

@@ -11,7 +11,8 @@ test('explore is awaited', async () => {
 test('withCluster is returned', () => withCluster(() => { throw new Error(['the body', 'has run'].join(' ')) }))
 
 test('explore is dropped', () => {
-  explore(() => {})
+  const topics = ['orders:1']
+  explore(() => {}, { topics })
 })
 
 test('withCluster is dropped', async () => { withCluster(() => {}) })

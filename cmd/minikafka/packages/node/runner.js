@@ -1,5 +1,5 @@
 // What the runners need of a test's function, and what they tell it.
-const { existsSync, readFileSync } = require('node:fs')
+const { readFileSync } = require('node:fs')
 const { fileURLToPath } = require('node:url')
 const { callerFrame } = require('./command.js')
 
@@ -42,13 +42,22 @@ function asTest(run, test, own) {
  */
 function calledAsStatement() {
   const [, location = '', line, column] = /(?:\(|at )([^(]+):(\d+):(\d+)\)?$/.exec(callerFrame()) ?? []
-  const file = location.startsWith('file:') ? fileURLToPath(location) : location
-  if (!existsSync(file)) return undefined
-  const lines = String(readFileSync(file)).split('\n').slice(0, Number(line))
+  const lines = sourceAt(location).split('\n').slice(0, Number(line))
   const last = lines.pop() ?? ''
   const start = Number(column) - 1
   const before = withoutComments([...lines, last.slice(0, start).replace(/\w+\.$/, '')].join('\n')).trimEnd()
-  return /[{};)]$/.test(before) ? /^(explore|withCluster)\(/.exec(last.slice(start))?.[1] : undefined
+  // Without semicolons, the previous statement can end with any value.
+  const beginsStatement = /[{};)\]'"`\w]$/.test(before) && !/\b(await|return|yield|default)$/.test(before)
+  return beginsStatement ? /^(explore|withCluster)\(/.exec(last.slice(start))?.[1] : undefined
+}
+
+/** @param {string} location a path or a URL */
+function sourceAt(location) {
+  try {
+    return String(readFileSync(location.startsWith('file:') ? fileURLToPath(location) : location))
+  } catch {
+    return '' // The code has no file, or the test has mocked fs.
+  }
 }
 
 /**

@@ -18,7 +18,7 @@ final class Callers {
         List<StackFrame> frames = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).walk(all -> all
                 .dropWhile(frame -> List.of(Callers.class, Explore.class).contains(frame.getDeclaringClass()))
                 .takeWhile(frame -> !frame.getClassName().matches("org\\.junit\\.(platform|jupiter\\.engine)\\..*"))
-                .filter(frame -> !frame.getClassName().matches("(java|jdk)\\..*"))
+                .filter(frame -> !frame.getClassName().matches("(java|jdk|org\\.junit)\\..*")) // An assertion may start the thread.
                 .collect(Collectors.toList()));
         boolean returnsNothing = !frames.isEmpty() && frames.get(frames.size() - 1).getMethodType().returnType() == void.class;
         return !returnsNothing || frames.stream().map(StackFrame::getDeclaringClass).anyMatch(Callers::executesDynamicTests);
