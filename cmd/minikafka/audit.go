@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/audit"
@@ -62,7 +63,8 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 // fails reports whether a report has a finding that --fail-on names. Expected records that are missing count as lost.
 func (f *auditFlags) fails(r *audit.Report) bool {
 	missing := slices.Contains(f.failOn, audit.Lost) && len(r.Find(audit.Missing)) > 0
-	return missing || len(r.Find(f.failOn...)) > 0
+	isMistake := func(found audit.Finding) bool { return !advice.MayBeIntended(found.Cause) }
+	return missing || slices.ContainsFunc(r.Find(f.failOn...), isMistake)
 }
 
 // writeReport writes a report to the file that a flag names, if it names one.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -204,7 +205,8 @@ func TestExpectedTopics(t *testing.T) {
 func TestFindingsOfTheAudit(t *testing.T) {
 	t.Parallel()
 	lacksB := out("a", "c")
-	skipped := all(foundByAudit(audit.Skipped), asked("OffsetCommit"))
+	skipped := foundByAudit(audit.Skipped)
+	tails := audited(audit.Finding{Kind: audit.Skipped, Count: 1, Cause: advice.NoCommit})
 	reset := func(h *History) { h.Input.Reset = true }
 	ordered := all(reads("a", "b"), out("k:a", "k:b"), wrote("copy", "k:a", "k:b"))
 	tryAll(t, map[string]trial{
@@ -212,8 +214,9 @@ func TestFindingsOfTheAudit(t *testing.T) {
 			program: job, run: foundByAudit(audit.BrokenPromise), rules: Rules{Ignored: []string{"out"}}, want: string(audit.BrokenPromise) + "; audited 1 []",
 		},
 		"a reset explains only skips":        {program: consumer, run: all(audited(acks1), reset), want: "lost; audited 1 [c]"},
-		"a program without commits may skip": {program: consumer, run: foundByAudit(audit.Skipped), want: "fine"},
-		"unless it commits without faults":   {program: all(consumer, asked("OffsetCommit")), run: foundByAudit(audit.Skipped), want: "skipped; audited 1 []"},
+		"a program without commits may skip": {program: consumer, run: tails, want: "fine"},
+		"unless it commits without faults":   {program: all(consumer, asked("OffsetCommit")), run: tails, want: "skipped; audited 1 []"},
+		"another group may have committed":   {program: all(consumer, asked("OffsetCommit"), func(h *History) { h.Groups = 2 }), run: tails, want: "fine"},
 		"a skip needs no reset":              {program: consumer, run: skipped, want: "skipped; audited 1 []"},
 		"a skip explains an accepted loss":   {program: consumer, run: all(lacksB, skipped), acceptsLosses: true, want: "skipped; audited 1 []"},
 		"a repeat explains no loss":          {program: job, run: all(lacksB, foundByAudit(audit.Duplicated)), want: "duplicated; audited 1 []; never-stored 1 [b]"},
@@ -417,6 +420,16 @@ func TestOutputsThatAreNotCompared(t *testing.T) {
 		c := cases[name]
 		if got := Learn(history(consumer, c.program), history(consumer, c.program, c.second)).Sorts["side"]; got != c.want {
 			t.Errorf("%s is compared as %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestCauseNamesNoAcksOnce(t *testing.T) {
+	t.Parallel()
+	for _, cause := range []string{"a broker crashed", "a producer with acks=0 is not told"} {
+		j := judge{rules: Rules{Test: true}}
+		if f := j.audited(audit.Finding{Kind: audit.Lost, Producer: &audit.Producer{}, Cause: cause}); strings.Count(f.Why, "acks=0") != 1 {
+			t.Errorf("the cause is %q", f.Why)
 		}
 	}
 }

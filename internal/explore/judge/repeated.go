@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/server/audit"
@@ -93,7 +94,8 @@ func (j *judge) redelivered() bool {
 	}
 	rejoined := j.count("OffsetFetch") > j.normal.count("OffsetFetch")
 	sharesRecords := j.count("ShareGroupHeartbeat") > 0
-	return j.Restarts > 0 || j.Accident.repeatsWork() || j.Audit.Count(audit.Redelivered) > 0 || rejoined || j.refetched || sharesRecords
+	audited := slices.ContainsFunc(j.Audit.Find(audit.Redelivered), func(a audit.Finding) bool { return !j.mayBeIntended(a) })
+	return j.Restarts > 0 || j.Accident.repeatsWork() || audited || rejoined || j.refetched || sharesRecords
 }
 
 // changedGroup reports whether a later instance has used another group.
