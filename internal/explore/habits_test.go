@@ -53,6 +53,8 @@ func inFirstRun(take step) step {
 
 func unreported(t *testing.T, c *minikafka.Cluster) { _ = sell(t.Context(), producer(t, c), "order-") }
 
+func deletesOrders(_ *testing.T, c *minikafka.Cluster) { c.DeleteTopic("orders") }
+
 func assertsSuccess(t *testing.T, c *minikafka.Cluster) {
 	err := sendTo(t, c, "orders", "order-0")
 	c.Sent("orders", "order-0", err)
@@ -85,7 +87,7 @@ const (
 
 // habitSubjects are tests as teams write them: they read their records back, and name their topics anew.
 var habitSubjects = map[string]subject{
-	"reader behind the line": {test: inTurn(twoOrders, inFirstRun(readsBack)), options: strictly(noGaps), passes: true, want: "18 runs with an accident each: 18 were fine"},
+	"reader behind the line": {test: inTurn(twoOrders, inFirstRun(readsBack)), options: strictly(noGaps), passes: true, want: "(?s)pause@orders/0#2.*18 runs with an accident each: 18 were fine"},
 	"commit behind the line": {
 		options: onlyWith("leader-moves", noGaps, overTCP), passes: true, want: "2 runs with an accident each: 2 were fine",
 		test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
@@ -96,6 +98,13 @@ var habitSubjects = map[string]subject{
 			}
 		})),
 	},
+	"reader that misses a lost record": {options: strict, want: `Lost: "order-1"`, test: func(t *testing.T, c *minikafka.Cluster) {
+		reliable(t, c)
+		c.Sent("orders", "order-1", nil)
+		inFirstRun(readsBack)(t, c)
+	}},
+	"teardown in each run":             {test: inTurn(twoOrders, deletesOrders), options: earlyCrash, passes: true, want: "Not tested: the resends to orders"},
+	"teardown behind the line":         {test: inTurn(twoOrders, inFirstRun(deletesOrders)), options: strictly(noGaps), passes: true, want: `18 were fine.*\s+Checked: .*\s+Unlike`},
 	"check behind the line that fails": {test: inTurn(reliable, inFirstRun(readsBack)), options: strict, want: "fails without faults"},
 
 	"reader without the line": {

@@ -10,6 +10,7 @@ import (
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 const giveTheDialer = "Give each client c.DialContext as its dialer, because virtual time needs it.\n" +
@@ -32,6 +33,8 @@ func (r *TestRun) diagnose() error {
 		return r.diagnoseUnconnected()
 	case len(result.Stack) > 0:
 		return nil // The finding has the stack.
+	case result.End == judge.Failed && result.Report.Outcome == judge.Outcome(audit.Lost) && result.Report.Fails():
+		return nil // The loss says more than the failure of a reader that has missed the record.
 	}
 	if err := cmp.Or(result.Failure(r.Occasion), result.CheckSuccess(r.Rules, result.Report.Fails()), r.unrecognized()); err != nil {
 		return err

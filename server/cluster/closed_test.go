@@ -95,7 +95,7 @@ func TestUseAfterClose(t *testing.T) {
 	fault.Remove()
 	looks := []string{
 		"Addrs", "Audit", "Batches", "Bootstrap", "Broker", "Brokers", "ClientTLS", "Close", "Controllers", "Dial", "DialContext",
-		"For", "OAuthToken", "Status", "Unchecked",
+		"FirstRun", "For", "OAuthToken", "Status", "Unchecked",
 		// Deprecated methods only call others.
 		"DataDir", "Faults", "Groups", "ID", "Isolate", "PartitionState", "ResetBatches", "Topics", "Transactions", "Try",
 	}

@@ -3,6 +3,7 @@ package subtest
 import (
 	"cmp"
 	"regexp"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing" //nolint:depguard // This package makes subtests.
@@ -49,5 +50,17 @@ func (r *Runs) Command(name string) string {
 	path := strings.TrimSuffix(r.t.Name()+"/"+name, "/")
 	// go test matches each level of a name by itself.
 	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(path), "/", "$/^") + "$"
-	return "go test -run '" + strings.ReplaceAll(pattern, "'", ".") + "'"
+	return "go test " + tagsFlag() + "-run '" + strings.ReplaceAll(pattern, "'", ".") + "'"
+}
+
+// tagsFlag returns the flag for the build tags of this test, or "". Without them, go test may find no test, and pass.
+func tagsFlag() string {
+	if info, known := debug.ReadBuildInfo(); known {
+		for _, s := range info.Settings {
+			if s.Key == "-tags" {
+				return "-tags " + s.Value + " "
+			}
+		}
+	}
+	return ""
 }

@@ -51,7 +51,7 @@ var shapes = []shape{
 		plain(s)
 		senders.Wait()
 	}},
-	{name: "deleted-by-cleanup", test: func(s *shop) {
+	{name: "deleted-by-cleanup", gap: "the resends to orders, because the test deletes that topic.*", test: func(s *shop) {
 		s.t.Cleanup(func() { s.c.DeleteTopic(s.topic) })
 		plain(s)
 	}},
