@@ -41,6 +41,25 @@ def test_shop(producer):
     result.stdout.fnmatch_lines(['*Lost: "a book"*', "*Runs of explore*", "crash-before-replication@orders/0#1 failed"])
 
 
+def test_failure_has_the_error_of_each_run_and_no_other_audit(pytester):
+    result = run(pytester, """
+@pytest.fixture(scope="session")
+def shared():
+    with minikafka.Cluster(brokers=3) as cluster:
+        yield cluster
+
+@explore
+def test_shop(shared):
+    sell(connect(shared, acks="1"))
+    if next(runs) > 1:  # the run with the accident
+        raise KeyError("no book")
+
+runs = iter(range(9))
+""")
+    result.stdout.fnmatch_lines(["*Runs of explore*", "*#1 failed", "  KeyError('no book')"])
+    result.stdout.no_fnmatch_line("*No record was acknowledged*")
+
+
 def test_plugins_that_report_see_one_test(pytester):
     result = run(pytester, """
 @explore
