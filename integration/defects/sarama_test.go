@@ -93,9 +93,12 @@ func TestSaramaGivesUpRecordsWhenClosed(t *testing.T) {
 		t.Errorf("%d records were abandoned, and %d failed", abandoned, len(failed))
 	}
 	for _, f := range report.Findings {
-		if !strings.Contains(f.Remedy, "before Close") || strings.Contains(f.Remedy, "Retry for") {
+		if !strings.Contains(f.Remedy, "wait for the send's result") || strings.Contains(f.Remedy, "Retry for") {
 			t.Errorf("the remedy is %q", f.Remedy)
 		}
+	}
+	if !strings.Contains(report.String(), "which fails the records that wait for a retry") {
+		t.Error("the safe config does not warn of Close")
 	}
 }
 

@@ -216,6 +216,7 @@ func TestFindingsOfTheAudit(t *testing.T) {
 		"a reset explains only skips":        {program: consumer, run: all(audited(acks1), reset), want: "lost; audited 1 [c]"},
 		"a program without commits may skip": {program: consumer, run: tails, want: "fine"},
 		"unless it commits without faults":   {program: all(consumer, asked("OffsetCommit")), run: tails, want: "skipped; audited 1 []"},
+		"but missing output is a loss":       {program: all(consumer, asked("OffsetCommit")), run: all(lacksB, tails), want: "lost..."},
 		"another group may have committed":   {program: all(consumer, asked("OffsetCommit"), func(h *History) { h.Groups = 2 }), run: tails, want: "fine"},
 		"a skip needs no reset":              {program: consumer, run: skipped, want: "skipped; audited 1 []"},
 		"a skip explains an accepted loss":   {program: consumer, run: all(lacksB, skipped), acceptsLosses: true, want: "skipped; audited 1 []"},
