@@ -56,6 +56,8 @@ func play(t *testing.T, steps string) string {
 			s.reader.Read(-1, slices.Values([]Span{{s.epoch, offset, to}}))
 		case "commit":
 			s.Commit(client, group, offset, time.Now(), s.epochEnd)
+		case "producer-commits":
+			s.Commit("producer", group, offset, time.Now(), s.epochEnd)
 		case "other-group-commits":
 			s.Commit(client, "other", offset, time.Now(), s.epochEnd)
 		case "other-group-asks":
@@ -152,6 +154,7 @@ func TestFindingsBeforeTheFirstCommit(t *testing.T) {
 	const begins, returns = "log-ends 4, join -1, fetch 0 2, ", "join -1, fetch 4 4"
 	for _, row := range []struct{ name, steps, want string }{
 		{"a member begins at the start again", begins + "join -1, fetch 0 4", "redelivered 0 2"},
+		{"it commits in transactions", begins + "fetch 0 4, producer-commits 4", ""},
 		{"a consumer outside the group reads too", begins + "connect, fetch 0 4", ""},
 		{"the group begins at the end", "log-ends 4, " + returns, ""},
 		{"a later member begins at the end", begins + returns, "began at end 2 4"},

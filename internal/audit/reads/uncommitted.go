@@ -45,6 +45,9 @@ func (p *Partition) possibleMembers(g *progress) []*Reader {
 
 // beforeFirstCommit returns the findings of a group that has not committed.
 func (p *Partition) beforeFirstCommit(g *progress, ends EpochEnds) (all []Finding) {
+	if g.hasForeignCommit { // The group does commit, but no commit shows which readers are its members.
+		return nil
+	}
 	if again := g.redelivered(); len(again) > 0 {
 		all = append(all, Finding{Redelivered, again, g.joined.at, g.joined.clientID})
 	}
