@@ -250,7 +250,7 @@ func TestReplayOfANamePerRun(t *testing.T) {
 	t.Parallel()
 	for _, subject := range []string{"name per run", "clock with a loss"} {
 		out, _ := goTest(t, subject, "^TestSubject$")
-		replay := regexp.MustCompile(`go test -run '(.*)'`).FindStringSubmatch(out)
+		replay := regexp.MustCompile(`go test .*-run '(.*)'`).FindStringSubmatch(out)
 		if replay == nil {
 			t.Fatalf("want a replay line in:\n%s", out)
 		}

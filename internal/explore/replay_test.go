@@ -14,7 +14,7 @@ func TestSubjectsNeighbor(t *testing.T) {
 func TestReplayLineChoosesOneRun(t *testing.T) {
 	t.Parallel()
 	out, _ := goTest(t, "silent", "^TestSubject$")
-	line := regexp.MustCompile(`go test -run '(.*)'`).FindStringSubmatch(out)
+	line := regexp.MustCompile(`go test .*-run '(.*)'`).FindStringSubmatch(out)
 	if line == nil {
 		t.Fatalf("no replay line in:\n%s", out)
 	}
