@@ -61,6 +61,7 @@ func (e *explorer) withAliases(runs []run.Result) []run.Result {
 	for i := range runs {
 		r := &runs[i]
 		r.Rename(e.aliases.Match(r.Topics), e.rules)
+		// These two are copies of the trace, and still have the real names.
 		r.Skipped = maps.Clone(r.Trace.Workload)
 		r.Last = maps.Clone(r.Trace.Seen)
 	}

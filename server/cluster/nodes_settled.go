@@ -32,6 +32,7 @@ func (ns *nodeSet) allSettled() func() bool {
 		if now.image == nil {
 			return false
 		}
+		// A crash, a restart or a pause can leave a partition without a leader before any metadata change.
 		sameBrokers := last != nil && slices.Equal(last.brokers, now.brokers)
 		stillSettled := sameBrokers && ns.changesSettled(last.image, now.image)
 		if !stillSettled && !all() {
@@ -44,6 +45,7 @@ func (ns *nodeSet) allSettled() func() bool {
 
 func (ns *nodeSet) changesSettled(old, image *election.Image) bool {
 	for id, topic := range image.TopicsByID {
+		// Images share their unchanged topics, so it is enough to compare pointers.
 		if old.TopicsByID[id] == topic {
 			continue
 		}

@@ -60,6 +60,7 @@ func (p *Partition) beforeFirstCommit(g *progress, ends EpochEnds) (all []Findin
 			all = append(all, Finding{BeganAtEnd, []Span{gap}, j.at, g.joined.clientID})
 		}
 	}
+	// A Fetch names no group, so the reads behind these findings may be those of another group.
 	if len(all) > 0 && p.mayBeConfused(g) {
 		return nil
 	}

@@ -111,6 +111,7 @@ func (v views) audit(context.Context, struct{}) (object, error) {
 	v.stage.Settle()
 	began := time.Now()
 	r := v.stage.Owner().Report().Brief()
+	// There can be thousands of producers, so the page gets only those that it shows, from [views.producers].
 	v.audited.Store(new(r.Producers))
 	r.Producers = nil
 	redelivered := r.Count(audit.Redelivered) // is normal, and gets one line

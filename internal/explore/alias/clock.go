@@ -34,6 +34,7 @@ func (s Set) With(alias string) Set {
 	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(alias), `\*`, `\d[-_.\d]*`) + "$")
 	for _, known := range s.fixed {
 		if pattern.MatchString(known) {
+			// Any other number will do, because Learn only has to see that this part of the name differs.
 			const otherTime = "999999999999"
 			return s.withRenamed(known, strings.ReplaceAll(alias, star, otherTime))
 		}

@@ -32,6 +32,7 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 		}
 	case len(readBack) > 0 && !j.normal.AskedFirstRun:
 		f.LacksFirstRun = true
+		// One line cures both the hangs and the failed checks, so the summary shows them as one mistake.
 		f.Mistake = "lacks FirstRun"
 		f.Witnessed = f.Kind == FailedCheck // A hang may be caused by a run beside this one.
 		f.Why = "The test reads its own records from " + j.Names.Real(readBack[0]) + ", and an accident can refuse a record or delay a consumer"

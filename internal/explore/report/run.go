@@ -199,7 +199,7 @@ func (r *Run) LacksFirstRun() bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.lacksFirstRun })
 }
 
-// OnlyWitnessed returns the run without the findings that other runs in its process could have caused.
+// OnlyWitnessed returns the run without the findings that count only if they recur in a run that is alone.
 func (r *Run) OnlyWitnessed() *Run {
 	rest := *r
 	rest.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !f.witnessed })

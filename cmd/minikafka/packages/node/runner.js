@@ -22,6 +22,7 @@ function asTest(run, test, own) {
   }
   const name = calledAsStatement()
   if (name) {
+    // The error is made now, so that its stack has the user's line.
     const dropped = new Error(`minikafka: this test never runs: write test(name, ${name}(...)), or await ${name}(...)`)
     queueMicrotask(() => { // The rest of the statement may still call it.
       if (!hasRun) throw dropped

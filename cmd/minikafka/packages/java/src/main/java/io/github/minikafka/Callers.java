@@ -20,6 +20,7 @@ final class Callers {
                 .takeWhile(frame -> !frame.getClassName().matches("org\\.junit\\.(platform|jupiter\\.engine)\\..*"))
                 .filter(frame -> !frame.getClassName().matches("(java|jdk|org\\.junit)\\..*")) // An assertion may start the thread.
                 .collect(Collectors.toList()));
+        // The outermost frame is the method that JUnit has called. A helper may return the stream to a test that drops it.
         boolean returnsNothing = !frames.isEmpty() && frames.get(frames.size() - 1).getMethodType().returnType() == void.class;
         return !returnsNothing || frames.stream().map(StackFrame::getDeclaringClass).anyMatch(Callers::executesDynamicTests);
     }
