@@ -28,6 +28,7 @@ var workers = map[string]func(w worker){
 	"uploader":  worker.uploader,
 	"in-order":  worker.inOrder,
 	"batching":  worker.batching,
+	"slow":      worker.slow,
 	"poller":    worker.poller,
 	"loader":    worker.loader,
 	"agent":     worker.agent,
@@ -116,6 +117,18 @@ func (w worker) batching() {
 		time.Sleep(3 * time.Second)
 		w.write(records...)
 		_ = c.CommitRecords(w.ctx, records...)
+	}
+}
+
+// slow is correct, but needs longer than --quiet-for for each record.
+func (w worker) slow() {
+	c := w.join(kgo.DisableAutoCommit())
+	for {
+		c.PollFetches(w.ctx).EachRecord(func(r *kgo.Record) {
+			time.Sleep(5 * time.Second)
+			w.write(r)
+			_ = c.CommitRecords(w.ctx, r)
+		})
 	}
 }
 
@@ -440,6 +453,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 	)
 	all := map[string]exploration{
 		"late flush": {input + "--quiet-for 1500ms --only deploy@ready -- program batching", 0, "2 lines in --results.*Tried: 1 kind"},
+		"slow":       {input + "--quiet-for 3s --only deploy@ready -- program slow", 0, "2 lines in --results.*Tried: 1 kind"},
 		"poller":     {input + "--quiet-for 3s --only kill-before-write@work -- program poller", 0, "2 lines in --results.*Tried: 1 kind"},
 		"own offsets": {
 			input + "--quiet-for 3s --parallel 2 --only kill-before-write@work,deploy@work -- program assigned", 0, "2 lines in --results.*Tried: 2 kinds",

@@ -142,6 +142,8 @@ type Progress struct {
 	Unread, Uncommitted, OpenTransaction bool
 	// Complete is set if no output of the first run is missing, or the missing records are known to be lost.
 	Complete bool
+	// WorkingOff is set if an output has the results of only some of the work. It is known only if [Snapshot.MayBeSlow].
+	WorkingOff bool
 	// SentExpected is set if all has arrived that the user expects, and Surplus if more has.
 	SentExpected, Surplus bool
 }
@@ -166,6 +168,8 @@ func (s Snapshot) State(w Waits) State {
 	switch {
 	case mayWait && s.lacksWork(w):
 		return Idle
+	case mayBeDone && s.isDone(w) && s.awaitsNextResult(w):
+		return Working // This also holds after the time limit, so that the wait alone makes no instance late.
 	case mayBeDone && s.isDone(w):
 		return Finished
 	case mayBeDone && s.isEndless(w):
@@ -213,6 +217,16 @@ func (s Snapshot) isDone(w Waits) bool {
 		return false
 	}
 	return s.silence() >= s.silenceInLaterRun(w)
+}
+
+// MayBeSlow reports whether the instance has gone on with its work after a long silence, in a run whose output is not known yet.
+func (s Snapshot) MayBeSlow(w Waits) bool {
+	return (s.Run == FirstRun || s.Run == ControlRun) && s.LongestSilence > w.Brief
+}
+
+// awaitsNextResult reports whether a slow handler may be at its next record. Its client may have committed that already.
+func (s Snapshot) awaitsNextResult(w Waits) bool {
+	return s.WorkingOff && s.silence() < s.LongestSilence+w.Brief
 }
 
 // isEndless reports whether a program that takes no work and keeps sending has shown all that it can.

@@ -30,6 +30,8 @@ func TestSilenceAfterWhichAServiceIsDone(t *testing.T) {
 		happened = Workload{Happened: true}
 		again    = Activity{Restarted: true}
 		worked   = Progress{HasWork: true, HasOutput: true}
+		partial  = Progress{HasWork: true, HasOutput: true, WorkingOff: true}
+		slow     = Activity{LongestSilence: 10 * s}
 		complete = Progress{HasWork: true, HasOutput: true, Complete: true}
 	)
 	after := func(h Program, p Progress) Snapshot {
@@ -55,6 +57,8 @@ func TestSilenceAfterWhichAServiceIsDone(t *testing.T) {
 		"first: more than expected":      {Snapshot{Progress: Progress{HasOutput: true, SentExpected: true, Surplus: true}}, 18 * s},
 		"first: more for its work":       {Snapshot{Progress: Progress{HasWork: true, HasOutput: true, Surplus: true}}, 18 * s},
 		"first: more by the clock":       {Snapshot{Activity: Activity{Ticking: true}, Progress: Progress{HasWork: true, HasOutput: true, Surplus: true}}, 2 * s},
+		"first: a slow handler works":    {Snapshot{Activity: slow, Progress: partial}, 11 * s},
+		"first: a slow handler is done":  {Snapshot{Activity: slow, Progress: worked}, 2 * s},
 		"first: a call is left":          {Snapshot{Workload: Workload{CallsLeft: true}, Progress: worked}, never},
 
 		"repeated: complete":           {Snapshot{Run: RepeatedRun, Program: commits, Progress: complete}, 1 * s},
@@ -97,7 +101,11 @@ func TestStateWithoutSilence(t *testing.T) {
 		agent   = Program{Service: true, Endless: true}
 		overdue = Activity{Begun: true, Overdue: true, Age: time.Minute, Sending: time.Minute}
 		sends   = Progress{HasOutput: true}
+		partial = Progress{HasWork: true, HasOutput: true, WorkingOff: true}
 	)
+	slowAndOverdue := func(silence time.Duration) Activity {
+		return Activity{Begun: true, Overdue: true, LongestSilence: 10 * s, Quiet: silence, Resting: silence}
+	}
 	sending := func(d time.Duration) Activity { return Activity{Begun: true, Age: d + s, Sending: d} }
 	for name, c := range map[string]struct {
 		Snapshot
@@ -128,6 +136,10 @@ func TestStateWithoutSilence(t *testing.T) {
 		"an agent that has stopped sending": {
 			Snapshot{Run: AccidentRun, Program: agent, Activity: Activity{Begun: true, Overdue: true, Quiet: time.Minute}, Workload: Workload{Happened: true}}, Late,
 		},
+		"overdue, while a result may come": {Snapshot{Activity: slowAndOverdue(10 * s), Progress: partial}, Working},
+		"overdue, and no result has come":  {Snapshot{Activity: slowAndOverdue(11 * s), Progress: partial}, Finished},
+		"overdue, and a result has come":   {Snapshot{Activity: slowAndOverdue(0), Progress: partial}, Late},
+
 		"overdue, with nothing left": {Snapshot{Run: AccidentRun, Activity: overdue, Progress: Progress{Complete: true}}, Finished},
 		"overdue, with unread input": {Snapshot{Run: AccidentRun, Activity: overdue, Progress: Progress{Unread: true}}, Late},
 	} {

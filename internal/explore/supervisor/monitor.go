@@ -83,6 +83,7 @@ func (m *monitor) look(ctx context.Context) done.State {
 	s := m.snapshot()
 	if s.NeedsProgress(m.waits) && m.isOutdated(s) {
 		s.Progress, s.Observed = m.observe(ctx, s.Quiet)
+		s.WorkingOff = s.Observed && s.MayBeSlow(m.waits) && m.hasBacklog()
 		m.known = s.Progress
 		s.Quiet, s.Begun = m.watch.Quiet() // new results are progress
 	}
@@ -160,6 +161,7 @@ func (m *monitor) snapshot() done.Snapshot {
 	s.Restarted = m.observer.instances.restarts() > 0
 	s.Patient = m.spec.Patient && !m.isLastRestart
 	s.Quiet, s.Begun = m.watch.Quiet()
+	s.LongestSilence = m.longestSilence
 	s.Resting = time.Since(m.busy)
 	if !m.sendsSince.IsZero() {
 		s.Sending = time.Since(m.sendsSince)
@@ -304,6 +306,17 @@ func (m *monitor) ignoreHeartbeats(ticking []string) {
 			m.watch.Ignore(topic)
 		}
 	}
+}
+
+// hasBacklog reports whether any output has the results of only some of the work.
+func (m *monitor) hasBacklog() bool {
+	for name, output := range m.latest.Outputs {
+		// The count comes first, because isWorkingOff reads all input.
+		if output.Records.Len() < m.latest.Work() && m.isWorkingOff(name) {
+			return true
+		}
+	}
+	return false
 }
 
 // isWorkingOff reports whether a topic gets the results of input that the instance has fetched long ago.
