@@ -74,6 +74,19 @@ func afterTheClock(runsPerSecond int, opts ...kgo.Opt) step {
 	}
 }
 
+// losesBeforeTheClock returns a test that is careless until its topic gets another name, after its first run with an accident.
+func losesBeforeTheClock() step {
+	runs := 0
+	return func(t *testing.T, c *minikafka.Cluster) {
+		topic, opts := "bills-1798770000", acks1
+		if runs++; runs > 3 {
+			topic, opts = "bills-1798770001", nil
+		}
+		c.CreateTopic(topic, 1)
+		sendTwo(t, c, topic, opts...)
+	}
+}
+
 func overTCP(o *minikafka.Options) {
 	o.Explore.VirtualTime = false
 	o.Explore.Outage = 100 * time.Millisecond
@@ -81,7 +94,7 @@ func overTCP(o *minikafka.Options) {
 
 const (
 	addTheLine  = "fix +Add `if !c.FirstRun\\(\\) { return }` after the last call of Sent"
-	moveTheLine = "Move the line with FirstRun behind all sends"
+	moveTheLine = "Move the line with FirstRun after all sends"
 	markAsInput = `cluster's Produce, or add the option Ignore: \[\]string{"orders"}`
 )
 
@@ -135,11 +148,11 @@ var habitSubjects = map[string]subject{
 		},
 	},
 	"assertion without the line": {test: assertsSuccess, options: refusals, want: addTheLine},
-	"assertion before the line":  {test: inTurn(assertsSuccess, inFirstRun(inTurn())), options: refusals, want: "move it behind the line with FirstRun"},
+	"assertion before the line":  {test: inTurn(assertsSuccess, inFirstRun(inTurn())), options: refusals, want: "move it after the line with FirstRun"},
 
 	"line before the sends":   {test: inFirstRun(twoOrders), options: strict, want: `only the first run calls Sent\s+fix +` + moveTheLine},
 	"line before each client": {test: inFirstRun(unreported), want: `only the first run connects.*\s+fix +` + moveTheLine},
-	"line after the first one": {options: refusals, passes: true, want: "the last sends to orders, because only the first run sends 1 further record. " + moveTheLine, test: inTurn(reliable, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+	"line after the first one": {options: refusals, passes: true, want: "the last sends to orders, because only the first run sends 1 further record. If .* FirstRun, move", test: inTurn(reliable, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-1", sendTo(t, c, "orders", "order-1"))
 	}))},
 	"line before Sent": {options: strict, want: moveTheLine, test: inTurn(unreported, inFirstRun(func(_ *testing.T, c *minikafka.Cluster) {
@@ -152,7 +165,7 @@ var habitSubjects = map[string]subject{
 		sendTwo(t, c, newTopic(c, "bills"))
 	}))},
 	"line after the reader":      {test: inTurn(twoOrders, readsBack, inFirstRun(inTurn())), options: earlyCrash, passes: true, want: "Not tested: the flush of orders"},
-	"all checks behind the line": {test: inTurn(unreported, inFirstRun(readsBack)), passes: true, want: "Not tested: the checks behind FirstRun"},
+	"all checks behind the line": {test: inTurn(unreported, inFirstRun(readsBack)), passes: true, want: "Not tested: the checks after FirstRun"},
 
 	"input from a producer":             {test: inTurn(careless, readsBack), want: "(?s)Lost: .*" + markAsInput},
 	"input from a producer with Strict": {test: inTurn(careless, readsBack), options: strict, want: "(?s)has none for orders.*" + markAsInput},
@@ -178,6 +191,7 @@ var habitSubjects = map[string]subject{
 		sendTwo(t, c, newTopic(c, "bills-audit"))
 	})},
 	"clock with a loss":    {test: afterTheClock(3, acks1...), options: earlyCrash, want: `Lost: "order-1" in bills-\d+/0`},
+	"clock after a loss":   {test: losesBeforeTheClock(), options: earlyCrash, want: "1 run lost records"},
 	"clock without Strict": {test: afterTheClock(3), passes: true, want: `Not tested: .* of bills-\d+, because its name differs`},
 
 	"subtests of its own": {options: overTCP, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) {

@@ -55,6 +55,19 @@ func (e *explorer) passedRuns() map[scenario.Scenario]*report.Run {
 	return passed
 }
 
+// keepWitnessed adds the mistakes that brokers have seen under earlier plans, if the last plan has found none. A loss that
+// depends on timing counts even if it does not recur.
+func (e *explorer) keepWitnessed(stale []*report.Run) {
+	if slices.ContainsFunc(e.report.Runs, (*report.Run).Fails) {
+		return
+	}
+	for _, r := range stale {
+		if witnessed := r.OnlyWitnessed(); witnessed.Fails() {
+			e.report.Runs = append(e.report.Runs, witnessed)
+		}
+	}
+}
+
 // withAliases returns copies of the runs without faults in which the topics have their aliases.
 func (e *explorer) withAliases(runs []run.Result) []run.Result {
 	runs = slices.Clone(runs)

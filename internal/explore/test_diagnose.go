@@ -64,7 +64,7 @@ func (r *TestRun) workOfFirstRun() string {
 
 // moveFirstRun is the remedy for a test that asks for FirstRun too early.
 func moveFirstRun(site string) string {
-	return "Move the line with " + callsite.Method(site, "FirstRun") + " behind all sends and their calls of " + callsite.Method(site, "Sent") + "."
+	return "Move the line with " + callsite.Method(site, "FirstRun") + " after all sends and their calls of " + callsite.Method(site, "Sent") + "."
 }
 
 // withSymptoms adds the failed sends and the lagging groups to the diagnosis of a test that has failed or hung.

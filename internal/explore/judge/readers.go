@@ -40,7 +40,7 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 	case wasRefused:
 		line := j.addFirstRun("any check or wait that needs each send to succeed")
 		if j.normal.AskedFirstRun {
-			line = advice.Do("If a check or a wait needs each send to succeed, move it behind the line with " + callsite.Method(site, "FirstRun") + ".")
+			line = advice.Do("If a check or a wait needs each send to succeed, move it after the line with " + callsite.Method(site, "FirstRun") + ".")
 		}
 		f.Why = cmp.Or(f.Why, "This accident makes a send fail on purpose, and your code has returned an error")
 		f.Fix = advice.Join(advice.Do(f.Fix), line).In("")

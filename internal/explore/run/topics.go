@@ -175,6 +175,7 @@ func distinct(lists ...[]string) (all []string) {
 }
 
 // Rename gives topics their aliases, as far as plans and verdicts use their names. It leaves ignored topics out of Sends.
+// It replaces maps and slices, because each plan renames another shallow copy of the same observation.
 func (o *Observation) Rename(aliases map[string]string, rules judge.Rules) {
 	name := func(topic string) string { return cmp.Or(aliases[topic], topic) }
 	target := func(t accident.Target) accident.Target {
