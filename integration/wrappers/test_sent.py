@@ -69,13 +69,15 @@ def test_the_first_error_is_shown(kafka: Cluster) -> None:
     assert "no route" in kafka.run("unchecked")["warnings"][0]
 
 
-def test_the_innermost_cause_is_shown(kafka: Cluster) -> None:
+@pytest.mark.parametrize(("link", "relation"), [("__cause__", "cause"), ("__context__", "while handling")])
+def test_the_innermost_cause_is_shown(kafka: Cluster, link: str, relation: str) -> None:
     outer = RuntimeError("Failed to send " * 50)
     outer.__cause__ = middle = ValueError("retries")
-    middle.__context__ = inner = OSError("no route")
+    inner = OSError("no route")
+    setattr(middle, link, inner)
     inner.__cause__ = outer
     kafka.sent("orders", "order-1", outer)
-    assert "(cause: no route)" in kafka.run("unchecked")["warnings"][0]
+    assert f"({relation}: no route)" in kafka.run("unchecked")["warnings"][0]
 
 
 SUITE = """

@@ -47,10 +47,14 @@ def collect(control: str, test: str, topic: str, id: str, error: object) -> None
 
 def _describe(error: object) -> str:
     """Return the text of an error, and that of its innermost cause, because a wrapper may only say that the send has failed."""
-    texts = [str(link) or repr(link) for link in with_causes(error)]
+    chain = with_causes(error)
+    # Python also links an error to any that was being handled, as when a send to a dead-letter topic fails.
+    is_caused = all(getattr(link, "__cause__", None) for link in chain[:-1])
+    relation = "cause" if is_caused else "while handling"
+    texts = [str(link) or repr(link) for link in chain]
     outer, inner = texts[0], texts[-1]
     beginning = outer[:_LONGEST_WRAPPER]
-    return outer if inner == outer or inner in beginning else f"{beginning} (cause: {inner})"
+    return outer if inner == outer or inner in beginning else f"{beginning} ({relation}: {inner})"
 
 
 def with_causes(error: object) -> list[object]:
