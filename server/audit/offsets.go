@@ -23,6 +23,7 @@ func (l *Ledger) useGroup(p *partitionLedger, group string) *groupOffset {
 		if len(p.groups) >= groupsKept {
 			byUse := func(a, b string) int { return p.groups[a].usedAt.Compare(p.groups[b].usedAt) }
 			l.removeGroup(p, slices.MinFunc(slices.Collect(maps.Keys(p.groups)), byUse), false)
+			l.settled.omit(p.topic, needReads, "old reads of "+p.topic, "too many groups have used it")
 		}
 		p.groups[group] = &groupOffset{}
 	}
