@@ -163,7 +163,7 @@ func fetchRows() []row {
 			check(e, "unknown partition", got[7].code, unknownTopicOrPartition)
 			check(e, "idle partition", got[1].code, none)
 			check(e, "did the idle partition wait", took >= 290*time.Millisecond, true)
-			alone := e.fetch(e.A, read{topic: t, partition: 7, wait: patience})
+			alone := e.fetch(e.A, read{topic: t, partition: 2, wait: patience})
 			check(e, "unknown partition alone", alone.code, unknownTopicOrPartition)
 			check(e, "did it wait", alone.took > patience/2, false)
 		}},

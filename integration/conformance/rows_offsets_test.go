@@ -63,6 +63,11 @@ func offsetRowsOfGroups() []row {
 			check(e, "the known topic", codes[t.name], none)
 			e.hasOffset(g, t, 5)
 			e.hasOffset(g, other, -1)
+			for what, partition := range map[string]int32{"a negative partition": -1, "the partition after the last": 1} {
+				req := simple(5).request(g, t)
+				req.Topics[0].Partitions[0].Partition = partition
+				check(e, what, e.committed(ask[*kmsg.OffsetCommitResponse](e, g.coordinator, req)), unknownTopicOrPartition)
+			}
 		}},
 		{id: "G11", title: "a commit with more metadata than offset.metadata.max.bytes is refused, the request's other ones are not", run: func(e *env) {
 			g, long, t := e.group(), e.topic(), e.topic()

@@ -38,7 +38,7 @@ func shareFetchRows() []row {
 			e.put(t, "a")
 			got := s.fetchAs(e.A, shareFetch{topic: unknown()}, 0)
 			check(e, "unknown topic", got.code, unknownTopicID)
-			got = s.fetchAs(e.A, shareFetch{topic: t, partition: 9}, 0)
+			got = s.fetchAs(e.A, shareFetch{topic: t, partition: 1}, 0)
 			check(e, "unknown partition", got.code, unknownTopicOrPartition)
 			other := e.sharer(s.group, t)
 			got = other.fetchAs(e.B, shareFetch{topic: t, wait: e.target.Timing.Patience}, 0)

@@ -17,7 +17,7 @@ func shareStateRows() []row {
 			check(e, "reading with a negative leader epoch", p.read(-1).ErrorCode, invalidRequest)
 			check(e, "writing with a negative leader epoch", p.write(0, -1, 0), invalidRequest)
 			check(e, "writing with a negative state epoch", p.write(-1, 0, 0), invalidRequest)
-			for what, bad := range map[string]*sharePart{"a topic": p.of(unknown(), 0), "a partition": p.of(t, 9)} {
+			for what, bad := range map[string]*sharePart{"a topic": p.of(unknown(), 0), "a partition": p.of(t, 1)} {
 				check(e, "initializing "+what, bad.initialize(0, 0), unknownTopicOrPartition)
 				check(e, "summary of "+what, bad.summary().ErrorCode, unknownTopicOrPartition)
 				check(e, "deleting "+what, bad.delete(), unknownTopicOrPartition)

@@ -70,7 +70,9 @@ class WrapperTest {
         assertTrue(accident.happened());
         assertEquals(List.of("a pen"), kafka.report().lost().get(0).values());
         assertFails("a pen", kafka::requireNoLoss);
-        kafka.accident(Accident.Kind.PAUSE, "group:readers", Accident.request("JoinGroup")).end();
+        Accident disarmed = kafka.accident(Accident.Kind.PAUSE, "group:readers", Accident.request("JoinGroup"));
+        disarmed.end();
+        assertFalse(disarmed.happened());
     }
 
     @Test

@@ -64,7 +64,9 @@ def test_accident(kafka: Cluster) -> None:
         kafka.require_no_loss()
     with pytest.raises(ValueError, match="choose from"):
         kafka.audit().find("Lost")  # type: ignore[arg-type]
-    kafka.accident("pause", "group:readers", request="JoinGroup").end()
+    disarmed = kafka.accident("pause", "group:readers", request="JoinGroup")
+    disarmed.end()
+    assert not disarmed.happened()
 
 
 def test_reading_again(kafka: Cluster) -> None:

@@ -48,7 +48,9 @@ test('accident', withCluster(async (kafka) => {
   assert.equal(report.lost[0].producer.acks, 1)
   assert.throws(() => report.find('Lost'), /choose from/)
   await assert.rejects(kafka.requireNoLoss(), /a pen/)
-  await (await kafka.accident('pause', 'group:readers', { request: 'JoinGroup' })).end()
+  const disarmed = await kafka.accident('pause', 'group:readers', { request: 'JoinGroup' })
+  await disarmed.end()
+  assert.ok(!await disarmed.happened())
 }, orders))
 
 test('reading again', withCluster(async (kafka) => {

@@ -15,8 +15,8 @@ var retired struct {
 	guards []io.Closer
 }
 
-// Retire keeps the ports of a closed cluster from all later servers, which a client that is still running would otherwise reach.
-// A port is free again when the process ends, or has retired 750 further ones.
+// Retire keeps the ports of a closed cluster from later clusters, which a client that is still running would otherwise reach.
+// Only on Linux does it also keep them from other servers. A port is free again when the process ends, or has retired 750 further ones.
 func Retire(addresses []string) {
 	retired.Lock()
 	defer retired.Unlock()
