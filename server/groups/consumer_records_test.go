@@ -3,6 +3,8 @@ package groups
 import (
 	"encoding/hex"
 	"errors"
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -102,7 +104,9 @@ func TestOldConsumerRecords(t *testing.T) {
 func TestBadConsumerRecords(t *testing.T) {
 	t.Parallel()
 	random, rig := seed.Rand(t), newRig(t, nil)
-	for what, c := range consumerRecords(t) {
+	records := consumerRecords(t)
+	for _, what := range slices.Sorted(maps.Keys(records)) {
+		c := records[what]
 		for n := range len(c.record.Value) {
 			tryRecord(t, rig, what, coordinator.Record{Key: c.record.Key, Value: c.record.Value[:n]})
 		}

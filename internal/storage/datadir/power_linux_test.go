@@ -176,7 +176,8 @@ func writeUntilKilled(t *testing.T) {
 func cutPower(random *rand.Rand, synced, written files) files {
 	const sector = 512
 	image, lost := files{}, []float64{0.1, 0.5, 1}[random.IntN(3)]
-	for name, now := range written {
+	for _, name := range written.names() {
+		now := written[name]
 		data := make([]byte, len(now))
 		if random.Float64() < lost {
 			data = make([]byte, len(synced[name]))

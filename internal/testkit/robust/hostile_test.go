@@ -35,12 +35,11 @@ func TestHostileInput(t *testing.T) {
 	other := startBystander(t, c)
 	defer other.stop(t, c)
 	other.check(t)
-	x := &target{c, c.Leader("target", 0).Addr(), seed.Rand(t)}
 	for name, attack := range map[string]func(*testing.T, *target){
 		"changed bodies": changedBodies, "corrupt batches": corruptBatches, "closed connections": connectAndClose,
 	} {
 		t.Run(name, func(t *testing.T) {
-			attack(t, x)
+			attack(t, &target{c, c.Leader("target", 0).Addr(), seed.Rand(t)})
 			other.check(t)
 		})
 	}

@@ -2,7 +2,7 @@
 // repeat a failure.
 //
 // A plain go test must be quick and repeatable, so it always runs the same quarter of each sample, with seeds from 1.
-// With MINIKAFKA_SEED or MINIKAFKA_SEEDS, as in CI, samples have their full size. A test that -run names is never skipped.
+// With MINIKAFKA_SEED or MINIKAFKA_SEEDS, samples have their full size. A test that -run names is never skipped.
 package seed
 
 import (
@@ -13,6 +13,7 @@ import (
 	"os"
 	"regexp"
 	"strconv"
+	"strings"
 )
 
 // TB is the part of testing.TB that this package uses.
@@ -51,6 +52,9 @@ func runPattern() string {
 	return run.Value.String()
 }
 
+// NamesSubtests reports whether -run chooses subtests. A sample must not keep those from starting.
+func NamesSubtests() bool { return strings.Contains(runPattern(), "/") }
+
 // isPlain reports whether tests may be skipped to save time. Under -run, every test that starts has been asked for.
 func isPlain() bool { return !Given() && runPattern() == "" }
 
@@ -67,7 +71,7 @@ func SkipOutsideSample(t TB) {
 	t.Helper()
 	hash := sha256.Sum256([]byte(t.Name()))
 	if isPlain() && hash[0]%fraction != 0 {
-		t.Skip("this case is not in the sample: name it with -run, or set MINIKAFKA_SEEDS=1 as CI does")
+		t.Skip("this case is not in the sample: name it with -run, or set MINIKAFKA_SEEDS=1")
 	}
 }
 
@@ -75,7 +79,7 @@ func SkipOutsideSample(t TB) {
 func SkipUnlessGiven(t TB) {
 	t.Helper()
 	if isPlain() {
-		t.Skip("this test is slow: name it with -run, or set MINIKAFKA_SEEDS=1 as CI does")
+		t.Skip("this test is slow: name it with -run, or set MINIKAFKA_SEEDS=1")
 	}
 }
 

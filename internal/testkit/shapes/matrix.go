@@ -9,6 +9,7 @@ import (
 	"testing" //nolint:depguard // The tests of two modules share this package.
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/seed"
 )
 
 // cellEnv names the combination that a child process explores.
@@ -22,6 +23,7 @@ type Matrix struct {
 	// Duplicates is set if it has no idempotence.
 	Duplicates bool
 	// Sample names the only combinations that run, such as "plain,acks-1". Without any, all run.
+	// It has no effect if -run chooses combinations.
 	Sample []string
 }
 
@@ -29,6 +31,8 @@ type Matrix struct {
 func (m Matrix) Test(t *testing.T) {
 	child := os.Getenv(cellEnv)
 	pattern := "^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$"
+	isSampled := len(m.Sample) > 0 && !seed.NamesSubtests()
+	var started []string
 	for _, shape := range shapes {
 		for _, mistake := range mistakes {
 			cell := shape.name + "," + mistake.name
@@ -36,8 +40,9 @@ func (m Matrix) Test(t *testing.T) {
 			case cell == child:
 				m.explore(t, shape, mistake)
 			case child != "" || !m.has(shape, mistake):
-			case len(m.Sample) > 0 && !slices.Contains(m.Sample, cell):
+			case isSampled && !slices.Contains(m.Sample, cell):
 			default:
+				started = append(started, cell)
 				t.Run(cell, func(t *testing.T) {
 					t.Parallel()
 					cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.timeout=10m", "-test.run="+pattern)
@@ -49,6 +54,9 @@ func (m Matrix) Test(t *testing.T) {
 				})
 			}
 		}
+	}
+	if child == "" && len(started) < len(m.Sample) {
+		t.Errorf("the sample names %q, but only %q exist", m.Sample, started)
 	}
 }
 

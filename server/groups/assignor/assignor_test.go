@@ -244,9 +244,9 @@ func change(r *rand.Rand, g *assignor.Group, step int) {
 			continue
 		}
 		m.Topics = map[log.TopicID]struct{}{}
-		for id := range g.NumPartitions {
+		for n := range byte(len(g.NumPartitions)) {
 			if g.Homogeneous || r.IntN(2) == 0 {
-				m.Topics[id] = struct{}{}
+				m.Topics[topic(n)] = struct{}{}
 			}
 		}
 	}
