@@ -168,9 +168,10 @@ func (s Snapshot) State(w Waits) State {
 	switch {
 	case mayWait && s.lacksWork(w):
 		return Idle
-	case mayBeDone && s.isDone(w) && s.awaitsNextResult(w):
-		return Working // This also holds after the time limit, so that the wait alone makes no instance late.
 	case mayBeDone && s.isDone(w):
+		if s.awaitsNextResult(w) {
+			return Working // This also holds after the time limit, so that the wait alone makes no instance late.
+		}
 		return Finished
 	case mayBeDone && s.isEndless(w):
 		return Endless
