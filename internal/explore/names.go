@@ -63,6 +63,9 @@ func (e *explorer) keepWitnessed(stale []*report.Run) {
 	}
 	for _, r := range stale {
 		if witnessed := r.OnlyWitnessed(); witnessed.Fails() {
+			for i := range witnessed.Findings {
+				witnessed.Findings[i].Replay = e.Replay("") // The name of the run has a topic that does not return.
+			}
 			e.report.Runs = append(e.report.Runs, witnessed)
 		}
 	}
