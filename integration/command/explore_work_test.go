@@ -120,13 +120,15 @@ func (w worker) batching() {
 	}
 }
 
-// slow is correct, but needs longer than --quiet-for for each record.
+// slow is correct, but needs longer than --quiet-for for each record. It filters out "spam".
 func (w worker) slow() {
 	c := w.join(kgo.DisableAutoCommit())
 	for {
 		c.PollFetches(w.ctx).EachRecord(func(r *kgo.Record) {
-			time.Sleep(5 * time.Second)
-			w.write(r)
+			if string(r.Value) != "spam" {
+				time.Sleep(5 * time.Second)
+				w.write(r)
+			}
 			_ = c.CommitRecords(w.ctx, r)
 		})
 	}
@@ -455,6 +457,9 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		"late flush": {input + "--quiet-for 1500ms --only deploy@ready -- program batching", 0, "2 lines in --results.*Tried: 1 kind"},
 		"slow":       {input + "--quiet-for 3s --only deploy@ready -- program slow", 0, "2 lines in --results.*Tried: 1 kind"},
 		"poller":     {input + "--quiet-for 3s --only kill-before-write@work -- program poller", 0, "2 lines in --results.*Tried: 1 kind"},
+		"slow filter near its limit": {
+			exploreRows + "--input in=ann,spam --quiet-for 3s --timeout 12s --runs 1 -- program slow", 0, "1 line in --results",
+		},
 		"own offsets": {
 			input + "--quiet-for 3s --parallel 2 --only kill-before-write@work,deploy@work -- program assigned", 0, "2 lines in --results.*Tried: 2 kinds",
 		},

@@ -142,7 +142,8 @@ type Progress struct {
 	Unread, Uncommitted, OpenTransaction bool
 	// Complete is set if no output of the first run is missing, or the missing records are known to be lost.
 	Complete bool
-	// WorkingOff is set if an output has the results of only some of the work. It is known only if [Snapshot.MayBeSlow].
+	// WorkingOff is set if an output has the results of only some of the work, and has grown lately. It is known only
+	// if [Snapshot.MayBeSlow].
 	WorkingOff bool
 	// SentExpected is set if all has arrived that the user expects, and Surplus if more has.
 	SentExpected, Surplus bool
@@ -169,7 +170,7 @@ func (s Snapshot) State(w Waits) State {
 	case mayWait && s.lacksWork(w):
 		return Idle
 	case mayBeDone && s.isDone(w):
-		if s.awaitsNextResult(w) {
+		if s.awaitsNextResult() {
 			return Working // This also holds after the time limit, so that the wait alone makes no instance late.
 		}
 		return Finished
@@ -226,8 +227,10 @@ func (s Snapshot) MayBeSlow(w Waits) bool {
 }
 
 // awaitsNextResult reports whether a slow handler may be at its next record. Its client may have committed that already.
-func (s Snapshot) awaitsNextResult(w Waits) bool {
-	return s.WorkingOff && s.silence() < s.LongestSilence+w.Brief
+func (s Snapshot) awaitsNextResult() bool {
+	// An overdue control run is done without any silence, so this wait would leave it no time limit.
+	mayWait := s.Run == FirstRun || !s.Overdue
+	return mayWait && s.WorkingOff && s.silence() < s.LongestSilence*3/2
 }
 
 // isEndless reports whether a program that takes no work and keeps sending has shown all that it can.

@@ -57,7 +57,7 @@ func TestSilenceAfterWhichAServiceIsDone(t *testing.T) {
 		"first: more than expected":      {Snapshot{Progress: Progress{HasOutput: true, SentExpected: true, Surplus: true}}, 18 * s},
 		"first: more for its work":       {Snapshot{Progress: Progress{HasWork: true, HasOutput: true, Surplus: true}}, 18 * s},
 		"first: more by the clock":       {Snapshot{Activity: Activity{Ticking: true}, Progress: Progress{HasWork: true, HasOutput: true, Surplus: true}}, 2 * s},
-		"first: a slow handler works":    {Snapshot{Activity: slow, Progress: partial}, 11 * s},
+		"first: a slow handler works":    {Snapshot{Activity: slow, Progress: partial}, 15 * s},
 		"first: a slow handler is done":  {Snapshot{Activity: slow, Progress: worked}, 2 * s},
 		"first: a call is left":          {Snapshot{Workload: Workload{CallsLeft: true}, Progress: worked}, never},
 
@@ -136,9 +136,10 @@ func TestStateWithoutSilence(t *testing.T) {
 		"an agent that has stopped sending": {
 			Snapshot{Run: AccidentRun, Program: agent, Activity: Activity{Begun: true, Overdue: true, Quiet: time.Minute}, Workload: Workload{Happened: true}}, Late,
 		},
-		"overdue, while a result may come": {Snapshot{Activity: slowAndOverdue(10 * s), Progress: partial}, Working},
-		"overdue, and no result has come":  {Snapshot{Activity: slowAndOverdue(11 * s), Progress: partial}, Finished},
+		"overdue, while a result may come": {Snapshot{Activity: slowAndOverdue(14 * s), Progress: partial}, Working},
+		"overdue, and no result has come":  {Snapshot{Activity: slowAndOverdue(15 * s), Progress: partial}, Finished},
 		"overdue, and a result has come":   {Snapshot{Activity: slowAndOverdue(0), Progress: partial}, Late},
+		"overdue in a control run":         {Snapshot{Run: ControlRun, Activity: slowAndOverdue(0), Progress: partial}, Finished},
 
 		"overdue, with nothing left": {Snapshot{Run: AccidentRun, Activity: overdue, Progress: Progress{Complete: true}}, Finished},
 		"overdue, with unread input": {Snapshot{Run: AccidentRun, Activity: overdue, Progress: Progress{Unread: true}}, Late},

@@ -117,6 +117,13 @@ func (h *History) IsWorkingOff(output string) bool {
 	return traced > 0 && !n.tracesMore(traced)
 }
 
+// HasBacklog reports whether an output has the markers of only some of the work, in at most one record for each item. An
+// output that repeats its markers, as a periodic summary does, grows without any further work.
+func (h *History) HasBacklog(output string) bool {
+	m := Learn(*h).models[output]
+	return m.Traced > 0 && m.Untraced() > 0 && h.Outputs[output].Records.Len() <= m.Traced
+}
+
 // tracesMore reports whether some output has markers of more than a number of items. The few markers of another output
 // may then be there by chance, as the input "a" is in a heartbeat of the cluster "A".
 func (n *Normal) tracesMore(items int) bool {

@@ -55,6 +55,8 @@ type monitor struct {
 	// written has the number of records that the program has sent to each topic, and grown when that last changed.
 	written map[string]int
 	grown   map[string]time.Time
+	// resultsGrown is when --results last printed another number of lines.
+	resultsGrown time.Time
 }
 
 func newMonitor(spec run.Spec, instance *process.Instance, accident inject.Injection, f *feeder, v observer) *monitor {
@@ -232,7 +234,8 @@ func (m *monitor) isOutdated(s done.Snapshot) bool {
 	hasWorkedSince := s.Quiet < age && s.Quiet >= m.waits.Settle
 	s.Progress = m.known
 	s.Observed = true
-	return age >= observeEvery || hasWorkedSince || s.State(m.waits) != done.Working
+	// Without an observation, an overdue instance would count as late.
+	return s.Overdue || age >= observeEvery || hasWorkedSince || s.State(m.waits) != done.Working
 }
 
 // observe asks the cluster and --results, when the instance has been quiet for a while.
@@ -247,6 +250,9 @@ func (m *monitor) observe(ctx context.Context, quiet time.Duration) (_ done.Prog
 	}
 	// Results that are there right after a request belong to it. Later ones are progress of their own.
 	hasNewResults := o.Outputs[judge.Results].Records.Len() != m.latest.Outputs[judge.Results].Records.Len()
+	if hasNewResults {
+		m.resultsGrown = time.Now()
+	}
 	if hasNewResults && quiet > m.waits.Settle+inject.PollInterval {
 		m.watch.Touch()
 	}
@@ -308,11 +314,21 @@ func (m *monitor) ignoreHeartbeats(ticking []string) {
 	}
 }
 
-// hasBacklog reports whether any output has the results of only some of the work.
+// hasBacklog reports whether an output that has grown lately has the results of only some of the work. A filter never has
+// them all, and its other topics may keep it from being silent.
 func (m *monitor) hasBacklog() bool {
+	const pausesForResult = 3 // Commits by the clock can divide the time for one record into several pauses.
 	for name, output := range m.latest.Outputs {
-		// The count comes first, because isWorkingOff reads all input.
-		if output.Records.Len() < m.latest.Work() && m.isWorkingOff(name) {
+		grown := m.grown[name]
+		if name == judge.Results {
+			grown = m.resultsGrown
+		}
+		if time.Since(grown) > pausesForResult*m.longestSilence || output.Records.Len() >= m.latest.Work() {
+			continue
+		}
+		o := m.latest
+		o.Outputs = maps.Clone(o.Outputs)
+		if m.observer.complete(&o) == nil && o.HasBacklog(name) {
 			return true
 		}
 	}
