@@ -293,14 +293,12 @@ func (m *monitor) progress(unread map[string]int) done.Progress {
 // leavesInput reports whether more input is uncommitted than at the end of the first run. Only the records of the sources,
 // which are expensive to keep, tell input from state that the program restores.
 func (m *monitor) leavesInput() bool {
-	o, b := m.latest, m.spec.Baseline
+	b := m.spec.Baseline
 	if slices.ContainsFunc(slices.Collect(maps.Keys(b.Sources)), b.RestoresFrom) {
-		o.Outputs = maps.Clone(o.Outputs)
-		if m.observer.complete(&o) != nil {
-			return true
-		}
+		o, err := m.completed()
+		return err != nil || b.LeavesInput(&o.History)
 	}
-	return b.LeavesInput(&o.History)
+	return b.LeavesInput(&m.latest.History)
 }
 
 // ignoreHeartbeats stops waiting for topics that get the same record again and again, while there is no work.
@@ -326,9 +324,7 @@ func (m *monitor) hasBacklog() bool {
 		if time.Since(grown) > pausesForResult*m.longestSilence || output.Records.Len() >= m.latest.Work() {
 			continue
 		}
-		o := m.latest
-		o.Outputs = maps.Clone(o.Outputs)
-		if m.observer.complete(&o) == nil && o.HasBacklog(name) {
+		if o, err := m.completed(); err == nil && o.HasBacklog(name) {
 			return true
 		}
 	}
@@ -337,7 +333,14 @@ func (m *monitor) hasBacklog() bool {
 
 // isWorkingOff reports whether a topic gets the results of input that the instance has fetched long ago.
 func (m *monitor) isWorkingOff(topic string) bool {
+	o, err := m.completed()
+	return err == nil && o.IsWorkingOff(topic)
+}
+
+// completed returns a copy of the latest observation that also has the records of the sources.
+func (m *monitor) completed() (run.Observation, error) {
 	o := m.latest
 	o.Outputs = maps.Clone(o.Outputs)
-	return m.observer.complete(&o) == nil && o.IsWorkingOff(topic)
+	err := m.observer.complete(&o)
+	return o, err
 }
