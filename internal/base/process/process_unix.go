@@ -64,7 +64,8 @@ func StartGuarded(cmd *exec.Cmd) (dismiss func(), err error) {
 	return startWithGuard(cmd, killTree)
 }
 
-// startWithGuard starts the guard first, because that can take long on a busy machine.
+// startWithGuard starts the guard first, because that can take long on a busy machine. The command is unguarded only
+// until this function returns, because its id is not known before it runs.
 func startWithGuard(cmd *exec.Cmd, script string) (dismiss func(), err error) {
 	watch, dismiss := startGuard(script)
 	if err := cmd.Start(); err != nil {
