@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -161,6 +162,16 @@ func runProgram(name string) {
 		fail(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
 			c.Produce(ctx, kgo.StringRecord(q.URL.Path), nil)
 		})))
+	case "cold": // in the runs whose numbers are in COLD, it refuses the first call although it stores its record
+		runs, _ := os.ReadFile("runs")
+		var cold atomic.Bool
+		cold.Store(strings.Contains(os.Getenv("COLD"), fmt.Sprint(len(runs))))
+		c := connect()
+		fail(http.ListenAndServe("127.0.0.1:"+os.Getenv(portEnv), http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			if c.ProduceSync(ctx, kgo.StringRecord(q.URL.Path)).FirstErr() != nil || cold.Swap(false) {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		})))
 	case "call":
 		answer, err := http.Get("http://127.0.0.1:" + os.Getenv(portEnv) + "/" + os.Getenv("MINIKAFKA_CALL"))
 		if err != nil || answer.StatusCode != http.StatusOK {
@@ -175,6 +186,7 @@ func TestExploreServices(t *testing.T) {
 	t.Parallel()
 	const (
 		calls = "--drive 'program call' --calls 3 --only no-leader@orders/0#2 -- program "
+		cold  = "--drive 'program call' --parallel 1 --setup 'printf x >>runs' --only no-leader@orders/0#3 -- env COLD="
 		once  = "--service --quiet-for 1s --outage 1s --only write-refused@orders/0#1 -- program "
 		kill  = "--input in=a,b,c --only kill-before-write@orders/0#1 -- "
 	)
@@ -184,8 +196,13 @@ func TestExploreServices(t *testing.T) {
 		"honest 503":     {calls + "honest", 0, "1 was fine.*call 2 of --drive exited with 1"},
 		"false 200":      {calls + "silent", 3, `Lost: "/2", though the service accepted the call`},
 		"dies in call":   {calls + "dying", 0, "1 was fine.*starts it again"},
+		"cold at times":  {cold + "1,2,4 program cold", 0, "5 records in orders.*1 was fine"},
+		"always cold":    {cold + "1,2,3,4,5 program cold", 0, "6 records in orders.*1 was fine"},
 		"gives up":       {once + "gives-up", 3, `Lost: "a".*each restart did all the work again`},
 		"waiting outbox": {once + "waiting-outbox", 0, "1 was fine"},
+		"cold, then fails": {
+			cold + "1 sh -c 'grep -qx xx runs && exit 7; exec program cold'", 1, "runs again without faults.*exited with 7",
+		},
 		"honest when it ends": {
 			"--drive 'program call' --only kill-while-sending@orders/0#2,deploy@orders/0#3 -- program honest", 0, "2 runs with an accident each: 2 were fine",
 		},

@@ -79,11 +79,19 @@ func (c *Command) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	if spec.First && r.result.Size() > run.LargeRun {
 		debug.SetGCPercent(10) // only here, since the process of a test is the user's
 	}
-	if err == nil && spec.Faultless() && spec.Control == nil {
-		r.remains.refusals = r.Refusals.String()
-		err = report.WithRefusals(c.diagnose(&r.result, r.remains, spec.Occasion), r.remains.refusals)
+	if err != nil || !spec.Faultless() || spec.Control != nil {
+		return r.result, err
 	}
-	return r.result, err
+	if err := c.checkFaultless(r); err != nil {
+		return r.result, err
+	}
+	return c.withoutRetriedRecords(ctx, spec, r.result)
+}
+
+// checkFaultless returns the diagnosis of a run without faults, together with the requests that the brokers have refused.
+func (c *Command) checkFaultless(r *Run) error {
+	r.remains.refusals = r.Refusals.String()
+	return report.WithRefusals(c.diagnose(&r.result, r.remains, r.Occasion), r.remains.refusals)
 }
 
 func (c *Command) newRun(spec run.Spec) *Run {
