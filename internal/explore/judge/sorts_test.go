@@ -42,3 +42,23 @@ func TestTopicsThatOnlyResembleThoseOfMirrorMaker(t *testing.T) {
 		}
 	}
 }
+
+func TestHasBacklog(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		output change
+		want   bool
+	}{
+		"some results":       {out("bill o-1", "bill o-2"), true},
+		"all results":        {out("bill o-1", "bill o-2", "bill o-3"), false},
+		"all in one record":  {out("bill o-1 o-2 o-3"), false},
+		"no result":          {out(), false},
+		"a heartbeat":        {out("alive"), false},
+		"a periodic summary": {out("seen o-1", "seen o-1"), false},
+	} {
+		h := history(reads("o-1", "o-2", "o-3"), c.output)
+		if got := h.HasBacklog("out"); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
