@@ -7,13 +7,13 @@ require (
 	github.com/golang-jwt/jwt/v5 v5.2.2 // Older ones allocate too much for a hostile token (CVE-2025-30204).
 	github.com/hashicorp/go-hclog v1.6.2
 	github.com/hashicorp/raft v1.7.1 // Later ones need a hashicorp/go-metrics that breaks either memberlist 0.6 or 0.7.
-	github.com/klauspost/compress v1.18.0
+	github.com/klauspost/compress v1.20.2 // For older ones, govulncheck fails the tests of our users (GO-2026-6865).
 	github.com/mattn/go-isatty v0.0.14
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.5.0 // 4.6.0 would raise testify.
 	github.com/pierrec/lz4/v4 v4.1.22
 	github.com/spf13/cobra v1.8.1
 	github.com/spf13/pflag v1.0.9 // 1.0.7 has types for its errors, but keeps the arguments of an earlier call. 1.0.8 drops a name.
-	github.com/twmb/franz-go v1.19.5 // The oldest that works. It decides compress, lz4, x/crypto, x/sys and x/text.
+	github.com/twmb/franz-go v1.19.5 // The oldest that works. It decides lz4, x/crypto, x/sys and x/text.
 	github.com/twmb/franz-go/pkg/kadm v1.16.1
 	github.com/twmb/franz-go/pkg/kmsg v1.15.0 // The first with the requests of Kafka 4.4. It needs Go 1.26.
 	github.com/xdg-go/scram v1.2.0 // Older ones refuse an authorization id, and panic on a malformed first message.
