@@ -1,8 +1,7 @@
-// Package election is the cluster's controller. It decides which brokers are
-// alive, which replica leads each partition and which are in sync, and it keeps the
-// topics and configs. The controllers are a raft group (hashicorp/raft) that elects
-// the active controller by majority. Their state machine is the cluster metadata,
-// and all rules are checked when a command is applied.
+// Package election is the part of minikafka's implementation that runs the cluster's controller. It decides
+// which brokers are alive, which replica leads each partition and which are in sync, and it keeps the topics and
+// configs. The controllers are a raft group (hashicorp/raft) that elects the active controller by majority.
+// Their state machine is the cluster metadata, and all rules are checked when a command is applied.
 //
 // The package knows nothing of record batches or Kafka requests. Brokers talk to
 // the active controller through a [Client], and receive the metadata as immutable

@@ -1,4 +1,5 @@
-// Package log stores the partition logs of one broker in one bbolt file.
+// Package log is the part of minikafka's implementation that stores the partition logs of one broker in one
+// bbolt file.
 //
 // It knows record batches (magic 2), offsets, leader epochs and producer state. It
 // knows nothing of networks, raft or time: callers pass in the time and decide who

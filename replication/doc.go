@@ -1,8 +1,7 @@
-// Package replication keeps the replicas of a partition's log the same. Each replica is a
-// member of a hashicorp/raft group, whose only voter is the leader that the controller
-// has appointed. raft's AppendEntries copies the log. Kafka's rules, not raft's, decide
-// where a follower truncates, which replicas are in sync, which records are committed and
-// which replica may lead.
+// Package replication is the part of minikafka's implementation that keeps the replicas of a partition's log the
+// same. Each replica is a member of a hashicorp/raft group, whose only voter is the leader that the controller
+// has appointed. raft's AppendEntries copies the log. Kafka's rules, not raft's, decide where a follower
+// truncates, which replicas are in sync, which records are committed and which replica may lead.
 //
 // The package knows nothing of Kafka requests. It does not choose leaders either: an
 // [Assignment] names the leader.

@@ -1,5 +1,6 @@
-// Package server runs brokers: it adds the listener, the connections and the table of requests
-// (api.go) to a [broker.Broker], and ends it as a crash, a power failure or a shutdown would.
+// Package server is the part of minikafka's implementation that runs brokers: it adds the listener, the
+// connections and the table of requests (api.go) to a [broker.Broker], and ends it as a crash, a power failure
+// or a shutdown would.
 //
 // # A request
 //

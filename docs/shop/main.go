@@ -1,4 +1,4 @@
-// Command shop sends six orders, and checks each for an error. Can it lose one?
+// Command shop is an example from the manual that sends six orders, and checks each for an error. Can it lose one?
 //
 //	minikafka explore --topic orders:2 -- go run ./docs/shop
 //	minikafka explore --topic orders:2 -- go run ./docs/shop -acks-all

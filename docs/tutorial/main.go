@@ -1,4 +1,4 @@
-// Command tutorial sends three orders to Kafka. It has two common mistakes, which docs/TUTORIAL.md finds and fixes.
+// Command tutorial is an example that sends three orders to Kafka. docs/TUTORIAL.md finds and fixes its two common mistakes.
 package main
 
 import (

@@ -1,4 +1,5 @@
-// Package acls decides what clients may do, by the rules of Kafka's StandardAuthorizer.
+// Package acls is the part of minikafka's implementation that decides what clients may do, by the rules of
+// Kafka's StandardAuthorizer.
 //
 // Every request of a client passes [Authorizer.Handle], which knows from a table what each
 // request needs. Handlers get what the client may do, and know nothing of ACLs.

@@ -1,6 +1,6 @@
-// Package adminapi answers the requests that read and change the cluster's metadata, one file
-// for each request: topics, partitions, configs, features, elections and reassignments, and who
-// coordinates what.
+// Package adminapi is the part of minikafka's implementation that answers the requests that read and change the
+// cluster's metadata, one file for each request: topics, partitions, configs, features, elections and
+// reassignments, and who coordinates what.
 //
 // A handler that changes something makes the checks that Kafka's brokers and controllers make of
 // the request as such, sends one command to the controller, and puts the results into the

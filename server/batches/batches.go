@@ -1,4 +1,4 @@
-// Package batches counts the batches that producers send.
+// Package batches is the part of minikafka's implementation that counts the batches that producers send.
 package batches
 
 import (

@@ -1,4 +1,5 @@
-// Package broker is what request handlers know of the broker that they run on.
+// Package broker is the part of minikafka's implementation that holds what request handlers know of the broker
+// that they run on.
 //
 // A [Broker] owns its file (package log), its replicas (replication), its side of the
 // controller (election), and the coordinators of groups, transactions and share groups.

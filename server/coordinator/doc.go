@@ -1,5 +1,5 @@
-// Package coordinator runs the state that brokers keep in the partitions of an internal
-// topic, such as __consumer_offsets (Kafka's CoordinatorRuntime).
+// Package coordinator is the part of minikafka's implementation that runs the state that brokers keep in the
+// partitions of an internal topic, such as __consumer_offsets (Kafka's CoordinatorRuntime).
 //
 // A [Runtime] has a [Shard] for each partition that its broker leads. A shard is plain
 // state. An operation on it returns records, which are applied to the state at once and

@@ -1,5 +1,5 @@
-// Package engine is what all clusters have in common: those of this process
-// ([github.com/minikafka/minikafka/server/cluster]), and those of Apache Kafka
+// Package engine is the part of minikafka's implementation that defines what all clusters have in common: those
+// of this process ([github.com/minikafka/minikafka/server/cluster]), and those of Apache Kafka
 // ([github.com/minikafka/minikafka/server/kafka]).
 package engine
 

@@ -1,5 +1,5 @@
-// Package faults makes requests of clients fail on purpose: with errors, delays,
-// closed connections and lost answers.
+// Package faults is the part of minikafka's implementation that makes requests of clients fail on purpose: with
+// errors, delays, closed connections and lost answers.
 //
 // A broker asks the [Set] of its cluster about every request that it has decoded;
 // handlers know nothing of faults. Without faults that costs one atomic load. The

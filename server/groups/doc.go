@@ -1,5 +1,5 @@
-// Package groups is the state of the groups in one partition of __consumer_offsets: members
-// and committed offsets (Kafka's GroupCoordinatorShard, GroupMetadataManager and
+// Package groups is the part of minikafka's implementation that holds the state of the groups in one partition
+// of __consumer_offsets: members and committed offsets (Kafka's GroupCoordinatorShard, GroupMetadataManager and
 // OffsetMetadataManager).
 //
 // A [Shard] is plain state. Its methods take a request and return the response and the

@@ -1,4 +1,5 @@
-// Package proxy lets clients reach any Kafka cluster through faults.
+// Package proxy is the part of minikafka's implementation that lets clients reach any Kafka cluster through
+// faults.
 //
 // A [Proxy] listens once for each broker of the cluster, and clients of a proxy never learn the
 // brokers' own addresses: it replaces them in all answers. Requests and answers that no fault

@@ -1,5 +1,5 @@
-// Package quotas measures what clients use, and says how long they must pause to keep their
-// quotas, with the numbers of Kafka's ClientQuotaManager.
+// Package quotas is the part of minikafka's implementation that measures what clients use, and says how long
+// they must pause to keep their quotas, with the numbers of Kafka's ClientQuotaManager.
 package quotas
 
 import (

@@ -1,5 +1,5 @@
-// Package recordapi answers the requests that write, read and describe records, one file for
-// each request: Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords,
+// Package recordapi is the part of minikafka's implementation that answers the requests that write, read and
+// describe records, one file for each request: Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords,
 // DescribeProducers and DescribeLogDirs.
 //
 // Handlers resolve partitions with the broker's metadata, make Kafka's checks in Kafka's

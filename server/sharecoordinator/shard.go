@@ -1,5 +1,5 @@
-// Package sharecoordinator stores the state of share-partitions: their start offsets, and
-// which records after them are acknowledged or were delivered (Kafka's
+// Package sharecoordinator is the part of minikafka's implementation that stores the state of share-partitions:
+// their start offsets, and which records after them are acknowledged or were delivered (Kafka's
 // ShareCoordinatorShard).
 package sharecoordinator
 

@@ -1,5 +1,5 @@
-// Package transactions keeps the state of transactional producers: the open
-// transaction of each, its partitions, and how it ends (Kafka's TransactionCoordinator,
+// Package transactions is the part of minikafka's implementation that keeps the state of transactional
+// producers: the open transaction of each, its partitions, and how it ends (Kafka's TransactionCoordinator,
 // TransactionStateManager and TransactionMetadata).
 //
 // The state of a transactional id is stored in one partition of __transaction_state. The

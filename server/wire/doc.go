@@ -1,5 +1,5 @@
-// Package wire reads requests from a client's connection and frames the answers: it
-// splits the bytes into frames, parses headers, and checks bodies before kmsg decodes
+// Package wire is the part of minikafka's implementation that reads requests from a client's connection and
+// frames the answers: it splits the bytes into frames, parses headers, and checks bodies before kmsg decodes
 // them.
 //
 // A connection repeats these calls:

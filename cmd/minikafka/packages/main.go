@@ -1,4 +1,5 @@
-// Command packages builds what users install: archives, the files of the image, and packages for Python, Node and Java,
+// Command packages is the part of minikafka's implementation that builds what users install:
+// archives, the files of the image, and packages for Python, Node and Java,
 // each with the command minikafka and its licenses inside. They go into the folder dist, and their paths are printed.
 //
 //	go run ./cmd/minikafka/packages                 # all packages

@@ -65,14 +65,14 @@ func (w *Watch) Ticking(while time.Duration) (topics []string) {
 	return topics
 }
 
-// Ignore makes the records of a topic no progress.
+// Ignore stops counting the records of a topic as progress, so a program that writes only to that topic is quiet.
 func (w *Watch) Ignore(topic string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.noise[topic] = true
 }
 
-// Ignores reports whether the records of a topic are no progress.
+// Ignores reports whether [Watch.Ignore] was called for a topic.
 func (w *Watch) Ignores(topic string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -26,7 +26,7 @@ type harm struct {
 // holding returns what a broker has of a partition.
 type holding func(broker int32, id log.PartitionID, p *election.Partition) log.Remnant
 
-// holding is that of the files that Open has found.
+// holding returns what is left of a partition in the file that Open has found for a broker.
 func (d *Dir) holding(broker int32, id log.PartitionID, p *election.Partition) (r log.Remnant) {
 	h, c := d.harms[broker], d.brokers[broker]
 	switch {
@@ -74,10 +74,15 @@ func (o *outcome) add(name string, replicas map[int32]log.Remnant, sources []int
 	})
 	incomplete := false
 	for broker, r := range replicas {
-		if r.Exact || r.Whole && !exactSource || !wholeSource && broker == longest {
+		// The replica has all records, and no source knows better where the log starts.
+		isGoodEnough := r.Whole && !exactSource
+		// No source has all records, so the longest remnant loses the fewest.
+		isLastResort := !wholeSource && broker == longest
+		if r.Exact || isGoodEnough || isLastResort {
 			o.keep[broker] = append(o.keep[broker], r)
 		}
-		incomplete = incomplete || !r.Whole || !r.Exact && exactSource
+		hasBetterSource := !r.Exact && exactSource
+		incomplete = incomplete || !r.Whole || hasBetterSource
 	}
 	switch left := replicas[longest]; {
 	case !incomplete:

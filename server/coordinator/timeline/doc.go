@@ -1,5 +1,5 @@
-// Package timeline holds state that can be read as of an earlier offset and reverted to it
-// (Kafka's SnapshotRegistry, TimelineHashMap and TimelineObject).
+// Package timeline is the part of minikafka's implementation that holds state that can be read as of an earlier
+// offset and reverted to it (Kafka's SnapshotRegistry, TimelineHashMap and TimelineObject).
 //
 // A [Registry] has a list of snapshots, each at an offset, called its epoch. A [Map] or a
 // [Value] is changed and read like an ordinary one, and remembers for each snapshot what

@@ -1,5 +1,6 @@
-// Package processes runs the controllers and brokers of Apache Kafka as processes that can be killed, stopped, paused and
-// started again. They end with this process, even if it is killed.
+// Package processes is the part of minikafka's implementation that runs the controllers and brokers of Apache
+// Kafka as processes that can be killed, stopped, paused and started again. They end with this process, even if
+// it is killed.
 package processes
 
 import (
