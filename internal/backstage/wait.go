@@ -215,3 +215,6 @@ func first(ctx context.Context, tick <-chan time.Time, sources []<-chan struct{}
 	chosen, _, _ := reflect.Select(cases)
 	return chosen > 0
 }
+
+// NeedsReplicas is the advice for a partition that has no leader, and only one replica.
+const NeedsReplicas = "Bring that broker back. For a failover, use three brokers and a replication factor of 3"

@@ -75,6 +75,9 @@ func (e noLeader) Error() string {
 		}
 		why = append(why, fmt.Sprintf("broker %d is %s", id, is))
 	}
+	if len(p.Replicas) == 1 {
+		return why[0] + ", and it has the partition's only replica. " + backstage.NeedsReplicas
+	}
 	return strings.Join(why, ", ") + ". Only an in-sync replica can lead, and followers that are held or slow for " +
 		"replica.lag.time.max.ms are not in sync. Bring the last leader back, or elect an unclean one"
 }

@@ -19,6 +19,9 @@ import (
 func (p *Proxy) WaitLeader(ctx context.Context, topic string, partition int32) (leader int32, err error) {
 	err = p.awaitPartition(ctx, backstage.LeaderOf(topic, partition), topic, partition, func(ctx context.Context, m *partitionState) (err error) {
 		leader = m.Leader
+		if leader < 0 && len(m.Replicas) == 1 {
+			return fmt.Errorf("broker %d is down, and it has the partition's only replica. %s", m.Replicas[0], backstage.NeedsReplicas)
+		}
 		if leader < 0 {
 			return fmt.Errorf("none of the replicas %v is both running and in sync", m.Replicas)
 		}
