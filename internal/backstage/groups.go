@@ -112,11 +112,3 @@ func (s *Stage) withLogs(ctx context.Context, partitions []lag.Partition) (exist
 	}
 	return existing
 }
-
-// WithGroups adds [Stage.LaggingGroups] to the text of a failure.
-func (t *Test) WithGroups(failure string) string {
-	if groups := t.describeGroups(); groups != "" {
-		return failure + "\n\n" + groups
-	}
-	return failure
-}

@@ -56,7 +56,7 @@ func (e *Executor) sent(req Request) (string, any, error) {
 }
 
 func auditFlags(flags *pflag.FlagSet, req *Request) {
-	flags.BoolVar(&req.Lag, "lag", false, "also describe the consumer groups that lag, as a failed test does")
+	flags.BoolVar(&req.Lag, "lag", false, "also describe the accidents, and the consumer groups that lag, as a failed test does")
 }
 
 // audit reports what has happened to the records of all topics, or of some.
@@ -71,7 +71,7 @@ func (e *Executor) audit(req Request) (string, any, error) {
 	}
 	story := r.Parts().For(req.Framework)
 	if req.Lag {
-		story = e.stage.Test(req.Test).WithGroups(strings.TrimSpace(story))
+		story = e.stage.Test(req.Test).WithCircumstances(strings.TrimSpace(story))
 	}
 	return story, auditResult{r, story}, nil
 }
@@ -94,7 +94,7 @@ func (e *Executor) unchecked(req Request) (string, any, error) {
 		u = test.Unchecked()
 	}
 	if u.Unmet != "" {
-		u.Unmet = test.WithGroups(u.Unmet)
+		u.Unmet = test.WithCircumstances(u.Unmet)
 	}
 	if req.EndTest {
 		test.End()
