@@ -31,7 +31,11 @@ func (n *Node) State() State { return n.node.State() }
 func (n *Node) String() string { return n.node.String() }
 
 // Crash kills the node, as kill -9 does. Its connections break and its memory is lost, but its
-// files keep everything that it has written.
+// files keep everything that it has written. With the default timings, the healthy brokers know of the crash when Crash returns.
+//
+// A crash by hand does not test a producer's acks, retries or idempotence: the followers usually have all records,
+// no request is in flight, and the next leader is elected at once. To test those, pass [UnnoticedCrash]
+// to [Cluster.Accident], or use [Explore] with Strict.
 func (n *Node) Crash() { n.t.Helper(); n.stop(n.faults.Crash) }
 
 // PowerOff is like [Node.Crash], but also loses everything that was not synced to disk.

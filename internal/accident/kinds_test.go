@@ -76,7 +76,7 @@ func TestKinds(t *testing.T) {
 	}
 	c := start(t)
 	for _, definition := range accident.Definitions {
-		if definition.Kind == accident.WriteRefused || definition.Kind == accident.PowerCut || definition.Kind == accident.SilentConnection {
+		if slices.Contains([]accident.Kind{accident.WriteRefused, accident.PowerCut, accident.SilentConnection, accident.UnnoticedCrash}, definition.Kind) {
 			continue // these have tests of their own
 		}
 		t.Run(string(definition.Kind), func(t *testing.T) {

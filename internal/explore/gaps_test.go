@@ -266,7 +266,7 @@ func TestUntriedAccidents(t *testing.T) {
 		change change
 		want   string
 	}{
-		"cut off":               {func(e *explorer) { e.cutOff = []string{"pause@orders/0#1"} }, "pause@orders/0#1"},
+		"cut off":               {func(e *explorer) { e.cutOff = scenario.InPattern("pause@orders/0#1") }, "pause@orders/0#1"},
 		"not tried":             {untried, "no-leader@orders.*same records"},
 		"not reached":           {func(e *explorer) { e.runsWith(accident.NoLeader, "orders")[0].Outcome = judge.NotReached }, "no-leader@orders"},
 		"tried elsewhere":       {func(e *explorer) { e.runsWith(accident.NoLeader, "orders")[0].Scenario.Topic = "bills" }, "no-leader@orders"},

@@ -34,6 +34,8 @@ type Cluster struct {
 	controllers []int32
 	// removeDir is set if dir is removed with the cluster.
 	removeDir func() error
+	// fencesLate is set if the processes run with Kafka's own timings.
+	fencesLate bool
 
 	linking sync.Mutex // held while a link is changed
 	mu      sync.Mutex // guards the following

@@ -45,6 +45,7 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 		return nil, err
 	}
 	c := newCluster(front)
+	c.fencesLate = !o.Timings.FenceOnDisconnect
 	c.dir = o.DataDir
 	if c.dir == "" {
 		c.dir, c.removeDir, err = datadir.Temporary()

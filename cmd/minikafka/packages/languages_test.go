@@ -35,6 +35,24 @@ func describe(e control.Entry, spell func(verb string) string) string {
 	return fmt.Sprintf("%s. To undo this, call %s.", e.Short, spell(e.Undo))
 }
 
+// docString returns the text between the quotes of a Python method's documentation.
+func docString(e control.Entry) string {
+	const newLine = "\n        "
+	if e.Caveat == "" {
+		return describe(e, snakeCase)
+	}
+	return describe(e, snakeCase) + "\n" + newLine + strings.ReplaceAll(e.Caveat, "\n", newLine) + newLine
+}
+
+// docComment returns the comment of a method in Java or TypeScript.
+func docComment(e control.Entry, indent string) string {
+	if e.Caveat == "" {
+		return indent + "/** " + describe(e, camelCase) + " */"
+	}
+	lines := "/**\n" + describe(e, camelCase) + "\n" + e.Caveat
+	return indent + strings.ReplaceAll(lines, "\n", "\n"+indent+" * ") + "\n" + indent + " */"
+}
+
 // spelling is how a language declares an argument as a parameter, and how it passes the parameter
 // to the command. NAME stands for the name of the argument.
 type spelling struct{ declared, passed string }
@@ -74,7 +92,7 @@ func pythonMethod(e control.Entry) string {
 
 `
 	name := snakeCase(e.Name)
-	doc := describe(e, snakeCase)
+	doc := docString(e)
 	verb := `"` + e.Name + `"`
 	if e.Receiver == control.OnNode {
 		return fmt.Sprintf(method, name, "self", doc, "self.cluster", verb+", self.name")
@@ -122,7 +140,7 @@ func typeScriptMethod(e control.Entry) string {
 	if e.Receiver == control.OnCluster {
 		declared, _ = typeScript.arguments(e)
 	}
-	return fmt.Sprintf("  /** %s */\n  %s(%s): Promise<void>\n", describe(e, camelCase), camelCase(e.Name), strings.Join(declared, ", "))
+	return fmt.Sprintf("%s\n  %s(%s): Promise<void>\n", docComment(e, "  "), camelCase(e.Name), strings.Join(declared, ", "))
 }
 
 // typeScriptVerbs returns the first words of all commands as the members of a union.
@@ -145,14 +163,14 @@ var java = language{
 }
 
 func javaMethod(e control.Entry) string {
-	const method = `    /** %s */
+	const method = `%s
     public void %s(%s) {
         %s(%s);
     }
 
 `
 	name := camelCase(e.Name)
-	doc := describe(e, camelCase)
+	doc := docComment(e, "    ")
 	verb := `"` + e.Name + `"`
 	if e.Receiver == control.OnNode {
 		return fmt.Sprintf(method, doc, name, "", "cluster.run", verb+", name")

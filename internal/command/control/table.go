@@ -15,6 +15,10 @@ const (
 	OfRest     = "Break and repair the rest:"
 )
 
+const crashCaveat = `A crash by hand does not test a producer's acks, retries or idempotence: the followers usually have all records,
+no request is in flight, and by default the next leader is elected at once.
+To test those, use the accident unnoticed-crash, or a strict test.`
+
 const nodeHelp = `A node is one of these:
 
     1               broker 1
@@ -145,7 +149,7 @@ var Verbs = withAccidents(map[string]Verb{
 	"crash": {
 		Kind: Fault, Undo: "restart", needs: backstage.ControlNodes,
 		Group: OfNodes, Use: "crash NODE...", do: onNodes(isActive, stopping(backstage.Node.Crash, "crashed")),
-		Short: "Kill a node: what it has written stays in its file", Long: nodeHelp,
+		Short: "Kill a node: what it has written stays in its file", Caveat: crashCaveat, Long: nodeHelp + "\n\n" + crashCaveat,
 		Receiver: OnNode, Go: "Crash",
 	},
 	"power-off": {

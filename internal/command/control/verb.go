@@ -24,6 +24,8 @@ type Verb struct {
 	Use   string `json:"-"`
 	Short string `json:"about"`
 	Long  string `json:"-"`
+	// Caveat is a further paragraph for the comments of the generated methods.
+	Caveat string `json:"-"`
 	// Flags adds the command's own flags, which are fields of the request.
 	Flags func(*pflag.FlagSet, *Request) `json:"-"`
 

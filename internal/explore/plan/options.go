@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 
@@ -14,6 +15,8 @@ const allAccidents = "all"
 // Options say which accidents a plan has.
 type Options struct {
 	Traits scenario.Traits
+	// Strict adds the extras.
+	Strict bool
 	// Also are the names of accidents that the plan has only on request, or "all".
 	Also []string
 	// Skip are the accidents that the plan leaves out: everywhere, or only at a moment, as in "rebalance@work".
@@ -51,12 +54,25 @@ func checkSkip(name string) error {
 // wants reports whether the options have an accident in the plan.
 func (o Options) wants(a *scenario.Accident) bool {
 	switch {
-	case slices.Contains(o.Skip, a.String()) || a.LacksOption(o.Traits):
+	case o.skips(a) || a.LacksOption(o.Traits):
 		return false
+	case o.Strict && o.isExtra(a):
+		return true
 	case slices.Contains(o.Also, a.String()) || slices.Contains(o.Also, allAccidents):
 		return true
 	}
 	return a.Planned == scenario.Always || (a.Planned == scenario.ForCommands && o.Traits.Command)
+}
+
+// isExtra reports whether an accident only combines others, and the user has not asked for it by name.
+func (o Options) isExtra(a *scenario.Accident) bool {
+	return len(a.Combines) > 0 && !slices.Contains(o.Also, a.String())
+}
+
+// skips reports whether the options leave an accident out everywhere.
+func (o Options) skips(a *scenario.Accident) bool {
+	isNamed := func(kind accident.Kind) bool { return slices.Contains(o.Skip, string(kind)) }
+	return isNamed(a.Name) || (o.isExtra(a) && slices.ContainsFunc(a.Combines, isNamed))
 }
 
 // skipsAt reports whether the options leave an accident out at a moment.

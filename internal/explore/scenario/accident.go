@@ -47,6 +47,9 @@ type Accident struct {
 
 	// Planned says whose plan has the accident without --also.
 	Planned Planned
+	// Combines are the accidents whose faults this one has too. Unless --also names it, such an accident is an extra
+	// of a strict test and of --also all: it comes last, and is left out if one of these is skipped.
+	Combines []accident.Kind
 	// Offer is a note for the summary of a program to which the accident applies, if the user has not asked for it.
 	Offer string
 	// Strong accidents find nearly all mistakes, so the plan begins with them. Begins is the point that it takes first.

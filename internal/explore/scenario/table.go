@@ -113,6 +113,11 @@ var Accidents = []*Accident{
 	{Name: accident.TooFewReplicas, Applies: anywhere},
 	{Name: accident.Pause, Applies: anywhere, FreezesBroker: true},
 	{Name: accident.UncleanElection, Applies: anywhere},
+	{
+		Name: accident.UnnoticedCrash, Outage: longOutage, Applies: atRecords,
+		Planned: OnRequest, Strong: true, First: askedFor,
+		Combines: []accident.Kind{accident.CrashBeforeWrite, accident.CrashBeforeReplication, accident.CrashBeforeAnswer, accident.NoLeader},
+	},
 }
 
 // askedFor puts an accident that the user has asked for before all others.

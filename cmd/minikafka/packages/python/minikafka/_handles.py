@@ -15,7 +15,7 @@ __tracebackhide__ = True
 
 AccidentKind = Literal[
     "crash-before-write", "crash-before-replication", "crash-before-answer", "no-leader", "leader-moves", "too-few-replicas",
-    "pause", "unclean-election", "write-refused", "all-brokers-down", "power-cut", "silent-connection",
+    "pause", "unclean-election", "write-refused", "all-brokers-down", "power-cut", "silent-connection", "unnoticed-crash",
 ]  # fmt: skip
 Effect = Literal["error-before-work", "error-after-work", "close-before-work", "lose-answer", "cut-answer", "observe"]
 

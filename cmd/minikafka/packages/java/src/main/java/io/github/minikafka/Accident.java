@@ -8,7 +8,7 @@ public final class Accident {
     /** What happens. {@code minikafka help accident} has the stories. */
     public enum Kind {
         CRASH_BEFORE_WRITE, CRASH_BEFORE_REPLICATION, CRASH_BEFORE_ANSWER, NO_LEADER, LEADER_MOVES, TOO_FEW_REPLICAS, PAUSE,
-        UNCLEAN_ELECTION, WRITE_REFUSED, ALL_BROKERS_DOWN, POWER_CUT, SILENT_CONNECTION
+        UNCLEAN_ELECTION, WRITE_REFUSED, ALL_BROKERS_DOWN, POWER_CUT, SILENT_CONNECTION, UNNOTICED_CRASH
     }
 
     private final Minikafka cluster;
