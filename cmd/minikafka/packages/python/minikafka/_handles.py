@@ -67,7 +67,12 @@ class Node:
     # Generated node methods: go test ./cmd/minikafka/packages -update
 
     def crash(self) -> None:
-        """Kill a node: what it has written stays in its file. To undo this, call restart."""
+        """Kill a node: what it has written stays in its file. To undo this, call restart.
+
+        A crash by hand does not test a producer's acks, retries or idempotence: the followers usually have all records,
+        no request is in flight, and by default the next leader is elected at once.
+        To test those, use the accident unnoticed-crash, or a strict test.
+        """
         self.cluster.run("crash", self.name)
 
     def disconnect(self) -> None:
