@@ -14,12 +14,13 @@ import (
 
 func TestOrderOutlivesItsLeader(t *testing.T) {
 	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
-	client, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"))
+	client, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.MetadataMinAge(10*time.Millisecond),
+		kgo.RequiredAcks(kgo.AllISRAcks()))
 	defer client.Close()
-	err := client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr()
 
-	c.Leader("orders", 0).Crash()
-	c.WaitLeader("orders", 0)
+	crash := c.Accident(minikafka.CrashBeforeReplication, "orders", 0)
+	err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("a book")}).FirstErr()
+	crash.Wait()
 
 	if got := c.Records("orders"); err != nil || len(got) != 1 {
 		t.Fatalf("the send returned %v, and the new leader has %v", err, got)
