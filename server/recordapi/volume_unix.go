@@ -13,6 +13,6 @@ func volume(file string) (total, usable int64) {
 	if err := syscall.Statfs(file, &s); err != nil || s.Blocks == 0 {
 		return -1, -1
 	}
-	size := int64(s.Bsize)
+	size := int64(blockBytes(&s))
 	return int64(s.Blocks) * size, int64(s.Bavail) * size
 }

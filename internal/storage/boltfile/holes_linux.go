@@ -14,7 +14,7 @@ func HasRoom(path string) bool {
 	if err != nil || unix.Statfs(path, &disk) != nil {
 		return false
 	}
-	return disk.Bavail*uint64(disk.Bsize) >= 2*uint64(info.Size())
+	return disk.Bavail*uint64(disk.Frsize) >= 2*uint64(info.Size()) // Bsize is not the unit of Bavail.
 }
 
 // PunchHoles gives the blocks of a file's unused pages back to the file system, if that supports it. It leaves out
