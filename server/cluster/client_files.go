@@ -100,8 +100,10 @@ func (c *Cluster) ClientFiles(dir string) error {
 	hasOwnCertificate := c.layout.authority == nil || value("ssl.keystore.location") != ""
 	own, err := security.ServerTLS(value)
 	if err == nil && a.Protocol.TLS() && hasOwnCertificate {
-		for _, der := range own.Certificates[0].Certificate {
-			a.CA += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+		for _, pair := range own.Certificates {
+			for _, der := range pair.Certificate {
+				a.CA += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+			}
 		}
 	}
 	return a.write(dir, users, c.layout.authority)

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"strconv"
 	"strings"
 
@@ -17,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/minikafka/minikafka/internal/base/jaas"
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/paths"
 )
 
@@ -47,7 +48,7 @@ func (c ClientConfigs) withJavaStores() (ClientConfigs, error) {
 			files = []string{location}
 		}
 		for _, file := range files {
-			text, err := os.ReadFile(file)
+			text, err := limits.ReadSmallFile(file)
 			if err != nil {
 				return nil, fmt.Errorf("%w: %s.location: %w", ErrTLS, name, err)
 			}
@@ -81,11 +82,9 @@ func (c ClientConfigs) TLS() (*tls.Config, error) {
 		}
 	}
 	if c["ssl.keystore.location"]+c["ssl.keystore.key"] != "" {
-		pair, err := keyPair(c.value)
-		if err != nil {
+		if t.Certificates, err = keyPairs(c.value); err != nil {
 			return nil, err
 		}
-		t.Certificates = []tls.Certificate{pair}
 	}
 	if verify, err := strconv.ParseBool(c["enable.ssl.certificate.verification"]); err == nil && !verify {
 		t.InsecureSkipVerify = true
@@ -121,7 +120,7 @@ func (c ClientConfigs) SASL() (sasl.Mechanism, error) {
 	if mechanism == "OAUTHBEARER" {
 		return c.bearer()
 	}
-	login := jaasOptions(c["sasl.jaas.config"])
+	login := jaas.Options(c["sasl.jaas.config"])
 	user, password := cmp.Or(login["username"], c["sasl.username"]), cmp.Or(login["password"], c["sasl.password"])
 	auth := scram.Auth{User: user, Pass: password, IsToken: strings.EqualFold(login["tokenauth"], "true")}
 	var m sasl.Mechanism
@@ -149,7 +148,7 @@ func (c ClientConfigs) bearer() (sasl.Mechanism, error) {
 		return nil, fmt.Errorf("%w: write a token into a file, and set %s=file:///path/to/it", ErrSASL, config)
 	}
 	return oauth.Oauth(func(context.Context) (oauth.Auth, error) {
-		token, err := os.ReadFile(file)
+		token, err := limits.ReadSmallFile(file)
 		if err != nil {
 			return oauth.Auth{}, fmt.Errorf("%w: %s: %w", ErrSASL, config, err)
 		}

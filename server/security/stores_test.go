@@ -117,8 +117,10 @@ func TestDamagedJKS(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "keystore.jks")
 	must(0, os.WriteFile(file, damaged, 0o600))
 
-	_, err := security.ClientConfigs{"security.protocol": "ssl", "ssl.keystore.location": file, "ssl.keystore.password": "secret"}.TLS()
-	if err == nil || !strings.Contains(err.Error(), "damaged") {
-		t.Errorf("got %v, want an error that calls the store damaged", err)
+	for _, password := range []string{"secret", ""} {
+		_, err := security.ClientConfigs{"security.protocol": "ssl", "ssl.keystore.location": file, "ssl.keystore.password": password}.TLS()
+		if err == nil || !strings.Contains(err.Error(), "damaged") {
+			t.Errorf("got %v, want an error that calls the store damaged", err)
+		}
 	}
 }

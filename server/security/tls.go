@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -15,12 +16,14 @@ var ErrTLS = errors.New("security: TLS configs")
 // ServerTLS makes the configuration of a broker's TLS connections from Kafka's configs. value
 // returns a config by its name, or "" if it is null.
 func ServerTLS(value func(name string) string) (*tls.Config, error) {
-	pair, err := keyPair(value)
+	pairs, err := keyPairs(value)
 	if err != nil {
 		return nil, err
 	}
+	// Kafka serves only the first key of each algorithm, whichever host a client asks for.
+	pairs = slices.CompactFunc(pairs, func(a, b tls.Certificate) bool { return a.Leaf.PublicKeyAlgorithm == b.Leaf.PublicKeyAlgorithm })
 	versions := value("ssl.enabled.protocols")
-	c := &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13}
+	c := &tls.Config{Certificates: pairs, MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13}
 	if !strings.Contains(versions, "TLSv1.2") {
 		c.MinVersion = tls.VersionTLS13
 	}
@@ -40,31 +43,34 @@ func ServerTLS(value func(name string) string) (*tls.Config, error) {
 	return c, err
 }
 
-// keyPair returns a broker's or a client's own certificate.
-func keyPair(value func(name string) string) (tls.Certificate, error) {
+// keyPairs returns a broker's or a client's own certificates.
+func keyPairs(value func(name string) string) ([]tls.Certificate, error) {
 	s, err := readStore("ssl.keystore", value("ssl.keystore.location"), value("ssl.keystore.certificate.chain")+value("ssl.keystore.key"),
 		value("ssl.keystore.password"), value("ssl.key.password"))
 	if err != nil {
-		return tls.Certificate{}, err
+		return nil, err
 	}
 	if kind := value("ssl.keystore.type"); s.wasPEM && kind != "" && !strings.EqualFold(kind, "PEM") {
-		return tls.Certificate{}, fmt.Errorf("%w: the key store is not of type %s: set ssl.keystore.type=PEM", ErrTLS, kind)
+		return nil, fmt.Errorf("%w: the key store is not of type %s: set ssl.keystore.type=PEM", ErrTLS, kind)
 	}
-	pair, err := tls.X509KeyPair([]byte(s.Certificate), []byte(s.Key))
+	pairs, err := s.pairs()
 	if err != nil {
-		return pair, fmt.Errorf("%w: ssl.keystore: %w", ErrTLS, err)
+		return nil, fmt.Errorf("%w: ssl.keystore: %w", ErrTLS, err)
 	}
-	return pair, nil
+	return pairs, nil
 }
 
 // trusted returns the authorities whose certificates are accepted.
 func trusted(value func(name string) string) (*x509.CertPool, error) {
 	s, err := readStore("ssl.truststore", value("ssl.truststore.location"), value("ssl.truststore.certificates"), value("ssl.truststore.password"), "")
-	if err != nil && !errors.Is(err, errKeyPassword) {
+	if err != nil {
 		return nil, err
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM([]byte(s.Certificate)) {
+	for _, c := range s.certificates {
+		pool.AddCert(c)
+	}
+	if len(s.certificates) == 0 {
 		return nil, fmt.Errorf("%w: the trust store has no certificate of ssl.truststore.type %s", ErrTLS, cmp.Or(value("ssl.truststore.type"), "PEM"))
 	}
 	return pool, nil
