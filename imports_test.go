@@ -21,6 +21,7 @@ var mayImport = map[string][]string{
 	"internal/backstage":             {"log", "internal/audit", "server/audit", "server/faults"},
 	"internal/backstage/topicconfig": {"server/cluster", "server/engine"},
 	"internal/backstage/txnwriter":   {"server/cluster", "server/engine"},
+	"internal/backstage/typo":        {"server/configs"},
 	"internal/accident":              {"log", "election", "server", "internal/backstage"},
 	"internal/explore":               {"log", "server", "internal/audit", "internal/backstage", "internal/accident"},
 	"internal/command":               {""},

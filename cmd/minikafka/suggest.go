@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/base/spelling"
 	"github.com/minikafka/minikafka/internal/command/control"
 )
 
@@ -88,9 +89,8 @@ func similar(word string, names []string) (meant []string) {
 			meant = append(meant, name)
 		}
 	}
-	typos := min(len(word)/3, 3)
-	for distance := 0; distance <= typos && len(meant) == 0; distance++ {
-		meant = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return editDistance(word, name) > distance })
+	if len(meant) == 0 {
+		meant = spelling.Nearest(word, names)
 	}
 	if len(meant) == 0 && len(word) >= 3 {
 		meant = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -98,25 +98,4 @@ func similar(word string, names []string) (meant []string) {
 		})
 	}
 	return meant
-}
-
-// editDistance is the number of letters to insert, delete, replace or swap with a neighbour to turn a into b.
-func editDistance(a, b string) int {
-	d := make([][]int, len(a)+1)
-	for i := range d {
-		d[i] = make([]int, len(b)+1)
-		for j := range d[i] {
-			switch {
-			case i == 0 || j == 0:
-				d[i][j] = i + j
-			case a[i-1] == b[j-1]:
-				d[i][j] = d[i-1][j-1]
-			case i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1]:
-				d[i][j] = 1 + min(d[i-2][j-2], d[i-1][j], d[i][j-1])
-			default:
-				d[i][j] = 1 + min(d[i-1][j-1], d[i-1][j], d[i][j-1])
-			}
-		}
-	}
-	return d[len(a)][len(b)]
 }

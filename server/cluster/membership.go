@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/broker"
 )
@@ -27,8 +28,8 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
 		return nil, fmt.Errorf("%w: duplicate broker id %d", ErrArgument, id)
 	}
 	brokers := c.Brokers()
-	if len(brokers) >= maxBrokers {
-		return nil, fmt.Errorf("%w: a cluster has at most %d brokers", ErrArgument, maxBrokers)
+	if len(brokers) >= limits.Brokers {
+		return nil, fmt.Errorf("%w: a cluster has at most %d brokers", ErrArgument, limits.Brokers)
 	}
 	config := c.layout.after(lists.Map(brokers, (*Node).currentConfig))
 	config.ID = max(config.ID, slices.Max(nodeIDs(brokers))+1)

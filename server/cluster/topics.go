@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/backstage/typo"
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
@@ -104,9 +105,9 @@ func (c *Cluster) createTopics(ctx context.Context, topics []Topic, keep bool) e
 		return fmt.Errorf("minikafka: create topics: %w", err)
 	}
 	var index uint64
-	for _, r := range answer.([]election.CreateTopicResult) {
+	for i, r := range answer.([]election.CreateTopicResult) {
 		if r.Err != nil {
-			return fmt.Errorf("minikafka: create topic %s: %w", r.Name, r.Err)
+			return fmt.Errorf("minikafka: create topic %s: %w%s", r.Name, r.Err, typo.OfTopic(topics[i].Configs))
 		}
 		index = max(index, r.Index)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/backstage/typo"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -42,7 +43,7 @@ func Set(ctx context.Context, c engine.Cluster, topic string, configs map[string
 		result := response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
 		err = kerr.ErrorForCode(result.ErrorCode)
 		if err != nil && result.ErrorMessage != nil {
-			err = fmt.Errorf("%w %s", err, *result.ErrorMessage)
+			err = fmt.Errorf("%w %s%s", err, *result.ErrorMessage, typo.OfTopic(configs))
 		}
 	}
 	if err != nil {
