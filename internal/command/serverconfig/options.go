@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/backstage/typo"
+	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/command/control"
@@ -39,7 +41,11 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 		s["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	}
 	lowered, err := s.applyTopics(o)
-	if err := cmp.Or(s.applyIDs(o), s.applyListeners(o), s.addUsers(o.Users), err); err != nil {
+	if err := cmp.Or(s.applyIDs(o), s.applyListeners(o), err); err != nil {
+		return nil, err
+	}
+	ofLogins, err := s.applyLoginFile(o)
+	if err := cmp.Or(err, s.addUsers(o.Users)); err != nil {
 		return nil, err
 	}
 	var unused []string
@@ -48,7 +54,7 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 			continue
 		}
 		if !s.matters(name, o) {
-			unused = append(unused, printable(name, s[name]))
+			unused = append(unused, printable(name, s[name])+escape.Name(typo.Hint(configs.Broker, name)))
 			continue
 		}
 		if n, _ := strconv.Atoi(s[name]); n > o.Brokers && countsReplicas.MatchString(name) {
@@ -56,7 +62,7 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 		}
 		o.Configs[name] = s[name]
 	}
-	return slices.Concat(notes, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note(withoutEffect, unused)), nil
+	return slices.Concat(notes, ofLogins, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note(withoutEffect, unused)), nil
 }
 
 const withoutEffect = "settings without effect here: "
@@ -170,8 +176,8 @@ func (s Settings) applyIDs(o *cluster.Options) error {
 	if err != nil {
 		return fmt.Errorf("node.id: %w", err)
 	}
-	for i := range int32(o.Brokers) {
-		o.BrokerIDs = append(o.BrokerIDs, first+i)
+	for i := range o.Brokers {
+		o.BrokerIDs = append(o.BrokerIDs, first+int32(i))
 	}
 	return nil
 }
@@ -195,9 +201,9 @@ func (s Settings) applyListeners(o *cluster.Options) error {
 		o.Listeners, o.Listen, o.Advertise = all, nil, nil
 	}
 	for _, l := range o.Listeners {
-		err = cmp.Or(err, checkAddresses(l), s.secure(l, o.Users))
+		err = cmp.Or(err, checkAddresses(l))
+		s.secure(l)
 	}
-	s.take(loginConfig)
 	return err
 }
 

@@ -94,6 +94,9 @@ func (src Source) readEnvironment(s Settings) error {
 	if src.Image {
 		src.findCopies(s)
 	}
+	if s[loginConfig] != "" {
+		s.fill(javaOptions, src.Env[javaOptions])
+	}
 	return nil
 }
 

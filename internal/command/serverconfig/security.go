@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/minikafka/minikafka/internal/base/jaas"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/properties"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -19,16 +20,15 @@ import (
 // loginConfig is the property of Java that names a JAAS file.
 const loginConfig = "java.security.auth.login.config"
 
-var (
-	jaasFile = regexp.MustCompile(`-D` + loginConfig + `=+["']?([^\s"']+)`)
-	// jaasSection is a comment, or a name with login modules in braces.
-	jaasSection = regexp.MustCompile(`//.*|(?s:/\*.*?\*/)|([\w.-]+)\s*\{((?:"(?:[^"\\]|\\.)*"|[^}])*)\}`)
-)
+// javaOptions keeps KAFKA_OPTS for the placeholders of that file.
+const javaOptions = "KAFKA_OPTS"
+
+// jaasFile finds the last of these properties, which is the one that counts.
+var jaasFile = regexp.MustCompile(`(?s).*-D` + loginConfig + `=+["']?(?:file:(?://)?)?([^\s"']+)`)
 
 // secure rewrites the settings so that a listener admits the clients that Kafka's would.
-func (s Settings) secure(l cluster.Listener, users Settings) error {
-	name := strings.ToLower(l.Name)
-	prefix := "listener.name." + name + "."
+func (s Settings) secure(l cluster.Listener) {
+	prefix := prefixOf(l)
 	for setting := range s { // a variable for SASL_SSL has become sasl.ssl
 		if rest, is := strings.CutPrefix(setting, strings.ReplaceAll(prefix, "_", ".")); is && !configs.IsBroker(setting) && configs.IsBroker(prefix+rest) {
 			s[prefix+rest] = s.take(setting)
@@ -38,30 +38,57 @@ func (s Settings) secure(l cluster.Listener, users Settings) error {
 		s.fill(prefix+"ssl.client.auth", s.take(settingOf("KAFKA_TLS_"+l.Name+"_CLIENT_AUTH")))
 	}
 	if !l.Protocol.SASL() {
-		return nil
+		return
 	}
 	if l.Protocol.TLS() {
 		s.fill(prefix+"ssl.client.auth", "none") // the config without a prefix is for SSL alone (KIP-684)
 	}
 	s.fill("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512") // OAUTHBEARER would need no password
-	if s[loginConfig] == "" {
-		return nil
+}
+
+func prefixOf(l cluster.Listener) string { return "listener.name." + strings.ToLower(l.Name) + "." }
+
+// applyLoginFile gives each listener with SASL its section of the JAAS file. It returns warnings about the file.
+func (s Settings) applyLoginFile(o *cluster.Options) (notes []string, err error) {
+	path := s.take(loginConfig)
+	system := systemProperties(s.take(javaOptions))
+	listeners := slices.DeleteFunc(slices.Clone(o.Listeners), func(l cluster.Listener) bool { return !l.Protocol.SASL() })
+	if path == "" || len(listeners) == 0 {
+		return nil, nil
 	}
-	text, err := properties.ReadText(s[loginConfig])
+	text, err := properties.ReadText(path)
 	if err != nil {
-		return fmt.Errorf("the JAAS file in KAFKA_OPTS: %w", err)
+		return nil, fmt.Errorf("the JAAS file in KAFKA_OPTS: %w", err)
 	}
-	sections := map[string]string{}
-	for _, m := range jaasSection.FindAllStringSubmatch(text, -1) {
-		sections[m[1]] = m[2]
+	for _, l := range listeners {
+		section, warnings := jaas.Section(text, system, strings.ToLower(l.Name)+".KafkaServer", "KafkaServer")
+		for _, warning := range warnings {
+			notes = append(notes, fmt.Sprintf("the JAAS file %s: %s", path, warning))
+		}
+		mechanisms := cmp.Or(s[prefixOf(l)+"sasl.enabled.mechanisms"], s["sasl.enabled.mechanisms"])
+		if strings.Contains(strings.ToUpper(mechanisms), "PLAIN") {
+			s.fill(prefixOf(l)+"plain.sasl.jaas.config", section)
+		} else {
+			Settings(o.Users).fill(security.ScramLogin(section))
+		}
 	}
-	section := cmp.Or(sections[name+".KafkaServer"], sections["KafkaServer"])
-	if strings.Contains(strings.ToUpper(cmp.Or(s[prefix+"sasl.enabled.mechanisms"], s["sasl.enabled.mechanisms"])), "PLAIN") {
-		s.fill(prefix+"plain.sasl.jaas.config", section)
-	} else {
-		users.fill(security.ScramLogin(section))
+	slices.Sort(notes)
+	return slices.Compact(notes), nil
+}
+
+// systemProperties returns each -Dname=value of Java's options. Kafka's scripts split those at blanks, and keep the quotes in them.
+func systemProperties(options string) map[string]string {
+	if strings.IndexAny(options, `"'`) == 0 { // A compose file in list form leaves its quotes around the whole value.
+		options = strings.Trim(options, options[:1])
 	}
-	return nil
+	all := map[string]string{}
+	for option := range strings.FieldsSeq(options) {
+		if property, is := strings.CutPrefix(option, "-D"); is {
+			name, value, _ := strings.Cut(property, "=")
+			all[name] = value
+		}
+	}
+	return all
 }
 
 // defaultUser is the name for a password of Bitnami's variables that has none.

@@ -51,6 +51,8 @@ func TestSettings(t *testing.T) {
 	const sasl, ssl = "KAFKA_LISTENERS=SASL_SSL://:1 ", "KAFKA_LISTENERS=SSL://:1 "
 	const zk, two = "KAFKA_ZOOKEEPER_CONNECT=z:1 ", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=A:PLAINTEXT,B:PLAINTEXT KAFKA_LISTENERS="
 	const generated = "KAFKA_OPTS=-Djava.security.auth.login.config=/opt/bitnami/kafka/config/kafka_jaas.conf "
+	const login = "-Djava.security.auth.login.config="
+	placeholder := map[string]string{"/jaas": "// users\r" + `KafkaServer { a.PlainLoginModule required user_a="${p}"; };`}
 	for _, c := range []struct {
 		variables string
 		files     map[string]string
@@ -100,6 +102,12 @@ func TestSettings(t *testing.T) {
 		{"KAFKA_BROKER_RACK=_{HOSTNAME_COMMAND}", nil, "no shell to run HOSTNAME_COMMAND"},
 		{"KAFKA_ADVERTISED_HOST_NAME=${HOST_IP}", nil, `"${HOST_IP}", which looks like a placeholder`},
 		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://<your-ip>:1", nil, "looks like a placeholder"},
+		{"KAFKA_NODE_ID=1 KAFKA_MIN_INSYNC_REPLICA=2 KAFKA_HEAP_OPTS=a", nil, "heap.opts, min.insync.replica (did you mean min.insync.replicas?)"},
+
+		// JAAS files.
+		{sasl + "KAFKA_OPTS=-Dp=a␣" + login + "ROOT/jaas␣-Dp=b=c", placeholder, `user_a="b=c"`},
+		{sasl + `KAFKA_OPTS="` + login + "other␣" + login + `file://ROOT/jaas␣-Dp=b"`, placeholder, `user_a="b"`},
+		{sasl + "KAFKA_OPTS=" + login + "ROOT/jaas", placeholder, `jaas: line 2: \"${p}\" has no value`},
 
 		// Ports.
 		{two + "A://:1,B://:2", nil, "2 apart: A on :1,:3; B on :2,:4"},
