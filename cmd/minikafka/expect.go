@@ -48,7 +48,7 @@ func (x *expectations) add(text string) error {
 
 // readExpected reads a file of records. Its warnings go to the process's standard error, as a flag has no other.
 func readExpected(topic, path string) (audit.Expectation, error) {
-	file, err := loadFile(path, os.Stderr)
+	file, err := loadFile(path, fixtures.Lines{}, os.Stderr)
 	if err != nil {
 		return audit.Expectation{}, err
 	}

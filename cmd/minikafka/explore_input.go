@@ -54,7 +54,7 @@ func readInput(text string, lines fixtures.Lines, warnings io.Writer) (in superv
 				ignored.add(line, fields)
 			}
 		}}
-		file, err := loadFile(path, warnings)
+		file, err := loadFile(path, lines, warnings)
 		if err != nil {
 			return in, err
 		}

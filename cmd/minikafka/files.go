@@ -16,8 +16,8 @@ import (
 const wholeObjects = fixtures.WholeObjects
 
 // loadFile loads a file of records, and warns if it may be misread.
-func loadFile(path string, stderr io.Writer) (fixtures.File, error) {
-	file, err := fixtures.Load(path)
+func loadFile(path string, lines fixtures.Lines, stderr io.Writer) (fixtures.File, error) {
+	file, err := fixtures.Load(path, lines)
 	if file.Doubt != "" {
 		warn(stderr, "%s: %s", path, file.Doubt)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -123,7 +124,7 @@ func TestABadRecordIsNamed(t *testing.T) {
 				t.Errorf("%s: exit %d, %s", args, code, stderr)
 			}
 		}
-		file, err := loadFile(path, io.Discard)
+		file, err := loadFile(path, fixtures.Lines{}, io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -205,6 +206,42 @@ func TestExpectedObjectsMayArriveWithOtherSpacing(t *testing.T) {
 		c.Produce("orders", 0, cluster.Values(sent)...)
 		if code, stdout, _ := command(t, env, "audit", "--fail-on", "any", "--expect", "orders=@"+path); code != want {
 			t.Errorf("%s: exit %d, %s", sent, code, stdout)
+		}
+	}
+}
+
+func TestPropertiesWinOverTheNameOfAFile(t *testing.T) {
+	t.Parallel()
+	const record = `{"key":"1","value":"book"}`
+	c, env := clusterControl(t)
+	for name, row := range map[string]struct {
+		properties, text, want string
+		warns                  bool
+	}{
+		"tabs.json":      {"parse.key=true", "1\t{}\n2\t{}\n3\t{}\n", "1={} 2={} 3={}", false},
+		"colons.json":    {"parse.key=true key.separator=:", "1:{}\r\n2:{}", "1={} 2={}", false},
+		"colons.jsonl":   {"parse.key=true key.separator=:", "1:{}\n", "1={}", false},
+		"objects.ndjson": {"parse.key=true", `{"value":1}` + "\t{}\n", `{"value":1}={}`, false},
+		"headers.json":   {"parse.headers=true", "a:1\t{}\n", "={}", false},
+		"nulls.json":     {"null.marker=0", "{}\n0\n", "={} =", false},
+		"some-keys.json": {"parse.key=true ignore.error=true", "{}\n2\t{}\n", "={} 2={}", false},
+		// The properties of explore are for all its inputs, of which only some may have lines.
+		"records.jsonl": {"parse.key=true key.separator=:", record + "\n\n", "1=book", true},
+		"array.json":    {"parse.key=true", "[\n\t" + record + "\n]", "1=book", true},
+	} {
+		path := namedFile(t, name, row.text)
+		in := exploreFlags{inputs: []string{"in=@" + path}, properties: strings.Fields(row.properties)}
+		if err := in.readInputs(io.Discard); err != nil {
+			t.Fatal(err)
+		}
+		if got := keysAndValues(slices.Collect(in.program.Inputs[0].Records)); got != row.want {
+			t.Errorf("--input reads %s as %s", name, got)
+		}
+		c.CreateTopic(name, 1)
+		flags := lists.Map(in.properties, func(p string) string { return "--property=" + p })
+		_, _, stderr := command(t, env, append([]string{"produce", name, "--format", "auto", "--file", path}, flags...)...)
+		if got := keysAndValues(c.Records(name)); got != row.want || (stderr != "") != row.warns {
+			t.Errorf("produce reads %s as %s, and says %q", name, got, stderr)
 		}
 	}
 }

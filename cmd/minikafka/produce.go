@@ -100,7 +100,7 @@ func (f *produceFlags) reader(values []string, objects fixtures.JSON, stderr io.
 		objects.Doubt = func(warning string) { warn(stderr, "%s", warning) }
 		return objects.Read, nil
 	case format == "auto" && f.file != "":
-		file, err := loadFile(f.file, stderr)
+		file, err := loadFile(f.file, lines, stderr)
 		return func(_ io.Reader, maxBytes int, sink fixtures.Sink) (int, error) {
 			line, err := file.Read(lines, objects, maxBytes, sink)
 			return line, adviseOnFile(err)
