@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/command/control"
 )
@@ -49,18 +50,18 @@ func (o *clientOptions) call(ctx context.Context, req control.Request, result an
 
 // print prints the result for people or for programs.
 func (o *clientOptions) print(cmd *cobra.Command, r control.Response) error {
-	text := r.Text
+	out, text := cmd.OutOrStdout(), r.Text
 	if o.json {
-		text = string(r.Result)
+		out, text = escape.JSON{Out: out}, string(r.Result)
 	}
-	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
+	_, err := fmt.Fprintln(out, text)
 	return failure(err)
 }
 
 // printVerdict prints a result that also decides the exit code. So it ignores a reader that has closed the pipe, for
 // which the command would exit with 0.
 func printVerdict(out io.Writer, result any) error {
-	err := json.NewEncoder(out).Encode(result)
+	err := json.NewEncoder(escape.JSON{Out: out}).Encode(result)
 	if err == nil || socket.Is(err, syscall.EPIPE) {
 		return nil
 	}
