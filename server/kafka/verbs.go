@@ -58,10 +58,16 @@ func (n *Node) turn(change nodechange.Change, to cluster.State, do func(process 
 	if err := do(n.process()); err != nil {
 		return fmt.Errorf("minikafka: %v: %w", n, err)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	n.state = to
+	n.setState(to)
 	return nil
+}
+
+func (n *Node) setState(to cluster.State) {
+	c := n.cluster
+	c.mu.Lock()
+	n.state = to
+	c.mu.Unlock()
+	c.Backstage().NoteState(n, string(to))
 }
 
 // Crash kills the process (SIGKILL).
@@ -119,9 +125,7 @@ func (n *Node) Restart() error {
 	if err := c.processes.Start(n.process()); err != nil {
 		return fmt.Errorf("minikafka: %v: %w", n, err)
 	}
-	c.mu.Lock()
-	n.state = cluster.Running
-	c.mu.Unlock()
+	n.setState(cluster.Running)
 	if !n.controller {
 		c.NodeChanged(n.id, nodechange.Running)
 	}
