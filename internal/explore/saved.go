@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
@@ -35,7 +36,7 @@ func JudgeSaved(path string) (*report.Report, error) {
 		return nil, err
 	}
 	defer file.Close()
-	saved, err := judge.ReadSaved(file)
+	saved, err := judge.ReadSaved(&limits.JSON{In: file, MaxBytes: limits.RecordsBytes})
 	if err != nil {
 		return nil, fmt.Errorf("cannot judge %s: %w", path, err)
 	}

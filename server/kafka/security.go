@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/security"
@@ -60,7 +61,7 @@ func authorityIn(dir string) (*security.Authority, error) {
 		return security.NewAuthority()
 	}
 	path := filepath.Join(dir, "authority.pem")
-	stored, err := os.ReadFile(path)
+	stored, err := limits.ReadSmallFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		err = os.MkdirAll(dir, 0o755)
 	}

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/engine"
@@ -78,7 +79,7 @@ var wellFormed = regexp.MustCompile(`^[A-Z2-7]{26,}$`) // as rand.Text writes it
 // KeepToken takes the token of the last start over a data directory, or else stores its own. Call it before Serve.
 func (s *Server) KeepToken(dir string) error {
 	file := filepath.Join(dir, tokenFile)
-	if stored, err := os.ReadFile(file); err == nil && wellFormed.Match(stored) {
+	if stored, err := limits.ReadSmallFile(file); err == nil && wellFormed.Match(stored) {
 		s.URL = strings.Replace(s.URL, s.token, string(stored), 1)
 		s.token = string(stored)
 		return nil

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/socket"
 )
 
@@ -73,7 +74,9 @@ func exchange(ctx context.Context, path string, req Request) (resp Response, err
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
-	if err := json.NewEncoder(conn).Encode(req); err != nil {
+	if err := json.NewEncoder(requestWriter{conn}).Encode(req); errors.Is(err, errLargeRequest) {
+		return resp, err
+	} else if err != nil {
 		return resp, fmt.Errorf("the request did not reach the cluster: %v", err) //nolint:errorlint // EPIPE would pass for a closed standard output.
 	}
 	resp, err = readResponse(conn)
@@ -81,6 +84,17 @@ func exchange(ctx context.Context, path string, req Request) (resp Response, err
 		return resp, fmt.Errorf("the cluster ended before it responded: %w", err)
 	}
 	return resp, nil
+}
+
+// requestWriter takes a request in one write, and refuses one that the cluster would cut off.
+type requestWriter struct{ conn io.Writer }
+
+// Write implements [io.Writer].
+func (w requestWriter) Write(request []byte) (int, error) {
+	if len(request) > limits.RecordsBytes {
+		return 0, errLargeRequest
+	}
+	return w.conn.Write(request)
 }
 
 func readResponse(conn io.Reader) (resp Response, err error) {

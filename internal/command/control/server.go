@@ -3,18 +3,23 @@ package control
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // lastRequestWithin is how long a silent client can delay the end of a cluster.
 const lastRequestWithin = 5 * time.Second
+
+var errLargeRequest = fmt.Errorf("%w: pass fewer records at a time, or expect their number with TOPIC=N",
+	limits.TooLarge("the request to the cluster", limits.RecordsBytes))
 
 // Serve executes requests until stop is called, which returns after the last response.
 func (c *Socket) Serve(do func(Request) Response) (stop func()) {
@@ -74,7 +79,7 @@ func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
 		case <-read:
 		}
 	})
-	in := json.NewDecoder(conn)
+	in := json.NewDecoder(&limits.JSON{In: conn, MaxBytes: limits.RecordsBytes, Turn: c.largeRequest})
 	in.DisallowUnknownFields()
 	err = in.Decode(&req)
 	return req, err
@@ -84,7 +89,9 @@ func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
 func (c *Socket) answer(conn net.Conn) {
 	defer conn.Close()
 	var resp Response
-	if req, err := c.readRequest(conn); err != nil {
+	if req, err := c.readRequest(conn); errors.Is(err, limits.ErrTooLarge) {
+		resp = failure(badRequest("%v", errLargeRequest))
+	} else if err != nil {
 		resp = failure(badRequest(`%v: send a line such as {"verb":"crash","args":["1"]}`, err))
 	} else {
 		ctx, cancel := context.WithCancel(context.Background())

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/storage/boltfile"
 )
 
@@ -35,7 +36,7 @@ func line(name string, number uint64) []byte {
 
 func readCommits(path string) *commits {
 	c := &commits{last: map[string]uint64{}}
-	all, _ := os.ReadFile(path)
+	all, _ := limits.ReadSmallFile(path)
 	for text := range slices.Chunk(all, lineBytes) {
 		var name string
 		var number uint64

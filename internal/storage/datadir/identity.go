@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -58,7 +59,7 @@ func (i Identity) sum() uint32 {
 // ReadIdentity reads the cluster.json of a directory.
 func ReadIdentity(dir string) (i Identity, err error) {
 	path := filepath.Join(dir, identityFile)
-	text, err := os.ReadFile(path)
+	text, err := limits.ReadSmallFile(path)
 	if err != nil {
 		return i, err
 	}
@@ -98,7 +99,7 @@ func (d *Dir) checkIdentity() (err error) {
 func (d *Dir) Save() error {
 	d.Version = identityVersion
 	d.Checksum = d.sum()
-	if old, _ := os.ReadFile(d.path(identityFile)); bytes.Equal(old, d.encode()) {
+	if old, _ := limits.ReadSmallFile(d.path(identityFile)); bytes.Equal(old, d.encode()) {
 		return nil
 	}
 	return d.write(identityFile, identityFile, d.encode())

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/base/limits"
 )
 
 const (
@@ -51,7 +53,7 @@ func removeAbandoned(parent string) {
 			continue
 		}
 		dir := filepath.Join(parent, e.Name())
-		if name, _ := os.ReadFile(filepath.Join(dir, temporaryFile)); string(name) != e.Name() {
+		if name, _ := limits.ReadSmallFile(filepath.Join(dir, temporaryFile)); string(name) != e.Name() {
 			continue
 		}
 		if unlock, err := lock(dir); err == nil {

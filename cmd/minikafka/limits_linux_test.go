@@ -1,0 +1,112 @@
+//go:build !race
+
+package main
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/base/limits"
+	"github.com/minikafka/minikafka/internal/command/fixtures"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// capped is a command that has 2 GB of memory. The race detector would need more.
+func (p *place) capped(args ...string) *exec.Cmd {
+	cmd := p.command(args...)
+	cmd.Path = "/bin/sh"
+	cmd.Args = append([]string{"sh", "-c", `ulimit -d 2000000 && exec "$@"`, "sh"}, cmd.Args...)
+	cmd.Env = append(cmd.Env, "GOMAXPROCS=2") // The stacks of threads count too.
+	return cmd
+}
+
+func sparseFile(t *testing.T, name string, size int64) string {
+	t.Helper()
+	path := namedFile(t, name, "")
+	if err := os.Truncate(path, size); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestHugeInputsAreRefused(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	p.env = []string{"KAFKA_BROKER_RACK=a", "KAFKA_NODE_ID=1"}
+	huge := sparseFile(t, "cluster.json", 4<<30)
+	const listen = "--listen=127.0.0.1:0"
+	for _, row := range []struct {
+		says string
+		args []string
+	}{
+		{"1024 MiB", []string{"produce", "a", "--format=auto", "--file", sparseFile(t, "a.txt", limits.RecordsBytes+1)}},
+		{"1024 MiB", []string{"audit", "--expect=a=@" + huge}},
+		{"1024 MiB", []string{"explore", "--input=a=@" + huge}},
+		{"16 MiB", []string{"serve", listen, "--tls", "--set=ssl.keystore.location=" + huge}},
+		{"16 MiB", []string{"serve", listen, "--tls", "--set=ssl.keystore.location=/dev/zero"}},
+		{"16 MiB", []string{"serve", listen, "--data-dir", filepath.Dir(huge)}},
+		{"4 MiB", []string{"serve", listen, "--config", huge}},
+		{"at most 500", []string{"serve", listen, "--from-env", "--brokers=2000000000"}},
+		{"brokers", []string{"serve", listen, "--from-env", "--brokers=-2147483649"}},
+	} {
+		cmd := p.capped(row.args...)
+		var stderr strings.Builder
+		cmd.Stderr = &stderr
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		stop := bounded(cmd)
+		err := cmd.Wait()
+		stop()
+		if said := stderr.String(); err == nil || !strings.Contains(said, row.says) || strings.Contains(said, "goroutine") {
+			t.Errorf("%s: %v: %.500s", row.args, err, said)
+		}
+	}
+}
+
+func TestClusterSurvivesAnEndlessRequest(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	socket := filepath.Join(p.dir, "control")
+	s := p.start(p.capped("serve", "--listen=127.0.0.1:0", "--brokers=1", "--control", socket))
+	conn, err := net.Dial("unix", socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(10 * patience))
+	part := bytes.Repeat([]byte("a"), 1<<20)
+	sent, err := io.WriteString(conn, `{"verb":"status","args":["`)
+	for ; err == nil; sent += len(part) {
+		_, err = conn.Write(part)
+	}
+	if response, _ := io.ReadAll(conn); sent < limits.RecordsBytes || !bytes.Contains(response, []byte("1024 MiB")) {
+		t.Fatalf("the response after %d bytes is %q: %.500s", sent, response, s.stderr)
+	}
+	p.must("topics", "create", "orders", "--control", socket)
+}
+
+func TestAFixtureOf200MBLoads(t *testing.T) {
+	t.Parallel()
+	const megabyte, lines = 1_000_000, 200
+	path := namedFile(t, "large.txt", strings.Repeat(strings.Repeat("a", megabyte)+"\n", lines))
+	file, err := loadFile(path, fixtures.Lines{}, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := 0
+	_, err = file.Read(fixtures.Lines{}, fixtures.JSON{}, fixtures.MaxLineBytes, func(_ int, r cluster.Record) error {
+		read += len(r.Value)
+		return nil
+	})
+	if err != nil || read != lines*megabyte {
+		t.Errorf("read %d bytes: %v", read, err)
+	}
+}
