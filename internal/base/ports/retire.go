@@ -17,6 +17,7 @@ var retired struct {
 
 // Retire keeps the ports of a closed cluster from later clusters, which a client that is still running would otherwise reach.
 // Only on Linux does it also keep them from other servers. A port is free again when the process ends, or has retired 750 further ones.
+// Each port takes an open file, so they are fewer if they would take more than an eighth of the limit on those.
 func Retire(addresses []string) {
 	retired.Lock()
 	defer retired.Unlock()
@@ -25,7 +26,8 @@ func Retire(addresses []string) {
 			retired.guards = append(retired.guards, guard)
 		}
 	}
-	for len(retired.guards) > mostRetired {
+	most := min(mostRetired, openFileLimit()/8)
+	for len(retired.guards) > most {
 		_ = retired.guards[0].Close()
 		retired.guards = retired.guards[1:]
 	}
