@@ -28,12 +28,6 @@ const (
 // Is reports whether a name is an alias.
 func Is(name string) bool { return strings.Contains(name, star) }
 
-// InRun returns how the name of a run spells a topic.
-func InRun(topic string) string { return strings.ReplaceAll(topic, star, dots) }
-
-// FromRun is the inverse of [InRun].
-func FromRun(text string) string { return strings.ReplaceAll(text, dots, star) }
-
 // HasWord reports whether a name has more than stars, numbers and separators.
 func HasWord(name string) bool { return strings.Trim(name, star+digits+"-_.") != "" }
 
@@ -50,11 +44,14 @@ type Set struct {
 	// fixed are the topics that keep their names.
 	fixed   []string
 	varying []varying
+	// chosen has the aliases that replays have asked for, by the topics of the first run.
+	chosen map[string]string
 }
 
 // varying is a topic whose name differs between runs.
 type varying struct {
-	alias string
+	// topic is its name in the first run.
+	topic, alias string
 	// kept are the words of its name that another run has too.
 	kept []string
 }
@@ -66,8 +63,10 @@ var (
 )
 
 // Learn compares the topics of two runs. Each list begins with those that have got records, in that order.
-func Learn(first, second []string) Set {
-	s := Set{first: first, second: second}
+func Learn(first, second []string) Set { return learn(first, second, nil) }
+
+func learn(first, second []string, chosen map[string]string) Set {
+	s := Set{first: first, second: second, chosen: chosen}
 	var others []string
 	for _, topic := range second {
 		if !slices.Contains(first, topic) {
@@ -80,11 +79,12 @@ func Learn(first, second []string) Set {
 			s.fixed = append(s.fixed, topic)
 			continue
 		}
-		v := varying{alias: aliasOf(topic, others), kept: among(words(topic), others)}
+		v := varying{topic: topic, alias: aliasOf(topic, others), kept: among(words(topic), others)}
 		seen[v.alias]++
 		if n := seen[v.alias]; n > 1 { // No word tells it from an earlier topic, so they are numbered.
 			v.alias += fmt.Sprint(".", n)
 		}
+		v.alias = cmp.Or(chosen[topic], v.alias)
 		s.varying = append(s.varying, v)
 	}
 	return s
@@ -106,6 +106,12 @@ func words(name string) (all []string) {
 }
 
 func withoutNumber(word string) string { return strings.TrimRight(word, digits) }
+
+// plain returns the distinct words without a digit.
+func plain(words []string) []string {
+	distinct := slices.Compact(slices.Sorted(slices.Values(words)))
+	return slices.DeleteFunc(distinct, func(w string) bool { return strings.ContainsAny(w, digits) })
+}
 
 // among returns the words that are also in another list.
 func among(words, others []string) []string {
@@ -134,6 +140,11 @@ func aliasOf(topic string, kept []string) string {
 
 // Empty reports whether all topics keep their names.
 func (s Set) Empty() bool { return len(s.varying) == 0 }
+
+// Has reports whether a name is the alias of a topic of the first run.
+func (s Set) Has(name string) bool {
+	return slices.ContainsFunc(s.varying, func(v varying) bool { return v.alias == name })
+}
 
 // Varies reports whether a topic of the first run has another name in the second, and is not just missing there.
 func (s Set) Varies(topic string) bool {
@@ -170,8 +181,7 @@ func closest(candidates []varying, name []string) int {
 	for i, v := range candidates {
 		shared := len(among(v.kept, name))
 		// Two random names may share a word with digits by chance, so only a plain word has to recur.
-		hasPlainWord := slices.ContainsFunc(v.kept, func(w string) bool { return !strings.ContainsAny(w, digits) })
-		if shared == 0 && hasPlainWord {
+		if shared == 0 && len(plain(v.kept)) > 0 {
 			continue
 		}
 		lacksFewer := shared == mostShared && len(v.kept) < len(candidates[best].kept)
