@@ -87,7 +87,7 @@ class ExploreTest {
             }, "--runs=1")) {
                 runs.toArray();
             }
-            assertEquals(List.of(true, true, false, false, false, false), answers);
+            assertEquals(List.of(true, true, false, false, false, false, false, false), answers);
             assertTrue(shared.firstRun());
         }
     }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -82,7 +81,7 @@ func waitsAndResends(tries int) func(*testing.T, *minikafka.Cluster) {
 
 // evidenceSubjects show the gaps of a strict test. Package shapes combines the usual shapes of tests with each mistake.
 var evidenceSubjects = map[string]subject{
-	"no gap":                  {test: twoOrders, options: strictly(noGaps), passes: true, want: "18 were fine"},
+	"no gap":                  {test: twoOrders, options: strictly(noGaps), passes: true, want: "20 were fine"},
 	"gap that fails":          {test: reliable, options: strictly(noGaps), want: `subtests_test.go:\d+: Not tested: the order of orders, because`, once: "Not tested"},
 	"untested without Strict": {test: twoOrders, want: `only a strict test can fail on "untested"`, options: func(o *minikafka.Options) { o.Explore.FailOn = noGaps.FailOn }},
 	"untested beside the usual kinds": {options: earlyCrash, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) {
@@ -244,20 +243,6 @@ var evidenceSubjects = map[string]subject{
 func beatsBeside(t *testing.T, c *minikafka.Cluster) {
 	_ = sendTo(t, c, newTopic(c, "beats"), "beat")
 	twoOrders(t, c)
-}
-
-func TestReplayOfANamePerRun(t *testing.T) {
-	t.Parallel()
-	for _, subject := range []string{"name per run", "clock with a loss"} {
-		out, _ := goTest(t, subject, "^TestSubject$")
-		replay := regexp.MustCompile(`go test .*-run '(.*)'`).FindStringSubmatch(out)
-		if replay == nil {
-			t.Fatalf("want a replay line in:\n%s", out)
-		}
-		if out, passed := goTest(t, subject, replay[1]); passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") {
-			t.Errorf("%s: passed: %v\n%s", subject, passed, out)
-		}
-	}
 }
 
 func TestReplayHasNoGaps(t *testing.T) {

@@ -100,7 +100,7 @@ const (
 
 // habitSubjects are tests as teams write them: they read their records back, and name their topics anew.
 var habitSubjects = map[string]subject{
-	"reader behind the line": {test: inTurn(twoOrders, inFirstRun(readsBack)), options: strictly(noGaps), passes: true, want: "(?s)pause@orders/0#2.*18 runs with an accident each: 18 were fine"},
+	"reader behind the line": {test: inTurn(twoOrders, inFirstRun(readsBack)), options: strictly(noGaps), passes: true, want: "(?s)pause@orders/0#2.*20 runs with an accident each: 20 were fine"},
 	"commit behind the line": {
 		options: onlyWith("leader-moves", noGaps, overTCP), passes: true, want: "2 runs with an accident each: 2 were fine",
 		test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
@@ -117,12 +117,12 @@ var habitSubjects = map[string]subject{
 		inFirstRun(readsBack)(t, c)
 	}},
 	"teardown in each run":             {test: inTurn(twoOrders, deletesOrders), options: earlyCrash, passes: true, want: "Not tested: the resends to orders"},
-	"teardown behind the line":         {test: inTurn(twoOrders, inFirstRun(deletesOrders)), options: strictly(noGaps), passes: true, want: `18 were fine.*\s+Checked: .*\s+Unlike`},
+	"teardown behind the line":         {test: inTurn(twoOrders, inFirstRun(deletesOrders)), options: strictly(noGaps), passes: true, want: `20 were fine.*\s+Checked: .*\s+Unlike`},
 	"check behind the line that fails": {test: inTurn(reliable, inFirstRun(readsBack)), options: strict, want: "fails without faults"},
 
 	"reader without the line": {
 		test: inTurn(twoOrders, readsBack), options: strict, once: "got only",
-		want: "(?s)" + addTheLine + ".*" + markAsInput + `.*Only \d of 18 possible runs`,
+		want: "(?s)" + addTheLine + ".*" + markAsInput + `.*Only \d of 20 possible runs`,
 	},
 	"reader without the line that hangs": {options: strict, want: "(?s)Hung: .*" + addTheLine + ".* 1 hung", test: func(t *testing.T, c *minikafka.Cluster) {
 		twoOrders(t, c)
@@ -186,7 +186,7 @@ var habitSubjects = map[string]subject{
 		c.CreateTopic(topic, 1)
 		_ = sendTo(t, c, topic, "beat")
 	}},
-	"clock": {test: afterTheClock(5), options: strictly(noGaps), passes: true, once: "crashes before its followers have record 2", want: `faults: 2 records in bills-\d+\.\s+18 runs with an accident each: 18 were fine`},
+	"clock": {test: afterTheClock(5), options: strictly(noGaps), passes: true, once: "crashes before its followers have record 2", want: `faults: 2 records in bills-\d+\.\s+20 runs with an accident each: 20 were fine`},
 	"clock beside a random name": {options: earlyCrash, want: `Lost: "order-." in bills-\d+/0`, test: inTurn(afterTheClock(2, acks1...), func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills-audit"))
 	})},
@@ -221,8 +221,8 @@ func TestFirstRun(t *testing.T) {
 		reliable(t, c)
 		answers = append(answers, c.For(t).FirstRun())
 	}, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{VirtualTime: true, Runs: 1}))
-	if got := fmt.Sprint(answers); got != "[true false false]" {
-		t.Errorf("got %s for two runs without faults and one with an accident", got)
+	if got := fmt.Sprint(answers); got != "[true false false false]" {
+		t.Errorf("got %s for three runs without faults and one with an accident", got)
 	}
 }
 

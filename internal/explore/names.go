@@ -17,13 +17,44 @@ import (
 
 // learnAliases compares the names in the runs without faults, and in the runs that the user has chosen.
 func (e *explorer) learnAliases(runs []run.Result, chosen []scenario.Scenario) {
-	e.aliases = alias.Learn(runs[0].Topics, runs[len(runs)-1].Topics)
+	e.aliases = alias.Learn(runs[0].Topics, e.otherNames(&runs[len(runs)-1]))
 	for i := range runs {
 		e.aliases, _ = e.aliases.WithRenumbered(runs[i].Topics)
 	}
-	for _, s := range chosen { // A replay may end before the clock changes a name.
+	for _, s := range chosen {
 		e.aliases = e.aliases.With(s.Topic)
 	}
+}
+
+// otherNames returns the topics that those of the baseline are compared with. The run that was set aside gives those with
+// records, because its reader leaves a clock most time to advance. It cannot give the others, which its teardown may have deleted.
+func (e *explorer) otherNames(last *run.Result) []string {
+	if e.firstRun == nil {
+		return last.Topics
+	}
+	names := e.firstRun.UsedTopics()
+	used := slices.Concat(names, last.UsedTopics())
+	for _, topic := range last.Topics {
+		if !slices.Contains(used, topic) {
+			names = append(names, topic)
+		}
+	}
+	return names
+}
+
+// inFilter returns the runs that the Filter names.
+func (e *explorer) inFilter() []scenario.Scenario {
+	return e.withRealDots(scenario.InPattern(e.Filter))
+}
+
+// withRealDots corrects the chosen runs whose topic was read as an alias, but really has three dots in its name.
+func (e *explorer) withRealDots(chosen []scenario.Scenario) []scenario.Scenario {
+	return lists.Map(chosen, func(s scenario.Scenario) scenario.Scenario {
+		if spelled := alias.InRun(s.Topic); e.baseline.Replicas[spelled] > 0 {
+			s.Topic = spelled
+		}
+		return s
+	})
 }
 
 // noteNames looks for a name that has changed since the runs without faults, as one with the time in seconds does.

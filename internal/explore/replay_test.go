@@ -1,9 +1,15 @@
 package explore_test
 
 import (
+	"fmt"
+	"maps"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/minikafka/minikafka"
 )
 
 // TestSubjectsNeighbor has a name that begins like that of TestSubject.
@@ -44,6 +50,41 @@ func TestRerunOfASubtestFails(t *testing.T) {
 			t.Parallel()
 			if out, passed := goTest(t, c.subject, c.pattern); passed || !strings.Contains(out, c.want) {
 				t.Errorf("passed: %v; want %q in:\n%s", passed, c.want, out)
+			}
+		})
+	}
+}
+
+// losesIn returns a careless test. Its topic's name is a format with a clock, which is another one in each process.
+func losesIn(format string, runsPerSecond int) subject {
+	runs := 0
+	return subject{options: earlyCrash, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) {
+		topic := strings.ReplaceAll(format, "NOW", fmt.Sprint(1798770000+os.Getpid()+runs/runsPerSecond))
+		runs++
+		c.CreateTopic(topic, 1)
+		sendTwo(t, c, topic, acks1...)
+	}}
+}
+
+var spellingSubjects = map[string]subject{
+	"dot before a name per run": losesIn("taxi.rides.NOW", 1),
+	"dots around a clock":       losesIn("taxi.NOWZ.rides", 3),
+	"clock that stands still":   losesIn("rides-NOW", 100),
+	"dots in a fixed name":      losesIn("taxi...rides", 1),
+}
+
+func TestReplayOfEachSpelling(t *testing.T) {
+	t.Parallel()
+	for _, subject := range append(slices.Collect(maps.Keys(spellingSubjects)), "name per run", "name from that of the run", "clock with a loss") {
+		t.Run(subject, func(t *testing.T) {
+			t.Parallel()
+			out, _ := goTest(t, subject, "^TestSubject$")
+			replay := regexp.MustCompile(`go test .*-run '(.*)'`).FindStringSubmatch(out)
+			if replay == nil {
+				t.Fatalf("want a replay line in:\n%s", out)
+			}
+			if out, passed := goTest(t, subject, replay[1]); passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") {
+				t.Errorf("%s has passed: %v\n%s", replay[0], passed, out)
 			}
 		})
 	}

@@ -127,6 +127,8 @@ type Coverage struct {
 	SpreadKey string `json:"spread_key,omitempty"`
 	// OnlySeeded is an id that only the test's own input contains, though clients write to the topic, or "".
 	OnlySeeded string `json:"only_seeded,omitempty"`
+	// Swapped are two ids in the order of their calls, whose records have the opposite order. It is zero if there are none.
+	Swapped [2]string `json:"swapped,omitzero"`
 }
 
 // NoteCoverage records the result of an audit.

@@ -40,7 +40,7 @@ func isStoredBetween(from, to time.Duration, marks map[log.PartitionID][]mark) b
 	return false
 }
 
-// checkOrder sets [ID.Reordered].
+// checkOrder sets [ID.Reordered] and [ID.Behind].
 //
 // The order of calls is not always that of the sends. Concurrent senders may call in any order, and so may a callback or a
 // loop that collects results. So a record is reordered only if it stands behind another one although the same caller has
@@ -77,9 +77,17 @@ func (t *Tally) checkPartition(copies []storedCopy, marks []mark, hasOneCopy fun
 		}
 		if len(later) > 0 && hasOneCopy(record.number) {
 			id.Reordered = made.precedes(later[len(later)-1], marks)
+			if earliest := later[0]; earliest.hasOvertaken(record) {
+				id.Behind = earliest.number
+			}
 		}
 		ahead[made.caller] = append(later, record)
 	}
+}
+
+// hasOvertaken reports whether a client has stored the copy before one with an earlier call. Ids in the same record have no order.
+func (c storedCopy) hasOvertaken(other storedCopy) bool {
+	return c.offset < other.offset && !c.seeded && !other.seeded
 }
 
 // precedes reports whether the call is known to have come before a record was stored.

@@ -25,6 +25,9 @@ type ID struct {
 	Reordered bool
 	// FromClient is set if a client has sent a record with the id. Seeded records are then input, and no copies.
 	FromClient bool
+	// Behind is an id that is stored before this one, although the same caller has reported it later. Such an id is never
+	// the first, so 0 means none. Unlike Reordered, it proves no mistake, because late calls may be in any order.
+	Behind Number
 
 	call, lastCall int32 // the indexes of its first and its last call
 }

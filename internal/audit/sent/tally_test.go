@@ -146,7 +146,44 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-func reordered(script string) (ids string) {
+func TestOrderOfLateCalls(t *testing.T) {
+	t.Parallel()
+	// The scripts are those of TestOrder. "ab" means that a is stored behind b.
+	for script, want := range map[string]string{
+		"A B a b":     "",
+		"B A a b":     "ab",
+		"A C B a b c": "bc",
+		"B A a b'":    "",
+		"B A a! b":    "",
+		"A B A a b":   "",
+	} {
+		got, tally := "", play(script)
+		for _, id := range tally.IDs {
+			if id.Behind > 0 {
+				got += id.Text + tally.IDs[id.Behind].Text
+			}
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
+	}
+}
+
+func TestSeedsAndIDsOfOneRecordHaveNoOrder(t *testing.T) {
+	t.Parallel()
+	tally := tallyOf("a", "b", "c", "d")
+	tally.Count(log.PartitionID{}, 0, []log.Record{{Value: []byte("d")}}, true)
+	tally.Count(log.PartitionID{}, 0, []log.Record{{Offset: 1, Value: []byte("c b")}}, false)
+	tally.Count(log.PartitionID{}, 0, []log.Record{{Offset: 2, Value: []byte("a")}}, true)
+	tally.Finish()
+	for _, id := range tally.IDs {
+		if id.Copies != 1 || id.Behind > 0 {
+			t.Errorf("got %+v, want one copy that is behind none", id)
+		}
+	}
+}
+
+func play(script string) *Tally {
 	calls := New()
 	var records []log.Record
 	epoch := int32(0)
@@ -175,7 +212,11 @@ func reordered(script string) (ids string) {
 	tally := calls.Tally()
 	tally.Count(log.PartitionID{}, epoch, records, false)
 	tally.Finish()
-	for _, id := range tally.IDs {
+	return tally
+}
+
+func reordered(script string) (ids string) {
+	for _, id := range play(script).IDs {
 		if id.Reordered {
 			ids += id.Text
 		}

@@ -3,6 +3,7 @@ package shapes
 import (
 	"crypto/rand"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/minikafka/minikafka"
@@ -24,6 +25,17 @@ type shape struct {
 func plain(s *shop) {
 	s.createTopic(1)
 	s.place()
+}
+
+// collect creates the topic, and lets the code send all records before the test reports their results.
+func (s *shop) collect(send func()) {
+	results := map[string]error{}
+	s.sent = func(id string, err error) { results[id] = err }
+	s.createTopic(1)
+	send()
+	for _, id := range s.ids {
+		s.c.Sent(s.topic, id, results[id])
+	}
 }
 
 var shapes = []shape{
@@ -54,6 +66,15 @@ var shapes = []shape{
 	{name: "deleted-by-cleanup", gap: "the resends to orders, because the test deletes that topic.*", test: func(s *shop) {
 		s.t.Cleanup(func() { s.c.DeleteTopic(s.topic) })
 		plain(s)
+	}},
+	{name: "deleted-in-the-first-run", test: func(s *shop) {
+		s.beside("unused")
+		plain(s)
+		if s.c.FirstRun() {
+			s.c.Produce(s.topic, 0, minikafka.Values("END")...)
+			s.c.DeleteTopic(s.topic)
+			s.c.DeleteTopic("unused")
+		}
 	}},
 	{name: "compacted-with-one-key", test: func(s *shop) {
 		s.createTopic(3, minikafka.TopicConfig("cleanup.policy", "compact"))
@@ -112,14 +133,17 @@ var shapes = []shape{
 		s.sent("order-000", errors.New("the order has no items"))
 		plain(s)
 	}},
-	{name: "results-reported-at-the-end", test: func(s *shop) {
-		results := map[string]error{}
-		s.sent = func(id string, err error) { results[id] = err }
-		plain(s)
-		for _, id := range s.ids {
-			s.c.Sent(s.topic, id, results[id])
-		}
-	}},
+	{name: "results-reported-at-the-end", test: func(s *shop) { s.collect(s.place) }},
+	{
+		name: "results-collected-in-another-order", untestable: []string{"retry-reorders"},
+		gap: `the order of orders, because Sent got "order-002" before "order-001", but the run without-faults stored "order-001" before "order-002".*`,
+		test: func(s *shop) {
+			s.collect(func() {
+				s.place()
+				slices.Reverse(s.ids)
+			})
+		},
+	},
 	{
 		name: "results-reported-by-goroutines", gap: "the order of orders, because its results were reported by different goroutines.*",
 		untestable: []string{"retry-reorders"},

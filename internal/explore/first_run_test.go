@@ -1,0 +1,44 @@
+package explore_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/minikafka/minikafka"
+)
+
+// firstRunSubjects do something in their first run that must change nothing about the others.
+var firstRunSubjects = map[string]subject{
+	"end marker": {options: refusals, want: `Lost: "order-0"`, test: func(t *testing.T, c *minikafka.Cluster) {
+		_ = sendTo(t, c, "orders", "order-0")
+		c.Sent("orders", "order-0", nil)
+		c.Sent("orders", "order-1", sendTo(t, c, "orders", "order-1"))
+		if c.FirstRun() {
+			c.Produce("orders", 0, minikafka.Values("END")...)
+		}
+	}},
+	"teardown of an ignored topic": {
+		options: onlyWith("write-refused", minikafka.ExploreOptions{Ignore: []string{"dead"}}), passes: true, want: "write-refused@orders/0#1",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			c.CreateTopic("dead", 1)
+			err := sendTo(t, c, "orders", "order-0")
+			if err != nil {
+				_ = sendTo(t, c, "dead", "order-0")
+			}
+			c.Sent("orders", "order-0", err)
+			if c.FirstRun() {
+				c.DeleteTopic("orders")
+				c.DeleteTopic("dead")
+			}
+		},
+	},
+	"clock that advances during the first run": {options: earlyCrash, passes: true, want: `@bills-\.\.\./0#1`, test: func(t *testing.T, c *minikafka.Cluster) {
+		now := 0x6b37041b
+		if c.FirstRun() {
+			now--
+		}
+		topic := fmt.Sprintf("bills-%x", now)
+		c.CreateTopic(topic, 1)
+		sendTwo(t, c, topic)
+	}},
+}
