@@ -142,6 +142,51 @@ def test_after(kafka, other):
 """).assert_outcomes(passed=3)
 
 
+def test_kafka_that_is_asked_for_late_wins_over_other_clusters(pytester):
+    result = run(pytester, """
+@pytest.fixture(scope="module")
+def other():
+    with minikafka.Cluster(brokers=1) as cluster:
+        yield cluster
+
+@pytest.fixture
+def stored(tmp_path):
+    with minikafka.Cluster(f"--data-dir={tmp_path}", brokers=1) as cluster:
+        yield cluster
+
+@explore
+def test_careless(request, other):
+    sell(connect(request.getfixturevalue("kafka"), acks="1"))
+
+@explore
+def test_beside_one_that_explore_refuses(request, stored):
+    sell(connect(request.getfixturevalue("kafka")))
+
+@explore
+def test_beside_two(request, other, stored):
+    sell(connect(request.getfixturevalue("kafka")))
+
+class TestShared:
+    @pytest.fixture(scope="class")
+    def kafka(self):
+        with minikafka.Cluster() as cluster:
+            yield cluster
+
+    def test_before(self, kafka):
+        kafka.create_topic("stock")
+
+    @explore
+    def test_shop(self, request, other):
+        sell(connect(request.getfixturevalue("kafka")))
+
+    def test_after(self, kafka, other):
+        assert kafka.topics() == ["stock"]
+        assert other.topics() == []
+""")
+    result.assert_outcomes(passed=5, failed=1)
+    result.stdout.fnmatch_lines(['*Lost: "a book"*'])
+
+
 @pytest.mark.parametrize("tests, passed", [("test_", 3), ("not before", 2)])
 def test_fixture_of_any_name_and_its_dependents(pytester, tests, passed):
     result = run(pytester, """
@@ -270,6 +315,33 @@ def test_only_imports_tests():
 """)
     result.assert_outcomes(failed=2, passed=1)
     result.stdout.fnmatch_lines(["*takes options, not the test: write @*", "*never runs the result: write @*"])
+
+
+def test_one_of_several_explored_functions_is_enough(pytester):
+    result = run(pytester, """
+def test_chooses():
+    @minikafka.explore()
+    def earlier(kafka): pass
+
+    @minikafka.explore("--runs=1", topics=["orders:1"])
+    def chosen(kafka):
+        sell(connect(kafka))
+
+    chosen()
+
+    @minikafka.explore()
+    def later(kafka): pass
+
+def test_runs_none():
+    minikafka.explore()
+""")
+    result.stdout.fnmatch_lines(["*test_chooses PASSED*", "*test_runs_none FAILED*"])
+
+
+def test_class_is_refused(pytester):
+    result = run(pytester, "@explore\nclass TestShop:\n    def test_order(self, kafka): pass")
+    result.assert_outcomes(errors=1)
+    result.stdout.fnmatch_lines(["*the class TestShop: write it above each test method"])
 
 
 def test_setup_plan_explores_nothing(pytester):

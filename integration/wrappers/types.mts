@@ -1,5 +1,5 @@
 // What the types of the package for Node accept and refuse. This is compiled, not run.
-import { Cluster } from 'minikafka'
+import { Cluster, withCluster } from 'minikafka'
 
 declare const words: string[]
 
@@ -15,6 +15,11 @@ report.find(...words)
 await kafka.run('split', 0, 1)
 await kafka.run(words[0], 1)
 await kafka.run(...words)
+
+// An async function may be the body of a test, or a helper that returns one.
+const returnsTest = async () => withCluster(() => {})
+returnsTest satisfies () => Promise<void>
+returnsTest satisfies () => Promise<() => Promise<void>>
 
 // @ts-expect-error
 kafka.firstRun = false

@@ -98,12 +98,17 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
         return server
 
     runs = _runs(request.session)
+    previous = Cluster._start
+    Cluster._start = start
     if runs:
         runs.fixtures.end_with_run(fixturedef, request)
-    previous = Cluster._start
-    # The chosen fixture may leave the start to another one, with getfixturevalue. That one must not outlive the run.
-    is_delegate = runs and previous == runs.lend and fixturedef.scope == "function"
-    Cluster._start = runs.lend if runs and (fixturedef.argname == runs.fixtures.name or is_delegate) else start
+        if fixturedef.argname == runs.fixtures.name:
+            Cluster._start = runs.lend
+        elif fixturedef.argname == "kafka" and runs.is_tentative:
+            Cluster._start = runs.prefer_kafka
+        elif previous in (runs.lend, runs.prefer_kafka) and fixturedef.scope == "function":
+            # A fixture may leave the start to another one, with getfixturevalue. That one must not outlive the run.
+            Cluster._start = previous
     yield
     Cluster._start = previous
 

@@ -61,7 +61,10 @@ class Fixtures:
         for definition in self._named(name):
             if start := getattr(definition, _START, None):
                 self._set_aside(definition, start)
-        for dependent in self._with_dependents(name):
+        names = self._with_dependents(name)
+        if "kafka" not in self._used + names:  # The test's body may still ask for it, which a cached value would hide.
+            names.append("kafka")
+        for dependent in names:
             if copies := [_fresh_copy(definition) for definition in self._named(dependent)]:
                 self._definitions[dependent] = copies
                 self._copies += copies

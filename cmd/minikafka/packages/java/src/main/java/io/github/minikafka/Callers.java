@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.StackWalker.StackFrame;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Looks at the code that has called explore. JUnit does not tell a library when a test ends, so it cannot be checked then. */
@@ -26,9 +28,36 @@ final class Callers {
     }
 
     /** A class file has the name of each method that it calls, and only one method gives access to a dynamic test's code. */
-    private static boolean executesDynamicTests(Class<?> type) {
+    private static boolean executesDynamicTests(Class<?> caller) {
+        Set<Class<?>> classes = new HashSet<>();
+        if (usesStreams(caller)) {
+            addWithRelatives(classes, caller);
+        } else {
+            classes.add(caller);
+        }
+        return classes.stream().anyMatch(type -> classFile(type).contains("getExecutable"));
+    }
+
+    /** A class that has a stream only in the signature of explore does not pass the runs to another class. */
+    private static boolean usesStreams(Class<?> type) {
+        return classFile(type).replace("[Ljava/lang/String;)Ljava/util/stream/Stream;", "").contains("java/util/stream/Stream");
+    }
+
+    /** Adds a class, those that it inherits from, and those that enclose it. */
+    private static void addWithRelatives(Set<Class<?>> classes, Class<?> type) {
+        if (type == null || !classes.add(type)) {
+            return;
+        }
+        addWithRelatives(classes, type.getSuperclass());
+        addWithRelatives(classes, type.getEnclosingClass());
+        for (Class<?> implemented : type.getInterfaces()) {
+            addWithRelatives(classes, implemented);
+        }
+    }
+
+    private static String classFile(Class<?> type) {
         try (InputStream file = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
-            return file != null && new String(file.readAllBytes(), ISO_8859_1).contains("getExecutable");
+            return file == null ? "" : new String(file.readAllBytes(), ISO_8859_1);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
