@@ -30,10 +30,12 @@ import (
 //	go doc github.com/minikafka/minikafka/server/faults.Fault
 type Fault = faults.Fault
 
-// FaultedRequest is the request that the Handle function of a [Fault] receives. See [faults.Request].
+// FaultedRequest is the request that the Handle function of a [Fault] receives. It has the decoded Body, the ClientID,
+// and the id of the Broker. Its method Work lets the broker carry it out. See [faults.Request].
 type FaultedRequest = faults.Request
 
-// FaultStatus describes the faults of a [FaultHandle], and how often they have applied. See [faults.Status].
+// FaultStatus describes the faults of a [FaultHandle]. Hits is how often they have applied, and Left how often
+// they still will. See [faults.Status].
 type FaultStatus = faults.Status
 
 // Effect is what a [Fault] does to a request, such as [LoseAnswer].
@@ -62,11 +64,16 @@ const Always = faults.Always
 // UntilRemoved is the delay of a [Fault] that holds a request until [FaultHandle.Remove] is called.
 const UntilRemoved = faults.UntilRemoved
 
-// Record is a Kafka record, with a Key and a Value of bytes, Headers and a Timestamp. [Cluster.Produce] writes records,
-// and [Cluster.Records] reads them, with their Partition and Offset. See [cluster.Record].
+// Record is a Kafka record. [Cluster.Produce] writes records, [Cluster.Records] reads them, and [Values] makes them
+// from strings. The fields of [cluster.Record] are these:
+//
+//   - Key and Value are of the type []byte, and nil if the record has none.
+//   - Headers is a slice of [Header].
+//   - Timestamp is a [time.Time]. If it is zero, Produce uses the current time.
+//   - Partition, an int32, and Offset, an int64, are set when a record is read.
 type Record = cluster.Record
 
-// Header is one header of a [Record]: a key and a value.
+// Header is one header of a [Record]: a Key, which is a string, and a Value of bytes. See [cluster.Header].
 type Header = cluster.Header
 
 // Disk says how slow, full or faulty a broker's disk is. Pass it to [Node.Disk]; the zero value is a
@@ -136,10 +143,12 @@ type ClientNetwork = broker.Network
 //   - CheckInvariants checks the rules of replication while the cluster runs. It is on by default.
 type Options = cluster.Options
 
-// TopicSpec describes a topic in the Topics of [Options]. [Topic] adds one. See [cluster.Topic].
+// TopicSpec describes a topic in the Topics of [Options]: its Name, Partitions, ReplicationFactor, Replicas and Configs.
+// [Topic] adds one. See [cluster.Topic].
 type TopicSpec = cluster.Topic
 
-// Timings are the timeouts and intervals in the [Options] of a cluster. See [cluster.Timings].
+// Timings are the timeouts and intervals in the [Options] of a cluster. Configs has those for which Kafka has a config,
+// and FenceOnDisconnect makes the controller notice a crash at once. See [cluster.Timings].
 type Timings = cluster.Timings
 
 // FastTimings returns the default [Timings], as a starting point for your own.
@@ -160,19 +169,21 @@ const (
 )
 
 // Status is a snapshot of all nodes, links and partitions, as [Cluster.Status] returns it. It prints
-// as a table. The fields are documented at [cluster.Status].
+// as a table. Its main fields are Brokers, Controllers, Partitions, Faults, and the links that are Cut or Slow. See [cluster.Status].
 type Status = cluster.Status
 
-// BrokerStatus describes one broker in a [Status]. See [cluster.BrokerStatus].
+// BrokerStatus describes one broker in a [Status]: its ID, Addr and State, and whether it is Fenced. See [cluster.BrokerStatus].
 type BrokerStatus = cluster.BrokerStatus
 
-// ControllerStatus describes one controller in a [Status]. See [cluster.ControllerStatus].
+// ControllerStatus describes one controller in a [Status]: its ID and State, and whether it is Active.
+// See [cluster.ControllerStatus].
 type ControllerStatus = cluster.ControllerStatus
 
-// CutLink is a link in a [Status] that carries no messages from one node to another.
+// CutLink is a link in a [Status] that carries no messages from the node From to the node To. See [cluster.CutLink].
 type CutLink = cluster.CutLink
 
-// SlowLink is a link in a [Status] that delays messages or loses packets.
+// SlowLink is a link in a [Status] that delays messages or loses packets. It has the nodes From and To, a Delay,
+// a Jitter and a share of Loss. See [cluster.SlowLink].
 type SlowLink = cluster.SlowLink
 
 // PartitionState holds the leader, the in-sync replicas and the logs of a partition, as
@@ -188,43 +199,49 @@ type SlowLink = cluster.SlowLink
 type PartitionState = cluster.PartitionState
 
 // ReplicaState holds the offsets of one replica's log in a [PartitionState]. It has the id of its Broker, whether that
-// is Leading, and the offsets LogStart, LogEnd and HighWatermark.
+// is Leading, and the offsets LogStart, LogEnd and HighWatermark. See [cluster.ReplicaState].
 type ReplicaState = cluster.ReplicaState
 
 // GroupState holds the members and the committed offsets of a consumer group, as [Cluster.Group]
-// returns them. The fields are documented at [cluster.GroupState].
+// returns them. Its main fields are Members, Offsets, the id of its Coordinator, and a State such as "Stable".
+// See [cluster.GroupState].
 type GroupState = cluster.GroupState
 
 // DeadGroup is the State in the [GroupState] of a group that does not exist.
 const DeadGroup = cluster.DeadGroup
 
-// GroupMember is one member in a [GroupState], with its assigned partitions. See [cluster.GroupMember].
+// GroupMember is one member in a [GroupState], with its ID and ClientID. Assigned maps each topic to the member's partitions.
+// See [cluster.GroupMember].
 type GroupMember = cluster.GroupMember
 
-// GroupOffset is one committed offset in a [GroupState]. See [cluster.GroupOffset].
+// GroupOffset is one committed offset in a [GroupState]: a Topic, a Partition and the Offset. See [cluster.GroupOffset].
 type GroupOffset = cluster.GroupOffset
 
 // TransactionState describes a transactional producer and its current transaction, as
-// [Cluster.Transaction] returns it. The fields are documented at [cluster.TransactionState].
+// [Cluster.Transaction] returns it. Its main fields are ProducerID, ProducerEpoch, Partitions, and a State such as "Ongoing".
+// See [cluster.TransactionState].
 type TransactionState = cluster.TransactionState
 
 // DeadTransaction is the State in the [TransactionState] of an unknown transactional id.
 const DeadTransaction = cluster.DeadTransaction
 
-// TransactionPartition is one partition of a [TransactionState]. See [cluster.TransactionPartition].
+// TransactionPartition is one partition of a [TransactionState]: a Topic, a Partition, and the transaction's FirstOffset there.
+// See [cluster.TransactionPartition].
 type TransactionPartition = cluster.TransactionPartition
 
 // BatchReport shows how producers have batched their records, as [Cluster.Batches] returns it. It
-// prints as a table. See [batches.Report].
+// prints as a table. Its field Producers has the [ProducerBatches]. See [batches.Report].
 type BatchReport = batches.Report
 
-// BatchCounts are numbers of batches, records and bytes in a [BatchReport]. See [batches.Counts].
+// BatchCounts are the numbers of Batches, Records and Bytes in a [BatchReport]. See [batches.Counts].
 type BatchCounts = batches.Counts
 
-// ProducerBatches is the part of a [BatchReport] about one producer. See [batches.Producer].
+// ProducerBatches is the part of a [BatchReport] about one producer: its ClientID, its [BatchCounts], the number of
+// its Requests, and its Partitions. See [batches.Producer].
 type ProducerBatches = batches.Producer
 
-// PartitionBatches is the part of [ProducerBatches] about one partition. See [batches.Partition].
+// PartitionBatches is the part of [ProducerBatches] about one partition: its Topic, Partition and [BatchCounts].
+// See [batches.Partition].
 type PartitionBatches = batches.Partition
 
 // ChaosOptions say how long [Cluster.Chaos] lasts, and which faults it causes how often. The fields are these:
@@ -242,7 +259,8 @@ type ChaosOptions = cluster.ChaosOptions
 // ChaosRun is chaos in progress. The Chaos method of [Cluster.Unchecked] returns it. See [cluster.ChaosRun].
 type ChaosRun = cluster.ChaosRun
 
-// ChaosStep is one planned fault of a [ChaosRun]. See [cluster.ChaosStep].
+// ChaosStep is one planned fault of a [ChaosRun]: its Kind, its Node, its start At, and its duration For.
+// See [cluster.ChaosStep].
 type ChaosStep = cluster.ChaosStep
 
 // Mishap is a kind of fault that [Cluster.Chaos] can cause. The Kinds of [ChaosOptions] choose among them.

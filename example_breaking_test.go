@@ -2,14 +2,12 @@ package minikafka_test
 
 import (
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// t stands for the test that an example belongs to.
+// t stands for the *testing.T of the test into which a user copies an example. Examples use nothing else from outside their body.
 var t example
 
 type example struct{}
@@ -19,16 +17,9 @@ func (example) Cleanup(func())                    {}
 func (example) Logf(string, ...any)               {}
 func (example) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
-// threeBrokers starts the cluster of the examples. Followers may lag for longer than
-// by default, as they do on a busy machine.
-func threeBrokers() *minikafka.Cluster {
-	return minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1), minikafka.Config("replica.lag.time.max.ms", "2000"),
-		minikafka.LogLevel(slog.LevelError+1))
-}
-
 // What was acknowledged with acks=all survives its leader.
 func ExampleNode_Crash() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	c.Produce("orders", 0, minikafka.Values("paid")...)
@@ -42,7 +33,7 @@ func ExampleNode_Crash() {
 
 // A power cut loses what was not synced. The other replicas still have it.
 func ExampleNode_PowerOff() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	c.Produce("orders", 0, minikafka.Values("paid")...)
@@ -57,7 +48,7 @@ func ExampleNode_PowerOff() {
 
 // In a clean shutdown leaderships move first, so clients do not have to wait.
 func ExampleNode_Shutdown() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	old := c.Leader("orders", 0)
@@ -71,7 +62,7 @@ func ExampleNode_Shutdown() {
 
 // A paused leader is replaced, and learns of it when it resumes.
 func ExampleNode_Pause() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	old := c.Leader("orders", 0)
@@ -85,13 +76,13 @@ func ExampleNode_Pause() {
 
 // A broker halts when its disk fails.
 func ExampleNode_Disk() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	b := c.Leader("orders", 0)
-	b.Disk(cluster.Disk{FailWrite: 1})
+	b.Disk(minikafka.Disk{FailWrite: 1})
 	_, err := c.Unchecked().Produce("orders", 0, minikafka.Values("refused")...)
-	c.Wait("the broker to halt", func() bool { return b.State() == cluster.Halted })
+	c.Wait("the broker to halt", func() bool { return b.State() == minikafka.Halted })
 	fmt.Println(err != nil, c.WaitLeader("orders", 0) != b)
 
 	// Output: true true
@@ -99,7 +90,7 @@ func ExampleNode_Disk() {
 
 // Clients lose their connections, and can connect again at once.
 func ExampleNode_CloseClientConnections() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	b := c.Broker(1)
@@ -111,7 +102,7 @@ func ExampleNode_CloseClientConnections() {
 
 // A leader that is cut off still accepts records with acks=1, and loses them.
 func ExampleCluster_Split() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	old := c.Leader("orders", 0)
@@ -127,7 +118,7 @@ func ExampleCluster_Split() {
 
 // A leader that gets no responses from a follower continues without it.
 func ExampleCluster_Cut() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	leader := c.Leader("orders", 0)
@@ -140,7 +131,7 @@ func ExampleCluster_Cut() {
 
 // With acks=all a producer waits for the slowest follower.
 func ExampleCluster_Delay() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	leader := c.Leader("orders", 0)
@@ -154,7 +145,7 @@ func ExampleCluster_Delay() {
 
 // Lost packets are sent again, so a lossy network is a slow one.
 func ExampleCluster_Lose() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	leader := c.Leader("orders", 0)
@@ -167,7 +158,8 @@ func ExampleCluster_Lose() {
 
 // With acks=1 a record is acknowledged before followers have it.
 func ExampleCluster_HoldReplication() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1), // t is your test's *testing.T
+		minikafka.Config("replica.lag.time.max.ms", "2000")) // The followers must still be in sync at the crash.
 	defer c.Close()
 
 	release := c.HoldReplication("orders", 0)
@@ -182,7 +174,7 @@ func ExampleCluster_HoldReplication() {
 
 // A restarted broker leads again after an election of the preferred leader.
 func ExampleCluster_Elect() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	preferred := c.Leader("orders", 0)
@@ -196,11 +188,11 @@ func ExampleCluster_Elect() {
 
 // Random faults: the same seed causes the same ones.
 func ExampleCluster_Chaos() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	c.Produce("orders", 0, minikafka.Values("kept")...)
-	wait := c.Chaos(7, cluster.ChaosOptions{For: 300 * time.Millisecond, Kinds: []cluster.Mishap{cluster.MishapCrash}})
+	wait := c.Chaos(7, minikafka.ChaosOptions{For: 300 * time.Millisecond, Kinds: []minikafka.Mishap{minikafka.MishapCrash}})
 	wait()
 	fmt.Println(len(c.Records("orders")))
 

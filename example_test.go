@@ -16,11 +16,10 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/testkit/overlap"
-	"github.com/minikafka/minikafka/server/faults"
 )
 
 func Example() {
-	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 	producer, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
 		kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()) // acks=1
@@ -56,7 +55,7 @@ func ExampleNew() {
 
 // Committed offsets survive the group's coordinator.
 func ExampleCluster_Coordinator() {
-	c := threeBrokers()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
 	defer c.Close()
 
 	c.Produce("orders", 0, minikafka.Values("first", "second")...)
@@ -71,26 +70,15 @@ func ExampleCluster_Coordinator() {
 	// Output: Stable
 }
 
-// withProducer starts a cluster and a producer that is not idempotent.
-func withProducer(opts ...kgo.Opt) (*minikafka.Cluster, *kgo.Client, func()) {
-	c := threeBrokers()
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
-		kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10*time.Millisecond))...)
-	if err != nil {
-		panic(err)
-	}
-	return c, cl, func() {
-		cl.Close()
-		c.Close()
-	}
-}
-
 // An error instead of the work: the client sees it, and nothing is stored.
 func ExampleCluster_Fault() {
-	c, producer, end := withProducer(kgo.RecordRetries(0))
-	defer end()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
+	defer c.Close()
+	producer, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
+		kgo.RecordRetries(0), kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10*time.Millisecond))
+	defer producer.Close()
 
-	c.Fault(faults.Fault{APIs: []string{"Produce"}, Topic: "orders", Error: "NOT_ENOUGH_REPLICAS"})
+	c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Topic: "orders", Error: "NOT_ENOUGH_REPLICAS"})
 	err := producer.ProduceSync(context.Background(), kgo.StringRecord("first")).FirstErr()
 	fmt.Println(err)
 	fmt.Println(len(c.Records("orders", 0)), "records")
@@ -102,10 +90,13 @@ func ExampleCluster_Fault() {
 // An error although the work was done: a client that retries stores its record
 // twice, unless it is idempotent.
 func ExampleCluster_Fault_afterWork() {
-	c, producer, end := withProducer()
-	defer end()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
+	defer c.Close()
+	producer, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
+		kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10*time.Millisecond))
+	defer producer.Close()
 
-	c.Fault(faults.Fault{APIs: []string{"Produce"}, Error: "REQUEST_TIMED_OUT", Effect: faults.ErrorAfterWork})
+	c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "REQUEST_TIMED_OUT", Effect: minikafka.ErrorAfterWork})
 	err := producer.ProduceSync(context.Background(), kgo.StringRecord("first")).FirstErr()
 	fmt.Println(err, len(c.Records("orders", 0)), "records")
 	// Output: <nil> 2 records
@@ -113,10 +104,13 @@ func ExampleCluster_Fault_afterWork() {
 
 // A lost response: the client cannot know that the work was done, and retries.
 func ExampleCluster_Fault_lostAnswer() {
-	c, producer, end := withProducer()
-	defer end()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
+	defer c.Close()
+	producer, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
+		kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10*time.Millisecond))
+	defer producer.Close()
 
-	c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.LoseAnswer})
+	c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Effect: minikafka.LoseAnswer})
 	err := producer.ProduceSync(context.Background(), kgo.StringRecord("first")).FirstErr()
 	fmt.Println(err, len(c.Records("orders", 0)), "records")
 	// Output: <nil> 2 records
@@ -124,10 +118,13 @@ func ExampleCluster_Fault_lostAnswer() {
 
 // A request that is stuck in the broker until the test lets it go.
 func ExampleCluster_Fault_delay() {
-	c, producer, end := withProducer()
-	defer end()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
+	defer c.Close()
+	producer, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
+		kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10*time.Millisecond))
+	defer producer.Close()
 
-	h := c.Fault(faults.Fault{APIs: []string{"Produce"}, DelayRequest: faults.UntilRemoved})
+	h := c.Fault(minikafka.Fault{APIs: []string{"Produce"}, DelayRequest: minikafka.UntilRemoved})
 	producer.Produce(context.Background(), kgo.StringRecord("stuck"), nil)
 	h.Wait(1)
 	c.Produce("orders", 0, minikafka.Values("overtakes")...)
@@ -143,11 +140,14 @@ func ExampleCluster_Fault_delay() {
 
 // A tenth of all requests fail; which ones follows from the seed.
 func ExampleCluster_Fault_probability() {
-	c, producer, end := withProducer()
-	defer end()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
+	defer c.Close()
+	producer, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
+		kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10*time.Millisecond))
+	defer producer.Close()
 
-	h := c.Fault(faults.Fault{
-		APIs: []string{"Produce"}, Error: "NOT_LEADER_OR_FOLLOWER", Count: faults.Always, Probability: 0.1, Seed: 7,
+	h := c.Fault(minikafka.Fault{
+		APIs: []string{"Produce"}, Error: "NOT_LEADER_OR_FOLLOWER", Count: minikafka.Always, Probability: 0.1, Seed: 7,
 	})
 	for range 50 {
 		_ = producer.ProduceSync(context.Background(), kgo.StringRecord("v"))
@@ -159,10 +159,13 @@ func ExampleCluster_Fault_probability() {
 
 // A function that changes the response.
 func ExampleCluster_Fault_handle() {
-	c, producer, end := withProducer()
-	defer end()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1)) // t is your test's *testing.T
+	defer c.Close()
+	producer, _ := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"),
+		kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10*time.Millisecond))
+	defer producer.Close()
 
-	c.Fault(faults.Fault{APIs: []string{"Produce"}, Handle: func(r *faults.Request) (kmsg.Response, error) {
+	c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Handle: func(r *minikafka.FaultedRequest) (kmsg.Response, error) {
 		resp, err := r.Work()
 		if p, ok := resp.(*kmsg.ProduceResponse); ok {
 			p.Topics[0].Partitions[0].BaseOffset = 42

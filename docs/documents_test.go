@@ -419,9 +419,9 @@ func TestCommentOfReportNamesTheKinds(t *testing.T) {
 func TestPackageCommentShowsATestThatRuns(t *testing.T) {
 	t.Chdir(repository)
 	root, _ := packageDoc(t, ".")
-	_, body, _ := strings.Cut(sourceOf(t, "integration/virtual/shop_test.go", "TestShop"), "\n")
-	if !strings.Contains(root.Doc, strings.ReplaceAll(strings.TrimSpace(body), "\n", "\n\t")) {
-		t.Error("the example in doc.go differs from TestShop in integration/virtual/shop_test.go")
+	_, body, _ := strings.Cut(sourceOf(t, "integration/losses/overview_test.go", "TestOrderIsStoredOnce"), "\n")
+	if !strings.Contains(strings.ReplaceAll(root.Doc, "\n\t", "\n"), body) {
+		t.Error("the example in doc.go differs from TestOrderIsStoredOnce in integration/losses/overview_test.go")
 	}
 }
 
