@@ -32,6 +32,9 @@ timeouts. They ran on MACHINE, so differences of a few seconds mean nothing.
 Each cell was run once, and some of these failures need bad luck. ` + "`make report-card`" + ` runs
 [minikafka report-card](../CLIENTS.md) with each of [the adapters](../../integration/reportcard/programs), and writes this page.
 Causes such as ` + "`KafkajsLosesRecords`" + ` are tests that show the defect alone; [Defects](FOUND.md) describes them.
+To run one cell again:
+
+    cd integration && go test ./reportcard -v -run ReportCard -client=kafkajs -card='--only pause'
 
 `
 
@@ -55,7 +58,6 @@ func writeDocument(t *testing.T, columns []column) {
 	}
 	var table, sections strings.Builder
 	for i, row := range columns[0].card.Rows {
-		example := "franz-go"
 		var notes strings.Builder
 		fmt.Fprintf(&table, "| [%s](#%[1]s) |", row.Title)
 		for _, c := range columns {
@@ -64,14 +66,12 @@ func writeDocument(t *testing.T, columns []column) {
 			switch {
 			case r.Outcome == reportcard.Failed, r.Outcome == reportcard.Undecided:
 				fmt.Fprintf(&notes, "- %s: %s. Cause: %s.\n", c.name, r.Verdict, c.cause(r))
-				example = c.name
 			case r.Outcome == reportcard.OK && r.Cause != "":
 				fmt.Fprintf(&notes, "- %s: ok. %s\n", c.name, markdown.Replace(r.Cause))
 			}
 		}
 		table.WriteString("\n")
-		fmt.Fprintf(&sections, "\n## %s\n\n%s\n\n", row.Title, row.Description)
-		fmt.Fprintf(&sections, "    cd integration && go test ./reportcard -v -run ReportCard -client=%s -card='--only %s'\n", example, row.Title)
+		fmt.Fprintf(&sections, "\n## %s\n\n%s\n", row.Title, row.Description)
 		if notes.Len() > 0 {
 			sections.WriteString("\n" + notes.String())
 		}
