@@ -1,6 +1,6 @@
-// Package kafka lets tests of minikafka run on Apache Kafka: on a cluster that runs elsewhere, with
-// [Connect], or on processes of an unpacked release, with [Start]. Clients connect through a proxy,
-// which causes faults of requests, and audits them.
+// Package kafka is the part of minikafka's implementation that lets tests run on Apache Kafka: on a cluster that
+// runs elsewhere, with [Connect], or on processes of an unpacked release, with [Start]. Clients connect through
+// a proxy, which causes faults of requests, and audits them.
 package kafka
 
 import (

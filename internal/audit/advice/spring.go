@@ -16,7 +16,7 @@ func SpringBoot() Config {
 		return line
 	})
 	// Java's duty for commits is left out, because Spring makes those calls.
-	config.duties = "Look for those in spring.kafka.producer.properties and spring.kafka.properties. " + javaTimeouts
+	config.duties = "The settings to remove may be under spring.kafka.producer.properties or spring.kafka.properties. " + javaTimeouts
 	return config
 }
 
