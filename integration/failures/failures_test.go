@@ -24,6 +24,7 @@ var subjects = map[string]func(*testing.T){
 	"fatal-after-error":    fatalAfterError,
 	"dead-letter":          deadLetter,
 	"short-timeout":        shortTimeout,
+	"caller-resends":       callerResends,
 	"explored stall":       exploredStall,
 	"stall without faults": stallWithoutFaults,
 	"readme":               testOrders, // README.md shows shop_test.go line by line.
@@ -78,7 +79,7 @@ func TestTexts(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
 		"sarama", "ignored-error", "kafka-go", "duplicate", "no-flush", "failed-send", "stalled-group",
-		"fatal-after-error", "dead-letter", "short-timeout",
+		"fatal-after-error", "dead-letter", "short-timeout", "caller-resends",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

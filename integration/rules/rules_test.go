@@ -23,8 +23,10 @@ func TestClientMustLeaveADeadLeader(t *testing.T) {
 				t.Errorf("without Strict, the leader returns, so the test must pass:\n%s", out)
 			}
 			s.Options.Strict = true
-			if out, kinds := s.explore(t, run); kinds != "hung" || !regexp.MustCompile(`(?s)fix .*the addresses of all brokers`).MatchString(out) {
-				t.Errorf("want a hang at the dead leader:\n%s", out)
+			for _, run := range []string{run, "TestShop/unnoticed-crash"} {
+				if out, kinds := s.explore(t, run); kinds != "hung" || !regexp.MustCompile(`(?s)fix .*the addresses of all brokers`).MatchString(out) {
+					t.Errorf("want a hang at the dead leader:\n%s", out)
+				}
 			}
 		})
 	}

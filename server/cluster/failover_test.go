@@ -3,11 +3,15 @@ package cluster_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/backstage"
 )
 
 func TestCallsAfterACrash(t *testing.T) {
@@ -67,6 +71,42 @@ func TestCrashDoesNotWaitForAFault(t *testing.T) {
 					t.Errorf("%v of virtual time have passed", waited)
 				}
 			})
+		})
+	}
+}
+
+// The other partitions keep the leader busy, so that it would often be late.
+func TestBrokersKnowOfACrash(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1), minikafka.Topic("others", 100))
+		for range 10 {
+			follower := c.Followers("orders", 0)[0]
+			follower.Crash()
+			response, err := backstage.Of(c.Unchecked()).Ask(t.Context(), 0, kmsg.NewPtrMetadataRequest())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if brokers := response.(*kmsg.MetadataResponse).Brokers; len(brokers) != 2 {
+				t.Fatalf("after the crash of %v, the leader names the brokers %v", follower, brokers)
+			}
+			follower.Restart()
+			c.WaitHealthy()
+		}
+	})
+}
+
+func TestWaitLeaderNamesTheOnlyReplica(t *testing.T) {
+	t.Parallel()
+	for replicas, want := range map[int]string{1: "broker 0 is crashed, and it has the partition's only replica", 2: "Only an in-sync replica can lead"} {
+		synctest.Test(t, func(t *testing.T) {
+			c := minikafka.Start(t, minikafka.Brokers(replicas), minikafka.Topic("orders", 1))
+			for _, broker := range c.Brokers() {
+				broker.Crash()
+			}
+			if _, err := c.Unchecked().WaitLeader("orders", 0); !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("want %q in: %v", want, err)
+			}
 		})
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -245,4 +246,14 @@ func TestAPositionMayBeDaysAgo(t *testing.T) {
 			t.Errorf("%s is read as %v", text, got)
 		}
 	}
+}
+
+// The packages for other languages print this audit for a test that has failed.
+func TestAuditOfAFailedTestNamesItsAccident(t *testing.T) {
+	e := newExecutor(t)
+	if _, err := accident.Arm(e.cluster, accident.Accident{Kind: accident.LeaderMoves, Target: accident.Target{Topic: "orders"}}); err != nil {
+		t.Fatal(err)
+	}
+	write(t, e, "orders", 0, cluster.Values("a")...)
+	script(t, e, "audit --lag=true -> The test had the accident leader-moves: the leader of orders/0 hands over")
 }

@@ -18,6 +18,11 @@ var ofCommand = scenario.Traits{Command: true, Input: true}
 
 // planOf plans for a consumer that writes records to orders, in requests of a size.
 func planOf(o Options, records, perRequest, limit int) (scenarios []scenario.Scenario, total int) {
+	p := New(o, baselineOf(records, perRequest), limit)
+	return p.Scenarios, p.Total
+}
+
+func baselineOf(records, perRequest int) *scenario.Baseline {
 	orders := accident.Target{Topic: "orders"}
 	n := &scenario.Baseline{
 		Normal: &judge.Normal{}, Brokers: 3, InGroup: true, Subscribes: true,
@@ -30,8 +35,7 @@ func planOf(o Options, records, perRequest, limit int) (scenarios []scenario.Sce
 	for last := perRequest; last <= records; last += perRequest {
 		n.Batches[orders] = append(n.Batches[orders], watch.Batch{Request: last, Last: last})
 	}
-	p := New(o, n, limit)
-	return p.Scenarios, p.Total
+	return n
 }
 
 // recordsOf returns the records at which a plan has an accident.
