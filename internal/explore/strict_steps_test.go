@@ -94,3 +94,13 @@ func TestCompletionOfAStrictRun(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstRunUsesNoBudget(t *testing.T) {
+	t.Parallel()
+	fine := &report.Run{}
+	e := explorer{Options: Options{Budget: time.Hour, Replay: func(string) string { return "" }}, program: repetition{report: fine}}
+	ended := time.Now()
+	if _, err := e.replaceFirstRun(t.Context(), run.Result{Report: fine}); err != nil || e.budgetEnd.Sub(ended) < e.Budget {
+		t.Errorf("the budget ends %v after the first run, want %v: %v", e.budgetEnd.Sub(ended), e.Budget, err)
+	}
+}
