@@ -30,12 +30,12 @@ func TestWhoGetsTheUnnoticedCrash(t *testing.T) {
 	}
 	check(Options{}, false)
 	check(Options{Traits: ofCommand}, false)
-	check(Options{Also: []string{"all"}}, true)
+	check(Options{Also: []string{"all"}}, false)
 	check(Options{Strict: true, Skip: []string{"pause"}}, true)
 	check(Options{Strict: true, Skip: []string{"unnoticed-crash"}}, false)
 	for _, part := range []string{"no-leader", "crash-before-write", "crash-before-replication", "crash-before-answer"} {
 		check(Options{Strict: true, Skip: []string{part}}, false)
-		check(Options{Also: []string{"all"}, Skip: []string{part}}, false)
+		check(Options{Strict: true, Also: []string{"all"}, Skip: []string{part}}, false)
 		check(Options{Also: []string{"unnoticed-crash"}, Skip: []string{part}}, true)
 	}
 }

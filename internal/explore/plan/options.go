@@ -56,8 +56,8 @@ func (o Options) wants(a *scenario.Accident) bool {
 	switch {
 	case o.skips(a) || a.LacksOption(o.Traits):
 		return false
-	case o.Strict && o.isExtra(a):
-		return true
+	case o.isExtra(a):
+		return o.Strict
 	case slices.Contains(o.Also, a.String()) || slices.Contains(o.Also, allAccidents):
 		return true
 	}

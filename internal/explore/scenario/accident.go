@@ -47,8 +47,8 @@ type Accident struct {
 
 	// Planned says whose plan has the accident without --also.
 	Planned Planned
-	// Combines are the accidents whose faults this one has too. Unless --also names it, such an accident is an extra
-	// of a strict test and of --also all: it comes last, and is left out if one of these is skipped.
+	// Combines are the accidents whose faults this one has too. Unless --also names it, such an accident is an extra:
+	// only a strict test has it, even with --also all. It comes last, and is left out if one of these is skipped.
 	Combines []accident.Kind
 	// Offer is a note for the summary of a program to which the accident applies, if the user has not asked for it.
 	Offer string
