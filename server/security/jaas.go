@@ -12,7 +12,10 @@ import (
 // configs, which have no listener's prefix here, and those of the cluster's users.
 func PlainUsers(configs, users map[string]string) map[string]string {
 	all := map[string]string{}
-	for option, password := range jaas.Options(cmp.Or(configs["plain.sasl.jaas.config"], configs["sasl.jaas.config"])) {
+	config := cmp.Or(configs["plain.sasl.jaas.config"], configs["sasl.jaas.config"])
+	options := jaas.Options(config)
+	maps.Copy(options, jaas.OptionsOf("PlainLoginModule", config)) // Another module may have the same user.
+	for option, password := range options {
 		if name, is := strings.CutPrefix(option, "user_"); is {
 			all[name] = password
 		}

@@ -59,6 +59,9 @@ func explainKey(err error) error {
 	if strings.Contains(err.Error(), pkcs12.ErrDecryption.Error()) || strings.Contains(err.Error(), "unmarshaling decrypted") {
 		return errKeyPassword
 	}
+	if strings.HasSuffix(err.Error(), "is not supported") {
+		return fmt.Errorf("%w: copy the store with keytool -importkeystore, which uses the default encryption", err)
+	}
 	return err
 }
 
