@@ -173,7 +173,7 @@ var evidenceSubjects = map[string]subject{
 		defer c.DeleteTopic("wide")
 		sendTwo(t, c, "wide")
 	}},
-	"topic that is deleted during an accident": {options: strict, want: "(?s)1 record in orders.*Tried: 8 kinds.*Do not delete orders in this test", test: func(t *testing.T, c *minikafka.Cluster) {
+	"topic that is deleted during an accident": {options: strict, want: "(?s)1 record in orders.*Tried: 9 kinds.*Do not delete orders in this test", test: func(t *testing.T, c *minikafka.Cluster) {
 		defer c.DeleteTopic("orders")
 		reliable(t, c)
 	}},
