@@ -16,9 +16,10 @@ import (
 // expression, it needs no backtracking, which takes 32 kB.
 var softwareName = regexp.MustCompile(`^[a-zA-Z0-9]+(?:[\-.]+[a-zA-Z0-9]+)*$`)
 
-// oldLibrdkafka matches the name and the version of librdkafka 1.6 and 1.7, also in a wrapper. They send no ListOffsets
-// to a broker without its version 0, so no request shows their trouble.
-var oldLibrdkafka = regexp.MustCompile(`rdkafka[ -]v?1\.[67]\.`)
+// oldLibrdkafka matches the name and the version of librdkafka 1.4 to 1.7, also in a wrapper. Earlier ones give no name, and
+// confluent-kafka-go gives its own name with librdkafka's version. Some send no ListOffsets to a broker without its
+// version 0, so no request shows their trouble.
+var oldLibrdkafka = regexp.MustCompile(`(rdkafka|confluent-kafka-go)[ -]v?1\.[4-7]\.`)
 
 // apiVersions serves ApiVersions (18), versions 0-5.
 //

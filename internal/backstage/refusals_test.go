@@ -193,6 +193,7 @@ func TestOldLibrdkafkaGetsAWarning(t *testing.T) {
 	t.Parallel()
 	for software, want := range map[string]int{
 		"librdkafka 1.7.0": 1, "confluent-kafka-python 1.6.1-rdkafka-1.6.1": 1, "confluent-kafka-python 1.7.0-rdkafka-1.8.2": 0, "kgo 1.7.0": 0,
+		"confluent-kafka-go 1.4.2": 1, "confluent-kafka-go 1.7.0": 1, "confluent-kafka-go 1.8.2": 0, "confluent-kafka-javascript 1.4.0": 0,
 	} {
 		name, version, _ := strings.Cut(software, " ")
 		q := &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: name, ClientSoftwareVersion: version}
