@@ -48,7 +48,7 @@ const oneLeader = "orders=0:1:2,0:1:2"
 
 // defects are correct programs that meet a defect of docs/evidence/FOUND.md.
 var defects = []program{
-	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*suspect the client library", flags: at("leader-moves@orders/0#1")},
+	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*library can also be the cause", flags: at("leader-moves@orders/0#1")},
 	{file: "kafkajs.js", name: "two_partitions", want: "Lost.*sequence numbers", flags: at("crash-before-answer@orders/0#1")},
 	{file: "kafkajs.js", name: "two_partitions", want: "Duplicated", flags: at("too-few-replicas@orders/0#1")},
 	{file: "kafkajs.js", name: "transactions", want: "gave-up.*COMMITTING", flags: at("crash-before-answer@EndTxn#1")},

@@ -33,7 +33,7 @@ var breaches = map[string]breach{
 	},
 	"retries": {
 		settings: []string{"retries=1"},
-		accident: "too-few-replicas", want: `Undelivered: .*fix +Retry for longer.* retries=2147483647`,
+		accident: "too-few-replicas", want: `Undelivered: .*fix +Retry for 30 s or more.* retries=2147483647`,
 	},
 	"timeouts": {
 		settings: []string{"delivery.timeout.ms=6000", "request.timeout.ms=5000"},

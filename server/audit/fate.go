@@ -163,7 +163,7 @@ func (t *trace) abandoned(m *message) {
 func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix advice.Remedy, copies ...occurrence) {
 	f := Finding{
 		Kind: kind, Topic: t.name, Partition: o.partition.id.Partition, First: -1, Last: -1, Count: 1,
-		Producer: o.producer, Cause: cause, Time: o.respondedAt,
+		Producer: o.producer, Cause: cause, Time: o.respondedAt, response: response{o.errorCode, o.injected},
 	}
 	f.setRemedy(fix)
 	for _, c := range copies {

@@ -43,6 +43,8 @@ func TestTextsOfRemedies(t *testing.T) {
 		"send a id=7, send b id=7 seq=0",
 		"library kafka-go, send a error=NOT_LEADER_OR_FOLLOWER",
 		"library sarama, send a id=7 error=NOT_ENOUGH_REPLICAS",
+		"library kafkajs, send a error=NOT_LEADER_OR_FOLLOWER, sent a",
+		"library aiokafka, send a error=KAFKA_STORAGE_ERROR",
 		"configure min-isr=3, send a error=NOT_ENOUGH_REPLICAS",
 		"send a error=MESSAGE_TOO_LARGE",
 		"send a error=INVALID_RECORD, sent a",

@@ -15,7 +15,7 @@ func TestCausesOfLosses(t *testing.T) {
 		{
 			"the leader crashes",
 			"send a acks=1, crash 0, elect keep=0",
-			"lost a", "Broker 0 crashed before broker 1, the next leader, had a copy. Fix: Set acks=all. Set min.insync.replicas=2 on the topic. Give the topic three replicas.!not remembered",
+			"lost a", "Broker 0 crashed before broker 1, the next leader, had a copy. Fix: Set acks=all. Set min.insync.replicas=2 on the topic. Give the topic three replicas, which needs three brokers.!not remembered",
 		},
 		{
 			"the leader has crashed before its term",

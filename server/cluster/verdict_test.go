@@ -202,7 +202,7 @@ func TestRemedies(t *testing.T) {
 		want string
 		play func(t *testing.T, safe bool) audited
 	}{
-		"Set min.insync.replicas=2 on the topic. Give the topic three replicas. " + orSync: {"lost a", func(t *testing.T, safe bool) audited {
+		"Set min.insync.replicas=2 on the topic. Give the topic three replicas, which needs three brokers. " + orSync: {"lost a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, choose(safe, 3, 1), minikafka.TopicConfig("min.insync.replicas", fmt.Sprint(choose(safe, 2, 1))))
 			c.Produce("orders", 0, minikafka.Values("a")...)
 			c.Leader("orders", 0).PowerOff()
@@ -248,7 +248,8 @@ func TestRemedies(t *testing.T) {
 			return c
 		}},
 		"If your code sends a record again after an error, leave retries to the client. " +
-			"If the client ran out of retries or time, let it retry for longer than the fault lasts.": {"duplicated a", func(t *testing.T, safe bool) audited {
+			"If the client ran out of retries or time, allow 30 s or more, and retry for longer than the fault lasts. " +
+			"Make your timeouts that long too, including your code's own wait for the result.": {"duplicated a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.ErrorAfterWork, Error: "NOT_LEADER_OR_FOLLOWER"})
 			send := func() error {

@@ -26,6 +26,8 @@ type Config struct {
 	// Language is that of the lines, by its name in Markdown.
 	Language string
 
+	// move says where the releases are, if a user's module may have stopped getting them.
+	move string
 	// duties say what the application must do, because no setting does it.
 	duties string
 }
@@ -50,7 +52,7 @@ func (c Config) String() string {
 	if c.Language == "properties" || c.Language == "python" {
 		mark = "#"
 	}
-	introduction := "Use " + c.Library + " " + c.Since + " or later."
+	introduction := "Use " + c.release() + "."
 	if slices.ContainsFunc(c.Lines, func(line Line) bool { return line.IsMinimum }) {
 		introduction += " If you allow more retries or time, keep your values."
 	}
@@ -74,6 +76,15 @@ func (c Config) String() string {
 		lines = append(lines, comment(mark, why+strings.Join(c.Aliases, ", ")+".")...)
 	}
 	return strings.Join(append(lines, comment(mark, c.duties)...), "\n")
+}
+
+// release is such as "aiokafka 0.13.0 or later".
+func (c Config) release() string {
+	text := c.Library + " " + c.Since + " or later"
+	if c.move != "" {
+		text += " (" + c.move + ")"
+	}
+	return text
 }
 
 // comment wraps a text into lines that begin with a mark.

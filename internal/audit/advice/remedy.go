@@ -22,6 +22,12 @@ type step struct {
 // [Remedy.In] adds how the library flushes.
 var Unsent = Do("No broker can see why: your code may have dropped the record, ignored an error such as a timeout, or ended without a flush.")
 
+// SuspectLibrary ends the remedy for a send that has given up, or has succeeded without a record. No broker can tell a
+// library's defect from a mistake of its caller. [Remedy.In] names the version that a known library needs.
+var SuspectLibrary = Do(libraryMayBeCause + "try its latest version.")
+
+const libraryMayBeCause = "The client library can also be the cause: "
+
 // ShowConfig has no sentence. It only makes the report end with the safe config.
 var ShowConfig = Remedy{{setting: Retries}}
 
@@ -68,7 +74,7 @@ func (r Remedy) Else(other Remedy) Remedy {
 
 // In returns the lines of the remedy with the names that a library has for the settings. An unknown library gets Kafka's names.
 func (r Remedy) In(library string) string {
-	l := Libraries[library]
+	l, known := Libraries[library]
 	var lines []string
 	for _, s := range r.Without(ShowConfig) {
 		sentence := cmp.Or(l.instead[s.setting], l.spellings[s.setting], s.sentence)
@@ -77,6 +83,9 @@ func (r Remedy) In(library string) string {
 		}
 		if s == Unsent[0] && l.flush != "" {
 			sentence = strings.TrimSuffix(sentence, ".") + " (" + l.flush + ")."
+		}
+		if s == SuspectLibrary[0] && known {
+			sentence = libraryMayBeCause + "its safe config needs " + l.Safe.release() + "."
 		}
 		lines = append(lines, sentence)
 		if s.setting == Retries && l.retries != "" {

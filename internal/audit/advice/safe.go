@@ -18,7 +18,7 @@ var safeFranzGo = Config{
 		"kgo.AllowIdempotentProduceCancellation",
 	},
 	Floors: []Floor{{"kgo.TransactionTimeout", "40s"}},
-	duties: "A record fails when its context ends, so give it one that outlasts a fault. " +
+	duties: "A record that is not in flight fails when its context ends, so allow 30 s or more. " +
 		"If the outcome of a commit is unknown, repeat the commit. " +
 		"If a transaction fails, abort it, and repeat it only if the abort has succeeded.",
 }
@@ -28,6 +28,7 @@ var safeFranzGo = Config{
 var safeSarama = Config{
 	Library:  "sarama",
 	Since:    "1.60.1",
+	move:     "Shopify/sarama has moved to IBM/sarama",
 	Language: "go",
 	Lines: []Line{
 		{Code: "config.Producer.RequiredAcks = sarama.WaitForAll"},
@@ -45,9 +46,10 @@ var safeSarama = Config{
 		{"Producer.Transaction.Retry.Backoff", "100ms"},
 		{"Producer.Transaction.Timeout", "60s"},
 	},
-	duties: "The same goes for a BackoffFunc, which overrides its Backoff. " +
+	duties: "A BackoffFunc must not be shorter either. " +
 		"Wait for all results before Close, which fails the records that wait for a retry. " +
-		"If the leader or the topic is missing, a send fails once Metadata.Retry.Max or Metadata.Timeout is used up, so repeat it.",
+		"If the leader or the topic is missing, a send fails once Metadata.Retry.Max or Metadata.Timeout is used up. " +
+		"A failed send may have been stored, so repeat it only if your consumers drop duplicates.",
 }
 
 // safeKafkaGo has assignments, which also fit a Writer from NewWriter. WriterConfig has other fields.

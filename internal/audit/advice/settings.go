@@ -3,6 +3,11 @@
 // integration/reportcard applies each config to real producers.
 package advice
 
+import (
+	"fmt"
+	"time"
+)
+
 // Setting is one thing that a client can do to be safe. Client libraries have their own names for most of them.
 type Setting uint8
 
@@ -23,11 +28,25 @@ var sentences = map[Setting]string{
 	AcksAll:       "Set acks=all.",
 	Idempotence:   "Set enable.idempotence=true.",
 	OneInFlight:   "Set max.in.flight.requests.per.connection=1.",
-	Retries:       "Retry for longer than the fault lasts, and make your timeouts at least as long, if either is shorter now.",
+	Retries:       "If the client ran out of retries or time, allow " + TimeToOutlast(0) + ", and retry for longer than the fault lasts. " + ownWait,
 	Flush:         "Flush the producer before you close it or exit.",
 	Earliest:      "Set auto.offset.reset=earliest.",
 	ReadCommitted: "Set isolation.level=read_committed.",
 	SlowPolls:     "Lower max.poll.records, or raise max.poll.interval.ms.",
+}
+
+const ownWait = "Make your timeouts that long too, including your code's own wait for the result."
+
+// TimeToOutlast returns a timeout that is enough for an outage, such as "30 s or more". The outage is 0 if it is not known.
+// A client also has to find the next leader: on a busy Kafka, safe sends have taken 16 s after a crash.
+func TimeToOutlast(outage time.Duration) string {
+	const least, recovery = 30 * time.Second, 20 * time.Second
+	return fmt.Sprintf("%.0f s or more", max(least, outage+recovery).Seconds())
+}
+
+// RetriesFor is the remedy of [Retries] for an outage whose length is known.
+func RetriesFor(outage time.Duration) Remedy {
+	return Retries.Worded("Retry for " + TimeToOutlast(outage) + ". " + ownWait)
 }
 
 // Remedy returns the remedy that asks for the setting.

@@ -23,7 +23,7 @@ var (
 var advices = map[Cause]explanation{
 	NeverStored: {
 		why:  "The program either ignored the error of a send, or ended without waiting for one",
-		fix:  advice.Join(checkErrors, advice.Flush.Remedy()),
+		fix:  advice.Join(checkErrors, advice.Flush.Remedy(), advice.SuspectLibrary),
 		like: IgnoredError,
 	},
 	NoFlush: {
@@ -32,12 +32,12 @@ var advices = map[Cause]explanation{
 	},
 	IgnoredError: {
 		why: "A send failed, and the program continued as if it had succeeded",
-		fix: advice.Join(checkErrors, advice.Do("If the send returned no error, suspect the client library.")),
+		fix: advice.Join(checkErrors, advice.SuspectLibrary),
 	},
-	ShortRetries: {fix: advice.Join(advice.Retries.Remedy(), closeLast)},
+	ShortRetries: {fix: advice.Join(advice.Retries.Remedy(), closeLast, advice.SuspectLibrary)},
 	DeadLeader: {
 		why:        "Another broker leads, but the client may still be waiting for the one that crashed",
-		fix:        advice.Do("If the client has only some addresses, give it the addresses of all brokers.", "If the client has all addresses, upgrade its library."),
+		fix:        advice.Join(advice.Do("If the client has only some addresses, give it the addresses of all brokers."), advice.SuspectLibrary),
 		isObserved: true,
 	},
 	AwaitsRefused: {fix: advice.Do("Make the test wait only for records whose sends succeeded, because this accident makes one fail.")},

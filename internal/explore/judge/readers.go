@@ -24,7 +24,6 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 	}
 	site := j.rules.Site
 	readBack := j.normal.ReadBack
-	wasRefused := j.Accident.does(RefusesWrite) && j.FailedSends > 0
 	switch {
 	case len(j.Stack) > 0: // The stack explains a panic, which may be in the code under test.
 		if len(readBack) > 0 && !j.normal.AskedFirstRun {
@@ -37,7 +36,7 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 		f.Witnessed = f.Kind == FailedCheck // A hang may be caused by a run beside this one.
 		f.Why = "The test reads its own records from " + j.Names.Real(readBack[0]) + ", and an accident can refuse a record or delay a consumer"
 		f.Fix = advice.Join(j.addFirstRun("the assertions and the consumer"), advice.Do(j.rules.HowToMarkAsInput(readBack[0]))).In("")
-	case wasRefused:
+	case j.reportedRefusal():
 		line := j.addFirstRun("any check or wait that needs each send to succeed")
 		if j.normal.AskedFirstRun {
 			line = advice.Do("If a check or a wait needs each send to succeed, move it after the line with " + callsite.Method(site, "FirstRun") + ".")
@@ -47,6 +46,28 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 	case len(readBack) > 0:
 		start := "If the consumer of " + j.Names.Real(readBack[0]) + " only checks the records, start it only if " + callsite.Method(site, "FirstRun") + " is true."
 		f.Fix = advice.Do(start, f.Fix).In("")
+	}
+	return f
+}
+
+// reportedRefusal reports whether the test has passed an error to Sent, in the accident that is meant to cause one.
+func (j *judge) reportedRefusal() bool { return j.Accident.does(RefusesWrite) && j.FailedSends > 0 }
+
+// suggestUsualCauses gives a test that has failed by itself a next step. Only its own error shows the cause. The summary
+// has one finding for all such runs, so the steps do not depend on the accident.
+func (j *judge) suggestUsualCauses(f Finding) Finding {
+	site := j.rules.Site
+	switch {
+	case !j.rules.Test || f.Causes[0] != Objected:
+	case !j.Accident.Happened:
+		f.addStep("See the test's own error. If it depends on timing, or on state that an earlier run has left, remove that dependency.")
+	case j.reportedRefusal(): // suggestFirstRun knows the cause.
+	default:
+		f.addStep("If a failed send ends the test before it calls " + callsite.Method(site, "Sent") + ", catch the error, and pass it to that call.")
+		f.addStep("If the test has a deadline or a timeout of its own, make it " + advice.TimeToOutlast(j.Accident.Outage) + ", so that it outlasts the fault.")
+		if !f.LacksFirstRun {
+			f.addStep("If a check or a teardown needs a healthy cluster, run it only if " + callsite.Method(site, "FirstRun") + " is true.")
+		}
 	}
 	return f
 }

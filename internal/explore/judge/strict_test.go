@@ -76,3 +76,15 @@ func TestSuggestedExceptions(t *testing.T) {
 		}
 	}
 }
+
+func TestSmallClusterIsToldToGrow(t *testing.T) {
+	t.Parallel()
+	for site, option := range map[string]string{"a_test.go:1": "minikafka.Brokers(3)", "test_a.py:1": "--brokers=3"} {
+		for brokers, want := range map[int]bool{1: true, 2: true, 3: false} {
+			j := judge{History: &History{Audit: audit.Report{Brokers: make([]int32, brokers)}}, rules: Rules{Site: site}}
+			if fix := j.makeSafe(Settings{Replicas: 1, MinISR: 2}).In(""); strings.Contains(fix, option) != want {
+				t.Errorf("%d brokers: got %q, want %s in it: %v", brokers, fix, option, want)
+			}
+		}
+	}
+}

@@ -27,7 +27,7 @@ var mistakes = []mistake{
 	{name: "none"},
 	{name: "acks-1", kind: "Lost", cure: "AllISRAcks|WaitForAll|RequireAll", settings: Settings{AcksOne: true}},
 	{name: "no-idempotence", kind: "Duplicated", cure: `[Ii]dempoten.*Accept: \[\]string{"duplicated"}`, settings: Settings{NoIdempotence: true}},
-	{name: "no-retries", kind: "Undelivered", cure: "Retry for longer than 10 s", settings: Settings{NoRetries: true}},
+	{name: "no-retries", kind: "Undelivered", cure: "Retry for 30 s or more", settings: Settings{NoRetries: true}},
 	{name: "short-timeout", kind: "Undelivered", cure: `your timeouts.*Accept: .*"undelivered"}`, settings: Settings{ShortTimeout: true}},
 	{name: "ignored-error", kind: "Lost", cure: `return its error.*Skip: \[\]string{"write-refused"}`, ignoresErrors: true},
 	{name: "no-flush", kind: "Lost", cure: "Flush|Close", leavesLast: true},

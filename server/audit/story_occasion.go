@@ -1,0 +1,138 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// This file writes the line "when" of a finding. It looks at the finished timeline, because a former leader can refuse
+// a batch before the next one has begun to lead.
+
+// response is what a Produce request has got.
+type response struct {
+	errorCode int16
+	injected  bool
+}
+
+// occasion says when a finding has happened: in an accident, at the fault that has failed its request, or else at the
+// first event that it blames. It may return "".
+func (r *Report) occasion(f *Finding) string {
+	isBlamed := func(e Event) bool { return slices.Contains(f.Events, e.Seq) }
+	first := slices.IndexFunc(r.Timeline, isBlamed)
+	if first < 0 {
+		return ""
+	}
+	blamed := r.Timeline[first]
+	if accident := accidentAt(blamed, r.Timeline[:first]); accident != "" {
+		return accident
+	}
+	refusal := slices.IndexFunc(r.Timeline, func(e Event) bool { return e.Kind == Refused && isBlamed(e) })
+	if refusal >= 0 && (blamed.Kind == Refused || blamed.Kind == ISR) {
+		blamed = cmp.Or(r.faultBehind(refusal, f.response), blamed)
+	}
+	if blamed.Kind == Refused { // The cause says that already.
+		return ""
+	}
+	subject := partIf(blamed.Broker >= 0 && blamed.Kind != ISR, fmt.Sprintf("broker %d", blamed.Broker))
+	return list(" ", subject, blamed.Text)
+}
+
+// accidentAt returns the story of the accident that was under way at an event, or "".
+func accidentAt(event Event, earlier []Event) string {
+	const lateResponse = 100 * time.Millisecond // An accident may end just before its request gets the response.
+	for _, e := range slices.Backward(earlier) {
+		if e.Name == "repaired" && (event.Kind != Refused || event.Time.Sub(e.Time) > lateResponse) {
+			break
+		}
+		if e.Accident != "" {
+			return e.Accident
+		}
+	}
+	return ""
+}
+
+// faultBehind returns the fault that explains the refusal at an index of the timeline, or the zero Event.
+func (r *Report) faultBehind(index int, how response) Event {
+	refusal, earlier := r.Timeline[index], r.Timeline[:index]
+	before := r.Timeline[max(index-1, 0)]
+	switch {
+	case how.injected:
+		return latestNamed("fault", refusal.Broker, earlier)
+	case how.errorCode == kerr.NotLeaderForPartition.Code:
+		return r.endOfLeadership(index)
+	case how.errorCode == kerr.KafkaStorageError.Code:
+		return latestNamed("disk", refusal.Broker, earlier)
+	case before.Kind == Fault && before.Broker == refusal.Broker:
+		return before
+	case slices.Contains(errorsOfReplication, how.errorCode):
+		return faultOfReplication(refusal, earlier)
+	}
+	return Event{}
+}
+
+// errorsOfReplication are what a request can get if the followers do not copy its records.
+var errorsOfReplication = []int16{noResponse, kerr.RequestTimedOut.Code, kerr.NotEnoughReplicas.Code, kerr.NotEnoughReplicasAfterAppend.Code}
+
+func latestNamed(name string, broker int32, events []Event) Event {
+	for _, e := range slices.Backward(events) {
+		if e.Name == name && e.Broker == broker {
+			return e
+		}
+	}
+	return Event{}
+}
+
+// endOfLeadership returns the outage in which the broker of a refusal has lost its partition, or else the start of its successor.
+func (r *Report) endOfLeadership(index int) Event {
+	refusal := r.Timeline[index]
+	var down, end Event
+	for i, e := range r.Timeline {
+		leads := e.Kind == Leads && e.sharesPartition(refusal)
+		switch {
+		case e.Broker != refusal.Broker:
+			if leads {
+				end = cmp.Or(end, down, e)
+			}
+		case e.Kind == NodeDown:
+			down = e
+		case e.Kind == NodeUp:
+			down = Event{}
+		case leads && i < index:
+			end = Event{}
+		case leads: // It leads again, so later events have nothing to do with the refusal.
+			return end
+		}
+	}
+	return cmp.Or(end, down)
+}
+
+// repairs have the names of the events that end the faults between brokers.
+var repairs = map[string]string{"split": "heal", "cut": "heal", "delay": "heal", "lose": "heal", "hold": "release"}
+
+// faultOfReplication returns the latest fault of a broker or a link that has begun since the last success in the partition of a
+// refusal, and has not been repaired.
+func faultOfReplication(refusal Event, earlier []Event) Event {
+	isBack := map[int32]bool{}
+	hasFollowed := map[string]bool{}
+	for _, e := range slices.Backward(earlier) {
+		repair, isOfLink := repairs[e.Name]
+		switch {
+		case e.Kind == Acknowledged && e.sharesPartition(refusal):
+			return Event{}
+		case e.Kind == NodeUp:
+			isBack[e.Broker] = true
+		case e.Kind == NodeDown && !isBack[e.Broker], isOfLink && !hasFollowed[repair]:
+			return e
+		}
+		hasFollowed[e.Name] = true
+	}
+	return Event{}
+}
+
+func (e Event) sharesPartition(other Event) bool {
+	return e.Topic == other.Topic && e.Partition == other.Partition
+}
