@@ -75,6 +75,12 @@ func (r *TestRun) withSymptoms(err error) error {
 	for _, line := range report.Symptoms(&r.result.History, r.result.Report.Ending) {
 		err = fmt.Errorf("%w\n%s", err, report.Printable(line))
 	}
+	if r.result.Objection != "" && r.First {
+		return advice.Add(err, "Correct the test's own error first, because it must pass on a healthy cluster.")
+	}
+	if r.result.Objection != "" && r.result.AskedFirstRun {
+		return advice.Add(err, "See the test's own error. If it needs something that only the first run does, or state that an earlier run has changed, correct that.")
+	}
 	return err
 }
 
