@@ -4,9 +4,10 @@ import copy
 import re
 import uuid
 from collections.abc import Callable
+from contextlib import suppress
 
 import pytest
-from confluent_kafka import Consumer, KafkaError, Producer
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
@@ -122,3 +123,21 @@ def test_command_knows_whether_the_test_has_asked_for_first_run() -> None:
 
     with pytest.raises(AssertionError, match="Add `if not kafka.first_run"):
         strictly(only_looks, "--topic=orders:1")
+
+
+def test_advice_keeps_its_lines() -> None:
+    with pytest.raises(RuntimeError, match="never connected to its cluster\n  fix "):
+        strictly(lambda kafka: None)
+
+
+def test_runs_for_groups_are_announced_once(capsys: pytest.CaptureFixture[str]) -> None:
+    def commits(kafka: minikafka.Cluster) -> None:
+        place(kafka, batch=True)
+        consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "billing"})
+        for offset in (1, 2):
+            with suppress(KafkaException):
+                consumer.commit(offsets=[TopicPartition("orders", 0, offset)], asynchronous=False)
+        consumer.close()
+
+    strictly(commits, "--topic=orders:1", "--skip=write-refused", "--accept=reordered")
+    assert capsys.readouterr().err.count("planned runs have their accident in a consumer group") == 1
