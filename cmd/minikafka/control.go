@@ -52,16 +52,24 @@ func (o *clientOptions) call(ctx context.Context, req control.Request, result an
 func (o *clientOptions) print(cmd *cobra.Command, r control.Response) error {
 	out, text := cmd.OutOrStdout(), r.Text
 	if o.json {
-		out, text = escape.JSON{Out: out}, string(r.Result)
+		out, text = jsonWriter(out), string(r.Result)
 	}
 	_, err := fmt.Fprintln(out, text)
 	return failure(err)
 }
 
+// jsonWriter keeps JSON from controlling a terminal. Scripts get the characters as they are, since they may search for them.
+func jsonWriter(out io.Writer) io.Writer {
+	if isTerminal(out) {
+		return escape.JSON{Out: out}
+	}
+	return out
+}
+
 // printVerdict prints a result that also decides the exit code. So it ignores a reader that has closed the pipe, for
 // which the command would exit with 0.
 func printVerdict(out io.Writer, result any) error {
-	err := json.NewEncoder(escape.JSON{Out: out}).Encode(result)
+	err := json.NewEncoder(jsonWriter(out)).Encode(result)
 	if err == nil || socket.Is(err, syscall.EPIPE) {
 		return nil
 	}

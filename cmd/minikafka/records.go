@@ -152,7 +152,10 @@ type recordPrinter struct {
 func newRecordPrinter(out io.Writer, asJSON, lines bool) *recordPrinter {
 	p := &recordPrinter{out: bufio.NewWriterSize(out, 64<<10), terminal: isTerminal(out), unmarked: map[string]int{}}
 	if asJSON {
-		p.json = json.NewEncoder(escape.JSON{Out: p.out})
+		p.json = json.NewEncoder(p.out)
+		if p.terminal {
+			p.json = json.NewEncoder(escape.JSON{Out: p.out})
+		}
 		p.json.SetEscapeHTML(false)
 	}
 	if asJSON && !lines {
