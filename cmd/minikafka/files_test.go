@@ -225,6 +225,9 @@ func TestPropertiesWinOverTheNameOfAFile(t *testing.T) {
 		"headers.json":   {"parse.headers=true", "a:1\t{}\n", "={}", false},
 		"nulls.json":     {"null.marker=0", "{}\n0\n", "={} =", false},
 		"some-keys.json": {"parse.key=true ignore.error=true", "{}\n2\t{}\n", "={} 2={}", false},
+		// These properties have no effect.
+		"one-line.json": {"parse.key=false key.separator=: ignore.error=true", record + record, "1=book 1=book", false},
+		"blank.jsonl":   {"parse.key=false", "{}\n\n", "={} =", true},
 		// The properties of explore are for all its inputs, of which only some may have lines.
 		"records.jsonl": {"parse.key=true key.separator=:", record + "\n\n", "1=book", true},
 		"array.json":    {"parse.key=true", "[\n\t" + record + "\n]", "1=book", true},
