@@ -74,7 +74,7 @@ func exchange(ctx context.Context, path string, req Request) (resp Response, err
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
-	if err := json.NewEncoder(requestWriter{conn}).Encode(req); errors.Is(err, errLargeRequest) {
+	if err := json.NewEncoder(requestWriter{conn}).Encode(compact(req)); errors.Is(err, errLargeRequest) {
 		return resp, err
 	} else if err != nil {
 		return resp, fmt.Errorf("the request did not reach the cluster: %v", err) //nolint:errorlint // EPIPE would pass for a closed standard output.

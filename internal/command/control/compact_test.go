@@ -1,0 +1,25 @@
+package control
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+func TestExpectedRecordsAreSentWithoutEmptyFields(t *testing.T) {
+	t.Parallel()
+	const want = `{"verb":"audit","expected":[{"topic":"a","count":1,"records":[{"Key":""}],"aliases":{"line":{"Value":"Yg=="}}}]}`
+	sent := Request{Verb: "audit", Expected: []audit.Expectation{{
+		Topic: "a", Count: 1, Records: []log.Record{{Key: []byte{}}}, Aliases: map[string]log.Record{"line": {Value: []byte("b")}},
+	}}}
+	encoded, err := json.Marshal(compact(sent))
+	must(t, err)
+	var received Request
+	must(t, json.Unmarshal(encoded, &received))
+	if string(encoded) != want || !reflect.DeepEqual(received, sent) {
+		t.Errorf("the request %s arrives as %+v", encoded, received)
+	}
+}
