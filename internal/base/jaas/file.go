@@ -19,7 +19,7 @@ var (
 // Section returns the first of the named sections that a file has, as a value for sasl.jaas.config, or "". It fills in ${name}
 // from Java's system properties. The warnings say where the file may not be read as its author means it. They quote no value.
 func Section(file string, properties map[string]string, names ...string) (config string, warnings []string) {
-	all := tokens(file)
+	all := tokens(file, quotedOrComment)
 	if warning := checkSyntax(all); warning != "" {
 		warnings = append(warnings, warning)
 	}

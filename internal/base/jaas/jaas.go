@@ -16,6 +16,8 @@ const quoted = `"(?:[^"\\\n]|\\(?s:.))*"?|'(?:[^'\\\n]|\\(?s:.))*'?`
 var (
 	lineEnds        = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 	quotedOrComment = regexp.MustCompile(quoted + `|//.*|(?s:/\*.*?(?:\*/|$))`)
+	// valueOrComment also keeps a value without quotes whole, such as a URL or a password with two slashes.
+	valueOrComment = regexp.MustCompile(`=\s*[^\s;"'/][^\s;"']*|` + quotedOrComment.String())
 	// tokenText is a word with an optional value, or a sign.
 	tokenText = regexp.MustCompile(`(` + quoted + `|[^\s=;{}"']+)(?:\s*=\s*(` + quoted + `|[^\s;"']+))?|\S`)
 	escaped   = regexp.MustCompile(`(?s)\\(?:[0-3][0-7]{2}|[0-7]{1,2}|.)|["']$`)
@@ -28,8 +30,9 @@ type token struct {
 	line  int
 }
 
-func tokens(text string) (all []token) {
-	text = quotedOrComment.ReplaceAllStringFunc(lineEnds.Replace(text), func(found string) string {
+// tokens leaves out the comments, which are the matches of keptOrComment that begin with a slash.
+func tokens(text string, keptOrComment *regexp.Regexp) (all []token) {
+	text = keptOrComment.ReplaceAllStringFunc(lineEnds.Replace(text), func(found string) string {
 		if found[0] != '/' {
 			return found
 		}
@@ -65,11 +68,11 @@ func unquote(text string) string {
 }
 
 // Options returns the options of all login modules in a config.
-func Options(config string) map[string]string { return options(tokens(config)) }
+func Options(config string) map[string]string { return options(tokens(config, valueOrComment)) }
 
 // OptionsOf returns the options of the first login module of a class, which is named without its package.
 func OptionsOf(class, config string) map[string]string {
-	module := tokens(config)
+	module := tokens(config, valueOrComment)
 	start := slices.IndexFunc(module, func(t token) bool { return strings.HasSuffix(unquote(t.name), class) })
 	if start < 0 {
 		return nil

@@ -61,6 +61,14 @@ func TestOptionsOfOneModule(t *testing.T) {
 	}
 }
 
+func TestValuesWithoutQuotesStayWhole(t *testing.T) {
+	t.Parallel()
+	got := jaas.Options("a.Plain required a=b//c d=e/*f /* g=h */ i=j; // k=l")
+	if !maps.Equal(got, map[string]string{"a": "b//c", "d": "e/*f", "i": "j"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
 // FuzzSection reads any text as a file, and checks that it arrives unchanged as the value of a property.
 func FuzzSection(f *testing.F) {
 	for _, file := range files {
