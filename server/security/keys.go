@@ -59,6 +59,11 @@ func explainKey(err error) error {
 	if strings.Contains(err.Error(), pkcs12.ErrDecryption.Error()) || strings.Contains(err.Error(), "unmarshaling decrypted") {
 		return errKeyPassword
 	}
+	return explainEncryption(err)
+}
+
+// explainEncryption adds advice to an error about an encryption that the library lacks.
+func explainEncryption(err error) error {
 	if strings.HasSuffix(err.Error(), "is not supported") {
 		return fmt.Errorf("%w: copy the store with keytool -importkeystore, which uses the default encryption", err)
 	}
@@ -81,8 +86,9 @@ func parseKey(der []byte) (crypto.PrivateKey, error) {
 var preferredAlgorithms = []x509.PublicKeyAlgorithm{x509.ECDSA, x509.Ed25519, x509.RSA}
 
 // pairs returns the usable keys with their certificates, in the order in which Kafka would choose them. It fails if there are none.
+// Of a JKS store it returns only the first by alias, because clients may trust no other.
 func (s *store) pairs() (pairs []tls.Certificate, err error) {
-	for _, k := range inJavaOrder(s.keys) {
+	for _, k := range s.keys {
 		pair, unusable := s.pair(k)
 		if unusable == nil {
 			pairs = append(pairs, pair)
@@ -93,6 +99,9 @@ func (s *store) pairs() (pairs []tls.Certificate, err error) {
 	}
 	if len(pairs) == 0 {
 		return nil, cmp.Or(err, errNoKey)
+	}
+	if s.wasJKS {
+		return pairs[:1], nil
 	}
 	slices.SortStableFunc(pairs, func(a, b tls.Certificate) int {
 		return slices.Index(preferredAlgorithms, a.Leaf.PublicKeyAlgorithm) - slices.Index(preferredAlgorithms, b.Leaf.PublicKeyAlgorithm)

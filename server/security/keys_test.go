@@ -57,10 +57,14 @@ func TestStoresOfKeytool(t *testing.T) {
 	refusals := map[string]string{
 		"dsa.p12": `alias "old": minikafka cannot use a DSA key`, "dsa.jks": "a DSA key", "no-key.p12": "no private key",
 		"ed448.p12": "an Ed448 key", "pss.p12": "an RSASSA-PSS key", "short.p12": "an RSA key of 512 bits",
+		"rc4.p12": "copy the store with keytool -importkeystore",
 	}
 	keyPasswords := map[string]string{"key-password.p12": "another"}
 	for line := range strings.Lines(string(must(os.ReadFile(keytool + "java.txt")))) {
 		name, want, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		if name == "two-keys.jks" {
+			want = "CN=client" // Programs rely on the first alias.
+		}
 		server, err := serverWith(keytool+name, "example", keyPasswords[name])
 		if cause, refused := refusals[name]; refused {
 			if err == nil || !strings.Contains(err.Error(), cause) {
@@ -69,7 +73,7 @@ func TestStoresOfKeytool(t *testing.T) {
 		} else if err != nil {
 			t.Errorf("%s: %v", name, err)
 		} else if got := subjectsShown(t, server, keytool+name); got != want {
-			t.Errorf("%s: the broker shows %s, but Java shows %s", name, got, want)
+			t.Errorf("%s: the broker shows %s, want %s", name, got, want)
 		}
 		if _, err := serverWith(keytool+name, "wrong", ""); err == nil || !strings.Contains(err.Error(), "password") {
 			t.Errorf("%s with a wrong password: %v", name, err)

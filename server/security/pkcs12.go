@@ -2,6 +2,8 @@ package security
 
 import (
 	"bytes"
+	"cmp"
+	"crypto"
 	"crypto/ed25519"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -14,11 +16,13 @@ import (
 	"unicode/utf16"
 
 	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // The library decrypts only a store with one key, or one with nothing but trusted certificates. keytool also writes stores with
-// several keys, with secrets, and with keys that have a password of their own. This file splits those into stores that the
-// library accepts. The structures are those of RFC 7292.
+// several keys, with secrets, and with keys that have a password of their own. This file reads each part on its own, and
+// packs those with an older encryption than PBES2 into stores that the library accepts. The structures are those of RFC 7292.
 
 var (
 	oidData           = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 1}
@@ -27,6 +31,7 @@ var (
 	oidCertBag        = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 10, 1, 3}
 	oidX509           = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 22, 1}
 	oidFriendlyName   = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 20}
+	oidTrusted        = asn1.ObjectIdentifier{2, 16, 840, 1, 113894, 746875, 1, 1}
 	oidSHA256         = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 2, 1}
 
 	errNoStore = errors.New("the file has another format, or is damaged")
@@ -50,6 +55,19 @@ type typedBytes struct {
 	Bytes []byte `asn1:"tag:0,explicit"`
 }
 
+// encryptedContent is a ContentInfo that is encrypted with PBES2.
+type encryptedContent struct {
+	Type asn1.ObjectIdentifier
+	Data struct {
+		Version int
+		Info    struct {
+			Type       asn1.ObjectIdentifier
+			Encryption pbes2
+			Bytes      []byte `asn1:"tag:0"`
+		}
+	} `asn1:"tag:0,explicit"`
+}
+
 type safeBag struct {
 	Type       asn1.ObjectIdentifier
 	Value      asn1.RawValue `asn1:"tag:0,explicit"`
@@ -59,13 +77,14 @@ type safeBag struct {
 	} `asn1:"set,optional"`
 }
 
-func (b safeBag) alias() (name string) {
+// attribute returns the encoded values of an attribute, or nil.
+func (b safeBag) attribute(kind asn1.ObjectIdentifier) []byte {
 	for _, a := range b.Attributes {
-		if a.Type.Equal(oidFriendlyName) {
-			_, _ = asn1.Unmarshal(a.Values.Bytes, &name) // A key works without a name too.
+		if a.Type.Equal(kind) {
+			return a.Values.Bytes
 		}
 	}
-	return name
+	return nil
 }
 
 func (s *store) readPKCS12(data []byte, password, keyPassword string) error {
@@ -78,72 +97,100 @@ func (s *store) readPKCS12(data []byte, password, keyPassword string) error {
 	key, first, others, err := pkcs12.DecodeChain(data, password)
 	if errors.Is(err, pkcs12.ErrIncorrectPassword) {
 		return err
-	} else if err == nil {
-		s.certificates = append([]*x509.Certificate{first}, others...)
+	}
+	unread := s.readParts(file, password, keyPassword)
+	if err == nil { // The library also knows the ways of other tools, such as another form of the empty password.
+		s.certificates = append(append(s.certificates, first), others...)
 		s.keys = []storedKey{{key: key}}
 		return nil
 	}
-	if s.certificates, err = pkcs12.DecodeTrustStore(data, password); err == nil {
-		return nil
-	}
-	return s.readSplit(file, password, keyPassword)
-}
-
-// readSplit reads the certificates of a store, and then each key on its own.
-func (s *store) readSplit(file pfx, password, keyPassword string) error {
-	secrets, contents, err := file.split()
-	if err != nil {
-		return err
-	}
-	if len(secrets) == 0 {
-		s.certificates, err = pkcs12.DecodeTrustStore(pack(password, contents...), password)
-		return err
-	}
-	anyKey, _ := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
-	_, first, others, err := pkcs12.DecodeChain(pack(password, append(contents, content(newBag(oidKeyBag, anyKey)))...), password)
-	if err != nil {
-		return err
-	}
-	s.certificates = append([]*x509.Certificate{first}, others...)
-	anyCertificate := newBag(oidCertBag, marshal(typedBytes{oidX509, first.Raw}))
-	for _, bag := range secrets {
-		if !bag.Type.Equal(oidShroudedKeyBag) && !bag.Type.Equal(oidKeyBag) {
-			continue
+	if unread != nil {
+		if s.certificates, err = pkcs12.DecodeTrustStore(data, password); err != nil {
+			return explainEncryption(unread)
 		}
-		key, _, err := pkcs12.Decode(pack(keyPassword, content(bag, anyCertificate)), keyPassword)
-		s.keys = append(s.keys, storedKey{alias: bag.alias(), key: key, err: explainKey(err)})
 	}
 	return nil
 }
 
-// split returns the bags with keys and other secrets, and the remaining contents, which may be encrypted.
-func (file pfx) split() (secrets []safeBag, rest []asn1.RawValue, err error) {
+// readParts reads the certificates of a store, and then each key.
+func (s *store) readParts(file pfx, password, keyPassword string) error {
 	var contents []asn1.RawValue
 	if _, err := asn1.Unmarshal(file.AuthSafe.Bytes, &contents); err != nil {
-		return nil, nil, errNoStore
+		return errNoStore
 	}
+	var keys []safeBag
+	var trusted [][]byte
 	for _, c := range contents {
-		var plain typedBytes
-		if _, encrypted := asn1.Unmarshal(c.FullBytes, &plain); encrypted != nil {
-			rest = append(rest, c)
-			continue
-		}
-		var bags, certificates []safeBag
-		if _, err := asn1.Unmarshal(plain.Bytes, &bags); err != nil {
-			return nil, nil, errNoStore
+		bags, err := openContent(c, password)
+		if err != nil {
+			return err
 		}
 		for _, bag := range bags {
-			if bag.Type.Equal(oidCertBag) {
-				certificates = append(certificates, bag)
-			} else {
-				secrets = append(secrets, bag)
+			var certificate typedBytes
+			_, _ = asn1.Unmarshal(bag.Value.Bytes, &certificate) // Its type tells whether it is one.
+			switch {
+			case bag.Type.Equal(oidShroudedKeyBag), bag.Type.Equal(oidKeyBag):
+				keys = append(keys, bag)
+			case bag.attribute(oidTrusted) != nil:
+				trusted = append(trusted, certificate.Bytes)
+			case certificate.Type.Equal(oidX509):
+				s.addCertificate(certificate.Bytes)
 			}
 		}
-		if len(certificates) > 0 {
-			rest = append(rest, content(certificates...))
+	}
+	s.addTrusted(trusted)
+	for _, bag := range keys {
+		var k storedKey
+		_, _ = asn1.Unmarshal(bag.attribute(oidFriendlyName), &k.alias) // A key works without a name too.
+		k.key, k.err = s.openKey(bag, keyPassword)
+		s.keys = append(s.keys, k)
+	}
+	s.keys = inJavaOrder(s.keys)
+	return nil
+}
+
+// openContent returns the bags in a ContentInfo. With an older encryption, it finds only certificates, without their attributes.
+func openContent(c asn1.RawValue, password string) (bags []safeBag, err error) {
+	var plain typedBytes
+	var encrypted encryptedContent
+	if parses(c.FullBytes, &plain) && parses(plain.Bytes, &bags) {
+		return bags, nil
+	}
+	if info := &encrypted.Data.Info; parses(c.FullBytes, &encrypted) && parses(info.Encryption.decrypt(info.Bytes, password), &bags) {
+		return bags, nil
+	}
+	anyKey, _ := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	_, first, others, err := pkcs12.DecodeChain(pack(password, c, content(newBag(oidKeyBag, anyKey))), password)
+	if err != nil {
+		return nil, err
+	}
+	return lists.Map(slices.Insert(others, 0, first), certificateBag), nil
+}
+
+func (s *store) openKey(bag safeBag, password string) (crypto.PrivateKey, error) {
+	var encrypted struct {
+		Encryption pbes2
+		Bytes      []byte
+	}
+	if parses(bag.Value.Bytes, &encrypted) {
+		if der := encrypted.Encryption.decrypt(encrypted.Bytes, password); der != nil {
+			return parseKey(der)
 		}
 	}
-	return secrets, rest, nil
+	if len(s.certificates) == 0 { // The library needs one, though not that of the key.
+		return nil, cmp.Or(s.unreadable, errNoCertificate)
+	}
+	key, _, err := pkcs12.Decode(pack(password, content(bag, certificateBag(s.certificates[0]))), password)
+	return key, explainKey(err)
+}
+
+func parses(der []byte, value any) bool {
+	_, err := asn1.Unmarshal(der, value)
+	return err == nil
+}
+
+func certificateBag(c *x509.Certificate) safeBag {
+	return newBag(oidCertBag, marshal(typedBytes{oidX509, c.Raw}))
 }
 
 func newBag(kind asn1.ObjectIdentifier, value []byte) safeBag {

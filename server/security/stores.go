@@ -27,6 +27,7 @@ type store struct {
 	unparsed     [][]byte // certificates that Go cannot read
 	unreadable   error    // of the first of those
 	wasPEM       bool
+	wasJKS       bool
 }
 
 func (s *store) addCertificate(der []byte) {
@@ -35,6 +36,16 @@ func (s *store) addCertificate(der []byte) {
 		s.unreadable = cmp.Or(s.unreadable, err)
 	} else {
 		s.certificates = append(s.certificates, c)
+	}
+}
+
+// addTrusted adds the certificates that belong to no key, if Go can read them. They must come last, because one of them may be
+// an earlier certificate of a key.
+func (s *store) addTrusted(certificates [][]byte) {
+	for _, der := range certificates {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			s.certificates = append(s.certificates, c)
+		}
 	}
 }
 
@@ -60,6 +71,7 @@ func readStore(name, file, inline, password, keyPassword string) (s store, err e
 	case s.wasPEM:
 		s.readPEM(string(data), []byte(keyPassword))
 	case bytes.HasPrefix(data, []byte(jksMagic)):
+		s.wasJKS = true
 		err = s.readJKS(data, password, []byte(cmp.Or(keyPassword, password)))
 	default:
 		err = s.readPKCS12(data, password, cmp.Or(keyPassword, password))
@@ -122,9 +134,7 @@ func (s *store) readJKS(data []byte, password string, keyPassword []byte) error 
 		key, locked := jks.GetPrivateKeyEntry(alias, keyPassword)
 		s.addKey(alias, key.PrivateKey, locked)
 	}
-	for _, der := range trusted { // They come last, because one of them may be an earlier certificate of a key.
-		s.addCertificate(der)
-	}
+	s.addTrusted(trusted)
 	return nil
 }
 

@@ -43,4 +43,17 @@ key short.p12 broker RSA -keysize 512
 cp no-key.p12 key-password.p12
 key key-password.p12 broker EC -storetype JKS -keypass another
 
+copy authority-first.p12 other-hashes.p12 -J-Dkeystore.pkcs12.keyProtectionAlgorithm=PBEWithHmacSHA384AndAES_256 \
+	-J-Dkeystore.pkcs12.certProtectionAlgorithm=PBEWithHmacSHA224AndAES_128
+copy authority-first.p12 rc4.p12 -J-Dkeystore.pkcs12.certProtectionAlgorithm=PBEWithSHA1AndRC4_128
+
+# Go cannot read a certificate with a negative serial number, which some old authorities have.
+openssl req -x509 -newkey ed25519 -nodes -keyout /dev/null -subj /CN=old -set_serial -5 | tool old-authority.p12 -importcert -alias old
+copy authority-first.p12 old-authority.p12
+
+# Another certificate of the same key comes first, as a trusted one.
+tool authority-first.p12 -certreq -alias localhost | tool with-authority-keys.p12 -gencert -alias root -dname CN=earlier |
+	tool renewed.p12 -importcert -alias earlier
+copy authority-first.p12 renewed.p12 -srcalias localhost
+
 java Served.java ./*.p12 ./*.jks > java.txt
