@@ -107,12 +107,6 @@ func words(name string) (all []string) {
 
 func withoutNumber(word string) string { return strings.TrimRight(word, digits) }
 
-// plain returns the distinct words without a digit.
-func plain(words []string) []string {
-	distinct := slices.Compact(slices.Sorted(slices.Values(words)))
-	return slices.DeleteFunc(distinct, func(w string) bool { return strings.ContainsAny(w, digits) })
-}
-
 // among returns the words that are also in another list.
 func among(words, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(words), func(w string) bool { return !slices.Contains(others, w) })
@@ -181,7 +175,8 @@ func closest(candidates []varying, name []string) int {
 	for i, v := range candidates {
 		shared := len(among(v.kept, name))
 		// Two random names may share a word with digits by chance, so only a plain word has to recur.
-		if shared == 0 && len(plain(v.kept)) > 0 {
+		hasPlainWord := slices.ContainsFunc(v.kept, func(w string) bool { return !strings.ContainsAny(w, digits) })
+		if shared == 0 && hasPlainWord {
 			continue
 		}
 		lacksFewer := shared == mostShared && len(v.kept) < len(candidates[best].kept)

@@ -18,8 +18,12 @@ var (
 	cutWord = regexp.MustCompile(`^\*[^-_.]+`)
 	// twinNumber matches the end of an alias that [Learn] has numbered.
 	twinNumber = regexp.MustCompile(`\*.*\.(\d+)$`)
-	// timeOfDay matches a name with enough digits for a time, unlike "orders-v2".
-	timeOfDay = regexp.MustCompile(`(\d.*){4}`)
+	// clockNumber matches a number that may be part of a time.
+	clockNumber = regexp.MustCompile(`\d{2,}`)
+	// runWithoutFaults matches that run's name in the name of a topic.
+	runWithoutFaults = regexp.MustCompile(`(?i)without.?faults`)
+	// label matches a word that tells topics apart, such as "orders" or "v2".
+	label = regexp.MustCompile(`^\D+\d?$`)
 )
 
 // InRun returns how the name of a run spells a topic.
@@ -64,35 +68,66 @@ func (s Set) meantBy(name string) string {
 	return candidates[nth-1]
 }
 
-// renumbered returns the topic that differs from a name in the fewest numbers and in nothing else, or "".
+// renumbered returns the topic that differs from a name in the fewest numbers of a clock and in nothing else.
+// It returns "" unless there is exactly one.
 func (s Set) renumbered(name string) (best string) {
 	mostShared := -1
 	for _, topic := range s.first {
-		shared := len(among(number.FindAllString(name, -1), number.FindAllString(topic, -1)))
-		if timeOfDay.MatchString(topic) && differOnlyInNumbers(topic, name) && shared > mostShared {
+		if !hasClock(topic) || clockNumber.ReplaceAllString(topic, star) != clockNumber.ReplaceAllString(name, star) {
+			continue
+		}
+		switch shared := len(among(clockNumber.FindAllString(name, -1), clockNumber.FindAllString(topic, -1))); {
+		case shared > mostShared:
 			best = topic
 			mostShared = shared
+		case shared == mostShared:
+			best = ""
 		}
 	}
 	return best
 }
 
-// fits reports whether a topic's name can change, and has all plain words of an alias.
-func (s Set) fits(topic, name string) bool {
-	wanted := plain(words(InRun(cutWord.ReplaceAllString(name, ""))))
-	canChange := !slices.Contains(s.fixed, topic) || number.MatchString(topic)
-	return canChange && len(among(wanted, words(topic))) == len(wanted)
+// hasClock reports whether a name has enough digits for a time, unlike "orders-v2-2024".
+func hasClock(name string) bool {
+	const digitsOfYear = 4
+	return len(strings.Join(clockNumber.FindAllString(name, -1), "")) > digitsOfYear
 }
 
-// distance orders the topics that fit an alias. The best has most of its words, is likely to change, and has fewest other words.
-func (s Set) distance(topic, name string) []int {
-	kept := words(topic)
-	unlikely := 0
+// fits reports whether a topic's name can change, and has the same labels as an alias.
+func (s Set) fits(topic, name string) bool {
+	if slices.Contains(s.fixed, topic) && !number.MatchString(topic) {
+		return false
+	}
+	wanted, own := labels(words(InRun(cutWord.ReplaceAllString(name, "")))), labels(s.keptWords(topic))
+	mayBeCut := len(topic) >= longest && strings.HasPrefix(name, star)
+	// A topic that is named after the subtest "without-faults" also has the words of the replay's name.
+	isNamedAfterRun := runWithoutFaults.MatchString(name)
+	isBehindStar := func(w string) bool {
+		return !slices.Contains(wanted, w) && (mayBeCut || isNamedAfterRun || strings.Contains(name, withoutNumber(w)+star))
+	}
+	return slices.Equal(slices.DeleteFunc(own, isBehindStar), wanted)
+}
+
+// labels returns the distinct words that match [label], in alphabetical order.
+func labels(words []string) []string {
+	distinct := slices.Compact(slices.Sorted(slices.Values(words)))
+	return slices.DeleteFunc(distinct, func(w string) bool { return !label.MatchString(w) })
+}
+
+// keptWords returns the words that a topic has in both runs.
+func (s Set) keptWords(topic string) []string {
 	if i := slices.IndexFunc(s.varying, func(v varying) bool { return v.topic == topic }); i >= 0 {
-		kept = s.varying[i].kept
-	} else if !timeOfDay.MatchString(topic) {
+		return s.varying[i].kept
+	}
+	return words(topic)
+}
+
+// distance orders the topics that fit an alias. The best has most of its words, is likely to change, and has fewest labels.
+func (s Set) distance(topic, name string) []int {
+	unlikely := 0
+	if slices.Contains(s.fixed, topic) && !hasClock(topic) {
 		unlikely = 1
 	}
-	shared := among(words(InRun(name)), kept)
-	return []int{-len(shared), unlikely, len(plain(kept)), len(kept)}
+	kept := s.keptWords(topic)
+	return []int{-len(among(words(InRun(name)), kept)), unlikely, len(labels(kept))}
 }

@@ -77,16 +77,23 @@ func TestStarsKeepTheirPlaceBetweenDots(t *testing.T) {
 func TestTopicOfAReplay(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, topics, want string }{
-		{"orders-*", "orders orders-v1 orders-dead-1200 orders-12-00Z", "orders-12-00Z"},
-		{"orders-*", "orders-v1-1200 orders-1200", "orders-1200"},
-		{"orders-v2-*", "orders-v1-1200 orders-v2-1200", "orders-v2-1200"},
-		{"shard-*.2", "shard-1-1200 shard-2-1200", "shard-2-1200"},
-		{"shard-*.3", "shard-1-1200 shard-2-1200", ""},
-		{"shard-2-1159", "shard-1-1200 shard-2-1200", "shard-2-1200"},
-		{"orders-1159", "orders-1200", "orders-1200"},
-		{"shard-159", "shard-200", ""},
-		{"orders-1200", "orders-1200 orders-1201", ""},
-		{"shop-bills-*", "shop-orders-1200 shop-bills", ""},
+		{"orders-*", "orders orders-v1 orders-dead-120000 orders-12-00-00Z", "orders-12-00-00Z"},
+		{"orders-*", "orders-v1-120000 orders-120000", "orders-120000"},
+		{"orders-v2-*", "orders-v1-120000 orders-v2-120000", "orders-v2-120000"},
+		{"shard-*.2", "shard-1-120000 shard-2-120000", "shard-2-120000"},
+		{"shard-*.3", "shard-1-120000 shard-2-120000", ""},
+		{"shard-2-115959", "shard-1-120000 shard-2-120000", "shard-2-120000"},
+		{"orders-115959", "orders-120000", "orders-120000"},
+		{"orders-19999", "orders-20000", "orders-20000"},
+		{"orders-v1-2025", "orders-v1-2024", ""},
+		{"orders-v2-115959", "orders-v1-120000", ""},
+		{"shard-12-115959", "shard-10-120000 shard-11-120000", ""},
+		{"shard-12-115959", "shard-10-120000 shard-11-120000 shard-12-120000", "shard-12-120000"},
+		{"orders-v2-*", "orders-v1-120000", ""},
+		{"orders-*", "orders-v1 orders-dead-120000", ""},
+		{"*", "orders-120000", ""},
+		{"orders-120000", "orders-120000 orders-120001", ""},
+		{"shop-bills-*", "shop-orders-120000 shop-bills", ""},
 	} {
 		topics, got := strings.Fields(c.topics), ""
 		for topic := range alias.Learn(topics, topics).With(c.name).Match(topics) {
@@ -94,6 +101,16 @@ func TestTopicOfAReplay(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s among %s: got %q, want %q", c.name, c.topics, got, c.want)
+		}
+	}
+}
+
+func TestStaleReplayTakesNoOtherRandomTopic(t *testing.T) {
+	t.Parallel()
+	set := alias.Learn([]string{"orders-dead-x7f3", "bills-v1-x7f3"}, []string{"orders-dead-9k2q", "bills-v1-9k2q"})
+	for _, name := range []string{"orders-*", "bills-*", "bills-v2-*", "*"} {
+		if set.With(name).Has(name) {
+			t.Errorf("%s has got a topic", name)
 		}
 	}
 }
