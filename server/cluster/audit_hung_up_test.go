@@ -22,7 +22,16 @@ func TestConsumerThatHasHungUpReadsNothing(t *testing.T) {
 	commit := &kmsg.OffsetCommitRequest{Version: 5, Group: "billing", Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
 		Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 2}},
 	}}}
-	for hangsUp, want := range map[bool]string{false: "", true: "skipped b"} {
+	other := kmsg.NewPtrApiVersionsRequest()
+	for _, test := range []struct {
+		first, second kmsg.Request
+		hangsUp       bool
+		want          string
+	}{
+		{fetch, other, false, ""},
+		{fetch, other, true, "skipped b"},
+		{other, fetch, true, "skipped b"},
+	} {
 		c := newAudited(t, 1)
 		dial := func() *net.TCPConn {
 			socket, err := net.Dial("tcp", c.Broker(0).Addr())
@@ -36,15 +45,16 @@ func TestConsumerThatHasHungUpReadsNothing(t *testing.T) {
 
 		socket := dial()
 		consumer := rawclient.New(socket, "kgo")
-		c.must(consumer.Request(kmsg.NewPtrApiVersionsRequest()))
+		c.must(consumer.Request(other))
 		c.Broker(0).Pause()
-		c.must(nil, consumer.Send(fetch))
-		if hangsUp { // A broker cannot tell this from Close, and the test can still see when the request is over.
+		c.must(nil, consumer.Write(append(consumer.Frame(test.first), consumer.Frame(test.second)...)))
+		if test.hangsUp { // A broker cannot tell this from Close, and the test can still see when the request is over.
 			c.must(nil, socket.CloseWrite())
 		}
 		c.Broker(0).Resume()
-		_, _ = consumer.Receive(fetch)
+		c.must(consumer.Receive(test.first))
+		c.must(consumer.Receive(test.second))
 		c.must(rawclient.New(dial(), "kgo").Request(commit))
-		c.finds(want)
+		c.finds(test.want)
 	}
 }
