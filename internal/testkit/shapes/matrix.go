@@ -22,6 +22,9 @@ type Matrix struct {
 	IsFranzGo bool
 	// Duplicates is set if it has no idempotence.
 	Duplicates bool
+	// KeepsEpoch is set if it keeps its producer epoch after a refused record, as franz-go 1.19 does. The audit then trusts
+	// the sequence numbers, so a wrong order is only a gap if the calls of Sent come late.
+	KeepsEpoch bool
 	// Sample names the only combinations that run, such as "plain,acks-1". Without any, all run.
 	// It has no effect if -run chooses combinations.
 	Sample []string
@@ -33,7 +36,7 @@ func (m Matrix) Test(t *testing.T) {
 	pattern := "^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$"
 	isSampled := len(m.Sample) > 0 && !seed.NamesSubtests()
 	var started []string
-	for _, shape := range shapes {
+	for _, shape := range m.shapes() {
 		for _, mistake := range mistakes {
 			cell := shape.name + "," + mistake.name
 			switch {
@@ -58,6 +61,17 @@ func (m Matrix) Test(t *testing.T) {
 	if child == "" && len(started) < len(m.Sample) {
 		t.Errorf("the sample names %q, but only %q exist", m.Sample, started)
 	}
+}
+
+// shapes returns all shapes, with what they cannot test for this library.
+func (m Matrix) shapes() []shape {
+	all := slices.Clone(shapes)
+	for i, s := range all {
+		if m.KeepsEpoch && s.reportsLate {
+			all[i].untestable = append(slices.Clip(s.untestable), "retry-reorders")
+		}
+	}
+	return all
 }
 
 func (m Matrix) has(shape shape, mistake mistake) bool {

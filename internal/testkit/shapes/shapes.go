@@ -20,6 +20,8 @@ type shape struct {
 	needsFranzGo           bool
 	// isExact is set if each mistake must lead to no other kind of finding, and to its cure.
 	isExact bool
+	// reportsLate is set if it calls Sent only after all sends.
+	reportsLate bool
 }
 
 func plain(s *shop) {
@@ -133,7 +135,7 @@ var shapes = []shape{
 		s.sent("order-000", errors.New("the order has no items"))
 		plain(s)
 	}},
-	{name: "results-reported-at-the-end", test: func(s *shop) { s.collect(s.place) }},
+	{name: "results-reported-at-the-end", reportsLate: true, test: func(s *shop) { s.collect(s.place) }},
 	{
 		name: "results-collected-in-another-order", untestable: []string{"retry-reorders"},
 		gap: `the order of orders, because Sent got "order-002" before "order-001", but the run without-faults stored "order-001" before "order-002".*`,
