@@ -162,6 +162,16 @@ def test_careless(request, other):
 def test_beside_one_that_explore_refuses(request, stored):
     sell(connect(request.getfixturevalue("kafka")))
 
+@pytest.fixture
+def own():
+    with minikafka.Cluster() as cluster:
+        yield cluster
+
+@explore
+def test_that_writes_to_the_other(request, own):
+    request.getfixturevalue("kafka")
+    sell(connect(own))
+
 @explore
 def test_beside_two(request, other, stored):
     sell(connect(request.getfixturevalue("kafka")))
@@ -183,7 +193,7 @@ class TestShared:
         assert kafka.topics() == ["stock"]
         assert other.topics() == []
 """)
-    result.assert_outcomes(passed=5, failed=1)
+    result.assert_outcomes(passed=6, failed=1)
     result.stdout.fnmatch_lines(['*Lost: "a book"*'])
 
 
