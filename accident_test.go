@@ -41,3 +41,17 @@ func TestFailedTestNamesItsAccidents(t *testing.T) {
 		check(shared, append(slices.Repeat([]AccidentKind{LeaderMoves}, 5), NoLeader)...)
 	})
 }
+
+func TestFailedTestShowsItsReportOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := &failedRecorder{}
+		c := Start(r, Topic("orders", 1), RequireNoLoss())
+		c.Accident(WriteRefused, "orders", 0)
+		_, _ = c.Unchecked().Produce("orders", 0, Values("a book")...)
+		r.End()
+		if text := strings.Join(r.Logs, "\n"); strings.Count(text, "seconds  broker 0") != 1 {
+			t.Errorf("want one timeline in:\n%s", text)
+		}
+	})
+}
