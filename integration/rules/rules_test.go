@@ -23,6 +23,7 @@ func TestClientMustLeaveADeadLeader(t *testing.T) {
 				t.Errorf("without Strict, the leader returns, so the test must pass:\n%s", out)
 			}
 			s.Options.Strict = true
+			s.Options.Accept = []string{"duplicated"} // kafka-go has no idempotence, and that finding would hide the hang.
 			for _, run := range []string{run, "TestShop/unnoticed-crash"} {
 				if out, kinds := s.explore(t, run); kinds != "hung" || !regexp.MustCompile(`(?s)fix .*the addresses of all brokers`).MatchString(out) {
 					t.Errorf("want a hang at the dead leader:\n%s", out)
