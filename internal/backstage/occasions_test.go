@@ -46,6 +46,33 @@ func TestWhenNamesTheFaultBehindARefusal(t *testing.T) {
 			v.Broker(2).Pause()
 			v.Broker(2).Resume()
 		}},
+		"a link is slow too": {want: "broker 2 hung, and the link from broker 0 to broker 1 has a delay of 1ms", fault: func(v visit) {
+			v.Broker(2).Pause()
+			v.Delay(v.Broker(0), v.Broker(1), time.Millisecond, 0)
+		}},
+		"too many to be shown": {want: "broker 1 hung, and broker 2 hung, and the followers of orders/0 stop copying", fault: func(v visit) {
+			v.Delay(v.Broker(0), v.Broker(1), time.Millisecond, 0)
+			v.Broker(1).Pause()
+			v.Broker(2).Pause()
+			v.HoldReplication("orders", 0)
+		}},
+		"another partition is held": {want: "broker 2 hung", fault: func(v visit) {
+			v.CreateTopic("old-orders", 1)
+			v.Broker(2).Pause()
+			v.HoldReplication("old-orders", 0)
+		}},
+		"another partition is released": {want: "the followers of orders/0 stop copying", fault: func(v visit) {
+			v.CreateTopic("old-orders", 1)
+			v.HoldReplication("orders", 0)
+			v.HoldReplication("old-orders", 0)()
+		}},
+		"the leader's disk is repaired": {want: "broker 2 hung", fault: func(v visit) {
+			v.Broker(2).Pause()
+			v.Broker(0).Disk(minikafka.Disk{})
+		}},
+		"a slow disk refuses no large record": {padding: 1000, fault: func(v visit) {
+			v.Broker(0).Disk(minikafka.Disk{SlowWrites: time.Millisecond})
+		}},
 		"a follower hangs":        {want: "broker 2 hung", fault: func(v visit) { v.Broker(2).Pause() }},
 		"the record is too large": {padding: 1000, fault: func(v visit) { v.Broker(2).Pause() }},
 	} {

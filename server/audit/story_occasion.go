@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -32,13 +33,18 @@ func (r *Report) occasion(f *Finding) string {
 	}
 	refusal := slices.IndexFunc(r.Timeline, func(e Event) bool { return e.Kind == Refused && isBlamed(e) })
 	if refusal >= 0 && (blamed.Kind == Refused || blamed.Kind == ISR) {
-		blamed = cmp.Or(r.faultBehind(refusal, f.response), blamed)
+		return cmp.Or(r.faultsBehind(refusal, f.response), blamed.asOccasion())
 	}
-	if blamed.Kind == Refused { // The cause says that already.
+	return blamed.asOccasion()
+}
+
+// asOccasion describes an event. It returns "" for the zero Event, and for a refusal, which the finding's cause names already.
+func (e Event) asOccasion() string {
+	if e.Kind == "" || e.Kind == Refused {
 		return ""
 	}
-	subject := partIf(blamed.Broker >= 0 && blamed.Kind != ISR, fmt.Sprintf("broker %d", blamed.Broker))
-	return list(" ", subject, blamed.Text)
+	subject := partIf(e.Broker >= 0 && e.Kind != ISR, fmt.Sprintf("broker %d", e.Broker))
+	return list(" ", subject, e.Text)
 }
 
 // accidentAt returns the story of the accident that was under way at an event, or "".
@@ -55,23 +61,26 @@ func accidentAt(event Event, earlier []Event) string {
 	return ""
 }
 
-// faultBehind returns the fault that explains the refusal at an index of the timeline, or the zero Event.
-func (r *Report) faultBehind(index int, how response) Event {
+// faultsBehind describes the faults that can explain the refusal at an index of the timeline. It may return "".
+func (r *Report) faultsBehind(index int, how response) string {
 	refusal, earlier := r.Timeline[index], r.Timeline[:index]
-	before := r.Timeline[max(index-1, 0)]
 	switch {
 	case how.injected:
-		return latestNamed("fault", refusal.Broker, earlier)
+		return latestNamed("fault", refusal.Broker, earlier).asOccasion()
 	case how.errorCode == kerr.NotLeaderForPartition.Code:
-		return r.endOfLeadership(index)
+		return r.endOfLeadership(index).asOccasion()
 	case how.errorCode == kerr.KafkaStorageError.Code:
-		return latestNamed("disk", refusal.Broker, earlier)
-	case before.Kind == Fault && before.Broker == refusal.Broker:
-		return before
-	case slices.Contains(errorsOfReplication, how.errorCode):
-		return faultOfReplication(refusal, earlier)
+		return latestNamed("disk", refusal.Broker, earlier).asOccasion()
+	case !slices.Contains(errorsOfReplication, how.errorCode):
+		return ""
 	}
-	return Event{}
+	before := r.Timeline[max(index-1, 0)]
+	ofLeader := partIf(before.Kind == Fault && before.Broker == refusal.Broker, before.asOccasion())
+	ofFollowers := strings.Join(faultsOfReplication(refusal, earlier), ", and ")
+	if how.errorCode == noResponse { // The leader may have closed the connection.
+		return cmp.Or(ofLeader, ofFollowers)
+	}
+	return cmp.Or(ofFollowers, ofLeader)
 }
 
 // errorsOfReplication are what a request can get if the followers do not copy its records.
@@ -113,24 +122,35 @@ func (r *Report) endOfLeadership(index int) Event {
 // repairs have the names of the events that end the faults between brokers.
 var repairs = map[string]string{"split": "heal", "cut": "heal", "delay": "heal", "lose": "heal", "hold": "release"}
 
-// faultOfReplication returns the latest fault of a broker or a link that has begun since the last success in the partition of a
-// refusal, and has not been repaired.
-func faultOfReplication(refusal Event, earlier []Event) Event {
+// faultsShown is how many faults the line names.
+const faultsShown = 3
+
+// faultsOfReplication describes the latest faults of brokers and links that have begun since the last success in the partition of a
+// refusal, and have not been repaired. The timeline does not show which of them was decisive.
+func faultsOfReplication(refusal Event, earlier []Event) (faults []string) {
 	isBack := map[int32]bool{}
 	hasFollowed := map[string]bool{}
 	for _, e := range slices.Backward(earlier) {
 		repair, isOfLink := repairs[e.Name]
 		switch {
-		case e.Kind == Acknowledged && e.sharesPartition(refusal):
-			return Event{}
+		case e.Kind == Acknowledged && e.sharesPartition(refusal), len(faults) == faultsShown:
+			return faults
+		case e.holdsOtherPartition(refusal):
+			continue
 		case e.Kind == NodeUp:
 			isBack[e.Broker] = true
 		case e.Kind == NodeDown && !isBack[e.Broker], isOfLink && !hasFollowed[repair]:
-			return e
+			faults = slices.Insert(faults, 0, e.asOccasion())
 		}
 		hasFollowed[e.Name] = true
 	}
-	return Event{}
+	return faults
+}
+
+// holdsOtherPartition reports whether an event begins or ends a hold that does not concern a refusal. Only its text has the partition.
+func (e Event) holdsOtherPartition(refusal Event) bool {
+	isOfHold := e.Name == "hold" || e.Name == "release"
+	return isOfHold && !slices.Contains(strings.Fields(e.Text), partition(refusal.Topic, refusal.Partition))
 }
 
 func (e Event) sharesPartition(other Event) bool {
