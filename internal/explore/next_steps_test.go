@@ -38,7 +38,7 @@ func TestFailedAssertionHasANextStep(t *testing.T) {
 	}{
 		"own Fatal":       {`(?s)the test failed.*fix .*before it calls Sent.*deadline .* 30 s or more`, false},
 		"outer Fatal":     {`(?s)1 failed the check, 2 were fine.*suite.Run`, true},
-		"outer Error":     {`suite.Run`, true},
+		"outer Error":     {`(?s)suite.Run.*VirtualTime.*SetT`, true},
 		"earlier failure": {`1 reported a failure`, false},
 	} {
 		out, passed := goTest(t, subject, "^TestWithAssertion$")
