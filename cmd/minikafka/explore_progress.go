@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/explore"
-	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
 // progressEvery is the time between two lines of progress in a log.
@@ -68,7 +68,7 @@ func (l *progressLog) update(p explore.Progress) {
 	}
 	l.status = fmt.Sprintf("%d of %d runs", p.Done, p.Planned)
 	if p.Controls > 0 {
-		l.status += ", and " + report.Plural(p.Controls, "control run")
+		l.status += ", and " + english.Plural(p.Controls, "control run")
 	}
 	l.redraw(l.status)
 }

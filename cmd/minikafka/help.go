@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/base/english"
 )
 
 const (
@@ -132,19 +134,5 @@ func reflow(text string) string {
 
 // wrap breaks a text into lines that fit the help. The first line begins with prefix, and the others are indented as far.
 func wrap(prefix, text string) string {
-	words := strings.Fields(text)
-	if len(words) == 0 {
-		return ""
-	}
-	var b strings.Builder
-	line := prefix + words[0]
-	for _, word := range words[1:] {
-		if len(line)+len(" ")+len(word) <= helpWidth {
-			line += " " + word
-			continue
-		}
-		b.WriteString(line + "\n")
-		line = strings.Repeat(" ", len(prefix)) + word
-	}
-	return b.String() + line + "\n"
+	return english.Wrap(strings.Fields(text), prefix, strings.Repeat(" ", len(prefix)), helpWidth)
 }

@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/minikafka/minikafka/internal/audit/story"
+	"github.com/minikafka/minikafka/internal/base/english"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 const (
@@ -146,7 +148,7 @@ func (r *Report) summary() []string {
 	if n := r.Count(ReadThenLost, Lost); n > 0 {
 		of := fmt.Sprintf("%d of %d %s records", n, r.Acknowledged, r.delivered())
 		if n == r.Acknowledged {
-			of = counted(n, r.delivered()+" record")
+			of = english.Plural(n, r.delivered()+" record")
 		}
 		if r.sends() != "" {
 			of = records(n) // They need not have been acknowledged.
@@ -200,14 +202,7 @@ func redelivered(n int64) string {
 	return fmt.Sprintf("%s %s sent to a consumer group again, as happens after a rebalance, a restart or a seek.", records(n), were(n))
 }
 
-func records(n int64) string { return counted(n, "record") }
-
-func counted(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+func records(n int64) string { return english.Plural(n, "record") }
 
 func offsets(first, last int64) string {
 	if first == last {
@@ -233,20 +228,10 @@ func wrapLines(b *strings.Builder, prefix, text string) {
 
 // wrap writes text in lines that fit on the screen, below each other behind the prefix.
 func wrap(b *strings.Builder, prefix, text string) {
-	room := screenColumns - utf8.RuneCountInString(prefix)
-	line := ""
-	for _, word := range strings.Fields(visible(text, 8*screenColumns)) {
-		word = visible(word, room)
-		if line != "" && columns(line)+1+columns(word) > room {
-			b.WriteString(prefix + line + "\n")
-			prefix = strings.Repeat(" ", screenColumns-room)
-			line = ""
-		}
-		line = strings.TrimPrefix(line+" "+word, " ")
-	}
-	if line != "" {
-		b.WriteString(prefix + line + "\n")
-	}
+	indent := strings.Repeat(" ", utf8.RuneCountInString(prefix))
+	shorten := func(word string) string { return visible(word, screenColumns-len(indent)) }
+	words := lists.Map(strings.Fields(visible(text, 8*screenColumns)), shorten)
+	b.WriteString(english.Wrap(words, prefix, indent, screenColumns))
 }
 
 // visible returns text from clients as it can be shown: what cannot be printed is escaped as in Go, and what is wider
@@ -262,7 +247,7 @@ func visible(text string, width int) string {
 		if invalid || !strconv.IsPrint(r) {
 			part = strings.Trim(strconv.Quote(part), `"`)
 		}
-		used += columns(part)
+		used += english.Columns(part)
 		if used > width {
 			return b.String()[:fits] + "…"
 		}
@@ -273,16 +258,4 @@ func visible(text string, width int) string {
 		text = text[size:]
 	}
 	return b.String()
-}
-
-// columns is the width of text on a terminal, where characters of East Asia and emoji take two columns.
-func columns(text string) int {
-	n := 0
-	for _, r := range text {
-		n++
-		if r >= 0x2e80 {
-			n++
-		}
-	}
-	return n
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
@@ -62,20 +63,20 @@ func (c Config) String() string {
 		if line.Call != "" {
 			text += " " + mark + " in " + line.Call + "()"
 		}
-		lines = append(lines, text)
+		lines += text + "\n"
 	}
 	if len(c.Remove) > 0 {
-		lines = append(lines, comment(mark, "Remove, if you set them: "+strings.Join(c.Remove, ", ")+".")...)
+		lines += comment(mark, "Remove, if you set them: "+strings.Join(c.Remove, ", ")+".")
 	}
 	if len(c.Floors) > 0 {
 		floors := strings.Join(lists.Map(c.Floors, Floor.String), ", ")
-		lines = append(lines, comment(mark, "Remove, if yours are shorter than the default: "+floors+".")...)
+		lines += comment(mark, "Remove, if yours are shorter than the default: "+floors+".")
 	}
 	if len(c.Aliases) > 0 {
 		const why = "Remove these aliases too, because they can override the lines above: "
-		lines = append(lines, comment(mark, why+strings.Join(c.Aliases, ", ")+".")...)
+		lines += comment(mark, why+strings.Join(c.Aliases, ", ")+".")
 	}
-	return strings.Join(append(lines, comment(mark, c.duties)...), "\n")
+	return strings.TrimSuffix(lines+comment(mark, c.duties), "\n")
 }
 
 // release is such as "aiokafka 0.13.0 or later".
@@ -88,14 +89,8 @@ func (c Config) release() string {
 }
 
 // comment wraps a text into lines that begin with a mark.
-func comment(mark, text string) (lines []string) {
-	for word := range strings.FieldsSeq(text) {
-		if len(lines) == 0 || len(lines[len(lines)-1])+1+len(word) > configColumns {
-			lines = append(lines, mark)
-		}
-		lines[len(lines)-1] += " " + word
-	}
-	return lines
+func comment(mark, text string) string {
+	return english.Wrap(strings.Fields(text), mark+" ", mark+" ", configColumns)
 }
 
 // SafeConfigs returns the end of a report: one paragraph for each known library among the names, without a final line end.
