@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/minikafka/minikafka/log"
@@ -10,9 +11,9 @@ import (
 // has judged all of it without a finding or a note, and nothing has happened to it since. A later report would come to the
 // same result, so it skips the topic. No finding is cached: a topic that has one is judged each time.
 //
-// Code that changes the evidence of a partition must call [partitionLedger.touch]. An event that can change any log or
-// committed offset, such as a crash, must call [Ledger.touchAll]. A rule whose result can change without either sets
-// [partitionEvidence.provisional]. The twin skips nothing, and so checks all three.
+// Code that changes evidence gets its partition from [Ledger.edit], as all lookups for a request do, and earlier attempts
+// from [editing]. An event that can change any log or committed offset, such as a crash, must call [Ledger.touchAll]. A rule whose
+// result can change while the evidence stays sets [partitionEvidence.provisional]. The twin skips nothing, and so checks all three.
 
 // skipping is implemented by [Logs] that no client can change without the ledger's knowledge.
 type skipping interface {
@@ -20,7 +21,30 @@ type skipping interface {
 	SkipsCleanTopics() bool
 }
 
-func (p *partitionLedger) touch() { p.changes++ }
+// edit returns a partition, or nil. The caller may change it and its attempts until it releases mu, because the next report
+// judges the partition again.
+func (l *Ledger) edit(id log.PartitionID) *partitionLedger {
+	p := l.partitions[id]
+	if p != nil {
+		p.changes++
+	}
+	return p
+}
+
+// editing is [Ledger.edit] for those of some attempts that match. The partitions of the others stay clean.
+func editing(attempts iter.Seq[*attempt], matches func(*attempt) bool) iter.Seq[*attempt] {
+	return func(yield func(*attempt) bool) {
+		for a := range attempts {
+			if !matches(a) {
+				continue
+			}
+			a.partition.changes++
+			if !yield(a) {
+				return
+			}
+		}
+	}
+}
 
 func (l *Ledger) touchAll() { l.changes++ }
 
@@ -44,7 +68,7 @@ func (l *Ledger) topicsToJudge(expected []Expectation) map[log.TopicID][]*partit
 	return topics
 }
 
-// mayChange reports whether the verdict on a partition can change without a call of touch. The caller holds mu.
+// mayChange reports whether the verdict on a partition can change without an edit. The caller holds mu.
 func (l *Ledger) mayChange(p *partitionLedger) bool {
 	leader := l.nodes[p.leader.Broker]
 	return (leader.ongoing() && !p.deleted) || // The ledger hears of a crash before it happens.

@@ -18,7 +18,6 @@ type groupOffset struct {
 
 // useGroup returns a group that has sent a request about a partition. A new one may replace the one that has been silent for longest.
 func (l *Ledger) useGroup(p *partitionLedger, group string) *groupOffset {
-	p.touch()
 	if p.groups[group] == nil {
 		if len(p.groups) >= groupsKept {
 			byUse := func(a, b string) int { return p.groups[a].usedAt.Compare(p.groups[b].usedAt) }
@@ -33,7 +32,6 @@ func (l *Ledger) useGroup(p *partitionLedger, group string) *groupOffset {
 
 // removeGroup keeps only the findings of a group in a partition.
 func (l *Ledger) removeGroup(p *partitionLedger, group string, withReaders bool) {
-	p.touch()
 	p.ofDeletedGroups = append(p.ofDeletedGroups, l.consumed(p, group)...)
 	p.reads.Delete(group, withReaders)
 	delete(p.groups, group)
