@@ -1,6 +1,6 @@
 // Package audit holds no code. Its folders are the parts of server/audit that users do not see:
 //
-//   - Rules: resend decides which records are resends, reads what a group has skipped, doubt what a "Not judged" may hide,
+//   - Rules: resend decides which records are resends, reads what a group has skipped, note what a "Not judged" may hide,
 //     and sent finds the ids of Sent.
 //   - Facts that brokers and tests report: interference, nodechange, origin, and lag for consumer groups.
 //   - Words: advice has the remedies and safe configs, story the parts of a report, and callsite the names in each language.

@@ -113,10 +113,7 @@ func (d *draft) topics() map[string]bool {
 		names[b.Topic] = true
 	}
 	for _, n := range d.notes {
-		names[n.topic] = true
-	}
-	for what := range d.omitted {
-		names[what.topic] = true
+		names[n.Topic] = true
 	}
 	for name := range d.repeats {
 		names[name] = true

@@ -3,68 +3,50 @@ package audit
 import (
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/audit/doubt"
+	"github.com/minikafka/minikafka/internal/audit/note"
 )
 
-// note is an entry of [Report.Limits], with what its text says about itself.
-type note struct {
-	text  string
-	topic string // or anyTopic
-	// unjudged is its entry in [Report.Unjudged], or "".
-	unjudged string
-	// hides has the kinds of findings that were not judged. It is nil if they are not known.
-	hides []Kind
-	// isWarning is set if it is also in [Report.Warnings].
-	isWarning bool
-	// mayBeDuplicate is set if it is about equal records that can be a resend.
-	mayBeDuplicate bool
-}
-
 // addNote adds a note unless the report has it. Of several reasons why something was not judged, it keeps the first.
-func (r *Report) addNote(n note) {
-	if slices.Contains(r.Limits, n.text) || slices.Contains(r.Unjudged, n.unjudged) {
+func (r *Report) addNote(n note.Note) {
+	if slices.Contains(r.Limits, n.Text) || slices.Contains(r.Unjudged, n.Unjudged) {
 		return
 	}
 	r.notes = append(r.notes, n)
-	r.Limits = append(r.Limits, n.text)
-	if n.unjudged != "" {
-		r.Unjudged = append(r.Unjudged, n.unjudged)
+	r.Limits = append(r.Limits, n.Text)
+	if n.Unjudged != "" {
+		r.Unjudged = append(r.Unjudged, n.Unjudged)
 	}
-	if n.hides != nil {
-		doubt.Add(&r.doubts, n.text, n.hides)
-		doubt.Add(&r.doubts, n.unjudged, n.hides)
-	}
-	if n.isWarning {
-		r.Warnings = append(r.Warnings, n.text)
+	if n.Kind == note.Warning {
+		r.Warnings = append(r.Warnings, n.Text)
 	}
 }
 
 // Omit notes that something was not judged. why follows the word "because".
 func (r *Report) Omit(what, why string) { r.addNote(notJudged(anyTopic, what, why)) }
 
-func notJudged(topic, what, why string) note {
-	return note{text: "Not judged: " + what + ", because " + why + ".", topic: topic, unjudged: what}
+func notJudged(topic, what, why string) note.Note {
+	return note.Note{Text: "Not judged: " + what + ", because " + why + ".", Topic: topic, Unjudged: what}
 }
 
-func (r *Report) note(text string) { r.noteOn(anyTopic, text) }
+// noteOn adds a note that concerns one topic, or anyTopic.
+func (r *Report) noteOn(topic, text string) { r.addNote(note.Note{Text: text, Topic: topic}) }
 
-// noteOn adds a note that concerns only one topic.
-func (r *Report) noteOn(topic, text string) { r.addNote(note{text: text, topic: topic}) }
-
-func (r *Report) warn(topic, text string) { r.addNote(note{text: text, topic: topic, isWarning: true}) }
+func (r *Report) warn(topic, text string) {
+	r.addNote(note.Note{Text: text, Topic: topic, Kind: note.Warning})
+}
 
 // keepNotesOn removes the notes about other topics. Entries that callers have added to the exported fields stay.
 func (r *Report) keepNotesOn(topics []string) {
 	all := r.notes
 	r.notes = nil
 	for _, n := range all {
-		if n.topic == anyTopic || slices.Contains(topics, n.topic) {
+		if n.Topic == anyTopic || slices.Contains(topics, n.Topic) {
 			r.notes = append(r.notes, n)
 			continue
 		}
-		r.Limits = without(r.Limits, n.text)
-		r.Warnings = without(r.Warnings, n.text)
-		r.Unjudged = without(r.Unjudged, n.unjudged)
+		r.Limits = without(r.Limits, n.Text)
+		r.Warnings = without(r.Warnings, n.Text)
+		r.Unjudged = without(r.Unjudged, n.Unjudged)
 	}
 }
 

@@ -1,5 +1,12 @@
 package audit
 
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/audit/note"
+	"github.com/minikafka/minikafka/internal/base/lists"
+)
+
 // This file records which findings each "Not judged" of a report stands for. The twin and the model accept it as an
 // excuse for those, and for no others. A test shows it only if it checks for one of them.
 
@@ -25,14 +32,13 @@ var (
 // omit is [Report.Omit] for some kinds of findings in a topic.
 func (d *draft) omit(topic string, kinds []Kind, what, why string) {
 	n := notJudged(topic, what, why)
-	n.hides = kinds
+	n.Hides = lists.Map(kinds, func(kind Kind) string { return string(kind) })
 	d.addNote(n)
-	for _, kind := range kinds {
-		d.omitted[kindInTopic{kind, topic}] = true
-	}
 }
 
 // omits reports whether the report says that it has not judged all findings of a kind in a topic.
 func (r *Report) omits(kind Kind, topic string) bool {
-	return r.omitted[kindInTopic{kind, topic}] || r.omitted[kindInTopic{kind, anyTopic}]
+	return slices.ContainsFunc(r.notes, func(n note.Note) bool {
+		return (n.Topic == topic || n.Topic == anyTopic) && slices.Contains(n.Hides, string(kind))
+	})
 }
