@@ -13,7 +13,7 @@ import (
 
 func TestGroupFailsOnlyOnceItHasCommittedSomewhere(t *testing.T) {
 	t.Parallel()
-	c := minikafka.Start(t, minikafka.Topic("logs", 1), minikafka.Topic("orders", 1))
+	c, env := clusterControl(t, minikafka.Topic("logs", 1))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	// read lets a new member begin at an offset, and stay until it has got a record. One is written after its OffsetFetch.
@@ -46,7 +46,8 @@ func TestGroupFailsOnlyOnceItHasCommittedSomewhere(t *testing.T) {
 		r := c.Audit()
 		for _, kind := range []audit.Kind{audit.Skipped, audit.Redelivered} {
 			flags := auditFlags{failOn: kindsFlag{kind}}
-			if r.Count(kind) == 0 || flags.fails(r) != want {
+			code, _, _ := command(t, env, "audit", "--fail-on", string(kind)) // It reads the report from JSON.
+			if r.Count(kind) == 0 || flags.fails(r) != want || (code == exitFound) != want {
 				t.Errorf("want %s records, and that they fail: %t; got %+v", kind, want, r.Findings)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/remark"
 )
 
 // copies returns the attempts that are in the log, by partition and offset.
@@ -126,7 +127,7 @@ func (t *trace) unknownStored(m *message, copies []occurrence) {
 	}
 }
 
-const notTold = ", and a producer with acks=0 is not told about that"
+const notTold = ", and " + string(remark.NoAcks)
 
 // neverStored reports a message that its producer counts as delivered, though it has no offset of its own.
 func (t *trace) neverStored(m *message) {
@@ -141,7 +142,8 @@ func (t *trace) neverStored(m *message) {
 		t.find(Lost, m, o, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
 			"for a resend, as Kafka does: this is a defect in the client", o.producer.againstReusedSequences())
 	case o.producer.Acks == 0:
-		t.find(Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
+		f := t.find(Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
+		f.remarked = remark.NoAcks
 	case o.offsetUnknown:
 		t.find(Lost, m, o, "a broker acknowledged the records while leaders changed", o.partition.settings.replicated(o.producer))
 	} // or else a fault has answered without the work, as the user asked
@@ -160,7 +162,8 @@ func (t *trace) abandoned(m *message) {
 }
 
 // find adds a finding about a message, which blames one of its attempts, and has the offsets of copies in that partition.
-func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix advice.Remedy, copies ...occurrence) {
+// It returns the same as [draft.add].
+func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix advice.Remedy, copies ...occurrence) *Finding {
 	f := Finding{
 		Kind: kind, Topic: t.name, Partition: o.partition.id.Partition, First: -1, Last: -1, Count: 1,
 		Producer: o.producer, Cause: cause, Time: o.respondedAt, response: response{o.errorCode, o.injected},
@@ -176,5 +179,5 @@ func (t *trace) find(kind Kind, m *message, o occurrence, cause string, fix advi
 	}
 	f.All = t.report.named(m.text(), f.First, o.timestampMs)
 	t.noteSource(kind, f.Partition, m.last(), f.All...)
-	t.report.addFrom(m.first().asOrigin(), f, o.events...)
+	return t.report.addFrom(m.first().asOrigin(), f, o.events...)
 }

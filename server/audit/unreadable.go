@@ -2,6 +2,7 @@ package audit
 
 import (
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/remark"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -36,7 +37,8 @@ func (e *evidence) unreadable() {
 		switch {
 		case a.producer.Acks == 0:
 			f.Kind = Lost
-			f.Cause += "; a producer with acks=0 is not told about that"
+			f.Cause += "; " + string(remark.NoAcks)
+			f.remarked = remark.NoAcks
 		case seen[key]:
 			continue // a resend
 		case a.errorCode != noResponse:

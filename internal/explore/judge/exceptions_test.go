@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -206,7 +205,7 @@ func TestFindingsOfTheAudit(t *testing.T) {
 	t.Parallel()
 	lacksB := out("a", "c")
 	skipped := foundByAudit(audit.Skipped)
-	tails := audited(audit.Finding{Kind: audit.Skipped, Count: 1, Cause: advice.NoCommit})
+	tails := audited(audit.Finding{Kind: audit.Skipped, Count: 1, Cause: "; the audit knows of no commit by this group"})
 	reset := func(h *History) { h.Input.Reset = true }
 	ordered := all(reads("a", "b"), out("k:a", "k:b"), wrote("copy", "k:a", "k:b"))
 	tryAll(t, map[string]trial{
@@ -427,9 +426,14 @@ func TestOutputsThatAreNotCompared(t *testing.T) {
 
 func TestCauseNamesNoAcksOnce(t *testing.T) {
 	t.Parallel()
-	for _, cause := range []string{"a broker crashed", "a producer with acks=0 is not told"} {
+	for _, cause := range []string{"a broker crashed", "a producer with acks=0 is not told about that"} {
+		finding := `{"kind": "lost", "producer": {"acks": 0}, "cause": "` + cause + `"}`
+		saved, err := ReadSaved(strings.NewReader(`{"format": 1, "without_faults": [{}], "run": {"audit": {"findings": [` + finding + `]}}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
 		j := judge{rules: Rules{Test: true}}
-		if f := j.audited(audit.Finding{Kind: audit.Lost, Producer: &audit.Producer{}, Cause: cause}); strings.Count(f.Why, "acks=0") != 1 {
+		if f := j.audited(saved.Run.Audit.Findings[0]); strings.Count(f.Why, "acks=0") != 1 {
 			t.Errorf("the cause is %q", f.Why)
 		}
 	}

@@ -213,7 +213,7 @@ func TestWhoLacksFirstRun(t *testing.T) {
 		rules := strictRules()
 		rules.Test = true
 		rules.Site = c.site
-		if f := Judge(&h, normal, rules).Findings[0]; f.LacksFirstRun != (c.line != "") || !strings.Contains(f.Fix, c.line) {
+		if f := Judge(&h, normal, rules).Findings[0]; f.Mistake.LacksFirstRun != (c.line != "") || !strings.Contains(f.Fix, c.line) {
 			t.Errorf("%s: got %+v", name, f)
 		}
 	}

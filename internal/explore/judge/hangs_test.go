@@ -52,7 +52,7 @@ func TestHangNamesAKnownDefect(t *testing.T) {
 		run := history(consumer, ended(TimedOut), c.run)
 		run.Accident.Happened = true
 		run.Clients = []string{c.client}
-		if got := Judge(&run, Learn(history(consumer)), Rules{}).Findings[0].Defect; got != c.want {
+		if got := Judge(&run, Learn(history(consumer)), Rules{}).Findings[0].Mistake.Defect; got != c.want {
 			t.Errorf("a hang of %s in %+v after %+v is explained by %q, want %q", c.client, run.Accident, run.Events, got, c.want)
 		}
 	}
@@ -72,15 +72,15 @@ func TestHangsAreGroupedByTheirMistake(t *testing.T) {
 	atRequest := func(h *History) { h.Accident.Request = "EndTxn" }
 	for name, c := range map[string]struct {
 		run  change
-		want string
+		want Mistake
 	}{
-		"the cluster breaks at a record": {nil, "stuck"},
-		"it breaks at a request":         {atRequest, "stuck at a request"},
-		"a kill at a request":            {all(atRequest, killed), "stuck"},
-		"a known defect":                 {all(atRequest, func(h *History) { h.Clients = []string{"kafkajs"} }), "kafkajs never starts a transaction again"},
+		"the cluster breaks at a record": {nil, Mistake{Cause: Stuck}},
+		"it breaks at a request":         {atRequest, Mistake{Cause: Stuck, AtRequest: true}},
+		"a kill at a request":            {all(atRequest, killed), Mistake{Cause: Stuck}},
+		"a known defect":                 {all(atRequest, func(h *History) { h.Clients = []string{"kafkajs"} }), Mistake{Defect: "kafkajs never starts a transaction again"}},
 	} {
 		if got := (trial{program: consumer, run: all(ended(TimedOut), c.run)}).verdict().Findings[0].Mistake; got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
 }

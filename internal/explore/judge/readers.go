@@ -14,7 +14,7 @@ import (
 // isOwnFailure reports whether a test has failed, panicked or hung during an accident, and nothing else has failed its run.
 func (j *judge) isOwnFailure(f Finding) bool {
 	isOwn := f.Kind == FailedCheck || f.Kind == Hung
-	return j.rules.Test && j.Accident.Happened && isOwn && f.Fails && f.Defect == "" && !j.verdict.Fails()
+	return j.rules.Test && j.Accident.Happened && isOwn && f.Fails && f.Mistake.Defect == "" && !j.verdict.Fails()
 }
 
 // suggestFirstRun tells a test how to keep the checks that need a healthy cluster out of the runs with an accident.
@@ -30,9 +30,8 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 			f.addStep("If the panic is in a check of the records, add `" + callsite.ReturnUnlessFirstRun(site) + "` before the test reads them.")
 		}
 	case len(readBack) > 0 && !j.normal.AskedFirstRun:
-		f.LacksFirstRun = true
 		// One line cures both the hangs and the failed checks, so the summary shows them as one mistake.
-		f.Mistake = "lacks FirstRun"
+		f.Mistake = Mistake{LacksFirstRun: true}
 		f.Witnessed = f.Kind == FailedCheck // A hang may be caused by a run beside this one.
 		f.Why = "The test reads its own records from " + j.Names.Real(readBack[0]) + ", and an accident can refuse a record or delay a consumer"
 		f.Fix = advice.Join(j.addFirstRun("the assertions and the consumer"), advice.Do(j.rules.HowToMarkAsInput(readBack[0]))).In("")
@@ -65,7 +64,7 @@ func (j *judge) suggestUsualCauses(f Finding) Finding {
 	default:
 		f.addStep("If a failed send ends the test before it calls " + callsite.Method(site, "Sent") + ", catch the error, and pass it to that call.")
 		f.addStep("If the test has a deadline or a timeout of its own, make it " + advice.TimeToOutlast(j.Accident.Outage) + ", so that it outlasts the fault.")
-		if !f.LacksFirstRun {
+		if !f.Mistake.LacksFirstRun {
 			f.addStep("If a check or a teardown needs a healthy cluster, run it only if " + callsite.Method(site, "FirstRun") + " is true.")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/audit/remark"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -68,6 +69,11 @@ func ReadSaved(r io.Reader) (s Saved, err error) {
 	}
 	if s.Format < 1 || len(s.WithoutFaults) == 0 {
 		return s, errors.New("it is not a saved run: it has no format, or no run without faults")
+	}
+	for _, h := range append([]History{s.Run}, s.WithoutFaults...) {
+		for i, f := range h.Audit.Findings {
+			remark.Restore(&h.Audit.Findings[i], f.Cause)
+		}
 	}
 	return s, nil
 }

@@ -35,7 +35,7 @@ func (f *Finding) explainHang(verdict judge.Finding, r *Run, h *judge.History, r
 	if crash := lastCrash(r.Output); crash != "" {
 		seenAtEnd(fmt.Sprintf("the last error in its output was: %.200s", crash))
 	}
-	if verdict.Defect == "" {
+	if verdict.Mistake.Defect == "" {
 		return
 	}
 	f.Why = "The client library has a defect, which minikafka's docs/evidence/FOUND.md describes"

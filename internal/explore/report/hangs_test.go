@@ -11,7 +11,7 @@ func TestHangLeadsWithItsCause(t *testing.T) {
 	t.Parallel()
 	hung := func(name, defect, output string) *Run {
 		run := &Run{Name: name, Ending: Ending{How: "was not done", Output: output}}
-		f := judge.Finding{Kind: judge.Hung, Causes: []judge.Cause{judge.Stuck}, Fails: true, Defect: defect, MayHaveLost: defect == "", Mistake: defect, Why: "it waits", Fix: "exit"}
+		f := judge.Finding{Kind: judge.Hung, Causes: []judge.Cause{judge.Stuck}, Fails: true, MayHaveLost: defect == "", Mistake: judge.Mistake{Defect: defect}, Why: "it waits", Fix: "exit"}
 		run.SetVerdict(judge.Verdict{Findings: []judge.Finding{f}}, &judge.History{}, judge.Rules{}, "")
 		return run
 	}

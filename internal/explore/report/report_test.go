@@ -12,9 +12,9 @@ import (
 
 func TestLossWithTwoPossibleCausesJoinsTheOneThatWasShown(t *testing.T) {
 	t.Parallel()
-	either := Finding{Cause: judge.NeverStored, mistake: "error", Runs: []string{"a"}}
-	flush := Finding{Cause: judge.NoFlush, mistake: "flush", Runs: []string{"b"}}
-	ignored := Finding{Cause: judge.IgnoredError, mistake: "error", Runs: []string{"c"}}
+	either := Finding{Cause: judge.NeverStored, mistake: judge.Mistake{Cause: judge.IgnoredError}, Runs: []string{"a"}}
+	flush := Finding{Cause: judge.NoFlush, mistake: judge.Mistake{Cause: judge.NoFlush}, Runs: []string{"b"}}
+	ignored := Finding{Cause: judge.IgnoredError, mistake: judge.Mistake{Cause: judge.IgnoredError}, Runs: []string{"c"}}
 	for want, findings := range map[string][]Finding{
 		"never-stored[a]":               {either},
 		"no-flush[b a]":                 {either, flush},
@@ -36,7 +36,7 @@ func TestSummaryBeginsWithADeployAndHasFourMoreLines(t *testing.T) {
 	t.Parallel()
 	lost := func(story string, effect judge.Effect) *Run {
 		run := &Run{Name: story, Story: story, Unjudged: []string{story}}
-		f := judge.Finding{Kind: "missing", Causes: []judge.Cause{judge.EarlyAnswer}, Fails: true, Mistake: "one"}
+		f := judge.Finding{Kind: "missing", Causes: []judge.Cause{judge.EarlyAnswer}, Fails: true, Mistake: judge.Mistake{Cause: judge.EarlyAnswer}}
 		run.SetVerdict(judge.Verdict{Findings: []judge.Finding{f}}, &judge.History{Accident: judge.Accident{Happened: true, Effect: effect}}, judge.Rules{}, "")
 		return run
 	}

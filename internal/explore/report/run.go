@@ -96,13 +96,10 @@ type Finding struct {
 	// Site is the line of a test with which the finding begins, or "".
 	Site string `json:"site,omitempty"`
 
-	mistake       string
-	witnessed     bool
-	lacksFirstRun bool
+	mistake   judge.Mistake
+	witnessed bool
 	// isInAudit is set if the audit of the run has the same finding.
 	isInAudit bool
-	// atDeploy is set for a loss that needs no failure at all, so it is shown by itself and first.
-	atDeploy bool
 	// avoidance is set if a known defect of the client fits.
 	avoidance *avoidance
 }
@@ -131,11 +128,10 @@ func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, r
 			Topic: f.Topic, Count: f.Count, Values: shortened(f.Values), Work: f.Work, Seen: f.Story,
 			When: when, Why: f.Why, Fix: f.Fix, SafeConfigFor: f.SafeConfigFor,
 			Replay: replay, Runs: []string{r.Name}, mistake: f.Mistake, witnessed: f.Witnessed, Site: cmp.Or(f.Site, rules.Site),
-			isInAudit: f.Causes[0] == judge.Audited && h.Audit.Count(f.Kind) > 0, lacksFirstRun: f.LacksFirstRun,
+			isInAudit: f.Causes[0] == judge.Audited && h.Audit.Count(f.Kind) > 0,
 		}
 		if judge.KnownAs(f.Kind) == audit.Lost && h.Accident.Happened && h.Accident.Effect == judge.Stops {
-			found.atDeploy = true
-			found.mistake += " at a deploy"
+			found.mistake.AtDeploy = true
 		}
 		if f.Kind == judge.Hung {
 			found.explainHang(f, r, h, rules)
@@ -169,8 +165,9 @@ func (r *Run) Fails() bool { return slices.ContainsFunc(r.Findings, fails) }
 
 // Trouble is something in a run that would fail the exploration.
 type Trouble struct {
-	// Mistake is equal in all runs that show the same mistake. Text is one line.
-	Mistake, Text string
+	// Mistake is equal in all runs that show the same mistake. It is zero for a doubt.
+	Mistake judge.Mistake
+	Text    string // one line
 	// MissesRecords is set if records are missing, or may be.
 	MissesRecords bool
 }
@@ -184,9 +181,9 @@ func (r *Run) Troubles() (all []Trouble) {
 	}
 	switch {
 	case r.Doubt != nil:
-		all = append(all, Trouble{"doubt", "Explore " + advice.Cause(r.Doubt).Error(), true})
+		all = append(all, Trouble{judge.Mistake{}, "Explore " + advice.Cause(r.Doubt).Error(), true})
 	case r.Deviates:
-		all = append(all, Trouble{"doubt", "The test hung or had other output, though its accident did not take place", true})
+		all = append(all, Trouble{judge.Mistake{}, "The test hung or had other output, though its accident did not take place", true})
 	}
 	return all
 }
@@ -196,7 +193,7 @@ func (r *Run) IsClean() bool { return len(r.Troubles())+len(r.unsafeTopics) == 0
 
 // LacksFirstRun reports whether only the test itself has failed or hung, and it reads its records back in every run.
 func (r *Run) LacksFirstRun() bool {
-	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.lacksFirstRun })
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.mistake.LacksFirstRun })
 }
 
 // OnlyWitnessed returns the run without the findings that count only if they recur in a run that is alone.
