@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/audit/remark"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/audit"
@@ -100,10 +101,7 @@ func ignoreClosedPipe(err error) error {
 type kindsFlag []audit.Kind
 
 func (k *kindsFlag) String() string {
-	names := make([]string, len(*k))
-	for i, kind := range *k {
-		names[i] = string(kind)
-	}
+	names := lists.Map(*k, func(kind audit.Kind) string { return string(kind) })
 	return strings.Join(names, ",")
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/spelling"
@@ -60,10 +61,7 @@ func noSubcommand(cmd *cobra.Command, args []string) error {
 
 // adviseOnFlag says what to write instead of an unknown flag.
 func adviseOnFlag(cmd *cobra.Command, name string) string {
-	var names []string
-	for _, f := range offeredFlags(cmd) {
-		names = append(names, f.Name)
-	}
+	names := lists.Map(offeredFlags(cmd), func(f *pflag.Flag) string { return f.Name })
 	help := "see " + cmd.CommandPath() + " --help"
 	if meant := similar(name, names); len(meant) > 0 {
 		flags := lists.Map(meant, func(name string) string { return "--" + name })

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -102,10 +103,7 @@ func newVerb(name string, v control.Verb, o *clientOptions) *cobra.Command {
 	send := newSender(name, cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !v.Runs() {
-			var names []string
-			for _, sub := range cmd.Commands() {
-				names = append(names, sub.Name())
-			}
+			names := lists.Map(cmd.Commands(), (*cobra.Command).Name)
 			return fmt.Errorf("%s: choose %s, or see %s --help", name, strings.Join(names, ", "), cmd.CommandPath())
 		}
 		signal.Reset(endSignals()...) // there is nothing to clean up

@@ -6,6 +6,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // This file keeps the times in which brokers were down, and chooses those that a record has met.
@@ -47,12 +48,8 @@ func (c *sentCheck) outagesAround(number sent.Number) (around []outage) {
 	}
 	to := c.LastTime(&c.IDs[number])
 	all := c.topics[0].outages
-	for _, o := range all {
-		if o.beganBetween(c.start.at, to) && (o.ongoing() || o.until.After(from)) {
-			around = append(around, o)
-		}
-	}
-	if around == nil {
+	around = lists.Filter(all, func(o outage) bool { return o.beganBetween(c.start.at, to) && (o.ongoing() || o.until.After(from)) })
+	if len(around) == 0 {
 		return all
 	}
 	return around

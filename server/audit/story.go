@@ -28,10 +28,7 @@ func (r *Report) String() string { return r.Parts().For("") }
 // Parts returns the parts of [Report.String]. It is for minikafka's own packages.
 func (r *Report) Parts() story.Parts {
 	sections, left := r.sections(screenFindings)
-	var paragraphs []string
-	for _, s := range sections {
-		paragraphs = append(paragraphs, r.describe(s))
-	}
+	paragraphs := lists.Map(sections, r.describe)
 	if left > 0 {
 		paragraphs = append(paragraphs, fmt.Sprintf("%d more findings are not shown; the report's web page has all.\n", left))
 	}
@@ -164,10 +161,7 @@ func (r *Report) summary() []string {
 			parts = append(parts, what+" "+were(n)+" "+kindTexts[kind].done)
 		}
 	}
-	found := strings.Join(parts, ", ")
-	if last := len(parts) - 1; last > 0 {
-		found = strings.Join(parts[:last], ", ") + " and " + parts[last]
-	}
+	found := english.Enumerate(parts)
 	if len(sentences) == 0 && r.Count(ReadThenLost, Lost, Duplicated, AbortedRead, Reordered) == 0 {
 		none := "No " + r.delivered() + " record was lost or duplicated" // Brokers cannot see every wrong order.
 		if r.Acknowledged == 0 {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 const topic = "orders"
@@ -159,10 +160,7 @@ func (s *stage) send(opts ...kgo.Opt) (outcome func()) {
 
 // show prints what a consumer can read.
 func (s *stage) show() {
-	var values []string
-	for _, r := range s.Records(topic) {
-		values = append(values, fmt.Sprintf("%q", r.Value))
-	}
+	values := lists.Map(s.Records(topic), func(r minikafka.Record) string { return fmt.Sprintf("%q", r.Value) })
 	s.say("%s/0 now: %s", topic, cmp.Or(strings.Join(values, ", "), "empty"))
 }
 

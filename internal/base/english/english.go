@@ -1,7 +1,10 @@
 // Package english puts words together for messages.
 package english
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Plural returns a number with its noun, such as "3 runs".
 func Plural[N int | int64](n N, noun string) string {
@@ -9,6 +12,14 @@ func Plural[N int | int64](n N, noun string) string {
 		return "1 " + noun
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Enumerate returns nouns as in "acks, retries and order".
+func Enumerate(nouns []string) string {
+	if last := len(nouns) - 1; last > 0 {
+		return strings.Join(nouns[:last], ", ") + " and " + nouns[last]
+	}
+	return strings.Join(nouns, "")
 }
 
 // Wrap joins words into lines of at most width [Columns], each with a line end. The first line begins with prefix, and the

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -97,11 +98,7 @@ func fits(n engine.Node, want condition) bool {
 
 // list names nodes for people.
 func list(nodes []engine.Node) string {
-	text := make([]string, len(nodes))
-	for i, n := range nodes {
-		text[i] = n.String()
-	}
-	return strings.Join(text, ", ")
+	return strings.Join(lists.Map(nodes, engine.Node.String), ", ")
 }
 
 func findNode(c engine.Cluster, name string, want condition) (engine.Node, error) {

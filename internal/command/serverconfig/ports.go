@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -39,10 +40,7 @@ func SpreadPorts(o *cluster.Options) (notes []string) {
 			*a.list = append(*a.list, net.JoinHostPort(a.host, strconv.Itoa(a.port+i*step)))
 		}
 	}
-	var all []string
-	for _, l := range o.Listeners {
-		all = append(all, l.Name+" on "+strings.Join(l.Listen, ","))
-	}
+	all := lists.Map(o.Listeners, func(l cluster.Listener) string { return l.Name + " on " + strings.Join(l.Listen, ",") })
 	return []string{fmt.Sprintf("the listeners' ports are close together, so those of the brokers are %d apart: %s", step, strings.Join(all, "; "))}
 }
 

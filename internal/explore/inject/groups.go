@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -119,11 +120,8 @@ func (s *Steps) HasStaticMember() bool {
 	})
 }
 
-func memberIDs(g cluster.GroupState) (ids []string) {
-	for _, m := range g.Members {
-		ids = append(ids, m.ID)
-	}
-	return ids
+func memberIDs(g cluster.GroupState) []string {
+	return lists.Map(g.Members, func(m cluster.GroupMember) string { return m.ID })
 }
 
 // EvictAllBut ends the sessions of all members, except some.

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/internal/explore/rows"
 	"github.com/minikafka/minikafka/server/audit"
@@ -86,10 +87,7 @@ func (n *Normal) isLookup(topic string) bool {
 }
 
 func (n *Normal) learnOutput(name string, runs []History) *model {
-	var logs []match.Records
-	for _, h := range runs {
-		logs = append(logs, h.Outputs[name].Records)
-	}
+	logs := lists.Map(runs, func(h History) match.Records { return h.Outputs[name].Records })
 	layout := match.Log
 	if name == Results {
 		layout = match.Lines

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/internal/explore/rows"
 	"github.com/minikafka/minikafka/server/audit"
@@ -132,10 +133,7 @@ func (j *judge) checkWithheld(m *model, seen rows.Changes, e experiment, withhel
 			places[in.item] = p
 		}
 	}
-	var lost []Place
-	for _, g := range j.withoutDeadLetters(m, gaps) {
-		lost = append(lost, places[g.Item])
-	}
+	lost := lists.Map(j.withoutDeadLetters(m, gaps), func(g match.Gap) Place { return places[g.Item] })
 	if len(lost) == 0 {
 		return
 	}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // field is a part of a record.
@@ -108,13 +110,8 @@ func (r Record) words(list []word) []word {
 }
 
 // valueWords returns the words of the value, without their parts.
-func (r Record) valueWords() (whole []word) {
-	for _, w := range (Record{Value: r.Value}).words(nil) {
-		if !w.part {
-			whole = append(whole, w)
-		}
-	}
-	return whole
+func (r Record) valueWords() []word {
+	return lists.Filter(Record{Value: r.Value}.words(nil), func(w word) bool { return !w.part })
 }
 
 // Word is a whole word of a text. IsClock is set if it is a date or a time.
@@ -125,11 +122,8 @@ type Word struct {
 }
 
 // WordsOf returns the words of a text, without their parts.
-func WordsOf(text string) (all []Word) {
-	for _, w := range (Record{Value: text}).valueWords() {
-		all = append(all, Word{w.text, w.at, w.isClock()})
-	}
-	return all
+func WordsOf(text string) []Word {
+	return lists.Map((Record{Value: text}).valueWords(), func(w word) Word { return Word{w.text, w.at, w.isClock()} })
 }
 
 // scanner finds the words of one field.

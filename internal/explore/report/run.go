@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/alias"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
@@ -125,7 +126,7 @@ func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, r
 		f.Topic = h.Names.Real(f.Topic)
 		found := Finding{
 			Kind: f.Kind, Cause: f.Causes[0], Causes: f.Causes, Fails: f.Fails, Title: title(f, r.Ending, h, rules),
-			Topic: f.Topic, Count: f.Count, Values: shortened(f.Values), Work: f.Work, Seen: f.Story,
+			Topic: f.Topic, Count: f.Count, Values: lists.Map(f.Values, shortened), Work: f.Work, Seen: f.Story,
 			When: when, Why: f.Why, Fix: f.Fix, SafeConfigFor: f.SafeConfigFor,
 			Replay: replay, Runs: []string{r.Name}, mistake: f.Mistake, witnessed: f.Witnessed, Site: cmp.Or(f.Site, rules.Site),
 			isInAudit: f.Causes[0] == judge.Audited && h.Audit.Count(f.Kind) > 0,
@@ -151,12 +152,7 @@ func (r *Run) SetVerdict(v judge.Verdict, h *judge.History, rules judge.Rules, r
 	}
 }
 
-func shortened(values []string) (short []string) {
-	for _, v := range values {
-		short = append(short, fmt.Sprintf("%.200s", v))
-	}
-	return short
-}
+func shortened(value string) string { return fmt.Sprintf("%.200s", value) }
 
 func fails(f Finding) bool { return f.Fails }
 

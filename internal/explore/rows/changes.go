@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/match"
 )
 
@@ -234,10 +235,7 @@ func (r row) weight() (form string, weight *big.Rat) {
 
 // Concerned returns the calls and input records that share a word with a changed row, unless all of them have that word.
 func (c Changes) Concerned(work *match.Work) map[match.Item]bool {
-	var rows []match.Record
-	for _, r := range slices.Concat(c.gone, c.added) {
-		rows = append(rows, r.record)
-	}
+	rows := lists.Map(slices.Concat(c.gone, c.added), func(r row) match.Record { return r.record })
 	concerned := map[match.Item]bool{}
 	for _, items := range itemsWith(work, rows...) {
 		for _, it := range items {

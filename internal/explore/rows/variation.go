@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/match"
 )
 
@@ -105,10 +106,8 @@ func itemsWith(work *match.Work, rows ...match.Record) map[string][]match.Item {
 }
 
 // wordsOf returns each word of a record's key and value once, in lower case.
-func wordsOf(r match.Record) (words []string) {
-	for _, w := range slices.Concat(match.WordsOf(r.Key), match.WordsOf(r.Value)) {
-		words = append(words, strings.ToLower(w.Text))
-	}
+func wordsOf(r match.Record) []string {
+	words := lists.Map(slices.Concat(match.WordsOf(r.Key), match.WordsOf(r.Value)), func(w match.Word) string { return strings.ToLower(w.Text) })
 	slices.Sort(words)
 	return slices.Compact(words)
 }

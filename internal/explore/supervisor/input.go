@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/partitioner"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
@@ -310,10 +311,7 @@ func (f *feeder) produce(of accident.Target, part span, to accident.Target) erro
 func (f *feeder) unwritten() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	var names []string
-	for _, p := range slices.Concat(slices.Collect(maps.Keys(f.pending)), slices.Collect(maps.Keys(f.last))) {
-		names = append(names, p.String())
-	}
+	names := lists.Map(slices.Concat(slices.Collect(maps.Keys(f.pending)), slices.Collect(maps.Keys(f.last))), accident.Target.String)
 	if len(names) == 0 {
 		return ""
 	}

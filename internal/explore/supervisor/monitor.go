@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/done"
 	"github.com/minikafka/minikafka/internal/explore/inject"
@@ -146,13 +147,10 @@ func (m *monitor) sampleSends() {
 }
 
 // restlessTopics returns the topics whose records keep the instance from becoming idle.
-func (m *monitor) restlessTopics() (topics []string) {
-	for _, topic := range slices.Sorted(maps.Keys(m.grown)) {
-		if time.Since(m.grown[topic]) < m.waits.Quiet && !m.watch.Ignores(topic) {
-			topics = append(topics, topic)
-		}
-	}
-	return topics
+func (m *monitor) restlessTopics() []string {
+	return lists.Filter(slices.Sorted(maps.Keys(m.grown)), func(topic string) bool {
+		return time.Since(m.grown[topic]) < m.waits.Quiet && !m.watch.Ignores(topic)
+	})
 }
 
 // snapshot returns all that is known without asking the cluster.
