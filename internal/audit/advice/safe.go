@@ -63,7 +63,7 @@ var safeKafkaGo = Config{
 		{Code: "writer.WriteBackoffMax = time.Second", IsMinimum: true},
 	},
 	duties: "No setting makes kafka-go retry while a partition has no leader, or after its context has ended, " +
-		"so send a record again after an error, for a limited time. Give the writer the addresses of all brokers. " +
+		"so send a record again after an error, for 30 s or longer. Give the writer the addresses of all brokers. " +
 		"With Async, only Completion gets the error. kafka-go has no idempotent producer, so consumers must drop duplicates.",
 }
 
