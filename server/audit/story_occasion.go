@@ -135,7 +135,7 @@ func faultsOfReplication(refusal Event, earlier []Event) (faults []string) {
 		switch {
 		case e.Kind == Acknowledged && e.sharesPartition(refusal), len(faults) == faultsShown:
 			return faults
-		case e.holdsOtherPartition(refusal):
+		case e.Topic != "" && !e.sharesPartition(refusal):
 			continue
 		case e.Kind == NodeUp:
 			isBack[e.Broker] = true
@@ -145,12 +145,6 @@ func faultsOfReplication(refusal Event, earlier []Event) (faults []string) {
 		hasFollowed[e.Name] = true
 	}
 	return faults
-}
-
-// holdsOtherPartition reports whether an event begins or ends a hold that does not concern a refusal. Only its text has the partition.
-func (e Event) holdsOtherPartition(refusal Event) bool {
-	isOfHold := e.Name == "hold" || e.Name == "release"
-	return isOfHold && !slices.Contains(strings.Fields(e.Text), partition(refusal.Topic, refusal.Partition))
 }
 
 func (e Event) sharesPartition(other Event) bool {
