@@ -12,24 +12,37 @@ import (
 
 // Crashes is the set of brokers that must not be fenced.
 type Crashes struct {
-	brokers sync.Map
 	removed notify.Notifier
+
+	mu      sync.Mutex // guards brokers
+	brokers map[int32]bool
 }
 
 // Add keeps a broker from being fenced.
-func (c *Crashes) Add(broker int32) { c.brokers.Store(broker, true) }
+func (c *Crashes) Add(broker int32) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.brokers == nil {
+		c.brokers = map[int32]bool{}
+	}
+	c.brokers[broker] = true
+}
 
 // Remove lets a broker be fenced again.
 func (c *Crashes) Remove(broker int32) {
-	if _, had := c.brokers.LoadAndDelete(broker); had {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.brokers[broker] {
+		delete(c.brokers, broker)
 		c.removed.Signal()
 	}
 }
 
 // Has reports whether a broker must not be fenced.
 func (c *Crashes) Has(broker int32) bool {
-	_, has := c.brokers.Load(broker)
-	return has
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.brokers[broker]
 }
 
 // Removed returns a channel that is closed when the next broker is removed.
