@@ -97,7 +97,8 @@ func TestSaramaGivesUpRecordsWhenClosed(t *testing.T) {
 			t.Errorf("the remedy is %q", f.Remedy)
 		}
 	}
-	if !strings.Contains(report.String(), "which fails the records that wait for a retry") {
+	unwrapped := strings.Join(strings.Fields(strings.ReplaceAll(report.String(), "//", "")), " ")
+	if !strings.Contains(unwrapped, "which fails the records that wait for a retry") {
 		t.Error("the safe config does not warn of Close")
 	}
 }
