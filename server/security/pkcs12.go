@@ -127,7 +127,7 @@ func (s *store) readParts(file pfx, password, keyPassword string) error {
 		}
 		for _, bag := range bags {
 			var certificate typedBytes
-			_, _ = asn1.Unmarshal(bag.Value.Bytes, &certificate) // Its type tells whether it is one.
+			_, _ = asn1.Unmarshal(bag.Value.Bytes, &certificate) // Its type shows whether it is a certificate.
 			switch {
 			case bag.Type.Equal(oidShroudedKeyBag), bag.Type.Equal(oidKeyBag):
 				keys = append(keys, bag)
