@@ -1,5 +1,5 @@
 // Package share is the part of minikafka's implementation that has the rules of share groups (KIP-932) that need
-// no I/O and no clock:
+// no I/O and no clock.
 //
 //   - [Partition] is the records of a partition that are in flight for one group. It
 //     decides which records a member gets, and which are delivered again.

@@ -17,7 +17,7 @@ var retired struct {
 
 // Retire keeps the ports of a closed cluster from later clusters, which a client that is still running would otherwise reach.
 // Only on Linux does it also keep them from other servers. A port is free again when the process ends, or has retired 750 further ones.
-// Each port takes an open file, so they are fewer if they would take more than an eighth of the limit on those.
+// Each port takes an open file, so retired ports are also limited to an eighth of the process's limit on open files.
 func Retire(addresses []string) {
 	retired.Lock()
 	defer retired.Unlock()
