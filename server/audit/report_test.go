@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -61,6 +62,18 @@ func TestOnlyALargeBatchNeedsRoomForItsTexts(t *testing.T) {
 		d.textRoom = row.room
 		if got := len(d.namedBatch(batch, 0)); got != row.named {
 			t.Errorf("%+v: %d records are named", row, got)
+		}
+	}
+}
+
+// encoding/json/v2 refuses an embedded field that is not exported, and yaml.v3 panics, unless a tag excludes the field.
+func TestEncodersSkipEmbeddedFields(t *testing.T) {
+	t.Parallel()
+	for _, owner := range []reflect.Type{reflect.TypeFor[Report](), reflect.TypeFor[Finding]()} {
+		for _, f := range reflect.VisibleFields(owner) {
+			if f.Anonymous && f.Tag != `json:"-" yaml:"-"` {
+				t.Errorf("%v embeds %s with the tag %q", owner, f.Name, f.Tag)
+			}
 		}
 	}
 }
