@@ -22,9 +22,11 @@ func Of(finding interface{ field() *Remark }) Remark { return *finding.field() }
 // Restore gives a finding that was read from JSON its remark, which only exists as text there. JSON can come from any release,
 // so if a remark gets other words, Restore must still know the old ones.
 func Restore(finding interface{ field() *Remark }, cause string) {
-	for _, r := range []Remark{NoCommit, NoAcks} {
-		if strings.Contains(cause, string(r)) {
-			*finding.field() = r
-		}
+	const formerNoAcks = "a producer with acks=0 is not told so"
+	switch {
+	case strings.Contains(cause, string(NoAcks)), strings.Contains(cause, formerNoAcks):
+		*finding.field() = NoAcks
+	case strings.Contains(cause, string(NoCommit)):
+		*finding.field() = NoCommit
 	}
 }
