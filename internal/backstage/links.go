@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"sync"
 	"time"
-
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 // NoteSplit adds a split to the timeline. nodes is a slice.
@@ -38,13 +36,9 @@ func (s *Stage) NoteDisconnect(broker int32) {
 
 // NoteHold adds a hold to the timeline. It returns a release that adds its end.
 func (s *Stage) NoteHold(topic string, partition int32, release func()) func() {
-	note := func(name, what string) {
-		text := fmt.Sprintf("the followers of %s/%d %s", topic, partition, what)
-		s.Ledger.Note(audit.Event{Kind: audit.Fault, Name: name, Broker: -1, Topic: topic, Partition: partition, Text: text})
-	}
-	note("hold", "stop copying")
+	s.Note("hold", -1, "the followers of %s/%d stop copying", topic, partition)
 	return sync.OnceFunc(func() {
-		note("release", "copy again")
+		s.Note("release", -1, "the followers of %s/%d copy again", topic, partition)
 		release()
 	})
 }

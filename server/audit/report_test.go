@@ -30,9 +30,9 @@ func TestOnlyLeavesOutTheNotesOfOtherTopics(t *testing.T) {
 
 func TestOnlyKeepsTheEventsOfBrokers(t *testing.T) {
 	t.Parallel()
-	r := &Report{Timeline: []Event{{Kind: NodeDown}, {Topic: "orders"}, {Topic: "pictures"}}}
+	r := &Report{Timeline: []Event{{Kind: NodeDown}, {Topic: "orders"}, {Topic: "pictures"}, {Kind: Fault, Topic: "pictures"}}}
 	if got := r.Only("orders").Timeline; !slices.Equal(got, r.Timeline[:2]) {
-		t.Errorf("got %+v, want all events but that of pictures", got)
+		t.Errorf("got %+v, want all events but those of pictures", got)
 	}
 }
 

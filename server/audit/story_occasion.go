@@ -135,7 +135,7 @@ func faultsOfReplication(refusal Event, earlier []Event) (faults []string) {
 		switch {
 		case e.Kind == Acknowledged && e.sharesPartition(refusal), len(faults) == faultsShown:
 			return faults
-		case e.Topic != "" && !e.sharesPartition(refusal):
+		case e.holdsOtherPartition(refusal):
 			continue
 		case e.Kind == NodeUp:
 			isBack[e.Broker] = true
@@ -145,6 +145,13 @@ func faultsOfReplication(refusal Event, earlier []Event) (faults []string) {
 		hasFollowed[e.Name] = true
 	}
 	return faults
+}
+
+// holdsOtherPartition reports whether an event begins or ends a hold that does not concern a refusal. Such an event has no Topic,
+// because each partition's timeline shows it. So this looks for the partition's name, whatever the words around it are.
+func (e Event) holdsOtherPartition(refusal Event) bool {
+	isOfHold := e.Name == "hold" || e.Name == "release"
+	return isOfHold && !slices.Contains(strings.Fields(e.Text), partition(refusal.Topic, refusal.Partition))
 }
 
 func (e Event) sharesPartition(other Event) bool {

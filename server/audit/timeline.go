@@ -43,7 +43,7 @@ func (r *Report) timeline(sections []section, limit int) *timeline {
 		t.partitions[partition(s.Topic, s.Partition)] = true
 	}
 	for _, e := range r.Timeline {
-		if e.concernsAll() || t.partitions[partition(e.Topic, e.Partition)] {
+		if e.Topic == "" || t.partitions[partition(e.Topic, e.Partition)] {
 			t.events = append(t.events, e)
 		}
 	}
@@ -74,9 +74,6 @@ func (r *Report) timeline(sections []section, limit int) *timeline {
 	}
 	return t
 }
-
-// concernsAll reports whether an event belongs in the timeline of each partition. A fault of one partition can hold up others.
-func (e Event) concernsAll() bool { return e.Topic == "" || e.Kind == Fault }
 
 // add appends event i, or adds it to a similar one that is near.
 func (t *timeline) add(i int, blamed bool) {
@@ -133,7 +130,7 @@ func (t *timeline) text(r row) string {
 	if r.Broker >= 0 && !slices.Contains(t.brokers, r.Broker) {
 		s = fmt.Sprintf("node %d %s", r.Broker, s)
 	}
-	if !r.concernsAll() && len(t.partitions) > 1 && r.Kind != Leads { // A new leader names its partition.
+	if r.Topic != "" && len(t.partitions) > 1 && r.Kind != Leads { // A new leader names its partition.
 		s += " (" + partition(r.Topic, r.Partition) + ")"
 	}
 	return s

@@ -141,6 +141,17 @@ func TestThePictureLeavesDiskFaultsToClients(t *testing.T) {
 	c.Broker(0).Disk(minikafka.Disk{})
 }
 
+func TestThePictureHasTheHoldsOfAllPartitions(t *testing.T) {
+	c, page := start(t)
+	c.CreateTopic("invoices", 1)
+	c.HoldReplication("invoices", 0)()
+	type event struct{ Name, Topic string }
+	got := ask[struct{ Events []event }](t, page+"api/picture", `{"topic":"orders"}`).Events
+	if !slices.Contains(got, event{Name: "hold"}) || !slices.Contains(got, event{Name: "release"}) {
+		t.Errorf("got the events %q, want a hold and a release without a topic", got)
+	}
+}
+
 func TestAClosedPageCausesNoWork(t *testing.T) {
 	c, page := start(t)
 	sampling := func() bool {

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/base/escape"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -32,7 +31,7 @@ func (e *Executor) events(req Request) (string, any, error) {
 	var text strings.Builder
 	for _, event := range events {
 		fmt.Fprintf(&text, "%-5d %s ", event.Seq, event.Time.Format("15:04:05.000"))
-		if event.Topic != "" && event.Kind != audit.Fault { // The text of a fault names its partition.
+		if event.Topic != "" {
 			fmt.Fprintf(&text, " %s/%d:", escape.Name(event.Topic), event.Partition)
 		}
 		if event.Broker >= 0 {
