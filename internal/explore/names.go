@@ -14,6 +14,10 @@ import (
 
 // This file finds the topics of a test whose names differ between runs. A strict test plans its accidents by their aliases. Any
 // other test only gets a gap for them, because accidents there could fail a test that earlier releases have passed.
+//
+// A name that changes only later makes a strict test plan again. Each run could instead follow the new name when its request
+// arrives. But its subtest would then have the old name, and a replay cannot tell whether "bills-41" is a time or another topic.
+// Also, write-refused would have to refuse whole requests for each topic with a digit.
 
 // learnAliases compares the names in the runs without faults, and in the runs that the user has chosen.
 func (e *explorer) learnAliases(runs []run.Result, chosen []scenario.Scenario) {

@@ -59,7 +59,8 @@ func TestRerunOfASubtestFails(t *testing.T) {
 func losesIn(format string, runsPerSecond int) subject {
 	runs := 0
 	return subject{options: earlyCrash, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) {
-		topic := strings.ReplaceAll(format, "NOW", fmt.Sprint(1798770000+os.Getpid()+runs/runsPerSecond))
+		now := 1798770000 + os.Getpid() + runs/runsPerSecond
+		topic := strings.NewReplacer("NOW", fmt.Sprint(now), "SHORT", fmt.Sprint(now%1000)).Replace(format)
 		runs++
 		c.CreateTopic(topic, 1)
 		sendTwo(t, c, topic, acks1...)
@@ -71,6 +72,7 @@ var spellingSubjects = map[string]subject{
 	"dots around a clock":       losesIn("taxi.NOWZ.rides", 3),
 	"clock that stands still":   losesIn("rides-NOW", 100),
 	"dots in a fixed name":      losesIn("taxi...rides", 1),
+	"clock with few digits":     losesIn("rides-SHORT", 3),
 }
 
 func TestReplayOfEachSpelling(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 // Code that changes evidence gets its partition from [Ledger.edit], as all lookups for a request do, and earlier attempts
 // from [editing]. An event that can change any log or committed offset, such as a crash, must call [Ledger.touchAll]. A rule whose
 // result can change while the evidence stays sets [partitionEvidence.provisional]. The twin skips nothing, and so checks all three.
+// Code that only forgets evidence needs none of them, because a clean topic was judged with all of it.
 
 // skipping is implemented by [Logs] that no client can change without the ledger's knowledge.
 type skipping interface {
