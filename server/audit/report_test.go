@@ -77,3 +77,15 @@ func TestEncodersSkipEmbeddedFields(t *testing.T) {
 		}
 	}
 }
+
+func TestReportDoesNotDependOnTheOrderOfMaps(t *testing.T) {
+	t.Parallel()
+	const steps = "send a acks=1, send b p=1 acks=1, elect keep=0, elect p=1 keep=0, expect count=1"
+	afterSteps(t, steps, func(t *testing.T, s *scene) {
+		for range 100 {
+			if missing := s.report().Find(Missing); len(missing) != 1 || missing[0].Partition != 0 {
+				t.Fatalf("got %+v, want one record that the loss in the first partition explains", missing)
+			}
+		}
+	})
+}

@@ -2,6 +2,9 @@
 package lists
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -48,4 +51,9 @@ func Filter[T any](all []T, keep func(T) bool) []T {
 		}
 	}
 	return kept
+}
+
+// ByKey returns the values of a map in the order of their keys.
+func ByKey[K cmp.Ordered, V any](m map[K]V) []V {
+	return Map(slices.Sorted(maps.Keys(m)), func(key K) V { return m[key] })
 }
