@@ -15,9 +15,9 @@ import (
 // This file finds the topics of a test whose names differ between runs. A strict test plans its accidents by their aliases. Any
 // other test only gets a gap for them, because accidents there could fail a test that earlier releases have passed.
 //
-// A name that changes only later makes a strict test plan again. Each run could instead follow the new name when its request
-// arrives. But its subtest would then have the old name, and a replay cannot tell whether "bills-41" is a time or another topic.
-// Also, write-refused would have to refuse whole requests for each topic with a digit.
+// If a topic's name changes after the runs without faults, a strict test plans again. With only one plan, the replay line would
+// have the old name, such as "bills-41". The replay could not know that "bills-42" is the same topic. The accident write-refused
+// would also have to refuse whole requests for every topic whose name has a digit.
 
 // learnAliases compares the names in the runs without faults, and in the runs that the user has chosen.
 func (e *explorer) learnAliases(runs []run.Result, chosen []scenario.Scenario) {
