@@ -9,6 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/alias"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/match"
@@ -194,11 +195,13 @@ func TestGaps(t *testing.T) {
 		e := explored("orders")
 		c.change(e)
 		gaps, err := e.weigh()
-		if err != nil || len(gaps) > 1 || !matches(strings.Join(gaps, ""), c.want) {
+		if err != nil || len(gaps) > 1 || !matches(linesOf(gaps), c.want) {
 			t.Errorf("%s: got %q and %v, want %q", name, gaps, err, c.want)
 		}
 	}
 }
+
+func linesOf(gaps []report.Gap) string { return strings.Join(lists.Map(gaps, report.Gap.String), "\n") }
 
 // matches reports whether a text matches a pattern. The empty pattern asks for an empty text.
 func matches(text, pattern string) bool {
@@ -234,7 +237,7 @@ func TestOrderBesideFailedSends(t *testing.T) {
 	t.Parallel()
 	e := explored("orders")
 	allOf(sends(func(s *judge.Sends) { s.Delivered = 1 }), failedSends("bad-0", "bad-1"))(e)
-	if gaps, err := e.weigh(); err != nil || !matches(strings.Join(gaps, ""), "order of orders, because only one of its sends succeeds") {
+	if gaps, err := e.weigh(); err != nil || !matches(linesOf(gaps), "order of orders, because only one of its sends succeeds") {
 		t.Errorf("got %q and %v", gaps, err)
 	}
 }
@@ -245,7 +248,7 @@ func TestGapsOfAliases(t *testing.T) {
 	e.baseline.Aliases = alias.Learn([]string{"orders", "bills-ab", "bills-cd"}, []string{"orders", "bills-ef", "bills-gh"})
 	notRun(accident.NoLeader, "bills-*")(e)
 	const want = `^.*timeouts of bills-\*.*not tried.*\n.*sends to bills-\*\.2.*random.*$`
-	if gaps, err := e.weigh(); err != nil || !matches(strings.Join(gaps, "\n"), want) {
+	if gaps, err := e.weigh(); err != nil || !matches(linesOf(gaps), want) {
 		t.Errorf("got %q and %v, want %s", gaps, err, want)
 	}
 

@@ -66,13 +66,13 @@ func (o Options) wants(a *scenario.Accident) bool {
 
 // isExtra reports whether an accident only combines others, and the user has not asked for it by name.
 func (o Options) isExtra(a *scenario.Accident) bool {
-	return len(a.Combines) > 0 && !slices.Contains(o.Also, a.String())
+	return len(a.Strict.Combines) > 0 && !slices.Contains(o.Also, a.String())
 }
 
 // skips reports whether the options leave an accident out everywhere.
 func (o Options) skips(a *scenario.Accident) bool {
 	isNamed := func(kind accident.Kind) bool { return slices.Contains(o.Skip, string(kind)) }
-	return isNamed(a.Name) || (o.isExtra(a) && slices.ContainsFunc(a.Combines, isNamed))
+	return isNamed(a.Name) || (o.isExtra(a) && slices.ContainsFunc(a.Strict.Combines, isNamed))
 }
 
 // skipsAt reports whether the options leave an accident out at a moment.

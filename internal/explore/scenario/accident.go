@@ -36,6 +36,8 @@ type Accident struct {
 	NeedsCommand, NeedsSIGSTOP bool
 	// Option is an option without which it cannot happen, or nil.
 	Option *Option
+	// EngineLacks completes "..., which needs ...", if an engine cannot stage it. By default that is minikafka's own brokers.
+	EngineLacks string
 
 	// Effect says what the accident excuses. By default it only breaks the cluster, and excuses nothing. After most other
 	// effects, a correct program may do work again.
@@ -47,9 +49,8 @@ type Accident struct {
 
 	// Planned says whose plan has the accident without --also.
 	Planned Planned
-	// Combines are the accidents whose faults this one has too. Unless --also names it, such an accident is an extra:
-	// only a strict test has it, even with --also all. It comes last, and is left out if one of these is skipped.
-	Combines []accident.Kind
+	// Strict is what differs in a strict test.
+	Strict Policy
 	// Offer is a note for the summary of a program to which the accident applies, if the user has not asked for it.
 	Offer string
 	// Strong accidents find nearly all mistakes, so the plan begins with them. Begins is the point that it takes first.
@@ -57,6 +58,26 @@ type Accident struct {
 	Begins Position
 	// First are its runs at the very beginning of the plan of a command.
 	First []FirstRun
+}
+
+// Policy is how a strict test treats an accident. The zero value treats it as any other exploration does.
+type Policy struct {
+	accident.Variant
+	// FullOutage lets the accident last at least as long as it does by hand, if the test has the time.
+	FullOutage bool
+	// ExactOutage lets it last as long as the user asks, in spite of [Accident.Outage]. The default of a strict test is long
+	// already, so a short outage is meant.
+	ExactOutage bool
+	// Combines are the accidents whose faults this one has too. Unless --also names it, its runs are extras, which package plan
+	// explains. Then only a strict test has it, even with --also all, and it is left out if one of these is skipped.
+	Combines []accident.Kind
+}
+
+// Brief returns the policy without what keeps the cluster broken for longer than the user asks.
+func (p Policy) Brief() Policy {
+	p.StaysDown = false
+	p.FullOutage = false
+	return p
 }
 
 // FirstRun puts an accident among the first runs, at the first point of some kind. A lower rank comes earlier, and equal

@@ -101,6 +101,7 @@ var Accidents = []*Accident{
 	{
 		Name: accident.SilentConnection, Outage: longOutage, Applies: anywhere,
 		Planned: OnRequest, Strong: true, Begins: FirstPoint, First: askedFor,
+		Strict: Policy{FullOutage: true},
 	},
 	{
 		Name: "kill-before-write", Stage: killBeforeWrite, Story: "the program is killed before WHAT is stored, and starts again",
@@ -109,14 +110,17 @@ var Accidents = []*Accident{
 		Effect: judge.Kills,
 	},
 	{Name: accident.LeaderMoves, Applies: anywhere},
-	{Name: accident.CrashBeforeWrite, Applies: anywhere},
+	{Name: accident.CrashBeforeWrite, Applies: anywhere, Strict: Policy{Variant: accident.Variant{StaysDown: true}}},
 	{Name: accident.TooFewReplicas, Applies: anywhere},
 	{Name: accident.Pause, Applies: anywhere, FreezesBroker: true},
 	{Name: accident.UncleanElection, Applies: anywhere},
 	{
-		Name: accident.UnnoticedCrash, Outage: longOutage, Applies: atRecords,
+		Name: accident.UnnoticedCrash, Outage: longOutage, Applies: atRecords, EngineLacks: "Kafka's own timings on Apache Kafka",
 		Planned: OnRequest, Strong: true, First: askedFor,
-		Combines: []accident.Kind{accident.CrashBeforeWrite, accident.CrashBeforeReplication, accident.CrashBeforeAnswer, accident.NoLeader},
+		Strict: Policy{
+			Variant: accident.Variant{StaysDown: true}, ExactOutage: true,
+			Combines: []accident.Kind{accident.CrashBeforeWrite, accident.CrashBeforeReplication, accident.CrashBeforeAnswer, accident.NoLeader},
+		},
 	},
 }
 

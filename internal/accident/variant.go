@@ -1,0 +1,18 @@
+package accident
+
+// Variant makes an accident harsher than it is by hand. The zero value changes nothing.
+type Variant struct {
+	// StaysDown keeps the leader of [CrashBeforeWrite] or [UnnoticedCrash] down until [Handle.End], if the topics that the
+	// program needs can be written to without it. That shows a client that never looks for the next leader.
+	StaysDown bool
+}
+
+// Setup is what [ArmWith] takes beyond the [Accident] that users can describe.
+type Setup struct {
+	Variant
+	// Needs reports whether the program needs a topic. StaysDown requires it.
+	Needs func(topic string) bool
+	// Target is for a topic whose name is not known yet. Unless it is nil, it is asked at each request, and replaces the
+	// target of the accident.
+	Target func() Target
+}
