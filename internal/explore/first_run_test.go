@@ -32,6 +32,21 @@ var firstRunSubjects = map[string]subject{
 			}
 		},
 	},
+	"ignored topic that the first run leaves empty": {
+		options: onlyWith("write-refused", minikafka.ExploreOptions{Ignore: []string{"metrics"}}), passes: true, want: "2 were fine",
+		test: inTurn(twoOrders, func(t *testing.T, c *minikafka.Cluster) {
+			c.CreateTopic("metrics", 1)
+			if !c.FirstRun() {
+				_ = sendTo(t, c, "metrics", "sample")
+			}
+		}),
+	},
+	"topic that the first run leaves empty": {options: earlyCrash, want: `@bills/0#1`, test: inTurn(twoOrders, func(t *testing.T, c *minikafka.Cluster) {
+		c.CreateTopic("bills", 1)
+		if !c.FirstRun() {
+			sendTwo(t, c, "bills", acks1...)
+		}
+	})},
 	"clock that advances during the first run": {options: earlyCrash, passes: true, want: `@bills-\.\.\./0#1`, test: func(t *testing.T, c *minikafka.Cluster) {
 		now := 0x6b37041b
 		if c.FirstRun() {
@@ -41,4 +56,10 @@ var firstRunSubjects = map[string]subject{
 		c.CreateTopic(topic, 1)
 		sendTwo(t, c, topic)
 	}},
+}
+
+func TestReplayOfAnAliasThatATopicNoLongerGets(t *testing.T) {
+	t.Parallel()
+	out, passed := goTest(t, "topic that the first run leaves empty", `^TestSubject$/^crash-before-replication@\.\.\.$/^0#2$`)
+	checkFailure(t, out, passed, "1 run with an accident: 1 run lost records")
 }

@@ -245,7 +245,7 @@ func TestOrderBesideFailedSends(t *testing.T) {
 func TestGapsOfAliases(t *testing.T) {
 	t.Parallel()
 	e := explored("orders", "bills-*", "bills-*.2")
-	e.baseline.Aliases = alias.Learn([]string{"orders", "bills-ab", "bills-cd"}, []string{"orders", "bills-ef", "bills-gh"})
+	e.baseline.Aliases = alias.Learn(e.rules.Ignores, []string{"orders", "bills-ab", "bills-cd"}, []string{"orders", "bills-ef", "bills-gh"})
 	notRun(accident.NoLeader, "bills-*")(e)
 	const want = `^.*timeouts of bills-\*.*not tried.*\n.*sends to bills-\*\.2.*random.*$`
 	if gaps, err := e.weigh(); err != nil || !matches(linesOf(gaps), want) {

@@ -21,29 +21,21 @@ import (
 
 // learnAliases compares the names in the runs without faults, and in the runs that the user has chosen.
 func (e *explorer) learnAliases(runs []run.Result, chosen []scenario.Scenario) {
-	e.aliases = alias.Learn(runs[0].Topics, e.otherNames(&runs[len(runs)-1]))
-	for i := range runs {
-		e.aliases, _ = e.aliases.WithRenumbered(runs[i].Topics)
+	// The run that was set aside and the last one come first, because they leave a clock most time to advance.
+	var others [][]string
+	if e.firstRun != nil {
+		others = append(others, e.firstRun.Topics)
 	}
+	for i := len(runs) - 1; i > 0; i-- {
+		others = append(others, runs[i].Topics)
+	}
+	e.aliases = alias.Learn(e.rules.Ignores, runs[0].Topics, others...)
 	for _, s := range chosen {
 		e.aliases = e.aliases.With(s.Topic)
-	}
-}
-
-// otherNames returns the topics that those of the baseline are compared with. The run that was set aside gives those with
-// records, because its reader leaves a clock most time to advance. It cannot give the others, which its teardown may have deleted.
-func (e *explorer) otherNames(last *run.Result) []string {
-	if e.firstRun == nil {
-		return last.Topics
-	}
-	names := e.firstRun.UsedTopics()
-	used := slices.Concat(names, last.UsedTopics())
-	for _, topic := range last.Topics {
-		if !slices.Contains(used, topic) {
-			names = append(names, topic)
+		if e.firstRun != nil {
+			e.aliases = e.aliases.WithUnused(s.Topic, e.firstRun.UsedTopics())
 		}
 	}
-	return names
 }
 
 // inFilter returns the runs that the Filter names.

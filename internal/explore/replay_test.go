@@ -67,12 +67,23 @@ func losesIn(format string, runsPerSecond int) subject {
 	}}
 }
 
+// losesInADeclaredTopic returns a careless test whose topic has another name in each process.
+func losesInADeclaredTopic() subject {
+	topic := fmt.Sprint("rides-", 1798770000+os.Getpid())
+	options := func(o *minikafka.Options) {
+		earlyCrash(o)
+		minikafka.Topic(topic, 1)(o)
+	}
+	return subject{options: options, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) { sendTwo(t, c, topic, acks1...) }}
+}
+
 var spellingSubjects = map[string]subject{
 	"dot before a name per run": losesIn("taxi.rides.NOW", 1),
 	"dots around a clock":       losesIn("taxi.NOWZ.rides", 3),
 	"clock that stands still":   losesIn("rides-NOW", 100),
 	"dots in a fixed name":      losesIn("taxi...rides", 1),
 	"clock with few digits":     losesIn("rides-SHORT", 3),
+	"clock in a declared name":  losesInADeclaredTopic(),
 }
 
 func TestReplayOfEachSpelling(t *testing.T) {

@@ -8,10 +8,11 @@ package alias
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 const (
@@ -39,19 +40,22 @@ func (n Names) Real(topic string) string { return cmp.Or(n[topic], topic) }
 
 // Set has the aliases of a test. The zero value has none.
 type Set struct {
-	// first and second are the topics of the two runs that were compared.
-	first, second []string
-	// fixed are the topics that keep their names.
-	fixed   []string
-	varying []varying
+	// first, others and ignores are the arguments of [Learn].
+	first   []string
+	others  [][]string
+	ignores func(name string) bool
 	// chosen has the aliases that replays have asked for, by the topics of the first run.
 	chosen map[string]string
+	// varying follows from the fields above. All other topics of the first run are fixed.
+	varying []varying
 }
 
 // varying is a topic whose name differs between runs.
 type varying struct {
 	// topic is its name in the first run.
 	topic, alias string
+	// pattern is that name with stars for the parts that change. Twins have the same one.
+	pattern string
 	// kept are the words of its name that another run has too.
 	kept []string
 }
@@ -62,32 +66,73 @@ var (
 	stars = regexp.MustCompile(`\*([-_.]*\*)+`)
 )
 
-// Learn compares the topics of two runs. Each list begins with those that have got records, in that order.
-func Learn(first, second []string) Set { return learn(first, second, nil) }
+// Learn decides which topics of some runs are the same. Each list begins with those that have got records, in that order.
+//
+//  1. A name that the test declares is fixed, because each run lists it. So is a name that it ignores, unless it ignores
+//     the alias too, as with "metrics-*".
+//  2. Any other topic of the first run gets an alias if a run has a new name in its place. The earliest such run among
+//     the others decides which words the alias keeps.
+//  3. A topic that some runs only lack is fixed.
+func Learn(ignores func(name string) bool, first []string, others ...[]string) Set {
+	return Set{first: first, others: others, ignores: ignores}.decide()
+}
 
-func learn(first, second []string, chosen map[string]string) Set {
-	s := Set{first: first, second: second, chosen: chosen}
-	var others []string
-	for _, topic := range second {
-		if !slices.Contains(first, topic) {
-			others = append(others, words(topic)...)
+// decide applies the rules of [Learn].
+func (s Set) decide() Set {
+	renamed := map[string]varying{}
+	for _, other := range slices.Backward(s.others) {
+		s.varying = s.missingIn(other)
+		for _, alias := range s.Match(other) {
+			if v, found := byAlias(s.varying, alias); found {
+				renamed[v.topic] = v
+			}
 		}
 	}
-	seen := map[string]int{}
-	for _, topic := range first {
-		if slices.Contains(second, topic) {
-			s.fixed = append(s.fixed, topic)
-			continue
+	s.varying = nil
+	for _, topic := range s.first {
+		if v, is := renamed[topic]; is {
+			v.alias = cmp.Or(s.chosen[topic], numbered(s.varying, v.pattern))
+			s.varying = append(s.varying, v)
 		}
-		v := varying{topic: topic, alias: aliasOf(topic, others), kept: among(words(topic), others)}
-		seen[v.alias]++
-		if n := seen[v.alias]; n > 1 { // No word tells it from an earlier topic, so they are numbered.
-			v.alias += fmt.Sprint(".", n)
-		}
-		v.alias = cmp.Or(chosen[topic], v.alias)
-		s.varying = append(s.varying, v)
 	}
 	return s
+}
+
+// missingIn returns the topics of the first run that may have another name in a run, because it lacks them.
+func (s Set) missingIn(other []string) (missing []varying) {
+	var newWords []string
+	for _, topic := range other {
+		if !slices.Contains(s.first, topic) {
+			newWords = append(newWords, words(topic)...)
+		}
+	}
+	for _, topic := range s.first {
+		v := varying{topic: topic, pattern: aliasOf(topic, newWords), kept: among(words(topic), newWords)}
+		v.alias = numbered(missing, v.pattern)
+		if !slices.Contains(other, topic) && s.mayHave(topic, v.alias) {
+			missing = append(missing, v)
+		}
+	}
+	return missing
+}
+
+// mayHave reports whether a topic may have an alias. An ignored topic must stay ignored.
+func (s Set) mayHave(topic, alias string) bool { return !s.ignores(topic) || s.ignores(alias) }
+
+// numbered returns the alias for a pattern. It has a number if no word tells the topic from an earlier one.
+func numbered(earlier []varying, pattern string) string {
+	if twins := lists.Filter(earlier, func(v varying) bool { return v.pattern == pattern }); len(twins) > 0 {
+		return fmt.Sprint(pattern, ".", len(twins)+1)
+	}
+	return pattern
+}
+
+// byAlias returns the topic that has an alias.
+func byAlias(all []varying, alias string) (_ varying, found bool) {
+	if i := slices.IndexFunc(all, func(v varying) bool { return v.alias == alias }); i >= 0 {
+		return all[i], true
+	}
+	return varying{}, false
 }
 
 // words returns the words of a name, apart from numbers, which may be a counter or a time. A word that ends in a number
@@ -137,14 +182,17 @@ func (s Set) Empty() bool { return len(s.varying) == 0 }
 
 // Has reports whether a name is the alias of a topic of the first run.
 func (s Set) Has(name string) bool {
-	return slices.ContainsFunc(s.varying, func(v varying) bool { return v.alias == name })
+	_, found := byAlias(s.varying, name)
+	return found
 }
 
-// Varies reports whether a topic of the first run has another name in the second, and is not just missing there.
+// Varies reports whether a topic of the first run has an alias.
 func (s Set) Varies(topic string) bool {
-	own := s.Match(s.first)[topic]
-	return slices.Contains(slices.Collect(maps.Values(s.Match(s.second))), own)
+	return slices.ContainsFunc(s.varying, func(v varying) bool { return v.topic == topic })
 }
+
+// isFixed reports whether a name is that of a topic of the first run without an alias.
+func (s Set) isFixed(topic string) bool { return slices.Contains(s.first, topic) && !s.Varies(topic) }
 
 // Match returns the aliases of the topics of a run, which are in the order of [Learn]. Further topics at the end of the list
 // do not change the aliases of the others.
@@ -152,18 +200,21 @@ func (s Set) Match(topics []string) map[string]string {
 	aliases := map[string]string{}
 	free := slices.Clone(s.varying)
 	for _, topic := range topics {
-		if slices.Contains(s.fixed, topic) {
+		if s.isFixed(topic) {
 			continue
 		}
-		if i := closest(free, words(topic)); i >= 0 {
-			aliases[topic] = free[i].alias
-			free = slices.Delete(free, i, i+1)
+		candidates := lists.Filter(free, func(v varying) bool { return s.mayHave(topic, v.alias) })
+		if i := closest(candidates, words(topic)); i >= 0 {
+			aliases[topic] = candidates[i].alias
+			free = slices.DeleteFunc(free, func(v varying) bool { return v.topic == candidates[i].topic })
 			continue
 		}
 		// A new topic may be named after a known one, as that for its dead letters is.
 		isOrigin := func(other string) bool { return Is(aliases[other]) && strings.Contains(topic, other) }
 		if i := slices.IndexFunc(topics, isOrigin); i >= 0 {
-			aliases[topic] = strings.Replace(topic, topics[i], aliases[topics[i]], 1)
+			if alias := strings.Replace(topic, topics[i], aliases[topics[i]], 1); s.mayHave(topic, alias) {
+				aliases[topic] = alias
+			}
 		}
 	}
 	return aliases

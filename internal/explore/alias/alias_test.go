@@ -6,7 +6,35 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/explore/alias"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 )
+
+func ignoring(patterns string) func(string) bool {
+	return judge.Rules{Ignored: strings.Fields(patterns)}.Ignores
+}
+
+func TestIgnoredTopicsStayIgnored(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ ignored, first, second, later, want string }{
+		"before a random name":      {"metrics", "ab", "cd", "metrics ef", "- *"},
+		"in the place of another":   {"metrics", "metrics", "marker", "metrics dead", "- -"},
+		"with another number":       {"shard-1", "shard-1", "shard-1", "shard-2", "-"},
+		"as another number":         {"shard-2", "shard-1", "shard-1", "shard-2", "-"},
+		"pattern without a star":    {"beats-??", "beats-ab", "beats-cd", "beats-ef", "-"},
+		"named after its run":       {"beats-without-faults*", "beats-without-faults", "beats-without-faults_01", "beats-pause", "beats-without-faults*"},
+		"named after another topic": {"orders-??.DLT", "orders-ab", "orders-cd", "orders-ef orders-ef.DLT", "orders-* -"},
+	} {
+		later := strings.Fields(c.later)
+		set, changed := alias.Learn(ignoring(c.ignored), strings.Fields(c.first), strings.Fields(c.second)).WithRenumbered(later)
+		var got []string
+		for _, topic := range later {
+			got = append(got, cmp.Or(set.Match(later)[topic], "-"))
+		}
+		if strings.Join(got, " ") != c.want || changed {
+			t.Errorf("%s: got %v and %v, want %s", name, got, changed, c.want)
+		}
+	}
+}
 
 func TestMatch(t *testing.T) {
 	t.Parallel()
@@ -34,7 +62,7 @@ func TestMatch(t *testing.T) {
 		"long":                {strings.Repeat("a", 99) + "-ab", strings.Repeat("a", 99) + "-cd", strings.Repeat("a", 99) + "-ef", "*" + strings.Repeat("a", 58) + "-*"},
 	} {
 		later := strings.Fields(c.later)
-		aliases := alias.Learn(strings.Fields(c.first), strings.Fields(c.second)).Match(later)
+		aliases := alias.Learn(ignoring(""), strings.Fields(c.first), strings.Fields(c.second)).Match(later)
 		var got []string
 		for _, topic := range later {
 			got = append(got, cmp.Or(aliases[topic], "-"))
@@ -47,7 +75,7 @@ func TestMatch(t *testing.T) {
 
 func TestTwin(t *testing.T) {
 	t.Parallel()
-	set := alias.Learn([]string{"orders-ab", "bills-ab", "bills-cd"}, []string{"orders-ef", "bills-ef", "bills-gh"})
+	set := alias.Learn(ignoring(""), []string{"orders-ab", "bills-ab", "bills-cd"}, []string{"orders-ef", "bills-ef", "bills-gh"})
 	for _, c := range []struct{ topic, used, want string }{
 		{"bills-*.2", "orders-* bills-* bills-*.2", "bills-*"},
 		{"bills-*.2", "orders-* bills-*.2", ""},
@@ -73,8 +101,8 @@ func TestNamesThatChangeLater(t *testing.T) {
 		"a run that has ended early": {"shard-1 shard-2", "shard-1", "-"},
 	} {
 		usual, later := strings.Fields(c.usual), strings.Fields(c.later)
-		learned, changed := alias.Learn(usual, usual).WithRenumbered(later)
-		replayed := alias.Learn(usual, usual)
+		learned, changed := alias.Learn(ignoring(""), usual, usual).WithRenumbered(later)
+		replayed := alias.Learn(ignoring(""), usual, usual)
 		for known := range strings.FieldsSeq(c.want) {
 			replayed = replayed.With(known)
 		}

@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// A name with the time in seconds can be the same in the two runs that [Learn] compares. The methods in this file learn again, as
-// if the second run had used another name.
+// A name with the time in seconds can be the same in all runs that [Learn] compares. The methods in this file learn again, as
+// if a further run had used another name.
 
 var number = regexp.MustCompile(`\d+`)
 
 // WithRenumbered gives an alias to each topic that a later run lacks, if it has a new topic whose name differs only in its
 // numbers. It reports whether there is such a topic.
 func (s Set) WithRenumbered(later []string) (_ Set, changed bool) {
-	for _, known := range s.fixed {
+	before := len(s.varying)
+	for _, known := range s.first {
 		replaces := func(topic string) bool {
 			return !slices.Contains(s.first, topic) && differOnlyInNumbers(topic, known)
 		}
-		if i := slices.IndexFunc(later, replaces); i >= 0 && !slices.Contains(later, known) {
+		if i := slices.IndexFunc(later, replaces); i >= 0 && s.isFixed(known) && !slices.Contains(later, known) {
 			s = s.withRenamed(known, later[i])
-			changed = true
 		}
 	}
-	return s, changed
+	return s, len(s.varying) > before
 }
 
 func differOnlyInNumbers(a, b string) bool {
@@ -30,7 +30,8 @@ func differOnlyInNumbers(a, b string) bool {
 }
 
 func (s Set) withRenamed(old, name string) Set {
-	second := slices.Clone(s.second)
-	second[slices.Index(second, old)] = name
-	return learn(s.first, second, s.chosen)
+	further := slices.Clone(s.first)
+	further[slices.Index(further, old)] = name
+	s.others = append(slices.Clip(s.others), further)
+	return s.decide()
 }

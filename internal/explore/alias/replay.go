@@ -33,19 +33,28 @@ func InRun(topic string) string { return strings.ReplaceAll(topic, star, dots) }
 func FromRun(text string) string { return spelledStar.ReplaceAllString(text, star+"$1") }
 
 // With makes the name in a replay the alias of the topic that it stands for, if there is one. That name has no star if the
-// earlier exploration ended before the clock advanced.
+// earlier exploration ended before the clock advanced. The topic may be a declared one, which each process can name anew.
 func (s Set) With(name string) Set {
 	topic := s.meantBy(name)
-	if topic == "" || slices.Contains(s.fixed, name) {
+	if topic == "" || s.isFixed(name) {
 		return s
 	}
-	chosen := map[string]string{topic: name}
-	maps.Copy(chosen, s.chosen)
-	s = learn(s.first, s.second, chosen)
-	if slices.Contains(s.fixed, topic) {
-		return s.withRenamed(topic, topic+"-0") // Any other name with the same words will do.
+	return s.withChosen(topic, name)
+}
+
+// WithUnused is [Set.With] for a replay of a release that gave an alias to each topic that one run had not used.
+func (s Set) WithUnused(name string, used []string) Set {
+	if v, found := byAlias(s.missingIn(used), name); found && !s.Has(name) {
+		return s.withChosen(v.topic, name)
 	}
 	return s
+}
+
+func (s Set) withChosen(topic, name string) Set {
+	chosen := map[string]string{topic: name}
+	maps.Copy(chosen, s.chosen)
+	s.chosen = chosen
+	return s.withRenamed(topic, topic+"-0") // Any other name with the same words will do.
 }
 
 // meantBy returns the topic of the first run that fits the name in a replay best, or "".
@@ -95,7 +104,7 @@ func hasClock(name string) bool {
 
 // fits reports whether a topic's name can change, and has the same labels as an alias.
 func (s Set) fits(topic, name string) bool {
-	if slices.Contains(s.fixed, topic) && !number.MatchString(topic) {
+	if s.isFixed(topic) && !number.MatchString(topic) {
 		return false
 	}
 	wanted, own := labels(words(InRun(cutWord.ReplaceAllString(name, "")))), labels(s.keptWords(topic))
@@ -125,7 +134,7 @@ func (s Set) keptWords(topic string) []string {
 // distance orders the topics that fit an alias. The best has most of its words, is likely to change, and has fewest labels.
 func (s Set) distance(topic, name string) []int {
 	unlikely := 0
-	if slices.Contains(s.fixed, topic) && !hasClock(topic) {
+	if s.isFixed(topic) && !hasClock(topic) {
 		unlikely = 1
 	}
 	kept := s.keptWords(topic)

@@ -47,7 +47,7 @@ func TestEachSpellingCanBeReplayed(t *testing.T) {
 		learn := func() (alias.Set, []string, time.Time) {
 			now := time.Unix(1798770000+random.Int64N(1e8), 0).UTC()
 			first := topicsAt(now)
-			return alias.Learn(first, topicsAt(now.Add(time.Duration(random.IntN(2))*time.Second))), first, now
+			return alias.Learn(ignoring(""), first, topicsAt(now.Add(time.Duration(random.IntN(2))*time.Second))), first, now
 		}
 		explored, topics, _ := learn()
 		for i, name := range topics {
@@ -96,7 +96,7 @@ func TestTopicOfAReplay(t *testing.T) {
 		{"shop-bills-*", "shop-orders-120000 shop-bills", ""},
 	} {
 		topics, got := strings.Fields(c.topics), ""
-		for topic := range alias.Learn(topics, topics).With(c.name).Match(topics) {
+		for topic := range alias.Learn(ignoring(""), topics, topics).With(c.name).Match(topics) {
 			got += topic
 		}
 		if got != c.want {
@@ -107,7 +107,7 @@ func TestTopicOfAReplay(t *testing.T) {
 
 func TestStaleReplayTakesNoOtherRandomTopic(t *testing.T) {
 	t.Parallel()
-	set := alias.Learn([]string{"orders-dead-x7f3", "bills-v1-x7f3"}, []string{"orders-dead-9k2q", "bills-v1-9k2q"})
+	set := alias.Learn(ignoring(""), []string{"orders-dead-x7f3", "bills-v1-x7f3"}, []string{"orders-dead-9k2q", "bills-v1-9k2q"})
 	for _, name := range []string{"orders-*", "bills-*", "bills-v2-*", "*"} {
 		if set.With(name).Has(name) {
 			t.Errorf("%s has got a topic", name)

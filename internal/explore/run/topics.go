@@ -124,12 +124,12 @@ func (r *Run) target() accident.Target {
 	return target
 }
 
-// needs reports whether the program uses a topic without faults, or a coordinator may.
+// needs reports whether the program uses a topic without faults, or a coordinator may. Any run may use an ignored topic.
 func (r *Run) needs(topic string) bool {
 	written, _, _ := r.topics.snapshot()
 	name := cmp.Or(r.Baseline.Aliases.Match(distinct(written, []string{topic}))[topic], topic)
 	_, writes := r.Baseline.Replicas[name]
-	return writes || r.Baseline.Reads[name] || strings.HasPrefix(name, "__")
+	return writes || r.Baseline.Reads[name] || r.Rules.Ignores(name) || strings.HasPrefix(name, "__")
 }
 
 // AddTopics adds what a test has done with its topics. A deleted topic has the settings that it had without faults.
@@ -142,7 +142,7 @@ func (r *Run) AddTopics(o *Observation) {
 		}
 	}
 	existing := r.Cluster.Topics()
-	o.Topics = distinct(written, existing, o.Sent, o.UnknownTopics)
+	o.Topics = distinct(written, existing, o.Sent, o.UnknownTopics, r.provided)
 	o.AtFirstRecord = atFirstRecord
 	o.Requested = requested
 	for _, topic := range written {

@@ -144,10 +144,11 @@ func TestRequestedSettings(t *testing.T) {
 func TestNamesInARun(t *testing.T) {
 	t.Parallel()
 	r := &Run{Spec: Spec{Baseline: &scenario.Baseline{
-		Aliases:  alias.Learn([]string{"orders-ab", "bills-ab", "input"}, []string{"orders-cd", "bills-cd", "input"}),
+		Aliases:  alias.Learn(judge.Rules{}.Ignores, []string{"orders-ab", "bills-ab", "input"}, []string{"orders-cd", "bills-cd", "input"}),
 		Replicas: map[string]int{"orders-*": 3}, Reads: map[string]bool{"input": true},
 	}}}
-	for topic, want := range map[string]bool{"orders-ef": true, "input": true, "__consumer_offsets": true, "other": false} {
+	r.Rules.Ignored = []string{"metrics"}
+	for topic, want := range map[string]bool{"orders-ef": true, "metrics": true, "input": true, "__consumer_offsets": true, "other": false} {
 		if got := r.needs(topic); got != want {
 			t.Errorf("needs(%s) is %v, want %v", topic, got, want)
 		}
