@@ -1,12 +1,14 @@
 import static io.github.minikafka.Explore.explore;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import shop.Outcomes;
 
 /** A test may leave the runs of explore to a method that it inherits, or to one of an outer class. */
@@ -45,8 +47,34 @@ class HelpersExploreTest {
         }
     }
 
+    interface LongerName {
+        default Executable getExecutablePath() {
+            return () -> DynamicTest.dynamicTest("unused", () -> {});
+        }
+    }
+
+    interface OtherType {
+        default String getExecutable(String name) {
+            return DynamicTest.dynamicTest(name, () -> {}).getDisplayName();
+        }
+    }
+
+    interface OtherClass {
+        default Executable getExecutable() {
+            return () -> {};
+        }
+    }
+
+    static class WithSimilarMethods implements LongerName, OtherType, OtherClass {
+        @Test
+        void similar() {
+            explore(kafka -> fail(), Stream.of(ONE_CRASH).toArray(String[]::new));
+        }
+    }
+
     @Test
     void suite() {
-        Outcomes.require(2, Map.of("plain()", "Lost: "), WithHelper.class, WithUnusedHelper.class);
+        var failures = Map.of("plain()", "Lost: ", "similar()", "fails without faults");
+        Outcomes.require(2, failures, WithHelper.class, WithUnusedHelper.class, WithSimilarMethods.class);
     }
 }

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Looks at the code that has called explore. JUnit does not tell a library when a test ends, so it cannot be checked then. */
 final class Callers {
@@ -35,7 +36,14 @@ final class Callers {
         } else {
             classes.add(caller);
         }
-        return classes.stream().anyMatch(type -> classFile(type).contains("getExecutable"));
+        return classes.stream().anyMatch(Callers::callsGetExecutable);
+    }
+
+    /** A call has three constants: the class, the name and the type of its method. Each follows its length in two bytes. */
+    private static boolean callsGetExecutable(Class<?> type) {
+        String file = classFile(type);
+        return Stream.of("org/junit/jupiter/api/DynamicTest", "getExecutable", "()Lorg/junit/jupiter/api/function/Executable;")
+                .allMatch(constant -> file.contains("\0" + (char) constant.length() + constant));
     }
 
     /** A class that has a stream only in the signature of explore does not pass the runs to another class. */
