@@ -174,6 +174,8 @@ func TestDoubtfulLinesAreNamed(t *testing.T) {
 	for text, says := range map[string]string{
 		"// exported\n" + `{"value":"a"}`:              "line 2 looks like a record",
 		`{"key":"1","value":"a","note":"b"}`:           "line 1 looks like a record",
+		`{"key":"1","payload":"a","note":"b"}`:         "line 1 looks like a record",
+		`{"id":1,"payload":"a"}`:                       "",
 		`{"id":1}` + "\n\n":                            "line 2 is blank",
 		`{"time":"2026-01-31T12:00:00Z","value":21.5}`: `only its field "value"`,
 		`{"ts":1,"payload":"on"}`:                      `only its field "payload"`,
@@ -190,6 +192,30 @@ func TestDoubtfulLinesAreNamed(t *testing.T) {
 		err := f.readInputs(&said)
 		if err != nil || !strings.Contains(said.String(), says) || (says == "") != (said.Len() == 0) {
 			t.Errorf("%q: %v, %s", text, err, &said)
+		}
+	}
+}
+
+func TestBytesThatWereSavedAsJSONAreNamedOnce(t *testing.T) {
+	t.Parallel()
+	const plain, buffer = `{"key":"1","value":"a"}`, `{"type":"Buffer","data":[55]}`
+	_, env := clusterControl(t)
+	for _, row := range []struct{ first, later, says string }{
+		{plain, `{"key":` + buffer + `,"value":"a"}`, "line 2 has a Buffer"},
+		{plain, `{"value":` + buffer + `}`, "line 2 has a Buffer"},
+		{buffer, buffer, "line 1 has a Buffer"},
+		{`{"key":"1","payload":{},"value_schema_id":7}`, plain, "line 1 has a schema id"},
+		{plain, `{"key":{},"key_schema_id":7,"payload":null}`, "line 2 has a schema id"},
+		{plain, `{"key":"Buffer","value":[55],"headers":{"a":` + buffer + `}}`, ""},
+		{plain, `{"payload":{"value_schema_id":7,"photo":` + buffer + `}}`, ""},
+	} {
+		path := namedFile(t, "in.jsonl", row.first+"\n"+row.later+"\n"+row.later)
+		for _, format := range []string{"auto", "json"} {
+			code, _, stderr := command(t, env, "produce", "orders", "--format", format, "--file", path)
+			warnsOnce := strings.Contains(stderr, row.says) && strings.Count(stderr, "counts as JSON") == 1
+			if code != 0 || (row.says == "" && stderr != "") || (row.says != "" && !warnsOnce) {
+				t.Errorf("%q as %s: exit %d, %s", row, format, code, stderr)
+			}
 		}
 	}
 }
@@ -225,11 +251,18 @@ func TestPropertiesWinOverTheNameOfAFile(t *testing.T) {
 		"headers.json":   {"parse.headers=true", "a:1\t{}\n", "={}", false},
 		"nulls.json":     {"null.marker=0", "{}\n0\n", "={} =", false},
 		"some-keys.json": {"parse.key=true ignore.error=true", "{}\n2\t{}\n", "={} 2={}", false},
+		"dates.json":     {"parse.key=true", "2026-01-31 \t{}\n", "2026-01-31 ={}", false},
+		"dashes.json":    {"parse.key=true key.separator=-", "1-2\n", "1=2", false},
+		"marker.json":    {"null.marker=-", "1 2\n-\n", "=1 2 =", false},
 		// These properties have no effect.
 		"one-line.json": {"parse.key=false key.separator=: ignore.error=true", record + record, "1=book 1=book", false},
 		"blank.jsonl":   {"parse.key=false", "{}\n\n", "={} =", true},
 		// The properties of explore are for all its inputs, of which only some may have lines.
 		"records.jsonl": {"parse.key=true key.separator=:", record + "\n\n", "1=book", true},
+		"two.json":      {"null.marker=NULL", `{"a":1} {"a":2}`, `={"a":1} ={"a":2}`, true},
+		"two.jsonl":     {"parse.key=true key.separator=:", record + record, "1=book 1=book", true},
+		"two-tabs.json": {"null.marker=NULL", "{}\n{}\t{\n}", "={} ={} ={}", true},
+		"two-null.json": {"null.marker=null", "null\n{} {}", "= ={} ={}", true},
 		"array.json":    {"parse.key=true", "[\n\t" + record + "\n]", "1=book", true},
 	} {
 		path := namedFile(t, name, row.text)

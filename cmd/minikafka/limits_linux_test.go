@@ -9,13 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/limits"
-	"github.com/minikafka/minikafka/internal/command/fixtures"
-	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // capped is a command that has 2 GB of memory. The race detector would need more.
@@ -95,18 +94,22 @@ func TestClusterSurvivesAnEndlessRequest(t *testing.T) {
 
 func TestAFixtureOf200MBLoads(t *testing.T) {
 	t.Parallel()
-	const megabyte, lines = 1_000_000, 200
-	path := namedFile(t, "large.txt", strings.Repeat(strings.Repeat("a", megabyte)+"\n", lines))
-	file, err := loadFile(path, fixtures.Lines{}, io.Discard)
-	if err != nil {
+	const lineBytes, lines = 1000, 200_000
+	path := namedFile(t, "large.txt", strings.Repeat(strings.Repeat("a", lineBytes-1)+"\n", lines))
+	p := newPlace(t)
+	control := "--control=" + filepath.Join(p.dir, "control")
+	p.start(p.capped("serve", "--listen=127.0.0.1:0", "--brokers=1", "--topic=large:1", control))
+	cmd := p.capped("produce", "large", "--format=auto", "--file", path, control)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	read := 0
-	_, err = file.Read(fixtures.Lines{}, fixtures.JSON{}, fixtures.MaxLineBytes, func(_ int, r cluster.Record) error {
-		read += len(r.Value)
-		return nil
-	})
-	if err != nil || read != lines*megabyte {
-		t.Errorf("read %d bytes: %v", read, err)
+	defer bounded(cmd)()
+	if err := cmd.Wait(); err != nil {
+		t.Fatalf("%v: %.500s", err, &stderr)
+	}
+	if next := p.must("produce", "large", "last", control); !strings.Contains(next, strconv.Itoa(lines)) {
+		t.Errorf("want the offset %d for the next record: %s", lines, next)
 	}
 }
