@@ -470,3 +470,21 @@ def test_shop(kafka):
 """)
     result = pytester.runpytest_subprocess("--quiet", timeout=600)
     result.stdout.fnmatch_lines(["*fails without faults*"])
+
+
+@pytest.mark.parametrize(("timeout", "has_time"), [(600, False), (1200, True)])
+def test_extra_runs_give_way_to_pytest_timeout(pytester: pytest.Pytester, timeout: int, has_time: bool) -> None:
+    result = run(pytester, """
+import time, types
+
+# The test seems to have begun ten minutes ago, while the real timer is far from its end.
+minikafka._pytest_explore.time = types.SimpleNamespace(time=lambda: time.time() - 600)
+SKIP = "--skip=write-refused,leader-moves,too-few-replicas,pause,unclean-election"
+
+@minikafka.explore("--strict", "--outage=100ms", SKIP, topics=["orders:1,min.insync.replicas=2"])
+def test_shop(kafka):
+    sell(connect(kafka))
+    kafka.sent("orders", "a book", None)
+""", f"--timeout={timeout}")
+    result.assert_outcomes(passed=1)
+    assert ("Not tested: the accident unnoticed-crash" in result.stdout.str()) != has_time

@@ -36,3 +36,14 @@ test('a client of another cluster', async ({ sell, elsewhere }) => {
 }, 600_000)
 
 test('the default timeout', () => expect(explore(() => new Promise(() => {}))()).rejects.toThrow('timeout of 5000 ms'))
+
+test.for([0, 600_000])('extra runs need time, of which %i ms are spent', { timeout: 600_000 }, async (spentMs, { sell, task }) => {
+  task.result.startTime -= spentMs // The real timer stays far from its end.
+  const lines = []
+  const explored = explore(async (kafka) => kafka.sent('orders', 'a book', await sell(kafka, -1).catch((error) => error)), {
+    topics: ['orders:1,min.insync.replicas=2'],
+    options: ['--strict', '--outage=100ms', '--accept=undelivered', '--skip=write-refused,leader-moves,too-few-replicas,pause,unclean-election'],
+  })
+  await explored({ diagnostic: (line) => lines.push(line) })
+  expect(lines.join().includes('Not tested: the accident unnoticed-crash')).toBe(spentMs > 0)
+})

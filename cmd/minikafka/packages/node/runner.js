@@ -88,19 +88,19 @@ function parameters(test) {
 /**
  * What jest or vitest knows of the running test. Neither has an API for it, so it may be unknown.
  * @param {any[]} args of the test
- * @returns {{ timeoutMs?: number, alone?: boolean }} alone: no other test runs at the same time
+ * @returns {{ timeoutMs?: number, startMs?: number, alone?: boolean }} startMs: in Unix time; alone: no other test runs at the same time
  */
 function runningTest(args) {
   const scope = /** @type {any} */ (globalThis)
   const vitest = scope.__vitest_worker__
   const own = vitest && args.at(-1)?.task
-  if (own?.type === 'test') return { timeoutMs: own.timeout, alone: !own.concurrent }
+  if (own?.type === 'test') return { timeoutMs: own.timeout, startMs: own.result?.startTime, alone: !own.concurrent }
 
   const key = Object.getOwnPropertySymbols(scope).find((symbol) => symbol.description === 'JEST_STATE_SYMBOL')
   const jest = key && scope[key]
   const latest = jest?.currentlyRunningTest ?? vitest?.current
   if (!latest || latest.concurrent) return {} // it may be another one
-  return { timeoutMs: latest.timeout || jest?.testTimeout, alone: true }
+  return { timeoutMs: latest.timeout || jest?.testTimeout, startMs: latest.startedAt ?? latest.result?.startTime, alone: true }
 }
 
 module.exports = { asTest, runningTest }

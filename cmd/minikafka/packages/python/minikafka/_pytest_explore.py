@@ -10,6 +10,7 @@ import asyncio
 import functools
 import importlib
 import inspect
+import time
 import unittest
 from collections.abc import Generator
 from contextlib import AbstractContextManager, nullcontext
@@ -19,7 +20,7 @@ import pytest
 
 from ._cluster import Cluster
 from ._command import Server
-from ._explore import Plan
+from ._explore import Exploration, Plan
 from ._pytest_fixtures import note_start
 
 if TYPE_CHECKING:
@@ -111,6 +112,18 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
             Cluster._start = previous
     yield
     Cluster._start = previous
+
+
+@pytest.hookimpl(optionalhook=True, tryfirst=True)
+def pytest_timeout_set_timer(item: pytest.Item, settings: Any) -> None:
+    """Note the limit of pytest-timeout, which then sets its timer as usual."""
+    if not _runs(item.session):  # With func_only, each run has a timer of its own.
+        Exploration.deadline_ms = round((time.time() + settings.timeout) * 1000)
+
+
+@pytest.hookimpl(optionalhook=True, tryfirst=True)
+def pytest_timeout_cancel_timer() -> None:
+    Exploration.deadline_ms = None
 
 
 def _time_limit(item: pytest.Item) -> AbstractContextManager[None]:
