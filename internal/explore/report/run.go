@@ -71,6 +71,8 @@ type Ending struct {
 	Objection string `json:"-"`
 	// Groups describes the groups that lagged when a test failed or hung.
 	Groups string `json:"-"`
+	// Places says where the goroutines of a Go test were when it hung.
+	Places []string `json:"-"`
 }
 
 // Finding is a mistake, as the first of its runs shows it.

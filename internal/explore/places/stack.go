@@ -1,0 +1,108 @@
+package places
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"runtime"
+	"runtime/pprof"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// stack is what some goroutines have in common.
+type stack struct {
+	goroutines int
+	calls      []runtime.Frame // the innermost first
+}
+
+// profileEntry matches the number of goroutines, their program counters and their labels.
+var profileEntry = regexp.MustCompile(`(?m)^(\d+) @(.*)\n# labels: (.*)`)
+
+// stacksWith returns the stacks of the goroutines that have a label. Unlike [runtime.Stack], the profile always has the labels.
+func stacksWith(label string) (stacks []stack) {
+	var profile strings.Builder
+	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // A Builder returns no errors.
+	for _, entry := range profileEntry.FindAllStringSubmatch(profile.String(), -1) {
+		if strings.Contains(entry[3], label) {
+			goroutines, _ := strconv.Atoi(entry[1]) // The pattern matches only digits.
+			stacks = append(stacks, stack{goroutines, callsAt(entry[2])})
+		}
+	}
+	return stacks
+}
+
+// callsAt looks up program counters, because the profile's own text leaves out the calls that show how a goroutine waits.
+func callsAt(addresses string) (calls []runtime.Frame) {
+	var counters []uintptr
+	for address := range strings.FieldsSeq(addresses) {
+		if counter, err := strconv.ParseUint(address, 0, 64); err == nil {
+			counters = append(counters, uintptr(counter))
+		}
+	}
+	frames := runtime.CallersFrames(counters)
+	for frame, _ := frames.Next(); frame.PC != 0; frame, _ = frames.Next() {
+		calls = append(calls, frame)
+	}
+	return calls
+}
+
+// These patterns match the names of functions.
+var (
+	ofGo       = regexp.MustCompile(`^(runtime|reflect|internal|sync|time|context|testing|syscall|os|io|bufio|net|crypto)[./]`)
+	ofCluster  = regexp.MustCompile(`^github\.com/(minikafka/minikafka|hashicorp/raft)[./]`)
+	sendOrLock = regexp.MustCompile(`^(runtime\.chansend|sync\.\(\*(RW)?Mutex\))`)
+)
+
+// isGo reports whether a function is in one of the packages in which Go itself waits.
+func isGo(function string) bool { return ofGo.MatchString(function) }
+
+func isOurs(call runtime.Frame) bool {
+	return ofCluster.MatchString(call.Function) && !strings.HasSuffix(call.File, "_test.go")
+}
+
+func isUsers(call runtime.Frame) bool {
+	isLibrary := strings.Contains(call.File, "@v") || strings.Contains(call.File, "/vendor/")
+	return !isLibrary && !isGo(call.Function) && !isOurs(call)
+}
+
+// trail names the innermost call outside Go and minikafka, and then the user's calls that have led to it.
+func (s stack) trail() (trail []string) {
+	for _, call := range s.calls {
+		isInnermost := len(trail) == 0 && !isGo(call.Function) && !isOurs(call)
+		if isInnermost || isUsers(call) {
+			trail = append(trail, fmt.Sprintf("%s (%s:%d)", path.Base(call.Function), path.Base(call.File), call.Line))
+		}
+	}
+	return trail
+}
+
+// isTest reports whether the goroutine runs the test function.
+func (s stack) isTest() bool {
+	return slices.ContainsFunc(s.calls, func(call runtime.Frame) bool {
+		return call.Function == "github.com/minikafka/minikafka.(*attempt).call"
+	})
+}
+
+// isOfCluster reports whether the goroutines belong to the cluster, as those of a broker that the test has restarted do.
+func (s stack) isOfCluster() bool {
+	for _, call := range slices.Backward(s.calls) {
+		if !isGo(call.Function) {
+			return isOurs(call)
+		}
+	}
+	return false
+}
+
+// rank is lower for a stack that is more likely to explain a hang. An idle goroutine receives or selects, so one
+// that sends or waits for a mutex comes first.
+func (s stack) rank() int {
+	switch {
+	case slices.ContainsFunc(s.calls, func(call runtime.Frame) bool { return sendOrLock.MatchString(call.Function) }):
+		return 0
+	case slices.ContainsFunc(s.calls, isUsers):
+		return 1
+	}
+	return 2
+}
