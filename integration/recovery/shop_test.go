@@ -1,0 +1,92 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+)
+
+// Shop is a producer with one of the behaviours in [shops].
+type Shop struct {
+	kind       string
+	client     *kgo.Client
+	connectErr error
+}
+
+func openShop(c *minikafka.Cluster) (*Shop, error) {
+	s := &Shop{kind: os.Getenv(shopEnv)}
+	opts := []kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DefaultProduceTopic("orders")}
+	if s.isTransactional() {
+		opts = append(opts, kgo.TransactionalID("shop"))
+	}
+	var err error
+	if s.client, err = kgo.NewClient(opts...); err != nil {
+		return nil, err
+	}
+	s.connectErr = s.connect()
+	if s.isTransactional() {
+		s.waitForBrokers()
+	}
+	if s.kind == "refuses-to-start" && s.connectErr != nil {
+		s.client.Close()
+		return nil, s.connectErr
+	}
+	return s, nil
+}
+
+func (s *Shop) isTransactional() bool { return s.kind == "aborts" || s.kind == "never-aborts" }
+
+func (s *Shop) connect() error { return s.client.Ping(context.Background()) }
+
+func (s *Shop) waitForBrokers() {
+	for s.connect() != nil {
+		time.Sleep(time.Second)
+	}
+}
+
+func (s *Shop) Place(id string) error {
+	switch {
+	case s.kind == "turns-off" && s.connectErr != nil:
+		return nil
+	case s.kind == "keeps-failed-connect" && s.connectErr != nil:
+		return s.connectErr
+	case s.kind == "fails-fast":
+		if err := s.connect(); err != nil {
+			return err
+		}
+	case s.isTransactional():
+		return s.sendInTransaction(id)
+	}
+	return s.send(id)
+}
+
+func (s *Shop) send(id string) error {
+	return s.client.ProduceSync(context.Background(), kgo.StringRecord(id)).FirstErr()
+}
+
+func (s *Shop) sendInTransaction(id string) error {
+	if err := s.client.BeginTransaction(); err != nil {
+		return err
+	}
+	err := s.send(id)
+	switch {
+	case err == nil:
+		return s.client.EndTransaction(context.Background(), kgo.TryCommit)
+	case s.kind == "aborts":
+		return errors.Join(err, s.client.EndTransaction(context.Background(), kgo.TryAbort))
+	}
+	return err
+}
+
+func (s *Shop) Close() {
+	hasConnected := s.connectErr == nil
+	if (s.kind == "hangs-in-close" && hasConnected) || (s.kind == "hangs-unconnected" && !hasConnected) {
+		s.waitForBrokers()
+	}
+	s.client.Close()
+}
