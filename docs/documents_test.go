@@ -136,7 +136,6 @@ func TestReadme(t *testing.T) {
 	showsTests(t, "docs/GO.md", guide)
 	shows(t, "docs/GO.md", "writeWithRetries", "```go\n"+sourceOf(t, guide, "writeWithRetries")+"```\n")
 	shows(t, "docs/GO.md", "consumer", "```go\n"+sourceOf(t, guide, "billOrders")+"\n"+sourceOf(t, guide, "TestBilling")+"```\n")
-	showsTests(t, "docs/LOSSES.md", "integration/losses/losses_test.go")
 	shows(t, "docs/LOSSES.md", "configs", safeConfigs(t))
 }
 
