@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/limits"
+	"github.com/minikafka/minikafka/internal/testkit/seed"
 )
 
 // capped is a command that has 2 GB of memory. The race detector would need more.
@@ -94,6 +95,7 @@ func TestClusterSurvivesAnEndlessRequest(t *testing.T) {
 
 func TestAFixtureOf200MBLoads(t *testing.T) {
 	t.Parallel()
+	seed.SkipUnlessGiven(t)
 	const lineBytes, lines = 1000, 200_000
 	path := namedFile(t, "large.txt", strings.Repeat(strings.Repeat("a", lineBytes-1)+"\n", lines))
 	p := newPlace(t)
