@@ -37,6 +37,8 @@ type Point struct {
 	Target
 	// Count is the number of records; for a request to a coordinator it is 1.
 	Count int
+	// lacksIdempotence is set for records without a producer id.
+	lacksIdempotence bool
 }
 
 // Points returns a point for each partition of a Produce request, and one for a request to a
@@ -46,7 +48,8 @@ func Points(q *faults.Request) (points []Point) {
 		for _, t := range produce.Topics {
 			for _, p := range t.Partitions {
 				if batch, err := log.SplitProduced(p.Records); err == nil {
-					points = append(points, Point{Target{Topic: q.TopicName(t.Topic, t.TopicID), Partition: p.Partition}, int(batch.NumRecords)})
+					target := Target{Topic: q.TopicName(t.Topic, t.TopicID), Partition: p.Partition}
+					points = append(points, Point{Target: target, Count: int(batch.NumRecords), lacksIdempotence: batch.ProducerID < 0})
 				}
 			}
 		}
@@ -55,9 +58,9 @@ func Points(q *faults.Request) (points []Point) {
 	name := kmsg.NameForKey(q.Body.Key())
 	switch group, id := q.Coordinated(); {
 	case group != "" && slices.Contains(groupRequests, name):
-		return []Point{{Target{Group: group, Request: name}, 1}}
+		return []Point{{Target: Target{Group: group, Request: name}, Count: 1}}
 	case id != "" && slices.Contains(transactionRequests, name):
-		return []Point{{Target{TransactionalID: id, Request: name}, 1}}
+		return []Point{{Target: Target{TransactionalID: id, Request: name}, Count: 1}}
 	}
 	return nil
 }

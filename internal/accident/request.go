@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -30,6 +31,8 @@ type request struct {
 	working chan struct{} // closed by work
 	worked  chan struct{}
 	verdict chan error // nil lets the answer leave
+	// refusal fails a part of the request. It may be nil.
+	refusal *faults.Fault
 }
 
 func newRequest(q *faults.Request) *request {
@@ -46,11 +49,31 @@ func (r *request) serve() (kmsg.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		return r.Work()
+		return r.carryOut()
 	}
-	answer, err := r.Work()
+	answer, err := r.carryOut()
 	close(r.worked)
 	return answer, cmp.Or(<-r.verdict, err)
+}
+
+// carryOut lets the broker handle what the accident does not refuse.
+func (r *request) carryOut() (kmsg.Response, error) {
+	if r.refusal == nil {
+		return r.Work()
+	}
+	// A request meets only those faults of its cluster that are older than itself, so the refusal gets a set of its own.
+	set := faults.NewSet([]kmsg.Key{kmsg.Produce}, func() {})
+	if _, err := set.Trap(*r.refusal, false); err != nil {
+		return nil, err
+	}
+	whole, rest := *r.Request, *r.Request
+	return set.RunTraps(&whole, &faults.Server{
+		Topics: func(name string, id [16]byte) (string, [16]byte, bool) { return r.TopicName(name, id), id, true },
+		Work: func(body kmsg.Request) (kmsg.Response, error) {
+			rest.Body = body
+			return rest.Work()
+		},
+	})
 }
 
 // pass lets the request go on undisturbed.
@@ -62,6 +85,11 @@ func (r *request) end(err error) {
 	case r.verdict <- err:
 	default:
 	}
+}
+
+// lacksIdempotence reports whether the request has records that no sequence numbers keep in order.
+func (r *request) lacksIdempotence() bool {
+	return slices.ContainsFunc(Points(r.Request), func(p Point) bool { return p.lacksIdempotence })
 }
 
 // needsFollowers reports whether the answer waits until followers have what was written.

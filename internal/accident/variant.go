@@ -5,6 +5,11 @@ type Variant struct {
 	// StaysDown keeps the leader of [CrashBeforeWrite] or [UnnoticedCrash] down until [Handle.End], if the topics that the
 	// program needs can be written to without it. That shows a client that never looks for the next leader.
 	StaysDown bool
+	// LeadsAgain lets the leader of [Pause] lead again before it reads the requests that have queued behind the caught one,
+	// so that they overtake its retry. It applies only to records with acks=all and without idempotence.
+	LeadsAgain bool
+	// EachPartition limits [WriteRefused] to the partition of the record, even with [AnyPartition].
+	EachPartition bool
 }
 
 // Setup is what [ArmWith] takes beyond the [Accident] that users can describe.

@@ -16,14 +16,12 @@ func withDeadline(ctx context.Context, deadline time.Time) (context.Context, con
 	return context.WithDeadline(ctx, deadline)
 }
 
-// isExtra reports whether a run is one of those that a test may lack the time for.
-func (e *explorer) isExtra(s scenario.Scenario) bool {
-	return slices.ContainsFunc(e.extras, func(extra scenario.Scenario) bool { return extra.Accident == s.Accident })
-}
+// isOptional reports whether a run is one of those that a test may lack the time for.
+func (e *explorer) isOptional(s scenario.Scenario) bool { return slices.Contains(e.plan.Optional(), s) }
 
 // deadlineOf returns when a run must have ended, or the zero time.
 func (e *explorer) deadlineOf(s scenario.Scenario) time.Time {
-	if !e.ExtrasDeadline.IsZero() && e.isExtra(s) {
+	if !e.ExtrasDeadline.IsZero() && e.isOptional(s) {
 		return e.ExtrasDeadline
 	}
 	return e.Deadline

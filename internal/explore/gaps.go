@@ -9,6 +9,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 
 // This file has the gaps that belong to no single rule, but to the way in which a test is written or limited.
@@ -48,7 +49,7 @@ func (e *explorer) furtherGaps() []report.Gap {
 	case !e.Strict:
 		return e.gapsOfReader()
 	}
-	return slices.Concat(e.gapsOfReader(), e.gapsOfTeardown(), e.gapsOfExtras())
+	return slices.Concat(e.gapsOfReader(), e.gapsOfTeardown(), e.gapsOfBatches(), e.gapsOfExtras(), e.gapsOfRefusals(), e.gapsOfDeadline())
 }
 
 // gapsOfReader returns the gaps that a test has because of its own checks.
@@ -90,9 +91,26 @@ func (e *explorer) gapsOfTeardown() (gaps []report.Gap) {
 	return gaps
 }
 
+// gapsOfBatches names the topics that get batches in each run without faults, but in only one of their partitions.
+func (e *explorer) gapsOfBatches() (gaps []report.Gap) {
+	for _, name := range e.baseline.Sent {
+		partitions := e.baseline.Sends[name].Partitions
+		differs := func(r run.Result) bool { return !r.Trace.BatchesToOnePartition(name) }
+		if partitions > 1 && !slices.ContainsFunc(e.usual, differs) {
+			gaps = append(gaps, report.Gap{
+				What:       "partial failure of a send to " + e.realName(name),
+				Why:        fmt.Sprintf("a request had several records, but all records went to one of %d partitions", partitions),
+				Remedy:     "If one call of your code can send to several partitions, give it keys of different partitions.",
+				NeverFails: true,
+			})
+		}
+	}
+	return gaps
+}
+
 // gapsOfExtras names the topics at which an extra accident has not happened.
 func (e *explorer) gapsOfExtras() (gaps []report.Gap) {
-	for _, s := range e.extras {
+	for _, s := range e.plan.Extras {
 		if len(e.runsWith(s.Accident.Name, s.Topic)) == 0 {
 			gaps = append(gaps, report.Gap{
 				What:       fmt.Sprintf("accident %v at %s", s.Accident, e.realName(s.Topic)),
@@ -103,4 +121,38 @@ func (e *explorer) gapsOfExtras() (gaps []report.Gap) {
 		}
 	}
 	return gaps
+}
+
+// gapsOfRefusals names the topics at which a limit has left out the refusal of a further partition.
+func (e *explorer) gapsOfRefusals() (gaps []report.Gap) {
+	hadRun := map[scenario.Scenario]bool{}
+	for _, r := range e.report.Runs {
+		hadRun[r.Scenario] = true
+	}
+	for _, name := range e.baseline.Sent {
+		if slices.ContainsFunc(e.plan.Refusals, func(s scenario.Scenario) bool { return s.Topic == name && !hadRun[s] }) {
+			gaps = append(gaps, report.Gap{
+				What:       "result of each partition of " + e.realName(name),
+				Why:        "a limit has left out runs that refuse a single partition",
+				Remedy:     e.howToTry(name),
+				NeverFails: true,
+			})
+		}
+	}
+	return gaps
+}
+
+// gapsOfDeadline names the first of the optional runs that were cut off.
+func (e *explorer) gapsOfDeadline() []report.Gap {
+	for _, s := range e.plan.Optional() {
+		if slices.Contains(e.cutOff, s) && !slices.Contains(e.plan.Extras, s) { // Those have a gap already.
+			return []report.Gap{{
+				What:       "end of the run " + s.String(),
+				Why:        "the time was up, so that run may hang",
+				Remedy:     e.howToTry(s.Topic),
+				NeverFails: true,
+			}}
+		}
+	}
+	return nil
 }

@@ -55,7 +55,7 @@ func explored(topics ...string) *explorer {
 		for _, r := range rulesOfProducer {
 			if r.accident != "" && len(e.runsWith(r.accident, topic)) == 0 {
 				s := atFirstRecord(r.accident, topic)
-				e.due = append(e.due, s)
+				e.plan.Series = append(e.plan.Series, s)
 				e.report.Runs = append(e.report.Runs, &report.Run{Scenario: s, Topics: topics})
 			}
 		}
@@ -110,7 +110,7 @@ func notRun(kind accident.Kind, topic string) change {
 
 func notPlanned(kind accident.Kind) change {
 	return allOf(notRun(kind, "orders"), func(e *explorer) {
-		e.due = slices.DeleteFunc(e.due, func(s scenario.Scenario) bool { return isAt(s, kind, "orders") })
+		e.plan.Series = slices.DeleteFunc(e.plan.Series, func(s scenario.Scenario) bool { return isAt(s, kind, "orders") })
 	})
 }
 
@@ -151,7 +151,7 @@ func TestGaps(t *testing.T) {
 	}{
 		"complete":               {allOf(), ""},
 		"replay":                 {allOf(oneRecord, func(e *explorer) { e.Only = []string{"pause@orders/0#1"} }), ""},
-		"replay through go test": {allOf(oneRecord, func(e *explorer) { e.declined = e.due[:1] }), ""},
+		"replay through go test": {allOf(oneRecord, func(e *explorer) { e.declined = e.plan.Series[:1] }), ""},
 		"accepted kind":          {allOf(oneRecord, func(e *explorer) { e.Accept = []string{"reordered"} }), ""},
 		"skipped accident":       {allOf(notPlanned(accident.NoLeader), func(e *explorer) { e.Skip = []string{"no-leader"} }), ""},
 
@@ -253,7 +253,7 @@ func TestGapsOfAliases(t *testing.T) {
 	}
 
 	e = explored("bills-*")
-	e.due = append(e.due, atFirstRecord(accident.NoLeader, ""))
+	e.plan.Series = append(e.plan.Series, atFirstRecord(accident.NoLeader, ""))
 	notRun(accident.NoLeader, "bills-*")(e)
 	if _, err := e.weigh(); !isUndecided(err, "no-leader@bills") {
 		t.Errorf("got %v, want an error, because no topic has a fixed name", err)
@@ -274,7 +274,7 @@ func TestUntriedAccidents(t *testing.T) {
 		"not reached":           {func(e *explorer) { e.runsWith(accident.NoLeader, "orders")[0].Outcome = judge.NotReached }, "no-leader@orders"},
 		"tried elsewhere":       {func(e *explorer) { e.runsWith(accident.NoLeader, "orders")[0].Scenario.Topic = "bills" }, "no-leader@orders"},
 		"left out by go test":   {allOf(untried, func(e *explorer) { e.declined = append(e.declined, atFirstRecord(accident.NoLeader, "orders")) }), ""},
-		"at no topic":           {func(e *explorer) { e.due = []scenario.Scenario{atFirstRecord(accident.NoLeader, "")} }, ""},
+		"at no topic":           {func(e *explorer) { e.plan.Series = []scenario.Scenario{atFirstRecord(accident.NoLeader, "")} }, ""},
 		"out of time":           {allOf(untried, leftOut, func(e *explorer) { e.outOfTime.Store(true) }), "-timeout"},
 		"out of runs":           {allOf(untried, leftOut, atLimit), "limit of 5 runs"},
 		"out of budget":         {allOf(untried, leftOut), "budget"},

@@ -24,7 +24,6 @@ type sample struct {
 // Only a command has repeats.
 func samples(base *scenario.Baseline, limit int, traits scenario.Traits) (all []sample) {
 	byTopic := map[string][]accident.Target{}
-	byPartition := func(a, b accident.Target) int { return cmp.Compare(a.Partition, b.Partition) }
 	for _, t := range slices.SortedFunc(maps.Keys(base.Last), byPartition) {
 		anywhere := t.Partition == accident.AnyPartition
 		if t.Topic != "" && anywhere == base.Scattered[t.Topic] && !base.Noise[t.Topic] {
@@ -66,27 +65,61 @@ func sampleOf(base *scenario.Baseline, limit int, targets ...accident.Target) (p
 	return p
 }
 
-// onePerRequest samples the requests that have written to some targets in the first run, and counts them. It takes the last
-// record of each.
+// onePerRequest samples the requests that have written to some targets in the first run, and counts them.
 func onePerRequest(base *scenario.Baseline, limit int, targets []accident.Target) (chosen []scenario.Point, requests int) {
-	var points []scenario.Point
-	taken := map[int]bool{}
-	for _, t := range targets {
-		before := base.Skipped[t]
-		for _, b := range base.Batches[t] {
-			nth := min(b.Last, base.Last[t])
-			if nth > before && !taken[b.Request] {
-				taken[b.Request] = true
-				points = append(points, scenario.Point{Target: t, Nth: nth})
-			}
-			before = max(before, nth)
-		}
-	}
+	points, _ := batchEnds(base, targets...)
 	for _, i := range spread(len(points), limit) {
 		chosen = append(chosen, points[i])
 	}
 	return chosen, len(points)
 }
+
+// batchEnds returns the last record of each batch for some targets. first has one for each request, and further has the others.
+func batchEnds(base *scenario.Baseline, targets ...accident.Target) (first, further []scenario.Point) {
+	taken := map[int]bool{}
+	for _, t := range targets {
+		before := base.Skipped[t]
+		for _, b := range base.Batches[t] {
+			end := scenario.Point{Target: t, Nth: min(b.Last, base.Last[t])}
+			switch {
+			case end.Nth <= before:
+			case taken[b.Request]:
+				further = append(further, end)
+			default:
+				taken[b.Request] = true
+				first = append(first, end)
+			}
+			before = max(before, end.Nth)
+		}
+	}
+	return first, further
+}
+
+// furtherPartitions returns a point for each batch of a topic that one point for each request may miss.
+func furtherPartitions(base *scenario.Baseline, topic string) []scenario.Point {
+	whole := watch.WholeTopic(topic)
+	var partitions []accident.Target
+	placed := 0 // the records that their partition has got in each run
+	for _, t := range slices.SortedFunc(maps.Keys(base.Last), byPartition) {
+		if t.Topic == topic && t != whole {
+			partitions = append(partitions, t)
+			placed += base.Last[t]
+		}
+	}
+	first, further := batchEnds(base, partitions...)
+	switch {
+	case !base.Scattered[topic]:
+		return further
+	case len(partitions) > 1 && placed == base.Last[whole]:
+		// The other points count the records of the whole topic. Clients send the partitions in any order, so two of
+		// those points can meet the same one.
+		return slices.Concat(first, further)
+	}
+	_, further = batchEnds(base, whole)
+	return further
+}
+
+func byPartition(a, b accident.Target) int { return cmp.Compare(a.Partition, b.Partition) }
 
 // spread returns up to limit of count indexes, so that each beginning is an even sample: the last, the first, the middle,
 // the quarters. So a [scenario.Position] is an index into the result.

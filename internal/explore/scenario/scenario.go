@@ -66,14 +66,14 @@ func Parse(name string) (s Scenario, err error) {
 	return s, nil
 }
 
-var nameInText = regexp.MustCompile(`[a-z-]+@[\w.-]+/\w+#\d+`)
+var nameInText = regexp.MustCompile(`[a-z-]+@[\w.-]+(?:/\w+)?#\d+`)
 
 // Spelled returns the text that a regular expression spells out, without its anchors, escapes and quotes.
 func Spelled(pattern string) string {
 	return strings.NewReplacer(`\Q`, "", `\E`, "", `\`, "", "^", "", "$", "").Replace(pattern)
 }
 
-// InPattern returns the scenarios at records that a regular expression spells out, such as that of go test -run.
+// InPattern returns the scenarios at records and requests that a regular expression spells out, such as that of go test -run.
 func InPattern(pattern string) (named []Scenario) {
 	for _, name := range nameInText.FindAllString(Spelled(pattern), -1) {
 		if s, err := Parse(name); err == nil {

@@ -21,6 +21,7 @@ var Accidents = []*Accident{
 		Name: accident.WriteRefused, Applies: atRecords,
 		// A producer's first record would leave no gap in its sequence numbers.
 		Effect: judge.RefusesWrite, Planned: ForCommands, Strong: true, Begins: MiddlePoint, First: firstAt(30, atRecords),
+		Strict: Policy{Variant: accident.Variant{EachPartition: true}},
 	},
 	{
 		Name: "kill-while-sending", Stage: killWhileSending, Story: "WHAT is not acknowledged; then the program is killed, and starts again",
@@ -112,7 +113,7 @@ var Accidents = []*Accident{
 	{Name: accident.LeaderMoves, Applies: anywhere},
 	{Name: accident.CrashBeforeWrite, Applies: anywhere, Strict: Policy{Variant: accident.Variant{StaysDown: true}}},
 	{Name: accident.TooFewReplicas, Applies: anywhere},
-	{Name: accident.Pause, Applies: anywhere, FreezesBroker: true},
+	{Name: accident.Pause, Applies: anywhere, FreezesBroker: true, Strict: Policy{Variant: accident.Variant{LeadsAgain: true}}},
 	{Name: accident.UncleanElection, Applies: anywhere},
 	{
 		Name: accident.UnnoticedCrash, Outage: longOutage, Applies: atRecords, EngineLacks: "Kafka's own timings on Apache Kafka",
