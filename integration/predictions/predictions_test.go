@@ -1,6 +1,7 @@
 package predictions
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/reference"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 var (
@@ -22,7 +24,8 @@ var (
 	chosen  = flag.String("producer", "", "the name of the producer for TestStrict")
 )
 
-// TestPredictions fails if Apache Kafka harms more than one in ten of the producers that pass a strict test.
+// TestPredictions fails if Apache Kafka harms more than one in ten of the producers that pass a strict test, or if one
+// of them loses a record.
 func TestPredictions(t *testing.T) {
 	if !*compare {
 		t.Skip("this long test needs the flag -compare")
@@ -39,14 +42,17 @@ func TestPredictions(t *testing.T) {
 	// The keys say whether a producer has passed.
 	total, harmed := map[bool]int{}, map[bool]int{}
 	table := tabwriter.NewWriter(t.Output(), 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "producer\tstrict test\tsent to Kafka\tundelivered\tlost\tduplicated\tlongest send")
+	_, _ = fmt.Fprintln(table, "producer\tstrict test\tsent to Kafka\tundelivered\tlost\tduplicated\treordered\tlongest send")
 	for i, p := range producers {
 		c := counts[i]
-		_, _ = fmt.Fprintf(table, "%v\t%s\t%d\t%d\t%d\t%d\t%v\n",
-			p, verdicts[i], c.sent, c.undelivered, c.lost, c.duplicated, c.longestSend.Round(100*time.Millisecond))
+		_, _ = fmt.Fprintf(table, "%v\t%s\t%d\t%d\t%d\t%d\t%d\t%v\n",
+			p, verdicts[i], c.sent, c.undelivered, c.lost, c.duplicated, c.reordered, c.longestSend.Round(100*time.Millisecond))
 		total[verdicts[i] == passed]++
-		if c.undelivered+c.lost > 0 || (c.duplicated > 0 && !p.library.lacksIdempotence) {
+		if c.undelivered+c.lost+c.reordered > 0 || (c.duplicated > 0 && !p.acceptsDuplicates()) {
 			harmed[verdicts[i] == passed]++
+		}
+		if c.lost > 0 && verdicts[i] == passed {
+			t.Errorf("%v has passed, but has lost records on Kafka", p)
 		}
 	}
 	must(t, table.Flush())
@@ -87,13 +93,38 @@ func TestStrict(t *testing.T) {
 		t.Fatalf("unknown producer %q: choose one of %q", *chosen, producers)
 	}
 	x := minikafka.ExploreOptions{Strict: true, Parallel: 32}
-	if producers[i].library.lacksIdempotence {
+	if producers[i].acceptsDuplicates() {
 		x.Accept = []string{"duplicated"}
 	}
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
 		send := producers[i].connect(t, c.Addrs(), "orders")
-		for _, id := range []string{"order-001", "order-002", "order-003"} {
-			c.Sent("orders", id, send(t.Context(), id))
+		for _, o := range sendAsTheGuideSays(t.Context(), producers[i].traffic, send) {
+			c.Sent("orders", o.id, o.result())
 		}
-	}, minikafka.Topic("orders", 1), minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(x))
+	}, minikafka.Topic("orders", producers[i].partitions()), minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(x))
+}
+
+// sendAsTheGuideSays follows the table "What to send" of docs/STRICT.md.
+func sendAsTheGuideSays(ctx context.Context, kind traffic, send sender) (all []*order) {
+	call := func(keys ...string) {
+		for _, key := range keys {
+			all = append(all, &order{key: key, id: fmt.Sprintf("order-%03d", len(all)+1)})
+		}
+		send(ctx, all[len(all)-len(keys):]...)
+	}
+	switch kind {
+	case single:
+		for range 3 {
+			call(firstKey)
+		}
+	case async:
+		for _, pause := range []time.Duration{2 * time.Second, 100 * time.Millisecond, 100 * time.Millisecond, 0} {
+			call(firstKey)
+			_ = notify.Sleep(ctx, pause)
+		}
+	case batches:
+		call(firstKey, secondKey)
+		call(firstKey, secondKey, firstKey, secondKey)
+	}
+	return all
 }

@@ -18,6 +18,33 @@ type producer struct {
 	// deadline limits the context of each call. After an error, the caller sends again up to resends times, a second apart.
 	deadline time.Duration
 	resends  int
+
+	traffic traffic
+	// inFlight is the number of requests in flight to a broker, without idempotence. Zero means the library's default.
+	inFlight int
+	// checksFirst takes the first result of a batch for all of them. resendsAll also sends its successful records again.
+	checksFirst, resendsAll bool
+}
+
+// traffic is the way in which a producer sends.
+type traffic int
+
+const (
+	single  traffic = iota // one record at a time
+	async                  // without waiting for results
+	batches                // several records in each call
+)
+
+func (p producer) partitions() int {
+	if p.traffic == single {
+		return 1
+	}
+	return 3
+}
+
+// acceptsDuplicates reports whether the producer's author has chosen to live with them.
+func (p producer) acceptsDuplicates() bool {
+	return p.library.lacksIdempotence || (p.noIdempotence && p.traffic != single)
 }
 
 func (p producer) String() string { return p.library.name + ", " + p.name }
@@ -62,4 +89,28 @@ var producers = []producer{
 	{library: kafkaGo, name: "300 retries and 60 resends", retries: 300, resends: 60},
 	{library: kafkaGo, name: "timeout of 2 s and 30 resends", timeout: 2 * time.Second, resends: 30},
 	{library: kafkaGo, name: "deadline of 5 s and 20 resends", deadline: 5 * time.Second, resends: 20},
+
+	{library: sarama, name: "async with default retries", traffic: async},
+	{library: sarama, name: "async with the safe config", traffic: async, safe: true, retries: 3000},
+	{library: sarama, name: "async with 5 in flight", traffic: async, safe: true, retries: 3000, noIdempotence: true},
+	{library: sarama, name: "async with 1 in flight", traffic: async, safe: true, retries: 3000, noIdempotence: true, inFlight: 1},
+	{library: franzGo, name: "async with defaults", traffic: async},
+	{library: franzGo, name: "async with acks=1", traffic: async, acksOne: true, noIdempotence: true},
+	{library: franzGo, name: "async with 5 in flight", traffic: async, noIdempotence: true, inFlight: 5},
+	{library: franzGo, name: "async with 1 in flight", traffic: async, noIdempotence: true},
+	{library: franzGo, name: "async with a timeout of 30 s", traffic: async, timeout: 30 * time.Second},
+	{library: kafkaGo, name: "async with default retries", traffic: async},
+	{library: kafkaGo, name: "async with 300 retries", traffic: async, retries: 300},
+
+	{library: sarama, name: "batches with the safe config", traffic: batches, safe: true, retries: 3000},
+	{library: sarama, name: "batches with 5 in flight", traffic: batches, safe: true, retries: 3000, noIdempotence: true},
+	{library: sarama, name: "batches with 30 whole resends", traffic: batches, resends: 30, resendsAll: true},
+	{library: sarama, name: "batches with the first result", traffic: batches, checksFirst: true},
+	{library: franzGo, name: "batches with defaults", traffic: batches},
+	{library: franzGo, name: "batches with the first result", traffic: batches, timeout: 30 * time.Second, checksFirst: true},
+	{library: franzGo, name: "batches with 10 whole resends", traffic: batches, timeout: 5 * time.Second, resends: 10, resendsAll: true},
+	{library: franzGo, name: "batches with 10 resends", traffic: batches, timeout: 5 * time.Second, resends: 10},
+	{library: kafkaGo, name: "batches with 30 resends", traffic: batches, resends: 30},
+	{library: kafkaGo, name: "batches with 30 whole resends", traffic: batches, resends: 30, resendsAll: true},
+	{library: kafkaGo, name: "batches with the first result", traffic: batches, resends: 30, checksFirst: true},
 }
