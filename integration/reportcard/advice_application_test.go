@@ -27,6 +27,7 @@ const (
 	restartTransactions    duty = "repeat it with a new producer"
 	limitTransactions      duty = "give it a time limit"
 	leaveSilentConnections duty = "create a new producer if a send takes too long"
+	keepToOnePartition     duty = "give it records of only one partition"
 )
 
 var wrapping = strings.NewReplacer("\n//", "", "\n#", "")
@@ -46,7 +47,7 @@ func (a advised) placeOrders(t *testing.T, c *minikafka.Cluster, mode string) {
 	case a.must(sendAgain):
 		_ = a.sendInTurn(t, c, mode, orders, true)
 	default:
-		a.sendOverlapping(t, c, orders)
+		a.start(t, c, mode, a.safeSettings()).sendOverlapping(c, orders)
 	}
 }
 
@@ -75,8 +76,7 @@ func (a advised) sendInTurn(t *testing.T, c *minikafka.Cluster, mode string, ids
 }
 
 // sendOverlapping awaits only the first record. Each later one may come while others wait for a retry.
-func (a advised) sendOverlapping(t *testing.T, c *minikafka.Cluster, ids []string) {
-	p := a.start(t, c, "produce", a.safeSettings())
+func (p *advisedProducer) sendOverlapping(c *minikafka.Cluster, ids []string) {
 	p.send(ids[0])
 	c.Sent(topic, ids[0], p.result(ids[0]))
 	for _, id := range ids[1:] {

@@ -45,6 +45,7 @@ func TestAdvice(t *testing.T) {
 		}
 		inParallel(t, c.name+"/careless", current.isToldTheConfig)
 		inParallel(t, c.name+"@"+current.program.version, current.runAll)
+		inParallel(t, c.name+"-traffic", current.survivesEachTraffic)
 		inParallel(t, c.name+"-impatient", advised{client: c, program: current.program, isImpatient: true}.runAll)
 		inParallel(t, c.name+"-generous", advised{client: c, program: current.program, generous: generous[c.name]}.outlastsAnElection)
 		if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.name].Safe.Since); oldest != current.program.version {
@@ -94,6 +95,10 @@ func safeCluster(more ...minikafka.Option) []minikafka.Option {
 }
 
 func (a advised) explore(t *testing.T, mode string, x minikafka.ExploreOptions) {
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) { a.placeOrders(t, c, mode) }, safeCluster(a.strictly(mode, x))...)
+}
+
+func (a advised) strictly(mode string, x minikafka.ExploreOptions) minikafka.Option {
 	x.Strict = true
 	x.Parallel = 16
 	x.Timeout = 2 * time.Minute
@@ -101,7 +106,7 @@ func (a advised) explore(t *testing.T, mode string, x minikafka.ExploreOptions) 
 	if a.must(dropDuplicates) || (mode == "transact" && a.must(restartTransactions)) {
 		x.Accept = []string{"duplicated"}
 	}
-	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) { a.placeOrders(t, c, mode) }, safeCluster(minikafka.Exploring(x))...)
+	return minikafka.Exploring(x)
 }
 
 // isToldTheConfig shows that the careless settings lose a record, and that the report then ends with the config.
@@ -172,7 +177,9 @@ func TestOverlappingSendsAreReordered(t *testing.T) {
 			ids = append(ids, fmt.Sprintf("order-%03d", i))
 		}
 		strict := minikafka.Exploring(minikafka.ExploreOptions{Strict: true})
-		minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) { a.sendOverlapping(t, c, ids) }, safeCluster(strict)...)
+		minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+			a.start(t, c, "produce", a.safeSettings()).sendOverlapping(c, ids)
+		}, safeCluster(strict)...)
 		return
 	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-client=kafkajs", "-test.timeout=10m", "-test.run=^"+t.Name()+"/no-leader@orders/0#2$")
