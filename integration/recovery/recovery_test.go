@@ -22,7 +22,7 @@ func testContinuesAfterRefusal(t *testing.T) {
 	shop := openAndUse(t, c)
 	defer mustClose(t, shop)
 	c.Accident(minikafka.WriteRefused, "orders", 0)
-	_ = shop.Place("refused")
+	c.Sent("orders", "refused-order", shop.Place("refused-order"))
 	mustDeliver(t, c, shop, "next", 1)
 }
 

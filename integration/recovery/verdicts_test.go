@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"flag"
@@ -38,7 +39,7 @@ var shops = []struct {
 type runner struct {
 	// command runs the tests whose names contain a word.
 	command func(shop, word string) []string
-	// allPassed matches the output if three tests have passed, and none was skipped.
+	// allPassed matches the output if three tests have passed.
 	allPassed string
 }
 
@@ -131,6 +132,9 @@ func (r runner) checkVerdicts(t *testing.T) {
 			isCorrect := shop.failingTest == ""
 			if want := cmp.Or(shop.want, r.allPassed); passed != isCorrect || !regexp.MustCompile(want).Match(out) {
 				t.Errorf("got the error %v, want passed=%v and %q in:\n%s", err, isCorrect, want, out)
+			}
+			if isCorrect && bytes.Contains(out, []byte("a producer has given up")) {
+				t.Errorf("a correct shop has got a warning:\n%s", out)
 			}
 		})
 	}

@@ -26,10 +26,7 @@ class RecoveryTest {
         Shop shop = new Shop(kafka.bootstrapServers());
         shop.place("first");
         kafka.accident(Accident.Kind.WRITE_REFUSED, "orders");
-        try {
-            shop.place("refused");
-        } catch (Exception expected) {
-        }
+        place(shop, "refused-order");
         mustDeliver(shop, "next", 1);
         mustClose(shop);
     }
@@ -64,17 +61,23 @@ class RecoveryTest {
         }
     }
 
+    Exception place(Shop shop, String id) {
+        Exception error = null;
+        try {
+            shop.place(id);
+        } catch (Exception thrown) {
+            error = thrown;
+        }
+        kafka.sent("orders", id, error);
+        return error;
+    }
+
     void mustDeliver(Shop shop, String name, int attempts) throws Exception {
         for (int n = 1; ; n++) {
-            String id = name + "-" + n + "-order";
-            try {
-                shop.place(id);
-                kafka.sent("orders", id, null);
-                return;
-            } catch (Exception error) {
-                if (n == attempts) fail("the " + name + " order fails", error);
-                Thread.sleep(1000);
-            }
+            Exception error = place(shop, name + "-" + n + "-order");
+            if (error == null) return;
+            if (n == attempts) fail("the " + name + " order fails", error);
+            Thread.sleep(1000);
         }
     }
 

@@ -20,7 +20,7 @@ test('continues after a refusal', limit, withCluster(cluster, async (kafka) => {
   const shop = await openShop(kafka.bootstrapServers)
   await shop.place('first')
   await kafka.accident('write-refused', 'orders')
-  await Promise.allSettled([shop.place('refused')])
+  await place(kafka, shop, 'refused-order')
   await mustDeliver(kafka, shop, 'next', 1)
   await mustClose(shop)
 }))
@@ -47,16 +47,18 @@ function openOrSkip(kafka, t) {
   return openShop(kafka.bootstrapServers).catch((error) => t.skip(`the shop refuses to start: ${error}`))
 }
 
+async function place(kafka, shop, id) {
+  const error = await shop.place(id).then(() => null, (error) => error)
+  kafka.sent('orders', id, error)
+  return error
+}
+
 async function mustDeliver(kafka, shop, name, attempts) {
   for (let n = 1; ; n++) {
-    const id = `${name}-${n}-order`
-    try {
-      await shop.place(id)
-      return kafka.sent('orders', id)
-    } catch (error) {
-      assert(n < attempts, `the ${name} order fails: ${error}`)
-      await sleep(1000)
-    }
+    const error = await place(kafka, shop, `${name}-${n}-order`)
+    if (!error) return
+    assert(n < attempts, `the ${name} order fails: ${error}`)
+    await sleep(1000)
   }
 }
 

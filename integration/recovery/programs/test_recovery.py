@@ -1,7 +1,8 @@
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
-from threading import Thread, Timer
+from contextlib import contextmanager
+from threading import Event, Thread
+from typing import Optional
 
 import pytest
 from shop import Shop
@@ -22,8 +23,7 @@ def test_continues_after_refusal(kafka: Cluster) -> None:
     shop = Shop(kafka.bootstrap_servers)
     shop.place("first")
     kafka.accident("write-refused", "orders")
-    with suppress(Exception):
-        shop.place("refused")
+    place(kafka, shop, "refused-order")
     must_deliver(kafka, shop, "next", attempts=1)  # 2 with confluent-kafka's transactions
     must_close(shop)
 
@@ -44,13 +44,18 @@ def kafka() -> Iterator[Cluster]:
 
 @contextmanager
 def outage(kafka: Cluster) -> Iterator[None]:
+    def restart_later() -> None:
+        done.wait(40)
+        kafka.broker(0).restart()
+
     kafka.broker(0).crash()
-    restart = Timer(40, kafka.broker(0).restart)
+    done = Event()
+    restart = Thread(target=restart_later)
     restart.start()
     try:
         yield
     finally:
-        restart.cancel()
+        done.set()
         restart.join()
 
 
@@ -61,18 +66,23 @@ def open_or_skip(kafka: Cluster) -> Shop:
         pytest.skip(f"the shop refuses to start: {error}")
 
 
+def place(kafka: Cluster, shop: Shop, order_id: str) -> Optional[Exception]:
+    error = None
+    try:
+        shop.place(order_id)
+    except Exception as raised:
+        error = raised
+    kafka.sent("orders", order_id, error)
+    return error
+
+
 def must_deliver(kafka: Cluster, shop: Shop, name: str, attempts: int) -> None:
     for n in range(attempts):
-        order_id = f"{name}-{n}-order"
-        try:
-            shop.place(order_id)
-        except Exception as error:
-            last_error = error
-            time.sleep(1)
-        else:
-            kafka.sent("orders", order_id)
+        error = place(kafka, shop, f"{name}-{n}-order")
+        if error is None:
             return
-    raise AssertionError(f"the {name} order fails") from last_error
+        time.sleep(1)
+    raise AssertionError(f"the {name} order fails") from error
 
 
 def must_close(shop: Shop) -> None:
