@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.minikafka.Minikafka;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,24 @@ class ExploreTest {
             DynamicTest summary = all[3];
             assertTrue(assertThrows(AssertionError.class, summary.getExecutable()).getMessage().contains("--parallel has no effect"));
         }
+    }
+
+    @Test
+    void showsTheRequestLogApartFromTheError() {
+        var log = new ByteArrayOutputStream();
+        PrintStream stderr = System.err;
+        System.setErr(new PrintStream(log));
+        try (var runs = explore(kafka -> {
+            sell(kafka);
+            throw new IllegalArgumentException();
+        }, "--topic=orders:1", "--log-level=debug")) {
+            String error = assertThrows(IllegalStateException.class, runs::toArray).getMessage();
+            assertTrue(error.contains("fails without faults"), error);
+            assertFalse(error.contains("level=DEBUG"), error);
+        } finally {
+            System.setErr(stderr);
+        }
+        assertTrue(log.toString().contains("request=Produce"));
     }
 
     static void giveUp(Minikafka kafka) throws Exception {

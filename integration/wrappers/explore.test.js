@@ -34,6 +34,19 @@ test('explore says how a test ends without faults', async () => {
   await assert.rejects(explore(() => new Promise(() => {}), { options: ['--timeout=10ms'] }), /was not done/)
 })
 
+test('the request log is shown apart from the error', async (t) => {
+  const write = t.mock.method(process.stderr, 'write', () => true)
+  const error = await explore(async (kafka) => {
+    const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer()
+    await producer.connect()
+    await producer.disconnect()
+    throw new Error('broken')
+  }, { options: ['--log-level=debug'] })().catch(String)
+  assert.match(error, /fails without faults/)
+  assert.doesNotMatch(error, /level=DEBUG/)
+  assert.match(write.mock.calls.map((call) => call.arguments[0]).join(''), /request=ApiVersions/)
+})
+
 test('a failure has the summary once, without a stack of ours', async () => {
   const context = { diagnostic: assert.fail, test: assert.fail }
   const losing = explore(async (kafka) => {

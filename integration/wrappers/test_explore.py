@@ -46,6 +46,21 @@ def test_error_without_faults_is_the_cause() -> None:
     assert isinstance(raised.value.__cause__, KeyError)
 
 
+def test_request_log_is_shown_apart_from_the_error(capfd: pytest.CaptureFixture[str]) -> None:
+    def broken(kafka: minikafka.Cluster) -> None:
+        sell(kafka)
+        raise KeyError
+
+    with pytest.raises(RuntimeError, match="fails without faults") as raised:
+        minikafka.explore("--log-level=debug", topics=["orders:1"])(broken)()
+    assert "level=DEBUG" not in str(raised.value)
+    assert "request=Produce" in capfd.readouterr().err
+
+    with minikafka.Cluster("--log-level=debug", topics=["orders:1"]) as kafka:
+        sell(kafka)
+    assert "request=Produce" in capfd.readouterr().err
+
+
 def test_skip_reaches_the_command() -> None:
     with pytest.raises(RuntimeError, match="the test is skipped"):
         minikafka.explore()(lambda kafka: pytest.skip())()

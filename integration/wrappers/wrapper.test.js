@@ -1,6 +1,6 @@
 // Tests of the installed package for Node: .ci/packages node.
 const assert = require('node:assert/strict')
-const { execFileSync } = require('node:child_process')
+const { execFileSync, spawnSync } = require('node:child_process')
 const { subscribe } = require('node:diagnostics_channel')
 const { once } = require('node:events')
 const { existsSync } = require('node:fs')
@@ -26,6 +26,23 @@ test('records', withCluster(async (kafka) => {
   await kafka.deleteTopic('orders')
   assert.deepEqual(await kafka.topics(), [])
 }))
+
+test('the request log continues while the event loop is blocked', () => {
+  const client = async () => {
+    const admin = new (require('kafkajs').Kafka)({ brokers: process.argv[1].split(',') }).admin()
+    await admin.connect()
+    for (let i = 0; i < 2000; i++) await admin.listGroups()
+    await admin.disconnect()
+  }
+  const blocked = async () => {
+    const kafka = await require('minikafka').Cluster.start({ brokers: 1, options: ['--log-level=debug'] })
+    require('node:child_process').execFileSync(process.execPath, ['--eval', process.argv[1], kafka.bootstrapServers])
+    await kafka.close()
+  }
+  const options = { encoding: 'utf8', maxBuffer: Infinity, timeout: 120_000 }
+  const { stderr } = spawnSync(process.execPath, ['--eval', `(${blocked})()`, `(${client})()`], options)
+  assert.ok(stderr.match(/request=ListGroups/g)?.length >= 2000, stderr.slice(-1000))
+})
 
 test('expect', withCluster(async (kafka) => {
   await kafka.expect('orders', [bytes, odd])
