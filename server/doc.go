@@ -28,6 +28,7 @@
 //   - wire reads and writes frames, and network carries them over TCP or in memory.
 //   - configs is the catalogue of Kafka's configs.
 //   - security, acls and quotas decide who a client is, what it may do, and how much.
+//   - internal/clientlog describes requests for the log, and warns of unknown topics and denials.
 //
 // The coordinators:
 //

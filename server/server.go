@@ -7,6 +7,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/acls"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/internal/clientlog"
 	"github.com/minikafka/minikafka/server/quotas"
 	"github.com/minikafka/minikafka/server/recordapi"
 	"github.com/minikafka/minikafka/server/txnapi"
@@ -29,6 +30,8 @@ type Server struct {
 	buffers *sync.Pool
 	endOnce sync.Once
 	dying   atomic.Bool // the broker ends as a killed process does
+
+	unknownTopics clientlog.UnknownTopics
 }
 
 // defaultRequestMemory is the limit of Server.budget unless queued.max.request.bytes is set.
@@ -51,6 +54,7 @@ func Start(c broker.Config) (*Server, error) {
 		_ = s.DB.Close()
 		return nil, err
 	}
+	s.Spawn(func() { s.unknownTopics.NoteDeletions(s.Broker) })
 	s.Spawn(s.serve)
 	return s, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/faults"
+	"github.com/minikafka/minikafka/server/internal/clientlog"
 )
 
 // Authorizer has the configs of the authorizer. The ACLs are part of the metadata.
@@ -40,7 +41,7 @@ func New(c configs.BrokerSettings) *Authorizer {
 // Handle carries out what the client of a request may do, and answers the rest with errors. An
 // error closes the connection.
 func (a *Authorizer) Handle(r *broker.Request, server *faults.Server) (kmsg.Response, error) {
-	c := &client{Authorizer: a, broker: r.Broker, acls: r.Broker.Image().ACLs, principal: r.Principal, host: r.Host}
+	c := &client{Authorizer: a, request: r, broker: r.Broker, acls: r.Broker.Image().ACLs, principal: r.Principal, host: r.Host}
 	if slices.Contains(a.superUsers, c.principal) {
 		return server.Work(r.Body)
 	}
@@ -56,6 +57,7 @@ func (a *Authorizer) Handle(r *broker.Request, server *faults.Server) (kmsg.Resp
 // client is who sent a request, and the ACLs that apply to it.
 type client struct {
 	*Authorizer
+	request         *broker.Request
 	broker          *broker.Broker
 	acls            []election.ACL
 	principal, host string
@@ -79,6 +81,15 @@ func (c *client) may(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name strin
 		allowed = true
 	}
 	return allowed || !found && c.byDefault
+}
+
+// lacks reports whether the client is denied something that its request needs, and warns of that.
+func (c *client) lacks(of faults.Kind, op kmsg.ACLOperation, name string) bool {
+	if c.mayUse(of, op, name) {
+		return false
+	}
+	clientlog.WarnOfDenial(c.request, op, kinds[of].resource, resourceName(of, name))
+	return true
 }
 
 // concerns reports whether an ACL is about the client and an operation. What allows to change a

@@ -160,7 +160,7 @@ func (c *client) checks(q kmsg.Request) []faults.Check {
 		checks = append(checks, faults.Check{
 			Of: n.of, Error: kinds[n.of].err.Code,
 			Denied: func(name string) bool {
-				denied := !c.mayUse(n.of, n.op, name)
+				denied := c.lacks(n.of, n.op, name)
 				refused = refused || denied
 				return denied
 			},
@@ -171,18 +171,20 @@ func (c *client) checks(q kmsg.Request) []faults.Check {
 	}
 	switch q := q.(type) {
 	case *kmsg.FetchRequest: // replicas read above the high watermark
-		whole(kerr.TopicAuthorizationFailed, func() bool { return fromReplica(q) && !c.mayCluster(clusterAction) })
+		whole(kerr.TopicAuthorizationFailed, func() bool { return fromReplica(q) && c.lacks(cluster, clusterAction, "") })
 	case *kmsg.InitProducerIDRequest:
 		whole(kerr.ClusterAuthorizationFailed, func() bool {
-			return q.TransactionalID == nil && !c.mayCluster(kmsg.ACLOperationIdempotentWrite) && !c.mayWriteSomewhere()
+			return q.TransactionalID == nil && !c.mayWriteSomewhere() && c.lacks(cluster, kmsg.ACLOperationIdempotentWrite, "")
 		})
 	case *kmsg.AddPartitionsToTxnRequest: // adds all partitions or none
 		whole(kerr.OperationNotAttempted, func() bool { return refused })
 	case *kmsg.ConsumerGroupHeartbeatRequest, *kmsg.ShareGroupHeartbeatRequest, *kmsg.StreamsGroupHeartbeatRequest:
-		whole(kerr.TopicAuthorizationFailed, func() bool { return !c.mayDescribeAll(subscribed(q)) })
+		whole(kerr.TopicAuthorizationFailed, func() bool {
+			return slices.ContainsFunc(subscribed(q), func(name string) bool { return c.lacks(topic, describe, name) })
+		})
 	case *kmsg.MetadataRequest:
 		checks = append(checks, faults.Check{Of: topic, Error: kerr.TopicAuthorizationFailed.Code, Denied: func(name string) bool {
-			return c.creates(q, name) && !c.mayCluster(create) && !c.mayUse(topic, create, name)
+			return c.creates(q, name) && !c.mayCluster(create) && c.lacks(topic, create, name)
 		}})
 	}
 	return checks
@@ -244,10 +246,15 @@ var kinds = map[faults.Kind]struct {
 }
 
 func (c *client) mayUse(of faults.Kind, op kmsg.ACLOperation, name string) bool {
+	return c.may(op, kinds[of].resource, resourceName(of, name))
+}
+
+// resourceName returns the name by which ACLs know what a request names.
+func resourceName(of faults.Kind, name string) string {
 	if of == other || of == cluster {
-		name = election.ClusterResource
+		return election.ClusterResource
 	}
-	return c.may(op, kinds[of].resource, name)
+	return name
 }
 
 func (c *client) mayCluster(op kmsg.ACLOperation) bool { return c.mayUse(cluster, op, "") }

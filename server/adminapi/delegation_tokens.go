@@ -13,6 +13,7 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/internal/clientlog"
 	"github.com/minikafka/minikafka/server/security"
 )
 
@@ -57,6 +58,7 @@ func CreateDelegationToken(r *broker.Request, q *kmsg.CreateDelegationTokenReque
 	resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = -1, -1, -1
 	err := checkTokens(r)
 	if err == nil && t.Owner != r.Principal && !r.May(kmsg.ACLOperationCreateTokens, kmsg.ACLResourceTypeUser, t.Owner) {
+		clientlog.WarnOfDenial(r, kmsg.ACLOperationCreateTokens, kmsg.ACLResourceTypeUser, t.Owner)
 		err = kerr.DelegationTokenAuthorizationFailed
 	}
 	for _, renewer := range q.Renewers {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/internal/clientlog"
 )
 
 // DescribeTopicPartitions serves DescribeTopicPartitions (75), version 0. It returns topics
@@ -50,6 +51,9 @@ func DescribeTopicPartitions(r *broker.Request, q *kmsg.DescribeTopicPartitionsR
 	}
 	if len(q.Topics) > 0 {
 		resp.Topics = append(resp.Topics, closed...)
+		for i := range closed {
+			clientlog.WarnOfDenial(r, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, *closed[i].Topic)
+		}
 	}
 	return resp, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/groups"
+	"github.com/minikafka/minikafka/server/internal/clientlog"
 )
 
 // StreamsGroupHeartbeat serves StreamsGroupHeartbeat (88), versions 0-1. With it a Kafka Streams
@@ -66,6 +67,7 @@ func createStreamsTopics(r *broker.Request, missing []election.NewTopic) (proble
 	for _, t := range missing {
 		if !r.May(kmsg.ACLOperationCreate, kmsg.ACLResourceTypeCluster, election.ClusterResource) &&
 			!r.May(kmsg.ACLOperationCreate, kmsg.ACLResourceTypeTopic, t.Name) {
+			clientlog.WarnOfDenial(r, kmsg.ACLOperationCreate, kmsg.ACLResourceTypeTopic, t.Name)
 			denied = append(denied, t.Name)
 		}
 	}

@@ -49,7 +49,11 @@ func (b basicLogger) Logf(level LogLevel, format string, args ...any) {
 // WithLogger sets the logger. By default the cluster only explains on standard error why it
 // refuses a request. With a logger, these messages have the level [LogLevelWarn].
 func WithLogger(logger Logger) Opt {
-	handler := slog.NewTextHandler(logLines{logger}, &slog.HandlerOptions{Level: slog.LevelDebug})
+	level := slog.LevelDebug
+	if basic, is := logger.(basicLogger); is && basic.level < LogLevelDebug {
+		level = slog.LevelInfo // The brokers need not describe each request.
+	}
+	handler := slog.NewTextHandler(logLines{logger}, &slog.HandlerOptions{Level: level})
 	return func(c *config) {
 		c.Logger = slog.New(handler)
 		c.Refusals = c.Logger

@@ -1,0 +1,105 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/server/internal/clientlog"
+	"github.com/minikafka/minikafka/server/security"
+	"github.com/minikafka/minikafka/server/wire"
+)
+
+// requestLine is what the request log says about the request in progress (kafka.request.logger).
+type requestLine struct {
+	body              kmsg.Request // nil if it was not decoded
+	request, response []slog.Attr
+	sent              bool // the whole response has been written
+}
+
+// answerAndLog answers a request. At the level debug it logs one line when the request has ended, in whatever way.
+func (c *conn) answerAndLog(frame []byte) error {
+	if !c.server.Logger.Enabled(c.ctx, slog.LevelDebug) {
+		return c.answer(frame)
+	}
+	began := time.Now()
+	c.line = &requestLine{request: c.describeHeader(frame)}
+	err := c.answer(frame)
+	fields := c.line.request
+	switch {
+	case c.line.sent:
+		fields = append(fields, c.line.response...)
+	case err != nil:
+		fields = append(fields, slog.String("response", "none"), slog.String("reason", describeEnd(err)))
+	default: // as with acks=0
+		fields = append(fields, slog.String("response", "none"))
+	}
+	c.line = nil
+	fields = append(fields, slog.Duration("took", time.Since(began).Round(time.Microsecond)))
+	c.server.Logger.LogAttrs(c.ctx, slog.LevelDebug, "request", fields...)
+	return err
+}
+
+func (c *conn) describeHeader(frame []byte) []slog.Attr {
+	describe := func(clientID, request string) []slog.Attr {
+		return []slog.Attr{slog.String("clientID", clientlog.Text(clientID)), slog.String("client", c.address), slog.String("request", request)}
+	}
+	if c.session.Raw() {
+		return describe(c.clientID, "SASL token")
+	}
+	h, _, err := wire.ParseHeader(frame)
+	if errors.Is(err, wire.ErrHeader) {
+		return describe(string(h.ClientID), "malformed")
+	}
+	name := kmsg.NameForKey(h.Key)
+	if kmsg.RequestForKey(h.Key) == nil {
+		name = "key " + strconv.Itoa(int(h.Key))
+	}
+	return append(describe(string(h.ClientID), name), slog.Int("version", int(h.Version)))
+}
+
+// noteRequest adds a request to its line. That must precede the work, which can delete a topic or end a session.
+func (c *conn) noteRequest(q kmsg.Request) {
+	if c.line == nil {
+		return
+	}
+	m := c.server.Image()
+	c.line.body = q
+	c.line.request = append(c.line.request, clientlog.Request(m, c.server.withSession(q))...)
+	if fetch, is := q.(*kmsg.FetchRequest); is {
+		c.line.request = append(c.line.request, clientlog.FetchOffsets(m, fetch)...)
+	}
+}
+
+// withSession returns a request with the topics that only its session names.
+func (s *Server) withSession(q kmsg.Request) kmsg.Request {
+	switch q := q.(type) {
+	case *kmsg.FetchRequest:
+		return &kmsg.FetchRequest{Topics: s.sessions.Fetched(q)}
+	case *kmsg.ShareFetchRequest:
+		return &kmsg.ShareFetchRequest{GroupID: q.GroupID, Topics: s.sharedPartitions(q)}
+	}
+	return q
+}
+
+func (c *conn) noteResponse(resp kmsg.Response) {
+	if c.line != nil {
+		c.line.response = clientlog.Response(c.server.Image(), c.line.body, resp)
+	}
+}
+
+// describeEnd says why a connection ends. It leaves out the details of a failed authentication, which can quote a token.
+func describeEnd(err error) string {
+	if errors.Is(err, security.ErrRefused) {
+		return "the client's credentials are wrong"
+	}
+	if errors.Is(err, context.Canceled) || errors.Is(err, net.ErrClosed) {
+		return "the connection has ended"
+	}
+	return clientlog.Text(err.Error())
+}

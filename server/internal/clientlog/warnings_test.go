@@ -1,0 +1,81 @@
+package clientlog_test
+
+import (
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+)
+
+func TestUnknownTopicGetsOneWarning(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		for want, q := range map[string]kmsg.Request{
+			"topic=odrers nearestTopic=orders": creating("odrers"),
+			"topic=ORDERS nearestTopic=orders": metadata("orders", "ORDERS"),
+			"request=Produce topic=a":          produce("a", 1, rawclient.NewBatch("a book")),
+			"request=Fetch topic=b":            fetch("b"),
+			"topic=c":                          &kmsg.ConsumerGroupHeartbeatRequest{SubscribedTopicNames: []string{"c"}},
+			"topic=d":                          &kmsg.ShareGroupHeartbeatRequest{Version: 1, SubscribedTopicNames: []string{"d"}},
+		} {
+			s.ask(q, q)
+			time.Sleep(time.Second)
+			s.want("", want)
+			s.ask(q)
+			time.Sleep(time.Second)
+			s.want("")
+		}
+	}, minikafka.Config("auto.create.topics.enable", "false"))
+}
+
+func TestOrdinaryClientsGetNoWarning(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		s.ask(metadata(), metadata("orders", "__transaction_state"), creating("automatic"), metadata("checked"))
+		time.Sleep(900 * time.Millisecond)
+		s.CreateTopic("checked", 1)
+		s.DeleteTopic("orders")
+		s.ask(metadata("orders"))
+		time.Sleep(2 * time.Second)
+		s.want("")
+	})
+}
+
+func TestFloodOfUnknownTopicsLeavesRoomForOtherClients(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		for i := range 200 {
+			s.ask(metadata(fmt.Sprint("topic-", i)))
+		}
+		time.Sleep(time.Second)
+		if lines := s.take(""); len(lines) != 50 {
+			s.t.Errorf("want 50 warnings, got %d", len(lines))
+		}
+		_, _ = s.dial("other").Request(metadata("odrers"))
+		time.Sleep(time.Second)
+		s.want("", "clientID=other")
+	})
+}
+
+func TestDenialGetsOneWarning(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		s.ask(metadata(), &kmsg.DescribeTopicPartitionsRequest{}, &kmsg.ListGroupsRequest{}, &kmsg.ListTransactionsRequest{},
+			&kmsg.DescribeClusterRequest{IncludeClusterAuthorizedOperations: true}, &kmsg.ListPartitionReassignmentsRequest{},
+			&kmsg.DescribeConfigsRequest{Version: 1, Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders"}}})
+		s.want("")
+		for want, q := range map[string]kmsg.Request{
+			"DESCRIBE resource=TOPIC:orders":                  metadata("orders"),
+			"WRITE resource=TOPIC:orders":                     produce("orders", 1, rawclient.NewBatch("a book")),
+			"READ resource=TOPIC:orders":                      fetch("orders"),
+			"READ resource=GROUP:readers":                     &kmsg.JoinGroupRequest{Group: "readers"},
+			"WRITE resource=TRANSACTIONAL_ID:writer":          &kmsg.InitProducerIDRequest{TransactionalID: new("writer")},
+			"IDEMPOTENT_WRITE resource=CLUSTER:kafka-cluster": &kmsg.InitProducerIDRequest{},
+			"DESCRIBE resource=TOPIC:bills":                   &kmsg.DescribeTopicPartitionsRequest{Topics: []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: "bills"}}},
+		} {
+			s.ask(q, q)
+			s.want("", "user=User:ANONYMOUS operation="+want)
+		}
+	}, minikafka.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
+}
