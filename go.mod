@@ -9,7 +9,7 @@ require (
 	github.com/hashicorp/raft v1.7.1 // Later ones need a hashicorp/go-metrics that breaks either memberlist 0.6 or 0.7.
 	github.com/klauspost/compress v1.20.2 // For older ones, govulncheck fails the tests of our users (GO-2026-6865).
 	github.com/mattn/go-isatty v0.0.14
-	github.com/pavlo-v-chernykh/keystore-go/v4 v4.5.0 // 4.6.0 would raise testify.
+	github.com/pavlo-v-chernykh/keystore-go/v4 v4.5.0 // Only tests use it. 4.6.0 would raise testify.
 	github.com/pierrec/lz4/v4 v4.1.22
 	github.com/spf13/cobra v1.8.1
 	github.com/spf13/pflag v1.0.9 // 1.0.7 has types for its errors, but keeps the arguments of an earlier call. 1.0.8 drops a name.

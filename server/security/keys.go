@@ -25,6 +25,8 @@ var (
 	errKeyPassword   = errors.New("ssl.key.password does not decrypt the key")
 	errNoKey         = errors.New("the store has no private key: check that it is not the trust store")
 	errNoCertificate = errors.New("the store has no valid certificate for the key: add it")
+	// errStoreEncryption follows the library's error about an encryption that it lacks.
+	errStoreEncryption = errors.New("copy the store with keytool -importkeystore, which uses the default encryption")
 )
 
 // storedKey is a private key of a store, or the reason why it cannot be read.
@@ -65,7 +67,7 @@ func explainKey(err error) error {
 // explainEncryption adds advice to an error about an encryption that the library lacks.
 func explainEncryption(err error) error {
 	if strings.HasSuffix(err.Error(), "is not supported") {
-		return fmt.Errorf("%w: copy the store with keytool -importkeystore, which uses the default encryption", err)
+		return fmt.Errorf("%w: %w", err, errStoreEncryption)
 	}
 	return err
 }

@@ -84,6 +84,27 @@ func TestStoresOfKeytool(t *testing.T) {
 	}
 }
 
+func TestPasswordsOfKeys(t *testing.T) {
+	t.Parallel()
+	const dir = "testdata/passwords/"
+	for name, password := range map[string]string{
+		"sha1-3des.pem": "sécret", "sha1-rc2.pem": "sécret", "pbes2-3des.pem": "sécret", "pbes2-sha384.pem": "sécret", "scrypt.pem": "sécret",
+		"latin-1.jks": "sécret", "unicode.jks": "klíč-🔑",
+	} {
+		if _, err := serverWith(dir+name, password, password); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		for _, wrong := range []string{"secret", ""} {
+			if _, err := serverWith(dir+name, "", wrong); err == nil || !strings.Contains(err.Error(), "ssl.key.password does not decrypt") {
+				t.Errorf("%s with the password %q: %v", name, wrong, err)
+			}
+		}
+	}
+	if _, err := serverWith(dir+"md5-des.pem", "", "sécret"); err == nil || !strings.Contains(err.Error(), "convert it with openssl") {
+		t.Errorf("an encryption that is not supported: %v", err)
+	}
+}
+
 func storeFile(t *testing.T, data []byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "store")

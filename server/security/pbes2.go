@@ -44,11 +44,16 @@ type pbes2 struct {
 	}
 }
 
+// isKnown reports whether decrypt has the hash and the cipher.
+func (p pbes2) isKnown() bool {
+	return pbes2Hashes[p.Parameters.Derivation.Parameters.Hash.Type.String()] != nil && aesKeyBytes[p.Parameters.Cipher.Type.String()] > 0
+}
+
 // decrypt returns an ASN.1 value without its padding. It returns nil for another encryption, and for a wrong password.
 func (p pbes2) decrypt(data []byte, password string) []byte {
 	derivation, scheme := p.Parameters.Derivation.Parameters, p.Parameters.Cipher
 	newHash, keyBytes := pbes2Hashes[derivation.Hash.Type.String()], aesKeyBytes[scheme.Type.String()]
-	if newHash == nil || keyBytes == 0 || len(scheme.IV) != aes.BlockSize || len(data)%aes.BlockSize != 0 {
+	if !p.isKnown() || len(scheme.IV) != aes.BlockSize || len(data)%aes.BlockSize != 0 {
 		return nil
 	}
 	key, err := pbkdf2.Key(newHash, password, derivation.Salt, derivation.Rounds, keyBytes)

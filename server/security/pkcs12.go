@@ -10,10 +10,8 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
-	"encoding/binary"
 	"errors"
 	"slices"
-	"unicode/utf16"
 
 	"software.sslmate.com/src/go-pkcs12"
 
@@ -172,10 +170,11 @@ func (s *store) openKey(bag safeBag, password string) (crypto.PrivateKey, error)
 		Encryption pbes2
 		Bytes      []byte
 	}
-	if parses(bag.Value.Bytes, &encrypted) {
+	if parses(bag.Value.Bytes, &encrypted) && encrypted.Encryption.isKnown() {
 		if der := encrypted.Encryption.decrypt(encrypted.Bytes, password); der != nil {
 			return parseKey(der)
 		}
+		return nil, errKeyPassword
 	}
 	if len(s.certificates) == 0 { // The library needs one, though not that of the key.
 		return nil, cmp.Or(s.unreadable, errNoCertificate)
@@ -205,7 +204,7 @@ func content(bags ...safeBag) asn1.RawValue {
 // the simplest way that appendix B.2 allows: in one round, and without salt.
 func pack(password string, contents ...asn1.RawValue) []byte {
 	const macPurpose, block = 3, sha256.BlockSize
-	wide, _ := binary.Append(nil, binary.BigEndian, utf16.Encode([]rune(password+"\x00")))
+	wide := inUTF16(password + "\x00")
 	wholeBlocks := (len(wide) + block - 1) / block * block
 	key := sha256.Sum256(slices.Concat(bytes.Repeat([]byte{macPurpose}, block), bytes.Repeat(wide, block)[:wholeBlocks]))
 

@@ -3,6 +3,7 @@ package security
 import (
 	"bytes"
 	"cmp"
+	"crypto"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
@@ -11,14 +12,10 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/youmark/pkcs8"
 
 	"github.com/minikafka/minikafka/internal/base/limits"
 )
-
-const jksMagic = "\xfe\xed\xfe\xed"
 
 // store is the content of a key store or a trust store.
 type store struct {
@@ -69,10 +66,10 @@ func readStore(name, file, inline, password, keyPassword string) (s store, err e
 	}
 	switch s.wasPEM = pemBlock.Match(data); {
 	case s.wasPEM:
-		s.readPEM(string(data), []byte(keyPassword))
+		s.readPEM(string(data), keyPassword)
 	case bytes.HasPrefix(data, []byte(jksMagic)):
 		s.wasJKS = true
-		err = s.readJKS(data, password, []byte(cmp.Or(keyPassword, password)))
+		err = s.readJKS(data, password, cmp.Or(keyPassword, password))
 	default:
 		err = s.readPKCS12(data, password, cmp.Or(keyPassword, password))
 	}
@@ -82,83 +79,59 @@ func readStore(name, file, inline, password, keyPassword string) (s store, err e
 	return s, err
 }
 
-var errJKSDigest = errors.New("the password is wrong, or the store is damaged")
-
 // pemBlock also matches a block in one line, which is what continued lines of a properties file give.
 var pemBlock = regexp.MustCompile(`(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END [A-Z0-9 ]+-----`)
 
-// readPEM keeps only the last key.
-func (s *store) readPEM(text string, keyPassword []byte) {
+// readPEM reads the certificates, and then the last key.
+func (s *store) readPEM(text, keyPassword string) {
+	var key []string
 	for _, m := range pemBlock.FindAllStringSubmatch(text, -1) {
-		der, _ := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(m[2]), "")) // parsing finds damage
-		switch block, _ := pem.Decode([]byte(m[0])); {
-		case m[1] == "CERTIFICATE":
-			s.addCertificate(der)
-		case m[1] == "DSA PRIVATE KEY":
-			s.keys = append(s.keys, storedKey{err: unusableKey("a DSA key")})
-		case m[1] == "ENCRYPTED PRIVATE KEY":
-			key, err := pkcs8.ParsePKCS8PrivateKey(der, keyPassword)
-			if err != nil { // The library does not tell these causes apart.
-				err = fmt.Errorf("%w, or it is not an RSA, EC or Ed25519 key", errKeyPassword)
-			}
-			s.keys = append(s.keys, storedKey{key: key, err: err})
-		case block != nil && block.Headers["DEK-Info"] != "":
-			plain, locked := x509.DecryptPEMBlock(block, keyPassword) //nolint:staticcheck // OpenSSL 1 writes such keys.
-			s.addKey("", plain, locked)
-		case strings.HasSuffix(m[1], "PRIVATE KEY"):
-			s.addKey("", der, nil)
+		if m[1] == "CERTIFICATE" {
+			s.addCertificate(decodePEMBody(m[2]))
+		} else if strings.HasSuffix(m[1], "PRIVATE KEY") {
+			key = m
 		}
 	}
-	s.keys = s.keys[max(0, len(s.keys)-1):]
+	if key == nil {
+		return
+	}
+	kind, der := key[1], decodePEMBody(key[2])
+	switch block, _ := pem.Decode([]byte(key[0])); {
+	case kind == "DSA PRIVATE KEY":
+		s.keys = []storedKey{{err: unusableKey("a DSA key")}}
+	case kind == "ENCRYPTED PRIVATE KEY":
+		opened, err := s.openPEMKey(der, keyPassword)
+		s.keys = []storedKey{{key: opened, err: err}}
+	case block != nil && block.Headers["DEK-Info"] != "":
+		plain, locked := x509.DecryptPEMBlock(block, []byte(keyPassword)) //nolint:staticcheck // OpenSSL 1 writes such keys.
+		s.addKey("", plain, locked)
+	default:
+		s.addKey("", der, nil)
+	}
 }
 
-func (s *store) readJKS(data []byte, password string, keyPassword []byte) error {
-	if !isWholeJKS(data) {
-		return errNoStore
-	}
-	jks := keystore.New(keystore.WithOrderedAliases())
-	// Without a password, Java does not check the digest that follows the entries.
-	if err := jks.Load(bytes.NewReader(data), []byte(password)); err != nil && (password != "" || len(jks.Aliases()) == 0) {
-		return errJKSDigest
-	}
-	var trusted [][]byte
-	for _, alias := range jks.Aliases() {
-		if entry, notTrusted := jks.GetTrustedCertificateEntry(alias); notTrusted == nil {
-			trusted = append(trusted, entry.Certificate.Content)
-			continue
-		}
-		chain, _ := jks.GetPrivateKeyEntryCertificateChain(alias)
-		for _, c := range chain {
-			s.addCertificate(c.Content)
-		}
-		key, locked := jks.GetPrivateKeyEntry(alias, keyPassword)
-		s.addKey(alias, key.PrivateKey, locked)
-	}
-	s.addTrusted(trusted)
-	return nil
+func decodePEMBody(text string) []byte {
+	der, _ := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), "")) // parsing finds damage
+	return der
 }
 
-// isWholeJKS reports whether a store has all that its lengths announce. The library allocates as much memory as the store
-// asks for, which a damaged one can make fatal.
-func isWholeJKS(data []byte) bool {
-	const keyEntry = 1
-	r := kbin.Reader{Src: data[len(jksMagic):]}
-	hasTypes := r.Int32() > 1 // the version
-	for entries := r.Uint32(); entries > 0 && r.Ok(); entries-- {
-		kind := r.Int32()
-		r.Span(int(r.Uint16())) // the alias
-		r.Int64()               // the time
-		certificates := uint32(1)
-		if kind == keyEntry {
-			r.Span(int(r.Int32()))
-			certificates = r.Uint32()
-		}
-		for ; certificates > 0 && r.Ok(); certificates-- {
-			if hasTypes {
-				r.Span(int(r.Uint16()))
-			}
-			r.Span(int(r.Int32()))
-		}
+// openPEMKey decrypts a key in the format PKCS8. Only the library pkcs8 knows scrypt and PBES2 with 3DES, and only
+// [store.openKey] knows the encryptions of PKCS12 and the rarer hashes.
+func (s *store) openPEMKey(der []byte, password string) (crypto.PrivateKey, error) {
+	key, refusal := pkcs8.ParsePKCS8PrivateKey(der, []byte(password))
+	if refusal == nil {
+		return key, nil
 	}
-	return r.Ok()
+	key, err := s.openKey(newBag(oidShroudedKeyBag, der), password)
+	switch {
+	case !errors.Is(err, errStoreEncryption):
+		return key, err
+	case password == "":
+		return nil, errKeyPassword
+	case strings.HasSuffix(refusal.Error(), "incorrect password"): // The library does not tell these causes apart.
+		return nil, fmt.Errorf("%w, or it is not an RSA, EC or Ed25519 key", errKeyPassword)
+	default:
+		return nil, errors.New("the encryption of the key is not supported: convert it with openssl pkcs8 -topk8 -v2 aes256 " +
+			"(with OpenSSL 3, add -provider legacy -provider default)")
+	}
 }

@@ -41,14 +41,14 @@ func TestStoresOfClients(t *testing.T) {
 	must(0, store.SetTrustedCertificateEntry("ca", keystore.TrustedCertificateEntry{Certificate: keystore.Certificate{Type: "X.509", Content: block.Bytes}}))
 	must(0, store.SetPrivateKeyEntry("shop", keystore.PrivateKeyEntry{
 		PrivateKey: der, CertificateChain: []keystore.Certificate{{Type: "X.509", Content: own.Leaf.Raw}},
-	}, []byte("secret of the key")))
-	jks := file(must(stored, store.Store(stored, []byte("secret"))).Bytes())
+	}, []byte("secret of the clé")))
+	jks := file(must(stored, store.Store(stored, []byte("sécret"))).Bytes()) // The library encodes an accent unlike Java.
 	encrypted := &pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: must(pkcs8.MarshalPrivateKey(own.PrivateKey, []byte("secret"), nil))}
 	legacy := must(x509.EncryptPEMBlock(rand.Reader, "EC PRIVATE KEY", der, []byte("secret"), x509.PEMCipherAES128)) //nolint:staticcheck // Users have such keys.
 	oneLine := strings.NewReplacer("\n", " ").Replace
 
 	for name, configs := range map[string]security.ClientConfigs{
-		"JKS": {"ssl.truststore.location": jks, "ssl.keystore.location": jks, "ssl.keystore.password": "secret", "ssl.key.password": "secret of the key"},
+		"JKS": {"ssl.truststore.location": jks, "ssl.keystore.location": jks, "ssl.keystore.password": "sécret", "ssl.key.password": "secret of the clé"},
 		"PKCS12": {
 			"ssl.truststore.location": file(must(pkcs12.Modern.EncodeTrustStore(ca, "secret"))), "ssl.truststore.password": "secret",
 			"ssl.keystore.location": file(must(pkcs12.Modern.Encode(own.PrivateKey, own.Leaf, ca, "secret"))), "ssl.keystore.password": "secret",
