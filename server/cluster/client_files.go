@@ -19,10 +19,10 @@ import (
 // that a test that writes no such files does not link text/template.
 const clientFiles = `bootstrap.servers={{.Bootstrap}}
 security.protocol={{.Protocol}}
-{{- if .CA}}
+{{- if .UsesCA}}
 ssl.truststore.type=PEM
 ssl.truststore.location={{java .Dir}}/ca.pem
-{{- end}}{{if .Key}}
+{{- end}}{{if .UsesKey}}
 ssl.keystore.type=PEM
 ssl.keystore.location={{java .Dir}}/client.pem
 {{- end}}{{if .User}}
@@ -31,9 +31,9 @@ sasl.jaas.config=org.apache.kafka.common.security.{{if eq .Mechanism "PLAIN"}}pl
 {{- end}}
 {{define "librdkafka.properties"}}bootstrap.servers={{.Bootstrap}}
 security.protocol={{.Protocol}}
-{{- if .CA}}
+{{- if .UsesCA}}
 ssl.ca.location={{.Dir}}/ca.pem
-{{- end}}{{if .Key}}
+{{- end}}{{if .UsesKey}}
 ssl.certificate.location={{.Dir}}/client.pem
 ssl.key.location={{.Dir}}/client.pem
 {{- end}}{{if .User}}
@@ -43,9 +43,9 @@ sasl.mechanism={{.Mechanism}}
 {{- end}}
 {{end}}{{define "kafka-python.json"}}{
   "bootstrap_servers": {{json .Bootstrap}},
-  {{- if .CA}}
+  {{- if .UsesCA}}
   "ssl_cafile": {{print .Dir "/ca.pem" | json}},
-  {{- end}}{{if .Key}}
+  {{- end}}{{if .UsesKey}}
   "ssl_certfile": {{print .Dir "/client.pem" | json}},
   "ssl_keyfile": {{print .Dir "/client.pem" | json}},
   {{- end}}{{if .User}}
@@ -56,7 +56,7 @@ sasl.mechanism={{.Mechanism}}
   "security_protocol": "{{.Protocol}}"
 }
 {{end}}{{define "kafkajs.json"}}{
-  {{- if .CA}}
+  {{- if .UsesCA}}
   "ssl": {"ca": {{json .CA}}{{if .Key}}, "cert": {{json .Certificate}}, "key": {{json .Key}}{{end}}},
   {{- end}}{{if .User}}
   "sasl": {"mechanism": "{{lower .Mechanism}}", "username": {{json .User}}, "password": {{json .Password}}},
@@ -84,12 +84,11 @@ var quoting = template.FuncMap{
 }
 
 // ClientFiles writes what clients in other languages need to connect into a directory: the
-// configurations of Java, librdkafka, kafka-python and kafkajs, and the certificates that these
-// name. Clients are the first user by name.
+// configurations of Java, librdkafka, kafka-python and kafkajs, which are for the first listener, and
+// the certificates for all listeners. Clients are the first user by name.
 func (c *Cluster) ClientFiles(dir string) error {
 	b := c.layout.brokers[0]
 	values := configs.BrokerValues{Static: b.Static}.Listener(b.Listeners[0].Name)
-	value := func(name string) string { v, _ := values.Value(name); return v }
 	a := access{Addrs: c.Addrs(), Protocol: b.Listeners[0].Protocol, Mechanism: "PLAIN"}
 	users := security.PlainUsers(values.Static, b.Users)
 	enabled := values.List("sasl.enabled.mechanisms")
@@ -97,30 +96,58 @@ func (c *Cluster) ClientFiles(dir string) error {
 		a.Mechanism = enabled[i]
 		users = b.Users
 	}
-	hasOwnCertificate := c.layout.authority == nil || value("ssl.keystore.location") != ""
-	own, err := security.ServerTLS(value)
-	if err == nil && a.Protocol.TLS() && hasOwnCertificate {
-		for _, pair := range own.Certificates {
-			for _, der := range pair.Certificate {
-				a.CA += string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
-			}
+	for _, l := range b.Listeners {
+		if !l.Protocol.TLS() {
+			continue
+		}
+		if chains := c.ownChains(b.Static, l.Name); !strings.Contains(a.CA, chains) {
+			a.CA += chains
 		}
 	}
 	return a.write(dir, users, c.layout.authority)
+}
+
+// ownChains returns the certificates that the user has configured for a listener with TLS, as PEM.
+func (c *Cluster) ownChains(static map[string]string, listener string) string {
+	const inline = "ssl.keystore.certificate.chain"
+	values := configs.BrokerValues{Static: static}.Listener(listener)
+	value := func(name string) string { v, _ := values.Value(name); return v }
+	common, _ := configs.BrokerValues{Static: static}.Value(inline)
+	hasOwnCertificate := c.layout.authority == nil || value("ssl.keystore.location") != "" || value(inline) != common
+	own, err := security.ServerTLS(value)
+	if err != nil || !hasOwnCertificate {
+		return ""
+	}
+	var chains []byte
+	for _, pair := range own.Certificates {
+		for _, der := range pair.Certificate {
+			chains = append(chains, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+		}
+	}
+	return string(chains)
 }
 
 // access is what a client needs to connect.
 type access struct {
 	Addrs    []string
 	Protocol security.Protocol
-	// User is empty without SASL, and CA, Certificate and Key without TLS.
+	// User is empty without SASL, and CA, Certificate and Key if no listener has TLS.
 	Mechanism, User, Password, CA string
 	security.KeyPair
 }
 
+// UsesCA reports whether the configurations name the authority.
+func (a access) UsesCA() bool { return a.Protocol.TLS() && a.CA != "" }
+
+// UsesKey reports whether the configurations name the client's certificate.
+func (a access) UsesKey() bool { return a.Protocol.TLS() && a.Key != "" }
+
 // WriteClientFiles writes the files of [Cluster.ClientFiles]. authority is nil if the cluster makes
 // no certificates.
 func WriteClientFiles(dir string, addrs []string, protocol security.Protocol, users map[string]string, authority *security.Authority) error {
+	if !protocol.TLS() {
+		authority = nil
+	}
 	return access{Addrs: addrs, Protocol: protocol, Mechanism: "PLAIN"}.write(dir, users, authority)
 }
 
@@ -129,7 +156,7 @@ func (a access) write(dir string, users map[string]string, authority *security.A
 		a.User = slices.Min(slices.Collect(maps.Keys(users)))
 		a.Password = users[a.User]
 	}
-	if authority != nil && a.Protocol.TLS() {
+	if authority != nil {
 		a.CA += authority.PEM()
 		var err error
 		a.KeyPair, err = authority.Issue("client")
@@ -165,7 +192,8 @@ func (a access) write(dir string, users map[string]string, authority *security.A
 // writeFile lets only the owner read a file that may have a password or a key.
 func (a access) writeFile(path, text string) error {
 	_ = os.Remove(path) // it would keep its permissions
-	if a.Password+a.Key == "" || text == a.CA {
+	mayHaveSecret := a.Password != "" || a.UsesKey() || text == a.Certificate+a.Key
+	if !mayHaveSecret || text == a.CA {
 		return os.WriteFile(path, []byte(text), 0o644)
 	}
 	return os.WriteFile(path, []byte(text), 0o600)
