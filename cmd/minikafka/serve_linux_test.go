@@ -3,7 +3,9 @@ package main
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -65,5 +67,28 @@ func TestServeShowsChangesOnATerminal(t *testing.T) {
 	}
 	if err := cmd.Wait(); err != nil || !slices.Equal(got, want) {
 		t.Errorf("serve ended with %v, and printed %q, want %q", err, got, want)
+	}
+}
+
+func TestServeSaysAtItsStartWhetherItKeepsData(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	kept := filepath.Join(p.dir, "data")
+	for want, flags := range map[string][]string{"data is deleted when it stops": nil, "keeps its data in " + kept: {"--data-dir", kept}} {
+		terminal, screen := openTerminal(t)
+		cmd := p.command(append([]string{"serve", "--listen", "127.0.0.1:0", "--brokers", "1", "--stop-on-input"}, flags...)...)
+		cmd.Stdin = strings.NewReader("stop\n")
+		cmd.Stderr = terminal
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		terminal.Close()
+		stop := bounded(cmd)
+		shown, _ := io.ReadAll(screen) // A terminal ends with an error.
+		start, _, _ := strings.Cut(string(shown), "All commands")
+		if err := cmd.Wait(); err != nil || !strings.Contains(start, want) {
+			t.Errorf("serve ended with %v, and began with %q, want %q", err, start, want)
+		}
+		stop()
 	}
 }
