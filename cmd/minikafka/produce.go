@@ -59,8 +59,8 @@ func (f *produceFlags) send(cmd *cobra.Command, o *clientOptions, req control.Re
 		return err
 	}
 	p := producer{in: cmd.InOrStdin(), fixed: strings.Contains(req.Args[0], "/"), headers: f.headers}
-	p.ask = func(where string, records []cluster.Record, result any) error {
-		req.Args, req.Records = []string{where}, records
+	p.request = req
+	p.ask = func(req control.Request, result any) error {
 		_, err := o.call(cmd.Context(), req, result)
 		return err
 	}

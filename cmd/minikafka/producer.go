@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -19,19 +20,38 @@ import (
 // The most bytes that Kafka's format adds to a batch, a record and a header.
 const batchOverhead, recordOverhead, headerOverhead = 61, 36, 10
 
+const (
+	// fullBatchBytes is the size from which a batch waits for no further input.
+	fullBatchBytes = 512 << 10
+	// maxPendingBytes limits the batches of all partitions together.
+	maxPendingBytes = 32 << 20
+	// linger is how long, in all, pending records wait for a pipe or a terminal. It is the default of linger.ms.
+	linger = 5 * time.Millisecond
+)
+
+// batch is the pending records of a partition.
+type batch struct {
+	packed []byte
+	bytes  int // the most that they take in Kafka's format
+}
+
 // producer collects records, and writes them in batches that fit the topic.
 type producer struct {
-	ask     func(where string, records []cluster.Record, result any) error
-	in      io.Reader
-	target  control.Target
-	fixed   bool             // the command line names the partition
-	key     []byte           // of records without one
-	headers []cluster.Header // follow those of each record
+	request  control.Request // of the command line
+	ask      func(req control.Request, result any) error
+	in       io.Reader
+	inIsFile bool // reading never waits for another program
+	target   control.Target
+	fixed    bool             // the command line names the partition
+	key      []byte           // of records without one
+	headers  []cluster.Header // follow those of each record
 
-	total   control.Produced
-	expired lineCount // records that are older than the topic's retention
-	pending map[int32][]cluster.Record
-	bytes   int
+	total        control.Produced
+	expired      lineCount // records that are older than the topic's retention
+	pending      map[int32]*batch
+	bytes        int // of all batches
+	largestBytes int // of the largest batch
+	lingered     time.Duration
 	// The lines of the pending records. After err they stay those of the write that failed.
 	firstLine, lastLine int
 	err                 error
@@ -39,9 +59,12 @@ type producer struct {
 
 // run writes the input to a topic or a partition. The records before a bad line are written too.
 func (p *producer) run(where string, read reader) error {
-	if err := p.ask(where, nil, &p.target); err != nil {
+	p.request.Args = []string{where}
+	if err := p.ask(p.request, &p.target); err != nil {
 		return err
 	}
+	p.inIsFile = isRegularFile(p.in)
+	p.pending = map[int32]*batch{}
 	p.total = p.target.Produced
 	line, err := read(p, max(fixtures.MaxLineBytes, p.target.MaxBatchBytes), p.add)
 	if errors.Is(err, fixtures.ErrTooLarge) {
@@ -68,12 +91,50 @@ func (p *producer) warnOfRetention(stderr io.Writer) {
 	}
 }
 
-// Read reads the input. It first writes the pending records, as more input may be long in coming.
-func (p *producer) Read(b []byte) (int, error) {
-	if err := p.flush(); err != nil {
-		return 0, err
+func isRegularFile(in io.Reader) bool {
+	file, isFile := in.(*os.File)
+	if !isFile {
+		return false
 	}
-	return p.in.Read(b)
+	info, err := file.Stat()
+	return err == nil && info.Mode().IsRegular()
+}
+
+// Read reads the input. It writes the pending records if there are enough, or if more input is long in coming.
+func (p *producer) Read(b []byte) (int, error) {
+	if p.err != nil || p.largestBytes >= fullBatchBytes || p.lingered >= linger {
+		if err := p.flush(); err != nil {
+			return 0, err
+		}
+	}
+	if p.inIsFile || p.bytes == 0 {
+		return p.in.Read(b)
+	}
+	return p.readLingering(b)
+}
+
+// readLingering reads the input, and writes the pending records meanwhile if their linger ends.
+func (p *producer) readLingering(b []byte) (int, error) {
+	var n int
+	buffer := make([]byte, len(b)) // After a failed write, the read outlives this call.
+	read := make(chan error, 1)
+	go func() {
+		var err error
+		n, err = p.in.Read(buffer)
+		read <- err
+	}()
+	began := time.Now()
+	var err error
+	select {
+	case err = <-read:
+		p.lingered += time.Since(began)
+	case <-time.After(linger - p.lingered):
+		if err := p.flush(); err != nil {
+			return 0, err
+		}
+		err = <-read
+	}
+	return copy(b, buffer[:n]), err
 }
 
 func (p *producer) add(line int, r cluster.Record) error {
@@ -87,29 +148,75 @@ func (p *producer) add(line int, r cluster.Record) error {
 			return errors.New("the key of a header is not UTF-8")
 		}
 	}
-	if p.err != nil || batchOverhead+p.bytes+size > p.target.MaxBatchBytes && p.flush() != nil {
-		return p.err
+	if p.err != nil || !p.fits(r.Partition, size) {
+		if err := p.flush(); err != nil {
+			return err
+		}
 	}
 	if limit := p.target.RetentionMs; limit > 0 && !r.Timestamp.IsZero() && time.Now().UnixMilli()-r.Timestamp.UnixMilli() > limit {
 		p.expired.add(line)
 	}
 	if p.bytes == 0 {
-		p.firstLine, p.pending = line, map[int32][]cluster.Record{}
+		p.firstLine = line
 	}
-	p.pending[r.Partition], p.bytes, p.lastLine = append(p.pending[r.Partition], r), p.bytes+size, line
+	p.lastLine = line
+	p.collect(r, size)
 	return nil
 }
 
+// fits reports whether there is room for another record of a size. There is none behind a record that may be too large for
+// the topic, so that its error names its line, and no later line is written.
+func (p *producer) fits(partition int32, size int) bool {
+	batchBytes := batchOverhead + size
+	if b := p.pending[partition]; b != nil {
+		batchBytes += b.bytes
+	}
+	return max(batchBytes, batchOverhead+p.largestBytes) <= p.target.MaxBatchBytes && p.bytes+size <= maxPendingBytes
+}
+
+func (p *producer) collect(r cluster.Record, size int) {
+	b := p.pending[r.Partition]
+	if b == nil {
+		b = &batch{}
+		p.pending[r.Partition] = b
+	}
+	if cap(b.packed)-len(b.packed) < size { // append would grow a large slice by only a quarter.
+		b.packed = slices.Grow(b.packed, len(b.packed)+size)
+	}
+	b.packed = control.AppendPacked(b.packed, &control.Found{Record: r})
+	b.bytes += size
+	p.bytes += size
+	p.largestBytes = max(p.largestBytes, b.bytes)
+}
+
+// flush writes the batches in the order of their partitions, so that a fault hits the same one in each run.
 func (p *producer) flush() error {
 	for _, partition := range slices.Sorted(maps.Keys(p.pending)) {
-		var done control.Produced
-		if p.err = p.ask(fmt.Sprintf("%s/%d", p.target.Topic, partition), p.pending[partition], &done); p.err != nil {
+		if p.err = p.write(partition, p.pending[partition].packed); p.err != nil {
 			break
 		}
-		p.total.Add(done)
 	}
-	p.pending, p.bytes = nil, 0
+	clear(p.pending)
+	p.bytes = 0
+	p.largestBytes = 0
+	p.lingered = 0
 	return p.err
+}
+
+func (p *producer) write(partition int32, packed []byte) (err error) {
+	req := p.request
+	req.Args = []string{fmt.Sprintf("%s/%d", p.target.Topic, partition)}
+	if len(packed) <= p.target.MaxPackedBytes {
+		req = req.WithPacked(packed)
+	} else if req.Records, err = control.UnpackRecords(packed); err != nil {
+		return err
+	}
+	var done control.Produced
+	if err := p.ask(req, &done); err != nil {
+		return err
+	}
+	p.total.Add(done)
+	return nil
 }
 
 // place gives a record its key and its partition.

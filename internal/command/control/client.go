@@ -74,7 +74,7 @@ func exchange(ctx context.Context, path string, req Request) (resp Response, err
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
-	if err := json.NewEncoder(requestWriter{conn}).Encode(compact(req)); errors.Is(err, errLargeRequest) {
+	if err := writeRequest(conn, req); errors.Is(err, errLargeRequest) {
 		return resp, err
 	} else if err != nil {
 		return resp, fmt.Errorf("the request did not reach the cluster: %v", err) //nolint:errorlint // EPIPE would pass for a closed standard output.
@@ -84,6 +84,14 @@ func exchange(ctx context.Context, path string, req Request) (resp Response, err
 		return resp, fmt.Errorf("the cluster ended before it responded: %w", err)
 	}
 	return resp, nil
+}
+
+func writeRequest(conn io.Writer, req Request) error {
+	err := json.NewEncoder(requestWriter{conn}).Encode(compact(req))
+	if err == nil && len(req.packed) > 0 {
+		_, err = conn.Write(req.packed)
+	}
+	return err
 }
 
 // requestWriter takes a request in one write, and refuses one that the cluster would cut off.
@@ -102,8 +110,6 @@ func readResponse(conn io.Reader) (resp Response, err error) {
 	if err := line.Decode(&resp); err != nil || resp.PackedBytes <= 0 {
 		return resp, err
 	}
-	rest := make([]byte, len("\n")+resp.PackedBytes)
-	_, err = io.ReadFull(io.MultiReader(line.Buffered(), conn), rest)
-	resp.Packed = rest[len("\n"):]
+	resp.Packed, err = readPacked(line, conn, resp.PackedBytes)
 	return resp, err
 }

@@ -2,14 +2,19 @@ package control
 
 import (
 	"encoding/binary"
+	"encoding/json"
 	"errors"
+	"io"
 	"time"
 
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// In JSON, records cost ten times as much as reading them. So the command asks for them in a packed form, which follows
-// the line of the response. Numbers are varints. Bytes follow their length, which is -1 for null.
+// In JSON, records cost ten times as much as reading them. So the command sends and asks for them in a packed form, which follows
+// the line of the request or the response. Numbers are varints. Bytes follow their length, which is -1 for null.
+
+// maxPackedBytes limits the packed records of a request, because the cluster reserves their memory before they arrive.
+const maxPackedBytes = 4 << 20
 
 // pack returns the packed form of records.
 func pack(records []Found) []byte {
@@ -20,20 +25,32 @@ func pack(records []Found) []byte {
 	}
 	b := make([]byte, 0, size)
 	for i := range records {
-		r := &records[i]
-		b = binary.AppendVarint(b, int64(r.Partition))
-		b = binary.AppendVarint(b, r.Offset)
-		b = binary.AppendVarint(b, r.Timestamp.UnixMilli())
-		b = appendBytes(b, []byte(r.Transaction))
-		b = appendBytes(b, r.Key)
-		b = appendBytes(b, r.Value)
-		b = binary.AppendVarint(b, int64(len(r.Headers)))
-		for _, h := range r.Headers {
-			b = appendBytes(b, []byte(h.Key))
-			b = appendBytes(b, h.Value)
-		}
+		b = AppendPacked(b, &records[i])
 	}
 	return b
+}
+
+// AppendPacked appends the packed form of a record.
+func AppendPacked(b []byte, r *Found) []byte {
+	b = binary.AppendVarint(b, int64(r.Partition))
+	b = binary.AppendVarint(b, r.Offset)
+	b = binary.AppendVarint(b, r.Timestamp.UnixMilli())
+	b = appendBytes(b, []byte(r.Transaction))
+	b = appendBytes(b, r.Key)
+	b = appendBytes(b, r.Value)
+	b = binary.AppendVarint(b, int64(len(r.Headers)))
+	for _, h := range r.Headers {
+		b = appendBytes(b, []byte(h.Key))
+		b = appendBytes(b, h.Value)
+	}
+	return b
+}
+
+// readPacked reads the packed records after a line of JSON, which the decoder has just read from in.
+func readPacked(line *json.Decoder, in io.Reader, size int) ([]byte, error) {
+	rest := make([]byte, len("\n")+size)
+	_, err := io.ReadFull(io.MultiReader(line.Buffered(), in), rest)
+	return rest[len("\n"):], err
 }
 
 func appendBytes(b, data []byte) []byte {
@@ -58,11 +75,22 @@ func Unpack(packed []byte, fn func(Found)) error {
 			r.Headers = append(r.Headers, cluster.Header{Key: string(u.bytes()), Value: u.bytes()})
 		}
 		if u.failed {
-			return errors.New("the cluster has sent an incomplete record")
+			return errors.New("a packed record is incomplete")
 		}
 		fn(r)
 	}
 	return nil
+}
+
+// UnpackRecords returns the records from [AppendPacked]. They point into these bytes.
+func UnpackRecords(packed []byte) ([]cluster.Record, error) {
+	count := 0 // Counting costs less than a slice that grows.
+	if err := Unpack(packed, func(Found) { count++ }); err != nil {
+		return nil, err
+	}
+	records := make([]cluster.Record, 0, count)
+	err := Unpack(packed, func(r Found) { records = append(records, r.Record) })
+	return records, err
 }
 
 // unpacker reads the packed form. What it returns after it has failed has no meaning.

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"reflect"
 	"testing"
 	"time"
@@ -30,6 +31,34 @@ func TestPackedRecordsKeepNullAndEmptyApart(t *testing.T) {
 	}
 	if got, err := unpackAll(packed[:len(packed)-1]); err == nil || len(got) != 2 {
 		t.Errorf("without the last byte: %v, %v", got, err)
+	}
+}
+
+func TestPackedRecordsOfARequest(t *testing.T) {
+	t.Parallel()
+	ofSize := func(size int) Request {
+		const overhead = 10
+		r := cluster.Record{Timestamp: time.UnixMilli(0), Value: make([]byte, size-overhead)}
+		return Request{}.WithPacked(AppendPacked(nil, &Found{Record: r}))
+	}
+	for name, test := range map[string]struct {
+		req     Request
+		records int
+	}{
+		"several":           {Request{}.WithPacked(pack(packedSample)), len(packedSample)},
+		"the largest":       {ofSize(maxPackedBytes), 1},
+		"too large":         {ofSize(maxPackedBytes + 1), 0},
+		"a negative length": {Request{PackedBytes: -2}, 0},
+		"missing":           {Request{PackedBytes: 7}, 0},
+		"incomplete":        {Request{}.WithPacked(pack(packedSample)[:9]), 0},
+	} {
+		var conn bytes.Buffer
+		if err := writeRequest(&conn, test.req); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := decodeRequest(&conn); len(got.Records) != test.records || (err == nil) != (test.records > 0) {
+			t.Errorf("%s: got %d records and %v, want %d", name, len(got.Records), err, test.records)
+		}
 	}
 }
 

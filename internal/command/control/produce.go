@@ -82,6 +82,8 @@ type Target struct {
 	Compacted                 bool
 	// RetentionMs is the age, by a record's own time, at which it is deleted; 0 if it never is.
 	RetentionMs int64
+	// MaxPackedBytes limits [Request.WithPacked]. It is 0 for a cluster of an earlier release, which takes only JSON.
+	MaxPackedBytes int
 }
 
 // Place returns the partition of a topic to which Kafka's Java producer sends a key.
@@ -101,7 +103,11 @@ func (e *Executor) target(none Produced) (Target, error) {
 	all, _ := e.stage.TopicConfigs(none.Topic) // the user of a proxy may lack the right
 	limit, _ := strconv.Atoi(all["max.message.bytes"])
 	const unknownLimit = 1 << 16
-	t := Target{Produced: none, Partitions: partitions, MaxBatchBytes: cmp.Or(limit, unknownLimit)}
+	t := Target{Produced: none, Partitions: partitions, MaxBatchBytes: cmp.Or(limit, unknownLimit), MaxPackedBytes: maxPackedBytes}
+	overrides := e.stage.TopicOverrides([]string{none.Topic})[none.Topic] // Only these include internal configs.
+	if segment, err := strconv.Atoi(cmp.Or(overrides["internal.segment.bytes"], all["segment.bytes"])); err == nil {
+		t.MaxBatchBytes = min(t.MaxBatchBytes, segment)
+	}
 	t.Compacted = strings.Contains(all[cleanupPolicy], "compact")
 	if strings.Contains(all[cleanupPolicy], "delete") && all["message.timestamp.type"] != "LogAppendTime" {
 		ms, _ := strconv.ParseInt(all["retention.ms"], 10, 64)

@@ -41,6 +41,8 @@ type Request struct {
 	// Records and Acks are for produce.
 	Records []cluster.Record `json:"records,omitempty"`
 	Acks    string           `json:"acks,omitempty"`
+	// PackedBytes is the length of the packed records that follow the line. [Request.WithPacked] sets it.
+	PackedBytes int `json:"packed_bytes,omitempty"`
 	// Reading and the next three are for records. Packed asks for [Response.Packed] instead of [Page.Records].
 	Reading  *cluster.Reading `json:"reading,omitempty"`
 	Contains string           `json:"contains,omitempty"`
@@ -69,7 +71,8 @@ type Request struct {
 	Since  int64 `json:"since,omitempty"`
 	Follow bool  `json:"follow,omitempty"`
 
-	ctx context.Context
+	ctx    context.Context
+	packed []byte
 }
 
 // Context ends when nobody waits for the response any more. That ends waits; a fault that has
@@ -79,6 +82,13 @@ func (r Request) Context() context.Context { return cmp.Or(r.ctx, context.Backgr
 // WithContext returns the request with another context.
 func (r Request) WithContext(ctx context.Context) Request {
 	r.ctx = ctx
+	return r
+}
+
+// WithPacked returns the request with records from [AppendPacked], which the cluster gets as Records.
+func (r Request) WithPacked(records []byte) Request {
+	r.packed = records
+	r.PackedBytes = len(records)
 	return r
 }
 

@@ -79,9 +79,22 @@ func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
 		case <-read:
 		}
 	})
-	in := json.NewDecoder(&limits.JSON{In: conn, MaxBytes: limits.RecordsBytes, Turn: c.largeRequest})
-	in.DisallowUnknownFields()
-	err = in.Decode(&req)
+	return decodeRequest(&limits.JSON{In: conn, MaxBytes: limits.RecordsBytes, Turn: c.largeRequest})
+}
+
+func decodeRequest(in io.Reader) (req Request, err error) {
+	line := json.NewDecoder(in)
+	line.DisallowUnknownFields()
+	if err := line.Decode(&req); err != nil || req.PackedBytes == 0 {
+		return req, err
+	}
+	if req.PackedBytes < 0 || req.PackedBytes > maxPackedBytes {
+		return req, fmt.Errorf("packed_bytes must be between 0 and %d", maxPackedBytes)
+	}
+	packed, err := readPacked(line, in, req.PackedBytes)
+	if err == nil {
+		req.Records, err = UnpackRecords(packed)
+	}
 	return req, err
 }
 
