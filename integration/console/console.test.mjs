@@ -228,6 +228,39 @@ test('a key chooses the partition, times have one zone, and a schema id is shown
   await ui.shoot('timeline')
 })
 
+test('a laptop shows ten records with trace headers, in aligned cells', async t => {
+  const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)
+  const browserBars = 130
+  await ui.page.setViewportSize({ width: 1366, height: 768 - browserBars })
+  const trace = { traceparent: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01', tracestate: 'shop=t61rcWkgMzE', __TypeId__: 'com.example.Order' }
+  await cluster.send(-1, Array.from({ length: 20 }, (_, i) => ({
+    key: [`customer-${1000 + i}`, crypto.randomUUID(), null][i % 3],
+    value: JSON.stringify({ id: `order-${i}`, items: ['a book', 'a pen'], state: 'paid', to: 'Main Street 1, Springfield' }, null, i % 2),
+    headers: i % 5 > 0 ? trace : {},
+  })))
+  await ui.press('Records')
+  await ui.see('#Records td', 'order-19')
+  await ui.see('.headers[title*="com.example.Order"]', /traceparent: 00-4bf9.*\+2/)
+  await ui.shoot('laptop')
+  const rows = await ui.page.locator('#Records tbody tr').evaluateAll(all => all.map(row => {
+    const { bottom, height } = row.getBoundingClientRect()
+    return { height, isVisible: bottom <= window.innerHeight }
+  }))
+  assert.ok(rows.filter(row => row.isVisible).length >= 10, JSON.stringify(rows))
+  assert.ok(rows.every(row => Math.abs(row.height - rows[0].height) <= 2), JSON.stringify(rows))
+  assert.ok(await ui.page.locator('#Records .scroll').evaluate(table => table.scrollWidth <= table.clientWidth), 'the table is too wide')
+
+  for (const text of ['Street', '00f067aa0ba902b7', 'example.Order']) {
+    await ui.page.locator('#text').fill(text)
+    await ui.press('Find')
+    await ui.see('mark', text)
+    const isInCell = await ui.page.locator('mark').evaluateAll(all => all.every(hit =>
+      hit.getBoundingClientRect().right <= (hit.closest('td')?.getBoundingClientRect().right ?? 0)))
+    assert.ok(isInCell, `the hit ${text} is cut off`)
+  }
+  await ui.shoot('laptop-search')
+})
+
 test('a missing token, a foreign origin and a taken address are refused', async t => {
   const cluster = await start(t, 'serve', '--brokers=1'), page = await browser.newPage(), { origin, host } = new URL(cluster.url)
   assert.equal((await page.goto(origin))?.status(), 403)

@@ -2,7 +2,7 @@
 
 import { api } from './api.js'
 import { badge, button, dialog, h, note, table } from './dom.js'
-import { bytesOf, count, dateTime, indent, show, splitSchema, zone } from './format.js'
+import { bytesOf, count, dateTime, indent, preview, show, splitSchema, zone } from './format.js'
 import { excerpt, findHit, highlight } from './hits.js'
 import { state } from './state.js'
 
@@ -19,9 +19,12 @@ function row(r, wanted) {
   const brief = (/** @type {Bytes} */ bytes, hit = text) => h(bytes === null ? 'i.note' : 'code', {}, bytes === null ? 'null' : excerpt(bytes, hit))
   const hasHit = (/** @type {{Key: string, Value: Bytes}} */ x) => Boolean(text && (x.Key.includes(text) || findHit(x.Value, text)))
   const headers = r.Headers?.toSorted((a, b) => +hasHit(b) - +hasHit(a)) ?? []
+  const [first] = headers
+  const briefHeaders = first && h('div.headers', { title: headers.map(x => `${x.Key}: ${preview(x.Value)}`).join('\n') },
+    h('span', {}, highlight(first.Key, text), ': ', brief(first.Value)), headers.length > 1 && badge(`+${headers.length - 1}`))
   return [
     r.Partition, [button(r.Offset, () => inspect(r, wanted), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], dateTime(r.Timestamp),
-    brief(r.Key, key || text), brief(r.Value), [headers.slice(0, 3).map(x => h('div', {}, highlight(x.Key, text), ': ', brief(x.Value))), headers[3] && '…'],
+    brief(r.Key, key || text), brief(r.Value), briefHeaders,
   ]
 }
 
