@@ -53,7 +53,7 @@ func (c Config) String() string {
 	if c.Language == "properties" || c.Language == "python" {
 		mark = "#"
 	}
-	introduction := "Use " + c.release() + "."
+	introduction := "Use " + c.Library + " " + c.Since + " or later" + c.moveNote() + "."
 	if slices.ContainsFunc(c.Lines, func(line Line) bool { return line.IsMinimum }) {
 		introduction += " If you allow more retries or time, keep your values."
 	}
@@ -79,13 +79,12 @@ func (c Config) String() string {
 	return strings.TrimSuffix(lines+comment(mark, c.duties), "\n")
 }
 
-// release is such as "aiokafka 0.13.0 or later".
-func (c Config) release() string {
-	text := c.Library + " " + c.Since + " or later"
-	if c.move != "" {
-		text += " (" + c.move + ")"
+// moveNote follows a version if the library has changed its name.
+func (c Config) moveNote() string {
+	if c.move == "" {
+		return ""
 	}
-	return text
+	return " (" + c.move + ")"
 }
 
 // comment wraps a text into lines that begin with a mark.

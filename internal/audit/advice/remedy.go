@@ -85,7 +85,7 @@ func (r Remedy) In(library string) string {
 			sentence = strings.TrimSuffix(sentence, ".") + " (" + l.flush + ")."
 		}
 		if s == SuspectLibrary[0] && known {
-			sentence = libraryMayBeCause + "its safe config needs " + l.Safe.release() + "."
+			sentence = libraryMayBeCause + "upgrade it if it is older than " + r.oldestSafe(library) + "."
 		}
 		lines = append(lines, sentence)
 		if s.setting == Retries && l.retries != "" {
@@ -93,6 +93,15 @@ func (r Remedy) In(library string) string {
 		}
 	}
 	return strings.Join(lines, "\n")
+}
+
+// oldestSafe names the oldest safe version of a known library, unless the report ends with the config, which does so.
+func (r Remedy) oldestSafe(library string) string {
+	if r.SafeConfigFor(library) != "" {
+		return "the version in its safe config"
+	}
+	safe := Libraries[library].Safe
+	return safe.Library + " " + safe.Since + safe.moveNote()
 }
 
 // SafeConfigFor returns the library if its safe config has one of the remedy's settings, and otherwise "".

@@ -27,8 +27,8 @@ func TestAdviceFitsTheProgram(t *testing.T) {
 		"a known outage":                {History{Accident: Accident{Outage: 10 * time.Second}}, ShortRetries, `^Retry for 30 s or more\. .*own wait`},
 		"a short outage":                {History{Accident: Accident{Outage: time.Second}}, ShortRetries, `^Retry for 30 s or more`},
 		"a long outage":                 {History{Accident: Accident{Outage: time.Minute}}, ShortRetries, `^Retry for 80 s or more`},
-		"a library that gives up":       {uses("sarama"), ShortRetries, `can also be the cause: .* sarama 1.60.1 or later .*IBM/sarama`},
-		"a wrapper that hides an error": {uses("confluent-kafka"), IgnoredError, `can also be the cause: .* librdkafka 2.0.2 or later\.$`},
+		"a library that gives up":       {uses("sarama"), ShortRetries, `can also be the cause: .* if it is older than the version in its safe config\.$`},
+		"a wrapper that hides an error": {uses("confluent-kafka"), IgnoredError, `can also be the cause: .* if it is older than librdkafka 2.0.2\.$`},
 	} {
 		if fix := test.history.advise(explain(Finding{}, test.cause)).Fix; !regexp.MustCompile(test.want).MatchString(fix) {
 			t.Errorf("%s: the fix is %q, want %q", name, fix, test.want)
