@@ -28,5 +28,6 @@ func readable(c net.Conn) bool {
 	return waiting > 0
 }
 
-// hungUp cannot know on Windows: only a failed read or write shows it.
+// hungUp is always false on Windows, so only a failed read or write shows a close. WSAPoll could report one as POLLHUP,
+// but that has not been tested. docs/reference/AUDIT.md says what the audit misses for producers and consumers.
 func hungUp(net.Conn) bool { return false }
