@@ -10,7 +10,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Looks at the code that has called explore. JUnit does not tell a library when a test ends, so it cannot be checked then. */
 final class Callers {
@@ -39,11 +38,9 @@ final class Callers {
         return classes.stream().anyMatch(Callers::callsGetExecutable);
     }
 
-    /** A call has three constants: the class, the name and the type of its method. Each follows its length in two bytes. */
     private static boolean callsGetExecutable(Class<?> type) {
-        String file = classFile(type);
-        return Stream.of("org/junit/jupiter/api/DynamicTest", "getExecutable", "()Lorg/junit/jupiter/api/function/Executable;")
-                .allMatch(constant -> file.contains("\0" + (char) constant.length() + constant));
+        byte[] file = classFile(type).getBytes(ISO_8859_1);
+        return file.length > 0 && new ConstantPool(file).hasMethod("org/junit/jupiter/api/DynamicTest", "getExecutable");
     }
 
     /** A class that has a stream only in the signature of explore does not pass the runs to another class. */
