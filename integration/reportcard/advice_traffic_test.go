@@ -29,7 +29,11 @@ func (a advised) survivesEachTraffic(t *testing.T) {
 	if a.must(keepToOnePartition) {
 		pair = []int{0, 0}
 	}
-	explore("batches", minikafka.ExploreOptions{}, a.inBatches(pair, slices.Repeat(pair, 2)))
+	second := slices.Repeat(pair, 2)
+	if a.must(sendAgain) { // Its adapter may split the records of a partition. The later one would then overtake a resend.
+		second = pair
+	}
+	explore("batches", minikafka.ExploreOptions{}, a.inBatches(pair, second))
 	// Neither code that awaits each send nor code that sends failed records again can keep many sends under way.
 	if !a.must(keepToOnePartition) && !a.must(sendAgain) {
 		explore("backlog", minikafka.ExploreOptions{Runs: 30}, a.inBatches(slices.Repeat([]int{0, 1, 2, 3, 4, 5}, 20)))
