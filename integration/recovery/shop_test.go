@@ -52,7 +52,7 @@ func (s *Shop) waitForBrokers() {
 func (s *Shop) Place(id string) error {
 	switch {
 	case s.kind == "turns-off" && s.connectErr != nil:
-		return nil
+		return nil //nolint:nilerr // This is the bug of this shop.
 	case s.kind == "keeps-failed-connect" && s.connectErr != nil:
 		return s.connectErr
 	case s.kind == "fails-fast":
