@@ -123,14 +123,10 @@ func (e *explorer) gapsOfExtras() (gaps []report.Gap) {
 	return gaps
 }
 
-// gapsOfRefusals names the topics at which a limit has left out the refusal of a further partition.
+// gapsOfRefusals names the topics at which a limit has left out the refusal of a partition.
 func (e *explorer) gapsOfRefusals() (gaps []report.Gap) {
-	hadRun := map[scenario.Scenario]bool{}
-	for _, r := range e.report.Runs {
-		hadRun[r.Scenario] = true
-	}
 	for _, name := range e.baseline.Sent {
-		if slices.ContainsFunc(e.plan.Refusals, func(s scenario.Scenario) bool { return s.Topic == name && !hadRun[s] }) {
+		if e.report.LeftOut > 0 && e.lacksRefusal(name) {
 			gaps = append(gaps, report.Gap{
 				What:       "result of each partition of " + e.realName(name),
 				Why:        "a limit has left out runs that refuse a single partition",
@@ -140,6 +136,28 @@ func (e *explorer) gapsOfRefusals() (gaps []report.Gap) {
 		}
 	}
 	return gaps
+}
+
+// lacksRefusal reports whether a topic has had refusals, but not at each partition, or not at each further one of a request.
+func (e *explorer) lacksRefusal(topic string) bool {
+	points := map[scenario.Point]bool{}
+	targets := map[accident.Target]bool{}
+	for _, r := range e.report.Runs {
+		if isAt(r.Scenario, accident.WriteRefused, topic) {
+			points[r.Scenario.Point] = true
+			targets[r.Scenario.Target] = true
+		}
+	}
+	if len(points) == 0 { // The accident is skipped, or its rules have a gap.
+		return false
+	}
+	for target, last := range e.baseline.Last {
+		isPlanned := target.Topic == topic && target.Partition != accident.AnyPartition && !e.baseline.Scattered[topic]
+		if isPlanned && last > e.baseline.Skipped[target] && !targets[target] {
+			return true
+		}
+	}
+	return slices.ContainsFunc(e.plan.Refusals, func(s scenario.Scenario) bool { return s.Topic == topic && !points[s.Point] })
 }
 
 // gapsOfDeadline names the first of the optional runs that were cut off.

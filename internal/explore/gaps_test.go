@@ -260,6 +260,16 @@ func TestGapsOfAliases(t *testing.T) {
 	}
 }
 
+func TestTopicThatTheFirstRunLeavesEmptyOnlyGetsAGap(t *testing.T) {
+	t.Parallel()
+	e := explored("orders", "traces")
+	e.firstRun = new(usualRun("orders"))
+	notRun(accident.NoLeader, "traces")(e)
+	if gaps, err := e.weigh(); err != nil || !matches(linesOf(gaps), "timeouts of traces") {
+		t.Errorf("got %q and %v", linesOf(gaps), err)
+	}
+}
+
 func TestUntriedAccidents(t *testing.T) {
 	t.Parallel()
 	untried := notRun(accident.NoLeader, "orders")

@@ -16,8 +16,7 @@ import (
 // other test only gets a gap for them, because accidents there could fail a test that earlier releases have passed.
 //
 // If a topic's name changes after the runs without faults, a strict test plans again. With only one plan, the replay line would
-// have the old name, such as "bills-41". The replay could not know that "bills-42" is the same topic. The accident write-refused
-// would also have to refuse whole requests for every topic whose name has a digit.
+// have the old name, such as "bills-41". The replay could not know that "bills-42" is the same topic.
 
 // learnAliases compares the names in the runs without faults, and in the runs that the user has chosen.
 func (e *explorer) learnAliases(runs []run.Result, chosen []scenario.Scenario) {

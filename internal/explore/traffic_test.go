@@ -132,6 +132,14 @@ var trafficSubjects = map[string]subject{
 		test: batcher{calls: twoRequests}.test, options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Runs: 3}),
 		passes: true, want: "Not tested: the result of each partition of wide.*Raise the limit of 3 runs",
 	},
+	"no room for the partition of another leader": {
+		test: batcher{calls: [][]int32{{0, 1}}}.test, options: onlyWith("write-refused", minikafka.ExploreOptions{Runs: 1}),
+		passes: true, want: "Not tested: the result of each partition",
+	},
+	"room for one refusal in each partition": {
+		test: batcher{calls: [][]int32{{0, 1}, {0, 1}}}.test, options: onlyWith("write-refused", minikafka.ExploreOptions{Runs: 3}),
+		passes: true, never: "Not tested",
+	},
 
 	"batches to one partition": {
 		test: batcher{calls: [][]int32{{0}, {0, 0}}}.test, options: allRefusals, passes: true, want: "Not tested: the partial failure .* one of 6 partitions",
