@@ -112,7 +112,11 @@ func (u *UnknownTopics) await(r *broker.Request, topics ...string) {
 func creates(r *broker.Request, topic string) bool {
 	q, is := r.Body.(*kmsg.MetadataRequest)
 	wanted := is && (q.Version < 4 || q.AllowAutoTopicCreation)
-	return wanted && r.Broker.Values(r.Broker.Image()).Bool("auto.create.topics.enable") && election.ValidateTopicName(topic) == nil
+	return wanted && createsOnDemand(r.Broker, topic)
+}
+
+func createsOnDemand(b *broker.Broker, topic string) bool {
+	return b.Values(b.Image()).Bool("auto.create.topics.enable") && election.ValidateTopicName(topic) == nil
 }
 
 // begin adds a topic to the awaited ones. It returns false if it is one of them already, or if they are too many.
@@ -136,11 +140,17 @@ func (u *UnknownTopics) end(topic string) (deleted bool) {
 }
 
 func warnOfTopic(r *broker.Request, topic string) {
-	if !isNew(r.Broker, "unknown topics of "+r.ClientID, topic) {
+	near := nearest(r.Broker.Image(), topic)
+	// A consumer may start long before the producer that creates its topic. It fetches nothing until then.
+	mayAwaitProducer := r.Key != kmsg.Produce && r.Key != kmsg.Fetch && createsOnDemand(r.Broker, topic)
+	if mayAwaitProducer && near == "" {
+		return
+	}
+	if !isNew(r.Broker, "unknown topics", topic) {
 		return
 	}
 	args := []any{"clientID", r.ClientID, "host", r.Host, "request", r.Key.Name(), "topic", topic}
-	if near := nearest(r.Broker.Image(), topic); near != "" {
+	if near != "" {
 		args = append(args, "nearestTopic", near)
 	}
 	r.Broker.Logger.Warn("a client asks for an unknown topic: correct its name in the client, or create the topic", args...)

@@ -18,7 +18,7 @@ func WarnOfDenial(r *broker.Request, op kmsg.ACLOperation, kind kmsg.ACLResource
 	}
 	user := Text(r.Principal)
 	resource := kind.String() + ":" + Text(name)
-	if !isNew(r.Broker, "denials of "+user, op.String()+" "+resource) {
+	if !isNew(r.Broker, "denials by ACLs", user+" "+op.String()+" "+resource) {
 		return
 	}
 	remedy := "allow the operation with an ACL, and remove any that denies it"
@@ -34,7 +34,8 @@ func WarnOfDenial(r *broker.Request, op kmsg.ACLOperation, kind kmsg.ACLResource
 
 func warns(b *broker.Broker) bool { return b.Logger.Enabled(b.Ctx, slog.LevelWarn) }
 
-// isNew reports whether a warning is new to the cluster. Each source has its own limit of warnings.
-func isNew(b *broker.Broker, source, warning string) bool {
-	return b.Config.Unwarned == nil || b.Config.Unwarned(source+"\x00"+warning)
+// isNew reports whether a warning is new to the cluster. Each kind of warning has the limit of one client,
+// however many clients cause it, so that it leaves room for other warnings.
+func isNew(b *broker.Broker, kind, warning string) bool {
+	return b.Config.Unwarned == nil || b.Config.Unwarned(kind+"\x00"+warning)
 }

@@ -25,7 +25,7 @@ func TestUnknownTopicGetsOneWarning(t *testing.T) {
 			s.ask(q, q)
 			time.Sleep(time.Second)
 			s.want("", want)
-			s.ask(q)
+			_, _ = s.dial("other").Request(q)
 			time.Sleep(time.Second)
 			s.want("")
 		}
@@ -34,9 +34,9 @@ func TestUnknownTopicGetsOneWarning(t *testing.T) {
 
 func TestOrdinaryClientsGetNoWarning(t *testing.T) {
 	onStage(t, slog.LevelWarn, func(s *stage) {
-		s.ask(metadata(), metadata("orders", "__transaction_state"), creating("automatic"), metadata("checked"))
+		s.ask(metadata(), metadata("orders", "__transaction_state"), creating("automatic"), metadata("orders2"))
 		time.Sleep(900 * time.Millisecond)
-		s.CreateTopic("checked", 1)
+		s.CreateTopic("orders2", 1)
 		s.DeleteTopic("orders")
 		s.ask(metadata("orders"))
 		time.Sleep(2 * time.Second)
@@ -44,19 +44,41 @@ func TestOrdinaryClientsGetNoWarning(t *testing.T) {
 	})
 }
 
-func TestFloodOfUnknownTopicsLeavesRoomForOtherClients(t *testing.T) {
+func TestConsumerMayAwaitAutomaticCreation(t *testing.T) {
 	onStage(t, slog.LevelWarn, func(s *stage) {
-		for i := range 200 {
-			s.ask(metadata(fmt.Sprint("topic-", i)))
+		s.ask(metadata("a"), &kmsg.ConsumerGroupHeartbeatRequest{SubscribedTopicNames: []string{"b"}})
+		time.Sleep(time.Minute)
+		s.want("")
+		for want, q := range map[string]kmsg.Request{
+			"topic=odrers nearestTopic=orders": metadata("odrers"),
+			"topic=not/valid":                  metadata("not/valid"),
+			"request=Produce topic=a":          produce("a", 1, rawclient.NewBatch("a book")),
+			"request=Fetch topic=b":            fetch("b"),
+		} {
+			s.ask(q)
+			time.Sleep(time.Second)
+			s.want("", want)
 		}
-		time.Sleep(time.Second)
-		if lines := s.take(""); len(lines) != 50 {
-			s.t.Errorf("want 50 warnings, got %d", len(lines))
-		}
-		_, _ = s.dial("other").Request(metadata("odrers"))
-		time.Sleep(time.Second)
-		s.want("", "clientID=other")
 	})
+}
+
+func TestFloodsLeaveRoomForOtherWarnings(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		for client := range 24 {
+			conn := s.dial(fmt.Sprint("client-", client))
+			for i := range 50 {
+				_, _ = conn.Request(metadata(fmt.Sprint("topic-", client, "-", i)))
+			}
+			time.Sleep(time.Second)
+		}
+		if lines := s.take(""); len(lines) != 100 {
+			s.t.Errorf("want 50 unknown topics and 50 denials, got %d warnings", len(lines))
+		}
+		s.ask(&kmsg.MetadataRequest{Version: 99})
+		s.want("", "clientID=shop")
+	}, minikafka.Config("auto.create.topics.enable", "false"),
+		minikafka.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+		func(o *minikafka.Options) { o.Refusals = nil })
 }
 
 func TestDenialGetsOneWarning(t *testing.T) {
