@@ -307,6 +307,17 @@ func TestKillKeepsWhatWasAcknowledged(t *testing.T) {
 	}
 }
 
+func TestServeNamesTheCertificatesOfAnyListener(t *testing.T) {
+	t.Parallel()
+	for protocol, want := range map[string]bool{"SSL": true, "PLAINTEXT": false} {
+		s := newPlace(t).serve("--brokers=1", "--listener=A:PLAINTEXT:127.0.0.1:0", "--listener=B:"+protocol+":127.0.0.1:0")
+		s.signal(syscall.SIGINT)
+		if got := s.stderr.String(); strings.Contains(got, "the certificates and client configs are in") != want {
+			t.Errorf("with %s, serve says %q", protocol, got)
+		}
+	}
+}
+
 // TestServeSecurely connects with what the command writes for clients.
 func TestServeSecurely(t *testing.T) {
 	t.Parallel()
