@@ -25,6 +25,8 @@ const (
 	fullBatchBytes = 512 << 10
 	// maxPendingBytes limits the batches of all partitions together.
 	maxPendingBytes = 32 << 20
+	// smallPendingBytes replaces that limit for a cluster that may refuse large requests. A larger record is written alone.
+	smallPendingBytes = 64 << 10
 	// linger is how long, in all, pending records wait for a pipe or a terminal. It is the default of linger.ms.
 	linger = 5 * time.Millisecond
 )
@@ -148,7 +150,9 @@ func (p *producer) add(line int, r cluster.Record) error {
 			return errors.New("the key of a header is not UTF-8")
 		}
 	}
-	if p.err != nil || !p.fits(r.Partition, size) {
+	// The broker has the last word on a time. If the record goes alone, its error names its line, and no later line is written.
+	alone := p.exceedsTimeLimits(r.Timestamp)
+	if p.err != nil || alone || !p.fits(r.Partition, size) {
 		if err := p.flush(); err != nil {
 			return err
 		}
@@ -161,12 +165,28 @@ func (p *producer) add(line int, r cluster.Record) error {
 	}
 	p.lastLine = line
 	p.collect(r, size)
+	if alone {
+		return p.flush()
+	}
 	return nil
+}
+
+func (p *producer) exceedsTimeLimits(at time.Time) bool {
+	const noTimestamp = -1
+	limits := p.target.Times
+	if limits == nil || at.IsZero() || at.UnixMilli() == noTimestamp {
+		return false
+	}
+	age := time.Now().UnixMilli() - at.UnixMilli()
+	return age > limits.BeforeMs || -age > limits.AfterMs
 }
 
 // fits reports whether there is room for another record of a size. There is none behind a record that may be too large for
 // the topic, so that its error names its line, and no later line is written.
 func (p *producer) fits(partition int32, size int) bool {
+	if !p.target.TakesLargeBatches && p.bytes+size > smallPendingBytes {
+		return false
+	}
 	batchBytes := batchOverhead + size
 	if b := p.pending[partition]; b != nil {
 		batchBytes += b.bytes

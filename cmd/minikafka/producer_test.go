@@ -57,6 +57,49 @@ func TestAKeyedFileLoadsInLargeBatchesThatFit(t *testing.T) {
 	}
 }
 
+// controlOf returns the environment in which commands reach a cluster.
+func controlOf(t *testing.T, c *minikafka.Cluster) environment {
+	t.Helper()
+	env := testEnv(t)
+	socket, err := control.Listen(env, "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(socket.Serve(control.NewExecutor(c.Unchecked()).Do))
+	return env
+}
+
+func TestARefusedTimeNamesItsLine(t *testing.T) {
+	t.Parallel()
+	for limit, ahead := range map[string]time.Duration{"after": time.Hour, "before": -time.Hour, "difference": time.Hour} {
+		c := minikafka.Start(t, minikafka.Brokers(1), minikafka.KafkaVersion("3.9"))
+		c.CreateTopic("orders", 4, minikafka.TopicConfig("message.timestamp."+limit+".max.ms", "3600000"))
+		var text strings.Builder
+		for line := 1; line <= 30; line++ {
+			at := time.Now().Add(ahead / 2)
+			if line == 21 {
+				at = at.Add(ahead)
+			}
+			fmt.Fprintf(&text, `{"key":"k%d","value":"a book","ts":%d}`+"\n", line, at.UnixMilli())
+		}
+		code, _, stderr := command(t, controlOf(t, c), "produce", "orders", "--format", "json", "--file", textFile(t, text.String()))
+		if got := len(c.Records("orders")); code != 1 || got != 20 || !strings.Contains(stderr, "line 21: ") {
+			t.Errorf("%s: exit %d, %d records, %s", limit, code, got, stderr)
+		}
+	}
+}
+
+func TestBatchesBehindAProxyAreSmall(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(1), minikafka.Topic("orders", 1), minikafka.Config("socket.request.max.bytes", "200000"))
+	env := controlOf(t, minikafka.Connect(t, c.Addrs()...))
+	file := textFile(t, keyedLines(2000, 200)+keyedLines(2, 150000))
+	code, _, stderr := command(t, env, "produce", "orders", "--property", "parse.key=true", "--file", file)
+	if got := len(c.Records("orders")); code != 0 || got != 2002 {
+		t.Errorf("exit %d, %d records, %s", code, got, stderr)
+	}
+}
+
 // The cluster of this test responds as those of earlier releases do, which take no packed records.
 func TestRecordsOfAPipeLingerBriefly(t *testing.T) {
 	t.Parallel()

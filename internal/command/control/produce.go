@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 
@@ -84,6 +85,23 @@ type Target struct {
 	RetentionMs int64
 	// MaxPackedBytes limits [Request.WithPacked]. It is 0 for a cluster of an earlier release, which takes only JSON.
 	MaxPackedBytes int
+	// TakesLargeBatches is set for minikafka's own brokers. Others get the records in a request, whose limit is not known.
+	TakesLargeBatches bool
+	// Times is nil if the topic ignores the times of records, and for a cluster of an earlier release.
+	Times *TimeLimits
+}
+
+// TimeLimits says how far the time of a record may be from that of the broker.
+type TimeLimits struct{ BeforeMs, AfterMs int64 }
+
+// timeLimit returns a topic's limit for one direction. Releases before Kafka 4.0 fall back to one for both.
+func timeLimit(configs map[string]string, name string) int64 {
+	for _, config := range []string{name, "message.timestamp.difference.max.ms"} {
+		if ms, err := strconv.ParseInt(configs[config], 10, 64); err == nil && ms != math.MaxInt64 {
+			return ms
+		}
+	}
+	return math.MaxInt64
 }
 
 // Place returns the partition of a topic to which Kafka's Java producer sends a key.
@@ -109,7 +127,15 @@ func (e *Executor) target(none Produced) (Target, error) {
 		t.MaxBatchBytes = min(t.MaxBatchBytes, segment)
 	}
 	t.Compacted = strings.Contains(all[cleanupPolicy], "compact")
-	if strings.Contains(all[cleanupPolicy], "delete") && all["message.timestamp.type"] != "LogAppendTime" {
+	t.TakesLargeBatches = e.stage.OwnBrokers
+	if all["message.timestamp.type"] == "LogAppendTime" {
+		return t, nil
+	}
+	t.Times = &TimeLimits{
+		BeforeMs: timeLimit(all, "message.timestamp.before.max.ms"),
+		AfterMs:  timeLimit(all, "message.timestamp.after.max.ms"),
+	}
+	if strings.Contains(all[cleanupPolicy], "delete") {
 		ms, _ := strconv.ParseInt(all["retention.ms"], 10, 64)
 		t.RetentionMs = max(0, ms)
 	}
