@@ -254,7 +254,7 @@ func TestPropertiesWinOverTheNameOfAFile(t *testing.T) {
 		"dates.json":     {"parse.key=true", "2026-01-31 \t{}\n", "2026-01-31 ={}", false},
 		"dashes.json":    {"parse.key=true key.separator=-", "1-2\n", "1=2", false},
 		"marker.json":    {"null.marker=-", "1 2\n-\n", "=1 2 =", false},
-		"dates.json":     {"null.marker=NULL", "2024-01-02\n007\n", "=2024-01-02 =007", false},
+		"days.json":      {"null.marker=NULL", "2024-01-02\n007\n", "=2024-01-02 =007", false},
 		// These properties have no effect.
 		"one-line.json": {"parse.key=false key.separator=: ignore.error=true", record + record, "1=book 1=book", false},
 		"blank.jsonl":   {"parse.key=false", "{}\n\n", "={} =", true},
