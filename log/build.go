@@ -89,7 +89,13 @@ func writeHeader(raw []byte, h *Batch) {
 }
 
 func encodeRecords(records []Record, baseOffset, baseTimestamp int64) []byte {
-	var payload, body []byte
+	const usualOverhead = 16
+	size := 0 // An estimate saves most of the copies that a growing slice needs.
+	for i := range records {
+		size += usualOverhead + len(records[i].Key) + len(records[i].Value)
+	}
+	payload := make([]byte, 0, size)
+	var body []byte
 	for i := range records {
 		r := &records[i]
 		body = append(body[:0], 0) // attributes, unused

@@ -44,7 +44,9 @@ func (o *clientOptions) call(ctx context.Context, req control.Request, result an
 	case result != nil:
 		err = json.Unmarshal(resp.Result, result)
 	}
-	o.control = path
+	if o.control != path { // Only the first call changes it, so that later ones may overlap.
+		o.control = path
+	}
 	return resp, failure(err)
 }
 

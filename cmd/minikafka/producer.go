@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/partitioner"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/command/fixtures"
@@ -27,6 +29,8 @@ const (
 	maxPendingBytes = 32 << 20
 	// smallPendingBytes replaces that limit for a cluster that may refuse large requests. A larger record is written alone.
 	smallPendingBytes = 64 << 10
+	// parallelWrites is the number of partitions that a large input is written to at a time.
+	parallelWrites = 16
 	// linger is how long, in all, pending records wait for a pipe or a terminal. It is the default of linger.ms.
 	linger = 5 * time.Millisecond
 )
@@ -51,8 +55,9 @@ type producer struct {
 	total        control.Produced
 	expired      lineCount // records that are older than the topic's retention
 	pending      map[int32]*batch
-	bytes        int // of all batches
-	largestBytes int // of the largest batch
+	spare        map[int32][]byte // the memory of the last batches
+	bytes        int              // of all batches
+	largestBytes int              // of the largest batch
 	lingered     time.Duration
 	// The lines of the pending records. After err they stay those of the write that failed.
 	firstLine, lastLine int
@@ -197,7 +202,7 @@ func (p *producer) fits(partition int32, size int) bool {
 func (p *producer) collect(r cluster.Record, size int) {
 	b := p.pending[r.Partition]
 	if b == nil {
-		b = &batch{}
+		b = &batch{packed: p.spare[r.Partition]}
 		p.pending[r.Partition] = b
 	}
 	if cap(b.packed)-len(b.packed) < size { // append would grow a large slice by only a quarter.
@@ -209,11 +214,27 @@ func (p *producer) collect(r cluster.Record, size int) {
 	p.largestBytes = max(p.largestBytes, b.bytes)
 }
 
-// flush writes the batches in the order of their partitions, so that a fault hits the same one in each run.
+// flush writes the batches. A small input goes in the order of its partitions, so that a fault hits the same one in each run.
 func (p *producer) flush() error {
-	for _, partition := range slices.Sorted(maps.Keys(p.pending)) {
-		if p.err = p.write(partition, p.pending[partition].packed); p.err != nil {
+	atOnce := 1
+	if p.bytes >= fullBatchBytes {
+		atOnce = parallelWrites
+	}
+	for partitions := range slices.Chunk(slices.Sorted(maps.Keys(p.pending)), atOnce) {
+		for _, w := range lists.Parallel(partitions, p.write) {
+			if w.err == nil {
+				p.total.Add(w.done)
+			}
+			p.err = cmp.Or(p.err, w.err)
+		}
+		if p.err != nil {
 			break
+		}
+	}
+	p.spare = map[int32][]byte{}
+	for partition, b := range p.pending {
+		if cap(b.packed) <= 4*len(b.packed) { // Otherwise each partition could keep the memory of its largest batch.
+			p.spare[partition] = b.packed[:0]
 		}
 	}
 	clear(p.pending)
@@ -223,20 +244,22 @@ func (p *producer) flush() error {
 	return p.err
 }
 
-func (p *producer) write(partition int32, packed []byte) (err error) {
+// written is the result of one batch.
+type written struct {
+	done control.Produced
+	err  error
+}
+
+func (p *producer) write(partition int32) (w written) {
 	req := p.request
 	req.Args = []string{fmt.Sprintf("%s/%d", p.target.Topic, partition)}
-	if len(packed) <= p.target.MaxPackedBytes {
+	if packed := p.pending[partition].packed; len(packed) <= p.target.MaxPackedBytes {
 		req = req.WithPacked(packed)
-	} else if req.Records, err = control.UnpackRecords(packed); err != nil {
-		return err
+	} else if req.Records, w.err = control.UnpackRecords(packed); w.err != nil {
+		return w
 	}
-	var done control.Produced
-	if err := p.ask(req, &done); err != nil {
-		return err
-	}
-	p.total.Add(done)
-	return nil
+	w.err = p.ask(req, &w.done)
+	return w
 }
 
 // place gives a record its key and its partition.
