@@ -83,7 +83,8 @@ func TestVariablesWithoutTheFlag(t *testing.T) {
 	cmd.Env = append(cmd.Env, "KAFKA_NUM_PARTITIONS=many", "KAFKA_CFG_NODE_ID=1", "KAFKA_BOOTSTRAP_SERVERS=a")
 	s := p.start(cmd)
 	s.signal(syscall.SIGTERM)
-	if text := s.stderr.String(); text != "minikafka: ignored without --from-env: KAFKA_CFG_NODE_ID, KAFKA_NUM_PARTITIONS\n" {
+	text, _, _ := strings.Cut(s.stderr.String(), "minikafka: the certificates") // The listener B has TLS.
+	if text != "minikafka: ignored without --from-env: KAFKA_CFG_NODE_ID, KAFKA_NUM_PARTITIONS\n" {
 		t.Errorf("standard error: %s", text)
 	}
 }
