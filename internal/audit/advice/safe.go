@@ -148,7 +148,7 @@ var safeKafkaPython = Config{
 		{"transaction_timeout_ms", "60000"},
 	},
 	duties: "After a send has failed, create a new producer, because the old one can fail all later records. " +
-		"A commit can report success although a send has failed, so wait for each send's result first. " +
+		resultsBeforeCommit +
 		"A transaction can hang when its coordinator crashes, so give it a time limit. " + restartTransactions,
 }
 
@@ -162,9 +162,11 @@ var safeAiokafka = Config{
 		{Code: "enable_idempotence=True,"},
 	},
 	Floors: []Floor{{"request_timeout_ms", "40000"}, {"transaction_timeout_ms", "60000"}},
-	duties: "aiokafka gives up after request_timeout_ms without a leader. " +
+	duties: "aiokafka gives up after request_timeout_ms without a leader. " + resultsBeforeCommit +
 		"After a send has failed, create a new producer, because the old one can fail all later records.",
 }
+
+const resultsBeforeCommit = "A commit can report success although a send has failed, so wait for each send's result first. "
 
 const oneSendAtATime = "Await each send() before the next one, and give it records of only one partition."
 
@@ -198,5 +200,5 @@ var safePlatformatic = Config{
 		{Code: "timeout: 60000,", Call: "new Producer", IsMinimum: true}, // This is also the timeout of a transaction, by default 5 s.
 		{Code: "acks: ProduceAcks.ALL,", Call: "send"},
 	},
-	duties: oneSendAtATime,
+	duties: oneSendAtATime + " After a transaction has failed, create a new producer.",
 }
