@@ -9,7 +9,7 @@ import (
 // The keys that docs/STRICT.md suggests for batches.
 const (
 	firstKey  = "40"
-	secondKey = "52"
+	secondKey = "67"
 )
 
 // kafka-go has the default partitioners of the other libraries.
