@@ -48,7 +48,7 @@ var safeSarama = Config{
 	},
 	duties: "A BackoffFunc must not be shorter either. " +
 		"Wait for all results before Close, which fails the records that wait for a retry. " +
-		"In a transaction, await each record before the next one: after a refusal, a queued record can block for minutes. " +
+		"In a transaction, await each record in turn. " +
 		"If the leader or the topic is missing, a send fails once Metadata.Retry.Max or Metadata.Timeout is used up. " +
 		"A failed send may have been stored, so repeat it only if your consumers drop duplicates.",
 }
