@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/franz"
 )
 
 // Settings are the differences of a producer from the safe config of its library.
@@ -91,7 +92,7 @@ func newProducer(t *testing.T, client *kgo.Client, s Settings) Producer {
 }
 
 func (s Settings) forFranzGo() []kgo.Opt {
-	opts := []kgo.Opt{kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(50 * time.Millisecond)}
+	opts := []kgo.Opt{kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(50 * time.Millisecond), franz.AwaitLeaders()}
 	switch {
 	case s.AcksOne:
 		opts = append(opts, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
