@@ -13,7 +13,10 @@ import (
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 
-const javaDir = "java/src/main/java/io/github/minikafka/"
+const (
+	sdk     = "../../../sdk/"
+	javaDir = sdk + "java/src/main/java/io/github/minikafka/"
+)
 
 // part is a generated part of a file whose rest is written by hand.
 type part struct {
@@ -36,18 +39,18 @@ func reference(name, text string) part {
 
 func parts() []part {
 	return []part{
-		between("python/minikafka/_handles.py", "node methods", "\n"+forEach(control.OnNode, pythonMethod)),
-		between("python/minikafka/_cluster.py", "cluster methods", "\n"+forEach(control.OnCluster, pythonMethod)),
-		between("node/handles.js", "node methods", forEach(control.OnNode, javaScriptMethod)),
-		between("node/cluster.js", "cluster methods", "\n"+forEach(control.OnCluster, javaScriptMethod)),
-		between("node/index.d.ts", "node methods", forEach(control.OnNode, typeScriptMethod)),
-		between("node/index.d.ts", "cluster methods", forEach(control.OnCluster, typeScriptMethod)),
-		between("node/index.d.ts", "verbs", typeScriptVerbs()),
+		between(sdk+"python/minikafka/_handles.py", "node methods", "\n"+forEach(control.OnNode, pythonMethod)),
+		between(sdk+"python/minikafka/_cluster.py", "cluster methods", "\n"+forEach(control.OnCluster, pythonMethod)),
+		between(sdk+"node/handles.js", "node methods", forEach(control.OnNode, javaScriptMethod)),
+		between(sdk+"node/cluster.js", "cluster methods", "\n"+forEach(control.OnCluster, javaScriptMethod)),
+		between(sdk+"node/index.d.ts", "node methods", forEach(control.OnNode, typeScriptMethod)),
+		between(sdk+"node/index.d.ts", "cluster methods", forEach(control.OnCluster, typeScriptMethod)),
+		between(sdk+"node/index.d.ts", "verbs", typeScriptVerbs()),
 		between(javaDir+"Node.java", "node methods", "\n"+forEach(control.OnNode, javaMethod)),
 		between(javaDir+"Minikafka.java", "cluster methods", "\n"+forEach(control.OnCluster, javaMethod)),
 		between("../../../internal/command/console/page/golang.js", "calls", consoleCalls()),
-		between("python/minikafka/_guesses.py", "usual words", usualWords(`    "%s": ["%s"],`, `", "`)),
-		between("node/guesses.js", "usual words", usualWords(`  %s: ['%s'],`, `', '`)),
+		between(sdk+"python/minikafka/_guesses.py", "usual words", usualWords(`    "%s": ["%s"],`, `", "`)),
+		between(sdk+"node/guesses.js", "usual words", usualWords(`  %s: ['%s'],`, `', '`)),
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	wrappers = "cmd/minikafka/packages"
+	wrappers = "sdk"
 	// unreleased is the version in the sources, and that of packages without a tag.
 	unreleased = "0.0.0"
 )

@@ -54,7 +54,7 @@ func pythonReference(t *testing.T) string {
 	t.Helper()
 	var page, aliases strings.Builder
 	for _, file := range []string{"_cluster", "_handles", "_explore", "_report", "_state"} {
-		for _, m := range pythonTop.FindAllStringSubmatch(source(t, "python/minikafka/"+file+".py"), -1) {
+		for _, m := range pythonTop.FindAllStringSubmatch(source(t, sdk+"python/minikafka/"+file+".py"), -1) {
 			switch code, name := m[0], m[1]; {
 			case name == "explore":
 				page.WriteString(section(name, "python", pythonFunction.FindString(code)))
@@ -102,7 +102,7 @@ var (
 
 func nodeReference(t *testing.T) string {
 	t.Helper()
-	code := generatedMark.ReplaceAllString(source(t, "node/index.d.ts"), "")
+	code := generatedMark.ReplaceAllString(source(t, sdk+"node/index.d.ts"), "")
 	var functions, classes, aliases strings.Builder
 	for _, m := range typeScriptTop.FindAllStringSubmatch(code, -1) {
 		switch m[1] {

@@ -158,7 +158,7 @@ func readTar(t *testing.T, path string) map[string][]byte {
 // The rules are those of central.sonatype.org/publish/requirements. .ci/publishing checks the jars and their signatures.
 func TestRulesOfMavenCentral(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("java/pom.xml")
+	text, err := os.ReadFile(sdk + "java/pom.xml")
 	succeed(t, err)
 	var required struct {
 		Group               string `xml:"groupId"`

@@ -15,9 +15,9 @@ func TestWrappersHaveEveryEntry(t *testing.T) {
 	t.Parallel()
 	// The patterns stand for a value of a type, and for an option. NAME is in any spelling.
 	for _, w := range []struct{ files, value, option string }{
-		{"python/minikafka/*.py", `Kind = Literal\[[^]]*"NAME"`, `\bNAME: `},
-		{"node/*.[jt]s", `Kind =[^=]*\| 'NAME'`, `\bNAME(Ms)?\?: `},
-		{"java/src/main/java/io/github/minikafka/*.java", `enum Kind \{[^}]*\bNAME\b`, `"--NAME\b`},
+		{sdk + "python/minikafka/*.py", `Kind = Literal\[[^]]*"NAME"`, `\bNAME: `},
+		{sdk + "node/*.[jt]s", `Kind =[^=]*\| 'NAME'`, `\bNAME(Ms)?\?: `},
+		{sdk + "java/src/main/java/io/github/minikafka/*.java", `enum Kind \{[^}]*\bNAME\b`, `"--NAME\b`},
 	} {
 		files, err := read(w.files, "")
 		if err != nil {
