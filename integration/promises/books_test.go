@@ -14,32 +14,32 @@ var books = flag.Bool("books", false, "compare the audit with the clients' books
 // auditBugs make the audit wrong about single records.
 var auditBugs = []bug{
 	{
-		"call abandoned records lost", "server/audit/fate.go",
+		"call abandoned records lost", "server/audit/judge_fate.go",
 		"	t.find(Abandoned, m, o, cause, m.againstGivingUp())\n",
 		"	if BUG {\n		t.find(Lost, m, o, cause, nil)\n		return\n	}\n	t.find(Abandoned, m, o, cause, m.againstGivingUp())\n",
 	},
 	{
-		"find nothing abandoned", "server/audit/fate.go",
+		"find nothing abandoned", "server/audit/judge_fate.go",
 		"func (t *trace) abandoned(m *message) {\n",
 		"func (t *trace) abandoned(m *message) {\n	if BUG {\n		return\n	}\n",
 	},
 	{
-		"find nothing unknown-stored", "server/audit/fate.go",
+		"find nothing unknown-stored", "server/audit/judge_fate.go",
 		"!slices.ContainsFunc(copies, confirmed):",
 		"!slices.ContainsFunc(copies, confirmed) && !BUG:",
 	},
 	{
-		"find nothing duplicated", "server/audit/fate.go",
+		"find nothing duplicated", "server/audit/judge_fate.go",
 		"	if len(copies) > 1 {\n",
 		"	if len(copies) > 1 && !BUG {\n",
 	},
 	{
-		"miss refusals with acks=0", "server/audit/fate.go",
+		"miss refusals with acks=0", "server/audit/judge_fate.go",
 		"	case o.producer.Acks == 0:\n",
 		"	case o.producer.Acks == 0 && !BUG:\n",
 	},
 	{
-		"find nothing reordered", "server/audit/order.go",
+		"find nothing reordered", "server/audit/judge_order.go",
 		"		if t.sentBefore(e, ahead) {",
 		"		if !BUG && t.sentBefore(e, ahead) {",
 	},

@@ -59,7 +59,7 @@ type attempt struct {
 
 	// failure is set if the attempt is the first one of its connection and partition that failed.
 	failure *failure
-	// Evidence has the reasons for a resend. The rules that set them are in resendable.go and disruption.go.
+	// Evidence has the reasons for a resend. The rules that set them are in ledger_resendable.go and ledger_disruption.go.
 	resend.Evidence
 	// delayed is set if a fault has held up the response for so long that the client may have timed out.
 	delayed bool

@@ -3,7 +3,7 @@ package audit
 import "time"
 
 // This file has the reasons for which a client may miss or ignore the very response that acknowledges a batch.
-// Like the disruptions of disruption.go, they mark attempts while clients work. A mark alone is no finding:
+// Like the disruptions of ledger_disruption.go, they mark attempts while clients work. A mark alone is no finding:
 // internal/audit/resend decides later whether an equal record is the resend.
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/minikafka/minikafka/log"
 )
 
-// This file compares a partition's log with the batches that were acknowledged. The rules in markers.go and compacted.go
+// This file compares a partition's log with the batches that were acknowledged. The rules in judge_markers.go and judge_compacted.go
 // are parts of the same comparison.
 
 // comparison is one look at the log of a partition.

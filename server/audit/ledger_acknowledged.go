@@ -57,7 +57,7 @@ type partitionLedger struct {
 	shared bool
 	// groups are those that have asked for their offset, or have committed one.
 	groups map[string]*groupOffset
-	// changes counts its edits. The partition is clean while their sum with [Ledger.version] is cleanAt. See clean.go.
+	// changes counts its edits. The partition is clean while their sum with [Ledger.version] is cleanAt. See judge_clean.go.
 	changes, cleanAt int64
 	// leaderLog is the log that [Ledger.FromNow] has found when that sum was leaderLogAt, or nil.
 	leaderLog   *log.Partition

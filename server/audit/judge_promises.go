@@ -8,7 +8,7 @@ import (
 	"github.com/minikafka/minikafka/log"
 )
 
-// This file has rules that Kafka keeps whatever fails. blame.go decides what their breaches mean.
+// This file has rules that Kafka keeps whatever fails. judge_blame.go decides what their breaches mean.
 
 // watch checks the batches that a consumer is sent of one partition.
 type watch struct {

@@ -3,7 +3,7 @@ package audit
 import "github.com/minikafka/minikafka/internal/audit/resend"
 
 // bounds limit what a ledger remembers. They are a value, so that tests can reach each of them in a short
-// history (twin.go). docs/reference/AUDIT.md says what happens beyond them.
+// history (journal_twin.go). docs/reference/AUDIT.md says what happens beyond them.
 type bounds struct {
 	// recentBytes are for whole batches. When they are used up, half of them are settled.
 	recentBytes int
