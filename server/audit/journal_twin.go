@@ -12,7 +12,7 @@ import (
 // This file lets each of minikafka's own tests on a cluster also test the far side of the [bounds]. There a ledger has a
 // twin with tiny bounds, which gets the same changes ([Ledger.update]). Each report is compared with that of the twin.
 
-// twinSwitch is the environment variable with which .ci/run and the Makefile turn the twin on. It is not meant for users.
+// twinSwitch is the environment variable with which the Makefile turns the twin on. It is not meant for users.
 const twinSwitch = "MINIKAFKA_AUDIT_TWIN"
 
 // twinBounds settle each batch when the next request comes, and leave room for the findings of a small test.
