@@ -33,7 +33,7 @@ func (e *explorer) runControl(ctx context.Context, c judge.Change) *judge.Contro
 	}
 	e.countControl()
 	spec := e.faultless("in a control run")
-	spec.Control = &c
+	spec.InputChange = &c
 	spec.Expect = nil
 	if !e.baseline.Service {
 		spec.Limit = 3*e.baseline.Took + 10*time.Second

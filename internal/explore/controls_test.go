@@ -36,11 +36,11 @@ func (j *summingJob) Run(_ context.Context, spec run.Spec) (run.Result, error) {
 	result := run.Result{Report: &report.Run{Name: spec.Name(), Scenario: spec.Scenario, Took: 2 * time.Second}}
 	var change judge.Change
 	switch {
-	case spec.Control != nil && j.awaitsAll:
+	case spec.InputChange != nil && j.awaitsAll:
 		result.Report.End = judge.TimedOut
 		return result, nil
-	case spec.Control != nil:
-		change = *spec.Control
+	case spec.InputChange != nil:
+		change = *spec.InputChange
 	case !spec.Faultless() && j.losesFirst:
 		change.Withheld = []judge.Place{{Topic: "in"}}
 	}
@@ -92,7 +92,7 @@ func (j *summingJob) replay(t *testing.T, timeout time.Duration) *report.Report 
 }
 
 func (j *summingJob) controlRuns() []run.Spec {
-	return slices.DeleteFunc(slices.Clone(j.runs), func(spec run.Spec) bool { return spec.Control == nil })
+	return slices.DeleteFunc(slices.Clone(j.runs), func(spec run.Spec) bool { return spec.InputChange == nil })
 }
 
 // The user's database keeps the rows of the last run.
@@ -104,7 +104,7 @@ func TestReplayEndsWithItsAccident(t *testing.T) {
 		t.Errorf("no control run has confirmed the summary: %+v", r.Noticed)
 	}
 	if last := job.runs[len(job.runs)-1]; last.Faultless() {
-		t.Errorf("the last run has no accident, and the change %v", last.Control)
+		t.Errorf("the last run has no accident, and the change %v", last.InputChange)
 	}
 }
 

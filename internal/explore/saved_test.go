@@ -56,7 +56,7 @@ func TestSavedRuns(t *testing.T) {
 		"named-changelog": {"lost", `Lost: "changed sku-2"`},
 		// A service ignores a failed send. Its events have one key and serial ids, like the steps of a total.
 		"serial-events": {"lost", `Lost: .{"order_id": 5003.*a restart did not bring`},
-		// Its correct twin fails that call, and gives the repeat the next id.
+		// Its correct version fails that call, and gives the repeat the next id.
 		"id-is-used-up": {judge.Fine, `1 was fine`},
 		// The same, where the serial ids equal the numbers of the calls, which the events have too.
 		"id-beside-marker": {judge.Fine, `1 was fine`},

@@ -54,7 +54,7 @@ type Set struct {
 type varying struct {
 	// topic is its name in the first run.
 	topic, alias string
-	// pattern is that name with stars for the parts that change. Twins have the same one.
+	// pattern is that name with stars for the parts that change. Several topics can have the same one.
 	pattern string
 	// kept are the words of its name that another run has too.
 	kept []string
@@ -121,8 +121,8 @@ func (s Set) mayHave(topic, alias string) bool { return !s.ignores(topic) || s.i
 
 // numbered returns the alias for a pattern. It has a number if no word tells the topic from an earlier one.
 func numbered(earlier []varying, pattern string) string {
-	if twins := lists.Filter(earlier, func(v varying) bool { return v.pattern == pattern }); len(twins) > 0 {
-		return fmt.Sprint(pattern, ".", len(twins)+1)
+	if lookalikes := lists.Filter(earlier, func(v varying) bool { return v.pattern == pattern }); len(lookalikes) > 0 {
+		return fmt.Sprint(pattern, ".", len(lookalikes)+1)
 	}
 	return pattern
 }
@@ -239,8 +239,9 @@ func closest(candidates []varying, name []string) int {
 	return best
 }
 
-// Twin returns another of some topics that only the order of their first records tells from one, or "".
-func (s Set) Twin(topic string, among []string) string {
+// Lookalike returns a topic in among whose name differs from that of topic only in its random part, or "".
+// Only the order of their first records tells such topics apart.
+func (s Set) Lookalike(topic string, among []string) string {
 	own := slices.IndexFunc(s.varying, func(v varying) bool { return v.alias == topic })
 	for _, v := range s.varying[:max(own, 0)] {
 		if slices.Equal(v.kept, s.varying[own].kept) && slices.Contains(among, v.alias) {

@@ -51,7 +51,7 @@ func TestMatch(t *testing.T) {
 		"other order":         {"ab.orders ab.bills", "cd.orders cd.bills", "ef.bills ef.orders", "*.bills *.orders"},
 		"versions":            {"v1-ab v2-ab", "v1-cd v2-cd", "v2-ef v1-ef", "v2-* v1-*"},
 		"one within another":  {"orders-dead-ab orders-ab", "orders-dead-cd orders-cd", "orders-ef orders-dead-ef", "orders-* orders-dead-*"},
-		"twins":               {"t-ab t-cd", "t-ef t-gh", "t-ij t-kl", "t-* t-*.2"},
+		"lookalikes":          {"t-ab t-cd", "t-ef t-gh", "t-ij t-kl", "t-* t-*.2"},
 		"a stranger is first": {"orders-ab", "orders-cd", "dead-letters orders-ef", "- orders-*"},
 		"one more":            {"orders-ab", "orders-cd", "orders-ef orders-gh", "orders-* -"},
 		"its dead letters":    {"orders-ab", "orders-cd", "orders-ef orders-ef.DLT", "orders-* orders-*.DLT"},
@@ -73,7 +73,7 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-func TestTwin(t *testing.T) {
+func TestLookalike(t *testing.T) {
 	t.Parallel()
 	set := alias.Learn(ignoring(""), []string{"orders-ab", "bills-ab", "bills-cd"}, []string{"orders-ef", "bills-ef", "bills-gh"})
 	for _, c := range []struct{ topic, used, want string }{
@@ -82,7 +82,7 @@ func TestTwin(t *testing.T) {
 		{"bills-*", "orders-* bills-* bills-*.2", ""},
 		{"fixed", "fixed bills-* bills-*.2", ""},
 	} {
-		if got := set.Twin(c.topic, strings.Fields(c.used)); got != c.want {
+		if got := set.Lookalike(c.topic, strings.Fields(c.used)); got != c.want {
 			t.Errorf("%s among %s: got %q, want %q", c.topic, c.used, got, c.want)
 		}
 	}

@@ -16,8 +16,8 @@ var (
 	spelledStar = regexp.MustCompile(`\.\.\.(\.?[^-_.]|[-_]|$)`)
 	// cutWord matches the beginning of an alias that was too long.
 	cutWord = regexp.MustCompile(`^\*[^-_.]+`)
-	// twinNumber matches the end of an alias that [Learn] has numbered.
-	twinNumber = regexp.MustCompile(`\*.*\.(\d+)$`)
+	// lookalikeNumber matches the end of an alias that [Learn] has numbered.
+	lookalikeNumber = regexp.MustCompile(`\*.*\.(\d+)$`)
 	// clockNumber matches a number that may be part of a time.
 	clockNumber = regexp.MustCompile(`\d{2,}`)
 	// runWithoutFaults matches that run's name in the name of a topic.
@@ -68,7 +68,7 @@ func (s Set) meantBy(name string) string {
 	candidates := slices.DeleteFunc(slices.Clone(s.first), func(topic string) bool { return !s.fits(topic, name) })
 	slices.SortStableFunc(candidates, func(a, b string) int { return slices.Compare(s.distance(a, name), s.distance(b, name)) })
 	nth := 1
-	if m := twinNumber.FindStringSubmatch(name); m != nil {
+	if m := lookalikeNumber.FindStringSubmatch(name); m != nil {
 		nth, _ = strconv.Atoi(m[1]) // A number that is too large has no candidate.
 	}
 	if nth < 1 || nth > len(candidates) {

@@ -79,7 +79,7 @@ func chooseBusy(seed uint64) busy {
 	random := rand.New(rand.NewPCG(seed, 1))
 	b := busy{source: sources[seed%uint64(len(sources))], encoding: []string{plain, noisy}[random.IntN(2)]}
 	b.plant = busyPlants[b.source][random.IntN(len(busyPlants[b.source]))]
-	if random.IntN(2) == 0 { // the correct twin meets the same accident
+	if random.IntN(2) == 0 { // the correct version meets the same accident
 		b.mistake = none
 	}
 	b.handler = handlers[random.IntN(len(handlers))]
@@ -129,7 +129,7 @@ func tryBusy(t *testing.T, n uint64) trial {
 	command := b.command()
 	command.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
 		counted, err := carryOut(ctx, r, b.switches(), b.countCopies, fmt.Sprint(busySeedEnv, "=", n))
-		starved = starved || (r.Faultless() && r.Control == nil && slices.Contains(counted, 0))
+		starved = starved || (r.Faultless() && r.InputChange == nil && slices.Contains(counted, 0))
 		if !r.Faultless() {
 			copies = counted
 		}

@@ -71,7 +71,7 @@ func (p unprovokedProgram) consumeUntilEvicted(running context.Context) {
 }
 
 // updateInPool stands for workers that handle a batch at the same time. They finish in reverse order in every second run,
-// so that the race does not depend on the machine. The correct twin never replaces a status by an older one.
+// so that the race does not depend on the machine. The correct version never replaces a status by an older one.
 func (p unprovokedProgram) updateInPool(running context.Context) {
 	books := p.program.books
 	client := joinGroup()

@@ -44,7 +44,7 @@ var (
 	errAccepted = errors.New("explore has accepted the runs without faults")
 )
 
-// unprovoked is what a seed has chosen for a program whose mistake needs no accident. A correct twin keeps the cause
+// unprovoked is what a seed has chosen for a program whose mistake needs no accident. A correct version keeps the cause
 // of its plant, which selects the program.
 type unprovoked struct {
 	busy
@@ -87,7 +87,7 @@ func chooseUnprovoked(seed uint64) unprovoked {
 	return u
 }
 
-// chooseBatches sets the switches of a consumer that can be evicted. Its twin follows one of the pieces of advice.
+// chooseBatches sets the switches of a consumer that can be evicted. Its correct version follows one of the pieces of advice.
 func (u *unprovoked) chooseBatches(random *rand.Rand) {
 	u.handler = handlers[2+random.IntN(len(handlers)-2)] // franz-go allows no interval below 100 ms
 	u.toFile = random.IntN(2) == 0
@@ -129,7 +129,7 @@ func tryUnprovoked(t *testing.T, n uint64) trial {
 	var ledgers []ledger
 	command := u.command()
 	command.WithCluster = func(ctx context.Context, r *supervisor.Run) error {
-		if !r.Faultless() || r.Control != nil {
+		if !r.Faultless() || r.InputChange != nil {
 			return errAccepted
 		}
 		l, err := carryOut(ctx, r, u.switches(), u.readLedger, fmt.Sprint(unprovokedSeedEnv, "=", n), fmt.Sprint(runEnv, "=", started.Add(1)))

@@ -82,7 +82,7 @@ func (p Policy) Brief() Policy {
 
 // FirstRun puts an accident among the first runs, at the first point of some kind. A lower rank comes earlier, and equal
 // ranks are in the order of [Accidents]. The ranks follow the number of mistakes that a run finds in the programs of
-// integration/explore, so that each mistake there shows within ten runs, which TestTwins checks.
+// integration/explore, so that each mistake there shows within ten runs, which TestPairs checks.
 type FirstRun struct {
 	Rank int
 	At   func(*Baseline, Point) bool

@@ -79,7 +79,7 @@ func (c *Command) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	if spec.First && r.result.Size() > run.LargeRun {
 		debug.SetGCPercent(10) // only here, since the process of a test is the user's
 	}
-	if err != nil || !spec.Faultless() || spec.Control != nil {
+	if err != nil || !spec.Faultless() || spec.InputChange != nil {
 		return r.result, err
 	}
 	if err := c.checkFaultless(r); err != nil {

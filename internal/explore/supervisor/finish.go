@@ -35,7 +35,7 @@ func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	succeeded := ending.End == judge.Succeeded || ending.End == judge.Stopped
 	if err == nil && succeeded && o.AllAccepted() {
 		objection := s.check(ctx) // also after a control run, because it may clean up
-		if s.spec.Control == nil {
+		if s.spec.InputChange == nil {
 			ending.Objection = objection
 		}
 	}

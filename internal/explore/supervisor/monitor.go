@@ -177,7 +177,7 @@ func (m *monitor) kindOfRun() done.Run {
 	switch {
 	case m.spec.First:
 		return done.FirstRun
-	case m.spec.Control != nil:
+	case m.spec.InputChange != nil:
 		return done.ControlRun
 	case m.spec.Faultless():
 		return done.RepeatedRun
@@ -198,7 +198,7 @@ func (m *monitor) program() done.Program {
 		CommitsAtWork: b.CommitsAtWork,
 		Expects:       len(m.spec.Expect) > 0,
 		HasResults:    c.Results != "",
-		HasCheck:      c.Check != "" && m.spec.Control == nil,
+		HasCheck:      c.Check != "" && m.spec.InputChange == nil,
 	}
 }
 

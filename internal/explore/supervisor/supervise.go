@@ -97,14 +97,14 @@ func newSupervisor(ctx context.Context, command *Command, spec run.Spec, c engin
 	s.positions = newPositions(command, cluster)
 	s.instances = &instances{ctx: ctx, command: command, env: env, watch: w, output: s.output, forget: s.positions.forgetInstance}
 	s.feeder = newFeeder(command.Inputs, c, w)
-	s.feeder.change = spec.Control
+	s.feeder.change = spec.InputChange
 	s.results = &results{line: command.Results, shell: s.shell, faultless: spec.Faultless()}
 	s.driver = &driver{
 		command: command, faultless: spec.Faultless(), shell: s.shell, output: s.output,
 		cluster: cluster, results: s.results, callers: s.callers, instances: s.instances,
 		patience: min(waitsOf(command, spec).Restart, spec.Limit/2),
 	}
-	s.driver.prepare(spec.Control)
+	s.driver.prepare(spec.InputChange)
 	s.observer = observer{command: command, cluster: cluster, driver: s.driver, results: s.results, instances: s.instances, positions: s.positions}
 	return s
 }
@@ -115,8 +115,8 @@ func (s *supervisor) prepare(ctx context.Context, c engine.Cluster, w *watch.Wat
 		return judge.Undecided("--setup %v", err)
 	}
 	for topic, source := range s.spec.Baseline.Sources {
-		if s.spec.Control != nil && source.Fed && !s.command.isInput(topic) {
-			if err := rewrite(c, topic, *s.spec.Control); err != nil {
+		if s.spec.InputChange != nil && source.Fed && !s.command.isInput(topic) {
+			if err := rewrite(c, topic, *s.spec.InputChange); err != nil {
 				return fmt.Errorf("change the input in %s: %w", topic, err)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/report"
 )
 
-// pair is a program in the folder twins. It has the mistake of a public report, unless it is told to be careful.
+// pair is a program in the folder pairs. It has the mistake of a public report, unless it is told to be careful.
 type pair struct {
 	file, name string
 	report     string
@@ -20,7 +20,7 @@ type pair struct {
 	outcome, fix string
 	flags        []string
 	sample       bool
-	// hangsAfter is an accident after which the twin hangs, by a defect of its library.
+	// hangsAfter is an accident after which the careful version hangs, by a defect of its library.
 	hangsAfter string
 }
 
@@ -173,9 +173,9 @@ var pairs = []pair{
 	},
 }
 
-// program returns the careless program, or with the argument "careful" its twin.
+// program returns the careless program, or with the argument "careful" its careful version.
 func (p pair) program(args ...string) program {
-	return program{folder: "twins", file: p.file, name: p.name, args: args, flags: p.flags, topic: "orders:1"}
+	return program{folder: "pairs", file: p.file, name: p.name, args: args, flags: p.flags, topic: "orders:1"}
 }
 
 // isMistake reports whether a finding has the true outcome and the right advice.
@@ -192,10 +192,10 @@ func (p pair) meetsDefect(r *report.Run) bool {
 // firstRuns is the number of runs that show each mistake.
 const firstRuns = 10
 
-func TestTwins(t *testing.T) {
+func TestPairs(t *testing.T) {
 	t.Parallel()
 	install.Need(t, "curl")
-	bin := build(t, "twins")
+	bin := build(t, "pairs")
 	most, again := 4, 0
 	if *all {
 		most, again = 24, 5

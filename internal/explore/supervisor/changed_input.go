@@ -13,6 +13,9 @@ import (
 	"github.com/minikafka/minikafka/server/engine"
 )
 
+// This file changes the input for a control run, which withholds or repeats records or calls, as an experiment's control does.
+// It has nothing to do with the control socket of the command.
+
 // records yields the records of this run, each with its partition. A control run withholds or repeats some.
 func (f *feeder) records(yield func(accident.Target, cluster.Record) bool) {
 	if f.change == nil {

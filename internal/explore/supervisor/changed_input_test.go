@@ -27,7 +27,7 @@ func TestCheckIsCalledAfterControlRunButCannotObject(t *testing.T) {
 		defer c.Close()
 		return r.Execute(ctx, c, nil)
 	}
-	result, err := command.Run(t.Context(), run.Spec{Control: &judge.Change{}, Baseline: scenario.NoBaseline(), Limit: time.Minute})
+	result, err := command.Run(t.Context(), run.Spec{InputChange: &judge.Change{}, Baseline: scenario.NoBaseline(), Limit: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
