@@ -29,6 +29,8 @@ type Config struct {
 
 	// move says where the releases are, if a user's module may have stopped getting them.
 	move string
+	// avoid names the later releases that are not safe, and says why. It may be "".
+	avoid string
 	// duties say what the application must do, because no setting does it.
 	duties string
 }
@@ -54,6 +56,9 @@ func (c Config) String() string {
 		mark = "#"
 	}
 	introduction := "Use " + c.Library + " " + c.Since + " or later" + c.moveNote() + "."
+	if c.avoid != "" {
+		introduction += " Avoid " + c.avoid + "."
+	}
 	if slices.ContainsFunc(c.Lines, func(line Line) bool { return line.IsMinimum }) {
 		introduction += " If you allow more retries or time, keep your values."
 	}

@@ -90,9 +90,12 @@ const librdkafkaDuties = "A message or delivery timeout of 0 means no limit, so 
 	"Keep to one request in flight: with more, librdkafka can lose records when the leader changes."
 
 // safeLibrdkafka sets no message.timeout.ms, because librdkafka refuses one above the timeout of a transaction.
+// The releases to avoid are those of librdkafka's pull request 4750. With this config, 2.3.0 and 2.4.0 fail with "Unable to
+// reconstruct MessageSet" when a broker refuses a batch of 10,000 records.
 var safeLibrdkafka = Config{
 	Library:  "librdkafka",
 	Since:    "2.0.2",
+	avoid:    "2.2.0 to 2.4.0, which can fail fatally when they retry a large batch",
 	Language: "properties",
 	Lines: []Line{
 		{Code: "acks=all"},
@@ -116,6 +119,7 @@ func safeConfluentJavaScript() Config {
 var safeDotnet = Config{
 	Library:  "Confluent.Kafka",
 	Since:    safeLibrdkafka.Since,
+	avoid:    safeLibrdkafka.avoid,
 	Language: "csharp",
 	Lines: []Line{
 		{Code: "Acks = Acks.All,"},
