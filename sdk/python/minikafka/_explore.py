@@ -7,15 +7,16 @@ import functools
 import inspect
 import json
 import os
+import subprocess
 import sys
 import threading
 import warnings
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
-from subprocess import PIPE, Popen
+from subprocess import PIPE
 from types import CodeType, FrameType
-from typing import Any, ClassVar
+from typing import IO, Any, ClassVar
 
 from ._cluster import Cluster
 from ._command import BINARY, Borrowed, flags, site, topic_specs
@@ -104,25 +105,25 @@ class Exploration:
         with ExitStack() as stack:
             command = [BINARY, "explore", "--for-wrapper", *options]
             env = {**os.environ, "MINIKAFKA_SITE": site, "MINIKAFKA_DEADLINE_MS": str(self.deadline_ms or "")}
-            self._error_lines: list[bytes] = []
-            read_end, write_end = os.pipe()  # Popen would close a pipe of its own before the process has ended.
-            self._logger = threading.Thread(target=self._forward_log, args=[read_end], daemon=True)
+            self._error_lines: list[str] = []
+            # gevent and eventlet replace threads and subprocess.Popen. A read from any other pipe would block the whole process.
+            process = subprocess.Popen(command, stdin=PIPE, stdout=PIPE, stderr=PIPE, encoding="utf-8", errors="replace", env=env)
+            log, process.stderr = process.stderr, None  # Popen would close it before the process has ended.
+            self._logger = threading.Thread(target=self._forward_log, args=[log], daemon=True)
             self._logger.start()
-            with open(write_end, "wb") as log:
-                process = Popen(command, stdin=PIPE, stdout=PIPE, stderr=log, encoding="utf-8", env=env)
             self._process = stack.enter_context(process)
             self._first_error: BaseException | None = None
             self.message = self._read()
             """The next run, or at the end the summary."""
             self.close = stack.pop_all().close
 
-    def _forward_log(self, pipe: int) -> None:
+    def _forward_log(self, log: IO[str]) -> None:
         """Show what the brokers log with --log-level. The other lines are the command's error."""
-        with open(pipe, "rb") as log:
+        with log:
             for line in log:
-                if line.startswith(b"time="):
+                if line.startswith("time="):
                     with suppress(OSError):
-                        os.write(2, line)
+                        os.write(2, line.encode())
                 else:
                     self._error_lines.append(line)
 
@@ -131,7 +132,7 @@ class Exploration:
         if line := self._process.stdout.readline():
             return json.loads(line)
         self._logger.join()
-        raise RuntimeError(b"".join(self._error_lines).decode(errors="replace").strip()) from self._first_error
+        raise RuntimeError("".join(self._error_lines).strip()) from self._first_error
 
     def end_run(self, answer: str, error: BaseException | None) -> Any:
         """Answer "passed", "failed", "skipped" or "hung", and return the verdict."""
