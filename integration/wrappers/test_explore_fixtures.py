@@ -1,5 +1,7 @@
 """explore with the fixtures and plugins of pytest. Each test runs a small suite."""
 
+import sys
+
 import pytest
 
 pytest_plugins = ["pytester"]
@@ -488,3 +490,38 @@ def test_shop(kafka):
 """, f"--timeout={timeout}")
     result.assert_outcomes(passed=1)
     assert ("Not tested: the accident unnoticed-crash" in result.stdout.str()) != has_time
+
+
+@pytest.mark.parametrize("option", ["--fail-on=lost", "--fail-on=untested"])
+def test_runs_that_pytest_timeout_leaves_out_are_a_gap(pytester: pytest.Pytester, option: str) -> None:
+    result = run(pytester, f"""
+import time, types
+
+minikafka._pytest_explore.time = types.SimpleNamespace(time=lambda: time.time() - 600)
+SKIP = "--skip=write-refused,no-leader,crash-before-write,leader-moves,too-few-replicas,pause,unclean-election"
+
+@minikafka.explore("--strict", "--outage=100ms", SKIP, "{option}", topics=["orders:1,min.insync.replicas=2"])
+def test_shop(kafka):
+    producer = connect(kafka)
+    for order in ["order-001", "order-002"]:
+        producer.produce("orders", order)
+        producer.flush()
+        kafka.sent("orders", order, None)
+""", "--timeout=600")
+    assert result.ret == (1 if "untested" in option else 0)
+    result.stdout.fnmatch_lines(["*Not tested: the accidents of 2 of the 4 planned runs*"])
+
+
+@pytest.mark.parametrize("patch", ["import gevent.monkey; gevent.monkey.patch_all()", "import eventlet; eventlet.monkey_patch()"])
+def test_green_threads(pytester: pytest.Pytester, patch: str) -> None:
+    pytester.makepyfile(HEAD + """
+@explore
+def test_shop(kafka):
+    sell(connect(kafka))
+
+def test_wrong_option():
+    with pytest.raises(RuntimeError, match="unknown flag"):
+        minikafka.explore("--runz=1")(lambda kafka: None)()
+""")
+    result = pytester.run(sys.executable, "-c", f"{patch}; import pytest; pytest.main()", timeout=300)
+    result.assert_outcomes(passed=2)

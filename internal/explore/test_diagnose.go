@@ -41,9 +41,14 @@ func (r *TestRun) diagnose() error {
 	}
 	err := result.Timeout(r.Occasion)
 	if r.virtual { // One of several clients may be retrying a real socket.
-		return advice.Add(err, "Check that each client has the cluster's dialer, because virtual time needs it.")
+		err = advice.Add(err, "Check that each client has the cluster's dialer, because virtual time needs it.")
 	}
-	return err
+	return advice.Add(err, r.howToAllowTime())
+}
+
+// howToAllowTime is the remedy for a run without faults that has reached its time limit.
+func (r *TestRun) howToAllowTime() string {
+	return "If the test needs more time, as for a slow start, raise the option " + callsite.OptionName(r.Rules.Site, "Timeout", "--timeout") + "."
 }
 
 // returnsTooEarly reports whether a test has asked for FirstRun, and has then left out its clients or all calls of Sent.
@@ -104,8 +109,11 @@ func (r *TestRun) diagnoseUnconnected() error {
 	if result.FailedSends > 0 {
 		cause = fmt.Errorf("%w. Its first send has failed with %.300q", cause, result.SendError)
 	}
-	if passed {
+	switch {
+	case passed:
 		return advice.Add(cause, remedy, judge.FlushFirst)
+	case result.End == judge.TimedOut:
+		return advice.Add(cause, remedy, r.howToAllowTime())
 	}
 	return advice.Add(cause, remedy)
 }

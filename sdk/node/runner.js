@@ -94,13 +94,25 @@ function runningTest(args) {
   const scope = /** @type {any} */ (globalThis)
   const vitest = scope.__vitest_worker__
   const own = vitest && args.at(-1)?.task
-  if (own?.type === 'test') return { timeoutMs: own.timeout, startMs: own.result?.startTime, alone: !own.concurrent }
+  if (own?.type === 'test') return { timeoutMs: own.timeout, startMs: startOf(own), alone: !own.concurrent }
 
   const key = Object.getOwnPropertySymbols(scope).find((symbol) => symbol.description === 'JEST_STATE_SYMBOL')
   const jest = key && scope[key]
   const latest = jest?.currentlyRunningTest ?? vitest?.current
   if (!latest || latest.concurrent) return {} // it may be another one
-  return { timeoutMs: latest.timeout || jest?.testTimeout, startMs: latest.startedAt ?? latest.result?.startTime, alone: true }
+  return { timeoutMs: latest.timeout || jest?.testTimeout, startMs: startOf(latest), alone: true }
+}
+
+/**
+ * Returns when the timeout of a test has begun. It returns undefined for now, and if the time is unknown. Each try has the
+ * whole timeout, without its hooks. But both runners note a time before the hooks, and vitest does so only for the first try.
+ * @param {any} test of jest or vitest
+ * @returns {number | undefined}
+ */
+function startOf({ startedAt, result }) {
+  const isCalledByRunner = /node_modules[\\/](@?vitest|jest-circus|jest-each)[\\/]/.test(callerFrame())
+  if (isCalledByRunner || result?.retryCount || result?.repeatCount) return undefined
+  return startedAt ?? result?.startTime
 }
 
 module.exports = { asTest, runningTest }

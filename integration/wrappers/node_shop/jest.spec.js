@@ -46,3 +46,20 @@ test('a gap goes to standard error', async () => {
   expect(write).toHaveBeenCalledWith(expect.stringMatching(/^jest.spec.js:\d+: Not tested: the order of orders/))
   write.mockRestore()
 }, 600_000)
+
+test('runs that the timeout leaves out are a gap', async () => {
+  const state = Object.getOwnPropertySymbols(globalThis).find((symbol) => symbol.description === 'JEST_STATE_SYMBOL')
+  globalThis[state].currentlyRunningTest.startedAt -= 600_000 // The real timer stays far from its end.
+  const twoSends = explore(async (kafka) => {
+    const shop = await openShop(kafka.bootstrapServers, { acks: -1 })
+    for (const item of ['a book', 'a pen']) kafka.sent('orders', item, await shop.sell(item).then(() => null, (error) => error))
+    await shop.close()
+  }, {
+    topics: ['orders:1,min.insync.replicas=2'],
+    options: [
+      '--strict', '--outage=100ms', '--fail-on=untested',
+      '--skip=write-refused,crash-before-write,crash-before-replication,crash-before-answer,no-leader,too-few-replicas,pause,unclean-election',
+    ],
+  })
+  await expect(twoSends()).rejects.toThrow('Not tested: the accidents of 1 of the 2 planned runs')
+}, 600_000)

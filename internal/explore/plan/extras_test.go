@@ -53,7 +53,7 @@ func TestThirtyRunsTryAllAccidents(t *testing.T) {
 	t.Parallel()
 	for _, topic := range []string{"orders", "orders-*"} {
 		forEachTraffic(t, []string{topic}, func(t *testing.T, b *scenario.Baseline) {
-			for _, limit := range []int{30, 200} {
+			for _, limit := range []int{30, 199} {
 				all := New(withExtras, b, limit).Scenarios
 				tried := map[*scenario.Accident]bool{}
 				for _, s := range all[:min(30, len(all))] {
@@ -95,11 +95,9 @@ func TestExtrasDelayNoEvidence(t *testing.T) {
 
 func TestExtrasDropNoDefaultRun(t *testing.T) {
 	t.Parallel()
-	byDefault := withExtras
-	byDefault.KeepsExtras = true
 	forEachTraffic(t, []string{"orders", "bills"}, func(t *testing.T, b *scenario.Baseline) {
-		p := New(byDefault, b, 200)
-		for _, s := range slices.Concat(New(withoutExtras, b, 200).Scenarios, p.Extras) {
+		p := New(withExtras, b, DefaultLimit)
+		for _, s := range slices.Concat(New(withoutExtras, b, DefaultLimit).Scenarios, p.Extras) {
 			if !slices.Contains(p.Scenarios, s) {
 				t.Errorf("the plan lacks %v", s)
 			}

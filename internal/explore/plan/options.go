@@ -17,8 +17,6 @@ type Options struct {
 	Traits scenario.Traits
 	// Strict adds the extras.
 	Strict bool
-	// KeepsExtras lets the [Plan.Extras] exceed the limit, instead of taking the place of other runs.
-	KeepsExtras bool
 	// Also are the names of accidents that the plan has only on request, or "all".
 	Also []string
 	// Skip are the accidents that the plan leaves out: everywhere, or only at a moment, as in "rebalance@work".

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
@@ -16,6 +17,8 @@ type sample struct {
 	// distinct has one point for each request. repeats are further records of those requests.
 	distinct, repeats []scenario.Point
 	total             int
+	// targets are those that have points, whether or not the sample has one of them.
+	targets []accident.Target
 	// state is set for a topic of the program's framework, such as a changelog.
 	state bool
 }
@@ -52,6 +55,7 @@ func samples(base *scenario.Baseline, limit int, traits scenario.Traits) (all []
 // sampleOf samples all points of some targets.
 func sampleOf(base *scenario.Baseline, limit int, targets ...accident.Target) (p sample) {
 	size := func(t accident.Target) int { return max(0, base.Last[t]-base.Skipped[t]) }
+	p.targets = lists.Filter(targets, func(t accident.Target) bool { return size(t) > 0 })
 	for _, t := range targets {
 		p.total += size(t)
 	}

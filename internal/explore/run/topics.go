@@ -124,10 +124,15 @@ func (r *Run) target() accident.Target {
 	return target
 }
 
+// nameOf returns the alias of a topic, or its name if it has none.
+func (r *Run) nameOf(topic string) string {
+	written, _, _ := r.topics.snapshot()
+	return cmp.Or(r.Baseline.Aliases.Match(distinct(written, []string{topic}))[topic], topic)
+}
+
 // needs reports whether the program uses a topic without faults, or a coordinator may. Any run may use an ignored topic.
 func (r *Run) needs(topic string) bool {
-	written, _, _ := r.topics.snapshot()
-	name := cmp.Or(r.Baseline.Aliases.Match(distinct(written, []string{topic}))[topic], topic)
+	name := r.nameOf(topic)
 	_, writes := r.Baseline.Replicas[name]
 	return writes || r.Baseline.Reads[name] || r.Rules.Ignores(name) || strings.HasPrefix(name, "__")
 }
