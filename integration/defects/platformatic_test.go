@@ -180,3 +180,25 @@ func TestPlatformaticMissesATruncation(t *testing.T) {
 		t.Errorf("%d records were skipped, not 3", skipped)
 	}
 }
+
+// The broker refuses a record of a transaction, because it is too large, and the application aborts the transaction. The
+// refused record has left a gap in the sequence numbers, and the producer gets no new epoch. So the broker refuses that
+// partition's records in all later transactions.
+func TestPlatformaticFailsAllLaterTransactions(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	c := minikafka.Start(t, minikafka.Topic("orders", 1, minikafka.TopicConfig("max.message.bytes", "1000")))
+	in, out := start(t, env, "node", "programs/platformatic_transactions.js", c.Bootstrap())
+	fmt.Fprintln(in, "first")
+	out.expect("committed")
+	fmt.Fprintln(in, strings.Repeat("x", 2000))
+	out.expect("MESSAGE_TOO_LARGE")
+	for range 3 {
+		fmt.Fprintln(in, "a book")
+		out.expect("OUT_OF_ORDER_SEQUENCE_NUMBER")
+	}
+
+	in, out = start(t, env, "node", "programs/platformatic_transactions.js", c.Bootstrap())
+	fmt.Fprintln(in, "a book")
+	out.expect("committed") // A new producer gets a new epoch.
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -276,5 +277,50 @@ func TestSaramaForgetsToSend(t *testing.T) {
 	producer.Close()
 	if affected {
 		t.Error("all records were sent")
+	}
+}
+
+// An application passes two records to SendMessages in a transaction, and they travel in separate batches. The broker refuses
+// the first, which is too large. The producer must not send the second any more, but waits for each of its retries before it
+// gives up. With the 3,000 retries of the safe config, the call hangs for five minutes.
+func TestSaramaRetriesInAFailedTransaction(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1, minikafka.TopicConfig("max.message.bytes", "1000")))
+	var backoffs atomic.Int64
+	conf := idempotent()
+	conf.Producer.Transaction.ID = "shop"
+	conf.Producer.Return.Successes = true
+	conf.Producer.Flush.MaxMessages = 1
+	conf.Producer.Retry.Max = 20
+	conf.Producer.Retry.BackoffFunc = func(int, int) time.Duration {
+		backoffs.Add(1)
+		return conf.Producer.Retry.Backoff
+	}
+	producer, err := sarama.NewSyncProducer(c.Addrs(), conf)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer producer.Close()
+	if err := producer.BeginTxn(); err != nil {
+		t.Fatal(err)
+	}
+	order := func(value string) *sarama.ProducerMessage {
+		return &sarama.ProducerMessage{Topic: "orders", Value: sarama.StringEncoder(value)}
+	}
+	if _, _, err := producer.SendMessage(order("first")); err != nil {
+		t.Fatal(err)
+	}
+
+	backoffs.Store(0)
+	requests := c.Fault(faults.Fault{
+		APIs: []string{"Produce"}, Count: faults.Always,
+		DelayRequest: 300 * time.Millisecond, // until the second record is queued
+	})
+	err = producer.SendMessages([]*sarama.ProducerMessage{order(strings.Repeat("x", 2000)), order("a book")})
+	if failed, _ := errors.AsType[sarama.ProducerErrors](err); len(failed) != 2 || !errors.Is(failed[0], sarama.ErrMessageSizeTooLarge) {
+		t.Fatalf("SendMessages returns %v", err)
+	}
+	if backoffs.Load() != int64(conf.Producer.Retry.Max) || requests.Hits() != 1 {
+		t.Errorf("the producer has waited for %d retries, and has sent %d requests", backoffs.Load(), requests.Hits())
 	}
 }
