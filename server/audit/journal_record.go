@@ -101,38 +101,6 @@ func (a *attempt) decode(seed maphash.Seed) {
 	}
 }
 
-// textsPromised is how many records of a topic get their texts even if other topics have used up the room.
-const textsPromised = 100
-
-// setTexts sets the texts of records while the report has room for them. It decodes each batch once.
-func (e *evidence) setTexts(wanted []occurrence) {
-	var attempts []*resolvedAttempt
-	unnamed := map[*resolvedAttempt][]*record{}
-	for _, o := range wanted {
-		if o.text != nil || !o.hasBatch() {
-			continue
-		}
-		if unnamed[o.resolvedAttempt] == nil {
-			attempts = append(attempts, o.resolvedAttempt)
-		}
-		unnamed[o.resolvedAttempt] = append(unnamed[o.resolvedAttempt], o.record)
-	}
-	for _, a := range attempts {
-		var records []log.Record
-		for _, r := range unnamed[a] {
-			if e.report.textRoom <= 0 && e.texts >= textsPromised {
-				return
-			}
-			if records == nil {
-				records = a.records()
-			}
-			r.text = &text{clip(records[r.index].Key), clip(records[r.index].Value)}
-			e.report.textRoom -= r.text.size()
-			e.texts++
-		}
-	}
-}
-
 // hashFilter is a Bloom filter. It rules out most records at a small part of the cost of a map.
 type hashFilter []uint64
 

@@ -3,7 +3,6 @@ package audit
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -45,31 +44,12 @@ func (l *Ledger) Configure(topic string, id log.PartitionID, s Settings) {
 	})
 }
 
-// list joins the parts that are not empty.
-func list(separator string, parts ...string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
-}
-
-// partIf returns a part for [list], which is left out unless cond holds.
-func partIf(cond bool, text string) string {
-	if cond {
-		return text
-	}
-	return ""
-}
-
 // replicated is what a producer and its partition lack to have each acknowledged record on two brokers.
 func (s Settings) replicated(producer *Producer) advice.Remedy {
 	minISR := advice.Do("Set min.insync.replicas=2 on the topic.").If(s.MinInsyncReplicas < 2)
 	replicas := advice.Do("Give the topic three replicas, which needs three brokers.").If(s.Replicas < 3)
 	return advice.Join(acksAll.If(!producer.waitsForAll()), minISR, replicas)
 }
-
-// waitsForAll reports whether the producer is known to have acks=all.
-func (p *Producer) waitsForAll() bool { return p != nil && p.Acks == -1 }
-
-// asksForNoAcks reports whether the producer is known to have acks=0.
-func (p *Producer) asksForNoAcks() bool { return p != nil && p.Acks == 0 }
 
 // withIdempotence returns what the producer lacks to be idempotent. Libraries refuse idempotence without acks=all.
 func (p *Producer) withIdempotence() advice.Remedy {

@@ -99,14 +99,6 @@ type source struct {
 	producer Producer
 }
 
-// identity is what stays the same when a producer connects again, or gets a new id.
-func (p *Producer) identity() Producer {
-	kin := *p
-	kin.Address = ""
-	kin.ID = -1
-	return kin
-}
-
 func (d *draft) count(o occurrence, acknowledged int64) {
 	o.partition.provisional = true // Each report must correct its totals again.
 	d.totals[source{o.partition.topic, o.producer.identity()}] += acknowledged
@@ -210,41 +202,53 @@ func (d *draft) finish() *Report {
 	return d.Report
 }
 
-// total adds up the numbers of the topics, and sets Producers. The largest come first.
-func (r *Report) total() {
-	r.Acknowledged = 0
-	r.Expected = 0
-	r.ExpiredOnArrival = len(r.expired) > 0
-	for _, n := range r.expected {
-		r.Expected += n
+// namedRecord is a record as a finding names it. Records that were never stored look alike if they differ only in their
+// headers, or in the part that the text leaves out.
+type namedRecord struct {
+	Record
+	kind      Kind // [Lost] also stands for [ReadThenLost]
+	partition int32
+}
+
+// noteSource remembers the occurrence behind a record of a finding, if the topic has calls of Sent.
+func (e *evidence) noteSource(kind Kind, partition int32, o occurrence, named ...Record) {
+	if e.sources == nil || !o.hasBatch() {
+		return
 	}
-	all := map[Producer]*Total{}
-	for from, n := range r.totals {
-		r.Acknowledged += n
-		if sum := all[from.producer]; sum != nil {
-			sum.Acknowledged += n
-		} else if from.producer != (Producer{}) {
-			all[from.producer] = &Total{from.producer, n, map[Kind]int64{}}
-		}
-	}
-	for _, f := range r.Findings {
-		if f.Producer != nil && all[f.Producer.identity()] != nil {
-			all[f.Producer.identity()].Findings[f.Kind] += f.Count
-		}
-	}
-	r.Producers = nil
-	for _, sum := range slices.SortedFunc(maps.Values(all), largestFirst) {
-		r.Producers = append(r.Producers, *sum)
+	for _, r := range named {
+		key := namedRecord{r, kind, partition}
+		e.sources[key] = append(e.sources[key], o)
 	}
 }
 
-func largestFirst(a, b *Total) int {
-	order := cmp.Or(
-		cmp.Compare(b.Acknowledged, a.Acknowledged), cmp.Compare(len(b.Findings), len(a.Findings)),
-		cmp.Compare(a.Producer.ClientID, b.Producer.ClientID),
-	)
-	if order != 0 {
-		return order // A description for each comparison would take too long with thousands of producers.
+// textsPromised is how many records of a topic get their texts even if other topics have used up the room.
+const textsPromised = 100
+
+// setTexts sets the texts of records while the report has room for them. It decodes each batch once.
+func (e *evidence) setTexts(wanted []occurrence) {
+	var attempts []*resolvedAttempt
+	unnamed := map[*resolvedAttempt][]*record{}
+	for _, o := range wanted {
+		if o.text != nil || !o.hasBatch() {
+			continue
+		}
+		if unnamed[o.resolvedAttempt] == nil {
+			attempts = append(attempts, o.resolvedAttempt)
+		}
+		unnamed[o.resolvedAttempt] = append(unnamed[o.resolvedAttempt], o.record)
 	}
-	return cmp.Compare(a.Producer.describe(), b.Producer.describe())
+	for _, a := range attempts {
+		var records []log.Record
+		for _, r := range unnamed[a] {
+			if e.report.textRoom <= 0 && e.texts >= textsPromised {
+				return
+			}
+			if records == nil {
+				records = a.records()
+			}
+			r.text = &text{clip(records[r.index].Key), clip(records[r.index].Value)}
+			e.report.textRoom -= r.text.size()
+			e.texts++
+		}
+	}
 }

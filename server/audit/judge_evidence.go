@@ -451,3 +451,17 @@ func (e *evidence) contents(p *partitionEvidence, wanted func(epoch int32, first
 	}
 	return found
 }
+
+// stableLogs is what [Logs] can know in addition.
+type stableLogs interface {
+	// Stable returns the offset below which all transactions have ended.
+	Stable(id log.PartitionID) int64
+}
+
+// stable returns the result of [stableLogs.Stable], or 0 and false if the logs do not know it.
+func (e *evidence) stable(p *partitionEvidence) (offset int64, isKnown bool) {
+	if logs, knows := e.logs.(stableLogs); knows && e.exists(p) {
+		return logs.Stable(p.id), true
+	}
+	return 0, false
+}

@@ -107,7 +107,7 @@ func TestGroupWithForgottenReaders(t *testing.T) {
 	s := newFakePartition(t)
 	s.produce(0, 0, -1, -1, log.Record{Value: []byte("a book")})
 	p := s.partitions[s.id]
-	p.reads.Tell("shop", "billing", 0, 0, time.Now())
+	p.reads.NoteOffsetFetch("shop", "billing", 0, 0, time.Now())
 	for i := range reads.ReadersKept + 1 {
 		p.reader(s.connection(&Exchange{Address: fmt.Sprint("consumer:", i)}), "shop", 0).Read(fetchOf(0, 0, 1))
 	}

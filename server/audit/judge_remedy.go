@@ -1,11 +1,6 @@
 package audit
 
-import (
-	"slices"
-
-	"github.com/minikafka/minikafka/internal/audit/advice"
-	"github.com/minikafka/minikafka/internal/base/lists"
-)
+import "github.com/minikafka/minikafka/internal/audit/advice"
 
 // The remedies that ask for a well-known setting.
 var (
@@ -56,9 +51,4 @@ func (f *Finding) setRemedyIn(library string, r advice.Remedy) {
 	f.library = library
 	f.Remedy = r.In(library)
 	f.SafeConfigFor = r.SafeConfigFor(library)
-}
-
-// librariesWithAdvice returns the [Finding.SafeConfigFor] of all findings and failed sends.
-func (r *Report) librariesWithAdvice() []string {
-	return lists.Map(slices.Concat(r.Findings, r.FailedSends), func(f Finding) string { return f.SafeConfigFor })
 }

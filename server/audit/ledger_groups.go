@@ -22,7 +22,7 @@ func (l *Ledger) offsetsFetched(x *Exchange, q *kmsg.OffsetFetchRequest) {
 	noteOffset := func(group string, p *partitionLedger, offset int64, code int16) {
 		if p != nil && code == 0 {
 			l.useGroup(p, group)
-			p.reads.Tell(x.ClientID, group, offset, p.end, l.now)
+			p.reads.NoteOffsetFetch(x.ClientID, group, offset, p.end, l.now)
 		}
 	}
 	for _, t := range resp.Topics {

@@ -253,3 +253,34 @@ func visible(text string, width int) string {
 	}
 	return b.String()
 }
+
+// list joins the parts that are not empty.
+func list(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+}
+
+// partIf returns a part for [list], which is left out unless cond holds.
+func partIf(cond bool, text string) string {
+	if cond {
+		return text
+	}
+	return ""
+}
+
+// librariesWithAdvice returns the [Finding.SafeConfigFor] of all findings and failed sends.
+func (r *Report) librariesWithAdvice() []string {
+	return lists.Map(slices.Concat(r.Findings, r.FailedSends), func(f Finding) string { return f.SafeConfigFor })
+}
+
+// sends returns a sentence about the calls of Sent, or "" if there were none.
+func (r *Report) sends() string {
+	var sum sendTotal
+	for _, total := range r.sent {
+		sum.calls += total.calls
+		sum.successes += total.successes
+	}
+	if sum.calls == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Sends reported: %d succeeded, %d failed.", sum.successes, sum.calls-sum.successes)
+}

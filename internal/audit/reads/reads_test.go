@@ -38,9 +38,9 @@ func play(t *testing.T, steps string) string {
 		switch verb {
 		case "join":
 			s.reader = nil
-			s.Tell(client, group, offset, logEnd, time.Now())
+			s.NoteOffsetFetch(client, group, offset, logEnd, time.Now())
 		case "ask": // for the committed offset, on the same connection
-			s.Tell(client, group, offset, logEnd, time.Now())
+			s.NoteOffsetFetch(client, group, offset, logEnd, time.Now())
 		case "no-client-id":
 			client = ""
 		case "connect":
@@ -61,7 +61,7 @@ func play(t *testing.T, steps string) string {
 		case "other-group-commits":
 			s.Commit(client, "other", offset, time.Now(), s.epochEnd)
 		case "other-group-asks":
-			s.Tell(client, "other", offset, logEnd, time.Now())
+			s.NoteOffsetFetch(client, "other", offset, logEnd, time.Now())
 		case "client-deletes-other-group":
 			s.Delete("other", false)
 		case "tool-commits-for-other-group":
@@ -211,20 +211,20 @@ func TestPosition(t *testing.T) {
 	fetch := func(client string, from, to int64) {
 		p.Ask(nil, client, from).Read(from, slices.Values([]Span{{From: from, To: to}}))
 	}
-	p.Tell("shop", "billing", -1, 0, time.Now())
+	p.NoteOffsetFetch("shop", "billing", -1, 0, time.Now())
 	fetch("shop", 2, 3)
 	fetch("shop", 3, 4) // on a new connection
 	fetch("tool", 0, 8)
-	p.Tell("shop", "shipping", 5, 0, time.Now())
+	p.NoteOffsetFetch("shop", "shipping", 5, 0, time.Now())
 	fetch("shop", 5, 9)
 	p.NoteStart(1)
-	p.Tell("archive", "from the log start", -1, 0, time.Now())
+	p.NoteOffsetFetch("archive", "from the log start", -1, 0, time.Now())
 	fetch("archive", 1, 2)
 	for _, offset := range []int64{3, 6} {
-		p.Tell("mail", "joins twice", -1, 0, time.Now())
+		p.NoteOffsetFetch("mail", "joins twice", -1, 0, time.Now())
 		fetch("mail", offset, offset+1)
 	}
-	p.Tell("search", "seeks", 2, 0, time.Now())
+	p.NoteOffsetFetch("search", "seeks", 2, 0, time.Now())
 	fetch("search", 4, 5)
 	for group, want := range map[string]Position{
 		"billing": {BeganAt: 2, Fetched: 4}, "shipping": {Fetched: 9},

@@ -70,9 +70,9 @@ func (p *Partition) beforeFirstCommit(g *progress, ends EpochEnds) (all []Findin
 // mayBeConfused reports whether the client id of a group's latest member has asked for the offset of another group too.
 func (p *Partition) mayBeConfused(g *progress) bool {
 	for _, other := range p.groups {
-		_, wasTold := other.told[g.joined.clientID]
+		_, hasFetchedOffset := other.offsetFetches[g.joined.clientID]
 		hasJoined := !other.joined.at.IsZero() && other.joined.clientID == g.joined.clientID
-		if other != g && (wasTold || hasJoined) {
+		if other != g && (hasFetchedOffset || hasJoined) {
 			return true
 		}
 	}
