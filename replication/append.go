@@ -15,9 +15,9 @@ type Pending struct {
 
 	acks  int16
 	batch log.ProducerBatch
-	// twins are duplicates that arrived while this append was queued; they share its
+	// duplicates are the retries of this batch that arrived while it was queued; they share its
 	// outcome.
-	twins []*Pending
+	duplicates []*Pending
 	// The fields below are written before the channel that announces them is closed.
 	appended  Appended
 	storedErr error
@@ -74,7 +74,7 @@ func (p *Pending) finish(err error) {
 
 // fail ends an append that was never stored, and its duplicates.
 func (p *Pending) fail(err error) {
-	for _, q := range append(p.twins, p) {
+	for _, q := range append(p.duplicates, p) {
 		q.storedErr = err
 		close(q.stored)
 		q.finish(err)
@@ -222,7 +222,7 @@ func (r *Replica) duplicateLocked(p *Pending, q *producerQueue, earlier log.Prod
 			return o.batch.ProducerEpoch == p.batch.ProducerEpoch && o.batch.BaseSequence == p.batch.BaseSequence
 		})]
 		if !notify.Closed(first.stored) {
-			first.twins = append(first.twins, p)
+			first.duplicates = append(first.duplicates, p)
 			return
 		}
 		earlier.Base = first.appended.Base
@@ -250,8 +250,8 @@ func (r *Replica) appended(entries []log.Entry) {
 		a := Appended{Base: e.Base, Last: e.Last, LogStartOffset: start, LeaderEpoch: int32(e.Term - 1)}
 		r.storedLocked(p, a)
 		a.Duplicate, a.DuplicateTimestamp = true, p.batch.MaxTimestamp
-		for _, twin := range p.twins {
-			r.storedLocked(twin, a)
+		for _, duplicate := range p.duplicates {
+			r.storedLocked(duplicate, a)
 		}
 		if p.batch.ProducerID >= 0 {
 			r.dequeueLocked(p.batch.ProducerID)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rcrowley/go-metrics"
 
-	"github.com/minikafka/minikafka/internal/testkit/scenario"
+	"github.com/minikafka/minikafka/internal/testkit/clientsuite"
 )
 
 // TestMain takes sarama's metrics out: their goroutine ticks for ever, which no
@@ -18,20 +18,20 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// scenarios runs the scenarios of internal/testkit/scenario through a client in Go.
-func scenarios(t *testing.T, client scenario.Client) {
-	for _, s := range scenario.For(client) {
+// runSuite runs the cases of internal/testkit/clientsuite through a client in Go.
+func runSuite(t *testing.T, client clientsuite.Client) {
+	for _, s := range clientsuite.For(client) {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
 			if s.Virtual {
 				synctest.Test(t, func(t *testing.T) {
 					// The last cleanup: goroutines of sarama's end a moment after Close.
 					t.Cleanup(func() { time.Sleep(time.Minute) })
-					s.Run(&scenario.Env{TB: t, Client: client, Virtual: true})
+					s.Run(&clientsuite.Env{TB: t, Client: client, Virtual: true})
 				})
 				return
 			}
-			s.Run(&scenario.Env{TB: t, Client: client})
+			s.Run(&clientsuite.Env{TB: t, Client: client})
 		})
 	}
 }

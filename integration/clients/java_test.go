@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/testkit/scenario"
+	"github.com/minikafka/minikafka/internal/testkit/clientsuite"
 )
 
 const (
@@ -25,14 +25,14 @@ func TestJava(t *testing.T) {
 		member, copier := java(t, kafkaClients, "Member"), java(t, kafkaClients, "Copier")
 		t.Run("classic group", func(t *testing.T) { classicGroup(t, member) })
 		t.Run("groups", func(t *testing.T) { consumerGroups(t, member) })
-		t.Run("transactions", func(t *testing.T) { transactions(t, copier, scenario.CopyOptions{}) })
+		t.Run("transactions", func(t *testing.T) { transactions(t, copier, clientsuite.CopyOptions{}) })
 		t.Run("share groups", func(t *testing.T) { shareGroups(t, java(t, kafkaClients, "Sharer")) })
 	})
 	t.Run(oldKafkaClients, func(t *testing.T) {
 		t.Parallel()
 		client, copier := java(t, oldKafkaClients, "Client"), java(t, oldKafkaClients, "Copier")
 		t.Run("exactly once", func(t *testing.T) { exactlyOnce(t, client) })
-		t.Run("transactions", func(t *testing.T) { transactions(t, copier, scenario.CopyOptions{}) })
+		t.Run("transactions", func(t *testing.T) { transactions(t, copier, clientsuite.CopyOptions{}) })
 	})
 }
 

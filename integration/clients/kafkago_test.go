@@ -9,12 +9,12 @@ import (
 	"github.com/segmentio/kafka-go"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/testkit/scenario"
+	"github.com/minikafka/minikafka/internal/testkit/clientsuite"
 )
 
 func TestKafkaGo(t *testing.T) {
 	t.Parallel()
-	scenarios(t, kafkaGo{})
+	runSuite(t, kafkaGo{})
 	t.Run("classic group", func(t *testing.T) { classicGroup(t, client{member: kafkaGoMember}) })
 }
 
@@ -44,8 +44,8 @@ const metadataTTL = 500 * time.Millisecond
 // leader, however often it is to try.
 type kafkaGo struct{}
 
-func (kafkaGo) Name() string                { return "kafka-go" }
-func (kafkaGo) Has(f scenario.Feature) bool { return f == scenario.BatchBytes }
+func (kafkaGo) Name() string                   { return "kafka-go" }
+func (kafkaGo) Has(f clientsuite.Feature) bool { return f == clientsuite.BatchBytes }
 
 func (kafkaGo) Code(err error) (int16, bool) {
 	var e kafka.Error
@@ -55,7 +55,7 @@ func (kafkaGo) Code(err error) (int16, bool) {
 	return 0, false
 }
 
-func (kafkaGo) Producer(c scenario.ProducerConfig) (scenario.Producer, error) {
+func (kafkaGo) Producer(c clientsuite.ProducerConfig) (clientsuite.Producer, error) {
 	transport := &kafka.Transport{Dial: c.Dial, MetadataTTL: metadataTTL}
 	w := &kafka.Writer{
 		Addr:            kafka.TCP(c.Addrs...),
@@ -102,7 +102,7 @@ func (p *kafkaGoProducer) Close() {
 	p.transport.CloseIdleConnections()
 }
 
-func (kafkaGo) Consumer(c scenario.ConsumerConfig) (scenario.Consumer, error) {
+func (kafkaGo) Consumer(c clientsuite.ConsumerConfig) (clientsuite.Consumer, error) {
 	return kafkaGoConsumer{kafka.NewReader(kafka.ReaderConfig{
 		Brokers:        c.Addrs,
 		Topic:          c.Topic,
@@ -117,12 +117,12 @@ func (kafkaGo) Consumer(c scenario.ConsumerConfig) (scenario.Consumer, error) {
 
 type kafkaGoConsumer struct{ reader *kafka.Reader }
 
-func (c kafkaGoConsumer) Poll(ctx context.Context) ([]scenario.Record, error) {
+func (c kafkaGoConsumer) Poll(ctx context.Context) ([]clientsuite.Record, error) {
 	m, err := c.reader.FetchMessage(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return []scenario.Record{{Offset: m.Offset, Value: string(m.Value)}}, nil
+	return []clientsuite.Record{{Offset: m.Offset, Value: string(m.Value)}}, nil
 }
 
 func (c kafkaGoConsumer) Close() { _ = c.reader.Close() } // Nothing is read from it any more.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/testkit/scenario"
+	"github.com/minikafka/minikafka/internal/testkit/clientsuite"
 )
 
 func TestKafkaJS(t *testing.T) {
@@ -14,7 +14,7 @@ func TestKafkaJS(t *testing.T) {
 	t.Run("exactly once", func(t *testing.T) { exactlyOnce(t, client) })
 	t.Run("admin", func(t *testing.T) { admin(t, client) })
 	t.Run("classic group", func(t *testing.T) { classicGroup(t, client) })
-	t.Run("transactions", func(t *testing.T) { transactions(t, client, scenario.CopyOptions{}) })
+	t.Run("transactions", func(t *testing.T) { transactions(t, client, clientsuite.CopyOptions{}) })
 }
 
 // node is kafkajs, which consumes as a member of a group only. It has no dependencies.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/integration/install"
-	"github.com/minikafka/minikafka/internal/testkit/scenario"
+	"github.com/minikafka/minikafka/internal/testkit/clientsuite"
 )
 
 func TestPython(t *testing.T) {
@@ -14,13 +14,13 @@ func TestPython(t *testing.T) {
 		name   string
 		admin  bool
 		groups bool // It speaks the new group protocol.
-		copies scenario.CopyOptions
+		copies clientsuite.CopyOptions
 	}{
 		// confluent-kafka, which is librdkafka. Its send_offsets_to_transaction waits for ever for a group's coordinator that
 		// is no more in the metadata.
-		{name: "confluent", admin: true, groups: true, copies: scenario.CopyOptions{SpareGroup: true}},
+		{name: "confluent", admin: true, groups: true, copies: clientsuite.CopyOptions{SpareGroup: true}},
 		// Its transactions wait 30 s for a coordinator that has gone, and then some, before they look for the next.
-		{name: "kafka_python", copies: scenario.CopyOptions{SpareTransaction: true}},
+		{name: "kafka_python", copies: clientsuite.CopyOptions{SpareTransaction: true}},
 		{name: "aio"}, // aiokafka.
 	} {
 		t.Run(program.name, func(t *testing.T) {

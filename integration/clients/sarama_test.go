@@ -11,13 +11,13 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/testkit/scenario"
+	"github.com/minikafka/minikafka/internal/testkit/clientsuite"
 )
 
 // backoff is the time between a client's tries: short, as the brokers are near.
 const backoff = 10 * time.Millisecond
 
-// tries are more than any scenario waits for.
+// tries are more than any case waits for.
 const tries = 2000
 
 // session and heartbeat of members: brokers are near.
@@ -28,7 +28,7 @@ const (
 
 func TestSarama(t *testing.T) {
 	t.Parallel()
-	scenarios(t, saramaClient{})
+	runSuite(t, saramaClient{})
 	t.Run("classic group", func(t *testing.T) { classicGroup(t, client{member: saramaMember}) })
 	t.Run("transactions", saramaTransactions)
 }
@@ -75,8 +75,8 @@ func (read saramaHandler) ConsumeClaim(s sarama.ConsumerGroupSession, claim sara
 // has one for each partition.
 type saramaClient struct{}
 
-func (saramaClient) Name() string                { return "sarama" }
-func (saramaClient) Has(f scenario.Feature) bool { return f != scenario.InFlight }
+func (saramaClient) Name() string                   { return "sarama" }
+func (saramaClient) Has(f clientsuite.Feature) bool { return f != clientsuite.InFlight }
 
 func (saramaClient) Code(err error) (int16, bool) {
 	var e sarama.KError
@@ -86,14 +86,14 @@ func (saramaClient) Code(err error) (int16, bool) {
 	return 0, false
 }
 
-// saramaDialer is a scenario's network as sarama takes it.
-type saramaDialer struct{ dial scenario.Dial }
+// saramaDialer is a case's network as sarama takes it.
+type saramaDialer struct{ dial clientsuite.Dial }
 
 func (d saramaDialer) Dial(network, address string) (net.Conn, error) {
 	return d.dial(context.Background(), network, address)
 }
 
-func saramaConfig(dial scenario.Dial) *sarama.Config {
+func saramaConfig(dial clientsuite.Dial) *sarama.Config {
 	c := sarama.NewConfig()
 	c.Version = sarama.V4_1_0_0
 	c.Net.Proxy.Enable, c.Net.Proxy.Dialer = true, saramaDialer{dial}
@@ -104,7 +104,7 @@ func saramaConfig(dial scenario.Dial) *sarama.Config {
 	return c
 }
 
-func (saramaClient) Producer(c scenario.ProducerConfig) (scenario.Producer, error) {
+func (saramaClient) Producer(c clientsuite.ProducerConfig) (clientsuite.Producer, error) {
 	cfg := saramaConfig(c.Dial)
 	p := &cfg.Producer
 	p.RequiredAcks = sarama.RequiredAcks(c.Acks)
@@ -158,7 +158,7 @@ func (p *saramaProducer) Close() {
 	p.answers.Wait()
 }
 
-func (saramaClient) Consumer(c scenario.ConsumerConfig) (scenario.Consumer, error) {
+func (saramaClient) Consumer(c clientsuite.ConsumerConfig) (clientsuite.Consumer, error) {
 	consumer, err := sarama.NewConsumer(c.Addrs, saramaConfig(c.Dial))
 	if err != nil {
 		return nil, err
@@ -175,14 +175,14 @@ type saramaConsumer struct {
 	partition sarama.PartitionConsumer
 }
 
-func (c *saramaConsumer) Poll(ctx context.Context) ([]scenario.Record, error) {
+func (c *saramaConsumer) Poll(ctx context.Context) ([]clientsuite.Record, error) {
 	select {
 	case m, ok := <-c.partition.Messages():
 		if !ok {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
-		return []scenario.Record{{Offset: m.Offset, Value: string(m.Value)}}, nil
+		return []clientsuite.Record{{Offset: m.Offset, Value: string(m.Value)}}, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

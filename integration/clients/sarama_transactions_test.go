@@ -10,18 +10,18 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/testkit/scenario"
+	"github.com/minikafka/minikafka/internal/testkit/clientsuite"
 )
 
 // saramaTransactions has sarama's transactional producer copy through crashes. kafka-go has none.
 func saramaTransactions(t *testing.T) {
 	t.Parallel()
-	c := scenario.Copies(t, scenario.CopyOptions{}, func(c *minikafka.Cluster) scenario.Copier {
+	c := clientsuite.Copies(t, clientsuite.CopyOptions{}, func(c *minikafka.Cluster) clientsuite.Copier {
 		p := &saramaCopier{t: t, c: c}
 		p.restart() // When others are fenced.
 		return p
 	})
-	scenario.CheckCopies(t, "franz-go", franzCommitted(t, c))
+	clientsuite.CheckCopies(t, "franz-go", franzCommitted(t, c))
 }
 
 // saramaCopier is sarama's producer, and the records that it has yet to copy.
@@ -46,7 +46,7 @@ func (p *saramaCopier) restart() {
 	cfg.Producer.Idempotent, cfg.Producer.RequiredAcks, cfg.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
 	cfg.Producer.Partitioner, cfg.Producer.Return.Successes = sarama.NewManualPartitioner, true
 	cfg.Producer.Retry.Max, cfg.Producer.Retry.Backoff = tries, backoff
-	cfg.Producer.Transaction.ID = scenario.CopyID
+	cfg.Producer.Transaction.ID = clientsuite.CopyID
 	cfg.Producer.Transaction.Retry.Max, cfg.Producer.Transaction.Retry.Backoff = tries, backoff
 	producer, err := sarama.NewSyncProducer(p.c.Addrs(), cfg)
 	if err != nil {
@@ -54,10 +54,10 @@ func (p *saramaCopier) restart() {
 	}
 	p.t.Cleanup(func() { _ = producer.Close() }) // One of the two is fenced.
 	p.SyncProducer, p.left = producer, nil
-	g := p.c.Group(scenario.CopyGroup)
-	for n := range int32(scenario.CopyPartitions) {
-		for i, r := range p.c.Records(scenario.CopyFrom, n) {
-			if int64(i) >= g.Offset(scenario.CopyFrom, n) {
+	g := p.c.Group(clientsuite.CopyGroup)
+	for n := range int32(clientsuite.CopyPartitions) {
+		for i, r := range p.c.Records(clientsuite.CopyFrom, n) {
+			if int64(i) >= g.Offset(clientsuite.CopyFrom, n) {
 				p.left = append(p.left, original{n, r.Offset, string(r.Value)})
 			}
 		}
@@ -69,7 +69,7 @@ func (p *saramaCopier) restart() {
 func (p *saramaCopier) done(err error) error {
 	switch {
 	case errors.Is(err, sarama.ErrProducerFenced), errors.Is(err, sarama.ErrInvalidProducerEpoch):
-		return fmt.Errorf("%w: %w", scenario.ErrFenced, err)
+		return fmt.Errorf("%w: %w", clientsuite.ErrFenced, err)
 	case err != nil:
 		p.restart()
 	}
@@ -87,13 +87,13 @@ func (p *saramaCopier) begin(n int) error {
 	var copies []*sarama.ProducerMessage
 	next := map[int32]*sarama.PartitionOffsetMetadata{}
 	for _, r := range p.left[:p.open] {
-		copies = append(copies, &sarama.ProducerMessage{Topic: scenario.CopyTo, Partition: r.partition, Value: sarama.StringEncoder(r.value)})
+		copies = append(copies, &sarama.ProducerMessage{Topic: clientsuite.CopyTo, Partition: r.partition, Value: sarama.StringEncoder(r.value)})
 		next[r.partition] = &sarama.PartitionOffsetMetadata{Partition: r.partition, Offset: r.offset + 1}
 	}
 	if err := p.SendMessages(copies); err != nil {
 		return err
 	}
-	return p.AddOffsetsToTxn(map[string][]*sarama.PartitionOffsetMetadata{scenario.CopyFrom: slices.Collect(maps.Values(next))}, scenario.CopyGroup)
+	return p.AddOffsetsToTxn(map[string][]*sarama.PartitionOffsetMetadata{clientsuite.CopyFrom: slices.Collect(maps.Values(next))}, clientsuite.CopyGroup)
 }
 
 func (p *saramaCopier) commit() error {
@@ -104,13 +104,13 @@ func (p *saramaCopier) commit() error {
 	return err
 }
 
-// Open is scenario.Copier's.
+// Open is clientsuite.Copier's.
 func (p *saramaCopier) Open(n int) error { return p.done(p.begin(n)) }
 
-// End is scenario.Copier's.
+// End is clientsuite.Copier's.
 func (p *saramaCopier) End() error { return p.done(p.commit()) }
 
-// Copy is scenario.Copier's.
+// Copy is clientsuite.Copier's.
 func (p *saramaCopier) Copy(n int, commit bool) error {
 	err := p.begin(n)
 	switch {

@@ -1,6 +1,7 @@
 package conformance_test
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,6 +21,7 @@ func aclHiddenRows() []row {
 			name := e.freshName()
 			a, b, c := e.topicCalled(name+"a"), e.topicCalled(name+"b"), e.topicCalled(name+"c")
 			e.give(ofTopic(toDescribe, a), ofTopic(toDescribe, c))
+			results := map[code]string{none: "described", topicDenied: "denied"}
 			page := func(from topic, topics ...topic) (said string) {
 				req := request(kmsg.NewPtrDescribeTopicPartitionsRequest(), 0)
 				req.ResponsePartitionLimit, req.Cursor = 1, &kmsg.DescribeTopicPartitionsRequestCursor{Topic: from.name}
@@ -29,7 +31,7 @@ func aclHiddenRows() []row {
 				e.asAlice(func() {
 					resp := ask[*kmsg.DescribeTopicPartitionsResponse](e, e.A, req)
 					for _, t := range resp.Topics {
-						said += fmt.Sprintf("%s %d, ", (*t.Topic)[len(name):], t.ErrorCode)
+						said += fmt.Sprintf("%s %s, ", (*t.Topic)[len(name):], cmp.Or(results[code(t.ErrorCode)], fmt.Sprint(code(t.ErrorCode))))
 					}
 					if next := resp.NextCursor; next != nil && len(next.Topic) > len(name) {
 						said += "next " + next.Topic[len(name):]
@@ -37,10 +39,10 @@ func aclHiddenRows() []row {
 				})
 				return said
 			}
-			check(e, "all topics", page(a), "a 0, next c")
-			check(e, "named topics", page(a, a, b, c), "a 0, b 29, next c")
-			check(e, "from the closed topic on", page(b, a, b, c), "c 0, b 29, ")
-			check(e, "after the closed topic", page(c, a, b, c), "c 0, ")
+			check(e, "all topics", page(a), "a described, next c")
+			check(e, "named topics", page(a, a, b, c), "a described, b denied, next c")
+			check(e, "from the closed topic on", page(b, a, b, c), "c described, b denied, ")
+			check(e, "after the closed topic", page(c, a, b, c), "c described, ")
 		}},
 		{id: "L44", title: "all offsets of a group leave out a closed topic, also if a transaction is changing its offset", run: func(e *env) {
 			t, g, p := e.topic(), e.group(), e.txnProducer()
@@ -74,10 +76,14 @@ func aclSessionRows() []row {
 		e.asAlice(func() { s.to(e.A) })
 		return s, t
 	}
-	refused := func(s *sharer, f shareFetch) string {
+	// refused checks that a fetch is denied its partition, and which error its acknowledgements get.
+	refused := func(s *sharer, what string, f shareFetch, ofAcks code) {
 		got := s.fetchAs(s.e.A, f, s.session.epoch)
 		s.session.epoch++
-		return fmt.Sprintf("%d %d %d [%v]", got.top, got.code, got.ack, got)
+		check(s.e, what+": the response", got.top, none)
+		check(s.e, what+": the partition", got.code, topicDenied)
+		check(s.e, what+": the acknowledgements", got.ack, ofAcks)
+		check(s.e, what+": the records", got.String(), "")
 	}
 	return []row{
 		{id: "L40", title: "a share session gets no records of a topic that was closed meanwhile, and cannot acknowledge any", apis: shareAPIs(), run: func(e *env) {
@@ -87,8 +93,8 @@ func aclSessionRows() []row {
 			s.gets(e.A, shareFetch{topic: t}, "0-0 x1")
 			e.take(ofTopic(toRead, t))
 			e.put(t, "b")
-			check(e, "the next fetch", refused(s, shareFetch{none: true}), "0 29 0 []")
-			check(e, "a fetch that acknowledges", refused(s, shareFetch{topic: t, acks: []acked{acking(ackAccept, 0, 0)}}), "0 29 29 []")
+			refused(s, "the next fetch", shareFetch{none: true}, none)
+			refused(s, "a fetch that acknowledges", shareFetch{topic: t, acks: []acked{acking(ackAccept, 0, 0)}}, topicDenied)
 			check(e, "ShareAcknowledge", s.acks(e.A, t, acking(ackAccept, 0, 0)), topicDenied)
 			e.give(ofTopic(toRead, t))
 			s.acknowledges(e.A, t, acking(ackAccept, 0, 0))
@@ -97,7 +103,7 @@ func aclSessionRows() []row {
 		{id: "L41", title: "a share session gets the records of a topic that was opened meanwhile", apis: shareAPIs(), run: func(e *env) {
 			s, t := member(e)
 			e.put(t, "a")
-			check(e, "the first fetch", refused(s, shareFetch{topic: t}), "0 29 0 []")
+			refused(s, "the first fetch", shareFetch{topic: t}, none)
 			e.give(ofTopic(toRead, t))
 			s.gets(e.A, shareFetch{topic: t}, "0-0 x1")
 		}},

@@ -1,4 +1,4 @@
-package scenario
+package clientsuite
 
 import (
 	"context"
@@ -17,19 +17,19 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Topic is the topic of every scenario. It has one partition.
+// Topic is the topic of every case. It has one partition.
 const Topic = "orders"
 
-// patience limits every wait of a scenario. Only failures use it up.
+// patience limits every wait of a case. Only failures use it up.
 const patience = 30 * time.Second
 
-// TB is the part of testing.TB that scenarios use.
+// TB is the part of testing.TB that cases use.
 type TB interface {
 	minikafka.TB
 	Errorf(format string, args ...any)
 }
 
-// Env is one run of a scenario with one library.
+// Env is one run of a case with one library.
 type Env struct {
 	TB
 	Client  Client
@@ -48,7 +48,7 @@ func (e *Env) start(opts ...minikafka.Option) *minikafka.Cluster {
 	return e.Cluster
 }
 
-// steady keeps replicas that do not copy in the ISR, so that a scenario can crash the
+// steady keeps replicas that do not copy in the ISR, so that a case can crash the
 // leader before them.
 func steady() minikafka.Option { return minikafka.Config("replica.lag.time.max.ms", "600000") }
 
@@ -196,7 +196,7 @@ func (e *Env) connect(b *minikafka.Node) *rawclient.Conn {
 		e.Fatalf("connecting to %v: %v", b, err)
 	}
 	e.Cleanup(func() { _ = conn.Close() }) // nothing is read from it any more
-	return rawclient.New(conn, "scenario")
+	return rawclient.New(conn, "clientsuite")
 }
 
 // request sends a request to a broker on a new connection.
@@ -282,7 +282,7 @@ func (e *Env) checkLogs(want ...string) {
 	}
 }
 
-// witness is a consumer that keeps all records it reads during a scenario.
+// witness is a consumer that keeps all records it reads during a case.
 type witness struct {
 	env     *Env
 	mu      sync.Mutex

@@ -1,4 +1,4 @@
-package scenario
+package clientsuite
 
 import (
 	"errors"
@@ -25,7 +25,7 @@ const (
 const CopyEnd = "end"
 
 // ErrFenced is the error of a producer that another one has replaced.
-var ErrFenced = errors.New("scenario: the producer is fenced")
+var ErrFenced = errors.New("clientsuite: the producer is fenced")
 
 // Copier copies CopyFrom to CopyTo, partition by partition. Its transactions have the
 // transactional id CopyID and commit the offsets of CopyGroup. When it starts, and after each

@@ -1,4 +1,4 @@
-package scenario
+package clientsuite
 
 import (
 	"slices"

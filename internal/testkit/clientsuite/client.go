@@ -1,4 +1,4 @@
-package scenario
+package clientsuite
 
 import (
 	"context"
@@ -20,7 +20,7 @@ type Client interface {
 // Feature is something that not every library supports.
 type Feature int
 
-// The features that scenarios need.
+// The features that cases need.
 const (
 	// Idempotence is enable.idempotence.
 	Idempotence Feature = iota

@@ -1,26 +1,26 @@
-package scenario
+package clientsuite
 
 import "slices"
 
-// Scenario is one row of the table.
-type Scenario struct {
+// Case is one row of the table.
+type Case struct {
 	// Name says what happens, and the result.
 	Name string
 	// Needs are the features that a library must support.
 	Needs []Feature
-	// Virtual scenarios run in a testing/synctest bubble; see [Env.Virtual].
+	// Virtual cases run in a testing/synctest bubble; see [Env.Virtual].
 	Virtual bool
 	Run     func(*Env)
 }
 
-// For returns the scenarios that a library supports.
-func For(c Client) []Scenario {
-	return slices.DeleteFunc(slices.Clone(scenarios), func(s Scenario) bool {
+// For returns the cases that a library supports.
+func For(c Client) []Case {
+	return slices.DeleteFunc(slices.Clone(cases), func(s Case) bool {
 		return slices.ContainsFunc(s.Needs, func(f Feature) bool { return !c.Has(f) })
 	})
 }
 
-var scenarios = []Scenario{
+var cases = []Case{
 	{Name: "AcksOneIsLostWithTheLeader", Run: acksOneIsLost},
 	{Name: "AcksAllIsKept", Run: acksAllIsKept},
 	{Name: "AcksNoneLosesWithoutNotice", Run: acksNoneLosesWithoutNotice},

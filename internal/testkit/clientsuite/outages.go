@@ -1,4 +1,4 @@
-package scenario
+package clientsuite
 
 import (
 	"time"
@@ -9,7 +9,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Scenarios with paused, slow and cut-off brokers. They use Kafka's default timings, and run
+// Cases with paused, slow and cut-off brokers. They use Kafka's default timings, and run
 // in virtual time.
 
 // session is broker.session.timeout.ms, lag replica.lag.time.max.ms.
