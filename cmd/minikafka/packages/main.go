@@ -1,6 +1,7 @@
 // Command packages is the part of minikafka's implementation that builds what users install:
 // archives, the files of the image, and packages for Python, Node and Java,
-// each with the command minikafka and its licenses inside. They go into the folder dist, and their paths are printed.
+// each with the command minikafka and its licenses inside. The sources of those three are in sdk.
+// The results go into the folder dist, and their paths are printed.
 //
 //	go run ./cmd/minikafka/packages                 # all packages
 //	go run ./cmd/minikafka/packages -host python    # one for Python, on this system only
