@@ -96,3 +96,20 @@ func TestChaosChoosesFromAllMishaps(t *testing.T) {
 		t.Errorf("%v are not the kinds of the default schedule:\n%s", all, usual)
 	}
 }
+
+func TestStatusNamesThePortBehindAnAdvertisedAddress(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.InMemory(), minikafka.Advertise("proxy.example:19092"))
+	s := c.Status()
+	conn, err := c.Dial("tcp", s.Brokers[0].Listen)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = conn.Close()
+	if want := "proxy.example:19092, listens on " + s.Brokers[0].Listen; !strings.Contains(s.String(), want) {
+		t.Errorf("want %q in:\n%v", want, s)
+	}
+	if listen := minikafka.Start(t).Status().Brokers[0].Listen; listen != "" {
+		t.Errorf("a broker that advertises its own address has Listen %q", listen)
+	}
+}

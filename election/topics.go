@@ -5,11 +5,12 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/log"
 )
 
 // maxPartitionsPerRequest is RCM.MAX_PARTITIONS_PER_BATCH.
-const maxPartitionsPerRequest = 10_000
+const maxPartitionsPerRequest = limits.NewPartitions
 
 // withIDs returns a copy of the command with random topic ids (UUIDs of version 4).
 func (c *CreateTopics) withIDs() *CreateTopics {

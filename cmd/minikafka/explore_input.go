@@ -113,7 +113,7 @@ func repeatable(in *os.File) io.ReaderAt {
 	const most = 64 << 20
 	read := make(chan io.ReaderAt, 1)
 	go func() {
-		if all, err := io.ReadAll(io.LimitReader(in, most)); err == nil && len(all) < most {
+		if all, err := io.ReadAll(io.LimitReader(in, most+1)); err == nil && len(all) <= most {
 			read <- bytes.NewReader(all)
 		}
 	}()

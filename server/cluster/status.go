@@ -39,10 +39,12 @@ type ControllerStatus struct {
 
 // BrokerStatus is one broker.
 type BrokerStatus struct {
-	ID    int32  `json:"id"`
-	Addr  string `json:"addr"`
-	Rack  string `json:"rack,omitempty"`
-	State State  `json:"state"`
+	ID   int32  `json:"id"`
+	Addr string `json:"addr"`
+	// Listen is the address on which the broker listens, if it advertises another one as Addr.
+	Listen string `json:"listen,omitempty"`
+	Rack   string `json:"rack,omitempty"`
+	State  State  `json:"state"`
 	// Registered reports whether the controller knows the broker, Fenced whether it keeps
 	// the broker from serving clients.
 	Registered bool  `json:"registered"`
@@ -50,6 +52,13 @@ type BrokerStatus struct {
 	Epoch      int64 `json:"epoch"`
 	// Disk is what is wrong with the disk; nil for a good disk.
 	Disk *Disk `json:"disk,omitempty"`
+}
+
+func (b BrokerStatus) addresses() string {
+	if b.Listen == "" {
+		return b.Addr
+	}
+	return b.Addr + ", listens on " + b.Listen
 }
 
 // CutLink is a link that is cut in one direction.
@@ -92,7 +101,7 @@ func (c *Cluster) NodeStatus() Status {
 	}
 	image := c.nodes.image()
 	for _, n := range c.Brokers() {
-		b := BrokerStatus{ID: n.ID(), Addr: n.Addr(), Rack: n.config.Rack, State: n.State(), Epoch: -1}
+		b := BrokerStatus{ID: n.ID(), Addr: n.Addr(), Listen: n.otherListenAddr(), Rack: n.config.Rack, State: n.State(), Epoch: -1}
 		if image != nil && image.Brokers[b.ID] != nil {
 			r := image.Brokers[b.ID]
 			b.Registered = true
@@ -105,6 +114,16 @@ func (c *Cluster) NodeStatus() Status {
 		s.Brokers = append(s.Brokers, b)
 	}
 	return s
+}
+
+// otherListenAddr returns where a broker's first listener listens, or "" if it advertises that address.
+func (n *Node) otherListenAddr() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if l := n.listeners[0]; l.Listen != l.Advertise {
+		return l.Listen
+	}
+	return ""
 }
 
 // Status returns the state of all nodes and partitions.
@@ -163,7 +182,7 @@ func (s Status) String() string {
 		if b.Rack != "" {
 			rack = "rack " + b.Rack
 		}
-		line(w, "broker %d\t%s\t%s\t%s", b.ID, state, b.Addr, rack)
+		line(w, "broker %d\t%s\t%s\t%s", b.ID, state, b.addresses(), rack)
 	}
 	_ = w.Flush() // a strings.Builder takes all
 	for _, b := range s.Brokers {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage/typo"
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
@@ -106,6 +107,9 @@ func (c *Cluster) createTopics(ctx context.Context, topics []Topic, keep bool) e
 	}
 	var index uint64
 	for i, r := range answer.([]election.CreateTopicResult) {
+		if errors.Is(r.Err, election.ErrPolicyViolation) { // Kafka's message lacks the number.
+			return fmt.Errorf("minikafka: create topic %s: %w Create at most %d partitions at a time", r.Name, r.Err, limits.NewPartitions)
+		}
 		if r.Err != nil {
 			return fmt.Errorf("minikafka: create topic %s: %w%s", r.Name, r.Err, typo.OfTopic(topics[i].Configs))
 		}

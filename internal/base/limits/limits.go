@@ -15,6 +15,8 @@ const (
 	Brokers = 500
 	// Controllers limits a cluster for the same reasons.
 	Controllers = 100
+	// NewPartitions limits the partitions that one request creates, as in Kafka (RCM.MAX_PARTITIONS_PER_BATCH).
+	NewPartitions = 10_000
 	// SmallFileBytes limits a file with keys, certificates, a token or a few facts. All public authorities take 0.2 MiB.
 	SmallFileBytes = 16 << 20
 	// RecordsBytes limits an input with records that is held in memory: a fixture, a control request or a saved run.

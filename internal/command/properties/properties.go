@@ -39,10 +39,10 @@ func ReadText(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(transform.NewReader(f, unicode.BOMOverride(transform.Nop)), maxFileBytes))
+	text, err := io.ReadAll(io.LimitReader(transform.NewReader(f, unicode.BOMOverride(transform.Nop)), maxFileBytes+1))
 	switch {
 	case err != nil:
-	case len(text) == maxFileBytes:
+	case len(text) > maxFileBytes:
 		err = fmt.Errorf("%s is too large for a configuration: the limit is %d MiB", path, maxFileBytes>>20)
 	case bytes.IndexByte(text, 0) >= 0:
 		err = fmt.Errorf("%s is binary, or UTF-16 without a byte order mark: save it as UTF-8", path)

@@ -90,3 +90,14 @@ func FuzzEscape(f *testing.F) {
 		}
 	})
 }
+
+func TestFileMayHaveExactlyItsLimit(t *testing.T) {
+	t.Parallel()
+	text := strings.Repeat("#", 4<<20)
+	if _, err := properties.ReadText(file(t, text)); err != nil {
+		t.Error(err)
+	}
+	if _, err := properties.ReadText(file(t, text+"#")); err == nil || !strings.Contains(err.Error(), "4 MiB") {
+		t.Errorf("one byte more: %v", err)
+	}
+}

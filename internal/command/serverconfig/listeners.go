@@ -42,6 +42,22 @@ func ParseListeners(text, protocols string, controllers ...string) (all []cluste
 	return all, nil
 }
 
+// parseSetting is [ParseListeners] for the value of a setting, which its errors name.
+func parseSetting(setting, text, protocols string, controllers []string) ([]cluster.Listener, error) {
+	all, err := ParseListeners(text, protocols, controllers...)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", setting, err)
+	}
+	for _, l := range all {
+		address := l.Listen[0]
+		isPlaceholder := checkPlaceholder("", address) != nil // It gets a better message later.
+		if _, _, err := net.SplitHostPort(address); err != nil && !isPlaceholder {
+			return nil, fmt.Errorf("%s: listener %q: write NAME://host:port", setting, l.Name+"://"+address)
+		}
+	}
+	return all, nil
+}
+
 // oldListeners turns the hosts and ports of Kafka before version 3 into listeners. host.name is only advertised.
 func (s Settings) oldListeners() {
 	if s["advertised.listeners"] != "" {
@@ -73,11 +89,11 @@ func (s Settings) listeners() ([]cluster.Listener, error) {
 		return nil, nil
 	}
 	protocols, controllers := s.take(ProtocolMap), lists.Split(strings.ToUpper(s.take("controller.listener.names")))
-	all, err := ParseListeners(cmp.Or(s.take("listeners"), "PLAINTEXT://:9092"), protocols, controllers...)
+	all, err := parseSetting("listeners", cmp.Or(s.take("listeners"), "PLAINTEXT://:9092"), protocols, controllers)
 	if err != nil {
 		return nil, err
 	}
-	advertised, err := ParseListeners(s.take("advertised.listeners"), protocols, controllers...)
+	advertised, err := parseSetting("advertised.listeners", s.take("advertised.listeners"), protocols, controllers)
 	hostname, _ := os.Hostname()
 	for _, a := range slices.Concat(all, advertised) {
 		host, _, _ := net.SplitHostPort(a.Listen[0])

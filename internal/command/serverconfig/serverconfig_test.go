@@ -79,6 +79,8 @@ func TestSettings(t *testing.T) {
 		{"KAFKA_CFG_ZOOKEEPER_CONNECT=z:1", nil, "Listen:[:9092] Advertise:[" + hostname + ":9092]"},
 		{ssl, nil, "Advertise:[" + hostname + ":1]"},
 		{ssl + "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:1", nil, "add it to listeners"},
+		{"KAFKA_LISTENERS=SSL://9093", nil, `listeners: listener "SSL://9093": write NAME://host:port`},
+		{ssl + "KAFKA_ADVERTISED_LISTENERS=SSL://kafka", nil, `advertised.listeners: listener "SSL://kafka"`},
 		{"KAFKA_LISTENERS=OUTER://:1", nil, `listener "OUTER": give it PLAINTEXT`},
 		{"KAFKA_AUTHORIZER_CLASS_NAME=kafka.security.authorizer.AclAuthorizer", nil, "StandardAuthorizer"},
 		{sasl + "KAFKA_CLIENT_USERS=a,b KAFKA_CLIENT_PASSWORDS=1,2", nil, "Users:map[a:1 b:2]"},

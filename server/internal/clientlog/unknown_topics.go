@@ -1,6 +1,7 @@
 package clientlog
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -162,12 +163,27 @@ func nearest(m *election.Image, topic string) string {
 	spelled := map[string]string{}
 	for name := range m.Topics {
 		lower := strings.ToLower(name)
-		names = append(names, lower)
-		spelled[lower] = name
+		if !differInNumbers(lower, strings.ToLower(topic)) {
+			names = append(names, lower)
+			spelled[lower] = name
+		}
 	}
 	near := spelling.Nearest(strings.ToLower(topic), names)
 	if len(near) == 0 {
 		return ""
 	}
 	return spelled[slices.Min(near)]
+}
+
+var (
+	// number is a number in a name, with what introduces it, as in orders-2 or orders.v2.
+	number = regexp.MustCompile(`([-._]v?)?[0-9]+`)
+	digits = regexp.MustCompile(`[0-9]+`)
+)
+
+// differInNumbers reports whether two names differ only in their numbers. Such topics are versions of one, or belong to
+// different tests.
+func differInNumbers(a, b string) bool {
+	sameNumbers := slices.Equal(digits.FindAllString(a, -1), digits.FindAllString(b, -1))
+	return !sameNumbers && number.ReplaceAllString(a, "") == number.ReplaceAllString(b, "")
 }

@@ -62,6 +62,19 @@ func TestConsumerMayAwaitAutomaticCreation(t *testing.T) {
 	})
 }
 
+func TestOtherNumberIsNoTypo(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		s.ask(metadata("orders-v2", "orders2", "test-1456", "test-12"))
+		time.Sleep(time.Second)
+		s.want("")
+		for _, typo := range []string{"0rders", "test_1123", "tset-1123"} {
+			s.ask(metadata(typo))
+			time.Sleep(time.Second)
+			s.want("", "topic="+typo+" nearestTopic=")
+		}
+	}, minikafka.Topic("test-1123", 1))
+}
+
 func TestFloodsLeaveRoomForOtherWarnings(t *testing.T) {
 	onStage(t, slog.LevelWarn, func(s *stage) {
 		for client := range 24 {
