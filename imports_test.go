@@ -19,6 +19,7 @@ var mayImport = map[string][]string{
 	"internal/storage":               {"log", "election", "server/configs"},
 	"internal/audit":                 {"log"},
 	"internal/backstage":             {"log", "internal/audit", "server/audit", "server/faults"},
+	"internal/backstage/admin":       {"server/cluster", "server/engine"},
 	"internal/backstage/topicconfig": {"server/cluster", "server/engine"},
 	"internal/backstage/txnwriter":   {"server/cluster", "server/engine"},
 	"internal/backstage/typo":        {"server/configs"},

@@ -2,8 +2,11 @@ package minikafka
 
 import (
 	"context"
+	"fmt"
 
+	"github.com/minikafka/minikafka/internal/backstage/admin"
 	"github.com/minikafka/minikafka/internal/backstage/topicconfig"
+	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -17,6 +20,18 @@ func (c *Cluster) CreateTopic(name string, partitions int, opts ...TopicOption) 
 func (c *Cluster) SetTopicConfig(topic, name, value string) {
 	c.t.Helper()
 	check(c.t, topicconfig.Set(context.Background(), c.cluster, topic, map[string]string{name: value}))
+}
+
+// EmptyTopic deletes all records of a topic. The topic keeps its configs and partitions, offsets continue from where
+// they were, and consumers may keep running.
+func (c *Cluster) EmptyTopic(name string) {
+	c.t.Helper()
+	if broker.InternalTopic(name) {
+		check(c.t, fmt.Errorf("%w: EmptyTopic: %s is an internal topic", cluster.ErrArgument, name))
+	}
+	if err := admin.Empty(context.Background(), c.cluster, name); err != nil {
+		check(c.t, fmt.Errorf("empty %s: %w", name, err))
+	}
 }
 
 // DeleteTopic deletes a topic.

@@ -3,6 +3,7 @@ package minikafka_test
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -39,5 +40,34 @@ func TestAChangedConfigAllowsAnUncleanElection(t *testing.T) {
 	elected := c.WaitLeader("orders", 0)
 	if got := minikafka.Strings(c.Records("orders")); elected != follower || !slices.Equal(got, []string{"a book"}) {
 		t.Errorf("%v leads with %q, want %v with only the book", elected, got, follower)
+	}
+}
+
+func TestEmptyTopic(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 2, minikafka.TopicConfig("cleanup.policy", "compact")))
+	book := minikafka.Record{Key: []byte("7"), Value: []byte("a book")}
+	for round := range int64(20) {
+		c.Produce("orders", 0, book)
+		if offset := c.Leader("orders", 1).Produce("orders", 1, book); offset != round { // It may not be replicated yet.
+			t.Fatalf("record %d has the offset %d", round, offset)
+		}
+		c.EmptyTopic("orders")
+		if left := c.Records("orders"); len(left) > 0 {
+			t.Fatalf("the topic still has %v", left)
+		}
+	}
+	for topic, want := range map[string]string{"odrers": "unknown topic", "__consumer_offsets": "internal topic"} {
+		if err := c.Try(func(c *minikafka.Cluster) { c.EmptyTopic(topic) }); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: want %q, got %v", topic, want, err)
+		}
+	}
+}
+
+func TestTooManyPartitionsNameTheLimit(t *testing.T) {
+	t.Parallel()
+	err := minikafka.Start(t).Try(func(c *minikafka.Cluster) { c.CreateTopic("orders", 10_001) })
+	if err == nil || !strings.Contains(err.Error(), "at most 10000 partitions") {
+		t.Error(err)
 	}
 }

@@ -24,7 +24,7 @@ var jsonCommands = []string{
 	"produce orders book --key 7", "records orders",
 	"wait healthy", "wait leader orders/0", "wait isr orders/0",
 	"fault add --api Metadata --effect observe", "fault wait 1", "fault list", "fault remove 1",
-	"wait coordinator group:readers", "groups readers", "groups reset writers orders --to end", "groups delete writers", "transactions copy", "stats", "stats reset",
+	"wait coordinator group:readers", "wait group readers", "groups readers", "groups reset writers orders --to end", "groups delete writers", "transactions copy", "stats", "stats reset",
 	"pause 2", "resume 2", "disk 2 slow-writes=1ms", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "status", "heal", "split 2", "isolate 2", "heal", "disk 2",
 	// A loss for the audit.
 	"wait healthy", "hold orders/0", "produce orders pen --acks 1", "crash orders/0", "release orders/0", "expect orders=9", "audit --all-records", "unchecked",

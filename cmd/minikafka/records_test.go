@@ -40,7 +40,7 @@ func TestRecordsFromAShell(t *testing.T) {
 		{[]string{"wait", "isr", "orders/0", "9"}, exitUsage, "the brokers are 0, 1"},
 		{[]string{"wait", "isr", "orders/0", "x"}, exitUsage, `"x" is not a node: write a broker id`},
 		{[]string{"wait", "healthy", "--timeout", "soon"}, exitUsage, "soon"},
-		{[]string{"wait"}, exitUsage, "choose coordinator, healthy, isr, leader"},
+		{[]string{"wait"}, exitUsage, "choose coordinator, group, healthy, isr, leader"},
 
 		{[]string{"produce", "orders", "a book", "<b>", "--acks", "1"}, 0, "2 records written to orders/0, offsets 0 to 1\n"},
 		{[]string{"produce", "orders/0", "\x00\xff"}, 0, "one record written to orders/0, offset 2\n"},

@@ -45,7 +45,7 @@ func newSender(verb string, flags *pflag.FlagSet) sender {
 		return askByID
 	case "records":
 		return askRecords
-	case "wait healthy", "wait leader", "wait isr", "wait coordinator":
+	case "wait healthy", "wait leader", "wait isr", "wait coordinator", "wait group":
 		return askWait
 	default:
 		return ask

@@ -80,6 +80,7 @@ class WrapperTest {
         kafka.produce("orders", "a book", "a pen", "a lamp");
         assertEquals(1, kafka.search("orders", "pen").get(0).offset());
         kafka.resetGroupToEnd("readers", "orders/0");
+        kafka.waitGroupCaughtUp("readers");
         assertEquals(3, kafka.group(kafka.groups().get(0).id()).offset("orders", 0));
         kafka.resetGroup("readers", Instant.EPOCH);
         assertEquals(0, kafka.groups().get(0).offset("orders", 0));

@@ -75,6 +75,9 @@ def test_reading_again(kafka: Cluster) -> None:
     assert [(r.offset, r.transaction) for r in kafka.records("orders", contains="pen")] == [(1, None)]
     offsets = []
     kafka.reset_group("readers", "orders", to="end")
+    kafka.wait_group("readers", caught_up=True)
+    with pytest.raises(RuntimeError, match="to be stable"):
+        kafka.wait_group("readers", timeout=0.1)
     for position in (1, datetime(2000, 1, 1, tzinfo=timezone.utc)):
         offsets.append(kafka.groups()[0]["offsets"][0]["offset"])
         kafka.reset_group("readers", to=position)

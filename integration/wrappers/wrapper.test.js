@@ -77,6 +77,9 @@ test('reading again', withCluster(async (kafka) => {
     await kafka.resetGroup('readers', options)
     assert.equal((await kafka.groups())[0].offsets[0].offset, offset)
   }
+  await assert.rejects(kafka.waitGroup('readers', { timeoutMs: 100 }), /to be stable/)
+  await kafka.resetGroup('readers', { to: 'end' })
+  await kafka.waitGroup('readers', { caughtUp: true })
   await kafka.deleteGroup('readers')
   await kafka.emptyTopic('orders')
   assert.deepEqual([await kafka.groups(), await kafka.records('orders')], [[], []])

@@ -285,6 +285,9 @@ class Cluster {
     await this.run('wait', 'isr', place(topic, partition), ...(brokers instanceof Set ? brokers : [brokers]), ...flags(options))
   }
 
+  /** @type {api.Cluster['waitGroup']} */
+  async waitGroup(group, options) { await this.run('wait', 'group', group, ...flags(options)) }
+
   status() { return this.run('status') }
 
   async groups() { return await this.run('groups') ?? [] }

@@ -128,6 +128,8 @@ export class Cluster extends Closable {
   waitHealthy(options?: WaitOptions): Promise<void>
   /** Waits until exactly these replicas are in sync, by default all. */
   waitIsr(topic: string, partition: number, brokers?: (Broker | number)[], options?: WaitOptions): Promise<void>
+  /** Waits until a group is stable and has members, or with caughtUp until it has committed all records. */
+  waitGroup(group: string, options?: WaitOptions & { caughtUp?: boolean }): Promise<void>
   status(): Promise<Status>
   groups(): Promise<Group[]>
   /** The offset that a group has committed for a partition, or -1 if it has committed none. */

@@ -55,6 +55,7 @@ func TestUseAfterClose(t *testing.T) {
 		"Elect":                      func(c *minikafka.Cluster) { c.Elect("orders", 0, false) },
 		"CreateTopic":                func(c *minikafka.Cluster) { c.CreateTopic("more", 1) },
 		"DeleteTopic":                func(c *minikafka.Cluster) { c.DeleteTopic("orders") },
+		"EmptyTopic":                 func(c *minikafka.Cluster) { c.EmptyTopic("orders") },
 		"Produce":                    func(c *minikafka.Cluster) { c.Produce("orders", 0, minikafka.Values("x")...) },
 		"Records":                    func(c *minikafka.Cluster) { c.Records("orders", 0) },
 		"Produce on a broker":        func(c *minikafka.Cluster) { c.Broker(0).Produce("orders", 0, minikafka.Values("x")...) },

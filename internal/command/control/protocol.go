@@ -53,6 +53,8 @@ type Request struct {
 	Listen       string `json:"listen,omitempty"`
 	// To is for groups reset.
 	To string `json:"to,omitempty"`
+	// CaughtUp is for wait group.
+	CaughtUp bool `json:"caught_up,omitempty"`
 	// Nth, At and Outage are for accidents.
 	Nth    int           `json:"nth,omitempty"`
 	At     string        `json:"request,omitempty"`

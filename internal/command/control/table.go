@@ -104,6 +104,10 @@ var Verbs = withAccidents(map[string]Verb{
 		Use: "coordinator TARGET", Flags: timeoutFlag, do: waiting((*Executor).waitCoordinator),
 		Short: "Wait until group:ID or transaction:ID has a coordinator",
 	},
+	"wait group": {
+		Use: "group GROUP", Flags: waitGroupFlags, do: waiting((*Executor).waitGroup),
+		Short: "Wait until a group is stable and has members, or has committed all records", Long: waitGroupHelp,
+	},
 	"wait isr": {
 		Use: "isr TOPIC/PARTITION [BROKER...]", Flags: timeoutFlag, do: waiting((*Executor).waitISR),
 		Short: "Wait until exactly these replicas of a partition are in sync, by default all",

@@ -372,6 +372,10 @@ class Cluster:
         """Wait until exactly the brokers with these ids are in sync, by default all replicas."""
         self.run("wait", "isr", _place(topic, partition), *brokers, *flags(timeout=duration(timeout)))
 
+    def wait_group(self, group: str, *, caught_up: bool = False, timeout: float | None = None) -> None:
+        """Wait until a group is stable and has members, or with caught_up until it has committed all records."""
+        self.run("wait", "group", group, *flags(caught_up=caught_up, timeout=duration(timeout)))
+
     def status(self) -> Status:
         """The state of all brokers, controllers and partitions."""
         return cast(Status, self.run("status"))

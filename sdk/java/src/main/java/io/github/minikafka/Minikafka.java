@@ -407,7 +407,7 @@ public class Minikafka implements AutoCloseable {
 
     // Waits, and a look inside
 
-    /** Sets how long the waits for leaders, replicas and accidents take at most. */
+    /** Sets how long the waits for leaders, replicas, groups and accidents take at most. */
     public void setWaitTimeout(Duration time) {
         timeout = List.of("--timeout", time);
     }
@@ -430,6 +430,16 @@ public class Minikafka implements AutoCloseable {
     /** Waits until exactly these brokers, as Node or Integer, are in sync. */
     public void waitIsr(String topic, int partition, Collection<?> brokers) {
         await("wait", "isr", topic + "/" + partition, brokers);
+    }
+
+    /** Waits until a group is stable and has members. */
+    public void waitGroup(String group) {
+        await("wait", "group", group);
+    }
+
+    /** Waits until a group has read and committed all records. */
+    public void waitGroupCaughtUp(String group) {
+        await("wait", "group", group, "--caught-up");
     }
 
     public Status status() {

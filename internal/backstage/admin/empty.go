@@ -1,0 +1,80 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+const cleanupPolicy = "cleanup.policy"
+
+// Empty deletes a topic's records. Kafka refuses that for a topic that is only compacted, so this one also has the
+// policy delete for a moment.
+func Empty(ctx context.Context, c engine.Cluster, topic string) (err error) {
+	partitions, err := settledPartitions(c, topic)
+	if err != nil {
+		return err
+	}
+	stage := backstage.Of(c)
+	configs, _ := stage.TopicConfigs(topic) // the user of a proxy may lack the right
+	compacted := configs[cleanupPolicy] == "compact"
+	if compacted {
+		ctx = context.WithoutCancel(ctx) // the policy must be restored
+		if err := setPolicy(ctx, c, topic, "compact,delete"); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, setPolicy(ctx, c, topic, "compact")) }()
+	}
+	code := func(r *kmsg.DeleteRecordsResponse) int16 {
+		code := r.Topics[0].Partitions[0].ErrorCode
+		if compacted && code == kerr.PolicyViolation.Code {
+			return kerr.LeaderNotAvailable.Code // ask again: the leader does not know the new policy yet
+		}
+		return code
+	}
+	timeoutMs := int32(stage.Patience.Milliseconds())
+	for partition := range int32(partitions) {
+		q := &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: timeoutMs, Topics: []kmsg.DeleteRecordsRequestTopic{{
+			Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: partition, Offset: -1}}, // the high watermark
+		}}}
+		if _, err := Ask(ctx, c, LeaderOf(ctx, c, topic, partition), q, code); err != nil {
+			return fmt.Errorf("partition %d: %w", partition, err)
+		}
+	}
+	return nil
+}
+
+func setPolicy(ctx context.Context, c engine.Cluster, topic, policy string) error {
+	q := &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: cleanupPolicy, Op: kmsg.IncrementalAlterConfigOpSet, Value: &policy}},
+	}}}
+	_, err := Ask(ctx, c, LeaderOf(ctx, c, topic, 0), q, func(r *kmsg.IncrementalAlterConfigsResponse) int16 {
+		return r.Resources[0].ErrorCode
+	})
+	if err != nil {
+		return fmt.Errorf("set %s=%s: %w", cleanupPolicy, policy, err)
+	}
+	return nil
+}
+
+// settledPartitions counts a topic's partitions, and waits until the records that have just been sent are below their high watermarks.
+func settledPartitions(c engine.Cluster, topic string) (int, error) {
+	if _, err := c.Partition(topic, 0); err != nil {
+		return 0, err
+	}
+	stage := backstage.Of(c)
+	ctx, cancel := stage.Deadline()
+	defer cancel()
+	count, err := stage.PartitionCount(ctx, topic)
+	for p := 1; p < count && err == nil; p++ {
+		_, err = c.Partition(topic, int32(p))
+	}
+	return count, err
+}

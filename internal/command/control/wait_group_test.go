@@ -1,0 +1,54 @@
+package control
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// keepsWaiting fails unless a command times out for a reason.
+func keepsWaiting(t *testing.T, e *Executor, command, reason string) {
+	t.Helper()
+	var resp Response
+	must(t, e.cluster.Wait(reason, func() bool { // On a busy machine, the timeout can pass before the first check.
+		resp = e.Do(line(command + " --timeout=60ms"))
+		return resp.Code != "timeout" || strings.Contains(resp.Error, reason)
+	}))
+	if resp.Code != "timeout" {
+		t.Errorf("%s: want a timeout, got %+v", command, resp)
+	}
+}
+
+func TestWaitGroup(t *testing.T) {
+	e := newExecutor(t)
+	const stable, caughtUp = "wait group readers", "wait group readers --caught-up=true"
+	keepsWaiting(t, e, stable, "no consumer has joined it")
+	keepsWaiting(t, e, caughtUp, "no consumer has joined it")
+	write(t, e, "orders", 0, cluster.Values("a", "b")...)
+	member := join(t, e, 0, 0)
+	script(t, e, stable+` -> group "readers" is stable`)
+	keepsWaiting(t, e, caughtUp, "orders/0: the record at offset 1 is not committed")
+	member.Close()
+	keepsWaiting(t, e, stable, "readers: Empty")
+	keepsWaiting(t, e, caughtUp, "offset 1 is not committed")
+	member = join(t, e, 1, 1)
+	script(t, e, caughtUp+` -> group "readers" is caught up`)
+	member.Close()
+	script(t, e, caughtUp+" -> is caught up")
+}
+
+func TestCaughtUpIgnoresMarkersAndAbortedRecords(t *testing.T) {
+	e := newExecutor(t)
+	const caughtUp = "wait group readers --caught-up=true"
+	w, err := txnwriter.New(t.Context(), e.cluster, "copier", "orders")
+	must(t, err, w.Write(0, cluster.Record{}), w.Commit())
+	script(t, e, "groups reset readers orders --to=0")
+	keepsWaiting(t, e, caughtUp, "offset 0 is not committed")
+	script(t, e, "groups reset readers --to=1", caughtUp+" -> is caught up")
+	must(t, w.Write(0, cluster.Record{}))
+	keepsWaiting(t, e, caughtUp, "a transaction is open at offset 2")
+	must(t, w.Abort())
+	script(t, e, caughtUp+" -> is caught up")
+}
