@@ -5,12 +5,15 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
+	"github.com/minikafka/minikafka/server/internal/inside"
 	"github.com/minikafka/minikafka/server/security"
 	"github.com/minikafka/minikafka/server/wire"
 )
@@ -20,7 +23,12 @@ type requestLine struct {
 	body              kmsg.Request // nil if it was not decoded
 	request, response []slog.Attr
 	sent              bool // the whole response has been written
+	began             time.Time
+	reminder          *time.Timer // logs the request if it waits for long
 }
+
+// usualFetchWait is the longest wait for records that a client library asks for by default.
+const usualFetchWait = 10 * time.Second
 
 // answerAndLog answers a request. At the level debug it logs one line when the request has ended, in whatever way.
 func (c *conn) answerAndLog(frame []byte) error {
@@ -28,8 +36,10 @@ func (c *conn) answerAndLog(frame []byte) error {
 		return c.answer(frame)
 	}
 	began := time.Now()
-	c.line = &requestLine{request: c.describeHeader(frame)}
+	c.line = &requestLine{request: c.describeHeader(frame), began: began}
+	c.remindAfter(inside.Patience)
 	err := c.answer(frame)
+	c.line.reminder.Stop()
 	fields := c.line.request
 	switch {
 	case c.line.sent:
@@ -43,6 +53,18 @@ func (c *conn) answerAndLog(frame []byte) error {
 	fields = append(fields, slog.Duration("took", time.Since(began).Round(time.Microsecond)))
 	c.server.Logger.LogAttrs(c.ctx, slog.LevelDebug, "request", fields...)
 	return err
+}
+
+// remindAfter logs what is known of the request in progress now, if it has not ended after d.
+func (c *conn) remindAfter(d time.Duration) {
+	if c.line.reminder != nil && !c.line.reminder.Stop() {
+		return // It has been logged.
+	}
+	fields, began := slices.Clip(c.line.request), c.line.began
+	c.line.reminder = time.AfterFunc(d, func() {
+		waited := slog.Duration("waited", time.Since(began).Round(time.Millisecond))
+		c.server.Logger.LogAttrs(c.ctx, slog.LevelDebug, "a request is still waiting", append(fields, waited)...)
+	})
 }
 
 func (c *conn) describeHeader(frame []byte) []slog.Attr {
@@ -71,9 +93,15 @@ func (c *conn) noteRequest(q kmsg.Request) {
 	m := c.server.Image()
 	c.line.body = q
 	c.line.request = append(c.line.request, clientlog.Request(m, c.server.withSession(q))...)
-	if fetch, is := q.(*kmsg.FetchRequest); is {
-		c.line.request = append(c.line.request, clientlog.FetchOffsets(m, fetch)...)
+	var maxWaitMs int32
+	switch q := q.(type) {
+	case *kmsg.FetchRequest:
+		c.line.request = append(c.line.request, clientlog.FetchOffsets(m, q)...)
+		maxWaitMs = q.MaxWaitMillis
+	case *kmsg.ShareFetchRequest:
+		maxWaitMs = q.MaxWaitMillis
 	}
+	c.remindAfter(inside.Patience + min(durations.Millis(max(maxWaitMs, 0)), usualFetchWait))
 }
 
 // withSession returns a request with the topics that only its session names.

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/acls"
 	"github.com/minikafka/minikafka/server/broker"
@@ -32,6 +33,8 @@ type Server struct {
 	dying   atomic.Bool // the broker ends as a killed process does
 
 	unknownTopics clientlog.UnknownTopics
+	errors        clientlog.Errors
+	insideField   //nolint:unused // hidden.Of reaches it.
 }
 
 // defaultRequestMemory is the limit of Server.budget unless queued.max.request.bytes is set.
@@ -65,6 +68,7 @@ func newServer(c broker.Config) *Server {
 		c.Release, _ = release.Find(release.Latest)
 	}
 	s.Broker = broker.New(c)
+	*hidden.Of(s) = insideView{s}
 	s.sessions = recordapi.NewFetchSessions(int(s.Settings.MaxIncrementalFetchSessionCacheSlots))
 	s.acls, s.meters = acls.New(s.Settings), quotas.New(s.Settings)
 	s.APIs = apis(s.sessions)

@@ -204,6 +204,31 @@ test('without a coordinator, the page does not say that there are no groups', as
   await ui.see('.card', /billing.*may be out of date/)
 })
 
+test('a group says whom it waits for', async t => {
+  const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders')
+  await cluster.send(1, [{ value: 'a book' }])
+  const [busy, next] = ['busy', 'next'].map(id => cluster.client(id).consumer({ groupId: 'billing', sessionTimeout: 60000, maxWaitTimeInMs: 100 }))
+  for (const consumer of [busy, next]) await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  const handler = new EventTarget(), began = once(handler, 'began'), released = once(handler, 'released')
+  await busy.run({
+    async eachMessage() {
+      handler.dispatchEvent(new Event('began'))
+      await released
+    },
+  })
+  await began
+  const joined = next.run({ eachMessage: async () => {} })
+  try {
+    const ui = await open(t, cluster.url)
+    await ui.press('Groups')
+    await ui.see('.note', /The group waits for busy-.* of the client busy, for \d+ s more/)
+  } finally {
+    handler.dispatchEvent(new Event('released'))
+    await joined
+    await Promise.all([busy.disconnect(), next.disconnect()])
+  }
+})
+
 test('a key chooses the partition, times have one zone, and a schema id is shown', async t => {
   const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders:6,retention.ms=-1'), ui = await open(t, cluster.url, 'Asia/Tokyo')
   const timestamp = `${Date.parse('2020-01-31T20:00:00Z')}`, header = '\0\0\0\x01\x02'

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/coordinator"
@@ -25,6 +26,7 @@ import (
 func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, partition int32, d transactions.Decision)) {
 	v := b.Static
 	ofGroups := groups.Config{Settings: b.Settings, Group: b.GroupValues}
+	*hidden.Of(&ofGroups) = *hidden.Of(&b.Config)
 	b.Groups = coordinator.New(coordinator.Config[*groups.Shard]{
 		Topic: ConsumerOffsets, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
 		NewShard:     func(ctx coordinator.Context) *groups.Shard { return groups.New(ctx, ofGroups) },

@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"fmt"
 	"log/slog"
 	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/minikafka/minikafka/internal/base/release"
+	"github.com/minikafka/minikafka/server/internal/inside"
 	"github.com/minikafka/minikafka/server/network"
 )
 
@@ -46,5 +48,15 @@ func (a *adviser) checkMinISR(r *release.Release, value string, replicas int) {
 		a.highMinISR.Do(func() {
 			a.Warn(effect+"start more brokers, or create topics with more replicas", minISR, n, "replicas", replicas)
 		})
+	}
+}
+
+// adviseAs returns how a broker explains what holds up a client. An accident holds clients up on purpose, and ends by itself.
+func (c *Cluster) adviseAs(broker int32) inside.Advise {
+	return func(subject, message string, args ...any) {
+		inAccident := len(c.stage.Turn) > 0
+		if !inAccident && c.warned.First(message+"\x00"+fmt.Sprintf("%.500s", subject)) {
+			c.advice.Warn(message, append([]any{"broker", broker}, args...)...)
+		}
 	}
 }

@@ -89,7 +89,18 @@ func (co coordinators) groupIDs(ctx context.Context) []string {
 // group describes a group.
 func (co coordinators) group(ctx context.Context, id string) GroupState {
 	of, coordinator := co.ask(consumerOffsets, id)
-	return DescribeGroup(ctx, of, coordinator, id)
+	g := DescribeGroup(ctx, of, coordinator, id)
+	n := co.nodes.broker(coordinator)
+	if n == nil || len(g.Members) == 0 || g.State == "Stable" {
+		return g
+	}
+	if life := n.running(); life != nil {
+		left := life.Awaited(ctx, id)
+		for i := range g.Members {
+			g.Members[i].TimeLeft = left[g.Members[i].ID]
+		}
+	}
+	return g
 }
 
 // whyNone says why a group has no coordinator.

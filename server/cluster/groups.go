@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -56,6 +58,9 @@ type GroupMember struct {
 	// Assigned are the partitions assigned to the member, by topic. In streams groups these
 	// are the input of its active tasks.
 	Assigned map[string][]int32 `json:"assigned"`
+	// TimeLeft is set while a rebalance waits for this member. It is the time until the group
+	// continues without it. Apache Kafka does not tell this, so there it is always 0.
+	TimeLeft time.Duration `json:"time_left_ns,omitempty"`
 }
 
 // GroupOffset is a committed offset of a [GroupState].
@@ -238,16 +243,22 @@ func (g *GroupState) consumer(ctx context.Context, of Ask) (ok bool) {
 	g.Protocol = d.AssignorName
 	g.Epoch = d.Epoch
 	for _, m := range d.Members {
-		member := GroupMember{
+		g.Members = append(g.Members, GroupMember{
 			ID: m.MemberID, InstanceID: deref(m.InstanceID), ClientID: m.ClientID, Host: m.ClientHost, Epoch: m.MemberEpoch,
-			Assigned: map[string][]int32{},
-		}
-		for _, t := range m.Assignment.TopicPartitions {
-			member.Assigned[t.Topic] = slices.Sorted(slices.Values(t.Partitions))
-		}
-		g.Members = append(g.Members, member)
+			Assigned: byTopic(m.Assignment.TopicPartitions),
+		})
 	}
 	return true
+}
+
+// byTopic converts the assignment of a member of a consumer group or a share group.
+func byTopic[T kmsg.AssignmentTopicPartition | kmsg.ShareGroupDescribeResponseGroupMemberAssignmentTopicPartition](topics []T) map[string][]int32 {
+	out := map[string][]int32{}
+	for _, topic := range topics {
+		t := kmsg.AssignmentTopicPartition(topic)
+		out[t.Topic] = slices.Sorted(slices.Values(t.Partitions))
+	}
+	return out
 }
 
 // share describes a share group, as consumer does a consumer group.
@@ -266,13 +277,9 @@ func (g *GroupState) share(ctx context.Context, of Ask) (ok bool) {
 	g.Protocol = d.Assignor
 	g.Epoch = d.GroupEpoch
 	for _, m := range d.Members {
-		member := GroupMember{
-			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: m.MemberEpoch, Assigned: map[string][]int32{},
-		}
-		for _, t := range m.Assignment.TopicPartitions {
-			member.Assigned[t.Topic] = slices.Sorted(slices.Values(t.Partitions))
-		}
-		g.Members = append(g.Members, member)
+		g.Members = append(g.Members, GroupMember{
+			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: m.MemberEpoch, Assigned: byTopic(m.Assignment.TopicPartitions),
+		})
 	}
 	return true
 }
@@ -358,8 +365,16 @@ func (g GroupState) String() string {
 		if m.InstanceID != "" {
 			text += " (" + escape.Name(m.InstanceID) + ")"
 		}
+		if !strings.HasPrefix(m.ID, m.ClientID) { // The ids of the newer protocols are random.
+			text += fmt.Sprintf(" of the client %q", m.ClientID)
+		}
 		for _, topic := range slices.Sorted(maps.Keys(m.Assigned)) {
 			text += fmt.Sprintf(" %s%v", escape.Name(topic), m.Assigned[topic])
+		}
+	}
+	for _, m := range g.Members {
+		if m.TimeLeft > 0 {
+			text += fmt.Sprintf("\n  the group waits for %s of the client %q, for %v more", escape.Name(m.ID), m.ClientID, m.TimeLeft.Round(time.Second))
 		}
 	}
 	for _, o := range g.Offsets {

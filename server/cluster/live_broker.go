@@ -7,10 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
 // liveBroker is what the cluster uses of a broker, from one start until the broker ends.
@@ -20,6 +22,7 @@ import (
 // package that can reach them. That would add seconds to each edit of a user's test.
 type liveBroker struct {
 	brokerServer
+	inside.Broker
 	DB         *log.DB
 	Replicas   *replication.Manager
 	Controller broker.Controller
@@ -64,6 +67,7 @@ func startLiveBroker(config broker.Config) (*liveBroker, error) {
 	}
 	return &liveBroker{
 		brokerServer: s,
+		Broker:       *hidden.Of(s),
 		DB:           s.DB,
 		Replicas:     s.Replicas,
 		Controller:   s.Controller,

@@ -142,8 +142,8 @@ func (n *Node) produce(ctx context.Context, topic string, partition int32, acks 
 // the records of all partitions of a topic, one partition after the other, or of
 // those that are named. For the records of open and aborted transactions, and those
 // that are not replicated yet, see [Node.Records]. Records waits for leaders, for the
-// markers of transactions that have just ended, and for replication unless a fault holds
-// it back. It fails at once when the topic is unknown.
+// markers of transactions that have just ended, and for records with acks=0 and for replication
+// unless a fault holds them back. It fails at once when the topic is unknown.
 func (c *Cluster) Records(topic string, partitions ...int32) ([]Record, error) {
 	r := Reading{Topic: topic, Partitions: partitions}
 	return backstage.ReadAll(func() ([]Record, error) { return c.Read(&r) })

@@ -113,6 +113,15 @@ func (p *partition) Cancel(key string) { p.timers.cancel(key) }
 // Scheduled is Context's.
 func (p *partition) Scheduled(key string) bool { return p.timers.byKey[key] != nil }
 
+// Until returns the time until a timer runs, or 0 if there is no such timer. It is no method of [Context], which is frozen.
+func (p *partition) Until(key string) time.Duration {
+	t := p.timers.byKey[key]
+	if t == nil {
+		return 0
+	}
+	return max(time.Until(t.at), 1)
+}
+
 // timerHeap is a heap with the next timer first.
 type timerHeap []*timer
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/base/hidden"
 )
 
 // Request is one request of a client.
@@ -55,6 +57,17 @@ type Server struct {
 	Ended <-chan struct{}
 	// Finished is closed when the answer has been sent, or the request has ended without one.
 	Finished <-chan struct{}
+
+	matchedField //nolint:unused // hidden.Of reaches it.
+}
+
+// matchedField is called when a fault has found something in a request, and before it can hold that request up. It may be nil.
+type matchedField = hidden.Field[func()] //nolint:unused // hidden.Of reaches it.
+
+func (s *Server) noteMatch() {
+	if matched := *hidden.Of(s); matched != nil {
+		matched()
+	}
 }
 
 // Run carries out a request with the faults that apply to it. cut means that only a
@@ -134,7 +147,11 @@ func newPlan(q *Request, faults []*installed) *plan {
 			of = p.open
 		}
 		found := f.find(of, q.server.Topics)
-		if found == nil || f.Match != nil && !f.Match(q.Body) || !f.take(q) {
+		if found == nil {
+			continue
+		}
+		q.server.noteMatch()
+		if (f.Match != nil && !f.Match(q.Body)) || !f.take(q) {
 			continue
 		}
 		p.apply(f, found)

@@ -73,7 +73,7 @@ func (s *Shard) fence(g *modernGroup, members ...*modernMember) coordinator.Outc
 	if g.kind() != streams {
 		m.hash = metadataHash(left.topics(), s.ctx.Image())
 	}
-	b.add(g.epochRecord(epoch, m))
+	b.add(s.newEpoch(g, epoch, m))
 	g.app.left(members, len(left.members) == 0)
 	if len(left.members) == 0 {
 		// An empty group needs no assignment, and the next one may come at once.
@@ -126,6 +126,9 @@ func (g *modernGroup) cancelTimers(s *Shard) {
 // loaded gives every member a whole session, and those that have partitions to revoke
 // the whole time for it.
 func (g *modernGroup) loaded(s *Shard) {
+	if !g.empty() {
+		s.explainModernLater(g)
+	}
 	session := s.timers(g).session
 	for id, m := range g.members.All() {
 		s.scheduleSession(g.groupID, id, session)

@@ -135,7 +135,7 @@ func (s *Shard) resolveRegexes(id string, expressions []string, mayDescribe func
 	hash := metadataHash(view.topics(), image)
 	if bump || hash != g.metadata.Get().hash {
 		epoch := g.epoch.Get() + 1
-		records = append(records, g.epochRecord(epoch, epochMetadata{hash: hash}))
+		records = append(records, s.newEpoch(g, epoch, epochMetadata{hash: hash}))
 		g.checked(now, epoch)
 	}
 	return coordinator.Outcome{Records: records}

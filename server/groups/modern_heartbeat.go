@@ -107,7 +107,7 @@ func (b *beat) updateEpoch(subscriptionsChanged bool) {
 	hash := metadataHash(g.view(b.updated).topics(), b.shard.ctx.Image())
 	if subscriptionsChanged || hash != g.metadata.Get().hash {
 		b.epoch++
-		b.add(g.epochRecord(b.epoch, epochMetadata{hash: hash}))
+		b.add(b.shard.newEpoch(g, b.epoch, epochMetadata{hash: hash}))
 		b.shard.ctx.Logger().Debug("new group epoch", "group", g.groupID, "epoch", b.epoch)
 	}
 	g.checked(b.now, b.epoch)

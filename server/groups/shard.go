@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/internal/base/versioned"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/coordinator"
@@ -19,7 +20,8 @@ type Config struct {
 	// Settings are the broker's configs.
 	Settings configs.BrokerSettings
 	// Group returns the configs of a group (resource type GROUP).
-	Group func(id string) configs.GroupValues
+	Group       func(id string) configs.GroupValues
+	adviceField //nolint:unused // hidden.Of reaches it.
 }
 
 // Client is the sender of a request.
@@ -49,16 +51,19 @@ type Shard struct {
 	topics   seenTopics
 	// asked is the time of the last request to the share coordinator to initialize
 	// partitions, by share group.
-	asked map[string]time.Time
+	asked        map[string]time.Time
+	awaitedField //nolint:unused // hidden.Of reaches it.
 }
 
 // New returns a shard without groups.
 func New(ctx coordinator.Context, c Config) *Shard {
 	r := ctx.Timeline()
-	return &Shard{
+	s := &Shard{
 		ctx: ctx, config: c, groups: timeline.NewMap[string, group](r), offsets: newOffsetStore(r), asked: map[string]time.Time{},
 		deleting: map[[16]byte]bool{},
 	}
+	*hidden.Of(s) = s.timeLeft
+	return s
 }
 
 // kind is a group's type (Group.GroupType).
@@ -219,9 +224,12 @@ func findDeletedTopics(old, m *election.Image) map[string][16]byte {
 	return deleted
 }
 
+// uuidSuffix has the form of the end of a member id.
+const uuidSuffix = "-00000000-0000-0000-0000-000000000000"
+
 // longestPrefix is how much of a client id a member id has room for: ids are stored as
 // strings of at most 32,767 bytes.
-const longestPrefix = 1<<15 - 1 - len("-00000000-0000-0000-0000-000000000000")
+const longestPrefix = 1<<15 - 1 - len(uuidSuffix)
 
 // newMemberID makes a member id from a client id or an instance id.
 func newMemberID(prefix string) string {

@@ -22,7 +22,7 @@ func (b *streamsBeat) updateStreamsEpoch(changed bool) {
 	b.epoch = g.epoch.Get()
 	if changed || now.hash != old.hash || now.validated != old.validated || !slices.Equal(now.configs, old.configs) {
 		b.epoch++
-		b.add(g.epochRecord(b.epoch, now))
+		b.add(b.shard.newEpoch(g, b.epoch, now))
 		b.shard.ctx.Logger().Debug("new group epoch", "group", g.groupID, "epoch", b.epoch)
 	}
 }

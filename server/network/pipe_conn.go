@@ -79,6 +79,13 @@ func (c *pipeConn) Drain() []byte {
 	return rest
 }
 
+// Arrived returns how many bytes the other side has written.
+func (c *pipeConn) Arrived() int64 {
+	c.in.mu.Lock()
+	defer c.in.mu.Unlock()
+	return c.in.total
+}
+
 // HungUp reports whether the other side has closed the connection.
 func (c *pipeConn) HungUp() bool {
 	c.out.mu.Lock()

@@ -21,6 +21,7 @@ type stream struct {
 	buf     []byte // a ring, which grows up to pipeBuffer
 	start   int    // of the unread bytes
 	size    int    // of the unread bytes
+	total   int64  // of all bytes, read or not
 
 	finished    bool // nothing more will be written: EOF after the last byte
 	writeClosed bool // the writing end is closed
@@ -121,6 +122,7 @@ func (s *stream) put(p []byte) int {
 	first := copy(s.buf[(s.start+s.size)%len(s.buf):], p[:n])
 	copy(s.buf, p[first:n])
 	s.size += n
+	s.total += int64(n)
 	return n
 }
 

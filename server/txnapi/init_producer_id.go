@@ -1,8 +1,6 @@
 package txnapi
 
 import (
-	"errors"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -39,11 +37,6 @@ func initProducer(r *broker.Request, q *kmsg.InitProducerIDRequest) (id int64, e
 		ID: *q.TransactionalID, TimeoutMs: q.TransactionTimeoutMillis, ProducerID: q.ProducerID, Epoch: q.ProducerEpoch,
 	}
 	if err := init.Validate(r.Broker.Settings.TransactionMaxTimeoutMs); err != nil {
-		if errors.Is(err, kerr.InvalidTransactionTimeout) {
-			r.Warn("a producer's transaction timeout is out of range, so it is refused, as Kafka does: "+
-				"change it, or the brokers' transaction.max.timeout.ms",
-				"timeoutMs", init.TimeoutMs, "maxMs", r.Broker.Settings.TransactionMaxTimeoutMs)
-		}
 		return -1, -1, err
 	}
 	t, err := step(r, init.ID, func(s *transactions.Shard, fresh int64) (*transactions.Transaction, coordinator.Outcome, error) {

@@ -1,5 +1,5 @@
 // Package socket has the server's end of a client's connection, for the audit: it knows whether the client has hung
-// up, and keeps what the client had sent when the connection was closed. It also opens listeners, and compares the errors of sockets.
+// up, and keeps what the client had sent when the connection was closed. It counts what has arrived. It also opens listeners, and compares the errors of sockets.
 package socket
 
 import (
@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
 // restKept bounds what is kept of a client that goes on sending.
@@ -18,6 +20,10 @@ const restKept = 16 << 20
 // Conn is a connection that can still be read after its end.
 type Conn struct {
 	net.Conn
+	// Progress is signalled when [Conn.Consumed] may have grown. The reader may signal other progress.
+	Progress notify.Notifier
+	count    counter
+
 	deadline sync.Mutex // keeps others from changing the deadline with which Seal interrupts Read
 	sealed   atomic.Bool
 	closing  atomic.Bool
@@ -25,6 +31,7 @@ type Conn struct {
 	reading  sync.Mutex // held by Read; guards the following
 	drained  bool
 	rest     bytes.Buffer
+	receiver receiver
 }
 
 // Read reads from the connection, and after [Conn.Seal] what had arrived until then.
@@ -32,7 +39,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 	c.reading.Lock()
 	defer c.reading.Unlock()
 	if !c.Sealed() {
-		if n, err := c.Conn.Read(p); n > 0 || !c.Sealed() {
+		if n, err := c.receive(p); n > 0 || !c.Sealed() {
 			return n, err
 		}
 	}
@@ -144,4 +151,5 @@ func (c *Conn) Readable() bool { return readable(c.Conn) }
 type pipe interface {
 	Drain() []byte
 	HungUp() bool
+	Arrived() int64
 }

@@ -8,8 +8,12 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// fionread is FIONREAD, which asks how many bytes a socket has received.
-const fionread = 0x4004667f
+// receiver cannot read and count in one step on Windows.
+type receiver struct{}
+
+func (receiver) read(c net.Conn, count *counter, p []byte) (int, error) {
+	return readAndCount(c.Read, count, p)
+}
 
 // readArrived reads what a connection has received, without waiting for more.
 func readArrived(c net.Conn, p []byte) (int, error) {
@@ -19,13 +23,16 @@ func readArrived(c net.Conn, p []byte) (int, error) {
 	return c.Read(p)
 }
 
-func readable(c net.Conn) bool {
+func readable(c net.Conn) bool { return unread(c) > 0 }
+
+// unread returns how many bytes wait in a socket.
+func unread(c net.Conn) int {
 	var waiting, size uint32
 	control(c, func(fd uintptr) {
 		out := (*byte)(unsafe.Pointer(&waiting))
 		_ = windows.WSAIoctl(windows.Handle(fd), fionread, nil, 0, out, uint32(unsafe.Sizeof(waiting)), &size, nil, 0) // or it was reset
 	})
-	return waiting > 0
+	return int(waiting)
 }
 
 // hungUp is always false on Windows, so only a failed read or write shows a close. WSAPoll could report one as POLLHUP,

@@ -7,6 +7,7 @@ package unnoticed
 import (
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
@@ -48,10 +49,8 @@ func (c *Crashes) Has(broker int32) bool {
 // Removed returns a channel that is closed when the next broker is removed.
 func (c *Crashes) Removed() <-chan struct{} { return c.removed.Next() }
 
-// Holder gives [Crashes] to the struct that embeds it, and adds no exported name to that struct.
-type Holder struct{ crashes Crashes }
-
-func (h *Holder) held() *Crashes { return &h.crashes }
+// Holder gives [Crashes] to the struct that embeds it.
+type Holder = hidden.Field[Crashes]
 
 // Of returns the crashes of a fabric.
-func Of(fabric interface{ held() *Crashes }) *Crashes { return fabric.held() }
+func Of(fabric hidden.Owner[Crashes]) *Crashes { return hidden.Of(fabric) }

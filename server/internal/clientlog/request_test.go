@@ -14,6 +14,7 @@ import (
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/internal/testkit/requests"
+	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
 )
 
@@ -141,7 +142,18 @@ func TestLinesAreShortAndPrintable(t *testing.T) {
 	})
 }
 
-// BenchmarkRequest compares each level with error, at which this package does nothing.
+// BenchmarkErrors shows that a response without errors costs no allocation.
+func BenchmarkErrors(b *testing.B) {
+	r := &broker.Request{Broker: &broker.Broker{}, Key: kmsg.Fetch}
+	resp := &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: make([]kmsg.FetchResponseTopicPartition, 100)}}}
+	var errs clientlog.Errors
+	b.ReportAllocs()
+	for b.Loop() {
+		errs.Check(r, resp)
+	}
+}
+
+// BenchmarkRequest compares each level with error, at which this package only looks for errors.
 func BenchmarkRequest(b *testing.B) {
 	for _, level := range []slog.Level{slog.LevelError, slog.LevelWarn, slog.LevelInfo, slog.LevelDebug} {
 		b.Run(level.String(), func(b *testing.B) {

@@ -53,5 +53,7 @@ func (l *list) appendTo(line []slog.Attr, key string) []slog.Attr {
 	if len(l.items) == 0 {
 		return line
 	}
-	return append(line, slog.String(key, strings.Join(l.items, ", ")))
+	return append(line, slog.String(key, l.String()))
 }
+
+func (l *list) String() string { return strings.Join(l.items, ", ") }

@@ -104,6 +104,8 @@ function groupCard(group) {
   ], group.members.length === 0 ? note('No members.') : table(['Client', 'Member', 'Host', 'Partitions'], group.members.map(m => [
     m.client_id, h('code', {}, m.id), m.host, Object.entries(m.assigned ?? {}).map(([topic, some]) => h('div', {}, `${topic}: ${some.join(', ')}`)),
   ])),
+  group.members.filter(m => m.time_left_ns).map(m =>
+    note(`The group waits for ${m.id} of the client ${m.client_id}, for ${Math.round(Number(m.time_left_ns) / 1e9)} s more.`)),
   table(['Partition', 'Committed', 'High watermark', 'Lag'], all.slice(0, maxRows).map(positionRow)),
   all.length > maxRows && note(`These are the ${maxRows} partitions with the most lag.`))
 }

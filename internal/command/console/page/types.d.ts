@@ -33,7 +33,7 @@ interface Message { Key: Bytes, Value: Bytes, Headers: { Key: string, Value: Byt
 interface Stored extends Message { Partition: number, Offset: number, Timestamp: number, Size: number, Transaction?: 'aborted' | 'open' }
 interface Group {
   id: string, type?: string, state: string, coordinator: number
-  members: { id: string, client_id: string, host: string, assigned: Record<string, number[]> | null }[]
+  members: { id: string, client_id: string, host: string, assigned: Record<string, number[]> | null, time_left_ns?: number }[]
   offsets: { topic: string, partition: number, offset: number }[]
   lag: { topic: string, partition: number, offset: number, high_watermark: number, lag: number }[]
 }

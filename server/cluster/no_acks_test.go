@@ -1,0 +1,115 @@
+package cluster_test
+
+import (
+	"crypto/tls"
+	"net"
+	"runtime"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+)
+
+// startWithoutAcks returns a cluster with the topic orders, and a function that writes a record to its leader with acks=0.
+// prepare may replace the connection.
+func startWithoutAcks(t *testing.T, prepare func(*minikafka.Cluster, net.Conn) net.Conn, opts ...minikafka.Option) (*minikafka.Cluster, func()) {
+	c := minikafka.Start(t, append(opts, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)))...)
+	conn, err := c.DialContext(t.Context(), "tcp", c.Addrs()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if prepare != nil {
+		conn = prepare(c, conn)
+	}
+	client := rawclient.New(conn, "shop")
+	t.Cleanup(func() { _ = client.Close() })
+	if _, err := client.Request(&kmsg.ApiVersionsRequest{}); err != nil {
+		t.Fatal(err)
+	}
+	return c, func() {
+		batch := rawclient.NewBatch("a book").At(time.Now().UnixMilli()).Bytes()
+		if err := client.Send(&kmsg.ProduceRequest{Version: 9, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
+			Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}},
+		}}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestLookingInsideShowsWhatWasSentWithoutAcks(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		prepare func(*minikafka.Cluster, net.Conn) net.Conn
+		options []minikafka.Option
+	}{
+		"TCP":       {},
+		"in memory": {options: []minikafka.Option{minikafka.InMemory()}},
+		"TLS": {options: []minikafka.Option{minikafka.TLS()}, prepare: func(c *minikafka.Cluster, conn net.Conn) net.Conn {
+			config := c.ClientTLS("shop")
+			config.ServerName = "localhost"
+			return tls.Client(conn, config)
+		}},
+		"Nagle's algorithm": {prepare: func(_ *minikafka.Cluster, conn net.Conn) net.Conn {
+			_ = conn.(*net.TCPConn).SetNoDelay(false)
+			return conn
+		}},
+		"beside a fault": {prepare: func(c *minikafka.Cluster, conn net.Conn) net.Conn {
+			c.Fault(minikafka.Fault{APIs: []string{"ApiVersions"}, Effect: minikafka.Observe, Count: minikafka.Always})
+			return conn
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if runtime.GOOS != "linux" && name != "in memory" {
+				t.Skip("only on Linux has a write reached the other socket when it returns")
+			}
+			t.Parallel()
+			c, send := startWithoutAcks(t, test.prepare, test.options...)
+			sent := 0
+			for round := range 20 {
+				for way, count := range lookInside {
+					for range 1 + round%3 {
+						send()
+						sent++
+					}
+					if got := count(c); got != sent {
+						t.Fatalf("%s shows %d of %d records", way, got, sent)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestLookingInsideDoesNotWaitForHeldRequests(t *testing.T) {
+	t.Parallel()
+	for name, hold := range map[string]func(c *minikafka.Cluster){
+		"a pause":     func(c *minikafka.Cluster) { c.Broker(0).Pause() },
+		"a slow disk": func(c *minikafka.Cluster) { c.Broker(0).Disk(minikafka.Disk{SlowWrites: time.Minute}) },
+		"a delay": func(c *minikafka.Cluster) {
+			c.Fault(minikafka.Fault{APIs: []string{"Produce"}, DelayRequest: time.Minute})
+		},
+		"a function that looks inside": func(c *minikafka.Cluster) {
+			leads := func(kmsg.Request) bool { return c.Partition("orders", 0).Leader == 0 }
+			c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Effect: minikafka.Observe, Match: leads})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c, send := startWithoutAcks(t, nil)
+				hold(c)
+				send()
+				send()
+				began := time.Now()
+				c.Partition("orders", 0)
+				if waited := time.Since(began); waited > 100*time.Millisecond {
+					t.Errorf("Partition has waited for %v", waited)
+				}
+			})
+		})
+	}
+}

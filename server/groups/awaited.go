@@ -1,0 +1,167 @@
+package groups
+
+import (
+	"time"
+
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/hidden"
+	"github.com/minikafka/minikafka/server/coordinator"
+	"github.com/minikafka/minikafka/server/internal/inside"
+)
+
+// This file tells the user for whom a rebalance waits. It changes nothing in a group.
+
+// The hidden fields of [Config] and [Shard].
+type (
+	adviceField  = hidden.Field[inside.Advise]  //nolint:unused // hidden.Of reaches it.
+	awaitedField = hidden.Field[inside.Awaited] //nolint:unused // hidden.Of reaches it.
+)
+
+// awaitedMember is a member that holds up a rebalance.
+type awaitedMember struct {
+	id, clientID string
+	// isSilent is set if the member seems to have ended. Otherwise it sends heartbeats, but does not do its part.
+	isSilent bool
+	// left is the time until the group continues without the member.
+	left time.Duration
+}
+
+// timeLeft is [inside.Awaited].
+func (s *Shard) timeLeft(group string) map[string]time.Duration {
+	left := map[string]time.Duration{}
+	for _, m := range s.awaited(group) {
+		left[m.id] = m.left
+	}
+	return left
+}
+
+func (s *Shard) awaited(id string) []awaitedMember {
+	known, _ := s.groups.Get(id)
+	if g, isClassic := known.(*classicGroup); isClassic {
+		return s.awaitedClassic(g)
+	}
+	if g := modern(known); g != nil && g.kind() != share { // The members of a share group do not wait for each other.
+		return s.awaitedModern(g)
+	}
+	return nil
+}
+
+// awaitedClassic returns the members that have not joined again, or the leader until it sends the assignment.
+func (s *Shard) awaitedClassic(g *classicGroup) (all []awaitedMember) {
+	waited := s.ctx.Now().Sub(time.UnixMilli(g.since))
+	for _, m := range g.all() {
+		var limit time.Duration
+		switch {
+		case g.in(statePreparing) && m.join == nil:
+			limit = s.until(joinKey(g.groupID))
+		case g.in(stateCompleting) && m.id == g.leader && m.sync == nil:
+			limit = s.until(syncKey(g.groupID))
+		default:
+			continue
+		}
+		session := s.until(heartbeatKey(g.groupID, m.id))
+		silence := durations.Millis(m.sessionMs) - session
+		hasResponded := silence < waited-time.Millisecond // g.since is rounded down
+		all = append(all, newAwaited(m.id, m.clientID, !hasResponded || silence >= longSilence, session, limit))
+	}
+	if g.in(statePreparing) {
+		for id := range g.pending { // They are no members yet, but their ids begin with their client ids.
+			clientID := id[:len(id)-len(uuidSuffix)]
+			all = append(all, newAwaited(id, clientID, true, s.until(heartbeatKey(g.groupID, id)), s.until(joinKey(g.groupID))))
+		}
+	}
+	return all
+}
+
+// awaits reports whether a member has not reached the epoch of the target assignment, or has to revoke partitions.
+// A static member that has left for a while holds nobody up as long as it may keep its partitions.
+func (g *modernGroup) awaits(m *modernMember) bool {
+	if m.epoch != leaveStaticEpoch {
+		return m.epoch < g.targetOf.Get().epoch || m.state == memberUnrevoked
+	}
+	target := g.targetFor(m)
+	for id, partitions := range m.assigned {
+		for p := range partitions {
+			if !contains(target[id], p) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s *Shard) awaitedModern(g *modernGroup) (all []awaitedMember) {
+	for _, id := range sortedKeys(g.members) {
+		m, _ := g.members.Get(id)
+		if !g.awaits(m) {
+			continue
+		}
+		timeout := s.timers(g).session
+		limit := s.until(rebalanceKey(g.groupID, id))
+		if m.isClassic() {
+			timeout = durations.Millis(m.classic.sessionMs)
+			limit = max(s.until(consumerJoinKey(g.groupID, id)), s.until(consumerSyncKey(g.groupID, id)))
+		}
+		session := s.until(sessionKey(g.groupID, id))
+		hasResponded := limit > 0 // A member gets a time limit when it learns of the rebalance.
+		all = append(all, newAwaited(id, m.clientID, !hasResponded || timeout-session >= longSilence, session, limit))
+	}
+	return all
+}
+
+// longSilence is twice the longest interval between heartbeats that clients and Kafka have by default.
+const longSilence = 10 * time.Second
+
+// newAwaited takes the times until a member's session ends, and until the rebalance times out. The latter is 0 if there is no limit.
+func newAwaited(id, clientID string, isSilent bool, session, limit time.Duration) awaitedMember {
+	left := limit
+	if limit == 0 || (isSilent && session < limit) {
+		left = session
+	}
+	return awaitedMember{id, clientID, isSilent, max(left, time.Millisecond)}
+}
+
+// timingContext is the [coordinator.Context] of a broker, which knows when its timers are due.
+type timingContext interface {
+	Until(key string) time.Duration
+}
+
+// until returns the time until a timer runs, or 0 if there is no such timer.
+func (s *Shard) until(key string) time.Duration {
+	if timers, ok := s.ctx.(timingContext); ok {
+		return timers.Until(key)
+	}
+	return 0
+}
+
+// explainLater warns of the members for which a group still waits after d, unless it is called again before that.
+func (s *Shard) explainLater(group string, d time.Duration) {
+	advise := *hidden.Of(&s.config)
+	if advise == nil {
+		return
+	}
+	s.ctx.Schedule(timerKey("awaited", group), d, func() (coordinator.Outcome, error) {
+		for _, m := range s.awaited(group) {
+			message := "a group waits for a member that sends heartbeats, but does not take part in the rebalance: " +
+				"let that consumer poll more often, and return sooner from its handlers and rebalance callbacks"
+			if m.isSilent {
+				message = "a group waits for a silent member, as Kafka does until the session of a killed or frozen consumer ends: " +
+					"close consumers before their process ends, or shorten their session timeout"
+			}
+			advise(group+" "+m.id, message, "group", group, "member", m.id, "clientID", m.clientID, "timeLeft", m.left.Round(time.Second))
+		}
+		return coordinator.Outcome{}, nil
+	})
+}
+
+// newEpoch returns the record of a group's new epoch, with which a rebalance begins.
+func (s *Shard) newEpoch(g *modernGroup, epoch int32, m epochMetadata) coordinator.Record {
+	s.explainModernLater(g)
+	return g.epochRecord(epoch, m)
+}
+
+// explainModernLater allows for three heartbeats: one computes the assignment, one asks a member to revoke, and one confirms that.
+func (s *Shard) explainModernLater(g *modernGroup) {
+	t := s.timers(g)
+	s.explainLater(g.groupID, max(inside.Patience, t.assignment+3*t.heartbeat))
+}
