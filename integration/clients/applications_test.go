@@ -11,6 +11,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/install"
+	"github.com/minikafka/minikafka/internal/testkit/quiet"
 )
 
 // application is a program of a framework, which works on its own while brokers crash.
@@ -26,7 +27,7 @@ type application struct {
 func startApplication(t *testing.T, source string, artifacts []string, topics []minikafka.Option, verb string, args ...string) *application {
 	t.Helper()
 	command := install.Java(t, filepath.Join("programs", source), artifacts...)
-	c := minikafka.Start(t, append(topics, minikafka.Brokers(3), minikafka.RequireNoLoss(), minikafka.WaitTimeout(2*patience),
+	c := minikafka.Start(t, append(topics, quiet.Brokers(t), minikafka.Brokers(3), minikafka.RequireNoLoss(), minikafka.WaitTimeout(2*patience),
 		minikafka.Config("default.replication.factor", "3"))...)
 	args = append([]string{verb, strings.Join(c.Addrs(), ",")}, args...)
 	return &application{process: client{command: command}.start(t, args...), c: c}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/quiet"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -42,7 +43,7 @@ type reading struct {
 
 func newReading(t *testing.T, client client) *reading {
 	t.Helper()
-	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, 4))
+	c := minikafka.Start(t, quiet.Brokers(t), minikafka.Brokers(3), minikafka.Topic(topic, 4))
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("the group is %+v", c.Group(readers))
@@ -167,6 +168,15 @@ func (r *reading) awaitRead() {
 	}
 }
 
+// rollingRestart lets the members read while each broker in turn is down.
+func (r *reading) rollingRestart() {
+	r.t.Helper()
+	quiet.RollingRestart(r.c, func() {
+		r.produce(topic, 4)
+		r.awaitRead()
+	})
+}
+
 // awaitStable waits until the group is stable and its members have so many partitions of a topic.
 func (r *reading) awaitStable(kind, topic string, want ...int) cluster.GroupState {
 	r.t.Helper()
@@ -208,6 +218,7 @@ func handOver(t *testing.T, client client) {
 	}
 	old.Restart()
 	r.c.WaitHealthy()
+	r.rollingRestart()
 	second.leave()
 	r.awaitStable("consumer", topic, 4)
 	r.produce(topic, 4)
@@ -309,6 +320,7 @@ func classicGroup(t *testing.T, client client) {
 	}
 	old.Restart()
 	r.c.WaitHealthy()
+	r.rollingRestart()
 	second.leave()
 	r.awaitStable("classic", topic, 4)
 	r.produce(topic, 4)

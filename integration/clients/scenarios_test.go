@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/quiet"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -16,6 +17,7 @@ import (
 // no leader, not the clock.
 func start(t *testing.T) *minikafka.Cluster {
 	return minikafka.Start(t,
+		quiet.Brokers(t),
 		minikafka.Brokers(3),
 		minikafka.Topic(topic, 1, minikafka.TopicConfig("min.insync.replicas", "2")),
 		minikafka.Config("replica.lag.time.max.ms", "600000"),
@@ -23,7 +25,7 @@ func start(t *testing.T) *minikafka.Cluster {
 }
 
 // exactlyOnce loses the answers to records that are stored, crashes leaders that hold records nobody else has and leaders
-// in full flow, and expects every record of an idempotent producer once, in the order sent, where its acknowledgement said.
+// in full flow, restarts all brokers in turn, and expects every record of an idempotent producer once, in the order sent, where its acknowledgement said.
 func exactlyOnce(t *testing.T, client client) {
 	t.Parallel()
 	c := start(t)
@@ -53,6 +55,10 @@ func exactlyOnce(t *testing.T, client client) {
 	p.awaitAll()
 	crashed.Restart()
 	c.WaitISR(topic, 0)
+	quiet.RollingRestart(c, func() {
+		p.send(10)
+		p.awaitAll()
+	})
 	p.finish()
 
 	sameRecords(t, "readable on the leader", stored(c.Records(topic, 0)), p.sent)

@@ -16,6 +16,7 @@ import (
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/command/reportcard"
+	"github.com/minikafka/minikafka/internal/testkit/quiet"
 )
 
 var releaseFlag = flag.String("release", "", "the release that TestAdvice tries as the oldest, instead of the one that the config names")
@@ -39,6 +40,7 @@ func TestAdvice(t *testing.T) {
 			golang = buildGolang(t)
 		}
 		current := advised{client: c, program: c.program(t, golang)}
+		inParallel(t, c.name+"-quiet", current.causesNoWarning)
 		if isSample {
 			inParallel(t, c.name, func(t *testing.T) { current.explore(t, adviceSample[c.name], minikafka.ExploreOptions{Runs: 24}) })
 			continue
@@ -118,6 +120,23 @@ func (a advised) isToldTheConfig(t *testing.T) {
 	if report := c.Audit(); len(report.Lost()) == 0 || !strings.HasSuffix(report.String(), advice.SafeConfigs(a.name)+"\n") {
 		t.Errorf("want a lost record and the config for %s, got:\n%v", a.name, report)
 	}
+}
+
+// causesNoWarning sends to a healthy cluster, and then through a rolling restart.
+func (a advised) causesNoWarning(t *testing.T) {
+	c := minikafka.Start(t, safeCluster(quiet.Brokers(t))...)
+	p := a.start(t, c, "produce", a.safeSettings())
+	sent := 0
+	send := func() {
+		sent++
+		id := fmt.Sprintf("order-%03d", sent)
+		p.send(id)
+		if err := p.result(id); err != nil && !a.must(sendAgain) {
+			t.Errorf("%s: %v", id, err)
+		}
+	}
+	send()
+	quiet.RollingRestart(c, send)
 }
 
 // leavesASilentConnection keeps the connection silent for ever. An exploration would end that after its outage.
