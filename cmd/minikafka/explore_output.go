@@ -36,14 +36,29 @@ func (f *exploreFlags) writeReport(r *report.Report, asJSON bool, stdout io.Writ
 	default:
 		_, _ = fmt.Fprintln(stdout, r)
 	}
-	switch err := errors.Join(unprinted, f.save(r, stdout)); {
-	case r.Fails():
-		return &exitError{exitFound, err}
-	case r.Interrupted:
-		return &exitError{exitBySignal + int(syscall.SIGINT), err}
-	default:
-		return failure(errors.Join(err, r.Err()))
+	return exitOfVerdict(r.Fails(), r.Interrupted, r.Err(), errors.Join(unprinted, f.save(r, stdout)))
+}
+
+// exitOfVerdict returns the error with the exit code of a report. unwritten is why it could not be printed or saved.
+func exitOfVerdict(fails, isInterrupted bool, undecided, unwritten error) error {
+	switch {
+	case fails:
+		return &exitError{exitFound, unwritten}
+	case isInterrupted:
+		return &exitError{exitBySignal + int(syscall.SIGINT), unwritten}
 	}
+	return failure(errors.Join(unwritten, undecided))
+}
+
+// checkReportFile refuses a path to which no report can be written. "" asks for none.
+func checkReportFile(path string) error {
+	if _, err := os.Stat(filepath.Dir(path)); err != nil {
+		return fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return fmt.Errorf("%s is a directory: name a file", path)
+	}
+	return nil
 }
 
 // prepareSave creates the directory of --save.
@@ -82,17 +97,20 @@ func (f *exploreFlags) save(r *report.Report, stdout io.Writer) error {
 
 var (
 	// notReplayed are the flags that a replay goes without.
-	notReplayed = []string{"only", "also", "skip", "runs", "budget", "parallel", "json", "html", "junit", "save"}
-	plainWord   = regexp.MustCompile(`^[\w./:@,+-][\w./:@,+=#-]*$`)
+	notReplayed = map[string][]string{
+		"explore":       {"only", "also", "skip", "runs", "budget", "parallel", "json", "html", "junit", "save"},
+		"test-producer": {"only", "parallel", "json", "junit", "with-parent"}, // --skip write-refused also changes what other runs demand.
+	}
+	plainWord = regexp.MustCompile(`^[\w./:@,+-][\w./:@,+=#-]*$`)
 )
 
 // replayCommand returns a function that makes the command line for one run out of this one, which ends with program.
-func replayCommand(line, program []string, stdin io.ReaderAt, flags *pflag.FlagSet) func(name string) string {
-	kept := []string{"minikafka", "explore"}
-	own := line[slices.Index(line, "explore")+1:]
-	_ = flags.ParseAll(own, func(flag *pflag.Flag, value string) error { // it has been parsed before
+func replayCommand(line, program []string, stdin io.ReaderAt, cmd *cobra.Command) func(name string) string {
+	kept := []string{"minikafka", cmd.Name()}
+	own := line[slices.Index(line, cmd.Name())+1:]
+	_ = cmd.Flags().ParseAll(own, func(flag *pflag.Flag, value string) error { // it has been parsed before
 		switch {
-		case slices.Contains(notReplayed, flag.Name):
+		case slices.Contains(notReplayed[cmd.Name()], flag.Name):
 		case flag.NoOptDefVal != "":
 			kept = append(kept, "--"+flag.Name+strings.TrimSuffix("="+value, "=true"))
 		default:

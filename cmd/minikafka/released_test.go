@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/batches"
@@ -46,6 +47,7 @@ func TestReleased(t *testing.T) {
 	for name, report := range map[string]any{
 		"audit": audit.Report{}, "status": cluster.Status{}, "stats": batches.Report{},
 		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{}, "explore": report.Report{},
+		"test-producer": producertest.Report{},
 	} {
 		have.addType("report "+name+": ", reflect.TypeOf(report))
 	}

@@ -33,6 +33,9 @@ func TestMain(m *testing.M) {
 		os.Exit(flawed.Produce("orders", os.Args[1:]))
 	case "adapter":
 		os.Exit(flawed.Adapt(os.Args[1], os.Args[2], os.Args[3]))
+	case "producer":
+		adaptProducer(os.Args[1])
+		return
 	case "program":
 		runProgram(os.Args[1])
 		return
@@ -59,7 +62,7 @@ func withCommands(run func()) error {
 		return fmt.Errorf("build minikafka: %w\n%s", err, out)
 	}
 	self, err := os.Executable()
-	for _, name := range []string{"shop", "adapter", "program"} {
+	for _, name := range []string{"shop", "adapter", "producer", "program"} {
 		err = errors.Join(err, os.Symlink(self, filepath.Join(bin, name)))
 	}
 	if err := errors.Join(err, os.Setenv("PATH", bin+":"+os.Getenv("PATH"))); err != nil {

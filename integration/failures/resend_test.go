@@ -27,9 +27,14 @@ func callerResends(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer producer.Close()
-		for placeOrder(producer, "order-001") != nil {
+		for sendOrder(producer, "order-001") != nil {
 			time.Sleep(300 * time.Millisecond)
 		}
 		c.Sent("orders", "order-001", nil)
 	})
+}
+
+func sendOrder(producer sarama.SyncProducer, id string) error {
+	_, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: "orders", Value: sarama.StringEncoder(id)})
+	return err
 }

@@ -9,23 +9,20 @@ import (
 )
 
 // placeOrder is the code under test.
-func placeOrder(producer sarama.SyncProducer, id string) error {
-	_, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: "orders", Value: sarama.StringEncoder(id)})
+func placeOrder(producer sarama.SyncProducer, key, id string) error {
+	order := &sarama.ProducerMessage{Topic: "orders", Key: sarama.StringEncoder(key), Value: sarama.StringEncoder(id)}
+	_, _, err := producer.SendMessage(order)
 	return err
 }
 
 func testOrders(t *testing.T) {
-	x := minikafka.ExploreOptions{Strict: true, Parallel: 32}
-	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+	minikafka.TestProducer(t, "orders", func(c *minikafka.Cluster) (minikafka.Producer, error) {
 		config := sarama.NewConfig() // use your production config here
 		config.Producer.Return.Successes = true
 		producer, err := sarama.NewSyncProducer(c.Addrs(), config)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer producer.Close()
-		for _, id := range []string{"order-001", "order-002", "order-003"} {
-			c.Sent("orders", id, placeOrder(producer, id))
-		}
-	}, minikafka.Topic("orders", 1), minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(x))
+		return minikafka.Producer{
+			Send:  func(m minikafka.Message) { m.Done(placeOrder(producer, m.Key, m.ID)) },
+			Close: func() error { return producer.Close() },
+		}, err
+	})
 }

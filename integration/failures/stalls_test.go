@@ -27,7 +27,7 @@ func sendOnce(t *testing.T, c *minikafka.Cluster) {
 		t.Fatal(err)
 	}
 	defer producer.Close()
-	err = placeOrder(producer, "order-001")
+	err = sendOrder(producer, "order-001")
 	c.Sent("orders", "order-001", err)
 	if err != nil {
 		t.Error("the order was not placed")

@@ -20,7 +20,7 @@ type Shop struct {
 
 func openShop(c *minikafka.Cluster) (*Shop, error) {
 	s := &Shop{kind: os.Getenv(shopEnv)}
-	opts := []kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DefaultProduceTopic("orders")}
+	opts := []kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders")}
 	if s.isTransactional() {
 		opts = append(opts, kgo.TransactionalID("shop"))
 	}
@@ -49,7 +49,7 @@ func (s *Shop) waitForBrokers() {
 	}
 }
 
-func (s *Shop) Place(id string) error {
+func (s *Shop) Place(key, id string) error {
 	switch {
 	case s.kind == "turns-off" && s.connectErr != nil:
 		return nil //nolint:nilerr // This is the bug of this shop.
@@ -60,20 +60,20 @@ func (s *Shop) Place(id string) error {
 			return err
 		}
 	case s.isTransactional():
-		return s.sendInTransaction(id)
+		return s.sendInTransaction(key, id)
 	}
-	return s.send(id)
+	return s.send(key, id)
 }
 
-func (s *Shop) send(id string) error {
-	return s.client.ProduceSync(context.Background(), kgo.StringRecord(id)).FirstErr()
+func (s *Shop) send(key, id string) error {
+	return s.client.ProduceSync(context.Background(), kgo.KeyStringRecord(key, id)).FirstErr()
 }
 
-func (s *Shop) sendInTransaction(id string) error {
+func (s *Shop) sendInTransaction(key, id string) error {
 	if err := s.client.BeginTransaction(); err != nil {
 		return err
 	}
-	err := s.send(id)
+	err := s.send(key, id)
 	switch {
 	case err == nil:
 		return s.client.EndTransaction(context.Background(), kgo.TryCommit)
@@ -83,10 +83,11 @@ func (s *Shop) sendInTransaction(id string) error {
 	return err
 }
 
-func (s *Shop) Close() {
+func (s *Shop) Close() error {
 	hasConnected := s.connectErr == nil
 	if (s.kind == "hangs-in-close" && hasConnected) || (s.kind == "hangs-unconnected" && !hasConnected) {
 		s.waitForBrokers()
 	}
 	s.client.Close()
+	return nil
 }

@@ -1,141 +1,141 @@
 package recovery
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/install"
 )
 
-var installed = flag.String("installed", "", "the directory in which .ci/packages has installed the programs")
+var all = flag.Bool("all", false, "also test the shops in Python, Node and Java")
 
 // shopEnv names the variable that chooses the behaviour of the shop, in each language.
 const shopEnv = "MINIKAFKA_TEST_SHOP"
 
+// recovering are the workloads that a correct shop must pass.
+var recovering = []string{"late-brokers", "after-refusal", "close-idle", "close-unconnected"}
+
 var shops = []struct {
 	kind string
-	// failingTest is the first word of the test that finds the shop's bug. A correct shop has none, and runs all tests.
-	failingTest string
-	want        string // in the output
+	// workload finds the shop's bug. A correct shop has none.
+	workload string
+	want     string // in the output
 }{
 	{kind: "waits"},
 	{kind: "fails-fast"},
-	{kind: "refuses-to-start", want: "the shop refuses to start"},
+	{kind: "refuses-to-start", want: "did not start without brokers"},
 	{kind: "aborts"}, // It also waits for the brokers before it starts.
-	{"turns-off", "starts", `Lost: "late-\d-order"`},
-	{"keeps-failed-connect", "starts", "the late order fails"},
-	{"never-aborts", "continues", "the next order fails"},
-	{"hangs-in-close", "stops", "the close hangs"},
-	{"hangs-unconnected", "stops", "the close hangs"},
+	{"turns-off", "late-brokers", `Lost: "order-\d+"`},
+	{"keeps-failed-connect", "late-brokers", "Unrecovered: orders gets no more records after a start without brokers"},
+	{"never-aborts", "after-refusal", "Unrecovered: orders gets no more records after a refused record"},
+	{"hangs-in-close", "close-idle", "Hung: the code did not close within 30s"},
+	{"hangs-unconnected", "close-unconnected", "Hung: the code did not close within 30s"},
 }
 
-// runner runs the page's tests in one language.
-type runner struct {
-	// command runs the tests whose names contain a word.
-	command func(shop, word string) []string
-	// allPassed matches the output if three tests have passed.
-	allPassed string
-}
-
-func goRunner(clock string) runner {
-	return runner{
-		command: func(_, word string) []string {
-			return []string{os.Args[0], "-test.v", "-test.run=TestPage/" + clock + "/" + word}
-		},
-		allPassed: `(\s+--- PASS: TestPage/.*){3}`,
-	}
-}
-
-var realTimeRunners = map[string]runner{
-	"go": goRunner("real"),
-	"python": {
-		command: func(shop, word string) []string {
-			file := "test_recovery.py"
-			if shop == "aborts" || shop == "never-aborts" {
-				file = "test_two_attempts.py" // as the page advises for librdkafka
-			}
-			return []string{".venv/bin/pytest", "-rs", "--tb=short", "-k", word, file}
-		},
-		allPassed: "3 passed",
-	},
-	"node": {
-		command: func(_, word string) []string {
-			return []string{"node", "--test", "--test-force-exit", "--test-name-pattern=^" + word, "recovery.test.js"}
-		},
-		allPassed: "pass 3",
-	},
-	"java": {
-		command: func(_, word string) []string {
-			return []string{
-				"java", "-XX:TieredStopAtLevel=1", "-cp", "classes:jars/*", "org.junit.platform.console.ConsoleLauncher",
-				"execute", "--select-class=RecoveryTest", "--include-methodname=.*#" + word + ".*",
-			}
-		},
-		allPassed: "3 tests successful",
-	},
-}
-
-func TestPage(t *testing.T) {
+// TestShop is the whole test of the shop in Go.
+func TestShop(t *testing.T) {
 	if os.Getenv(shopEnv) == "" {
 		t.Skip("other tests run this one in a process of its own")
 	}
-	for name, test := range map[string]func(*testing.T){
-		"starts":    testStartsWithoutBrokers,
-		"continues": testContinuesAfterRefusal,
-		"stops":     testStopsWithoutBrokers,
-	} {
-		t.Run("real/"+name, test)
-		t.Run("virtual/"+name, func(t *testing.T) { synctest.Test(t, test) })
+	minikafka.TestProducer(t, "orders", func(c *minikafka.Cluster) (minikafka.Producer, error) {
+		shop, err := openShop(c)
+		return minikafka.Producer{
+			Send:  func(m minikafka.Message) { m.Done(shop.Place(m.Key, m.ID)) },
+			Close: shop.Close,
+		}, err
+	}, minikafka.Exploring(minikafka.ExploreOptions{Timeout: timeout}))
+}
+
+// timeout shortens the attempts of a shop that never recovers.
+const timeout = 30 * time.Second
+
+// language has the shops in one language.
+type language struct {
+	name string
+	// command returns the command that runs some workloads, or else all.
+	command func(workloads ...string) []string
+	env     []string
+	// placeOfHang matches where a close hangs. Node cannot show that.
+	placeOfHang string
+}
+
+var golang = language{
+	name: "Go",
+	command: func(workloads ...string) []string {
+		return []string{os.Args[0], "-test.v", "-test.run=TestShop/^(" + strings.Join(workloads, "|") + ")"}
+	},
+	placeOfHang: `recovery\.\(\*Shop\)\.Close \(shop_test\.go:`,
+}
+
+// otherLanguages builds the command, and installs the clients.
+func otherLanguages(t testing.TB) []language {
+	minikafka := filepath.Join(t.TempDir(), "minikafka")
+	install.Output(t, "go", "build", "-C", "../..", "-o", minikafka, "./cmd/minikafka")
+	through := func(adapter ...string) func(...string) []string {
+		return func(workloads ...string) []string {
+			return slices.Concat([]string{minikafka, "test-producer", "--timeout", timeout.String(), "--only", strings.Join(workloads, ","), "--"}, adapter)
+		}
+	}
+	java := install.Java(t, "programs/Adapter.java", "org.apache.kafka:kafka-clients:4.4.0")
+	return []language{
+		{"Python", through("python3", "programs/adapter.py"), install.Python(t), `from close \(shop\.py:`},
+		{"Node", through("node", "programs/adapter.js"), install.Node(t), ""},
+		{"Java", through(java...), nil, `from Shop\.close \(Shop\.java:`},
 	}
 }
 
-func TestVerdictsInVirtualTime(t *testing.T) {
+func (l language) cmd(ctx context.Context, shop string, workloads ...string) *exec.Cmd {
+	command := l.command(workloads...)
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Env = slices.Concat(cmd.Environ(), l.env, []string{shopEnv + "=" + shop})
+	cmd.WaitDelay = time.Minute
+	return cmd
+}
+
+func TestVerdicts(t *testing.T) {
 	t.Parallel()
-	goRunner("virtual").checkVerdicts(t)
-}
-
-func TestVerdictsInRealTime(t *testing.T) {
-	if *installed == "" {
-		t.Skip("it needs -installed: run .ci/packages recovery")
+	languages := []language{golang}
+	if *all {
+		languages = append(languages, otherLanguages(t)...)
 	}
-	t.Parallel()
-	for language, r := range realTimeRunners {
-		t.Run(language, func(t *testing.T) {
-			t.Parallel()
-			r.checkVerdicts(t)
-		})
+	for _, l := range languages {
+		t.Run(l.name, l.checkVerdicts)
 	}
 }
 
-func (r runner) checkVerdicts(t *testing.T) {
+// checkVerdicts tests all shops at once, because they mostly wait.
+func (l language) checkVerdicts(t *testing.T) {
+	var running sync.WaitGroup
+	defer running.Wait()
 	for _, shop := range shops {
-		t.Run(shop.kind, func(t *testing.T) {
-			t.Parallel()
+		test := func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 			defer cancel()
-			command := r.command(shop.kind, shop.failingTest)
-			cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-			cmd.Dir = *installed
-			cmd.Env = append(cmd.Environ(), shopEnv+"="+shop.kind)
-			cmd.WaitDelay = time.Minute
-			out, err := cmd.CombinedOutput()
-			if ctx.Err() != nil {
-				t.Fatalf("timed out waiting for the tests:\n%s", out)
+			workloads, want := recovering, "PASS, after"
+			if shop.workload != "" {
+				workloads, want = []string{shop.workload}, "FAIL: 1 finding"
 			}
-			passed := err == nil
-			isCorrect := shop.failingTest == ""
-			if want := cmp.Or(shop.want, r.allPassed); passed != isCorrect || !regexp.MustCompile(want).Match(out) {
-				t.Errorf("got the error %v, want passed=%v and %q in:\n%s", err, isCorrect, want, out)
+			out, err := l.cmd(ctx, shop.kind, workloads...).CombinedOutput()
+			patterns := []string{want, shop.want}
+			if strings.HasPrefix(shop.kind, "hangs") {
+				patterns = append(patterns, l.placeOfHang)
 			}
-			if isCorrect && bytes.Contains(out, []byte("a producer has given up")) {
-				t.Errorf("a correct shop has got a warning:\n%s", out)
+			for _, pattern := range patterns {
+				if isCorrect := shop.workload == ""; isCorrect != (err == nil) || !regexp.MustCompile(pattern).Match(out) {
+					t.Fatalf("got the error %v, want %q in:\n%s", err, pattern, out)
+				}
 			}
-		})
+		}
+		running.Go(func() { t.Run(shop.kind, test) })
 	}
 }

@@ -25,6 +25,7 @@ const (
 	repeatTransactions     duty = "abort it, and repeat it"
 	repeatCalls            duty = "call it again"
 	restartTransactions    duty = "repeat it with a new producer"
+	replaceProducer        duty = "After a send has failed, create a new producer"
 	limitTransactions      duty = "give it a time limit"
 	leaveSilentConnections duty = "create a new producer if a send takes too long"
 	keepToOnePartition     duty = "give it records of only one partition"

@@ -43,7 +43,7 @@ final class Shop {
         }
     }
 
-    void place(String id) throws ExecutionException, InterruptedException {
+    void place(String key, String id) throws ExecutionException, InterruptedException {
         if (connectError != null && KIND.equals("turns-off")) {
             return;
         }
@@ -51,21 +51,21 @@ final class Shop {
             throw connectError;
         }
         if (TRANSACTIONAL) {
-            sendInTransaction(id);
+            sendInTransaction(key, id);
         } else {
-            send(id);
+            send(key, id);
         }
     }
 
-    private void send(String id) throws ExecutionException, InterruptedException {
-        producer.send(new ProducerRecord<>("orders", id)).get();
+    private void send(String key, String id) throws ExecutionException, InterruptedException {
+        producer.send(new ProducerRecord<>("orders", key, id)).get();
         hasSent = true;
     }
 
-    private void sendInTransaction(String id) throws ExecutionException, InterruptedException {
+    private void sendInTransaction(String key, String id) throws ExecutionException, InterruptedException {
         producer.beginTransaction();
         try {
-            send(id);
+            send(key, id);
         } catch (ExecutionException error) {
             if (KIND.equals("aborts")) {
                 producer.abortTransaction();
@@ -77,7 +77,7 @@ final class Shop {
 
     void close() throws ExecutionException, InterruptedException {
         if (KIND.equals(hasSent ? "hangs-in-close" : "hangs-unconnected")) {
-            send("goodbye");
+            send("shop", "goodbye");
         }
         producer.close();
     }

@@ -31,7 +31,7 @@ class Shop:
     def connect(self) -> None:
         self.producer.list_topics(timeout=10)
 
-    def place(self, order_id: str) -> None:
+    def place(self, key: str, order_id: str) -> None:
         if KIND == "turns-off" and self.connect_error:
             return
         if KIND == "keeps-failed-connect" and self.connect_error:
@@ -39,21 +39,21 @@ class Shop:
         if KIND == "fails-fast":
             self.connect()
         if TRANSACTIONAL:
-            self.send_in_transaction(order_id)
+            self.send_in_transaction(key, order_id)
         else:
-            self.send(order_id)
+            self.send(key, order_id)
 
-    def send(self, order_id: str) -> None:
+    def send(self, key: str, order_id: str) -> None:
         results: list[KafkaError | None] = []
-        self.producer.produce("orders", order_id.encode(), on_delivery=lambda error, _: results.append(error))
+        self.producer.produce("orders", order_id.encode(), key.encode(), on_delivery=lambda error, _: results.append(error))
         self.producer.flush()
         if results[0]:
             raise KafkaException(results[0])
 
-    def send_in_transaction(self, order_id: str) -> None:
+    def send_in_transaction(self, key: str, order_id: str) -> None:
         self.producer.begin_transaction()
         try:
-            self.send(order_id)
+            self.send(key, order_id)
         except KafkaException:
             if KIND == "aborts":
                 self.producer.abort_transaction()
@@ -62,5 +62,5 @@ class Shop:
 
     def close(self) -> None:
         if KIND == ("hangs-unconnected" if self.connect_error else "hangs-in-close"):
-            self.send("goodbye")
+            self.send("shop", "goodbye")
         self.producer.flush()

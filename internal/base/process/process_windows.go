@@ -157,3 +157,9 @@ func (p *Instance) Freeze() {}
 
 // Thaw does nothing either.
 func (p *Instance) Thaw() {}
+
+// StacksEnv makes Python print its stacks when it crashes.
+const StacksEnv = "PYTHONFAULTHANDLER=1"
+
+// AskForStacks does nothing, as Windows has no signal for that.
+func (p *Instance) AskForStacks() {}

@@ -1,7 +1,6 @@
 package reportcard
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -15,14 +14,11 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/process"
+	"github.com/minikafka/minikafka/internal/command/adapter"
 )
 
-const (
-	// maxLineBytes is how much is kept of each line that an adapter prints.
-	maxLineBytes = 1000
-	// maxReadings is how many lines of a consumer, and how many different values of any adapter, are kept. No row has so many records.
-	maxReadings = 200_000
-)
+// maxReadings is how many lines of a consumer, and how many different values of any adapter, are kept. No row has so many records.
+const maxReadings = 200_000
 
 // Adapter is a running adapter. It is killed, with its children, when its context ends.
 type Adapter struct {
@@ -35,7 +31,6 @@ type Adapter struct {
 	mu       sync.Mutex      // guards the following
 	lines    map[string]line // by the value of the record
 	readings []reading       // in the order in which they were printed
-	partial  []byte          // the line that is being printed
 	first    string          // the first line that was not empty
 }
 
@@ -71,15 +66,15 @@ func (e exit) String() string {
 	return fmt.Sprintf("exited with %d", e.code)
 }
 
-func (l line) delivered() bool { return l.outcome == "delivered" }
-func (l line) failed() bool    { return strings.HasPrefix(l.outcome, "failed") }
+func (l line) delivered() bool { return adapter.Outcome(l.outcome).Delivered() }
+func (l line) failed() bool    { return adapter.Outcome(l.outcome).Failed() }
 
 // StartAdapter starts a command, with env in addition to the environment of this process.
 func StartAdapter(ctx context.Context, command, env []string, stderr io.Writer) (*Adapter, error) {
 	a := &Adapter{lines: map[string]line{}}
 	var err error
 	a.process, a.In, err = process.StartWithInput(ctx, process.Command{
-		Args: command, Env: append(os.Environ(), env...), Stdout: a, Stderr: io.MultiWriter(&a.log, stderr),
+		Args: command, Env: append(os.Environ(), env...), Stdout: &adapter.Lines{Take: a.add}, Stderr: io.MultiWriter(&a.log, stderr),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCannotStart, err)
@@ -87,27 +82,15 @@ func StartAdapter(ctx context.Context, command, env []string, stderr io.Writer) 
 	return a, nil
 }
 
-// Write takes the adapter's standard output.
-func (a *Adapter) Write(output []byte) (int, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for part := range bytes.Lines(output) {
-		a.partial = append(a.partial, part[:min(len(part), maxLineBytes-len(a.partial))]...)
-		if bytes.HasSuffix(part, []byte("\n")) {
-			a.add(strings.TrimSpace(string(a.partial)))
-			a.partial = a.partial[:0]
-		}
-	}
-	return len(output), nil
-}
-
 // add takes a line of standard output. Those that are not of the protocol, such as a library's log, go to a.log.
 func (a *Adapter) add(text string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	if a.first == "" {
 		a.first = text
 	}
-	value, outcome, _ := strings.Cut(text, " ")
-	l := line{outcome: outcome, at: time.Now()}
+	value, outcome := adapter.Parse(text)
+	l := line{outcome: string(outcome), at: time.Now()}
 	reads := outcome == "" && (isNumber(value) || isMarker(value))
 	reports := l.delivered() || l.failed()
 	if !isNumber(value) || (!reads && !reports) {

@@ -19,6 +19,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/process"
+	"github.com/minikafka/minikafka/internal/command/adapter"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -337,7 +338,7 @@ func (r *run) output() string {
 		}
 		lines := slices.Compact(strings.Split(text, "\n"))
 		for _, line := range lines[max(0, len(lines)-outputLines):] {
-			shown = append(shown, line[:min(len(line), maxLineBytes)])
+			shown = append(shown, line[:min(len(line), adapter.MaxLineBytes)])
 		}
 	}
 	if r.producer != nil {

@@ -1,11 +1,11 @@
 package reportcard
 
 import (
-	"maps"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/command/adapter"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -108,31 +108,12 @@ func TestAdviceIsTheAudits(t *testing.T) {
 func TestBothOutcomes(t *testing.T) {
 	t.Parallel()
 	a := &Adapter{lines: map[string]line{}}
-	_, _ = a.Write([]byte("0 delivered\n0 failed: a\n1 failed: b\n1 delivered\n2 delivered\n2 delivered\n3 failed: c\n3 failed: d\n"))
+	_, _ = (&adapter.Lines{Take: a.add}).Write([]byte("0 delivered\n0 failed: a\n1 failed: b\n1 delivered\n2 delivered\n2 delivered\n3 failed: c\n3 failed: d\n"))
 	for value, want := range map[string]bool{"0": true, "1": true, "2": false, "3": false} {
 		if l := a.lines[value]; l.contradicted != want || l.delivered() != (value != "3") {
 			t.Errorf("record %s has %+v", value, l)
 		}
 	}
-}
-
-// FuzzOutput checks that it does not matter in which pieces an adapter's output arrives.
-func FuzzOutput(f *testing.F) {
-	f.Add("1 deli", "vered\r\n2 failed: why\n3\n")
-	f.Add(strings.Repeat("x", 2*maxLineBytes), "x\n1 delivered\n")
-	f.Fuzz(func(t *testing.T, first, second string) {
-		read := func(pieces ...string) map[string]line {
-			a := &Adapter{lines: map[string]line{}}
-			for _, piece := range pieces {
-				_, _ = a.Write([]byte(piece))
-			}
-			return a.lines
-		}
-		whole, split := read(first+second), read(first, second)
-		if !maps.EqualFunc(whole, split, func(a, b line) bool { return a.outcome == b.outcome }) {
-			t.Errorf("the lines are %v, but in two pieces %v", whole, split)
-		}
-	})
 }
 
 func TestConsumerWithoutNewRecordsHasNoRecoveryTime(t *testing.T) {

@@ -32,7 +32,7 @@ func (f *Finding) explainHang(verdict judge.Finding, r *Run, h *judge.History, r
 	if verdict.MayHaveLost {
 		seenAtEnd("output of accepted calls was still missing; it is lost unless the service has stored these calls")
 	}
-	if crash := lastCrash(r.Output); crash != "" {
+	if crash := LastCrash(r.Output); crash != "" {
 		seenAtEnd(fmt.Sprintf("the last error in its output was: %.200s", crash))
 	}
 	if verdict.Mistake.Defect == "" {

@@ -56,8 +56,8 @@ func Shorten(output string) string {
 	return strings.Join(append(causes, output[start:]), "\n")
 }
 
-// lastCrash returns the first line of the last panic or exception in a program's output, or "".
-func lastCrash(output string) string {
+// LastCrash returns the first line of the last panic or exception in a program's output, or "".
+func LastCrash(output string) string {
 	lines := strings.Split(output, "\n")
 	crashes := findCrashes(lines)
 	if len(crashes) == 0 {

@@ -31,7 +31,7 @@ func TestOutputShowsTheCauseOfACrash(t *testing.T) {
 			if repeats > 1 && strings.Count(quote, "connect") > 2 {
 				t.Errorf("%s, %d times: the end of the stack is shown:%s", name, repeats, quote)
 			}
-			if got := lastCrash(output); got != c.want {
+			if got := LastCrash(output); got != c.want {
 				t.Errorf("%s, %d times: the last crash is %q, want %q", name, repeats, got, c.want)
 			}
 		}
@@ -50,8 +50,8 @@ func FuzzOutput(f *testing.F) {
 	f.Add("panic: a\n\tat b\nTraceback (most recent call last):\nc\n\x1b[2J", 2000)
 	f.Fuzz(func(t *testing.T, text string, repeats int) {
 		output := Shorten(strings.Repeat(text, min(max(repeats, 1), 2000)))
-		if quote := Quote(output); strings.Contains(quote, "\x1b") || strings.Contains(lastCrash(output), "\n") {
-			t.Errorf("the quote is %q, and the last crash %q", quote, lastCrash(output))
+		if quote := Quote(output); strings.Contains(quote, "\x1b") || strings.Contains(LastCrash(output), "\n") {
+			t.Errorf("the quote is %q, and the last crash %q", quote, LastCrash(output))
 		}
 	})
 }

@@ -34,6 +34,11 @@ public class Minikafka implements AutoCloseable {
         this.server = server;
     }
 
+    /** The path of the command {@code minikafka}, with which a test runs {@code test-producer}. */
+    public static String binary() {
+        return Binary.path();
+    }
+
     /** The value for {@code bootstrap.servers}. */
     public String bootstrapServers() {
         return server.started.get("bootstrap_servers").text();

@@ -1,0 +1,107 @@
+package producer
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/minikafka/minikafka"
+)
+
+var whole = flag.Bool("whole", false, "give the correct producers all workloads")
+
+type options = minikafka.ExploreOptions
+
+var subjects = map[string]func(*testing.T){
+	"guide":           testShop,
+	"waiting":         testKind(waiting, options{Strict: true, Ignore: []string{"heartbeats"}}), // These options are harmless.
+	"asynchronous":    testKind(asynchronous, options{}),
+	"batching":        testKind(batching, options{}),
+	"fire-and-forget": testKind(fireAndForget, options{Skip: []string{"write-refused"}}),
+	"ignored errors":  testKind(fireAndForget, options{}),
+	"panic":           testKind(panicking, options{}),
+	"no send":         testKind(func(*shop, *minikafka.Producer) {}, options{}),
+	"virtual time":    testKind(waiting, options{VirtualTime: true}),
+	"outage":          testKind(waiting, options{Outage: time.Second}),
+}
+
+const subjectEnv = "MINIKAFKA_TEST_SUBJECT"
+
+func TestShop(t *testing.T) {
+	subject := subjects[os.Getenv(subjectEnv)]
+	if subject == nil {
+		t.Skip("other tests run this one in a process of its own")
+	}
+	subject(t)
+}
+
+// expect runs a subject, checks its verdict and its output, and returns that.
+func expect(t *testing.T, subject string, flags []string, passes bool, patterns ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"-test.run=TestShop", "-test.timeout=5m"}, flags...)...)
+	cmd.Env = append(os.Environ(), subjectEnv+"="+subject)
+	out, err := cmd.CombinedOutput()
+	for _, pattern := range patterns {
+		if passes != (err == nil) || !regexp.MustCompile(pattern).Match(out) {
+			t.Fatalf("got the error %v, want passes=%v and %q in:\n%s", err, passes, pattern, out)
+		}
+	}
+	return string(out)
+}
+
+func TestEachKindOfCodePasses(t *testing.T) {
+	t.Parallel()
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, subject := range []string{"guide", "waiting", "asynchronous", "batching", "fire-and-forget"} {
+		test := func(t *testing.T) {
+			flags := []string{"-test.v"}
+			if !*whole {
+				flags = append(flags, "-test.run=TestShop/^(several|close-at-once|close-after-burst)$")
+			}
+			expect(t, subject, flags, true, `several +\d +6 +ok`, "PASS, after")
+		}
+		if *whole {
+			t.Run(subject, test)
+		} else {
+			running.Go(func() { t.Run(subject, test) })
+		}
+	}
+}
+
+func TestReplayMakesOneRun(t *testing.T) {
+	t.Parallel()
+	out := expect(t, "ignored errors", []string{"-test.run=TestShop/large-calls/write-refused"}, false, `guide_test.go:\d+: Lost: `, "after 4 of")
+	replay := regexp.MustCompile(`replay  go test -run '(.*/\^(\d+)\$)'`).FindStringSubmatch(out)
+	if replay == nil {
+		t.Fatalf("there is no replay with a number of records in:\n%s", out)
+	}
+	row := regexp.MustCompile(`large-calls +1 +\d+ `).FindString(out)
+	expect(t, "ignored errors", []string{"-test.run=" + replay[1]}, false, row, "after 2 of", "seconds  broker 0")
+}
+
+func TestEndsBeforeTheTimeout(t *testing.T) {
+	t.Parallel()
+	out := expect(t, "waiting", []string{"-test.timeout=20s"}, false, "could not tell: .*-timeout")
+	if strings.Contains(out, "panic") {
+		t.Error(out)
+	}
+}
+
+func TestMistakesInTheTest(t *testing.T) {
+	t.Parallel()
+	for subject, want := range map[string]string{
+		"panic":        `Crashed: panic: out of stock\n(.*\n)+ +seen +producer.panicking.func1 .*guide_test.go`,
+		"no send":      "a Producer needs Close, and Send or SendAll",
+		"virtual time": "cannot honour the option VirtualTime",
+		"outage":       "cannot honour the option Outage",
+	} {
+		expect(t, subject, nil, false, want)
+	}
+	expect(t, "waiting", []string{"-test.run=TestShop/sinlge"}, false, "-run names no run")
+}

@@ -1,0 +1,142 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
+	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/english"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// This file has the rules that differ in a producer test. There minikafka makes the sends, so it need not compare a run with
+// another one to know which of them must succeed. Losses, duplicates, the order and the topic are judged as in a strict test.
+
+// Traffic is what a producer test knows of a run.
+type Traffic struct {
+	Topic string
+	// Fault says what the workload has done to the cluster, apart from an accident. It may be "".
+	Fault string
+	// Failed are the sends that have failed, although neither volume nor a long outage excuses that.
+	Failed []sent.Call
+	// Unreported are the ids that had no result when the code closed without an error.
+	Unreported  []string
+	Unrecovered []Lapse
+
+	// Hang completes "the code ...". IsInClose is set if each record had its result by then.
+	Hang                  string
+	HasStarted, IsInClose bool
+	// Crash is an end that no fault explains. IsPanic is set if no fault could, as after a signal.
+	Crash   string
+	IsPanic bool
+	// Seen says where the code has hung or crashed.
+	Seen []string
+}
+
+// Lapse is a failure to deliver although the cluster was healthy again.
+type Lapse struct {
+	// When completes "gets no more records ...".
+	When     string
+	Attempts int
+	// Error is that of the last attempt.
+	Error string
+}
+
+// checkTraffic takes the place of checkFailedSends and checkEnd.
+func (j *judge) checkTraffic() {
+	t := j.Traffic
+	if t.Crash != "" {
+		j.add(explain(Finding{Kind: Crashed, Row: t.Crash, Story: t.Seen}, Panicked))
+	}
+	if t.Hang != "" {
+		j.addHangInTraffic()
+	}
+	if j.rules.fails(Undelivered) {
+		j.checkFailedInTraffic()
+	}
+	for _, lapse := range t.Unrecovered {
+		j.addLapse(lapse)
+	}
+	j.checkUnreported()
+}
+
+func (j *judge) checkFailedInTraffic() {
+	t := j.Traffic
+	if j.Accident.Happened {
+		j.checkRetried()
+		return
+	}
+	for _, call := range t.Failed {
+		switch {
+		case advice.LacksFlush(call.Error):
+			j.addUndelivered(t.Topic, call, "The producer was closed too early, so", NoFlush)
+		case t.Fault != "":
+			j.addUndelivered(t.Topic, call, "The fault was temporary, but", ShortRetries)
+		default:
+			j.addUndelivered(t.Topic, call, "The cluster was healthy, but", FailsWhenHealthy)
+		}
+	}
+}
+
+func (j *judge) addLapse(lapse Lapse) {
+	attempts := "the next send"
+	if lapse.Attempts > 1 {
+		attempts = fmt.Sprintf("%d sends failed, and the last one", lapse.Attempts)
+	}
+	f := explain(Finding{
+		Kind: Unrecovered, Topic: j.Traffic.Topic, Row: "gets no more records " + lapse.When,
+		Why: fmt.Sprintf("The cluster was healthy, but %s returned %.200q", attempts, lapse.Error),
+	}, StaysBroken)
+	f.Mistake.Remedy = lapse.When
+	j.add(f)
+}
+
+// addHangInTraffic counts a hang whether or not the accident has happened.
+func (j *judge) addHangInTraffic() {
+	t := j.Traffic
+	f := Finding{Kind: Hung, Row: "the code " + t.Hang, Story: t.Seen}
+	switch {
+	case t.IsInClose && t.HasStarted:
+		f = explain(f, StuckInClose)
+	case !t.HasStarted && t.Fault == "" && len(j.Clients) == 0:
+		f = explain(f, NeverConnects)
+	case j.Accident.StaysDown && j.Accident.Happened:
+		f = explain(f, DeadLeader, Stuck)
+	default:
+		f = explain(f, Stuck)
+		f.Mistake.Defect = j.knownHang()
+	}
+	j.add(f)
+}
+
+// checkUnreported finds the sends that never get a result. The audit has counted them as successful.
+func (j *judge) checkUnreported() {
+	ids := j.Traffic.Unreported
+	if len(ids) == 0 {
+		return
+	}
+	isLoss := func(f Finding) bool { return KnownAs(f.Kind) == audit.Lost }
+	if i := slices.IndexFunc(j.verdict.Findings, isLoss); i >= 0 {
+		f := &j.verdict.Findings[i]
+		f.Story = append(slices.Clip(f.Story), "the code closed without an error, and without a result for "+english.Plural(len(ids), "record"))
+		return
+	}
+	some := ids[:min(len(ids), valuesKept)]
+	records := callsite.Records(lists.Map(some, strconv.Quote), int64(len(ids)), "")
+	j.add(explain(Finding{
+		Kind: Hung, Topic: j.Traffic.Topic, Count: int64(len(ids)), Values: some,
+		Row: "the code closed without an error, but never reported a result for " + records,
+	}, NoResult))
+}
+
+// suggestTimeout adds a step for code that may only be slow.
+func (j *judge) suggestTimeout(f Finding) Finding {
+	if f.Kind == Hung && !j.Traffic.HasStarted {
+		f.addStep("If the code only needs longer to start, raise " + callsite.OptionName(j.rules.Site, "Timeout", "--timeout") + ".")
+	}
+	return f
+}

@@ -1,0 +1,126 @@
+package producertest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/internal/explore/workload"
+)
+
+// job is one run of a workload.
+type job struct {
+	*workload.Workload
+	// word is one of the workload's Runs, and number counts the runs of all workloads.
+	word   string
+	number int
+	// volume is the number of records. It is 0 until a replay or the pace has set it.
+	volume int
+
+	// ended is nil unless the run has a verdict. leftOut then says why, unless the user has chosen other runs.
+	ended   *report.Run
+	leftOut lack
+	outcome workload.Outcome
+	// missedAccident is set if the run has not come to its accident.
+	missedAccident bool
+	// sends and partitions are those of the topic. partitions counts only those with records.
+	sends      judge.Sends
+	partitions int
+}
+
+func (j *job) name() string { return j.Name + "/" + j.word }
+
+// replayName adds the volume to the name, so that a replay sends as many records.
+func (j *job) replayName() string {
+	if j.volume == 0 {
+		return j.name()
+	}
+	return fmt.Sprint(j.name(), "/", j.volume)
+}
+
+// hasVolume reports whether the number of records depends on the code's pace.
+func (j *job) hasVolume() bool { return j.Volume != nil || j.Workload == workload.Growing }
+
+// isNamed reports whether a name is that of the run, its workload, its accident, or both of these.
+func (j *job) isNamed(name string) bool {
+	kind, _, _ := strings.Cut(j.word, "@")
+	name, volume := cutVolume(name)
+	if volume > 0 {
+		return name == j.name() && j.hasVolume()
+	}
+	return slices.Contains([]string{j.name(), j.Name, kind, j.Name + "/" + kind}, name)
+}
+
+// cutVolume splits a name such as burst/leader-moves@half/781. The volume is 0 if the name has none.
+func cutVolume(name string) (run string, volume int) {
+	if parts := strings.Split(name, "/"); len(parts) == 3 {
+		if volume, err := strconv.Atoi(parts[2]); err == nil && volume > 0 && volume <= workload.MaxVolume {
+			return parts[0] + "/" + parts[1], volume
+		}
+	}
+	return name, 0
+}
+
+// scenario returns the accident of the run at a topic. The volume must be known.
+func (j *job) scenario(topic string) (s scenario.Scenario) {
+	kind, at, hasAccident := strings.Cut(j.word, "@")
+	if hasAccident {
+		nth, _ := strconv.Atoi(at)           // "half" gives 0.
+		s.Accident, _ = scenario.Named(kind) // TestTable checks the names.
+		s.Point = scenario.Point{Target: watch.WholeTopic(topic), Nth: cmp.Or(nth, j.volume/2+2)}
+	}
+	return s
+}
+
+func allJobs() (all []*job) {
+	for _, w := range workload.Table {
+		for word := range strings.FieldsSeq(w.Runs) {
+			all = append(all, &job{Workload: w, word: word, number: len(all) + 1})
+		}
+	}
+	return all
+}
+
+// IsName reports whether a text begins with a workload, and is a value for [Test.Only].
+func IsName(text string) bool {
+	name, _, _ := strings.Cut(text, "/")
+	return slices.ContainsFunc(allJobs(), func(j *job) bool { return j.Name == name && j.isNamed(text) })
+}
+
+// plan returns the runs that the user has chosen, and those that they need, in the order of the table.
+func plan(only, skip []string) ([]*job, error) {
+	all := allJobs()
+	for _, name := range slices.Concat(only, skip) {
+		if !slices.ContainsFunc(all, func(j *job) bool { return j.isNamed(name) }) {
+			workloads := lists.Map(workload.Table, func(w *workload.Workload) string { return w.Name })
+			return nil, fmt.Errorf("%q names no run: choose an accident, a run such as single/no-leader@2, or one of the workloads %s",
+				name, strings.Join(workloads, ", "))
+		}
+	}
+	chosen := slices.DeleteFunc(slices.Clone(all), func(j *job) bool {
+		return slices.ContainsFunc(skip, j.isNamed) || (len(only) > 0 && !slices.ContainsFunc(only, j.isNamed))
+	})
+	if len(chosen) == 0 {
+		return nil, errors.New("no run is left to make: skip fewer")
+	}
+	for _, j := range chosen {
+		for _, name := range only {
+			if _, volume := cutVolume(name); j.isNamed(name) {
+				j.volume = max(j.volume, volume)
+			}
+		}
+	}
+	needsPace := slices.ContainsFunc(chosen, func(j *job) bool { return j.Volume != nil && j.volume == 0 })
+	return slices.DeleteFunc(all, func(j *job) bool {
+		isNeeded := j.Workload == workload.First || (j.Workload == workload.Growing && needsPace)
+		return !isNeeded && !slices.Contains(chosen, j)
+	}), nil
+}

@@ -1,0 +1,147 @@
+package producertest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/workload"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// try carries out a job as a strict test does: it is repeated if its accident could not be staged, and with a short outage
+// if the code has given up.
+func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
+	spec := x.spec(j)
+	if j.leftOut = x.obstacle(spec, j); j.leftOut != (lack{}) || ctx.Err() != nil {
+		return nil
+	}
+	err := x.play(ctx, j, spec, onStart)
+	if err == nil && j.ended != nil && j.ended.Outcome == judge.NotStaged {
+		spec.Variant = "/again"
+		err = x.play(ctx, j, spec, onStart)
+	}
+	if err != nil || !x.hasGivenUp(j, spec) {
+		return err
+	}
+	lenient := *j
+	err = x.play(ctx, &lenient, spec.Lenient(), onStart)
+	if lenient.leftOut == cutOff || (lenient.ended != nil && lenient.ended.Fails()) {
+		*j = lenient
+	}
+	return err
+}
+
+// hasGivenUp reports whether a run has passed only because the user accepts undelivered records. It has then not shown what
+// happens when a retry succeeds.
+func (x *tester) hasGivenUp(j *job, spec run.Spec) bool {
+	if j.ended == nil || j.ended.Fails() || spec.Faultless() {
+		return false
+	}
+	return len(j.outcome.Failed) > 0 && spec.Scenario.Accident.Effect != judge.RefusesWrite
+}
+
+func (x *tester) spec(j *job) run.Spec {
+	spec := run.Spec{
+		Scenario: j.scenario(x.Topic), Baseline: x.baseline, First: j.Workload == workload.First,
+		Outage: accident.LongOutage, Rules: x.rules,
+	}
+	if !spec.Faultless() {
+		spec.Policy = spec.Scenario.Accident.Strict
+		spec.Policy.FullOutage = false
+	}
+	if j.IsLong {
+		spec.Outage = workload.LongOutage
+	}
+	return spec
+}
+
+// obstacle returns why a run must be left out, or zero.
+func (x *tester) obstacle(spec run.Spec, j *job) lack {
+	const aroundOutage = 8 * time.Second // for a client to find its way
+	needed := aroundOutage + spec.Outage + x.pace.Start
+	switch {
+	case spec.First:
+	case !x.Deadline.IsZero() && time.Until(x.Deadline) < needed:
+		return noTime
+	case spec.Faultless():
+	case slices.Contains(x.first.Unsupported, spec.Scenario.Accident.Name):
+		return needsOwnBrokers
+	case accident.DefinitionOf(spec.Scenario.Accident.Name).Replicas > x.first.Sends[x.Topic].Replicas:
+		return needsReplicas
+	}
+	return lack{}
+}
+
+// play asks the host for a cluster, and lets the workload run on it.
+func (x *tester) play(ctx context.Context, j *job, spec run.Spec, onStart func()) error {
+	j.ended = nil
+	stage := Stage{
+		Name: j.name(), Variant: spec.Variant, IsNeeded: spec.First || j.Workload == workload.Growing,
+		topic: x.Topic, partitions: j.Partitions,
+	}
+	return x.Host(stage, func(c engine.Cluster, code workload.Code) (*report.Run, error) {
+		r := &explore.TestRun{Spec: spec}
+		err := r.Begin(c)
+		if err == nil {
+			j.outcome, err = workload.Play(ctx, x.setup(j, r.Armed(), code, onStart))
+		}
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			j.leftOut = cutOff
+		}
+		if ctx.Err() != nil {
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		err = x.judge(j, r)
+		return j.ended, err
+	})
+}
+
+func (x *tester) setup(j *job, armed *run.Run, code workload.Code, onStart func()) workload.Setup {
+	a := workload.Accident{Outage: armed.AccidentOutage(), Status: armed.Accident.Status}
+	if !armed.Faultless() {
+		a.Kind = armed.Scenario.Accident.Name
+	}
+	return workload.Setup{
+		Workload: j.Workload, Word: j.word, Volume: j.volume, Number: j.number,
+		Cluster: armed.Cluster, Topic: x.Topic, Accident: a, Trace: armed.Watch.Trace,
+		Code: code, Pace: x.pace, Patience: x.Timeout, OnStart: onStart,
+		OnlyLogsErrors: slices.Contains(x.Skip, string(accident.WriteRefused)),
+	}
+}
+
+// judge gives a run its verdict, unless it shows that the code cannot be tested.
+func (x *tester) judge(j *job, r *explore.TestRun) error {
+	if j.Workload == workload.Growing {
+		j.volume = cmp.Or(j.volume, j.outcome.Records)
+	}
+	r.Armed().Replay = x.Replay(j.replayName())
+	ended := r.End(explore.TestEnd{Traffic: &j.outcome.Traffic, Output: j.outcome.Output})
+	result := r.Result()
+	if err := x.diagnose(j, &result); err != nil {
+		return err
+	}
+	if r.First {
+		x.first = result
+	}
+	ended.InWorkload(j.name(), j.Story, j.outcome.Fault, j.Races)
+	j.ended = ended
+	j.missedAccident = !r.Faultless() && !result.Accident.Happened
+	j.sends = result.Sends[x.Topic]
+	j.partitions = len(result.Layouts[x.Topic].Placement)
+	if len(result.NeedLeader) > 0 && !slices.Contains(result.NeedLeader, x.Topic) { // The rules judge the settings of that one.
+		j.outcome.Gaps = append(j.outcome.Gaps, explore.GapOfDeadLeader(result.NeedLeader[0]))
+	}
+	j.outcome.Output = "" // The run has its end.
+	return nil
+}

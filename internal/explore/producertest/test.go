@@ -1,0 +1,204 @@
+package producertest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/run"
+	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/internal/explore/workload"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// The defaults of a [Test].
+const (
+	DefaultParallel = 24
+	DefaultTimeout  = time.Minute
+)
+
+// Test is a producer test. Zero values of its options mean the defaults.
+type Test struct {
+	Topic string
+	// Cluster are the user's options, to which each [Stage] adds.
+	Cluster cluster.Options
+	Host    Host
+
+	// Accept and FailOn are those of a strict test.
+	Accept []string
+	FailOn []audit.Kind
+	// Only and Skip name runs, workloads or accidents.
+	Only, Skip []string
+	Parallel   int
+	// Timeout is the time without progress after which the code hangs.
+	Timeout time.Duration
+	// Deadline is when the runs must have ended, because of the -timeout of go test. The zero time means none.
+	Deadline time.Time
+
+	// Site is the line of a Go test, or "". Replay returns the command that repeats a run.
+	Site   string
+	Replay func(name string) string
+	// Progress is called after each run. It may be nil.
+	Progress func(explore.Progress)
+}
+
+// Host starts a fresh cluster, and calls play with it and the code under test. It may leave out a run that is not needed.
+type Host func(s Stage, play Play) error
+
+// Play carries out a run. The result is nil if the run has no verdict.
+type Play func(engine.Cluster, workload.Code) (*report.Run, error)
+
+// tester is one call of [Test.Run]. Only the runs of First and Growing change rules, baseline, first and pace, while no other is under way.
+type tester struct {
+	*Test
+	jobs     []*job
+	rules    judge.Rules
+	baseline *scenario.Baseline
+	first    run.Result
+	pace     workload.Pace
+	// starting has a place for each start that may be under way. If all began at once, they would use up each other's timeouts.
+	starting chan struct{}
+
+	mu   sync.Mutex // guards the following
+	done int
+	// shown merges the findings for Progress.
+	shown *report.Report
+}
+
+// Run carries out the test. An error means that the options are wrong, or that a cluster cannot start. When ctx ends, Run
+// returns what is known.
+func (t Test) Run(ctx context.Context) (*Report, error) {
+	begun := time.Now()
+	x, err := t.prepare()
+	if err != nil {
+		return nil, err
+	}
+	runs := ctx
+	if !t.Deadline.IsZero() {
+		var cancel context.CancelFunc
+		runs, cancel = context.WithDeadline(ctx, t.Deadline)
+		defer cancel()
+	}
+	err = x.runPhases(runs)
+	if err != nil && !errors.Is(err, judge.ErrUndecided) {
+		return nil, err
+	}
+	r := x.conclude(err)
+	r.Interrupted = ctx.Err() != nil
+	r.Took = time.Since(begun)
+	return r, nil
+}
+
+// prepare checks the options, and fills in the defaults.
+func (t *Test) prepare() (*tester, error) {
+	if t.Parallel < 0 || t.Timeout < 0 {
+		return nil, errors.New("parallel and timeout cannot be negative")
+	}
+	if cmp.Or(t.Cluster.Engine, os.Getenv("MINIKAFKA_ENGINE")) == "kafka" {
+		t.Parallel = cmp.Or(t.Parallel, 1)
+	}
+	t.Parallel = cmp.Or(t.Parallel, DefaultParallel)
+	t.Timeout = cmp.Or(t.Timeout, DefaultTimeout)
+	rules, wrongKind := explore.StrictRules(explore.Options{Accept: t.Accept, FailOn: t.FailOn, Site: t.Site})
+	jobs, wrongName := plan(t.Only, t.Skip)
+	return &tester{
+		Test: t, jobs: jobs, rules: rules, baseline: scenario.NoBaseline(),
+		starting: make(chan struct{}, 2*runtime.GOMAXPROCS(0)), shown: report.New(),
+	}, cmp.Or(t.checkCluster(), wrongKind, wrongName)
+}
+
+func (x *tester) runPhases(ctx context.Context) error {
+	first := x.jobs[0]
+	if err := x.runAll(ctx, x.jobs[:1]); err != nil || first.ended == nil {
+		return err
+	}
+	if o := first.outcome; o.Hang != "" || o.Crash != "" || o.Stored == 0 {
+		for _, j := range x.jobs[1:] {
+			j.leftOut = firstHasFailed
+		}
+		return nil
+	}
+	x.learn(first.outcome.Pace)
+
+	growing, others := split(x.jobs[1:], func(j *job) bool { return j.Workload == workload.Growing })
+	if err := x.runAll(ctx, growing); err != nil {
+		return err
+	}
+	for _, j := range growing {
+		x.pace.Sends = cmp.Or(j.outcome.Pace.Sends, x.pace.Sends)
+		x.pace.InCalls = cmp.Or(j.outcome.Pace.InCalls, x.pace.InCalls)
+	}
+	for _, j := range others {
+		if j.Volume != nil && j.volume == 0 {
+			j.volume = j.Volume(x.pace)
+		}
+	}
+	// The runs that wait longest begin first, and those that compute most follow the ten rules.
+	long, others := split(others, func(j *job) bool { return j.IsLong })
+	single, others := split(others, func(j *job) bool { return j.Workload == workload.Single })
+	slices.SortStableFunc(others, func(a, b *job) int { return b.volume - a.volume })
+	return x.runAll(ctx, slices.Concat(long, single, others))
+}
+
+func split(jobs []*job, is func(*job) bool) (these, others []*job) {
+	for _, j := range jobs {
+		if is(j) {
+			these = append(these, j)
+		} else {
+			others = append(others, j)
+		}
+	}
+	return these, others
+}
+
+// learn makes the baseline. Other topics get different traffic in each workload, so they are not judged.
+func (x *tester) learn(pace workload.Pace) {
+	x.rules.Ignored = slices.DeleteFunc(slices.Clone(x.first.Topics), func(topic string) bool { return topic == x.Topic })
+	x.baseline = explore.BaselineOf(x.first, x.rules)
+	x.pace = pace
+}
+
+// runAll carries out some runs, several at a time. The first error ends them all.
+func (x *tester) runAll(ctx context.Context, jobs []*job) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var failure error
+	var failed sync.Once
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, x.Parallel)
+	for _, j := range jobs {
+		slots <- struct{}{}
+		x.starting <- struct{}{}
+		onStart := sync.OnceFunc(func() { <-x.starting })
+		wg.Go(func() {
+			defer func() { <-slots }()
+			defer onStart()
+			if err := x.try(ctx, j, onStart); err != nil {
+				failed.Do(func() { failure = err })
+				cancel()
+			}
+			x.showProgress(j)
+		})
+	}
+	wg.Wait()
+	return failure
+}
+
+func (x *tester) showProgress(j *job) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.done++
+	if x.Progress != nil {
+		x.Progress(explore.Progress{Done: x.done, Planned: len(x.jobs), New: x.shown.FirstSeen(j.ended)})
+	}
+}

@@ -1,0 +1,212 @@
+package workload
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// demand says what is a correct result for a record.
+type demand int
+
+const (
+	// delivery allows an error only in an accident that no retry cures.
+	delivery demand = iota
+	// anyResult also allows other errors, because a queue may be full, and a close may give up.
+	anyResult
+	// noResult also lets a close give up in silence, because the outage is longer than the rules ask code to wait.
+	noResult
+)
+
+type record struct {
+	Record
+	demand demand
+
+	// books.mu guards the following.
+	isStored bool
+	reported time.Time
+	err      error
+}
+
+func (r *record) hasResult() bool { return !r.reported.IsZero() }
+
+// isSettled reports whether the code has nothing left to do for the record, except perhaps to report it.
+func (r *record) isSettled() bool { return r.isStored || r.err != nil }
+
+// books are what is known of the code and its records. They implement [Listener].
+type books struct {
+	// prefix begins each id, and differs from run to run.
+	prefix string
+	// changed wakes the workload, and asked wakes the goroutine that calls the code.
+	changed, asked chan struct{}
+
+	mu      sync.Mutex // guards the following
+	records []*record
+	// queue has the calls that the code has yet to get. isClosing is set if the close follows them.
+	queue     [][]*record
+	isClosing bool
+	// progress counts all changes of the books.
+	progress        int
+	results, stored int
+	// announcedStart is set if Started has said that the code has started.
+	hasStarted, announcedStart bool
+	// hasEndedEarly is set if the code has ended before it was asked to close.
+	hasEnded, hasEndedEarly bool
+	endErr                  error
+	// stranger is an id of another run that the topic has got, or "".
+	stranger string
+}
+
+// An id is idPrefix, the number of the run, and the number of the record. All have the same length, so none contains another.
+const (
+	idPrefix = "order-"
+	idLength = len(idPrefix + "01000001")
+	// MaxVolume leaves room in an id for the records before and after a burst.
+	MaxVolume = 900_000
+)
+
+func newBooks(run int) *books {
+	return &books{prefix: fmt.Sprintf("%s%02d", idPrefix, run%100), changed: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
+}
+
+func wake(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// noteProgress is called with mu.
+func (b *books) noteProgress() {
+	b.progress++
+	wake(b.changed)
+}
+
+// holds evaluates a condition with mu.
+func (b *books) holds(condition func() bool) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return condition()
+}
+
+// ask queues some calls, each with a record for each key. It returns their records.
+func (b *books) ask(calls int, keys []string, d demand) []*record {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	first := len(b.records)
+	for range calls {
+		for _, key := range keys {
+			id := fmt.Sprintf("%s%06d", b.prefix, len(b.records)+1)
+			b.records = append(b.records, &record{Record: Record{key, id}, demand: d})
+		}
+		b.queue = append(b.queue, b.records[len(b.records)-len(keys):])
+	}
+	wake(b.asked)
+	return b.records[first:]
+}
+
+// askToClose queues the close. It returns the number of records that are not settled.
+func (b *books) askToClose() (pending int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.isClosing = true
+	wake(b.asked)
+	for _, r := range b.records {
+		if !r.isSettled() {
+			pending++
+		}
+	}
+	return pending
+}
+
+// take returns the next call. If there is none, it reports whether the code must close.
+func (b *books) take() (call []Record, isClosing bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.queue) == 0 {
+		return nil, b.isClosing
+	}
+	for _, r := range b.queue[0] {
+		call = append(call, r.Record)
+	}
+	b.queue = b.queue[1:]
+	b.noteProgress()
+	return call, false
+}
+
+// find returns the record with an id, or nil. The caller holds mu.
+func (b *books) find(id string) *record {
+	n, _ := strconv.Atoi(strings.TrimPrefix(id, b.prefix)) // Any other text gives 0.
+	if n < 1 || n > len(b.records) || b.records[n-1].ID != id {
+		return nil
+	}
+	return b.records[n-1]
+}
+
+func (b *books) Started() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.announcedStart {
+		b.announcedStart = true
+		b.hasStarted = true
+		b.noteProgress()
+	}
+}
+
+// Result lets a record that is reported as both delivered and failed count as delivered.
+func (b *books) Result(id string, err error) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	r := b.find(id)
+	switch {
+	case r == nil:
+		return false
+	case !r.hasResult():
+		r.reported = time.Now()
+		r.err = err
+		b.results++
+		b.hasStarted = true
+		b.noteProgress()
+	case err == nil:
+		r.err = nil
+	}
+	return true
+}
+
+func (b *books) Ended(err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.hasEnded {
+		b.hasEnded = true
+		b.hasEndedEarly = !b.isClosing
+		b.endErr = err
+		b.noteProgress()
+	}
+}
+
+// noteStored notes each id in the key, the value or a header of a stored record.
+func (b *books) noteStored(text []byte) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for {
+		at := bytes.Index(text, []byte(idPrefix))
+		if at < 0 || at+idLength > len(text) {
+			return
+		}
+		id := string(text[at : at+idLength])
+		text = text[at+len(idPrefix):]
+		r := b.find(id)
+		switch {
+		case r == nil && strings.Trim(id[len(idPrefix):], "0123456789") == "":
+			b.stranger = id
+		case r != nil && !r.isStored:
+			r.isStored = true
+			b.stored++
+			b.hasStarted = true
+			b.noteProgress()
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package workload
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/report"
+)
+
+// Outcome is what a run has shown, besides its calls of Sent.
+type Outcome struct {
+	judge.Traffic
+	// Records is the number of all records. The code has reported Results of them, and Stored were seen in the topic.
+	Records, Results, Stored int
+	// Stranger is an id of another run that the topic has got, or "".
+	Stranger string
+	// Output is that of a [Process].
+	Output string
+	Pace   Pace
+	// Note says what the code has done that may be correct, but that its author should know. It may be "".
+	// NotedError is the error that it speaks of, or nil.
+	Note       string
+	NotedError error
+	Gaps       []report.Gap
+}
+
+var (
+	errEarly   = errors.New("the code ended before it was asked to close")
+	errGivenUp = errors.New("the code gave up without a result")
+)
+
+// outcome sums up a run that has ended. The calls of Sent are in the order of the sends.
+func (r *Run) outcome() (Outcome, []sent.Call) {
+	o := Outcome{Pace: r.pace, Note: r.note, Gaps: r.gaps}
+	o.Topic = r.Topic
+	o.Fault = r.fault
+	if process, is := r.Code.(Process); is {
+		o.Output = process.Output()
+	}
+	hadFault := r.fault != "" || r.Accident.Status().Begun
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	o.Records = len(r.records)
+	o.Results = r.results
+	o.Stored = r.stored
+	o.Stranger = r.stranger
+	o.Pace.AnnouncesStart = r.announcedStart
+	o.HasStarted = r.hasStarted
+	if r.hang == nil && r.hasEndedEarly {
+		r.endErr = cmp.Or(r.endErr, errEarly)
+	}
+	hasRefused := r.describeEnd(&o, hadFault)
+	if !hasRefused && r.hang == nil && o.Crash == "" {
+		o.Unrecovered = r.lapses()
+	}
+	return o, r.calls(&o.Traffic)
+}
+
+// describeEnd notes a hang or a crash, and reports whether the code has refused to start. An error at the end is correct
+// if a fault or a failed send explains it.
+func (r *Run) describeEnd(o *Outcome, hadFault bool) (hasRefused bool) {
+	hadError := slices.ContainsFunc(r.records, func(rec *record) bool { return rec.err != nil })
+	crash, isCrash := errors.AsType[*Crash](r.endErr)
+	switch {
+	case r.hang != nil:
+		o.Hang = r.hang.how
+		o.IsInClose = r.hang.isInClose
+		o.Seen = append([]string{r.hang.tally}, r.hang.places...)
+	case isCrash:
+		o.Crash = crash.Message
+		o.IsPanic = true
+		o.Seen = crash.Stack
+	case r.endErr == nil:
+	case !hadFault && !hadError:
+		o.Crash = r.endErr.Error()
+	case !r.hasStarted && !r.outageEnd.IsZero():
+		o.Note = "The code did not start without brokers."
+		o.NotedError = r.endErr
+		return true
+	default:
+		o.Note = "The code ended with an error."
+		o.NotedError = r.endErr
+	}
+	return false
+}
+
+// resultOf returns what counts as the result of a record. Without a result of its own, that is the end of the code, so a
+// close without an error promises all such records.
+func (r *Run) resultOf(rec *record) error {
+	mayGiveUp := rec.demand == noResult && r.endErr == nil
+	switch {
+	case rec.hasResult() && rec.err == nil && rec.demand == noResult && r.OnlyLogsErrors:
+		return errGivenUp
+	case rec.hasResult():
+		return rec.err
+	case mayGiveUp:
+		return errGivenUp
+	}
+	return r.endErr
+}
+
+// lapses returns the duties whose attempts have all failed.
+func (r *Run) lapses() (all []judge.Lapse) {
+	for _, d := range r.duties {
+		if !slices.ContainsFunc(d.attempts, func(a *record) bool { return r.resultOf(a) == nil }) {
+			last := d.attempts[len(d.attempts)-1]
+			all = append(all, judge.Lapse{When: d.when, Attempts: len(d.attempts), Error: r.resultOf(last).Error()})
+		}
+	}
+	return all
+}
+
+// calls returns the calls of Sent, and notes the records that lack the result which they need.
+func (r *Run) calls(t *judge.Traffic) (calls []sent.Call) {
+	for _, rec := range r.records {
+		if !rec.hasResult() && (t.Hang != "" || t.Crash != "") {
+			continue // That end is the finding.
+		}
+		call := sent.Call{ID: rec.ID, Driven: true}
+		if rec.hasResult() {
+			call.TimeUs = rec.reported.UnixMicro()
+		}
+		err := r.resultOf(rec)
+		if err != nil {
+			call.Failed = true
+			call.Error = err.Error()
+		}
+		switch {
+		case err == nil && !rec.hasResult():
+			t.Unreported = append(t.Unreported, rec.ID)
+		case err != nil && rec.demand == delivery:
+			t.Failed = append(t.Failed, call)
+		}
+		calls = append(calls, call)
+	}
+	return calls
+}

@@ -1,0 +1,159 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/accident"
+)
+
+const (
+	// The usual partitioners put these keys into different ones of three partitions.
+	key, otherKey = "40", "67"
+	// perCall keeps an adapter's line below the 64 KiB that the readers of Go and asyncio take by default.
+	perCall = 3000
+)
+
+func single(r *Run) {
+	r.warmUp(key)
+	r.settle(r.send(1))
+	r.settle(r.send(1))
+}
+
+func growing(r *Run) {
+	r.warmUp(key)
+	r.demand = anyResult
+	if r.Word == "calls" {
+		r.pace.InCalls = r.measure(1024, r.sendInOneCall)
+	} else {
+		r.pace.Sends = r.measure(4096, r.send)
+	}
+}
+
+func firstCalls(r *Run) {
+	four := r.send(4)
+	r.awaitStart()
+	r.settle(four)
+}
+
+func closeAtOnce(r *Run) { r.send(1) }
+
+func overlapping(r *Run) {
+	r.warmUp(key)
+	var three []*record
+	for range 3 {
+		three = append(three, r.send(1)...)
+		r.sleep(100 * time.Millisecond)
+	}
+	r.settle(three)
+}
+
+func several(r *Run) {
+	r.warmUp(key, otherKey)
+	r.settle(r.call(key, otherKey, key, otherKey))
+}
+
+func connectionReset(r *Run) {
+	r.warmUp(key)
+	reset := r.freezeLeader()
+	unread := r.send(1)
+	r.sleep(2 * time.Second) // No broker can tell when a request has reached a socket that nobody reads.
+	reset()
+	r.settle(unread)
+	r.settle(r.send(1))
+}
+
+func afterRefusal(r *Run) {
+	r.warmUp(key)
+	r.demand = anyResult
+	r.settle(r.send(1))
+	r.sleep(time.Second) // The client handles the error.
+	r.mustDeliverNext("after a refused record")
+	r.settle(r.send(r.Volume))
+}
+
+func lateBrokers(r *Run) {
+	r.stopBrokers()
+	r.sendUntilBrokersReturn()
+	r.mustRecover("after a start without brokers")
+}
+
+func longOutage(r *Run) {
+	r.warmUp(key)
+	r.stopBrokers()
+	r.sendUntilBrokersReturn()
+	r.mustRecover("after a long outage")
+}
+
+func closeInAccident(r *Run) {
+	r.warmUp(key)
+	r.demand = anyResult
+	r.sendIntoAccident()
+}
+
+func closeUnanswered(r *Run) {
+	r.warmUp(key)
+	r.demand = noResult
+	r.sendIntoAccident()
+}
+
+func closePending(r *Run) {
+	r.warmUp(key)
+	r.stopBrokers()
+	r.send(1)
+	r.closeWithoutBrokers()
+}
+
+func closeIdle(r *Run) {
+	r.warmUp(key)
+	r.stopBrokers()
+	r.closeWithoutBrokers()
+}
+
+func closeUnconnected(r *Run) {
+	r.stopBrokers()
+	r.open()
+	r.sleep(r.pace.Start + time.Second) // The client tries to connect.
+	r.closeWithoutBrokers()
+}
+
+func closeAfterBurst(r *Run) {
+	r.warmUp(key)
+	r.demand = anyResult
+	r.send(r.Volume)
+}
+
+func largeCalls(r *Run) {
+	r.warmUp(key)
+	r.demand = anyResult
+	size := min(perCall, max(1, r.Volume/3))
+	r.settle(slices.Concat(r.sendInOneCall(size), r.sendInOneCall(size), r.sendInOneCall(size)))
+	if r.Accident.Kind != accident.WriteRefused { // That is the subject of after-refusal.
+		r.mustRecover("after a burst")
+	}
+}
+
+func burst(r *Run) {
+	r.warmUp(key)
+	r.demand = anyResult
+	r.delayNextRequest(3 * time.Second) // The client fills its batches meanwhile, so the accident meets a full one.
+	r.settle(r.send(r.Volume))
+	r.mustRecover("after a burst")
+}
+
+func flood(r *Run) {
+	r.warmUp(key)
+	r.demand = anyResult
+	r.settle(r.send(r.Volume))
+	r.mustRecover("after a burst")
+}
+
+func longLife(r *Run) {
+	const wave = 5000
+	r.warmUp(key)
+	r.demand = anyResult
+	for left := r.Volume; left > 0; left -= wave {
+		r.settle(r.send(min(wave, left)))
+	}
+	r.mustRecover("after many sends")
+}
