@@ -50,7 +50,7 @@ type Lapse struct {
 func (j *judge) checkTraffic() {
 	t := j.Traffic
 	if t.Crash != "" {
-		j.add(explain(Finding{Kind: Crashed, Row: t.Crash, Story: t.Seen}, Panicked))
+		j.add(explain(Finding{Kind: Crashed, Title: t.Crash, Story: t.Seen}, Panicked))
 	}
 	if t.Hang != "" {
 		j.addHangInTraffic()
@@ -98,7 +98,7 @@ func (j *judge) addLapse(lapse Lapse) {
 // addHangInTraffic counts a hang whether or not the accident has happened.
 func (j *judge) addHangInTraffic() {
 	t := j.Traffic
-	f := Finding{Kind: Hung, Row: "the code " + t.Hang, Story: t.Seen}
+	f := Finding{Kind: Hung, Title: "the code " + t.Hang, Story: t.Seen}
 	switch {
 	case t.IsInClose && t.HasStarted:
 		f = explain(f, StuckInClose)
@@ -129,7 +129,7 @@ func (j *judge) checkUnreported() {
 	records := callsite.Records(lists.Map(some, strconv.Quote), int64(len(ids)), "")
 	j.add(explain(Finding{
 		Kind: Hung, Topic: j.Traffic.Topic, Count: int64(len(ids)), Values: some,
-		Row: "the code closed without an error, but never reported a result for " + records,
+		Title: "the code closed without an error, but never reported a result for " + records,
 	}, NoResult))
 }
 

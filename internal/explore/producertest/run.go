@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
@@ -20,7 +21,7 @@ import (
 // if the code has given up.
 func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 	spec := x.spec(j)
-	if j.leftOut = x.obstacle(spec, j); j.leftOut != (lack{}) || ctx.Err() != nil {
+	if j.leftOut = x.obstacle(spec); j.leftOut != (lack{}) || notify.Closed(ctx.Done()) {
 		return nil
 	}
 	err := x.play(ctx, j, spec, onStart)
@@ -64,7 +65,7 @@ func (x *tester) spec(j *job) run.Spec {
 }
 
 // obstacle returns why a run must be left out, or zero.
-func (x *tester) obstacle(spec run.Spec, j *job) lack {
+func (x *tester) obstacle(spec run.Spec) lack {
 	const aroundOutage = 8 * time.Second // for a client to find its way
 	needed := aroundOutage + spec.Outage + x.pace.Start
 	switch {
@@ -96,7 +97,7 @@ func (x *tester) play(ctx context.Context, j *job, spec run.Spec, onStart func()
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			j.leftOut = cutOff
 		}
-		if ctx.Err() != nil {
+		if notify.Closed(ctx.Done()) {
 			return nil, nil
 		}
 		if err != nil {

@@ -179,7 +179,9 @@ func TestFindingsLeadToTheirCause(t *testing.T) {
 					return nil
 				}
 			},
-			[]change{only("late-brokers")}, "crashed", []string{"Crashed: panic: no brokers", "verdicts_test.go:"},
+			[]change{only("late-brokers")},
+			"crashed",
+			[]string{"Crashed: panic: no brokers", "verdicts_test.go:"},
 		},
 		"a result that never comes": {
 			func(s *shop) {
@@ -189,16 +191,21 @@ func TestFindingsLeadToTheirCause(t *testing.T) {
 					}
 				}
 			},
-			[]change{only("first")}, "hung", []string{`never reported a result for "order-01000002"`},
+			[]change{only("first")},
+			"hung",
+			[]string{`never reported a result for "order-01000002"`},
 		},
 		"a loss behind an accepted error": {
 			with(kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(5*time.Second)),
-			[]change{only("single/unnoticed-crash@2"), accept("undelivered")}, "duplicated", []string{"for 3s"},
+			[]change{only("single/unnoticed-crash@2"), accept("undelivered")},
+			"duplicated",
+			[]string{"for 3s"},
 		},
 		"a gap": {
 			safe,
 			[]change{only("single/leader-moves"), declare(cluster.Topic{ReplicationFactor: 1}), accept("unsafe"), failOnUntested},
-			"untested", []string{"single/leader-moves@2, because the topic has only one replica"},
+			"untested",
+			[]string{"single/leader-moves@2, because the topic has only one replica"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
