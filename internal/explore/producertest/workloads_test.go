@@ -34,7 +34,7 @@ var mistakes = map[string]struct {
 	"close-at-once":     {"close-at-once/try-1", "undelivered", flushesOnlyIfConnected},
 	"overlapping":       {"overlapping/no-leader@2", "undelivered", refusesThirdWaitingSend},
 	"several":           {"several/write-refused", "lost", ignoresErrorsOfOtherKeys},
-	"connection-reset":  {"connection-reset", "hung", hangsAfter(isReset)},
+	"connection-reset":  {"connection-reset", "hung", waitsAndHangsAfterReset},
 	"after-refusal":     {"after-refusal/write-refused@2/6", "unrecovered", keepsItsError},
 	"late-brokers":      {"late-brokers", "unrecovered", keepsFailedConnect},
 	"long-outage":       {"long-outage", "unrecovered", stopsReconnecting},
@@ -119,9 +119,11 @@ func connectsLazily(s *shop) {
 }
 
 func flushesOnlyIfConnected(s *shop) {
-	s.opts = append(s.opts, kgo.ProducerLinger(10*time.Millisecond))
+	const connecting = 10 * time.Millisecond
+	opened := time.Now()
+	s.opts = append(s.opts, kgo.ProducerLinger(2*connecting))
 	s.close = func() error {
-		if s.delivered.Load() == 0 {
+		if time.Since(opened) < connecting {
 			s.client.Close()
 			return nil
 		}
@@ -160,7 +162,11 @@ type requestHook func(key int16, e kgo.BrokerE2E)
 
 func (h requestHook) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, e kgo.BrokerE2E) { h(key, e) }
 
-func isReset(e kgo.BrokerE2E) bool { return socket.Is(e.ReadErr, syscall.ECONNRESET) }
+// waitsAndHangsAfterReset has one request in flight. With more, any crash of the leader can reset the connection.
+func waitsAndHangsAfterReset(s *shop) {
+	waits(s)
+	hangsAfter(func(e kgo.BrokerE2E) bool { return socket.Is(e.ReadErr, syscall.ECONNRESET) })(s)
+}
 
 func isTimeout(e kgo.BrokerE2E) bool { return e.ReadErr != nil && e.DurationE2E() > 15*time.Second }
 
