@@ -25,9 +25,13 @@ var subjects = map[string]func(*testing.T){
 	"fire-and-forget": testKind(fireAndForget, options{Skip: []string{"write-refused"}}),
 	"ignored errors":  testKind(fireAndForget, options{}),
 	"panic":           testKind(panicking, options{}),
-	"no send":         testKind(func(*shop, *minikafka.Producer) {}, options{}),
-	"virtual time":    testKind(waiting, options{VirtualTime: true}),
-	"outage":          testKind(waiting, options{Outage: time.Second}),
+	"twice": func(t *testing.T) {
+		testShop(t)
+		testShop(t)
+	},
+	"no send":      testKind(func(*shop, *minikafka.Producer) {}, options{}),
+	"virtual time": testKind(waiting, options{VirtualTime: true}),
+	"outage":       testKind(waiting, options{Outage: time.Second}),
 }
 
 const subjectEnv = "MINIKAFKA_TEST_SUBJECT"
@@ -103,5 +107,6 @@ func TestMistakesInTheTest(t *testing.T) {
 	} {
 		expect(t, subject, nil, false, want)
 	}
+	expect(t, "twice", []string{"-test.run=TestShop/first/healthy"}, false, "only once")
 	expect(t, "waiting", []string{"-test.run=TestShop/sinlge"}, false, "-run names no run")
 }

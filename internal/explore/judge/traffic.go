@@ -42,7 +42,7 @@ type Lapse struct {
 	// When completes "gets no more records ...".
 	When     string
 	Attempts int
-	// Error is that of the last attempt.
+	// Error is the last one of the attempts, or "" if none has failed.
 	Error string
 }
 
@@ -83,13 +83,17 @@ func (j *judge) checkFailedInTraffic() {
 }
 
 func (j *judge) addLapse(lapse Lapse) {
-	attempts := "the next send"
-	if lapse.Attempts > 1 {
-		attempts = fmt.Sprintf("%d sends failed, and the last one", lapse.Attempts)
+	why := fmt.Sprintf("the next send returned %.200q", lapse.Error)
+	switch {
+	case lapse.Error == "" && j.verdict.has(audit.Lost, ""): // The loss says more.
+		return
+	case lapse.Error == "":
+		why = fmt.Sprintf("none of the next %d sends arrived before the code was closed", lapse.Attempts)
+	case lapse.Attempts > 1:
+		why = fmt.Sprintf("none of the next %d sends arrived. The last error was %.200q", lapse.Attempts, lapse.Error)
 	}
 	f := explain(Finding{
-		Kind: Unrecovered, Topic: j.Traffic.Topic, Row: "gets no more records " + lapse.When,
-		Why: fmt.Sprintf("The cluster was healthy, but %s returned %.200q", attempts, lapse.Error),
+		Kind: Unrecovered, Topic: j.Traffic.Topic, Row: "gets no more records " + lapse.When, Why: "The cluster was healthy, but " + why,
 	}, StaysBroken)
 	f.Mistake.Remedy = lapse.When
 	j.add(f)

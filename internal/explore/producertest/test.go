@@ -122,7 +122,7 @@ func (x *tester) runPhases(ctx context.Context) error {
 	if err := x.runAll(ctx, x.jobs[:1]); err != nil || first.ended == nil {
 		return err
 	}
-	if o := first.outcome; o.Hang != "" || o.Crash != "" || o.Stored == 0 {
+	if o := first.outcome; o.Hang != "" || o.Crash != "" || first.partitions == 0 {
 		for _, j := range x.jobs[1:] {
 			j.leftOut = firstHasFailed
 		}

@@ -3,6 +3,7 @@ package producertest_test
 import (
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,19 +84,21 @@ func TestCorrectShopsPass(t *testing.T) {
 		sample, exceptions change
 		says               string
 	}{
-		"asynchronous":      {safe, skip("flood", "long-life", "large-calls", "burst"), skip(), "the close waited until the brokers returned"},
-		"waits":             {waits, only("single/no-leader", "burst/leader-moves"), skip(), ""},
-		"is slow":           {takes(7 * time.Second), only("single/pause", "flood"), skip(), ""},
-		"holds a batch":     {holds(100), only("several", "after-refusal", "long-outage", "close-idle"), skip(), "the code held the records back"},
-		"holds all":         {holds(workload.MaxVolume), only("single/pause", "late-brokers"), skip(), ""},
-		"has a small queue": {hasSmallQueue, only("flood/no-leader@2/2000", "close-after-burst/healthy/1000"), skip(), ""},
-		"refuses to start":  {func(s *shop) { s.open = s.ping }, withoutBrokers, skip(), "did not start without brokers"},
-		"waits to start":    {func(s *shop) { s.open = s.awaitBrokers }, withoutBrokers, skip(), ""},
-		"closes in 29 s":    {closesIn(29 * time.Second), only("close-idle"), skip(), ""},
-		"gives up":          {func(s *shop) { s.close = func() error { return s.flushFor(20 * time.Second) } }, withoutBrokers, skip(), "ended with an error"},
-		"reports late":      {reportsAfterClose, only("close-at-once", "single/write-refused"), skip(), ""},
-		"fires and forgets": {firesAndForgets, only("close-in-accident", "close-pending"), skip("write-refused"), ""},
-		"is restarted":      {keepsItsError, only("after-refusal/write-refused@2/6"), accept("unrecovered"), ""},
+		"asynchronous":       {safe, skip("flood", "long-life", "large-calls", "burst"), skip(), "the close waited until the brokers returned"},
+		"waits":              {waits, only("single/no-leader", "burst/leader-moves"), skip(), ""},
+		"is slow":            {takes(7 * time.Second), only("single/pause", "flood"), skip(), ""},
+		"holds a batch":      {holds(100), only("several", "after-refusal", "long-outage", "close-idle"), skip(), "the code held the records back"},
+		"holds all":          {holds(workload.MaxVolume), only("single/pause", "late-brokers"), skip(), ""},
+		"has a small queue":  {hasSmallQueue, only("flood/no-leader@2/2000", "close-after-burst/healthy/1000"), skip(), ""},
+		"refuses to start":   {func(s *shop) { s.open = s.ping }, withoutBrokers, skip(), "did not start without brokers"},
+		"waits to start":     {func(s *shop) { s.open = s.awaitBrokers }, withoutBrokers, skip(), ""},
+		"closes in 29 s":     {closesIn(29 * time.Second), only("close-idle"), skip(), ""},
+		"gives up":           {func(s *shop) { s.close = func() error { return s.flushFor(20 * time.Second) } }, withoutBrokers, skip(), "ended with an error"},
+		"reports late":       {reportsAfterClose, only("close-at-once", "single/write-refused"), skip(), ""},
+		"fires and forgets":  {firesAndForgets, only("close-in-accident", "close-pending"), skip("write-refused"), ""},
+		"flushes on a timer": {holdsAndGivesUp, only("long-outage", "close-idle", "close-in-accident/no-leader"), skip(), ""},
+		"has ids of its own": {addsOwnID, only("first"), skip(), ""},
+		"is restarted":       {keepsItsError, only("after-refusal/write-refused@2/6"), accept("unrecovered"), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -135,6 +138,91 @@ func holds(size int) habit {
 				_ = s.close()
 			}
 		}
+	}
+}
+
+// holdsAndGivesUp sends its records every 9 s, and gives up on them after 20 s.
+func holdsAndGivesUp(s *shop) {
+	var flushes sync.WaitGroup
+	previous := make(chan struct{})
+	close(previous)
+	s.send = func(records []workload.Record) {
+		turn, done := previous, make(chan struct{})
+		previous = done
+		flushes.Go(func() {
+			defer close(done)
+			time.Sleep(9 * time.Second)
+			<-turn
+			for end := time.Now().Add(20 * time.Second); s.ping() != nil; time.Sleep(time.Second) {
+				if time.Now().After(end) {
+					s.answer(records, errShop)
+					return
+				}
+			}
+			s.produce(records)
+		})
+	}
+	s.close = func() error {
+		flushes.Wait()
+		return s.client.Flush(s.ctx)
+	}
+}
+
+func addsOwnID(s *shop) {
+	s.send = func(records []workload.Record) {
+		s.answer(records, s.client.ProduceSync(s.ctx, kgo.KeyStringRecord("order-20260101", records[0].ID)).FirstErr())
+	}
+}
+
+// losesItsSender queues all records after the first error, and sends them only in its close.
+func losesItsSender(s *shop) {
+	var hasFailed atomic.Bool
+	var queue []workload.Record
+	s.report = func(r workload.Record, err error) {
+		hasFailed.CompareAndSwap(false, err != nil)
+		s.to.Result(r.ID, err)
+	}
+	s.send = func(records []workload.Record) {
+		if hasFailed.Load() {
+			queue = append(queue, records...)
+			return
+		}
+		s.produce(records)
+	}
+	s.close = func() error {
+		s.produce(queue)
+		return s.client.Flush(s.ctx)
+	}
+}
+
+func failsSlowlyAfter(records int64) habit {
+	return func(s *shop) {
+		s.send = func(some []workload.Record) {
+			if s.delivered.Load()+s.unanswered.Load() < records {
+				s.produce(some)
+				return
+			}
+			time.Sleep(3 * time.Second)
+			s.answer(some, errShop)
+		}
+	}
+}
+
+func dropsWithoutBrokers(s *shop) {
+	s.send = func(records []workload.Record) {
+		if s.ping() == nil {
+			s.produce(records)
+		}
+	}
+}
+
+func TestSlowFailuresEndTheRun(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, failsSlowlyAfter(10), only("flood/no-leader@2/10000"))
+	mustFind(t, r, "hung")
+	mustSay(t, r, errShop.Error())
+	if r.Took > 3*time.Minute {
+		t.Errorf("the test has taken %v", r.Took)
 	}
 }
 
@@ -201,6 +289,10 @@ func TestFindingsLeadToTheirCause(t *testing.T) {
 			"duplicated",
 			[]string{"for 3s"},
 		},
+		"a sender that has died": {
+			losesItsSender, []change{only("after-refusal/write-refused@2/6")}, "unrecovered", []string{"sends arrived before the code was closed"},
+		},
+		"a record that is dropped in an outage": {dropsWithoutBrokers, []change{only("long-outage")}, "lost", []string{"without a result for"}},
 		"a gap": {
 			safe,
 			[]change{only("single/leader-moves"), declare(cluster.Topic{ReplicationFactor: 1}), accept("unsafe"), failOnUntested},

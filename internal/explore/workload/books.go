@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // demand says what is a correct result for a record.
@@ -17,15 +19,17 @@ const (
 	delivery demand = iota
 	// anyResult also allows other errors, because a queue may be full, and a close may give up.
 	anyResult
+	// loggedError also allows success for a record that is lost in a long outage, if the code is known to only log its errors.
+	loggedError
 	// noResult also lets a close give up in silence, because the outage is longer than the rules ask code to wait.
 	noResult
 )
 
 type record struct {
 	Record
-	demand demand
 
 	// books.mu guards the following.
+	demand   demand
 	isStored bool
 	reported time.Time
 	err      error
@@ -48,7 +52,7 @@ type books struct {
 	// queue has the calls that the code has yet to get. isClosing is set if the close follows them.
 	queue     [][]*record
 	isClosing bool
-	// progress counts all changes of the books.
+	// progress counts the changes of the books, apart from failed sends. Code can go on with those for hours.
 	progress        int
 	results, stored int
 	// announcedStart is set if Started has said that the code has started.
@@ -108,6 +112,17 @@ func (b *books) ask(calls int, keys []string, d demand) []*record {
 	return b.records[first:]
 }
 
+// relax lowers the demand for the records that the code still holds.
+func (b *books) relax(d demand) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, r := range b.records {
+		if !r.isSettled() {
+			r.demand = max(r.demand, d)
+		}
+	}
+}
+
 // askToClose queues the close. It returns the number of records that are not settled.
 func (b *books) askToClose() (pending int) {
 	b.mu.Lock()
@@ -133,7 +148,6 @@ func (b *books) take() (call []Record, isClosing bool) {
 		call = append(call, r.Record)
 	}
 	b.queue = b.queue[1:]
-	b.noteProgress()
 	return call, false
 }
 
@@ -169,7 +183,10 @@ func (b *books) Result(id string, err error) bool {
 		r.err = err
 		b.results++
 		b.hasStarted = true
-		b.noteProgress()
+		if err == nil {
+			b.progress++
+		}
+		wake(b.changed)
 	case err == nil:
 		r.err = nil
 	}
@@ -187,26 +204,40 @@ func (b *books) Ended(err error) {
 	}
 }
 
-// noteStored notes each id in the key, the value or a header of a stored record.
-func (b *books) noteStored(text []byte) {
+// noteStored notes the ids in the key, the value and the headers of a stored record.
+func (b *books) noteStored(stored *cluster.Record) {
+	ids := appendIDs(appendIDs(nil, stored.Key), stored.Value)
+	for _, h := range stored.Headers {
+		ids = appendIDs(ids, h.Value)
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for {
-		at := bytes.Index(text, []byte(idPrefix))
-		if at < 0 || at+idLength > len(text) {
-			return
-		}
-		id := string(text[at : at+idLength])
-		text = text[at+len(idPrefix):]
+	isOwn := false
+	for _, id := range ids {
 		r := b.find(id)
-		switch {
-		case r == nil && strings.Trim(id[len(idPrefix):], "0123456789") == "":
-			b.stranger = id
-		case r != nil && !r.isStored:
+		isOwn = isOwn || r != nil
+		if r != nil && !r.isStored {
 			r.isStored = true
 			b.stored++
 			b.hasStarted = true
 			b.noteProgress()
 		}
+	}
+	if !isOwn && len(ids) > 0 { // Beside one of this run, such a text is the code's own.
+		b.stranger = ids[0]
+	}
+}
+
+// appendIDs appends the parts of a text that look like an id.
+func appendIDs(ids []string, text []byte) []string {
+	for {
+		at := bytes.Index(text, []byte(idPrefix))
+		if at < 0 || at+idLength > len(text) {
+			return ids
+		}
+		if id := string(text[at : at+idLength]); strings.Trim(id[len(idPrefix):], "0123456789") == "" {
+			ids = append(ids, id)
+		}
+		text = text[at+len(idPrefix):]
 	}
 }

@@ -37,7 +37,8 @@ func (r *Run) close() (pending int, took time.Duration) {
 	}
 	took = time.Since(begun)
 	if r.isFirst() {
-		r.pace.Holds = pending > 0 && took < quickClose
+		r.pace.Lags = pending > 0
+		r.pace.Holds = r.pace.Lags && took < quickClose
 	}
 	if r.hang == nil {
 		r.awaitFor(lateResults, func() bool { return r.results == len(r.records) || r.endErr != nil })

@@ -38,7 +38,7 @@ func (r *Run) lastPartition() int32 {
 	return 0
 }
 
-// stopBrokers crashes all brokers. During the outage, the code may fail its sends, or give up on them in its close.
+// stopBrokers crashes all brokers. The code may fail its sends during the outage.
 func (r *Run) stopBrokers() {
 	outage := LongOutage
 	isOpen := r.places != nil
@@ -53,7 +53,7 @@ func (r *Run) stopBrokers() {
 	}
 	r.fault = fmt.Sprint("all brokers are down for ", LongOutage)
 	r.outageEnd = time.Now().Add(outage)
-	r.demand = noResult
+	r.allow(loggedError)
 	if isOpen {
 		r.sleep(time.Second) // The client notices the outage.
 	}
@@ -85,9 +85,10 @@ func (r *Run) sendUntilBrokersReturn() {
 }
 
 // closeWithoutBrokers requires that the code ends during the outage. It may wait for the brokers if it has records left to
-// send, or if it is still in its start.
+// send, or if it is still in its start. It may also give up on those records.
 func (r *Run) closeWithoutBrokers() {
 	defer r.restartBrokers()
+	r.allow(noResult)
 	pending := r.askToClose()
 	hasStarted := r.wait(func() bool { return r.hasStarted || r.hasEnded }, r.isOutageOver)
 	switch {

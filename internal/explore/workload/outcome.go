@@ -13,8 +13,8 @@ import (
 // Outcome is what a run has shown, besides its calls of Sent.
 type Outcome struct {
 	judge.Traffic
-	// Records is the number of all records. The code has reported Results of them, and Stored were seen in the topic.
-	Records, Results, Stored int
+	// Records is the number of all records. The code has reported Results of them.
+	Records, Results int
 	// Stranger is an id of another run that the topic has got, or "".
 	Stranger string
 	// Output is that of a [Process].
@@ -46,7 +46,6 @@ func (r *Run) outcome() (Outcome, []sent.Call) {
 	defer r.mu.Unlock()
 	o.Records = len(r.records)
 	o.Results = r.results
-	o.Stored = r.stored
 	o.Stranger = r.stranger
 	o.Pace.AnnouncesStart = r.announcedStart
 	o.HasStarted = r.hasStarted
@@ -54,8 +53,8 @@ func (r *Run) outcome() (Outcome, []sent.Call) {
 		r.endErr = cmp.Or(r.endErr, errEarly)
 	}
 	hasRefused := r.describeEnd(&o, hadFault)
-	if !hasRefused && r.hang == nil && o.Crash == "" {
-		o.Unrecovered = r.lapses()
+	if !hasRefused && o.Crash == "" {
+		r.describeRecovery(&o)
 	}
 	return o, r.calls(&o.Traffic)
 }
@@ -93,7 +92,7 @@ func (r *Run) describeEnd(o *Outcome, hadFault bool) (hasRefused bool) {
 func (r *Run) resultOf(rec *record) error {
 	mayGiveUp := rec.demand == noResult && r.endErr == nil
 	switch {
-	case rec.hasResult() && rec.err == nil && rec.demand == noResult && r.OnlyLogsErrors:
+	case rec.hasResult() && rec.err == nil && rec.demand >= loggedError && r.OnlyLogsErrors:
 		return errGivenUp
 	case rec.hasResult():
 		return rec.err
@@ -103,15 +102,24 @@ func (r *Run) resultOf(rec *record) error {
 	return r.endErr
 }
 
-// lapses returns the duties whose attempts have all failed.
-func (r *Run) lapses() (all []judge.Lapse) {
-	for _, d := range r.duties {
-		if !slices.ContainsFunc(d.attempts, func(a *record) bool { return r.resultOf(a) == nil }) {
-			last := d.attempts[len(d.attempts)-1]
-			all = append(all, judge.Lapse{When: d.when, Attempts: len(d.attempts), Error: r.resultOf(last).Error()})
+// describeRecovery notes the lapses, unless they follow from a hang. A held record that has failed was only one attempt.
+func (r *Run) describeRecovery(o *Outcome) {
+	for _, a := range r.lapses {
+		lapse := judge.Lapse{When: a.when, Attempts: len(a.records)}
+		for _, rec := range a.records {
+			if err := r.resultOf(rec); err != nil && (rec.hasResult() || r.hang == nil) {
+				lapse.Error = err.Error()
+			}
+		}
+		if lapse.Error != "" || r.hang == nil {
+			o.Unrecovered = append(o.Unrecovered, lapse)
 		}
 	}
-	return all
+	for _, a := range r.held {
+		if r.resultOf(a.records[len(a.records)-1]) != nil {
+			o.Gaps = append(o.Gaps, heldBack(a.when))
+		}
+	}
 }
 
 // calls returns the calls of Sent, and notes the records that lack the result which they need.

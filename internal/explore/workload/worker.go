@@ -74,11 +74,7 @@ func (r *Run) follow() {
 			notify.Sleep(r.ctx, 100*time.Millisecond)
 		}
 		for i := range some {
-			r.noteStored(some[i].Key)
-			r.noteStored(some[i].Value)
-			for _, h := range some[i].Headers {
-				r.noteStored(h.Value)
-			}
+			r.noteStored(&some[i])
 		}
 	}
 }

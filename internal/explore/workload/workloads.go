@@ -22,7 +22,7 @@ func single(r *Run) {
 
 func growing(r *Run) {
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	if r.Word == "calls" {
 		r.pace.InCalls = r.measure(1024, r.sendInOneCall)
 	} else {
@@ -65,11 +65,13 @@ func connectionReset(r *Run) {
 
 func afterRefusal(r *Run) {
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	r.settle(r.send(1))
 	r.sleep(time.Second) // The client handles the error.
 	r.mustDeliverNext("after a refused record")
-	r.settle(r.send(r.Volume))
+	if len(r.lapses) == 0 {
+		r.settle(r.send(r.Volume))
+	}
 }
 
 func lateBrokers(r *Run) {
@@ -87,13 +89,13 @@ func longOutage(r *Run) {
 
 func closeInAccident(r *Run) {
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	r.sendIntoAccident()
 }
 
 func closeUnanswered(r *Run) {
 	r.warmUp(key)
-	r.demand = noResult
+	r.allow(noResult)
 	r.sendIntoAccident()
 }
 
@@ -119,13 +121,13 @@ func closeUnconnected(r *Run) {
 
 func closeAfterBurst(r *Run) {
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	r.send(r.Volume)
 }
 
 func largeCalls(r *Run) {
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	size := min(perCall, max(1, r.Volume/3))
 	r.settle(slices.Concat(r.sendInOneCall(size), r.sendInOneCall(size), r.sendInOneCall(size)))
 	if r.Accident.Kind != accident.WriteRefused { // That is the subject of after-refusal.
@@ -135,7 +137,7 @@ func largeCalls(r *Run) {
 
 func burst(r *Run) {
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	r.delayNextRequest(3 * time.Second) // The client fills its batches meanwhile, so the accident meets a full one.
 	r.settle(r.send(r.Volume))
 	r.mustRecover("after a burst")
@@ -143,7 +145,7 @@ func burst(r *Run) {
 
 func flood(r *Run) {
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	r.settle(r.send(r.Volume))
 	r.mustRecover("after a burst")
 }
@@ -151,7 +153,7 @@ func flood(r *Run) {
 func longLife(r *Run) {
 	const wave = 5000
 	r.warmUp(key)
-	r.demand = anyResult
+	r.allow(anyResult)
 	for left := r.Volume; left > 0; left -= wave {
 		r.settle(r.send(min(wave, left)))
 	}

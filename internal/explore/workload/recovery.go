@@ -1,0 +1,90 @@
+package workload
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/explore/report"
+)
+
+// attempts are the sends with which the code had to show that it has recovered.
+type attempts struct {
+	// when completes "gets no more records ...".
+	when    string
+	records []*record
+}
+
+// mustRecover requires that a record is stored again. The code may back off or reconnect, so it gets attempts until the Patience ends.
+func (r *Run) mustRecover(when string) {
+	r.await(r.quiet(), func() bool { return !r.Accident.Status().UnderWay })
+	r.attempt(when, math.MaxInt)
+}
+
+// mustDeliverNext also requires that no attempt fails, because more attempts can hide a client that fails every other
+// record. Transactions with librdkafka need two, also on Apache Kafka.
+func (r *Run) mustDeliverNext(when string) {
+	isLibrdkafka := func(client string) bool {
+		return strings.Contains(client, "rdkafka") || strings.Contains(client, "confluent")
+	}
+	switch {
+	case !r.Accident.Status().Begun: // The next record may share its batch with the refused one.
+		r.gaps = append(r.gaps, heldBack(when))
+	case r.usesTransactions() && slices.ContainsFunc(r.Trace().Clients, isLibrdkafka):
+		r.attempt(when, 1)
+	default:
+		r.attempt(when, 0)
+	}
+}
+
+func (r *Run) usesTransactions() bool { return r.Trace().Count("EndTxn") > 0 }
+
+func heldBack(when string) report.Gap {
+	return report.Gap{What: "recovery " + when, Why: "the code held the records back", Remedy: "Let it send them within a second in this test."}
+}
+
+// attempt sends a record every second until one is stored. It notes a lapse if more than some fail, or if the topic gets nothing for too long.
+func (r *Run) attempt(when string, mayFail int) {
+	a := attempts{when: when}
+	// A transaction that an earlier producer has left open hides the records of later ones.
+	trustsResults := r.usesTransactions()
+	hasArrived := func(rec *record) bool { return rec.isStored || (trustsResults && rec.hasResult() && rec.err == nil) }
+	var end time.Time
+	for stored := -1; ; r.sleep(time.Second) {
+		last := r.send(1)
+		a.records = append(a.records, last...)
+		r.settle(last)
+
+		r.mu.Lock()
+		isDone := slices.ContainsFunc(a.records, hasArrived)
+		failures := countFailures(a.records)
+		isHeld := r.pace.Lags && last[0].err == nil && !r.hasEnded
+		if r.stored != stored { // The attempts may be waiting behind a burst.
+			stored = r.stored
+			end = time.Now().Add(r.Patience)
+		}
+		r.mu.Unlock()
+
+		switch {
+		case isDone:
+			return
+		case isHeld:
+			r.held = append(r.held, a)
+			return
+		case failures > mayFail || r.isOver() || time.Now().After(end):
+			r.lapses = append(r.lapses, a)
+			return
+		}
+	}
+}
+
+// countFailures is called with mu.
+func countFailures(some []*record) (n int) {
+	for _, rec := range some {
+		if rec.err != nil {
+			n++
+		}
+	}
+	return n
+}
