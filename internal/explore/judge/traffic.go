@@ -8,7 +8,6 @@ import (
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/audit/sent"
-	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -33,8 +32,10 @@ type Traffic struct {
 	// Crash is an end that no fault explains. IsPanic is set if no fault could, as after a signal.
 	Crash   string
 	IsPanic bool
-	// Seen says where the code has hung or crashed.
-	Seen []string
+	// HasQuit is set if the code has ended before it was asked to close.
+	HasQuit bool
+	// Seen says where the code has hung or crashed. Remarks help to understand its other findings.
+	Seen, Remarks []string
 }
 
 // Lapse is a failure to deliver although the cluster was healthy again.
@@ -62,6 +63,11 @@ func (j *judge) checkTraffic() {
 		j.addLapse(lapse)
 	}
 	j.checkUnreported()
+	for i := range j.verdict.Findings {
+		if f := &j.verdict.Findings[i]; f.Title == "" {
+			f.Story = slices.Concat(f.Story, t.Remarks)
+		}
+	}
 }
 
 func (j *judge) checkFailedInTraffic() {
@@ -92,9 +98,13 @@ func (j *judge) addLapse(lapse Lapse) {
 	case lapse.Attempts > 1:
 		why = fmt.Sprintf("none of the next %d sends arrived. The last error was %.200q", lapse.Attempts, lapse.Error)
 	}
-	f := explain(Finding{
-		Kind: Unrecovered, Topic: j.Traffic.Topic, Row: "gets no more records " + lapse.When, Why: "The cluster was healthy, but " + why,
-	}, StaysBroken)
+	f := Finding{Kind: Unrecovered, Topic: j.Traffic.Topic, Row: "gets no more records " + lapse.When}
+	if j.Traffic.HasQuit {
+		j.add(explain(f, Quits))
+		return
+	}
+	f.Why = "The cluster was healthy, but " + why
+	f = explain(f, StaysBroken)
 	f.Mistake.Remedy = lapse.When
 	j.add(f)
 }
@@ -117,16 +127,10 @@ func (j *judge) addHangInTraffic() {
 	j.add(f)
 }
 
-// checkUnreported finds the sends that never get a result. The audit has counted them as successful.
+// checkUnreported finds the sends that never get a result. The audit has counted them as successful, so a loss says more.
 func (j *judge) checkUnreported() {
 	ids := j.Traffic.Unreported
-	if len(ids) == 0 {
-		return
-	}
-	isLoss := func(f Finding) bool { return KnownAs(f.Kind) == audit.Lost }
-	if i := slices.IndexFunc(j.verdict.Findings, isLoss); i >= 0 {
-		f := &j.verdict.Findings[i]
-		f.Story = append(slices.Clip(f.Story), "the code closed without an error, and without a result for "+english.Plural(len(ids), "record"))
+	if len(ids) == 0 || j.verdict.has(audit.Lost, "") {
 		return
 	}
 	some := ids[:min(len(ids), valuesKept)]

@@ -55,20 +55,21 @@ func (j *job) lack() lack {
 // conclude sums up the runs. undecided is why the test has ended early, or nil.
 func (x *tester) conclude(undecided error) *Report {
 	merged := report.New()
-	r := &Report{Topic: x.Topic, merged: merged, isReplay: len(x.Only) > 0 && len(x.jobs) == 2}
-	for _, j := range x.jobs {
-		if j.ended != nil {
-			merged.Runs = append(merged.Runs, j.ended)
-			r.addToRow(j)
-		}
+	r := &Report{Topic: x.Topic, Runs: []*report.Run{}, merged: merged, isReplay: len(x.Only) > 0 && len(x.jobs) == 2}
+	ended, _ := split(x.jobs, func(j *job) bool { return j.ended != nil })
+	for _, j := range ended {
+		r.Runs = append(r.Runs, j.ended)
+		r.addToRow(j)
 	}
+	// The first run with a mistake explains it, and one without a fault does that best.
+	healthy, others := split(ended, func(j *job) bool { return j.ended.Scenario.Faultless() && j.outcome.Fault == "" })
+	merged.Runs = lists.Map(slices.Concat(healthy, others), func(j *job) *report.Run { return j.ended })
 	merged.Conclude()
-	if undecided == nil && len(merged.Runs) > 0 {
+	if undecided == nil && len(ended) > 0 {
 		r.Settings = x.settings(x.first.Sends[x.Topic].Settings)
 		r.Notes = x.notes()
 		merged.AddGaps(x.gaps(), x.rules)
 	}
-	r.Runs = merged.Runs
 	r.Findings = merged.Findings
 	r.Untested = merged.Untested
 	if err := cmp.Or(undecided, x.lackOfEvidence()); err != nil && (undecided != nil || !r.Fails()) {

@@ -66,7 +66,8 @@ func (x *tester) diagnoseFirst(o *workload.Outcome, result *run.Result) (problem
 }
 
 func (x *tester) neverConnected() string {
-	return "The code never connected to its cluster. " + x.giveEachItsOwn()
+	return "The code never connected to its cluster. Unless it has failed before that, check that it uses " +
+		x.option("the addresses of the cluster that open gets.", "the brokers in $KAFKA_BOOTSTRAP_SERVERS.")
 }
 
 func (x *tester) giveEachItsOwn() string {

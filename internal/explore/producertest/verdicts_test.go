@@ -293,6 +293,20 @@ func TestFindingsLeadToTheirCause(t *testing.T) {
 			losesItsSender, []change{only("after-refusal/write-refused@2/6")}, "unrecovered", []string{"sends arrived before the code was closed"},
 		},
 		"a record that is dropped in an outage": {dropsWithoutBrokers, []change{only("long-outage")}, "lost", []string{"without a result for"}},
+		"an error after a success":              {firesAndForgets, []change{only("single/write-refused@1")}, "lost", []string{"both success and an error for 1 record"}},
+		"an error that ends the program": {
+			func(s *shop) {
+				s.report = func(r workload.Record, err error) {
+					if err != nil {
+						s.to.Ended(errShop)
+					}
+					s.to.Result(r.ID, err)
+				}
+			},
+			[]change{only("after-refusal/write-refused@2/6")},
+			"unrecovered",
+			[]string{"ended before it was asked to close: the shop has failed", "does not end the program"},
+		},
 		"a gap": {
 			safe,
 			[]change{only("single/leader-moves"), declare(cluster.Topic{ReplicationFactor: 1}), accept("unsafe"), failOnUntested},

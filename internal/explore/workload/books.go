@@ -55,6 +55,8 @@ type books struct {
 	// progress counts the changes of the books, apart from failed sends. Code can go on with those for hours.
 	progress        int
 	results, stored int
+	// contradicted counts the results that differ from an earlier one for the same record.
+	contradicted int
 	// announcedStart is set if Started has said that the code has started.
 	hasStarted, announcedStart bool
 	// hasEndedEarly is set if the code has ended before it was asked to close.
@@ -187,8 +189,9 @@ func (b *books) Result(id string, err error) bool {
 			b.progress++
 		}
 		wake(b.changed)
-	case err == nil:
+	case (err == nil) != (r.err == nil):
 		r.err = nil
+		b.contradicted++
 	}
 	return true
 }

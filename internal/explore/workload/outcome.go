@@ -3,9 +3,11 @@ package workload
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 )
@@ -28,7 +30,7 @@ type Outcome struct {
 }
 
 var (
-	errEarly   = errors.New("the code ended before it was asked to close")
+	errEarly   = errors.New("it ended without an error, but too early")
 	errGivenUp = errors.New("the code gave up without a result")
 )
 
@@ -49,14 +51,30 @@ func (r *Run) outcome() (Outcome, []sent.Call) {
 	o.Stranger = r.stranger
 	o.Pace.AnnouncesStart = r.announcedStart
 	o.HasStarted = r.hasStarted
-	if r.hang == nil && r.hasEndedEarly {
+	if o.HasQuit = r.hang == nil && r.hasEndedEarly; o.HasQuit {
 		r.endErr = cmp.Or(r.endErr, errEarly)
 	}
 	hasRefused := r.describeEnd(&o, hadFault)
 	if !hasRefused && o.Crash == "" {
 		r.describeRecovery(&o)
 	}
-	return o, r.calls(&o.Traffic)
+	calls := r.calls(&o.Traffic)
+	o.Remarks = r.remarks(&o.Traffic)
+	return o, calls
+}
+
+// remarks say how the code has reported, if that can explain a finding.
+func (r *Run) remarks(t *judge.Traffic) (all []string) {
+	if n := len(t.Unreported); n > 0 {
+		all = append(all, "the code closed without an error, and without a result for "+english.Plural(n, "record"))
+	}
+	if r.contradicted > 0 {
+		all = append(all, "the code reported both success and an error for "+english.Plural(r.contradicted, "record")+", which counts as success")
+	}
+	if t.HasQuit {
+		all = append(all, fmt.Sprintf("the code ended before it was asked to close: %.300v", r.endErr))
+	}
+	return all
 }
 
 // describeEnd notes a hang or a crash, and reports whether the code has refused to start. An error at the end is correct
