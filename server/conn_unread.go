@@ -12,8 +12,8 @@ import (
 	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
-// insideField is the hidden field of a [Server].
-type insideField = hidden.Field[inside.Broker] //nolint:unused // hidden.Of reaches it.
+// insideField holds the [inside.Broker] of a [Server].
+type insideField = hidden.Field //nolint:unused // Package hidden reaches it.
 
 // insideView implements [inside.Broker]. It is a type of its own so that these methods are not public.
 type insideView struct{ server *Server }
@@ -21,7 +21,7 @@ type insideView struct{ server *Server }
 func (v insideView) Awaited(ctx context.Context, group string) map[string]time.Duration {
 	r := &broker.Request{Ctx: ctx, Broker: v.server.Broker}
 	left, _ := broker.ReadGroups(r, r.Broker.GroupPartition(group), func(s *groups.Shard, _ int64) (map[string]time.Duration, error) {
-		return (*hidden.Of(s))(group), nil
+		return hidden.Get[inside.Awaited](s)(group), nil
 	})
 	return left // After an error, another broker coordinates the group.
 }

@@ -34,7 +34,7 @@ type Server struct {
 
 	unknownTopics clientlog.UnknownTopics
 	errors        clientlog.Errors
-	insideField   //nolint:unused // hidden.Of reaches it.
+	insideField   //nolint:unused // Package hidden reaches it.
 }
 
 // defaultRequestMemory is the limit of Server.budget unless queued.max.request.bytes is set.
@@ -68,7 +68,7 @@ func newServer(c broker.Config) *Server {
 		c.Release, _ = release.Find(release.Latest)
 	}
 	s.Broker = broker.New(c)
-	*hidden.Of(s) = insideView{s}
+	hidden.Set(s, insideView{s})
 	s.sessions = recordapi.NewFetchSessions(int(s.Settings.MaxIncrementalFetchSessionCacheSlots))
 	s.acls, s.meters = acls.New(s.Settings), quotas.New(s.Settings)
 	s.APIs = apis(s.sessions)

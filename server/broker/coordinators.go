@@ -16,6 +16,7 @@ import (
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/groups"
+	"github.com/minikafka/minikafka/server/internal/inside"
 	"github.com/minikafka/minikafka/server/sharecoordinator"
 	"github.com/minikafka/minikafka/server/transactions"
 )
@@ -26,7 +27,7 @@ import (
 func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, partition int32, d transactions.Decision)) {
 	v := b.Static
 	ofGroups := groups.Config{Settings: b.Settings, Group: b.GroupValues}
-	*hidden.Of(&ofGroups) = *hidden.Of(&b.Config)
+	hidden.Set(&ofGroups, hidden.Get[inside.Advise](&b.Config))
 	b.Groups = coordinator.New(coordinator.Config[*groups.Shard]{
 		Topic: ConsumerOffsets, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
 		NewShard:     func(ctx coordinator.Context) *groups.Shard { return groups.New(ctx, ofGroups) },

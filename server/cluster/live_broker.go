@@ -67,7 +67,7 @@ func startLiveBroker(config broker.Config) (*liveBroker, error) {
 	}
 	return &liveBroker{
 		brokerServer: s,
-		Broker:       *hidden.Of(s),
+		Broker:       hidden.Get[inside.Broker](s),
 		DB:           s.DB,
 		Replicas:     s.Replicas,
 		Controller:   s.Controller,

@@ -27,8 +27,10 @@ func startWithoutAcks(t *testing.T, prepare func(*minikafka.Cluster, net.Conn) n
 	}
 	client := rawclient.New(conn, "shop")
 	t.Cleanup(func() { _ = client.Close() })
-	if _, err := client.Request(&kmsg.ApiVersionsRequest{}); err != nil {
-		t.Fatal(err)
+	for range 20 { // After some responses, TCP delays its acknowledgements.
+		if _, err := client.Request(&kmsg.ApiVersionsRequest{}); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return c, func() {
 		batch := rawclient.NewBatch("a book").At(time.Now().UnixMilli()).Bytes()
@@ -71,7 +73,7 @@ func TestLookingInsideShowsWhatWasSentWithoutAcks(t *testing.T) {
 			sent := 0
 			for round := range 20 {
 				for way, count := range lookInside {
-					for range 1 + round%3 {
+					for range 3 - round%3 {
 						send()
 						sent++
 					}

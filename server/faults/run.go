@@ -58,14 +58,14 @@ type Server struct {
 	// Finished is closed when the answer has been sent, or the request has ended without one.
 	Finished <-chan struct{}
 
-	matchedField //nolint:unused // hidden.Of reaches it.
+	matchedField //nolint:unused // Package hidden reaches it.
 }
 
-// matchedField is called when a fault has found something in a request, and before it can hold that request up. It may be nil.
-type matchedField = hidden.Field[func()] //nolint:unused // hidden.Of reaches it.
+// matchedField holds a func() that is called when a fault has found something in a request, and before it can hold that request up.
+type matchedField = hidden.Field //nolint:unused // Package hidden reaches it.
 
 func (s *Server) noteMatch() {
-	if matched := *hidden.Of(s); matched != nil {
+	if matched := hidden.Get[func()](s); matched != nil {
 		matched()
 	}
 }

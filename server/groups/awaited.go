@@ -11,10 +11,10 @@ import (
 
 // This file tells the user for whom a rebalance waits. It changes nothing in a group.
 
-// The hidden fields of [Config] and [Shard].
+// These hold the [inside.Advise] of a [Config], and the [inside.Awaited] of a [Shard].
 type (
-	adviceField  = hidden.Field[inside.Advise]  //nolint:unused // hidden.Of reaches it.
-	awaitedField = hidden.Field[inside.Awaited] //nolint:unused // hidden.Of reaches it.
+	adviceField  = hidden.Field //nolint:unused // Package hidden reaches it.
+	awaitedField = hidden.Field //nolint:unused // Package hidden reaches it.
 )
 
 // awaitedMember is a member that holds up a rebalance.
@@ -136,7 +136,7 @@ func (s *Shard) until(key string) time.Duration {
 
 // explainLater warns of the members for which a group still waits after d, unless it is called again before that.
 func (s *Shard) explainLater(group string, d time.Duration) {
-	advise := *hidden.Of(&s.config)
+	advise := hidden.Get[inside.Advise](&s.config)
 	if advise == nil {
 		return
 	}

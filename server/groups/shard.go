@@ -13,6 +13,7 @@ import (
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
+	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
 // Config configures the shards of a broker.
@@ -21,7 +22,7 @@ type Config struct {
 	Settings configs.BrokerSettings
 	// Group returns the configs of a group (resource type GROUP).
 	Group       func(id string) configs.GroupValues
-	adviceField //nolint:unused // hidden.Of reaches it.
+	adviceField //nolint:unused // Package hidden reaches it.
 }
 
 // Client is the sender of a request.
@@ -52,7 +53,7 @@ type Shard struct {
 	// asked is the time of the last request to the share coordinator to initialize
 	// partitions, by share group.
 	asked        map[string]time.Time
-	awaitedField //nolint:unused // hidden.Of reaches it.
+	awaitedField //nolint:unused // Package hidden reaches it.
 }
 
 // New returns a shard without groups.
@@ -62,7 +63,7 @@ func New(ctx coordinator.Context, c Config) *Shard {
 		ctx: ctx, config: c, groups: timeline.NewMap[string, group](r), offsets: newOffsetStore(r), asked: map[string]time.Time{},
 		deleting: map[[16]byte]bool{},
 	}
-	*hidden.Of(s) = s.timeLeft
+	hidden.Set(s, inside.Awaited(s.timeLeft))
 	return s
 }
 

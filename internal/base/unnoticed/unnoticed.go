@@ -7,7 +7,6 @@ package unnoticed
 import (
 	"sync"
 
-	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
@@ -49,8 +48,10 @@ func (c *Crashes) Has(broker int32) bool {
 // Removed returns a channel that is closed when the next broker is removed.
 func (c *Crashes) Removed() <-chan struct{} { return c.removed.Next() }
 
-// Holder gives [Crashes] to the struct that embeds it.
-type Holder = hidden.Field[Crashes]
+// Holder gives [Crashes] to the struct that embeds it, and adds no exported name to that struct.
+type Holder struct{ crashes Crashes }
+
+func (h *Holder) held() *Crashes { return &h.crashes }
 
 // Of returns the crashes of a fabric.
-func Of(fabric hidden.Owner[Crashes]) *Crashes { return hidden.Of(fabric) }
+func Of(fabric interface{ held() *Crashes }) *Crashes { return fabric.held() }
