@@ -60,7 +60,7 @@ func lockTwice() {
 func TestTestProducer(t *testing.T) {
 	t.Parallel()
 	expectAll(t, "minikafka test-producer ", map[string]exploration{
-		"pass": {"--only several/write-refused,close-at-once -- producer safe", 0, `several +2 +6 +ok.*minikafka chose: partitions=1 or 3, replication factor=3,.*PASS, after 6 of`},
+		"pass": {"--only several/write-refused,close-at-once -- producer safe", 0, `several +2 +10 +ok.*minikafka chose: partitions=1 or 3, replication factor=3,.*PASS, after 6 of`},
 		"loss": {
 			"--only single/crash-before-replication --accept reordered -- producer acks", 3,
 			`^Lost: "order-\d+".*replay  minikafka test-producer --accept reordered --only single/crash-before-replication@2 -- producer acks\n.*this line is a log`,

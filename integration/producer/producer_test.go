@@ -68,7 +68,7 @@ func TestEachKindOfCodePasses(t *testing.T) {
 			if !*whole {
 				flags = append(flags, "-test.run=TestShop/^(several|close-at-once|close-after-burst)$")
 			}
-			expect(t, subject, flags, true, `several +\d +6 +ok`, "PASS, after")
+			expect(t, subject, flags, true, `several +\d +10 +ok`, "PASS, after")
 		}
 		if *whole {
 			t.Run(subject, test)

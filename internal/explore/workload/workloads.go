@@ -48,9 +48,11 @@ func overlapping(r *Run) {
 	r.settle(three)
 }
 
+// several gives record 4 the other key, and record 8 the first one, in whatever order the partitions of a call arrive.
 func several(r *Run) {
 	r.warmUp(key, otherKey)
-	r.settle(r.call(key, otherKey, key, otherKey))
+	r.settle(r.call(key, otherKey, otherKey, otherKey))
+	r.settle(r.call(key, key, otherKey, key))
 }
 
 func connectionReset(r *Run) {
