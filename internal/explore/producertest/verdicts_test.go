@@ -307,6 +307,7 @@ func TestFindingsLeadToTheirCause(t *testing.T) {
 			"unrecovered",
 			[]string{"ended before it was asked to close: the shop has failed", "does not end the program"},
 		},
+		"a flush that gives up": {flushesBriefly, []change{only("close-in-accident/no-leader")}, "lost", []string{"ended 3s after it was asked to close"}},
 		"a gap": {
 			safe,
 			[]change{only("single/leader-moves"), declare(cluster.Topic{ReplicationFactor: 1}), accept("unsafe"), failOnUntested},
@@ -394,6 +395,19 @@ func TestAnotherTopicHidesNoDeadLeaderInSilence(t *testing.T) {
 		t.Cluster.Topics = []cluster.Topic{{Name: "metrics", Partitions: 3, ReplicationFactor: 1}}
 	}
 	mustSay(t, testShop(t, safe, only("single/crash-before-write"), onEachBroker), "Not tested: the search for a new leader")
+}
+
+func TestSlowFirstSendHidesNoHangingClose(t *testing.T) {
+	t.Parallel()
+	var runs atomic.Int64
+	slowInLaterRuns := func(s *shop) {
+		needsBrokersToClose(true)(s)
+		if runs.Add(1) > 1 {
+			takes(20 * time.Second)(s)
+		}
+	}
+	mustFind(t, testShop(t, slowInLaterRuns, only("close-idle")), "hung")
+	mustSay(t, testShop(t, holds(100), only("close-idle")), "Not tested: the close with nothing left to send")
 }
 
 func TestDeadline(t *testing.T) {

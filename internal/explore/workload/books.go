@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -52,6 +53,9 @@ type books struct {
 	// queue has the calls that the code has yet to get. isClosing is set if the close follows them.
 	queue     [][]*record
 	isClosing bool
+	// closed is when the close was queued, and closeTook the time from then to the end of the code.
+	closed    time.Time
+	closeTook time.Duration
 	// progress counts the changes of the books, apart from failed sends. Code can go on with those for hours.
 	progress        int
 	results, stored int
@@ -130,6 +134,7 @@ func (b *books) askToClose() (pending int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.isClosing = true
+	b.closed = cmp.Or(b.closed, time.Now())
 	wake(b.asked)
 	for _, r := range b.records {
 		if !r.isSettled() {
@@ -203,6 +208,9 @@ func (b *books) Ended(err error) {
 		b.hasEnded = true
 		b.hasEndedEarly = !b.isClosing
 		b.endErr = err
+		if b.isClosing {
+			b.closeTook = time.Since(b.closed)
+		}
 		b.noteProgress()
 	}
 }

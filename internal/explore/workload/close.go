@@ -22,8 +22,6 @@ const (
 	lateResults = 2 * time.Second
 	// quickClose is the time in which code that has held its records sends a few, unlike code that is merely slow.
 	quickClose = 2 * time.Second
-	// rounds is how often a process gets the Patience while it is computing, because other runs may have slowed it down.
-	rounds = 3
 )
 
 // close closes the code, and waits for its end as long as it makes progress. It returns how many records were not settled
@@ -53,20 +51,10 @@ func (r *Run) awaitEnd() bool {
 		}
 		return r.hasEnded
 	}
-	process, isProcess := r.Code.(Process)
-	if !isProcess || r.isFirst() {
+	if r.isFirst() { // No other run can have slowed it down.
 		return r.await(r.Patience, hasEnded)
 	}
-	process.IsComputing()
-	for range rounds {
-		if r.await(r.Patience, hasEnded) {
-			return true
-		}
-		if !process.IsComputing() {
-			break
-		}
-	}
-	return false
+	return r.awaitComputing(r.Patience, hasEnded)
 }
 
 // noteHang notes how and where the code hangs. Nothing that the code does later counts.

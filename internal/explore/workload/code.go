@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -34,8 +35,8 @@ type Listener interface {
 
 // Process is [Code] that runs in another process.
 type Process interface {
-	// IsComputing reports whether it has used the processor since the last call.
-	IsComputing() bool
+	// CPU returns the processor time that it has used.
+	CPU() time.Duration
 	// Places says where it is, which may end it.
 	Places() []string
 	// Output returns the end of what it has printed, apart from results.

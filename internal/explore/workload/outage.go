@@ -86,10 +86,11 @@ func (r *Run) sendUntilBrokersReturn() {
 
 // closeWithoutBrokers requires that the code ends during the outage. It may wait for the brokers if it has records left to
 // send, or if it is still in its start. It may also give up on those records.
-func (r *Run) closeWithoutBrokers() {
+// It returns their number.
+func (r *Run) closeWithoutBrokers() (pending int) {
 	defer r.restartBrokers()
 	r.allow(noResult)
-	pending := r.askToClose()
+	pending = r.askToClose()
 	hasStarted := r.wait(func() bool { return r.hasStarted || r.hasEnded }, r.isOutageOver)
 	switch {
 	case hasStarted && pending == 0:
@@ -102,4 +103,5 @@ func (r *Run) closeWithoutBrokers() {
 	case !r.pace.AnnouncesStart:
 		r.gaps = append(r.gaps, unannouncedStart)
 	}
+	return pending
 }

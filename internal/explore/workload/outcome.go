@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/base/english"
@@ -71,6 +72,9 @@ func (r *Run) remarks(t *judge.Traffic) (all []string) {
 	if r.contradicted > 0 {
 		all = append(all, "the code reported both success and an error for "+english.Plural(r.contradicted, "record")+", which counts as success")
 	}
+	if r.closeTook > quickClose && r.hang == nil && r.stored < len(r.records) {
+		all = append(all, fmt.Sprintf("the code ended %v after it was asked to close", r.closeTook.Round(time.Second)))
+	}
 	if t.HasQuit {
 		all = append(all, fmt.Sprintf("the code ended before it was asked to close: %.300v", r.endErr))
 	}
@@ -135,7 +139,7 @@ func (r *Run) describeRecovery(o *Outcome) {
 	}
 	for _, a := range r.held {
 		if r.resultOf(a.records[len(a.records)-1]) != nil {
-			o.Gaps = append(o.Gaps, heldBack(a.when))
+			o.Gaps = append(o.Gaps, heldBack("recovery "+a.when))
 		}
 	}
 }

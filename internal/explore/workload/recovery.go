@@ -30,7 +30,7 @@ func (r *Run) mustDeliverNext(when string) {
 	}
 	switch {
 	case !r.Accident.Status().Begun: // The next record may share its batch with the refused one.
-		r.gaps = append(r.gaps, heldBack(when))
+		r.gaps = append(r.gaps, heldBack("recovery "+when))
 	case r.usesTransactions() && slices.ContainsFunc(r.Trace().Clients, isLibrdkafka):
 		r.attempt(when, 1)
 	default:
@@ -40,8 +40,8 @@ func (r *Run) mustDeliverNext(when string) {
 
 func (r *Run) usesTransactions() bool { return r.Trace().Count("EndTxn") > 0 }
 
-func heldBack(when string) report.Gap {
-	return report.Gap{What: "recovery " + when, Why: "the code held the records back", Remedy: "Let it send them within a second in this test."}
+func heldBack(what string) report.Gap {
+	return report.Gap{What: what, Why: "the code held the records back", Remedy: "Let it send them within a second in this test."}
 }
 
 // attempt sends a record every second until one is stored. It notes a lapse if more than some fail, or if the topic gets nothing for too long.

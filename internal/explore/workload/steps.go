@@ -36,7 +36,14 @@ func (r *Run) allow(d demand) {
 func (r *Run) warmUp(keys ...string) {
 	call := r.call(keys...)
 	r.awaitStart()
-	r.settle(call)
+	// The first send may need long on a busy machine.
+	limit := r.Patience
+	if r.isFirst() || r.pace.Lags {
+		limit = r.quiet()
+	}
+	if r.awaitComputing(limit, func() bool { return call[0].isSettled() || r.Accident.Status().Begun }) {
+		r.settle(call)
+	}
 }
 
 // sendIntoAccident sends the record that begins the accident, and then one more.

@@ -47,6 +47,24 @@ func (r *Run) await(quiet time.Duration, done func() bool) bool {
 	return r.holds(done)
 }
 
+// awaitComputing is like await, but gives a process that is computing up to three times as long, because the machine may be busy.
+func (r *Run) awaitComputing(quiet time.Duration, done func() bool) bool {
+	process, isProcess := r.Code.(Process)
+	if !isProcess {
+		return r.await(quiet, done)
+	}
+	for range 3 {
+		before := process.CPU()
+		if r.await(quiet, done) {
+			return true
+		}
+		if isIdle := process.CPU()-before < quiet/40; isIdle || r.isOver() { // An idle client has timers too.
+			break
+		}
+	}
+	return false
+}
+
 // awaitFor waits for a condition for some time, whatever the code does meanwhile.
 func (r *Run) awaitFor(limit time.Duration, done func() bool) bool {
 	return r.wait(done, func() bool {
@@ -69,7 +87,7 @@ func (r *Run) quiet() time.Duration {
 	if r.pace.Holds {
 		return time.Second
 	}
-	return 5 * time.Second
+	return min(5*time.Second, r.Patience)
 }
 
 // settle waits until each of some records is stored or has failed, and reports whether that has happened.

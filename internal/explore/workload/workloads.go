@@ -111,7 +111,9 @@ func closePending(r *Run) {
 func closeIdle(r *Run) {
 	r.warmUp(key)
 	r.stopBrokers()
-	r.closeWithoutBrokers()
+	if pending := r.closeWithoutBrokers(); pending > 0 {
+		r.gaps = append(r.gaps, heldBack("close with nothing left to send"))
+	}
 }
 
 func closeUnconnected(r *Run) {
