@@ -250,6 +250,22 @@ func TestRunsThatJustFitTheRunner(t *testing.T) {
 	})
 }
 
+func TestBudgetThatFitsTheRunnerNeverFails(t *testing.T) {
+	t.Parallel()
+	recorded := map[mistake]map[string]run.Result{noMistake: record(t, noMistake)}
+	synctest.Test(t, func(t *testing.T) {
+		o := strictOptions()
+		o.FailOn = noGaps.FailOn
+		o.Budget = 33 * runTime
+		o.RunnerDeadline = time.Now().Add(o.Budget + 2*runTime)
+		o.ExtrasDeadline = time.Now()
+		r, err := explore.Explore(t.Context(), &trial{recorded: recorded, nth: -1}, o)
+		if err != nil || r.Err() != nil || r.Fails() || !strings.Contains(strings.Join(r.Caveats(), "\n"), "Raise the budget of 33s.") {
+			t.Errorf("got %v, want a pass with a line about the budget:\n%v", err, r)
+		}
+	})
+}
+
 func TestSpentBudgetIsAGapThatNeverFails(t *testing.T) {
 	t.Parallel()
 	recorded := map[mistake]map[string]run.Result{noMistake: record(t, noMistake)}

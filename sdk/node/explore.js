@@ -139,7 +139,8 @@ const exploreAt = (line, test, options) => asTest((/** @type {any[]} */ ...args)
     child.stdin.end()
   }
   const late = hasLimit ? setTimeout(giveUp, Math.max(1, limit - warningMs)) : undefined
-  const env = { ...process.env, MINIKAFKA_SITE: line, MINIKAFKA_DEADLINE_MS: hasLimit ? String(Math.round(startMs + limit)) : '' }
+  const deadlines = [startMs, Date.now()].map((start) => Math.round(start + limit)).join(' ') // startMs may include hooks.
+  const env = { ...process.env, MINIKAFKA_SITE: line, MINIKAFKA_DEADLINE_MS: hasLimit ? deadlines : '' }
   const child = spawn(binary, ['explore', '--for-wrapper', ...clusterFlags(options)], { env })
   const closed = once(child, 'close')
   child.stdin.on('error', () => {}) // its log says why it has ended

@@ -104,15 +104,29 @@ function runningTest(args) {
 }
 
 /**
+ * The latest try of each vitest test, and how long its first try took to call this package.
+ * @type {WeakMap<object, { name: string, startMs: number, leadMs: number }>}
+ */
+const tries = new WeakMap()
+
+/**
  * Returns when the timeout of a test has begun. It returns undefined for now, and if the time is unknown. Each try has the
- * whole timeout, without its hooks. But both runners note a time before the hooks, and vitest does so only for the first try.
+ * whole timeout, without its hooks. But both runners note a time before the hooks. vitest does so only for the first try,
+ * so a later one is taken to come here as quickly.
  * @param {any} test of jest or vitest
  * @returns {number | undefined}
  */
-function startOf({ startedAt, result }) {
-  const isCalledByRunner = /node_modules[\\/](@?vitest|jest-circus|jest-each)[\\/]/.test(callerFrame())
-  if (isCalledByRunner || result?.retryCount || result?.repeatCount) return undefined
-  return startedAt ?? result?.startTime
+function startOf(test) {
+  if (/node_modules[\\/](@?vitest|jest-circus|jest-each)[\\/]/.test(callerFrame())) return undefined // The runner calls us itself.
+  const { startTime, retryCount, repeatCount } = test.result ?? {}
+  if (startTime === undefined) return test.startedAt
+  const name = `${retryCount} ${repeatCount}`
+  const known = tries.get(test)
+  if (known?.name === name) return known.startMs
+  const leadMs = known?.leadMs ?? (retryCount || repeatCount ? 0 : Date.now() - startTime)
+  const startMs = Date.now() - leadMs
+  tries.set(test, { name, startMs, leadMs })
+  return startMs
 }
 
 module.exports = { asTest, runningTest }

@@ -48,6 +48,19 @@ test.for([0, 600_000])('extra runs need time, of which %i ms are spent', { timeo
   expect(lines.join().includes('Not tested: the accident unnoticed-crash')).toBe(spentMs > 0)
 })
 
+base('a later try reckons with the setup of the first', { timeout: 600_000, repeats: 1 }, async ({ task }) => {
+  if (!task.result.repeatCount) task.result.startTime -= 600_000 // as after a slow setup in this function
+  const lines = []
+  await explore(async (kafka) => {
+    const shop = await openShop(kafka.bootstrapServers, { acks: -1 })
+    kafka.sent('orders', 'a book', await shop.sell('a book').then(() => null, (error) => error).finally(shop.close))
+  }, {
+    topics: ['orders:1,min.insync.replicas=2'],
+    options: ['--strict', '--outage=100ms', '--accept=undelivered', '--skip=write-refused,leader-moves,too-few-replicas,pause,unclean-election'],
+  })({ diagnostic: (line) => lines.push(line) })
+  expect(lines.join()).toContain('Not tested: the accident unnoticed-crash')
+})
+
 describe('each try has the whole timeout', () => {
   const oneOrder = explore(async (kafka) => {
     const shop = await openShop(kafka.bootstrapServers, { acks: -1 })

@@ -140,7 +140,7 @@ func (x *tester) judge(j *job, r *explore.TestRun) error {
 	j.missedAccident = !r.Faultless() && !result.Accident.Happened
 	j.sends = result.Sends[x.Topic]
 	j.partitions = len(result.Layouts[x.Topic].Placement)
-	if len(result.NeedLeader) > 0 && !slices.Contains(result.NeedLeader, x.Topic) { // The rules judge the settings of that one.
+	if len(result.NeedLeader) > 0 {
 		j.outcome.Gaps = append(j.outcome.Gaps, explore.GapOfDeadLeader(result.NeedLeader[0]))
 	}
 	j.outcome.Output = "" // The run has its end.
