@@ -64,7 +64,7 @@ func (b *Broker) CreateMissing(ctx context.Context, topics ...election.NewTopic)
 		if r.Err != nil {
 			failed = append(failed, r)
 		}
-		if r.Err != nil && !abandoned {
+		if r.Err != nil && !abandoned && (b.Config.Unwarned == nil || b.Config.Unwarned(r.Name+"\x00"+r.Err.Error())) { // Clients keep asking.
 			b.Logger.Warn("topic was not created", "topic", r.Name, "error", r.Err)
 		}
 		index = max(index, r.Index)

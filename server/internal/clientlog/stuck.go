@@ -127,6 +127,11 @@ var explanations = []explanation{
 		remedy: "bring back the broker that has led it last, or elect an unclean leader",
 	},
 	{
+		requests: []kmsg.Key{kmsg.FindCoordinator}, err: kerr.CoordinatorNotAvailable, mayPass: true, applies: lacksInternalTopic,
+		what:   "a client gets no coordinator, because its internal topic cannot be created",
+		remedy: "start more brokers, or lower offsets.topic.replication.factor or transaction.state.log.replication.factor",
+	},
+	{
 		requests: append([]kmsg.Key{kmsg.FindCoordinator, kmsg.SyncGroup, kmsg.OffsetCommit}, heartbeats...), err: kerr.CoordinatorNotAvailable, mayPass: true,
 		what:   "a client's coordinator stays unavailable, because its partition of an internal topic has no leader or too few in-sync replicas",
 		remedy: "bring the other brokers back",
@@ -167,6 +172,12 @@ func isJoining(r *broker.Request, _ failure) bool {
 
 func commitsWithoutJoining(r *broker.Request, _ failure) bool {
 	return r.Body.(*kmsg.OffsetCommitRequest).Generation < 0
+}
+
+func lacksInternalTopic(r *broker.Request, _ failure) bool {
+	byType := map[int8]string{0: broker.ConsumerOffsets, 1: broker.TransactionState}
+	topic, isKnown := byType[r.Body.(*kmsg.FindCoordinatorRequest).CoordinatorType]
+	return isKnown && r.Broker.Image().Topics[topic] == nil
 }
 
 func hasTopic(r *broker.Request, f failure) bool { return r.Broker.Image().Topics[f.topic] != nil }

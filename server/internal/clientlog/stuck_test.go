@@ -140,6 +140,10 @@ func TestErrorThatLastsGetsOneWarning(t *testing.T) {
 			prepare: func(s *stage) { s.MoveCoordinator("readers", 1); s.Broker(1).Crash() },
 			wrong:   &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{"readers"}}, want: "COORDINATOR_NOT_AVAILABLE group=readers",
 		},
+		"no internal topic": {
+			options: []minikafka.Option{minikafka.Config("transaction.state.log.replication.factor", "3")},
+			wrong:   &kmsg.FindCoordinatorRequest{Version: 4, CoordinatorType: 1, CoordinatorKeys: []string{"writer"}}, want: "cannot be created",
+		},
 		"a write to no partition":  {wrong: toSeventh, want: "topic=orders partition=7 partitions=1"},
 		"a read from no partition": {wrong: fromSeventh, want: "topic=orders partition=7 partitions=1"},
 		"a commit of no partition": {wrong: commit(1, ""), want: "topic=orders partition=1 partitions=1"},
