@@ -64,13 +64,21 @@ func (b *Broker) CreateMissing(ctx context.Context, topics ...election.NewTopic)
 		if r.Err != nil {
 			failed = append(failed, r)
 		}
-		if r.Err != nil && !abandoned && (b.Config.Unwarned == nil || b.Config.Unwarned(r.Name+"\x00"+r.Err.Error())) { // Clients keep asking.
-			b.Logger.Warn("topic was not created", "topic", r.Name, "error", r.Err)
+		if r.Err != nil && !abandoned {
+			b.warnNotCreated(r)
 		}
 		index = max(index, r.Index)
 	}
 	_ = b.client.WaitFor(ctx, index)
 	return failed
+}
+
+// warnNotCreated warns once, although clients keep asking. All such warnings share the limit of one client.
+func (b *Broker) warnNotCreated(r election.CreateTopicResult) {
+	const message = "topic was not created"
+	if unwarned := b.Config.Unwarned; unwarned == nil || unwarned(message+"\x00"+r.Name+r.Err.Error()) {
+		b.Logger.Warn(message, "topic", r.Name, "error", r.Err)
+	}
 }
 
 // AwaitTopic returns metadata with an internal topic. It creates the topic if it does not
