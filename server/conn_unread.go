@@ -26,25 +26,39 @@ func (v insideView) Awaited(ctx context.Context, group string) map[string]time.D
 	return left // After an error, another broker coordinates the group.
 }
 
+// FinishProducing first waits for the requests that have arrived when it is called. The producers then share one time limit.
 func (v insideView) FinishProducing(ctx context.Context) {
-	for _, c := range v.server.conns.list(false) {
-		c.finishProducing(ctx)
+	conns := v.server.conns.list(false)
+	arrived := make([]int64, len(conns))
+	for i, c := range conns {
+		arrived[i] = c.socket.Arrived()
+	}
+	var producers []*conn
+	for i, c := range conns {
+		if c.handleUpTo(ctx, arrived[i]) && c.hasProduced() {
+			producers = append(producers, c)
+		}
+	}
+	for began := time.Now(); len(producers) > 0 && time.Since(began) < quietAfter; {
+		producers = handleHeldBack(ctx, producers)
 	}
 }
 
-// finishProducing waits until the requests that have arrived are handled. TCP may still hold further ones on the client's
-// side, so it repeats that for a producer, but not for ever: the producer may keep sending.
-func (c *conn) finishProducing(ctx context.Context) {
-	if !c.handleUpTo(ctx, c.socket.Arrived()) || !c.hasProduced() {
-		return
-	}
-	for began := time.Now(); time.Since(began) < quietAfter; {
+// handleHeldBack waits for the requests that TCP has held back on the clients' side. It returns the connections that had any.
+func handleHeldBack(ctx context.Context, conns []*conn) (busy []*conn) {
+	arrived := map[*conn]int64{}
+	for _, c := range conns {
 		c.socket.Acknowledge()
-		arrived := c.socket.Arrived()
-		if c.socket.Consumed() >= arrived || !c.handleUpTo(ctx, arrived) {
-			return
+		if bytes := c.socket.Arrived(); c.socket.Consumed() < bytes {
+			arrived[c] = bytes
 		}
 	}
+	for c, bytes := range arrived {
+		if c.handleUpTo(ctx, bytes) {
+			busy = append(busy, c)
+		}
+	}
+	return busy
 }
 
 func (c *conn) hasProduced() bool {

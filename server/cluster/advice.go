@@ -55,7 +55,7 @@ func (a *adviser) checkMinISR(r *release.Release, value string, replicas int) {
 func (c *Cluster) adviseAs(broker int32) inside.Advise {
 	return func(subject, message string, args ...any) {
 		inAccident := len(c.stage.Turn) > 0
-		if !inAccident && c.warned.First(message+"\x00"+fmt.Sprintf("%.500s", subject)) {
+		if !inAccident && c.warned.First(fmt.Sprintf("%.500s\x00%s", subject, message)) {
 			c.advice.Warn(message, append([]any{"broker", broker}, args...)...)
 		}
 	}

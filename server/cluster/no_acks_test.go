@@ -1,9 +1,13 @@
 package cluster_test
 
 import (
+	"context"
 	"crypto/tls"
+	"log/slog"
 	"net"
 	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -60,7 +64,7 @@ func TestLookingInsideShowsWhatWasSentWithoutAcks(t *testing.T) {
 			return conn
 		}},
 		"beside a fault": {prepare: func(c *minikafka.Cluster, conn net.Conn) net.Conn {
-			c.Fault(minikafka.Fault{APIs: []string{"ApiVersions"}, Effect: minikafka.Observe, Count: minikafka.Always})
+			c.Fault(minikafka.Fault{APIs: []string{"ApiVersions", "Produce"}, Effect: minikafka.Observe, Count: minikafka.Always})
 			return conn
 		}},
 	} {
@@ -114,4 +118,43 @@ func TestLookingInsideDoesNotWaitForHeldRequests(t *testing.T) {
 			})
 		})
 	}
+}
+
+// slowProduceLog makes each Produce request take 5 ms, in a way that the broker does not know as a fault.
+type slowProduceLog struct{ slog.Handler }
+
+func (slowProduceLog) Enabled(context.Context, slog.Level) bool { return true }
+func (l slowProduceLog) WithAttrs([]slog.Attr) slog.Handler     { return l }
+
+func (slowProduceLog) Handle(_ context.Context, r slog.Record) error {
+	for a := range r.Attrs {
+		if a.Value.String() == "Produce" {
+			time.Sleep(5 * time.Millisecond)
+		}
+	}
+	return nil
+}
+
+func TestEmptyTopicWaitsOnceForABusyProducer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, send := startWithoutAcks(t, nil, minikafka.Topic("other", 30), minikafka.Logger(slog.New(slowProduceLog{slog.DiscardHandler})))
+		send()
+		send()
+		var done atomic.Bool
+		var producer sync.WaitGroup
+		producer.Go(func() {
+			for !done.Load() {
+				send()
+				time.Sleep(5 * time.Millisecond)
+			}
+		})
+		defer producer.Wait()
+		defer done.Store(true)
+		began := time.Now()
+		c.EmptyTopic("other")
+		if waited := time.Since(began); waited < 100*time.Millisecond || waited > 200*time.Millisecond {
+			t.Errorf("EmptyTopic has waited for %v", waited)
+		}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/log"
 )
@@ -36,6 +37,20 @@ func (c *Cluster) Read(r *Reading) ([]Record, error) {
 // PartitionCount counts at least one, so that LeaderLog reports an unknown topic.
 func (e ownEngine) PartitionCount(_ context.Context, topic string) (int, error) {
 	return max(1, e.cluster.nodes.partitionCount(topic)), nil
+}
+
+func (e ownEngine) FinishReplication(topics ...string) error {
+	var all []election.PartitionRef
+	for _, topic := range topics {
+		all = append(all, e.cluster.nodes.partitionRefs(topic)...)
+	}
+	e.cluster.finishReplication(all...)
+	for _, topic := range topics {
+		if _, p := findIn(e.cluster.metadata(), topic, 0); p == nil {
+			return e.cluster.unknownPartition(topic, 0)
+		}
+	}
+	return nil
 }
 
 var errEndOfRange = errors.New("the range of offsets has ended")

@@ -58,15 +58,15 @@ type Server struct {
 	// Finished is closed when the answer has been sent, or the request has ended without one.
 	Finished <-chan struct{}
 
-	matchedField //nolint:unused // Package hidden reaches it.
+	holdField //nolint:unused // Package hidden reaches it.
 }
 
-// matchedField holds a func() that is called when a fault has found something in a request, and before it can hold that request up.
-type matchedField = hidden.Field //nolint:unused // Package hidden reaches it.
+// holdField holds a func() that is called before a delay, and before a user's function, which may take any time.
+type holdField = hidden.Field //nolint:unused // Package hidden reaches it.
 
-func (s *Server) noteMatch() {
-	if matched := hidden.Get[func()](s); matched != nil {
-		matched()
+func (s *Server) hold() {
+	if hold := hidden.Get[func()](s); hold != nil {
+		hold()
 	}
 }
 
@@ -150,7 +150,9 @@ func newPlan(q *Request, faults []*installed) *plan {
 		if found == nil {
 			continue
 		}
-		q.server.noteMatch()
+		if f.Match != nil {
+			q.server.hold()
+		}
 		if (f.Match != nil && !f.Match(q.Body)) || !f.take(q) {
 			continue
 		}
@@ -203,6 +205,7 @@ func (p *plan) wait(f *installed, d time.Duration, answered bool) error {
 	if d == 0 {
 		return nil
 	}
+	p.q.server.hold()
 	return p.q.server.Wait(d, f.handle.removed, answered)
 }
 
@@ -212,6 +215,7 @@ func (p *plan) answer() (answer kmsg.Response, err error) {
 		if body != nil {
 			p.q.Body = body
 		}
+		p.q.server.hold()
 		answer, err = p.handled()
 	} else if body != nil {
 		answer, err = p.q.server.Work(body)

@@ -20,7 +20,7 @@ type (
 // awaitedMember is a member that holds up a rebalance.
 type awaitedMember struct {
 	id, clientID string
-	// isSilent is set if the member seems to have ended. Otherwise it sends heartbeats, but does not do its part.
+	// isSilent is set if the member has ended, or its heartbeats are rare. Otherwise it sends heartbeats, but does not do its part.
 	isSilent bool
 	// left is the time until the group continues without the member.
 	left time.Duration
@@ -143,12 +143,14 @@ func (s *Shard) explainLater(group string, d time.Duration) {
 	s.ctx.Schedule(timerKey("awaited", group), d, func() (coordinator.Outcome, error) {
 		for _, m := range s.awaited(group) {
 			message := "a group waits for a member that sends heartbeats, but does not take part in the rebalance: " +
-				"let that consumer poll more often, and return sooner from its handlers and rebalance callbacks"
+				"it may wait for a fetch, so shorten its fetch wait (MaxWait in kafka-go); " +
+				"or it is busy, so let it poll more often, and return sooner from its handlers and rebalance callbacks"
 			if m.isSilent {
-				message = "a group waits for a silent member, as Kafka does until the session of a killed or frozen consumer ends: " +
-					"close consumers before their process ends, or shorten their session timeout"
+				message = "a group waits for a silent member, as Kafka does until its next heartbeat or the end of its session: " +
+					"if it was killed or is frozen, close consumers before their process ends, or shorten their session timeout; " +
+					"if it is running, shorten its heartbeat interval"
 			}
-			advise(group+" "+m.id, message, "group", group, "member", m.id, "clientID", m.clientID, "timeLeft", m.left.Round(time.Second))
+			advise(group+"\x00"+m.id, message, "group", group, "member", m.id, "clientID", m.clientID, "timeLeft", m.left.Round(time.Second))
 		}
 		return coordinator.Outcome{}, nil
 	})

@@ -76,6 +76,8 @@ func (e kafkaEngine) PartitionCount(ctx context.Context, topic string) (int, err
 	return len(m.Topics[0].Partitions), nil
 }
 
+func (kafkaEngine) FinishReplication(...string) error { return nil }
+
 // LeaderLog looks at the metadata first, because the proxy would wait for a leader while other partitions have records.
 func (e kafkaEngine) LeaderLog(ctx context.Context, topic string, partition int32) (backstage.LeaderLog, error) {
 	c := e.cluster

@@ -62,7 +62,7 @@ func (c *Cluster) GroupInfo(group string) *GroupInfo {
 		return nil
 	}
 	info := &GroupInfo{Group: group, State: g.State, Epoch: g.Epoch, Commits: map[string]map[int32]GroupCommit{}}
-	subscribed := c.subscriptions(g)
+	subscribed, _ := c.cluster.Backstage().Subscriptions(c.closed, g.Coordinator, g.ID, g.Type) // The coordinator may have crashed meanwhile.
 	for _, m := range g.Members {
 		member := GroupMember{MemberID: m.ID, ClientID: m.ClientID, ClientHost: m.Host, SubscribedTopics: subscribed[m.ID], Assignment: m.Assigned}
 		if m.InstanceID != "" {
@@ -77,38 +77,6 @@ func (c *Cluster) GroupInfo(group string) *GroupInfo {
 		info.Commits[o.Topic][o.Partition] = GroupCommit{o.Offset, o.LeaderEpoch, o.Metadata}
 	}
 	return info
-}
-
-// subscriptions returns the topics of each member.
-func (c *Cluster) subscriptions(g cluster.GroupState) map[string][]string {
-	ids := []string{g.ID}
-	var q kmsg.Request = &kmsg.DescribeGroupsRequest{Version: 5, Groups: ids}
-	switch g.Type {
-	case "consumer":
-		q = &kmsg.ConsumerGroupDescribeRequest{Groups: ids}
-	case "share":
-		q = &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: ids}
-	}
-	topics := map[string][]string{}
-	answer, _ := c.cluster.Ask(c.closed, g.Coordinator, q) // it may have crashed meanwhile
-	switch answer := answer.(type) {
-	case *kmsg.DescribeGroupsResponse:
-		for _, m := range answer.Groups[0].Members {
-			var metadata kmsg.ConsumerMemberMetadata
-			if metadata.ReadFrom(m.ProtocolMetadata) == nil {
-				topics[m.MemberID] = metadata.Topics
-			}
-		}
-	case *kmsg.ConsumerGroupDescribeResponse:
-		for _, m := range answer.Groups[0].Members {
-			topics[m.MemberID] = m.SubscribedTopics
-		}
-	case *kmsg.ShareGroupDescribeResponse:
-		for _, m := range answer.Groups[0].Members {
-			topics[m.MemberID] = m.SubscribedTopicNames
-		}
-	}
-	return topics
 }
 
 // WaitGroupInfo waits until fn accepts the group, which is nil while it is unknown.

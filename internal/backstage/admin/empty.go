@@ -66,15 +66,11 @@ func setPolicy(ctx context.Context, c engine.Cluster, topic, policy string) erro
 
 // settledPartitions counts a topic's partitions, and waits until the records that have just been sent are below their high watermarks.
 func settledPartitions(c engine.Cluster, topic string) (int, error) {
-	if _, err := c.Partition(topic, 0); err != nil {
+	stage := backstage.Of(c)
+	if err := stage.FinishReplication(topic); err != nil {
 		return 0, err
 	}
-	stage := backstage.Of(c)
 	ctx, cancel := stage.Deadline()
 	defer cancel()
-	count, err := stage.PartitionCount(ctx, topic)
-	for p := 1; p < count && err == nil; p++ {
-		_, err = c.Partition(topic, int32(p))
-	}
-	return count, err
+	return stage.PartitionCount(ctx, topic)
 }

@@ -17,9 +17,9 @@ import (
 
 const waitGroupHelp = `Wait until a group is stable and has members. A consumer that was killed is a member until its session ends.
 
-With --caught-up, wait until the group has committed all records of the topics that its members are assigned. If it has no
-members, those are the topics for which it has offsets. The records of aborted transactions do not count, and an open
-transaction keeps the command waiting.`
+With --caught-up, wait until the group has committed all records of the topics that its members are assigned, or subscribe
+to by name. If it has no members, those are the topics for which it has offsets. The records of aborted transactions do not
+count, and an open transaction keeps the command waiting.`
 
 func waitGroupFlags(flags *pflag.FlagSet, req *Request) {
 	timeoutFlag(flags, req)
@@ -60,24 +60,48 @@ func checkStable(g cluster.GroupState) error {
 	return nil
 }
 
-func (e *Executor) checkCaughtUp(ctx context.Context, g cluster.GroupState) error {
+// topicsOf returns the sorted topics that a group has to read. A subscribed topic may be too new to be assigned.
+func (e *Executor) topicsOf(ctx context.Context, g cluster.GroupState) ([]string, error) {
 	topics := map[string]bool{}
 	if g.State == "Empty" {
 		for _, o := range g.Offsets {
 			topics[o.Topic] = true
 		}
-	} else if err := checkStable(g); err != nil {
-		return err
+		return slices.Sorted(maps.Keys(topics)), nil
 	}
+	if err := checkStable(g); err != nil {
+		return nil, err
+	}
+	subscribed, err := e.stage.Subscriptions(ctx, g.Coordinator, g.ID, g.Type)
+	if err != nil {
+		return nil, err
+	}
+	existing, err := e.stage.TopicNames(ctx)
 	for _, m := range g.Members {
 		for topic := range m.Assigned {
 			topics[topic] = true
 		}
+		for _, topic := range subscribed[m.ID] {
+			if slices.Contains(existing, topic) {
+				topics[topic] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(topics)), err
+}
+
+func (e *Executor) checkCaughtUp(ctx context.Context, g cluster.GroupState) error {
+	topics, err := e.topicsOf(ctx, g)
+	if err != nil {
+		return err
 	}
 	if len(topics) == 0 {
 		return errors.New("it has no partitions: check that its consumers are running, and that their topics exist")
 	}
-	for _, topic := range slices.Sorted(maps.Keys(topics)) {
+	if err := e.stage.FinishReplication(topics...); err != nil {
+		return err
+	}
+	for _, topic := range topics {
 		count, err := e.stage.PartitionCount(ctx, topic)
 		if err != nil {
 			return err
@@ -94,9 +118,6 @@ func (e *Executor) checkCaughtUp(ctx context.Context, g cluster.GroupState) erro
 // checkCommitted fails if a partition has a record from a committed offset on. The lag cannot show that: it also counts the
 // markers of transactions, which many consumers never commit.
 func (e *Executor) checkCommitted(ctx context.Context, topic string, partition int32, committed int64) error {
-	if _, err := e.cluster.Partition(topic, partition); err != nil { // It waits for the records that have just been sent.
-		return err
-	}
 	l, err := e.stage.LeaderLog(ctx, topic, partition)
 	from := max(committed, l.Start)
 	switch {

@@ -4,8 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/backstage/admin"
 	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
 )
 
 // keepsWaiting fails unless a command times out for a reason.
@@ -51,4 +55,25 @@ func TestCaughtUpIgnoresMarkersAndAbortedRecords(t *testing.T) {
 	keepsWaiting(t, e, caughtUp, "a transaction is open at offset 2")
 	must(t, w.Abort())
 	script(t, e, caughtUp+" -> is caught up")
+}
+
+func TestCaughtUpChecksATopicThatIsNotAssignedYet(t *testing.T) {
+	e := newExecutor(t)
+	coordinator := func() (engine.Node, error) { return e.cluster.Coordinator("readers") }
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{"late", "missing", "orders"}}
+	joined, err := admin.Ask(t.Context(), e.cluster, coordinator, &kmsg.JoinGroupRequest{
+		Version: 3, Group: "readers", SessionTimeoutMillis: 300_000, RebalanceTimeoutMillis: 300_000, ProtocolType: "consumer",
+		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}},
+	}, func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode })
+	must(t, err)
+	assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0}}}}
+	_, err = admin.Ask(t.Context(), e.cluster, coordinator, &kmsg.SyncGroupRequest{
+		Group: "readers", Generation: joined.Generation, MemberID: joined.MemberID,
+		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: joined.MemberID, MemberAssignment: assignment.AppendTo(nil)}},
+	}, func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode })
+	must(t, err)
+	const caughtUp = "wait group readers --caught-up=true"
+	script(t, e, caughtUp+" -> is caught up", "topics create late")
+	write(t, e, "late", 0, cluster.Values("a")...)
+	keepsWaiting(t, e, caughtUp, "late/0: the record at offset 0 is not committed")
 }

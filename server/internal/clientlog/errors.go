@@ -3,6 +3,7 @@ package clientlog
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,7 +15,7 @@ import (
 )
 
 const (
-	// An error lasts if a client has got it leastRepeats times over [inside.Patience], without a gap of longestGap.
+	// An error lasts if a client has got it leastRepeats times over [inside.Patience], without a success or a gap of longestGap.
 	leastRepeats = 3
 	longestGap   = 15 * time.Second
 	// mostStreaks bounds the errors that a broker remembers.
@@ -25,17 +26,26 @@ const (
 type Errors struct {
 	mu      sync.Mutex // guards streaks
 	streaks map[streakKey]streak
+	// latest is when a streak last grew, in Unix nanoseconds. Successes only matter for longestGap after that.
+	latest atomic.Int64
 }
 
-// streakKey has the epoch of its partition, so that an error begins anew after each change of the leader or the ISR.
+// streakKey has the kind of request, because a client may find its coordinator and still fail to commit.
 type streakKey struct {
-	explanation      *explanation
-	clientID, topic  string
-	partition, epoch int32
+	request         kmsg.Key
+	clientID, topic string
+	partition       int32
+}
+
+func keyOf(r *broker.Request, f failure) streakKey {
+	return streakKey{r.Key, Text(r.ClientID), Text(f.topic), f.partition}
 }
 
 // streak is the repeats of an error that may pass.
 type streak struct {
+	explanation *explanation
+	// epoch is that of the partition, so that an error begins anew after each change of the leader or the ISR.
+	epoch         int32
 	first, latest time.Time
 	repeats       int
 	explained     bool
@@ -46,7 +56,12 @@ func (e *Errors) Check(r *broker.Request, resp kmsg.Response) {
 	if r.Forged {
 		return
 	}
-	eachFailure(r.Broker.Image(), resp, func(f failure) {
+	hasStreaks := time.Since(time.Unix(0, e.latest.Load())) < longestGap
+	eachFailure(r.Broker.Image(), resp, hasStreaks, func(f failure) {
+		if f.code == 0 {
+			e.endStreak(r, f)
+			return
+		}
 		x := explain(r, f)
 		switch {
 		case x == nil:
@@ -55,7 +70,7 @@ func (e *Errors) Check(r *broker.Request, resp kmsg.Response) {
 		case e.hasLasted(r, x, f):
 			advise := hidden.Get[inside.Advise](&r.Broker.Config)
 			about := []any{"clientID", Text(r.ClientID), "host", r.Host, "request", r.Key.Name()}
-			advise.Warn(Text(r.ClientID)+" "+f.topic, x.what+": "+x.remedy, append(about, x.fields(r, f)...)...)
+			advise.Warn(Text(r.ClientID)+"\x00"+f.topic, x.what+": "+x.remedy, append(about, x.fields(r, f)...)...)
 		}
 	})
 }
@@ -93,19 +108,21 @@ func (x *explanation) fields(r *broker.Request, f failure) []any {
 
 // hasLasted counts a failure. It returns true once for each streak, when that has become long enough.
 func (e *Errors) hasLasted(r *broker.Request, x *explanation, f failure) bool {
-	key := streakKey{explanation: x, clientID: Text(r.ClientID), topic: Text(f.topic), partition: f.partition}
+	key := keyOf(r, f)
+	var epoch int32
 	if p := f.partitionIn(r.Broker.Image()); p != nil {
-		key.epoch = p.PartitionEpoch
+		epoch = p.PartitionEpoch
 	}
 	now := time.Now()
+	e.latest.Store(now.UnixNano())
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.streaks == nil || len(e.streaks) >= mostStreaks {
 		e.streaks = map[streakKey]streak{}
 	}
 	s := e.streaks[key]
-	if now.Sub(s.latest) >= longestGap {
-		s = streak{first: now}
+	if now.Sub(s.latest) >= longestGap || s.explanation != x || s.epoch != epoch {
+		s = streak{explanation: x, epoch: epoch, first: now}
 	}
 	s.latest = now
 	s.repeats++
@@ -113,4 +130,11 @@ func (e *Errors) hasLasted(r *broker.Request, x *explanation, f failure) bool {
 	s.explained = s.explained || isDue
 	e.streaks[key] = s
 	return isDue
+}
+
+func (e *Errors) endStreak(r *broker.Request, success failure) {
+	key := keyOf(r, success)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	delete(e.streaks, key)
 }

@@ -26,13 +26,13 @@ func (f failure) partitionIn(m *election.Image) *election.Partition {
 }
 
 // eachFailure calls visit for the errors of a response that may have an explanation. It reads every response, so it
-// does without [walk], whose reflection is slow and allocates.
-func eachFailure(m *election.Image, resp kmsg.Response, visit func(failure)) {
-	if code, reason := errorOfWhole(resp); code != 0 {
+// does without [walk], whose reflection is slow and allocates. With successes, it also calls visit for the code 0.
+func eachFailure(m *election.Image, resp kmsg.Response, successes bool, visit func(failure)) {
+	if code, reason := errorOfWhole(resp); code != 0 || successes {
 		visit(failure{code: code, reason: reason})
 	}
 	ofPartition := func(code int16, topic string, id log.TopicID, partition int32) {
-		if code != 0 {
+		if code != 0 || successes {
 			visit(failure{code: code, topic: topicName(m, topic, id), partition: partition})
 		}
 	}

@@ -2,6 +2,7 @@ package clientlog_test
 
 import (
 	"log/slog"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -173,6 +174,24 @@ func TestErrorThatLastsGetsOneWarning(t *testing.T) {
 	}
 }
 
+func TestEachOfManyClientsGetsItsWarning(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		const clients = 60
+		beyondEnd := fetch("orders")
+		beyondEnd.Topics[0].Partitions[0].FetchOffset = 9
+		for id := range clients {
+			conn := s.dial(strconv.Itoa(id))
+			for range 3 {
+				_, _ = conn.Request(beyondEnd)
+				time.Sleep(3 * time.Second)
+			}
+		}
+		if got := len(s.take("keeps fetching")); got != clients {
+			s.t.Errorf("%d of %d clients got a warning", got, clients)
+		}
+	})
+}
+
 func commitInTransaction(s *stage) {
 	s.Coordinator("readers")
 	s.TransactionCoordinator("copier")
@@ -193,6 +212,14 @@ func TestErrorsInPassingGetNoWarning(t *testing.T) {
 				s.repeat(write, 3)
 				s.Broker(1).Restart()
 				s.WaitHealthy()
+			}
+		},
+		"resets that succeed": func(s *stage) {
+			beyondEnd := fetch("orders")
+			beyondEnd.Topics[0].Partitions[0].FetchOffset = 9
+			for range 4 {
+				s.ask(beyondEnd, fetch("orders"))
+				time.Sleep(3 * time.Second)
 			}
 		},
 		"rare requests": func(s *stage) {

@@ -1,0 +1,49 @@
+package backstage
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/base/errorcode"
+)
+
+// Subscriptions asks a coordinator for the topics to which the members of a group subscribe by name, by their ids.
+// It knows none for a streams group.
+func (s *Stage) Subscriptions(ctx context.Context, coordinator int32, group, groupType string) (map[string][]string, error) {
+	ids := []string{group}
+	var q kmsg.Request = &kmsg.DescribeGroupsRequest{Version: 5, Groups: ids}
+	switch groupType {
+	case "consumer":
+		q = &kmsg.ConsumerGroupDescribeRequest{Groups: ids}
+	case "share":
+		q = &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: ids}
+	}
+	topics := map[string][]string{}
+	resp, err := s.Ask(ctx, coordinator, q)
+	if err != nil {
+		return nil, err
+	}
+	var code int16
+	switch resp := resp.(type) {
+	case *kmsg.DescribeGroupsResponse:
+		code = resp.Groups[0].ErrorCode
+		for _, m := range resp.Groups[0].Members {
+			var metadata kmsg.ConsumerMemberMetadata
+			if metadata.ReadFrom(m.ProtocolMetadata) == nil {
+				topics[m.MemberID] = metadata.Topics
+			}
+		}
+	case *kmsg.ConsumerGroupDescribeResponse:
+		code = resp.Groups[0].ErrorCode
+		for _, m := range resp.Groups[0].Members {
+			topics[m.MemberID] = m.SubscribedTopics
+		}
+	case *kmsg.ShareGroupDescribeResponse:
+		code = resp.Groups[0].ErrorCode
+		for _, m := range resp.Groups[0].Members {
+			topics[m.MemberID] = m.SubscribedTopicNames
+		}
+	}
+	return topics, errorcode.Err(code)
+}
