@@ -56,7 +56,7 @@ type books struct {
 	// closed is when the close was queued, and closeTook the time from then to the end of the code.
 	closed    time.Time
 	closeTook time.Duration
-	// progress counts the changes of the books, apart from failed sends. Code can go on with those for hours.
+	// progress counts the changes of the books, apart from failed sends. Code can continue with those for hours.
 	progress        int
 	results, stored int
 	// contradicted counts the results that differ from an earlier one for the same record.
