@@ -62,7 +62,7 @@ test('runs that the timeout leaves out are a gap', async () => {
     ],
   })
   const gap = expect.stringContaining('Not tested: the accidents of 1 of the 2 planned runs')
-  const write = jest.spyOn(process.stderr, 'write').mockImplementation(() => true)
+  const write = spyOn(process.stderr, 'write').mockImplementation(() => true)
   await twoSends()()
   expect(write).toHaveBeenCalledWith(gap)
 
