@@ -172,7 +172,8 @@ func TestPlatformaticMissesATruncation(t *testing.T) {
 	c.Produce("orders", 0, minikafka.Values("d", "e", "f", "g")...)
 	fetches.Remove()
 	out.expect("g")
-	c.Wait("the consumer to commit", func() bool { return c.Group("shop").Offset("orders", 0) == 4 })
+	// The group shows a commit at once, but the audit learns of it only with the response.
+	c.Wait("the audit to see the commit", func() bool { return c.Audit().Count(audit.Skipped) > 0 })
 
 	report := c.Audit()
 	t.Log(report)
