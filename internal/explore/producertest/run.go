@@ -126,7 +126,6 @@ func (x *tester) judge(j *job, r *explore.TestRun) error {
 	if j.Workload == workload.Growing {
 		j.volume = cmp.Or(j.volume, j.outcome.Records)
 	}
-	r.Armed().Replay = x.Replay(j.replayName())
 	ended := r.End(explore.TestEnd{Traffic: &j.outcome.Traffic, Output: j.outcome.Output})
 	result := r.Result()
 	if err := x.diagnose(j, &result); err != nil {
@@ -135,7 +134,7 @@ func (x *tester) judge(j *job, r *explore.TestRun) error {
 	if r.First {
 		x.first = result
 	}
-	ended.InWorkload(j.name(), j.Story, j.outcome.Fault, j.Races)
+	ended.InWorkload(j.name(), j.Story, j.outcome.Fault, x.Replay(j.replayName()), j.Races)
 	j.ended = ended
 	j.missedAccident = !r.Faultless() && !result.Accident.Happened
 	j.sends = result.Sends[x.Topic]

@@ -3,7 +3,6 @@ package producertest_test
 import (
 	"errors"
 	"flag"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -300,32 +299,35 @@ func cutsLargeCalls(s *shop) {
 }
 
 // batchHook sees each batch that is stored.
-type batchHook func(broker int32, records int)
+type batchHook func(broker int32)
 
-func (h batchHook) OnProduceBatchWritten(b kgo.BrokerMetadata, _ string, _ int32, m kgo.ProduceBatchMetrics) {
-	h(b.NodeID, m.NumRecords)
+func (h batchHook) OnProduceBatchWritten(b kgo.BrokerMetadata, _ string, _ int32, _ kgo.ProduceBatchMetrics) {
+	h(b.NodeID)
 }
 
 func resendsBacklogToNewLeader(s *shop) {
-	var mu sync.Mutex
 	var singles []workload.Record
-	var leaders []int32
+	var leader atomic.Value
+	var hasNewLeader atomic.Bool
 	s.send = func(records []workload.Record) {
-		mu.Lock()
 		if len(records) == 1 {
 			singles = append(singles, records...)
 		}
-		mu.Unlock()
 		s.produce(records)
 	}
-	s.opts = append(s.opts, kgo.WithHooks(batchHook(func(broker int32, _ int) {
-		mu.Lock()
-		defer mu.Unlock()
-		if len(leaders) > 0 && !slices.Contains(leaders, broker) && len(singles) > 100 {
-			go s.produce(singles[100:101])
+	s.opts = append(s.opts, kgo.WithHooks(batchHook(func(broker int32) {
+		if before := leader.Swap(broker); before != nil && before != broker {
+			hasNewLeader.Store(true)
 		}
-		leaders = append(leaders, broker)
 	})))
+	s.close = func() error {
+		_ = s.client.Flush(s.ctx)
+		time.Sleep(time.Second) // The client calls its hooks later.
+		if hasNewLeader.Load() && len(singles) > 100 {
+			s.produce(singles[100:101])
+		}
+		return s.client.Flush(s.ctx)
+	}
 }
 
 func dropsWhenQueueIsFull(s *shop) {
@@ -340,5 +342,12 @@ func dropsWhenQueueIsFull(s *shop) {
 
 // leaksItsQueue may refuse a record while its queue is full, but never frees the places of delivered records.
 func leaksItsQueue(s *shop) {
-	s.failsWhile(func() bool { return s.unanswered.Load() > 6000 || s.delivered.Load() >= 20_000 })
+	accepted := 0
+	s.failsWhile(func() bool {
+		if s.unanswered.Load() > 11_000 || accepted >= 20_000 {
+			return true
+		}
+		accepted++
+		return false
+	})
 }
