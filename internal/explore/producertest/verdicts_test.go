@@ -52,7 +52,6 @@ func firesAndForgets(s *shop) {
 
 // lacksFlush leaves its client running, which would send the records after the close.
 func lacksFlush(s *shop) {
-	firesAndForgets(s)
 	s.opts = append(s.opts, kgo.ProducerLinger(time.Millisecond))
 	s.close = func() error { return nil }
 }
