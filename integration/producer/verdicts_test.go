@@ -1,4 +1,4 @@
-package recovery
+package producer
 
 import (
 	"context"
@@ -42,8 +42,8 @@ var shops = []struct {
 	{"hangs-unconnected", "close-unconnected", "Hung: the code did not close within 30s"},
 }
 
-// TestShop is the whole test of the shop in Go.
-func TestShop(t *testing.T) {
+// TestRecoveringShop is the whole test of the shop in Go.
+func TestRecoveringShop(t *testing.T) {
 	if os.Getenv(shopEnv) == "" {
 		t.Skip("other tests run this one in a process of its own")
 	}
@@ -72,9 +72,9 @@ type language struct {
 var golang = language{
 	name: "Go",
 	command: func(workloads ...string) []string {
-		return []string{os.Args[0], "-test.v", "-test.run=TestShop/^(" + strings.Join(workloads, "|") + ")"}
+		return []string{os.Args[0], "-test.v", "-test.run=TestRecoveringShop/^(" + strings.Join(workloads, "|") + ")"}
 	},
-	placeOfHang: `recovery\.\(\*Shop\)\.Close \(shop_test\.go:`,
+	placeOfHang: `producer\.\(\*recoveringShop\)\.Close \(shop_test\.go:`,
 }
 
 // otherLanguages builds the command, and installs the clients.
