@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/command/adapter"
+	"github.com/minikafka/minikafka/internal/explore/adapter"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
 	"github.com/minikafka/minikafka/server/cluster"

@@ -1,5 +1,5 @@
 // Package command holds no code. Its folders are what only the command minikafka uses: control has the commands for a running
-// cluster, console is the web page, reportcard grades a client library, adapter speaks with the user's adapters, and
+// cluster, console is the web page, reportcard grades a client library, and
 // fixtures, serverconfig and properties read the user's files.
 //
 // They may import anything but testkit. Only cmd and tests may import them, so that a user's test does not have to build them.

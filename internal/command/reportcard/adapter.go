@@ -14,7 +14,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/process"
-	"github.com/minikafka/minikafka/internal/command/adapter"
+	"github.com/minikafka/minikafka/internal/explore/adapter"
 )
 
 // maxReadings is how many lines of a consumer, and how many different values of any adapter, are kept. No row has so many records.

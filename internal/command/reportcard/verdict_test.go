@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/command/adapter"
+	"github.com/minikafka/minikafka/internal/explore/adapter"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
