@@ -55,7 +55,7 @@ var complaints = map[string]string{
 	"find nothing reordered":      `reordered: the audit has missed \[\d+`,
 }
 
-// TestBooks of integration/reportcard finds each bug within 50 seeds.
+// TestBooks of integration/audit finds each bug within 50 seeds.
 func TestBooksFindAuditBugs(t *testing.T) {
 	t.Parallel()
 	if !*books {
@@ -66,13 +66,13 @@ func TestBooksFindAuditBugs(t *testing.T) {
 		}
 		t.Skip("takes a few minutes: run make books-bugs")
 	}
-	program := compile(t, auditBugs, "../reportcard")
+	program := compile(t, auditBugs, "../audit")
 	for _, b := range auditBugs {
 		t.Run(b.name, func(t *testing.T) {
 			complaint := regexp.MustCompile(complaints[b.name])
 			for seed := 1; seed <= 50; seed++ {
 				cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestBooks$", "-test.parallel=4")
-				cmd.Dir = "../reportcard"
+				cmd.Dir = "../audit"
 				cmd.Env = append(os.Environ(), "MINIKAFKA_BUG="+b.name, fmt.Sprint("MINIKAFKA_SEED=", seed))
 				out, err := cmd.CombinedOutput()
 				if said := complaint.Find(out); len(said) > 0 {

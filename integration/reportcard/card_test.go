@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/integration/install"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/command/reportcard"
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
@@ -21,7 +22,7 @@ var cardFlag = flag.String("card", "", "flags for minikafka report-card, such as
 // TestReportCard grades clients with the command.
 func TestReportCard(t *testing.T) {
 	t.Parallel()
-	chosen := chosenClients(t)
+	chosen := libraries.Chosen(t)
 	command := filepath.Join(t.TempDir(), "minikafka")
 	install.Output(t, "go", "build", "-C", "../..", "-o", command, "./cmd/minikafka")
 	columns := make([]column, len(chosen))
@@ -30,15 +31,15 @@ func TestReportCard(t *testing.T) {
 	}
 	golang := ""
 	for i, c := range chosen {
-		if c.module != "" && golang == "" {
-			golang = buildGolang(t)
+		if c.Module != "" && golang == "" {
+			golang = libraries.BuildGolang(t)
 		}
-		t.Run(c.name, func(t *testing.T) {
+		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			p := c.program(t, golang)
-			args := slices.Concat([]string{"report-card", "--json"}, strings.Fields(*cardFlag), []string{"--"}, p.command)
+			p := c.Program(t, golang)
+			args := slices.Concat([]string{"report-card", "--json"}, strings.Fields(*cardFlag), []string{"--"}, p.Command)
 			cmd := exec.CommandContext(t.Context(), command, args...)
-			cmd.Env = append(os.Environ(), p.env...)
+			cmd.Env = append(os.Environ(), p.Env...)
 			cmd.Stderr = t.Output()
 			out, err := cmd.Output()
 			var card reportcard.Card
@@ -46,9 +47,9 @@ func TestReportCard(t *testing.T) {
 				t.Fatalf("there is no card: %v", err)
 			}
 			t.Logf("the card took %v:\n%v", card.Took.Round(time.Second), &card)
-			columns[i] = column{c, p.version, card}
+			columns[i] = column{c, p.Version, card}
 			for _, ability := range card.Lacks {
-				if ability != c.lacks {
+				if ability != c.Lacks {
 					t.Errorf("the adapter seems to have no %s", ability)
 				}
 			}

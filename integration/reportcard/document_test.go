@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
@@ -30,7 +31,7 @@ The times in a cell are how long the producer and the consumer took to recover. 
 timeouts. They ran on MACHINE, so differences of a few seconds mean nothing.
 
 Each cell was run once, and some of these failures need bad luck. ` + "`make report-card`" + ` runs
-[minikafka report-card](../CLIENTS.md) with each of [the adapters](../../integration/reportcard/programs), and writes this page.
+[minikafka report-card](../CLIENTS.md) with each of [the adapters](../../integration/libraries/programs), and writes this page.
 Causes such as ` + "`KafkajsLosesRecords`" + ` are tests that show the defect alone; [Defects](FOUND.md) describes them.
 To run one cell again:
 
@@ -40,7 +41,7 @@ To run one cell again:
 
 // column is the card of a client.
 type column struct {
-	client
+	libraries.Client
 	version string
 	card    reportcard.Card
 }
@@ -53,7 +54,7 @@ func writeDocument(t *testing.T, columns []column) {
 	}
 	head, line := "| |", "| --- |"
 	for _, c := range columns {
-		head += fmt.Sprintf(" %s %s |", c.name, c.version)
+		head += fmt.Sprintf(" %s %s |", c.Name, c.version)
 		line += " --- |"
 	}
 	var table, sections strings.Builder
@@ -65,9 +66,9 @@ func writeDocument(t *testing.T, columns []column) {
 			fmt.Fprintf(&table, " %s |", cell(r))
 			switch {
 			case r.Outcome == reportcard.Failed, r.Outcome == reportcard.Undecided:
-				fmt.Fprintf(&notes, "- %s: %s. Cause: %s.\n", c.name, r.Verdict, c.cause(r))
+				fmt.Fprintf(&notes, "- %s: %s. Cause: %s.\n", c.Name, r.Verdict, c.cause(r))
 			case r.Outcome == reportcard.OK && r.Cause != "":
-				fmt.Fprintf(&notes, "- %s: ok. %s\n", c.name, markdown.Replace(r.Cause))
+				fmt.Fprintf(&notes, "- %s: ok. %s\n", c.Name, markdown.Replace(r.Cause))
 			}
 		}
 		table.WriteString("\n")
@@ -103,12 +104,14 @@ func cell(r reportcard.Result) string {
 }
 
 // cause explains a result. Without a known cause, it quotes the card.
-func (c client) cause(r reportcard.Result) string {
+func (c column) cause(r reportcard.Result) string {
 	keys := lists.Map(r.Problems, func(p reportcard.Problem) string { return string(p) })
 	if len(keys) == 0 {
 		keys = []string{string(r.Outcome)}
 	}
-	causes := lists.Map(keys, func(key string) string { return cmp.Or(c.causes[r.Title+": "+key], c.causes[key]) })
+	causes := lists.Map(keys, func(key string) string {
+		return cmp.Or(knownCauses[c.Name][r.Title+": "+key], knownCauses[c.Name][key])
+	})
 	if slices.Contains(causes, "") {
 		return "unknown. " + strings.TrimSuffix(markdown.Replace(r.Cause), ".")
 	}

@@ -1,6 +1,6 @@
 // Package advice is the one table of what the audit, explore and the report card advise. A finding has a [Remedy], which can
 // name a well-known [Setting], and a report ends with the complete [Config] of the producer's library. TestAdvice in
-// integration/reportcard applies each config to real producers.
+// integration/advice applies each config to real producers.
 package advice
 
 import (

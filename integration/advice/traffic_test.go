@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"fmt"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
@@ -93,14 +94,14 @@ var inFlight = []struct{ client, settings, fix string }{
 // TestAdviceCuresRequestsInFlight replays a strict pause in a process of its own. It also runs with MINIKAFKA_ENGINE=kafka.
 func TestAdviceCuresRequestsInFlight(t *testing.T) {
 	t.Parallel()
-	golang := buildGolang(t)
-	for _, c := range chosenClients(t) {
+	golang := libraries.BuildGolang(t)
+	for _, c := range libraries.Chosen(t) {
 		for _, row := range inFlight {
-			if row.client != c.name {
+			if row.client != c.Name {
 				continue
 			}
-			inParallel(t, c.name+"/"+row.settings, func(t *testing.T) {
-				cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+c.name, "-test.timeout=15m", "-test.run=^TestOverlappingShop$/^pause@orders$/^0#2$")
+			inParallel(t, c.Name+"/"+row.settings, func(t *testing.T) {
+				cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+c.Name, "-test.timeout=15m", "-test.run=^TestOverlappingShop$/^pause@orders$/^0#2$")
 				cmd.Env = append(os.Environ(), settingsEnv+"="+row.settings, golangEnv+"="+golang)
 				out, err := cmd.CombinedOutput()
 				isReordered := regexp.MustCompile(`(?s)Reordered: .*leads\s+again.*fix +` + row.fix).Match(out)
@@ -122,8 +123,8 @@ func TestOverlappingShop(t *testing.T) {
 	if len(settings) == 0 {
 		t.Skip("TestAdviceCuresRequestsInFlight runs this test in a process of its own")
 	}
-	library := chosenClients(t)[0]
-	a := advised{client: library, program: library.program(t, os.Getenv(golangEnv))}
+	library := libraries.Chosen(t)[0]
+	a := advised{Client: library, program: library.Program(t, os.Getenv(golangEnv))}
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
 		a.start(t, c, "produce", settings).sendOverlapping(c, fourOrders)
 	}, safeCluster(a.strictly("produce", minikafka.ExploreOptions{Accept: []string{"duplicated"}}))...)

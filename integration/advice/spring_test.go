@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"path/filepath"
@@ -8,13 +8,14 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/install"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
 // TestAdviceWinsInSpringBoot shows that a producer gets the safe config, however its user had spelled the old settings.
 func TestAdviceWinsInSpringBoot(t *testing.T) {
 	t.Parallel()
-	if *clientFlag != "Java" && *clientFlag != "all" {
+	if !libraries.IsChosen("Java") {
 		t.Skip("this test needs -client=Java")
 	}
 	program := install.Java(t, filepath.Join("programs", "SpringConfig.java"),

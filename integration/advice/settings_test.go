@@ -1,14 +1,12 @@
-package reportcard_test
+package advice_test
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/integration/install"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
@@ -101,7 +99,7 @@ var careless = map[string]carelessness{
 	},
 }
 
-func (a advised) carelessSettings() []string { return careless[a.name].unsafe }
+func (a advised) carelessSettings() []string { return careless[a.Name].unsafe }
 
 // settingName finds the name of a setting, which in JavaScript follows a call.
 var settingName = regexp.MustCompile(`^(?:.*?\(\{ |config\.)?([\w.]+)`)
@@ -110,10 +108,10 @@ func nameOf(setting string) string { return settingName.FindStringSubmatch(setti
 
 // safeSettings applies the safe config to the user's settings, as its comments say. In the adapters, later settings replace earlier ones.
 func (a advised) safeSettings() []string {
-	config := advice.Libraries[a.name].Safe
-	settings := slices.Concat(careless[a.name].unsafe, careless[a.name].hasty)
+	config := advice.Libraries[a.Name].Safe
+	settings := slices.Concat(careless[a.Name].unsafe, careless[a.Name].hasty)
 	if a.isImpatient {
-		settings = append(settings, careless[a.name].impatient...)
+		settings = append(settings, careless[a.Name].impatient...)
 	}
 	settings = slices.DeleteFunc(settings, func(setting string) bool { // So far, all are below their defaults.
 		return slices.ContainsFunc(config.Floors, func(f advice.Floor) bool { return f.Name == nameOf(setting) })
@@ -153,55 +151,15 @@ var generous = map[string][]string{
 
 func TestAdviceKeepsGenerousValues(t *testing.T) {
 	t.Parallel()
-	for _, c := range clients {
+	for _, c := range libraries.All {
 		effective := map[string]string{}
-		for _, setting := range (advised{client: c, generous: generous[c.name]}).safeSettings() {
+		for _, setting := range (advised{Client: c, generous: generous[c.Name]}).safeSettings() {
 			effective[nameOf(setting)] = setting
 		}
-		for _, own := range generous[c.name] {
+		for _, own := range generous[c.Name] {
 			if got := effective[nameOf(own)]; got != own {
-				t.Errorf("the safe config of %s turns %q into %q", c.name, own, got)
+				t.Errorf("the safe config of %s turns %q into %q", c.Name, own, got)
 			}
 		}
 	}
-}
-
-// release installs a release of the library. current is the program with the current one.
-func (c client) release(t *testing.T, current program, version string) program {
-	p := program{version: version, command: current.command}
-	switch c.name {
-	case "Java":
-		p.command = install.Java(t, filepath.Join("programs", "Client.java"), "org.apache.kafka:kafka-clients:"+version)
-	case "kafkajs", "platformatic":
-		p.env = install.Node(t, advice.Libraries[c.name].Safe.Library+"@"+version)
-	case "confluent-kafka", "kafka-python", "aiokafka":
-		p.env = pythonRelease(t, c.name, version)
-	default:
-		p.command = []string{golangRelease(t, c.module, version), c.name}
-	}
-	return p
-}
-
-// golangRelease builds the program in Go with a release of one module.
-func golangRelease(t *testing.T, module, version string) string {
-	dir := t.TempDir()
-	modfile := "-modfile=" + filepath.Join(dir, "go.mod")
-	binary := filepath.Join(dir, "golang")
-	install.Output(t, "cp", "programs/golang/go.mod", "programs/golang/go.sum", dir)
-	install.Output(t, "go", "mod", "edit", "-C", "programs/golang", modfile, "-replace="+module+"="+module+"@v"+version)
-	install.Output(t, "go", "build", "-C", "programs/golang", modfile, "-mod=mod", "-o", binary, ".")
-	return binary
-}
-
-// pythonRelease returns the environment for a release of a package. Some old ones need Python 3.11 or earlier.
-func pythonRelease(t *testing.T, pkg, version string) []string {
-	requirements := []string{pkg + "==" + version}
-	if pkg == "aiokafka" {
-		requirements = append(requirements, "async-timeout==5.0.1", "packaging==26.4", "typing_extensions==4.16.0", "kafka-python==2.0.2")
-	}
-	list := filepath.Join(t.TempDir(), "requirements.txt")
-	if err := os.WriteFile(list, []byte(strings.Join(requirements, "\n")), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return install.Requirements(t, list)
 }

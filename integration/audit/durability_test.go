@@ -1,4 +1,4 @@
-package reportcard_test
+package audit_test
 
 import (
 	"fmt"
@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/command/reportcard"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -30,15 +31,15 @@ const (
 func TestDurability(t *testing.T) {
 	t.Parallel()
 	golang, seeds := "", seed.Several(t, 1)
-	for _, c := range chosenClients(t) {
-		if c.module != "" && golang == "" {
-			golang = buildGolang(t)
+	for _, c := range libraries.Chosen(t) {
+		if c.Module != "" && golang == "" {
+			golang = libraries.BuildGolang(t)
 		}
-		t.Run(c.name, func(t *testing.T) {
+		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			p := c.program(t, golang)
-			if c.name == "kafkajs" { // else it reports refused records as delivered: KafkajsLosesRecords
-				p.env = append(p.env, "ONE_PARTITION=1")
+			p := c.Program(t, golang)
+			if c.Name == "kafkajs" { // else it reports refused records as delivered: KafkajsLosesRecords
+				p.Env = append(p.Env, "ONE_PARTITION=1")
 			}
 			for _, s := range seeds {
 				for _, policy := range []string{"delete", "compact,delete"} {
@@ -70,13 +71,13 @@ type ordeal struct {
 	found, compacted, replaced int
 }
 
-func newOrdeal(t *testing.T, p program, policy string, retention time.Duration, seed uint64, options ...minikafka.Option) *ordeal {
+func newOrdeal(t *testing.T, p libraries.Program, policy string, retention time.Duration, seed uint64, options ...minikafka.Option) *ordeal {
 	config := minikafka.TopicConfig
 	usual := []minikafka.Option{
-		minikafka.Brokers(3), minikafka.WaitTimeout(starting), minikafka.Config("min.insync.replicas", "2"),
+		minikafka.Brokers(3), minikafka.WaitTimeout(libraries.Starting), minikafka.Config("min.insync.replicas", "2"),
 		// Slow followers stay in sync, and only brokers that have ended are fenced, however busy the machine is.
-		minikafka.Config("replica.lag.time.max.ms", fmt.Sprint(starting.Milliseconds())),
-		minikafka.Config("broker.session.timeout.ms", fmt.Sprint(starting.Milliseconds())),
+		minikafka.Config("replica.lag.time.max.ms", fmt.Sprint(libraries.Starting.Milliseconds())),
+		minikafka.Config("broker.session.timeout.ms", fmt.Sprint(libraries.Starting.Milliseconds())),
 		minikafka.Config("log.cleaner.backoff.ms", "50"), minikafka.Config("log.retention.check.interval.ms", "50"),
 		minikafka.Topic(topic, partitions, config("cleanup.policy", policy), config("segment.ms", "100"),
 			config("min.cleanable.dirty.ratio", "0"), config("retention.ms", fmt.Sprint(retention.Milliseconds()))),
@@ -101,7 +102,7 @@ func newOrdeal(t *testing.T, p program, policy string, retention time.Duration, 
 func (o *ordeal) pass() {
 	o.startProducer()
 	defer func() { o.finish() }()
-	o.awaitDelivery(starting)
+	o.awaitDelivery(libraries.Starting)
 	failovers := []func(partition int32){o.twoLeadersAndDeleteRecords, o.returnWithSurplus, o.chaos}
 	for i := range uint64(len(failovers)) {
 		moment()
@@ -156,13 +157,13 @@ func (o *ordeal) awaitDelivery(limit time.Duration) {
 		}
 		return len(done) == partitions
 	}
-	if await(limit, works) {
+	if libraries.Await(limit, works) {
 		return
 	}
 	o.replaced++
 	o.finish()
 	o.startProducer()
-	if !await(starting, works) {
+	if !libraries.Await(libraries.Starting, works) {
 		o.t.Fatal("a new producer delivers nothing to a healthy cluster")
 	}
 }
@@ -195,7 +196,7 @@ func (o *ordeal) twoLeadersAndDeleteRecords(partition int32) {
 	release()
 	o.MoveLeader(topic, partition, third.ID())
 	o.deleteRecords(partition, records[:max(0, len(records)-3)])
-	await(time.Second, func() bool { return o.Partition(topic, partition).Log(first.ID()).LogEnd < committed })
+	libraries.Await(time.Second, func() bool { return o.Partition(topic, partition).Log(first.ID()).LogEnd < committed })
 	third.Crash()
 	second.Crash()
 	moment()
@@ -239,7 +240,7 @@ func (o *ordeal) returnWithSurplus(partition int32) {
 	moment()
 	o.slowDown(first)
 	first.Restart()
-	await(2*time.Second, func() bool { return slices.Contains(o.Partition(topic, partition).ISR, first.ID()) })
+	libraries.Await(2*time.Second, func() bool { return slices.Contains(o.Partition(topic, partition).ISR, first.ID()) })
 	third.Crash()
 	moment()
 	third.Restart()

@@ -1,4 +1,4 @@
-package reportcard_test
+package audit_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -33,22 +34,22 @@ var producerSettings = []struct {
 // whether it is behind a proxy; ten seeds in a row have all pairs.
 func TestBooks(t *testing.T) {
 	t.Parallel()
-	golang, seeds := buildGolang(t), seed.Several(t, 1)
+	golang, seeds := libraries.BuildGolang(t), seed.Several(t, 1)
 	sum := newTotals()
 	t.Cleanup(func() { t.Log(sum) })
-	for i, c := range clients {
-		t.Run(c.name, func(t *testing.T) {
+	for i, c := range libraries.All {
+		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			installed := c.program(t, golang)
+			installed := c.Program(t, golang)
 			for _, s := range seeds {
 				turn := s + uint64(i)
 				settings := producerSettings[turn%uint64(len(producerSettings))]
 				proxied := turn%2 == 1
 				p := installed
-				p.env = slices.Concat(p.env, settings.env, []string{"TIMEOUT_MS=400"})
+				p.Env = slices.Concat(p.Env, settings.env, []string{"TIMEOUT_MS=400"})
 				t.Run(fmt.Sprintf("MINIKAFKA_SEED=%d,%s,proxy=%v", s, settings.name, proxied), func(t *testing.T) {
 					t.Parallel()
-					b := &books{client: c.name, noAcks: settings.name == "acks=0", proxied: proxied, seen: newRequests()}
+					b := &books{client: c.Name, noAcks: settings.name == "acks=0", proxied: proxied, seen: newRequests()}
 					b.keep(t, p, turn)
 					b.compare(t, sum)
 				})
@@ -72,11 +73,11 @@ type books struct {
 }
 
 // keep lets the program produce in chaos.
-func (b *books) keep(t *testing.T, p program, seed uint64) {
+func (b *books) keep(t *testing.T, p libraries.Program, seed uint64) {
 	r := &run{t: t, Cluster: minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, partitions),
-		minikafka.Config("min.insync.replicas", "2"), minikafka.WaitTimeout(starting))}
+		minikafka.Config("min.insync.replicas", "2"), minikafka.WaitTimeout(libraries.Starting))}
 	r.Fault(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, Handle: b.seen.handle})
-	p.stderr = &b.log
+	p.Stderr = &b.log
 	front := r.Cluster
 	if b.proxied {
 		front = minikafka.Connect(t, r.Addrs()...)
@@ -86,7 +87,7 @@ func (b *books) keep(t *testing.T, p program, seed uint64) {
 			t.Fatal("the producer has stored nothing")
 		}
 		r.producer = start(t, p, "produce", front.Bootstrap())
-		for !await(time.Second, func() bool { return r.producer.Ended() || len(r.Records(topic)) > 0 }) && r.sent < 200 {
+		for !libraries.Await(time.Second, func() bool { return r.producer.Ended() || len(r.Records(topic)) > 0 }) && r.sent < 200 {
 			r.send()
 		}
 	}
@@ -96,7 +97,7 @@ func (b *books) keep(t *testing.T, p program, seed uint64) {
 	}})()
 	r.WaitHealthy()
 	finish()
-	await(5*time.Second, r.producer.Ended) // some get stuck: see the report card
+	libraries.Await(5*time.Second, r.producer.Ended) // some get stuck: see the report card
 	r.producer.Kill()
 	r.Audit()                         // waits for the last requests
 	for settled := false; !settled; { // On a busy machine, brokers can store the last requests during the audit.

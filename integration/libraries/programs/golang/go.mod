@@ -1,4 +1,4 @@
-module github.com/minikafka/minikafka/integration/reportcard/programs/golang
+module github.com/minikafka/minikafka/integration/libraries/programs/golang
 
 go 1.26.0
 

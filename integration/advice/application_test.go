@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/process"
@@ -35,7 +36,7 @@ var wrapping = strings.NewReplacer("\n//", "", "\n#", "")
 
 // must reports whether the printed config names a duty. The application does nothing that its author was not told.
 func (a advised) must(d duty) bool {
-	return strings.Contains(wrapping.Replace(advice.Libraries[a.name].Safe.String()), string(d))
+	return strings.Contains(wrapping.Replace(advice.Libraries[a.Name].Safe.String()), string(d))
 }
 
 var orders = []string{"order-001", "order-002", "order-003"}
@@ -58,7 +59,7 @@ func (a advised) sendInTurn(t *testing.T, c *minikafka.Cluster, mode string, ids
 	for len(ids) > 0 {
 		p.send(ids[0])
 		err := os.ErrDeadlineExceeded
-		if !a.must(limitTransactions) || p.awaitOutcome(ids[0], patience) {
+		if !a.must(limitTransactions) || p.awaitOutcome(ids[0], libraries.Patience) {
 			err = p.result(ids[0])
 		}
 		c.Sent(topic, ids[0], err)
@@ -82,7 +83,7 @@ func (p *advisedProducer) sendOverlapping(c *minikafka.Cluster, ids []string) {
 	c.Sent(topic, ids[0], p.result(ids[0]))
 	for _, id := range ids[1:] {
 		p.send(id)
-		await(time.Second, func() bool { return p.Outcome(id) != "" })
+		libraries.Await(time.Second, func() bool { return p.Outcome(id) != "" })
 	}
 	for _, id := range ids[1:] {
 		c.Sent(topic, id, p.result(id))
@@ -102,9 +103,9 @@ type advisedProducer struct {
 
 func (a advised) start(t *testing.T, c *minikafka.Cluster, mode string, settings []string) *advisedProducer {
 	p := &advisedProducer{t: t, mayRepeat: a.must(repeatTransactions), mayCallAgain: a.must(repeatCalls)}
-	env := append(slices.Clone(a.program.env), "SETTINGS="+strings.Join(settings, "\n"))
+	env := append(slices.Clone(a.program.Env), "SETTINGS="+strings.Join(settings, "\n"))
 	var err error
-	p.Adapter, err = reportcard.StartAdapter(t.Context(), slices.Concat(a.program.command, []string{mode, c.Bootstrap()}), env, &p.log)
+	p.Adapter, err = reportcard.StartAdapter(t.Context(), slices.Concat(a.program.Command, []string{mode, c.Bootstrap()}), env, &p.log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +116,7 @@ func (a advised) start(t *testing.T, c *minikafka.Cluster, mode string, settings
 func (p *advisedProducer) send(id string) { fmt.Fprintln(p.In, 0, id) }
 
 func (p *advisedProducer) awaitOutcome(id string, limit time.Duration) (inTime bool) {
-	return await(limit, func() bool { return p.outcome(id) != "" || p.Ended() })
+	return libraries.Await(limit, func() bool { return p.outcome(id) != "" || p.Ended() })
 }
 
 // result waits for the outcome of a record, and returns an error unless it was delivered.

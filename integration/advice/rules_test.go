@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 )
 
 // breach is a shop with the safe config that breaks one of the ten rules of docs/STRICT.md.
@@ -52,18 +53,18 @@ const breachEnv = "MINIKAFKA_TEST_BREACH"
 // TestAdviceCuresEachRule breaks each rule alone, and looks for its cure in the failure of a strict test.
 func TestAdviceCuresEachRule(t *testing.T) {
 	t.Parallel()
-	if !hasClientFlag() {
+	if !libraries.HasFlag() {
 		t.Skip("this test needs -client=Java or -client=confluent-kafka")
 	}
-	for _, c := range chosenClients(t) {
-		if c.name != "Java" && c.name != "confluent-kafka" {
+	for _, c := range libraries.Chosen(t) {
+		if c.Name != "Java" && c.Name != "confluent-kafka" {
 			continue
 		}
-		c.install(t) // This skips the test if the language is missing.
+		c.Install(t) // This skips the test if the language is missing.
 		for rule, b := range breaches {
-			inParallel(t, c.name+"/"+rule, func(t *testing.T) {
+			inParallel(t, c.Name+"/"+rule, func(t *testing.T) {
 				run := "-test.run=^TestBreachingShop$/^" + b.accident + "@orders$/^0#1$"
-				cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+c.name, "-test.timeout=10m", run)
+				cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+c.Name, "-test.timeout=10m", run)
 				cmd.Env = append(os.Environ(), breachEnv+"="+rule)
 				if out, err := cmd.CombinedOutput(); err == nil || !regexp.MustCompile("(?s)"+b.want).Match(out) {
 					t.Errorf("want a failure with %q, got %v:\n%s", b.want, err, out)
@@ -78,10 +79,10 @@ func TestBreachingShop(t *testing.T) {
 	if !isChosen {
 		t.Skip("TestAdviceCuresEachRule runs this test in a process of its own")
 	}
-	library := chosenClients(t)[0]
-	a := advised{client: library, program: library.install(t)}
+	library := libraries.Chosen(t)[0]
+	a := advised{Client: library, program: library.Install(t)}
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) { b.placeOrders(t, c, a) },
-		minikafka.Exploring(minikafka.ExploreOptions{Strict: true, Timeout: starting}), minikafka.LogLevel(slog.LevelError),
+		minikafka.Exploring(minikafka.ExploreOptions{Strict: true, Timeout: libraries.Starting}), minikafka.LogLevel(slog.LevelError),
 		minikafka.Brokers(cmp.Or(b.brokers, 3)), minikafka.Topic(topic, 1),
 		minikafka.Config("min.insync.replicas", cmp.Or(b.minISR, "2")),
 		minikafka.Config("unclean.leader.election.enable", cmp.Or(b.unclean, "false")))

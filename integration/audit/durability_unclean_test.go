@@ -1,4 +1,4 @@
-package reportcard_test
+package audit_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 )
 
@@ -16,11 +17,11 @@ import (
 // in unclean elections. The audit must name the delivered records that are gone, and the cluster must not blame itself.
 func TestDurabilityWithUncleanElections(t *testing.T) {
 	t.Parallel()
-	c := clients[0]
-	if *clientFlag != c.name && *clientFlag != "all" {
-		t.Skipf("only %s takes this test", c.name)
+	c := libraries.All[0]
+	if !libraries.IsChosen(c.Name) {
+		t.Skipf("only %s takes this test", c.Name)
 	}
-	p := c.program(t, buildGolang(t))
+	p := c.Program(t, libraries.BuildGolang(t))
 	for _, s := range seed.Several(t, 1) {
 		for _, policy := range []string{"delete", "compact,delete"} {
 			t.Run(fmt.Sprintf("MINIKAFKA_SEED=%d,%s", s, policy), func(t *testing.T) {
@@ -42,17 +43,17 @@ func (o *ordeal) passUncleanly() {
 	start(o.t, o.program, "consume", o.Bootstrap())
 	o.startProducer()
 	defer func() { o.finish() }()
-	o.awaitDelivery(starting)
+	o.awaitDelivery(libraries.Starting)
 	for i := range uint64(3) {
 		alone := o.Broker(int32((o.seed + i) % 3))
 		second, third := o.others(alone)
 		second.Crash()
 		third.Shutdown()
-		o.awaitDelivery(patience)
+		o.awaitDelivery(libraries.Patience)
 		moment()
 		alone.Crash()
 		second.Restart()
-		o.awaitDelivery(patience)
+		o.awaitDelivery(libraries.Patience)
 		third.Restart()
 		alone.Restart()
 		o.WaitHealthy()

@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"cmp"
@@ -14,10 +14,13 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/install"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/command/reportcard"
 	"github.com/minikafka/minikafka/internal/testkit/quiet"
 )
+
+const topic = "orders"
 
 var releaseFlag = flag.String("release", "", "the release that TestAdvice tries as the oldest, instead of the one that the config names")
 
@@ -29,30 +32,30 @@ var adviceSample = map[string]string{"franz-go": "produce", "sarama": "transact"
 // The records are an hour old.
 func TestAdvice(t *testing.T) {
 	t.Parallel()
-	chosen := chosenClients(t)
-	isSample := !hasClientFlag()
+	chosen := libraries.Chosen(t)
+	isSample := !libraries.HasFlag()
 	if isSample {
-		chosen = slices.DeleteFunc(slices.Clone(clients), func(c client) bool { return adviceSample[c.name] == "" })
+		chosen = slices.DeleteFunc(slices.Clone(libraries.All), func(c libraries.Client) bool { return adviceSample[c.Name] == "" })
 	}
 	golang := ""
 	for _, c := range chosen {
-		if c.module != "" && golang == "" {
-			golang = buildGolang(t)
+		if c.Module != "" && golang == "" {
+			golang = libraries.BuildGolang(t)
 		}
-		current := advised{client: c, program: c.program(t, golang)}
-		inParallel(t, c.name+"-quiet", current.causesNoWarning)
+		current := advised{Client: c, program: c.Program(t, golang)}
+		inParallel(t, c.Name+"-quiet", current.causesNoWarning)
 		if isSample {
-			inParallel(t, c.name, func(t *testing.T) { current.explore(t, adviceSample[c.name], minikafka.ExploreOptions{Runs: 24}) })
+			inParallel(t, c.Name, func(t *testing.T) { current.explore(t, adviceSample[c.Name], minikafka.ExploreOptions{Runs: 24}) })
 			continue
 		}
-		inParallel(t, c.name+"/careless", current.isToldTheConfig)
-		inParallel(t, c.name+"@"+current.program.version, current.runAll)
-		inParallel(t, c.name+"-traffic", current.survivesEachTraffic)
-		inParallel(t, c.name+"-impatient", advised{client: c, program: current.program, isImpatient: true}.runAll)
-		inParallel(t, c.name+"-generous", advised{client: c, program: current.program, generous: generous[c.name]}.outlastsAnElection)
-		if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.name].Safe.Since); oldest != current.program.version {
-			inParallel(t, c.name+"@"+oldest, func(t *testing.T) {
-				advised{client: c, program: c.release(t, current.program, oldest)}.runAll(t)
+		inParallel(t, c.Name+"/careless", current.isToldTheConfig)
+		inParallel(t, c.Name+"@"+current.program.Version, current.runAll)
+		inParallel(t, c.Name+"-traffic", current.survivesEachTraffic)
+		inParallel(t, c.Name+"-impatient", advised{Client: c, program: current.program, isImpatient: true}.runAll)
+		inParallel(t, c.Name+"-generous", advised{Client: c, program: current.program, generous: generous[c.Name]}.outlastsAnElection)
+		if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.Name].Safe.Since); oldest != current.program.Version {
+			inParallel(t, c.Name+"@"+oldest, func(t *testing.T) {
+				advised{Client: c, program: c.Release(t, current.program, oldest)}.runAll(t)
 			})
 		}
 	}
@@ -67,8 +70,8 @@ func inParallel(t *testing.T, name string, test func(t *testing.T)) {
 
 // advised is a release of a library whose user follows the advice.
 type advised struct {
-	client
-	program program
+	libraries.Client
+	program libraries.Program
 	// isImpatient is set if the user had made all timeouts short.
 	isImpatient bool
 	// generous are the long timeouts and the many retries that the user had set.
@@ -79,7 +82,7 @@ func (a advised) runAll(t *testing.T) {
 	inParallel(t, "produce", func(t *testing.T) {
 		a.explore(t, "produce", minikafka.ExploreOptions{Also: []string{"all-brokers-down", "power-cut"}})
 	})
-	if a.lacks != reportcard.Transactions {
+	if a.Lacks != reportcard.Transactions {
 		inParallel(t, "transact", func(t *testing.T) { a.explore(t, "transact", minikafka.ExploreOptions{}) })
 	}
 	inParallel(t, "commit", a.survivesLongOutagesAtACommit)
@@ -93,7 +96,7 @@ func (a advised) runAll(t *testing.T) {
 
 func safeCluster(more ...minikafka.Option) []minikafka.Option {
 	return append(more, minikafka.Brokers(3), minikafka.Topic(topic, 1, minikafka.TopicConfig("min.insync.replicas", "2")),
-		minikafka.WaitTimeout(starting), minikafka.LogLevel(slog.LevelError))
+		minikafka.WaitTimeout(libraries.Starting), minikafka.LogLevel(slog.LevelError))
 }
 
 func (a advised) explore(t *testing.T, mode string, x minikafka.ExploreOptions) {
@@ -117,8 +120,8 @@ func (a advised) isToldTheConfig(t *testing.T) {
 	staged := c.Accident(minikafka.CrashBeforeReplication, topic, 0)
 	a.start(t, c, "produce", a.carelessSettings()).send(orders[0])
 	staged.Wait()
-	if report := c.Audit(); len(report.Lost()) == 0 || !strings.HasSuffix(report.String(), advice.SafeConfigs(a.name)+"\n") {
-		t.Errorf("want a lost record and the config for %s, got:\n%v", a.name, report)
+	if report := c.Audit(); len(report.Lost()) == 0 || !strings.HasSuffix(report.String(), advice.SafeConfigs(a.Name)+"\n") {
+		t.Errorf("want a lost record and the config for %s, got:\n%v", a.Name, report)
 	}
 }
 
@@ -152,7 +155,7 @@ func (a advised) outlastsAnElection(t *testing.T) {
 	c := minikafka.Start(t, safeCluster()...)
 	c.Accident(minikafka.NoLeader, topic, 0, minikafka.Outage(50*time.Second))
 	a.storesAllOrders(t, c)
-	if a.lacks == reportcard.Transactions {
+	if a.Lacks == reportcard.Transactions {
 		return
 	}
 	if err := a.sendInTurn(t, minikafka.Start(t, safeCluster()...), "transact", orders[:1], false); err != nil {
@@ -189,8 +192,8 @@ func TestOverlappingSendsAreReordered(t *testing.T) {
 	const overlap = "OVERLAP" // for the adapter, which inherits it
 	install.Node(t)
 	if os.Getenv(overlap) != "" {
-		kafkajs := chosenClients(t)[0]
-		a := advised{client: kafkajs, program: kafkajs.install(t)}
+		kafkajs := libraries.Chosen(t)[0]
+		a := advised{Client: kafkajs, program: kafkajs.Install(t)}
 		var ids []string
 		for i := range 10 { // Each send has its own random backoff, so a few could stay in order by chance.
 			ids = append(ids, fmt.Sprintf("order-%03d", i))

@@ -1,4 +1,4 @@
-package reportcard_test
+package audit_test
 
 import (
 	"cmp"

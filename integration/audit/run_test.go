@@ -1,4 +1,4 @@
-package reportcard_test
+package audit_test
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/command/reportcard"
 )
 
@@ -16,17 +17,13 @@ const (
 	topic      = "orders"
 	partitions = 3
 	group      = "readers"
-	// patience is how long a client may need after the cluster is healthy again.
-	patience = 30 * time.Second
-	// starting is how long it may need before: some programs start slowly on a busy machine.
-	starting = 3 * time.Minute
 )
 
 // run is a producer in the tests of books and durability.
 type run struct {
 	*minikafka.Cluster
 	t        *testing.T
-	program  program
+	program  libraries.Program
 	producer *reportcard.Adapter
 	sent     int
 	// key, if set, returns the key of a record that is being sent.
@@ -34,10 +31,10 @@ type run struct {
 }
 
 // start runs a program until its end or that of the test.
-func start(t *testing.T, p program, args ...string) *reportcard.Adapter {
+func start(t *testing.T, p libraries.Program, args ...string) *reportcard.Adapter {
 	t.Helper()
-	stderr := io.MultiWriter(t.Output(), cmp.Or(p.stderr, io.Discard))
-	adapter, err := reportcard.StartAdapter(t.Context(), slices.Concat(p.command, args), p.env, stderr)
+	stderr := io.MultiWriter(t.Output(), cmp.Or(p.Stderr, io.Discard))
+	adapter, err := reportcard.StartAdapter(t.Context(), slices.Concat(p.Command, args), p.Env, stderr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,14 +72,4 @@ func (r *run) keepSending(interval time.Duration) (finish func()) {
 		}
 	}()
 	return func() { close(stop); <-stopped }
-}
-
-// await waits for a client, and reports whether it was in time.
-func await(limit time.Duration, cond func() bool) bool {
-	for begin := time.Now(); !cond(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(begin) > limit {
-			return false
-		}
-	}
-	return true
 }

@@ -1,4 +1,4 @@
-package reportcard_test
+package audit_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 )
 
@@ -53,22 +54,22 @@ func faultElsewhere(c *minikafka.Cluster, r *rand.Rand) {
 // concern it. The log must have exactly what was sent, and the audit must have no finding.
 func TestBooksOfRepeats(t *testing.T) {
 	t.Parallel()
-	golang, seeds := buildGolang(t), seed.Several(t, 1)
+	golang, seeds := libraries.BuildGolang(t), seed.Several(t, 1)
 	var runs, records atomic.Int64
 	t.Cleanup(func() {
 		t.Logf("%d runs with %d records, of applications that repeat themselves", runs.Load(), records.Load())
 	})
-	for i, c := range clients {
-		t.Run(c.name, func(t *testing.T) {
+	for i, c := range libraries.All {
+		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			installed := c.program(t, golang)
+			installed := c.Program(t, golang)
 			for _, s := range seeds {
 				r := rand.New(rand.NewPCG(s, uint64(i)))
 				app := applications[r.IntN(len(applications))]
 				settings := producerSettings[r.IntN(len(producerSettings))]
 				withFaults, proxied := r.IntN(2) == 0, r.IntN(2) == 0
 				p := installed
-				p.env = slices.Concat(p.env, settings.env)
+				p.Env = slices.Concat(p.Env, settings.env)
 				t.Run(fmt.Sprintf("MINIKAFKA_SEED=%d,%s,%s,faults=%v,proxy=%v", s, app.name, settings.name, withFaults, proxied), func(t *testing.T) {
 					t.Parallel()
 					x := newRepeater(t, p, proxied)
@@ -94,8 +95,8 @@ type repeater struct {
 	values []string // all that were sent
 }
 
-func newRepeater(t *testing.T, p program, proxied bool) *repeater {
-	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.WaitTimeout(starting), minikafka.Topic("other", 1, minikafka.Replicas(0, 2)),
+func newRepeater(t *testing.T, p libraries.Program, proxied bool) *repeater {
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.WaitTimeout(libraries.Starting), minikafka.Topic("other", 1, minikafka.Replicas(0, 2)),
 		minikafka.Topic(topic, partitions, minikafka.Replicas(0, 0, 1), minikafka.Replicas(1, 1, 0), minikafka.Replicas(2, 0, 1)))
 	x := &repeater{run: run{Cluster: c, t: t, program: p}, front: c}
 	if proxied {
@@ -116,7 +117,7 @@ func (x *repeater) step(values []int) {
 		x.values = append(x.values, strconv.Itoa(n))
 	}
 	isStored := func() bool { return len(x.Records(topic)) >= len(x.values) }
-	await(starting, func() bool { return isStored() || x.failure() != "" })
+	libraries.Await(libraries.Starting, func() bool { return isStored() || x.failure() != "" })
 	if !isStored() {
 		x.t.Fatalf("%d of %d records are stored, and the producer says %q:\n%v", len(x.Records(topic)), len(x.values), x.failure(), x.front.Audit())
 	}
@@ -134,7 +135,7 @@ func (x *repeater) failure() string {
 
 func (x *repeater) end() {
 	_ = x.producer.In.Close() // or it has ended
-	if !await(patience, x.producer.Ended) {
+	if !libraries.Await(libraries.Patience, x.producer.Ended) {
 		x.t.Fatal("the producer has not ended")
 	}
 }

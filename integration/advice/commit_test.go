@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"slices"
@@ -21,7 +21,7 @@ func (a advised) survivesLongOutagesAtACommit(t *testing.T) {
 		"lost-responses": {APIs: []string{"EndTxn"}, Effect: minikafka.LoseAnswer},
 		"no-coordinator": {APIs: []string{"EndTxn"}, Error: "COORDINATOR_NOT_AVAILABLE"},
 	}
-	if a.lacks == reportcard.Transactions {
+	if a.Lacks == reportcard.Transactions {
 		faults = map[string]minikafka.Fault{"lost-responses": {APIs: []string{"Produce"}, Effect: minikafka.LoseAnswer}}
 	}
 	var all sync.WaitGroup // They mostly wait, so -parallel need not limit them.
@@ -35,7 +35,7 @@ func (a advised) commitDuring(t *testing.T, fault minikafka.Fault) {
 	c := minikafka.Start(t, safeCluster()...)
 	outage := c.Fault(lasting(longOutage, fault))
 	mode := "transact"
-	if a.lacks == reportcard.Transactions {
+	if a.Lacks == reportcard.Transactions {
 		mode = "produce"
 	}
 

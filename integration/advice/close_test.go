@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"encoding/json"
@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 )
 
 // earlyCloses say what each library does with a record in its buffer, if it is closed in the quickest way that it has.
@@ -34,19 +35,19 @@ var earlyCloses = map[string]struct {
 // TestEarlyClose shows that each library either stores the records in its buffer when it is closed, or fails a strict test.
 func TestEarlyClose(t *testing.T) {
 	t.Parallel()
-	chosen := clients
-	if hasClientFlag() {
-		chosen = chosenClients(t)
+	chosen := libraries.All
+	if libraries.HasFlag() {
+		chosen = libraries.Chosen(t)
 	}
 	golang := ""
 	for _, c := range chosen {
-		if c.module != "" && golang == "" {
-			golang = buildGolang(t)
+		if c.Module != "" && golang == "" {
+			golang = libraries.BuildGolang(t)
 		}
-		inParallel(t, c.name, func(t *testing.T) {
-			a := advised{client: c, program: c.program(t, golang)}
+		inParallel(t, c.Name, func(t *testing.T) {
+			a := advised{Client: c, program: c.Program(t, golang)}
 			cluster := minikafka.Start(t, safeCluster()...)
-			want := earlyCloses[c.name].outcome
+			want := earlyCloses[c.Name].outcome
 			if got := a.closeEarly(t, cluster, orders[0]); !strings.Contains(got, want) || (want == "" && got != "") {
 				t.Errorf("the outcome is %q, want %q", got, want)
 			}
@@ -61,11 +62,11 @@ func TestEarlyClose(t *testing.T) {
 
 // closeEarly closes a producer while it holds a record, and returns the outcome of that record.
 func (a advised) closeEarly(t *testing.T, c *minikafka.Cluster, id string) string {
-	a.program.env = append(slices.Clip(a.program.env), "NO_FLUSH=1")
-	p := a.start(t, c, "produce", append(a.safeSettings(), earlyCloses[a.name].linger))
+	a.program.Env = append(slices.Clip(a.program.Env), "NO_FLUSH=1")
+	p := a.start(t, c, "produce", append(a.safeSettings(), earlyCloses[a.Name].linger))
 	p.send(id)
 	_ = p.In.Close() // If that fails, the producer does not end.
-	if !await(starting, p.Ended) {
+	if !libraries.Await(libraries.Starting, p.Ended) {
 		t.Fatalf("timed out waiting for the producer to end:\n%s", &p.log)
 	}
 	return p.Outcome(id)
@@ -77,14 +78,14 @@ const closingEnv = "MINIKAFKA_TEST_CLOSING"
 type closing struct{ Command, Env []string }
 
 func (a advised) failsAStrictTest(t *testing.T) {
-	described, err := json.Marshal(closing{a.program.command, a.program.env})
+	described, err := json.Marshal(closing{a.program.Command, a.program.Env})
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+a.name, "-test.timeout=10m", "-test.run=^TestClosingShop$")
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+a.Name, "-test.timeout=10m", "-test.run=^TestClosingShop$")
 	cmd.Env = append(os.Environ(), closingEnv+"="+string(described))
 	want := `Undelivered: "order-002"`
-	if earlyCloses[a.name].outcome == "" {
+	if earlyCloses[a.Name].outcome == "" {
 		want = `Lost: "order-002"`
 	}
 	out, err := cmd.CombinedOutput()
@@ -99,8 +100,8 @@ func TestClosingShop(t *testing.T) {
 	if json.Unmarshal([]byte(os.Getenv(closingEnv)), &installed) != nil {
 		t.Skip("TestEarlyClose runs this test in a process of its own")
 	}
-	a := advised{client: chosenClients(t)[0], program: program{command: installed.Command, env: installed.Env}}
-	strict := minikafka.Exploring(minikafka.ExploreOptions{Strict: true, Timeout: starting})
+	a := advised{Client: libraries.Chosen(t)[0], program: libraries.Program{Command: installed.Command, Env: installed.Env}}
+	strict := minikafka.Exploring(minikafka.ExploreOptions{Strict: true, Timeout: libraries.Starting})
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
 		_ = a.sendInTurn(t, c, "produce", orders[:1], false) // It calls Sent.
 		a.sendWithoutFlush(t, c, orders[1])

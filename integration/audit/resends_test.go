@@ -1,4 +1,4 @@
-package reportcard_test
+package audit_test
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
@@ -15,15 +16,15 @@ import (
 // timestamps. The audit must name the duplicates, even though they are at least half of the producer's payloads and batches.
 func TestPartlyRefusedRequest(t *testing.T) {
 	t.Parallel()
-	for _, c := range clients {
-		if c.name != "kafkajs" && c.name != "platformatic" {
+	for _, c := range libraries.All {
+		if c.Name != "kafkajs" && c.Name != "platformatic" {
 			continue
 		}
-		t.Run(c.name, func(t *testing.T) {
+		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			p := c.install(t)
-			p.env = append(p.env, "ACKS=-1", "RETRIES=1000")
-			cluster := minikafka.Start(t, minikafka.Topic(topic, 3), minikafka.WaitTimeout(starting))
+			p := c.Install(t)
+			p.Env = append(p.Env, "ACKS=-1", "RETRIES=1000")
+			cluster := minikafka.Start(t, minikafka.Topic(topic, 3), minikafka.WaitTimeout(libraries.Starting))
 			cluster.Fault(faults.Fault{APIs: []string{"Produce"}, Topic: topic, Partitions: []int32{1}, Error: "NOT_LEADER_OR_FOLLOWER", Count: 2})
 			producer := start(t, p, "produce", cluster.Bootstrap())
 

@@ -1,4 +1,4 @@
-package reportcard_test
+package advice_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/integration/libraries"
 	"github.com/minikafka/minikafka/internal/explore/adapter"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
@@ -28,13 +29,13 @@ var knownDefects = map[string]struct {
 
 // TestSafeConfigsPassTheProducerTest gives the producer test each library with its printed config, and with no other setting.
 func TestSafeConfigsPassTheProducerTest(t *testing.T) {
-	if !hasClientFlag() {
+	if !libraries.HasFlag() {
 		t.Skip("it takes a minute for each client: run make producers")
 	}
-	golang := buildGolang(t)
-	for _, c := range chosenClients(t) {
-		t.Run(c.name, func(t *testing.T) {
-			a := advised{client: c, program: c.program(t, golang)}
+	golang := libraries.BuildGolang(t)
+	for _, c := range libraries.Chosen(t) {
+		t.Run(c.Name, func(t *testing.T) {
+			a := advised{Client: c, program: c.Program(t, golang)}
 			test := producertest.Test{Topic: topic, Cluster: cluster.NewOptions(), Host: a.host, Replay: func(name string) string { return name }}
 			if a.must(dropDuplicates) {
 				test.Accept = []string{"duplicated"}
@@ -44,7 +45,7 @@ func TestSafeConfigsPassTheProducerTest(t *testing.T) {
 				t.Fatal(err, r.Err())
 			}
 			t.Log("\n", r)
-			known := knownDefects[c.name]
+			known := knownDefects[c.Name]
 			for _, row := range r.Workloads {
 				if isKnown := slices.Contains(known.workloads, row.Name) && a.must(known.comment); len(row.Failures) > 0 && !isKnown {
 					t.Errorf("%s has found %v", row.Name, row.Failures)
@@ -60,11 +61,11 @@ func (a advised) host(stage producertest.Stage, play producertest.Play) error {
 		return err
 	}
 	defer c.Close()
-	env := slices.Concat(os.Environ(), a.program.env, []string{"SETTINGS=" + strings.Join(a.safeSettings(), "\n")})
+	env := slices.Concat(os.Environ(), a.program.Env, []string{"SETTINGS=" + strings.Join(a.safeSettings(), "\n")})
 	if a.must(keepToOnePartition) {
 		env = append(env, "ONE_PARTITION=1")
 	}
-	code := cardProgram{adapter.NewProducer(slices.Concat(a.program.command, []string{"produce", c.Bootstrap()}), env), stage.Name}
+	code := cardProgram{adapter.NewProducer(slices.Concat(a.program.Command, []string{"produce", c.Bootstrap()}), env), stage.Name}
 	defer code.Kill()
 	_, err = play(c, code)
 	return err
