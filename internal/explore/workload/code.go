@@ -15,6 +15,7 @@ import (
 type Record struct{ Key, ID string }
 
 // Code is the code under test, for one run. One goroutine calls Open, Send and Close in turn, and each of them may block.
+// An error that wraps judge.ErrUndecided is not the fault of that code, and ends the test without a verdict.
 type Code interface {
 	// Open starts the code. ctx ends with the run.
 	Open(ctx context.Context, to Listener) error
@@ -52,9 +53,9 @@ type Crash struct {
 
 func (c *Crash) Error() string { return c.Message }
 
-// cutOff keeps later records from the brokers, as the end of a process would. Otherwise a client that lives on after its
+// CutOff keeps later records from the brokers, as the end of a process would. Otherwise a client that lives on after its
 // close could hide a missing flush. A request with acks=0 passes, because it may have been sent before the close.
-func cutOff(c engine.Cluster) error {
+func CutOff(c engine.Cluster) error {
 	hold := func(q *faults.Request) (kmsg.Response, error) {
 		if produce, is := q.Body.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
 			return q.Work()

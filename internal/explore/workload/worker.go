@@ -36,7 +36,7 @@ func (r *Run) work() {
 			err = &Crash{Message: fmt.Sprint("panic: ", value), Stack: callsite.OfPanic()}
 		}
 		if _, is := r.Code.(Process); !is {
-			err = cmp.Or(err, cutOff(r.Cluster))
+			err = cmp.Or(err, CutOff(r.Cluster))
 		}
 		r.Ended(err)
 	}()
