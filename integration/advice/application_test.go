@@ -30,6 +30,7 @@ const (
 	limitTransactions      duty = "give it a time limit"
 	leaveSilentConnections duty = "create a new producer if a send takes too long"
 	keepToOnePartition     duty = "give it records of only one partition"
+	giveKeys               duty = "Give each record a key"
 )
 
 var wrapping = strings.NewReplacer("\n//", "", "\n#", "")

@@ -1,90 +1,119 @@
 package advice_test
 
 import (
-	"fmt"
-	"io"
-	"log/slog"
-	"os"
+	"flag"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/libraries"
-	"github.com/minikafka/minikafka/internal/explore/adapter"
-	"github.com/minikafka/minikafka/internal/explore/producertest"
-	"github.com/minikafka/minikafka/internal/explore/workload"
-	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/internal/command/reportcard"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
-// knownDefects has the workloads that a safe config may fail, because its program ignores a comment of that config.
-var knownDefects = map[string]struct {
+var onlyFlag = flag.String("only", "", "the workloads or runs of the producer test, separated by commas, instead of the usual ones")
+
+// An excuse lets a safe config have a finding in some workloads, because its program ignores a comment of that config.
+type excuse struct {
 	comment   duty
+	kind      audit.Kind
 	workloads []string
-}{
-	"kafka-go":     {sendAgain, []string{"single", "overlapping", "several"}},
-	"kafka-python": {replaceProducer, []string{"after-refusal"}},
-	"aiokafka":     {replaceProducer, []string{"after-refusal"}},
+}
+
+var excuses = []excuse{
+	{sendAgain, "undelivered", []string{"single", "overlapping", "several"}},
+	{replaceProducer, "unrecovered", []string{"after-refusal"}},
 }
 
 // TestSafeConfigsPassTheProducerTest gives the producer test each library with its printed config, and with no other setting.
 func TestSafeConfigsPassTheProducerTest(t *testing.T) {
 	if !libraries.HasFlag() {
-		t.Skip("it takes a minute for each client: run make producers")
+		t.Skip("it takes two minutes for each client: run make producers")
 	}
-	golang := libraries.BuildGolang(t)
+	golang := ""
 	for _, c := range libraries.Chosen(t) {
+		if c.Module != "" && golang == "" {
+			golang = libraries.BuildGolang(t)
+		}
 		t.Run(c.Name, func(t *testing.T) {
 			a := advised{Client: c, program: c.Program(t, golang)}
-			test := producertest.Test{Topic: topic, Cluster: cluster.NewOptions(), Host: a.host, Replay: func(name string) string { return name }}
-			if a.must(dropDuplicates) {
-				test.Accept = []string{"duplicated"}
+			t.Run("with-keys", func(t *testing.T) {
+				a.passes(t, libraries.ProducerTest{Mode: "produce", AfterRun: checkPartitions(t, true)})
+			})
+			if !a.must(giveKeys) {
+				t.Run("without-keys", func(t *testing.T) {
+					only := []string{"several", "steady"} // The others have one partition.
+					a.passes(t, libraries.ProducerTest{Mode: "produce", WithoutKeys: true, Only: only, AfterRun: checkPartitions(t, false)})
+				})
 			}
-			r, err := test.Run(t.Context())
-			if err != nil || r.Err() != nil {
-				t.Fatal(err, r.Err())
-			}
-			t.Log("\n", r)
-			known := knownDefects[c.Name]
-			for _, row := range r.Workloads {
-				if isKnown := slices.Contains(known.workloads, row.Name) && a.must(known.comment); len(row.Failures) > 0 && !isKnown {
-					t.Errorf("%s has found %v", row.Name, row.Failures)
-				}
+			if c.Lacks != reportcard.Transactions {
+				t.Run("transactions", func(t *testing.T) {
+					a.passes(t, libraries.ProducerTest{Mode: "transact", Only: []string{"commits"}})
+				})
 			}
 		})
 	}
 }
 
-func (a advised) host(stage producertest.Stage, play producertest.Play) error {
-	c, err := minikafka.New(minikafka.Brokers(3), minikafka.Logger(slog.New(slog.DiscardHandler)), stage.Complete)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	env := slices.Concat(os.Environ(), a.program.Env, []string{"SETTINGS=" + strings.Join(a.safeSettings(), "\n")})
+// passes runs a test with the safe config, and allows only the findings that the config's comment excuses.
+func (a advised) passes(t *testing.T, test libraries.ProducerTest) {
+	test.Program = a.program
+	test.Program.Env = append(slices.Clip(a.program.Env), "SETTINGS="+strings.Join(a.safeSettings(), "\n"))
 	if a.must(keepToOnePartition) {
-		env = append(env, "ONE_PARTITION=1")
+		test.Program.Env = append(test.Program.Env, "ONE_KEY=1")
 	}
-	code := cardProgram{adapter.NewProducer(slices.Concat(a.program.Command, []string{"produce", c.Bootstrap()}), env), stage.Name}
-	defer code.Kill()
-	_, err = play(c, code)
-	return err
-}
-
-// cardProgram gives a program of the report card its records, as lines with a partition, a value and a key.
-type cardProgram struct {
-	*adapter.Producer
-	run string
-}
-
-func (p cardProgram) Send(records []workload.Record) {
-	var lines strings.Builder
-	for i, r := range records {
-		partition := 0
-		if strings.HasPrefix(p.run, "several/") {
-			partition = i % 2
+	if a.must(dropDuplicates) {
+		test.Accept = []string{"duplicated"}
+	}
+	if *onlyFlag != "" {
+		test.Only = strings.Split(*onlyFlag, ",")
+	}
+	r := test.Run(t)
+	if !r.HasChosenRuns() {
+		t.Error("none of the chosen runs was made")
+	}
+	for _, row := range r.Workloads {
+		for _, kind := range row.Failures {
+			applies := func(e excuse) bool {
+				return a.must(e.comment) && e.kind == kind && slices.Contains(e.workloads, row.Name)
+			}
+			if !slices.ContainsFunc(excuses, applies) {
+				t.Errorf("%s has the finding %s", row.Name, kind)
+			}
 		}
-		fmt.Fprintln(&lines, partition, r.ID, r.Key)
 	}
-	_, _ = io.WriteString(p.In, lines.String()) // It fails if the program has ended.
+}
+
+// checkPartitions returns a check of the records that steady has left. With keys, they must be in all six partitions, and
+// those of a key in one. Without keys, a library may stay with one partition.
+func checkPartitions(t *testing.T, hasKeys bool) func(string, minikafka.UncheckedCluster) {
+	return func(run string, c minikafka.UncheckedCluster) {
+		if !strings.HasPrefix(run, "steady/") {
+			return
+		}
+		records, err := c.Records(topic)
+		if err != nil {
+			t.Errorf("%s: %v", run, err)
+			return
+		}
+		used := map[int32]bool{}
+		partitionOf := map[string]int32{}
+		for _, r := range records {
+			if (r.Key != nil) != hasKeys {
+				t.Errorf("%s: a record has the key %q", run, r.Key)
+				return
+			}
+			if before, isKnown := partitionOf[string(r.Key)]; hasKeys && isKnown && before != r.Partition {
+				t.Errorf("%s: the key %s is in the partitions %d and %d", run, r.Key, before, r.Partition)
+				return
+			}
+			partitionOf[string(r.Key)] = r.Partition
+			used[r.Partition] = true
+		}
+		t.Logf("%s has reached %d partitions", run, len(used))
+		if hasKeys && len(used) != 6 {
+			t.Errorf("%s has not reached six partitions", run)
+		}
+	}
 }

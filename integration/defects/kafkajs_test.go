@@ -102,6 +102,28 @@ func TestKafkajsReusesSequenceNumbers(t *testing.T) {
 	}
 }
 
+// An idempotent producer sends single records without keys, and awaits each. The response to the first is lost. The producer
+// takes back the sequence number, and chooses the other partition for its retry, so the record is stored twice. The next record
+// goes to the first partition with the same number, and the broker takes it for a resend.
+func TestKafkajsLosesARecordWithoutAKey(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	for partition, want := range map[string][]string{"any": {"a", "a"}, "0": {"a", "b"}} {
+		t.Run("partition-"+partition, func(t *testing.T) {
+			c := minikafka.Start(t, minikafka.Topic("orders", 2))
+			in, out := start(t, env, "node", "programs/kafkajs.js", c.Bootstrap())
+			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.LoseAnswer})
+			for _, value := range []string{"a", "b"} {
+				fmt.Fprintf(in, "%s:%s\n", partition, value)
+				out.expect("delivered")
+			}
+			if stored := minikafka.Strings(c.Records("orders")); !slices.Equal(stored, want) {
+				t.Errorf("the topic has %q, want %q:\n%v", stored, want, c.Audit())
+			}
+		})
+	}
+}
+
 // A leader hangs, and another one is elected. A timeout does not make the producer refresh its metadata, so it sends
 // each retry to the broker that hangs.
 func TestKafkajsStaysWithAHungLeader(t *testing.T) {

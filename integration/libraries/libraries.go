@@ -1,4 +1,4 @@
-// Package libraries has a program for each of ten client libraries, and installs it for the tests of reportcard, advice and audit.
+// Package libraries has a program for each of ten client libraries, and installs it for the suites that need it.
 // Each program is an adapter for the command minikafka report-card. The flag -client chooses the libraries that a test uses.
 package libraries
 
@@ -53,10 +53,16 @@ func Chosen(t install.TB) []Client {
 	if *clientFlag == "all" {
 		return All
 	}
+	return []Client{Named(t, *clientFlag)}
+}
+
+// Named returns the client with this name.
+func Named(t install.TB, name string) Client {
+	t.Helper()
 	names := lists.Map(All, func(c Client) string { return c.Name })
-	i := slices.Index(names, *clientFlag)
+	i := slices.Index(names, name)
 	if i < 0 {
-		t.Fatalf("unknown client %q: choose all or one of %q, or grade another one with minikafka report-card", *clientFlag, names)
+		t.Fatalf("unknown client %q: choose all or one of %q, or grade another one with minikafka report-card", name, names)
 	}
-	return All[i : i+1]
+	return All[i]
 }

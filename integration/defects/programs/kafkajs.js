@@ -1,4 +1,5 @@
 // An idempotent producer of kafkajs. It sends the records of each line, PARTITION:VALUE, in one call.
+// If the partition is "any", kafkajs chooses it.
 const { createInterface } = require('node:readline')
 const { Kafka } = require('kafkajs')
 
@@ -11,7 +12,7 @@ async function main () {
   for await (const line of createInterface({ input: process.stdin })) {
     const messages = line.split(' ').map(record => {
       const [partition, value] = record.split(':')
-      return { partition: Number(partition), value }
+      return partition === 'any' ? { value } : { partition: Number(partition), value }
     })
     console.log(await producer.send({ topic: 'orders', acks: -1, messages }).then(() => 'delivered', String))
   }

@@ -39,7 +39,8 @@ public class Client {
     static ProducerRecord<String, String> record(String line) {
         String[] words = line.split(" ");
         Long timestamp = SETTINGS == null ? null : System.currentTimeMillis() - 3_600_000;
-        return new ProducerRecord<>("orders", Integer.parseInt(words[0]), timestamp, words.length > 2 ? words[2] : null, words[1]);
+        Integer partition = System.getenv("ANY_PARTITION") == null ? Integer.valueOf(words[0]) : null;
+        return new ProducerRecord<>("orders", partition, timestamp, words.length > 2 ? words[2] : null, words[1]);
     }
 
     static void sent(ProducerRecord<String, String> record, Exception e) {

@@ -12,12 +12,13 @@ from aiokafka.errors import KafkaError
 # With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 SETTINGS = dict(line.split("=") for line in os.getenv("SETTINGS", "").splitlines())
 TIMESTAMP_MS = int((time.time() - 3600) * 1000) if SETTINGS else None
+ANY_PARTITION = "ANY_PARTITION" in os.environ
 
 
 async def lines():
     while line := await asyncio.to_thread(sys.stdin.readline):
         partition, value, *key = line.split()
-        yield int(partition), value, key[0].encode() if key else None
+        yield None if ANY_PARTITION else int(partition), value, key[0].encode() if key else None
 
 
 async def tell(value, future):

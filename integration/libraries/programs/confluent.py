@@ -4,12 +4,20 @@ import os
 import sys
 import threading
 import time
+from collections.abc import Iterator
 
 from confluent_kafka import Consumer, KafkaException, Producer
 
 # With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 SETTINGS = dict(line.split("=") for line in os.getenv("SETTINGS", "").splitlines())
 TIMESTAMP_MS = int((time.time() - 3600) * 1000) if SETTINGS else 0
+ANY_PARTITION = "ANY_PARTITION" in os.environ
+
+
+def lines() -> Iterator[tuple[int, str, bytes | None]]:
+    for line in sys.stdin:
+        partition, value, *key = line.split()
+        yield -1 if ANY_PARTITION else int(partition), value, key[0].encode() if key else None
 
 
 def sent(error, message):
@@ -32,9 +40,8 @@ def produce(config):
     producer = Producer(config)
     if SETTINGS:  # an outcome must not wait for the next line
         threading.Thread(target=poll_forever, args=[producer], daemon=True).start()
-    for line in sys.stdin:
-        partition, value, *key = line.split()
-        producer.produce("orders", value, key[0] if key else None, partition=int(partition), timestamp=TIMESTAMP_MS, on_delivery=sent)
+    for partition, value, key in lines():
+        producer.produce("orders", value, key, partition=partition, timestamp=TIMESTAMP_MS, on_delivery=sent)
         producer.poll(0)
     if not os.getenv("NO_FLUSH"):
         producer.flush()
@@ -55,13 +62,12 @@ def transact(config):
     """Sends each record in a transaction of its own, until it is committed."""
     producer = Producer({**config, "transactional.id": "writer", "linger.ms": 0})
     retried(producer.init_transactions)
-    for line in sys.stdin:
-        partition, value = line.split()
+    for partition, value, key in lines():
         committed = False
         while not committed:
             producer.begin_transaction()
             try:
-                producer.produce("orders", value, partition=int(partition), timestamp=TIMESTAMP_MS)
+                producer.produce("orders", value, key, partition=partition, timestamp=TIMESTAMP_MS)
                 retried(producer.commit_transaction)
                 committed = True
             except KafkaException as e:

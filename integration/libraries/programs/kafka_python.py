@@ -5,6 +5,7 @@ import os
 import sys
 import threading
 import time
+from collections.abc import Iterator
 
 from kafka import KafkaConsumer, KafkaProducer
 from kafka.errors import KafkaError
@@ -12,6 +13,13 @@ from kafka.errors import KafkaError
 # With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 SETTINGS = dict(line.split("=") for line in os.getenv("SETTINGS", "").splitlines())
 TIMESTAMP_MS = int((time.time() - 3600) * 1000) if SETTINGS else None
+ANY_PARTITION = "ANY_PARTITION" in os.environ
+
+
+def lines() -> Iterator[tuple[int | None, str, bytes | None]]:
+    for line in sys.stdin:
+        partition, value, *key = line.split()
+        yield None if ANY_PARTITION else int(partition), value, key[0].encode() if key else None
 
 
 def tell(value, outcome):
@@ -25,10 +33,9 @@ def produce(config):
     if acks := os.getenv("ACKS"):
         config |= {"enable_idempotence": False, "acks": int(acks), "retries": int(os.environ["RETRIES"])}
     producer = KafkaProducer(**config)  # idempotent by default
-    for line in sys.stdin:
-        partition, value, *key = line.split()
+    for partition, value, key in lines():
         try:
-            future = producer.send("orders", value.encode(), key[0].encode() if key else None, partition=int(partition), timestamp_ms=TIMESTAMP_MS)
+            future = producer.send("orders", value.encode(), key, partition=partition, timestamp_ms=TIMESTAMP_MS)
         except KafkaError as e:
             tell(value, f"failed: {e!r}")
             continue
@@ -45,13 +52,12 @@ def transact(config):
     """Sends each record in a transaction of its own, until it is committed."""
     producer = KafkaProducer(**config, transactional_id="writer")
     producer.init_transactions()
-    for line in sys.stdin:
-        partition, value = line.split()
+    for partition, value, key in lines():
         committed = False
         while not committed:
             producer.begin_transaction()
             try:
-                future = producer.send("orders", value.encode(), partition=int(partition), timestamp_ms=TIMESTAMP_MS)
+                future = producer.send("orders", value.encode(), key, partition=partition, timestamp_ms=TIMESTAMP_MS)
                 if SETTINGS:  # as their comment demands
                     future.get()
                 producer.commit_transaction()

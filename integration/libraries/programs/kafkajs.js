@@ -4,7 +4,7 @@ const { runInNewContext } = require('node:vm')
 const { Kafka } = require('kafkajs')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, NO_FLUSH, ONE_PARTITION, OVERLAP, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
+const { ACKS, ANY_PARTITION, NO_FLUSH, ONE_KEY, OVERLAP, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
 // With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 const given = { client: { clientId: 'shop' }, producer: {}, send: { acks: Number(ACKS ?? -1) } }
 runInNewContext(SETTINGS ?? '', {
@@ -21,11 +21,11 @@ const kafka = new Kafka({
 
 const record = line => {
   const [partition, value, key] = line.split(' ')
-  return { partition: Number(partition), key, value, ...(SETTINGS && { timestamp: String(Date.now() - 3600_000) }) }
+  return { ...(!ANY_PARTITION && { partition: Number(partition) }), key, value, ...(SETTINGS && { timestamp: String(Date.now() - 3600_000) }) }
 }
 
 // One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together, or with
-// OVERLAP at once.
+// OVERLAP at once. With ONE_KEY, only those that share a key are sent together.
 async function produce () {
   const usual = ACKS ? { retry: { retries: Number(RETRIES) } } : { idempotent: true, maxInFlightRequests: 1 }
   const producer = kafka.producer(SETTINGS ? given.producer : usual)
@@ -33,7 +33,8 @@ async function produce () {
   let waiting = []
   let sending = Promise.resolve()
   const send = async () => {
-    const together = m => !ONE_PARTITION || m.partition === waiting[0].partition
+    const [first] = waiting
+    const together = m => !ONE_KEY || m === first || (m.key !== undefined && m.key === first.key)
     const messages = waiting.filter(together)
     waiting = waiting.filter(m => !together(m))
     if (messages.length === 0) return
@@ -41,7 +42,7 @@ async function produce () {
     try {
       const responses = await producer.send({ topic: 'orders', ...given.send, messages })
       for (const { partition, value } of messages) {
-        const lacksResponse = given.send.acks !== 0 && !responses.some(r => r.partition === partition)
+        const lacksResponse = !ANY_PARTITION && given.send.acks !== 0 && !responses.some(r => r.partition === partition)
         if (lacksResponse) console.error(`send() has resolved without a response for record ${value}.`)
       }
     } catch (e) {

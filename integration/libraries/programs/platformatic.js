@@ -5,7 +5,7 @@ const { runInNewContext } = require('node:vm')
 const { Consumer, ProduceAcks, Producer, stringDeserializers, stringSerializers } = require('@platformatic/kafka')
 
 const [mode, bootstrap] = process.argv.slice(2)
-const { ACKS, NO_FLUSH, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
+const { ACKS, ANY_PARTITION, NO_FLUSH, ONE_KEY, RETRIES, SETTINGS, TIMEOUT_MS } = process.env
 // With settings, as the audit's advice prints them, the producer has no others, and its records are an hour old.
 const given = { producer: { clientId: mode, bootstrapBrokers: bootstrap.split(',') }, send: { acks: Number(ACKS ?? -1) } }
 runInNewContext(SETTINGS ?? '', {
@@ -28,18 +28,20 @@ const config = {
 
 const record = line => {
   const [partition, value, key] = line.split(' ')
-  return { topic: 'orders', partition: Number(partition), key, value, ...(SETTINGS && { timestamp: BigInt(Date.now() - 3600_000) }) }
+  return { topic: 'orders', ...(!ANY_PARTITION && { partition: Number(partition) }), key, value, ...(SETTINGS && { timestamp: BigInt(Date.now() - 3600_000) }) }
 }
 
-// One request at a time. Records that come meanwhile are sent together.
+// One request at a time. Records that come meanwhile are sent together, or with ONE_KEY only those that share a key.
 async function produce () {
   const options = SETTINGS ? given.producer : { ...config, idempotent: !ACKS }
   const producer = new Producer({ ...options, serializers: stringSerializers })
   let waiting = []
   let sending = Promise.resolve()
   const send = async () => {
-    const messages = waiting
-    waiting = []
+    const [first] = waiting
+    const together = m => !ONE_KEY || m === first || (m.key !== undefined && m.key === first.key)
+    const messages = waiting.filter(together)
+    waiting = waiting.filter(m => !together(m))
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {

@@ -189,7 +189,8 @@ var safeKafkajs = Config{
 		{Code: "acks: -1,", Call: "send"},
 	},
 	Floors: []Floor{{"requestTimeout", "30000"}},
-	duties: oneSendAtATime + " kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long. " +
+	duties: oneSendAtATime + " Give each record a key, or a retry can go to another partition and lose a record. " +
+		"kafkajs keeps a connection that has gone silent, so create a new producer if a send takes too long. " +
 		restartTransactions,
 }
 

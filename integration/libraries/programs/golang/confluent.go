@@ -36,6 +36,9 @@ func confluentConfig(addrs []string, more kafka.ConfigMap) *kafka.ConfigMap {
 
 func confluentMessage(r record) *kafka.Message {
 	name := topic
+	if anyPartition {
+		r.partition = kafka.PartitionAny
+	}
 	return &kafka.Message{
 		TopicPartition: kafka.TopicPartition{Topic: &name, Partition: r.partition},
 		Key:            r.key, Value: []byte(r.value), Timestamp: timestamp(),

@@ -12,6 +12,9 @@ import (
 // franz returns a client that retries. Without AlwaysRetryEOF, it would fail its records if a broker crashes before its first
 // response on a connection.
 func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
+	if !anyPartition {
+		opts = append(opts, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	}
 	if len(settings) > 0 {
 		return kgo.NewClient(slices.Concat(opts, franzSettings(), []kgo.Opt{kgo.SeedBrokers(addrs...)})...)
 	}
@@ -23,7 +26,7 @@ func franz(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
 }
 
 func franzProduce(addrs []string, records <-chan record) error {
-	opts := []kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner())}
+	var opts []kgo.Opt
 	if careless {
 		opts = append(opts, kgo.DisableIdempotentWrite(), kgo.RecordRetries(retries), kgo.MaxProduceRequestsInflightPerBroker(5),
 			kgo.RequiredAcks(map[int]kgo.Acks{-1: kgo.AllISRAcks(), 0: kgo.NoAck(), 1: kgo.LeaderAck()}[acks]))
@@ -54,7 +57,7 @@ func franzRecord(r record) *kgo.Record {
 
 func franzTransact(addrs []string, records <-chan record) error {
 	ctx := context.Background()
-	client, err := franz(addrs, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.TransactionalID("writer"))
+	client, err := franz(addrs, kgo.TransactionalID("writer"))
 	if err != nil {
 		return err
 	}

@@ -20,6 +20,9 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 			}
 		},
 	}
+	if anyPartition {
+		writer.Balancer = &kafka.Hash{} // Without a key, this takes turns, as the default balancer always does.
+	}
 	if impatient {
 		writer.WriteTimeout = timeout
 	}

@@ -8,7 +8,9 @@ import (
 
 func saramaConfig() *sarama.Config {
 	c := sarama.NewConfig()
-	c.Producer.Partitioner = sarama.NewManualPartitioner
+	if !anyPartition {
+		c.Producer.Partitioner = sarama.NewManualPartitioner
+	}
 	c.Producer.Return.Successes = true
 	if len(settings) > 0 {
 		assign(map[string]any{"config": c})
@@ -33,8 +35,12 @@ func saramaConfig() *sarama.Config {
 }
 
 func saramaMessage(r record) *sarama.ProducerMessage {
+	var key sarama.Encoder
+	if r.key != nil {
+		key = sarama.ByteEncoder(r.key)
+	}
 	return &sarama.ProducerMessage{
-		Topic: topic, Partition: r.partition, Key: sarama.ByteEncoder(r.key), Value: sarama.StringEncoder(r.value),
+		Topic: topic, Partition: r.partition, Key: key, Value: sarama.StringEncoder(r.value),
 		Metadata: r.value, Timestamp: timestamp(),
 	}
 }

@@ -20,6 +20,9 @@ var settings = strings.FieldsFunc(os.Getenv("SETTINGS"), func(r rune) bool { ret
 // skipsFlush closes the producer at the end of its input, in the quickest way that its library has: see TestEarlyClose.
 var skipsFlush = os.Getenv("NO_FLUSH") != ""
 
+// anyPartition lets the library choose the partition of each record.
+var anyPartition = os.Getenv("ANY_PARTITION") != ""
+
 // timestamp is that of a record: an hour ago if there are settings, and otherwise the library's choice.
 func timestamp() time.Time {
 	if len(settings) == 0 {
