@@ -4,7 +4,7 @@
 //     and sent finds the ids of Sent.
 //   - Facts that brokers and tests report: interference, nodechange, origin, and lag for consumer groups.
 //   - Words: advice has the remedies and safe configs, remark the clauses of causes that verdicts depend on,
-//     story the parts of a report, and callsite the names in each language.
+//     grounds what a finding's texts are made from, story the parts of a report, and callsite the names in each language.
 //
 // They may import base and log, but no broker.
 package audit

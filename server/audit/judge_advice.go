@@ -90,7 +90,7 @@ func (m *message) againstDuplicates(stored occurrence) advice.Remedy {
 	acknowledgedInTime := stored.errorCode == 0 && !stored.delayed
 	switch {
 	case producer.library().ResendsCalls && (producer.Idempotent || acknowledgedInTime):
-		return advice.Join(onePartition, leaveRetries)
+		return advice.Join(advice.OnePartition, leaveRetries)
 	case !producer.Idempotent:
 		return producer.withIdempotence()
 	case m.pipelined():
@@ -105,7 +105,7 @@ func (m *message) againstDuplicates(stored occurrence) advice.Remedy {
 func (p *Producer) againstReusedSequences() advice.Remedy {
 	switch {
 	case p.library().RewindsSequences:
-		return advice.Join(onePartition, oneAtATime)
+		return advice.Join(advice.OnePartition, oneAtATime)
 	case p.library().ResendsCalls:
 		return oneAtATime
 	}
@@ -180,12 +180,15 @@ func (m *message) againstGivingUp() advice.Remedy {
 	case againstErrors[last.errorCode] != "":
 		return advice.Do(againstErrors[last.errorCode])
 	case !kerr.TypedErrorForCode(last.errorCode).Retriable:
-		handle := advice.Do("Clients do not retry " + errorName(last.errorCode) + ", so it is up to your code to handle that error.")
-		return advice.Join(handle, advice.SuspectLibrary.If(last.isRetriable()))
+		return advice.Join(handleError(last.errorCode), advice.SuspectLibrary.If(last.isRetriable()))
 	case last.errorCode == kerr.NotEnoughReplicas.Code && !last.injected && needsAllReplicas:
 		return advice.Do(fmt.Sprintf("Give the topic more replicas than its min.insync.replicas, which is %d.", s.MinInsyncReplicas))
 	}
 	return keepTrying
+}
+
+func handleError(code int16) advice.Remedy {
+	return advice.Do("Clients do not retry " + errorName(code) + ", so it is up to your code to handle that error.")
 }
 
 func errorName(code int16) string { return errorcode.Name(code) }

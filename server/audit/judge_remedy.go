@@ -1,6 +1,9 @@
 package audit
 
-import "github.com/minikafka/minikafka/internal/audit/advice"
+import (
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/grounds"
+)
 
 // The remedies that ask for a well-known setting.
 var (
@@ -18,21 +21,20 @@ var (
 
 // Brokers see neither the code of an application nor the limits of its client, so these remedies have a condition.
 var (
-	returnErrors = advice.Do("If your code ignores or only logs the result of a send, wait for that result, and return its error.")
 	longRetries  = advice.Retries.Remedy()
 	longTimeouts = advice.Do("If the error is a timeout, allow " + advice.TimeToOutlast(0) + ", also in your code's own wait for the result.")
-	awaitResult  = advice.Do("If the producer ended before its next retry, wait for the send's result first.")
-	keepTrying   = advice.Join(longRetries, awaitResult, advice.SuspectLibrary)
+	keepTrying   = advice.Join(longRetries, advice.AwaitRetry, advice.SuspectLibrary)
 	leaveRetries = advice.Do("If your code sends a record again after an error, leave retries to the client.")
 	noResends    = advice.Join(leaveRetries, longRetries)
-	onePartition = advice.Do("If a call of send has records for several partitions, make one call for each partition.")
 	oneAtATime   = advice.Do("If your sends overlap, wait for the result of each one before you start the next.")
 )
 
 // These are like [advice.Unsent], for copies and for an order that no failed request explains.
 var (
-	unexplainedCopies = advice.Do("No broker can see why: your code or the client may have repeated a send or a whole batch, or other records may contain the id.",
-		"If those records are intended, pass an id that only one of them contains.")
+	unexplainedCopies = advice.Join(
+		advice.Do("No broker can see why: your code or the client may have repeated a send or a whole batch, or other records may contain the id."),
+		advice.UniqueIDs,
+	)
 	unexplainedOrder = advice.Do("No broker can see why: your code may have used several threads or producers, or a send may have been retried.")
 )
 
@@ -47,8 +49,11 @@ func (f *Finding) setRemedy(r advice.Remedy) {
 
 // setRemedyIn sets Remedy and SafeConfigFor. The library is "" if it is unknown.
 func (f *Finding) setRemedyIn(library string, r advice.Remedy) {
-	f.steps = r
+	grounds.Of(f).Steps = r
 	f.library = library
 	f.Remedy = r.In(library)
 	f.SafeConfigFor = r.SafeConfigFor(library)
 }
+
+// steps returns what Remedy was made from.
+func (f *Finding) steps() advice.Remedy { return grounds.Of(f).Steps }

@@ -56,6 +56,19 @@ func (r Remedy) Without(other Remedy) Remedy {
 	return slices.DeleteFunc(slices.Clone(r), func(s step) bool { return slices.Contains(other, s) })
 }
 
+// WithoutSetting returns the steps that do not ask for a setting.
+func (r Remedy) WithoutSetting(setting Setting) Remedy {
+	return slices.DeleteFunc(slices.Clone(r), func(s step) bool { return s.setting == setting })
+}
+
+// Has reports whether the remedy has all steps of another one.
+func (r Remedy) Has(other Remedy) bool { return len(other.Without(r)) == 0 }
+
+// HasSetting reports whether a step asks for a setting.
+func (r Remedy) HasSetting(setting Setting) bool {
+	return slices.ContainsFunc(r, func(s step) bool { return s.setting == setting })
+}
+
 // If returns the remedy if it is needed, and otherwise an empty one.
 func (r Remedy) If(needed bool) Remedy {
 	if !needed {
@@ -81,7 +94,7 @@ func (r Remedy) In(library string) string {
 		if s.reason != "" {
 			sentence = strings.TrimSuffix(sentence, ".") + ", because " + s.reason + "."
 		}
-		if s == Unsent[0] && l.flush != "" {
+		if (s == Unsent[0] || s == EndWithFlush[0]) && l.flush != "" {
 			sentence = strings.TrimSuffix(sentence, ".") + " (" + l.flush + ")."
 		}
 		if s == SuspectLibrary[0] && known {

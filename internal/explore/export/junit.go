@@ -17,7 +17,7 @@ func JUnit(w io.Writer, r *report.Report) error {
 
 // ProducerJUnit is like [JUnit], for a producer test.
 func ProducerJUnit(w io.Writer, r *producertest.Report) error {
-	return writeJUnit(w, "test-producer", r.String(), &report.Report{
+	return writeJUnit(w, "test-producer", r.Verbose(), &report.Report{
 		Runs: r.Runs, Findings: r.Findings, Undecided: r.Undecided, Interrupted: r.Interrupted, Took: r.Took,
 	})
 }

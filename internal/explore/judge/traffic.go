@@ -34,6 +34,9 @@ type Traffic struct {
 	IsPanic bool
 	// HasQuit is set if the code has ended before it was asked to close.
 	HasQuit bool
+	// ClosesEarly is set if the workload has not waited for its last record before the close. LacksLastRecord is set if that
+	// record was neither stored nor reported as failed. FailsInClose is set if a send has failed after the close had begun.
+	ClosesEarly, LacksLastRecord, FailsInClose bool
 	// Seen says where the code has hung or crashed. Remarks help to understand its other findings.
 	Seen, Remarks []string
 }
@@ -139,12 +142,4 @@ func (j *judge) checkUnreported() {
 		Kind: Hung, Topic: j.Traffic.Topic, Count: int64(len(ids)), Values: some,
 		Title: "the code closed without an error, but never reported a result for " + records,
 	}, NoResult))
-}
-
-// suggestTimeout adds a step for code that may only be slow.
-func (j *judge) suggestTimeout(f Finding) Finding {
-	if f.Kind == Hung && !j.Traffic.HasStarted {
-		f.addStep("If the code only needs longer to start, raise " + callsite.OptionName(j.rules.Site, "Timeout", "--timeout") + ".")
-	}
-	return f
 }

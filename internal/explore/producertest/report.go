@@ -18,7 +18,7 @@ import (
 
 // Report is the result of a [Test]. The exported fields are the JSON of minikafka test-producer --json.
 type Report struct {
-	// Findings has one entry for each mistake, also if the user accepts its kind.
+	// Findings also has those whose kind the user accepts. The text joins the ones that have the same cause.
 	Findings []report.Finding `json:"findings"`
 	// Undecided is why the test has no verdict, or "".
 	Undecided string    `json:"could_not_tell,omitempty"`
@@ -96,24 +96,56 @@ func (r *Report) Err() error {
 	return errors.New(r.Undecided)
 }
 
-// String has the failing findings, a row for each workload, what limits the result, the verdict, and the safe configs.
-// It is "" if no run has a verdict.
+// String has the failing findings, the results of the workloads, what limits them, the verdict, and the safe configs.
+// It is "" if no run has a verdict. A failure has no table, so that it fits on a screen.
 func (r *Report) String() string {
+	if r.Fails() {
+		return r.text(r.overview())
+	}
+	return r.Verbose()
+}
+
+// Verbose is like [Report.String], but always has a row for each workload.
+func (r *Report) Verbose() string {
+	table := []string{fmt.Sprintf("%-18s %4s %8s  %s", "workload", "runs", "records", "result")}
+	for _, row := range r.Workloads {
+		table = append(table, fmt.Sprintf("%-18s %4d %8d  %s", row.Name, row.Runs, row.Records, row.result()))
+	}
+	return r.text(append(table, ""))
+}
+
+// overview has a line for the workloads with a finding, and one for the others.
+func (r *Report) overview() (lines []string) {
+	var failed, others []string
+	for _, row := range r.Workloads {
+		if row.failed > 0 {
+			failed = append(failed, row.Name)
+		} else {
+			others = append(others, row.Name)
+		}
+	}
+	if len(failed) > 0 {
+		lines = append(lines, "Workloads that failed: "+strings.Join(failed, ", ")+".")
+	}
+	if len(others) > 0 {
+		lines = append(lines, "Workloads without a finding: "+strings.Join(others, ", ")+".")
+	}
+	return lines
+}
+
+// text puts the report around some lines about its workloads.
+func (r *Report) text(workloads []string) string {
 	if len(r.Runs) == 0 {
 		return ""
 	}
-	failing := slices.DeleteFunc(slices.Clone(r.Findings), func(f report.Finding) bool { return !f.Fails })
-	parts := lists.Map(failing, report.Finding.String)
+	failing := report.GroupByFlaw(lists.Filter(r.Findings, func(f report.Finding) bool { return f.Fails }))
+	parts := lists.Map(failing, report.Group.String)
 	if details := r.details(); details != "" {
 		parts = append(parts, details)
 	}
 
-	table := fmt.Sprintf("%-18s %4s %8s  %s", "workload", "runs", "records", "result")
-	for _, row := range r.Workloads {
-		table += fmt.Sprintf("\n%-18s %4d %8d  %s", row.Name, row.Runs, row.Records, row.result())
-	}
-	scope := slices.Concat(describeSettings(r.Topic, r.Settings), r.Untested, r.Notes, []string{r.verdict(len(failing))})
-	parts = append(parts, table, report.Printable(strings.Join(scope, "\n")))
+	scope := slices.Concat(workloads, describeSettings(r.Topic, r.Settings), r.Untested, r.Notes, []string{r.verdict(len(failing))})
+	parts = append(parts, report.Printable(strings.Join(scope, "\n")))
 	if r.Fails() {
 		parts = append(parts, r.merged.SafeConfigs())
 	}

@@ -5,13 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
 // avoidance is what the advice for a known defect is made of, besides the names of its runs.
 type avoidance struct {
-	// option leaves out accidents. otherwise is the advice for a hang that is the program's own.
-	option, otherwise string
+	// site is that of the test. otherwise is the advice for a hang that is the program's own.
+	site, otherwise string
 }
 
 // explainHang adds to a hang what was missing at the end of its run, the last exception, and how to avoid a known defect.
@@ -39,14 +41,11 @@ func (f *Finding) explainHang(verdict judge.Finding, r *Run, h *judge.History, r
 		return
 	}
 	f.Why = "The client library has a defect, which minikafka's docs/evidence/FOUND.md describes"
-	f.avoidance = &avoidance{option: "--skip", otherwise: f.Fix}
-	if rules.Test {
-		f.avoidance.option = "the option to skip"
-	}
+	f.avoidance = &avoidance{site: rules.Site, otherwise: f.Fix}
 	f.adviseSkip()
 }
 
-// adviseSkip names the accidents of all runs in which a known defect has shown.
+// adviseSkip says how to avoid a known defect, and then names the accidents of all runs in which it has shown.
 func (f *Finding) adviseSkip() {
 	if f.avoidance == nil {
 		return
@@ -57,5 +56,6 @@ func (f *Finding) adviseSkip() {
 			accidents = append(accidents, name)
 		}
 	}
-	f.Fix = fmt.Sprintf("Until the library is fixed, avoid the defect with %s %s.\n%s", f.avoidance.option, strings.Join(accidents, ","), f.avoidance.otherwise)
+	skip := "If you accept the defect, leave its runs out with the option " + callsite.Option(f.avoidance.site, "Skip", "--skip", accidents...) + "."
+	f.Fix = advice.Do(f.mistake.Workaround(), f.avoidance.otherwise, skip).In("")
 }

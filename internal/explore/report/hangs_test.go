@@ -16,14 +16,14 @@ func TestHangLeadsWithItsCause(t *testing.T) {
 		return run
 	}
 	r := Report{Runs: []*Run{
-		hung("leader-moves@OffsetFetch#1", "it never reads", ""),
+		hung("leader-moves@OffsetFetch#1", "librdkafka never starts to read", ""),
 		hung("deploy@work", "", "panic: a worker has died\n"),
-		hung("no-leader@OffsetFetch#1", "it never reads", ""),
-		hung("no-leader@OffsetFetch#2", "it never reads", ""),
+		hung("no-leader@OffsetFetch#1", "librdkafka never starts to read", ""),
+		hung("no-leader@OffsetFetch#2", "librdkafka never starts to read", ""),
 	}}
 	r.Conclude()
 	for i, want := range []string{
-		`^Hung: this fits the known defect "it never reads".*why +The client library has a defect.*--skip leader-moves,no-leader\.\s+exit$`,
+		`^Hung: this fits the known defect "librdkafka never starts to read".*why +The client library has a defect.*create a new one\.\s+exit\s.*--skip=leader-moves,no-leader\.$`,
 		`^Hung: the program was not done.*0\.00s  output of accepted calls was still missing.*was: panic: a worker has died\s+why +it waits\s+fix +exit$`,
 	} {
 		if got := r.Findings[i].String(); !regexp.MustCompile("(?s)" + want).MatchString(got) {

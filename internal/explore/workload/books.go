@@ -53,6 +53,8 @@ type books struct {
 	// queue has the calls that the code has yet to get. isClosing is set if the close follows them.
 	queue     [][]*record
 	isClosing bool
+	// awaited is the number of records when the workload last waited for some.
+	awaited int
 	// closed is when the close was queued, and closeTook the time from then to the end of the code.
 	closed    time.Time
 	closeTook time.Duration
@@ -127,6 +129,12 @@ func (b *books) relax(d demand) {
 			r.demand = max(r.demand, d)
 		}
 	}
+}
+
+func (b *books) noteAwaited() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.awaited = len(b.records)
 }
 
 // askToClose queues the close. It returns the number of records that are not settled.

@@ -60,8 +60,17 @@ func (r *Run) outcome() (Outcome, []sent.Call) {
 		r.describeRecovery(&o)
 	}
 	calls := r.calls(&o.Traffic)
+	r.describeClose(&o.Traffic)
 	o.Remarks = r.remarks(&o.Traffic)
 	return o, calls
+}
+
+// describeClose notes whether the close can explain a finding.
+func (r *Run) describeClose(t *judge.Traffic) {
+	n := len(r.records)
+	t.ClosesEarly = r.awaited < n
+	t.LacksLastRecord = n > 0 && !r.records[n-1].isSettled()
+	t.FailsInClose = slices.ContainsFunc(r.records, func(rec *record) bool { return rec.err != nil && rec.reported.After(r.closed) })
 }
 
 // remarks say how the code has reported, if that can explain a finding.

@@ -92,6 +92,7 @@ func (r *Run) quiet() time.Duration {
 
 // settle waits until each of some records is stored or has failed, and reports whether that has happened.
 func (r *Run) settle(some []*record) bool {
+	r.noteAwaited()
 	return r.await(r.quiet(), func() bool {
 		for len(some) > 0 && some[0].isSettled() {
 			some = some[1:]

@@ -1,0 +1,168 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// This file fits the advice of a producer test to its run. That test knows more than the brokers do, such as when the code was
+// closed. It also meets one flaw of the code in many runs, so each finding says which flaws can explain it.
+
+// Flaw is something in a producer that causes findings of several kinds, or in several situations.
+type Flaw int
+
+const (
+	// losesTrack means that the code does not follow each record until a broker has acknowledged it.
+	losesTrack Flaw = iota
+	lacksAcks
+	lacksIdempotence
+	// mixesPartitions means that a call can reach several partitions, in a library that repeats whole calls.
+	mixesPartitions
+	keepsBrokenClient
+)
+
+// Situation says in a few words when a flaw has shown.
+type Situation string
+
+// The situations.
+const (
+	AtRefusal    Situation = "at a refusal"
+	atClose      Situation = "at a close"
+	inFault      Situation = "while brokers fail"
+	withoutFault Situation = "without a fault"
+)
+
+var (
+	reportLeftovers = advice.Do("If the flush can give up, report an error for the records that are left.")
+	reportDrops     = advice.Do("If your code drops a record, as when its queue is full or it has no connection, report an error for it.")
+	repeatCommit    = advice.Do("If your code repeats a transaction whose commit has failed or timed out, repeat only the commit, because it may have succeeded.")
+	exitAdapter     = advice.Do("If your application has no close, let the adapter exit at the end of its input, as with process.exit() in Node.")
+)
+
+// fitToTraffic completes a finding that has its usual advice.
+func (j *judge) fitToTraffic(f Finding) Finding {
+	f.Situation = j.situationOf(f)
+	f.Steps = j.withoutDisproved(j.stepsInTraffic(f), f.Situation)
+	f.Flaws = flawsOf(f)
+	f.Fix = f.Steps.In(f.Library)
+	f.SafeConfigFor = f.Steps.SafeConfigFor(f.Library)
+	return f
+}
+
+func (j *judge) situationOf(f Finding) Situation {
+	t := j.Traffic
+	isRefusal := j.Accident.does(RefusesWrite)
+	// Success for a refused record is wrong, however early the close comes.
+	ignoresRefusal := isRefusal && len(t.Unreported) == 0 && !f.Steps.Has(advice.Unsent)
+	switch {
+	case f.Causes[0] == NoFlush, f.Causes[0] == NoResult:
+		return atClose
+	case f.isUnacknowledged && t.ClosesEarly && t.LacksLastRecord && !ignoresRefusal:
+		return atClose
+	case isRefusal:
+		return AtRefusal
+	case j.Accident.Happened || t.Fault != "":
+		return inFault
+	}
+	return withoutFault
+}
+
+// stepsInTraffic adds the steps that only a producer test can know of.
+func (j *judge) stepsInTraffic(f Finding) advice.Remedy {
+	isAdapter := j.rules.Site == ""
+	switch {
+	case f.isUnacknowledged:
+		return j.stepsForUnacknowledged(f)
+	case f.Causes[0] == NoResult:
+		return advice.Join(advice.EndWithFlush, f.Steps)
+	case f.Causes[0] == StuckInClose && f.Situation == withoutFault:
+		return advice.Join(exitAdapter.If(isAdapter), f.Steps.Without(limitClose))
+	case f.Kind == Hung && !j.Traffic.HasStarted:
+		option := callsite.OptionName(j.rules.Site, "Timeout", "--timeout")
+		return advice.Join(f.Steps, advice.Do("If the code only needs longer to start, raise "+option+"."))
+	case f.Kind == audit.Duplicated && j.usesTransactions() && f.Situation == inFault:
+		return advice.Join(repeatCommit, f.Steps)
+	}
+	return f.Steps
+}
+
+// stepsForUnacknowledged replaces the audit's guesses with those that fit the situation.
+func (j *judge) stepsForUnacknowledged(f Finding) advice.Remedy {
+	results := advice.Join(advice.ReturnErrors, advice.FindResult(f.Library))
+	others := f.Steps.Without(advice.Join(advice.Unsent, advice.ReturnErrors, advice.AwaitRetry))
+	mayBeHeld := j.Traffic.LacksLastRecord && f.Situation != AtRefusal
+	switch {
+	case j.asksForNoAcks(): // Such a producer has no results to wait for.
+		return advice.Join(advice.AcksAll.Remedy(), others.WithoutSetting(advice.AcksAll))
+	case f.Situation == atClose:
+		return advice.Join(advice.EndWithFlush, reportLeftovers, others)
+	case f.Steps.Has(advice.Unsent):
+		return advice.Join(results, reportDrops, advice.EndWithFlush.If(mayBeHeld), others)
+	case f.Steps.Has(advice.ReturnErrors):
+		return advice.Join(results, advice.EndWithFlush.If(mayBeHeld), others)
+	}
+	return others
+}
+
+// withoutDisproved leaves out the steps that cannot apply to the run.
+func (j *judge) withoutDisproved(steps advice.Remedy, s Situation) advice.Remedy {
+	steps = steps.Without(advice.UniqueIDs)
+	if advice.IsNewEnough(j.library(), j.Clients) {
+		steps = steps.Without(advice.SuspectLibrary)
+	}
+	if j.isIdempotent() {
+		steps = steps.WithoutSetting(advice.Idempotence)
+	}
+	if s != inFault {
+		steps = steps.WithoutSetting(advice.Retries)
+	}
+	if !j.Traffic.FailsInClose {
+		steps = steps.Without(closeLast)
+	}
+	switch {
+	case !steps.Has(advice.OnePartition):
+	case j.hasOnePartition():
+		steps = steps.Without(advice.OnePartition)
+	case advice.Libraries[j.library()].RetriesElsewhere && j.lacksKeys():
+		steps = advice.Join(advice.GiveKeys.If(s == inFault), steps.Without(advice.OnePartition))
+	}
+	return steps
+}
+
+// isIdempotent reports whether there are producers, and all of them are idempotent.
+func (h *History) isIdempotent() bool {
+	all := h.Audit.Producers
+	return len(all) > 0 && !slices.ContainsFunc(all, func(t audit.Total) bool { return !t.Producer.Idempotent })
+}
+
+// lacksKeys reports whether the topic has a record without a key.
+func (j *judge) lacksKeys() bool {
+	for _, r := range j.Outputs[j.Traffic.Topic].Records.All() {
+		if r.Key == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// flawsOf returns the flaws that can explain a finding, the likeliest first.
+func flawsOf(f Finding) (flaws []Flaw) {
+	if f.isUnacknowledged || f.Situation == atClose {
+		flaws = append(flaws, losesTrack)
+	}
+	if f.Steps.Has(advice.OnePartition) || f.Steps.Has(advice.GiveKeys) {
+		flaws = append(flaws, mixesPartitions)
+	}
+	switch {
+	case f.Steps.HasSetting(advice.Idempotence): // That may need acks=all too, but acks=all alone would not help.
+		flaws = append(flaws, lacksIdempotence)
+	case f.Steps.HasSetting(advice.AcksAll):
+		flaws = append(flaws, lacksAcks)
+	case f.Causes[0] == StaysBroken:
+		flaws = append(flaws, keepsBrokenClient)
+	}
+	return flaws
+}

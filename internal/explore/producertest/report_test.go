@@ -1,0 +1,207 @@
+package producertest_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/base/english"
+	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/producertest"
+	"github.com/minikafka/minikafka/internal/explore/workload"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+func both(habits ...habit) habit {
+	return func(s *shop) {
+		for _, h := range habits {
+			h(s)
+		}
+	}
+}
+
+// reportsNoErrors is code without results, whose calls count as successful.
+func reportsNoErrors(s *shop) {
+	firesAndForgets(s)
+	s.report = func(workload.Record, error) {}
+}
+
+// endsWithoutFlush loses the results that are still on their way, as a process does.
+func endsWithoutFlush(s *shop) {
+	var hasEnded atomic.Bool
+	s.opts = append(s.opts, kgo.ProducerLinger(time.Millisecond))
+	s.report = func(r workload.Record, err error) {
+		time.AfterFunc(500*time.Millisecond, func() {
+			if !hasEnded.Load() {
+				s.to.Result(r.ID, err)
+			}
+		})
+	}
+	s.close = func() error {
+		hasEnded.Store(true)
+		return nil
+	}
+}
+
+var (
+	givesUpEarly = with(kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(5*time.Second))
+	trustsLeader = with(kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
+)
+
+func mustNotSay(t *testing.T, r *producertest.Report, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if strings.Contains(r.String(), part) {
+			t.Errorf("%q does not belong in:\n%s", part, r)
+		}
+	}
+}
+
+func failingKinds(r *producertest.Report) string {
+	var kinds []string
+	for _, f := range r.Findings {
+		if f.Fails {
+			kinds = append(kinds, string(f.Kind))
+		}
+	}
+	slices.Sort(kinds)
+	return strings.Join(slices.Compact(kinds), " ")
+}
+
+var causes = map[string]struct {
+	habit habit
+	runs  string
+	// findings counts those of the text, and kinds are those of JSON.
+	findings int
+	kinds    string
+	says     []string
+}{
+	"ignored results": {
+		both(givesUpEarly, reportsNoErrors), "single/no-leader single/write-refused long-outage close-in-accident/no-leader", 1, "lost",
+		[]string{"replay  single/no-leader@2", "Lost while brokers fail (in 2 runs)", "replay  single/write-refused@1", "Lost at a close", "A safe config"},
+	},
+	"a missing flush": {
+		endsWithoutFlush, "close-at-once close-in-accident", 1, "hung lost",
+		[]string{"without a flush (client.Flush)", "replay  close-at-once/try-1", "also    Hung: ", "replay  first/healthy"},
+	},
+	"no acknowledgements": {
+		with(kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck())), "single/crash-before-replication single/no-leader single/write-refused", 1, "lost",
+		[]string{"fix     Use kgo.RequiredAcks(kgo.AllISRAcks())."},
+	},
+	"an error that is kept": {
+		both(givesUpEarly, keepsItsError), "after-refusal/write-refused@2/6 long-outage", 1, "unrecovered",
+		[]string{"after a refused record", "after a long outage", "replay  long-outage/down"},
+	},
+	"ignored results and a missing flush": {
+		both(reportsNoErrors, lacksFlush), "single/write-refused@1 close-at-once/try-1", 1, "lost",
+		[]string{"without a flush", "replay  close-at-once/try-1", "return its error", "replay  single/write-refused@1", "--skip=write-refused"},
+	},
+	"ignored results and acks=1": {
+		both(trustsLeader, reportsNoErrors), "single/crash-before-replication single/write-refused@1", 2, "lost",
+		[]string{"fix     Use kgo.RequiredAcks", "return its error"},
+	},
+	"acks=1 and no idempotence": {
+		trustsLeader, "single/crash-before-replication single/crash-before-answer", 2, "duplicated lost",
+		[]string{"fix     Use kgo.RequiredAcks", "fix     Remove kgo.DisableIdempotentWrite"},
+	},
+	"short retries and a missing flush": {
+		both(givesUpEarly, lacksFlush), "single/no-leader close-at-once/try-1", 2, "lost undelivered",
+		[]string{"Retry for 30 s", "without a flush"},
+	},
+}
+
+func TestOneCauseIsOneFinding(t *testing.T) {
+	t.Parallel()
+	const screen = 35
+	title := regexp.MustCompile(`(?m)^[A-Z][a-z]+: .*\n  work `)
+	for name, c := range causes {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			named := 0
+			count := func(test *producertest.Test) {
+				test.Progress = func(p explore.Progress) { named += len(p.New) }
+			}
+			r := testShop(t, c.habit, only(strings.Fields(c.runs)...), count)
+			mustSay(t, r, c.says...)
+			mustSay(t, r, "FAIL: "+english.Plural(c.findings, "finding")+",")
+			if shown := len(title.FindAllString(r.String(), -1)); shown != c.findings || named != c.findings {
+				t.Errorf("the text has %d findings, and progress %d, want %d:\n%s", shown, named, c.findings, r)
+			}
+			if kinds := failingKinds(r); kinds != c.kinds {
+				t.Errorf("the shop fails for %q, want %q:\n%s", kinds, c.kinds, r)
+			}
+			if lines := strings.Count(r.String(), "\n") + 1; c.findings == 1 && lines > screen {
+				t.Errorf("one mistake takes %d lines:\n%s", lines, r)
+			}
+		})
+	}
+}
+
+func TestAdviceCanApply(t *testing.T) {
+	t.Parallel()
+	version := func(v string) habit { return both(reportsNoErrors, with(kgo.SoftwareNameAndVersion("kgo", v))) }
+	neverEnds := func(s *shop) { s.close = func() error { s.hang(); return nil } }
+	sendsTwice := func(s *shop) {
+		s.send = func(records []workload.Record) { s.produce(slices.Concat(records, records)) }
+	}
+	inGo := func(test *producertest.Test) { test.Site = "shop_test.go:1" }
+	for name, c := range map[string]struct {
+		habit  habit
+		change change
+		says   string
+		omits  []string
+	}{
+		"an old library":            {version("1.9.0"), only("single/write-refused@1"), "upgrade it", nil},
+		"a new library":             {version("9.0.0"), only("single/write-refused@3"), "ProduceSync", []string{"upgrade", "a flush", "retries"}},
+		"a close in an outage":      {lacksFlush, only("close-in-accident/no-leader"), "a flush", []string{"retries", "safe config", "as successful"}},
+		"a close at a refusal":      {endsWithoutFlush, only("close-in-accident/write-refused"), "a flush", []string{"--skip", "up to your code"}},
+		"a drop before later sends": {dropsWithoutBrokers, only("long-outage"), "drops a record", []string{"a flush", "as successful"}},
+		"an error before the close": {givesUpEarly, only("single/no-leader"), "Retry for 30 s", []string{"closing the producer"}},
+		"an error in the close":     {both(givesUpEarly, holds(100)), only("single/no-leader"), "closing the producer", nil},
+		"copies without a fault":    {sendsTwice, only("first"), "repeated a send", []string{"pass an id", "Idempotent", "retries"}},
+		"an adapter that stays":     {neverEnds, skip(), "let the adapter exit", []string{"waits for the brokers"}},
+		"a Go close that hangs":     {neverEnds, inGo, "Make the close end", []string{"adapter"}},
+		"a close without brokers":   {needsBrokersToClose(true), only("close-idle"), "waits for the brokers", []string{"adapter exit"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := testShop(t, c.habit, c.change)
+			mustSay(t, r, c.says)
+			mustNotSay(t, r, c.omits...)
+		})
+	}
+}
+
+func TestOnlyAFailureLeavesOutTheTable(t *testing.T) {
+	t.Parallel()
+	const header = "runs  records  result"
+	runs := only("first-calls/try-1", "single/write-refused@1")
+	mustSay(t, testShop(t, safe, runs), header)
+
+	r := testShop(t, reportsNoErrors, runs)
+	mustSay(t, r, "Workloads that failed: single.\nWorkloads without a finding: first, first-calls.\n")
+	mustNotSay(t, r, header)
+	if text := r.Verbose(); !strings.Contains(text, header) || !strings.Contains(text, "1 FAILED: lost") {
+		t.Errorf("the table is missing in:\n%s", text)
+	}
+}
+
+func TestOptionsKnowTheKindsOfThisTest(t *testing.T) {
+	t.Parallel()
+	failOn := func(kinds ...audit.Kind) change { return func(test *producertest.Test) { test.FailOn = kinds } }
+	mustPass(t, testShop(t, safe, only("first"), failOn("unrecovered", "crashed", "skipped"), accept("redelivered")))
+	for says, c := range map[string]change{
+		"undelivered unrecovered hung crashed": accept("unrecoverd"),
+		`unknown kind of finding "crash"`:      failOn("crash"),
+		`"crashed" cannot be accepted`:         accept("crashed"),
+	} {
+		if _, err := tryShop(t, safe, c); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("got %v, want %q", err, says)
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/english"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// This file joins the findings of a producer test that one flaw explains. Only the text does so: JSON keeps each kind.
+
+// Group has findings that the text shows as one.
+type Group []Finding
+
+// GroupByFlaw returns the groups in the order of their first findings.
+func GroupByFlaw(findings []Finding) (groups []Group) {
+	for _, f := range findings {
+		if i := indexOfGroup(groups, f); i >= 0 {
+			groups[i] = append(groups[i], f)
+		} else {
+			groups = append(groups, Group{f})
+		}
+	}
+	return groups
+}
+
+// indexOfGroup returns the group for the likeliest flaw of a finding that has one, or -1.
+func indexOfGroup(groups []Group, f Finding) int {
+	for _, flaw := range f.advice.Flaws {
+		if i := slices.IndexFunc(groups, func(g Group) bool { return slices.Contains(g[0].advice.Flaws, flaw) }); i >= 0 {
+			return i
+		}
+	}
+	return -1
+}
+
+// String shows one finding in full, with the remedies of all. Each further situation gets a line and its replay.
+func (g Group) String() string {
+	if len(g) == 1 {
+		return g[0].String()
+	}
+	g = slices.SortedStableFunc(slices.Values(g), func(a, b Finding) int { return a.rank() - b.rank() })
+	situations := g.situations()
+	first := situations[0]
+	first.Fix = g.fix()
+	text := first.describe()
+	for _, f := range situations[1:] {
+		text += labelled("also", f.inBrief()) + replayLine(f.Replay)
+	}
+	if slices.ContainsFunc(situations, func(f Finding) bool { return f.Race }) {
+		text += labelled("", mayBeRace)
+	}
+	return Printable(text)
+}
+
+// rank is lowest for the finding that explains its group best. A loss is worst, and no timing or setting explains one at a refusal.
+func (f Finding) rank() int {
+	switch {
+	case judge.KnownAs(f.Kind) != audit.Lost:
+		return 2
+	case f.advice.Situation != judge.AtRefusal:
+		return 1
+	}
+	return 0
+}
+
+// situations returns the first finding of each kind in each situation, with the runs of the others.
+func (g Group) situations() (all []Finding) {
+	for _, f := range g {
+		i := slices.IndexFunc(all, f.isInSituationOf)
+		if i < 0 {
+			all = append(all, f)
+			continue
+		}
+		further := lists.Filter(f.Runs, func(run string) bool { return !slices.Contains(all[i].Runs, run) })
+		all[i].Runs = slices.Concat(all[i].Runs, further)
+	}
+	return all
+}
+
+func (f Finding) isInSituationOf(other Finding) bool {
+	if f.Kind == judge.Unrecovered { // Each of these is about another fault.
+		return false
+	}
+	return judge.KnownAs(f.Kind) == judge.KnownAs(other.Kind) && f.advice.Situation == other.advice.Situation
+}
+
+// fix has each step once. Those that change the code precede those that change the library or the test.
+func (g Group) fix() string {
+	var steps, options advice.Remedy
+	library := ""
+	for _, f := range g {
+		steps = advice.Join(steps, f.advice.Steps)
+		options = advice.Join(options, f.advice.Options)
+		if library == "" { // A run may have ended before its client connected.
+			library = f.advice.Library
+		}
+	}
+	upgrade := advice.SuspectLibrary.If(steps.Has(advice.SuspectLibrary))
+	return advice.Join(steps.Without(upgrade), upgrade, options).In(library)
+}
+
+// inBrief says in one line when a finding has shown, and what has happened.
+func (f Finding) inBrief() string {
+	runs := english.Plural(len(f.Runs), "run")
+	if f.Kind == judge.Hung || f.Kind == judge.Unrecovered { // Their titles say both.
+		return fmt.Sprintf("%s (in %s)", f.Title, runs)
+	}
+	why, _, _ := strings.Cut(f.Why, "\n")
+	return fmt.Sprintf("%s %s (in %s). %s", heading(f.Kind), f.advice.Situation, runs, why)
+}
