@@ -60,7 +60,7 @@ func lockTwice() {
 func TestTestProducer(t *testing.T) {
 	t.Parallel()
 	expectAll(t, "minikafka test-producer ", map[string]exploration{
-		"pass": {"--only several/write-refused,close-at-once -- producer safe", 0, `several +2 +10 +ok.*minikafka chose: partitions=1 or 3, replication factor=3,.*PASS, after 6 of`},
+		"pass": {"--only several/write-refused,close-at-once -- producer safe", 0, `several +2 +10 +ok.*minikafka chose: partitions=1 to 6, replication factor=3,.*PASS, after 6 of`},
 		"loss": {
 			"--only single/crash-before-replication --accept reordered -- producer acks", 3,
 			`^Lost: "order-\d+".*replay  minikafka test-producer --accept reordered --only single/crash-before-replication@2 -- producer acks\n.*this line is a log`,
@@ -68,7 +68,7 @@ func TestTestProducer(t *testing.T) {
 		"json":  {"--json --only first --topic orders:2:2 -- producer safe", 3, `^\{"findings":\[\{"kind":"unsafe".*\{"name":"replication factor","value":"2","yours":true\}.*"workloads":\[\{"name":"first"`},
 		"junit": {"--junit - --only first --set min.insync.replicas=1 -- producer safe", 3, `<testsuite name="minikafka test-producer" tests="2" failures="1".*name="first/healthy"`},
 		"a topic without a number of partitions": {
-			"--only several/write-refused --topic orders,min.insync.replicas=2 -- producer safe", 0, `Your settings of orders: min.insync.replicas=2\..*partitions=1 or 3[^\n]*\nPASS`,
+			"--only several/write-refused --topic orders,min.insync.replicas=2 -- producer safe", 0, `Your settings of orders: min.insync.replicas=2\..*partitions=1 to 6[^\n]*\nPASS`,
 		},
 		"another topic":    {"--topic payments --topic orders -- producer safe", 1, "sent nothing to payments, but used orders"},
 		"deadlock":         {"--timeout 5s -- producer deadlock", 3, `Hung: .*the code was in command_test.lockTwice \(test_producer_test.go:`},

@@ -16,7 +16,7 @@ func (r *Report) addNote(n note.Note) {
 	if n.Unjudged != "" {
 		r.Unjudged = append(r.Unjudged, n.Unjudged)
 	}
-	if n.Kind == note.Warning {
+	if n.Kind == note.Warning || n.Kind == note.SpreadKey {
 		r.Warnings = append(r.Warnings, n.Text)
 	}
 }

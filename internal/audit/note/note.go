@@ -28,12 +28,18 @@ const (
 	MayBeDuplicate                 // Equal records can be a resend.
 	OldOrder                       // The order of older records was checked only once.
 	Unnamed                        // The keys and values of some records are not remembered.
+	SpreadKey                      // A key is in several partitions. This is a warning too.
 )
 
 // List has the notes of the report that embeds it. It has no exported methods, because they would become a part of the report's API.
 type List []Note
 
 func (l List) list() List { return l }
+
+// Has reports whether a report has a note of some kind.
+func Has(report interface{ list() List }, kind Kind) bool {
+	return slices.ContainsFunc(report.list(), func(n Note) bool { return n.Kind == kind })
+}
 
 // About returns the notes of a report that may hide findings of some kinds. A note without known kinds may hide any.
 func About[K ~string](report interface{ list() List }, kinds []K) List {

@@ -46,6 +46,8 @@ type Lapse struct {
 	// When completes "gets no more records ...".
 	When     string
 	Attempts int
+	// Failures is set if a record has arrived again, but so many of the later attempts have failed.
+	Failures int
 	// Error is the last one of the attempts, or "" if none has failed.
 	Error string
 }
@@ -92,16 +94,20 @@ func (j *judge) checkFailedInTraffic() {
 }
 
 func (j *judge) addLapse(lapse Lapse) {
+	row := "gets no more records "
 	why := fmt.Sprintf("the next send returned %.200q", lapse.Error)
 	switch {
 	case lapse.Error == "" && j.verdict.has(audit.Lost, ""): // The loss says more.
 		return
 	case lapse.Error == "":
 		why = fmt.Sprintf("none of the next %d sends arrived before the code was closed", lapse.Attempts)
+	case lapse.Failures > 0:
+		row = "gets only some of its records "
+		why = fmt.Sprintf("%d of the next %d records failed. The last error was %.200q", lapse.Failures, lapse.Attempts, lapse.Error)
 	case lapse.Attempts > 1:
 		why = fmt.Sprintf("none of the next %d sends arrived. The last error was %.200q", lapse.Attempts, lapse.Error)
 	}
-	f := Finding{Kind: Unrecovered, Topic: j.Traffic.Topic, Row: "gets no more records " + lapse.When}
+	f := Finding{Kind: Unrecovered, Topic: j.Traffic.Topic, Row: row + lapse.When}
 	if j.Traffic.HasQuit {
 		j.add(explain(f, Quits))
 		return

@@ -13,6 +13,7 @@ import (
 func (x *tester) conclude(undecided error) *Report {
 	merged := report.New()
 	r := &Report{Topic: x.Topic, Runs: []*report.Run{}, merged: merged, isReplay: len(x.Only) > 0 && len(x.jobs) == 2}
+	r.allRuns = len(x.applicable(allJobs()))
 	ended, _ := split(x.jobs, func(j *job) bool { return j.ended != nil })
 	for _, j := range ended {
 		r.Runs = append(r.Runs, j.ended)
@@ -24,7 +25,7 @@ func (x *tester) conclude(undecided error) *Report {
 	merged.Conclude()
 	if undecided == nil && len(ended) > 0 {
 		r.Settings = x.settings(x.first.Sends[x.Topic].Settings)
-		r.Notes = x.notes()
+		r.Notes = append(x.notes(), x.noteOnEmptyRecords()...)
 		merged.AddGaps(x.gaps(), x.rules)
 	}
 	r.Findings = merged.Findings

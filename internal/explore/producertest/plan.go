@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
@@ -22,8 +23,11 @@ type job struct {
 	// word is one of the workload's Runs, and number counts the runs of all workloads.
 	word   string
 	number int
+	// isOptional is set if the word is one of [workload.Workload.Optional] instead.
+	isOptional bool
 	// volume is the number of records. It is 0 until a replay or the pace has set it.
-	volume int
+	volume         int
+	isVolumeChosen bool
 
 	// ended is nil unless the run has a verdict. leftOut then says why, unless the user has chosen other runs.
 	ended   *report.Run
@@ -31,9 +35,9 @@ type job struct {
 	outcome workload.Outcome
 	// missedAccident is set if the run has not come to its accident.
 	missedAccident bool
-	// sends and partitions are those of the topic. partitions counts only those with records.
-	sends      judge.Sends
-	partitions int
+	// sends and contents are those of the topic.
+	sends judge.Sends
+	contents
 }
 
 func (j *job) name() string { return j.Name + "/" + j.word }
@@ -76,6 +80,9 @@ func (j *job) scenario(topic string) (s scenario.Scenario) {
 		nth, _ := strconv.Atoi(at)           // "half" gives 0.
 		s.Accident, _ = scenario.Named(kind) // TestTable checks the names.
 		s.Point = scenario.Point{Target: watch.WholeTopic(topic), Nth: cmp.Or(nth, j.volume/2+2)}
+		if j.Workload == workload.Commits {
+			s.Point.Target = accident.Target{Request: "EndTxn"}
+		}
 	}
 	return s
 }
@@ -85,8 +92,21 @@ func allJobs() (all []*job) {
 		for word := range strings.FieldsSeq(w.Runs) {
 			all = append(all, &job{Workload: w, word: word, number: len(all) + 1})
 		}
+		for word := range strings.FieldsSeq(w.Optional) {
+			all = append(all, &job{Workload: w, word: word, number: len(all) + 1, isOptional: true})
+		}
 	}
 	return all
+}
+
+func (t *Test) isChosen(j *job) bool {
+	return len(t.Only) == 0 || slices.ContainsFunc(t.Only, j.isNamed)
+}
+
+// applicable leaves out the runs for transactions, unless the first run has seen one.
+func (x *tester) applicable(jobs []*job) []*job {
+	usesTransactions := x.first.Trace.Count("EndTxn") > 0
+	return lists.Filter(jobs, func(j *job) bool { return usesTransactions || j.Workload != workload.Commits })
 }
 
 // IsName reports whether a text begins with a workload, and is a value for [Test.Only].
@@ -96,27 +116,26 @@ func IsName(text string) bool {
 }
 
 // plan returns the runs that the user has chosen, and those that they need, in the order of the table.
-func plan(only, skip []string) ([]*job, error) {
+func (t *Test) plan() ([]*job, error) {
 	all := allJobs()
-	for _, name := range slices.Concat(only, skip) {
+	for _, name := range slices.Concat(t.Only, t.Skip) {
 		if !slices.ContainsFunc(all, func(j *job) bool { return j.isNamed(name) }) {
 			workloads := lists.Map(workload.Table, func(w *workload.Workload) string { return w.Name })
 			return nil, fmt.Errorf("%q names no run: choose an accident, a run such as single/no-leader@2, or one of the workloads %s",
 				name, strings.Join(workloads, ", "))
 		}
 	}
-	chosen := slices.DeleteFunc(slices.Clone(all), func(j *job) bool {
-		return slices.ContainsFunc(skip, j.isNamed) || (len(only) > 0 && !slices.ContainsFunc(only, j.isNamed))
-	})
+	chosen := lists.Filter(all, func(j *job) bool { return t.isChosen(j) && !slices.ContainsFunc(t.Skip, j.isNamed) })
 	if len(chosen) == 0 {
 		return nil, errors.New("no run is left to make: skip fewer")
 	}
 	for _, j := range chosen {
-		for _, name := range only {
+		for _, name := range t.Only {
 			if _, volume := cutVolume(name); j.isNamed(name) {
 				j.volume = max(j.volume, volume)
 			}
 		}
+		j.isVolumeChosen = j.volume > 0
 	}
 	needsPace := slices.ContainsFunc(chosen, func(j *job) bool { return j.Volume != nil && j.volume == 0 })
 	return slices.DeleteFunc(all, func(j *job) bool {

@@ -34,6 +34,8 @@ type Report struct {
 
 	merged   *report.Report
 	isReplay bool
+	// allRuns is the number of runs in a whole test of this code.
+	allRuns int
 }
 
 // Row sums up the runs of a workload.
@@ -162,7 +164,7 @@ func (r *Report) verdict(mistakes int) string {
 	case r.Undecided != "":
 		verdict = "No verdict"
 	}
-	return fmt.Sprintf("%s, after %d of %d runs, in %v.", verdict, len(r.Runs), len(allJobs()), cmp.Or(r.Took.Round(time.Second), time.Second))
+	return fmt.Sprintf("%s, after %d of %d runs, in %v.", verdict, len(r.Runs), r.allRuns, cmp.Or(r.Took.Round(time.Second), time.Second))
 }
 
 // details has the timeline of a run that has failed, and the end of the adapter's output. It is "" unless that run is the

@@ -1,7 +1,6 @@
 package producertest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -21,7 +20,7 @@ import (
 // if the code has given up.
 func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 	spec := x.spec(j)
-	if j.leftOut = x.obstacle(spec); j.leftOut != (lack{}) || notify.Closed(ctx.Done()) {
+	if j.leftOut = x.obstacle(j, spec); j.leftOut != (lack{}) || notify.Closed(ctx.Done()) {
 		return nil
 	}
 	err := x.play(ctx, j, spec, onStart)
@@ -58,19 +57,17 @@ func (x *tester) spec(j *job) run.Spec {
 		spec.Policy = spec.Scenario.Accident.Strict
 		spec.Policy.FullOutage = false
 	}
-	if j.IsLong {
-		spec.Outage = workload.LongOutage
+	if j.Lasts >= workload.LongOutage { // The time of a rolling restart has only short outages.
+		spec.Outage = j.Lasts
 	}
 	return spec
 }
 
 // obstacle returns why a run must be left out, or zero.
-func (x *tester) obstacle(spec run.Spec) lack {
-	const aroundOutage = 8 * time.Second // for a client to find its way
-	needed := aroundOutage + spec.Outage + x.pace.Start
+func (x *tester) obstacle(j *job, spec run.Spec) lack {
 	switch {
 	case spec.First:
-	case !x.Deadline.IsZero() && time.Until(x.Deadline) < needed:
+	case !x.Deadline.IsZero() && time.Until(x.Deadline) < x.timeFor(j):
 		return noTime
 	case spec.Faultless():
 	case slices.Contains(x.first.Unsupported, spec.Scenario.Accident.Name):
@@ -114,8 +111,8 @@ func (x *tester) setup(j *job, armed *run.Run, code workload.Code, onStart func(
 		a.Kind = armed.Scenario.Accident.Name
 	}
 	return workload.Setup{
-		Workload: j.Workload, Word: j.word, Volume: j.volume, Number: j.number,
-		Cluster: armed.Cluster, Topic: x.Topic, Accident: a, Trace: armed.Watch.Trace,
+		Workload: j.Workload, Word: j.word, Volume: j.volume, IsVolumeChosen: j.isVolumeChosen, Number: j.number,
+		Cluster: armed.Cluster, Topic: x.Topic, Partitions: x.partitionsIn(j), Accident: a, Trace: armed.Watch.Trace,
 		Code: code, Pace: x.pace, Patience: x.Timeout, OnStart: onStart,
 		OnlyLogsErrors: slices.Contains(x.Skip, string(accident.WriteRefused)),
 	}
@@ -123,9 +120,7 @@ func (x *tester) setup(j *job, armed *run.Run, code workload.Code, onStart func(
 
 // judge gives a run its verdict, unless it shows that the code cannot be tested.
 func (x *tester) judge(j *job, r *explore.TestRun) error {
-	if j.Workload == workload.Growing {
-		j.volume = cmp.Or(j.volume, j.outcome.Records)
-	}
+	j.volume = j.outcome.Volume
 	ended := r.End(explore.TestEnd{Traffic: &j.outcome.Traffic, Output: j.outcome.Output})
 	result := r.Result()
 	if err := x.diagnose(j, &result); err != nil {
@@ -138,7 +133,7 @@ func (x *tester) judge(j *job, r *explore.TestRun) error {
 	j.ended = ended
 	j.missedAccident = !r.Faultless() && !result.Accident.Happened
 	j.sends = result.Sends[x.Topic]
-	j.partitions = len(result.Layouts[x.Topic].Placement)
+	j.contents = contentsOf(&result, x.Topic)
 	if len(result.NeedLeader) > 0 {
 		j.outcome.Gaps = append(j.outcome.Gaps, explore.GapOfDeadLeader(result.NeedLeader[0]))
 	}

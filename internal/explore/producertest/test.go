@@ -61,6 +61,7 @@ type Play func(engine.Cluster, workload.Code) (*report.Run, error)
 // tester is one call of [Test.Run]. Only the runs of First and Growing change rules, baseline, first and pace, while no other is under way.
 type tester struct {
 	*Test
+	begun    time.Time
 	jobs     []*job
 	rules    judge.Rules
 	baseline *scenario.Baseline
@@ -78,7 +79,6 @@ type tester struct {
 // Run carries out the test. An error means that the options are wrong, or that a cluster cannot start. When ctx ends, Run
 // returns what is known.
 func (t Test) Run(ctx context.Context) (*Report, error) {
-	begun := time.Now()
 	x, err := t.prepare()
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (t Test) Run(ctx context.Context) (*Report, error) {
 	}
 	r := x.conclude(err)
 	r.Interrupted = ctx.Err() != nil
-	r.Took = time.Since(begun)
+	r.Took = time.Since(x.begun)
 	return r, nil
 }
 
@@ -110,9 +110,9 @@ func (t *Test) prepare() (*tester, error) {
 	t.Parallel = cmp.Or(t.Parallel, DefaultParallel)
 	t.Timeout = cmp.Or(t.Timeout, DefaultTimeout)
 	rules, wrongKind := explore.StrictRules(explore.Options{Accept: t.Accept, FailOn: t.FailOn, Site: t.Site})
-	jobs, wrongName := plan(t.Only, t.Skip)
+	jobs, wrongName := t.plan()
 	return &tester{
-		Test: t, jobs: jobs, rules: rules, baseline: scenario.NoBaseline(),
+		Test: t, begun: time.Now(), jobs: jobs, rules: rules, baseline: scenario.NoBaseline(),
 		starting: make(chan struct{}, 2*runtime.GOMAXPROCS(0)), shown: report.New(),
 	}, cmp.Or(t.checkCluster(), wrongKind, wrongName)
 }
@@ -121,6 +121,10 @@ func (x *tester) runPhases(ctx context.Context) error {
 	first := x.jobs[0]
 	if err := x.runAll(ctx, x.jobs[:1]); err != nil || first.ended == nil {
 		return err
+	}
+	x.jobs = x.applicable(x.jobs)
+	if !slices.ContainsFunc(x.jobs, x.isChosen) {
+		return judge.Undecided("the chosen runs are only for transactions, but the code has ended none in its first run")
 	}
 	if o := first.outcome; o.Hang != "" || o.Crash != "" || first.partitions == 0 {
 		for _, j := range x.jobs[1:] {
@@ -143,11 +147,7 @@ func (x *tester) runPhases(ctx context.Context) error {
 			j.volume = j.Volume(x.pace)
 		}
 	}
-	// The runs that wait longest begin first, and those that compute most follow the ten rules.
-	long, others := split(others, func(j *job) bool { return j.IsLong })
-	single, others := split(others, func(j *job) bool { return j.Workload == workload.Single })
-	slices.SortStableFunc(others, func(a, b *job) int { return b.volume - a.volume })
-	return x.runAll(ctx, slices.Concat(long, single, others))
+	return x.runAll(ctx, x.inOrder(others))
 }
 
 func split(jobs []*job, is func(*job) bool) (these, others []*job) {
@@ -199,6 +199,6 @@ func (x *tester) showProgress(j *job) {
 	defer x.mu.Unlock()
 	x.done++
 	if x.Progress != nil {
-		x.Progress(explore.Progress{Done: x.done, Planned: len(x.jobs), New: x.shown.FirstSeen(j.ended)})
+		x.Progress(explore.Progress{Done: x.done, Planned: len(x.applicable(x.jobs)), New: x.shown.FirstSeen(j.ended)})
 	}
 }

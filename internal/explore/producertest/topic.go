@@ -29,6 +29,16 @@ func declared(o cluster.Options, name string) cluster.Topic {
 	return cluster.Topic{Name: name}
 }
 
+func setsPartitions(topic cluster.Topic) bool { return topic.Partitions > 0 || topic.Replicas != nil }
+
+// partitionsIn returns the number of partitions that the topic has in a run after the first.
+func (x *tester) partitionsIn(j *job) int {
+	if setsPartitions(declared(x.Cluster, x.Topic)) {
+		return x.first.Sends[x.Topic].Partitions
+	}
+	return cmp.Or(j.Partitions, 1)
+}
+
 // Stage says which run is wanted of a [Host].
 type Stage struct {
 	// Name is that of the run, and Variant says why it is repeated, as in "/again".
@@ -88,8 +98,8 @@ func (t *Test) settings(actual judge.Settings) []Setting {
 		}
 		return value
 	}
-	partitions := Setting{"partitions", "1 or 3", false}
-	if topic.Partitions > 0 || topic.Replicas != nil {
+	partitions := Setting{"partitions", "1 to 6", false}
+	if setsPartitions(topic) {
 		partitions = Setting{"partitions", fmt.Sprint(actual.Partitions), true}
 	}
 	setsReplicas := topic.ReplicationFactor > 0 || topic.Replicas != nil || t.Cluster.Configs[defaultReplicas] != ""

@@ -83,7 +83,7 @@ func TestCorrectShopsPass(t *testing.T) {
 		sample, exceptions change
 		says               string
 	}{
-		"asynchronous":       {safe, skip("flood", "long-life", "large-calls", "burst"), skip(), "the close waited until the brokers returned"},
+		"asynchronous":       {safe, skip("flood", "long-life", "large-calls", "burst", "steady"), skip(), "the close waited until the brokers returned"},
 		"waits":              {waits, only("single/no-leader", "burst/leader-moves"), skip(), ""},
 		"is slow":            {takes(7 * time.Second), only("single/pause", "flood"), skip(), ""},
 		"holds a batch":      {holds(100), only("several", "after-refusal", "long-outage", "close-idle"), skip(), "the code held the records back"},
@@ -452,7 +452,7 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 func TestTable(t *testing.T) {
 	t.Parallel()
 	for _, w := range workload.Table {
-		for word := range strings.FieldsSeq(w.Runs) {
+		for word := range strings.FieldsSeq(w.Runs + " " + w.Optional) {
 			kind, at, hasAccident := strings.Cut(word, "@")
 			if _, err := scenario.Named(kind); hasAccident && err != nil {
 				t.Error(err)

@@ -47,6 +47,9 @@ var mistakes = map[string]struct {
 	"burst":             {"burst/leader-moves@half/1000", "duplicated", resendsBacklogToNewLeader},
 	"flood":             {"flood/no-leader@2/21000", "lost", dropsWhenQueueIsFull},
 	"long-life":         {"long-life/healthy/21000", "unrecovered", leaksItsQueue},
+	"commits":           {"commits/refused", "lost", ignoresItsCommits},
+	"silent-lookup":     {"silent-lookup", "unrecovered", breaksWhenLookupTimesOut},
+	"steady":            {"steady/restarts/6", "lost", dropsCallWhenLeadersReturn},
 }
 
 func TestEachWorkloadCatchesItsOwnMistake(t *testing.T) {

@@ -104,6 +104,12 @@ func (b *books) holds(condition func() bool) bool {
 	return condition()
 }
 
+func (b *books) countStored() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.stored
+}
+
 // ask queues some calls, each with a record for each key. It returns their records.
 func (b *books) ask(calls int, keys []string, d demand) []*record {
 	b.mu.Lock()

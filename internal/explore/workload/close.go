@@ -35,6 +35,7 @@ func (r *Run) close() (pending int, took time.Duration) {
 	}
 	took = time.Since(begun)
 	if r.isFirst() {
+		r.pace.Round = time.Since(r.opened) - r.pace.Start
 		r.pace.Lags = pending > 0
 		r.pace.Holds = r.pace.Lags && took < quickClose
 	}

@@ -52,6 +52,7 @@ func (r *Run) stopBrokers() {
 		r.check(broker.Crash())
 	}
 	r.fault = fmt.Sprint("all brokers are down for ", LongOutage)
+	r.lacking = "brokers"
 	r.outageEnd = time.Now().Add(outage)
 	r.allow(loggedError)
 	if isOpen {
@@ -72,14 +73,8 @@ func (r *Run) restartBrokers() {
 
 func (r *Run) isOutageOver() bool { return !time.Now().Before(r.outageEnd) }
 
-// sendUntilBrokersReturn sends a record every few seconds, unless the last one has no result yet.
 func (r *Run) sendUntilBrokersReturn() {
-	var last []*record
-	for !r.isOutageOver() && !r.isOver() {
-		last = r.send(1)
-		r.wait(func() bool { return last[0].hasResult() || r.hasEnded }, r.isOutageOver)
-		r.awaitFor(min(3*time.Second, time.Until(r.outageEnd)), r.ended)
-	}
+	last := r.sendUntil(r.isOutageOver)
 	r.restartBrokers()
 	r.settle(last)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/sent"
@@ -28,7 +29,18 @@ type Outcome struct {
 	Note       string
 	NotedError error
 	Gaps       []report.Gap
+	// Missed is why the run has not done all that its workload is for, or nil.
+	Missed error
+	// Volume is the one with which a replay sends as many records.
+	Volume int
 }
+
+// These are the values of [Outcome.Missed], apart from errors of the cluster.
+var (
+	ErrNoTime   = errors.New("workload: the deadline leaves no time")
+	ErrHeldBack = errors.New("workload: the code held the records back")
+	ErrNoCommit = errors.New("workload: the code made too few commits")
+)
 
 var (
 	errEarly   = errors.New("it ended without an error, but too early")
@@ -37,7 +49,7 @@ var (
 
 // outcome sums up a run that has ended. The calls of Sent are in the order of the sends.
 func (r *Run) outcome() (Outcome, []sent.Call) {
-	o := Outcome{Pace: r.pace, Note: r.note, Gaps: r.gaps}
+	o := Outcome{Pace: r.pace, Note: r.note, Gaps: r.gaps, Missed: r.missed, Volume: r.Volume}
 	o.Topic = r.Topic
 	o.Fault = r.fault
 	if process, is := r.Code.(Process); is {
@@ -107,8 +119,8 @@ func (r *Run) describeEnd(o *Outcome, hadFault bool) (hasRefused bool) {
 	case r.endErr == nil:
 	case !hadFault && !hadError:
 		o.Crash = r.endErr.Error()
-	case !r.hasStarted && !r.outageEnd.IsZero():
-		o.Note = "The code did not start without brokers."
+	case !r.hasStarted && r.lacking != "":
+		o.Note = "The code did not start without " + r.lacking + "."
 		o.NotedError = r.endErr
 		return true
 	default:
@@ -137,6 +149,9 @@ func (r *Run) resultOf(rec *record) error {
 func (r *Run) describeRecovery(o *Outcome) {
 	for _, a := range r.lapses {
 		lapse := judge.Lapse{When: a.when, Attempts: len(a.records)}
+		if a.isPartial {
+			lapse.Failures = countFailures(a.records)
+		}
 		for _, rec := range a.records {
 			if err := r.resultOf(rec); err != nil && (rec.hasResult() || r.hang == nil) {
 				lapse.Error = err.Error()
@@ -160,6 +175,7 @@ func (r *Run) calls(t *judge.Traffic) (calls []sent.Call) {
 			continue // That end is the finding.
 		}
 		call := sent.Call{ID: rec.ID, Driven: true}
+		call.Caller, _ = strconv.ParseInt(rec.Key, 10, 64) // Only the records of one key have an order, and all keys are numbers.
 		if rec.hasResult() {
 			call.TimeUs = rec.reported.UnixMicro()
 		}

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -23,7 +22,23 @@ func (r *Run) send(calls int) []*record {
 }
 
 func (r *Run) sendInOneCall(records int) []*record {
-	return r.call(slices.Repeat([]string{key}, records)...)
+	keys := make([]string, records)
+	for i := range keys {
+		keys[i] = r.keys[r.keysUsed%len(r.keys)]
+		r.keysUsed++
+	}
+	return r.call(keys...)
+}
+
+// sendUntil sends a record every few seconds, unless the last one has no result yet. It returns the last call.
+func (r *Run) sendUntil(isDone func() bool) (last []*record) {
+	for !isDone() && !r.isOver() {
+		last = r.send(1)
+		r.wait(func() bool { return last[0].hasResult() || r.hasEnded }, isDone)
+		next := time.Now().Add(3 * time.Second)
+		r.wait(r.ended, func() bool { return isDone() || time.Now().After(next) })
+	}
+	return last
 }
 
 // allow sets the demand for the next records, and for those that the code still holds.
@@ -62,6 +77,23 @@ func (r *Run) delayNextRequest(d time.Duration) {
 		r.sleep(d)
 		return q.Work()
 	}
-	_, err := backstage.Of(r.Cluster).Faults.Trap(faults.Fault{APIs: []string{"Produce"}, Count: 1, Handle: hold}, false)
+	r.trap(faults.Fault{APIs: []string{"Produce"}, Count: 1, Handle: hold})
+}
+
+// trap is a fault of requests. Its handle is nil if it could not be added.
+type trap struct{ handle *faults.Handle }
+
+func (r *Run) trap(f faults.Fault) trap {
+	handle, err := backstage.Of(r.Cluster).Faults.Trap(f, false)
 	r.check(err)
+	return trap{handle}
+}
+
+// end removes the fault, and returns the number of requests that it has applied to.
+func (t trap) end() (hits int) {
+	if t.handle == nil {
+		return 0
+	}
+	t.handle.Remove()
+	return t.handle.Hits()
 }

@@ -101,6 +101,13 @@ func (r *Run) settle(some []*record) bool {
 	})
 }
 
+// hasTimeFor reports whether a step of some length would leave time for the close, before the test's deadline.
+func (r *Run) hasTimeFor(step time.Duration) bool {
+	const reserve = 5 * time.Second
+	deadline, exists := r.ctx.Deadline()
+	return !exists || time.Until(deadline) > step+r.Pace.Round+reserve
+}
+
 // ended is a condition.
 func (r *Run) ended() bool { return r.hasEnded }
 

@@ -60,6 +60,9 @@ func connectionReset(r *Run) {
 	reset := r.freezeLeader()
 	unread := r.send(1)
 	r.sleep(2 * time.Second) // No broker can tell when a request has reached a socket that nobody reads.
+	if r.pace.Lags {
+		r.missed = ErrHeldBack
+	}
 	reset()
 	r.settle(unread)
 	r.settle(r.send(1))
@@ -68,9 +71,21 @@ func connectionReset(r *Run) {
 func afterRefusal(r *Run) {
 	r.warmUp(key)
 	r.allow(anyResult)
-	r.settle(r.send(1))
+	size := 1
+	if r.Word == "write-refused@3" { // Code may handle the error of a call with several records in another place.
+		size = 2
+	}
+	r.settle(r.sendInOneCall(size))
 	r.sleep(time.Second) // The client handles the error.
-	r.mustDeliverNext("after a refused record")
+	const when = "after a refused record"
+	switch {
+	case !r.Accident.Status().Begun: // The next record may share its batch with the refused one.
+		r.gaps = append(r.gaps, heldBack("recovery "+when))
+	case size == 1:
+		r.mustDeliverNext(when)
+	default:
+		r.mustRecover(when)
+	}
 	if len(r.lapses) == 0 {
 		r.settle(r.send(r.Volume))
 	}
@@ -132,8 +147,9 @@ func closeAfterBurst(r *Run) {
 func largeCalls(r *Run) {
 	r.warmUp(key)
 	r.allow(anyResult)
-	size := min(perCall, max(1, r.Volume/3))
-	r.settle(slices.Concat(r.sendInOneCall(size), r.sendInOneCall(size), r.sendInOneCall(size)))
+	size := (r.Volume + 2) / 3 // It exceeds perCall only if the user has chosen the volume.
+	rest := max(1, r.Volume-2*size)
+	r.settle(slices.Concat(r.sendInOneCall(size), r.sendInOneCall(size), r.sendInOneCall(rest)))
 	if r.Accident.Kind != accident.WriteRefused { // That is the subject of after-refusal.
 		r.mustRecover("after a burst")
 	}
@@ -150,7 +166,8 @@ func burst(r *Run) {
 func flood(r *Run) {
 	r.warmUp(key)
 	r.allow(anyResult)
-	r.settle(r.send(r.Volume))
+	sent := r.send(r.Volume)
+	r.settle(slices.Concat(sent, r.fillQueue(sent)))
 	r.mustRecover("after a burst")
 }
 

@@ -1,0 +1,271 @@
+package producertest_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka/internal/explore/producertest"
+	"github.com/minikafka/minikafka/internal/explore/workload"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// This file tests code with keys, pools and queues, and the time that it gets.
+
+// rearranges changes the records of each call before it sends them.
+func rearranges(change func([]workload.Record)) habit {
+	return func(s *shop) {
+		s.send = func(records []workload.Record) {
+			change(records)
+			s.produce(records)
+		}
+	}
+}
+
+func TestOrderIsJudgedForEachKey(t *testing.T) {
+	t.Parallel()
+	onePartition := declare(cluster.Topic{Partitions: 1})
+	groupsByKey := rearranges(func(records []workload.Record) {
+		slices.SortStableFunc(records, func(a, b workload.Record) int { return strings.Compare(a.Key, b.Key) })
+	})
+	mustPass(t, testShop(t, groupsByKey, only("several/leader-moves"), onePartition))
+	mustFind(t, testShop(t, rearranges(slices.Reverse), only("several/leader-moves"), onePartition), "reordered")
+}
+
+func TestKeyInSeveralPartitionsIsNamed(t *testing.T) {
+	t.Parallel()
+	scatters := with(kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	r := testShop(t, scatters, only("several/leader-moves", "several/no-leader"))
+	mustPass(t, r)
+	if len(r.Untested) != 1 || !strings.Contains(r.Untested[0], "the same key went to several partitions") {
+		t.Errorf("want one line about the key, got %q", r.Untested)
+	}
+	mustOmit(t, testShop(t, scatters, only("several/leader-moves"), accept("reordered")), "same key")
+	mustFind(t, testShop(t, scatters, only("first"), declare(cluster.Topic{Partitions: 3}), failOnUntested), "untested")
+}
+
+func TestCodeWithoutKeysGetsNoLineAboutThem(t *testing.T) {
+	t.Parallel()
+	for _, partitioner := range []kgo.Partitioner{kgo.RoundRobinPartitioner(), kgo.ManualPartitioner()} {
+		r := testShop(t, func(s *shop) {
+			with(kgo.RecordPartitioner(partitioner))(s)
+			s.send = func(records []workload.Record) {
+				for _, r := range records {
+					s.report(r, s.client.ProduceSync(s.ctx, kgo.StringRecord(r.ID)).FirstErr())
+				}
+			}
+		}, only("several/no-leader"), declare(cluster.Topic{Partitions: 3}), failOnUntested)
+		mustPass(t, r)
+		mustOmit(t, r, "key")
+	}
+}
+
+// hasPool has some clients that take turns. After an error, a client fails its next sends for some time.
+func hasPool(size int, down time.Duration) habit {
+	return func(s *shop) {
+		returns := make([]time.Time, size)
+		turn := 0
+		s.send = func(records []workload.Record) {
+			for one := range slices.Chunk(records, 1) {
+				turn = (turn + 1) % size
+				err := errShop
+				if time.Now().After(returns[turn]) {
+					if err = s.produceAndWait(one); err != nil {
+						returns[turn] = time.Now().Add(down)
+					}
+				}
+				s.answer(one, err)
+			}
+		}
+	}
+}
+
+// keepsErrorOfLargerCalls fails all calls with several records once such a call has failed.
+func keepsErrorOfLargerCalls(s *shop) {
+	var kept error
+	s.send = func(records []workload.Record) {
+		if len(records) == 1 {
+			s.produce(records)
+			return
+		}
+		if kept == nil {
+			kept = s.produceAndWait(records)
+		}
+		s.answer(records, kept)
+	}
+}
+
+func failsThreeOfFourAfter(healthy int) habit {
+	return func(s *shop) {
+		sends := 0
+		s.failsWhile(func() bool {
+			sends++
+			return sends > healthy && sends%4 != 0
+		})
+	}
+}
+
+func refusesBeyond(queue int64) habit {
+	return func(s *shop) {
+		s.send = func(records []workload.Record) {
+			free := min(int64(len(records)), queue-s.unanswered.Load())
+			s.produce(records[:free])
+			s.answer(records[free:], errShop)
+		}
+	}
+}
+
+// limitsItsRate allows a burst of five calls, and then one in a second.
+func limitsItsRate(s *shop) {
+	begun := time.Now()
+	calls := 0
+	s.failsWhile(func() bool {
+		if calls >= 5+int(time.Since(begun).Seconds()) {
+			return true
+		}
+		calls++
+		return false
+	})
+}
+
+func TestCodeMustStayRecovered(t *testing.T) {
+	t.Parallel()
+	const refusal = "after-refusal/write-refused@2/6"
+	for name, c := range map[string]struct {
+		habit    habit
+		run      string
+		recovers bool
+	}{
+		"one of two clients is dead":    {hasPool(2, time.Hour), refusal, false},
+		"one of ten clients is dead":    {hasPool(10, time.Hour), refusal, false},
+		"a client returns after 70 s":   {hasPool(2, 70*time.Second), refusal, false},
+		"a client returns after 55 s":   {hasPool(2, 55*time.Second), refusal, true},
+		"three of four sends fail":      {failsThreeOfFourAfter(20), "long-life/healthy/30", false},
+		"only larger calls stay broken": {keepsErrorOfLargerCalls, "after-refusal/write-refused@3/6", false},
+		"its queue has one place":       {refusesBeyond(1), refusal, true},
+		"it limits its rate":            {limitsItsRate, refusal, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := testShop(t, c.habit, only(c.run))
+			if c.recovers {
+				mustPass(t, r)
+				return
+			}
+			mustFind(t, r, "unrecovered")
+			mustSay(t, r, "gets only some of its records", "records failed. The last error was")
+		})
+	}
+}
+
+// hasSlowWorker sends 40 records in a second from a queue. If that is full, a record gets some result.
+func hasSlowWorker(size int, ifFull error) habit {
+	return func(s *shop) {
+		queue, ended := make(chan []workload.Record, size), make(chan struct{})
+		go func() {
+			defer close(ended)
+			for call := range queue {
+				time.Sleep(25 * time.Millisecond)
+				s.answer(call, s.produceAndWait(call))
+			}
+		}()
+		s.send = func(records []workload.Record) {
+			select {
+			case queue <- records:
+			default:
+				s.answer(records, ifFull)
+			}
+		}
+		s.close = func() error {
+			close(queue)
+			<-ended
+			return nil
+		}
+	}
+}
+
+func recordsOfLastRow(r *producertest.Report) int { return r.Workloads[len(r.Workloads)-1].Records }
+
+func TestFloodFillsTheQueueOfASlowWorker(t *testing.T) {
+	t.Parallel()
+	drops := hasSlowWorker(500, nil)
+	r := testShop(t, drops, only("flood"))
+	if mustFind(t, r, "lost"); t.Failed() {
+		return
+	}
+	mustFind(t, testShop(t, drops, only(r.Findings[0].Replay)), "lost")
+	mustPass(t, testShop(t, hasSlowWorker(500, errShop), only("flood")))
+	mustPass(t, testShop(t, drops, only("growing", "flood/no-leader@2/400")))
+	mustSay(t, testShop(t, drops, only("flood"), endsWithin(time.Minute)), "flood/no-leader@2, because the -timeout")
+
+	if r := testShop(t, takes(25*time.Millisecond), only("flood")); recordsOfLastRow(r) > 100 {
+		t.Errorf("a caller that waits has got more than a second of sends, and those of its recovery:\n%s", r)
+	}
+}
+
+func TestChosenVolumeIsSent(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]int{"large-calls/write-refused@half/10000": 10_001, "growing/calls/3000": 3000, "growing/sends/100": 100} {
+		if r := testShop(t, safe, only(name)); recordsOfLastRow(r) != want {
+			t.Errorf("%s has not sent %d records:\n%s", name, want, r)
+		}
+	}
+}
+
+func TestEmptyRecordsAreNamed(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, func(s *shop) {
+		s.close = func() error { return s.client.ProduceSync(s.ctx, &kgo.Record{}).FirstErr() }
+	}, only("first"))
+	mustPass(t, r)
+	mustSay(t, r, "The topic got 1 empty record")
+}
+
+func sendsOneASecond(s *shop) {
+	s.send = func(records []workload.Record) {
+		for one := range slices.Chunk(records, 1) {
+			time.Sleep(time.Second)
+			s.answer(one, s.produceAndWait(one))
+		}
+	}
+}
+
+func TestModestShopsPassTheOptionalRuns(t *testing.T) {
+	t.Parallel()
+	for name, h := range map[string]habit{"holds its records": holds(100), "sends one a second": sendsOneASecond, "has a queue of ten": refusesBeyond(10)} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sample := only("steady/crashes/15", "silent-lookup", "after-refusal/write-refused@3/6", "first")
+			if *whole {
+				sample = skip()
+			}
+			mustPass(t, testShop(t, h, sample))
+		})
+	}
+}
+
+// The deadlines are those of -timeout 30s and 60s.
+func TestOptionalRunsFailNoTestForLackOfTime(t *testing.T) {
+	t.Parallel()
+	mustPass(t, testShop(t, takes(100*time.Millisecond), endsWithin(27*time.Second), skip("large-calls", "growing/calls")))
+	r := testShop(t, takes(100*time.Millisecond), endsWithin(54*time.Second), skip("large-calls", "single"), failOnUntested)
+	mustPass(t, r)
+	mustSay(t, r, "Not tested: the runs silent-lookup/start, silent-lookup/failover, because the -timeout")
+}
+
+func TestSlowCodeRecoversBeforeTheDeadline(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, sendsOneASecond, only("long-outage"), endsWithin(48*time.Second), failOnUntested)
+	mustPass(t, r)
+	mustSay(t, r, "long-outage/down, because the -timeout")
+}
+
+func TestTenRulesComeFirstIfRunsMustWait(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, sendsOneASecond, endsWithin(4*time.Minute), func(t *producertest.Test) { t.Parallel = 1 })
+	mustPass(t, r)
+	mustSay(t, r, "Raise the -timeout of go test to 26m or more.")
+}

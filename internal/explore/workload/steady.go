@@ -1,0 +1,168 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/faults"
+)
+
+const (
+	// manyPartitions gives each of three brokers two partitions to lead.
+	manyPartitions = 6
+	keysPerCall    = 5
+	callInterval   = 25 * time.Millisecond
+	// latency is that of a real cluster. Without it, an election rarely meets a request in flight.
+	latency = 10 * time.Millisecond
+
+	// turns is how often a broker is taken down, whatever the size of the cluster.
+	turns = 6
+	// In each turn, the cluster is healthy for uptime, lacks the broker for downtime, and has it as a follower for catchUp.
+	uptime, downtime, catchUp = time.Second, 2 * time.Second, time.Second / 2
+	rollingTime               = turns * (uptime + downtime + catchUp)
+	// failoverLimit outlasts a broker's session with Kafka's default of 9 s.
+	failoverLimit = 12 * time.Second
+)
+
+// manyKeys has two keys for each of six partitions, with each of the usual partitioners.
+var manyKeys = []string{key, "11", "13", "30", "69", "920", otherKey, "14", "15", "185", "282", "508"}
+
+// disturbance is what happens to each broker in turn.
+type disturbance struct {
+	story    string
+	down, up func(engine.Node) error
+}
+
+// disturbances are by the word of the run.
+var disturbances = map[string]disturbance{
+	"restarts": {"is restarted", engine.Node.Shutdown, engine.Node.Restart},
+	"crashes":  {"crashes, returns", engine.Node.Crash, engine.Node.Restart},
+	"pauses":   {"freezes, continues", engine.Node.Pause, engine.Node.Resume},
+}
+
+// steady allows errors, because the code's queue may be small. Other workloads check its retries.
+func steady(r *Run) {
+	r.warmUp(key)
+	r.allow(anyResult)
+	r.keys = manyKeys
+	d := disturbances[r.Word]
+	r.fault = "each broker in turn " + d.story + ", and then leads its partitions again"
+	slow := r.trap(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, DelayRequest: latency})
+
+	done := make(chan struct{})
+	var err error
+	go func() {
+		defer close(done)
+		err = r.disturbInTurn(d)
+	}()
+	pending := r.keepSending(done)
+	<-done
+	if hits := slow.end(); err == nil && hits == 0 {
+		err = ErrHeldBack
+	}
+	r.missed = err
+	r.settle(pending)
+	r.mustRecover("after several changes of leaders")
+}
+
+// keepSending makes calls until done is closed, and returns the records that may not be settled. It pauses while those
+// are as many as the Volume, so slow code builds no backlog.
+func (r *Run) keepSending(done <-chan struct{}) (pending []*record) {
+	for !notify.Closed(done) && !r.isOver() {
+		r.mu.Lock()
+		pending = slices.DeleteFunc(pending, (*record).isSettled)
+		r.mu.Unlock()
+		if len(pending) < r.Volume {
+			pending = append(pending, r.sendInOneCall(keysPerCall)...)
+		}
+		r.sleep(callInterval)
+	}
+	return pending
+}
+
+// disturbInTurn runs beside the goroutine of the workload. If the turns are slow, each broker gets only one.
+func (r *Run) disturbInTurn(d disturbance) error {
+	led, err := r.partitionsByPreferredLeader()
+	if err != nil {
+		return err
+	}
+	brokers := slices.Clone(r.Cluster.Brokers())
+	slices.SortStableFunc(brokers, func(a, b engine.Node) int { return len(led[b.ID()]) - len(led[a.ID()]) })
+	end := time.Now().Add(rollingTime)
+	for turn := range turns {
+		r.sleep(uptime)
+		hasTime := r.hasTimeFor(failoverLimit + r.Pace.Round)
+		isRepetition := turn >= len(brokers)
+		switch {
+		case r.isOver(), isRepetition && (!hasTime || time.Now().After(end)):
+			return nil
+		case !hasTime:
+			return ErrNoTime
+		}
+		broker := brokers[turn%len(brokers)]
+		if err := r.disturb(d, broker, led[broker.ID()]); err != nil {
+			return err
+		}
+	}
+	r.sleep(uptime)
+	return nil
+}
+
+func (r *Run) partitionsByPreferredLeader() (map[int32][]cluster.PartitionState, error) {
+	led := map[int32][]cluster.PartitionState{}
+	for partition := range int32(r.Partitions) {
+		state, err := r.Cluster.Partition(r.Topic, partition)
+		if err != nil {
+			return nil, err
+		}
+		led[state.Replicas[0]] = append(led[state.Replicas[0]], state)
+	}
+	return led, nil
+}
+
+// disturb takes a broker down until others lead its partitions, and then gives those back to it.
+func (r *Run) disturb(d disturbance, broker engine.Node, led []cluster.PartitionState) error {
+	if err := d.down(broker); err != nil {
+		return err
+	}
+	r.sleep(downtime)
+	hasFailedOver := r.awaitFailover(broker, led)
+	if err := d.up(broker); err != nil {
+		return err
+	}
+	if err := r.Cluster.WaitHealthy(); err != nil {
+		return err
+	}
+	if !hasFailedOver {
+		return fmt.Errorf("no other broker took over from %v within %v", broker, failoverLimit)
+	}
+	r.sleep(catchUp)
+	for _, p := range led {
+		// No election is needed if there is no other replica, or if the controller has already held one.
+		if _, err := r.Cluster.Elect(r.Topic, p.Partition, false); err != nil && !r.leads(broker, p) {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitFailover reports whether a broker that is down has lost each partition that has another replica.
+func (r *Run) awaitFailover(broker engine.Node, led []cluster.PartitionState) bool {
+	mustMove := func(p cluster.PartitionState) bool { return len(p.Replicas) > 1 && r.leads(broker, p) }
+	for waited := downtime; waited < failoverLimit; waited += tick {
+		if !slices.ContainsFunc(led, mustMove) {
+			return true
+		}
+		r.sleep(tick)
+	}
+	return false
+}
+
+func (r *Run) leads(broker engine.Node, p cluster.PartitionState) bool {
+	leader, err := r.Cluster.Leader(r.Topic, p.Partition)
+	return err == nil && leader.ID() == broker.ID()
+}
