@@ -53,16 +53,10 @@ func Chosen(t install.TB) []Client {
 	if *clientFlag == "all" {
 		return All
 	}
-	return []Client{Named(t, *clientFlag)}
-}
-
-// Named returns the client with this name.
-func Named(t install.TB, name string) Client {
-	t.Helper()
 	names := lists.Map(All, func(c Client) string { return c.Name })
-	i := slices.Index(names, name)
+	i := slices.Index(names, *clientFlag)
 	if i < 0 {
-		t.Fatalf("unknown client %q: choose all or one of %q, or grade another one with minikafka report-card", name, names)
+		t.Fatalf("unknown client %q: choose all or one of %q, or grade another one with minikafka report-card", *clientFlag, names)
 	}
-	return All[i]
+	return All[i : i+1]
 }
