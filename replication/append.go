@@ -19,6 +19,7 @@ type Pending struct {
 	// outcome.
 	duplicates []*Pending
 	// The fields below are written before the channel that announces them is closed.
+	leader    *Replica // that has stored the batch
 	appended  Appended
 	storedErr error
 	finalErr  error
@@ -60,10 +61,21 @@ func (p *Pending) Result() (Appended, error) {
 	if p.acks != -1 || p.storedErr != nil {
 		return p.appended, p.storedErr
 	}
-	if !notify.Closed(p.committed) {
+	if !p.isFinished() {
 		return p.appended, ErrTimedOut
 	}
 	return p.appended, p.finalErr
+}
+
+// isFinished reports whether a stored append is finished. A leader that needs no follower announces the storing and the commit
+// under one lock, and a timeout must not fall between the two.
+func (p *Pending) isFinished() bool {
+	if notify.Closed(p.committed) {
+		return true
+	}
+	p.leader.mu.Lock()
+	defer p.leader.mu.Unlock()
+	return notify.Closed(p.committed)
 }
 
 // finish ends an append that was stored.
@@ -264,6 +276,7 @@ func (r *Replica) appended(entries []log.Entry) {
 // storedLocked announces that the batch has its place in the log. With acks -1 the
 // append then waits for the high watermark.
 func (r *Replica) storedLocked(p *Pending, a Appended) {
+	p.leader = r
 	p.appended = a
 	close(p.stored)
 	switch {
