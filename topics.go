@@ -22,8 +22,9 @@ func (c *Cluster) SetTopicConfig(topic, name, value string) {
 	check(c.t, topicconfig.Set(context.Background(), c.cluster, topic, map[string]string{name: value}))
 }
 
-// EmptyTopic deletes all records of a topic. The topic keeps its configs and partitions, offsets continue from where
-// they were, and consumers may keep running.
+// EmptyTopic deletes all records of a topic. The topic keeps its configs and partitions, and offsets continue from where
+// they were. Let consumers read and commit all records first: one that is behind loses its offset, and may stop or skip new records.
+// Records above the high watermark cannot be deleted, so EmptyTopic waits for their replication, and fails after the [WaitTimeout].
 func (c *Cluster) EmptyTopic(name string) {
 	c.t.Helper()
 	if broker.InternalTopic(name) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -101,8 +102,8 @@ func splitValues(list string) (values []string) {
 }
 
 // repeatable returns the input for all runs: a file, or what comes through a pipe that ends within a second. Test runners
-// leave a pipe open for ever.
-func repeatable(in *os.File) io.ReaderAt {
+// leave a pipe open for ever. If it has read from a pipe and drops that input, it warns.
+func repeatable(in *os.File, warnings io.Writer) io.ReaderAt {
 	info, err := in.Stat()
 	if err != nil || info.Mode()&os.ModeCharDevice != 0 {
 		return nil
@@ -110,17 +111,39 @@ func repeatable(in *os.File) io.ReaderAt {
 	if info.Mode().IsRegular() {
 		return in
 	}
-	const most = 64 << 20
-	read := make(chan io.ReaderAt, 1)
+	return readPipe(in, warnings)
+}
+
+// mostPipeBytes is the most that explore keeps of a pipe.
+const mostPipeBytes = 64 << 20
+
+// readPipe returns nil unless the pipe ends in time. The warning can come after it has returned, with the pipe's first byte.
+func readPipe(pipe io.Reader, warnings io.Writer) io.ReaderAt {
+	began := make(chan bool, 1)        // false if the pipe ends without a byte
+	whole := make(chan io.ReaderAt, 1) // nil if the pipe is too long, or fails
 	go func() {
-		if all, err := io.ReadAll(io.LimitReader(in, most+1)); err == nil && len(all) <= most {
-			read <- bytes.NewReader(all)
+		in := bufio.NewReader(pipe)
+		_, err := in.Peek(1)
+		began <- err == nil
+		all, err := io.ReadAll(io.LimitReader(in, mostPipeBytes+1))
+		if err != nil || len(all) > mostPipeBytes {
+			whole <- nil
+			return
 		}
+		whole <- bytes.NewReader(all)
 	}()
 	select {
-	case all := <-read:
-		return all
+	case all := <-whole:
+		if all != nil {
+			return all
+		}
 	case <-time.After(time.Second):
-		return nil
 	}
+	go func() {
+		if <-began {
+			warn(warnings, "the program gets no standard input, because the pipe has not ended within a second and %d MiB: "+
+				"write the input to a file, and pass it with < FILE", mostPipeBytes>>20)
+		}
+	}()
+	return nil
 }

@@ -29,10 +29,7 @@ func (s *Stage) Subscriptions(ctx context.Context, coordinator int32, group, gro
 	case *kmsg.DescribeGroupsResponse:
 		code = resp.Groups[0].ErrorCode
 		for _, m := range resp.Groups[0].Members {
-			var metadata kmsg.ConsumerMemberMetadata
-			if metadata.ReadFrom(m.ProtocolMetadata) == nil {
-				topics[m.MemberID] = metadata.Topics
-			}
+			topics[m.MemberID] = classicTopics(m.ProtocolMetadata)
 		}
 	case *kmsg.ConsumerGroupDescribeResponse:
 		code = resp.Groups[0].ErrorCode
@@ -46,4 +43,17 @@ func (s *Stage) Subscriptions(ctx context.Context, coordinator int32, group, gro
 		}
 	}
 	return topics, errorcode.Err(code)
+}
+
+// classicTopics reads a subscription as version 0, as Kafka's coordinator does. kafka-go names version 1, but leaves out its fields.
+func classicTopics(subscription []byte) []string {
+	version0 := []byte{0, 0}
+	if len(subscription) < len(version0) {
+		return nil
+	}
+	var metadata kmsg.ConsumerMemberMetadata
+	if metadata.ReadFrom(append(version0, subscription[len(version0):]...)) != nil {
+		return nil
+	}
+	return metadata.Topics
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,7 +18,7 @@ const cleanupPolicy = "cleanup.policy"
 // Empty deletes a topic's records. Kafka refuses that for a topic that is only compacted, so this one also has the
 // policy delete for a moment.
 func Empty(ctx context.Context, c engine.Cluster, topic string) (err error) {
-	partitions, err := settledPartitions(c, topic)
+	partitions, err := settledPartitions(ctx, c, topic)
 	if err != nil {
 		return err
 	}
@@ -65,12 +66,38 @@ func setPolicy(ctx context.Context, c engine.Cluster, topic, policy string) erro
 }
 
 // settledPartitions counts a topic's partitions, and waits until the records that have just been sent are below their high watermarks.
-func settledPartitions(c engine.Cluster, topic string) (int, error) {
+func settledPartitions(ctx context.Context, c engine.Cluster, topic string) (int, error) {
 	stage := backstage.Of(c)
 	if err := stage.FinishReplication(topic); err != nil {
 		return 0, err
 	}
-	ctx, cancel := stage.Deadline()
+	ctx, cancel := context.WithTimeout(ctx, stage.Patience)
 	defer cancel()
-	return stage.PartitionCount(ctx, topic)
+	partitions, err := stage.PartitionCount(ctx, topic)
+	if err != nil {
+		return 0, err
+	}
+	for partition := range int32(partitions) {
+		if err := awaitHighWatermark(ctx, stage, topic, partition); err != nil {
+			return 0, stage.WithState(err)
+		}
+	}
+	return partitions, nil
+}
+
+// awaitHighWatermark waits until Kafka's rules allow deleting all records that a partition has now.
+func awaitHighWatermark(ctx context.Context, stage *backstage.Stage, topic string, partition int32) error {
+	end := int64(math.MaxInt64)
+	return stage.AskUntil(ctx, fmt.Sprintf("the replication of partition %d", partition), func() error {
+		l, err := stage.LeaderLog(ctx, topic, partition)
+		if err != nil {
+			return err
+		}
+		end = min(end, l.End) // Later records do not count, and another leader may have fewer.
+		if l.HighWatermark < end {
+			return fmt.Errorf("the records from offset %d on are above the high watermark, and cannot be deleted: "+
+				"bring back the partition's brokers, and end the faults that hold back its replication", l.HighWatermark)
+		}
+		return nil
+	})
 }

@@ -8,8 +8,10 @@ import (
 	"github.com/minikafka/minikafka/server/broker"
 )
 
-const emptyHelp = `Delete all records of topics. The topics keep their configs and partitions, offsets continue from where they were, and
-consumers may keep running.`
+const emptyHelp = `Delete all records of topics. The topics keep their configs and partitions, and offsets continue from where they were.
+Let consumers read and commit all records first: one that is behind loses its offset, and may stop or skip new records.
+
+Records above the high watermark cannot be deleted, so the command waits for their replication, and fails if that times out.`
 
 // emptyTopics deletes all records of topics. If one of them is unknown or internal, it deletes none.
 func (e *Executor) emptyTopics(req Request) (string, any, error) {

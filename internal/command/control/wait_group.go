@@ -16,10 +16,13 @@ import (
 )
 
 const waitGroupHelp = `Wait until a group is stable and has members. A consumer that was killed is a member until its session ends.
+A consumer that starts at the end may not have looked up its offset by then, and misses a record that you write next. So set
+auto.offset.reset=earliest, or run minikafka groups reset GROUP TOPIC --to end before the consumer starts.
 
 With --caught-up, wait until the group has committed all records of the topics that its members are assigned, or subscribe
 to by name. If it has no members, those are the topics for which it has offsets. The records of aborted transactions do not
-count, and an open transaction keeps the command waiting.`
+count, and an open transaction keeps the command waiting. A topic that only matches a consumer's pattern counts once the
+consumer has noticed it, which can take minutes. So create such topics before the consumer starts.`
 
 func waitGroupFlags(flags *pflag.FlagSet, req *Request) {
 	timeoutFlag(flags, req)

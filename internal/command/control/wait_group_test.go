@@ -58,12 +58,24 @@ func TestCaughtUpIgnoresMarkersAndAbortedRecords(t *testing.T) {
 }
 
 func TestCaughtUpChecksATopicThatIsNotAssignedYet(t *testing.T) {
+	topics := []string{"late", "missing", "orders"}
+	ofKafkaGo := (&kmsg.ConsumerMemberMetadata{Topics: topics}).AppendTo(nil)
+	ofKafkaGo[1] = 1 // It names this version, but has only the fields of version 0.
+	for name, subscription := range map[string][]byte{
+		"version 0": (&kmsg.ConsumerMemberMetadata{Topics: topics}).AppendTo(nil),
+		"version 3": (&kmsg.ConsumerMemberMetadata{Version: 3, Topics: topics}).AppendTo(nil),
+		"kafka-go":  ofKafkaGo,
+	} {
+		t.Run(name, func(t *testing.T) { waitsForLateTopic(t, subscription) })
+	}
+}
+
+func waitsForLateTopic(t *testing.T, subscription []byte) {
 	e := newExecutor(t)
 	coordinator := func() (engine.Node, error) { return e.cluster.Coordinator("readers") }
-	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{"late", "missing", "orders"}}
 	joined, err := admin.Ask(t.Context(), e.cluster, coordinator, &kmsg.JoinGroupRequest{
 		Version: 3, Group: "readers", SessionTimeoutMillis: 300_000, RebalanceTimeoutMillis: 300_000, ProtocolType: "consumer",
-		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}},
+		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription}},
 	}, func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode })
 	must(t, err)
 	assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0}}}}
