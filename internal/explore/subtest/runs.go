@@ -34,6 +34,20 @@ func (r *Runs) Run(name, variant string, test func(*testing.T)) {
 	})
 }
 
+// IsChosen reports whether -run and -skip choose a run. Only a subtest can find that out, so a chosen run that has not begun
+// shows as skipped.
+func (r *Runs) IsChosen(name string) bool {
+	if _, hasBegun := r.begun.Load(name); hasBegun {
+		return true
+	}
+	isChosen := false
+	r.Run(name, "", func(t *testing.T) {
+		isChosen = true
+		t.Skip("The time was up.")
+	})
+	return isChosen
+}
+
 // asNamed adds to the name of a run the further levels that -run spells out, as in NAME/alone. Otherwise go test would apply
 // those levels to the subtests of the user's function, and leave them out.
 func (r *Runs) asNamed(name string) string {
