@@ -2,11 +2,13 @@ package server
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/hidden"
+	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/groups"
 	"github.com/minikafka/minikafka/server/internal/inside"
@@ -26,39 +28,46 @@ func (v insideView) Awaited(ctx context.Context, group string) map[string]time.D
 	return left // After an error, another broker coordinates the group.
 }
 
-// FinishProducing first waits for the requests that have arrived when it is called. The producers then share one time limit.
-func (v insideView) FinishProducing(ctx context.Context) {
-	conns := v.server.conns.list(false)
-	arrived := make([]int64, len(conns))
-	for i, c := range conns {
-		arrived[i] = c.socket.Arrived()
-	}
-	var producers []*conn
-	for i, c := range conns {
-		if c.handleUpTo(ctx, arrived[i]) && c.hasProduced() {
-			producers = append(producers, c)
-		}
-	}
-	for began := time.Now(); len(producers) > 0 && time.Since(began) < quietAfter; {
-		producers = handleHeldBack(ctx, producers)
-	}
+const (
+	// openWithin and closedWithin limit the wait for a connection. Only the second must suffice for any backlog. A wait does not
+	// need them to end, because the clock of a synctest bubble stands still while a producer is busy.
+	openWithin   = 2 * time.Second
+	closedWithin = 30 * time.Second
+	// noticeFaultsWithin is how soon a wait notices a pause, a bad disk, or a client that has stopped reading.
+	noticeFaultsWithin = 2 * time.Millisecond
+	// A connection is about other topics after this many requests or bytes in a row without a record for the wanted ones.
+	mostOtherRequests = 32
+	mostOtherBytes    = 4 << 20
+	// busyQueue is the length of a client's queue above which it may be waiting to write more.
+	busyQueue = 128 << 10
+)
+
+// unreadWait is a wait for the requests that a client had written to its connection at some moment.
+type unreadWait struct {
+	conn   *conn
+	topics map[string]bool
+	sent   socket.Sent
+	// otherRequests and otherBytes count what has come since the latest record for the topics. conn.mu guards them.
+	otherRequests, otherBytes int
 }
 
-// handleHeldBack waits for the requests that TCP has held back on the clients' side. It returns the connections that had any.
-func handleHeldBack(ctx context.Context, conns []*conn) (busy []*conn) {
-	arrived := map[*conn]int64{}
-	for _, c := range conns {
-		c.socket.Acknowledge()
-		if bytes := c.socket.Arrived(); c.socket.Consumed() < bytes {
-			arrived[c] = bytes
+// FinishProducing notes how much each client has written, and then waits for those bytes. Later ones do not prolong the wait.
+func (v insideView) FinishProducing(topics map[string]bool) {
+	var waits []*unreadWait
+	for _, c := range v.server.conns.list(false) {
+		if c.hasProduced() || !c.socket.CaughtUp() {
+			waits = append(waits, c.beginWait(topics))
 		}
 	}
-	for c, bytes := range arrived {
-		if c.handleUpTo(ctx, bytes) {
-			busy = append(busy, c)
+	began := time.Now()
+	for _, w := range waits {
+		limit := openWithin
+		if w.sent.Closed {
+			limit = closedWithin
 		}
+		w.await(began.Add(limit))
+		w.end()
 	}
-	return busy
 }
 
 func (c *conn) hasProduced() bool {
@@ -67,34 +76,72 @@ func (c *conn) hasProduced() bool {
 	return c.produced
 }
 
-// noticeFaultsWithin is how soon a wait for a connection notices that the broker has been paused, or that its disk is bad.
-const noticeFaultsWithin = 10 * time.Millisecond
+func (c *conn) beginWait(topics map[string]bool) *unreadWait {
+	w := &unreadWait{conn: c, topics: topics, sent: c.socket.Sent()}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waits = append(c.waits, w)
+	return w
+}
 
-// handleUpTo waits until the requests in the first bytes of the connection are handled. It returns false as soon as
-// something holds them up.
-func (c *conn) handleUpTo(ctx context.Context, bytes int64) bool {
-	for {
+func (w *unreadWait) end() {
+	c := w.conn
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waits = slices.DeleteFunc(c.waits, func(other *unreadWait) bool { return other == w })
+}
+
+func (w *unreadWait) await(deadline time.Time) {
+	c := w.conn
+	for time.Now().Before(deadline) {
 		progress := c.socket.Progress.Next()
-		c.mu.Lock()
-		held := c.held
-		readsAhead := c.watching != nil && c.pipelined
-		c.mu.Unlock()
-		badDisk := c.server.Config.DiskIsBad != nil && c.server.Config.DiskIsBad()
-		switch {
-		case held || badDisk || c.server.Paused():
-			return false
-		case !readsAhead && c.socket.Consumed() >= bytes:
-			return true
+		if w.isHandled() || c.isHeldUp() || w.isBusyElsewhere() {
+			return
 		}
 		select {
 		case <-progress:
 		case <-time.After(noticeFaultsWithin):
 		case <-c.ctx.Done():
-			return false
-		case <-ctx.Done():
-			return false
+			return
 		}
 	}
+}
+
+// isHandled reports whether the broker has finished with the awaited bytes.
+func (w *unreadWait) isHandled() bool {
+	c := w.conn
+	c.mu.Lock()
+	readsAhead := c.watching != nil && c.pipelined
+	c.mu.Unlock()
+	if readsAhead {
+		return false
+	}
+	consumed := c.socket.Consumed()
+	if consumed >= w.sent.Bytes {
+		return true
+	}
+	return c.socket.CaughtUp() && consumed >= c.socket.Sent().Bytes // The first count can be too high.
+}
+
+// isBusyElsewhere reports whether the client keeps sending, but nothing for the topics.
+func (w *unreadWait) isBusyElsewhere() bool {
+	c := w.conn
+	c.mu.Lock()
+	isElsewhere := w.otherRequests > mostOtherRequests || w.otherBytes > mostOtherBytes
+	c.mu.Unlock()
+	if !isElsewhere || w.sent.Closed {
+		return false
+	}
+	return w.sent.Queued > busyQueue || c.socket.Arrived() > w.sent.Bytes
+}
+
+// isHeldUp reports whether the connection's requests wait for more than the broker's own work.
+func (c *conn) isHeldUp() bool {
+	c.mu.Lock()
+	held := c.held
+	c.mu.Unlock()
+	badDisk := c.server.Config.DiskIsBad != nil && c.server.Config.DiskIsBad()
+	return held || badDisk || c.server.Paused() || c.socket.Congested()
 }
 
 // hold notes that the request in progress may take long, so that nobody waits for it or for the requests behind it.
@@ -109,9 +156,28 @@ func (c *conn) holdLocked() {
 	c.socket.Progress.Signal()
 }
 
-// holdIfAcknowledged holds a Produce request whose client waits for the response itself.
-func (c *conn) holdIfAcknowledged(q kmsg.Request) {
-	if produce, is := q.(*kmsg.ProduceRequest); is && produce.Acks != 0 {
-		c.hold()
+// informWaits shows a request to those who wait for the connection. It holds a Produce request whose client waits for the
+// response itself.
+func (c *conn) informWaits(q kmsg.Request, bytes int) {
+	produce, isProduce := q.(*kmsg.ProduceRequest)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if isProduce && produce.Acks != 0 {
+		c.holdLocked()
 	}
+	for _, w := range c.waits {
+		if isProduce && slices.ContainsFunc(produce.Topics, w.wants) {
+			w.otherRequests, w.otherBytes = 0, 0
+		} else {
+			w.otherRequests++
+			w.otherBytes += bytes
+		}
+	}
+}
+
+func (w *unreadWait) wants(t kmsg.ProduceRequestTopic) bool {
+	if known := w.conn.server.Image().TopicsByID[t.TopicID]; known != nil {
+		return w.topics[known.Name]
+	}
+	return w.topics[t.Topic]
 }

@@ -27,7 +27,7 @@ import (
 func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, partition int32, d transactions.Decision)) {
 	v := b.Static
 	ofGroups := groups.Config{Settings: b.Settings, Group: b.GroupValues}
-	hidden.Set(&ofGroups, hidden.Get[inside.Advise](&b.Config))
+	hidden.Set(&ofGroups, hidden.Get[inside.Cluster](&b.Config))
 	b.Groups = coordinator.New(coordinator.Config[*groups.Shard]{
 		Topic: ConsumerOffsets, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
 		NewShard:     func(ctx coordinator.Context) *groups.Shard { return groups.New(ctx, ofGroups) },

@@ -60,3 +60,13 @@ func (c *Cluster) adviseAs(broker int32) inside.Advise {
 		}
 	}
 }
+
+// leaderOffsets is the Offsets of [inside.Cluster].
+func (c *Cluster) leaderOffsets(topic string, partition int32) (start, end int64) {
+	_, leader := c.nodes.leading(topic, partition)
+	if leader == nil {
+		return 0, 0
+	}
+	s := leader.State()
+	return s.LogStartOffset, s.HighWatermark
+}

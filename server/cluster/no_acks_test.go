@@ -153,7 +153,7 @@ func TestEmptyTopicWaitsOnceForABusyProducer(t *testing.T) {
 		defer done.Store(true)
 		began := time.Now()
 		c.EmptyTopic("other")
-		if waited := time.Since(began); waited < 100*time.Millisecond || waited > 200*time.Millisecond {
+		if waited := time.Since(began); waited < 10*time.Millisecond || waited > 50*time.Millisecond {
 			t.Errorf("EmptyTopic has waited for %v", waited)
 		}
 	})

@@ -15,8 +15,10 @@ type timer struct {
 	at    time.Time
 	order uint64 // in which timers were scheduled
 	op    func() (Outcome, error)
-	retry bool
-	index int // in the heap
+	// remind takes the place of op in a timer that changes nothing.
+	remind func()
+	retry  bool
+	index  int // in the heap
 }
 
 // timers are a shard's timers, by key and by time.
@@ -76,6 +78,10 @@ func (p *partition) runTimers() (ran bool) {
 			return ran
 		}
 		ran = true
+		if t.remind != nil {
+			_ = p.guarded("running a reminder", t.remind) // It logs a panic.
+			continue
+		}
 		p.timers.running[t.key] = t
 		p.execute(func(Shard) (Outcome, error) { return t.op() }, nil, func(err error) { p.timerDone(t, err) })
 	}
@@ -105,6 +111,13 @@ func (p *partition) Schedule(key string, d time.Duration, op func() (Outcome, er
 // ScheduleRetried is Context's.
 func (p *partition) ScheduleRetried(key string, d time.Duration, op func() (Outcome, error)) {
 	p.timers.set(key, time.Now().Add(d), true, op)
+}
+
+// Remind is like Schedule for a function that only reads. It does not wait for earlier writes, and so cannot fail with them.
+// It is no method of [Context], which is frozen.
+func (p *partition) Remind(key string, d time.Duration, remind func()) {
+	p.Schedule(key, d, nil)
+	p.timers.byKey[key].remind = remind
 }
 
 // Cancel is Context's.

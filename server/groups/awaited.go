@@ -11,7 +11,7 @@ import (
 
 // This file tells the user for whom a rebalance waits. It changes nothing in a group.
 
-// These hold the [inside.Advise] of a [Config], and the [inside.Awaited] of a [Shard].
+// These hold the [inside.Cluster] of a [Config], and the [inside.Awaited] of a [Shard].
 type (
 	adviceField  = hidden.Field //nolint:unused // Package hidden reaches it.
 	awaitedField = hidden.Field //nolint:unused // Package hidden reaches it.
@@ -20,8 +20,8 @@ type (
 // awaitedMember is a member that holds up a rebalance.
 type awaitedMember struct {
 	id, clientID string
-	// isSilent is set if the member has ended, or its heartbeats are rare. Otherwise it sends heartbeats, but does not do its part.
-	isSilent bool
+	// hasResponded is set if the member has sent a heartbeat during the rebalance, and so knows of it.
+	hasResponded bool
 	// left is the time until the group continues without the member.
 	left time.Duration
 }
@@ -62,12 +62,12 @@ func (s *Shard) awaitedClassic(g *classicGroup) (all []awaitedMember) {
 		session := s.until(heartbeatKey(g.groupID, m.id))
 		silence := durations.Millis(m.sessionMs) - session
 		hasResponded := silence < waited-time.Millisecond // g.since is rounded down
-		all = append(all, newAwaited(m.id, m.clientID, !hasResponded || silence >= longSilence, session, limit))
+		all = append(all, newAwaited(m.id, m.clientID, hasResponded, silence, session, limit))
 	}
 	if g.in(statePreparing) {
 		for id := range g.pending { // They are no members yet, but their ids begin with their client ids.
 			clientID := id[:len(id)-len(uuidSuffix)]
-			all = append(all, newAwaited(id, clientID, true, s.until(heartbeatKey(g.groupID, id)), s.until(joinKey(g.groupID))))
+			all = append(all, newAwaited(id, clientID, false, 0, s.until(heartbeatKey(g.groupID, id)), s.until(joinKey(g.groupID))))
 		}
 	}
 	return all
@@ -104,7 +104,7 @@ func (s *Shard) awaitedModern(g *modernGroup) (all []awaitedMember) {
 		}
 		session := s.until(sessionKey(g.groupID, id))
 		hasResponded := limit > 0 // A member gets a time limit when it learns of the rebalance.
-		all = append(all, newAwaited(id, m.clientID, !hasResponded || timeout-session >= longSilence, session, limit))
+		all = append(all, newAwaited(id, m.clientID, hasResponded, timeout-session, session, limit))
 	}
 	return all
 }
@@ -112,18 +112,21 @@ func (s *Shard) awaitedModern(g *modernGroup) (all []awaitedMember) {
 // longSilence is twice the longest interval between heartbeats that clients and Kafka have by default.
 const longSilence = 10 * time.Second
 
-// newAwaited takes the times until a member's session ends, and until the rebalance times out. The latter is 0 if there is no limit.
-func newAwaited(id, clientID string, isSilent bool, session, limit time.Duration) awaitedMember {
+// newAwaited takes the times since a member's last heartbeat, until its session ends, and until the rebalance times out.
+// The last is 0 if there is no limit.
+func newAwaited(id, clientID string, hasResponded bool, silence, session, limit time.Duration) awaitedMember {
+	isSilent := !hasResponded || silence >= longSilence
 	left := limit
 	if limit == 0 || (isSilent && session < limit) {
 		left = session
 	}
-	return awaitedMember{id, clientID, isSilent, max(left, time.Millisecond)}
+	return awaitedMember{id, clientID, hasResponded, max(left, time.Millisecond)}
 }
 
 // timingContext is the [coordinator.Context] of a broker, which knows when its timers are due.
 type timingContext interface {
 	Until(key string) time.Duration
+	Remind(key string, d time.Duration, remind func())
 }
 
 // until returns the time until a timer runs, or 0 if there is no such timer.
@@ -134,27 +137,52 @@ func (s *Shard) until(key string) time.Duration {
 	return 0
 }
 
-// explainLater warns of the members for which a group still waits after d, unless it is called again before that.
+const (
+	// respondWithin is how long a member may take to learn of a rebalance. By default, kafkajs sends no heartbeat during a fetch of 5 s.
+	respondWithin = 8 * time.Second
+	// takePartWithin is how much longer it may take to do its part. By default, kafka-go first completes a fetch of up to 10 s.
+	takePartWithin = 12 * time.Second
+)
+
+// explainLater warns of the members for which a group waits too long, unless it is called again before that. Silent members
+// are named after d, and the others takePartWithin later.
 func (s *Shard) explainLater(group string, d time.Duration) {
-	advise := hidden.Get[inside.Advise](&s.config)
-	if advise == nil {
+	timers, hasTimers := s.ctx.(timingContext)
+	if !hasTimers || s.cluster().Advise == nil {
 		return
 	}
-	s.ctx.Schedule(timerKey("awaited", group), d, func() (coordinator.Outcome, error) {
-		for _, m := range s.awaited(group) {
-			message := "a group waits for a member that sends heartbeats, but does not take part in the rebalance: " +
-				"it may wait for a fetch, so shorten its fetch wait (MaxWait in kafka-go); " +
-				"or it is busy, so let it poll more often, and return sooner from its handlers and rebalance callbacks"
-			if m.isSilent {
-				message = "a group waits for a silent member, as Kafka does until its next heartbeat or the end of its session: " +
-					"if it was killed or is frozen, close consumers before their process ends, or shorten their session timeout; " +
-					"if it is running, shorten its heartbeat interval"
+	key := timerKey("awaited", group)
+	timers.Remind(key, d, func() {
+		awaited := s.awaited(group)
+		for _, m := range awaited {
+			if !m.hasResponded {
+				s.explain(group, m)
 			}
-			advise(group+"\x00"+m.id, message, "group", group, "member", m.id, "clientID", m.clientID, "timeLeft", m.left.Round(time.Second))
 		}
-		return coordinator.Outcome{}, nil
+		if len(awaited) == 0 {
+			return
+		}
+		timers.Remind(key, takePartWithin, func() {
+			for _, m := range s.awaited(group) {
+				s.explain(group, m)
+			}
+		})
 	})
 }
+
+func (s *Shard) explain(group string, m awaitedMember) {
+	message := "a group waits for a silent member, as Kafka does until its next heartbeat or the end of its session: " +
+		"if it was killed or is frozen, close consumers before their process ends, or shorten their session timeout; " +
+		"if it is running, shorten its heartbeat interval"
+	if m.hasResponded {
+		message = "a group waits for a member that knows of the rebalance, but does not take part in it: " +
+			"unless it has been killed since, it may wait for a fetch, so shorten its fetch wait (MaxWait in kafka-go); " +
+			"or it is busy, so let it poll more often, and return sooner from its handlers and rebalance callbacks"
+	}
+	s.cluster().Warn(group+"\x00"+m.id, message, "group", group, "member", m.id, "clientID", m.clientID, "timeLeft", m.left.Round(time.Second))
+}
+
+func (s *Shard) cluster() inside.Cluster { return hidden.Get[inside.Cluster](&s.config) }
 
 // newEpoch returns the record of a group's new epoch, with which a rebalance begins.
 func (s *Shard) newEpoch(g *modernGroup, epoch int32, m epochMetadata) coordinator.Record {
@@ -165,5 +193,5 @@ func (s *Shard) newEpoch(g *modernGroup, epoch int32, m epochMetadata) coordinat
 // explainModernLater allows for three heartbeats: one computes the assignment, one asks a member to revoke, and one confirms that.
 func (s *Shard) explainModernLater(g *modernGroup) {
 	t := s.timers(g)
-	s.explainLater(g.groupID, max(inside.Patience, t.assignment+3*t.heartbeat))
+	s.explainLater(g.groupID, max(respondWithin, t.assignment+3*t.heartbeat))
 }

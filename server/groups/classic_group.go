@@ -59,7 +59,8 @@ type classicGroup struct {
 	// storing is the generation whose assignment is being persisted, or 0.
 	storing int32
 	// topics are the subscribed topics; nil if unknown.
-	topics map[string]struct{}
+	topics  map[string]struct{}
+	unowned unownedTopics
 	// grown is set when members join during the initial delay.
 	grown bool
 }

@@ -32,6 +32,7 @@ func (s *Shard) heartbeatClassic(g *classicGroup, q *kmsg.HeartbeatRequest) erro
 		return err
 	}
 	s.renew(g, g.members[q.MemberID])
+	s.warnOfUnowned(g)
 	if g.in(statePreparing) {
 		return kerr.RebalanceInProgress
 	}

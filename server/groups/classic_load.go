@@ -61,6 +61,7 @@ func (g *classicGroup) loaded(s *Shard) {
 	for _, m := range g.all() {
 		s.renew(g, m)
 	}
+	s.reviewAssignment(g)
 	if len(g.members) > int(s.config.Settings.GroupMaxSize) {
 		s.rebalance(g, "the group is too large")
 	}

@@ -111,6 +111,7 @@ func (s *Shard) assign(g *classicGroup, q *kmsg.SyncGroupRequest) coordinator.Ou
 			for _, m := range g.all() {
 				m.assignment = assignments[m.id]
 			}
+			s.reviewAssignment(g)
 			s.handOut(g, g.assigned)
 			g.enter(stateStable)
 		},

@@ -53,6 +53,45 @@ func (c *Conn) Arrived() int64 {
 	return c.count.read + int64(unread(c.Conn))
 }
 
-// Acknowledge sends TCP's delayed acknowledgement now, for which a client with Nagle's algorithm holds back what it has
-// written. Only Linux can do that.
-func (c *Conn) Acknowledge() { acknowledge(c.Conn) }
+// Sent is what a client has done with its end of a connection.
+type Sent struct {
+	// Bytes is at least the number of bytes that the client has written, and Queued is the part that TCP still has on its side.
+	Bytes, Queued int64
+	// Closed is set if the client has closed its end. TCP delivers that news only after the queued bytes.
+	Closed bool
+}
+
+// usualSendBuffer is the most that Linux and macOS queue for a socket by default.
+const usualSendBuffer = 4 << 20
+
+// Sent returns what the client has sent so far. If the system does not show the client's socket, its queue counts as full
+// until the reader has run out of bytes.
+func (c *Conn) Sent() Sent {
+	if p, ok := c.Conn.(pipe); ok {
+		return Sent{Bytes: p.Arrived(), Closed: p.HungUp()}
+	}
+	acknowledge(c.Conn)
+	// The queue comes first, so that bytes which arrive meanwhile are not missed.
+	queued, closed, isKnown := queueOfPeer(c.Conn)
+	if !isKnown {
+		closed = c.HungUp()
+		if !c.CaughtUp() {
+			queued = usualSendBuffer
+		}
+	}
+	return Sent{Bytes: c.Arrived() + queued, Queued: queued, Closed: closed}
+}
+
+// CaughtUp reports whether the reader has finished with all that has arrived.
+func (c *Conn) CaughtUp() bool { return c.Consumed() >= c.Arrived() }
+
+// congestedPipe is the number of unread bytes above which a connection in memory is congested. It leaves room for further writes.
+const congestedPipe = 64 << 10
+
+// Congested reports whether the client has left so much unread that a write may have to wait. On Windows it is false for TCP.
+func (c *Conn) Congested() bool {
+	if p, ok := c.Conn.(pipe); ok {
+		return p.Unread() > congestedPipe
+	}
+	return congested(c.Conn)
+}

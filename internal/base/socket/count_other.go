@@ -8,3 +8,5 @@ import "net"
 const fionread = 0x4004667f
 
 func acknowledge(net.Conn) {}
+
+func queueOfPeer(net.Conn) (bytes int64, closed, isKnown bool) { return 0, false, false }

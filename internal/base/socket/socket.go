@@ -152,4 +152,5 @@ type pipe interface {
 	Drain() []byte
 	HungUp() bool
 	Arrived() int64
+	Unread() int
 }

@@ -22,6 +22,11 @@ func readArrived(c net.Conn, p []byte) (n int, _ error) {
 
 func readable(c net.Conn) bool { return poll(c, unix.POLLIN)&unix.POLLIN != 0 }
 
+func congested(c net.Conn) bool {
+	_, isTCP := c.(*net.TCPConn)
+	return isTCP && poll(c, unix.POLLOUT) == 0
+}
+
 func hungUp(c net.Conn) bool {
 	events := int16(unix.POLLIN)
 	if runtime.GOOS == "linux" {

@@ -25,6 +25,8 @@ func readArrived(c net.Conn, p []byte) (int, error) {
 
 func readable(c net.Conn) bool { return unread(c) > 0 }
 
+func congested(net.Conn) bool { return false }
+
 // unread returns how many bytes wait in a socket.
 func unread(c net.Conn) int {
 	var waiting, size uint32

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
 )
 
 // joinAlone lets the client "old" become the only member of the group readers, and returns its next heartbeat.
@@ -48,17 +50,21 @@ func TestGroupSaysWhomItWaitsFor(t *testing.T) {
 		want    string
 		left    time.Duration
 	}{
-		"a killed member":                     {classic, false, "silent member", 40 * time.Second},
-		"a busy member":                       {classic, true, "poll more often", 295 * time.Second},
-		"a killed leader":                     {func(s *stage) kmsg.Request { return joinAlone(s, false) }, false, "silent member", 40 * time.Second},
-		"a killed member of the new protocol": {modern, false, "silent member", 40 * time.Second},
-		"a busy member of the new protocol":   {modern, true, "poll more often", 296 * time.Second},
+		"a killed member":                     {classic, false, "silent member", 37 * time.Second},
+		"a busy member":                       {classic, true, "poll more often", 280 * time.Second},
+		"a killed leader":                     {func(s *stage) kmsg.Request { return joinAlone(s, false) }, false, "silent member", 37 * time.Second},
+		"a killed member of the new protocol": {modern, false, "silent member", 37 * time.Second},
+		"a busy member of the new protocol":   {modern, true, "poll more often", 281 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onStage(t, slog.LevelWarn, func(s *stage) {
 				s.Coordinator("readers")
 				beat := test.begin(s)
-				for range 4 {
+				seconds := 8
+				if test.isAlive {
+					seconds = 20
+				}
+				for range seconds - 1 {
 					time.Sleep(time.Second)
 					if test.isAlive {
 						_, _ = s.dial("old").Request(beat)
@@ -105,7 +111,34 @@ func TestStaticMemberMayBeAwayWhileNobodyNeedsItsPartitions(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		s.want("")
 		s.ask(heartbeat("b", bills))
-		time.Sleep(5 * time.Second)
-		s.want("", "member=a clientID=shop timeLeft=30s")
+		time.Sleep(8 * time.Second)
+		s.want("", "member=a clientID=shop timeLeft=27s")
 	})
+}
+
+// kafka-go sends no further heartbeat once it knows of the rebalance, and joins when its fetch has ended.
+func TestMemberMayCompleteALongFetch(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		s.Coordinator("readers")
+		beat := joinAlone(s, true)
+		if err := s.dial("new").Send(join("range")); err != nil {
+			s.t.Fatal(err)
+		}
+		time.Sleep(3 * time.Second)
+		s.ask(beat)
+		time.Sleep(16 * time.Second)
+		s.want("")
+		time.Sleep(time.Second)
+		s.want("", "shorten its fetch wait")
+	})
+}
+
+func TestExplainingDoesNotFailWithTheWritesOfTheGroup(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		s.MoveCoordinator("readers", 0)
+		s.Broker(2).Crash()
+		joinAlone(s, true)
+		time.Sleep(30 * time.Second)
+		s.want("awaited")
+	}, minikafka.Brokers(3), minikafka.Config("min.insync.replicas", "3"))
 }

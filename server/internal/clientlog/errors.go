@@ -68,7 +68,7 @@ func (e *Errors) Check(r *broker.Request, resp kmsg.Response) {
 		case !x.mayPass:
 			r.Warn(x.what+", so it is refused, as Kafka does: "+x.remedy, x.fields(r, f)...)
 		case e.hasLasted(r, x, f):
-			advise := hidden.Get[inside.Advise](&r.Broker.Config)
+			advise := hidden.Get[inside.Cluster](&r.Broker.Config)
 			about := []any{"clientID", Text(r.ClientID), "host", r.Host, "request", r.Key.Name()}
 			advise.Warn(Text(r.ClientID)+"\x00"+f.topic, x.what+": "+x.remedy, append(about, x.fields(r, f)...)...)
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -96,7 +97,7 @@ func creating(topic string) *kmsg.MetadataRequest {
 
 func produce(topic string, acks int16, batch rawclient.Batch) *kmsg.ProduceRequest {
 	return &kmsg.ProduceRequest{Version: 12, Acks: acks, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
-		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch.At(1).Bytes()}},
+		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch.At(time.Now().UnixMilli()).Bytes()}},
 	}}}
 }
 

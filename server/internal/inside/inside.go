@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Patience is how long a client may be held up before the broker explains why. Elections and rebalances of correct
-// clients are shorter.
+// Patience is how long a client may be held up before the broker explains why. Elections are shorter.
 const Patience = 5 * time.Second
 
 // Advise warns of something that holds a client up, once for each message and subject. A correct program can meet these
@@ -22,6 +21,20 @@ func (a Advise) Warn(subject, message string, args ...any) {
 	}
 }
 
+// WarnOfDeletedOffset warns that a consumer's position is below the start of its log. Both a fetch and a group can show that.
+func (a Advise) WarnOfDeletedOffset(clientID, topic string, partition int32, offset, logStart int64) {
+	a.Warn(clientID+"\x00"+topic, "a consumer's offset has been deleted, so it may stop, or jump to the end and skip new records: "+
+		"let it read and commit all records before the topic is emptied or its retention ends, or set auto.offset.reset=earliest",
+		"clientID", clientID, "topic", topic, "partition", partition, "offset", offset, "logStart", logStart)
+}
+
+// Cluster is what a broker needs of its cluster for its warnings. It is the zero value if the broker belongs to no cluster.
+type Cluster struct {
+	Advise
+	// Offsets returns the log start and the high watermark of any partition. Both are 0 if it has no leader.
+	Offsets func(topic string, partition int32) (start, end int64)
+}
+
 // Awaited returns the members for which a group waits, by their ids, with the time until it stops waiting for each.
 type Awaited func(group string) map[string]time.Duration
 
@@ -29,7 +42,7 @@ type Awaited func(group string) map[string]time.Duration
 type Broker interface {
 	// Awaited is [Awaited] for the groups that the broker coordinates.
 	Awaited(ctx context.Context, group string) map[string]time.Duration
-	// FinishProducing waits until the broker has stored what clients have written to their connections with acks=0.
-	// It does not wait for a connection that a fault, a pause or another request holds up.
-	FinishProducing(ctx context.Context)
+	// FinishProducing waits until the broker has stored what clients have sent to some topics with acks=0. It does not wait
+	// for a connection that is held up, as by a fault or another request, or whose client keeps sending to other topics.
+	FinishProducing(topics map[string]bool)
 }

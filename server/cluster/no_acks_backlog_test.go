@@ -1,0 +1,168 @@
+package cluster_test
+
+import (
+	"bytes"
+	"log/slog"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+)
+
+// startBacklog returns a broker with the topics orders and metrics, and a connection that it has accepted.
+func startBacklog(t testing.TB, opts ...minikafka.Option) (*minikafka.Cluster, *rawclient.Conn) {
+	c := minikafka.Start(t, append(opts, minikafka.Topic("orders", 1), minikafka.Topic("metrics", 1), minikafka.AcceptLoss())...)
+	conn, err := c.DialContext(t.Context(), "tcp", c.Addrs()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := rawclient.New(conn, "shop")
+	client.SetTimeout(time.Minute)
+	t.Cleanup(func() { _ = client.Close() })
+	if _, err := client.Request(&kmsg.ApiVersionsRequest{}); err != nil {
+		t.Fatal(err)
+	}
+	return c, client
+}
+
+func withoutAcks(topic string, valueBytes int) *kmsg.ProduceRequest {
+	batch := rawclient.NewBatch(strings.Repeat("x", valueBytes)).At(time.Now().UnixMilli()).Bytes()
+	return &kmsg.ProduceRequest{Version: 9, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}},
+	}}}
+}
+
+func sendCopies(t testing.TB, client *rawclient.Conn, q kmsg.Request, copies int) {
+	if err := client.Write(bytes.Repeat(client.Frame(q), copies)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// keepSending repeats a request until the test ends, and reads no response.
+func keepSending(t testing.TB, client *rawclient.Conn, q kmsg.Request) {
+	var sender sync.WaitGroup
+	sender.Go(func() {
+		for {
+			if client.Send(q) != nil {
+				return
+			}
+		}
+	})
+	t.Cleanup(func() {
+		_ = client.Close()
+		sender.Wait()
+	})
+}
+
+// The clock stands still here, because the producer and the broker never both wait.
+func TestLookingInsideReturnsBesideAFloodInABubble(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, client := startBacklog(t)
+		const sent = 100
+		sendCopies(t, client, withoutAcks("metrics", 1000), sent)
+		keepSending(t, client, withoutAcks("metrics", 1000))
+		if got := len(c.Records("metrics")); got < sent {
+			t.Errorf("Records shows %d of the first %d records", got, sent)
+		}
+		c.Partition("metrics", 0)
+		c.Partition("orders", 0)
+		c.Status()
+	})
+}
+
+func TestLookingInsideShowsAWholeBacklog(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows what a client has written")
+	}
+	for name, test := range map[string]struct {
+		metrics, orders, valueBytes int
+		closes                      bool
+	}{
+		"10 MB in large requests":        {0, 10, 1_000_000, true},
+		"10 MB in small requests":        {0, 5000, 2000, true},
+		"behind 10 MB for another topic": {5000, 1, 2000, true},
+		"open, behind another topic":     {300, 1, 1, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, client := startBacklog(t)
+			sendCopies(t, client, withoutAcks("metrics", test.valueBytes), test.metrics)
+			sendCopies(t, client, withoutAcks("orders", test.valueBytes), test.orders)
+			if test.closes {
+				_ = client.Close()
+			}
+			if got := len(c.Records("orders")); got != test.orders {
+				t.Errorf("Records shows %d of %d records", got, test.orders)
+			}
+		})
+	}
+}
+
+func TestLookingInsideSkipsAFloodOfAnotherTopic(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct{ before, want int }{
+		"a record near the front": {30, 1},
+		"a record far behind":     {40, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, client := startBacklog(t, minikafka.Logger(slog.New(slowProduceLog{slog.DiscardHandler})))
+				metric := withoutAcks("metrics", 1000)
+				sendCopies(t, client, metric, test.before)
+				sendCopies(t, client, withoutAcks("orders", 1), 1)
+				keepSending(t, client, metric)
+				synctest.Wait()
+				began := time.Now()
+				got := len(c.Records("orders"))
+				if waited := time.Since(began); got != test.want || waited > 400*time.Millisecond {
+					t.Errorf("Records shows %d records after %v, want %d", got, waited, test.want)
+				}
+				_ = client.Close()
+				c.Records("metrics") // The slow log must not sleep while the cluster closes.
+			})
+		})
+	}
+}
+
+func TestLookingInsideSkipsAClientThatReadsNoResponses(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, client := startBacklog(t)
+		keepSending(t, client, &kmsg.ApiVersionsRequest{})
+		synctest.Wait()
+		began := time.Now()
+		c.Records("orders")
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("Records has waited for %v", waited)
+		}
+	})
+}
+
+// BenchmarkPartitionBesideTraffic looks at orders while a client sends as fast as TCP allows.
+func BenchmarkPartitionBesideTraffic(b *testing.B) {
+	for name, q := range map[string]kmsg.Request{
+		"small records for another topic": withoutAcks("metrics", 1),
+		"large records for another topic": withoutAcks("metrics", 100_000),
+		"small records for the topic":     withoutAcks("orders", 1),
+		"unread responses":                &kmsg.ApiVersionsRequest{},
+	} {
+		b.Run(name, func(b *testing.B) {
+			c, client := startBacklog(b)
+			keepSending(b, client, q)
+			time.Sleep(time.Second) // Nothing shows when TCP's buffers have grown to their full size.
+			for b.Loop() {
+				c.Partition("orders", 0)
+			}
+			_ = client.Close()
+			c.Status() // Otherwise the audit has to account for each unread request.
+		})
+	}
+}
