@@ -67,16 +67,14 @@ func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	for name, value := range t.Configs {
 		n.Configs = append(n.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
 	}
-	q := &kmsg.CreateTopicsRequest{TimeoutMillis: c.waitMs(), Topics: []kmsg.CreateTopicsRequestTopic{n}}
-	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
-	if err != nil {
+	// If a broker is slow, Ask repeats the request at another one, which may find the topic that the first has created.
+	// So only a request that changes nothing shows whether the topic existed before.
+	q := &kmsg.CreateTopicsRequest{TimeoutMillis: c.waitMs(), Topics: []kmsg.CreateTopicsRequestTopic{n}, ValidateOnly: true}
+	if err := c.askToCreate(ctx, q); err != nil {
 		return fmt.Errorf("minikafka: create topic %s: %w", t.Name, err)
 	}
-	r := resp.(*kmsg.CreateTopicsResponse).Topics[0]
-	if err := errorcode.Err(r.ErrorCode); err != nil {
-		if r.ErrorMessage != nil {
-			err = fmt.Errorf("%w (%s)", err, *r.ErrorMessage)
-		}
+	q.ValidateOnly = false
+	if err := c.askToCreate(ctx, q); err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 		return fmt.Errorf("minikafka: create topic %s: %w", t.Name, err)
 	}
 	return c.await(ctx, "the leaders of "+t.Name, func(ctx context.Context) error {
@@ -98,6 +96,20 @@ func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	})
 }
 
+// askToCreate sends a request for one topic, and returns the error of that topic.
+func (c *Cluster) askToCreate(ctx context.Context, q *kmsg.CreateTopicsRequest) error {
+	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
+	if err != nil {
+		return err
+	}
+	r := resp.(*kmsg.CreateTopicsResponse).Topics[0]
+	err = errorcode.Err(r.ErrorCode)
+	if err != nil && r.ErrorMessage != nil {
+		return fmt.Errorf("%w (%s)", err, *r.ErrorMessage)
+	}
+	return err
+}
+
 // running are the ids of the brokers that answer.
 func (c *Cluster) running() (ids []int32) {
 	for _, n := range c.Brokers() {
@@ -112,12 +124,14 @@ func (c *Cluster) running() (ids []int32) {
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
+	_, missing := c.described(ctx, name)
 	q := &kmsg.DeleteTopicsRequest{TimeoutMillis: c.waitMs(), TopicNames: []string{name}, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}}
 	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
 	if err == nil {
 		err = known(resp.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode, name)
 	}
-	if err != nil {
+	wasRepeated := missing == nil && errors.Is(err, cluster.ErrUnknownTopic) // See CreateTopic.
+	if err != nil && !wasRepeated {
 		return fmt.Errorf("minikafka: delete topic %s: %w", name, err)
 	}
 	return c.await(ctx, "topic "+name+" to be gone", func(ctx context.Context) error {
