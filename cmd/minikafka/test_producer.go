@@ -20,6 +20,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/export"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -83,6 +84,16 @@ func (f *testProducerFlags) run(cmd *cobra.Command, o *clientOptions, args []str
 	if err := f.prepare(cmd, o, args); err != nil {
 		return err
 	}
+	dir, remove, err := datadir.Temporary()
+	if err != nil {
+		return err
+	}
+	defer remove() //nolint:errcheck // A later command removes what is left.
+	forPython, err := adapter.PythonEnv(dir)
+	if err != nil {
+		return err
+	}
+	f.test.Host = f.host(o.env, args, append(os.Environ(), forPython))
 	endProgress := func() {}
 	if !o.json {
 		f.test.Progress, endProgress = showProgress(cmd.ErrOrStderr())
@@ -128,12 +139,11 @@ func (f *testProducerFlags) prepare(cmd *cobra.Command, o *clientOptions, args [
 	f.test.Cluster = options
 	f.test.FailOn = lists.Map(f.failOn, func(kind string) audit.Kind { return audit.Kind(kind) })
 	f.test.Replay = replayCommand(os.Args, args, nil, cmd)
-	f.test.Host = f.host(o.env, args)
 	return nil
 }
 
-// host runs an adapter on a fresh cluster.
-func (f *testProducerFlags) host(env environment, args []string) producertest.Host {
+// host runs an adapter on a fresh cluster. variables are the part of its environment that all runs share.
+func (f *testProducerFlags) host(env environment, args, variables []string) producertest.Host {
 	return func(stage producertest.Stage, play producertest.Play) error {
 		fresh := clusters{f.test.Cluster, env}
 		stage.Complete(&fresh.options)
@@ -142,7 +152,7 @@ func (f *testProducerFlags) host(env environment, args []string) producertest.Ho
 		var refusals process.Tail
 		return fresh.with("", &refusals, func(c engine.Cluster, s started, dir string) error {
 			addresses = c.Addrs()
-			code := adapter.NewProducer(args, slices.Concat(os.Environ(), programEnviron(s), bypassProxy(os.Getenv), []string{runDirEnv + "=" + dir}))
+			code := adapter.NewProducer(args, slices.Concat(variables, programEnviron(s), bypassProxy(os.Getenv), []string{runDirEnv + "=" + dir}))
 			defer code.Kill()
 			_, err := play(c, code)
 			return report.WithRefusals(err, refusals.String())

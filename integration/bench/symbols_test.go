@@ -96,7 +96,6 @@ func TestRootPackageImportsNothingOfTheCommand(t *testing.T) {
 		root + "/internal/command/control",
 		root + "/internal/explore/done",
 		root + "/internal/explore/export",
-		root + "/internal/base/process",
 		root + "/internal/explore/supervisor",
 		root + "/internal/command/reportcard",
 	}

@@ -4,5 +4,5 @@ package ports
 
 import "math"
 
-// openFileLimit is high, because Windows has no such limit for sockets.
-func openFileLimit() int { return math.MaxInt32 }
+// OpenFileLimit is high, because Windows has no such limit for sockets.
+func OpenFileLimit() int { return math.MaxInt32 }

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// openFileLimit returns how many files and sockets the process may have open.
-func openFileLimit() int {
+// OpenFileLimit returns how many files and sockets the process may have open.
+func OpenFileLimit() int {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {
 		return math.MaxInt32

@@ -26,7 +26,7 @@ func Retire(addresses []string) {
 			retired.guards = append(retired.guards, guard)
 		}
 	}
-	most := min(mostRetired, openFileLimit()/8)
+	most := min(mostRetired, OpenFileLimit()/8)
 	for len(retired.guards) > most {
 		_ = retired.guards[0].Close()
 		retired.guards = retired.guards[1:]

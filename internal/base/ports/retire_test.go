@@ -14,7 +14,7 @@ func (c *closer) Close() error {
 }
 
 func TestRetireFreesTheOldestPortBeyondItsBound(t *testing.T) {
-	if openFileLimit() < 6000 {
+	if OpenFileLimit() < 6000 {
 		t.Skip("the limit on open files lowers the bound")
 	}
 	checkBound(t, 750)

@@ -27,6 +27,8 @@ type Command struct {
 	Args []string
 	Line string
 	Env  []string
+	// Dir is the working directory for [Start], or "" for the current one.
+	Dir string
 	// Stdin may be nil. Without Stderr, Stdout gets both streams.
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
@@ -64,6 +66,7 @@ func Start(ctx context.Context, c Command) (*Instance, error) {
 		return nil, err
 	}
 	defer input.Close()
+	p.cmd.Dir = c.Dir
 	p.cmd.Env, p.cmd.Stdin = c.Env, c.Stdin
 	p.cmd.Stdout, p.cmd.Stderr = input, input
 	if c.Stderr != nil {
@@ -188,6 +191,12 @@ func (p *Instance) Kill() bool {
 func (p *Instance) Wait() int {
 	<-p.done
 	return ExitCode(p.cmd.ProcessState)
+}
+
+// Signaled waits for the end, and reports whether the command has died of a signal.
+func (p *Instance) Signaled() bool {
+	<-p.done
+	return !p.cmd.ProcessState.Exited()
 }
 
 // ExitCode returns the exit code of a process as a shell does: after a signal, 128 plus its number.

@@ -150,6 +150,11 @@ func (a *Adapter) firstLine() string {
 	return a.first
 }
 
+// hasSaidStarted reports whether the adapter has printed the line that only test-producer asks for.
+func (a *Adapter) hasSaidStarted() bool {
+	return slices.Contains(strings.Split(a.log.String(), "\n"), adapter.Started)
+}
+
 // Outcome returns what the adapter has printed after the value of a record, or "".
 func (a *Adapter) Outcome(value string) string {
 	l, _ := a.line(value)

@@ -84,6 +84,9 @@ func try(ctx context.Context, o Options, chosen []row) (_ traits, err error) {
 
 func (t *trial) tryProducer() error {
 	if err := inOrder(func() error { return t.sendAll(modeProduce) }, t.checkSent); err != nil {
+		if t.producer != nil && t.producer.hasSaidStarted() {
+			return advice.Add(err, `It has printed "started", as an adapter for test-producer does. If it is one, run minikafka test-producer instead.`)
+		}
 		return err
 	}
 	t.unsafe = unsafeSettings(t.Audit())

@@ -1,26 +1,29 @@
-// Package adapter speaks with adapters: the small programs around a user's client that report-card and test-producer run.
-//
-// Both kinds of adapters report their results in the same way (output.go). [Producer] is that of test-producer.
 package adapter
 
 import (
 	"bytes"
+	"cmp"
 	"strings"
 )
 
 // MaxLineBytes is how much is kept of each line that an adapter prints.
 const MaxLineBytes = 1000
 
+// Started is the line with which an adapter of test-producer says that its producer has started.
+const Started = "started"
+
 // Lines splits an adapter's output into lines.
 type Lines struct {
 	// Take gets each line, without the space around it.
-	Take    func(line string)
-	partial []byte
+	Take func(line string)
+	// maxBytes replaces MaxLineBytes, unless it is 0.
+	maxBytes int
+	partial  []byte
 }
 
 func (l *Lines) Write(output []byte) (int, error) {
 	for part := range bytes.Lines(output) {
-		l.partial = append(l.partial, part[:min(len(part), MaxLineBytes-len(l.partial))]...)
+		l.partial = append(l.partial, part[:min(len(part), cmp.Or(l.maxBytes, MaxLineBytes)-len(l.partial))]...)
 		if bytes.HasSuffix(part, []byte("\n")) {
 			l.Take(strings.TrimSpace(string(l.partial)))
 			l.partial = l.partial[:0]

@@ -3,26 +3,34 @@ package adapter
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/process"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/places"
-	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/workload"
+)
+
+const (
+	// stacksLimit is how long a process may take to say where it hangs. Python names its tasks within tasksLimit after its threads.
+	stacksLimit = 10 * time.Second
+	tasksLimit  = 2 * time.Second
+	// longestLineBytes leaves room for a message, and for a result behind a long, unfinished line of a log.
+	longestLineBytes = 1 << 20
 )
 
 // Producer is the adapter of test-producer for one run, as a [workload.Code] and a [workload.Process]. It reads a line
 // "KEY:ID KEY:ID" for each call. It prints "started" once, and a result for each id.
 type Producer struct {
-	args, env []string
+	command process.Command
 	// In is its standard input.
 	In io.WriteCloser
 
@@ -40,24 +48,32 @@ type Producer struct {
 
 // NewProducer returns an adapter that has yet to be opened. env is its whole environment.
 func NewProducer(args, env []string) *Producer {
-	return &Producer{args: args, env: append(slices.Clip(env), process.StacksEnv), opened: make(chan struct{}), ended: make(chan struct{})}
+	command := process.Command{Args: args, Env: append(slices.Clip(env), process.StacksEnv)}
+	return &Producer{command: command, opened: make(chan struct{}), ended: make(chan struct{})}
 }
 
 // Open starts the process, which is killed when ctx ends.
-func (p *Producer) Open(ctx context.Context, to workload.Listener) (err error) {
+func (p *Producer) Open(ctx context.Context, to workload.Listener) error {
+	take := func(line string) { p.take(line, to) }
+	explain := func(e exit) error { return e.explain("the adapter") }
+	return p.start(ctx, to, take, explain)
+}
+
+// start starts the process. take gets the lines of its standard output, and explain turns its end into an error.
+func (p *Producer) start(ctx context.Context, to workload.Listener, take func(string), explain func(exit) error) (err error) {
 	defer close(p.opened)
-	lines := &Lines{Take: func(line string) { p.take(line, to) }}
-	p.instance, p.In, err = process.StartWithInput(ctx, process.Command{
-		Args: p.args, Env: p.env, Stdout: untilHang{p, lines}, Stderr: untilHang{p, &p.log},
-	})
+	lines := &Lines{Take: take, maxBytes: longestLineBytes}
+	p.command.Stdout = untilHang{p, lines}
+	p.command.Stderr = untilHang{p, &p.log}
+	p.instance, p.In, err = process.StartWithInput(ctx, p.command)
 	if err != nil {
-		return err
+		return judge.Undecided("the process of a run cannot be started: %w", err)
 	}
 	go func() {
 		defer close(p.ended)
 		code := p.instance.Wait()
 		_, _ = lines.Write([]byte("\n")) // The last line may lack its end.
-		p.err = exitError(code, p.log.String())
+		p.err = explain(exit{code: code, isSignaled: p.instance.Signaled(), log: withoutColours(p.log.String())})
 		to.Ended(p.err)
 	}()
 	return nil
@@ -78,12 +94,15 @@ func (w untilHang) Write(output []byte) (int, error) {
 
 // take takes a line of standard output.
 func (p *Producer) take(line string, to workload.Listener) {
+	line = strings.TrimSpace(withoutColours(line))
 	switch id, outcome := Parse(line); {
 	case line == "":
-	case line == "started":
+	case line == Started:
 		to.Started()
 	case outcome.Delivered() && to.Result(id, nil):
 	case outcome.Failed() && to.Result(id, fmt.Errorf("%.300s", cmp.Or(outcome.Reason(), "no reason"))):
+	case len(line) > MaxLineBytes:
+		_, _ = fmt.Fprintln(&p.log, line[:MaxLineBytes/2], "...", line[len(line)-MaxLineBytes/2:])
 	default:
 		_, _ = fmt.Fprintln(&p.log, line) // A Tail takes all.
 	}
@@ -125,7 +144,6 @@ func (p *Producer) CPU() time.Duration {
 
 // Places asks the adapter for its stacks, and kills it.
 func (p *Producer) Places() []string {
-	const limit = 10 * time.Second
 	if !p.isOpen() {
 		return nil
 	}
@@ -133,9 +151,13 @@ func (p *Producer) Places() []string {
 	p.instance.AskForStacks()
 	poll := time.NewTicker(100 * time.Millisecond)
 	defer poll.Stop()
-	// A JVM lives on, and ends its list of threads with this line.
-	for end := time.Now().Add(limit); time.Now().Before(end); <-poll.C {
-		if notify.Closed(p.ended) || strings.Contains(p.stacks.String(), "\nJNI global ref") {
+	// A JVM lives on, and so does Python while it waits in a library that is written in C.
+	pythonBegan := sync.OnceValue(time.Now)
+	for end := time.Now().Add(stacksLimit); time.Now().Before(end) && !notify.Closed(p.ended); <-poll.C {
+		stacks := p.stacks.String()
+		isJavaDone := strings.Contains(stacks, "\nJNI global ref")
+		isPythonDone := strings.Contains(stacks, "Fatal Python error") && time.Since(pythonBegan()) > tasksLimit
+		if isJavaDone || isPythonDone {
 			break
 		}
 	}
@@ -144,34 +166,10 @@ func (p *Producer) Places() []string {
 }
 
 // Output implements [workload.Process].
-func (p *Producer) Output() string { return p.log.String() }
-
-var (
-	// fatalSignals are the exit codes after SIGILL, SIGABRT, SIGBUS, SIGFPE and SIGSEGV.
-	fatalSignals = []int{132, 134, 135, 136, 139}
-	uncaught     = regexp.MustCompile(`^(panic|fatal error|Caused by): |^Exception in thread `)
-	// bugs matches the errors that a language itself raises. Any other exception or panic may be how a program reports an error.
-	bugs = regexp.MustCompile(`^panic: (runtime error|interface conversion|.* (closed channel|nil map))|^fatal error: |` +
-		`^(Type|Attribute|Name|UnboundLocal|Reference)Error\b|java\.lang\.NullPointerException`)
-)
-
-// exitError returns the error for an exit code, with the cause that the log shows.
-func exitError(code int, log string) error {
-	if code == 0 {
-		return nil
-	}
-	text := fmt.Sprint("the adapter exited with ", code)
-	log = strings.TrimSpace(log)
-	cause := log[strings.LastIndexByte(log, '\n')+1:]
-	// An earlier exception has been handled, unless Node's last line or its own words say that it has ended the process.
-	if crash := report.LastCrash(log); strings.HasPrefix(cause, "Node.js v") || uncaught.MatchString(crash) {
-		cause = crash
-	}
-	if cause != "" {
-		text += fmt.Sprintf(": %.200s", cause)
-	}
-	if slices.Contains(fatalSignals, code) || bugs.MatchString(cause) {
-		return &workload.Crash{Message: text, Stack: places.OfDump(log)}
-	}
-	return errors.New(text)
+func (p *Producer) Output() string {
+	return uncaughtInPython.ReplaceAllString(withoutColours(p.log.String()), "")
 }
+
+var colourCode = regexp.MustCompile(`\x1b\[[0-9;:]*[mK]`)
+
+func withoutColours(text string) string { return colourCode.ReplaceAllString(text, "") }

@@ -1,6 +1,8 @@
 package places
 
 import (
+	"fmt"
+	"path"
 	"runtime"
 	"strconv"
 	"strings"
@@ -8,20 +10,36 @@ import (
 
 // OfDump says where the threads of another process are. text has the stacks that Go prints at a fatal signal, Python's
 // faulthandler at the same, or a JVM at SIGQUIT. Other lines are left out.
-func OfDump(text string) []string {
-	var stacks []stack
+func OfDump(text string) []string { return describe(parseDump(text)) }
+
+// OfCrash returns the calls of the goroutine that has ended a process in Go, as they are shown for a panic that was recovered.
+func OfCrash(text string) (lines []string) {
+	for _, s := range parseDump(text) {
+		for _, call := range s.calls {
+			if !isOurs(call) && !strings.HasPrefix(call.Function, "runtime.") {
+				lines = append(lines, fmt.Sprintf("%s (%s:%d)", path.Base(call.Function), call.File, call.Line))
+			}
+		}
+		if len(lines) > 0 {
+			break
+		}
+	}
+	return lines[:min(len(lines), maxLines)]
+}
+
+func parseDump(text string) (stacks []stack) {
 	previous := ""
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\r\n")
 		if beginsThread(line) {
-			stacks = append(stacks, stack{goroutines: 1})
+			stacks = append(stacks, stack{goroutines: 1, isTask: strings.HasPrefix(line, "Task ")})
 		} else if call, is := parseCall(previous, line); is && len(stacks) > 0 {
 			last := &stacks[len(stacks)-1]
 			last.calls = append(last.calls, call)
 		}
 		previous = line
 	}
-	return describe(stacks)
+	return stacks
 }
 
 func beginsThread(line string) bool {

@@ -44,7 +44,7 @@ func Follow() (look func() []string) {
 func describe(stacks []stack) (lines []string) {
 	slices.SortStableFunc(stacks, func(a, b stack) int { return cmp.Compare(a.rank(), b.rank()) })
 	var others []string
-	unit := "goroutine"
+	units := map[string]string{}
 	goroutines := map[string]int{}
 	for _, s := range stacks {
 		trail := s.trail()
@@ -64,13 +64,13 @@ func describe(stacks []stack) (lines []string) {
 				others = append(others, place)
 			}
 			goroutines[place] += s.goroutines
-			unit = s.unit()
+			units[place] = s.unit()
 		}
 	}
-	lines = append(lines, lists.Map(others, func(place string) string { return wereIn(goroutines[place], unit, place) })...)
+	lines = append(lines, lists.Map(others, func(place string) string { return wereIn(goroutines[place], units[place], place) })...)
 	if len(lines) > maxLines {
 		const shown = maxLines - 1
-		return append(lines[:shown], fmt.Sprintf("other %ss were in %d more places", unit, len(lines)-shown))
+		return append(lines[:shown], fmt.Sprintf("other %ss were in %d more places", units[others[len(others)-1]], len(lines)-shown))
 	}
 	return lines
 }

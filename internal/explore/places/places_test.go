@@ -39,7 +39,7 @@ func TestOnlyDescendantsAreNamed(t *testing.T) {
 	})
 }
 
-func stackOf(calls ...runtime.Frame) stack { return stack{1, calls} }
+func stackOf(calls ...runtime.Frame) stack { return stack{goroutines: 1, calls: calls} }
 
 func inShop(line int) runtime.Frame {
 	return runtime.Frame{Function: "example.com/shop.place", File: "/src/shop/shop.go", Line: line}

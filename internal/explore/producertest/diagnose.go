@@ -2,6 +2,7 @@ package producertest
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
@@ -17,24 +18,73 @@ import (
 func (x *tester) diagnose(j *job, result *run.Result) error {
 	o := &j.outcome
 	isHealthy := j.Workload == workload.Growing || j.Workload == workload.First
+	unread := x.unreadResult(o)
 	var problem string
 	var remedy string
 	switch {
 	case o.Stranger != "":
 		problem = fmt.Sprintf("the run %s got the record %s of another run", j.name(), o.Stranger)
-		remedy = x.giveEachItsOwn() + " If the runs must share something, set " + x.option("Parallel", "--parallel") + " to 1."
+		remedy = x.giveEachItsOwn() + " If the runs must share a file or a port, set " + x.option("Parallel", "--parallel") + " to 1."
+	case result.Report.Fails() && isShortOfFiles():
+		problem = "the test ran out of open files in the run " + j.name()
+		remedy = x.allowMoreFiles()
+	case unread != "":
+		problem = fmt.Sprintf("in the run %s, a result is only in the adapter's log: %.200q", j.name(), unread)
+		remedy = `Print "ID delivered" and "ID failed: REASON" to standard output, each with one write and on a line of its own.`
 	case isHealthy && result.Report.Outcome == judge.NotStaged:
 		problem = result.Report.Error
 	case j.Workload == workload.First:
 		problem, remedy = x.diagnoseFirst(o, result)
-	case isHealthy && !result.Trace.Connected && o.Crash == "":
-		problem = "the code connected to the cluster of the first run, but not to that of " + j.name()
+	case isHealthy && !result.Trace.Connected:
+		problem = x.diagnoseUnconnected(j)
 		remedy = x.giveEachItsOwn()
 	}
 	if problem == "" {
 		return nil
 	}
-	return advice.Add(judge.Undecided("%s%s", report.Printable(problem), report.Quote(o.Output)), remedy)
+	return advice.Add(judge.Undecided("%s%s", report.Printable(problem), report.Quote(o.Output)), remedy, x.otherAdapter(j))
+}
+
+// diagnoseUnconnected takes a run whose healthy cluster the code has not used. Only if the runs share a process can a crash
+// come from what an earlier one has left behind, such as a closed client.
+func (x *tester) diagnoseUnconnected(j *job) (problem string) {
+	problem = "the code connected to the cluster of the first run, but not to that of " + j.name()
+	switch {
+	case j.outcome.Crash == "":
+		return problem
+	case x.Site != "" && !x.Cluster.Explore.Processes:
+		return problem + ", where it ended with: " + j.outcome.Crash
+	}
+	return ""
+}
+
+// resultInLog matches a result anywhere in a line, and its id.
+var resultInLog = regexp.MustCompile(`(order-\d+) (?:delivered|failed).*`)
+
+// unreadResult returns a missing result that an adapter has printed to standard error or inside another line, or "". It does not
+// count as a result, because code that only logs its errors may print the same.
+func (x *tester) unreadResult(o *workload.Outcome) string {
+	if x.Site != "" || len(o.Unreported) == 0 {
+		return ""
+	}
+	logged := map[string]string{}
+	for _, match := range resultInLog.FindAllStringSubmatch(o.Output, -1) {
+		logged[match[1]] = match[0]
+	}
+	for _, id := range o.Unreported {
+		if result, is := logged[id]; is {
+			return result
+		}
+	}
+	return ""
+}
+
+// otherAdapter returns a hint if an adapter has kept to no part of the protocol in the first run, or else "".
+func (x *tester) otherAdapter(j *job) string {
+	if x.Site != "" || j.Workload != workload.First || j.outcome.Pace.AnnouncesStart || j.outcome.Results > 0 {
+		return ""
+	}
+	return "If the adapter was written for report-card, it needs other arguments and input: see minikafka test-producer --help."
 }
 
 // diagnoseFirst returns no problem for a hang or a panic, because these are findings.
@@ -43,7 +93,7 @@ func (x *tester) diagnoseFirst(o *workload.Outcome, result *run.Result) (problem
 	others := slices.DeleteFunc(result.UsedTopics(), func(topic string) bool { return topic == x.Topic })
 	others = append(others, result.UnknownTopics...)
 	switch {
-	case o.Hang != "" || o.IsPanic:
+	case o.Hang != "" || x.hasPanicked(o):
 	case o.Crash != "":
 		problem = "the code fails without faults: " + o.Crash
 	case o.Results == 0:
@@ -65,13 +115,23 @@ func (x *tester) diagnoseFirst(o *workload.Outcome, result *run.Result) (problem
 	return problem, remedy
 }
 
+// hasPanicked reports whether the code under test has panicked. An adapter that crashes before any sign of a start may not have
+// reached that code.
+func (x *tester) hasPanicked(o *workload.Outcome) bool {
+	return o.IsPanic && (x.Site != "" || o.HasStarted)
+}
+
 func (x *tester) neverConnected() string {
 	return "The code never connected to its cluster. Unless it has failed before that, check that it uses " +
 		x.option("the addresses of the cluster that open gets.", "the brokers in $KAFKA_BOOTSTRAP_SERVERS.")
 }
 
 func (x *tester) giveEachItsOwn() string {
-	return x.option("Create a new client in each call of open, with the addresses of its cluster.", "Take the brokers from $KAFKA_BOOTSTRAP_SERVERS.")
+	inGo := "Create a new client in each call of open, with the addresses of its cluster."
+	if !x.Cluster.Explore.Processes {
+		inGo += " If the client is global, pass minikafka.Exploring(minikafka.ExploreOptions{Processes: true})."
+	}
+	return x.option(inGo, "Take the brokers from $KAFKA_BOOTSTRAP_SERVERS.")
 }
 
 // option returns one text in a Go test, and another for the command.

@@ -1,21 +1,18 @@
 package producertest
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 
+	"github.com/minikafka/minikafka/internal/explore/adapter"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
 // notes has a line for each thing that correct code may do, with the runs in which it has.
 func (x *tester) notes() (lines []string) {
-	noteOf := func(j *job) string {
-		if j.ended == nil || j.ended.Fails() {
-			return ""
-		}
-		return j.outcome.Note
-	}
 	for _, jobs := range groupBy(x.jobs, noteOf) {
-		line := fmt.Sprintf("Note on the %s: %s", runsInWords(jobs), noteOf(jobs[0]))
+		line := fmt.Sprintf("Note on the %s: %s", runsInWords(jobs), jobs[0].outcome.Note)
 		if err := jobs[0].outcome.NotedError; err != nil {
 			line += fmt.Sprintf(" That is correct only if it is meant to fail with %.300q.", err)
 		}
@@ -24,5 +21,31 @@ func (x *tester) notes() (lines []string) {
 	if !x.first.Trace.Connected && x.first.End == judge.Succeeded {
 		lines = append(lines, x.neverConnected())
 	}
-	return lines
+	if first := x.jobs[0]; first.outcome.Hang != "" && x.otherAdapter(first) != "" {
+		lines = append(lines, x.otherAdapter(first))
+	}
+	return append(lines, x.noteOnFiles()...)
+}
+
+// note is the same for the runs that share a line.
+type note struct {
+	text, err string
+	exitCode  int
+}
+
+// numbers matches what differs between two occurrences of one error, such as times, addresses, ids and counts.
+var numbers = regexp.MustCompile(`\w*\d[\w.-]*`)
+
+func noteOf(j *job) note {
+	if j.ended == nil || j.ended.Fails() || j.outcome.Note == "" {
+		return note{}
+	}
+	n := note{text: j.outcome.Note}
+	if err := j.outcome.NotedError; err != nil {
+		n.err = numbers.ReplaceAllString(err.Error(), "0")
+	}
+	if exit, is := errors.AsType[*adapter.ExitError](j.outcome.NotedError); is {
+		n.exitCode = exit.Code
+	}
+	return n
 }

@@ -89,7 +89,7 @@ func (t Test) Run(ctx context.Context) (*Report, error) {
 		runs, cancel = context.WithDeadline(ctx, t.Deadline)
 		defer cancel()
 	}
-	err = x.runPhases(runs)
+	err = x.explainFiles(x.runPhases(runs))
 	if err != nil && !errors.Is(err, judge.ErrUndecided) {
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func (x *tester) runAll(ctx context.Context, jobs []*job) error {
 	var failure error
 	var failed sync.Once
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, x.Parallel)
+	slots := make(chan struct{}, min(x.Parallel, runsThatFit()))
 	for _, j := range jobs {
 		slots <- struct{}{}
 		x.starting <- struct{}{}

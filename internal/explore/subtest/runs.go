@@ -61,10 +61,13 @@ func (r *Runs) asNamed(name string) string {
 
 // Command returns the command that chooses one run and no other test. For "", it chooses all runs.
 func (r *Runs) Command(name string) string {
-	path := strings.TrimSuffix(r.t.Name()+"/"+name, "/")
-	// go test matches each level of a name by itself.
-	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(path), "/", "$/^") + "$"
+	pattern := patternOf(strings.TrimSuffix(r.t.Name()+"/"+name, "/"))
 	return "go test " + tagsFlag() + "-run '" + strings.ReplaceAll(pattern, "'", ".") + "'"
+}
+
+// patternOf returns the value of -run for one test. go test matches each level of a name by itself.
+func patternOf(test string) string {
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^") + "$"
 }
 
 // tagsFlag returns the flag for the build tags of this test, or "". Without them, go test may find no test, and pass.

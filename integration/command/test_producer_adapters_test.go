@@ -1,0 +1,63 @@
+//go:build unix
+
+package command_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+func TestAdapterIsNotTakenForTheProducer(t *testing.T) {
+	t.Parallel()
+	const refused = "test-producer --only single/write-refused@3 -- sh -c "
+	// each passes the lines of a correct adapter to a command of the shell.
+	each := func(command string) string {
+		return refused + `'producer safe | while read -r line; do ` + command + `; done'`
+	}
+	expectAll(t, "minikafka ", map[string]exploration{
+		"errors on standard error": {
+			each(`case $line in *failed*) echo "$line" >&2;; *) echo "$line";; esac`), 1, `only in the adapter's log: "order-\d+ failed: .*standard output`,
+		},
+		"errors that are dropped": {each(`case $line in *failed*) ;; *) echo "$line";; esac`), 3, "Lost: "},
+		"an unfinished line":      {each(`printf "%05000d" 0; echo "$line"`), 1, `only in the adapter's log: "order-\d+ delivered"`},
+		"results in colour":       {each(`printf "\033[1;31m%s\033[0m\n" "$line"`), 0, "PASS"},
+		"a log in colour":         {refused + `'printf "\033[31mno shop\033[0m\n" >&2; exit 1'`, 1, `exited with 1: no shop\n +\| no shop\n`},
+		"a signal":                {refused + `'producer safe; kill -TERM $$'`, 3, `Crashed: the adapter exited with 143 \(terminated\)`},
+		"that of report-card":     {refused + `'echo "panic: runtime error: index out of range" >&2; exit 2'`, 1, "could not tell.*written for report-card"},
+		"that of test-producer":   {`report-card --only leader-crash -- sh -c 'echo started; exit 1'`, 1, "run minikafka test-producer instead"},
+	})
+}
+
+func TestTestProducerWithFewFiles(t *testing.T) {
+	t.Parallel()
+	const test = "; minikafka test-producer --only single/write-refused,several/write-refused -- producer safe'"
+	expectAll(t, "sh -c 'ulimit -n ", map[string]exploration{
+		"enough for two runs": {"80" + test, 0, "only 2 of the runs at a time.*ulimit -n.*PASS"},
+		"too few for one":     {"12" + test, 2, "Raise the limit of 12 open files with ulimit -n"},
+	})
+}
+
+func TestPythonAdapterShowsItsEnd(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip(err)
+	}
+	users := t.TempDir()
+	if err := os.WriteFile(filepath.Join(users, "sitecustomize.py"), []byte("name = 'the module of the user'"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const test = `minikafka test-producer --timeout 10s -- python3 -uc 'print("started")` + "\n"
+	expectAll(t, "", map[string]exploration{
+		"an exception before a log line": {test + `import atexit; atexit.register(print, "bye"); len(1)'`, 3, `Crashed: the adapter exited with 1: TypeError: `},
+		"a handled exception": {
+			test + "import traceback\ntry: len(1)\nexcept TypeError: traceback.print_exc(); exit(\"bye\")'", 1, `after TypeError: .*its last line was: bye`,
+		},
+		"a hang in asyncio": {
+			test + "import asyncio\nasync def place(): await asyncio.Event().wait()\nasync def main(): await place()\nasyncio.run(main())'",
+			3, `a task was in place \(<string>:3\), from main \(<string>:4\)`,
+		},
+		"a module with our name": {"env PYTHONPATH=" + users + " " + test + "import sitecustomize; exit(sitecustomize.name)'", 1, "exited with 1: the module of the user"},
+	})
+}

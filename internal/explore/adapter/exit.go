@@ -1,0 +1,100 @@
+package adapter
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"runtime"
+	"strings"
+	"syscall"
+
+	"github.com/minikafka/minikafka/internal/explore/places"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/workload"
+)
+
+// ExitError is the end of an adapter with a code other than 0, which may be how it reports an error.
+type ExitError struct {
+	Code int
+	text string
+}
+
+func (e *ExitError) Error() string { return e.text }
+
+// exit is how a process has ended.
+type exit struct {
+	code int
+	// isSignaled is set if the process itself has died of a signal, and not one that it has started.
+	isSignaled bool
+	log        string
+}
+
+var (
+	uncaught = regexp.MustCompile(`^(panic|fatal error|Caused by): |^Exception in thread `)
+	// lastWords matches the end of what Node or a JVM prints for the exception that ends the program.
+	lastWords = regexp.MustCompile(`(?m)^Node\.js v\d.*|^Exception in thread "main" (.*\n)+?\tat .*(\n(\t|Caused by: ).*)*`)
+	// noise matches the log of librdkafka, whose threads continue while a process ends, and the last line of go run.
+	noise = regexp.MustCompile(`(?m)^(%\d\|.*|exit status \d+)$`)
+	// bugs matches the errors that a language itself raises, and a signal as go run reports it. Any other exception or panic
+	// may be how a program reports an error.
+	bugs = regexp.MustCompile(`^panic: (runtime error|interface conversion|.* (closed channel|nil map))|^fatal error: |` +
+		`^(Type|Attribute|Name|UnboundLocal|Reference)Error\b|java\.lang\.NullPointerException|` +
+		`^signal: (killed|aborted|broken pipe|segmentation fault)`)
+)
+
+// explain returns the error for the end of a process, with the cause that its log shows. subject begins the message.
+func (e exit) explain(subject string) error {
+	if e.code == 0 {
+		return nil
+	}
+	text := fmt.Sprint(subject, " exited with ", e.code)
+	signal := e.signal()
+	if signal != 0 {
+		text += fmt.Sprintf(" (%v)", signal)
+	}
+	cause, earlier := e.cause()
+	switch {
+	case earlier != "":
+		text += fmt.Sprintf(" after %.120s; its last line was: %.120s", earlier, cause)
+	case cause != "":
+		text += fmt.Sprintf(": %.200s", cause)
+	}
+	switch {
+	case signal == syscall.SIGKILL:
+		return &workload.Crash{Message: text, Stack: []string{"minikafka did not send this signal; a system that runs out of memory does"}}
+	case signal != 0 || bugs.MatchString(cause):
+		return &workload.Crash{Message: text, Stack: places.OfDump(e.log)}
+	}
+	return &ExitError{e.code, text}
+}
+
+// signal returns the signal of which the process has died, or 0. A shell passes on that of its child as an exit code.
+func (e exit) signal() syscall.Signal {
+	const bySignal, lastSignal = 128, 31
+	signal := syscall.Signal(e.code - bySignal)
+	// Programs choose the codes of these signals themselves, after they have shut down cleanly.
+	isRequest := signal == syscall.SIGHUP || signal == syscall.SIGINT || signal == syscall.SIGTERM
+	isFromShell := signal > 0 && signal <= lastSignal && !isRequest && runtime.GOOS != "windows"
+	if e.isSignaled || isFromShell {
+		return signal
+	}
+	return 0
+}
+
+// cause returns the exception that has ended the process, or else its last line. earlier is an exception before that line,
+// which the process may have handled.
+func (e exit) cause() (cause, earlier string) {
+	if all := uncaughtInPython.FindAllStringSubmatch(e.log, -1); all != nil {
+		return strings.TrimSpace(all[len(all)-1][1]), ""
+	}
+	log := cmp.Or(strings.TrimSpace(noise.ReplaceAllString(e.log, "")), strings.TrimSpace(e.log))
+	last := log[strings.LastIndexByte(log, '\n')+1:]
+	if words := lastWords.FindStringIndex(log); words != nil {
+		return cmp.Or(report.LastCrash(log[:words[1]]), last), ""
+	}
+	crash := report.LastCrash(log)
+	if crash == last || uncaught.MatchString(crash) {
+		return crash, ""
+	}
+	return strings.TrimSpace(last), crash
+}

@@ -1,0 +1,57 @@
+"""Python imports this module at the start of an adapter. It only acts when the adapter ends or hangs."""
+
+import atexit
+import faulthandler
+import importlib
+import os
+import signal
+import sys
+
+
+def name_uncaught_exception() -> None:
+    """Print the exception that has ended the program. In a log, it looks like one that was handled."""
+    error = getattr(sys, "last_value", None)
+    if error is not None:
+        summary = f"{type(error).__name__}: {error}".splitlines()[0].rstrip(": ")
+        write(f"\nminikafka: uncaught {summary}\n")
+
+
+def print_tasks(number: int, _frame: object) -> None:
+    """Print where the tasks of asyncio wait, as faulthandler has done for the threads, and die of the signal."""
+    try:
+        for task in sys.modules["asyncio"].all_tasks():
+            calls = []
+            coroutine = task.get_coro()
+            while getattr(coroutine, "cr_frame", None):
+                frame = coroutine.cr_frame
+                calls.append(f'  File "{frame.f_code.co_filename}", line {frame.f_lineno} in {frame.f_code.co_name}\n')
+                coroutine = coroutine.cr_await
+            write("\nTask (most recent call first):\n" + "".join(reversed(calls)))
+    finally:  # There may be no event loop.
+        signal.signal(number, signal.SIG_DFL)
+        os.kill(os.getpid(), number)
+
+
+def write(text: str) -> None:
+    """Write to standard error, even if the program has replaced sys.stderr."""
+    os.write(2, text.encode(errors="replace"))
+
+
+def import_hidden_module() -> None:
+    """Import the sitecustomize that Python would have found without this one."""
+    here = os.path.dirname(__file__)
+    sys.path[:] = [path for path in sys.path if path != here]
+    this = sys.modules.pop(__name__)
+    try:
+        importlib.import_module(__name__)
+    except ModuleNotFoundError as error:
+        if error.name != __name__:
+            raise
+        sys.modules[__name__] = this
+
+
+atexit.register(name_uncaught_exception)
+faulthandler.disable()  # It passes a signal on to the handler that it finds when it is enabled.
+signal.signal(signal.SIGABRT, print_tasks)
+faulthandler.enable()
+import_hidden_module()

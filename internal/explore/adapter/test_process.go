@@ -1,0 +1,156 @@
+package adapter
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"regexp"
+	"sync/atomic"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+	"github.com/minikafka/minikafka/internal/explore/places"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/workload"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// Test says how to start a Go test again.
+type Test struct {
+	Name, Topic string
+	// Args run only that test, in the directory Dir.
+	Args []string
+	Dir  string
+}
+
+// TestProcess is the process in which a Go test makes the calls of one run. Unlike other adapters, it outlives the code's
+// close, so that it can run the test's cleanups and write its coverage.
+type TestProcess struct {
+	*Producer
+	cluster engine.Cluster
+	to      workload.Listener
+	// lifetime ends with kill.
+	lifetime context.Context
+	kill     context.CancelFunc
+
+	hasArrived, hasFailed atomic.Bool
+	places                chan []string
+}
+
+// NewTestProcess returns a process that has yet to be opened. The caller must call [TestProcess.Finish].
+func NewTestProcess(t Test, c engine.Cluster) *TestProcess {
+	assigned, _ := json.Marshal(assignment{Test: t.Name, Topic: t.Topic, ClusterID: c.ID(), Addrs: c.Addrs()}) // It has only strings.
+	env := append(os.Environ(), assignmentEnv+"="+string(assigned), "KAFKA_BOOTSTRAP_SERVERS="+c.Bootstrap(), "GOTRACEBACK=single")
+	p := &TestProcess{Producer: NewProducer(t.Args, env), cluster: c, places: make(chan []string, 1)}
+	p.command.Dir = t.Dir
+	p.lifetime, p.kill = context.WithCancel(context.Background())
+	return p
+}
+
+// Open implements [workload.Code].
+func (p *TestProcess) Open(_ context.Context, to workload.Listener) error {
+	p.to = to
+	return p.start(p.lifetime, to, p.takeLine, p.explain)
+}
+
+// takeLine takes a line of standard output.
+func (p *TestProcess) takeLine(line string) {
+	m, isMessage := parseMessage(line)
+	if !isMessage {
+		p.take(line, p.to)
+		return
+	}
+	switch m.Verb {
+	case verbArrived:
+		p.hasArrived.Store(true)
+	case verbRefused:
+		p.to.Ended(judge.Undecided("%s", m.Text))
+	case verbCertificate, verbToken:
+		p.respond(m)
+	case verbPlaces:
+		p.places <- m.Places // It is asked for once.
+	case verbEnded:
+		p.to.Ended(cmp.Or(workload.CutOff(p.cluster), errorOf(m)))
+	case verbFailed:
+		p.hasFailed.Store(true)
+	}
+}
+
+func errorOf(m message) error {
+	switch {
+	case m.Crash != nil:
+		return m.Crash
+	case m.Error != "":
+		return errors.New(m.Error)
+	}
+	return nil
+}
+
+func (p *TestProcess) respond(request message) {
+	response := message{Verb: request.Verb}
+	var err error
+	if request.Verb == verbCertificate {
+		response.Certificate, err = issueCertificate(p.cluster, request.Text)
+	} else {
+		response.Text, err = p.cluster.OAuthToken(request.Text, request.Lifetime)
+	}
+	if err != nil {
+		response.Error = err.Error()
+	}
+	<-p.opened
+	response.writeTo(p.In)
+}
+
+// goCrash matches what the runtime prints when it ends a process, perhaps behind an unfinished line.
+var goCrash = regexp.MustCompile(`(?m)^(?:[^\t\n].*?)??((?:panic|fatal error|SIG[A-Z]+): .*)`)
+
+// explain returns the error for the end of the process. That only counts if the child has not reported an end before.
+func (p *TestProcess) explain(e exit) error {
+	if !p.hasArrived.Load() {
+		return advice.Add(
+			judge.Undecided("the process of a run exited with %d before its test called TestProducer%s", e.code, report.Quote(e.log)),
+			"With Processes, each run repeats TestMain and the test up to that call, so give the test the same name each time, and use no fixed port or file there.")
+	}
+	const codeOfPanic = 2
+	if all := goCrash.FindAllStringSubmatchIndex(e.log, -1); e.code == codeOfPanic && all != nil {
+		last := all[len(all)-1]
+		return &workload.Crash{Message: e.log[last[2]:last[3]], Stack: places.OfCrash(e.log[last[3]:])}
+	}
+	return e.explain("the process")
+}
+
+// Close asks the code to close, and waits for the end of the process. The listener hears of the code's own end before that.
+func (p *TestProcess) Close() error {
+	message{Verb: verbClose}.writeTo(p.In)
+	<-p.ended
+	return p.err
+}
+
+// Places implements [workload.Process].
+func (p *TestProcess) Places() []string {
+	if !p.hasArrived.Load() || !p.isOpen() {
+		return p.Producer.Places()
+	}
+	go message{Verb: verbPlaces}.writeTo(p.In) // It blocks if the process is frozen.
+	select {
+	case lines := <-p.places:
+		return lines
+	case <-p.ended:
+	case <-time.After(stacksLimit):
+	}
+	return nil
+}
+
+// Finish lets the test end, and kills what is left of its process after grace. It reports whether the test has failed there.
+func (p *TestProcess) Finish(grace time.Duration) (hasFailed bool) {
+	defer p.kill() // Open may still be under way.
+	if p.isOpen() {
+		defer time.AfterFunc(grace, p.kill).Stop()
+		_ = p.In.Close() // It is closed already if the process has ended.
+		<-p.ended
+	}
+	return p.hasFailed.Load()
+}
