@@ -141,6 +141,7 @@ func (r *Run) sendSeries(s series) (calls [][]*record, hasFailed bool) {
 		r.sleep(s.pause)
 		call := r.sendInOneCall(s.size(n))
 		calls = append(calls, call)
+		r.noteAwaited()
 		r.await(r.quiet(), func() bool { return !slices.ContainsFunc(call, isPending) })
 		hasFailed = r.holds(func() bool { return slices.ContainsFunc(calls, isFailure) }) // A result may come only with the next call.
 	}
