@@ -64,6 +64,9 @@ func TestHangNamesAKnownDefect(t *testing.T) {
 		if !strings.Contains(string(found), "**"+known.title) {
 			t.Errorf("docs/evidence/FOUND.md has no defect %q", known.title)
 		}
+		if (Mistake{Defect: known.title}).Workaround() == "" {
+			t.Errorf("the defect %q has no workaround", known.title)
+		}
 	}
 }
 

@@ -38,6 +38,7 @@ const (
 var (
 	reportLeftovers = advice.Do("If the flush can give up, report an error for the records that are left.")
 	reportDrops     = advice.Do("If your code drops a record, as when its queue is full or it has no connection, report an error for it.")
+	replaceClient   = advice.Do("If the client sends nothing more after an error, replace it.")
 	repeatCommit    = advice.Do("If your code repeats a transaction whose commit has failed or timed out, repeat only the commit, because it may have succeeded.")
 	exitAdapter     = advice.Do("If your application has no close, let the adapter exit at the end of its input, as with process.exit() in Node.")
 )
@@ -93,16 +94,19 @@ func (j *judge) stepsInTraffic(f Finding) advice.Remedy {
 func (j *judge) stepsForUnacknowledged(f Finding) advice.Remedy {
 	results := advice.Join(advice.ReturnErrors, advice.FindResult(f.Library))
 	others := f.Steps.Without(advice.Join(advice.Unsent, advice.ReturnErrors, advice.AwaitRetry))
-	mayBeHeld := j.Traffic.LacksLastRecord && f.Situation != AtRefusal
+	isUnsent := f.Steps.Has(advice.Unsent)
 	switch {
 	case j.asksForNoAcks(): // Such a producer has no results to wait for.
 		return advice.Join(advice.AcksAll.Remedy(), others.WithoutSetting(advice.AcksAll))
 	case f.Situation == atClose:
 		return advice.Join(advice.EndWithFlush, reportLeftovers, others)
-	case f.Steps.Has(advice.Unsent):
-		return advice.Join(results, reportDrops, advice.EndWithFlush.If(mayBeHeld), others)
+	case isUnsent && f.Situation == AtRefusal:
+		return advice.Join(results, replaceClient, others)
+	case isUnsent:
+		staysBroken := len(j.Traffic.Unrecovered) > 0
+		return advice.Join(results, reportDrops, replaceClient.If(staysBroken), advice.EndWithFlush.If(j.Traffic.LacksLastRecord), others)
 	case f.Steps.Has(advice.ReturnErrors):
-		return advice.Join(results, advice.EndWithFlush.If(mayBeHeld), others)
+		return advice.Join(results, others)
 	}
 	return others
 }

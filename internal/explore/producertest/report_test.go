@@ -48,6 +48,18 @@ func endsWithoutFlush(s *shop) {
 	}
 }
 
+// stopsInSilence sends nothing after its first error, and reports success for all records.
+func stopsInSilence(s *shop) {
+	var hasFailed atomic.Bool
+	s.report = func(_ workload.Record, err error) { hasFailed.CompareAndSwap(false, err != nil) }
+	s.send = func(records []workload.Record) {
+		s.answer(records, nil)
+		if !hasFailed.Load() {
+			s.produce(records)
+		}
+	}
+}
+
 var (
 	givesUpEarly = with(kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(5*time.Second))
 	trustsLeader = with(kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
@@ -160,6 +172,7 @@ func TestAdviceCanApply(t *testing.T) {
 		"a new library":             {version("9.0.0"), only("single/write-refused@3"), "ProduceSync", []string{"upgrade", "a flush", "retries"}},
 		"a close in an outage":      {lacksFlush, only("close-in-accident/no-leader"), "a flush", []string{"retries", "safe config", "as successful"}},
 		"a close at a refusal":      {endsWithoutFlush, only("close-in-accident/write-refused"), "a flush", []string{"--skip", "up to your code"}},
+		"a loss after a refusal":    {stopsInSilence, only("single/write-refused@1"), "replace it", []string{"a flush"}},
 		"a drop before later sends": {dropsWithoutBrokers, only("long-outage"), "drops a record", []string{"a flush", "as successful"}},
 		"an error before the close": {givesUpEarly, only("single/no-leader"), "Retry for 30 s", []string{"closing the producer"}},
 		"an error in the close":     {both(givesUpEarly, holds(100)), only("single/no-leader"), "closing the producer", nil},

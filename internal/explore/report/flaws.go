@@ -49,8 +49,13 @@ func (g Group) String() string {
 	first := situations[0]
 	first.Fix = g.fix()
 	text := first.describe()
+	replay := first.Replay
 	for _, f := range situations[1:] {
-		text += labelled("also", f.inBrief()) + replayLine(f.Replay)
+		text += labelled("also", f.inBrief())
+		if f.Replay != replay {
+			replay = f.Replay
+			text += replayLine(replay)
+		}
 	}
 	if slices.ContainsFunc(situations, func(f Finding) bool { return f.Race }) {
 		text += labelled("", mayBeRace)

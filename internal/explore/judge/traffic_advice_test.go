@@ -1,0 +1,90 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/grounds"
+	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/explore/match"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// inTraffic returns the findings of a run of a producer test, in which the workload has restarted brokers.
+func inTraffic(library string, partitions int, changes ...change) []Finding {
+	h := History{
+		Traffic: &Traffic{Topic: "orders", Fault: "brokers restart", HasStarted: true},
+		Sent:    []string{"orders"}, Sends: map[string]Sends{"orders": {Settings: Settings{Partitions: partitions}}},
+		Clients: []string{library}, Libraries: []string{library},
+	}
+	all(changes...)(&h)
+	return Judge(&h, nil, strictRules()).Findings
+}
+
+func advised(kind audit.Kind, steps advice.Remedy) change {
+	f := audit.Finding{Kind: kind, Topic: "orders", Count: 1, Remedy: steps.In("")}
+	grounds.Of(&f).Steps = steps
+	return func(h *History) { h.Audit.Findings = append(h.Audit.Findings, f) }
+}
+
+func storedWithKey(key string) change {
+	var stored match.Recorder
+	stored.Add(match.Record{Key: key, Value: "order-1"})
+	return func(h *History) { h.Outputs = map[string]Output{"orders": {Records: stored.Records()}} }
+}
+
+func TestAdviceOnPartitionsFollowsTheKeys(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		library, key string
+		partitions   int
+		want         advice.Remedy
+	}{
+		{"kafkajs", "", 3, advice.GiveKeys},
+		{"kafkajs", "40", 3, advice.OnePartition},
+		{"kafkajs", "", 1, nil},
+		{"platformatic", "", 3, advice.OnePartition},
+	} {
+		f := inTraffic(c.library, c.partitions, storedWithKey(c.key), advised(audit.Lost, advice.OnePartition))[0]
+		if want := c.want.In(""); f.Fix != want {
+			t.Errorf("%s with the key %q and %d partitions gets %q, want %q", c.library, c.key, c.partitions, f.Fix, want)
+		}
+	}
+}
+
+func TestIdempotenceIsAdvisedOnlyIfItIsOff(t *testing.T) {
+	t.Parallel()
+	for _, isOn := range []bool{false, true} {
+		producer := func(h *History) {
+			h.Audit.Producers = []audit.Total{{Producer: audit.Producer{Acks: -1, Idempotent: isOn}}}
+		}
+		f := inTraffic("Java", 1, producer, advised(audit.Reordered, advice.Idempotence.Remedy()))[0]
+		if strings.Contains(f.Fix, "idempotence") == isOn || slices.Contains(f.Flaws, lacksIdempotence) == isOn {
+			t.Errorf("with idempotence %v, the fix is %q, and the flaws are %v", isOn, f.Fix, f.Flaws)
+		}
+	}
+}
+
+func TestLongRunAsksForTheUsualRetries(t *testing.T) {
+	t.Parallel()
+	f := inTraffic("Java", 1, func(h *History) {
+		h.Accident.Outage = 35 * time.Second
+		h.Traffic.Failed = []sent.Call{{ID: "order-1", Failed: true, Error: "timed out"}}
+	})[0]
+	if !strings.HasPrefix(f.Fix, "Retry for 30 s") {
+		t.Errorf("the fix is %q", f.Fix)
+	}
+}
+
+func TestDefectOfSeveralPartitionsNeedsThem(t *testing.T) {
+	t.Parallel()
+	stuck := func(h *History) { h.Traffic.Hang = "did not end" }
+	for partitions, want := range map[int]string{1: "", 6: "@platformatic/kafka never finds a new leader"} {
+		if got := inTraffic("platformatic", partitions, saw(Sent), stuck)[0].Mistake.Defect; got != want {
+			t.Errorf("with %d partitions, the defect is %q, want %q", partitions, got, want)
+		}
+	}
+}
