@@ -105,8 +105,11 @@ public class Client {
     }
 
     static void consume(Properties config) {
-        config.putAll(Map.of("group.id", "readers", "auto.offset.reset", "earliest", "enable.auto.commit", "false",
-            "isolation.level", "read_committed", "fetch.max.wait.ms", "50", "heartbeat.interval.ms", "50"));
+        config.put("group.id", "readers");
+        if (SETTINGS == null) {
+            config.putAll(Map.of("auto.offset.reset", "earliest", "enable.auto.commit", "false",
+                "isolation.level", "read_committed", "fetch.max.wait.ms", "50", "heartbeat.interval.ms", "50"));
+        }
         Thread input = new Thread(() -> {
             try {
                 System.in.readAllBytes();

@@ -66,9 +66,11 @@ async def transact(config):
 
 
 async def consume(config):
-    consumer = AIOKafkaConsumer(
-        "orders", **config, group_id="readers", auto_offset_reset="earliest", enable_auto_commit=False,
-        isolation_level="read_committed", fetch_max_wait_ms=50, heartbeat_interval_ms=50)
+    if not SETTINGS:
+        config |= {
+            "auto_offset_reset": "earliest", "enable_auto_commit": False, "isolation_level": "read_committed",
+            "fetch_max_wait_ms": 50, "heartbeat_interval_ms": 50}
+    consumer = AIOKafkaConsumer("orders", **config, group_id="readers")
     await consumer.start()
     end = asyncio.create_task(asyncio.to_thread(sys.stdin.read))
     while not end.done():

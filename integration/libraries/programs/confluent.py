@@ -77,9 +77,9 @@ def transact(config):
 
 
 def consume(config):
-    consumer = Consumer({
-        **config, "group.id": "readers", "auto.offset.reset": "earliest", "auto.commit.interval.ms": 1000,
-        "fetch.wait.max.ms": 50, "heartbeat.interval.ms": 50})
+    if not SETTINGS:
+        config |= {"auto.offset.reset": "earliest", "auto.commit.interval.ms": 1000, "fetch.wait.max.ms": 50, "heartbeat.interval.ms": 50}
+    consumer = Consumer({**config, "group.id": "readers"})
     consumer.subscribe(["orders"])
     end = threading.Thread(target=sys.stdin.read, daemon=True)
     end.start()

@@ -69,9 +69,11 @@ def transact(config):
 
 
 def consume(config):
-    consumer = KafkaConsumer(
-        "orders", **config, group_id="readers", auto_offset_reset="earliest", enable_auto_commit=False,
-        isolation_level="read_committed", fetch_max_wait_ms=50, heartbeat_interval_ms=50)
+    if not SETTINGS:
+        config |= {
+            "auto_offset_reset": "earliest", "enable_auto_commit": False, "isolation_level": "read_committed",
+            "fetch_max_wait_ms": 50, "heartbeat_interval_ms": 50}
+    consumer = KafkaConsumer("orders", **config, group_id="readers")
     # Without this metadata, some starts meet the defect of TestKafkaPythonForgetsItsPartitions, and there is no card.
     consumer.partitions_for_topic("orders")
     end = threading.Thread(target=sys.stdin.read, daemon=True)

@@ -83,7 +83,7 @@ async function transact () {
 }
 
 async function consume () {
-  const consumer = kafka.consumer({ groupId: 'readers', heartbeatInterval: 50, maxWaitTimeInMs: 50 })
+  const consumer = kafka.consumer({ groupId: 'readers', ...(!SETTINGS && { heartbeatInterval: 50, maxWaitTimeInMs: 50 }) })
   await consumer.connect()
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => console.log(message.value.toString()) }) // commits by itself

@@ -84,21 +84,28 @@ async function transact () {
 }
 
 async function consume () {
-  process.stdin.on('end', () => process.exit()).resume()
+  const options = SETTINGS ? given.producer : { ...config, heartbeatInterval: 50, maxWaitTime: 50, autocommit: false }
+  let consumer
+  let hasEnded = false
+  process.stdin.resume().on('end', async () => {
+    hasEnded = true
+    if (SETTINGS) await consumer.close(true) // The report card does not wait for the consumer to leave its group.
+    process.exit()
+  })
   while (true) {
-    const consumer = new Consumer({
-      ...config, groupId: 'readers', heartbeatInterval: 50, maxWaitTime: 50, autocommit: false, deserializers: stringDeserializers
-    })
+    consumer = new Consumer({ ...options, groupId: 'readers', deserializers: stringDeserializers })
     try {
       const stream = await consumer.consume({ topics: ['orders'], mode: 'committed', fallbackMode: 'earliest' })
       stream.on('data', message => {
         console.log(message.value)
+        if (SETTINGS) return
         message.commit().catch(e => console.error(explain(e))) // autocommit commits records that were not read yet
       })
       await once(stream, 'close') // throws an error of the stream
     } catch (e) {
       console.error(explain(e))
     }
+    if (hasEnded) return
     await consumer.close(true)
   }
 }

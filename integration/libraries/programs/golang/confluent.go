@@ -14,8 +14,10 @@ import (
 func confluentConfig(addrs []string, more kafka.ConfigMap) *kafka.ConfigMap {
 	if len(settings) > 0 {
 		config := kafka.ConfigMap{"bootstrap.servers": strings.Join(addrs, ",")}
-		if id, transacts := more["transactional.id"]; transacts {
-			config["transactional.id"] = id
+		for _, name := range []string{"transactional.id", "group.id"} {
+			if id, has := more[name]; has {
+				config[name] = id
+			}
 		}
 		for _, line := range settings {
 			name, value, _ := strings.Cut(line, "=")

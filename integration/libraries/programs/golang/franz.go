@@ -85,8 +85,11 @@ func franzTransact(addrs []string, records <-chan record) error {
 }
 
 func franzConsume(ctx context.Context, addrs []string) error {
-	client, err := franz(addrs, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(backoff), kgo.HeartbeatInterval(backoff))
+	opts := []kgo.Opt{kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic)}
+	if len(settings) == 0 {
+		opts = append(opts, kgo.DisableAutoCommit(), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(backoff), kgo.HeartbeatInterval(backoff))
+	}
+	client, err := franz(addrs, opts...)
 	if err != nil {
 		return err
 	}

@@ -50,11 +50,15 @@ func kafkaGoProduce(addrs []string, records <-chan record) error {
 }
 
 func kafkaGoConsume(ctx context.Context, addrs []string) error {
-	reader := kafka.NewReader(kafka.ReaderConfig{
+	config := kafka.ReaderConfig{
 		Brokers: addrs, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset, IsolationLevel: kafka.ReadCommitted,
 		MaxWait: backoff, ReadBackoffMin: backoff, ReadBackoffMax: backoff, HeartbeatInterval: backoff, JoinGroupBackoff: backoff,
 		CommitInterval: backoff,
-	})
+	}
+	if len(settings) > 0 {
+		config = kafka.ReaderConfig{Brokers: addrs, GroupID: group, Topic: topic}
+	}
+	reader := kafka.NewReader(config)
 	for {
 		m, err := reader.FetchMessage(ctx)
 		if ctx.Err() != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// settings are lines as the audit's advice prints them. If there are any, the producer has only these and its library's
+// settings are lines as the audit's advice prints them. If there are any, the client has only these and its library's
 // defaults: see TestAdvice.
 var settings = strings.FieldsFunc(os.Getenv("SETTINGS"), func(r rune) bool { return r == '\n' })
 
