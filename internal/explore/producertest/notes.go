@@ -27,8 +27,8 @@ func (x *tester) notes() (lines []string) {
 	return append(lines, x.noteOnFiles()...)
 }
 
-// note is the same for the runs that share a line.
-type note struct {
+// noteKey is the same for the runs that share a line.
+type noteKey struct {
 	text, err string
 	exitCode  int
 }
@@ -36,11 +36,11 @@ type note struct {
 // numbers matches what differs between two occurrences of one error, such as times, addresses, ids and counts.
 var numbers = regexp.MustCompile(`\w*\d[\w.-]*`)
 
-func noteOf(j *job) note {
+func noteOf(j *job) noteKey {
 	if j.ended == nil || j.ended.Fails() || j.outcome.Note == "" {
-		return note{}
+		return noteKey{}
 	}
-	n := note{text: j.outcome.Note}
+	n := noteKey{text: j.outcome.Note}
 	if err := j.outcome.NotedError; err != nil {
 		n.err = numbers.ReplaceAllString(err.Error(), "0")
 	}
