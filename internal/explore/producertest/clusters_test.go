@@ -1,6 +1,8 @@
 package producertest_test
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -157,7 +159,7 @@ func TestCommitsRunOnlyForTransactions(t *testing.T) {
 	t.Parallel()
 	r := testShop(t, checksItsCommits, only("commits"), accept("undelivered")) // The franz-go of go.mod gives up if its coordinator is down.
 	mustPass(t, r)
-	mustSay(t, r, "after 7 of 66 runs")
+	mustSay(t, r, "after 8 of 67 runs")
 
 	r = testShop(t, safe, only("pause"), failOnUntested)
 	mustPass(t, r)
@@ -166,6 +168,29 @@ func TestCommitsRunOnlyForTransactions(t *testing.T) {
 
 	mustSay(t, testShop(t, safe, only("commits")), "only for transactions", "No verdict")
 	mustPass(t, testShop(t, ignoresItsCommits, only("commits/refused"), skip("write-refused")))
+}
+
+// repeatsTransactionAfter takes a commit that has timed out for aborted, and sends its records again with a new client.
+func repeatsTransactionAfter(timeout time.Duration) habit {
+	return func(s *shop) {
+		checksItsCommits(s)
+		s.send = func(records []workload.Record) {
+			ctx, cancel := context.WithTimeout(s.ctx, timeout)
+			defer cancel()
+			err := errors.Join(s.client.BeginTransaction(), s.produceAndWait(records), s.client.EndTransaction(ctx, kgo.TryCommit))
+			if errors.Is(err, context.DeadlineExceeded) && s.Open(s.ctx, s.to) == nil {
+				s.send(records)
+				return
+			}
+			s.answer(records, err)
+		}
+	}
+}
+
+func TestTransactionThatIsRepeatedAfterATimeout(t *testing.T) {
+	t.Parallel()
+	mustFind(t, testShop(t, repeatsTransactionAfter(9*time.Second), only("commits/late-response")), "duplicated")
+	mustPass(t, testShop(t, repeatsTransactionAfter(11*time.Second), only("commits/late-response")))
 }
 
 func TestClientsKnowTheErrorOfARefusedCommit(t *testing.T) {

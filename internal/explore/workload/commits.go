@@ -1,30 +1,41 @@
 package workload
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
+// commits has two runs without an accident, because clients hide most accidents at a commit from the code.
 func commits(r *Run) {
-	if r.Word == "refused" {
-		refusedCommit(r)
-	} else {
+	switch r.Word {
+	case "refused": // The code must pass on the error.
+		r.fault = "the coordinator refuses a commit"
+		r.disturbCommit(faults.Fault{Handle: refuseCommit})
+	case "late-response": // The code must not take a timeout for an abort.
+		r.fault = fmt.Sprint("a commit succeeds, but its response takes ", accident.LongOutage)
+		r.disturbCommit(faults.Fault{DelayAnswer: accident.LongOutage})
+	default:
 		single(r)
 	}
 }
 
-// refusedCommit shows whether the code passes on the error of a commit. No accident does, because clients retry those.
-// The code need not recover, since some clients take each such error for fatal.
-func refusedCommit(r *Run) {
+// disturbCommit applies a fault to the commit of the second record. The code need not recover, since some clients take each
+// error of a commit for fatal.
+func (r *Run) disturbCommit(f faults.Fault) {
 	r.warmUp(key)
 	r.allow(loggedError)
-	r.fault = "the coordinator refuses a commit"
-	refusal := r.trap(faults.Fault{APIs: []string{"EndTxn"}, Match: isCommit, Count: 1, Handle: refuseCommit})
+	f.APIs = []string{"EndTxn"}
+	f.Match = isCommit
+	commit := r.trap(f)
 	r.settle(r.send(1))
+	r.awaitFor(f.DelayAnswer, r.ended)
 	r.close() // Some code commits only then.
-	if hits := refusal.end(); hits == 0 {
+	if hits := commit.end(); hits == 0 {
 		r.missed = ErrNoCommit
 	}
 }
