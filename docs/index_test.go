@@ -15,6 +15,7 @@ var releasedLinks = []string{
 	"docs/EXPLORE.md",
 	"docs/FOUND.md",
 	"docs/GO.md#virtual-time",
+	"docs/PRODUCER.md",
 	"docs/STRICT.md",
 	"docs/evidence/FOUND.md",
 	"docs/reference/CONFIGS.md",
@@ -70,6 +71,9 @@ var releasedLinks = []string{
 	"CONTRIBUTING.md#the-audit",
 	"CONTRIBUTING.md#where-to-change-what",
 	"docs/EXPLORE.md#figures",
+	"docs/GO.md#the-same-test-on-a-real-kafka",
+	"docs/GO.md#timeouts",
+	"docs/RECIPES.md#docker",
 }
 
 func TestReleasedLinksLeadSomewhere(t *testing.T) {

@@ -25,7 +25,7 @@ minikafka knows every config of Apache Kafka 4.4.0. The ones in these tables hav
 
 The defaults are Kafka's, except that some timeouts and intervals are shorter, so that tests are fast. For these, the tables show
 both defaults. ` + "`KafkaTimings`" + ` and ` + "`--timings kafka`" + ` choose Kafka's.
-Unless you set them, the timeouts of nodes [apply only after a fault](../GO.md#timeouts).
+Unless you set them, the timeouts of nodes [apply only after a fault](GO.md#timeouts).
 
 A duration of more than a hundred years counts as a hundred years, so you can write the largest integer to mean "never". The log
 cleaner, and the checks of retention and of producer ids, run at most every 10 ms.
