@@ -93,7 +93,7 @@ func (f *testProducerFlags) run(cmd *cobra.Command, o *clientOptions, args []str
 	if err != nil {
 		return err
 	}
-	f.test.Host = f.host(o.env, args, append(os.Environ(), forPython))
+	f.test.Host = f.host(o.env, args, forPython)
 	endProgress := func() {}
 	if !o.json {
 		f.test.Progress, endProgress = showProgress(cmd.ErrOrStderr())
@@ -142,8 +142,8 @@ func (f *testProducerFlags) prepare(cmd *cobra.Command, o *clientOptions, args [
 	return nil
 }
 
-// host runs an adapter on a fresh cluster. variables are the part of its environment that all runs share.
-func (f *testProducerFlags) host(env environment, args, variables []string) producertest.Host {
+// host runs an adapter on a fresh cluster. forPython is one more variable of its environment.
+func (f *testProducerFlags) host(env environment, args []string, forPython string) producertest.Host {
 	return func(stage producertest.Stage, play producertest.Play) error {
 		fresh := clusters{f.test.Cluster, env}
 		stage.Complete(&fresh.options)
@@ -152,7 +152,7 @@ func (f *testProducerFlags) host(env environment, args, variables []string) prod
 		var refusals process.Tail
 		return fresh.with("", &refusals, func(c engine.Cluster, s started, dir string) error {
 			addresses = c.Addrs()
-			code := adapter.NewProducer(args, slices.Concat(variables, programEnviron(s), bypassProxy(os.Getenv), []string{runDirEnv + "=" + dir}))
+			code := adapter.NewProducer(args, slices.Concat(os.Environ(), programEnviron(s), bypassProxy(os.Getenv), []string{runDirEnv + "=" + dir, forPython}))
 			defer code.Kill()
 			_, err := play(c, code)
 			return report.WithRefusals(err, refusals.String())

@@ -58,6 +58,9 @@ func TestPythonAdapterShowsItsEnd(t *testing.T) {
 			test + "import asyncio\nasync def place(): await asyncio.Event().wait()\nasync def main(): await place()\nasyncio.run(main())'",
 			3, `a task was in place \(<string>:3\), from main \(<string>:4\)`,
 		},
-		"a module with our name": {"env PYTHONPATH=" + users + " " + test + "import sitecustomize; exit(sitecustomize.name)'", 1, "exited with 1: the module of the user"},
+		"a module with our name": {
+			"env PYTHONPATH=" + users + " " + test + `import atexit, sitecustomize; atexit.register(print, "bye"); raise OSError(sitecustomize.name)'`,
+			1, "exited with 1: OSError: the module of the user",
+		},
 	})
 }
