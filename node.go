@@ -35,7 +35,7 @@ func (n *Node) String() string { return n.node.String() }
 //
 // A crash by hand does not test a producer's acks, retries or idempotence: the followers usually have all records,
 // no request is in flight, and the next leader is elected at once. To test those, pass [UnnoticedCrash]
-// to [Cluster.Accident], or use [Explore] with Strict.
+// to [Cluster.Accident], or use [TestProducer].
 func (n *Node) Crash() { n.t.Helper(); n.stop(n.faults.Crash) }
 
 // PowerOff is like [Node.Crash], but also loses everything that was not synced to disk.

@@ -12,7 +12,7 @@ import (
 	"github.com/minikafka/minikafka/integration/libraries"
 )
 
-// breach is a shop with the safe config that breaks one of the ten rules of docs/STRICT.md.
+// breach is a shop with the safe config that breaks one of the ten rules of docs/PRODUCER.md.
 type breach struct {
 	settings                            []string
 	ignoresErrors, skipsFlush, requeues bool

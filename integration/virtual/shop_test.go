@@ -13,8 +13,15 @@ import (
 
 // placeOrder is the code under test.
 func placeOrder(ctx context.Context, client *kgo.Client, id string) error {
-	order := &kgo.Record{Topic: "orders", Value: []byte(id)}
-	return client.ProduceSync(ctx, order).FirstErr()
+	if err := send(ctx, client, "orders", id); err != nil {
+		return err
+	}
+	return send(ctx, client, "bills", id)
+}
+
+func send(ctx context.Context, client *kgo.Client, topic, id string) error {
+	record := &kgo.Record{Topic: topic, Value: []byte(id)}
+	return client.ProduceSync(ctx, record).FirstErr()
 }
 
 func TestShop(t *testing.T) {
@@ -28,22 +35,24 @@ func TestShop(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer client.Close()
-		ids := []string{"order-001", "order-002", "order-003"}
+		ids := []string{"order-001", "order-002"}
 		for _, id := range ids {
-			c.Sent("orders", id, placeOrder(t.Context(), client, id)) // instead of failing for an error
+			err := placeOrder(t.Context(), client, id)
+			c.Sent("orders", id, err) // added, instead of failing for an error
+			c.Sent("bills", id, err)  // added
 		}
 		if !c.FirstRun() { // added
 			return
 		}
-		if got := readOrders(t, c.Addrs(), len(ids)); !slices.Equal(got, ids) {
+		if got := readBills(t, c.Addrs(), len(ids)); !slices.Equal(got, ids) {
 			t.Errorf("got %v, want %v", got, ids)
 		}
-	}, minikafka.Topic("orders", 1), minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(x))
+	}, minikafka.Topic("orders", 1), minikafka.Topic("bills", 1), minikafka.Config("min.insync.replicas", "2"), minikafka.Exploring(x))
 }
 
-// readOrders is the consumer that the test already had.
-func readOrders(t *testing.T, brokers []string, count int) (ids []string) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumeTopics("orders"))
+// readBills is the consumer that the test already had.
+func readBills(t *testing.T, brokers []string, count int) (ids []string) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumeTopics("bills"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,7 @@ class Node:
 
         A crash by hand does not test a producer's acks, retries or idempotence: the followers usually have all records,
         no request is in flight, and by default the next leader is elected at once.
-        To test those, use the accident unnoticed-crash, or a strict test.
+        To test those, use the accident unnoticed-crash, or the command minikafka test-producer.
         """
         self.cluster.run("crash", self.name)
 
