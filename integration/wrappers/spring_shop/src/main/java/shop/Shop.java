@@ -1,6 +1,7 @@
 package shop;
 
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -26,6 +27,10 @@ public class Shop {
 
     void order(String item) {
         template.send("orders", item).join();
+    }
+
+    CompletableFuture<?> place(String customer, String item) {
+        return template.sendDefault(customer, item);
     }
 
     @KafkaListener(topics = "orders", groupId = "shipping", properties = "auto.offset.reset=earliest", autoStartup = "${shipping:false}")
