@@ -20,6 +20,8 @@ type Traffic struct {
 	Topic string
 	// Fault says what the workload has done to the cluster, apart from an accident. It may be "".
 	Fault string
+	// RefusesCommit is set if that fault is a refusal, which no retry cures.
+	RefusesCommit bool
 	// Failed are the sends that have failed, although neither volume nor a long outage excuses that.
 	Failed []sent.Call
 	// Unreported are the ids that had no result when the code closed without an error.

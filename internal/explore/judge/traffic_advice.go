@@ -55,7 +55,7 @@ func (j *judge) fitToTraffic(f Finding) Finding {
 
 func (j *judge) situationOf(f Finding) Situation {
 	t := j.Traffic
-	isRefusal := j.Accident.does(RefusesWrite)
+	isRefusal := j.Accident.does(RefusesWrite) || t.RefusesCommit
 	// Success for a refused record is wrong, however early the close comes.
 	ignoresRefusal := isRefusal && len(t.Unreported) == 0 && !f.Steps.Has(advice.Unsent)
 	switch {
@@ -92,14 +92,16 @@ func (j *judge) stepsInTraffic(f Finding) advice.Remedy {
 
 // stepsForUnacknowledged replaces the audit's guesses with those that fit the situation.
 func (j *judge) stepsForUnacknowledged(f Finding) advice.Remedy {
-	results := advice.Join(advice.ReturnErrors, advice.FindResult(f.Library))
+	// Such a library can itself report success for a part of a call that has failed.
+	splitCalls := advice.OnePartition.If(advice.Libraries[f.Library].ResendsCalls && f.Situation == inFault)
+	results := advice.Join(splitCalls, advice.ReturnErrors, advice.FindResult(f.Library))
 	others := f.Steps.Without(advice.Join(advice.Unsent, advice.ReturnErrors, advice.AwaitRetry))
 	isUnsent := f.Steps.Has(advice.Unsent)
 	switch {
 	case j.asksForNoAcks(): // Such a producer has no results to wait for.
 		return advice.Join(advice.AcksAll.Remedy(), others.WithoutSetting(advice.AcksAll))
 	case f.Situation == atClose:
-		return advice.Join(advice.EndWithFlush, reportLeftovers, others)
+		return advice.Join(advice.EndWithFlush, reportLeftovers, others.Without(advice.OnePartition))
 	case isUnsent && f.Situation == AtRefusal:
 		return advice.Join(results, replaceClient, others)
 	case isUnsent:

@@ -88,3 +88,14 @@ func TestDefectOfSeveralPartitionsNeedsThem(t *testing.T) {
 		}
 	}
 }
+
+func TestUnsentRecordsOfKafkajsSuggestItsDefect(t *testing.T) {
+	t.Parallel()
+	unacknowledged := func(h *History) { grounds.Of(&h.Audit.Findings[0]).IsUnacknowledged = true }
+	for library, want := range map[string]advice.Remedy{"kafkajs": advice.OnePartition, "Java": advice.ReturnErrors} {
+		f := inTraffic(library, 6, storedWithKey("40"), advised(audit.Lost, advice.Unsent), unacknowledged)[0]
+		if !strings.HasPrefix(f.Fix, want.In("")) {
+			t.Errorf("%s gets %q, want %q first", library, f.Fix, want.In(""))
+		}
+	}
+}

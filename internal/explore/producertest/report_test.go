@@ -60,19 +60,19 @@ func stopsInSilence(s *shop) {
 	}
 }
 
+func ignoresItsTransactions(s *shop) {
+	checksItsCommits(s)
+	send := s.send
+	s.send = func(records []workload.Record) {
+		s.answer(records, nil)
+		send(records)
+	}
+}
+
 var (
 	givesUpEarly = with(kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(5*time.Second))
 	trustsLeader = with(kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
 )
-
-func mustNotSay(t *testing.T, r *producertest.Report, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if strings.Contains(r.String(), part) {
-			t.Errorf("%q does not belong in:\n%s", part, r)
-		}
-	}
-}
 
 func failingKinds(r *producertest.Report) string {
 	var kinds []string
@@ -94,8 +94,8 @@ var causes = map[string]struct {
 	says     []string
 }{
 	"ignored results": {
-		both(givesUpEarly, reportsNoErrors), "single/no-leader single/write-refused long-outage close-in-accident/no-leader", 1, "lost",
-		[]string{"replay  single/no-leader@2", "Lost while brokers fail (in 2 runs)", "replay  single/write-refused@1", "Lost at a close", "A safe config"},
+		both(givesUpEarly, reportsNoErrors), "single/no-leader single/write-refused long-outage close-in-accident/no-leader silent-lookup", 1, "lost",
+		[]string{"replay  single/no-leader@2", "also    Lost while brokers fail", "replay  single/write-refused@1", "Lost at a close", "A safe config"},
 	},
 	"a missing flush": {
 		endsWithoutFlush, "close-at-once close-in-accident", 1, "hung lost",
@@ -104,6 +104,14 @@ var causes = map[string]struct {
 	"no acknowledgements": {
 		with(kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck())), "single/crash-before-replication single/no-leader single/write-refused", 1, "lost",
 		[]string{"fix     Use kgo.RequiredAcks(kgo.AllISRAcks())."},
+	},
+	"no idempotence": {
+		with(kgo.DisableIdempotentWrite()), "single/crash-before-answer steady/pauses/20", 1, "duplicated",
+		[]string{"fix     Remove kgo.DisableIdempotentWrite"},
+	},
+	"ignored errors of transactions": {
+		ignoresItsTransactions, "single/write-refused@3 commits/refused", 1, "lost",
+		[]string{"do not retry (and in 1 more run)", "only after the commit has succeeded"},
 	},
 	"an error that is kept": {
 		both(givesUpEarly, keepsItsError), "after-refusal/write-refused@2/6 long-outage", 1, "unrecovered",
@@ -185,7 +193,9 @@ func TestAdviceCanApply(t *testing.T) {
 			t.Parallel()
 			r := testShop(t, c.habit, c.change)
 			mustSay(t, r, c.says)
-			mustNotSay(t, r, c.omits...)
+			for _, part := range c.omits {
+				mustOmit(t, r, part)
+			}
 		})
 	}
 }
@@ -198,7 +208,7 @@ func TestOnlyAFailureLeavesOutTheTable(t *testing.T) {
 
 	r := testShop(t, reportsNoErrors, runs)
 	mustSay(t, r, "Workloads that failed: single.\nWorkloads without a finding: first, first-calls.\n")
-	mustNotSay(t, r, header)
+	mustOmit(t, r, header)
 	if text := r.Verbose(); !strings.Contains(text, header) || !strings.Contains(text, "1 FAILED: lost") {
 		t.Errorf("the table is missing in:\n%s", text)
 	}

@@ -52,6 +52,7 @@ func (r *Run) outcome() (Outcome, []sent.Call) {
 	o := Outcome{Pace: r.pace, Note: r.note, Gaps: r.gaps, Missed: r.missed, Volume: r.Volume}
 	o.Topic = r.Topic
 	o.Fault = r.fault
+	o.RefusesCommit = r.refusesCommit
 	if process, is := r.Code.(Process); is {
 		o.Output = process.Output()
 	}
