@@ -1,39 +1,51 @@
-// Command tutorial is an example that sends three orders to Kafka. docs/TUTORIAL.md finds and fixes its two common mistakes.
+// Command tutorial is an example that sends an order to Kafka. docs/TUTORIAL.md finds and fixes its three common mistakes.
 package main
 
 import (
 	"context"
-	"fmt"
+	"errors"
+	"log"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func main() {
-	brokers := strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")
-	if err := sendOrders(context.Background(), brokers); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+	brokers := os.Getenv("KAFKA_BOOTSTRAP_SERVERS")
+	if brokers == "" {
+		log.Fatal("set KAFKA_BOOTSTRAP_SERVERS to the addresses of the brokers")
+	}
+	s, err := newShop(strings.Split(brokers, ","))
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := errors.Join(s.place("alice", "a book"), s.close()); err != nil {
+		log.Fatal(err)
 	}
 }
 
-func sendOrders(ctx context.Context, brokers []string) error {
+type shop struct {
+	client *kgo.Client
+}
+
+func newShop(brokers []string) (*shop, error) {
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(brokers...),
 		kgo.DefaultProduceTopic("orders"),
-		kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.RequiredAcks(kgo.LeaderAck()), // acks=1
 		kgo.DisableIdempotentWrite(),
 	)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+	return &shop{client: client}, err
+}
 
-	for _, order := range []string{"order-1", "order-2", "order-3"} {
-		client.Produce(ctx, kgo.StringRecord(order), nil)
-	}
-	return client.Flush(ctx)
+func (s *shop) place(customer, order string) error {
+	record := kgo.KeyStringRecord(customer, order)
+	s.client.Produce(context.Background(), record, nil)
+	return s.client.Flush(context.Background())
+}
+
+func (s *shop) close() error {
+	s.client.Close()
+	return nil
 }

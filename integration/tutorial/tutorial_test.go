@@ -30,11 +30,12 @@ type outcome struct {
 
 // outcomes has an entry for each command, in the order of the page.
 var outcomes = []outcome{
-	{"failing test", 1, []string{"Lost:", "kgo.AllISRAcks", "return its error", "Duplicated:", `Accept: []string{"duplicated"}`}},
-	{"replay", 1, []string{"leads orders/0 from offset 0", "crashed"}},
+	{"failing test", 1, []string{
+		`Lost: "order-04000002"`, "kgo.AllISRAcks", "go test -run '^TestShop$/^single$/^crash-before-replication@2$'",
+		"Duplicated:", "Remove kgo.DisableIdempotentWrite", "return its error", "A safe config for franz-go",
+	}},
+	{"replay", 1, []string{"acknowledges offset 1", "crashed", "leads orders/0 from offset 1", "removes offset 1"}},
 	{"passing test", 0, []string{"ok  \tgithub.com/minikafka/minikafka/docs/tutorial"}},
-	{"install", 0, nil},
-	{"explore the fix", 0, []string{"reported a failure"}},
 }
 
 // step is a command of the tutorial.
@@ -44,18 +45,16 @@ type step struct {
 }
 
 func TestTutorial(t *testing.T) {
+	t.Parallel()
 	install.Need(t, "sh")
 	steps := readSteps(t)
 	if len(steps) != len(outcomes) {
 		t.Fatalf("the tutorial has %d commands, but there are %d outcomes", len(steps), len(outcomes))
 	}
-	bin := t.TempDir()
 	for i, want := range outcomes {
 		t.Run(want.name, func(t *testing.T) {
-			if want.name != "install" { // The others begin when the command is installed.
-				t.Parallel()
-			}
-			steps[i].run(t, bin, want)
+			t.Parallel()
+			steps[i].run(t, want)
 		})
 	}
 }
@@ -103,28 +102,21 @@ func applyDiff(t *testing.T, source, diff string) string {
 		}
 	}
 	if !strings.Contains(source, before.String()) {
-		t.Fatalf("this change does not fit %s:\n%s", program, diff)
+		t.Fatalf("this change does not fit its file:\n%s", diff)
 	}
 	return strings.Replace(source, before.String(), after.String(), 1)
 }
 
-// run runs the command in the repository, and checks its outcome. The command minikafka is installed in bin.
-func (s step) run(t *testing.T, bin string, want outcome) {
+// run runs the command in the repository, and checks its outcome.
+func (s step) run(t *testing.T, want outcome) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	// Fewer runs and shorter outages save half a minute, and still try each accident.
-	command := strings.Replace(s.command, "minikafka explore ", "minikafka explore --runs=12 --outage=1s ", 1)
-	cmd := exec.CommandContext(ctx, "sh", "-c", "exec "+command)
+	cmd := exec.CommandContext(ctx, "sh", "-c", "exec "+s.command)
 	cmd.Dir = root
 	cmd.WaitDelay = time.Second
-	cmd.Env = append(os.Environ(),
-		"GOBIN="+bin,
-		"MINIKAFKA_LISTEN=127.0.0.1:0", // keeps explore away from localhost:9092
-		"PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"),
-		"GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+s.writeOverlay(t),
-	)
+	cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+s.writeOverlay(t))
 	out, err := cmd.CombinedOutput()
-	t.Logf("$ %s\n%s", command, out)
+	t.Logf("$ %s\n%s", s.command, out)
 	if cmd.ProcessState.ExitCode() != want.exitCode {
 		t.Fatalf("want exit code %d, got: %v", want.exitCode, err)
 	}
@@ -133,7 +125,7 @@ func (s step) run(t *testing.T, bin string, want outcome) {
 			t.Errorf("the output lacks %q", phrase)
 		}
 		if !strings.Contains(s.shownOutput, phrase) {
-			t.Errorf("the output in the tutorial lacks %q", phrase)
+			t.Errorf("the output on the page lacks %q", phrase)
 		}
 	}
 }
