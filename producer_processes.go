@@ -67,8 +67,10 @@ func serveRun(t *testing.T, child *adapter.Child, topic string, open func(*Clust
 // remoteTest is the checkedTest of a cluster in another process.
 type remoteTest struct{}
 
-func (remoteTest) Sent(string, ...sent.Call) error                    { panic(adapter.Unavailable()) }
-func (remoteTest) Expect(audit.Expectation) error                     { panic(adapter.Unavailable()) }
+func (remoteTest) Sent(string, ...sent.Call) error { panic(adapter.Unavailable()) }
+
+func (remoteTest) Expect(audit.Expectation) error { panic(adapter.Unavailable()) }
+
 func (remoteTest) Audit([]string, ...audit.Expectation) *audit.Report { panic(adapter.Unavailable()) }
 
 func (remoteTest) NoteSite(string)   {}

@@ -33,8 +33,9 @@ var (
 	uncaught = regexp.MustCompile(`^(panic|fatal error|Caused by): |^Exception in thread `)
 	// lastWords matches the end of what Node or a JVM prints for the exception that ends the program.
 	lastWords = regexp.MustCompile(`(?m)^Node\.js v\d.*|^Exception in thread "main" (.*\n)+?\tat .*(\n(\t|Caused by: ).*)*`)
-	// noise matches the log of librdkafka, whose threads continue while a process ends, and the last line of go run.
-	noise = regexp.MustCompile(`(?m)^(%\d\|.*|exit status \d+)$`)
+	// noise matches the log of librdkafka, whose threads continue while a process ends. It also matches what go run and
+	// a program with coverage print last.
+	noise = regexp.MustCompile(`(?m)^(%\d\|.*|exit status \d+|warning: GOCOVERDIR not set.*)$`)
 	// bugs matches the errors that a language itself raises, and a signal as go run reports it. Any other exception or panic
 	// may be how a program reports an error.
 	bugs = regexp.MustCompile(`^panic: (runtime error|interface conversion|.* (closed channel|nil map))|^fatal error: |` +

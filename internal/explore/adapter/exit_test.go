@@ -22,6 +22,7 @@ func TestExitErrorTellsCrashesFromErrors(t *testing.T) {
 		{1, "TypeError: null\n    at close (a.js:1:1)\n\nNode.js v20.20.2\nnpm error code 1\n", "1: TypeError: null", true},
 		{1, "Exception in thread \"main\" java.lang.NullPointerException\n\tat a.b(A.java:1)\nIOException: logged\n\tat a.c(A.java:2)\n", "NullPointerException", true},
 		{1, "no brokers\nexit status 3\n", "1: no brokers", false},
+		{1, "no brokers\nwarning: GOCOVERDIR not set, no coverage data emitted\n", "1: no brokers", false},
 		{1, "signal: killed\n", "signal: killed", true},
 		{1, traceback + "AttributeError: no close\n", "AttributeError: no close", true},
 		{1, traceback + "NoBrokersAvailable\n", "NoBrokersAvailable", false},

@@ -69,50 +69,93 @@ func calledMethod() string {
 
 // All other methods are unavailable. ClientFiles is among them because the parent would have to link its templates.
 
-func (remote) Backstage() *backstage.Stage                                   { panic(Unavailable()) }
-func (remote) ClientFiles(string) error                                      { panic(Unavailable()) }
-func (remote) DataDir() string                                               { panic(Unavailable()) }
-func (remote) Close() error                                                  { panic(Unavailable()) }
-func (remote) Fault(...faults.Fault) (engine.FaultHandle, error)             { panic(Unavailable()) }
-func (remote) Faults() []engine.FaultHandle                                  { panic(Unavailable()) }
-func (remote) WaitRequest(faults.Fault) error                                { panic(Unavailable()) }
+func (remote) Backstage() *backstage.Stage { panic(Unavailable()) }
+
+func (remote) ClientFiles(string) error { panic(Unavailable()) }
+
+func (remote) DataDir() string { panic(Unavailable()) }
+
+func (remote) Close() error { panic(Unavailable()) }
+
+func (remote) Fault(...faults.Fault) (engine.FaultHandle, error) { panic(Unavailable()) }
+
+func (remote) Faults() []engine.FaultHandle { panic(Unavailable()) }
+
+func (remote) WaitRequest(faults.Fault) error { panic(Unavailable()) }
+
 func (remote) Chaos(uint64, cluster.ChaosOptions) (*cluster.ChaosRun, error) { panic(Unavailable()) }
-func (remote) Audit() *audit.Report                                          { panic(Unavailable()) }
-func (remote) Batches() batches.Report                                       { panic(Unavailable()) }
-func (remote) ResetBatches()                                                 { panic(Unavailable()) }
-func (remote) Status() cluster.Status                                        { panic(Unavailable()) }
-func (remote) Broker(int32) (engine.Node, error)                             { panic(Unavailable()) }
-func (remote) Brokers() []engine.Node                                        { panic(Unavailable()) }
-func (remote) AddBroker() (engine.Node, error)                               { panic(Unavailable()) }
-func (remote) RemoveBroker(int32) error                                      { panic(Unavailable()) }
-func (remote) Controller() (engine.Node, error)                              { panic(Unavailable()) }
-func (remote) Controllers() []engine.Node                                    { panic(Unavailable()) }
-func (remote) Leader(string, int32) (engine.Node, error)                     { panic(Unavailable()) }
-func (remote) Coordinator(string) (engine.Node, error)                       { panic(Unavailable()) }
-func (remote) TransactionCoordinator(string) (engine.Node, error)            { panic(Unavailable()) }
-func (remote) Split(...engine.Node) error                                    { panic(Unavailable()) }
-func (remote) Cut(engine.Node, engine.Node) error                            { panic(Unavailable()) }
-func (remote) Lose(engine.Node, engine.Node, float64) error                  { panic(Unavailable()) }
-func (remote) Heal() error                                                   { panic(Unavailable()) }
-func (remote) HoldReplication(string, int32) (func(), error)                 { panic(Unavailable()) }
-func (remote) CreateTopic(cluster.Topic) error                               { panic(Unavailable()) }
-func (remote) DeleteTopic(string) error                                      { panic(Unavailable()) }
-func (remote) Topics() []string                                              { panic(Unavailable()) }
-func (remote) Partition(string, int32) (cluster.PartitionState, error)       { panic(Unavailable()) }
-func (remote) Elect(string, int32, bool) (engine.Node, error)                { panic(Unavailable()) }
-func (remote) Produce(string, int32, ...cluster.Record) (int64, error)       { panic(Unavailable()) }
-func (remote) Records(string, ...int32) ([]cluster.Record, error)            { panic(Unavailable()) }
-func (remote) Read(*cluster.Reading) ([]cluster.Record, error)               { panic(Unavailable()) }
-func (remote) Groups() ([]cluster.GroupState, error)                         { panic(Unavailable()) }
-func (remote) Group(string) (cluster.GroupState, error)                      { panic(Unavailable()) }
-func (remote) Transactions() ([]cluster.TransactionState, error)             { panic(Unavailable()) }
-func (remote) Transaction(string) (cluster.TransactionState, error)          { panic(Unavailable()) }
-func (remote) Wait(string, func() bool) error                                { panic(Unavailable()) }
-func (remote) WaitLeader(string, int32) (engine.Node, error)                 { panic(Unavailable()) }
-func (remote) WaitISR(string, int32, ...int32) error                         { panic(Unavailable()) }
+
+func (remote) Audit() *audit.Report { panic(Unavailable()) }
+
+func (remote) Batches() batches.Report { panic(Unavailable()) }
+
+func (remote) ResetBatches() { panic(Unavailable()) }
+
+func (remote) Status() cluster.Status { panic(Unavailable()) }
+
+func (remote) Broker(int32) (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) Brokers() []engine.Node { panic(Unavailable()) }
+
+func (remote) AddBroker() (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) RemoveBroker(int32) error { panic(Unavailable()) }
+
+func (remote) Controller() (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) Controllers() []engine.Node { panic(Unavailable()) }
+
+func (remote) Leader(string, int32) (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) Coordinator(string) (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) TransactionCoordinator(string) (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) Split(...engine.Node) error { panic(Unavailable()) }
+
+func (remote) Cut(engine.Node, engine.Node) error { panic(Unavailable()) }
+
+func (remote) Lose(engine.Node, engine.Node, float64) error { panic(Unavailable()) }
+
+func (remote) Heal() error { panic(Unavailable()) }
+
+func (remote) HoldReplication(string, int32) (func(), error) { panic(Unavailable()) }
+
+func (remote) CreateTopic(cluster.Topic) error { panic(Unavailable()) }
+
+func (remote) DeleteTopic(string) error { panic(Unavailable()) }
+
+func (remote) Topics() []string { panic(Unavailable()) }
+
+func (remote) Partition(string, int32) (cluster.PartitionState, error) { panic(Unavailable()) }
+
+func (remote) Elect(string, int32, bool) (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) Produce(string, int32, ...cluster.Record) (int64, error) { panic(Unavailable()) }
+
+func (remote) Records(string, ...int32) ([]cluster.Record, error) { panic(Unavailable()) }
+
+func (remote) Read(*cluster.Reading) ([]cluster.Record, error) { panic(Unavailable()) }
+
+func (remote) Groups() ([]cluster.GroupState, error) { panic(Unavailable()) }
+
+func (remote) Group(string) (cluster.GroupState, error) { panic(Unavailable()) }
+
+func (remote) Transactions() ([]cluster.TransactionState, error) { panic(Unavailable()) }
+
+func (remote) Transaction(string) (cluster.TransactionState, error) { panic(Unavailable()) }
+
+func (remote) Wait(string, func() bool) error { panic(Unavailable()) }
+
+func (remote) WaitLeader(string, int32) (engine.Node, error) { panic(Unavailable()) }
+
+func (remote) WaitISR(string, int32, ...int32) error { panic(Unavailable()) }
+
 func (remote) WaitISRContext(context.Context, string, int32, ...int32) error { panic(Unavailable()) }
-func (remote) WaitHealthy() error                                            { panic(Unavailable()) }
-func (remote) WaitHealthyContext(context.Context) error                      { panic(Unavailable()) }
+
+func (remote) WaitHealthy() error { panic(Unavailable()) }
+
+func (remote) WaitHealthyContext(context.Context) error { panic(Unavailable()) }
 
 func (remote) Delay(engine.Node, engine.Node, time.Duration, time.Duration) error {
 	panic(Unavailable())

@@ -76,6 +76,7 @@ func (p *TestProcess) takeLine(line string) {
 		p.to.Ended(cmp.Or(workload.CutOff(p.cluster), errorOf(m)))
 	case verbFailed:
 		p.hasFailed.Store(true)
+	case verbClose: // Only the parent sends it.
 	}
 }
 
