@@ -4,7 +4,7 @@ package main
 import (
 	"context"
 	"errors"
-	"log"
+	"fmt"
 	"os"
 	"strings"
 
@@ -12,17 +12,21 @@ import (
 )
 
 func main() {
-	brokers := os.Getenv("KAFKA_BOOTSTRAP_SERVERS")
+	if err := run(os.Getenv("KAFKA_BOOTSTRAP_SERVERS")); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run(brokers string) error {
 	if brokers == "" {
-		log.Fatal("set KAFKA_BOOTSTRAP_SERVERS to the addresses of the brokers")
+		return errors.New("set KAFKA_BOOTSTRAP_SERVERS to the addresses of the brokers")
 	}
 	s, err := newShop(strings.Split(brokers, ","))
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
-	if err := errors.Join(s.place("alice", "a book"), s.close()); err != nil {
-		log.Fatal(err)
-	}
+	return errors.Join(s.place("alice", "a book"), s.close())
 }
 
 type shop struct {
@@ -46,6 +50,6 @@ func (s *shop) place(customer, order string) error {
 }
 
 func (s *shop) close() error {
-	s.client.Close()
-	return nil
+	defer s.client.Close()
+	return s.client.Flush(context.Background())
 }
