@@ -49,11 +49,11 @@ func (f *Finding) setRemedy(r advice.Remedy) {
 
 // setRemedyIn sets Remedy and SafeConfigFor. The library is "" if it is unknown.
 func (f *Finding) setRemedyIn(library string, r advice.Remedy) {
-	grounds.Of(f).Steps = r
+	grounds.Of(&f.grounded).Steps = r
 	f.library = library
 	f.Remedy = r.In(library)
 	f.SafeConfigFor = r.SafeConfigFor(library)
 }
 
 // steps returns what Remedy was made from.
-func (f *Finding) steps() advice.Remedy { return grounds.Of(f).Steps }
+func (f *Finding) steps() advice.Remedy { return grounds.Of(&f.grounded).Steps }
