@@ -65,11 +65,13 @@ func (j *judge) situationOf(f Finding) Situation {
 		return atClose
 	case isRefusal:
 		return AtRefusal
-	case j.Accident.Happened || t.Fault != "":
+	case j.hasFault():
 		return inFault
 	}
 	return withoutFault
 }
+
+func (j *judge) hasFault() bool { return j.Accident.Happened || j.Traffic.Fault != "" }
 
 // stepsInTraffic adds the steps that only a producer test can know of.
 func (j *judge) stepsInTraffic(f Finding) advice.Remedy {
@@ -99,7 +101,8 @@ func (j *judge) stepsForUnacknowledged(f Finding) advice.Remedy {
 	isUnsent := f.Steps.Has(advice.Unsent)
 	switch {
 	case j.asksForNoAcks(): // Such a producer has no results to wait for.
-		return advice.Join(advice.AcksAll.Remedy(), others.WithoutSetting(advice.AcksAll))
+		lacksFlush := isUnsent && f.Situation == atClose && !j.hasFault()
+		return advice.Join(advice.AcksAll.Remedy(), advice.EndWithFlush.If(lacksFlush), others.WithoutSetting(advice.AcksAll))
 	case f.Situation == atClose:
 		return advice.Join(advice.EndWithFlush, reportLeftovers, others.Without(advice.OnePartition))
 	case isUnsent && f.Situation == AtRefusal:

@@ -99,3 +99,19 @@ func TestUnsentRecordsOfKafkajsSuggestItsDefect(t *testing.T) {
 		}
 	}
 }
+
+func TestNoAcksDoNotHideAMissingFlush(t *testing.T) {
+	t.Parallel()
+	for fault, want := range map[string]bool{"": true, "brokers restart": false} {
+		f := inTraffic("Java", 1, advised(audit.Lost, advice.Unsent), func(h *History) {
+			h.Audit.Producers = []audit.Total{{Producer: audit.Producer{Acks: 0}}}
+			h.Audit.Findings[0].Producer = &h.Audit.Producers[0].Producer
+			h.Traffic.Fault = fault
+			h.Traffic.ClosesEarly = true
+			h.Traffic.LacksLastRecord = true
+		})[0]
+		if !f.Steps.HasSetting(advice.AcksAll) || f.Steps.Has(advice.EndWithFlush) != want {
+			t.Errorf("with the fault %q, the fix is %q", fault, f.Fix)
+		}
+	}
+}
