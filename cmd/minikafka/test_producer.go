@@ -89,7 +89,7 @@ func (f *testProducerFlags) run(cmd *cobra.Command, o *clientOptions, args []str
 		return err
 	}
 	defer remove() //nolint:errcheck // A later command removes what is left.
-	forPython, err := adapter.PythonEnv(dir)
+	forPython, err := adapter.PythonEnv(args[0], dir)
 	if err != nil {
 		return err
 	}
@@ -142,8 +142,8 @@ func (f *testProducerFlags) prepare(cmd *cobra.Command, o *clientOptions, args [
 	return nil
 }
 
-// host runs an adapter on a fresh cluster. forPython is one more variable of its environment.
-func (f *testProducerFlags) host(env environment, args []string, forPython string) producertest.Host {
+// host runs an adapter on a fresh cluster. forPython is added to its environment.
+func (f *testProducerFlags) host(env environment, args, forPython []string) producertest.Host {
 	return func(stage producertest.Stage, play producertest.Play) error {
 		fresh := clusters{f.test.Cluster, env}
 		stage.Complete(&fresh.options)
@@ -152,7 +152,7 @@ func (f *testProducerFlags) host(env environment, args []string, forPython strin
 		var refusals process.Tail
 		return fresh.with("", &refusals, func(c engine.Cluster, s started, dir string) error {
 			addresses = c.Addrs()
-			code := adapter.NewProducer(args, slices.Concat(os.Environ(), programEnviron(s), bypassProxy(os.Getenv), []string{runDirEnv + "=" + dir, forPython}))
+			code := adapter.NewProducer(args, slices.Concat(os.Environ(), programEnviron(s), bypassProxy(os.Getenv), []string{runDirEnv + "=" + dir}, forPython))
 			defer code.Kill()
 			_, err := play(c, code)
 			return report.WithRefusals(err, refusals.String())

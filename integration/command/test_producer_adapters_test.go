@@ -20,6 +20,14 @@ func TestAdapterIsNotTakenForTheProducer(t *testing.T) {
 		"errors on standard error": {
 			each(`case $line in *failed*) echo "$line" >&2;; *) echo "$line";; esac`), 1, `only in the adapter's log: "order-\d+ failed: .*standard output`,
 		},
+		"accepted losses in the log": {
+			"test-producer --accept lost --only single/write-refused@3 -- sh -c " +
+				`'producer safe | while read -r line; do case $line in *failed*) echo "$line" >&2;; *) echo "$line";; esac; done'`, 0, "PASS",
+		},
+		"a result behind an error": {
+			"test-producer --only single/write-refused@1 -- sh -c " +
+				`'producer safe | while read -r line; do case $line in *failed*) printf %s "$line";; *) echo "$line";; esac; done'`, 1, "only in the adapter's log",
+		},
 		"errors that are dropped": {each(`case $line in *failed*) ;; *) echo "$line";; esac`), 3, "Lost: "},
 		"an unfinished line":      {each(`printf "%05000d" 0; echo "$line"`), 1, `only in the adapter's log: "order-\d+ delivered"`},
 		"results in colour":       {each(`printf "\033[1;31m%s\033[0m\n" "$line"`), 0, "PASS"},
@@ -58,6 +66,15 @@ func TestPythonAdapterShowsItsEnd(t *testing.T) {
 			test + "import asyncio\nasync def place(): await asyncio.Event().wait()\nasync def main(): await place()\nasyncio.run(main())'",
 			3, `a task was in place \(<string>:3\), from main \(<string>:4\)`,
 		},
+		"a default for the path": {
+			`env PYTHONPATH= minikafka test-producer -- sh -c 'echo "${PYTHONPATH:-src}"; exit 1'`, 1, `exited with 1: src\n`,
+		},
+		"the path of the user": {"env PYTHONPATH=src " + test + `import os; exit(os.environ["PYTHONPATH"])'`, 1, `exited with 1: src\n`},
+		"no further module":    {test + `import sys; exit(str("signal" in sys.modules))'`, 1, `exited with 1: False\n`},
+		"an exception of a child": {
+			test + `import subprocess, sys; subprocess.call([sys.executable, "-c", "len(1)"]); exit("bye")'`, 1, "its last line was: bye",
+		},
+		"an exception of a library": {test + `raise type("NameError", (OSError,), {"__module__": "dns"})("kafka")'`, 1, `exited with 1: dns.NameError: kafka`},
 		"a module with our name": {
 			"env PYTHONPATH=" + users + " " + test + `import atexit, sitecustomize; atexit.register(print, "bye"); raise OSError(sitecustomize.name)'`,
 			1, "exited with 1: OSError: the module of the user",

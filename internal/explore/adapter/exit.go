@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -69,13 +70,16 @@ func (e exit) explain(subject string) error {
 	return &ExitError{e.code, text}
 }
 
+// harmlessSignals end no process on Linux or macOS. Among them are SIGCHLD, SIGSTOP and SIGWINCH.
+var harmlessSignals = []syscall.Signal{17, 18, 19, 20, 21, 22, 23, 28}
+
 // signal returns the signal of which the process has died, or 0. A shell passes on that of its child as an exit code.
 func (e exit) signal() syscall.Signal {
 	const bySignal, lastSignal = 128, 31
 	signal := syscall.Signal(e.code - bySignal)
 	// Programs choose the codes of these signals themselves, after they have shut down cleanly.
 	isRequest := signal == syscall.SIGHUP || signal == syscall.SIGINT || signal == syscall.SIGTERM
-	isFromShell := signal > 0 && signal <= lastSignal && !isRequest && runtime.GOOS != "windows"
+	isFromShell := signal > 0 && signal <= lastSignal && !isRequest && !slices.Contains(harmlessSignals, signal) && runtime.GOOS != "windows"
 	if e.isSignaled || isFromShell {
 		return signal
 	}
@@ -90,8 +94,8 @@ func (e exit) cause() (cause, earlier string) {
 	}
 	log := cmp.Or(strings.TrimSpace(noise.ReplaceAllString(e.log, "")), strings.TrimSpace(e.log))
 	last := log[strings.LastIndexByte(log, '\n')+1:]
-	if words := lastWords.FindStringIndex(log); words != nil {
-		return cmp.Or(report.LastCrash(log[:words[1]]), last), ""
+	if all := lastWords.FindAllStringIndex(log, -1); all != nil {
+		return cmp.Or(report.LastCrash(log[:all[len(all)-1][1]]), last), ""
 	}
 	crash := report.LastCrash(log)
 	if crash == last || uncaught.MatchString(crash) {

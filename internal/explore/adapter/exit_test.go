@@ -21,6 +21,7 @@ func TestExitErrorTellsCrashesFromErrors(t *testing.T) {
 		{1, traceback + "TypeError: no text\n%4|1.2|TERMINATE|rdkafka#producer-1| Producer terminating\n", "1: TypeError: no text", true},
 		{1, "TypeError: null\n    at close (a.js:1:1)\n\nNode.js v20.20.2\nnpm error code 1\n", "1: TypeError: null", true},
 		{1, "Exception in thread \"main\" java.lang.NullPointerException\n\tat a.b(A.java:1)\nIOException: logged\n\tat a.c(A.java:2)\n", "NullPointerException", true},
+		{1, "Node.js v20.20.2 starts\nTypeError: null\n    at close (a.js:1:1)\n\nNode.js v20.20.2\n", "1: TypeError: null", true},
 		{1, "no brokers\nexit status 3\n", "1: no brokers", false},
 		{1, "no brokers\nwarning: GOCOVERDIR not set, no coverage data emitted\n", "1: no brokers", false},
 		{1, "signal: killed\n", "signal: killed", true},
@@ -47,12 +48,24 @@ func TestDeathByASignalIsACrash(t *testing.T) {
 		t.Skip("Windows has no signals")
 	}
 	for e, want := range map[exit]bool{
-		{code: 128}: false, {code: 130}: false, {code: 143}: false, {code: 160}: false, {code: 255}: false,
+		{code: 128}: false, {code: 130}: false, {code: 143}: false, {code: 150}: false, {code: 160}: false, {code: 255}: false,
 		{code: 131}: true, {code: 137}: true, {code: 139}: true, {code: 141}: true, {code: 159}: true,
 		{code: 143, isSignaled: true}: true, {code: 162, isSignaled: true}: true,
 	} {
 		if _, isCrash := errors.AsType[*workload.Crash](e.explain("it")); isCrash != want {
 			t.Errorf("%+v: got a crash: %v, want %v", e, isCrash, want)
+		}
+	}
+}
+
+func TestLineOfALogIsNoCrashOfGo(t *testing.T) {
+	t.Parallel()
+	var p TestProcess
+	p.hasArrived.Store(true)
+	const line = "12:00:00 fatal error: no brokers\n"
+	for log, want := range map[string]bool{line: false, line + "\ngoroutine 1 [running]:\n": true} {
+		if _, isCrash := errors.AsType[*workload.Crash](p.explain(exit{code: 2, log: log})); isCrash != want {
+			t.Errorf("%q: got a crash: %v, want %v", log, isCrash, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package adapter
 import (
 	"bytes"
 	"cmp"
+	"regexp"
 	"strings"
 )
 
@@ -34,6 +35,9 @@ func (l *Lines) Write(output []byte) (int, error) {
 
 // Outcome is what follows the name of a record in a line. A result is "delivered" or "failed: REASON".
 type Outcome string
+
+// ResultInLine matches a result of test-producer anywhere in a line, and its id.
+var ResultInLine = regexp.MustCompile(`(order-\d+) (?:delivered|failed).*`)
 
 // Parse splits a line into the name of a record and its outcome.
 func Parse(line string) (record string, o Outcome) {

@@ -101,6 +101,9 @@ func (p *Producer) take(line string, to workload.Listener) {
 		to.Started()
 	case outcome.Delivered() && to.Result(id, nil):
 	case outcome.Failed() && to.Result(id, fmt.Errorf("%.300s", cmp.Or(outcome.Reason(), "no reason"))):
+		if next := ResultInLine.FindString(outcome.Reason()); next != "" { // Two threads have printed at once.
+			_, _ = fmt.Fprintf(&p.log, "%.*s\n", MaxLineBytes, next)
+		}
 	case len(line) > MaxLineBytes:
 		_, _ = fmt.Fprintln(&p.log, line[:MaxLineBytes/2], "...", line[len(line)-MaxLineBytes/2:])
 	default:

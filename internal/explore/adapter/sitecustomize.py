@@ -12,7 +12,9 @@ def name_uncaught_exception() -> None:
     """Print the exception that has ended the program. In a log, it looks like one that was handled."""
     error = getattr(sys, "last_value", None)
     if error is not None:
-        summary = f"{type(error).__name__}: {error}".splitlines()[0].rstrip(": ")
+        kind = type(error)
+        module = "" if kind.__module__ in ("builtins", "__main__") else f"{kind.__module__}."
+        summary = f"{module}{kind.__qualname__}: {error}".splitlines()[0].rstrip(": ")
         write(f"\nminikafka: uncaught {summary}\n")
 
 
@@ -37,10 +39,18 @@ def write(text: str) -> None:
     os.write(2, text.encode(errors="replace"))
 
 
-def import_hidden_module() -> None:
-    """Import the sitecustomize that Python would have found without this one."""
+def restore_paths() -> None:
+    """Let the program and its children find the modules that they would find without this one."""
     here = os.path.dirname(__file__)
     sys.path[:] = [path for path in sys.path if path != here]
+    users = [path for path in os.environ.pop("PYTHONPATH").split(os.pathsep) if os.path.abspath(path) != here]
+    if users:
+        os.environ["PYTHONPATH"] = os.pathsep.join(users)
+    del sys.modules["signal"]  # The program may have a module of that name.
+
+
+def import_hidden_module() -> None:
+    """Import the sitecustomize that Python would have found without this one."""
     this = sys.modules.pop(__name__)
     try:
         importlib.import_module(__name__)
@@ -54,4 +64,5 @@ atexit.register(name_uncaught_exception)
 faulthandler.disable()  # It passes a signal on to the handler that it finds when it is enabled.
 signal.signal(signal.SIGABRT, print_tasks)
 faulthandler.enable()
+restore_paths()
 import_hidden_module()

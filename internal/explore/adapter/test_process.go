@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"regexp"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -116,7 +117,8 @@ func (p *TestProcess) explain(e exit) error {
 			"With Processes, each run repeats TestMain and the test up to that call, so give the test the same name each time, and use no fixed port or file there.")
 	}
 	const codeOfPanic = 2
-	if all := goCrash.FindAllStringSubmatchIndex(e.log, -1); e.code == codeOfPanic && all != nil {
+	isFromRuntime := e.code == codeOfPanic && strings.Contains(e.log, "\ngoroutine ")
+	if all := goCrash.FindAllStringSubmatchIndex(e.log, -1); isFromRuntime && all != nil {
 		last := all[len(all)-1]
 		return &workload.Crash{Message: e.log[last[2]:last[3]], Stack: places.OfCrash(e.log[last[3]:])}
 	}

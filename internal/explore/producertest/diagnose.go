@@ -2,12 +2,12 @@ package producertest
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/base/english"
+	"github.com/minikafka/minikafka/internal/explore/adapter"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
@@ -28,7 +28,7 @@ func (x *tester) diagnose(j *job, result *run.Result) error {
 	case result.Report.Fails() && isShortOfFiles():
 		problem = "the test ran out of open files in the run " + j.name()
 		remedy = x.allowMoreFiles()
-	case unread != "":
+	case result.Report.Fails() && unread != "":
 		problem = fmt.Sprintf("in the run %s, a result is only in the adapter's log: %.200q", j.name(), unread)
 		remedy = `Print "ID delivered" and "ID failed: REASON" to standard output, each with one write and on a line of its own.`
 	case isHealthy && result.Report.Outcome == judge.NotStaged:
@@ -58,9 +58,6 @@ func (x *tester) diagnoseUnconnected(j *job) (problem string) {
 	return ""
 }
 
-// resultInLog matches a result anywhere in a line, and its id.
-var resultInLog = regexp.MustCompile(`(order-\d+) (?:delivered|failed).*`)
-
 // unreadResult returns a missing result that an adapter has printed to standard error or inside another line, or "". It does not
 // count as a result, because code that only logs its errors may print the same.
 func (x *tester) unreadResult(o *workload.Outcome) string {
@@ -68,7 +65,7 @@ func (x *tester) unreadResult(o *workload.Outcome) string {
 		return ""
 	}
 	logged := map[string]string{}
-	for _, match := range resultInLog.FindAllStringSubmatch(o.Output, -1) {
+	for _, match := range adapter.ResultInLine.FindAllStringSubmatch(o.Output, -1) {
 		logged[match[1]] = match[0]
 	}
 	for _, id := range o.Unreported {
