@@ -19,10 +19,9 @@ type Pending struct {
 	// outcome.
 	duplicates []*Pending
 	// The fields below are written before the channel that announces them is closed.
-	leader    *Replica // that has stored the batch
-	appended  Appended
-	storedErr error
-	finalErr  error
+	leader   *Replica // that has stored the batch; nil if none has
+	appended Appended
+	finalErr error
 }
 
 // Appended describes the outcome of an append.
@@ -58,8 +57,11 @@ func (p *Pending) Result() (Appended, error) {
 	if !notify.Closed(p.stored) {
 		return notAppended, ErrTimedOut
 	}
-	if p.acks != -1 || p.storedErr != nil {
-		return p.appended, p.storedErr
+	if p.leader == nil {
+		return p.appended, p.finalErr
+	}
+	if p.acks != -1 {
+		return p.appended, nil
 	}
 	if !p.isFinished() {
 		return p.appended, ErrTimedOut
@@ -87,9 +89,9 @@ func (p *Pending) finish(err error) {
 // fail ends an append that was never stored, and its duplicates.
 func (p *Pending) fail(err error) {
 	for _, q := range append(p.duplicates, p) {
-		q.storedErr = err
+		q.finalErr = err
 		close(q.stored)
-		q.finish(err)
+		close(q.committed)
 	}
 }
 

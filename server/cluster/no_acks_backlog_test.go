@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"runtime"
 	"strings"
@@ -61,14 +62,35 @@ func keepSending(t testing.TB, client *rawclient.Conn, q kmsg.Request) {
 	})
 }
 
-// The clock stands still here, because the producer and the broker never both wait.
+// refillingLog sends a further request for each Produce request that it logs, so that the broker never catches up.
+type refillingLog struct {
+	slog.Handler
+	send func()
+}
+
+func (*refillingLog) Enabled(context.Context, slog.Level) bool { return true }
+func (l *refillingLog) WithAttrs([]slog.Attr) slog.Handler     { return l }
+
+func (l *refillingLog) Handle(_ context.Context, r slog.Record) error {
+	for a := range r.Attrs {
+		if a.Value.String() == "Produce" {
+			l.send()
+		}
+	}
+	return nil
+}
+
+// The clock stands still here, because the broker never waits.
 func TestLookingInsideReturnsBesideAFloodInABubble(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c, client := startBacklog(t)
+		refill := &refillingLog{Handler: slog.DiscardHandler}
+		c, client := startBacklog(t, minikafka.Logger(slog.New(refill)))
+		metric := withoutAcks("metrics", 1000)
+		frame := client.Frame(metric)
+		refill.send = func() { _ = client.Write(frame) } // It fails when the test has ended.
 		const sent = 100
-		sendCopies(t, client, withoutAcks("metrics", 1000), sent)
-		keepSending(t, client, withoutAcks("metrics", 1000))
+		sendCopies(t, client, metric, sent)
 		if got := len(c.Records("metrics")); got < sent {
 			t.Errorf("Records shows %d of the first %d records", got, sent)
 		}

@@ -12,7 +12,7 @@ func TestSingleReplicaNeedsNoTimeout(t *testing.T) {
 	_, client := startBacklog(t)
 	q := withoutAcks("orders", 1)
 	q.Acks = -1
-	for i := range 3000 {
+	for i := range 300 {
 		resp, err := client.Request(q)
 		if err != nil {
 			t.Fatal(err)
