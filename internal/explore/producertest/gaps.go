@@ -107,7 +107,7 @@ func (x *tester) gaps() (gaps []report.Gap) {
 	made, _ := split(x.jobs, func(j *job) bool { return j.lack() == lack{} })
 	for _, jobs := range groupBy(made, (*job).shortfall) {
 		l := jobs[0].shortfall()
-		gaps = append(gaps, report.Gap{What: "whole of the " + runsInWords(jobs), Why: l.why, Remedy: x.remedy(l), NeverFails: true})
+		gaps = append(gaps, report.Gap{What: "later steps of the " + runsInWords(jobs), Why: l.why, Remedy: x.remedy(l), NeverFails: true})
 	}
 	for _, j := range x.jobs {
 		for _, gap := range x.gapsOf(j) {

@@ -1,13 +1,16 @@
 package producertest_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -118,17 +121,52 @@ func refusesBeyond(queue int64) habit {
 	}
 }
 
-// limitsItsRate allows a burst of five calls, and then one in a second.
+// limitsItsRate allows a burst of 20 records, and then one in 2 s.
 func limitsItsRate(s *shop) {
 	begun := time.Now()
+	taken := 0
+	s.send = func(records []workload.Record) {
+		free := min(len(records), 20+int(time.Since(begun).Seconds()/2)-taken)
+		taken += free
+		s.produce(records[:free])
+		s.answer(records[free:], errShop)
+	}
+}
+
+// failsEveryOtherCallLate has a dead client, which fails a record only after its timeout.
+func failsEveryOtherCallLate(s *shop) {
+	var late sync.WaitGroup
 	calls := 0
-	s.failsWhile(func() bool {
-		if calls >= 5+int(time.Since(begun).Seconds()) {
-			return true
+	s.send = func(records []workload.Record) {
+		if calls++; calls < 4 || calls%2 == 1 {
+			s.produce(records)
+			return
 		}
-		calls++
-		return false
+		late.Go(func() {
+			time.Sleep(30 * time.Second)
+			s.answer(records, errShop)
+		})
+	}
+	s.close = func() error {
+		late.Wait()
+		return s.client.Flush(s.ctx)
+	}
+}
+
+func TestFailuresAreNamedIfTimeEndsBeforeTheVerdict(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, hasPool(2, time.Hour), only("after-refusal/write-refused@2/6"), endsWithin(time.Minute))
+	mustSay(t, r, "but later sends failed", errShop.Error(), "Not tested: the later steps")
+}
+
+func TestSkipCoversOptionalRunsWithTheSameFault(t *testing.T) {
+	t.Parallel()
+	others := slices.DeleteFunc(lists.Map(workload.Table, func(w *workload.Workload) string { return w.Name }), func(name string) bool {
+		return slices.Contains([]string{"first", "after-refusal", "silent-lookup", "steady"}, name)
 	})
+	r := testShop(t, keepsItsError, skip(others...), skip("after-refusal/write-refused@2", "crash-before-replication"))
+	mustSay(t, r, "PASS, after 1 of")
+	mustFind(t, testShop(t, keepsItsError, skip("after-refusal/write-refused@2"), only("after-refusal/write-refused@3/6")), "unrecovered")
 }
 
 func TestCodeMustStayRecovered(t *testing.T) {
@@ -140,7 +178,8 @@ func TestCodeMustStayRecovered(t *testing.T) {
 		recovers bool
 	}{
 		"one of two clients is dead":    {hasPool(2, time.Hour), refusal, false},
-		"one of ten clients is dead":    {hasPool(10, time.Hour), refusal, false},
+		"one of 32 clients is dead":     {hasPool(32, time.Hour), refusal, false},
+		"a dead client fails late":      {failsEveryOtherCallLate, refusal, false},
 		"a client returns after 70 s":   {hasPool(2, 70*time.Second), refusal, false},
 		"a client returns after 55 s":   {hasPool(2, 55*time.Second), refusal, true},
 		"three of four sends fail":      {failsThreeOfFourAfter(20), "long-life/healthy/30", false},
@@ -253,7 +292,7 @@ func TestOptionalRunsFailNoTestForLackOfTime(t *testing.T) {
 	mustPass(t, testShop(t, takes(100*time.Millisecond), endsWithin(27*time.Second), skip("large-calls", "growing/calls")))
 	r := testShop(t, takes(100*time.Millisecond), endsWithin(54*time.Second), skip("large-calls", "single"), failOnUntested)
 	mustPass(t, r)
-	mustSay(t, r, "Not tested: the runs silent-lookup/start, silent-lookup/failover, because the -timeout")
+	mustSay(t, r, "Not tested: the runs silent-lookup/start, silent-lookup/failover", "because the -timeout")
 }
 
 func TestSlowCodeRecoversBeforeTheDeadline(t *testing.T) {
@@ -267,5 +306,7 @@ func TestTenRulesComeFirstIfRunsMustWait(t *testing.T) {
 	t.Parallel()
 	r := testShop(t, sendsOneASecond, endsWithin(4*time.Minute), func(t *producertest.Test) { t.Parallel = 1 })
 	mustPass(t, r)
-	mustSay(t, r, "Raise the -timeout of go test to 26m or more.")
+	if !regexp.MustCompile(`Raise the -timeout of go test to \d\dm or more`).MatchString(r.String()) {
+		t.Errorf("want advice for ten minutes or more:\n%s", r)
+	}
 }

@@ -81,7 +81,7 @@ func (j *job) scenario(topic string) (s scenario.Scenario) {
 		s.Accident, _ = scenario.Named(kind) // TestTable checks the names.
 		s.Point = scenario.Point{Target: watch.WholeTopic(topic), Nth: cmp.Or(nth, j.volume/2+2)}
 		if j.Workload == workload.Commits {
-			s.Point.Target = accident.Target{Request: "EndTxn"}
+			s.Target = accident.Target{Request: "EndTxn"}
 		}
 	}
 	return s
@@ -101,6 +101,22 @@ func allJobs() (all []*job) {
 
 func (t *Test) isChosen(j *job) bool {
 	return len(t.Only) == 0 || slices.ContainsFunc(t.Only, j.isNamed)
+}
+
+// skippedWith has, for an optional run, the accidents and runs with the same fault. A test that skips one of those has said
+// that its code need not cope with it.
+var skippedWith = map[string][]string{
+	"after-refusal/write-refused@3": {"after-refusal/write-refused@2"},
+	"silent-lookup/start":           {"late-brokers", "late-brokers/down", "down"},
+	"silent-lookup/failover":        {"long-outage", "long-outage/down", "down"},
+	"steady/restarts":               {"crash-before-replication", "leader-moves"},
+	"steady/crashes":                {"crash-before-replication", "crash-before-answer"},
+	"steady/pauses":                 {"crash-before-replication", "pause"},
+}
+
+func (t *Test) isSkipped(j *job) bool {
+	hasSameFault := func(name string) bool { return slices.Contains(skippedWith[j.name()], name) }
+	return slices.ContainsFunc(t.Skip, j.isNamed) || (len(t.Only) == 0 && slices.ContainsFunc(t.Skip, hasSameFault))
 }
 
 // applicable leaves out the runs for transactions, unless the first run has seen one.
@@ -125,7 +141,7 @@ func (t *Test) plan() ([]*job, error) {
 				name, strings.Join(workloads, ", "))
 		}
 	}
-	chosen := lists.Filter(all, func(j *job) bool { return t.isChosen(j) && !slices.ContainsFunc(t.Skip, j.isNamed) })
+	chosen := lists.Filter(all, func(j *job) bool { return t.isChosen(j) && !t.isSkipped(j) })
 	if len(chosen) == 0 {
 		return nil, errors.New("no run is left to make: skip fewer")
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/base/notify"
@@ -24,12 +23,16 @@ func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 		return nil
 	}
 	err := x.play(ctx, j, spec, onStart)
-	if err == nil && j.ended != nil && j.ended.Outcome == judge.NotStaged {
+	if err == nil && j.ended != nil && j.ended.Outcome == judge.NotStaged && x.mayRepeat(j) {
 		spec.Variant = "/again"
 		err = x.play(ctx, j, spec, onStart)
 	}
 	if err != nil || !x.hasGivenUp(j, spec) {
 		return err
+	}
+	if !x.mayRepeat(j) {
+		j.outcome.Missed = workload.ErrNoTime
+		return nil
 	}
 	lenient := *j
 	err = x.play(ctx, &lenient, spec.Lenient(), onStart)
@@ -38,6 +41,8 @@ func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 	}
 	return err
 }
+
+func (x *tester) mayRepeat(j *job) bool { return !j.isOptional || x.hasLeft(x.timeFor(j)) }
 
 // hasGivenUp reports whether a run has passed only because the user accepts undelivered records. It has then not shown what
 // happens when a retry succeeds.
@@ -67,7 +72,7 @@ func (x *tester) spec(j *job) run.Spec {
 func (x *tester) obstacle(j *job, spec run.Spec) lack {
 	switch {
 	case spec.First:
-	case !x.Deadline.IsZero() && time.Until(x.Deadline) < x.timeFor(j):
+	case !x.hasLeft(x.timeFor(j)):
 		return noTime
 	case spec.Faultless():
 	case slices.Contains(x.first.Unsupported, spec.Scenario.Accident.Name):
@@ -113,7 +118,7 @@ func (x *tester) setup(j *job, armed *run.Run, code workload.Code, onStart func(
 	return workload.Setup{
 		Workload: j.Workload, Word: j.word, Volume: j.volume, IsVolumeChosen: j.isVolumeChosen, Number: j.number,
 		Cluster: armed.Cluster, Topic: x.Topic, Partitions: x.partitionsIn(j), Accident: a, Trace: armed.Watch.Trace,
-		Code: code, Pace: x.pace, Patience: x.Timeout, OnStart: onStart,
+		Code: code, Pace: x.pace, Patience: x.Timeout, IsHurried: x.isHurried, OnStart: onStart,
 		OnlyLogsErrors: slices.Contains(x.Skip, string(accident.WriteRefused)),
 	}
 }

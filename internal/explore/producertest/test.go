@@ -67,6 +67,8 @@ type tester struct {
 	baseline *scenario.Baseline
 	first    run.Result
 	pace     workload.Pace
+	// isHurried is set with the pace, if the runs may not all fit before the Deadline.
+	isHurried bool
 	// starting has a place for each start that may be under way. If all began at once, they would use up each other's timeouts.
 	starting chan struct{}
 
@@ -147,6 +149,7 @@ func (x *tester) runPhases(ctx context.Context) error {
 			j.volume = j.Volume(x.pace)
 		}
 	}
+	x.isHurried = !x.hasLeft(x.timeForAll())
 	return x.runAll(ctx, x.inOrder(others))
 }
 
@@ -175,7 +178,7 @@ func (x *tester) runAll(ctx context.Context, jobs []*job) error {
 	var failure error
 	var failed sync.Once
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, min(x.Parallel, runsThatFit()))
+	slots := make(chan struct{}, x.slots())
 	for _, j := range jobs {
 		slots <- struct{}{}
 		x.starting <- struct{}{}

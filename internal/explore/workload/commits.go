@@ -37,7 +37,7 @@ func (r *Run) disturbCommit(f faults.Fault) {
 	r.awaitFor(f.DelayAnswer, r.ended)
 	r.close() // Some code commits only then.
 	if hits := commit.end(); hits == 0 {
-		r.missed = ErrNoCommit
+		r.miss(ErrNoCommit)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 const silence = 45 * time.Second
 
 func silentLookup(r *Run) {
-	r.fault = fmt.Sprint("one Metadata request gets no response for up to ", silence)
+	r.fault = fmt.Sprint("the next Metadata request gets no response for up to ", silence)
 	if r.Word == "failover" {
 		r.fault = "the leader crashes and returns, and " + r.fault
 		r.warmUp(key)
@@ -52,7 +52,7 @@ func (r *Run) sendInSilence(cause func()) {
 	r.demand = anyResult
 	// Other code needs no look-up, because a response has named the new leader.
 	if hits := lookup.end(); hits == 0 && r.pace.Lags {
-		r.missed = ErrHeldBack
+		r.miss(ErrHeldBack)
 	}
 }
 

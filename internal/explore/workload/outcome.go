@@ -49,7 +49,7 @@ var (
 
 // outcome sums up a run that has ended. The calls of Sent are in the order of the sends.
 func (r *Run) outcome() (Outcome, []sent.Call) {
-	o := Outcome{Pace: r.pace, Note: r.note, Gaps: r.gaps, Missed: r.missed, Volume: r.Volume}
+	o := Outcome{Pace: r.pace, Note: r.note, NotedError: r.notedError, Gaps: r.gaps, Missed: r.missed, Volume: r.Volume}
 	o.Topic = r.Topic
 	o.Fault = r.fault
 	o.RefusesCommit = r.refusesCommit

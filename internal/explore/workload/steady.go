@@ -64,9 +64,11 @@ func steady(r *Run) {
 	if hits := slow.end(); err == nil && hits == 0 {
 		err = ErrHeldBack
 	}
-	r.missed = err
+	r.miss(err)
 	r.settle(pending)
-	r.mustRecover("after several changes of leaders")
+	if err == nil { // Otherwise the cluster may not be healthy.
+		r.mustRecover("after several changes of leaders")
+	}
 }
 
 // keepSending makes calls until done is closed, and returns the records that may not be settled. It pauses while those

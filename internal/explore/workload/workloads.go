@@ -61,7 +61,7 @@ func connectionReset(r *Run) {
 	unread := r.send(1)
 	r.sleep(2 * time.Second) // No broker can tell when a request has reached a socket that nobody reads.
 	if r.pace.Lags {
-		r.missed = ErrHeldBack
+		r.miss(ErrHeldBack)
 	}
 	reset()
 	r.settle(unread)
