@@ -89,6 +89,16 @@ func TestReplayMakesOneRun(t *testing.T) {
 	expect(t, "ignored errors", []string{"-test.run=" + replay[1]}, false, row, "after 2 of", "seconds  broker 0")
 }
 
+func TestOnlyVerboseListsEachFailedRun(t *testing.T) {
+	t.Parallel()
+	for flag, want := range map[string]int{"-test.v=false": 1, "-test.v": 2} {
+		out := expect(t, "ignored errors", []string{"-test.run=TestShop/single/write-refused", flag}, false, "FAIL: 1 finding")
+		if got := strings.Count(out, "--- FAIL: TestShop/"); got != want {
+			t.Errorf("with %s, %d runs are listed, want %d:\n%s", flag, got, want, out)
+		}
+	}
+}
+
 func TestEndsBeforeTheTimeout(t *testing.T) {
 	t.Parallel()
 	out := expect(t, "waiting", []string{"-test.timeout=20s"}, false, "could not tell: .*-timeout")

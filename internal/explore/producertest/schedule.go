@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/workload"
 )
 
@@ -16,10 +17,10 @@ import (
 // slots returns the number of runs at a time.
 func (x *tester) slots() int { return min(x.Parallel, runsThatFit()) }
 
-// hasFewSlots reports whether the runs with a long outage would take them all.
-func (x *tester) hasFewSlots() bool {
+// favoursTenRules reports whether the runs with a long outage would take all slots, although a pass does not need them.
+func (x *tester) favoursTenRules() bool {
 	long, _ := split(x.jobs, func(j *job) bool { return j.Lasts > 0 && !j.isOptional })
-	return x.slots() <= len(long)
+	return x.slots() <= len(long) && !slices.Contains(x.FailOn, judge.Untested)
 }
 
 // inOrder returns some runs in the order in which they begin. Those that wait longest come first, unless the runs of the ten rules
@@ -30,7 +31,7 @@ func (x *tester) inOrder(jobs []*job) []*job {
 	single, others := split(others, func(j *job) bool { return j.Workload == workload.Single })
 	slices.SortStableFunc(long, func(a, b *job) int { return cmp.Compare(b.Lasts, a.Lasts) })
 	slices.SortStableFunc(others, func(a, b *job) int { return b.volume - a.volume })
-	if x.hasFewSlots() {
+	if x.favoursTenRules() {
 		return slices.Concat(single, long, others, last)
 	}
 	return slices.Concat(long, single, others, last)
@@ -47,7 +48,7 @@ func (x *tester) timeFor(j *job) time.Duration {
 	switch {
 	case j.isOptional:
 		needed += aroundOutage + rounds*x.pace.Round
-	case x.hasFewSlots() && !x.isRequired(j):
+	case x.favoursTenRules() && !x.isRequired(j):
 		needed += rounds * x.pace.Round
 	}
 	return needed
