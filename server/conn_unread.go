@@ -35,11 +35,8 @@ const (
 	closedWithin = 30 * time.Second
 	// noticeFaultsWithin is how soon a wait notices a pause, a bad disk, or a client that has stopped reading.
 	noticeFaultsWithin = 2 * time.Millisecond
-	// A connection is about other topics after this many requests or bytes in a row without a record for the wanted ones.
+	// A connection is about other topics after this many requests in a row without a record for the wanted ones.
 	mostOtherRequests = 32
-	mostOtherBytes    = 4 << 20
-	// busyQueue is the length of a client's queue above which it may be waiting to write more.
-	busyQueue = 128 << 10
 )
 
 // unreadWait is a wait for the requests that a client had written to its connection at some moment.
@@ -123,16 +120,18 @@ func (w *unreadWait) isHandled() bool {
 	return c.socket.CaughtUp() && consumed >= c.socket.Sent().Bytes // The first count can be too high.
 }
 
-// isBusyElsewhere reports whether the client keeps sending, but nothing for the topics.
+// isBusyElsewhere reports whether the client sends as fast as the broker reads, but nothing for the topics. A burst that
+// has ended does not count, because the awaited record may be behind it.
 func (w *unreadWait) isBusyElsewhere() bool {
 	c := w.conn
 	c.mu.Lock()
-	isElsewhere := w.otherRequests > mostOtherRequests || w.otherBytes > mostOtherBytes
+	requests, bytes := w.otherRequests, w.otherBytes
 	c.mu.Unlock()
-	if !isElsewhere || w.sent.Closed {
+	if requests <= mostOtherRequests || w.sent.Closed {
 		return false
 	}
-	return w.sent.Queued > busyQueue || c.socket.Arrived() > w.sent.Bytes
+	hasRefilledHalf := c.socket.Arrived()-w.sent.Bytes > int64(bytes/2)
+	return hasRefilledHalf || c.socket.Sent().BackedUp
 }
 
 // isHeldUp reports whether the connection's requests wait for more than the broker's own work.

@@ -55,14 +55,22 @@ func (c *Conn) Arrived() int64 {
 
 // Sent is what a client has done with its end of a connection.
 type Sent struct {
-	// Bytes is at least the number of bytes that the client has written, and Queued is the part that TCP still has on its side.
-	Bytes, Queued int64
+	// Bytes is at least the number of bytes that the client has written.
+	Bytes int64
+	// BackedUp is set if TCP has queued so much on the client's side that the client may be waiting to write more.
+	BackedUp bool
 	// Closed is set if the client has closed its end. TCP delivers that news only after the queued bytes.
 	Closed bool
 }
 
-// usualSendBuffer is the most that Linux and macOS queue for a socket by default.
-const usualSendBuffer = 4 << 20
+const (
+	// usualSendBuffer is the most that Linux and macOS queue for a socket by default.
+	usualSendBuffer = 4 << 20
+	// backedUpQueue is a little less than Linux keeps queued by default while it blocks a local writer.
+	backedUpQueue = 1536 << 10
+	// smallReceiveBuffer is how much must be unread before a client's queue begins to fill.
+	smallReceiveBuffer = 64 << 10
+)
 
 // Sent returns what the client has sent so far. If the system does not show the client's socket, its queue counts as full
 // until the reader has run out of bytes.
@@ -73,13 +81,13 @@ func (c *Conn) Sent() Sent {
 	acknowledge(c.Conn)
 	// The queue comes first, so that bytes which arrive meanwhile are not missed.
 	queued, closed, isKnown := queueOfPeer(c.Conn)
-	if !isKnown {
-		closed = c.HungUp()
-		if !c.CaughtUp() {
-			queued = usualSendBuffer
-		}
+	if isKnown {
+		return Sent{Bytes: c.Arrived() + queued, BackedUp: queued > backedUpQueue, Closed: closed}
 	}
-	return Sent{Bytes: c.Arrived() + queued, Queued: queued, Closed: closed}
+	if !c.CaughtUp() {
+		queued = usualSendBuffer
+	}
+	return Sent{Bytes: c.Arrived() + queued, BackedUp: unread(c.Conn) >= smallReceiveBuffer, Closed: c.HungUp()}
 }
 
 // CaughtUp reports whether the reader has finished with all that has arrived.

@@ -51,7 +51,7 @@ func TestSentIncludesTheQueueOfTheClient(t *testing.T) {
 				t.Errorf("a new connection has sent %+v", sent)
 			}
 			written := fillBuffers(t, client)
-			if sent := server.Sent(); sent.Bytes < written || sent.Queued > written || sent.Closed {
+			if sent := server.Sent(); sent.Bytes < written || sent.Bytes > 2*written || sent.Closed {
 				t.Errorf("got %+v after %d bytes", sent, written)
 			}
 			_ = client.Close()
@@ -74,8 +74,14 @@ func TestSentAssumesAFullQueueOfADistantClient(t *testing.T) {
 	if sent := server.Sent(); sent != (Sent{}) {
 		t.Errorf("a new connection has sent %+v", sent)
 	}
+	if _, err := client.Write(make([]byte, 1000)); err != nil {
+		t.Fatal(err)
+	}
+	if sent := server.Sent(); sent.BackedUp {
+		t.Errorf("got %+v after a small write", sent)
+	}
 	fillBuffers(t, client)
-	if sent := server.Sent(); sent.Queued != usualSendBuffer {
+	if sent := server.Sent(); sent.Bytes <= usualSendBuffer {
 		t.Errorf("got %+v", sent)
 	}
 }

@@ -1,0 +1,55 @@
+package cluster_test
+
+import (
+	"log/slog"
+	"runtime"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
+)
+
+func TestLookingInsideShowsARecordBehindABurst(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows what a client has written")
+	}
+	c, client := startBacklog(t)
+	sendCopies(t, client, withoutAcks("metrics", 10_000), 100)
+	sendCopies(t, client, withoutAcks("orders", 1), 1)
+	if got := len(c.Records("orders")); got != 1 {
+		t.Errorf("Records shows %d records, want 1", got)
+	}
+}
+
+func TestLookingInsideDoesNotTakeATrickleForAFlood(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, client := startBacklog(t, minikafka.Logger(slog.New(slowProduceLog{slog.DiscardHandler})))
+		metric := withoutAcks("metrics", 1000)
+		sendCopies(t, client, metric, 100)
+		sendCopies(t, client, withoutAcks("orders", 1), 1)
+		time.AfterFunc(time.Millisecond, func() { sendCopies(t, client, metric, 10) })
+		if got := len(c.Records("orders")); got != 1 {
+			t.Errorf("Records shows %d records, want 1", got)
+		}
+		c.Records("metrics") // The slow log must not sleep while the cluster closes.
+	})
+}
+
+// A timer would never fire in a bubble that also has a busy producer.
+func TestLookingInsideNeedsNoTimerWhenResponsesPileUp(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, client := startBacklog(t, minikafka.Topic("wide", 100))
+		sendCopies(t, client, &kmsg.MetadataRequest{Version: 8}, 150) // The broker gets them in one read.
+		began := time.Now()
+		c.Records("orders")
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("Records has waited for %v", waited)
+		}
+	})
+}
