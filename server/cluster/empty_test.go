@@ -32,3 +32,19 @@ func TestEmptyTopicLeavesNothingAboveTheHighWatermark(t *testing.T) {
 		}
 	})
 }
+
+// Polling would hang in a bubble whose clock stands still, because a producer is busy.
+func TestEmptyTopicNoticesReplicationWithoutPolling(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+		release := c.HoldReplication("orders", 0)
+		c.Leader("orders", 0).Produce("orders", 0, minikafka.Values("a pen")...)
+		time.AfterFunc(time.Millisecond, release)
+		began := time.Now()
+		c.EmptyTopic("orders")
+		if waited := time.Since(began); waited >= 50*time.Millisecond {
+			t.Errorf("EmptyTopic has waited for %v", waited)
+		}
+	})
+}

@@ -79,7 +79,7 @@ func settledPartitions(ctx context.Context, c engine.Cluster, topic string) (int
 	}
 	for partition := range int32(partitions) {
 		if err := awaitHighWatermark(ctx, stage, topic, partition); err != nil {
-			return 0, stage.WithState(err)
+			return 0, err
 		}
 	}
 	return partitions, nil
@@ -88,7 +88,7 @@ func settledPartitions(ctx context.Context, c engine.Cluster, topic string) (int
 // awaitHighWatermark waits until Kafka's rules allow deleting all records that a partition has now.
 func awaitHighWatermark(ctx context.Context, stage *backstage.Stage, topic string, partition int32) error {
 	end := int64(math.MaxInt64)
-	return stage.AskUntil(ctx, fmt.Sprintf("the replication of partition %d", partition), func() error {
+	return stage.Until(ctx, fmt.Sprintf("the replication of partition %d", partition), func() error {
 		l, err := stage.LeaderLog(ctx, topic, partition)
 		if err != nil {
 			return err
