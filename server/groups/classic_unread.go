@@ -48,6 +48,9 @@ func (s *Shard) reviewAssignment(g *classicGroup) {
 
 // warnOfDeletedCommit is for clients such as sarama, which compare a committed offset with the log, and never fetch from a deleted one.
 func (s *Shard) warnOfDeletedCommit(g *classicGroup, m *classicMember, p topicPartition) {
+	if !g.in(stateCompleting) {
+		return // The group has only been loaded, so its members keep their positions.
+	}
 	c, isCommitted := s.offsets.groups.at(timeline.Latest, g.groupID, p)
 	if !isCommitted || c.offset < 0 {
 		return

@@ -136,3 +136,19 @@ func TestDeletedOffset(t *testing.T) {
 		})
 	}
 }
+
+// A running consumer can be ahead of its commit, for example by the marker of a transaction.
+func TestNewCoordinatorIgnoresTheCommitOfARunningConsumer(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		s.Produce("orders", 0, minikafka.Values("a book", "a pen")...)
+		s.MoveCoordinator("readers", 0)
+		s.ask(&kmsg.OffsetCommitRequest{Version: 7, Group: "readers", Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
+			Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1}},
+		}}})
+		subscribe(s, "", "orders", assignmentOf("orders", 0))
+		s.EmptyTopic("orders")
+		s.MoveCoordinator("readers", 1)
+		s.Group("readers")
+		s.want("")
+	}, minikafka.Brokers(3))
+}
