@@ -25,3 +25,18 @@ func TestDeclinedRunsHideNoLackOfTime(t *testing.T) {
 		}
 	}
 }
+
+func TestDeclinedRunsHideNoExtraThatWasLeftOut(t *testing.T) {
+	t.Parallel()
+	e := explored("orders")
+	e.plan.Scenarios = e.plan.Series
+	for _, s := range e.plan.Series[:2] {
+		notRun(s.Accident.Name, "orders")(e)
+	}
+	e.declined = e.plan.Series[:1]
+	e.plan.Extras = e.plan.Series[1:2]
+	e.IsChosen = func(string) bool { return true }
+	if got := linesOf(e.furtherGaps()); !matches(got, "extra accidents of 1 of the .* the time was up") {
+		t.Errorf("got %q", got)
+	}
+}
