@@ -165,7 +165,7 @@ func (x *tester) gapOfVolume(j *job) report.Gap {
 	}
 	return report.Gap{
 		What: fmt.Sprintf("behaviour after more than %d sends", j.volume), Why: why,
-		Remedy: fmt.Sprintf("To send more, run only %s/%d.", j.name(), more), NeverFails: true,
+		Remedy: fmt.Sprintf("To make %d sends, run: %s", more, x.Replay(fmt.Sprint(j.name(), "/", more))), NeverFails: true,
 	}
 }
 

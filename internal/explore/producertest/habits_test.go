@@ -159,12 +159,15 @@ func TestFailuresAreNamedIfTimeEndsBeforeTheVerdict(t *testing.T) {
 	mustSay(t, r, "but later sends failed", errShop.Error(), "Not tested: the later steps")
 }
 
+// skipAllBut leaves a test that the user has not limited with Only.
+func skipAllBut(workloads ...string) change {
+	all := lists.Map(workload.Table[1:], func(w *workload.Workload) string { return w.Name })
+	return skip(slices.DeleteFunc(all, func(name string) bool { return slices.Contains(workloads, name) })...)
+}
+
 func TestSkipCoversOptionalRunsWithTheSameFault(t *testing.T) {
 	t.Parallel()
-	others := slices.DeleteFunc(lists.Map(workload.Table, func(w *workload.Workload) string { return w.Name }), func(name string) bool {
-		return slices.Contains([]string{"first", "after-refusal", "silent-lookup", "steady"}, name)
-	})
-	r := testShop(t, keepsItsError, skip(others...), skip("after-refusal/write-refused@2", "crash-before-replication"))
+	r := testShop(t, keepsItsError, skipAllBut("after-refusal", "silent-lookup", "steady"), skip("after-refusal/write-refused@2", "crash-before-replication"))
 	mustSay(t, r, "PASS, after 1 of")
 	mustFind(t, testShop(t, keepsItsError, skip("after-refusal/write-refused@2"), only("after-refusal/write-refused@3/6")), "unrecovered")
 }
@@ -293,6 +296,11 @@ func TestOptionalRunsFailNoTestForLackOfTime(t *testing.T) {
 	r := testShop(t, takes(100*time.Millisecond), endsWithin(54*time.Second), skip("large-calls", "single"), failOnUntested)
 	mustPass(t, r)
 	mustSay(t, r, "Not tested: the runs silent-lookup/start, silent-lookup/failover", "because the -timeout")
+}
+
+func TestSlowCodeIsAdvisedARunOfMinutes(t *testing.T) {
+	t.Parallel()
+	mustSay(t, testShop(t, sendsOneASecond, skipAllBut("long-life")), "To make 240 sends, run: long-life/healthy/240")
 }
 
 func TestSlowCodeRecoversBeforeTheDeadline(t *testing.T) {
