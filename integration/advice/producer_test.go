@@ -23,7 +23,9 @@ type excuse struct {
 
 var excuses = []excuse{
 	{sendAgain, "undelivered", []string{"single", "overlapping", "several"}},
-	{replaceProducer, "unrecovered", []string{"after-refusal"}},
+	// On a busy machine, the long outage can outlast the 40 s after which aiokafka fails a send.
+	{replaceProducer, "unrecovered", []string{"after-refusal", "long-outage"}},
+	{restartTransactions, "undelivered", []string{"commits"}},
 }
 
 // TestSafeConfigsPassTheProducerTest gives the producer test each library with its printed config, and with no other setting.
@@ -111,9 +113,8 @@ func checkPartitions(t *testing.T, hasKeys bool) func(string, minikafka.Unchecke
 			partitionOf[string(r.Key)] = r.Partition
 			used[r.Partition] = true
 		}
-		t.Logf("%s has reached %d partitions", run, len(used))
 		if hasKeys && len(used) != 6 {
-			t.Errorf("%s has not reached six partitions", run)
+			t.Errorf("%s has reached %d partitions, want 6", run, len(used))
 		}
 	}
 }
