@@ -8,10 +8,17 @@ const brokers = process.env.KAFKA_BOOTSTRAP_SERVERS.split(',')
 const habit = process.argv[2]
 
 /**
- * Passes the records of each line to send, and prints their results. It awaits each call, unless the habit is "overlapping".
+ * Passes the records of each line to send, and prints their results. With the habits "batches" and "transactions", it awaits
+ * each call. With "overlapping-batches" it does not, and with "overlapping" each record also gets a call of its own.
  * @param {(messages: Message[]) => Promise<unknown>} send
  */
 async function serve (send) {
+  /** @param {Message[]} messages */
+  async function call (messages) {
+    const outcome = await send(messages).then(() => 'delivered', e => `failed: ${[e, ...(e.errors ?? [])].join('; ')}`)
+    for (const { value } of messages) console.log(value, outcome)
+  }
+
   console.log('started')
   const calls = []
   for await (const line of createInterface({ input: process.stdin })) {
@@ -19,10 +26,9 @@ async function serve (send) {
       const [key, value] = record.split(':')
       return { topic: 'orders', key, value }
     })
-    const result = send(messages).then(() => 'delivered', e => `failed: ${[e, ...(e.errors ?? [])].join('; ')}`)
-    const call = result.then(outcome => messages.forEach(m => console.log(m.value, outcome)))
-    calls.push(call)
-    if (habit !== 'overlapping') await call
+    if (habit === 'overlapping') calls.push(...messages.map(m => call([m])))
+    else if (habit === 'overlapping-batches') calls.push(call(messages))
+    else await call(messages)
   }
   await Promise.all(calls)
 }

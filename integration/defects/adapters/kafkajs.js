@@ -1,4 +1,4 @@
-// kafkajs with the settings of its safe config, and with a habit: batches, overlapping or transactions.
+// kafkajs with the settings of its safe config, and with one of the habits of calls.js as its argument.
 const { Kafka, logLevel } = require('kafkajs')
 const { brokers, habit, serve } = require('./calls')
 

@@ -1,4 +1,4 @@
-// @platformatic/kafka with the settings of its safe config, and with a habit: batches, overlapping or transactions.
+// @platformatic/kafka with the settings of its safe config, and with one of the habits of calls.js as its argument.
 const { Producer, stringSerializers } = require('@platformatic/kafka')
 const { brokers, habit, serve } = require('./calls')
 

@@ -3,7 +3,9 @@ const { createInterface } = require('node:readline')
 const { Kafka } = require('kafkajs')
 
 async function main () {
-  const kafka = new Kafka({ brokers: process.argv[2].split(','), logCreator: () => entry => console.error(entry.log.message) })
+  // The default of five retries can end before Apache Kafka has a coordinator.
+  const retry = { retries: 60, maxRetryTime: 1000 }
+  const kafka = new Kafka({ brokers: process.argv[2].split(','), retry, logCreator: () => entry => console.error(entry.log.message) })
   const producer = kafka.producer({ transactionalId: 'shop', idempotent: true, maxInFlightRequests: 1 })
   await producer.connect()
   for await (const value of createInterface({ input: process.stdin })) {
