@@ -36,11 +36,12 @@ const (
 )
 
 var (
-	reportLeftovers = advice.Do("If the flush can give up, report an error for the records that are left.")
-	reportDrops     = advice.Do("If your code drops a record, as when its queue is full or it has no connection, report an error for it.")
-	replaceClient   = advice.Do("If the client sends nothing more after an error, replace it.")
-	repeatCommit    = advice.Do("If your code repeats a transaction whose commit has failed or timed out, repeat only the commit, because it may have succeeded.")
-	exitAdapter     = advice.Do("If your application has no close, let the adapter exit at the end of its input, as with process.exit() in Node.")
+	reportLeftovers  = advice.Do("If the flush can give up, report an error for the records that are left.")
+	reportDrops      = advice.Do("If your code drops a record, as when its queue is full or it has no connection, report an error for it.")
+	replaceClient    = advice.Do("If the client sends nothing more after an error, replace it.")
+	repeatCommit     = advice.Do("If your code repeats a transaction whose commit has failed or timed out, repeat only the commit, because it may have succeeded.")
+	oneWorkerForAKey = advice.Do("Send the records of each key one after the other, through the same worker and the same producer.")
+	exitAdapter      = advice.Do("If your application has no close, let the adapter exit at the end of its input, as with process.exit() in Node.")
 )
 
 // fitToTraffic completes a finding that has its usual advice.
@@ -86,8 +87,12 @@ func (j *judge) stepsInTraffic(f Finding) advice.Remedy {
 	case f.Kind == Hung && !j.Traffic.HasStarted:
 		option := callsite.OptionName(j.rules.Site, "Timeout", "--timeout")
 		return advice.Join(f.Steps, advice.Do("If the code only needs longer to start, raise "+option+"."))
+	case f.Kind == audit.Reordered && f.Situation == withoutFault: // Nothing was retried, so no setting helps.
+		return oneWorkerForAKey
 	case f.Kind == audit.Duplicated && j.usesTransactions() && f.Situation == inFault:
 		return advice.Join(repeatCommit, f.Steps)
+	case f.Kind == audit.Duplicated && f.Situation == inFault && !f.Steps.HasSetting(advice.Idempotence):
+		return advice.Join(advice.Idempotence.Remedy(), f.Steps)
 	}
 	return f.Steps
 }

@@ -164,7 +164,7 @@ func (x *tester) gapOfVolume(j *job) report.Gap {
 		why = "the code makes less than one in a second"
 	}
 	return report.Gap{
-		What: fmt.Sprintf("behaviour after more than %d sends", j.volume), Why: why,
+		What: fmt.Sprintf("behaviour after %d sends", workload.OverQueue), Why: why,
 		Remedy: fmt.Sprintf("To make %d sends, run: %s", more, x.Replay(fmt.Sprint(j.name(), "/", more))), NeverFails: true,
 	}
 }

@@ -176,7 +176,7 @@ func (r *Report) details() string {
 	}
 	text := last.Timeline()
 	if output := report.Quote(last.Output); output != "" {
-		text += "\n\nThe adapter's output ends with:" + output
+		text += "\n\nThe output of its process ends with:" + output
 	}
 	return strings.TrimSpace(text)
 }

@@ -125,6 +125,11 @@ var causes = map[string]struct {
 		both(trustsLeader, reportsNoErrors), "single/crash-before-replication single/write-refused@1", 2, "lost",
 		[]string{"fix     Use kgo.RequiredAcks", "return its error"},
 	},
+	"no acknowledgements and a wrong order": {
+		both(with(kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck())), rearranges(slices.Reverse)),
+		"growing/calls/6 single/crash-before-replication", 2, "lost reordered",
+		[]string{"fix     Use kgo.RequiredAcks", "fix     Send the records of each key"},
+	},
 	"acks=1 and no idempotence": {
 		trustsLeader, "single/crash-before-replication single/crash-before-answer", 2, "duplicated lost",
 		[]string{"fix     Use kgo.RequiredAcks", "fix     Remove kgo.DisableIdempotentWrite"},

@@ -83,7 +83,7 @@ func TestCorrectShopsPass(t *testing.T) {
 		sample, exceptions change
 		says               string
 	}{
-		"asynchronous":       {safe, skip("flood", "long-life", "large-calls", "burst", "steady"), skip(), "the close waited until the brokers returned"},
+		"asynchronous":       {safe, skip("flood", "long-life", "large-calls", "burst", "steady"), skip(), "the code did not end until the brokers returned"},
 		"waits":              {waits, only("single/no-leader", "burst/leader-moves"), skip(), ""},
 		"is slow":            {takes(7 * time.Second), only("single/pause", "flood"), skip(), ""},
 		"holds a batch":      {holds(100), only("several", "after-refusal", "long-outage", "close-idle"), skip(), "the code held the records back"},

@@ -94,7 +94,7 @@ func (r *Run) closeWithoutBrokers() (pending int) {
 		}
 	case r.wait(r.ended, r.isOutageOver):
 	case hasStarted:
-		r.note = "With records left to send, the close waited until the brokers returned."
+		r.note = "With records left to send, the code did not end until the brokers returned."
 	case !r.pace.AnnouncesStart:
 		r.gaps = append(r.gaps, unannouncedStart)
 	}
