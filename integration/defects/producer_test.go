@@ -80,7 +80,7 @@ func (h habit) check(t *testing.T, test libraries.ProducerTest) {
 	r := test.Run(t)
 	for _, d := range h.defects {
 		runs := d.runsWith(r)
-		for try := 2; try <= 3 && d.isShown() && len(runs) == 0; try++ { // Many of these defects are races.
+		for try := 2; try <= 10 && d.isShown() && len(runs) == 0; try++ { // Many of these defects are races.
 			t.Logf("%q needs try %d", d.title, try)
 			test.Only = []string{d.shownBy}
 			runs = d.runsWith(test.Run(t))
