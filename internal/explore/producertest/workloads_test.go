@@ -218,7 +218,7 @@ func keepsFailedConnect(s *shop) {
 		connectErr = s.ping()
 		return nil
 	}
-	s.failsWhile(func() bool { return connectErr != nil })
+	s.failsWhile(func() bool { return socket.Is(connectErr, syscall.ECONNREFUSED) })
 }
 
 func stopsReconnecting(s *shop) {
