@@ -34,7 +34,7 @@ func TestRefusalsAreExplained(t *testing.T) {
 	}
 	write := func(bytes string) func(net.Conn) { return func(conn net.Conn) { _, _ = conn.Write([]byte(bytes)) } }
 	useTLS := func(conn net.Conn) { _ = tls.Client(conn, &tls.Config{ServerName: "localhost"}).Handshake() }
-	past := rawclient.NewBatch("a book").At(1)
+	past := rawclient.NewBatch("a book").At(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC).UnixMilli()) // A bubble begins a day later.
 	corrupt, zstd := past.Bytes(), past
 	corrupt[len(corrupt)-1]++
 	zstd.Attributes = rawclient.Zstd

@@ -169,7 +169,10 @@ func holdsAndGivesUp(s *shop) {
 
 func addsOwnID(s *shop) {
 	s.send = func(records []workload.Record) {
-		s.answer(records, s.client.ProduceSync(s.ctx, kgo.KeyStringRecord("order-20260101", records[0].ID)).FirstErr())
+		for i := range records {
+			records[i].Key = "order-20260101"
+		}
+		s.produce(records)
 	}
 }
 
