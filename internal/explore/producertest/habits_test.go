@@ -114,6 +114,7 @@ func failsThreeOfFourAfter(healthy int) habit {
 func refusesBeyond(queue int64) habit {
 	return func(s *shop) {
 		s.send = func(records []workload.Record) {
+			time.Sleep(time.Microsecond) // The test sees a stored record before the client has its response.
 			free := min(int64(len(records)), queue-s.unanswered.Load())
 			s.produce(records[:free])
 			s.answer(records[free:], errShop)
