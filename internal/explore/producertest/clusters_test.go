@@ -126,11 +126,7 @@ func transacts(resultOf func(commit error) error) habit {
 		s.opts = append(s.opts, kgo.TransactionalID("shop"), kgo.TransactionTimeout(5*time.Minute), kgo.RetryTimeout(time.Minute))
 		s.open = s.awaitBrokers
 		s.send = func(records []workload.Record) {
-			time.Sleep(50 * time.Millisecond)
-			err := s.client.BeginTransaction()
-			if err == nil {
-				err = s.produceAndWait(records)
-			}
+			err := s.beginWith(records)
 			if err == nil {
 				err = resultOf(s.client.EndTransaction(s.ctx, kgo.TryCommit))
 			}
@@ -140,6 +136,16 @@ func transacts(resultOf func(commit error) error) habit {
 			s.answer(records, err)
 		}
 	}
+}
+
+// beginWith begins a transaction, and sends its records. That takes some virtual time, in which the client notes its partitions.
+// Before that, franz-go would report a commit without sending it (see franz.AwaitPartitions).
+func (s *shop) beginWith(records []workload.Record) error {
+	defer time.Sleep(50 * time.Millisecond)
+	if err := s.client.BeginTransaction(); err != nil {
+		return err
+	}
+	return s.produceAndWait(records)
 }
 
 func (s *shop) produceAndWait(records []workload.Record) error {
@@ -177,7 +183,7 @@ func repeatsTransactionAfter(timeout time.Duration) habit {
 		s.send = func(records []workload.Record) {
 			ctx, cancel := context.WithTimeout(s.ctx, timeout)
 			defer cancel()
-			err := errors.Join(s.client.BeginTransaction(), s.produceAndWait(records), s.client.EndTransaction(ctx, kgo.TryCommit))
+			err := errors.Join(s.beginWith(records), s.client.EndTransaction(ctx, kgo.TryCommit))
 			if errors.Is(err, context.DeadlineExceeded) && s.Open(s.ctx, s.to) == nil {
 				s.send(records)
 				return
