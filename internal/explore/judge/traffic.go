@@ -116,6 +116,9 @@ func (j *judge) addLapse(lapse Lapse) {
 	}
 	f.Why = "The cluster was healthy, but " + why
 	f = explain(f, StaysBroken)
+	if lapse.Failures > 0 {
+		f.Causes = append(f.Causes, LimitsRate)
+	}
 	f.Mistake.Remedy = lapse.When
 	j.add(f)
 }

@@ -174,6 +174,7 @@ func TestCommitsRunOnlyForTransactions(t *testing.T) {
 
 	mustSay(t, testShop(t, safe, only("commits")), "only for transactions", "No verdict")
 	mustPass(t, testShop(t, ignoresItsCommits, only("commits/refused"), skip("write-refused")))
+	mustSay(t, testShop(t, checksItsCommits, skipAllBut("commits"), skip("write-refused"), accept("undelivered")), "after 7 of 67 runs")
 }
 
 // repeatsTransactionAfter takes a commit that has timed out for aborted, and sends its records again with a new client.

@@ -29,6 +29,7 @@ var (
 	notReached      = lack{why: "too few records reached the brokers for the accident to begin", remedy: "Let the code send each record by itself."}
 	fewCommits      = lack{why: "the code made too few commits", remedy: "Let it commit each call by itself in this test."}
 	heldBack        = lack{why: "the code held the records back", remedy: "Let it send them within a second in this test."}
+	slowBacklog     = lack{why: "the code was too slow for the records that had piled up in it", remedy: "If it limits its rate, raise that limit for this test."}
 	unread          = lack{why: "some records could not be read", remedy: "Give the topic a retention that keeps them, and no compaction."}
 	needsOwnBrokers = lack{"the accident needs minikafka's own brokers", "Run the test on those too.", true}
 	needsReplicas   = lack{"the topic has only one replica", "Give it three.", true}
@@ -64,6 +65,8 @@ func (j *job) shortfall() lack {
 		return noTime
 	case errors.Is(err, workload.ErrHeldBack):
 		return heldBack
+	case errors.Is(err, workload.ErrBacklog):
+		return slowBacklog
 	case errors.Is(err, workload.ErrNoCommit):
 		return fewCommits
 	default:

@@ -122,12 +122,12 @@ func refusesBeyond(queue int64) habit {
 	}
 }
 
-// limitsItsRate allows a burst of 20 records, and then one in 2 s.
+// limitsItsRate allows a burst of 20 records, and then one in 4 s.
 func limitsItsRate(s *shop) {
 	begun := time.Now()
 	taken := 0
 	s.send = func(records []workload.Record) {
-		free := min(len(records), 20+int(time.Since(begun).Seconds()/2)-taken)
+		free := min(len(records), 20+int(time.Since(begun).Seconds()/4)-taken)
 		taken += free
 		s.produce(records[:free])
 		s.answer(records[free:], errShop)
@@ -199,20 +199,31 @@ func TestCodeMustStayRecovered(t *testing.T) {
 				return
 			}
 			mustFind(t, r, "unrecovered")
-			mustSay(t, r, "gets only some of its records", "records failed. The last error was")
+			mustSay(t, r, "gets only some of its records", "records failed. The last error was", "from a rate limit")
 		})
 	}
 }
 
-// hasSlowWorker sends 40 records in a second from a queue. If that is full, a record gets some result.
+// hasSlowWorker sends 40 records in a second from a queue.
 func hasSlowWorker(size int, ifFull error) habit {
+	return behindQueue(func(s *shop) {
+		s.send = func(call []workload.Record) {
+			time.Sleep(25 * time.Millisecond)
+			s.answer(call, s.produceAndWait(call))
+		}
+	}, size, ifFull)
+}
+
+// behindQueue puts a queue in front of a worker. If that is full, a record gets some result.
+func behindQueue(worker habit, size int, ifFull error) habit {
 	return func(s *shop) {
+		worker(s)
+		send := s.send
 		queue, ended := make(chan []workload.Record, size), make(chan struct{})
 		go func() {
 			defer close(ended)
 			for call := range queue {
-				time.Sleep(25 * time.Millisecond)
-				s.answer(call, s.produceAndWait(call))
+				send(call)
 			}
 		}()
 		s.send = func(records []workload.Record) {

@@ -107,6 +107,7 @@ func (t *Test) isChosen(j *job) bool {
 // that its code need not cope with it.
 var skippedWith = map[string][]string{
 	"after-refusal/write-refused@3": {"after-refusal/write-refused@2"},
+	"commits/refused":               {"write-refused"},
 	"silent-lookup/start":           {"late-brokers", "late-brokers/down", "down"},
 	"silent-lookup/failover":        {"long-outage", "long-outage/down", "down"},
 	"steady/restarts":               {"crash-before-replication", "leader-moves"},

@@ -23,6 +23,9 @@ func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 		return nil
 	}
 	err := x.play(ctx, j, spec, onStart)
+	if j.leftOut == slowBacklog && !j.isOptional {
+		return x.tryWithoutBacklog(ctx, j, spec, onStart)
+	}
 	if err == nil && j.ended != nil && j.ended.Outcome == judge.NotStaged && x.mayRepeat(j) {
 		spec.Variant = "/again"
 		err = x.play(ctx, j, spec, onStart)
@@ -39,6 +42,18 @@ func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 	if lenient.leftOut == cutOff || (lenient.ended != nil && lenient.ended.Fails()) {
 		*j = lenient
 	}
+	return err
+}
+
+// tryWithoutBacklog repeats a run that has filled the code's queue, with only the records that all code gets.
+func (x *tester) tryWithoutBacklog(ctx context.Context, j *job, spec run.Spec, onStart func()) error {
+	if j.leftOut = x.obstacle(j, spec); j.leftOut != (lack{}) {
+		return nil
+	}
+	j.isVolumeChosen = true
+	spec.Variant = "/again"
+	err := x.play(ctx, j, spec, onStart)
+	j.outcome.Missed = workload.ErrBacklog
 	return err
 }
 
@@ -95,6 +110,10 @@ func (x *tester) play(ctx context.Context, j *job, spec run.Spec, onStart func()
 		err := r.Begin(c)
 		if err == nil {
 			j.outcome, err = workload.Play(ctx, x.setup(j, r.Armed(), code, onStart))
+		}
+		if errors.Is(err, workload.ErrBacklog) {
+			j.leftOut = slowBacklog
+			return nil, nil
 		}
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			j.leftOut = cutOff

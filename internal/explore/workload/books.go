@@ -3,6 +3,7 @@ package workload
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -30,10 +31,11 @@ type record struct {
 	Record
 
 	// books.mu guards the following.
-	demand   demand
-	isStored bool
-	reported time.Time
-	err      error
+	demand      demand
+	isStored    bool
+	isInBacklog bool
+	reported    time.Time
+	err         error
 }
 
 func (r *record) hasResult() bool { return !r.reported.IsZero() }
@@ -47,6 +49,8 @@ type books struct {
 	prefix string
 	// changed wakes the workload, and asked wakes the goroutine that calls the code.
 	changed, asked chan struct{}
+	// giveUp ends the run without a verdict.
+	giveUp context.CancelCauseFunc
 
 	mu      sync.Mutex // guards the following
 	records []*record
@@ -55,6 +59,8 @@ type books struct {
 	isClosing bool
 	// awaited is the number of records when the workload last waited for some.
 	awaited int
+	// backlogDue is set by [books.limitBacklog].
+	backlogDue time.Time
 	// closed is when the close was queued, and closeTook the time from then to the end of the code.
 	closed    time.Time
 	closeTook time.Duration
@@ -80,8 +86,8 @@ const (
 	MaxVolume = 900_000
 )
 
-func newBooks(run int) *books {
-	return &books{prefix: fmt.Sprintf("%s%02d", idPrefix, run%100), changed: make(chan struct{}, 1), asked: make(chan struct{}, 1)}
+func newBooks(run int, giveUp context.CancelCauseFunc) *books {
+	return &books{prefix: fmt.Sprintf("%s%02d", idPrefix, run%100), changed: make(chan struct{}, 1), asked: make(chan struct{}, 1), giveUp: giveUp}
 }
 
 func wake(c chan struct{}) {
@@ -246,6 +252,9 @@ func (b *books) noteStored(stored *cluster.Record) {
 			b.stored++
 			b.hasStarted = true
 			b.noteProgress()
+			if r.isInBacklog && time.Now().After(b.backlogDue) {
+				b.giveUp(ErrBacklog)
+			}
 		}
 	}
 	if !isOwn && len(ids) > 0 { // Beside one of this run, such a text is the code's own.

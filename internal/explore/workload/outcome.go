@@ -35,7 +35,7 @@ type Outcome struct {
 	Volume int
 }
 
-// These are the values of [Outcome.Missed], apart from errors of the cluster.
+// These are the values of [Outcome.Missed], apart from [ErrBacklog] and errors of the cluster.
 var (
 	ErrNoTime   = errors.New("workload: the deadline leaves no time")
 	ErrHeldBack = errors.New("workload: the code held the records back")

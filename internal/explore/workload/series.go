@@ -17,7 +17,7 @@ const (
 	seriesTime  = 4 * time.Second
 	fewestCalls = 5
 	// After each failure, the records come more slowly, because the code may limit its rate.
-	shortestPause, longestPause = time.Second / 4, 2 * time.Second
+	shortestPause, longestPause = time.Second / 4, 4 * time.Second
 )
 
 // mustStayRecovered gives the code one series after another, until one has no failure or the Patience ends.

@@ -65,6 +65,9 @@ func steady(r *Run) {
 		err = ErrHeldBack
 	}
 	r.miss(err)
+	if end, exists := r.endOfSteps(); exists {
+		r.limitBacklog(end)
+	}
 	r.settle(pending)
 	if err == nil { // Otherwise the cluster may not be healthy.
 		r.mustRecover("after several changes of leaders")
@@ -72,13 +75,14 @@ func steady(r *Run) {
 }
 
 // keepSending makes calls until done is closed, and returns the records that may not be settled. It pauses while those
-// are as many as the Volume, so slow code builds no backlog.
+// are as many as the Volume, or while the code has yet to take a call.
 func (r *Run) keepSending(done <-chan struct{}) (pending []*record) {
 	for !notify.Closed(done) && !r.isOver() {
 		r.mu.Lock()
 		pending = slices.DeleteFunc(pending, (*record).isSettled)
+		hasRoom := len(pending) < r.Volume && len(r.queue) == 0
 		r.mu.Unlock()
-		if len(pending) < r.Volume {
+		if hasRoom {
 			pending = append(pending, r.sendInOneCall(keysPerCall)...)
 		}
 		r.sleep(callInterval)

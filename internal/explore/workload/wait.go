@@ -101,11 +101,16 @@ func (r *Run) settle(some []*record) bool {
 	})
 }
 
-// hasTimeFor reports whether a step of some length would leave time for the close, before the test's deadline.
-func (r *Run) hasTimeFor(step time.Duration) bool {
+// endOfSteps returns the latest time that leaves enough for the close, if the test has a deadline.
+func (r *Run) endOfSteps() (end time.Time, exists bool) {
 	const reserve = 5 * time.Second
 	deadline, exists := r.ctx.Deadline()
-	return !exists || time.Until(deadline) > step+r.Pace.Round+reserve
+	return deadline.Add(-r.Pace.Round - reserve), exists
+}
+
+func (r *Run) hasTimeFor(step time.Duration) bool {
+	end, exists := r.endOfSteps()
+	return !exists || time.Until(end) > step
 }
 
 // ended is a condition.

@@ -1,0 +1,62 @@
+package workload
+
+import (
+	"errors"
+	"time"
+)
+
+// This file has the steps that let records pile up in the code. Their number follows from the [Pace], but code that limits
+// its rate is much slower in the long run than its pace says. That must not fail the test.
+
+// ErrBacklog is the error of a run that [Play] has given up, because the code was still delivering a backlog when its time had passed.
+var ErrBacklog = errors.New("workload: the code delivers its backlog too slowly")
+
+// limitBacklog gives up the run if one of the records so far is stored after some time. Code that hangs stores none, so it
+// gets its usual verdict.
+func (b *books) limitBacklog(due time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, r := range b.records {
+		r.isInBacklog = true
+	}
+	b.backlogDue = due
+}
+
+// fillQueue follows some sends during an outage. If the code has taken them all, it has a queue in front of its slow
+// worker. fillQueue then sends more, as many as that worker can send before the long runs end, and returns them.
+func (r *Run) fillQueue(sent []*record) []*record {
+	const (
+		work = 20 * time.Second
+		// slowdown is caused by the other runs, which had not begun when the pace was measured.
+		slowdown = 3
+	)
+	rate := r.pace.Sends
+	more := min(int(rate.PerSecond*work.Seconds()), overSmallQueues) - len(sent)
+	if r.IsVolumeChosen || !rate.IsSerial || more <= 0 {
+		return nil
+	}
+	r.sleep(2 * time.Second)
+	if !r.hasQueued(sent) {
+		return nil
+	}
+	limit := r.Accident.Outage + slowdown*work
+	if r.IsHurried || !r.hasTimeFor(limit) {
+		r.miss(ErrNoTime)
+		return nil
+	}
+	r.Volume += more
+	filling := r.send(more)
+	r.limitBacklog(time.Now().Add(limit))
+	return filling
+}
+
+// hasQueued reports whether the calls with some records have returned without an error, before the records were stored.
+// Only results show that for a [Process], because its input takes calls too.
+func (r *Run) hasQueued(sent []*record) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, isProcess := r.Code.(Process)
+	last := sent[len(sent)-1]
+	haveReturned := last.hasResult() || (!isProcess && len(r.queue) == 0)
+	return haveReturned && !last.isStored && countFailures(sent) == 0
+}
