@@ -48,7 +48,7 @@ func TestRecoveringShop(t *testing.T) {
 		t.Skip("other tests run this one in a process of its own")
 	}
 	minikafka.TestProducer(t, "orders", func(c *minikafka.Cluster) (minikafka.Producer, error) {
-		shop, err := openShop(c)
+		shop, err := openShop(t, c)
 		return minikafka.Producer{
 			Send:  func(m minikafka.Message) { m.Done(shop.Place(m.Key, m.ID)) },
 			Close: shop.Close,
