@@ -41,7 +41,10 @@ def produce(config):
     if SETTINGS:  # an outcome must not wait for the next line
         threading.Thread(target=poll_forever, args=[producer], daemon=True).start()
     for partition, value, key in lines():
-        producer.produce("orders", value, key, partition=partition, timestamp=TIMESTAMP_MS, on_delivery=sent)
+        try:
+            producer.produce("orders", value, key, partition=partition, timestamp=TIMESTAMP_MS, on_delivery=sent)
+        except BufferError as error:
+            print(f"{value} failed: {error}\n", end="", flush=True)
         producer.poll(0)
     if not os.getenv("NO_FLUSH"):
         producer.flush()
