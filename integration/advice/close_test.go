@@ -62,6 +62,10 @@ func TestEarlyClose(t *testing.T) {
 
 // closeEarly closes a producer while it holds a record, and returns the outcome of that record.
 func (a advised) closeEarly(t *testing.T, c *minikafka.Cluster, id string) string {
+	if a.Name == "kafka-python" {
+		// Even its quickest close begins a flush, which races with the exit. A retriable error keeps the record in the buffer.
+		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "NOT_ENOUGH_REPLICAS", Count: minikafka.Always})
+	}
 	a.program.Env = append(slices.Clip(a.program.Env), "NO_FLUSH=1")
 	p := a.start(t, c, "produce", append(a.safeSettings(), earlyCloses[a.Name].linger))
 	p.send(id)
