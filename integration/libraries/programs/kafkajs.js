@@ -24,6 +24,9 @@ const record = line => {
   return { ...(!ANY_PARTITION && { partition: Number(partition) }), key, value, ...(SETTINGS && { timestamp: String(Date.now() - 3600_000) }) }
 }
 
+// The time that kafkajs needs for a send grows with the square of its records, so 100,000 of them block it for minutes.
+const LARGEST_SEND = 5000
+
 // One request at a time, as kafkajs demands for idempotence. Records that come meanwhile are sent together, or with
 // OVERLAP at once. With ONE_KEY, only those that share a key are sent together.
 async function produce () {
@@ -35,8 +38,9 @@ async function produce () {
   const send = async () => {
     const [first] = waiting
     const together = m => !ONE_KEY || m === first || (m.key !== undefined && m.key === first.key)
-    const messages = waiting.filter(together)
-    waiting = waiting.filter(m => !together(m))
+    const messages = waiting.filter(together).slice(0, LARGEST_SEND)
+    const taken = new Set(messages)
+    waiting = waiting.filter(m => !taken.has(m))
     if (messages.length === 0) return
     let outcome = 'delivered'
     try {
