@@ -51,7 +51,7 @@ type unreadWait struct {
 // FinishProducing notes how much each client has written, and then waits for those bytes. Later ones do not prolong the wait.
 func (v insideView) FinishProducing(topics map[string]bool) {
 	var waits []*unreadWait
-	for _, c := range v.server.conns.list(false) {
+	for _, c := range v.server.allConns() {
 		if c.hasProduced() || !c.socket.CaughtUp() {
 			waits = append(waits, c.beginWait(topics))
 		}

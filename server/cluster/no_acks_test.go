@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
+	"maps"
 	"net"
 	"runtime"
 	"sync"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // startWithoutAcks returns a cluster with the topic orders, and a function that writes a record to its leader with acks=0.
@@ -36,12 +38,47 @@ func startWithoutAcks(t *testing.T, prepare func(*minikafka.Cluster, net.Conn) n
 			t.Fatal(err)
 		}
 	}
-	return c, func() {
-		batch := rawclient.NewBatch("a book").At(time.Now().UnixMilli()).Bytes()
-		if err := client.Send(&kmsg.ProduceRequest{Version: 9, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
-			Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}},
-		}}}); err != nil {
-			t.Fatal(err)
+	return c, func() { sendWithoutAcks(t, client) }
+}
+
+func sendWithoutAcks(t *testing.T, client *rawclient.Conn) {
+	batch := rawclient.NewBatch("a book").At(time.Now().UnixMilli()).Bytes()
+	if err := client.Send(&kmsg.ProduceRequest{Version: 9, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}},
+	}}}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// franz-go sends its records on a connection of their own, and with acks=0 it waits for no response there.
+func TestFirstRequestOfAConnectionShows(t *testing.T) {
+	t.Parallel()
+	ways := maps.Clone(lookInside)
+	ways["the audit"] = func(c *minikafka.Cluster) int {
+		c.ExpectCount("orders", 1)
+		return 1 - int(c.Audit().Count(audit.Missing))
+	}
+	for network, options := range map[string][]minikafka.Option{"TCP": nil, "in memory": {minikafka.InMemory()}} {
+		for way, count := range ways {
+			t.Run(network+"/"+way, func(t *testing.T) {
+				if runtime.GOOS != "linux" && network == "TCP" {
+					t.Skip("only on Linux has a write reached the other socket when it returns")
+				}
+				t.Parallel()
+				c := minikafka.Start(t, append(options, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)))...)
+				var conn net.Conn
+				for range 20 { // The last one has to wait for the others.
+					var err error
+					if conn, err = c.DialContext(t.Context(), "tcp", c.Addrs()[0]); err != nil {
+						t.Fatal(err)
+					}
+					defer conn.Close()
+				}
+				sendWithoutAcks(t, rawclient.New(conn, "shop"))
+				if got := count(c); got != 1 {
+					t.Errorf("got %d records, want 1", got)
+				}
+			})
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"sync"
 	"syscall"
@@ -80,6 +81,8 @@ func (p *Pipes) Listen(address string) (net.Listener, error) {
 		port:    port,
 		queue:   make(chan *pipeConn, pipeBacklog),
 		closed:  make(chan struct{}),
+
+		interrupted: make(chan struct{}, 1),
 	}
 	p.listeners[port] = l
 	return l, nil
@@ -162,6 +165,8 @@ type pipeListener struct {
 	queue   chan *pipeConn
 	once    sync.Once
 	closed  chan struct{}
+
+	interrupted chan struct{}
 }
 
 func (l *pipeListener) Addr() net.Addr { return l.addr }
@@ -170,10 +175,25 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.queue:
 		return c, nil
+	case <-l.interrupted:
+		return nil, os.ErrDeadlineExceeded
 	case <-l.closed:
 		return nil, &net.OpError{Op: "accept", Net: l.addr.Network(), Addr: l.addr, Err: net.ErrClosed}
 	}
 }
+
+// The next three methods let package socket wait until the queue has been accepted.
+
+func (l *pipeListener) IsEmpty() bool { return len(l.queue) == 0 }
+
+func (l *pipeListener) Interrupt() {
+	select {
+	case l.interrupted <- struct{}{}:
+	default:
+	}
+}
+
+func (*pipeListener) Resume() {}
 
 // Close stops listening, and resets connections that were not accepted.
 func (l *pipeListener) Close() error {

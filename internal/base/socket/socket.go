@@ -110,8 +110,8 @@ type arrived struct{ conn net.Conn }
 
 func (a arrived) Read(p []byte) (int, error) { return readArrived(a.conn, p) }
 
-// control calls fn with the descriptor of a connection, unless it has none.
-func control(c net.Conn, fn func(fd uintptr)) {
+// control calls fn with the descriptor of a connection or a listener, unless it has none.
+func control(c io.Closer, fn func(fd uintptr)) {
 	if s, ok := c.(syscall.Conn); ok {
 		if raw, err := s.SyscallConn(); err == nil {
 			_ = raw.Control(fn) // or it is closed

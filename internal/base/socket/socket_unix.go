@@ -20,7 +20,7 @@ func readArrived(c net.Conn, p []byte) (n int, _ error) {
 	return n, nil
 }
 
-func readable(c net.Conn) bool { return poll(c, unix.POLLIN)&unix.POLLIN != 0 }
+func readable(c io.Closer) bool { return poll(c, unix.POLLIN)&unix.POLLIN != 0 }
 
 func congested(c net.Conn) bool {
 	_, isTCP := c.(*net.TCPConn)
@@ -36,7 +36,7 @@ func hungUp(c net.Conn) bool {
 }
 
 // poll returns the events that have happened to a connection, without waiting.
-func poll(c net.Conn, events int16) int16 {
+func poll(c io.Closer, events int16) int16 {
 	ask := []unix.PollFd{{Events: events}}
 	control(c, func(fd uintptr) {
 		ask[0].Fd = int32(fd)

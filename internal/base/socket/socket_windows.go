@@ -23,12 +23,12 @@ func readArrived(c net.Conn, p []byte) (int, error) {
 	return c.Read(p)
 }
 
-func readable(c net.Conn) bool { return unread(c) > 0 }
+func readable(c io.Closer) bool { return unread(c) > 0 }
 
 func congested(net.Conn) bool { return false }
 
 // unread returns how many bytes wait in a socket.
-func unread(c net.Conn) int {
+func unread(c io.Closer) int {
 	var waiting, size uint32
 	control(c, func(fd uintptr) {
 		out := (*byte)(unsafe.Pointer(&waiting))
