@@ -39,6 +39,8 @@ type Traffic struct {
 	// ClosesEarly is set if the workload has not waited for its last record before the close. LacksLastRecord is set if that
 	// record was neither stored nor reported as failed. FailsInClose is set if a send has failed after the close had begun.
 	ClosesEarly, LacksLastRecord, FailsInClose bool
+	// ClosesSlowly is set if the code has waited for some seconds after it was asked to close.
+	ClosesSlowly bool
 	// Seen says where the code has hung or crashed. Remarks help to understand its other findings.
 	Seen, Remarks []string
 }

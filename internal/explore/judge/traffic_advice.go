@@ -109,12 +109,14 @@ func (j *judge) stepsForUnacknowledged(f Finding) advice.Remedy {
 		lacksFlush := isUnsent && f.Situation == atClose && !j.hasFault()
 		return advice.Join(advice.AcksAll.Remedy(), advice.EndWithFlush.If(lacksFlush), others.WithoutSetting(advice.AcksAll))
 	case f.Situation == atClose:
-		return advice.Join(advice.EndWithFlush, reportLeftovers, others.Without(advice.OnePartition))
+		flushGivesUp := j.Traffic.ClosesSlowly && j.hasFault()
+		return advice.Join(advice.EndWithFlush.If(!flushGivesUp), reportLeftovers, others.Without(advice.OnePartition))
 	case isUnsent && f.Situation == AtRefusal:
 		return advice.Join(results, replaceClient, others)
 	case isUnsent:
 		staysBroken := len(j.Traffic.Unrecovered) > 0
-		return advice.Join(results, reportDrops, replaceClient.If(staysBroken), advice.EndWithFlush.If(j.Traffic.LacksLastRecord), others)
+		mayHoldRecords := j.Traffic.LacksLastRecord && !j.hasFault() // Code that holds them shows that without a fault too.
+		return advice.Join(results, reportDrops, replaceClient.If(staysBroken), advice.EndWithFlush.If(mayHoldRecords), others)
 	case f.Steps.Has(advice.ReturnErrors):
 		return advice.Join(results, others)
 	}

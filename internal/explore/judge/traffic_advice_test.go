@@ -115,3 +115,27 @@ func TestNoAcksDoNotHideAMissingFlush(t *testing.T) {
 		}
 	}
 }
+
+func TestFlushIsAdvisedOnlyIfItCanBeMissing(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		traffic Traffic
+		want    bool
+	}{
+		"a quick close in an outage":       {Traffic{Fault: "brokers are down", ClosesEarly: true}, true},
+		"a close that waits in an outage":  {Traffic{Fault: "brokers are down", ClosesEarly: true, ClosesSlowly: true}, false},
+		"a slow end without a fault":       {Traffic{ClosesEarly: true, ClosesSlowly: true}, true},
+		"an awaited record without faults": {Traffic{}, true},
+		"an awaited record in an outage":   {Traffic{Fault: "brokers are down"}, false},
+	} {
+		f := inTraffic("Java", 1, advised(audit.Lost, advice.Unsent), func(h *History) {
+			grounds.Of(&h.Audit.Findings[0]).IsUnacknowledged = true
+			h.Traffic = &c.traffic
+			h.Traffic.Topic = "orders"
+			h.Traffic.LacksLastRecord = true
+		})[0]
+		if f.Steps.Has(advice.EndWithFlush) != c.want {
+			t.Errorf("%s gets the fix %q", name, f.Fix)
+		}
+	}
+}

@@ -83,6 +83,7 @@ func (r *Run) describeClose(t *judge.Traffic) {
 	n := len(r.records)
 	t.ClosesEarly = r.awaited < n
 	t.LacksLastRecord = n > 0 && !r.records[n-1].isSettled()
+	t.ClosesSlowly = r.closeTook > quickClose
 	t.FailsInClose = slices.ContainsFunc(r.records, func(rec *record) bool { return rec.err != nil && rec.reported.After(r.closed) })
 }
 
@@ -94,7 +95,7 @@ func (r *Run) remarks(t *judge.Traffic) (all []string) {
 	if r.contradicted > 0 {
 		all = append(all, "the code reported both success and an error for "+english.Plural(r.contradicted, "record")+", which counts as success")
 	}
-	if r.closeTook > quickClose && r.hang == nil && r.stored < len(r.records) {
+	if t.ClosesSlowly && r.hang == nil && r.stored < len(r.records) {
 		all = append(all, fmt.Sprintf("the code ended %v after it was asked to close", r.closeTook.Round(time.Second)))
 	}
 	if t.HasQuit {
