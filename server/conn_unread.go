@@ -46,13 +46,15 @@ type unreadWait struct {
 	sent   socket.Sent
 	// otherRequests and otherBytes count what has come since the latest record for the topics. conn.mu guards them.
 	otherRequests, otherBytes int
+	// queued is the latest size of the client's queue, and refilled the sum of its increases.
+	queued, refilled int64
 }
 
 // FinishProducing notes how much each client has written, and then waits for those bytes. Later ones do not prolong the wait.
 func (v insideView) FinishProducing(topics map[string]bool) {
 	var waits []*unreadWait
 	for _, c := range v.server.allConns() {
-		if c.hasProduced() || !c.socket.CaughtUp() {
+		if !c.socket.CaughtUp() || c.hasSentWithoutAcks() {
 			waits = append(waits, c.beginWait(topics))
 		}
 	}
@@ -67,14 +69,16 @@ func (v insideView) FinishProducing(topics map[string]bool) {
 	}
 }
 
-func (c *conn) hasProduced() bool {
+// hasSentWithoutAcks reports whether records may be on their way although the broker has caught up.
+func (c *conn) hasSentWithoutAcks() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.produced
+	return c.withoutAcks
 }
 
 func (c *conn) beginWait(topics map[string]bool) *unreadWait {
-	w := &unreadWait{conn: c, topics: topics, sent: c.socket.Sent()}
+	sent := c.socket.Sent()
+	w := &unreadWait{conn: c, topics: topics, sent: sent, queued: sent.Queued}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.waits = append(c.waits, w)
@@ -120,8 +124,8 @@ func (w *unreadWait) isHandled() bool {
 	return c.socket.CaughtUp() && consumed >= c.socket.Sent().Bytes // The first count can be too high.
 }
 
-// isBusyElsewhere reports whether the client sends as fast as the broker reads, but nothing for the topics. A burst that
-// has ended does not count, because the awaited record may be behind it.
+// isBusyElsewhere reports whether the client keeps up with the broker, but sends nothing for the topics. Only further writes
+// show that. A long queue does not, because the awaited record may be the last one in it.
 func (w *unreadWait) isBusyElsewhere() bool {
 	c := w.conn
 	c.mu.Lock()
@@ -130,8 +134,15 @@ func (w *unreadWait) isBusyElsewhere() bool {
 	if requests <= mostOtherRequests || w.sent.Closed {
 		return false
 	}
-	hasRefilledHalf := c.socket.Arrived()-w.sent.Bytes > int64(bytes/2)
-	return hasRefilledHalf || c.socket.Sent().BackedUp
+	return w.writtenSince() > int64(bytes/2)
+}
+
+// writtenSince returns a lower bound for the bytes that the client has written during the wait.
+func (w *unreadWait) writtenSince() int64 {
+	queued := w.conn.socket.Sent().Queued
+	w.refilled += max(queued-w.queued, 0)
+	w.queued = queued
+	return max(w.refilled, w.conn.socket.Arrived()-w.sent.Bytes)
 }
 
 // isHeldUp reports whether the connection's requests wait for more than the broker's own work.
@@ -161,7 +172,11 @@ func (c *conn) informWaits(q kmsg.Request, bytes int) {
 	produce, isProduce := q.(*kmsg.ProduceRequest)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if isProduce && produce.Acks != 0 {
+	switch {
+	case !isProduce:
+	case produce.Acks == 0:
+		c.withoutAcks = true
+	default:
 		c.holdLocked()
 	}
 	for _, w := range c.waits {

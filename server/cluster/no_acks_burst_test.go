@@ -17,11 +17,13 @@ func TestLookingInsideShowsARecordBehindABurst(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux shows what a client has written")
 	}
-	c, client := startBacklog(t)
-	sendCopies(t, client, withoutAcks("metrics", 10_000), 100)
-	sendCopies(t, client, withoutAcks("orders", 1), 1)
-	if got := len(c.Records("orders")); got != 1 {
-		t.Errorf("Records shows %d records, want 1", got)
+	for _, megabytes := range []int{1, 3, 10} { // TCP queues only a part of the last one.
+		c, client := startBacklog(t)
+		sendCopies(t, client, withoutAcks("metrics", 20_000), 50*megabytes)
+		sendCopies(t, client, withoutAcks("orders", 1), 1)
+		if got := len(c.Records("orders")); got != 1 {
+			t.Errorf("behind %d MB, Records shows %d records, want 1", megabytes, got)
+		}
 	}
 }
 

@@ -57,20 +57,14 @@ func (c *Conn) Arrived() int64 {
 type Sent struct {
 	// Bytes is at least the number of bytes that the client has written.
 	Bytes int64
-	// BackedUp is set if TCP has queued so much on the client's side that the client may be waiting to write more.
-	BackedUp bool
+	// Queued is how many of them are still on the client's side, if the system shows that. It grows only by a write.
+	Queued int64
 	// Closed is set if the client has closed its end. TCP delivers that news only after the queued bytes.
 	Closed bool
 }
 
-const (
-	// usualSendBuffer is the most that Linux and macOS queue for a socket by default.
-	usualSendBuffer = 4 << 20
-	// backedUpQueue is a little less than Linux keeps queued by default while it blocks a local writer.
-	backedUpQueue = 1536 << 10
-	// smallReceiveBuffer is how much must be unread before a client's queue begins to fill.
-	smallReceiveBuffer = 64 << 10
-)
+// usualSendBuffer is the most that Linux and macOS queue for a socket by default.
+const usualSendBuffer = 4 << 20
 
 // Sent returns what the client has sent so far. If the system does not show the client's socket, its queue counts as full
 // until the reader has run out of bytes.
@@ -82,12 +76,12 @@ func (c *Conn) Sent() Sent {
 	// The queue comes first, so that bytes which arrive meanwhile are not missed.
 	queued, closed, isKnown := queueOfPeer(c.Conn)
 	if isKnown {
-		return Sent{Bytes: c.Arrived() + queued, BackedUp: queued > backedUpQueue, Closed: closed}
+		return Sent{Bytes: c.Arrived() + queued, Queued: queued, Closed: closed}
 	}
 	if !c.CaughtUp() {
 		queued = usualSendBuffer
 	}
-	return Sent{Bytes: c.Arrived() + queued, BackedUp: unread(c.Conn) >= smallReceiveBuffer, Closed: c.HungUp()}
+	return Sent{Bytes: c.Arrived() + queued, Closed: c.HungUp()}
 }
 
 // CaughtUp reports whether the reader has finished with all that has arrived.

@@ -74,12 +74,6 @@ func TestSentAssumesAFullQueueOfADistantClient(t *testing.T) {
 	if sent := server.Sent(); sent != (Sent{}) {
 		t.Errorf("a new connection has sent %+v", sent)
 	}
-	if _, err := client.Write(make([]byte, 1000)); err != nil {
-		t.Fatal(err)
-	}
-	if sent := server.Sent(); sent.BackedUp {
-		t.Errorf("got %+v after a small write", sent)
-	}
 	fillBuffers(t, client)
 	if sent := server.Sent(); sent.Bytes <= usualSendBuffer {
 		t.Errorf("got %+v", sent)
