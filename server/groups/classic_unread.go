@@ -1,7 +1,10 @@
 package groups
 
 import (
+	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )
@@ -55,9 +58,17 @@ func (s *Shard) warnOfDeletedCommit(g *classicGroup, m *classicMember, p topicPa
 	if !isCommitted || c.offset < 0 {
 		return
 	}
-	if start, _ := s.cluster().Offsets(p.topic, p.partition); c.offset < start {
+	if start, _ := s.cluster().Offsets(p.topic, p.partition); c.offset < start && !g.keepsPosition(m, p) {
 		s.cluster().WarnOfDeletedOffset(m.clientID, p.topic, p.partition, c.offset, start)
 	}
+}
+
+// keepsPosition reports whether a member has kept a partition through the rebalance. It can then be ahead of its commit.
+func (g *classicGroup) keepsPosition(m *classicMember, p topicPartition) bool {
+	subscription, err := readSubscription(m.metadata(orEmpty(g.protocolName)))
+	return err == nil && slices.ContainsFunc(subscription.OwnedPartitions, func(t kmsg.ConsumerMemberMetadataOwnedPartition) bool {
+		return t.Topic == p.topic && slices.Contains(t.Partitions, p.partition)
+	})
 }
 
 // warnOfUnowned is called for each heartbeat, so a group whose members have all been killed gets no warning.

@@ -1,7 +1,10 @@
 package clientlog_test
 
 import (
+	"encoding/binary"
+	"hash/crc32"
 	"log/slog"
+	"math"
 	"testing"
 	"time"
 
@@ -12,11 +15,13 @@ import (
 )
 
 // subscribe lets the only member of the group readers join, or join again, and returns its heartbeat.
-func subscribe(s *stage, memberID, topic string, assignment []byte) *kmsg.HeartbeatRequest {
+func subscribe(s *stage, memberID, topic string, assignment []byte, owned ...int32) *kmsg.HeartbeatRequest {
 	s.Coordinator("readers")
 	q := join("range")
 	q.MemberID = memberID
-	q.Protocols[0].Metadata = (&kmsg.ConsumerMemberMetadata{Topics: []string{topic}}).AppendTo(nil)
+	q.Protocols[0].Metadata = (&kmsg.ConsumerMemberMetadata{
+		Version: 1, Topics: []string{topic}, OwnedPartitions: []kmsg.ConsumerMemberMetadataOwnedPartition{{Topic: topic, Partitions: owned}},
+	}).AppendTo(nil)
 	joined := s.ask(q).(*kmsg.JoinGroupResponse)
 	s.ask(&kmsg.SyncGroupRequest{
 		Group: "readers", MemberID: joined.MemberID, Generation: joined.Generation,
@@ -105,6 +110,20 @@ func TestRecordThatIsOlderThanItsRetention(t *testing.T) {
 	}
 }
 
+// Older releases of sarama send such batches.
+func TestOldRecordInABatchWithoutAMaxTimestamp(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		const crcAt, attributesAt, maxTimestampAt = 17, 21, 35
+		batch := rawclient.NewBatch("a book").At(time.Now().Unix()).Bytes()
+		binary.BigEndian.PutUint64(batch[maxTimestampAt:], math.MaxUint64)
+		binary.BigEndian.PutUint32(batch[crcAt:], crc32.Checksum(batch[attributesAt:], crc32.MakeTable(crc32.Castagnoli)))
+		q := produce("orders", 1, rawclient.NewBatch(""))
+		q.Topics[0].Partitions[0].Records = batch
+		s.ask(q)
+		s.want("", "older than its topic's retention")
+	})
+}
+
 func TestDeletedOffset(t *testing.T) {
 	for name, readFrom := range map[string]func(s *stage, offset int64){
 		"in a fetch": func(s *stage, offset int64) {
@@ -138,15 +157,17 @@ func TestDeletedOffset(t *testing.T) {
 }
 
 // A running consumer can be ahead of its commit, for example by the marker of a transaction.
-func TestNewCoordinatorIgnoresTheCommitOfARunningConsumer(t *testing.T) {
+func TestCommitOfARunningConsumerIsIgnored(t *testing.T) {
 	onStage(t, slog.LevelWarn, func(s *stage) {
 		s.Produce("orders", 0, minikafka.Values("a book", "a pen")...)
 		s.MoveCoordinator("readers", 0)
 		s.ask(&kmsg.OffsetCommitRequest{Version: 7, Group: "readers", Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
 			Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1}},
 		}}})
-		subscribe(s, "", "orders", assignmentOf("orders", 0))
+		beat := subscribe(s, "", "orders", assignmentOf("orders", 0))
 		s.EmptyTopic("orders")
+		subscribe(s, beat.MemberID, "orders", assignmentOf("orders", 0), 0)
+		s.want("")
 		s.MoveCoordinator("readers", 1)
 		s.Group("readers")
 		s.want("")
