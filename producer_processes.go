@@ -2,6 +2,8 @@ package minikafka
 
 import (
 	"os"
+	"path/filepath"
+	"slices"
 	"testing" //nolint:depguard // The test binary is the adapter.
 	"time"
 
@@ -32,9 +34,10 @@ func inProcesses(t *testing.T, topic string) codeOfRun {
 	binary, err := os.Executable()
 	check(t, err)
 	flags, dir := subtest.Alone(t.Name())
-	test := adapter.Test{Name: t.Name(), Topic: topic, Args: append([]string{binary}, flags...), Dir: dir}
 	return func(run *testing.T, c *Cluster) workload.Code {
-		process := adapter.NewTestProcess(test, c.cluster)
+		inputs := filepath.Join(run.TempDir(), "inputs")
+		args := slices.Concat([]string{binary}, subtest.ListInputs(inputs), flags)
+		process := adapter.NewTestProcess(adapter.Test{Name: t.Name(), Topic: topic, Args: args, Dir: dir}, c.cluster)
 		run.Cleanup(func() {
 			grace := cleanupLimit
 			if deadline, isSet := t.Deadline(); isSet {
@@ -44,6 +47,7 @@ func inProcesses(t *testing.T, topic string) codeOfRun {
 				show(run, "The test has failed in the process of this run:\n"+report.Printable(report.Shorten(process.Output())))
 				run.Fail()
 			}
+			subtest.AdoptInputs(inputs)
 		})
 		return process
 	}
@@ -54,11 +58,6 @@ func serveRun(t *testing.T, child *adapter.Child, topic string, open func(*Clust
 	if t.Name() != child.Test { // The run belongs to a subtest of t.
 		return
 	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			child.Fail()
-		}
-	})
 	c := (&Cluster{cluster: child.Cluster(), test: remoteTest{}}).For(t)
 	child.Serve(topic, inThisProcess(open)(t, c))
 	t.SkipNow() // What follows TestProducer is for the parent.

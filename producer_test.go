@@ -68,6 +68,7 @@ var shopHabits = map[string]struct {
 	}, "growing", `^FAIL.*could not tell.*close of closed channel.*Processes: true`},
 	"correct": {func(s *globalShop) {
 		s.t.Chdir("docs")
+		s.prepare = func(*minikafka.Cluster) { _, _ = os.ReadFile(os.Getenv("SHOP_PREFIX") + "shop.conf") }
 		s.Send = func(m minikafka.Message) {
 			fmt.Fprint(os.Stdout, "sending... ")
 			placeOrder(m)
@@ -107,6 +108,36 @@ var shopHabits = map[string]struct {
 			select {}
 		}
 	}, "first", `^FAIL.*Crashed: panic: out of stock\n.*seen +minikafka_test.runOutOfStock \(`},
+	"nil pointer in a goroutine": {func(s *globalShop) {
+		s.Send = func(minikafka.Message) {
+			go (*kgo.Client)(nil).Close()
+			select {}
+		}
+	}, "first", `^FAIL.*Crashed: panic: runtime error: invalid memory address or nil pointer dereference\n`},
+	"panic after the close": {func(s *globalShop) {
+		s.prepare = func(*minikafka.Cluster) {
+			s.t.Cleanup(func() {
+				go runOutOfStock(minikafka.Message{})
+				select {}
+			})
+		}
+	}, "first", `^FAIL.*failed in the process of this run.*panic: out of stock`},
+	"t.Error in a cleanup": {func(s *globalShop) {
+		s.t.Cleanup(func() {
+			if globalClient != nil {
+				s.t.Error("the till is open")
+			}
+		})
+	}, "first", `^FAIL.*producer_test.go:\d+: the till is open`},
+	"only prints its error": {func(s *globalShop) {
+		s.Send = func(m minikafka.Message) {
+			if strings.HasSuffix(m.ID, "3") {
+				fmt.Fprintln(os.Stdout, m.ID, "failed: out of stock")
+				return
+			}
+			placeOrder(m)
+		}
+	}, "first", `^FAIL.*Lost: `},
 	"hang": {func(s *globalShop) {
 		s.explore.Timeout = 3 * time.Second
 		s.Send = waitForStock
@@ -159,7 +190,7 @@ func runGlobalShop(t *testing.T, habit, pattern, want string) string {
 	if err := errors.Join(err, os.Mkdir(filepath.Join(dir, "docs"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), binary, "-test.v", "-test.run", pattern, "-shop", habit, "-test.timeout=5m")
+	cmd := exec.CommandContext(t.Context(), binary, "-test.v", "-test.run", pattern, "-shop", habit, "-test.timeout=5m", "-test.testlogfile=inputs")
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "MINIKAFKA_ENGINE=minikafka")
 	out, err := cmd.CombinedOutput()
@@ -190,6 +221,18 @@ func TestProcessOfARunCleansUp(t *testing.T) {
 	dir := runGlobalShop(t, "panic", globalShopPattern+"first", "^FAIL")
 	if cleaned, err := filepath.Glob(filepath.Join(dir, "cleaned-*")); len(cleaned) != 2 {
 		t.Errorf("want the cleanups of the test and of one run, got %v, %v", cleaned, err)
+	}
+}
+
+// Otherwise go test would repeat a cached pass after the code's config has changed.
+func TestInputsOfARunAreThoseOfTheTest(t *testing.T) {
+	t.Parallel()
+	dir := runGlobalShop(t, "correct", globalShopPattern+"first", "^PASS")
+	inputs, err := os.ReadFile(filepath.Join(dir, "inputs"))
+	for _, want := range []string{"getenv SHOP_PREFIX\n", filepath.Join(filepath.Base(dir), "docs", "shop.conf")} {
+		if !strings.Contains(string(inputs), want) {
+			t.Errorf("want %q in the inputs, got %q, %v", want, inputs, err)
+		}
 	}
 }
 

@@ -135,15 +135,15 @@ func (c *Child) ask(request message) (message, error) {
 }
 
 // Started implements [workload.Listener].
-func (c *Child) Started() { _, _ = fmt.Fprintf(toParent, "\n%s\n", Started) }
+func (c *Child) Started() { message{Verb: verbStarted}.writeTo(toParent) }
 
 // Result implements [workload.Listener].
 func (c *Child) Result(id string, err error) bool {
-	outcome := "delivered"
+	m := message{Verb: verbResult, Text: id}
 	if err != nil {
-		outcome = "failed: " + strings.ReplaceAll(reasonOf(err), "\n", " ")
+		m.Error = reasonOf(err)
 	}
-	_, _ = fmt.Fprintf(toParent, "\n%s %s\n", id, outcome)
+	m.writeTo(toParent)
 	return true
 }
 
@@ -159,6 +159,3 @@ func (c *Child) Ended(err error) {
 
 // reasonOf returns the text of an error, which is neither empty nor too long for a line.
 func reasonOf(err error) string { return fmt.Sprintf("%.1000s", cmp.Or(fmt.Sprint(err), "no reason")) }
-
-// Fail tells the parent that the test has failed.
-func (c *Child) Fail() { message{Verb: verbFailed}.writeTo(toParent) }

@@ -4,5 +4,5 @@
 // says why it has ended, and python.go lets Python show what it would otherwise hide.
 //
 // With the option Processes, a Go test is its own adapter. [TestProcess] starts the test binary again, and there the test
-// becomes a [Child]. Besides calls and results, the two exchange the lines of message.go.
+// becomes a [Child]. Besides calls, the two exchange the lines of message.go.
 package adapter

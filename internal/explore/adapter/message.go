@@ -19,7 +19,7 @@ type assignment struct {
 	Addrs       []string
 }
 
-// messagePrefix tells a message from a call, a result and a line of the log.
+// messagePrefix tells a message from a call, and from a line of the log.
 const messagePrefix = "minikafka-message "
 
 // verb says what a message is about.
@@ -30,6 +30,10 @@ const (
 	verbArrived verb = "arrived"
 	// The child cannot test the code, for the reason in Text.
 	verbRefused verb = "refused"
+	// The start of the code has returned.
+	verbStarted verb = "started"
+	// The code has reported on the record whose id is in Text, perhaps with an Error.
+	verbResult verb = "result"
 	// The child asks for the Certificate of the name in Text. The response may have an Error instead.
 	verbCertificate verb = "certificate"
 	// The child asks for a token with a Lifetime for the user in Text. The response has it in Text, or an Error.
@@ -40,18 +44,16 @@ const (
 	verbClose verb = "close"
 	// The code has ended, perhaps with an Error or a Crash.
 	verbEnded verb = "ended"
-	// The test has failed in the child, as by t.Error or a data race.
-	verbFailed verb = "failed"
 )
 
 // message is a line between a [TestProcess] and its [Child].
 type message struct {
 	Verb        verb
-	Text, Error string
-	Lifetime    time.Duration
-	Certificate certificate
-	Crash       *workload.Crash
-	Places      []string
+	Text, Error string          `json:",omitzero"`
+	Lifetime    time.Duration   `json:",omitzero"`
+	Certificate certificate     `json:",omitzero"`
+	Crash       *workload.Crash `json:",omitzero"`
+	Places      []string        `json:",omitzero"`
 }
 
 // writeTo begins a new line, because the code under test may have left one unfinished.

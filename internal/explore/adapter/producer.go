@@ -96,7 +96,6 @@ func (w untilHang) Write(output []byte) (int, error) {
 func (p *Producer) take(line string, to workload.Listener) {
 	line = strings.TrimSpace(withoutColours(line))
 	switch id, outcome := Parse(line); {
-	case line == "":
 	case line == Started:
 		to.Started()
 	case outcome.Delivered() && to.Result(id, nil):
@@ -104,6 +103,14 @@ func (p *Producer) take(line string, to workload.Listener) {
 		if next := ResultInLine.FindString(outcome.Reason()); next != "" { // Two threads have printed at once.
 			_, _ = fmt.Fprintf(&p.log, "%.*s\n", MaxLineBytes, next)
 		}
+	default:
+		p.addToLog(line)
+	}
+}
+
+func (p *Producer) addToLog(line string) {
+	switch {
+	case line == "":
 	case len(line) > MaxLineBytes:
 		_, _ = fmt.Fprintln(&p.log, line[:MaxLineBytes/2], "...", line[len(line)-MaxLineBytes/2:])
 	default:

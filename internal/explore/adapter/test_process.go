@@ -37,8 +37,9 @@ type TestProcess struct {
 	lifetime context.Context
 	kill     context.CancelFunc
 
-	hasArrived, hasFailed atomic.Bool
-	places                chan []string
+	// hasEnded is set when the code has ended, and saysFail when package testing has printed that verdict.
+	hasArrived, hasEnded, saysFail atomic.Bool
+	places                         chan []string
 }
 
 // NewTestProcess returns a process that has yet to be opened. The caller must call [TestProcess.Finish].
@@ -61,12 +62,19 @@ func (p *TestProcess) Open(_ context.Context, to workload.Listener) error {
 func (p *TestProcess) takeLine(line string) {
 	m, isMessage := parseMessage(line)
 	if !isMessage {
-		p.take(line, p.to)
+		if line == "FAIL" {
+			p.saysFail.Store(true)
+		}
+		p.addToLog(line)
 		return
 	}
 	switch m.Verb {
 	case verbArrived:
 		p.hasArrived.Store(true)
+	case verbStarted:
+		p.to.Started()
+	case verbResult:
+		p.to.Result(m.Text, errorOf(m))
 	case verbRefused:
 		p.to.Ended(judge.Undecided("%s", m.Text))
 	case verbCertificate, verbToken:
@@ -74,9 +82,8 @@ func (p *TestProcess) takeLine(line string) {
 	case verbPlaces:
 		p.places <- m.Places // It is asked for once.
 	case verbEnded:
+		p.hasEnded.Store(true)
 		p.to.Ended(cmp.Or(workload.CutOff(p.cluster), errorOf(m)))
-	case verbFailed:
-		p.hasFailed.Store(true)
 	case verbClose: // Only the parent sends it.
 	}
 }
@@ -106,8 +113,9 @@ func (p *TestProcess) respond(request message) {
 	response.writeTo(p.In)
 }
 
-// goCrash matches what the runtime prints when it ends a process, perhaps behind an unfinished line.
-var goCrash = regexp.MustCompile(`(?m)^(?:[^\t\n].*?)??((?:panic|fatal error|SIG[A-Z]+): .*)`)
+// goCrash matches what the runtime prints when it ends a process, perhaps behind an unfinished line. That includes the line
+// with the signal that has caused a panic.
+var goCrash = regexp.MustCompile(`(?m)^(?:[^\t\n].*?)??((?:panic|fatal error|SIG[A-Z]+): .*)(?:\n\[signal .*)?`)
 
 // explain returns the error for the end of the process. That only counts if the child has not reported an end before.
 func (p *TestProcess) explain(e exit) error {
@@ -147,13 +155,17 @@ func (p *TestProcess) Places() []string {
 	return nil
 }
 
-// Finish lets the test end, and kills what is left of its process after grace. It reports whether the test has failed there.
+// Finish lets the test end, and kills what is left of its process after grace. It reports whether the test has failed there,
+// or whether the process has crashed too late for a finding.
 func (p *TestProcess) Finish(grace time.Duration) (hasFailed bool) {
 	defer p.kill() // Open may still be under way.
-	if p.isOpen() {
-		defer time.AfterFunc(grace, p.kill).Stop()
-		_ = p.In.Close() // It is closed already if the process has ended.
-		<-p.ended
+	if !p.isOpen() {
+		return false
 	}
-	return p.hasFailed.Load()
+	defer time.AfterFunc(grace, p.kill).Stop()
+	_ = p.In.Close() // It is closed already if the process has ended.
+	<-p.ended
+	_, isCrash := errors.AsType[*workload.Crash](p.err)
+	crashesLate := isCrash && p.hasEnded.Load() && p.lifetime.Err() == nil
+	return crashesLate || (p.hasArrived.Load() && p.saysFail.Load() && p.err != nil)
 }
