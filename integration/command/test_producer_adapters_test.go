@@ -59,6 +59,9 @@ func TestPythonAdapterShowsItsEnd(t *testing.T) {
 	const test = `minikafka test-producer --timeout 10s -- python3 -uc 'print("started")` + "\n"
 	expectAll(t, "", map[string]exploration{
 		"an exception before a log line": {test + `import atexit; atexit.register(print, "bye"); len(1)'`, 3, `Crashed: the adapter exited with 1: TypeError: `},
+		"an exception in a group": {
+			test + `raise type("ExceptionGroup", (Exception,), {"exceptions": (TypeError("no text"),)})()'`, 3, `Crashed: .* TypeError: no text`,
+		},
 		"a handled exception": {
 			test + "import traceback\ntry: len(1)\nexcept TypeError: traceback.print_exc(); exit(\"bye\")'", 1, `after TypeError: .*its last line was: bye`,
 		},

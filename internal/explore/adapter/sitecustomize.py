@@ -11,6 +11,8 @@ import sys
 def name_uncaught_exception() -> None:
     """Print the exception that has ended the program. In a log, it looks like one that was handled."""
     error = getattr(sys, "last_value", None)
+    while isinstance(group := getattr(error, "exceptions", None), tuple) and group:  # as from a TaskGroup
+        error = group[0]
     if error is not None:
         kind = type(error)
         module = "" if kind.__module__ in ("builtins", "__main__") else f"{kind.__module__}."
