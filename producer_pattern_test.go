@@ -13,6 +13,7 @@ func TestPatternForAnotherTestIsNoMistake(t *testing.T) {
 		"Shop":                    false,
 		"Shop/first":              false,
 		"Shop/growin":             false,
+		"Shop/simple":             false,
 		"Shop/refund":             false,
 		"/singel":                 false,
 		"Shop|TestBilling/singel": false,

@@ -19,6 +19,9 @@ func Nearest(word string, names []string) (nearest []string) {
 	return nearest
 }
 
+// IsClose reports whether a word spells a name with at most one typo.
+func IsClose(word, name string) bool { return editDistance(word, name) <= 1 }
+
 // editDistance is the number of letters to insert, delete, replace or swap with a neighbour to turn a into b.
 func editDistance(a, b string) int {
 	d := make([][]int, len(a)+1)
