@@ -204,6 +204,27 @@ func TestCodeMustStayRecovered(t *testing.T) {
 	}
 }
 
+func TestCodeThatQuitsAfterItsRecoveryFails(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, func(s *shop) {
+		calls := 0
+		s.send = func(records []workload.Record) {
+			if calls++; calls > 5 {
+				s.to.Ended(errShop)
+				return
+			}
+			s.produce(records)
+		}
+	}, only("after-refusal/write-refused@2/6"))
+	mustFind(t, r, "unrecovered")
+}
+
+// The test cannot tell a dead client for the second record from a queue with one place.
+func TestFailureOfHalfOfACallIsNamed(t *testing.T) {
+	t.Parallel()
+	mustSay(t, testShop(t, refusesBeyond(1), only("after-refusal/write-refused@2/6")), "one of two records in a call failed", errShop.Error())
+}
+
 // hasSlowWorker sends 40 records in a second from a queue.
 func hasSlowWorker(size int, ifFull error) habit {
 	return behindQueue(func(s *shop) {

@@ -32,11 +32,13 @@ func (r *Run) mustStayRecovered(when string) {
 		calls := r.sendSeries(pause)
 		r.awaitOvertaken(calls)
 		err := r.failureOf(calls)
-		if err == nil {
+		hasQuit := r.holds(r.ended)
+		if err == nil && !hasQuit {
+			r.notePartialFailures(calls)
 			return
 		}
 		a.records = append(a.records, slices.Concat(calls...)...)
-		if pause == longestPause && time.Now().After(end) {
+		if hasQuit || (pause == longestPause && time.Now().After(end)) {
 			r.lapses = append(r.lapses, a)
 			return
 		}
@@ -98,4 +100,16 @@ func (r *Run) failureOf(calls [][]*record) error {
 		}
 	}
 	return nil
+}
+
+// notePartialFailures takes a series in which no call has failed as a whole.
+func (r *Run) notePartialFailures(calls [][]*record) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, rec := range slices.Concat(calls...) {
+		if rec.err != nil && r.note == "" {
+			r.note = "The cluster was healthy again, but one of two records in a call failed."
+			r.notedError = rec.err
+		}
+	}
 }
