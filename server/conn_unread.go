@@ -29,10 +29,9 @@ func (v insideView) Awaited(ctx context.Context, group string) map[string]time.D
 }
 
 const (
-	// openWithin and closedWithin limit the wait for a connection. Only the second must suffice for any backlog. A wait does not
-	// need them to end, because the clock of a synctest bubble stands still while a producer is busy.
-	openWithin   = 2 * time.Second
-	closedWithin = 30 * time.Second
+	// stalledAfter ends the wait for a connection that makes no progress. Any other wait is limited by bytes and not by time,
+	// because a machine may be busy, and the clock of a synctest bubble stands still while a producer is.
+	stalledAfter = 2 * time.Second
 	// noticeFaultsWithin is how soon a wait notices a pause, a bad disk, or a client that has stopped reading.
 	noticeFaultsWithin = 2 * time.Millisecond
 	// A connection is about other topics after this many requests in a row without a record for the wanted ones.
@@ -58,13 +57,8 @@ func (v insideView) FinishProducing(topics map[string]bool) {
 			waits = append(waits, c.beginWait(topics))
 		}
 	}
-	began := time.Now()
 	for _, w := range waits {
-		limit := openWithin
-		if w.sent.Closed {
-			limit = closedWithin
-		}
-		w.await(began.Add(limit))
+		w.await()
 		w.end()
 	}
 }
@@ -92,16 +86,18 @@ func (w *unreadWait) end() {
 	c.waits = slices.DeleteFunc(c.waits, func(other *unreadWait) bool { return other == w })
 }
 
-func (w *unreadWait) await(deadline time.Time) {
+func (w *unreadWait) await() {
 	c := w.conn
-	for time.Now().Before(deadline) {
+	for stalled := time.Duration(0); stalled < stalledAfter; {
 		progress := c.socket.Progress.Next()
 		if w.isHandled() || c.isHeldUp() || w.isBusyElsewhere() {
 			return
 		}
 		select {
 		case <-progress:
+			stalled = 0
 		case <-time.After(noticeFaultsWithin):
+			stalled += noticeFaultsWithin
 		case <-c.ctx.Done():
 			return
 		}

@@ -27,6 +27,18 @@ func TestLookingInsideShowsARecordBehindABurst(t *testing.T) {
 	}
 }
 
+func TestLookingInsideWaitsForASlowBroker(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, client := startBacklog(t, minikafka.Logger(slog.New(slowProduceLog{slog.DiscardHandler})))
+		const sent = 500 // They take 2.5 s.
+		sendCopies(t, client, withoutAcks("orders", 1), sent)
+		if got := len(c.Records("orders")); got != sent {
+			t.Errorf("Records shows %d of %d records", got, sent)
+		}
+	})
+}
+
 func TestLookingInsideDoesNotTakeATrickleForAFlood(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
