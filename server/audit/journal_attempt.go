@@ -185,6 +185,12 @@ func (a *attempt) nearFailure() bool {
 	return unusualResponse || mayBeResent || a.MayBeResend
 }
 
+// mayBeDelayed reports whether the batch has failed, or its client has had a failure before the batch was acknowledged.
+func (a *attempt) mayBeDelayed() bool {
+	disruptedBefore := a.disrupted() && !a.DisruptedAt.After(a.respondedAt)
+	return a.errorCode != 0 || a.BehindFailure != 0 || a.MayBeResend || disruptedBefore
+}
+
 // needsTracing reports whether the records of the batch are followed through the logs.
 func (a *attempt) needsTracing() bool { return a.nearFailure() || a.TimeoutPossible }
 

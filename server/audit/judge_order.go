@@ -219,6 +219,8 @@ func (t *trace) sentBefore(e, ahead entry) bool {
 		return false // It was resent to another partition, and Kafka has no order across partitions.
 	case sameEpoch(a, e.stored) && sameEpoch(a, ahead.stored) && a.producer.keepsOrder():
 		return false // The broker has checked the sequence numbers.
+	case a == e.stored && !a.mayBeDelayed():
+		return false // The timestamps of two threads can cross without any failure.
 	case a.timestampMs != b.timestampMs && !t.eventTime:
 		return a.timestampMs < b.timestampMs // also if its first attempt has reached no broker
 	case len(e.attempts) == 1 && a.errorCode == 0:

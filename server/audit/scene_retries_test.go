@@ -1,6 +1,9 @@
 package audit
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // An acknowledged record is duplicated only if its client had a reason to send it again.
 func TestEvidenceForRetries(t *testing.T) {
@@ -166,6 +169,25 @@ func TestConstantPayload(t *testing.T) {
 			"library sarama, send a a a a a a a a a a a a a a a a id=7, reset, send a id=7 seq=16 conn=2, send a id=7 seq=16 conn=3 response=none",
 			"", "",
 		},
+	})
+}
+
+// A thread takes its timestamp before its record enters the producer's buffer, so the timestamps of two threads can cross.
+// A failure that comes after both records are acknowledged has delayed neither.
+func TestCrossedTimestamps(t *testing.T) {
+	t.Parallel()
+	var inOrder string // After these, the audit trusts the producer's timestamps.
+	for n := range 20 {
+		inOrder += fmt.Sprintf("send x%d, ", n)
+	}
+	const crossed = "wait ms=1000, send b ms=1001, send a ms=1000"
+	play(t, []situation{
+		{"before a reset", inOrder + crossed + ", reset", "", ""},
+		{"before a crash", inOrder + crossed + ", crash 0", "", ""},
+		{"before a new leader", inOrder + crossed + ", elect", "", ""},
+		{"before an error", inOrder + crossed + ", send c error=NOT_ENOUGH_REPLICAS, send c", "", ""},
+		{"after an error", inOrder + "send c error=NOT_ENOUGH_REPLICAS, send c, " + crossed, "reordered a", "delayed by a failure"},
+		{"after a reset", inOrder + "wait ms=1000, reset, send b ms=1001 conn=2, send a ms=1000 conn=2", "reordered a", "delayed by a failure"},
 	})
 }
 
