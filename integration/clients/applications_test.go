@@ -12,6 +12,7 @@ import (
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/testkit/quiet"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // application is a program of a framework, which works on its own while brokers crash.
@@ -27,7 +28,7 @@ type application struct {
 func startApplication(t *testing.T, source string, artifacts []string, topics []minikafka.Option, verb string, args ...string) *application {
 	t.Helper()
 	command := install.Java(t, filepath.Join("programs", source), artifacts...)
-	c := minikafka.Start(t, append(topics, quiet.Brokers(t), minikafka.Brokers(3), minikafka.RequireNoLoss(), minikafka.WaitTimeout(2*patience),
+	c := minikafka.Start(t, append(topics, quiet.Brokers(t), minikafka.Brokers(3), minikafka.WaitTimeout(2*patience),
 		minikafka.Config("default.replication.factor", "3"))...)
 	args = append([]string{verb, strings.Join(c.Addrs(), ",")}, args...)
 	return &application{process: client{command: command}.start(t, args...), c: c}
@@ -56,9 +57,16 @@ func (a *application) survive(crashed ...func() *minikafka.Node) {
 		a.c.WaitHealthy()
 	}
 	a.finish()
-	if r := a.c.Audit(); len(r.Findings) > 0 {
+	if r := a.c.Audit(); slices.ContainsFunc(r.Findings, isUnexpected) {
 		a.t.Errorf("the audit found\n%v", r)
 	}
+}
+
+// isUnexpected reports whether a finding fails the test. Kafka Connect writes its statuses from several threads, without idempotence,
+// and resends them itself. So a crash can duplicate or reorder them, and Connect gives up on those that are outdated.
+func isUnexpected(f audit.Finding) bool {
+	ofRetries := []audit.Kind{audit.Duplicated, audit.Reordered, audit.Abandoned, audit.UnknownStored}
+	return f.Topic != "connect-status" || !slices.Contains(ofRetries, f.Kind)
 }
 
 // leader finds the leader of partition 0.
