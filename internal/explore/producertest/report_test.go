@@ -167,6 +167,17 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 	}
 }
 
+func TestEachStepStandsAtItsSituation(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, both(reportsNoErrors, lacksFlush), only("single/write-refused@1", "close-at-once/try-1"))
+	atRefusal, atClose, _ := strings.Cut(r.String(), "also    Lost at a close")
+	for step, isForClose := range map[string]bool{"return its error": false, "--skip=write-refused": false, "without a flush": true} {
+		if strings.Contains(atRefusal, step) == isForClose || strings.Contains(atClose, step) != isForClose {
+			t.Errorf("%q is misplaced in:\n%s", step, r)
+		}
+	}
+}
+
 func TestAdviceCanApply(t *testing.T) {
 	t.Parallel()
 	version := func(v string) habit { return both(reportsNoErrors, with(kgo.SoftwareNameAndVersion("kgo", v))) }

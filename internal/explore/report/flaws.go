@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,19 +40,20 @@ func indexOfGroup(groups []Group, f Finding) int {
 	return -1
 }
 
-// String shows one finding in full, with the remedies of all. Each further situation gets a line and its replay.
+// String shows one finding in full. Each further situation gets a line, the steps that only it needs, and its replay.
 func (g Group) String() string {
 	if len(g) == 1 {
 		return g[0].String()
 	}
 	g = slices.SortedStableFunc(slices.Values(g), func(a, b Finding) int { return a.rank() - b.rank() })
 	situations := g.situations()
+	fixes := g.fixes(situations)
 	first := situations[0]
-	first.Fix = g.fix()
+	first.Fix = fixes[0]
 	text := first.describe()
 	replay := first.Replay
-	for _, f := range situations[1:] {
-		text += labelled("also", f.inBrief())
+	for i, f := range situations[1:] {
+		text += labelled("also", f.inBrief()) + labelled("fix", fixes[i+1])
 		if f.Replay != replay {
 			replay = f.Replay
 			text += replayLine(replay)
@@ -74,7 +76,7 @@ func (f Finding) rank() int {
 	return 0
 }
 
-// situations returns the first finding of each kind in each situation, with the runs of the others.
+// situations returns the first finding of each kind in each situation, with the runs and the advice of the others.
 func (g Group) situations() (all []Finding) {
 	for _, f := range g {
 		i := slices.IndexFunc(all, f.isInSituationOf)
@@ -84,6 +86,8 @@ func (g Group) situations() (all []Finding) {
 		}
 		further := lists.Filter(f.Runs, func(run string) bool { return !slices.Contains(all[i].Runs, run) })
 		all[i].Runs = slices.Concat(all[i].Runs, further)
+		all[i].advice.Steps = advice.Join(all[i].advice.Steps, f.advice.Steps)
+		all[i].advice.Options = advice.Join(all[i].advice.Options, f.advice.Options)
 	}
 	return all
 }
@@ -95,19 +99,21 @@ func (f Finding) isInSituationOf(other Finding) bool {
 	return judge.KnownAs(f.Kind) == judge.KnownAs(other.Kind) && f.advice.Situation == other.advice.Situation
 }
 
-// fix has each step once. Those that change the code precede those that change the library or the test.
-func (g Group) fix() string {
-	var steps, options advice.Remedy
+// fixes has each step once, at the first situation that needs it. Steps that change the code precede those that change the library or the test.
+func (g Group) fixes(situations []Finding) (fixes []string) {
 	library := ""
 	for _, f := range g {
-		steps = advice.Join(steps, f.advice.Steps)
-		options = advice.Join(options, f.advice.Options)
-		if library == "" { // A run may have ended before its client connected.
-			library = f.advice.Library
-		}
+		library = cmp.Or(library, f.advice.Library) // A run may have ended before its client connected.
 	}
-	upgrade := advice.SuspectLibrary.If(steps.Has(advice.SuspectLibrary))
-	return advice.Join(steps.Without(upgrade), upgrade, options).In(library)
+	var shown advice.Remedy
+	for _, f := range situations {
+		steps := f.advice.Steps
+		upgrade := advice.SuspectLibrary.If(steps.Has(advice.SuspectLibrary))
+		steps = advice.Join(steps.Without(upgrade), upgrade, f.advice.Options)
+		fixes = append(fixes, steps.Without(shown).In(library))
+		shown = advice.Join(shown, steps)
+	}
+	return fixes
 }
 
 // inBrief says in one line when a finding has shown, and what has happened.
