@@ -33,6 +33,7 @@ func TestFloodGivesUpASlowBacklog(t *testing.T) {
 	r := testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), only("flood"), endsWithin(3*time.Minute), failOnUntested)
 	mustPass(t, r)
 	mustSay(t, r, "the later steps of the run flood/no-leader@2, because the code was too slow")
+	mustOmit(t, r, "Raise the -timeout")
 
 	mustOmit(t, testShop(t, behindQueue(slowsDown(40*time.Millisecond), 1000, errShop), only("flood")), "too slow")
 	mustFind(t, testShop(t, behindQueue(slowsDown(time.Hour), 1000, errShop), only("flood")), "hung")
@@ -48,7 +49,7 @@ func TestSteadyTellsASlowBacklogFromAHang(t *testing.T) {
 
 	r = testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), runs, deadline, failOnUntested)
 	mustPass(t, r)
-	mustSay(t, r, "Not tested: the run steady/restarts, because the code was too slow")
+	mustSay(t, r, "Not tested: the run steady/restarts, because the code was too slow", "Raise the -timeout")
 
 	mustSay(t, testShop(t, slowsDown(time.Hour), runs, deadline), "No verdict", "the code may hang")
 }

@@ -30,6 +30,7 @@ var (
 	fewCommits      = lack{why: "the code made too few commits", remedy: "Let it commit each call by itself in this test."}
 	heldBack        = lack{why: "the code held the records back", remedy: "Let it send them within a second in this test."}
 	slowBacklog     = lack{why: "the code was too slow for the records that had piled up in it", remedy: "If it limits its rate, raise that limit for this test."}
+	lateBacklog     = lack{why: slowBacklog.why, remedy: "Raise the -timeout of go test. If the code limits its rate, raise that limit for this test instead."}
 	unread          = lack{why: "some records could not be read", remedy: "Give the topic a retention that keeps them, and no compaction."}
 	needsOwnBrokers = lack{"the accident needs minikafka's own brokers", "Run the test on those too.", true}
 	needsReplicas   = lack{"the topic has only one replica", "Give it three.", true}

@@ -26,6 +26,9 @@ func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 	if j.leftOut == slowBacklog && !j.isOptional {
 		return x.tryWithoutBacklog(ctx, j, spec, onStart)
 	}
+	if j.leftOut == slowBacklog { // Only the deadline limits the backlog of an optional run.
+		j.leftOut = lateBacklog
+	}
 	if err == nil && j.ended != nil && j.ended.Outcome == judge.NotStaged && x.mayRepeat(j) {
 		spec.Variant = "/again"
 		err = x.play(ctx, j, spec, onStart)

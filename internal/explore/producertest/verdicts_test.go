@@ -343,6 +343,7 @@ func TestCodeThatCannotBeTestedHasNoVerdict(t *testing.T) {
 	}
 	for says, h := range map[string]habit{
 		"fails without faults: the shop has failed": func(s *shop) { s.open = func() error { return errShop } },
+		"Let such a close return no error":          func(s *shop) { s.close = func() error { return errShop } },
 		"reported no result for its 3 records":      func(s *shop) { s.report = func(workload.Record, error) {} },
 		"all sends fail without faults":             func(s *shop) { s.failsWhile(func() bool { return true }) },
 		"sent nothing to orders, but used payments": with(kgo.DefaultProduceTopic("payments"), kgo.AllowAutoTopicCreation()),
