@@ -186,9 +186,11 @@ func (a *attempt) nearFailure() bool {
 }
 
 // mayBeDelayed reports whether the batch has failed, or its client has had a failure before the batch was acknowledged.
+// A new connection counts too, because the ledger may learn only later why the client has left the old one.
 func (a *attempt) mayBeDelayed() bool {
+	hasReconnected := a.conn.began.After(a.client.firstArrival) && a.arrivedAt.Sub(a.conn.began) < unreadFor
 	disruptedBefore := a.disrupted() && !a.DisruptedAt.After(a.respondedAt)
-	return a.errorCode != 0 || a.BehindFailure != 0 || a.MayBeResend || disruptedBefore
+	return a.errorCode != 0 || a.BehindFailure != 0 || a.MayBeResend || disruptedBefore || hasReconnected
 }
 
 // needsTracing reports whether the records of the batch are followed through the logs.

@@ -187,6 +187,8 @@ func TestCrossedTimestamps(t *testing.T) {
 		{"before a new leader", inOrder + crossed + ", elect", "", ""},
 		{"before an error", inOrder + crossed + ", send c error=NOT_ENOUGH_REPLICAS, send c", "", ""},
 		{"after an error", inOrder + "send c error=NOT_ENOUGH_REPLICAS, send c, " + crossed, "reordered a", "delayed by a failure"},
+		{"after a reset that is noticed late", inOrder + "wait ms=1000, send b ms=1020 conn=2, send a ms=1000 conn=2, reset", "reordered a", "delayed"},
+		{"long after a new connection", inOrder + "send y conn=2, wait ms=1000, send b ms=1020 conn=2, send a ms=1000 conn=2, reset conn=2", "", ""},
 		{"after a reset", inOrder + "wait ms=1000, reset, send b ms=1001 conn=2, send a ms=1000 conn=2", "reordered a", "delayed by a failure"},
 	})
 }
