@@ -9,6 +9,7 @@ func TestPatternForAnotherTestIsNoMistake(t *testing.T) {
 		"Shop/singel":             true,
 		"Sho/^singel$":            true,
 		"Shop/single/no-laeder":   true,
+		"Shop/close_at_once":      true,
 		"":                        false,
 		"Shop":                    false,
 		"Shop/first":              false,
