@@ -60,8 +60,9 @@ func TestPythonAdapterShowsItsEnd(t *testing.T) {
 	expectAll(t, "", map[string]exploration{
 		"an exception before a log line": {test + `import atexit; atexit.register(print, "bye"); len(1)'`, 3, `Crashed: the adapter exited with 1: TypeError: `},
 		"an exception in a group": {
-			test + `raise type("ExceptionGroup", (Exception,), {"exceptions": (TypeError("no text"),)})()'`, 3, `Crashed: .* TypeError: no text`,
+			test + `raise type("ExceptionGroup", (Exception,), {"exceptions": (OSError(), TypeError("no text"))})()'`, 3, `Crashed: .* TypeError: no text`,
 		},
+		"an exception that lists classes": {test + `raise type("GaveUp", (Exception,), {"exceptions": (OSError,)})("late")'`, 1, `exited with 1: GaveUp: late`},
 		"a handled exception": {
 			test + "import traceback\ntry: len(1)\nexcept TypeError: traceback.print_exc(); exit(\"bye\")'", 1, `after TypeError: .*its last line was: bye`,
 		},

@@ -90,7 +90,8 @@ func (e exit) signal() syscall.Signal {
 // which the process may have handled.
 func (e exit) cause() (cause, earlier string) {
 	if all := uncaughtInPython.FindAllStringSubmatch(e.log, -1); all != nil {
-		return strings.TrimSpace(all[len(all)-1][1]), ""
+		bug := slices.IndexFunc(all, func(match []string) bool { return bugs.MatchString(match[1]) }) // A group has several exceptions.
+		return strings.TrimSpace(all[max(bug, 0)][1]), ""
 	}
 	log := cmp.Or(strings.TrimSpace(noise.ReplaceAllString(e.log, "")), strings.TrimSpace(e.log))
 	last := log[strings.LastIndexByte(log, '\n')+1:]

@@ -10,14 +10,20 @@ import sys
 
 def name_uncaught_exception() -> None:
     """Print the exception that has ended the program. In a log, it looks like one that was handled."""
-    error = getattr(sys, "last_value", None)
-    while isinstance(group := getattr(error, "exceptions", None), tuple) and group:  # as from a TaskGroup
-        error = group[0]
-    if error is not None:
+    for error in exceptions_in(getattr(sys, "last_value", None)):
         kind = type(error)
         module = "" if kind.__module__ in ("builtins", "__main__") else f"{kind.__module__}."
         summary = f"{module}{kind.__qualname__}: {error}".splitlines()[0].rstrip(": ")
         write(f"\nminikafka: uncaught {summary}\n")
+
+
+def exceptions_in(error: object) -> "list[BaseException]":
+    """Return the members of a group of exceptions, as from a TaskGroup, or else the exception itself."""
+    if not isinstance(error, BaseException):
+        return []
+    group = getattr(error, "exceptions", None)
+    members = group if isinstance(group, tuple) else ()
+    return [inner for member in members for inner in exceptions_in(member)] or [error]
 
 
 def print_tasks(number: int, _frame: object) -> None:
