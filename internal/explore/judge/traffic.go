@@ -50,8 +50,9 @@ type Lapse struct {
 	// When completes "gets no more records ...".
 	When     string
 	Attempts int
-	// Failures is set if a record has arrived again, but so many of the later attempts have failed.
-	Failures int
+	// IsPartial is set if a record has arrived again. Then Failures counts the later attempts that have failed.
+	IsPartial bool
+	Failures  int
 	// Error is the last one of the attempts, or "" if none has failed.
 	Error string
 }
@@ -113,7 +114,7 @@ func (j *judge) addLapse(lapse Lapse) {
 	}
 	f := Finding{Kind: Unrecovered, Topic: j.Traffic.Topic, Row: row + lapse.When}
 	if j.Traffic.HasQuit {
-		j.add(explain(f, Quits))
+		j.addQuit(f, lapse)
 		return
 	}
 	f.Why = "The cluster was healthy, but " + why
@@ -123,6 +124,15 @@ func (j *judge) addLapse(lapse Lapse) {
 	}
 	f.Mistake.Remedy = lapse.When
 	j.add(f)
+}
+
+// addQuit blames the fault only if no record has arrived after it.
+func (j *judge) addQuit(f Finding, lapse Lapse) {
+	if lapse.IsPartial {
+		f.Row = "gets only some of its records " + lapse.When
+		f.Why = "A record arrived again, but then the code ended"
+	}
+	j.add(explain(f, Quits))
 }
 
 // addHangInTraffic counts a hang whether or not the accident has happened.

@@ -217,6 +217,9 @@ func TestCodeThatQuitsAfterItsRecoveryFails(t *testing.T) {
 		}
 	}, only("after-refusal/write-refused@2/6"))
 	mustFind(t, r, "unrecovered")
+	mustSay(t, r, "A record arrived again, but then the code ended")
+	mustOmit(t, r, "gets no more records")
+	mustOmit(t, r, "The fault has ended the code")
 }
 
 // The test cannot tell a dead client for the second record from a queue with one place.

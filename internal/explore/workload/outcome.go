@@ -150,7 +150,7 @@ func (r *Run) resultOf(rec *record) error {
 // describeRecovery notes the lapses, unless they follow from a hang. A held record that has failed was only one attempt.
 func (r *Run) describeRecovery(o *Outcome) {
 	for _, a := range r.lapses {
-		lapse := judge.Lapse{When: a.when, Attempts: len(a.records)}
+		lapse := judge.Lapse{When: a.when, Attempts: len(a.records), IsPartial: a.isPartial}
 		if a.isPartial {
 			lapse.Failures = countFailures(a.records)
 		}
