@@ -60,6 +60,7 @@ func serveRun(t *testing.T, child *adapter.Child, topic string, open func(*Clust
 	}
 	c := (&Cluster{cluster: child.Cluster(), test: remoteTest{}}).For(t)
 	child.Serve(topic, inThisProcess(open)(t, c))
+	child.Leave(t.Failed())
 	t.SkipNow() // What follows TestProducer is for the parent.
 }
 

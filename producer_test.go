@@ -129,6 +129,15 @@ var shopHabits = map[string]struct {
 			}
 		})
 	}, "first", `^FAIL.*producer_test.go:\d+: the till is open`},
+	"log.Fatal in a cleanup": {func(s *globalShop) {
+		s.prepare = func(*minikafka.Cluster) { s.t.Cleanup(func() { log.Fatal("the till is open") }) }
+	}, "first", `^FAIL.*failed in the process of this run.*the till is open`},
+	"t.Error before a cleanup that exits": {func(s *globalShop) {
+		s.prepare = func(*minikafka.Cluster) {
+			s.t.Error("wrong price")
+			s.t.Cleanup(func() { os.Exit(0) })
+		}
+	}, "first", `^FAIL.*failed in the process of this run`},
 	"only prints its error": {func(s *globalShop) {
 		s.Send = func(m minikafka.Message) {
 			if strings.HasSuffix(m.ID, "3") {

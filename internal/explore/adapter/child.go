@@ -157,5 +157,14 @@ func (c *Child) Ended(err error) {
 	m.writeTo(toParent)
 }
 
+// Leave follows [Child.Serve]. It passes on whether the test has failed, because the process may be killed in its cleanups.
+func (c *Child) Leave(hasFailed bool) {
+	m := message{Verb: verbLeaving}
+	if hasFailed {
+		m.Error = "the test has failed"
+	}
+	m.writeTo(toParent)
+}
+
 // reasonOf returns the text of an error, which is neither empty nor too long for a line.
 func reasonOf(err error) string { return fmt.Sprintf("%.1000s", cmp.Or(fmt.Sprint(err), "no reason")) }

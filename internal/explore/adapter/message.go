@@ -44,6 +44,8 @@ const (
 	verbClose verb = "close"
 	// The code has ended, perhaps with an Error or a Crash.
 	verbEnded verb = "ended"
+	// The run is over, and the test's cleanups follow. There is an Error if the test has already failed in the child.
+	verbLeaving verb = "leaving"
 )
 
 // message is a line between a [TestProcess] and its [Child].

@@ -37,9 +37,9 @@ type TestProcess struct {
 	lifetime context.Context
 	kill     context.CancelFunc
 
-	// hasEnded is set when the code has ended, and saysFail when package testing has printed that verdict.
-	hasArrived, hasEnded, saysFail atomic.Bool
-	places                         chan []string
+	// These follow the messages of the child.
+	hasArrived, hasEnded, isLeaving, hasFailed atomic.Bool
+	places                                     chan []string
 }
 
 // NewTestProcess returns a process that has yet to be opened. The caller must call [TestProcess.Finish].
@@ -62,9 +62,6 @@ func (p *TestProcess) Open(_ context.Context, to workload.Listener) error {
 func (p *TestProcess) takeLine(line string) {
 	m, isMessage := parseMessage(line)
 	if !isMessage {
-		if line == "FAIL" {
-			p.saysFail.Store(true)
-		}
 		p.addToLog(line)
 		return
 	}
@@ -84,6 +81,9 @@ func (p *TestProcess) takeLine(line string) {
 	case verbEnded:
 		p.hasEnded.Store(true)
 		p.to.Ended(cmp.Or(workload.CutOff(p.cluster), errorOf(m)))
+	case verbLeaving:
+		p.isLeaving.Store(true)
+		p.hasFailed.Store(m.Error != "")
 	case verbClose: // Only the parent sends it.
 	}
 }
@@ -166,6 +166,8 @@ func (p *TestProcess) Finish(grace time.Duration) (hasFailed bool) {
 	_ = p.In.Close() // It is closed already if the process has ended.
 	<-p.ended
 	_, isCrash := errors.AsType[*workload.Crash](p.err)
-	crashesLate := isCrash && p.hasEnded.Load() && p.lifetime.Err() == nil
-	return crashesLate || (p.hasArrived.Load() && p.saysFail.Load() && p.err != nil)
+	// Before the test leaves, only the code can exit, and a fault may explain that.
+	endsBadly := isCrash || (p.err != nil && p.isLeaving.Load())
+	isKilled := p.lifetime.Err() != nil
+	return p.hasFailed.Load() || (endsBadly && p.hasEnded.Load() && !isKilled)
 }
