@@ -23,11 +23,8 @@ func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 		return nil
 	}
 	err := x.play(ctx, j, spec, onStart)
-	if j.leftOut == slowBacklog && !j.isOptional {
+	if j.leftOut == slowBacklog {
 		return x.tryWithoutBacklog(ctx, j, spec, onStart)
-	}
-	if j.leftOut == slowBacklog { // Only the deadline limits the backlog of an optional run.
-		j.leftOut = lateBacklog
 	}
 	if err == nil && j.ended != nil && j.ended.Outcome == judge.NotStaged && x.mayRepeat(j) {
 		spec.Variant = "/again"
@@ -48,8 +45,13 @@ func (x *tester) try(ctx context.Context, j *job, onStart func()) error {
 	return err
 }
 
-// tryWithoutBacklog repeats a run that has filled the code's queue, with only the records that all code gets.
+// tryWithoutBacklog repeats a run that has filled the code's queue, with only the records that all code gets. An optional
+// run is not repeated, because only the deadline has limited its backlog.
 func (x *tester) tryWithoutBacklog(ctx context.Context, j *job, spec run.Spec, onStart func()) error {
+	if j.isOptional {
+		j.leftOut = lateBacklog
+		return nil
+	}
 	if j.leftOut = x.obstacle(j, spec); j.leftOut != (lack{}) {
 		return nil
 	}
