@@ -42,6 +42,7 @@ var (
 	repeatCommit     = advice.Do("If your code repeats a transaction whose commit has failed or timed out, repeat only the commit, because it may have succeeded.")
 	oneWorkerForAKey = advice.Do("Send the records of each key one after the other, through the same worker and the same producer.")
 	oneWorker        = advice.Do("Send the records one after the other, through the same worker and the same producer.")
+	acksForOrder     = advice.Do("If your code does that already, ask for acknowledgements: with acks=0, requests on several connections can overtake each other.")
 	exitAdapter      = advice.Do("If your application has no close, let the adapter exit at the end of its input, as with process.exit() in Node.")
 )
 
@@ -88,8 +89,8 @@ func (j *judge) stepsInTraffic(f Finding) advice.Remedy {
 	case f.Kind == Hung && !j.Traffic.HasStarted:
 		option := callsite.OptionName(j.rules.Site, "Timeout", "--timeout")
 		return advice.Join(f.Steps, advice.Do("If the code only needs longer to start, raise "+option+"."))
-	case f.Kind == audit.Reordered && f.Situation == withoutFault: // Nothing was retried, so no setting helps.
-		return oneWorker.If(j.lacksKeys()).Else(oneWorkerForAKey)
+	case f.Kind == audit.Reordered && f.Situation == withoutFault: // Nothing was retried, so idempotence does not help.
+		return advice.Join(oneWorker.If(j.lacksKeys()).Else(oneWorkerForAKey), acksForOrder.If(j.asksForNoAcks()))
 	case f.Kind == audit.Duplicated && j.usesTransactions() && f.Situation == inFault:
 		return advice.Join(repeatCommit, f.Steps)
 	case f.Kind == audit.Duplicated && f.Situation == inFault && !f.Steps.HasSetting(advice.Idempotence):

@@ -128,7 +128,7 @@ var causes = map[string]struct {
 	"no acknowledgements and a wrong order": {
 		both(with(kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck())), rearranges(slices.Reverse)),
 		"growing/calls/6 single/crash-before-replication", 2, "lost reordered",
-		[]string{"fix     Use kgo.RequiredAcks", "fix     Send the records of each key"},
+		[]string{"fix     Use kgo.RequiredAcks", "fix     Send the records of each key", "ask for acknowledgements"},
 	},
 	"acks=1 and no idempotence": {
 		trustsLeader, "single/crash-before-replication single/crash-before-answer", 2, "duplicated lost",
@@ -192,18 +192,20 @@ func TestAdviceCanApply(t *testing.T) {
 		says   string
 		omits  []string
 	}{
-		"an old library":            {version("1.9.0"), only("single/write-refused@1"), "upgrade it", nil},
-		"a new library":             {version("9.0.0"), only("single/write-refused@3"), "ProduceSync", []string{"upgrade", "a flush", "retries"}},
-		"a close in an outage":      {lacksFlush, only("close-in-accident/no-leader"), "a flush", []string{"retries", "safe config", "as successful"}},
-		"a close at a refusal":      {endsWithoutFlush, only("close-in-accident/write-refused"), "a flush", []string{"--skip", "up to your code"}},
-		"a loss after a refusal":    {stopsInSilence, only("single/write-refused@1"), "replace it", []string{"a flush"}},
-		"a drop before later sends": {dropsWithoutBrokers, only("long-outage"), "drops a record", []string{"a flush", "as successful"}},
-		"an error before the close": {givesUpEarly, only("single/no-leader"), "Retry for 30 s", []string{"closing the producer"}},
-		"an error in the close":     {both(givesUpEarly, holds(100)), only("single/no-leader"), "closing the producer", nil},
-		"copies without a fault":    {sendsTwice, only("first"), "repeated a send", []string{"pass an id", "Idempotent", "retries"}},
-		"an adapter that stays":     {neverEnds, skip(), "let the adapter exit", []string{"waits for the brokers"}},
-		"a Go close that hangs":     {neverEnds, inGo, "Make the close end", []string{"adapter"}},
-		"a close without brokers":   {needsBrokersToClose(true), only("close-idle"), "waits for the brokers", []string{"adapter exit"}},
+		"an old library":              {version("1.9.0"), only("single/write-refused@1"), "upgrade it", nil},
+		"a new library":               {version("9.0.0"), only("single/write-refused@3"), "ProduceSync", []string{"upgrade", "a flush", "retries"}},
+		"a close in an outage":        {lacksFlush, only("close-in-accident/no-leader"), "a flush", []string{"retries", "safe config", "as successful"}},
+		"a close at a refusal":        {endsWithoutFlush, only("close-in-accident/write-refused"), "a flush", []string{"--skip", "up to your code"}},
+		"a loss after a refusal":      {stopsInSilence, only("single/write-refused@1"), "replace it", []string{"a flush"}},
+		"a drop before later sends":   {dropsWithoutBrokers, only("long-outage"), "drops a record", []string{"a flush", "as successful"}},
+		"an error before the close":   {givesUpEarly, only("single/no-leader"), "Retry for 30 s", []string{"closing the producer"}},
+		"an error in the close":       {both(givesUpEarly, holds(100)), only("single/no-leader"), "closing the producer", nil},
+		"copies without a fault":      {sendsTwice, only("first"), "repeated a send", []string{"pass an id", "Idempotent", "retries"}},
+		"an adapter that stays":       {neverEnds, skip(), "let the adapter exit", []string{"waits for the brokers"}},
+		"a Go close that hangs":       {neverEnds, inGo, "Make the close end", []string{"adapter"}},
+		"a wrong order with acks":     {rearranges(slices.Reverse), only("growing/calls/6"), "the same worker", []string{"acks=0"}},
+		"a close that ends an outage": {both(reportsNoErrors, lacksFlush), only("close-pending"), "down until the code has ended", []string{"down for 35s"}},
+		"a close without brokers":     {needsBrokersToClose(true), only("close-idle"), "waits for the brokers", []string{"adapter exit"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

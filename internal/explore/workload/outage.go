@@ -84,6 +84,7 @@ func (r *Run) sendUntilBrokersReturn() {
 // It returns their number.
 func (r *Run) closeWithoutBrokers() (pending int) {
 	defer r.restartBrokers()
+	r.fault = fmt.Sprint("all brokers are down until the code has ended, for up to ", LongOutage)
 	r.allow(noResult)
 	pending = r.askToClose()
 	hasStarted := r.wait(func() bool { return r.hasStarted || r.hasEnded }, r.isOutageOver)
