@@ -93,8 +93,8 @@ func (x *tester) diagnoseFirst(o *workload.Outcome, result *run.Result) (problem
 	case o.Hang != "" || x.hasPanicked(o):
 	case o.Crash != "":
 		problem = "the code fails without faults: " + o.Crash
-		if o.Results == o.Records && !o.HasQuit {
-			remedy = "That happened at its close, and all records have succeeded. Let such a close return no error, and exit with 0 if it ends the process."
+		if o.Results > 0 && !o.HasQuit {
+			remedy = "That happened after the code was asked to close, and no send had failed. Let such a close return no error, and exit with 0 if it ends the process."
 		}
 	case o.Results == 0:
 		problem = "the code reported no result for its " + english.Plural(o.Records, "record")
