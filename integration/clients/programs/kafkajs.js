@@ -152,6 +152,8 @@ async function member(bootstrap, groupId, protocol, topic) {
   })
   process.stdin.resume()
   await new Promise(resolve => process.stdin.on('end', resolve))
+  // After a crash, kafkajs joins again. A disconnect during that join stops nothing, so this waits until it fetches.
+  await new Promise(resolve => consumer.on(consumer.events.FETCH_START, resolve))
   await consumer.disconnect()
 }
 
