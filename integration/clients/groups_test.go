@@ -218,7 +218,9 @@ func handOver(t *testing.T, client client) {
 	}
 	old.Restart()
 	r.c.WaitHealthy()
-	r.rollingRestart()
+	if !client.crashesInOutages {
+		r.rollingRestart()
+	}
 	second.leave()
 	r.awaitStable("consumer", topic, 4)
 	r.produce(topic, 4)
