@@ -218,9 +218,7 @@ func handOver(t *testing.T, client client) {
 	}
 	old.Restart()
 	r.c.WaitHealthy()
-	if !client.crashesInOutages {
-		r.rollingRestart()
-	}
+	r.rollingRestart()
 	second.leave()
 	r.awaitStable("consumer", topic, 4)
 	r.produce(topic, 4)
@@ -322,7 +320,9 @@ func classicGroup(t *testing.T, client client) {
 	}
 	old.Restart()
 	r.c.WaitHealthy()
-	r.rollingRestart()
+	if !client.crashesInOutages {
+		r.rollingRestart()
+	}
 	second.leave()
 	r.awaitStable("classic", topic, 4)
 	r.produce(topic, 4)
