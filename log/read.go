@@ -10,7 +10,10 @@ import (
 // Entry returns the entry at index, or ErrNotFound, also after the file was closed. For
 // the entry before the first one (see [Partition.Previous]) it returns a KindControl
 // entry with the right term. Data must not be changed.
-func (p *Partition) Entry(index uint64) (Entry, error) {
+func (p *Partition) Entry(index uint64) (Entry, error) { return p.entry(index, true) }
+
+// entry is [Partition.Entry]. Without withData, it reads only the header from the file.
+func (p *Partition) entry(index uint64, withData bool) (Entry, error) {
 	p.mu.RLock()
 	s := p.cache.get(index)
 	if s != nil {
@@ -38,6 +41,10 @@ func (p *Partition) Entry(index uint64) (Entry, error) {
 			return err
 		}
 		e = s.entry()
+		if !withData {
+			e.Data = nil
+			return nil
+		}
 		e.Data = bytes.Clone(e.Data)
 		return s.check() // followers must not copy damage
 	})
@@ -65,7 +72,7 @@ func (p *Partition) EndOffsetAt(index uint64) (int64, error) {
 	if index == last {
 		return end, nil
 	}
-	e, err := p.Entry(index)
+	e, err := p.entry(index, false)
 	return max(e.Last+1, p.LogStartOffset()), err
 }
 

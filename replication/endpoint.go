@@ -52,8 +52,10 @@ func (r *Replica) handleAppend(ctx context.Context, m *appendMsg) (*appendReply,
 // handled again, because raft has started or stopped, or its store has failed.
 func (r *Replica) copy(ctx context.Context, in *instance, m *appendMsg) (*appendReply, error) {
 	req := after(m.Request, r.lastIndex())
-	if err := r.awaitQuota(ctx, r.manager.Broker, req.Entries); err != nil {
-		return nil, err
+	if size(req.Entries) > 0 {
+		if err := r.awaitQuota(ctx, r.manager.Broker); err != nil {
+			return nil, err
+		}
 	}
 	if !r.keepAwake(in) {
 		r.wake(ctx)

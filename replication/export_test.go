@@ -1,5 +1,7 @@
 package replication
 
+import "github.com/hashicorp/raft"
+
 // Resting reports whether the replica runs no raft.
 func (r *Replica) Resting() bool { return r.resting() }
 
@@ -8,3 +10,14 @@ func (r *Replica) ReceiveWatermarks(epoch int32, highWatermark, logStart int64) 
 	sent := watermarksMsg{{ID: r.id, Epoch: epoch, HighWatermark: highWatermark, LogStart: logStart}}
 	return r.manager.handleWatermarks(r.manager.ctx, sent)[0].LogStart >= 0
 }
+
+// EntriesOf returns the entries that a message carries.
+func EntriesOf(msg any) []*raft.Log {
+	if m, ok := msg.(*appendMsg); ok && m.Request != nil {
+		return m.Request.Entries
+	}
+	return nil
+}
+
+// InSyncMaxBytes limits a message to a member of the ISR.
+const InSyncMaxBytes = inSyncMaxBytes

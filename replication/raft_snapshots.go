@@ -26,7 +26,7 @@ func (s *raftStore) List() ([]*raft.SnapshotMeta, error) {
 	}
 	m.Index, m.Term = s.replica.log.Previous()
 	if s.starting.Load() {
-		m.Index, m.Term = s.lastIndex, s.lastTerm // NewRaft then reads no entries
+		m.Index, m.Term = s.lastIndex, s.lastTerm // NewRaft then reads no earlier entries (rule 11)
 	}
 	return []*raft.SnapshotMeta{&m}, nil
 }

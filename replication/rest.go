@@ -67,12 +67,12 @@ func (r *Replica) wakeWith(b log.Batch, p *Pending) error {
 }
 
 // start starts the instance, or takes the replica offline. The caller holds transition.
-func (r *Replica) start(in *instance, first []byte) bool {
+func (r *Replica) start(in *instance, wakingBatch []byte) bool {
 	r.mu.Lock()
 	r.dormant = false
 	r.hasRun = true
 	r.mu.Unlock()
-	if err := in.start(r.replicas, first); err != nil {
+	if err := in.start(r.replicas, wakingBatch); err != nil {
 		r.failed(err)
 		return false
 	}

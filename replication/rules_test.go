@@ -413,3 +413,57 @@ func TestRule9LeaderAssignsOffsets(t *testing.T) {
 		t.Fatalf("the follower has %q", got)
 	}
 }
+
+func TestRule12AnElectionNeedsNoTimer(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		began := time.Now()
+		c.must(0, -1, "a")
+		c.elect(1, 0, 1, 2)
+		c.must(1, -1, "b")
+		c.want("the time of two elections", time.Since(began), "0s")
+		c.want("the term of epoch 1", c.replica(1).Log().Term(), 2)
+	})
+}
+
+func TestRule13TheWakingBatchReplacesTheNoOp(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		c.must(0, -1, "a")
+		c.wantResting()
+		before := c.replica(0).Log().LastIndex()
+		c.must(0, -1, "b")
+		c.must(0, -1, "c")
+		c.want("the entries for two batches", c.replica(0).Log().LastIndex()-before, 2)
+		c.wantEverywhere("0:0:a 1:0:b 2:0:c")
+	})
+}
+
+func TestRule14RaftContinuesAfterAShortenedRequest(t *testing.T) {
+	t.Parallel()
+	var sent messageLog
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		release := c.fallBehind()
+		c.backlog(5, fetchMaxBytes/2)
+		release()
+		c.want("the follower's log end", c.stateOf(2).LogEndOffset, c.stateOf(0).LogEndOffset)
+		c.want("the batches of each message", sent.backlog(), "[2 2 1]")
+	}, sent.record)
+}
+
+func TestRule15TheTransportFillsEntriesOfAllTerms(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		c.must(0, -1, "a")
+		c.crash(2)
+		for _, leader := range []int32{1, 0, 1} {
+			c.elect(leader, 0, 1)
+			c.must(leader, -1, "b")
+			c.must(leader, -1, "c")
+		}
+		c.start(2)
+		c.publish()
+		c.wantEverywhere("0:0:a 1:1:b 2:1:c 3:2:b 4:2:c 5:3:b 6:3:c")
+		c.agree("after the copy", map[string]string{})
+	}, func(m *replication.ManagerConfig) { m.FetchMaxBytes = 1 }) // Each message needs the term of the entry before it.
+}

@@ -97,3 +97,24 @@ func TestDuplicateBehindManyMarkers(t *testing.T) {
 		}
 	})
 }
+
+func TestAReadListsOnlyItsOwnAbortedTransactions(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(_ *testing.T, c *cluster) {
+		for sequence := range int32(4) {
+			c.queue(c.transactional(sequence, "a"), c.abort())
+		}
+		synctest.Wait()
+		batch, marker := len(c.transactional(0, "a").Raw), len(c.abort().Raw)
+		for maxBytes, want := range map[int]string{
+			batch:                "[{7 2 3}]",
+			2*batch + marker - 1: "[{7 2 3}]",
+			2*batch + marker:     "[{7 2 3} {7 4 5}]",
+		} {
+			q := replication.ReadRequest{Offset: 2, MaxBytes: maxBytes, Isolation: replication.ReadCommitted, LeaderEpoch: -1, LastEpoch: -1}
+			got, err := c.replica(0).Read(q)
+			c.want("the error", err, nil)
+			c.want("the aborted transactions", got.Aborted, want)
+		}
+	})
+}
