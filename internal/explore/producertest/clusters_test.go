@@ -95,6 +95,22 @@ func TestSteadyMovesEachLeaderAndBack(t *testing.T) {
 	}
 }
 
+func TestLeadersWaitForACrashedFollower(t *testing.T) {
+	t.Parallel()
+	for run, want := range map[string]bool{"steady/crashes/200": true, "steady/restarts/6": false} {
+		var hasWaited atomic.Bool
+		r := testShop(t, with(kgo.WithHooks(requestHook(func(key int16, e kgo.BrokerE2E) {
+			if key == kmsg.Produce.Int16() && e.Err() == nil && e.DurationE2E() > 1500*time.Millisecond {
+				hasWaited.Store(true)
+			}
+		}))), only(run))
+		mustPass(t, r)
+		if hasWaited.Load() != want || r.Took > workload.LongOutage {
+			t.Errorf("%s took %v, and a leader has waited: %v, want %v", run, r.Took, hasWaited.Load(), want)
+		}
+	}
+}
+
 func TestSteadySaysWhatItHasNotStaged(t *testing.T) {
 	t.Parallel()
 	session := func(ms string) change {
