@@ -5,7 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
 )
 
@@ -52,4 +55,57 @@ func TestSteadyTellsASlowBacklogFromAHang(t *testing.T) {
 	mustSay(t, r, "Not tested: the run steady/restarts, because the code was too slow", "Raise the -timeout")
 
 	mustSay(t, testShop(t, slowsDown(time.Hour), runs, deadline), "No verdict", "the code may hang")
+}
+
+// The queue is only filled if the run can also be repeated. The first deadline is that of -timeout 90s.
+func TestRateLimitPassesWithAnyDeadline(t *testing.T) {
+	t.Parallel()
+	for seconds, why := range map[int]string{81: "the -timeout", 95: "the -timeout", 101: "the code was too slow"} {
+		deadline := endsWithin(time.Duration(seconds) * time.Second)
+		r := testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), only("flood"), deadline, failOnUntested)
+		mustPass(t, r)
+		mustSay(t, r, "the later steps of the run flood/no-leader@2, because "+why)
+	}
+}
+
+// Most runs end sooner than the test must expect, and those that go test leaves out take no time.
+func TestStepsNeedOnlyTheirOwnTime(t *testing.T) {
+	t.Parallel()
+	makesOnly := func(run string) change {
+		return func(test *producertest.Test) {
+			test.Parallel = 1
+			host := test.Host
+			test.Host = func(s producertest.Stage, play producertest.Play) error {
+				if !s.IsNeeded && s.Name != run {
+					return nil
+				}
+				return host(s, play)
+			}
+		}
+	}
+	slowPool := func(s *shop) {
+		with(kgo.ProducerLinger(50 * time.Millisecond))(s)
+		hasPool(4, time.Hour)(s)
+	}
+	deadline := endsWithin(9 * time.Minute)
+	mustFind(t, testShop(t, slowPool, makesOnly("after-refusal/write-refused@2"), deadline), "unrecovered")
+	mustFind(t, testShop(t, hasSlowWorker(100, nil), makesOnly("flood/no-leader@2"), deadline), "lost")
+}
+
+func TestAccidentsOfABurstReachASmallQueue(t *testing.T) {
+	t.Parallel()
+	for _, queue := range []int64{1, 10, 300} {
+		small := func(s *shop) {
+			with(kgo.ProducerLinger(100 * time.Millisecond))(s)
+			refusesBeyond(queue)(s)
+		}
+		careless := func(s *shop) {
+			small(s)
+			with(kgo.DisableIdempotentWrite())(s)
+		}
+		for _, run := range []string{"burst/crash-before-answer@half/2000", "large-calls/crash-before-answer@half/2000"} {
+			mustPass(t, testShop(t, small, only(run), failOnUntested))
+			mustFind(t, testShop(t, careless, only(run)), "duplicated")
+		}
+	}
 }

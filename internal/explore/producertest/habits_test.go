@@ -50,6 +50,20 @@ func TestKeyInSeveralPartitionsIsNamed(t *testing.T) {
 	mustFind(t, testShop(t, scatters, only("first"), declare(cluster.Topic{Partitions: 3}), failOnUntested), "untested")
 }
 
+func TestKeysWithAPrefixReachSeveralPartitions(t *testing.T) {
+	t.Parallel()
+	for _, prefix := range []string{"customer-", "user:", "eu/", "account_"} {
+		addsPrefix := rearranges(func(records []workload.Record) {
+			for i := range records {
+				records[i].Key = prefix + records[i].Key
+			}
+		})
+		mustPass(t, testShop(t, addsPrefix, only("several/no-leader"), failOnUntested))
+	}
+	r := testShop(t, with(kgo.RecordPartitioner(kgo.ManualPartitioner())), only("several/no-leader"))
+	mustSay(t, r, "all records went to one partition")
+}
+
 func TestCodeWithoutKeysGetsNoLineAboutThem(t *testing.T) {
 	t.Parallel()
 	for _, partitioner := range []kgo.Partitioner{kgo.RoundRobinPartitioner(), kgo.ManualPartitioner()} {
