@@ -43,7 +43,8 @@ func (n *Node) Crash() { n.t.Helper(); n.stop(n.faults.Crash) }
 // is set.
 func (n *Node) PowerOff() { n.t.Helper(); n.stop(n.faults.PowerOff) }
 
-// Shutdown stops the node cleanly. Other brokers first take over the partitions that it leads.
+// Shutdown stops the node cleanly. Other brokers first take over the partitions that it leads. As in Kafka, it then
+// refuses requests for them until its next heartbeat: for 200 ms, or for 2 s with [KafkaTimings].
 func (n *Node) Shutdown() { n.t.Helper(); n.stop(n.faults.Shutdown) }
 
 // stop takes the node out of service.

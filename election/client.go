@@ -29,10 +29,10 @@ type Client struct {
 	newImage notify.Notifier // image was replaced
 	applied  notify.Notifier // appliedIndex has grown
 
-	brokerEpoch  atomic.Int64
-	image        atomic.Pointer[Image]
-	appliedIndex atomic.Uint64
-	wantShutdown atomic.Bool
+	brokerEpoch   atomic.Int64
+	image         atomic.Pointer[Image]
+	appliedIndex  atomic.Uint64
+	shutdownCalls atomic.Int32 // counts the calls of ControlledShutdown
 
 	mu     sync.Mutex // guards active
 	active *target    // the active controller; nil while locate looks for it
@@ -243,9 +243,10 @@ func (c *Client) WaitFor(ctx context.Context, index uint64) error {
 }
 
 // ControlledShutdown asks the controller to move leaderships away from the broker. It
-// returns when the controller grants the shutdown, or when ctx ends.
+// returns when the controller grants the shutdown, or when ctx ends. If there are leaderships, that takes
+// until the next heartbeat, as in Kafka. A caller who cannot wait that long calls again, which speeds up the heartbeats.
 func (c *Client) ControlledShutdown(ctx context.Context) error {
-	c.wantShutdown.Store(true)
+	c.shutdownCalls.Add(1)
 	c.kick.ring()
 	return c.wait(ctx, c.granted)
 }
@@ -268,6 +269,13 @@ type bell chan struct{}
 func (b bell) ring() {
 	select {
 	case b <- struct{}{}:
+	default:
+	}
+}
+
+func (b bell) clear() {
+	select {
+	case <-b:
 	default:
 	}
 }

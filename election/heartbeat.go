@@ -57,8 +57,7 @@ func (c *Client) setLockedOut(lockedOut bool) {
 // beat sends heartbeats until the broker must register again, which it reports, or
 // until there is nothing more to send.
 func (c *Client) beat() (registerAgain bool) {
-	interval := max(c.cfg.Timing.HeartbeatInterval, time.Millisecond)
-	timer := time.NewTimer(interval)
+	timer := time.NewTimer(c.heartbeatInterval())
 	defer timer.Stop()
 	// The first heartbeat needs no timer. In a synctest bubble, timers that are due at once can crash Go's race detector
 	// (https://go.dev/issue/78156).
@@ -73,7 +72,7 @@ func (c *Client) beat() (registerAgain bool) {
 		case <-c.ctx.Done():
 			return false
 		}
-		msg := &heartbeat{Broker: c.cfg.BrokerID, Epoch: c.Epoch(), WantShutdown: c.wantShutdown.Load()}
+		msg := &heartbeat{Broker: c.cfg.BrokerID, Epoch: c.Epoch(), WantShutdown: c.shutdownCalls.Load() > 0}
 		if ready == nil {
 			msg.Applied = c.appliedIndex.Load()
 		}
@@ -87,7 +86,20 @@ func (c *Client) beat() (registerAgain bool) {
 		case answer == true:
 			close(c.granted)
 			return false
+		case msg.WantShutdown:
+			c.kick.clear() // A kick from before this heartbeat must not cut the shutdown short.
 		}
-		timer.Reset(interval)
+		timer.Reset(c.heartbeatInterval())
 	}
+}
+
+// hurriedInterval is the time between heartbeats after a second call of [Client.ControlledShutdown].
+const hurriedInterval = 10 * time.Millisecond
+
+func (c *Client) heartbeatInterval() time.Duration {
+	interval := max(c.cfg.Timing.HeartbeatInterval, time.Millisecond)
+	if c.shutdownCalls.Load() > 1 {
+		return min(interval, hurriedInterval)
+	}
+	return interval
 }

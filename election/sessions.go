@@ -144,7 +144,7 @@ func (s *sessions) beginShutdown(id int32, epoch int64, image uint64, now time.T
 
 // shutdown reports whether the broker is in a controlled shutdown, and whether all
 // active brokers have applied the image that it waits for.
-func (s *sessions) shutdown(m *Image, id int32, epoch int64) (begun, ready bool) {
+func (s *sessions) shutdown(m *Image, id int32, epoch int64) (begun, knownToAll bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b := s.brokers[id]

@@ -223,8 +223,8 @@ func TestControlledShutdown(t *testing.T) {
 				if err := c.brokers[1].ControlledShutdown(c.ctx()); err != nil {
 					t.Fatal(err)
 				}
-				if took := time.Since(start); took > 200*time.Millisecond {
-					t.Errorf("granted after %v", took)
+				if took := time.Since(start); took != timing.HeartbeatInterval {
+					t.Errorf("granted after %v, want the next heartbeat", took)
 				}
 				m := c.controllers[1].Image()
 				if p := partition(m); p.Leader != 2 || !same(p.ISR, 2, 3) || p.LeaderEpoch != 1 {

@@ -16,7 +16,7 @@ const (
 	halt
 )
 
-// drainWithin is how long requests in progress may take after a controlled shutdown.
+// drainWithin is how long requests in progress may take when a broker halts.
 const drainWithin = 100 * time.Millisecond
 
 // Crash ends the broker as the death of its process would: connections break, memory is
@@ -32,7 +32,8 @@ func (s *Server) PowerOff() { s.endLogged(powerOff) }
 func (s *Server) Halt() { s.endLogged(halt) }
 
 // Shutdown ends the broker cleanly (BrokerServer.shutdown). Before that, the controller
-// moves its leaderships away, until ctx ends; the error says if it did not.
+// moves its leaderships away, until ctx ends; the error says if it did not. Until its next heartbeat, the
+// broker then refuses requests for what it has led. At the end, requests that still wait get no response.
 func (s *Server) Shutdown(ctx context.Context) error {
 	var moved error
 	if s.Settings.ControlledShutdownEnable {
@@ -62,13 +63,14 @@ func (s *Server) end(how ending) (err error) {
 		// Connections end first: no answer may leave that the file does not keep.
 		s.closeListeners()
 		s.dying.Store(how != shutdown)
-		if how == shutdown || how == halt {
-			s.conns.finish(drainWithin)
-		} else {
-			s.conns.abort()
-		}
-		if how == shutdown {
+		switch how {
+		case shutdown:
+			s.conns.close()
 			s.FinishWrites()
+		case halt:
+			s.conns.finish(drainWithin)
+		case crash, powerOff:
+			s.conns.abort()
 		}
 		s.Stop()
 		switch how {

@@ -320,9 +320,7 @@ func classicGroup(t *testing.T, client client) {
 	}
 	old.Restart()
 	r.c.WaitHealthy()
-	if !client.crashesInOutages {
-		r.rollingRestart()
-	}
+	r.rollingRestart()
 	second.leave()
 	r.awaitStable("classic", topic, 4)
 	r.produce(topic, 4)

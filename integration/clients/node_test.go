@@ -23,7 +23,5 @@ func node(t *testing.T) client {
 	return client{
 		command: []string{"node", filepath.Join("programs", "kafkajs.js")},
 		env:     install.Node(t),
-		// With the short retries of this program, its consumer crashes within seconds, and starts again.
-		crashesInOutages: true,
 	}
 }

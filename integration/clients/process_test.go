@@ -23,8 +23,6 @@ type client struct {
 	env     []string
 	// consumes tells whether it can read a partition without a consumer group.
 	consumes bool
-	// crashesInOutages is set if its member does not outlast a stopped broker. Package advice gives it a rolling restart with its defaults.
-	crashesInOutages bool
 	// member, when set, is a member of the group readers in this process, which reads the topic until the context ends.
 	member func(ctx context.Context, c *minikafka.Cluster, read func(value string)) error
 }

@@ -171,3 +171,18 @@ func TestWhyNoLeader(t *testing.T) {
 		}
 	}, minikafka.Topic("held", 1, minikafka.Replicas(0, 0, 1), minikafka.TopicConfig("min.insync.replicas", "1")))
 }
+
+// The followers lead other partitions, so each of their shutdowns takes 2 s.
+func TestRequestDoesNotWaitForShutdowns(t *testing.T) {
+	virtual(t, func(t *testing.T, c *minikafka.Cluster) {
+		a := c.Accident(accident.TooFewReplicas, "orders", 0, minikafka.Outage(time.Second))
+		producer := client(t, c, kgo.Dialer(c.DialContext), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
+		begin := time.Now()
+		err := producer.ProduceSync(deadline(t), kgo.StringRecord("a")).FirstErr()
+		if took := time.Since(begin); err == nil || took >= time.Second {
+			t.Errorf("the record has got %v after %v, want a refusal at once", err, took)
+		}
+		a.Wait()
+		c.WaitISR("orders", 0, 0, 1, 2)
+	}, minikafka.KafkaTimings(), minikafka.Topic("others", 3))
+}

@@ -203,11 +203,12 @@ func (r *chaosRunner) slots(s ChaosStep) []semaphore {
 func (r *chaosRunner) step(s ChaosStep) error {
 	c := r.cluster
 	c.advice.Warn("chaos: a fault begins", "step", strings.TrimSpace(s.String()))
+	began := time.Now() // A shutdown takes time, which must not delay the schedule.
 	end, err := r.cause(s)
 	if err != nil {
 		return err
 	}
-	r.until(time.Now().Add(s.For))
+	r.until(began.Add(s.For))
 	for {
 		if err := end(); err != nil {
 			return err

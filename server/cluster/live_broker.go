@@ -28,6 +28,8 @@ type liveBroker struct {
 	Controller broker.Controller
 	// Listeners have their complete addresses, also where the config asked for any free port.
 	Listeners []broker.Listener
+	// ControlledShutdown is controlled.shutdown.enable.
+	ControlledShutdown bool
 }
 
 // brokerServer lists the methods of [server.Server] that the cluster calls.
@@ -55,6 +57,7 @@ type brokerServer interface {
 	Crash()
 	PowerOff()
 	Halt()
+	MoveLeaderships(ctx context.Context) error
 	Shutdown(ctx context.Context) error
 	Close() error
 }
@@ -66,11 +69,12 @@ func startLiveBroker(config broker.Config) (*liveBroker, error) {
 		return nil, err
 	}
 	return &liveBroker{
-		brokerServer: s,
-		Broker:       hidden.Get[inside.Broker](s),
-		DB:           s.DB,
-		Replicas:     s.Replicas,
-		Controller:   s.Controller,
-		Listeners:    s.Config.Listeners,
+		brokerServer:       s,
+		Broker:             hidden.Get[inside.Broker](s),
+		DB:                 s.DB,
+		Replicas:           s.Replicas,
+		Controller:         s.Controller,
+		Listeners:          s.Config.Listeners,
+		ControlledShutdown: s.Settings.ControlledShutdownEnable,
 	}, nil
 }

@@ -155,6 +155,7 @@ async function member(bootstrap, groupId, protocol, topic) {
   // After a crash, kafkajs joins again. A disconnect during that join stops nothing, so this waits until it fetches.
   await new Promise(resolve => consumer.on(consumer.events.FETCH_START, resolve))
   await consumer.disconnect()
+  process.exit() // After a restart of a broker, kafkajs can leave a socket open.
 }
 
 const copyPartitions = 2
