@@ -2,6 +2,7 @@ package clientlog_test
 
 import (
 	"encoding/binary"
+	"fmt"
 	"hash/crc32"
 	"log/slog"
 	"math"
@@ -108,6 +109,29 @@ func TestRecordThatIsOlderThanItsRetention(t *testing.T) {
 			}, minikafka.Topic("bills", 1, minikafka.TopicConfig(test.config, test.value)))
 		})
 	}
+}
+
+func TestOldRecordsLeaveRoomForOtherWarnings(t *testing.T) {
+	oldRecord := func(topic string) kmsg.Request {
+		q := produce(topic, 1, rawclient.NewBatch(""))
+		q.Topics[0].Partitions[0].Records = rawclient.NewBatch("a book").At(1).Bytes()
+		return q
+	}
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		for client := range 3 {
+			_, _ = s.dial(fmt.Sprint("client-", client)).Request(oldRecord("orders"))
+		}
+		s.want("", "clientID=client-0 topic=orders")
+		for i := range 50 {
+			topic := fmt.Sprint("topic-", i)
+			s.CreateTopic(topic, 1)
+			s.ask(oldRecord(topic))
+		}
+		s.take("")
+		s.EmptyTopic("orders")
+		s.ask(fetch("orders"))
+		s.want("", "offset has been deleted")
+	})
 }
 
 // Older releases of sarama send such batches.
