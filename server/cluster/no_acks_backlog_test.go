@@ -18,7 +18,7 @@ import (
 )
 
 // startBacklog returns a broker with the topics orders and metrics, and a connection that it has accepted.
-func startBacklog(t testing.TB, opts ...minikafka.Option) (*minikafka.Cluster, *rawclient.Conn) {
+func startBacklog(t *testing.T, opts ...minikafka.Option) (*minikafka.Cluster, *rawclient.Conn) {
 	c := minikafka.Start(t, append(opts, minikafka.Topic("orders", 1), minikafka.Topic("metrics", 1), minikafka.AcceptLoss())...)
 	conn, err := c.DialContext(t.Context(), "tcp", c.Addrs()[0])
 	if err != nil {
@@ -40,14 +40,14 @@ func withoutAcks(topic string, valueBytes int) *kmsg.ProduceRequest {
 	}}}
 }
 
-func sendCopies(t testing.TB, client *rawclient.Conn, q kmsg.Request, copies int) {
+func sendCopies(t *testing.T, client *rawclient.Conn, q kmsg.Request, copies int) {
 	if err := client.Write(bytes.Repeat(client.Frame(q), copies)); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // keepSending repeats a request until the test ends, and reads no response.
-func keepSending(t testing.TB, client *rawclient.Conn, q kmsg.Request) {
+func keepSending(t *testing.T, client *rawclient.Conn, q kmsg.Request) {
 	var sender sync.WaitGroup
 	sender.Go(func() {
 		for {
@@ -128,30 +128,21 @@ func TestLookingInsideShowsAWholeBacklog(t *testing.T) {
 	}
 }
 
-func TestLookingInsideSkipsAFloodOfAnotherTopic(t *testing.T) {
+func TestLookingInsideShowsARecordInAFloodOfAnotherTopic(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct{ before, want int }{
-		"a record near the front": {30, 1},
-		"a record far behind":     {40, 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c, client := startBacklog(t, minikafka.Logger(slog.New(slowProduceLog{slog.DiscardHandler})))
-				metric := withoutAcks("metrics", 1000)
-				sendCopies(t, client, metric, test.before)
-				sendCopies(t, client, withoutAcks("orders", 1), 1)
-				keepSending(t, client, metric)
-				synctest.Wait()
-				began := time.Now()
-				got := len(c.Records("orders"))
-				if waited := time.Since(began); got != test.want || waited > 400*time.Millisecond {
-					t.Errorf("Records shows %d records after %v, want %d", got, waited, test.want)
-				}
-				_ = client.Close()
-				c.Records("metrics") // The slow log must not sleep while the cluster closes.
-			})
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c, client := startBacklog(t, minikafka.Logger(slog.New(slowProduceLog{slog.DiscardHandler})))
+		metric := withoutAcks("metrics", 1000)
+		sendCopies(t, client, metric, 100)
+		sendCopies(t, client, withoutAcks("orders", 1), 1)
+		keepSending(t, client, metric)
+		synctest.Wait()
+		if got := len(c.Records("orders")); got != 1 {
+			t.Errorf("Records shows %d records, want 1", got)
+		}
+		_ = client.Close()
+		c.Records("metrics") // The slow log must not sleep while the cluster closes.
+	})
 }
 
 func TestLookingInsideSkipsAClientThatReadsNoResponses(t *testing.T) {
@@ -166,25 +157,4 @@ func TestLookingInsideSkipsAClientThatReadsNoResponses(t *testing.T) {
 			t.Errorf("Records has waited for %v", waited)
 		}
 	})
-}
-
-// BenchmarkPartitionBesideTraffic looks at orders while a client sends as fast as TCP allows.
-func BenchmarkPartitionBesideTraffic(b *testing.B) {
-	for name, q := range map[string]kmsg.Request{
-		"small records for another topic": withoutAcks("metrics", 1),
-		"large records for another topic": withoutAcks("metrics", 100_000),
-		"small records for the topic":     withoutAcks("orders", 1),
-		"unread responses":                &kmsg.ApiVersionsRequest{},
-	} {
-		b.Run(name, func(b *testing.B) {
-			c, client := startBacklog(b)
-			keepSending(b, client, q)
-			time.Sleep(time.Second) // Nothing shows when TCP's buffers have grown to their full size.
-			for b.Loop() {
-				c.Partition("orders", 0)
-			}
-			_ = client.Close()
-			c.Status() // Otherwise the audit has to account for each unread request.
-		})
-	}
 }

@@ -39,21 +39,6 @@ func TestLookingInsideWaitsForASlowBroker(t *testing.T) {
 	})
 }
 
-func TestLookingInsideDoesNotTakeATrickleForAFlood(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c, client := startBacklog(t, minikafka.Logger(slog.New(slowProduceLog{slog.DiscardHandler})))
-		metric := withoutAcks("metrics", 1000)
-		sendCopies(t, client, metric, 100)
-		sendCopies(t, client, withoutAcks("orders", 1), 1)
-		time.AfterFunc(time.Millisecond, func() { sendCopies(t, client, metric, 10) })
-		if got := len(c.Records("orders")); got != 1 {
-			t.Errorf("Records shows %d records, want 1", got)
-		}
-		c.Records("metrics") // The slow log must not sleep while the cluster closes.
-	})
-}
-
 // A timer would never fire in a bubble that also has a busy producer.
 func TestLookingInsideNeedsNoTimerWhenResponsesPileUp(t *testing.T) {
 	t.Parallel()

@@ -38,13 +38,13 @@ type (
 	}
 )
 
-// queueOfPeer asks the kernel how many bytes the other end of a connection has yet to deliver, and whether it is closed.
+// queueOfPeer asks the kernel how many bytes the other end of a connection has yet to deliver.
 // The kernel knows that only for a client on this machine, and in this network namespace.
-func queueOfPeer(c net.Conn) (bytes int64, closed, isKnown bool) {
+func queueOfPeer(c net.Conn) (bytes int64, isKnown bool) {
 	client, hasClient := c.RemoteAddr().(*net.TCPAddr)
 	server, hasServer := c.LocalAddr().(*net.TCPAddr)
 	if !hasClient || !hasServer {
-		return 0, false, false
+		return 0, false
 	}
 	// A lookup for IPv6 also finds sockets of IPv4, by their mapped addresses.
 	q := diagRequest{Family: unix.AF_INET6, Protocol: unix.IPPROTO_TCP, ID: socketID{Cookie: -1}}
@@ -55,9 +55,9 @@ func queueOfPeer(c net.Conn) (bytes int64, closed, isKnown bool) {
 	copy(q.ID.RemoteIP[:], server.IP.To16())
 	resp, err := askKernel(&q)
 	if err != nil || resp.Header.Type != unix.SOCK_DIAG_BY_FAMILY || resp.State == unix.BPF_TCP_LISTEN {
-		return 0, false, false
+		return 0, false
 	}
-	return int64(resp.SendQueue), resp.State != unix.BPF_TCP_ESTABLISHED, true
+	return int64(resp.SendQueue), true
 }
 
 // askKernel does not wait, because the kernel responds during the write.

@@ -47,16 +47,16 @@ func TestSentIncludesTheQueueOfTheClient(t *testing.T) {
 	for _, address := range []string{"127.0.0.1:0", "[::1]:0"} {
 		t.Run(address, func(t *testing.T) {
 			client, server := connected(t, address)
-			if sent := server.Sent(); sent != (Sent{}) {
-				t.Errorf("a new connection has sent %+v", sent)
+			if sent := server.Sent(); sent != 0 {
+				t.Errorf("a new connection has sent %d", sent)
 			}
 			written := fillBuffers(t, client)
-			if sent := server.Sent(); sent.Bytes < written || sent.Bytes > 2*written || sent.Closed {
-				t.Errorf("got %+v after %d bytes", sent, written)
+			if sent := server.Sent(); sent < written || sent > 2*written {
+				t.Errorf("got %d after %d bytes", sent, written)
 			}
 			_ = client.Close()
-			if sent := server.Sent(); sent.Bytes < written || !sent.Closed || server.HungUp() {
-				t.Errorf("got %+v, want %d bytes and a close that has not arrived yet", sent, written)
+			if sent := server.Sent(); sent < written || server.HungUp() {
+				t.Errorf("got %d, want %d bytes and a close that has not arrived yet", sent, written)
 			}
 		})
 	}
@@ -71,11 +71,11 @@ func TestSentAssumesAFullQueueOfADistantClient(t *testing.T) {
 	t.Parallel()
 	client, server := connected(t, "127.0.0.1:0")
 	server.Conn = distant{server.Conn.(*net.TCPConn)}
-	if sent := server.Sent(); sent != (Sent{}) {
-		t.Errorf("a new connection has sent %+v", sent)
+	if sent := server.Sent(); sent != 0 {
+		t.Errorf("a new connection has sent %d", sent)
 	}
 	fillBuffers(t, client)
-	if sent := server.Sent(); sent.Bytes <= usualSendBuffer {
-		t.Errorf("got %+v", sent)
+	if sent := server.Sent(); sent <= usualSendBuffer {
+		t.Errorf("got %d", sent)
 	}
 }

@@ -9,4 +9,4 @@ const fionread = 0x4004667f
 
 func acknowledge(net.Conn) {}
 
-func queueOfPeer(net.Conn) (bytes int64, closed, isKnown bool) { return 0, false, false }
+func queueOfPeer(net.Conn) (bytes int64, isKnown bool) { return 0, false }
