@@ -30,7 +30,7 @@ var subjects = map[string]func(*testing.T){
 		testShop(t)
 	},
 	"no send":      testKind(func(*shop, *minikafka.Producer) {}, options{}),
-	"virtual time": testKind(waiting, options{VirtualTime: true}),
+	"virtual time": testKind(waiting, options{VirtualTime: true, Processes: true}),
 	"outage":       testKind(waiting, options{Outage: time.Second}),
 }
 
@@ -112,7 +112,7 @@ func TestMistakesInTheTest(t *testing.T) {
 	for subject, want := range map[string]string{
 		"panic":        `Crashed: panic: out of stock\n(.*\n)+ +seen +producer.panicking.func1 .*guide_test.go`,
 		"no send":      "a Producer needs Close, and Send or SendAll",
-		"virtual time": "cannot honour the option VirtualTime",
+		"virtual time": "leave out VirtualTime or Processes",
 		"outage":       "cannot honour the option Outage",
 	} {
 		expect(t, subject, nil, false, want)

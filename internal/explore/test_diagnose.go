@@ -13,7 +13,8 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-const giveTheDialer = "Give each client c.DialContext as its dialer, because virtual time needs it.\n" +
+// GiveTheDialer is the remedy for a client that has not connected in virtual time.
+const GiveTheDialer = "Give each client c.DialContext as its dialer, because virtual time needs it.\n" +
 	"In sarama, set Net.Proxy.Enable = true and Net.Proxy.Dialer = c."
 
 // diagnose returns why a run without faults is of no use, or nil.
@@ -95,7 +96,7 @@ func (r *TestRun) diagnoseUnconnected() error {
 	result := &r.result
 	remedy := "Give each client the addresses of its run's cluster."
 	if r.virtual {
-		remedy = giveTheDialer
+		remedy = GiveTheDialer
 	}
 	passed := result.End == judge.Succeeded
 	if len(result.Stack) > 0 || (passed && result.Report.Fails()) {

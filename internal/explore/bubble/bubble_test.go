@@ -105,16 +105,17 @@ func TestWatchdog(t *testing.T) {
 		looks                int
 		want                 string
 	}{
-		"socket":         {all: []goroutine{in("sleep (durable)", "shop.retry"), reader}, looks: patience, want: "shop.read (file.go:12)"},
-		"cgo":            {all: []goroutine{in("syscall", "kafka._Cfunc_poll")}, looks: patience, want: "replace VirtualTime with Parallel"},
-		"franz-go":       {all: []goroutine{in("sync.RWMutex.Lock", "github.com/twmb/franz-go/pkg/kgo.join")}, looks: patience, want: "-tags synctests"},
-		"sarama group":   {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close")}, looks: patience, want: "because sarama holds that mutex"},
-		"sarama":         {all: []goroutine{in("chan receive", metricsTicker)}, looks: 1, want: "UseNilMetrics"},
-		"short waits":    {all: []goroutine{reader}, advances: true, looks: never},
-		"slow processor": {all: []goroutine{reader, in("runnable", "shop.send")}, looks: never},
-		"slow disk":      {all: []goroutine{reader, in("syscall", "go.etcd.io/bbolt.write")}, looks: never},
-		"long outage":    {advances: true, overBudget: true, looks: never},
-		"endless loop":   {all: []goroutine{in("running", "shop.send")}, overBudget: true, looks: grace, want: "Budget"},
+		"socket":          {all: []goroutine{in("sleep (durable)", "shop.retry"), reader}, looks: patience, want: "shop.read (file.go:12)"},
+		"cgo":             {all: []goroutine{in("syscall", "kafka._Cfunc_poll")}, looks: patience, want: "replace VirtualTime with Parallel"},
+		"franz-go":        {all: []goroutine{in("sync.RWMutex.Lock", "github.com/twmb/franz-go/pkg/kgo.join")}, looks: patience, want: "-tags synctests"},
+		"sarama group":    {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close")}, looks: 1, want: "because sarama holds that mutex"},
+		"sarama's socket": {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close"), reader}, advances: true, looks: never},
+		"sarama":          {all: []goroutine{in("chan receive", metricsTicker)}, looks: 1, want: "UseNilMetrics"},
+		"short waits":     {all: []goroutine{reader}, advances: true, looks: never},
+		"slow processor":  {all: []goroutine{reader, in("runnable", "shop.send")}, looks: never},
+		"slow disk":       {all: []goroutine{reader, in("syscall", "go.etcd.io/bbolt.write")}, looks: never},
+		"long outage":     {advances: true, overBudget: true, looks: never},
+		"endless loop":    {all: []goroutine{in("running", "shop.send")}, overBudget: true, looks: grace, want: "Budget"},
 	} {
 		w := watchdog{grace: grace}
 		var beats int64

@@ -71,6 +71,13 @@ func (g goroutine) stopsClock() bool {
 	return !g.isDurable() && hasAnyPrefix(g.state, "chan ", "select", "sync.", "IO wait")
 }
 
+// mayBeWokenFromOutside reports whether g stops the clock, but perhaps only for a while. The mutex of a connection of sarama is
+// held inside the bubble.
+func (g goroutine) mayBeWokenFromOutside() bool {
+	waitsForConnection := g.waitsForMutex() && g.waitsIn("sarama.(*Broker).")
+	return g.stopsClock() && !waitsForConnection
+}
+
 // works reports whether g needs only the machine to continue.
 func (g goroutine) works() bool { return !g.isDurable() && !g.stopsClock() }
 

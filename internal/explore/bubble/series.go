@@ -27,6 +27,9 @@ func Begin(budget, windDown time.Duration) *Series {
 	return &Series{budgetEnd: time.Now().Add(budget), windDown: windDown, interval: lookInterval}
 }
 
+// Renew replaces the budget by one that counts from now on.
+func (s *Series) Renew(budget time.Duration) { s.budgetEnd = time.Now().Add(budget) }
+
 // Run runs test in a bubble. After an error the bubble is abandoned. The error is that of ctx, or says what to change.
 func (s *Series) Run(ctx context.Context, t *testing.T, test func(*testing.T, *Bubble)) error {
 	turn.Lock()

@@ -22,7 +22,8 @@ const metricsTicker = "go-metrics.(*meterArbiter).tick"
 
 const withoutVirtualTime = "If you cannot, replace VirtualTime with Parallel: 32."
 
-var errOverBudget = advice.Add(errors.New("a run is still busy after the Budget"),
+// ErrOverBudget is the error of a bubble that neither ends nor stalls.
+var ErrOverBudget = advice.Add(errors.New("a run is still busy after the Budget"),
 	"Look for a loop that never sleeps, and for a cleanup that never returns.",
 	"If the run only needs more time, raise the Budget, or replace VirtualTime with Parallel: 32.")
 
@@ -50,7 +51,11 @@ func (w *watchdog) look(beats int64, all []goroutine, overBudget bool) error {
 		return explainStall(all[i])
 	}
 	i := slices.IndexFunc(all, goroutine.stopsClock)
-	if advanced || i < 0 || slices.ContainsFunc(all, goroutine.works) {
+	isStopped := i >= 0 && !slices.ContainsFunc(all, goroutine.works)
+	if isStopped && !slices.ContainsFunc(all, goroutine.mayBeWokenFromOutside) {
+		return explainStall(all[i])
+	}
+	if advanced || !isStopped {
 		w.stalled = 0
 	} else {
 		w.stalled++
@@ -60,7 +65,7 @@ func (w *watchdog) look(beats int64, all []goroutine, overBudget bool) error {
 	case w.stalled >= patience:
 		return explainStall(w.culprit)
 	case overBudget && (w.looks-w.lastAdvance >= w.grace || w.looks >= advancingFactor*w.grace):
-		return w.cutOff(errOverBudget)
+		return w.cutOff(ErrOverBudget)
 	}
 	return nil
 }
@@ -93,9 +98,9 @@ func explainStall(g goroutine) error {
 }
 
 func explainLeftover(g goroutine) string {
-	remedy := "Close each client and end each goroutine before the test returns."
+	remedy := "Close each client and end each goroutine before the run ends."
 	if g.has("kafka-go.(*connPool)") || g.has("kafka-go.(*connGroup)") {
-		remedy = "Call CloseIdleConnections on the kafka.Transport before the test returns."
+		remedy = "Call CloseIdleConnections on the kafka.Transport before the run ends."
 	}
 	return fmt.Sprintf("A goroutine has outlived its run in %s, and keeps the run's memory.\n%s", g.place(), remedy)
 }

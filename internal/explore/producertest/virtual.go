@@ -1,0 +1,48 @@
+package producertest
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/explore/judge"
+)
+
+// timeToCompute is the real time that must be left for a run in virtual time.
+const timeToCompute = 2 * time.Second
+
+// Abandoned is the error of a [Host] that has given up a run in virtual time. Its Cause is [context.DeadlineExceeded] at the
+// Deadline of the test, and otherwise says why the clock has stalled.
+type Abandoned struct{ Cause error }
+
+func (a Abandoned) Error() string { return a.Cause.Error() }
+
+// abandon notes why a run is no evidence, and returns an error if that ends the test. The run keeps a finding that it had made by then.
+func (x *tester) abandon(j *job, cause error) error {
+	if j.ended != nil && !j.ended.Fails() {
+		j.ended = nil
+	}
+	switch {
+	case errors.Is(cause, context.DeadlineExceeded):
+		j.leftOut = cutOff
+	case j.isOptional:
+		j.leftOut = lack{why: advice.Cause(cause).Error(), remedy: "Run the test without VirtualTime too.", isStall: true}
+	default:
+		return judge.Undecided("in the run %s, %w", j.name(), cause)
+	}
+	return nil
+}
+
+// stallOfWorkload returns the stall of an earlier run of the same workload, or zero. Each further one would cost seconds.
+func (x *tester) stallOfWorkload(j *job) lack {
+	if !x.IsVirtual { // Other runs are under way.
+		return lack{}
+	}
+	for _, other := range x.jobs {
+		if other.Workload == j.Workload && other.leftOut.isStall {
+			return other.leftOut
+		}
+	}
+	return lack{}
+}
