@@ -50,9 +50,6 @@ func TestLeavingTheISR(t *testing.T) {
 			c.wantISR(0, "[0 1 2]")
 		},
 		"frequent checks of the ISR do not shorten the lag time": func(c *cluster) {
-			c.timing.CheckpointInterval = time.Minute // The ISR is checked as often.
-			c.restartAll()
-			c.elect(0, 0, 1, 2)
 			c.send("a")
 			time.Sleep(90 * time.Second)
 			c.cutOff(2)
@@ -377,10 +374,12 @@ func TestProposals(t *testing.T) {
 			m.decide(withoutBroker2, nil)
 			c.wantResult(p, 1, replication.ErrTimedOut)
 		},
-		"an ISR below the minimum takes effect beside its ELR": func(c *cluster, m *manualController) {
+		"an ISR below the minimum takes effect with the metadata": func(c *cluster, m *manualController) {
 			c.configure(replication.Settings{MinInsyncReplicas: 3})
 			shrink(c, m)
 			m.decide(replication.ISRState{ISR: []int32{0, 1}, ELR: []int32{2}, PartitionEpoch: 2}, nil)
+			c.wantISR(0, "[0 1 2]")
+			c.setISR(0, 1)
 			c.wantISR(0, "[0 1]")
 		},
 	} {

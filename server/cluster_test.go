@@ -45,7 +45,6 @@ type cluster struct {
 	listen  map[int32]string
 	static  map[string]string
 	logger  *slog.Logger
-	syncs   chan struct{} // signalled at each sync
 	faults  *faults.Set
 	batches func(clientID string, arrived time.Time, appends []audit.Append)
 }
@@ -131,22 +130,10 @@ func (c *cluster) start(id int32) *server.Server {
 	if listen == "" {
 		listen = "127.0.0.1:0"
 	}
-	var disk func(context.Context, broker.DiskUse, int) error
-	if c.syncs != nil {
-		disk = func(_ context.Context, use broker.DiskUse, _ int) error {
-			if use == broker.DiskSync {
-				select {
-				case c.syncs <- struct{}{}:
-				default:
-				}
-			}
-			return nil
-		}
-	}
 	b, err := server.Start(broker.Config{
 		ID: id, Listeners: []broker.Listener{{Listen: listen}}, Network: c.tcp, Fabric: c.fabric, Controllers: []int32{1}, Holds: c.holds, Witness: c.witness,
 		Path: filepath.Join(c.dir, "broker-"+strconv.Itoa(int(id))+".db"), ClusterID: clusterID,
-		Static: c.static, Timing: timing(), Logger: c.logger.With("broker", id), Disk: disk, Batches: c.batches, Faults: c.faults,
+		Static: c.static, Timing: timing(), Logger: c.logger.With("broker", id), Batches: c.batches, Faults: c.faults,
 	})
 	if err != nil {
 		c.t.Fatal(err)

@@ -1,0 +1,56 @@
+package replication
+
+import (
+	"time"
+
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/log"
+)
+
+// flush syncs the file after an append if flush.messages asks for it, and otherwise schedules the sync of flush.ms.
+// The caller holds writing.
+func (r *Replica) flush(entries []log.Entry) error {
+	for _, e := range entries {
+		if e.Kind == log.KindBatch {
+			r.unflushed += e.Last - e.Base + 1
+		}
+	}
+	r.mu.Lock()
+	settings := r.settings
+	r.mu.Unlock()
+	if settings.FlushMessages > 0 && r.unflushed >= settings.FlushMessages {
+		r.unflushed = 0
+		return r.manager.DB.Sync()
+	}
+	r.manager.syncWithin(settings.FlushMs)
+	return nil
+}
+
+// syncWithin schedules a sync of the file, unless an earlier one is scheduled. 0 means never.
+func (m *Manager) syncWithin(flushMs int64) {
+	if flushMs > 0 {
+		m.syncDue.Within(durations.Millis(flushMs))
+	}
+}
+
+// shortestCheckpointInterval keeps checkpoints from using a whole core.
+const shortestCheckpointInterval = 10 * time.Millisecond
+
+// flush syncs the file and writes checkpoints when they are due, until the manager stops.
+func (m *Manager) flush() {
+	interval := max(m.Timing.CheckpointInterval, shortestCheckpointInterval)
+	checkpointDue := notify.NewTimer(interval)
+	defer checkpointDue.Stop()
+	for {
+		select {
+		case <-m.syncDue.C:
+			m.report("cannot sync", m.DB.Sync())
+		case <-checkpointDue.C:
+			checkpointDue.Reset(interval)
+			m.report("cannot write high watermarks", m.DB.Checkpoint())
+		case <-m.ctx.Done():
+			return
+		}
+	}
+}
