@@ -83,6 +83,34 @@ var formerBugs = []bug{
 		"{ return min(t.Epoch, fencingEpoch-1) + 1 }",
 		"{\n	if BUG {\n		return t.Epoch + 1\n	}\n	return min(t.Epoch, fencingEpoch-1) + 1\n}",
 	},
+	{
+		"let a request refill the cache of settings from older metadata", "server/broker/broker.go",
+		"	disk         diskState\n",
+		"	disk diskState\n	cached sync.Map\n",
+	},
+	{
+		"let a request refill the cache of settings from older metadata", "server/broker/images.go",
+		"	b.settings.Store(",
+		"	if BUG && reconfigured {\n		b.cached.Clear()\n		b.Configured(b.Values(m).Settings())\n	}\n	b.settings.Store(",
+	},
+	{
+		"let a request refill the cache of settings from older metadata", "server/broker/settings.go",
+		"	if newest := b.settings.Load();",
+		`	if BUG {
+		s, known := b.cached.Load(t)
+		if !known {
+			s = newTopicSettings(b.Values(m).Topic(t.Configs).Settings())
+			b.cached.Store(t, s)
+		}
+		return s.(*TopicSettings)
+	}
+	if newest := b.settings.Load();`,
+	},
+	{
+		"drop settings that a change of the ISR has overtaken", "replication/replica.go",
+		"	r.configureLocked(a.Settings)\n",
+		"	if !BUG || a.PartitionEpoch >= r.partitionEpoch {\n		r.configureLocked(a.Settings)\n	}\n",
+	},
 }
 
 // firstFailure finds a seed that has failed, and why.

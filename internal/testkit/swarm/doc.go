@@ -12,6 +12,9 @@
 // cluster must not blame itself. In all seeds the audit must name the records that the model has
 // lost, and no others (losses_test.go).
 //
+// With the feature "tuning", configs of a topic, of brokers and of the cluster change meanwhile (tuner_test.go).
+// The run judges their effects by the values that it has set (tuner_judge_test.go).
+//
 // A seed fixes the choices, but not the order of goroutines. Repeat a seed until it fails again:
 //
 //	MINIKAFKA_SEED=7 go test ./internal/testkit/swarm -count 50 -failfast -requests

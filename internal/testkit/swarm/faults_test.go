@@ -46,6 +46,7 @@ var roundFaults = []struct {
 	{repairs, 2, (*run).loseFile},
 	{growth, 3, (*run).addBroker},
 	{scribbling, 3, (*run).scribble},
+	{tuning, 8, func(r *run, _ partition) { r.tuner.changeDuringFaults() }},
 	{unclean, 8, (*run).electUncleanly},
 	{unclean, 1, (*run).changeMinISR},
 	{meddling, 3, (*run).changeRequests},
@@ -367,6 +368,8 @@ func (r *run) repair() {
 	}
 	if r.on[unclean] {
 		r.forceLeaders()
+	} else if r.on[tuning] {
+		r.forceLeaders(tuned)
 	}
 	r.must(c.WaitHealthy())
 	r.tell(data[0], "healthy")

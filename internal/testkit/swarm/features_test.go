@@ -40,6 +40,8 @@ const (
 	minISR1     feature = "min-isr-1"
 	minISR3     feature = "min-isr-3"
 	extremes    feature = "extremes" // the largest and smallest values of configs
+	tuning      feature = "tuning"   // of configs, while the cluster runs
+	backlog     feature = "backlog"  // of several messages to a follower, with batches that are larger than one
 
 	deletion     feature = "deletion"
 	reassignment feature = "reassignment"
@@ -104,6 +106,8 @@ var chances = []struct {
 	{eager, 50},
 	{noELR, 20},
 	{meddling, 50},
+	{tuning, 25},
+	{backlog, 8},
 }
 
 type features map[feature]bool
@@ -116,6 +120,7 @@ func chooseFeatures(rng *rand.Rand) features {
 	on[overflow] = on[overflow] && on[transactions]
 	on[minISR3] = on[minISR3] && !on[minISR1]
 	on[repairs] = on[repairs] && on[reopening]
+	on[tuning] = on[tuning] && !on[recreation] // A new topic would get the tuned defaults.
 	if on[unclean] {
 		on[transactions] = on[transactions] || on[meddling]
 		on[minISR1] = !on[minISR3] && !oneIn(rng, 3) // which loses the most
@@ -198,6 +203,9 @@ func (on features) options(rng *rand.Rand, logger *slog.Logger) cluster.Options 
 		Name: topic, Partitions: len(data), Configs: on.topicConfigs(),
 		Replicas: map[int32][]int32{0: {0, 1, 2}, 1: {1, 2, 3}},
 	}}
+	if on[tuning] {
+		o.Topics = append(o.Topics, cluster.Topic{Name: tuned.topic, Partitions: 1, Replicas: map[int32][]int32{0: {2, 3, 0}}})
+	}
 	o.AcceptLoss = on[repairs]
 	if on[extremes] {
 		addExtremes(rng, o.Configs)
@@ -264,6 +272,9 @@ func (on features) brokerConfigs(rng *rand.Rand) map[string]string {
 	}
 	if on[retention] {
 		configs["log.retention.check.interval.ms"] = "700"
+	}
+	if on[backlog] {
+		configs["replica.fetch.max.bytes"] = "50000"
 	}
 	if on[tiny] {
 		configs["replica.fetch.max.bytes"] = "2000"

@@ -54,15 +54,19 @@ func (r *run) deposeAllBut(survivor int32, replicas []int32) {
 	}
 }
 
-// electAnyReplica asks for an unclean election in all partitions without a leader.
-func (r *run) electAnyReplica() {
-	r.administer(&kmsg.ElectLeadersRequest{Version: 1, TimeoutMillis: 1000, ElectionType: 1})
+// electAnyReplica asks for an unclean election in those of the partitions that have no leader. None means all.
+func (r *run) electAnyReplica(in ...partition) {
+	q := &kmsg.ElectLeadersRequest{Version: 1, TimeoutMillis: 1000, ElectionType: 1}
+	for _, p := range in {
+		q.Topics = append(q.Topics, kmsg.ElectLeadersRequestTopic{Topic: p.topic, Partitions: []int32{p.number}})
+	}
+	r.administer(q)
 }
 
 // forceLeaders elects leaders in a repaired cluster, where no replica may be left that is known to be in sync.
-func (r *run) forceLeaders() {
+func (r *run) forceLeaders(in ...partition) {
 	r.eventually("the cluster does not recover", func() error {
-		r.electAnyReplica()
+		r.electAnyReplica(in...)
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		return r.cluster().WaitHealthyContext(ctx)

@@ -62,6 +62,11 @@ const (
 	committedLost
 	transactionLost
 	exactAudit
+	largeBacklog
+	changedDuringFaults
+	minISRJudged
+	electionJudged
+	flushJudged
 	pathCount
 )
 
@@ -109,6 +114,11 @@ var pathNames = [pathCount]string{
 	committedLost:       "the audit names a lost record with acks=all",
 	transactionLost:     "the audit names a committed record that is aborted",
 	exactAudit:          "the audit names all of an unclean seed's losses, and the model knows every record's fate",
+	largeBacklog:        "a follower has several messages of large batches to copy",
+	changedDuringFaults: "a change of a config is acknowledged during faults",
+	minISRJudged:        "min.insync.replicas changes while the ISR grows",
+	electionJudged:      "an election depends on unclean.leader.election.enable",
+	flushJudged:         "a record survives a power cut because of flush.messages or flush.ms",
 }
 
 // loggedPaths are the paths that brokers log, by message.

@@ -41,6 +41,7 @@ type run struct {
 	deliveries *deliveries
 	tombstoned map[string]bool // keys for which a tombstone was sent; for the run's own goroutine
 	recreator  *recreator
+	tuner      *tuner
 
 	workers []worker
 	working sync.WaitGroup // workers, and requests that nobody waits for
@@ -87,6 +88,9 @@ func (r *run) play() {
 	defer r.finish()
 	r.say("features: %v; configs: %v", r.on, r.options.Configs)
 	r.prepareTopics()
+	if r.on[tuning] {
+		r.tuner = newTuner(r)
+	}
 	r.hireWorkers()
 	for range rounds {
 		r.round()
@@ -131,12 +135,18 @@ func (r *run) round() {
 	if r.on[bursts] && !oneIn(r.rng, 3) {
 		r.diverge(data[0]) // in an epoch with many entries
 	}
+	if r.on[backlog] {
+		r.fallFarBehind(data[0])
+	}
 	for range 5 + r.rng.IntN(10) {
 		r.causeFault()
 		sleep(pick(r.rng, 0, 1, 20, 100, 400, 1000))
 		r.endIfFailed()
 	}
 	r.repair()
+	if r.on[tuning] {
+		r.tuner.judge()
+	}
 	r.awaitProgress()
 	if r.on[expiry] {
 		r.expireMarkers()
@@ -171,7 +181,7 @@ func (r *run) close() {
 
 // forbidden reports whether a finding is one that its producer's settings rule out.
 func (r *run) forbidden(f audit.Finding) bool {
-	if r.on[unclean] {
+	if r.on[unclean] || f.Topic == tuned.topic {
 		return f.Kind == audit.BrokenPromise
 	}
 	switch f.Kind {

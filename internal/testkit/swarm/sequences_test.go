@@ -107,6 +107,29 @@ func (r *run) changeLeaderTwice(p partition) {
 	}
 }
 
+// fallFarBehind leaves a replica with several messages to copy, over links so slow that the next faults meet the copy.
+func (r *run) fallFarBehind(p partition) {
+	behind := r.replica(p)
+	r.slowLinks(behind)
+	sizes := []int{100, 20_000, 20_000, 120_000}
+	if oneIn(r.rng, 10) {
+		sizes = []int{900_000} // The replica stays in the ISR, whose messages are larger.
+	} else {
+		r.end(behind)
+	}
+	r.tell(p, "write a backlog for %d", behind)
+	for range 12 {
+		one, encoded := r.plainRecord()
+		encoded.Value = one.value(pick(r.rng, sizes...))
+		r.write(p, one, encoded)
+	}
+	sleep(100)
+	r.start(r.broker(behind))
+	if s := r.state(p); s.Leader >= 0 && s.Log(s.Leader).LogEnd-s.Log(behind).LogEnd >= 12 {
+		r.paths.take(largeBacklog)
+	}
+}
+
 // bounce ends a broker, and starts it again at once.
 func (r *run) bounce(p partition) {
 	id := r.replica(p)
@@ -195,7 +218,7 @@ func (r *run) configure(kind kmsg.ConfigResourceType, resource, name, value stri
 	r.must(err)
 }
 
-func configRequest(kind kmsg.ConfigResourceType, resource, name, value string) kmsg.Request {
+func configRequest(kind kmsg.ConfigResourceType, resource, name, value string) *kmsg.IncrementalAlterConfigsRequest {
 	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kind, ResourceName: resource,
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}},

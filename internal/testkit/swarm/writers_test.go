@@ -46,15 +46,20 @@ func (r *run) burst(p partition, n int) {
 		return
 	}
 	r.tell(p, "write %d batches", n)
-	c := r.cluster()
 	for range n {
 		one, encoded := r.plainRecord()
-		r.working.Go(func() {
-			if offset, err := c.Produce(p.topic, p.number, encoded); err == nil {
-				r.model.acknowledge(p, offset, one, true)
-			}
-		})
+		r.write(p, one, encoded)
 	}
+}
+
+// write sends a record with acks=all, and does not wait for it.
+func (r *run) write(p partition, one record, encoded cluster.Record) {
+	c := r.cluster()
+	r.working.Go(func() {
+		if offset, err := c.Produce(p.topic, p.number, encoded); err == nil {
+			r.model.acknowledge(p, offset, one, true)
+		}
+	})
 }
 
 // writeUnsafely writes up to three segments with acks=1, which promises nothing.
