@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -142,39 +141,5 @@ func (b *Broker) write(ctx context.Context, topic string, partition int32, recor
 	if half := len(records) / 2; half > 0 && errors.Is(err, log.ErrMessageTooLarge) {
 		return errors.Join(b.write(ctx, topic, partition, records[:half]), b.write(ctx, topic, partition, records[half:]))
 	}
-	return err
-}
-
-// Append appends a batch of the broker's own with acks=all. The caller may append it again.
-func (b *Broker) Append(ctx context.Context, r *replication.Replica, batch log.Batch) error {
-	return b.appendWith(ctx, r, batch, func(own log.Batch) (*replication.Pending, error) { return r.Append(own, AcksAll) })
-}
-
-// AppendMarker is [Broker.Append] for the marker that ends a transaction; see
-// [replication.Replica.AppendMarker].
-func (b *Broker) AppendMarker(ctx context.Context, r *replication.Replica, marker log.Batch, bumping bool) error {
-	return b.appendWith(ctx, r, marker, func(own log.Batch) (*replication.Pending, error) { return r.AppendMarker(own, bumping) })
-}
-
-// appendWith checks a batch, passes a copy to queue, and waits until it is committed.
-func (b *Broker) appendWith(
-	ctx context.Context, r *replication.Replica, batch log.Batch, queue func(log.Batch) (*replication.Pending, error),
-) error {
-	if err := r.CheckAppend(AcksAll); err != nil {
-		return err
-	}
-	if limit := b.MaxMessageBytes(r.ID().Topic); limit > 0 && len(batch.Raw) > limit {
-		return log.ErrMessageTooLarge
-	}
-	batch.Raw = slices.Clone(batch.Raw) // the log changes and keeps these bytes
-	pending, err := queue(batch)
-	if err != nil {
-		return err
-	}
-	select {
-	case <-pending.Committed():
-	case <-ctx.Done():
-	}
-	_, err = pending.Result()
 	return err
 }

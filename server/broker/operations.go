@@ -2,9 +2,9 @@ package broker
 
 import "math"
 
-// The operations that a client may perform, as answers list them: a bit for each
-// AclOperation that the resource supports (AclEntry.supportedOperations). There is no
-// authorizer, so that every client may perform all of them.
+// These are all operations that a kind of resource supports, as responses list them: a bit for each AclOperation
+// (AclEntry.supportedOperations). Handlers respond with the whole set. If the cluster has an authorizer, package acls
+// then removes the operations that the client may not perform.
 const (
 	ClusterOperations = 8096
 	TopicOperations   = 3576

@@ -3,9 +3,6 @@ package broker
 import (
 	"context"
 	"errors"
-	"fmt"
-	"log/slog"
-	"runtime/debug"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,14 +11,6 @@ import (
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
-
-// Recovered turns a panic of a request's handler into its error. It must be deferred.
-func (b *Broker) Recovered(r *Request, err *error) {
-	if p := recover(); p != nil {
-		b.Logger.Error("a request failed", "api", r.Key.Name(), "version", r.Version, "panic", p, slog.String("stack", string(debug.Stack())))
-		*err = fmt.Errorf("server: panic in %s: %v", r.Key.Name(), p)
-	}
-}
 
 // peerCall is a message of one broker to another: a function to run there. Kafka's
 // brokers send requests to each other's listeners. These brokers share a process, so

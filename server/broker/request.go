@@ -3,6 +3,9 @@ package broker
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -137,3 +140,11 @@ func Ended(ctx context.Context) error { return ctx.Err() }
 
 // AcksAll is the value of acks that waits for the high watermark.
 const AcksAll = -1
+
+// Recovered turns a panic of a request's handler into its error. It must be deferred.
+func (b *Broker) Recovered(r *Request, err *error) {
+	if p := recover(); p != nil {
+		b.Logger.Error("a request failed", "api", r.Key.Name(), "version", r.Version, "panic", p, slog.String("stack", string(debug.Stack())))
+		*err = fmt.Errorf("server: panic in %s: %v", r.Key.Name(), p)
+	}
+}

@@ -265,13 +265,13 @@ func (p *SharePartition) changed(batches []share.StateBatch) sharecoordinator.St
 	}
 }
 
-// store writes to the share coordinator, and then calls settle under the lock.
-func (p *SharePartition) store(w sharecoordinator.State, settle func(stored bool)) error {
+// store writes to the share coordinator, and then calls finish under the lock.
+func (p *SharePartition) store(w sharecoordinator.State, finish func(stored bool)) error {
 	_, err := p.b.Persist(p.b.Ctx, p.name, func(s *sharecoordinator.Shard, _ *sharecoordinator.State) (coordinator.Outcome, error) {
 		return s.Write(p.name, w)
 	})
 	p.mu.Lock()
-	settle(err == nil)
+	finish(err == nil)
 	p.wake(nil)
 	p.mu.Unlock()
 	p.FencedBy(err)

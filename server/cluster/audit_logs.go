@@ -54,7 +54,7 @@ func (a auditLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch)
 	return readBatches(r, from.Offset, end, r.Log().AbortedTxns(0, end), fn)
 }
 
-var errUnsettled = errors.New("the log has been changed on purpose, or will be")
+var errChanging = errors.New("the log has been changed on purpose, or will be")
 
 // Scan implements [audit.Logs].
 func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
@@ -66,19 +66,19 @@ func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (st
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
 	if r.Log().FirstUnstableOffset() >= 0 && a.cluster.coordinators.mayEnd(ctx, t.Name, id.Partition) {
-		return 0, 0, errUnsettled
+		return 0, 0, errChanging
 	}
 	s := r.State()
 	err = scan(r, from, r.Log().LogEndOffset(), func(b *log.Batch) error {
 		if b.BaseOffset < s.HighWatermark {
 			fn(b)
 		} else if b.Control() {
-			return errUnsettled // A new leader does not know yet that the marker is committed.
+			return errChanging // A new leader does not know yet that the marker is committed.
 		}
 		return nil
 	})
 	if err == nil && r.Log().LogStartOffset() != s.LogStartOffset {
-		err = errUnsettled
+		err = errChanging
 	}
 	return s.LogStartOffset, s.HighWatermark, err
 }
@@ -211,7 +211,7 @@ func (a auditLogs) extent(n *Node, id log.PartitionID) (e log.Extent, err error)
 	}
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
-	err = n.within(ctx, func() error { // so that it does not start meanwhile
+	err = n.inTurn(ctx, func() error { // so that it does not start meanwhile
 		if life := n.running(); life != nil {
 			e = life.DB.Extents()[id]
 			return nil

@@ -47,7 +47,7 @@ func (r *chaosRunner) breakController(s ChaosStep) (end func() error, err error)
 	}
 	// Restart would also wait for an active controller, which is the job of recover.
 	start := func() error {
-		return n.verb(func(context.Context) error { return n.start() })
+		return n.inTurnWithDeadline(func(context.Context) error { return n.start() })
 	}
 	return start, n.Crash()
 }

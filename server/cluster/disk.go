@@ -103,7 +103,7 @@ type disk struct {
 	// fabric learns when the broker is impaired by its disk.
 	fabric *fabric.Fabric
 	broker fabric.Node
-	// bad is whether is has faults, without the lock.
+	// bad is set while the disk has a fault. It can be read without mu.
 	bad atomic.Bool
 
 	mu      sync.Mutex // guards what follows
@@ -188,7 +188,7 @@ func (n *Node) diskFailed(life int) func(error) {
 			defer n.halting.Add(-1)
 			ctx, cancel := c.deadline()
 			defer cancel()
-			err := n.within(ctx, func() error {
+			err := n.inTurn(ctx, func() error {
 				if n.lifeNow() != life {
 					return nil
 				}

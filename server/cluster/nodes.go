@@ -20,8 +20,8 @@ type nodeSet struct {
 	members atomic.Pointer[[]*Node]
 	// lastImage is the metadata when a node last ended, for the time when all are down.
 	lastImage atomic.Pointer[election.Image]
-	// lastSettled is nil until all partitions were settled once.
-	lastSettled atomic.Pointer[settledState]
+	// lastElected is nil until all elections were over for the first time.
+	lastElected atomic.Pointer[electedState]
 }
 
 // brokers returns all brokers, running or not. The caller must not change the slice.

@@ -72,8 +72,8 @@ func (ns *nodeSet) knows(topic string, partition int32, p *election.Partition, i
 	return r != nil && sameSet(r.State().ISR, isr)
 }
 
-// settled reports whether a partition has a leader that serves clients, or no replica that could become one.
-func (ns *nodeSet) settled(topic string, n int32, p *election.Partition) bool {
+// electionOver reports whether a partition has a leader that serves clients, or no replica that could become one.
+func (ns *nodeSet) electionOver(topic string, n int32, p *election.Partition) bool {
 	_, r := ns.leading(topic, n)
 	return r != nil || !slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), ns.isUp)
 }
