@@ -255,3 +255,33 @@ func TestLinksAreSeeded(t *testing.T) {
 		t.Error("the seed does not determine the delays")
 	}
 }
+
+func TestErrorOfAHandlerWaitsAtACut(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f, a, _ := pair(t)
+		refusing := fabric.Broker(3)
+		refuse := func(context.Context, fabric.Node, any) (any, error) { return nil, errors.ErrUnsupported }
+		if _, err := f.Join(refusing, refuse); err != nil {
+			t.Fatal(err)
+		}
+		f.Cut(refusing, a.Node())
+		refused := call(a, refusing)
+		waits(t, refused, "the link of its error is cut")
+		f.Heal()
+		if err := <-refused; !errors.Is(err, errors.ErrUnsupported) {
+			t.Errorf("the call returned %v", err)
+		}
+	})
+}
+
+func TestAwaitReachableEndsWhenThePortLeaves(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		_, a, _ := pair(t)
+		time.AfterFunc(time.Second, a.Leave)
+		if err := a.AwaitReachable(t.Context(), fabric.Broker(3)); !errors.Is(err, fabric.ErrLeft) {
+			t.Errorf("the wait returned %v", err)
+		}
+	})
+}
