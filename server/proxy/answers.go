@@ -1,9 +1,7 @@
 package proxy
 
 import (
-	"bytes"
 	"crypto/sha256"
-	"encoding/binary"
 	"reflect"
 	"slices"
 
@@ -33,34 +31,36 @@ func (p *Proxy) redirect(answer kmsg.Response) error {
 			}
 		}
 	}
-	return p.redirectIn(reflect.ValueOf(answer).Elem())
-}
-
-// redirectIn looks for brokers in the lists of an answer, on all levels.
-func (p *Proxy) redirectIn(r reflect.Value) error {
-	id := r.FieldByName("NodeID")
-	host := r.FieldByName("Host")
-	port := r.FieldByName("Port")
-	if id.IsValid() && host.IsValid() && port.IsValid() && port.Int() > 0 {
-		h, n, err := p.locate(int32(id.Int()), host.String(), int32(port.Int()))
+	for _, b := range brokersIn(answer) {
+		host, port := b.FieldByName("Host"), b.FieldByName("Port")
+		h, n, err := p.locate(int32(b.FieldByName("NodeID").Int()), host.String(), int32(port.Int()))
 		if err != nil {
 			return err
 		}
 		host.SetString(h)
 		port.SetInt(int64(n))
 	}
-	for i := range r.NumField() {
-		l := r.Field(i)
-		if l.Kind() != reflect.Slice || l.Type().Elem().Kind() != reflect.Struct {
-			continue
-		}
-		for j := range l.Len() {
-			if err := p.redirectIn(l.Index(j)); err != nil {
-				return err
+	return nil
+}
+
+// brokersIn returns the parts of a response that have a broker's NodeID, Host and Port. The response may be nil.
+func brokersIn(answer kmsg.Response) []reflect.Value {
+	if answer == nil || !mayName(answer.Key()) {
+		return nil
+	}
+	r := reflect.ValueOf(answer).Elem()
+	parts := []reflect.Value{r} // The early versions of FindCoordinator have no list.
+	for _, name := range []string{"Brokers", "Coordinators", "NodeEndpoints"} {
+		if list := r.FieldByName(name); list.IsValid() {
+			for i := range list.Len() {
+				parts = append(parts, list.Index(i))
 			}
 		}
 	}
-	return nil
+	return slices.DeleteFunc(parts, func(part reflect.Value) bool {
+		port := part.FieldByName("Port")
+		return !port.IsValid() || port.Int() <= 0
+	})
 }
 
 // learn keeps the names and ids of topics, for faults.
@@ -98,27 +98,14 @@ func (p *Proxy) identify(name string, id [16]byte) (string, log.TopicID) {
 	return name, id
 }
 
-// mayName reports whether an answer has to be read because it may have the address of a broker.
-func (p *Proxy) mayName(key int16, body []byte) bool {
+// mayName reports whether the response to a request may have the address of a broker.
+func mayName(key int16) bool {
 	switch kmsg.Key(key) {
-	case kmsg.ApiVersions, kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster:
+	case kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster:
 		return true
-	case kmsg.Produce, kmsg.Fetch, kmsg.ShareFetch, kmsg.ShareAcknowledge:
-		// Only if there is a new leader, and in versions that write an address like this.
-		var all [][]byte
-		p.mu.Lock()
-		for _, n := range p.nodes {
-			all = append(all, n.encoded)
-		}
-		p.mu.Unlock()
-		return slices.ContainsFunc(all, func(address []byte) bool { return bytes.Contains(body, address) })
-	default: // no addresses
+	case kmsg.Produce, kmsg.Fetch, kmsg.ShareFetch, kmsg.ShareAcknowledge: // These name new leaders.
+		return true
+	default:
+		return false
 	}
-	return false
-}
-
-// encode is how a broker's address is written in flexible versions.
-func encode(host string, port int32) []byte {
-	b := binary.AppendUvarint(nil, uint64(len(host)+1))
-	return binary.BigEndian.AppendUint32(append(b, host...), uint32(port))
 }

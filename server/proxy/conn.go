@@ -278,9 +278,9 @@ func (c *conn) pass(frame []byte) {
 
 // passBack returns what the client gets for an answer, which is empty if there is none.
 func (c *conn) passBack(h wire.Header, x *audit.Exchange, arrived time.Time, answer []byte) ([]byte, error) {
-	names := c.proxy.mayName(h.Key, answer)
+	hasVersions := kmsg.Key(h.Key) == kmsg.ApiVersions
 	q := x.Request
-	if q == nil && !names {
+	if q == nil && !hasVersions && !mayName(h.Key) {
 		return answer, nil
 	}
 	if q == nil {
@@ -297,7 +297,7 @@ func (c *conn) passBack(h wire.Header, x *audit.Exchange, arrived time.Time, ans
 	if p, is := q.(*kmsg.ProduceRequest); is {
 		x.Appends = c.produced(x.ClientID, arrived, p, x.Response)
 	}
-	if !names {
+	if !hasVersions && len(brokersIn(x.Response)) == 0 {
 		return answer, nil
 	}
 	if err := c.proxy.redirect(x.Response); err != nil {

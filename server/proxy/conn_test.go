@@ -1,6 +1,7 @@
 package proxy_test
 
 import (
+	"fmt"
 	"net"
 	"syscall"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 	"github.com/minikafka/minikafka/server/proxy"
 )
@@ -42,5 +44,30 @@ func TestDeadBroker(t *testing.T) {
 	}
 	if !socket.Is(err, syscall.ECONNRESET) && !wine.HidesReset(err) {
 		t.Errorf("a client that connected later got %v", err)
+	}
+}
+
+// A response can name a new leader at an address that the proxy has not heard of. The client must not learn that address.
+func TestNewLeaderIsReachedThroughTheProxy(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t)
+	p := start(t, c, proxy.Config{NoAudit: true})
+	client, err := rawclient.Dial(t.Context(), p.Addr(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	added := c.AddBroker()
+	c.CreateTopic("orders", 1, minikafka.Replicas(0, added.ID()))
+	partitions := []kmsg.ProduceRequestTopicPartition{{Records: rawclient.NewBatch("paid").Bytes()}}
+	resp, err := client.Request(&kmsg.ProduceRequest{
+		Version: 10, Acks: 1, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: partitions}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	named := resp.(*kmsg.ProduceResponse).Brokers
+	if len(named) != 1 || fmt.Sprint(named[0].Host, ":", named[0].Port) != p.Addr(added.ID()) {
+		t.Errorf("the response names %v, but the proxy listens on %v", named, p.Addrs())
 	}
 }

@@ -226,9 +226,10 @@ func (l *leaders) forget(broker int32, t *kmsg.MetadataResponseTopic) {
 	if t.Topic == nil || t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
 		return
 	}
-	for id, f := range l.partitions {
-		if id.Topic == l.topics[*t.Topic] && f.reigns[f.epoch].leader == broker {
-			l.counts[id.Topic] = 0
+	id := l.topics[*t.Topic]
+	for n := range l.counts[id] {
+		if f := l.partitions[log.PartitionID{Topic: id, Partition: n}]; f != nil && f.reigns[f.epoch].leader == broker {
+			l.counts[id] = 0
 		}
 	}
 }

@@ -89,7 +89,6 @@ type node struct {
 	id       int32
 	listener net.Listener
 	address  string // the broker's own, which may change
-	encoded  []byte // the address as answers have it
 }
 
 // How long a broker may take to accept a connection, and to answer the proxy's own requests.
@@ -209,10 +208,7 @@ func (p *Proxy) locate(id int32, host string, port int32) (string, int32, error)
 			p.tasks.Go(func() { p.leaders.follow(p.ctx, id) })
 		}
 	}
-	if n.address != address {
-		n.address = address
-		n.encoded = encode(host, port)
-	}
+	n.address = address
 	own := n.listener.Addr().(*net.TCPAddr)
 	if own.IP.IsUnspecified() {
 		return "localhost", int32(own.Port), nil
