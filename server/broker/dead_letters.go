@@ -1,9 +1,11 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,15 +34,12 @@ func (p *SharePartition) bury(dead []share.DeadRecords) {
 	ctx, cancel := context.WithTimeout(b.Ctx, persistWithin)
 	defer cancel()
 	partitions, err := b.openQueue(ctx, queue)
-	if err != nil {
-		dead = nil
-	}
-	for _, d := range dead {
-		letters, failed := p.letters(d, group.Value("errors.deadletterqueue.copy.record.enable") == "true")
-		if failed == nil {
-			failed = b.write(ctx, queue, p.name.Partition%partitions, letters)
+	if err == nil {
+		letters := p.letters(dead)
+		if group.Value("errors.deadletterqueue.copy.record.enable") == "true" {
+			err = p.copyRecords(letters)
 		}
-		err = errors.Join(err, failed)
+		err = errors.Join(err, b.write(ctx, queue, p.name.Partition%partitions, letters))
 	}
 	if err != nil {
 		b.Logger.Warn("records are missing in the dead-letter queue", "group", p.name.Group, "queue", queue, "error", err)
@@ -71,50 +70,61 @@ func (b *Broker) openQueue(ctx context.Context, name string) (partitions int32, 
 	return int32(len(t.Partitions)), nil
 }
 
-// letters are the records of a dead-letter queue for a range. They say in their headers which
-// records they stand for, and with whole they have their keys and values.
-func (p *SharePartition) letters(dead share.DeadRecords, whole bool) ([]log.Record, error) {
+// letters returns a record of the dead-letter queue for each dead record. They have the offsets of the dead records,
+// and are sorted by them.
+func (p *SharePartition) letters(dead []share.DeadRecords) (letters []log.Record) {
+	for _, d := range dead {
+		for offset := d.First; offset <= d.Last; offset++ {
+			letters = append(letters, p.letter(d, offset))
+		}
+	}
+	slices.SortFunc(letters, byOffset)
+	return letters
+}
+
+func byOffset(a, b log.Record) int { return cmp.Compare(a.Offset, b.Offset) }
+
+// letter returns a record whose headers say which dead record it stands for.
+func (p *SharePartition) letter(dead share.DeadRecords, offset int64) log.Record {
 	why := "Offset delivery count exceeded the threshold."
 	if dead.Rejected {
 		why = "Offset rejected by client."
 	}
-	letters := make([]log.Record, dead.Last-dead.First+1)
-	for i := range letters {
-		letters[i].Timestamp = time.Now().UnixMilli()
-		for _, h := range [][2]string{
-			{"topic", p.Replica.Topic()},
-			{"partition", fmt.Sprint(p.name.Partition)},
-			{"offset", strconv.FormatInt(dead.First+int64(i), 10)},
-			{"group", p.name.Group},
-			{"delivery.count", strconv.Itoa(dead.DeliveryCount)},
-			{"message", why},
-		} {
-			letters[i].Headers = append(letters[i].Headers, log.Header{Key: "__dlq.errors." + h[0], Value: []byte(h[1])})
-		}
+	letter := log.Record{Offset: offset, Timestamp: time.Now().UnixMilli()}
+	for _, h := range [][2]string{
+		{"topic", p.Replica.Topic()},
+		{"partition", fmt.Sprint(p.name.Partition)},
+		{"offset", strconv.FormatInt(offset, 10)},
+		{"group", p.name.Group},
+		{"delivery.count", strconv.Itoa(dead.DeliveryCount)},
+		{"message", why},
+	} {
+		letter.Headers = append(letter.Headers, log.Header{Key: "__dlq.errors." + h[0], Value: []byte(h[1])})
 	}
-	if !whole {
-		return letters, nil
-	}
-	l := p.Replica.Log() // A record that has been deleted meanwhile gets a letter without a copy.
-	for b, err := range l.Batches(dead.First, l.HighWatermark()) {
+	return letter
+}
+
+// copyRecords gives letters the keys and values of their dead records, unless those have been deleted meanwhile.
+func (p *SharePartition) copyRecords(letters []log.Record) error {
+	l := p.Replica.Log()
+	for b, err := range l.Batches(letters[0].Offset, l.HighWatermark()) {
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if b.BaseOffset > dead.Last {
+		if b.BaseOffset > letters[len(letters)-1].Offset {
 			break
 		}
 		records, err := log.Records(*b, 0)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, r := range records {
-			if dead.First <= r.Offset && r.Offset <= dead.Last {
-				letter := &letters[r.Offset-dead.First]
-				letter.Key, letter.Value = r.Key, r.Value
+			if i, dead := slices.BinarySearchFunc(letters, r, byOffset); dead {
+				letters[i].Key, letters[i].Value = r.Key, r.Value
 			}
 		}
 	}
-	return letters, nil
+	return nil
 }
 
 // write appends records to a partition that any broker may lead, until that succeeds. It uses

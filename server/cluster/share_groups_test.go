@@ -2,6 +2,8 @@ package cluster_test
 
 import (
 	"math/rand/v2"
+	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -102,15 +104,15 @@ func (s *sharer) tryFetch(wait int32) ([]held, error) {
 
 // ack acknowledges records, and returns the error, of the request or of the
 // partition.
-func (s *sharer) ack(first, last int64, typ int8) error {
+func (s *sharer) ack(first, last int64, types ...int8) error {
 	q := kmsg.NewPtrShareAcknowledgeRequest()
 	group := shareGroup
-	q.Version, q.GroupID, q.MemberID, q.ShareSessionEpoch, q.IsRenewAck = 2, &group, &s.id, s.epoch, typ == 4
+	q.Version, q.GroupID, q.MemberID, q.ShareSessionEpoch, q.IsRenewAck = 2, &group, &s.id, s.epoch, types[0] == 4
 	t := kmsg.NewShareAcknowledgeRequestTopic()
 	t.TopicID = s.topic
 	p := kmsg.NewShareAcknowledgeRequestTopicPartition()
 	p.AcknowledgementBatches = []kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
-		{FirstOffset: first, LastOffset: last, AcknowledgeTypes: []int8{typ}},
+		{FirstOffset: first, LastOffset: last, AcknowledgeTypes: types},
 	}
 	t.Partitions = append(t.Partitions, p)
 	q.Topics = append(q.Topics, t)
@@ -129,10 +131,16 @@ func (s *sharer) ack(first, last int64, typ int8) error {
 // fromTheBeginning has the group begin at the beginning.
 func fromTheBeginning(t *testing.T, c *minikafka.Cluster) {
 	t.Helper()
-	q, value := kmsg.NewPtrIncrementalAlterConfigsRequest(), "earliest"
+	configureSharers(t, c, "share.auto.offset.reset", "earliest")
+}
+
+// configureSharers sets a config of the group.
+func configureSharers(t *testing.T, c *minikafka.Cluster, name, value string) {
+	t.Helper()
+	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	res := kmsg.NewIncrementalAlterConfigsRequestResource()
 	res.ResourceType, res.ResourceName = kmsg.ConfigResourceTypeGroupConfig, shareGroup
-	res.Configs = append(res.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: "share.auto.offset.reset", Value: &value})
+	res.Configs = append(res.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Value: &value})
 	q.Resources = append(q.Resources, res)
 	resp, err := dialWire(t, c, c.Broker(0)).Request(q)
 	if err != nil || resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode != 0 {
@@ -233,4 +241,75 @@ func share(r *rand.Rand, accept bool) int8 {
 		return int8(n % 3) // forgotten, accepted or released
 	}
 	return 1
+}
+
+// The share coordinator refuses a topic that it has not heard of yet. The group must ask it again.
+func TestShareGroupInitializesAgainAfterARefusal(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.KafkaTimings(),
+			minikafka.Topic("__consumer_offsets", 1, minikafka.Replicas(0, 0)),
+			minikafka.Topic("__share_group_state", 1, minikafka.Replicas(0, 1)))
+		c.Cut(c.Controller(), c.Broker(1))
+		c.CreateTopic("orders", 1, minikafka.Replicas(0, 0))
+		s := &sharer{t: t, c: c, id: "a", group: dialWire(t, c, c.Coordinator(shareGroup))}
+		resp := s.beat(0, "orders")
+		c.Heal()
+		for range 3 {
+			time.Sleep(5 * time.Second)
+			resp = s.beat(resp.MemberEpoch)
+		}
+		if g := c.Group(shareGroup); g.Owner("orders", 0) != "a" {
+			t.Errorf("after three more heartbeats, the member has no partition: %v", g)
+		}
+	})
+}
+
+// Records that are rejected one by one do not each wait for the replicas of the dead-letter queue.
+func TestManyDeadLettersOverASlowLink(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const accept, reject, pairs = 1, 3, 250
+		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1),
+			minikafka.Topic("dlq.orders", 1, minikafka.TopicConfig("errors.deadletterqueue.group.enable", "true")))
+		fromTheBeginning(t, c)
+		configureSharers(t, c, "errors.deadletterqueue.topic.name", "dlq.orders")
+		configureSharers(t, c, "errors.deadletterqueue.copy.record.enable", "true")
+		var want []string
+		for i := range pairs {
+			want = append(want, strconv.Itoa(i))
+			c.Produce("orders", 0, minikafka.Values("good", want[i])...)
+		}
+		s := newSharer(t, c, "a")
+		if _, err := s.tryFetch(100); err != nil {
+			t.Fatal(err)
+		}
+		c.Delay(c.Broker(0), c.Broker(1), 50*time.Millisecond, 0)
+		s.leader.SetTimeout(time.Minute)
+		began := time.Now()
+		err := s.ack(0, 2*pairs-1, slices.Repeat([]int8{accept, reject}, pairs)...)
+		if took := time.Since(began); err != nil || took > time.Second {
+			t.Errorf("the acknowledgement took %v: %v", took, err)
+		}
+		if got := cluster.Strings(c.Records("dlq.orders")); !slices.Equal(got, want) {
+			t.Errorf("the queue has %d of %d records: %v", len(got), len(want), got)
+		}
+	})
+}
+
+func TestShareGroupInitializesAlthoughItsMemberHangsUp(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1))
+		first := dialWire(t, c, c.Coordinator(shareGroup))
+		c.Delay(c.Broker(0), c.Broker(1), 100*time.Millisecond, 0)
+		join := &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: shareGroup, MemberID: "a", SubscribedTopicNames: []string{"orders"}}
+		if err := first.Send(join); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(50 * time.Millisecond)
+		_ = first.Close()
+		time.Sleep(5 * time.Second)
+		newSharer(t, c, "a") // It fails without a partition.
+	})
 }

@@ -43,19 +43,11 @@ func shareHeartbeat(r *broker.Request, q *kmsg.ShareGroupHeartbeatRequest) (*kms
 		return nil, err
 	}
 	a, err := heartbeat(r, q)
-	if err != nil || a.fresh == nil {
+	if err != nil || a.initialized == nil || q.MemberEpoch != 0 {
 		return a.resp, err
 	}
-	initialized := make(chan struct{})
-	r.Broker.Spawn(func() {
-		defer close(initialized)
-		initializeShares(r.Broker.Ctx, r.Broker, a.fresh)
-	})
-	if q.MemberEpoch != 0 {
-		return a.resp, nil
-	}
 	select {
-	case <-initialized:
+	case <-a.initialized:
 	case <-time.After(initializeWithin):
 		return a.resp, nil
 	case <-r.Ctx.Done():
@@ -71,16 +63,28 @@ func shareHeartbeat(r *broker.Request, q *kmsg.ShareGroupHeartbeatRequest) (*kms
 
 // heartbeatAnswer is the answer to a heartbeat and the partitions to initialize, if any.
 type heartbeatAnswer struct {
-	resp  *kmsg.ShareGroupHeartbeatResponse
-	fresh *groups.ShareInitialization
+	resp        *kmsg.ShareGroupHeartbeatResponse
+	fresh       *groups.ShareInitialization
+	initialized chan struct{} // closed when the initialization has ended; nil without one
 }
 
+// heartbeat passes a heartbeat to the group, and starts the initialization that it asks for. The group relies on that,
+// and does not ask again for a long time. So heartbeat continues even if the client hangs up.
 func heartbeat(r *broker.Request, q *kmsg.ShareGroupHeartbeatRequest) (heartbeatAnswer, error) {
-	return coordinator.Write(r.Ctx, r.Broker.Groups, r.Broker.GroupPartition(q.GroupID),
+	a, err := coordinator.Write(r.Broker.Ctx, r.Broker.Groups, r.Broker.GroupPartition(q.GroupID),
 		func(s *groups.Shard) (a heartbeatAnswer, o coordinator.Outcome, err error) {
 			a.resp, a.fresh, o, err = s.ShareGroupHeartbeat(r.Client(), q)
 			return a, o, err
 		})
+	if err != nil || a.fresh == nil {
+		return a, err
+	}
+	a.initialized = make(chan struct{})
+	r.Broker.Spawn(func() {
+		defer close(a.initialized)
+		initializeShares(r.Broker.Ctx, r.Broker, a.fresh)
+	})
+	return a, nil
 }
 
 // initializeShares initializes partitions at the share coordinator and then in their group
