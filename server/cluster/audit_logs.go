@@ -34,12 +34,20 @@ func (a auditLogs) SkipsCleanTopics() bool {
 	return a.cluster.stage.IsShared() && !a.cluster.closing.Load()
 }
 
+// leading is [nodeSet.leading] by id. During an audit, a topic may be deleted, and another one may get its name.
+func (a auditLogs) leading(id log.PartitionID) (*Node, *replication.Replica) {
+	n, r := a.cluster.nodes.leading(a.image.TopicName(id.Topic), id.Partition)
+	if r == nil || r.ID() != id {
+		return nil, nil
+	}
+	return n, r
+}
+
 var errNoLeader = errors.New("it has no leader")
 
 // Read implements [audit.Logs].
 func (a auditLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error {
-	t := a.image.TopicsByID[id.Topic]
-	_, r := a.cluster.nodes.leading(t.Name, id.Partition)
+	_, r := a.leading(id)
 	if r == nil {
 		return errNoLeader
 	}
@@ -58,14 +66,13 @@ var errChanging = errors.New("the log has been changed on purpose, or will be")
 
 // Scan implements [audit.Logs].
 func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
-	t := a.image.TopicsByID[id.Topic]
-	_, r := a.cluster.nodes.leading(t.Name, id.Partition)
+	_, r := a.leading(id)
 	if r == nil {
 		return 0, 0, errNoLeader
 	}
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
-	if r.Log().FirstUnstableOffset() >= 0 && a.cluster.coordinators.mayEnd(ctx, t.Name, id.Partition) {
+	if r.Log().FirstUnstableOffset() >= 0 && a.cluster.coordinators.mayEnd(ctx, r.Topic(), id.Partition) {
 		return 0, 0, errChanging
 	}
 	s := r.State()
@@ -100,8 +107,8 @@ func (a auditLogs) InSync(id log.PartitionID) (leader int32, logs map[int32]*log
 	if a.Partitions(id.Topic) == 0 {
 		return -1, nil
 	}
-	n, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
-	if r == nil || r.ID() != id || r.Log().LogEndOffset() == 0 {
+	n, r := a.leading(id)
+	if r == nil || r.Log().LogEndOffset() == 0 {
 		return -1, nil
 	}
 	logs = map[int32]*log.Partition{n.ID(): r.Log()}
@@ -164,7 +171,7 @@ func (a auditLogs) knowsCommitted(partition int32) bool {
 
 // Stable returns the offset below which all transactions of a partition have ended.
 func (a auditLogs) Stable(id log.PartitionID) int64 {
-	_, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
+	_, r := a.leading(id)
 	if r == nil {
 		return 0
 	}
@@ -177,7 +184,7 @@ func (a auditLogs) Stable(id log.PartitionID) int64 {
 
 // Whole implements [audit.Files].
 func (a auditLogs) Whole(id log.PartitionID) int64 {
-	_, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition)
+	_, r := a.leading(id)
 	if r == nil || r.Log().Compacted() {
 		return math.MaxInt64
 	}
@@ -187,7 +194,8 @@ func (a auditLogs) Whole(id log.PartitionID) int64 {
 // Copies implements [audit.Files].
 func (a auditLogs) Copies(id log.PartitionID) (copies []audit.Copy, err error) {
 	p := a.image.Partition(id)
-	if _, r := a.cluster.nodes.leading(a.image.TopicsByID[id.Topic].Name, id.Partition); r != nil || p == nil {
+	deleted := a.cluster.nodes.knownImage().Partition(id) == nil
+	if _, r := a.leading(id); r != nil || p == nil || deleted {
 		return nil, nil
 	}
 	for _, broker := range p.Replicas {

@@ -53,7 +53,7 @@ func (r *chaosRunner) breakController(s ChaosStep) (end func() error, err error)
 }
 
 func (r *chaosRunner) breakBroker(s ChaosStep) (end func() error, err error) {
-	n := r.cluster.nodes.broker(s.Node)
+	n := r.members[s.Node]
 	nothing := func() error { return nil }
 	switch s.Kind {
 	case MishapPause:

@@ -59,6 +59,7 @@ type chaosRunner struct {
 	ChaosRun
 	cluster *Cluster
 	ctx     context.Context // ends with the chaos
+	members map[int32]*Node // the brokers at the start of the chaos
 
 	brokers, controllers, links semaphore
 	each                        map[int32]semaphore // allows one fault per broker
@@ -68,7 +69,7 @@ type chaosRunner struct {
 	errs []error
 }
 
-// semaphore limits how many nodes or links are broken at the same time.
+// semaphore limits how many things happen at the same time, such as faults of nodes or links.
 type semaphore chan struct{}
 
 // Chaos causes random faults in the background for the time that the options set, and
@@ -92,9 +93,10 @@ func (c *Cluster) Chaos(seed uint64, o ChaosOptions) (*ChaosRun, error) {
 }
 
 func newChaosRunner(c *Cluster, seed uint64, o ChaosOptions) *chaosRunner {
-	brokers := nodeIDs(c.Brokers())
+	brokers := c.Brokers()
 	r := &chaosRunner{
 		cluster:     c,
+		members:     map[int32]*Node{},
 		brokers:     make(semaphore, o.AtOnce),
 		controllers: make(semaphore, 1),
 		links:       make(semaphore, 1),
@@ -103,12 +105,13 @@ func newChaosRunner(c *Cluster, seed uint64, o ChaosOptions) *chaosRunner {
 	r.ChaosRun = ChaosRun{
 		seed:   seed,
 		opts:   o,
-		steps:  schedule(seed, o, brokers, nodeIDs(c.nodes.controllers)),
+		steps:  schedule(seed, o, nodeIDs(brokers), nodeIDs(c.nodes.controllers)),
 		done:   make(chan struct{}),
 		result: r.conclude,
 	}
-	for _, id := range brokers {
-		r.each[id] = make(semaphore, 1)
+	for _, n := range brokers {
+		r.members[n.ID()] = n
+		r.each[n.ID()] = make(semaphore, 1)
 	}
 	return r
 }
@@ -201,6 +204,9 @@ func (r *chaosRunner) slots(s ChaosStep) []semaphore {
 // step causes a fault, ends it after its time, and waits until the nodes have
 // recovered.
 func (r *chaosRunner) step(s ChaosStep) error {
+	if r.lacksBroker(s) {
+		return nil
+	}
 	c := r.cluster
 	c.advice.Warn("chaos: a fault begins", "step", strings.TrimSpace(s.String()))
 	began := time.Now() // A shutdown takes time, which must not delay the schedule.
@@ -221,20 +227,25 @@ func (r *chaosRunner) step(s ChaosStep) error {
 	}
 }
 
+// lacksBroker reports whether a broker of the step has been removed from the cluster.
+func (r *chaosRunner) lacksBroker(s ChaosStep) bool {
+	return slices.ContainsFunc(s.brokers(), func(id int32) bool { return r.cluster.nodes.broker(id) != r.members[id] })
+}
+
 // recover waits until the nodes of the step have recovered, or the chaos is over. again
 // is true when a disk failed while it was being repaired.
 func (r *chaosRunner) recover(s ChaosStep) (again bool, err error) {
 	c := r.cluster
 	err = c.await(fmt.Sprintf("the recovery from %v", s), func() bool {
 		if s.Kind == MishapBadDisk {
-			n := c.nodes.broker(s.Node)
+			n := r.members[s.Node]
 			halting := n.halting.Load() > 0 // This comes first, because a halt may end meanwhile.
 			again = n.State() == Halted
 			if again || halting {
 				return again
 			}
 		}
-		return r.ctx.Err() != nil || r.recovered(s)
+		return r.ctx.Err() != nil || r.lacksBroker(s) || r.recovered(s)
 	})
 	return again, err
 }
@@ -244,7 +255,7 @@ func (r *chaosRunner) finish(s ChaosStep, err error) {
 	for _, sem := range r.slots(s) {
 		<-sem
 	}
-	if err == nil || errors.Is(err, ErrClosed) {
+	if err == nil || errors.Is(err, ErrClosed) || r.lacksBroker(s) {
 		return
 	}
 	r.mu.Lock()
@@ -263,7 +274,7 @@ func (r *chaosRunner) recovered(s ChaosStep) bool {
 	image := c.nodes.image()
 	for _, id := range s.brokers() {
 		// The metadata may be older than the broker's restart, so the broker itself must be ready too.
-		n := c.nodes.broker(id)
+		n := r.members[id]
 		life := n.running()
 		ready := life != nil && n.up() && notify.Closed(life.Ready())
 		if !ready || image == nil || !inSyncEverywhere(image, id) {

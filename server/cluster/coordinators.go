@@ -116,11 +116,12 @@ func (co coordinators) whyNone(group string) string {
 	return fmt.Sprintf("%s/%d has no running leader; its replicas are on the brokers %v", consumerOffsets, number, p.Replicas)
 }
 
-// transactionalIDs returns the ids whose coordinators can be reached, sorted.
-func (co coordinators) transactionalIDs(ctx context.Context) []string {
+// transactionalIDs returns the ids whose coordinators can be reached, sorted. If states are given, the
+// transaction of an id must be in one of them.
+func (co coordinators) transactionalIDs(ctx context.Context, states ...string) []string {
 	var ids []string
 	for _, n := range co.nodes.brokers() {
-		resp, ok := ask[*kmsg.ListTransactionsResponse](ctx, n.ask, kmsg.NewPtrListTransactionsRequest())
+		resp, ok := ask[*kmsg.ListTransactionsResponse](ctx, n.ask, &kmsg.ListTransactionsRequest{StateFilters: states})
 		if !ok {
 			continue
 		}
@@ -148,7 +149,7 @@ func (co coordinators) transaction(ctx context.Context, id string) TransactionSt
 // ending reports whether a transaction with records in a partition was committed or
 // aborted, and may not have its marker there yet.
 func (co coordinators) ending(ctx context.Context, topic string, partition int32) bool {
-	for _, id := range co.transactionalIDs(ctx) {
+	for _, id := range co.transactionalIDs(ctx, "PrepareCommit", "PrepareAbort", "PrepareEpochFence") {
 		s := co.transaction(ctx, id)
 		if strings.HasPrefix(s.State, "Prepare") && slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool {
 			return p.Topic == topic && p.Partition == partition

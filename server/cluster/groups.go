@@ -236,7 +236,7 @@ func (g *GroupState) consumer(ctx context.Context, of Ask) (ok bool) {
 	}
 	d := resp.Groups[0]
 	if d.ErrorCode != 0 {
-		return d.ErrorCode == kerr.GroupIDNotFound.Code
+		return meansNoGroup(d.ErrorCode)
 	}
 	g.Type = "consumer"
 	g.State = d.State
@@ -249,6 +249,11 @@ func (g *GroupState) consumer(ctx context.Context, of Ask) (ok bool) {
 		})
 	}
 	return true
+}
+
+// meansNoGroup reports whether an error code says that the group is unknown, or that the cluster has no groups of this type.
+func meansNoGroup(code int16) bool {
+	return code == kerr.GroupIDNotFound.Code || code == kerr.UnsupportedVersion.Code
 }
 
 // byTopic converts the assignment of a member of a consumer group or a share group.
@@ -270,7 +275,7 @@ func (g *GroupState) share(ctx context.Context, of Ask) (ok bool) {
 	}
 	d := resp.Groups[0]
 	if d.ErrorCode != 0 {
-		return d.ErrorCode == kerr.GroupIDNotFound.Code
+		return meansNoGroup(d.ErrorCode)
 	}
 	g.Type = "share"
 	g.State = d.GroupState
@@ -293,7 +298,7 @@ func (g *GroupState) streams(ctx context.Context, of Ask) (ok bool) {
 	}
 	d := resp.Groups[0]
 	if d.ErrorCode != 0 {
-		return d.ErrorCode == kerr.GroupIDNotFound.Code
+		return meansNoGroup(d.ErrorCode)
 	}
 	g.Type = "streams"
 	g.State = d.State

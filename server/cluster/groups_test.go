@@ -328,3 +328,14 @@ func groups(t *testing.T, c *minikafka.Cluster) []cluster.GroupState {
 	}
 	return all
 }
+
+func TestUnknownGroupIsDeadWithoutNewerKindsOfGroups(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"2.1", "3.9", "4.0", "4.1", "4.4"} {
+		c := minikafka.Start(t, minikafka.KafkaVersion(version))
+		c.Coordinator("nobody")
+		if g := c.Group("nobody"); g.State != cluster.DeadGroup {
+			t.Errorf("as Kafka %s: %v", version, g)
+		}
+	}
+}

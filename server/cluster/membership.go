@@ -22,8 +22,8 @@ func (c *Cluster) AddBroker() (*Node, error) { return c.AddBrokerAt(-1, "") }
 // AddBrokerAt is [Cluster.AddBroker] with an id, unless that is negative, and with the host:port
 // of the first listener, unless that is "".
 func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
-	c.membership.Lock()
-	defer c.membership.Unlock()
+	c.membership <- struct{}{}
+	defer func() { <-c.membership }()
 	if c.nodes.broker(id) != nil {
 		return nil, fmt.Errorf("%w: duplicate broker id %d", ErrArgument, id)
 	}
@@ -87,14 +87,16 @@ func laterPort(address string, step int) string {
 }
 
 // RemoveBroker moves the replicas of a broker to others, shuts it down, and unregisters it.
-// Partitions that have a replica on every other broker already lose one.
+// Partitions that have a replica on every other broker already lose one. After an error, the
+// broker still belongs to the cluster, so the call can be repeated.
 func (c *Cluster) RemoveBroker(id int32) error {
-	c.membership.Lock()
-	defer c.membership.Unlock()
+	c.membership <- struct{}{}
+	defer func() { <-c.membership }()
 	n, err := c.Broker(id)
 	if err != nil {
 		return err
 	}
+	brokers := c.Brokers()
 	rest := slices.DeleteFunc(c.Brokers(), func(other *Node) bool { return other == n })
 	if len(rest) == 0 {
 		return fmt.Errorf("%w: %v is the only one", ErrArgument, n)
@@ -108,11 +110,21 @@ func (c *Cluster) RemoveBroker(id int32) error {
 		return err
 	}
 	c.nodes.members.Store(&rest)
-	if _, err := c.do(ctx, &election.UnregisterBroker{Broker: id}); err != nil {
-		return fmt.Errorf("minikafka: unregister %v: %w", n, err)
+	if err := c.unregister(ctx, n); err != nil {
+		c.nodes.members.Store(&brokers)
+		return err
 	}
 	// A broker that has not heard of it would still count the removed one for a new topic.
 	return c.stage.Propagate()
+}
+
+// unregister removes a broker that has ended from the metadata.
+func (c *Cluster) unregister(ctx context.Context, n *Node) error {
+	_, err := c.do(ctx, &election.UnregisterBroker{Broker: n.ID()})
+	if err != nil && !errors.Is(err, election.ErrBrokerNotRegistered) {
+		return fmt.Errorf("minikafka: unregister %v: %w", n, err)
+	}
+	return c.evacuate(ctx, n) // Until now, new topics could get replicas on the broker.
 }
 
 // evacuate moves all replicas away from a broker.
@@ -131,15 +143,17 @@ func (c *Cluster) evacuate(ctx context.Context, n *Node) error {
 			return fmt.Errorf("minikafka: move the replicas of %v: %w", n, err)
 		}
 		for _, r := range answer.([]election.ElectResult) {
-			if r.Err != nil {
+			deleted := errors.Is(r.Err, election.ErrUnknownTopicOrPartition)
+			if r.Err != nil && !deleted {
 				return fmt.Errorf("minikafka: move %s/%d away from %v: %w", r.Topic, r.Partition, n, r.Err)
 			}
 		}
 		err = c.stage.Await(ctx, fmt.Sprintf("the replicas of %v on other brokers", n), func() bool {
 			m := c.nodes.image()
 			return m != nil && !slices.ContainsFunc(moves, func(r election.Reassignment) bool {
-				t := m.Topics[r.Topic]
-				return t != nil && slices.Contains(t.Partitions[r.Partition].Replicas, n.ID())
+				// If the topic was created again, or the move was cancelled, the next round moves the replica.
+				_, p := findIn(m, r.Topic, r.Partition)
+				return p != nil && slices.Contains(p.Removing, n.ID())
 			})
 		})
 		if err != nil {
@@ -167,20 +181,29 @@ func moves(m *election.Image, from int32) (all []election.Reassignment) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
 		for i, p := range m.Topics[name].Partitions {
-			at := slices.Index(p.Replicas, from)
-			if at < 0 {
+			if !slices.Contains(p.Replicas, from) {
 				continue
 			}
-			target := slices.Clone(p.Replicas)
-			free := slices.DeleteFunc(slices.Sorted(maps.Keys(replicas)), func(id int32) bool { return slices.Contains(target, id) })
-			if len(free) == 0 {
-				target = slices.Delete(target, at, at+1)
-			} else {
-				target[at] = slices.MinFunc(free, func(a, b int32) int { return replicas[a] - replicas[b] })
-				replicas[target[at]]++
-			}
+			target := replacing(p, from, replicas)
 			all = append(all, election.Reassignment{PartitionRef: election.PartitionRef{Topic: name, Partition: int32(i)}, Replicas: target})
 		}
 	}
 	return all
+}
+
+// replacing returns the replicas that a partition is to have without a broker. If it is being reassigned, they follow
+// from the target of that reassignment. replicas counts those of each live broker, and is updated.
+func replacing(p *election.Partition, from int32, replicas map[int32]int) []int32 {
+	target := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.Removing, id) })
+	at := slices.Index(target, from)
+	if at < 0 {
+		return target
+	}
+	free := slices.DeleteFunc(slices.Sorted(maps.Keys(replicas)), func(id int32) bool { return slices.Contains(target, id) })
+	if len(free) == 0 {
+		return slices.Delete(target, at, at+1)
+	}
+	target[at] = slices.MinFunc(free, func(a, b int32) int { return replicas[a] - replicas[b] })
+	replicas[target[at]]++
+	return target
 }

@@ -47,11 +47,14 @@ func (ns *nodeSet) seen(index uint64) bool {
 	return true
 }
 
-// served reports whether the leaders of a topic's partitions serve clients.
+// served reports whether the leaders of a new topic's partitions serve clients, or the topic has been deleted again.
 func (ns *nodeSet) served(topic string) bool {
 	image := ns.image()
-	if image == nil || image.Topics[topic] == nil {
+	if image == nil {
 		return false
+	}
+	if image.Topics[topic] == nil {
+		return true
 	}
 	for p, registered := range image.Topics[topic].Partitions {
 		if n, _ := ns.leading(topic, int32(p)); n == nil && registered.Leader >= 0 {

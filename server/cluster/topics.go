@@ -87,12 +87,20 @@ func (c *Cluster) do(ctx context.Context, cmd election.Command) (any, error) {
 			via = life
 			break
 		}
-		via = cmp.Or(via, life)
+		if via == nil || n.mayReachController() {
+			via = life
+		}
 	}
 	if via == nil {
 		return nil, fmt.Errorf("%w: no broker is running", ErrNotRunning)
 	}
 	return via.Controller.Do(ctx, cmd)
+}
+
+// mayReachController reports whether the broker can exchange messages with any controller, which need not be active yet.
+func (n *Node) mayReachController() bool {
+	ns := &n.cluster.nodes
+	return slices.ContainsFunc(ns.controllers, func(controller *Node) bool { return ns.linked(n.name, controller.name) })
 }
 
 // createTopics creates topics and waits for them. With keep, existing ones are no

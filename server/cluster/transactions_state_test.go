@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -84,5 +85,24 @@ func TestTransactionState(t *testing.T) {
 	c.Close()
 	if _, err := c.Unchecked().Transactions(); !errors.Is(err, cluster.ErrClosed) {
 		t.Errorf("after Close: %v", err)
+	}
+}
+
+// Records asks whether a transaction is about to get its marker. That must not describe each open one.
+func TestRecordsBesideManyOpenTransactions(t *testing.T) { //nolint:paralleltest // It counts the allocations of the process.
+	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.Config("transaction.state.log.num.partitions", "1"))
+	open := 0
+	allocations := func(transactions int) float64 {
+		for ; open < transactions; open++ {
+			p := client(t, c, kgo.TransactionalID(strconv.Itoa(open)), kgo.ProducerLinger(0))
+			if err := errors.Join(p.BeginTransaction(), p.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr()); err != nil {
+				t.Fatal(err)
+			}
+			p.Close()
+		}
+		return testing.AllocsPerRun(10, func() { c.Records("orders") })
+	}
+	if few, many := allocations(2), allocations(20); many > 2*few {
+		t.Errorf("Records allocates %v times beside 2 open transactions, and %v times beside 20", few, many)
 	}
 }
