@@ -177,3 +177,19 @@ func TestTemporaryStoreCommitsWhenItsBufferIsFull(t *testing.T) {
 		s.check(s.close(false))
 	}
 }
+
+func TestTermIsWrittenBeforeItsEntries(t *testing.T) {
+	t.Parallel()
+	s := newStoreTest(t)
+	key := []byte("term")
+	healthy := s.db
+	s.db = &bolt.DB{} // It is not open, so each write fails.
+	s.check(s.SetUint64(key, 7))
+	s.db = healthy
+	s.check(s.StoreLog(&raft.Log{Index: 1, Term: 7}))
+	s.check(s.close(false))
+	s.open(false)
+	if term, err := s.GetUint64(key); term != 7 {
+		t.Errorf("after a restart the term is %d, want that of the log: %v", term, err)
+	}
+}
