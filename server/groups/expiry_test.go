@@ -153,3 +153,20 @@ func TestOffsetsOfAnEarlierTopic(t *testing.T) {
 		}
 	}
 }
+
+// The request has found the first topic, and reaches the shard when a second one has its name.
+func TestCommitThatMeetsADeletion(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, nil)
+	h.withOrders(2)
+	for id, records := range map[byte]int{1: 0, 2: 1} {
+		q := commitRequest("g", "", -1, "orders", 5)
+		q.Topics[0].TopicID = [16]byte{id}
+		for _, transactional := range []bool{false, true} {
+			resp, o, err := h.shard.commit(Client{}, q, transactional, 0)
+			if err != nil || resp.Topics[0].Partitions[0].ErrorCode != 0 || len(o.Records) != records {
+				t.Errorf("topic %d, transactional=%t: %d records, want %d: %+v, %v", id, transactional, len(o.Records), records, resp, err)
+			}
+		}
+	}
+}

@@ -78,9 +78,13 @@ func (s *Shard) commitChecked(q *kmsg.OffsetCommitRequest, check partitionCheck)
 		a := kmsg.OffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
 			b := kmsg.OffsetCommitResponseTopicPartition{Partition: p.Partition}
-			if s.tooLong(p.Metadata) {
+			switch {
+			case s.tooLong(p.Metadata):
 				b.ErrorCode = kerr.OffsetMetadataTooLarge.Code
-			} else {
+			case s.isDeleted(t.TopicID):
+				// The commit counts as earlier than the deletion, which has removed its offset. After an error, the client
+				// might repeat the commit for a new topic of that name.
+			default:
 				if check != nil {
 					if err := check(t.Topic, t.TopicID, p.Partition); err != nil {
 						return nil, coordinator.Outcome{}, err
@@ -96,6 +100,12 @@ func (s *Shard) commitChecked(q *kmsg.OffsetCommitRequest, check partitionCheck)
 		resp.Topics = append(resp.Topics, a)
 	}
 	return resp, o, nil
+}
+
+// isDeleted reports whether a topic has been deleted since a request found it. The topic cannot be too new for the shard,
+// because a broker gives each image to its shards before its requests see it.
+func (s *Shard) isDeleted(topicID [16]byte) bool {
+	return topicID != [16]byte{} && s.image.TopicsByID[topicID] == nil
 }
 
 // tooLong reports whether metadata exceeds offset.metadata.max.bytes, which Kafka counts in

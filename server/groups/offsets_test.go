@@ -281,10 +281,10 @@ func TestDeletedTopic(t *testing.T) {
 	h.sendCommit(commitRequest("h", "", -1, "orders", 6)) // of a version without ids
 	h.sendCommit(commitRequest("h", "", -1, "other", 7))
 	// Another topic gets the name, and a client commits an offset for it at once.
+	change(with(&election.Topic{Name: "orders", ID: log.TopicID{2}}))
 	q = commitRequest("i", "", -1, "orders", 8)
 	q.Topics[0].TopicID = [16]byte{2}
 	h.sendCommit(q)
-	change(with(&election.Topic{Name: "orders", ID: log.TopicID{2}}))
 	h.pass(0)
 	got := [4]int64{h.offsetAt("g", "orders", h.committed), h.offsetAt("h", "orders", h.committed), h.offsetAt("h", "other", h.committed), h.offsetAt("i", "orders", h.committed)}
 	if want := [4]int64{-1, -1, 7, 8}; got != want {
@@ -297,6 +297,7 @@ func TestDeletedTopic(t *testing.T) {
 func TestOffsetOfAnotherTopic(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, nil)
+	h.withOrders(1)
 	q := commitRequest("g", "", -1, "orders", 5)
 	q.Topics[0].TopicID = [16]byte{1}
 	h.sendCommit(q)
