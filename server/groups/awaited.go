@@ -97,7 +97,10 @@ func (s *Shard) awaitedModern(g *modernGroup) (all []awaitedMember) {
 			continue
 		}
 		timeout := s.timers(g).session
-		limit := s.until(rebalanceKey(g.groupID, id))
+		var limit time.Duration
+		if m.state == memberUnrevoked {
+			limit = s.until(rebalanceKey(g.groupID, id))
+		}
 		if m.isClassic() {
 			timeout = durations.Millis(m.classic.sessionMs)
 			limit = max(s.until(consumerJoinKey(g.groupID, id)), s.until(consumerSyncKey(g.groupID, id)))

@@ -79,6 +79,10 @@ func (b *beat) joined(j *join, consumer bool) coordinator.Outcome {
 	resp := &kmsg.JoinGroupResponse{
 		MemberID: m.id, Generation: m.epoch, ProtocolType: new(consumerProtocol), Protocol: new(m.classic.protocols[0].Name),
 	}
+	if consumer && !s.ctx.Scheduled(sessionKey(q.Group, m.id)) {
+		// If the commit times out, the join fails, but the new member stays in the group.
+		s.scheduleSession(q.Group, m.id, durations.Millis(q.SessionTimeoutMillis))
+	}
 	return coordinator.Outcome{Records: b.records, Done: func(err error) {
 		if err != nil {
 			j.fail(noMemberID, err)

@@ -193,12 +193,8 @@ func (b *beat) move(next *modernMember) {
 	}
 	b.updated = next
 	b.add(g.currentRecord(next))
-	switch {
-	case next.isClassic():
-	case next.state == memberUnrevoked:
+	if !next.isClassic() && next.state == memberUnrevoked {
 		s.scheduleRebalance(g.groupID, next)
-	default:
-		s.ctx.Cancel(rebalanceKey(g.groupID, next.id))
 	}
 }
 
