@@ -1,12 +1,15 @@
 package configs_test
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,41 +17,61 @@ import (
 	"github.com/minikafka/minikafka/server/configs"
 )
 
-// TestEffects compares the catalogue with the code: a config that the code reads has an
-// effect. TestDocument checks the opposite.
+// applyNothing are the files that name configs for another purpose: the first has those of clients, and the others validate.
+var applyNothing = []string{
+	"../../server/security/client.go",
+	"../../server/adminapi/broker_change.go",
+	"../../server/configs/named.go",
+	"../../server/configs/rules.go",
+	"../../server/configs/together.go",
+}
+
+// TestEffects compares the catalogue with the code: a config has an effect if, and only if, the code reads it.
 func TestEffects(t *testing.T) {
 	t.Parallel()
-	for name, where := range namedInCode(t, "../..") {
-		known := false
-		for _, s := range []configs.Scope{configs.Topic, configs.Broker, configs.Group} {
-			c := configs.Lookup(s, name)
-			known = known || c != nil && (c.Effect || c.Internal)
-		}
-		if !known {
-			t.Errorf("%s reads %s, which has no effect according to catalogue.tsv", where, name)
+	named := namedInCode(t, "../..")
+	for _, c := range wholeCatalogue(t) {
+		switch where := reader(named, c); {
+		case where != "" && !c.Effect:
+			t.Errorf("%s reads %s, which has no effect according to catalogue.tsv", where, c.Name)
+		case where == "" && c.Effect:
+			t.Errorf("the code does not read %s, which has an effect according to catalogue.tsv", c.Name)
 		}
 	}
 }
 
-// reads reports whether the code reads a config. The default of a topic's or a group's
-// config is read with that.
-func reads(named map[string]string, c *configs.Config) bool {
-	if group, ok := strings.CutPrefix(c.Name, "group."); ok {
-		if g := configs.Lookup(configs.Group, group); g != nil && g.Broker == c.Name && named[group] != "" {
-			return true
+// wholeCatalogue returns the configs of topics, brokers and groups, with the internal ones.
+func wholeCatalogue(t *testing.T) (all []*configs.Config) {
+	t.Helper()
+	catalogue, err := os.ReadFile("catalogue.tsv")
+	if err != nil {
+		t.Fatal(err)
+	}
+	scopes := map[string]configs.Scope{"TOPIC": configs.Topic, "BROKER": configs.Broker, "GROUP": configs.Group}
+	for line := range strings.Lines(string(catalogue)) {
+		columns := strings.Split(line, "\t")
+		if scope, known := scopes[columns[0]]; known {
+			all = append(all, configs.Lookup(scope, columns[1]))
 		}
-		for _, limited := range []string{
-			strings.Replace(group, ".min.", ".", 1), strings.Replace(group, ".max.", ".", 1), strings.Replace(group, ".max.", ".num.", 1),
+	}
+	return all
+}
+
+// reader returns a file that reads a config, or "". The default and the limits of a topic's or a group's config are read with that.
+func reader(named map[string]string, c *configs.Config) string {
+	if group, ok := strings.CutPrefix(c.Name, "group."); ok {
+		for _, name := range []string{
+			group, strings.Replace(group, ".min.", ".", 1), strings.Replace(group, ".max.", ".", 1), strings.Replace(group, ".max.", ".num.", 1),
 		} {
-			if configs.Lookup(configs.Group, limited) != nil {
-				return true // package configs applies it
+			if configs.Lookup(configs.Group, name) != nil && named[name] != "" {
+				return named[name]
 			}
 		}
 	}
 	if topic, ok := strings.CutPrefix(c.Doc, "The default of the topics' "); ok {
-		return named[strings.TrimSuffix(topic, ".")] != ""
+		return cmp.Or(named[strings.TrimSuffix(topic, ".")], named[c.Name])
 	}
-	return named[c.Name] != ""
+	return named[c.Name]
 }
 
 // fields returns the configs by the names of their fields in the settings.
@@ -74,12 +97,12 @@ func namedInCode(t *testing.T, root string) map[string]string {
 			return err
 		case d.IsDir():
 			switch d.Name() {
-			case "configs", "advice", "integration", "bench", "cmd", "serverconfig", "processes", "testdata", ".git", "dist":
+			case "advice", "integration", "bench", "processes", "testdata", ".git", "dist":
 				return filepath.SkipDir
 			}
 			return nil
 		case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"),
-			strings.HasSuffix(filepath.ToSlash(path), "security/client.go"): // has configs of clients
+			slices.Contains(applyNothing, filepath.ToSlash(path)):
 			return nil
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)

@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"os"
 	"strconv"
-	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -65,23 +63,10 @@ const noCoordinator = "FindCoordinator: COORDINATOR_NOT_AVAILABLE"
 // all internal ones, so those count if the code reads them.
 func numericConfigs(t *testing.T) []*configs.Config {
 	t.Helper()
-	catalogue, err := os.ReadFile("catalogue.tsv")
-	if err != nil {
-		t.Fatal(err)
-	}
-	scopes := map[string]configs.Scope{"TOPIC": configs.Topic, "BROKER": configs.Broker, "GROUP": configs.Group}
-	read := namedInCode(t, "../..")
 	var all []*configs.Config
-	for line := range strings.Lines(string(catalogue)) {
-		columns := strings.Split(line, "\t")
-		scope, known := scopes[columns[0]]
-		if !known {
-			continue
-		}
-		c := configs.Lookup(scope, columns[1])
-		effective := c.Effect || (c.Internal && read[c.Name] != "")
+	for _, c := range wholeCatalogue(t) {
 		isNodeID := c.Name == "broker.id" || c.Name == "node.id" // Options set these, not configs.
-		if effective && !isNodeID && typeBounds(c.Type) != nil {
+		if c.Effect && !isNodeID && typeBounds(c.Type) != nil {
 			all = append(all, c)
 		}
 	}
