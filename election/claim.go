@@ -22,8 +22,10 @@ const (
 	//   - Turning ELR on or off clears old ELRs. A partition without an ISR still elects from its ELR.
 	//   - A broker whose disk has recovered can be elected at once.
 	//   - A replica that fails while its disk hangs stays offline when the disk has recovered.
-	revisionLists  = 1
-	latestRevision = revisionLists
+	revisionLists = 1
+	// revisionTrimmed ignores white space around the values of configs, as brokers do.
+	revisionTrimmed = 2
+	latestRevision  = revisionTrimmed
 )
 
 func (c *claim) apply(e *edit) (any, error) {

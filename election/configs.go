@@ -30,9 +30,17 @@ func (e *edit) validateTopic(configs map[string]string) error {
 // static is the value of a static broker config, or its default.
 func (e *edit) static(name string) string {
 	if v, ok := e.Static[name]; ok {
-		return v
+		return e.trimmed(v)
 	}
 	return e.configRules.Default(name)
+}
+
+// trimmed removes the white space around a value, which is stored as it was given.
+func (e *edit) trimmed(value string) string {
+	if e.Revision < revisionTrimmed {
+		return value
+	}
+	return strings.TrimSpace(value)
 }
 
 // parseValidInt parses a value that was validated before.
@@ -46,10 +54,10 @@ func parseValidInt(s string) int {
 // (ConfigurationControlManager.getTopicConfig).
 func (e *edit) topicConfig(t *Topic, name string) string {
 	if v, ok := t.Configs[name]; ok {
-		return v
+		return e.trimmed(v)
 	}
 	if v, ok := e.ClusterConfigs[name]; ok {
-		return v
+		return e.trimmed(v)
 	}
 	return e.static(name)
 }

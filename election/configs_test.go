@@ -282,3 +282,23 @@ func TestRegistration(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Commands that were stored before white space was ignored keep their effect.
+func TestPaddedValuesByRevision(t *testing.T) {
+	t.Parallel()
+	padded := map[string]string{uncleanConfig: " true\t"}
+	for revision, want := range map[int]bool{revisionLists: false, revisionTrimmed: true} {
+		for level, set := range map[string]func(*edit, *Topic){
+			"topic":   func(_ *edit, topic *Topic) { topic.Configs = padded },
+			"cluster": func(e *edit, _ *Topic) { e.ClusterConfigs = padded },
+			"static":  func(e *edit, _ *Topic) { e.Static = padded },
+		} {
+			e := newEdit(emptyImage(), controllerOnly{Revision: revision}, noRules{})
+			topic := &Topic{}
+			set(e, topic)
+			if got := e.uncleanAllowed(topic); got != want {
+				t.Errorf("revision %d, %s: unclean elections are allowed: %t", revision, level, got)
+			}
+		}
+	}
+}

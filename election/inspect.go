@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
@@ -42,7 +43,7 @@ func Inspect(path string, rules ConfigRules) (*Contents, error) {
 			return fmt.Errorf("%w: %w", log.ErrCorruptFile, err)
 		}
 		c.Commit, c.Image = tx.Bucket(bucketMeta).Sequence(), f.image()
-		c.StaticMinISR = f.state.Load().controllerOnly.Static[minISRConfig]
+		c.StaticMinISR = strings.TrimSpace(f.state.Load().controllerOnly.Static[minISRConfig])
 		return nil
 	})
 	if err != nil || c.Last.Index == 0 {

@@ -124,6 +124,7 @@ func TestIncrementalAlterConfigsChecks(t *testing.T) {
 		{2, "a", many(set("x", "1"), set("x", "2")), "42 Error due to duplicate config keys"},
 		{2, "a", many(op(9, "retention.ms", "1")), "-1"},
 		{4, "", many(set("message.max.bytes", "5")), "0"},
+		{4, "", many(set("max.connections", "0")), "42 Invalid max.connections 0"},
 		{4, "1", many(set("never.heard.of", "5")), "0"},
 		{4, "1", many(set("node.id", "5")), "42 Cannot update these configs dynamically: [node.id]"},
 		{4, "1", many(set("message.max.bytes", "x")), "42 Invalid value x for configuration message.max.bytes: Not a number of type INT"},

@@ -44,7 +44,7 @@ func (a *adviser) checkMinISR(r *release.Release, value string, replicas int) {
 	if !r.LowersMinISR() {
 		effect = "acks=all is always refused, as Kafka " + r.Name + " does if a topic has fewer replicas than min.insync.replicas: "
 	}
-	if n, _ := strconv.Atoi(value); n > replicas {
+	if n, _ := strconv.Atoi(strings.TrimSpace(value)); n > replicas {
 		a.highMinISR.Do(func() {
 			a.Warn(effect+"start more brokers, or create topics with more replicas", minISR, n, "replicas", replicas)
 		})

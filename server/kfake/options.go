@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -69,7 +70,7 @@ func newConfig(opts []Opt) *config {
 func (c *config) topic(name string, partitions int32, configs map[string]string) cluster.Topic {
 	t := cluster.Topic{Name: name, Partitions: int(partitions), Configs: configs}
 	if partitions < 1 {
-		t.Partitions, _ = strconv.Atoi(c.Configs["num.partitions"]) // the cluster checks its configs
+		t.Partitions, _ = strconv.Atoi(strings.TrimSpace(c.Configs["num.partitions"])) // the cluster checks its configs
 	}
 	return t
 }

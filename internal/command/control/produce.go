@@ -123,7 +123,7 @@ func (e *Executor) target(none Produced) (Target, error) {
 	const unknownLimit = 1 << 16
 	t := Target{Produced: none, Partitions: partitions, MaxBatchBytes: cmp.Or(limit, unknownLimit), MaxPackedBytes: maxPackedBytes}
 	overrides := e.stage.TopicOverrides([]string{none.Topic})[none.Topic] // Only these include internal configs.
-	if segment, err := strconv.Atoi(cmp.Or(overrides["internal.segment.bytes"], all["segment.bytes"])); err == nil {
+	if segment, err := strconv.Atoi(cmp.Or(strings.TrimSpace(overrides["internal.segment.bytes"]), all["segment.bytes"])); err == nil {
 		t.MaxBatchBytes = min(t.MaxBatchBytes, segment)
 	}
 	t.Compacted = strings.Contains(all[cleanupPolicy], "compact")
