@@ -3,15 +3,18 @@ package cluster_test
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/backstage/topicconfig"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -129,6 +132,7 @@ func TestControllerOnAFullTemporaryDisk(t *testing.T) {
 			}
 		})
 	})
+	t.Run("it resumes by itself", func(t *testing.T) { synctest.Test(t, controllerResumes) })
 	t.Run("it does not start without that", func(t *testing.T) {
 		c, err := minikafka.New()
 		if err != nil {
@@ -143,6 +147,30 @@ func TestControllerOnAFullTemporaryDisk(t *testing.T) {
 			}
 		}
 	})
+}
+
+func controllerResumes(t *testing.T) {
+	var logged strings.Builder
+	c, err := minikafka.New(minikafka.Topic("orders", 1), minikafka.Logger(slog.New(slog.NewTextHandler(&logged, nil))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(time.Minute) // The broker writes its buffer.
+	makeRoom := refuseWrites(t)
+	for i := 0; i < 100 && err == nil; i++ {
+		err = topicconfig.Set(t.Context(), c, "orders", map[string]string{"retention.ms": fmt.Sprint(1_000_000 + i)})
+	}
+	time.Sleep(2 * time.Minute)
+	makeRoom()
+	if err == nil {
+		t.Error("no change has failed")
+	}
+	if err := errors.Join(c.CreateTopic(cluster.Topic{Name: "bills", Partitions: 1}), c.WaitHealthy(), c.Close()); err != nil {
+		t.Error(err)
+	}
+	if out := logged.String(); strings.Count(out, "level=ERROR") != 1 || !strings.Contains(out, "the controller cannot write") {
+		t.Errorf("want one error that names the cause:\n%s", out)
+	}
 }
 
 // refuseWrites makes each write of this process to a file fail.
