@@ -29,7 +29,7 @@
 // # Goroutines
 //
 //	controller  watch: follows raft's leadership; stands for election when the
-//	            active controller has left the fabric
+//	            active controller has left the fabric, or after the only one has failed to write
 //	            keepLeader: one of several stands for election or resigns after timeouts
 //	            rule: during a reign, fences brokers and elects periodically
 //	            raft's own
@@ -39,18 +39,8 @@
 //
 // Messages are handled on their senders' goroutines.
 //
-// # Differences from Kafka
+// # Kafka
 //
-//   - Placement is deterministic: the first topic starts at the first broker, and
-//     each later topic starts where the previous one stopped.
-//   - A reassignment always replaces the current one, even if the new target adds
-//     or removes no replica.
-//   - A replica that a reassignment removes also leaves the ELR.
-//   - Turning ELR off clears the ELRs at once. A partition without an ISR keeps its ELR
-//     and its last known leader until it has a leader; in Kafka, until its next change.
-//   - A replica that its broker reports as offline cannot join an ISR until the
-//     broker registers again.
-//   - If a controller crashes during CreateTopics, the repeated command succeeds;
-//     Kafka answers that the topic exists.
-//   - Controllers do not sync their files after each append.
+// A name in parentheses is the class or method of Apache Kafka that has the same job. RCM is
+// short for ReplicationControlManager. docs/reference/DIFFERENCES.md lists where the rules differ.
 package election

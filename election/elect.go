@@ -59,9 +59,8 @@ func (r rules) apply(p *Partition, c change) *Partition {
 	elr := r.targetELR(p, c)
 	leader, unclean := r.elect(p, c, elr)
 	isr := c.isr
-	named := leader != p.Leader
 	switch {
-	case !named:
+	case leader == p.Leader:
 	case slices.Contains(elr, leader):
 		isr, elr = []int32{leader}, without(elr, leader)
 	case unclean:
@@ -72,15 +71,14 @@ func (r rules) apply(p *Partition, c change) *Partition {
 		// Without ELR, the last ISR stays: its members may lead next.
 		isr = p.ISR
 	}
-	if c.newEpoch || !containsAll(c.replicas, p.Replicas) {
-		named = true
-	}
+	removesReplica := !containsAll(c.replicas, p.Replicas)
+	bumpsEpoch := leader != p.Leader || c.newEpoch || removesReplica
 	next.Leader, next.ISR, next.ELR = leader, isr, elr
-	next.LastKnownELR = r.lastKnown(p, named, leader)
-	if named {
+	next.LastKnownELR = r.lastKnown(p, bumpsEpoch, leader)
+	if bumpsEpoch {
 		next.LeaderEpoch++
 	}
-	if !named && samePartition(p, next) {
+	if !bumpsEpoch && samePartition(p, next) {
 		return nil
 	}
 	next.PartitionEpoch++

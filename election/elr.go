@@ -40,14 +40,14 @@ func (r rules) lastKnownLeader(p *Partition, c change, elr []int32) (int32, bool
 // lastKnown returns the LastKnownELR after a change
 // (PartitionChangeBuilder.maybeUpdateLastKnownLeader): the lost leader if the partition
 // has none now.
-func (r rules) lastKnown(p *Partition, named bool, leader int32) []int32 {
+func (r rules) lastKnown(p *Partition, bumpsEpoch bool, leader int32) []int32 {
 	switch {
 	case !r.elr:
 		// Kafka keeps the old value, which may be wrong when ELR is turned on again.
 		return nil
 	case leader == noLeader && len(p.LastKnownELR) == 0 && p.Leader != noLeader:
 		return []int32{p.Leader}
-	case named && leader != noLeader:
+	case bumpsEpoch && leader != noLeader:
 		return nil
 	}
 	return p.LastKnownELR

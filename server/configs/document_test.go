@@ -23,7 +23,7 @@ func document(t *testing.T) string {
 	b.WriteString(`# Configs
 
 minikafka knows every config of Apache Kafka 4.4.0. The ones in these tables have an effect. The others are only validated, stored and shown by
-` + "`DescribeConfigs`" + `. However, the start [refuses a config about security](SECURITY.md) that would have no effect.
+` + "`DescribeConfigs`" + `. However, the start [refuses a config about security](SECURITY.md#configs-that-are-refused) that would have no effect.
 Ids, racks, addresses and directories are set by options such as ` + "`minikafka.Racks`" + `.
 
 The defaults are Kafka's, except that some timeouts and intervals are shorter, so that tests are fast. For these, the tables show

@@ -8,17 +8,17 @@ import (
 	"github.com/minikafka/minikafka/server/groups/assignor"
 )
 
-// ConsumerGroupDescribe describes consumer groups as of an epoch of the timeline
+// ConsumerGroupDescribe describes consumer groups as of an offset of the shard's log
 // (GroupMetadataManager.consumerGroupDescribe).
-func (s *Shard) ConsumerGroupDescribe(ids []string, epoch int64) []kmsg.ConsumerGroupDescribeResponseGroup {
+func (s *Shard) ConsumerGroupDescribe(ids []string, asOf int64) []kmsg.ConsumerGroupDescribeResponseGroup {
 	var all []kmsg.ConsumerGroupDescribeResponseGroup
 	for _, id := range ids {
-		g, err := s.modern(id, consumer, epoch)
+		g, err := s.modern(id, consumer, asOf)
 		if err != nil {
 			all = append(all, ConsumerGroupDescribeError(id, kerr.GroupIDNotFound, err.Error()))
 			continue
 		}
-		all = append(all, s.describeConsumer(g, epoch))
+		all = append(all, s.describeConsumer(g, asOf))
 	}
 	return all
 }
@@ -31,12 +31,12 @@ func ConsumerGroupDescribeError(id string, code *kerr.Error, message string) kms
 	return d
 }
 
-func (s *Shard) describeConsumer(g *modernGroup, epoch int64) kmsg.ConsumerGroupDescribeResponseGroup {
+func (s *Shard) describeConsumer(g *modernGroup, asOf int64) kmsg.ConsumerGroupDescribeResponseGroup {
 	image := s.ctx.Image()
-	members := g.membersAt(epoch)
+	members := g.membersAt(asOf)
 	d := kmsg.NewConsumerGroupDescribeResponseGroup()
-	d.Group, d.State = g.groupID, g.group().state(epoch)
-	d.Epoch, d.AssignmentEpoch = g.epoch.At(epoch), g.targetOf.At(epoch).epoch
+	d.Group, d.State = g.groupID, g.group().state(asOf)
+	d.Epoch, d.AssignmentEpoch = g.epoch.At(asOf), g.targetOf.At(asOf).epoch
 	d.AssignorName = modernView{members: members}.assignor(s.defaultAssignor())
 	for _, m := range members {
 		a := kmsg.NewConsumerGroupDescribeResponseGroupMember()
@@ -48,7 +48,7 @@ func (s *Shard) describeConsumer(g *modernGroup, epoch int64) kmsg.ConsumerGroup
 			a.MemberType = 0
 		}
 		a.Assignment = described(m.has(), image)
-		target, _ := g.target.GetAt(epoch, m.id)
+		target, _ := g.target.GetAt(asOf, m.id)
 		a.TargetAssignment = described(target, image)
 		d.Members = append(d.Members, a)
 	}

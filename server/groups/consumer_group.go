@@ -15,15 +15,15 @@ const (
 // consumerGroup is a group of the consumer protocol (KIP-848, ConsumerGroup).
 type consumerGroup struct{ *modernGroup }
 
-func (g consumerGroup) state(epoch int64) string {
-	target := g.targetOf.At(epoch).epoch
+func (g consumerGroup) state(asOf int64) string {
+	target := g.targetOf.At(asOf).epoch
 	switch {
-	case g.members.LenAt(epoch) == 0:
+	case g.members.LenAt(asOf) == 0:
 		return consumerEmpty
-	case g.epoch.At(epoch) > target:
+	case g.epoch.At(asOf) > target:
 		return consumerAssigning
 	}
-	for _, m := range g.members.AllAt(epoch) {
+	for _, m := range g.members.AllAt(asOf) {
 		if !m.reconciled(target) {
 			return consumerReconciling
 		}
@@ -65,11 +65,11 @@ func (g consumerGroup) checkCommit(c commit) (partitionCheck, error) {
 	}, nil
 }
 
-func (g consumerGroup) checkFetch(memberID *string, memberEpoch int32, epoch int64) error {
+func (g consumerGroup) checkFetch(memberID *string, memberEpoch int32, asOf int64) error {
 	if memberID == nil && memberEpoch < 0 {
 		return nil
 	}
-	m, err := g.memberAt(orEmpty(memberID), epoch)
+	m, err := g.memberAt(orEmpty(memberID), asOf)
 	if err != nil {
 		return err
 	}

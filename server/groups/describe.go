@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ListGroups returns the groups with one of the states and one of the types, as of an epoch
-// of the timeline, sorted by id (GroupMetadataManager.listGroups). Empty filters match all
+// ListGroups returns the groups with one of the states and one of the types, as of an offset of the shard's log
+// , sorted by id (GroupMetadataManager.listGroups). Empty filters match all
 // groups.
-func (s *Shard) ListGroups(states, types []string, epoch int64) []kmsg.ListGroupsResponseGroup {
+func (s *Shard) ListGroups(states, types []string, asOf int64) []kmsg.ListGroupsResponseGroup {
 	var all []kmsg.ListGroupsResponseGroup
-	for _, g := range s.groups.AllAt(epoch) {
-		l := kmsg.ListGroupsResponseGroup{Group: g.id(), ProtocolType: g.protocol(), GroupState: g.state(epoch), GroupType: string(g.kind())}
+	for _, g := range s.groups.AllAt(asOf) {
+		l := kmsg.ListGroupsResponseGroup{Group: g.id(), ProtocolType: g.protocol(), GroupState: g.state(asOf), GroupType: string(g.kind())}
 		if anyOf(states, func(want string) bool { return strings.EqualFold(strings.TrimSpace(want), l.GroupState) }) &&
 			anyOf(types, func(want string) bool { return strings.EqualFold(want, l.GroupType) }) {
 			all = append(all, l)
@@ -32,20 +32,20 @@ func anyOf(filter []string, f func(string) bool) bool {
 // GROUP_ID_NOT_FOUND.
 const describeKnowsMissingGroups = 6
 
-// DescribeGroups describes groups of the classic protocol as of an epoch of the
-// timeline (GroupMetadataManager.describeGroups).
-func (s *Shard) DescribeGroups(ids []string, version int16, epoch int64) []kmsg.DescribeGroupsResponseGroup {
+// DescribeGroups describes groups of the classic protocol as of an offset of the shard's log
+// (GroupMetadataManager.describeGroups).
+func (s *Shard) DescribeGroups(ids []string, version int16, asOf int64) []kmsg.DescribeGroupsResponseGroup {
 	var all []kmsg.DescribeGroupsResponseGroup
 	for _, id := range ids {
-		all = append(all, s.describe(id, version, epoch))
+		all = append(all, s.describe(id, version, asOf))
 	}
 	return all
 }
 
-func (s *Shard) describe(id string, version int16, epoch int64) kmsg.DescribeGroupsResponseGroup {
+func (s *Shard) describe(id string, version int16, asOf int64) kmsg.DescribeGroupsResponseGroup {
 	d := kmsg.NewDescribeGroupsResponseGroup()
 	d.Group = id
-	known, err := s.ofKind(id, classic, epoch)
+	known, err := s.ofKind(id, classic, asOf)
 	g, ok := known.(*classicGroup)
 	if !ok {
 		d.State = string(stateDead)

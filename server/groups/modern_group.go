@@ -108,8 +108,8 @@ func modern(g group) *modernGroup {
 }
 
 // modern is ofKind for consumer, share and streams groups.
-func (s *Shard) modern(id string, k kind, epoch int64) (*modernGroup, error) {
-	g, err := s.ofKind(id, k, epoch)
+func (s *Shard) modern(id string, k kind, asOf int64) (*modernGroup, error) {
+	g, err := s.ofKind(id, k, asOf)
 	return modern(g), err
 }
 
@@ -124,17 +124,17 @@ func (g *modernGroup) member(id string) (*modernMember, error) {
 	return g.memberAt(id, timeline.Latest)
 }
 
-func (g *modernGroup) memberAt(id string, epoch int64) (*modernMember, error) {
-	m, ok := g.members.GetAt(epoch, id)
+func (g *modernGroup) memberAt(id string, asOf int64) (*modernMember, error) {
+	m, ok := g.members.GetAt(asOf, id)
 	if !ok {
 		return nil, refuse(kerr.UnknownMemberID, "Member %s is not a member of group %s.", id, g.groupID)
 	}
 	return m, nil
 }
 
-// membersAt returns the members as of an epoch, by id.
-func (g *modernGroup) membersAt(epoch int64) []*modernMember {
-	return slices.SortedFunc(maps.Values(maps.Collect(g.members.AllAt(epoch))), byID)
+// membersAt returns the members as of an offset of the shard's log, by id.
+func (g *modernGroup) membersAt(asOf int64) []*modernMember {
+	return slices.SortedFunc(maps.Values(maps.Collect(g.members.AllAt(asOf))), byID)
 }
 
 func byID(a, b *modernMember) int { return cmp.Compare(a.id, b.id) }

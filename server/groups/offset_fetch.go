@@ -12,14 +12,14 @@ import (
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
 )
 
-// FetchOffsets returns a group's offsets as of an epoch of the timeline
+// FetchOffsets returns a group's offsets as of an offset of the shard's log
 // (OffsetMetadataManager.fetchOffsets, fetchAllOffsets). For clients that require stable
-// offsets the epoch is timeline.Latest. Null topics mean all topics.
-func (s *Shard) FetchOffsets(q *kmsg.OffsetFetchRequestGroup, epoch int64) (kmsg.OffsetFetchResponseGroup, error) {
+// offsets, asOf is timeline.Latest. Null topics mean all topics.
+func (s *Shard) FetchOffsets(q *kmsg.OffsetFetchRequestGroup, asOf int64) (kmsg.OffsetFetchResponseGroup, error) {
 	resp := kmsg.OffsetFetchResponseGroup{Group: q.Group}
-	g, err := s.group(q.Group, epoch)
+	g, err := s.group(q.Group, asOf)
 	if err == nil {
-		err = g.checkFetch(q.MemberID, q.MemberEpoch, epoch)
+		err = g.checkFetch(q.MemberID, q.MemberEpoch, asOf)
 	}
 	known := !errors.Is(err, kerr.GroupIDNotFound)
 	if known && err != nil {
@@ -27,18 +27,18 @@ func (s *Shard) FetchOffsets(q *kmsg.OffsetFetchRequestGroup, epoch int64) (kmsg
 	}
 	if q.Topics == nil {
 		if known {
-			resp.Topics = s.allOffsets(q.Group, epoch)
+			resp.Topics = s.allOffsets(q.Group, asOf)
 		}
 		return resp, nil
 	}
 	for _, t := range q.Topics {
 		a := kmsg.OffsetFetchResponseGroupTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
-			c, ok := s.offsets.groups.at(epoch, q.Group, topicPartition{t.Topic, p})
+			c, ok := s.offsets.groups.at(asOf, q.Group, topicPartition{t.Topic, p})
 			if !known || !ok || otherTopic(c.topicID, t.TopicID) || s.deleting[c.topicID] {
 				c = noOffset
 			}
-			a.Partitions = append(a.Partitions, s.offset(q.Group, topicPartition{t.Topic, p}, c, epoch))
+			a.Partitions = append(a.Partitions, s.offset(q.Group, topicPartition{t.Topic, p}, c, asOf))
 		}
 		resp.Topics = append(resp.Topics, a)
 	}
@@ -53,12 +53,12 @@ func otherTopic(committed, asked [16]byte) bool {
 }
 
 // allOffsets returns the offsets sorted by topic and partition.
-func (s *Shard) allOffsets(group string, epoch int64) []kmsg.OffsetFetchResponseGroupTopic {
-	offsets, ok := s.offsets.groups.GetAt(epoch, group)
+func (s *Shard) allOffsets(group string, asOf int64) []kmsg.OffsetFetchResponseGroupTopic {
+	offsets, ok := s.offsets.groups.GetAt(asOf, group)
 	if !ok {
 		return nil
 	}
-	all := maps.Collect(offsets.AllAt(epoch))
+	all := maps.Collect(offsets.AllAt(asOf))
 	maps.DeleteFunc(all, func(_ topicPartition, c committed) bool { return s.deleting[c.topicID] })
 	partitions := slices.SortedFunc(maps.Keys(all), func(a, b topicPartition) int {
 		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
@@ -69,7 +69,7 @@ func (s *Shard) allOffsets(group string, epoch int64) []kmsg.OffsetFetchResponse
 			topics = append(topics, kmsg.OffsetFetchResponseGroupTopic{Topic: p.topic})
 		}
 		t := &topics[len(topics)-1]
-		t.Partitions = append(t.Partitions, s.offset(group, p, all[p], epoch))
+		t.Partitions = append(t.Partitions, s.offset(group, p, all[p], asOf))
 	}
 	return topics
 }
@@ -79,9 +79,9 @@ var noOffset = committed{offset: -1, leaderEpoch: -1}
 
 // offset is the response for a partition. Clients that require stable offsets get an error
 // while a transaction is open.
-func (s *Shard) offset(group string, p topicPartition, c committed, epoch int64) kmsg.OffsetFetchResponseGroupTopicPartition {
+func (s *Shard) offset(group string, p topicPartition, c committed, asOf int64) kmsg.OffsetFetchResponseGroupTopicPartition {
 	a := kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p.partition}
-	if epoch == timeline.Latest && s.offsets.unstable(group, p) {
+	if asOf == timeline.Latest && s.offsets.unstable(group, p) {
 		c, a.ErrorCode = noOffset, kerr.UnstableOffsetCommit.Code
 	}
 	a.Offset, a.LeaderEpoch, a.Metadata = c.offset, max(c.leaderEpoch, -1), new(c.metadata)

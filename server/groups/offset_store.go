@@ -35,8 +35,8 @@ type groupPartition struct {
 // it is an alias of an interface.
 type nested[A, B comparable, V any] = interface {
 	versioned.Map[A, versioned.Map[B, V]]
-	// at finds a value as of an epoch.
-	at(epoch int64, a A, b B) (V, bool)
+	// at finds a value as of an offset of the shard's log.
+	at(asOf int64, a A, b B) (V, bool)
 	put(a A, b B, v V)
 	remove(a A, b B)
 }
@@ -51,9 +51,9 @@ func newNested[A, B comparable, V any](r *timeline.Registry) nested[A, B, V] {
 	return &mapOfMaps[A, B, V]{timeline.NewMap[A, versioned.Map[B, V]](r), r}
 }
 
-func (n *mapOfMaps[A, B, V]) at(epoch int64, a A, b B) (none V, _ bool) {
-	if inner, ok := n.GetAt(epoch, a); ok {
-		return inner.GetAt(epoch, b)
+func (n *mapOfMaps[A, B, V]) at(asOf int64, a A, b B) (none V, _ bool) {
+	if inner, ok := n.GetAt(asOf, a); ok {
+		return inner.GetAt(asOf, b)
 	}
 	return none, false
 }

@@ -77,13 +77,13 @@ const (
 	streams  kind = "streams"
 )
 
-// group is a group of any type (Kafka's Group). Epochs are those of the timeline: the last committed
-// offset, or timeline.Latest.
+// group is a group of any type (Kafka's Group). asOf is the offset of the shard's log whose state is read: the last committed
+// one, or timeline.Latest.
 type group interface {
 	id() string
 	kind() kind
 	// state returns the name of the state in ListGroups.
-	state(epoch int64) string
+	state(asOf int64) string
 	// protocol returns the protocol type, or "".
 	protocol() string
 	// empty reports whether the group has no members.
@@ -95,7 +95,7 @@ type group interface {
 	checkCommit(c commit) (partitionCheck, error)
 	// checkFetch refuses to return offsets to unknown or outdated members. A nil id means
 	// that the client is no member.
-	checkFetch(memberID *string, memberEpoch int32, epoch int64) error
+	checkFetch(memberID *string, memberEpoch int32, asOf int64) error
 	checkOffsetDelete() error
 	// tombstones adds the records that remove the group.
 	tombstones(to []coordinator.Record) []coordinator.Record
@@ -123,18 +123,18 @@ type commit struct {
 // (CommitPartitionValidator).
 type partitionCheck func(topic string, topicID [16]byte, partition int32) error
 
-// group finds a group as of an epoch; GROUP_ID_NOT_FOUND.
-func (s *Shard) group(id string, epoch int64) (group, error) {
-	g, ok := s.groups.GetAt(epoch, id)
+// group finds a group as of an offset of the shard's log; GROUP_ID_NOT_FOUND.
+func (s *Shard) group(id string, asOf int64) (group, error) {
+	g, ok := s.groups.GetAt(asOf, id)
 	if !ok {
 		return nil, fmt.Errorf("groups: group %q not found: %w", id, kerr.GroupIDNotFound)
 	}
 	return g, nil
 }
 
-// ofKind finds a group of a kind as of an epoch; GROUP_ID_NOT_FOUND.
-func (s *Shard) ofKind(id string, k kind, epoch int64) (group, error) {
-	g, ok := s.groups.GetAt(epoch, id)
+// ofKind finds a group of a kind as of an offset of the shard's log; GROUP_ID_NOT_FOUND.
+func (s *Shard) ofKind(id string, k kind, asOf int64) (group, error) {
+	g, ok := s.groups.GetAt(asOf, id)
 	switch {
 	case !ok:
 		return nil, refuse(kerr.GroupIDNotFound, "Group %s not found.", id)

@@ -21,8 +21,8 @@ const (
 // shareGroup is a share group (KIP-932, ShareGroup). It commits no offsets.
 type shareGroup struct{ *modernGroup }
 
-func (g shareGroup) state(epoch int64) string {
-	if g.members.LenAt(epoch) == 0 {
+func (g shareGroup) state(asOf int64) string {
+	if g.members.LenAt(asOf) == 0 {
 		return shareEmpty
 	}
 	return shareStable

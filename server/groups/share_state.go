@@ -98,35 +98,35 @@ func (s *Shard) SharesInitialized(group string, done, failed []SharePartition) (
 
 // SharePartitions are the partitions that the share coordinator keeps for a group as of
 // an epoch; GROUP_ID_NOT_FOUND.
-func (s *Shard) SharePartitions(group string, epoch int64) ([]SharePartition, error) {
-	g, err := s.modern(group, share, epoch)
+func (s *Shard) SharePartitions(group string, asOf int64) ([]SharePartition, error) {
+	g, err := s.modern(group, share, asOf)
 	if err != nil {
 		return nil, err
 	}
-	states := g.states.At(epoch)
+	states := g.states.At(asOf)
 	return append(states.initialized.list(), states.initializing.list()...), nil
 }
 
 // InitializedShares are the initialized SharePartitions, and none for a group that is not
 // a share group (initializedShareGroupPartitions).
-func (s *Shard) InitializedShares(group string, epoch int64) []SharePartition {
-	g, err := s.modern(group, share, epoch)
+func (s *Shard) InitializedShares(group string, asOf int64) []SharePartition {
+	g, err := s.modern(group, share, asOf)
 	if err != nil {
 		return nil
 	}
-	return g.states.At(epoch).initialized.list()
+	return g.states.At(asOf).initialized.list()
 }
 
 // EmptySharePartitions are the SharePartitions of a group without members, and none of
 // other groups.
 //
 // Deprecated: Use [Shard.DeleteShareGroupOffsets].
-func (s *Shard) EmptySharePartitions(group string, epoch int64) ([]SharePartition, error) {
-	g, err := s.modern(group, share, epoch)
-	if err != nil || g.members.LenAt(epoch) > 0 {
+func (s *Shard) EmptySharePartitions(group string, asOf int64) ([]SharePartition, error) {
+	g, err := s.modern(group, share, asOf)
+	if err != nil || g.members.LenAt(asOf) > 0 {
 		return nil, err
 	}
-	return s.SharePartitions(group, epoch)
+	return s.SharePartitions(group, asOf)
 }
 
 // emptyShare finds a share group without members; GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
@@ -229,19 +229,19 @@ func (s *Shard) ShareOffsetsDeleted(group string, topics []log.TopicID) (coordin
 	})
 }
 
-// ShareGroupDescribe describes share groups as of an epoch of the timeline
+// ShareGroupDescribe describes share groups as of an offset of the shard's log
 // (GroupMetadataManager.shareGroupDescribe).
-func (s *Shard) ShareGroupDescribe(id string, epoch int64) kmsg.ShareGroupDescribeResponseGroup {
+func (s *Shard) ShareGroupDescribe(id string, asOf int64) kmsg.ShareGroupDescribeResponseGroup {
 	d := kmsg.NewShareGroupDescribeResponseGroup()
 	d.GroupID = id
-	g, err := s.modern(id, share, epoch)
+	g, err := s.modern(id, share, asOf)
 	if err != nil {
 		d.ErrorCode, d.ErrorMessage = kerr.GroupIDNotFound.Code, new(err.Error())
 		return d
 	}
-	d.GroupState, d.GroupEpoch, d.AssignmentEpoch = g.group().state(epoch), g.epoch.At(epoch), g.targetOf.At(epoch).epoch
+	d.GroupState, d.GroupEpoch, d.AssignmentEpoch = g.group().state(asOf), g.epoch.At(asOf), g.targetOf.At(asOf).epoch
 	d.Assignor = assignor.Simple{}.Name()
-	for _, m := range g.membersAt(epoch) {
+	for _, m := range g.membersAt(asOf) {
 		a := kmsg.NewShareGroupDescribeResponseGroupMember()
 		a.MemberID, a.RackID, a.MemberEpoch = m.id, m.rackID, m.epoch
 		a.ClientID, a.ClientHost, a.SubscribedTopicNames = m.clientID, m.clientHost, m.topics

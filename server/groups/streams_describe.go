@@ -10,24 +10,24 @@ import (
 	"github.com/minikafka/minikafka/server/groups/assignor"
 )
 
-// StreamsGroupDescribe describes a streams group as of an epoch of the timeline
+// StreamsGroupDescribe describes a streams group as of an offset of the shard's log
 // (GroupMetadataManager.streamsGroupDescribe).
-func (s *Shard) StreamsGroupDescribe(id string, epoch int64) kmsg.StreamsGroupDescribeResponseGroup {
+func (s *Shard) StreamsGroupDescribe(id string, asOf int64) kmsg.StreamsGroupDescribeResponseGroup {
 	d := kmsg.NewStreamsGroupDescribeResponseGroup()
 	d.Group = id
-	g, err := s.modern(id, streams, epoch)
+	g, err := s.modern(id, streams, asOf)
 	if err != nil {
 		d.ErrorCode, d.ErrorMessage = kerr.GroupIDNotFound.Code, new(err.Error())
 		return d
 	}
-	d.State, d.Epoch, d.AssignmentEpoch = g.group().state(epoch), g.epoch.At(epoch), g.targetOf.At(epoch).epoch
+	d.State, d.Epoch, d.AssignmentEpoch = g.group().state(asOf), g.epoch.At(asOf), g.targetOf.At(asOf).epoch
 	d.AssignorName = new(assignor.Sticky{}.Name())
-	if t := g.topology.At(epoch); t != nil {
+	if t := g.topology.At(asOf); t != nil {
 		p, err := newPlan(t, s.ctx.Image())
 		d.Topology = describedTopology(t, p, err == nil && p.problem == nil)
 	}
-	for _, m := range g.membersAt(epoch) {
-		target, _ := g.target.GetAt(epoch, m.id)
+	for _, m := range g.membersAt(asOf) {
+		target, _ := g.target.GetAt(asOf, m.id)
 		d.Members = append(d.Members, describedClient(m, target, g.app.offsets[m.id]))
 	}
 	return d

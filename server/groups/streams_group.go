@@ -18,12 +18,12 @@ const streamsNotReady = "NotReady"
 // instead of partitions: see taskTopic.
 type streamsGroup struct{ consumerGroup }
 
-func (g streamsGroup) state(epoch int64) string {
-	t := g.topology.At(epoch)
-	if g.members.LenAt(epoch) > 0 && (t == nil || t.Epoch != g.metadata.At(epoch).validated) {
+func (g streamsGroup) state(asOf int64) string {
+	t := g.topology.At(asOf)
+	if g.members.LenAt(asOf) > 0 && (t == nil || t.Epoch != g.metadata.At(asOf).validated) {
 		return streamsNotReady
 	}
-	return g.consumerGroup.state(epoch)
+	return g.consumerGroup.state(asOf)
 }
 
 func (g streamsGroup) subscribed(topic string) bool {

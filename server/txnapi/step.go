@@ -33,18 +33,28 @@ func step(r *broker.Request, id string, op operation) (*transactions.Transaction
 
 // stepIn is step for a partition of __transaction_state, without a timeout.
 func stepIn(ctx context.Context, b *broker.Broker, partition int32, op operation) (*transactions.Transaction, error) {
-	for fresh := int64(-1); ; {
-		t, err := coordinator.Write(ctx, b.Transactions, partition,
-			func(s *transactions.Shard) (*transactions.Transaction, coordinator.Outcome, error) {
-				return op(s, fresh)
-			})
-		if !errors.Is(err, transactions.ErrNeedsProducerID) {
-			return t, err
-		}
-		if fresh, err = b.NextProducerID(ctx); err != nil {
-			return nil, err
-		}
+	t, needsProducerID, err := tryStep(ctx, b, partition, op, -1)
+	if !needsProducerID {
+		return t, err
 	}
+	// This may wait for the controller, so the shard cannot do it.
+	fresh, err := b.NextProducerID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t, _, err = tryStep(ctx, b, partition, op, fresh)
+	return t, err
+}
+
+// tryStep runs op once. If needsProducerID is set, op has changed nothing, and must run again with a fresh id.
+func tryStep(
+	ctx context.Context, b *broker.Broker, partition int32, op operation, fresh int64,
+) (t *transactions.Transaction, needsProducerID bool, err error) {
+	t, err = coordinator.Write(ctx, b.Transactions, partition,
+		func(s *transactions.Shard) (*transactions.Transaction, coordinator.Outcome, error) {
+			return op(s, fresh)
+		})
+	return t, errors.Is(err, transactions.ErrNeedsProducerID), err
 }
 
 // read runs op, which changes nothing, on the shard of a transactional id.

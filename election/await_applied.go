@@ -10,24 +10,24 @@ import (
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
-// settlePatience is how long Settle waits for impaired brokers that do not lead the topics, and
+// impairedPatience is how long Settle waits for impaired brokers that do not lead the topics, and
 // for leaders that are paused or cut off.
-const settlePatience = 100 * time.Millisecond
+const impairedPatience = 100 * time.Millisecond
 
-// awaitSettled is answered with nil as [Client.Settle] describes.
-type awaitSettled struct{ Topics []string }
+// awaitApplied is answered with nil as [Client.Settle] describes.
+type awaitApplied struct{ Topics []string }
 
 // Settle returns when the brokers have applied the metadata that is current at the time
 // of the call. Use it after Do, which returns earlier. Settle waits for all brokers that are not
 // impaired, and for all leaders of the topics that can be reached. For the others it waits only a short time.
 func (c *Client) Settle(ctx context.Context, topics []string) error {
-	_, err := c.request(ctx, &awaitSettled{topics})
+	_, err := c.request(ctx, &awaitApplied{topics})
 	return err
 }
 
-func (c *Controller) awaitSettled(ctx context.Context, msg *awaitSettled) error {
+func (c *Controller) awaitApplied(ctx context.Context, msg *awaitApplied) error {
 	index := c.Image().Index
-	patience := notify.NewTimer(settlePatience)
+	patience := notify.NewTimer(impairedPatience)
 	defer patience.Stop()
 	patient := true
 	for {
