@@ -17,13 +17,14 @@ import (
 	"github.com/minikafka/minikafka/server/configs"
 )
 
-// applyNothing are the files that name configs for another purpose: the first has those of clients, and the others validate.
+// applyNothing are the files that name configs for another purpose: the first has those of clients, and the others validate or convert.
 var applyNothing = []string{
 	"../../server/security/client.go",
 	"../../server/adminapi/broker_change.go",
 	"../../server/configs/named.go",
 	"../../server/configs/rules.go",
 	"../../server/configs/together.go",
+	"../../server/configs/values.go",
 }
 
 // TestEffects compares the catalogue with the code: a config has an effect if, and only if, the code reads it.

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ListGroups returns the groups with one of the states and one of the types, as of an offset of the shard's log
-// , sorted by id (GroupMetadataManager.listGroups). Empty filters match all
+// ListGroups returns the groups with one of the states and one of the types, as of an offset of the shard's log,
+// sorted by id (GroupMetadataManager.listGroups). Empty filters match all
 // groups.
 func (s *Shard) ListGroups(states, types []string, asOf int64) []kmsg.ListGroupsResponseGroup {
 	var all []kmsg.ListGroupsResponseGroup
