@@ -42,7 +42,7 @@ func OpenFile(path string) (b *bolt.DB, file *os.File, err error) {
 // openChecked is [OpenFile] for a file whose pages are known to be intact.
 func openChecked(path string) (b *bolt.DB, file *os.File, err error) {
 	b, file, err = openBolt(path, &bolt.Options{
-		NoGrowSync:      true,
+		NoGrowSync:      true, // Synced commits turn this off; see boltfile.Commits.
 		NoFreelistSync:  true,
 		FreelistType:    bolt.FreelistMapType,
 		InitialMmapSize: initialMmapBytes(),

@@ -28,9 +28,24 @@ func (c *Commits) Commit(meta *bolt.Bucket) error {
 	if c == nil {
 		return meta.Tx().Commit()
 	}
+	if c.Safe {
+		syncGrowth(meta.Tx())
+	}
 	number := max(meta.Sequence(), c.After) + 1
 	_ = meta.SetSequence(number) // fails only if Commit does
 	err := meta.Tx().Commit()
 	c.Done(number, err)
 	return err
+}
+
+// maxGrowthBytes bounds how far a synced file grows ahead of its pages.
+const maxGrowthBytes = 16 << 20
+
+// syncGrowth makes bbolt sync a file's new size before it writes there, which bbolt says ext3 and ext4 need.
+// The file grows by an eighth, so that few commits wait for that sync, and a small file stays small.
+func syncGrowth(tx *bolt.Tx) {
+	db := tx.DB()
+	db.NoGrowSync = false
+	ahead := int(min(tx.Size()/8, maxGrowthBytes))
+	db.AllocSize = ahead - ahead%db.Info().PageSize
 }

@@ -53,10 +53,11 @@ func Compact(from, to string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, src.Close()) }()
-	dst, err := bolt.Open(to, 0o600, &bolt.Options{NoSync: true, NoGrowSync: true, Timeout: time.Second})
+	dst, err := bolt.Open(to, 0o600, &bolt.Options{NoSync: true, Timeout: time.Second})
 	if err != nil {
 		return err
 	}
+	dst.AllocSize = 0                                                   // The copy ends with its pages.
 	_ = src.View(func(tx *bolt.Tx) error { ReadAhead(tx); return nil }) // only advice
 	return errors.Join(bolt.Compact(dst, src.DB, compactBytes), dst.Sync(), dst.Close())
 }
