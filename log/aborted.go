@@ -72,7 +72,7 @@ func (s *Producers) addStored(b *ProducerBatch) (abortedTxn, bool) {
 	return abortedTxn{txnSpan: done, stable: stable}, true
 }
 
-// AbortedTxns lists the aborted transactions with a record or marker in [from, to)
+// AbortedTxns lists the aborted transactions with a record or marker in [from, to), in the order of their markers
 // (TransactionIndex.collectAbortedTxns).
 func (p *Partition) AbortedTxns(from, to int64) []AbortedTxn {
 	p.mu.RLock()

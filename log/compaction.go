@@ -61,7 +61,7 @@ type compaction struct {
 	lastOf                map[int64]producer
 
 	batch   []*stored // rewritten entries for the next transaction
-	forget  []int64   // markers of aborted transactions that have no records left
+	forget  []int64   // markers of aborted transactions that have no records left, ascending
 	bytes   int
 	changed bool
 }
@@ -243,6 +243,8 @@ func (k *compaction) rewrite() (changed bool, err error) {
 	start := k.p.meta.logStart
 	k.p.mu.RUnlock()
 	txns := newCleanedTxns(k.aborted)
+	// Each write also rewrites the whole list of aborted transactions, so a longer list needs larger chunks.
+	chunk := max(compactChunk, len(k.aborted)/8)
 	err = k.each(start, k.end, func(s *stored) error {
 		out, err := k.clean(s, txns)
 		if err != nil || out == nil {
@@ -250,7 +252,7 @@ func (k *compaction) rewrite() (changed bool, err error) {
 		}
 		k.batch = append(k.batch, out)
 		k.bytes += len(out.data)
-		if len(k.batch) >= compactChunk || k.bytes >= compactChunkBytes {
+		if len(k.batch) >= chunk || k.bytes >= compactChunkBytes {
 			return k.flush(false)
 		}
 		return nil
@@ -294,7 +296,7 @@ func (k *compaction) write(t *fileTx, d *draft, last bool) error {
 	if last {
 		d.meta.cleanedTo = k.end
 	}
-	if err := t.forgetAborted(d, func(a abortedTxn) bool { return slices.Contains(k.forget, a.last) }); err != nil {
+	if err := t.forgetAborted(d, k.forgets); err != nil {
 		return err
 	}
 	d.publish = append(d.publish, func() { k.changed = k.changed || len(k.batch) > 0 })
@@ -303,6 +305,11 @@ func (k *compaction) write(t *fileTx, d *draft, last bool) error {
 		return t.keepUpTo(d, d.tail.index) // with the records that made these obsolete
 	}
 	return nil
+}
+
+func (k *compaction) forgets(a abortedTxn) bool {
+	_, found := slices.BinarySearch(k.forget, a.last)
+	return found
 }
 
 // replace replaces an entry, unless it was trimmed meanwhile.
