@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -138,7 +139,7 @@ func (r *goneRecord) promised() bool {
 // findGone walks along the remembered batches and the log.
 func (c *cleaned) findGone() error {
 	next := max(c.batches[0].first, c.log.LogStartOffset())
-	aborted, open := c.log.AbortedTxns(0, c.set.end), openTransactions(c.log)
+	aborted, open := fetched.IndexAborted(c.log.AbortedTxns(0, c.set.end)), openTransactions(c.log)
 	rest := c.batches
 	// skipTo notes that the log has nothing from next up to an offset.
 	skipTo := func(offset int64) {
@@ -201,10 +202,10 @@ func (c *cleaned) compareRecords(known *resolvedAttempt, stored *log.Batch) {
 }
 
 // compareOutcome finds records of an aborted transaction that consumers would get.
-func (c *cleaned) compareOutcome(known *resolvedAttempt, b *log.Batch, aborted []log.AbortedTxn, open map[int64]int64) {
+func (c *cleaned) compareOutcome(known *resolvedAttempt, b *log.Batch, aborted fetched.Aborted, open map[int64]int64) {
 	first, isOpen := open[b.ProducerID]
 	unstable := isOpen && first <= b.BaseOffset
-	hidden := b.NumRecords == 0 || unstable || log.Aborted(aborted, b.ProducerID, b.BaseOffset)
+	hidden := b.NumRecords == 0 || unstable || aborted.Has(b)
 	switch {
 	case hidden || !known.outcome.ended || known.outcome.committed:
 	case known.arrivedAt.After(c.expired):
@@ -281,12 +282,12 @@ func (c *cleaned) latest() (map[string]keptRecord, error) {
 		}
 	}
 	end := c.log.LogEndOffset()
-	latest, aborted := map[string]keptRecord{}, c.log.AbortedTxns(0, end)
+	latest, aborted := map[string]keptRecord{}, fetched.IndexAborted(c.log.AbortedTxns(0, end))
 	for b, err := range c.log.Batches(from, end) {
 		if err != nil {
 			return nil, err
 		}
-		if b.Control() || b.NumRecords == 0 || log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
+		if b.Control() || b.NumRecords == 0 || aborted.Has(b) {
 			continue
 		}
 		records, err := log.Records(*b, maxDecodedBytes)

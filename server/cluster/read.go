@@ -6,6 +6,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -66,16 +67,13 @@ func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (
 	}
 	s := replica.State()
 	batches := func(_ context.Context, from, to int64, committed bool, fn func(*log.Batch) error) error {
-		var aborted []log.AbortedTxn
-		if committed {
-			aborted = replica.Log().AbortedTxns(0, to)
-		}
+		isAborted := fetched.AbortedIn(replica.Log())
 		// The log leaves out a batch that reaches beyond its limit, so the limit is the end of a batch.
 		err := scan(replica, from, max(to, s.HighWatermark), func(b *log.Batch) error {
 			if b.BaseOffset >= to {
 				return errEndOfRange
 			}
-			if log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
+			if committed && isAborted(b) {
 				return nil
 			}
 			return fn(b)

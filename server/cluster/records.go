@@ -15,6 +15,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
@@ -183,9 +184,10 @@ func (n *Node) needReplica(topic string, partition int32) (*replication.Replica,
 }
 
 // readBatches calls fn for the batches between two offsets, except for markers and the given aborted transactions.
-func readBatches(r *replication.Replica, from, limit int64, aborted []log.AbortedTxn, fn func(*log.Batch) error) error {
+func readBatches(r *replication.Replica, from, limit int64, txns []log.AbortedTxn, fn func(*log.Batch) error) error {
+	aborted := fetched.IndexAborted(txns)
 	return scan(r, from, limit, func(b *log.Batch) error {
-		if b.Control() || log.Aborted(aborted, b.ProducerID, b.BaseOffset) {
+		if b.Control() || aborted.Has(b) {
 			return nil
 		}
 		return fn(b)
