@@ -183,7 +183,7 @@ func cutPower(random *rand.Rand, synced, written files) files {
 			data = make([]byte, len(synced[name]))
 		}
 		copy(data, synced[name])
-		for at := 0; at < len(data); at += sector {
+		for at := 0; at < min(len(data), len(now)); at += sector { // A start may cut off the unused end of a file.
 			if random.Float64() >= lost {
 				copy(data[at:], now[at:min(at+sector, len(now))])
 			}
