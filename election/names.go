@@ -40,13 +40,27 @@ func (m *Image) colliding(name string) string {
 	if !strings.ContainsAny(name, "._") {
 		return ""
 	}
-	metric := func(topic string) string { return strings.ReplaceAll(topic, ".", "_") }
 	for other := range m.Topics {
-		if other != name && metric(other) == metric(name) {
+		if other != name && sameInMetrics(other, name) {
 			return other
 		}
 	}
 	return ""
+}
+
+// sameInMetrics reports whether two names are equal if a period counts as an underscore.
+func sameInMetrics(a, b string) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	isSeparator := func(c byte) bool { return c == '.' || c == '_' }
+	for i := range len(a) {
+		bothSeparators := isSeparator(a[i]) && isSeparator(b[i])
+		if a[i] != b[i] && !bothSeparators {
+			return false
+		}
+	}
+	return true
 }
 
 // internalName reports whether the topic belongs to the brokers, not to a user.
