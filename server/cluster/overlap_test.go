@@ -35,3 +35,18 @@ func TestCreateTopicReturnsIfTheTopicIsDeletedAtOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestCreateTopicOutlivesTheBrokerThatForwardsIt(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(2))
+		c.Delay(c.Broker(0), c.Controller(), 100*time.Millisecond, 0)
+		created := make(chan error, 1)
+		go func() { created <- c.Unchecked().CreateTopic(cluster.Topic{Name: "orders", Partitions: 1}) }()
+		synctest.Wait()
+		c.Broker(0).Crash()
+		if err := <-created; err != nil {
+			t.Fatal(err)
+		}
+	})
+}

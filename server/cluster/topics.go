@@ -11,6 +11,7 @@ import (
 	"github.com/minikafka/minikafka/internal/backstage/typo"
 	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 // CreateTopic creates a topic, and returns when every broker that can be reached
@@ -76,31 +77,37 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (*Node, err
 	return elected, err
 }
 
-// do sends a command to the controller through a broker that reaches it.
+// do sends a command to the controller through a broker. If that broker ends meanwhile, another one sends it again.
 func (c *Cluster) do(ctx context.Context, cmd election.Command) (any, error) {
-	if c.isClosed() {
-		return nil, ErrClosed
-	}
-	var via *liveBroker
-	for n, life := range c.nodes.runningBrokers {
-		if c.nodes.reachesController(n.name) {
-			via = life
-			break
+	var ended []*liveBroker
+	for !c.isClosed() {
+		via := c.nodes.forwarder(ended)
+		if via == nil {
+			return nil, fmt.Errorf("%w: no broker is running", ErrNotRunning)
 		}
-		if via == nil || n.mayReachController() {
-			via = life
+		answer, err := via.Controller.Do(ctx, cmd)
+		if !errors.Is(err, fabric.ErrLeft) {
+			return answer, err
 		}
+		ended = append(ended, via)
 	}
-	if via == nil {
-		return nil, fmt.Errorf("%w: no broker is running", ErrNotRunning)
-	}
-	return via.Controller.Do(ctx, cmd)
+	return nil, ErrClosed
 }
 
-// mayReachController reports whether the broker can exchange messages with any controller, which need not be active yet.
-func (n *Node) mayReachController() bool {
-	ns := &n.cluster.nodes
-	return slices.ContainsFunc(ns.controllers, func(controller *Node) bool { return ns.linked(n.name, controller.name) })
+// forwarder returns a running broker, or nil. It prefers one that reaches the active controller, and then one that
+// reaches a controller that may become active.
+func (ns *nodeSet) forwarder(except []*liveBroker) (via *liveBroker) {
+	for n, life := range ns.runningBrokers {
+		isLinked := func(controller *Node) bool { return ns.linked(n.name, controller.name) }
+		switch {
+		case slices.Contains(except, life):
+		case ns.reachesController(n.name):
+			return life
+		case via == nil || slices.ContainsFunc(ns.controllers, isLinked):
+			via = life
+		}
+	}
+	return via
 }
 
 // createTopics creates topics and waits for them. With keep, existing ones are no

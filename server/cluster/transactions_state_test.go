@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -89,7 +90,7 @@ func TestTransactionState(t *testing.T) {
 }
 
 // Records asks whether a transaction is about to get its marker. That must not describe each open one.
-func TestRecordsBesideManyOpenTransactions(t *testing.T) { //nolint:paralleltest // It counts the allocations of the process.
+func TestRecordsBesideManyOpenTransactions(t *testing.T) { // It is not parallel, because it counts the allocations of the process.
 	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.Config("transaction.state.log.num.partitions", "1"))
 	open := 0
 	allocations := func(transactions int) float64 {
@@ -100,7 +101,11 @@ func TestRecordsBesideManyOpenTransactions(t *testing.T) { //nolint:paralleltest
 			}
 			p.Close()
 		}
-		return testing.AllocsPerRun(10, func() { c.Records("orders") })
+		var counts []float64
+		for range 20 {
+			counts = append(counts, testing.AllocsPerRun(1, func() { c.Records("orders") }))
+		}
+		return slices.Min(counts) // The broker's timers allocate too.
 	}
 	if few, many := allocations(2), allocations(20); many > 2*few {
 		t.Errorf("Records allocates %v times beside 2 open transactions, and %v times beside 20", few, many)
