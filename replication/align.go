@@ -16,7 +16,7 @@ import (
 // alignedLocked reports whether the replica follows in the epoch, and all of its log equals the
 // leader's.
 func (r *Replica) alignedLocked(epoch int32) bool {
-	return r.followsLocked(epoch) && r.in.epoch == epoch
+	return r.isFollowerLocked(epoch) && r.in.alignedEpoch == epoch
 }
 
 // align truncates or resets the log, so that it can take the message. It reports true if the log
@@ -26,8 +26,10 @@ func (r *Replica) align(in *instance, m *appendMsg) (needStart bool) {
 	r.transition.lock()
 	defer r.transition.unlock()
 	r.mu.Lock()
-	current := r.in == in && r.followsLocked(m.Epoch)
-	r.dormant = r.dormant && !current
+	current := r.in == in && r.isFollowerLocked(m.Epoch)
+	if current && r.activity == dormant {
+		r.activity = resting
+	}
 	r.mu.Unlock()
 	if !current {
 		return false
@@ -37,7 +39,7 @@ func (r *Replica) align(in *instance, m *appendMsg) (needStart bool) {
 	common, err := r.truncate(m)
 	if err == nil && (!common || !r.continues(m)) {
 		if m.Start == nil {
-			r.follow(-1)
+			r.becomeFollower(-1)
 			return true
 		}
 		err = r.reset(m)
@@ -46,7 +48,7 @@ func (r *Replica) align(in *instance, m *appendMsg) (needStart bool) {
 		r.failed(err)
 		return false
 	}
-	r.follow(m.Epoch)
+	r.becomeFollower(m.Epoch)
 	return false
 }
 

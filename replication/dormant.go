@@ -7,8 +7,8 @@ import (
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
-// A replica whose log has never had an entry is dormant: it rests (see rest.go), and has nothing
-// in the file. It also starts no raft when it begins to lead.
+// A replica whose log has never had an entry is dormant: it has nothing in the file, and
+// starts no raft, not even when it begins to lead.
 //
 // Other leaders learn of their followers from the answers to raft's empty entries. A dormant
 // leader sends probes instead, over the same links, so the ISR changes in the same way.
@@ -46,7 +46,7 @@ func (r *Replica) probe(in *instance, broker int32, f *followerState) {
 	if r.manager.Holds.wait(in.ctx, r.id) != nil {
 		return
 	}
-	a, err := (&transport{in}).ask(broker, &probeMsg{ID: r.id, Epoch: in.epoch})
+	a, err := (&transport{in}).ask(broker, &probeMsg{ID: r.id, Epoch: in.ledEpoch})
 	if err != nil {
 		return
 	}
@@ -63,7 +63,7 @@ func (r *Replica) probe(in *instance, broker int32, f *followerState) {
 // bothDormantLocked is [Replica.matched] for a dormant follower. It does nothing if the leader
 // has become active: raft may know more by now.
 func (r *Replica) bothDormantLocked(broker int32, f *followerState, brokerEpoch int64) {
-	if !r.dormant || r.manager.restartedSince(broker, brokerEpoch) {
+	if r.activity != dormant || r.manager.restartedSince(broker, brokerEpoch) {
 		return
 	}
 	f.end, f.brokerEpoch, f.heard, f.caughtUp = 0, brokerEpoch, true, time.Now()
@@ -76,8 +76,8 @@ func (r *Replica) bothDormantLocked(broker int32, f *followerState, brokerEpoch 
 func (r *Replica) handleProbe(ctx context.Context, m *probeMsg) (*appendReply, error) {
 	a := &appendReply{}
 	err := r.await(ctx, func() bool {
-		a.Response.Term, a.Dormant = termOf(r.epoch), r.dormant
-		return r.epoch > m.Epoch || r.followsLocked(m.Epoch)
+		a.Response.Term, a.Dormant = termOf(r.epoch), r.activity == dormant
+		return r.epoch > m.Epoch || r.isFollowerLocked(m.Epoch)
 	})
 	a.BrokerEpoch = r.manager.BrokerEpoch()
 	return a, err

@@ -20,18 +20,18 @@ func termOf(epoch int32) uint64 { return uint64(epoch) + 1 }
 // that roles change only by the metadata.
 func (r *Replica) handleAppend(ctx context.Context, m *appendMsg) (*appendReply, error) {
 	for ctx.Err() == nil {
-		in, epoch, err := r.follower(ctx, m.Epoch)
+		in, epoch, err := r.awaitFollowing(ctx, m.Epoch)
 		if err != nil {
 			return nil, err
 		}
 		if epoch > m.Epoch {
 			return r.reply(raft.AppendEntriesResponse{Term: termOf(epoch)}), nil
 		}
-		if in.epoch == m.Epoch && m.Compare {
+		if in.alignedEpoch == m.Epoch && m.Compare {
 			equal := r.lastIndex() == m.Request.PrevLogEntry && r.setWatermarks(ctx, m.watermarks)
 			return r.reply(raft.AppendEntriesResponse{Success: equal}), nil
 		}
-		if in.epoch == m.Epoch && r.continues(m) {
+		if in.alignedEpoch == m.Epoch && r.continues(m) {
 			if a, err := r.copy(ctx, in, m); a != nil || err != nil {
 				return a, err
 			}
@@ -95,16 +95,16 @@ func (r *Replica) reply(resp raft.AppendEntriesResponse) *appendReply {
 	return &appendReply{Response: resp, BrokerEpoch: r.manager.BrokerEpoch(), LogStart: r.log.LogStartOffset(), LogEnd: r.log.LogEndOffset()}
 }
 
-// follower waits until the replica follows in the epoch, or has reached a later one. It
+// awaitFollowing waits until the replica follows in the epoch, or has reached a later one. It
 // returns the instance and the epoch that the replica has reached.
-func (r *Replica) follower(ctx context.Context, epoch int32) (in *instance, reached int32, err error) {
+func (r *Replica) awaitFollowing(ctx context.Context, epoch int32) (in *instance, reached int32, err error) {
 	err = r.await(ctx, func() bool {
 		in, reached = r.in, r.epoch
-		return reached > epoch || r.followsLocked(epoch)
+		return reached > epoch || r.isFollowerLocked(epoch)
 	})
 	return in, reached, err
 }
 
-func (r *Replica) followsLocked(epoch int32) bool {
+func (r *Replica) isFollowerLocked(epoch int32) bool {
 	return r.epoch == epoch && r.in != nil && !r.in.leading && r.in.ctx.Err() == nil && !r.offline
 }

@@ -3,7 +3,7 @@ package replication
 import "github.com/hashicorp/raft"
 
 // Resting reports whether the replica runs no raft.
-func (r *Replica) Resting() bool { return r.resting() }
+func (r *Replica) Resting() bool { return !r.runsRaft() }
 
 // ReceiveWatermarks gives a follower the message of an epoch's leader, and reports whether the follower has accepted it.
 func (r *Replica) ReceiveWatermarks(epoch int32, highWatermark, logStart int64) bool {

@@ -14,7 +14,7 @@ func (r *Replica) greet(in *instance, a Assignment) {
 		return
 	}
 	leader := a.Leader // or each call would move a to the heap
-	m := &helloMsg{ID: r.id, Epoch: a.LeaderEpoch, Dormant: r.dormant}
+	m := &helloMsg{ID: r.id, Epoch: a.LeaderEpoch, Dormant: r.activity == dormant}
 	r.manager.spawn(func() {
 		m.LogStart, m.BrokerEpoch = r.log.LogStartOffset(), r.manager.BrokerEpoch()
 		m.LastIndex, m.LastTerm, _ = r.lastEntry()
@@ -55,44 +55,43 @@ func (r *Replica) handleHello(ctx context.Context, from int32, m *helloMsg) erro
 	}
 	e, err := r.log.Entry(m.LastIndex)
 	matches := m.LastIndex > 0 && err == nil && e.Term == m.LastTerm
-	r.mu.Lock() // over both steps: an answer to raft that came between them would be overwritten
+	r.mu.Lock() // A response to raft must not come between the check and the change, or it would be overwritten.
 	defer r.mu.Unlock()
-	if r.restartedLocked(from, m, matches) && matches {
-		end := max(e.Last+1, r.log.LogStartOffset())
-		r.matchedLocked(from, m.LastIndex, end, request{}, &appendReply{BrokerEpoch: m.BrokerEpoch, LogStart: m.LogStart, LogEnd: m.LogEnd})
-		r.manager.watermarkSender.add(from, r)
+	f := r.followers[from]
+	switch {
+	case !r.leading || r.epoch != m.Epoch || f == nil:
+	case r.activity == dormant:
+		if m.Dormant && f.end == 0 { // Otherwise a probe asks it.
+			r.bothDormantLocked(from, f, m.BrokerEpoch)
+		}
+	case f.isOutdatedBy(m, matches):
+		r.relearnFollowerLocked(from, m, matches, max(e.Last+1, r.log.LogStartOffset()))
 	}
 	return nil
 }
 
-// restartedLocked forgets what was known of a follower before it restarted. It reports false
-// if the hello says nothing new.
-func (r *Replica) restartedLocked(from int32, m *helloMsg, matches bool) bool {
-	f := r.followers[from]
-	if !r.leading || r.epoch != m.Epoch || f == nil {
-		return false
-	}
-	if r.dormant {
-		if m.Dormant && f.end == 0 { // otherwise a probe asks it
-			r.bothDormantLocked(from, f, m.BrokerEpoch)
-		}
-		return false
-	}
+// isOutdatedBy reports whether a hello shows that the follower has restarted, or has deleted its log.
+// matches says that its last entry is also in the leader's log.
+func (f *followerState) isOutdatedBy(m *helloMsg, matches bool) bool {
 	if f.brokerEpoch == m.BrokerEpoch {
-		if matches || m.LastIndex >= f.matchIndex {
-			return false
-		}
-		// The broker has not restarted, but it has deleted the log.
-	} else if f.brokerEpoch < 0 {
-		return false // raft is asking it already
+		return !matches && m.LastIndex < f.matchIndex
+	}
+	return f.brokerEpoch >= 0 // Otherwise nothing is known of it, and raft is already asking.
+}
+
+// relearnFollowerLocked replaces what was known of a follower with its hello. If its last entry matches, end is
+// the offset after that entry.
+func (r *Replica) relearnFollowerLocked(from int32, m *helloMsg, matches bool, end int64) {
+	f := r.followers[from]
+	f.highWatermark, f.leaderLogStart = -1, -1
+	// Without an entry of the leader's term, the follower does not know that it is aligned.
+	if !matches || m.LastIndex < r.log.LastIndex() || r.activity == settled {
+		r.askFollowersLocked() // A request in flight may have been answered before the restart.
 	}
 	if !matches {
 		f.end, f.matchIndex, f.brokerEpoch = -1, 0, m.BrokerEpoch
+		return
 	}
-	f.highWatermark, f.leaderLogStart = -1, -1
-	// Without an entry of the leader's term, the follower does not know that it is aligned.
-	if !matches || m.LastIndex < r.log.LastIndex() || r.settledLocked() {
-		r.askFollowersLocked() // A request in flight may have been answered before the restart.
-	}
-	return true
+	r.matchedLocked(from, m.LastIndex, end, request{}, &appendReply{BrokerEpoch: m.BrokerEpoch, LogStart: m.LogStart, LogEnd: m.LogEnd})
+	r.manager.watermarkSender.add(from, r)
 }

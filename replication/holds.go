@@ -32,7 +32,8 @@ func (h *Holds) Hold(id log.PartitionID) (release func()) {
 	})
 }
 
-// Stall is Hold, but followers stay in the ISR. It stands for a moment, however long it lasts.
+// Stall is Hold, but the followers stay in the ISR however long it lasts. An accident uses it to prolong the
+// short time in which only the leader has a record.
 func (h *Holds) Stall(id log.PartitionID) (release func()) {
 	h.add(h.stalled, id, 1)
 	free := h.Hold(id)

@@ -137,12 +137,12 @@ func (r *Replica) setWatermarks(ctx context.Context, w watermarks) bool {
 		return false
 	}
 	next, current := min(w.HighWatermark, r.log.LogEndOffset()), r.log.HighWatermark()
-	if next > current || (next < current && r.marked < w.Epoch) {
+	if next > current || (next < current && r.watermarksEpoch < w.Epoch) {
 		r.manager.Witness.followsLocked(r, next)
 		r.log.SetHighWatermark(next)
 		r.notifyLocked()
 	}
-	r.marked = w.Epoch
+	r.watermarksEpoch = w.Epoch
 	r.mu.Unlock()
 
 	start := min(w.LogStart, r.log.HighWatermark())

@@ -12,15 +12,15 @@ import (
 // wakes the leader, and its message a follower. The leader continues in the same term, which is
 // safe because its log has lost nothing meanwhile.
 
-// restAfter is how long raft runs without work.
+// restAfter is how long raft runs at least without work. The next check of the ISRs then stops it.
 const restAfter = time.Second
 
 var errAgain = errors.New("replication: raft has started or stopped")
 
-func (r *Replica) resting() bool {
+func (r *Replica) runsRaft() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.in == nil || !r.in.awake
+	return r.activity == running
 }
 
 // needRaftLocked reports whether raft runs, and keeps it running for a while.
@@ -29,7 +29,7 @@ func (r *Replica) needRaftLocked() bool {
 		return false
 	}
 	r.in.needed = time.Now()
-	return r.in.awake
+	return r.activity == running
 }
 
 // keepAwake is needRaftLocked for the given instance.
@@ -69,8 +69,7 @@ func (r *Replica) wakeWith(b log.Batch, p *Pending) error {
 // start starts the instance, or takes the replica offline. The caller holds transition.
 func (r *Replica) start(in *instance, wakingBatch []byte) bool {
 	r.mu.Lock()
-	r.dormant = false
-	r.hasRun = true
+	r.activity = resting // raft may write before it has its role, so the replica is no longer dormant or settled.
 	r.mu.Unlock()
 	if err := in.start(r.replicas, wakingBatch); err != nil {
 		r.failed(err)
@@ -78,13 +77,15 @@ func (r *Replica) start(in *instance, wakingBatch []byte) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	in.awake, in.needed = true, time.Now()
+	r.in = in
+	r.activity = running
+	in.needed = time.Now()
 	return true
 }
 
 // idleLocked reports whether raft runs, and has had nothing to store or send for a while.
 func (r *Replica) idleLocked(now time.Time) bool {
-	if r.in == nil || !r.in.awake || now.Sub(r.in.needed) < restAfter {
+	if r.activity != running || now.Sub(r.in.needed) < restAfter {
 		return false
 	}
 	last := r.log.LastIndex()
@@ -103,7 +104,8 @@ func (r *Replica) rest() {
 	r.mu.Lock()
 	in, idle := r.in, r.idleLocked(time.Now())
 	if idle {
-		r.in = newInstance(r, in.epoch, in.terms)
+		r.in = in.successor()
+		r.activity = resting
 	}
 	r.mu.Unlock()
 	if idle {

@@ -18,7 +18,7 @@ var formerBugs = []bug{
 	{
 		"take a high watermark after a power cut has undone a truncation", "replication/marks.go",
 		"if !r.alignedLocked(w.Epoch) {",
-		"if !r.alignedLocked(w.Epoch) && !(BUG && r.followsLocked(w.Epoch)) {",
+		"if !r.alignedLocked(w.Epoch) && !(BUG && r.isFollowerLocked(w.Epoch)) {",
 	},
 	{
 		"empty a log whose conflicting term begins below a log start", "replication/align.go",
