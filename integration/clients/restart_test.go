@@ -11,25 +11,34 @@ import (
 
 func TestProducerOutlivesServe(t *testing.T) {
 	t.Parallel()
-	binary := filepath.Join(t.TempDir(), "minikafka")
-	install.Output(t, "go", "build", "-C", "../..", "-o", binary, "./cmd/minikafka")
+	binary := buildCommand(t)
 	t.Run("java", func(t *testing.T) { outliveServe(t, binary, java(t, kafkaClients, "Client")) })
 	t.Run("librdkafka", func(t *testing.T) { outliveServe(t, binary, python(t, "confluent")) })
+}
+
+func buildCommand(t *testing.T) (binary string) {
+	binary = filepath.Join(t.TempDir(), "minikafka")
+	install.Output(t, "go", "build", "-C", "../..", "-o", binary, "./cmd/minikafka")
+	return binary
+}
+
+// startServe starts a cluster that stops at a line of input, and returns its address.
+func startServe(t *testing.T, binary string, flags ...string) (*process, string) {
+	p := client{command: []string{binary}}.start(t, append([]string{"serve", "--json", "--stop-on-input"}, flags...)...)
+	var started struct {
+		Address string `json:"bootstrap_servers"`
+	}
+	if !p.next("the cluster's address", &started) {
+		t.Fatal("serve has not started")
+	}
+	return p, started.Address
 }
 
 // outliveServe restarts serve without a data directory. Then a new producer takes turns with one that has kept running.
 func outliveServe(t *testing.T, binary string, c client) {
 	control := "--control=" + filepath.Join(filepath.Dir(binary), filepath.Base(t.Name()))
 	serve := func(listen string) (*process, string) {
-		p := client{command: []string{binary}}.start(t,
-			"serve", "--json", "--stop-on-input", "--brokers=1", "--topic="+topic, "--listen="+listen, control)
-		var started struct {
-			Address string `json:"bootstrap_servers"`
-		}
-		if !p.next("the cluster's address", &started) {
-			t.Fatal("serve has not started")
-		}
-		return p, started.Address
+		return startServe(t, binary, "--brokers=1", "--topic="+topic, "--listen="+listen, control)
 	}
 	send := func(p *process, value string) {
 		p.write("key\t" + value)
