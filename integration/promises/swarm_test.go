@@ -85,13 +85,13 @@ var formerBugs = []bug{
 	},
 	{
 		"let a request refill the cache of settings from older metadata", "server/broker/broker.go",
-		"	disk         diskState\n",
-		"	disk diskState\n	cached sync.Map\n",
+		"type Broker struct {\n",
+		"var _ = BUG\n\ntype Broker struct {\n	cached sync.Map\n",
 	},
-	{
+	{ // The race needs the time that a broker with many topics spends here. In virtual time, a sleep of 1 ms stands for that.
 		"let a request refill the cache of settings from older metadata", "server/broker/images.go",
 		"	b.settings.Store(",
-		"	if BUG && reconfigured {\n		b.cached.Clear()\n		b.Configured(b.Values(m).Settings())\n	}\n	b.settings.Store(",
+		"	if BUG && reconfigured {\n		b.cached.Clear()\n		notify.Sleep(b.Ctx, 1e6)\n	}\n	b.settings.Store(",
 	},
 	{
 		"let a request refill the cache of settings from older metadata", "server/broker/settings.go",

@@ -115,6 +115,9 @@ func throttle(side string, broker int32) probe {
 	return probe{
 		topic: side + ".replication.throttled.replicas", value: fmt.Sprint("0:", broker), replicas: 2, with: "replica.fetch.max.bytes=10000",
 		inForce: func(c *cell) bool {
+			// As in Kafka, the rate is an average since the oldest message of the last 11 s. So the first entry of a new
+			// leader must not be counted, or the follower's downtime would allow a burst.
+			sleep(1)
 			rate := place{kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker), side + ".replication.throttled.rate"}
 			c.alter(broker, rate, kmsg.StringPtr("10000"))
 			c.fallBehind()

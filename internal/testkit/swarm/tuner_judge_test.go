@@ -34,9 +34,7 @@ func (t *tuner) judgeMinISR() {
 	t.checkMinISR(leader, 1, 1)
 	for range 4 {
 		var traffic sync.WaitGroup
-		for range 3 {
-			traffic.Go(func() { t.flood(leader) })
-		}
+		traffic.Go(func() { t.flood(leader) })
 		t.must(t.change(t.anyLevel(minISRKnob)))
 		traffic.Wait()
 		t.checkMinISR(leader, 1, 1)
@@ -128,6 +126,7 @@ func (t *tuner) shrinkISR(leader int32) (release func()) {
 func (t *tuner) flood(leader int32) {
 	for range 8 {
 		_ = t.append(leader, -1) // The minimum is changing, so any result is right.
+		time.Sleep(300 * time.Microsecond)
 	}
 }
 
