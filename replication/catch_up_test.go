@@ -87,8 +87,8 @@ func TestSizeOfMessages(t *testing.T) {
 		{false, fetchMaxBytes / 2, "[2 1]"},
 		{false, fetchMaxBytes/2 + 1, "[1 1 1]"},
 		{false, 2 * fetchMaxBytes, "[1 1 1]"},
-		{true, replication.InSyncMaxBytes / 3, "[3]"},
-		{true, replication.InSyncMaxBytes/3 + 1, "[2 1]"},
+		{true, replication.InSyncMaxBytes / 2, "[2 1]"},
+		{true, replication.InSyncMaxBytes/2 + 1, "[1 1 1]"},
 	} {
 		var sent messageLog
 		inBubble(t, func(_ *testing.T, c *cluster) {
