@@ -50,7 +50,8 @@ func TestDeathByASignalIsACrash(t *testing.T) {
 	for e, want := range map[exit]bool{
 		{code: 128}: false, {code: 130}: false, {code: 143}: false, {code: 150}: false, {code: 160}: false, {code: 255}: false,
 		{code: 131}: true, {code: 137}: true, {code: 139}: true, {code: 141}: true, {code: 159}: true,
-		{code: 143, isSignaled: true}: true, {code: 162, isSignaled: true}: true,
+		{code: 129, isSignaled: true}: false, {code: 130, isSignaled: true}: false, {code: 143, isSignaled: true}: false,
+		{code: 134, isSignaled: true}: true, {code: 162, isSignaled: true}: true,
 	} {
 		if _, isCrash := errors.AsType[*workload.Crash](e.explain("it")); isCrash != want {
 			t.Errorf("%+v: got a crash: %v, want %v", e, isCrash, want)
