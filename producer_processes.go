@@ -1,9 +1,11 @@
 package minikafka
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing" //nolint:depguard // The test binary is the adapter.
 	"time"
 
@@ -34,6 +36,7 @@ func inProcesses(t *testing.T, topic string) codeOfRun {
 	binary, err := os.Executable()
 	check(t, err)
 	flags, dir := subtest.Alone(t.Name())
+	var hasNotedHang atomic.Bool
 	return func(run *testing.T, c *Cluster) workload.Code {
 		inputs := filepath.Join(run.TempDir(), "inputs")
 		args := slices.Concat([]string{binary}, subtest.ListInputs(inputs), flags)
@@ -43,8 +46,14 @@ func inProcesses(t *testing.T, topic string) codeOfRun {
 			if deadline, isSet := t.Deadline(); isSet {
 				grace = min(grace, time.Until(deadline)/2)
 			}
-			if hasFailed := process.Finish(grace); hasFailed {
-				show(run, "The test has failed in the process of this run:\n"+report.Printable(report.Shorten(process.Output())))
+			result := process.Finish(grace)
+			show(run, report.Printable(report.Shorten(result.Log)))
+			if result.HangsInCleanup && !hasNotedHang.Swap(true) {
+				printNow(run, fmt.Sprintf("Note: a cleanup of the test, or the rest of TestMain, did not end within %v, so the process of this run was killed.",
+					grace.Round(time.Second/10)))
+			}
+			if result.HasFailed {
+				show(run, "The test has failed in the process of this run.\n"+report.Printable(report.Shorten(process.Output())))
 				run.Fail()
 			}
 			subtest.AdoptInputs(inputs)
@@ -59,8 +68,12 @@ func serveRun(t *testing.T, child *adapter.Child, topic string, open func(*Clust
 		return
 	}
 	c := (&Cluster{cluster: child.Cluster(), test: remoteTest{}}).For(t)
+	subtest.DivertLog(t, child.Log, child.Fail)
 	child.Serve(topic, inThisProcess(open)(t, c))
-	child.Leave(t.Failed())
+	if t.Failed() { // t.Fail logs nothing.
+		child.Fail()
+	}
+	child.Leave()
 	t.SkipNow() // What follows TestProducer is for the parent.
 }
 

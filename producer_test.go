@@ -42,6 +42,19 @@ func placeOrder(m minikafka.Message) {
 	m.Done(globalClient.ProduceSync(context.Background(), kgo.KeyStringRecord(m.Key, m.ID)).FirstErr())
 }
 
+// placeOrExit tells the test of an error, and then ends the process.
+func placeOrExit(tell func(...any)) func(minikafka.Message) {
+	return func(m minikafka.Message) {
+		placeOrder(minikafka.Message{Key: m.Key, ID: m.ID, Done: func(err error) {
+			if err != nil {
+				tell("wrong error")
+				log.Fatal("no order was placed")
+			}
+			m.Done(nil)
+		}})
+	}
+}
+
 func runOutOfStock(minikafka.Message) { panic("out of stock") }
 
 func waitForStock(minikafka.Message) { select {} }
@@ -151,16 +164,24 @@ var shopHabits = map[string]struct {
 		s.explore.Timeout = 3 * time.Second
 		s.Send = waitForStock
 	}, "first", `^FAIL.*Hung: .*the code was in minikafka_test.waitForStock \(producer_test.go`},
-	"log.Fatal": {func(s *globalShop) {
-		s.Send = func(m minikafka.Message) {
-			placeOrder(minikafka.Message{Key: m.Key, ID: m.ID, Done: func(err error) {
-				if err != nil {
-					log.Fatal("no order was placed")
-				}
-				m.Done(nil)
-			}})
+	"log.Fatal": {
+		func(s *globalShop) { s.Send = placeOrExit(s.t.Log) },
+		"single/write-refused@3", `^PASS.*: wrong error.*Note on the run .*the process exited with 1: [^\n]*no order was placed`,
+	},
+	"t.Error before log.Fatal": {
+		func(s *globalShop) { s.Send = placeOrExit(s.t.Error) },
+		"single/write-refused@3", `^FAIL.*producer_test.go:\d+: wrong error.*failed in the process of this run`,
+	},
+	"t.Errorf before os.Exit": {func(s *globalShop) {
+		s.Close = func() error {
+			s.t.Errorf("%d tills are open", 2)
+			os.Exit(0)
+			return nil
 		}
-	}, "single/write-refused@3", `^PASS.*Note on the run .*the process exited with 1: [^\n]*no order was placed`},
+	}, "first", `^FAIL.*2 tills are open`},
+	"hang in a cleanup": {func(s *globalShop) {
+		s.prepare = func(*minikafka.Cluster) { s.t.Cleanup(func() { select {} }) }
+	}, "first", `^PASS.*Note: a cleanup of the test.* was killed`},
 	"failing close": {func(s *globalShop) { s.Close = func() error { return errors.New("the till is open") } }, "first", `^FAIL.*without faults: the till is open`},
 	"t.Error":       {func(s *globalShop) { s.prepare = func(*minikafka.Cluster) { s.t.Error("wrong price") } }, "first", `^FAIL.*producer_test.go:\d+: wrong price`},
 	"CreateTopic": {
@@ -174,7 +195,7 @@ var shopHabits = map[string]struct {
 		if err := os.Mkdir("lock", 0o700); err != nil {
 			s.t.Fatal(err)
 		}
-	}, "first", `^FAIL.*exited with 1 before its test called TestProducer.*mkdir lock`},
+	}, "first", `^FAIL.*exited with 1 before its test called TestProducer.*mkdir lock.*If your code connects there.*fixed port or file`},
 }
 
 func TestGlobalShop(t *testing.T) {

@@ -157,14 +157,16 @@ func (c *Child) Ended(err error) {
 	m.writeTo(toParent)
 }
 
-// Leave follows [Child.Serve]. It passes on whether the test has failed, because the process may be killed in its cleanups.
-func (c *Child) Leave(hasFailed bool) {
-	m := message{Verb: verbLeaving}
-	if hasFailed {
-		m.Error = "the test has failed"
-	}
-	m.writeTo(toParent)
+// Log passes on a line of the test's log.
+func (c *Child) Log(line string) {
+	message{Verb: verbLogged, Text: fmt.Sprintf("%.*s", MaxLineBytes, line)}.writeTo(toParent)
 }
+
+// Fail passes on that the test has failed, because the process may end before the test does.
+func (c *Child) Fail() { message{Verb: verbFailed}.writeTo(toParent) }
+
+// Leave follows [Child.Serve], and precedes the test's cleanups.
+func (c *Child) Leave() { message{Verb: verbLeaving}.writeTo(toParent) }
 
 // reasonOf returns the text of an error, which is neither empty nor too long for a line.
 func reasonOf(err error) string { return fmt.Sprintf("%.1000s", cmp.Or(fmt.Sprint(err), "no reason")) }

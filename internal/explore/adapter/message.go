@@ -44,8 +44,12 @@ const (
 	verbClose verb = "close"
 	// The code has ended, perhaps with an Error or a Crash.
 	verbEnded verb = "ended"
-	// The run is over, and the test's cleanups follow. There is an Error if the test has already failed in the child.
+	// The run is over, and the test's cleanups follow.
 	verbLeaving verb = "leaving"
+	// The test has logged the Text, as with t.Log or t.Error.
+	verbLogged verb = "logged"
+	// The test has failed in the child.
+	verbFailed verb = "failed"
 )
 
 // message is a line between a [TestProcess] and its [Child].

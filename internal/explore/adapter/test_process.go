@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/places"
 	"github.com/minikafka/minikafka/internal/explore/report"
@@ -40,6 +42,7 @@ type TestProcess struct {
 	// These follow the messages of the child.
 	hasArrived, hasEnded, isLeaving, hasFailed atomic.Bool
 	places                                     chan []string
+	testLog                                    process.Tail
 }
 
 // NewTestProcess returns a process that has yet to be opened. The caller must call [TestProcess.Finish].
@@ -58,11 +61,16 @@ func (p *TestProcess) Open(_ context.Context, to workload.Listener) error {
 	return p.start(p.lifetime, to, p.takeLine, p.explain)
 }
 
+// progressOfTest matches the lines that -test.v adds to the output.
+var progressOfTest = regexp.MustCompile(`^(=== (RUN|PAUSE|CONT|NAME) |--- (PASS|SKIP): )`)
+
 // takeLine takes a line of standard output.
 func (p *TestProcess) takeLine(line string) {
 	m, isMessage := parseMessage(line)
 	if !isMessage {
-		p.addToLog(line)
+		if !progressOfTest.MatchString(line) {
+			p.addToLog(line)
+		}
 		return
 	}
 	switch m.Verb {
@@ -83,7 +91,10 @@ func (p *TestProcess) takeLine(line string) {
 		p.to.Ended(cmp.Or(workload.CutOff(p.cluster), errorOf(m)))
 	case verbLeaving:
 		p.isLeaving.Store(true)
-		p.hasFailed.Store(m.Error != "")
+	case verbLogged:
+		_, _ = fmt.Fprintln(&p.testLog, m.Text) // A Tail takes all.
+	case verbFailed:
+		p.hasFailed.Store(true)
 	case verbClose: // Only the parent sends it.
 	}
 }
@@ -122,7 +133,9 @@ func (p *TestProcess) explain(e exit) error {
 	if !p.hasArrived.Load() {
 		return advice.Add(
 			judge.Undecided("the process of a run exited with %d before its test called TestProducer%s", e.code, report.Quote(e.log)),
-			"With Processes, each run repeats TestMain and the test up to that call, so give the test the same name each time, and use no fixed port or file there.")
+			"With Processes, each run repeats TestMain and the test up to that call.",
+			"If your code connects there, move that into the function that you pass to TestProducer, because some runs begin without brokers.",
+			"If they use a fixed port or file, give each process its own. If the test's name varies, give it a fixed one.")
 	}
 	const codeOfPanic = 2
 	isFromRuntime := e.code == codeOfPanic && strings.Contains(e.log, "\ngoroutine ")
@@ -155,12 +168,21 @@ func (p *TestProcess) Places() []string {
 	return nil
 }
 
-// Finish lets the test end, and kills what is left of its process after grace. It reports whether the test has failed there,
-// or whether the process has crashed too late for a finding.
-func (p *TestProcess) Finish(grace time.Duration) (hasFailed bool) {
+// TestResult says how the test has ended in the process of a run.
+type TestResult struct {
+	// Log is the end of what the test has logged there.
+	Log string
+	// HasFailed is also set if the process has crashed too late for a finding.
+	HasFailed bool
+	// HangsInCleanup is set if the process had to be killed after its run.
+	HangsInCleanup bool
+}
+
+// Finish lets the test end, and kills what is left of its process after grace.
+func (p *TestProcess) Finish(grace time.Duration) TestResult {
 	defer p.kill() // Open may still be under way.
 	if !p.isOpen() {
-		return false
+		return TestResult{}
 	}
 	defer time.AfterFunc(grace, p.kill).Stop()
 	_ = p.In.Close() // It is closed already if the process has ended.
@@ -169,5 +191,9 @@ func (p *TestProcess) Finish(grace time.Duration) (hasFailed bool) {
 	// Before the test leaves, only the code can exit, and a fault may explain that.
 	endsBadly := isCrash || (p.err != nil && p.isLeaving.Load())
 	isKilled := p.lifetime.Err() != nil
-	return p.hasFailed.Load() || (endsBadly && p.hasEnded.Load() && !isKilled)
+	return TestResult{
+		Log:            strings.TrimSpace(p.testLog.String()),
+		HasFailed:      p.hasFailed.Load() || (endsBadly && p.hasEnded.Load() && !isKilled),
+		HangsInCleanup: isKilled && p.isLeaving.Load(),
+	}
 }
