@@ -12,6 +12,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/spelling"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/server/configs"
 )
 
 // usualFlags are flags of Kafka's tools and of kcat, with what to do instead.
@@ -70,12 +71,17 @@ func adviseOnFlag(cmd *cobra.Command, name string) string {
 	if advice := cmp.Or(usualFlagsOf[cmd.CommandPath()][name], usualFlags[name]); advice != "" {
 		return advice + "; " + help
 	}
-	// Configs have several words, and --override is the flag of kafka-server-start.sh.
-	mayBeConfig := strings.ContainsAny(name, ".-_") || name == "override"
-	if mayBeConfig && slices.Contains(names, "set") {
+	if mayBeConfig(name) && slices.Contains(names, "set") {
 		return "for a Kafka config, write --set=NAME=VALUE; " + help
 	}
 	return help
+}
+
+// mayBeConfig reports whether an unknown flag may be meant to set a Kafka config. --override is the flag of kafka-server-start.sh.
+func mayBeConfig(flag string) bool {
+	name := strings.NewReplacer("-", ".", "_", ".").Replace(strings.ToLower(flag))
+	isKnown := configs.IsBroker(name) || configs.Lookup(configs.Topic, name) != nil
+	return isKnown || strings.Contains(flag, ".") || flag == "override"
 }
 
 // similar returns the names that a word may stand for: minikafka's words for a usual one, or else the names that it

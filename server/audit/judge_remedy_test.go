@@ -19,7 +19,8 @@ func TestRemedyForWrongOrder(t *testing.T) {
 		{Producer{Library: "kafka-go", Acks: -1}, oneAtATime.In(""), ""},
 		{Producer{Library: "kafkajs", Acks: -1}, oneAtATime.In(""), ""},
 		{Producer{Library: "kafkajs", Acks: -1, Idempotent: true}, oneAtATime.In(""), ""},
-		{Producer{Acks: 1}, "Set enable.idempotence=true.\nSet acks=all, because idempotence requires it.", ""},
+		{Producer{Acks: 1}, "If your client library has idempotence, turn it on (in Java, enable.idempotence=true).\n" +
+			"Set acks=all, because idempotence requires it.", ""},
 	} {
 		f := Finding{Producer: &test.producer}
 		f.setRemedy(test.producer.inOrder())

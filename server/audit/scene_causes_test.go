@@ -128,7 +128,7 @@ func TestCausesOfFailedRequests(t *testing.T) {
 		{
 			"a batch behind a failed one is resent in a new epoch",
 			"send a id=7 error=NOT_ENOUGH_REPLICAS, send b id=7 seq=1, send a id=7 epoch=1 ms=1 conn=2, send b id=7 epoch=1 seq=1 ms=2 conn=2",
-			"duplicated b; reordered a", "sequence number. Fix: Set max.in.flight",
+			"duplicated b; reordered a", "sequence number. Fix: Allow only one request in flight",
 		},
 		{"a transaction is abandoned with its offsets", "send a txn=7, commit error=PRODUCER_FENCED marker=abort", "abandoned a", "offset 0 "},
 	})

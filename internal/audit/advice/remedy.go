@@ -85,9 +85,12 @@ func (r Remedy) Else(other Remedy) Remedy {
 	return r
 }
 
-// In returns the lines of the remedy with the names that a library has for the settings. An unknown library gets Kafka's names.
+// In returns the lines of the remedy with the names that a library has for the settings. The library may be unknown.
 func (r Remedy) In(library string) string {
 	l, known := Libraries[library]
+	if !known {
+		l.spellings = inUnknownLibrary
+	}
 	var lines []string
 	for _, s := range r.Without(ShowConfig) {
 		sentence := cmp.Or(l.instead[s.setting], l.spellings[s.setting], s.sentence)

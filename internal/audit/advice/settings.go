@@ -35,6 +35,12 @@ var sentences = map[Setting]string{
 	SlowPolls:     "Lower max.poll.records, or raise max.poll.interval.ms.",
 }
 
+// inUnknownLibrary replaces the sentences for the settings that many libraries lack, or name differently.
+var inUnknownLibrary = map[Setting]string{
+	Idempotence: "If your client library has idempotence, turn it on (in Java, enable.idempotence=true).",
+	OneInFlight: "Allow only one request in flight (in Java, max.in.flight.requests.per.connection=1).",
+}
+
 const ownWait = "Make your timeouts that long too, including your code's own wait for the result."
 
 // TimeToOutlast returns a timeout that is enough for an outage, such as "30 s or more". The outage is 0 if it is not known.
