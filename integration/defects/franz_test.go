@@ -3,6 +3,7 @@ package defects_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -130,5 +131,52 @@ func TestFranzReportsAFalseLoss(t *testing.T) {
 	}
 	if report := c.Audit(); len(report.Findings) > 0 {
 		t.Error(report)
+	}
+}
+
+// A producer sends its first record for a topic before it notes that topic's partitions. A commit in between finds no partition
+// in the transaction, and reports success although it does not commit. That takes a busy machine. Here a second record, which is
+// never sent, holds up the client's goroutine instead.
+func TestFranzSkipsItsFirstCommit(t *testing.T) {
+	t.Parallel()
+	affected := alsoWith(t, "github.com/twmb/franz-go@v1.22.3")
+	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.AcceptLoss())
+	held, release := context.WithTimeout(t.Context(), time.Minute)
+	defer release()
+	obstacle := kgo.StringRecord("obstacle")
+	partition := func(r *kgo.Record, _ int) int {
+		if r != obstacle {
+			return 0
+		}
+		<-held.Done()
+		return -1
+	}
+	producer, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()), kgo.DefaultProduceTopic("orders"), kgo.TransactionalID("shop"),
+		kgo.RecordPartitioner(kgo.BasicConsistentPartitioner(func(string) func(*kgo.Record, int) int { return partition })))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(producer.Close)
+	if err := producer.BeginTransaction(); err != nil {
+		t.Fatal(err)
+	}
+
+	lookup := c.Fault(faults.Fault{APIs: []string{"Metadata"}, Topic: "orders", Count: faults.Always, DelayRequest: faults.UntilRemoved})
+	result := make(chan error, 1)
+	producer.Produce(held, kgo.StringRecord("a book"), func(_ *kgo.Record, err error) { result <- err })
+	producer.Produce(held, obstacle, nil)
+	lookup.Wait(1)
+	lookup.Remove()
+	if err := <-result; err != nil {
+		t.Fatal(err)
+	}
+	if !affected {
+		time.AfterFunc(time.Second, release) // Later releases wait for this, which nothing shows.
+	}
+	if err := producer.EndTransaction(t.Context(), kgo.TryCommit); err != nil {
+		t.Fatal(err)
+	}
+	if state := c.Transaction("shop").State; strings.HasSuffix(state, "Commit") == affected {
+		t.Errorf("after its commit, the transaction is in the state %s", state)
 	}
 }

@@ -97,8 +97,13 @@ var habits = []habit{
 	}},
 }
 
-// needAConsumer are the defects that no program in the producer test can meet, because it has no records to read.
-var needAConsumer = []defect{
+// withoutAProgram are the defects that no ordinary program meets in the producer test.
+var withoutAProgram = []defect{
+	// It is a rare race inside the client.
+	{title: "franz-go reports a commit that it has not made"},
+	// No call of the test has enough records, so the program must itself collect those of many calls.
+	{title: "kafkajs stalls in a large send"},
+	// These need a consumer, and the test has no records to read.
 	{title: "librdkafka never sends the offsets of a transaction"},
 	{title: "@platformatic/kafka forgets offsets"},
 }

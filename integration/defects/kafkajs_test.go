@@ -160,3 +160,38 @@ func TestKafkajsBlocksTheEventLoop(t *testing.T) {
 	c.Broker(idle).Crash()
 	out.expect("the event loop is blocked")
 }
+
+// The coordinator closes the connection of a heartbeat, and then responds to a fetch that was waiting. The consumer queues that
+// batch just as its worker ends, and waits for ever until the batch is processed. It sends no more heartbeats, and reports no error.
+func TestKafkajsLosesAWakeUp(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 2, minikafka.Replicas(0, 0), minikafka.Replicas(1, 1)))
+	coordinator := c.Coordinator("readers")
+	c.Produce("orders", 0, minikafka.Values("a book")...)
+	in, out := start(t, env, "node", "programs/kafkajs_wakeup.js", c.Bootstrap())
+	out.expect("a book")
+
+	fetch := c.Fault(faults.Fault{APIs: []string{"Fetch"}, Brokers: []int32{coordinator.ID()}, DelayRequest: faults.UntilRemoved})
+	fetch.Wait(1)
+	c.Fault(faults.Fault{APIs: []string{"Heartbeat"}, Effect: faults.LoseAnswer})
+	out.expect("closed connection")
+	fetch.Remove()
+	out.expect("Stopping fetchers")
+
+	c.Wait("the member's session to end", func() bool { return len(c.Group("readers").Members) == 0 })
+	fmt.Fprintln(in)
+	out.expect("still running") // The fetchers have not stopped.
+}
+
+// For each record of a call, the producer copies the list of all earlier records of that partition.
+func TestKafkajsStallsInALargeSend(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	in, out := start(t, env, "node", "programs/kafkajs_large_send.js", c.Bootstrap())
+	for _, records := range []int{400, 4000} {
+		fmt.Fprintln(in, records)
+		out.expect(fmt.Sprintf("about %d times", records/2))
+	}
+}

@@ -203,3 +203,24 @@ func TestPlatformaticFailsAllLaterTransactions(t *testing.T) {
 	fmt.Fprintln(in, "a book")
 	out.expect("committed") // A new producer gets a new epoch.
 }
+
+// The coordinator shuts down, and the consumer refreshes its metadata before it next contacts that broker. It then looks for
+// the old coordinator in each new metadata, and never asks for the new one.
+func TestPlatformaticKeepsAFormerCoordinator(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+	old := c.Coordinator("shop")
+	in, out := start(t, env, "node", "programs/platformatic_coordinator.js", c.Broker((old.ID()+1)%3).Addr())
+	fmt.Fprintln(in, 0)
+	out.expect("committed")
+
+	old.Shutdown()
+	c.Wait("another coordinator", func() bool { return c.Coordinator("shop").ID() != old.ID() })
+	searches := c.Fault(faults.Fault{APIs: []string{"FindCoordinator"}, ClientID: "shop", Effect: faults.Observe, Count: faults.Always})
+	fmt.Fprintln(in, 0)
+	out.expect("the broker is not available in the current cluster metadata")
+	if n := searches.Hits(); n > 0 {
+		t.Errorf("the consumer has searched for its coordinator %d times", n)
+	}
+}

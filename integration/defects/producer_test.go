@@ -128,7 +128,7 @@ func allDefects() (all []defect) {
 	for _, h := range habits {
 		all = append(all, h.defects...)
 	}
-	return append(all, needAConsumer...)
+	return append(all, withoutAProgram...)
 }
 
 func readEvidence(t *testing.T, name string) string {
