@@ -1,6 +1,6 @@
 package minikafka_test
 
-// README.md shows the first test of this file. docs/GO.md shows the second, and links to the third.
+// README.md shows the first test of this file. docs/GO.md shows the next two, and links to the fourth.
 
 import (
 	"context"
@@ -24,6 +24,17 @@ func TestOrderOutlivesItsLeader(t *testing.T) {
 
 	if got := c.Records("orders"); err != nil || len(got) != 1 {
 		t.Fatalf("the send returned %v, and the new leader has %v", err, got)
+	}
+}
+
+func TestNewLeaderHasTheOrder(t *testing.T) {
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+	c.Produce("orders", 0, minikafka.Values("a book")...) // or send with your own client
+
+	c.Leader("orders", 0).Crash() // another broker takes over
+
+	if got := c.Records("orders"); len(got) != 1 {
+		t.Fatalf("the new leader has %v", got)
 	}
 }
 

@@ -48,6 +48,7 @@ var releasedLinks = []string{
 	"docs/RECOVERY.md#node",
 	"docs/RECOVERY.md#python",
 	"docs/SECURITY.md#programs-in-other-languages",
+	"docs/STRICT.md#a-consumer",
 	"docs/STRICT.md#exceptions",
 	"docs/STRICT.md#not-tested",
 	"docs/STRICT.md#read-a-failure",
@@ -62,6 +63,8 @@ var releasedLinks = []string{
 	"docs/reference/PYTHON.md#explore-under-pytest",
 	"docs/reference/SECURITY.md#programs-in-other-languages",
 	"docs/reference/SHARING.md",
+	"docs/reference/SHARING.md#check-for-lost-records",
+	"docs/reference/SHARING.md#one-broker-or-three",
 
 	// Other pages have linked to these sections, which have moved.
 	"ARCHITECTURE.md#differences-from-kafka",
@@ -73,6 +76,10 @@ var releasedLinks = []string{
 	"docs/EXPLORE.md#figures",
 	"docs/GO.md#the-same-test-on-a-real-kafka",
 	"docs/GO.md#timeouts",
+	"docs/PRODUCER.md#order",
+	"docs/PRODUCER.md#recovery",
+	"docs/PRODUCER.md#start-and-close",
+	"docs/PRODUCER.md#what-it-sends",
 	"docs/RECIPES.md#docker",
 }
 
