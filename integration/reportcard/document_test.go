@@ -83,14 +83,9 @@ func writeDocument(t *testing.T, columns []column) {
 	}
 }
 
-// machine describes this machine, and on Linux how busy it was in the last 15 minutes.
+// machine describes this machine.
 func machine() string {
-	text := fmt.Sprintf("%d shared cores (%s/%s)", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH)
-	averages, _ := os.ReadFile("/proc/loadavg")
-	if fields := strings.Fields(string(averages)); len(fields) > 2 {
-		text += " with a load average of " + fields[2] + ", their own load included"
-	}
-	return text
+	return fmt.Sprintf("%d shared cores (%s/%s)", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH)
 }
 
 // markdown keeps the errors of clients from becoming markup.
