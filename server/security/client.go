@@ -32,14 +32,15 @@ var librdkafkaPEM = map[string]string{
 	"ssl.truststore.certificates": "ssl.ca", "ssl.keystore.certificate.chain": "ssl.certificate", "ssl.keystore.key": "ssl.key",
 }
 
-func (c ClientConfigs) value(name string) string { return c[name] }
+// value returns a config without the white space around it, as Java's clients do.
+func (c ClientConfigs) value(name string) string { return strings.TrimSpace(c[name]) }
 
 // withJavaStores returns a copy that has librdkafka's keys and certificates under Java's names.
 func (c ClientConfigs) withJavaStores() (ClientConfigs, error) {
 	c = maps.Clone(c)
 	for java, name := range librdkafkaPEM {
 		c[java] += c[name+".pem"]
-		location := c[name+".location"]
+		location := c.value(name + ".location")
 		if location == "" || location == "probe" { // probe means the system's authorities
 			continue
 		}
@@ -59,7 +60,7 @@ func (c ClientConfigs) withJavaStores() (ClientConfigs, error) {
 }
 
 func (c ClientConfigs) protocol() (Protocol, error) {
-	p := Protocol(strings.ToUpper(cmp.Or(c["security.protocol"], string(Plaintext))))
+	p := Protocol(strings.ToUpper(cmp.Or(c.value("security.protocol"), string(Plaintext))))
 	if !p.Known() {
 		return p, fmt.Errorf("security: security.protocol=%s: choose PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", p)
 	}
@@ -76,22 +77,28 @@ func (c ClientConfigs) TLS() (*tls.Config, error) {
 		return nil, err
 	}
 	t := &tls.Config{MinVersion: tls.VersionTLS12}
-	if c["ssl.truststore.location"]+c["ssl.truststore.certificates"] != "" {
+	if c.value("ssl.truststore.location")+c.value("ssl.truststore.certificates") != "" {
 		if t.RootCAs, err = trusted(c.value); err != nil {
 			return nil, err
 		}
 	}
-	if c["ssl.keystore.location"]+c["ssl.keystore.key"] != "" {
+	if c.value("ssl.keystore.location")+c.value("ssl.keystore.key") != "" {
 		if t.Certificates, err = keyPairs(c.value); err != nil {
 			return nil, err
 		}
 	}
-	if verify, err := strconv.ParseBool(c["enable.ssl.certificate.verification"]); err == nil && !verify {
+	if verify, err := strconv.ParseBool(c.value("enable.ssl.certificate.verification")); err == nil && !verify {
 		t.InsecureSkipVerify = true
-	} else if algorithm, set := c["ssl.endpoint.identification.algorithm"]; set && (algorithm == "" || strings.EqualFold(algorithm, "none")) {
+	} else if c.acceptsAnyHost() {
 		VerifyBroker(t, "")
 	}
 	return t, nil
+}
+
+func (c ClientConfigs) acceptsAnyHost() bool {
+	const algorithm = "ssl.endpoint.identification.algorithm"
+	_, isSet := c[algorithm]
+	return isSet && (c.value(algorithm) == "" || strings.EqualFold(c.value(algorithm), "none"))
 }
 
 // VerifyBroker makes a client check certificates as Kafka's clients do. Unlike Go, they accept the host as the common
@@ -116,7 +123,7 @@ func (c ClientConfigs) SASL() (sasl.Mechanism, error) {
 	if err != nil || !p.SASL() {
 		return nil, err
 	}
-	mechanism := strings.ToUpper(cmp.Or(c["sasl.mechanisms"], c["sasl.mechanism"]))
+	mechanism := strings.ToUpper(cmp.Or(c.value("sasl.mechanisms"), c.value("sasl.mechanism")))
 	if mechanism == "OAUTHBEARER" {
 		return c.bearer()
 	}
@@ -143,7 +150,7 @@ func (c ClientConfigs) SASL() (sasl.Mechanism, error) {
 // bearer reads the token from a file each time (FileJwtRetriever), as it may have been renewed.
 func (c ClientConfigs) bearer() (sasl.Mechanism, error) {
 	const config = "sasl.oauthbearer.token.endpoint.url"
-	file, is := strings.CutPrefix(c[config], "file://")
+	file, is := strings.CutPrefix(c.value(config), "file://")
 	if !is {
 		return nil, fmt.Errorf("%w: write a token into a file, and set %s=file:///path/to/it", ErrSASL, config)
 	}

@@ -39,3 +39,22 @@ func TestClientSASL(t *testing.T) {
 		}
 	}
 }
+
+// A properties file keeps the white space at the end of a line, and Kafka's clients ignore it.
+func TestClientIgnoresWhiteSpaceAroundValues(t *testing.T) {
+	t.Parallel()
+	configs := security.ClientConfigs{
+		"security.protocol": "SASL_SSL ", "sasl.mechanism": "PLAIN\t", "sasl.username": "alice", "sasl.password": "secret ",
+		"enable.ssl.certificate.verification": "false ",
+	}
+	if c, err := configs.TLS(); err != nil || !c.InsecureSkipVerify {
+		t.Errorf("TLS returns %+v, %v", c, err)
+	}
+	m, err := configs.SASL()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, token, _ := m.Authenticate(t.Context(), ""); string(token) != "\x00alice\x00secret " {
+		t.Errorf("the token is %q, want the password as it is", token)
+	}
+}

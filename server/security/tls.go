@@ -22,7 +22,7 @@ func ServerTLS(value func(name string) string) (*tls.Config, error) {
 	}
 	// Kafka serves only the first key of each algorithm, whichever host a client asks for.
 	pairs = slices.CompactFunc(pairs, func(a, b tls.Certificate) bool { return a.Leaf.PublicKeyAlgorithm == b.Leaf.PublicKeyAlgorithm })
-	versions := value("ssl.enabled.protocols")
+	versions := cmp.Or(value("ssl.enabled.protocols"), "TLSv1.2,TLSv1.3") // An empty list means Java's defaults.
 	c := &tls.Config{Certificates: pairs, MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13}
 	if !strings.Contains(versions, "TLSv1.2") {
 		c.MinVersion = tls.VersionTLS13

@@ -44,6 +44,8 @@ func TestServerTLS(t *testing.T) {
 		{"ssl.client.auth", "required", func(c *tls.Config) bool { return c.ClientAuth == tls.RequireAndVerifyClientCert }},
 		{"ssl.enabled.protocols", "TLSv1.3", func(c *tls.Config) bool { return c.MinVersion == tls.VersionTLS13 }},
 		{"ssl.enabled.protocols", "TLSv1.2", func(c *tls.Config) bool { return c.MaxVersion == tls.VersionTLS12 }},
+		{"ssl.enabled.protocols", "", func(c *tls.Config) bool { return c.MinVersion == tls.VersionTLS12 && c.MaxVersion == tls.VersionTLS13 }},
+		{"ssl.enabled.protocols", "TLSv1.1", nil},
 		{"ssl.keystore.type", "JKS", nil},
 		{"ssl.keystore.location", file("half.pem", pair.Certificate), nil},
 		{"ssl.keystore.location", "nowhere", nil},
