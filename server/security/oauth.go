@@ -4,7 +4,9 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
+	"math"
 	"regexp"
 	"time"
 
@@ -20,17 +22,33 @@ func NewTokenIssuer() (*TokenIssuer, error) {
 	return &TokenIssuer{key}, err
 }
 
-// Issue returns a token for a user.
+// Issue returns a token for a user. Its expiry is rounded down to a whole second.
 func (i *TokenIssuer) Issue(user string, lifetime time.Duration) (string, error) {
 	now := time.Now()
 	claims := jwt.RegisteredClaims{Subject: user, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(lifetime))}
 	return jwt.NewWithClaims(jwt.SigningMethodES256, claims).SignedString(i.key)
 }
 
+// tokenClaims keep the milliseconds of the expiry, as Kafka does. Package jwt would end a token up to a second early.
+type tokenClaims struct {
+	jwt.RegisteredClaims
+	ExpirySeconds json.Number `json:"exp"`
+}
+
+// GetExpirationTime implements [jwt.Claims].
+func (c *tokenClaims) GetExpirationTime() (*jwt.NumericDate, error) {
+	seconds, err := c.ExpirySeconds.Float64()
+	if err != nil {
+		return nil, fmt.Errorf("%w: exp", jwt.ErrTokenRequiredClaimMissing)
+	}
+	whole, fraction := math.Modf(seconds)
+	return &jwt.NumericDate{Time: time.Unix(int64(whole), int64(fraction*1e9)).Round(time.Millisecond)}, nil
+}
+
 // check returns the client of a token. Like Kafka by default it accepts tokens without a
 // signature (OAuthBearerUnsecuredValidatorCallbackHandler), but no others that it has not signed.
 func (i *TokenIssuer) check(token string) (*Client, error) {
-	claims := jwt.RegisteredClaims{}
+	claims := tokenClaims{}
 	_, err := jwt.ParseWithClaims(token, &claims, func(t *jwt.Token) (any, error) {
 		if t.Method == jwt.SigningMethodNone {
 			return jwt.UnsafeAllowNoneSignatureType, nil
@@ -43,7 +61,8 @@ func (i *TokenIssuer) check(token string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{Principal: "User:" + claims.Subject, Expires: claims.ExpiresAt.Time}, nil
+	expiry, _ := claims.GetExpirationTime() // The parser has checked it.
+	return &Client{Principal: "User:" + claims.Subject, Expires: expiry.Time}, nil
 }
 
 // bearerMessage is the client's first message: an authorization id, which may be missing, and
