@@ -27,7 +27,11 @@ const (
 	MaxIterations = 16384
 )
 
-var errUnknownUser = errors.New("security: unknown user")
+var (
+	errUnknownUser   = errors.New("security: unknown user")
+	errRepeatedNonce = errors.New("the client repeats its SCRAM nonce, as old versions of librdkafka do, and Kafka 4 refuses that " +
+		"even with the right password: update librdkafka, or use the mechanism PLAIN")
+)
 
 // scramHashes are the hash functions of the mechanisms.
 var scramHashes = map[int8]func() hash.Hash{ScramSHA256: sha256.New, ScramSHA512: sha512.New}
@@ -64,6 +68,7 @@ type ScramUsers func(mechanism int8, name string, byToken bool) (c election.SCRA
 type scramExchange struct {
 	*scram.ServerConversation
 	user    string // as the first message names it
+	nonce   string // of the server's first message
 	byToken bool
 	client  Client // who the credential belongs to
 }
@@ -91,7 +96,11 @@ func NewScram(mechanism int8, users ScramUsers) Mechanism {
 func (s *scramExchange) Next(token []byte) ([]byte, *Client, error) {
 	s.byToken = strings.Contains(string(token)+",", ",tokenauth=true,")
 	s.user = scramUser(string(token))
+	if got := scramNonce(string(token)); s.nonce != "" && got != s.nonce && strings.HasSuffix(got, s.nonce) {
+		return nil, nil, errRepeatedNonce
+	}
 	answer, err := s.Step(string(token))
+	s.nonce = scramNonce(answer)
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -101,6 +110,13 @@ func (s *scramExchange) Next(token []byte) ([]byte, *Client, error) {
 		return []byte(answer), nil, nil
 	}
 	return []byte(answer), &s.client, nil
+}
+
+// scramNonce returns the nonce of a message, or "".
+func scramNonce(message string) string {
+	_, rest, _ := strings.Cut(","+message, ",r=")
+	nonce, _, _ := strings.Cut(rest, ",")
+	return nonce
 }
 
 // scramUser returns the user of a client's first message (RFC 5802, section 5.1). Package scram

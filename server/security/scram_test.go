@@ -1,6 +1,7 @@
 package security_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/sasl/scram"
@@ -27,6 +28,25 @@ func TestScramNames(t *testing.T) {
 		}
 		if err != nil || client.Principal != "User:"+auth.User {
 			t.Errorf("%+v: got %v, %v", auth, client, err)
+		}
+	}
+}
+
+func TestScramExplainsTheRepeatedNonceOfOldClients(t *testing.T) {
+	t.Parallel()
+	credential := must(security.NewCredential(security.ScramSHA256, "secret"))
+	for repeated, want := range map[string]bool{"own": true, "": false} {
+		server := security.NewScram(security.ScramSHA256, func(int8, string, bool) (election.SCRAMCredential, security.Client, bool) {
+			return credential, security.User("ann"), true
+		})
+		first, _, err := server.Next([]byte("n,,n=ann,r=own"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		nonce, _, _ := strings.Cut(strings.TrimPrefix(string(first), "r="), ",")
+		_, _, err = server.Next([]byte("c=biws,r=" + repeated + nonce + ",p=AAAA"))
+		if err == nil || strings.Contains(err.Error(), "librdkafka") != want {
+			t.Errorf("with %q before the nonce: %v", repeated, err)
 		}
 	}
 }
