@@ -37,18 +37,25 @@ func (m *Manager) syncWithin(flushMs int64) {
 // shortestCheckpointInterval keeps checkpoints from using a whole core.
 const shortestCheckpointInterval = 10 * time.Millisecond
 
-// flush syncs the file and writes checkpoints when they are due, until the manager stops.
-func (m *Manager) flush() {
+// flushWhenDue syncs the file and writes checkpoints when they are due, until the manager stops.
+func (m *Manager) flushWhenDue() {
 	interval := max(m.Timing.CheckpointInterval, shortestCheckpointInterval)
 	checkpointDue := notify.NewTimer(interval)
 	defer checkpointDue.Stop()
+	failing := false
+	reportFirst := func(what string, err error) { // On a full disk, repetitions would bury the advice.
+		if !failing {
+			m.report(what, err)
+		}
+		failing = err != nil
+	}
 	for {
 		select {
 		case <-m.syncDue.C:
-			m.report("cannot sync", m.DB.Sync())
+			reportFirst("cannot sync", m.DB.Sync())
 		case <-checkpointDue.C:
 			checkpointDue.Reset(interval)
-			m.report("cannot write high watermarks", m.DB.Checkpoint())
+			reportFirst("cannot write high watermarks", m.DB.Checkpoint())
 		case <-m.ctx.Done():
 			return
 		}

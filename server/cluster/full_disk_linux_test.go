@@ -133,6 +133,7 @@ func TestControllerOnAFullTemporaryDisk(t *testing.T) {
 		})
 	})
 	t.Run("it resumes by itself", func(t *testing.T) { synctest.Test(t, controllerResumes) })
+	t.Run("a data directory says how to continue", func(t *testing.T) { synctest.Test(t, restartAfterAFullDataDirectory) })
 	t.Run("it does not start without that", func(t *testing.T) {
 		c, err := minikafka.New()
 		if err != nil {
@@ -170,6 +171,31 @@ func controllerResumes(t *testing.T) {
 	}
 	if out := logged.String(); strings.Count(out, "level=ERROR") != 1 || !strings.Contains(out, "the controller cannot write") {
 		t.Errorf("want one error that names the cause:\n%s", out)
+	}
+}
+
+func restartAfterAFullDataDirectory(t *testing.T) {
+	var logged strings.Builder
+	dir := minikafka.DataDir(t.TempDir())
+	c, err := minikafka.New(dir, minikafka.Topic("orders", 1), minikafka.Logger(slog.New(slog.NewTextHandler(&logged, nil))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.Produce("orders", 0, minikafka.Record{}); err != nil {
+		t.Fatal(err)
+	}
+	makeRoom := refuseWrites(t)
+	time.Sleep(time.Minute) // Each checkpoint of the high watermark fails.
+	makeRoom()
+	if err := c.Close(); err != nil {
+		t.Error(err)
+	}
+	const adviceAndCause = 2
+	if out := logged.String(); strings.Count(out, "level=ERROR") != adviceAndCause || !strings.Contains(out, "restart the cluster") {
+		t.Errorf("want the advice and its cause, each once:\n%s", out)
+	}
+	if offset := minikafka.Start(t, dir).Produce("orders", 0, minikafka.Record{}); offset != 1 {
+		t.Errorf("the next record has the offset %d, want 1", offset)
 	}
 }
 
