@@ -50,3 +50,39 @@ func TestCreateTopicOutlivesTheBrokerThatForwardsIt(t *testing.T) {
 		}
 	})
 }
+
+// The controller has carried out the command, so the second broker that sends it is refused.
+func TestCommandWhoseResponseIsLostWithItsBroker(t *testing.T) {
+	t.Parallel()
+	create := func(name string) func(*minikafka.Cluster) {
+		return func(c *minikafka.Cluster) { c.CreateTopic(name, 1, minikafka.Replicas(0, 1)) }
+	}
+	for name, row := range map[string]struct {
+		call  func(*minikafka.Cluster)
+		fails bool
+	}{
+		"create a new topic":       {call: create("bills")},
+		"create an existing topic": {call: create("orders"), fails: true},
+		"delete an existing topic": {call: func(c *minikafka.Cluster) { c.DeleteTopic("orders") }},
+		"delete an unknown topic":  {call: func(c *minikafka.Cluster) { c.DeleteTopic("bills") }, fails: true},
+		"elect":                    {call: func(c *minikafka.Cluster) { c.Elect("orders", 0, false) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 1, 2)))
+				c.Broker(1).Crash() // so that the preferred replica does not lead
+				c.Broker(1).Restart()
+				c.WaitHealthy()
+				c.Delay(c.Controller(), c.Broker(0), 100*time.Millisecond, 0)
+				ended := make(chan error, 1)
+				go func() { ended <- c.Try(row.call) }()
+				synctest.Wait()
+				c.Broker(0).Crash()
+				if err := <-ended; (err != nil) != row.fails {
+					t.Errorf("the call returns %v", err)
+				}
+			})
+		})
+	}
+}

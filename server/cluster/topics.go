@@ -30,15 +30,19 @@ func (c *Cluster) CreateTopic(t Topic) error {
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	answer, err := c.do(ctx, &election.DeleteTopics{Topics: []election.TopicRef{{Name: name}}})
+	existed := c.nodes.hasTopic(name)
+	answer, repeated, err := c.send(ctx, &election.DeleteTopics{Topics: []election.TopicRef{{Name: name}}})
 	if err != nil {
 		return fmt.Errorf("minikafka: delete topic %s: %w", name, err)
 	}
 	r := answer.([]election.TopicResult)[0]
-	if errors.Is(r.Err, election.ErrUnknownTopicOrPartition) {
+	isUnknown := errors.Is(r.Err, election.ErrUnknownTopicOrPartition)
+	switch {
+	case isUnknown && existed && repeated:
+		r.Index = c.nodes.knownImage().Index
+	case isUnknown:
 		return fmt.Errorf("%w: %s", ErrUnknownTopic, name)
-	}
-	if r.Err != nil {
+	case r.Err != nil:
 		return fmt.Errorf("minikafka: delete topic %s: %w", name, r.Err)
 	}
 	return c.stage.Await(ctx, "topic "+name+" to be gone", func() bool { return c.nodes.seen(r.Index) })
@@ -53,14 +57,15 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (*Node, err
 	ctx, cancel := c.deadline()
 	defer cancel()
 	ref := election.PartitionRef{Topic: topic, Partition: partition}
-	answer, err := c.do(ctx, &election.ElectLeaders{Unclean: unclean, Partitions: []election.PartitionRef{ref}})
+	answer, repeated, err := c.send(ctx, &election.ElectLeaders{Unclean: unclean, Partitions: []election.PartitionRef{ref}})
 	if err == nil {
 		err = answer.([]election.ElectResult)[0].Err
 	}
 	if errors.Is(err, election.ErrUnknownTopicOrPartition) {
 		return nil, c.unknownPartition(topic, partition)
 	}
-	if err != nil {
+	alreadyElected := repeated && errors.Is(err, election.ErrElectionNotNeeded)
+	if err != nil && !alreadyElected {
 		return nil, fmt.Errorf("minikafka: elect a leader of %s/%d: %w", topic, partition, err)
 	}
 	var elected *Node
@@ -77,21 +82,34 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (*Node, err
 	return elected, err
 }
 
-// do sends a command to the controller through a broker. If that broker ends meanwhile, another one sends it again.
+// do is [Cluster.send] for a command that the controller accepts twice.
 func (c *Cluster) do(ctx context.Context, cmd election.Command) (any, error) {
+	answer, _, err := c.send(ctx, cmd)
+	return answer, err
+}
+
+// send sends a command to the controller through a broker. If that broker ends meanwhile, another one sends it again.
+// repeated reports that: the controller may then refuse the command because it has carried it out already.
+func (c *Cluster) send(ctx context.Context, cmd election.Command) (answer any, repeated bool, err error) {
 	var ended []*liveBroker
 	for !c.isClosed() {
 		via := c.nodes.forwarder(ended)
 		if via == nil {
-			return nil, fmt.Errorf("%w: no broker is running", ErrNotRunning)
+			return nil, false, fmt.Errorf("%w: no broker is running", ErrNotRunning)
 		}
-		answer, err := via.Controller.Do(ctx, cmd)
+		answer, err = via.Controller.Do(ctx, cmd)
 		if !errors.Is(err, fabric.ErrLeft) {
-			return answer, err
+			return answer, len(ended) > 0, err
 		}
 		ended = append(ended, via)
 	}
-	return nil, ErrClosed
+	return nil, false, ErrClosed
+}
+
+// hasTopic reports whether the newest metadata has a topic.
+func (ns *nodeSet) hasTopic(name string) bool {
+	_, p := ns.find(name, 0)
+	return p != nil
 }
 
 // forwarder returns a running broker, or nil. It prefers one that reaches the active controller, and then one that
@@ -116,16 +134,19 @@ func (c *Cluster) createTopics(ctx context.Context, topics []Topic, keep bool) e
 	if len(topics) == 0 {
 		return nil
 	}
-	answer, err := c.do(ctx, &election.CreateTopics{Topics: lists.Map(topics, c.newTopic), KeepExisting: keep})
+	existed := slices.ContainsFunc(topics, func(t Topic) bool { return c.nodes.hasTopic(t.Name) })
+	answer, repeated, err := c.send(ctx, &election.CreateTopics{Topics: lists.Map(topics, c.newTopic), KeepExisting: keep})
 	if err != nil {
 		return fmt.Errorf("minikafka: create topics: %w", err)
 	}
 	var index uint64
 	for i, r := range answer.([]election.CreateTopicResult) {
-		if errors.Is(r.Err, election.ErrPolicyViolation) { // Kafka's message lacks the number.
+		switch {
+		case errors.Is(r.Err, election.ErrTopicExists) && !existed && repeated:
+			r.Index = c.nodes.knownImage().Index
+		case errors.Is(r.Err, election.ErrPolicyViolation): // Kafka's message lacks the number.
 			return fmt.Errorf("minikafka: create topic %s: %w Create at most %d partitions at a time", r.Name, r.Err, limits.NewPartitions)
-		}
-		if r.Err != nil {
+		case r.Err != nil:
 			return fmt.Errorf("minikafka: create topic %s: %w%s", r.Name, r.Err, typo.OfTopic(topics[i].Configs))
 		}
 		index = max(index, r.Index)
