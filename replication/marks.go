@@ -35,7 +35,7 @@ func (s *watermarkSender) add(broker int32, r *Replica) {
 		s.manager.spawn(func() { s.send(broker, q) })
 	}
 	s.queues[broker].replicas[r] = true
-	wake(s.queues[broker].added)
+	ring(s.queues[broker].added)
 }
 
 // send sends to one broker until the manager stops.

@@ -15,6 +15,8 @@ import (
 // restAfter is how long raft runs at least without work. The next check of the ISRs then stops it.
 const restAfter = time.Second
 
+// errAgain says that an append has taken the wrong one of its two ways: [Replica.apply] is for a leader whose raft
+// runs, and [Replica.wakeWith] for any other. Nothing was queued, and the append must take the other way.
 var errAgain = errors.New("replication: raft has started or stopped")
 
 func (r *Replica) runsRaft() bool {
@@ -23,8 +25,8 @@ func (r *Replica) runsRaft() bool {
 	return r.activity == running
 }
 
-// needRaftLocked reports whether raft runs, and keeps it running for a while.
-func (r *Replica) needRaftLocked() bool {
+// keepAwakeLocked postpones the next rest, and reports whether raft runs. It does not start raft.
+func (r *Replica) keepAwakeLocked() bool {
 	if r.in == nil {
 		return false
 	}
@@ -32,11 +34,11 @@ func (r *Replica) needRaftLocked() bool {
 	return r.activity == running
 }
 
-// keepAwake is needRaftLocked for the given instance.
+// keepAwake is keepAwakeLocked for the given instance.
 func (r *Replica) keepAwake(in *instance) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.in == in && r.needRaftLocked()
+	return r.in == in && r.keepAwakeLocked()
 }
 
 // wake returns the instance of the current role with raft running. It returns nil if the replica
@@ -47,7 +49,7 @@ func (r *Replica) wake(ctx context.Context) *instance {
 	}
 	defer r.transition.unlock()
 	r.mu.Lock()
-	in, awake, err := r.in, r.needRaftLocked(), r.usableLocked(-1, false)
+	in, awake, err := r.in, r.keepAwakeLocked(), r.usableLocked(-1, false)
 	r.mu.Unlock()
 	if err != nil || in == nil || in.ctx.Err() != nil || !awake && !r.start(in, nil) {
 		return nil
@@ -69,7 +71,7 @@ func (r *Replica) wakeWith(b log.Batch, p *Pending) error {
 // start starts the instance, or takes the replica offline. The caller holds transition.
 func (r *Replica) start(in *instance, wakingBatch []byte) bool {
 	r.mu.Lock()
-	r.activity = resting // raft may write before it has its role, so the replica is no longer dormant or settled.
+	r.activity = resting // raft may write before it counts as running, so the replica is no longer dormant or settled.
 	r.mu.Unlock()
 	if err := in.start(r.replicas, wakingBatch); err != nil {
 		r.failed(err)

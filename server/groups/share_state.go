@@ -97,7 +97,7 @@ func (s *Shard) SharesInitialized(group string, done, failed []SharePartition) (
 }
 
 // SharePartitions are the partitions that the share coordinator keeps for a group as of
-// an epoch; GROUP_ID_NOT_FOUND.
+// an offset of the shard's log; GROUP_ID_NOT_FOUND.
 func (s *Shard) SharePartitions(group string, asOf int64) ([]SharePartition, error) {
 	g, err := s.modern(group, share, asOf)
 	if err != nil {
