@@ -62,12 +62,18 @@ func TestOutboxIsLedToAPassThatMeansSomething(t *testing.T) {
 	t.Parallel()
 	mustSayBefore(t, testShop(t, outbox{}.habit, only("close-at-once/try-1")), "an outbox", "a flush")
 	mustSayBefore(t, testShop(t, outbox{}.habit, only("single/write-refused@3")), "an outbox", "--skip")
+	// The relay had no time to repeat the refused record. That finding comes first, and takes the steps of the other one.
+	r := testShop(t, outbox{}.habit, only("close-at-once/try-1", "close-in-accident/write-refused"))
+	mustSay(t, r, "refuses record 2", "fix     If your code keeps records in an outbox")
+	mustOmit(t, r, "--skip")
 
 	runs := only("close-at-once/try-1", "close-pending", "single/write-refused@3", "single/crash-before-replication")
 	awaited := outbox{isAwaited: true}.habit
 	mustPass(t, testShop(t, awaited, runs))
 	mustFind(t, testShop(t, both(awaited, trustsLeader), runs), "lost")
-	mustFind(t, testShop(t, outbox{isAwaited: true, ignoresErrors: true}.habit, runs), "lost")
+	r = testShop(t, outbox{isAwaited: true, ignoresErrors: true}.habit, runs)
+	mustFind(t, r, "lost")
+	mustSayBefore(t, r, "remove each only after its send has succeeded", "--skip")
 }
 
 // writesTwoEvents gives the second event a value that may have the id too.

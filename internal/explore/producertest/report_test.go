@@ -197,7 +197,7 @@ func TestAdviceCanApply(t *testing.T) {
 		"a close in an outage":        {lacksFlush, only("close-in-accident/no-leader"), "a flush", []string{"retries", "safe config", "as successful"}},
 		"a close at a refusal":        {endsWithoutFlush, only("close-in-accident/write-refused"), "a flush", []string{"--skip", "up to your code"}},
 		"a loss after a refusal":      {stopsInSilence, only("single/write-refused@1"), "replace it", []string{"a flush"}},
-		"a drop before later sends":   {dropsWithoutBrokers, only("long-outage"), "drops a record", []string{"a flush", "as successful"}},
+		"a drop before later sends":   {dropsWithoutBrokers, only("long-outage"), "keep it for a later attempt", []string{"a flush", "as successful"}},
 		"an error before the close":   {givesUpEarly, only("single/no-leader"), "Retry for 30 s", []string{"closing the producer"}},
 		"an error in the close":       {both(givesUpEarly, holds(100)), only("single/no-leader"), "closing the producer", nil},
 		"copies without a fault":      {sendsTwice, only("first"), "repeated a send", []string{"pass an id", "Idempotent", "retries"}},
