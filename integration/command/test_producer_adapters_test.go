@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 )
 
@@ -32,10 +33,34 @@ func TestAdapterIsNotTakenForTheProducer(t *testing.T) {
 		"an unfinished line":      {each(`printf "%05000d" 0; echo "$line"`), 1, `only in the adapter's log: "order-\d+ delivered"`},
 		"results in colour":       {each(`printf "\033[1;31m%s\033[0m\n" "$line"`), 0, "PASS"},
 		"a log in colour":         {refused + `'printf "\033[31mno shop\033[0m\n" >&2; exit 1'`, 1, `exited with 1: no shop\n +\| no shop\n`},
-		"a signal":                {refused + `'producer safe; kill -TERM $$'`, 3, `Crashed: the adapter exited with 143 \(terminated\)`},
+		"a signal":                {refused + `'producer safe; kill -KILL $$'`, 3, `Crashed: the adapter exited with 137 \(killed\)`},
+		"SIGTERM after an error":  {each(`echo "$line"; case $line in *failed*) kill -TERM $$;; esac`), 0, `exited with 143.*PASS`},
 		"that of report-card":     {refused + `'echo "panic: runtime error: index out of range" >&2; exit 2'`, 1, "could not tell.*written for report-card"},
 		"that of test-producer":   {`report-card --only leader-crash -- sh -c 'echo started; exit 1'`, 1, "run minikafka test-producer instead"},
 	})
+}
+
+// A few lines of shell stand in for kcat. Like kcat, they report a failed send with their exit code.
+func TestScriptOfTheManual(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../docs/PRODUCER.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := regexp.MustCompile("(?s)```bash\n(#!/bin/bash\n.*?)```").FindSubmatch(page)
+	if script == nil {
+		t.Fatal("the manual has no script for kcat")
+	}
+	const kcat = "#!/bin/sh\nfor mistake; do :; done\n! producer \"$mistake\" | grep failed >&2\n"
+	s := newShell(t)
+	for name, text := range map[string]string{"kcat.sh": string(script[1]), "kcat": kcat} {
+		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const test = "minikafka test-producer --only single/write-refused@3,single/crash-before-replication -- bash kcat.sh "
+	s.expect(test+"safe", 0, "exited with 1: .*PASS")
+	s.expect(test+"acks", 3, "Lost: .*before its followers")
 }
 
 func TestTestProducerWithFewFiles(t *testing.T) {

@@ -135,7 +135,8 @@ func (p *TestProcess) explain(e exit) error {
 			judge.Undecided("the process of a run exited with %d before its test called TestProducer%s", e.code, report.Quote(e.log)),
 			"With Processes, each run repeats TestMain and the test up to that call.",
 			"If your code connects there, move that into the function that you pass to TestProducer, because some runs begin without brokers.",
-			"If they use a fixed port or file, give each process its own. If the test's name varies, give it a fixed one.")
+			"If TestMain or the test uses a fixed port or file, give each process its own.",
+			"If the test's name varies, give it a fixed one.")
 	}
 	const codeOfPanic = 2
 	isFromRuntime := e.code == codeOfPanic && strings.Contains(e.log, "\ngoroutine ")

@@ -348,7 +348,7 @@ func TestCodeThatCannotBeTestedHasNoVerdict(t *testing.T) {
 		"all sends fail without faults":             func(s *shop) { s.failsWhile(func() bool { return true }) },
 		"sent nothing to orders, but used payments": with(kgo.DefaultProduceTopic("payments"), kgo.AllowAutoTopicCreation()),
 		"no record of orders contains its id":       rewrite(func(r *workload.Record) { r.ID = strings.ToUpper(r.ID) }),
-		"of another run":                            rewrite(func(r *workload.Record) { r.ID = "order-01" + r.ID[len("order-01"):] }),
+		"If the code has an outbox or a spool":      rewrite(func(r *workload.Record) { r.ID = "order-01" + r.ID[len("order-01"):] }),
 	} {
 		t.Run(says, func(t *testing.T) {
 			t.Parallel()

@@ -174,7 +174,8 @@ func TestDeletedOffset(t *testing.T) {
 				s.want("")
 				readFrom(s, 1)
 				readFrom(s, 0)
-				s.want("", "clientID=shop topic=orders partition=0 offset=1 logStart=2")
+				s.want("", `before the transaction's marker, so also reset the stopped group to the end" broker=0 `+
+					"clientID=shop topic=orders partition=0 offset=1 logStart=2")
 			})
 		})
 	}
