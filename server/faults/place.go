@@ -115,6 +115,9 @@ type found struct {
 // find returns what the fault does to a request, nil if it does not match. With
 // effects other than errors only that matters.
 func (f *installed) find(q kmsg.Request, topics Topics) *found {
+	if !f.fails() && (entity{partition: -1}).selectedBy(f) == match { // It selects all, so the slow walk is not needed.
+		return &found{}
+	}
 	has, first := hasTopLevel(q), f.fails() && entriesFirst(q.Key(), f.code)
 	w := walk{fault: f, topics: topics, topLevel: has && !first}
 	errs := q.ResponseKind()
