@@ -94,9 +94,12 @@ func TestNoChannelEntersOrLeavesABubbleInAPool(t *testing.T) {
 
 func TestWatchdog(t *testing.T) {
 	t.Parallel()
-	in := func(state, function string) goroutine {
-		return parse(fmt.Sprintf("goroutine 7 [%s, 2 minutes, synctest bubble 3]:\n%s(0x1)\n\t/src/file.go:12 +0x1f\n", state, function))
+	in := func(state string, functions ...string) goroutine {
+		const rest = "(0x1)\n\t/src/file.go:12 +0x1f\n"
+		return parse(fmt.Sprintf("goroutine 7 [%s, 2 minutes, synctest bubble 3]:\n%s", state, strings.Join(functions, rest)+rest))
 	}
+	const lock, connection = "sync.(*Mutex).Lock", "github.com/IBM/sarama.(*Broker).Close"
+	closer := in("sync.Mutex.Lock", lock, connection)
 	reader := in("IO wait", "shop.read")
 	const grace, never = 20, 100
 	for name, c := range map[string]struct {
@@ -108,8 +111,11 @@ func TestWatchdog(t *testing.T) {
 		"socket":          {all: []goroutine{in("sleep (durable)", "shop.retry"), reader}, looks: patience, want: "shop.read (file.go:12)"},
 		"cgo":             {all: []goroutine{in("syscall", "kafka._Cfunc_poll")}, looks: patience, want: "replace VirtualTime with Parallel"},
 		"franz-go":        {all: []goroutine{in("sync.RWMutex.Lock", "github.com/twmb/franz-go/pkg/kgo.join")}, looks: patience, want: "-tags synctests"},
-		"sarama group":    {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close")}, looks: 1, want: "because sarama holds that mutex"},
-		"sarama's socket": {all: []goroutine{in("sync.Mutex.Lock", "github.com/IBM/sarama.(*Broker).Close"), reader}, advances: true, looks: never},
+		"sarama group":    {all: []goroutine{closer}, looks: 1, want: "because sarama holds that mutex"},
+		"sarama's socket": {all: []goroutine{closer, reader}, looks: patience, want: "waits for a mutex"},
+		"busy sarama":     {all: []goroutine{closer, in("runnable", "shop.send")}, looks: never},
+		"sarama's moment": {all: []goroutine{closer}, advances: true, looks: never},
+		"sarama's pool":   {all: []goroutine{in("sync.Mutex.Lock", lock, "sync.(*Pool).Get", connection)}, looks: patience, want: "waits for a mutex"},
 		"sarama":          {all: []goroutine{in("chan receive", metricsTicker)}, looks: 1, want: "UseNilMetrics"},
 		"short waits":     {all: []goroutine{reader}, advances: true, looks: never},
 		"slow processor":  {all: []goroutine{reader, in("runnable", "shop.send")}, looks: never},

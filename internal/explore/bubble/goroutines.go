@@ -3,6 +3,7 @@ package bubble
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -71,11 +72,14 @@ func (g goroutine) stopsClock() bool {
 	return !g.isDurable() && hasAnyPrefix(g.state, "chan ", "select", "sync.", "IO wait")
 }
 
-// mayBeWokenFromOutside reports whether g stops the clock, but perhaps only for a while. The mutex of a connection of sarama is
-// held inside the bubble.
+// locksConnection matches a stack in which a connection of sarama locks its own mutex. One that Go's library locks for
+// the connection may be shared with the whole process.
+var locksConnection = regexp.MustCompile(`(?m)^sync\.\(\*Mutex\)\.Lock\(.*\n.*\n\S+/sarama\.\(\*Broker\)\.`)
+
+// mayBeWokenFromOutside reports whether g stops the clock, but perhaps only for a while. Only goroutines of the bubble hold
+// the mutex of a connection of sarama.
 func (g goroutine) mayBeWokenFromOutside() bool {
-	waitsForConnection := g.waitsForMutex() && g.waitsIn("sarama.(*Broker).")
-	return g.stopsClock() && !waitsForConnection
+	return g.stopsClock() && !locksConnection.MatchString(g.stack)
 }
 
 // works reports whether g needs only the machine to continue.

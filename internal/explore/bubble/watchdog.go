@@ -22,6 +22,12 @@ const metricsTicker = "go-metrics.(*meterArbiter).tick"
 
 const withoutVirtualTime = "If you cannot, replace VirtualTime with Parallel: 32."
 
+// The error of a stall wraps what its goroutine waits for.
+var (
+	ErrOutside = errors.New("something outside its run")
+	errMutex   = errors.New("a mutex")
+)
+
 // ErrOverBudget is the error of a bubble that neither ends nor stalls.
 var ErrOverBudget = advice.Add(errors.New("a run is still busy after the Budget"),
 	"Look for a loop that never sleeps, and for a cleanup that never returns.",
@@ -51,18 +57,15 @@ func (w *watchdog) look(beats int64, all []goroutine, overBudget bool) error {
 		return explainStall(all[i])
 	}
 	i := slices.IndexFunc(all, goroutine.stopsClock)
-	isStopped := i >= 0 && !slices.ContainsFunc(all, goroutine.works)
-	if isStopped && !slices.ContainsFunc(all, goroutine.mayBeWokenFromOutside) {
-		return explainStall(all[i])
-	}
-	if advanced || !isStopped {
+	if advanced || i < 0 || slices.ContainsFunc(all, goroutine.works) {
 		w.stalled = 0
 	} else {
 		w.stalled++
 		w.culprit = all[i]
 	}
+	isHopeless := w.stalled > 0 && !slices.ContainsFunc(all, goroutine.mayBeWokenFromOutside)
 	switch {
-	case w.stalled >= patience:
+	case w.stalled >= patience, isHopeless:
 		return explainStall(w.culprit)
 	case overBudget && (w.looks-w.lastAdvance >= w.grace || w.looks >= advancingFactor*w.grace):
 		return w.cutOff(ErrOverBudget)
@@ -79,11 +82,11 @@ func (w *watchdog) cutOff(reason error) error {
 }
 
 func explainStall(g goroutine) error {
-	what := "something outside its run"
+	what := ErrOutside
 	if g.waitsForMutex() {
-		what = "a mutex"
+		what = errMutex
 	}
-	err := fmt.Errorf("the virtual clock cannot advance, because %s waits for %s", g.place(), what)
+	err := fmt.Errorf("the virtual clock cannot advance, because %s waits for %w", g.place(), what)
 	switch {
 	case g.has(metricsTicker):
 		return advice.Add(err, "For sarama, set metrics.UseNilMetrics = true (github.com/rcrowley/go-metrics).")
