@@ -9,14 +9,21 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
-// timeToCompute is the real time that must be left for a run in virtual time.
-const timeToCompute = 2 * time.Second
-
 // Abandoned is the error of a [Host] that has given up a run in virtual time. Its Cause is [context.DeadlineExceeded] at the
 // Deadline of the test, and otherwise says why the clock has stalled.
 type Abandoned struct{ Cause error }
 
 func (a Abandoned) Error() string { return a.Cause.Error() }
+
+// timeToCompute returns the real time that must be left for a run in virtual time. Only runs with many records need much,
+// and the earlier ones show how much that is on this machine.
+func (x *tester) timeToCompute(j *job) time.Duration {
+	const least = 2 * time.Second
+	if j.Volume == nil {
+		return least
+	}
+	return least + x.slowestRun
+}
 
 // abandon notes why a run is no evidence, and returns an error if that ends the test. The run keeps a finding that it had made by then.
 func (x *tester) abandon(j *job, cause error) error {
