@@ -53,16 +53,8 @@ func (s *shop) Close() error {
 }
 
 // testKind tests one kind of code.
-func testKind(choose func(*shop, *minikafka.Producer), x minikafka.ExploreOptions) func(*testing.T) {
-	return func(t *testing.T) {
-		minikafka.TestProducer(t, "orders", func(c *minikafka.Cluster) (minikafka.Producer, error) {
-			client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0))
-			s := &shop{client}
-			p := minikafka.Producer{Close: s.Close}
-			choose(s, &p)
-			return p, err
-		}, minikafka.Exploring(x))
-	}
+func testKind(choose func(*shop, *minikafka.Producer), x options) func(*testing.T) {
+	return inVirtualTime(onFranzGo(choose, kgo.ProducerLinger(0)), x)
 }
 
 func waiting(shop *shop, p *minikafka.Producer) {

@@ -13,7 +13,7 @@ import (
 	"github.com/minikafka/minikafka"
 )
 
-var whole = flag.Bool("whole", false, "give the correct producers all workloads")
+var whole = flag.Bool("whole", false, "give the correct producers all workloads, in real time")
 
 type options = minikafka.ExploreOptions
 
@@ -29,27 +29,36 @@ var subjects = map[string]func(*testing.T){
 		testShop(t)
 		testShop(t)
 	},
-	"no send":      testKind(func(*shop, *minikafka.Producer) {}, options{}),
-	"virtual time": testKind(waiting, options{VirtualTime: true, Processes: true}),
-	"outage":       testKind(waiting, options{Outage: time.Second}),
+	"no send":   testKind(func(*shop, *minikafka.Producer) {}, options{}),
+	"processes": testKind(waiting, options{Processes: true}),
+	"outage":    testKind(waiting, options{Outage: time.Second}),
 }
 
 const subjectEnv = "MINIKAFKA_TEST_SUBJECT"
 
 func TestShop(t *testing.T) {
-	subject := subjects[os.Getenv(subjectEnv)]
-	if subject == nil {
+	name := os.Getenv(subjectEnv)
+	switch {
+	case subjects[name] != nil:
+		subjects[name](t)
+	case virtualSubjects[name] != nil:
+		virtualSubjects[name](t)
+	default:
 		t.Skip("other tests run this one in a process of its own")
 	}
-	subject(t)
+}
+
+// command returns the process of a subject.
+func command(t testing.TB, subject string, flags ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"-test.run=TestShop", "-test.timeout=5m"}, flags...)...)
+	cmd.Env = append(os.Environ(), subjectEnv+"="+subject)
+	return cmd
 }
 
 // expect runs a subject, checks its verdict and its output, and returns that.
 func expect(t *testing.T, subject string, flags []string, passes bool, patterns ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"-test.run=TestShop", "-test.timeout=5m"}, flags...)...)
-	cmd.Env = append(os.Environ(), subjectEnv+"="+subject)
-	out, err := cmd.CombinedOutput()
+	out, err := command(t, subject, flags...).CombinedOutput()
 	for _, pattern := range patterns {
 		if passes != (err == nil) || !regexp.MustCompile(pattern).Match(out) {
 			t.Fatalf("got the error %v, want passes=%v and %q in:\n%s", err, passes, pattern, out)
@@ -64,9 +73,9 @@ func TestEachKindOfCodePasses(t *testing.T) {
 	defer running.Wait()
 	for _, subject := range []string{"guide", "waiting", "asynchronous", "batching", "fire-and-forget"} {
 		test := func(t *testing.T) {
-			flags := []string{"-test.v"}
+			flags := []string{"-test.v", "-real-time"}
 			if !*whole {
-				flags = append(flags, "-test.run=TestShop/^(several|close-at-once|close-after-burst)$")
+				flags = []string{"-test.v", "-test.run=TestShop/^(several|close-at-once|close-after-burst)$"}
 			}
 			expect(t, subject, flags, true, `several +\d +10 +ok`, "PASS, after")
 		}
@@ -80,7 +89,7 @@ func TestEachKindOfCodePasses(t *testing.T) {
 
 func TestReplayMakesOneRun(t *testing.T) {
 	t.Parallel()
-	out := expect(t, "ignored errors", []string{"-test.run=TestShop/large-calls/write-refused"}, false, `guide_test.go:\d+: Lost: `, "after 4 of")
+	out := expect(t, "ignored errors", []string{"-test.run=TestShop/large-calls/write-refused"}, false, `libraries_test.go:\d+: Lost: `, "after 4 of")
 	replay := regexp.MustCompile(`replay  go test -run '(.*/\^(\d+)\$)'`).FindStringSubmatch(out)
 	if replay == nil {
 		t.Fatalf("there is no replay with a number of records in:\n%s", out)
@@ -101,7 +110,7 @@ func TestOnlyVerboseListsEachFailedRun(t *testing.T) {
 
 func TestEndsBeforeTheTimeout(t *testing.T) {
 	t.Parallel()
-	out := expect(t, "waiting", []string{"-test.timeout=20s"}, false, "could not tell: .*-timeout")
+	out := expect(t, "waiting", []string{"-test.timeout=20s", "-real-time"}, false, "could not tell: .*-timeout")
 	if strings.Contains(out, "panic") {
 		t.Error(out)
 	}
@@ -110,10 +119,10 @@ func TestEndsBeforeTheTimeout(t *testing.T) {
 func TestMistakesInTheTest(t *testing.T) {
 	t.Parallel()
 	for subject, want := range map[string]string{
-		"panic":        `Crashed: panic: out of stock\n(.*\n)+ +seen +producer.panicking.func1 .*guide_test.go`,
-		"no send":      "a Producer needs Close, and Send or SendAll",
-		"virtual time": "leave out VirtualTime or Processes",
-		"outage":       "cannot honour the option Outage",
+		"panic":     `Crashed: panic: out of stock\n(.*\n)+ +seen +producer.panicking.func1 .*guide_test.go`,
+		"no send":   "a Producer needs Close, and Send or SendAll",
+		"processes": "leave out VirtualTime or Processes",
+		"outage":    "cannot honour the option Outage",
 	} {
 		expect(t, subject, nil, false, want)
 	}

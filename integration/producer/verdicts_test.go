@@ -17,7 +17,7 @@ import (
 	"github.com/minikafka/minikafka/integration/install"
 )
 
-var all = flag.Bool("all", false, "also test the shops in Python, Node and Java")
+var all = flag.Bool("all", false, "also test the shops in real time: in Go, Python, Node and Java")
 
 // shopEnv names the variable that chooses the behaviour of the shop, in each language.
 const shopEnv = "MINIKAFKA_TEST_SHOP"
@@ -53,7 +53,7 @@ func TestRecoveringShop(t *testing.T) {
 			Send:  func(m minikafka.Message) { m.Done(shop.Place(m.Key, m.ID)) },
 			Close: shop.Close,
 		}, err
-	}, minikafka.Exploring(minikafka.ExploreOptions{Timeout: timeout}))
+	}, minikafka.Exploring(minikafka.ExploreOptions{Timeout: timeout, VirtualTime: !*realTime}))
 }
 
 // timeout shortens the attempts of a shop that never recovers.
@@ -69,12 +69,16 @@ type language struct {
 	placeOfHang string
 }
 
-var golang = language{
-	name: "Go",
-	command: func(workloads ...string) []string {
-		return []string{os.Args[0], "-test.v", "-test.run=TestRecoveringShop/^(" + strings.Join(workloads, "|") + ")"}
-	},
-	placeOfHang: `producer\.\(\*recoveringShop\)\.Close \(shop_test\.go:`,
+var golang, virtualGo = inGo("Go", "-real-time"), inGo("virtual Go")
+
+func inGo(name string, flags ...string) language {
+	return language{
+		name: name,
+		command: func(workloads ...string) []string {
+			return append([]string{os.Args[0], "-test.v", "-test.run=TestRecoveringShop/^(" + strings.Join(workloads, "|") + ")"}, flags...)
+		},
+		placeOfHang: `producer\.\(\*recoveringShop\)\.Close \(shop_test\.go:`,
+	}
 }
 
 // otherLanguages builds the command, and installs the clients.
@@ -104,8 +108,9 @@ func (l language) cmd(ctx context.Context, shop string, workloads ...string) *ex
 
 func TestVerdicts(t *testing.T) {
 	t.Parallel()
-	languages := []language{golang}
+	languages := []language{virtualGo}
 	if *all {
+		languages = append(languages, golang)
 		languages = append(languages, otherLanguages(t)...)
 	}
 	for _, l := range languages {
