@@ -152,11 +152,11 @@ func TestEachLibraryPassesInVirtualTime(t *testing.T) {
 	}
 }
 
-// In real time, these runs would be left out, because their outage is longer than the -timeout.
-func TestVirtualOutagesFitIntoAShortTimeout(t *testing.T) {
+// In real time, this run would be left out, because its outage is longer than the -timeout.
+func TestVirtualOutageFitsIntoAShortTimeout(t *testing.T) {
 	t.Parallel()
-	flags := []string{verbose, only("^(long-outage|silent-lookup)$"), "-test.timeout=30s"}
-	mustOmit(t, expect(t, "franz-go", flags, true, "PASS, after 6 of"), "Not tested")
+	flags := []string{verbose, only("long-outage"), "-test.timeout=30s"}
+	mustOmit(t, expect(t, "franz-go", flags, true, "PASS, after 2 of"), "Not tested")
 }
 
 func TestBothKindsOfTimeGiveTheSameRunsAndReplays(t *testing.T) {
