@@ -11,7 +11,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -56,10 +55,7 @@ func refuse(context.Context, string, string) (net.Conn, error) { return nil, sys
 
 func leavingAGoroutine(shop *shop, p *minikafka.Producer) {
 	waiting(shop, p)
-	go func() {
-		for range time.Tick(time.Second) { //nolint:revive // It only has to stay.
-		}
-	}()
+	go func() { select {} }()
 }
 
 // holdingAMutex makes a second send wait for the mutex while the first one waits for the brokers.

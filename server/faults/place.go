@@ -112,10 +112,15 @@ type found struct {
 	mark  *installed    // if not nil, it selects the entries of the answer that fail
 }
 
+// needsNoWalk reports whether the fault selects every part of any request, and has no error to put into one. The walk is slow.
+func (f *installed) needsNoWalk() bool {
+	return !f.fails() && entity{partition: -1}.selectedBy(f) == match
+}
+
 // find returns what the fault does to a request, nil if it does not match. With
 // effects other than errors only that matters.
 func (f *installed) find(q kmsg.Request, topics Topics) *found {
-	if !f.fails() && (entity{partition: -1}).selectedBy(f) == match { // It selects all, so the slow walk is not needed.
+	if f.needsNoWalk() {
 		return &found{}
 	}
 	has, first := hasTopLevel(q), f.fails() && entriesFirst(q.Key(), f.code)
