@@ -163,8 +163,13 @@ func (e *evidence) badNews(start, end time.Time, producer *Producer) (news []*se
 func (s *setback) line(start time.Time) string {
 	first := fmt.Sprintf("%.1fs", s.first.Sub(start).Seconds())
 	last := fmt.Sprintf("%.1fs", s.at.Sub(start).Seconds())
-	when := "At " + last
-	if first != last {
+	var when string
+	switch {
+	case first == last:
+		when = "At " + last
+	case s.manyBrokers:
+		when = fmt.Sprintf("Between %s and %s", first, last)
+	default:
 		when = fmt.Sprintf("At %s and again at %s", first, last)
 	}
 	what := s.String()

@@ -200,7 +200,7 @@ func TestBadNewsIsShown(t *testing.T) {
 		{
 			"several brokers say the same",
 			"send a, setback leaderless, wait ms=2000, setback leaderless by=1, expect a b",
-			"missing b", `Seen: At 0.0s and again at 2.0s, several brokers leaderless it (client "shop").`,
+			"missing b", `Seen: Between 0.0s and 2.0s, several brokers leaderless it (client "shop").`,
 		},
 		{"the cause is not repeated", "send a, setback refused, expect a b", "missing b", "refused it!Seen"},
 		{"a crash does not hide it", "send a, setback leaderless, crash 0, expect a b", "missing b", "leaderless it"},
