@@ -54,18 +54,28 @@ func TestCreateTopicOutlivesTheBrokerThatForwardsIt(t *testing.T) {
 // The controller has carried out the command, so the second broker that sends it is refused.
 func TestCommandWhoseResponseIsLostWithItsBroker(t *testing.T) {
 	t.Parallel()
-	create := func(name string) func(*minikafka.Cluster) {
-		return func(c *minikafka.Cluster) { c.CreateTopic(name, 1, minikafka.Replicas(0, 1)) }
+	type call func(minikafka.UncheckedCluster) error
+	create := func(name string) call {
+		return func(c minikafka.UncheckedCluster) error {
+			return c.CreateTopic(cluster.Topic{Name: name, Partitions: 1, Replicas: map[int32][]int32{0: {1}}})
+		}
+	}
+	remove := func(name string) call {
+		return func(c minikafka.UncheckedCluster) error { return c.DeleteTopic(name) }
+	}
+	elect := func(c minikafka.UncheckedCluster) error {
+		_, err := c.Elect("orders", 0, false)
+		return err
 	}
 	for name, row := range map[string]struct {
-		call  func(*minikafka.Cluster)
+		call  call
 		fails bool
 	}{
 		"create a new topic":       {call: create("bills")},
 		"create an existing topic": {call: create("orders"), fails: true},
-		"delete an existing topic": {call: func(c *minikafka.Cluster) { c.DeleteTopic("orders") }},
-		"delete an unknown topic":  {call: func(c *minikafka.Cluster) { c.DeleteTopic("bills") }, fails: true},
-		"elect":                    {call: func(c *minikafka.Cluster) { c.Elect("orders", 0, false) }},
+		"delete an existing topic": {call: remove("orders")},
+		"delete an unknown topic":  {call: remove("bills"), fails: true},
+		"elect":                    {call: elect},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -76,7 +86,7 @@ func TestCommandWhoseResponseIsLostWithItsBroker(t *testing.T) {
 				c.WaitHealthy()
 				c.Delay(c.Controller(), c.Broker(0), 100*time.Millisecond, 0)
 				ended := make(chan error, 1)
-				go func() { ended <- c.Try(row.call) }()
+				go func() { ended <- row.call(c.Unchecked()) }()
 				synctest.Wait()
 				c.Broker(0).Crash()
 				if err := <-ended; (err != nil) != row.fails {
