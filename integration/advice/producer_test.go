@@ -26,6 +26,8 @@ var excuses = []excuse{
 	// On a busy machine, the long outage can outlast the 40 s after which aiokafka fails a send.
 	{replaceProducer, "unrecovered", []string{"after-refusal", "long-outage"}},
 	{restartTransactions, "undelivered", []string{"commits"}},
+	// kafka-python sometimes forgets a commit after its coordinator has crashed.
+	{limitTransactions, "hung", []string{"commits"}},
 }
 
 // TestSafeConfigsPassTheProducerTest gives the producer test each library with its printed config, and with no other setting.
