@@ -122,7 +122,7 @@ func TestSeenNamesTheOutagesOfARollingRestart(t *testing.T) {
 				}
 			})
 			var got []string
-			for _, match := range regexp.MustCompile(`At .*s, (.*) shut down`).FindAllStringSubmatch(report.String(), -1) {
+			for _, match := range regexp.MustCompile(`(?:At|Between) .*s, (.*) shut down`).FindAllStringSubmatch(report.String(), -1) {
 				got = append(got, match[1])
 			}
 			if strings.Join(got, ", ") != c.want {
