@@ -62,6 +62,7 @@ func (b batcher) test(t *testing.T, c *minikafka.Cluster) {
 	c.CreateTopic(topic, 6)
 	client := producer(t, c, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(time.Second), kgo.UnknownTopicRetries(-1))
 	for call, partitions := range b.calls {
+		time.Sleep(time.Millisecond) // A client that is still busy with the last call may send some records without lingering.
 		var records []*kgo.Record
 		for i, partition := range partitions {
 			id := fmt.Sprintf("order-%d%d", call, i)
