@@ -75,6 +75,7 @@ type resolvedAttempt struct {
 	unstable                    bool // it may have been committed, but read_committed consumers do not get it yet
 	outcome                     outcome
 	commit                      *failedCommit   // nil unless its producer has asked for a commit that is not known to be done
+	committedAt                 time.Time       // when its producer was told that the commit has succeeded, or zero
 	abortedByProducer           bool            // its producer has aborted its transaction
 	eventTime                   bool            // its client's timestamps are not in the order of its records
 	origin                      *connection     // see [connection.origin]
@@ -174,6 +175,7 @@ func (e *evidence) add(a *attempt) {
 	resolved.maybeCommitted = a.txn.maybeCommitted()
 	resolved.outcome = a.txn.outcomeFor(a.arrivedAt, a.respondedAt)
 	resolved.commit = a.txn.failedCommit()
+	resolved.committedAt = a.txn.committedAt()
 	resolved.abortedByProducer = resolved.uncommitted && a.txn.ended
 	resolved.eventTime = a.stream.disorder > 0
 	resolved.origin = a.conn.origin()

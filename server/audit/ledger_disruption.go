@@ -18,6 +18,7 @@ import (
 type client struct {
 	firstArrival   time.Time
 	lastDisruption time.Time
+	disruptions    int64 // how many it has had
 	lastSuccess    int64 // how many attempts came before its latest acknowledged one
 	// disrupted and timeoutPossible are the times whose attempts were marked last. The disruption was noticed by noticed.
 	disrupted, timeoutPossible interval
@@ -60,6 +61,7 @@ func (l *Ledger) client(id string, arrived time.Time) *client {
 // resends can arrive after the time noticed.
 func (l *Ledger) disrupt(c *client, began, noticed time.Time) {
 	c.lastDisruption = l.now
+	c.disruptions++
 	from := began.Add(-unreadFor)
 	if !c.forgottenCall.Before(from) {
 		l.missRepeatedCall(c)
@@ -143,6 +145,7 @@ func (l *Ledger) noteRequest(request []*attempt) {
 	brokerState := l.nodes[first.conn.broker]
 	for _, a := range request {
 		a.PriorDisruption = c.lastDisruption
+		a.Disruptions = c.disruptions
 		if a.errorCode == 0 && !brokerState.ongoing() {
 			delete(c.failing, a.partition)
 		}

@@ -61,6 +61,14 @@ type abort struct {
 // uncommitted reports whether records are in a transaction that is not committed.
 func (t *transaction) uncommitted() bool { return t != nil && !t.committed }
 
+// committedAt returns when the producer was told that the transaction is committed, or the zero time.
+func (t *transaction) committedAt() time.Time {
+	if t == nil || !t.committed {
+		return time.Time{}
+	}
+	return t.closed
+}
+
 // aborted reports whether records are in a transaction that cannot be committed any more.
 func (t *transaction) aborted() bool {
 	return t.uncommitted() && (t.ended || (t.abort != nil && !t.commitPossible))

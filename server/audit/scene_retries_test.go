@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -303,5 +304,24 @@ func TestOrderOfRecords(t *testing.T) {
 				"send a id=7 epoch=1 seq=1",
 			"reordered a", "",
 		},
+	})
+}
+
+// A loop that reuses a kgo.Record sends equal batches, whose timestamp stays close to the latest failure.
+func TestSeriesOfEqualRecords(t *testing.T) {
+	t.Parallel()
+	const (
+		start   = "library kgo, send x p=1 error=NOT_ENOUGH_REPLICAS, send x p=1"
+		failure = ", send y p=1 error=NOT_ENOUGH_REPLICAS, send y p=1"
+		ping    = ", send a ms=4 acks=1"
+	)
+	series := strings.Repeat(ping, 3)
+	play(t, []situation{
+		{"three records are a series", start + series, "", "4 acknowledged"},
+		{"two copies may be a resend", start + ping + ping, "duplicated a", "2 acknowledged"},
+		{"each failure explains a copy", start + ping + ping + failure + ping, "duplicated a", ""},
+		{"another partition still has no leader", "send x p=1, crash 1" + series, "", "4 acknowledged"},
+		{"a later record replaces no lost one", start + series + ", elect keep=0" + ping, "lost a a a", ""},
+		{"a record of a series fails", start + series + ping + " response=none" + ping + " conn=2", "?equal records", ""},
 	})
 }

@@ -271,3 +271,34 @@ func TestEvidenceForMarkers(t *testing.T) {
 		},
 	})
 }
+
+// A stream processor gives its results the timestamps of their inputs, which can be equal, or go back.
+func TestEventTimeInTransactions(t *testing.T) {
+	t.Parallel()
+	const (
+		first   = "send a txn=7 ms=3, commit version=5, reset, "
+		kafkajs = "library kafkajs, send a txn=7 ms=3, reset, "
+	)
+	play(t, []situation{
+		{"the next transaction is older", first + "send b txn=7 epoch=1 ms=2, commit epoch=1, sent a b", "", ""},
+		{
+			"a record of the next transaction is retried",
+			first + "send b txn=7 epoch=1 ms=2 response=none, send b txn=7 epoch=1 ms=2 conn=2, commit epoch=1",
+			"", "",
+		},
+		{"the next transaction is equal", first + "send a txn=7 epoch=1 ms=3 conn=2, commit epoch=1", "", "2 acknowledged"},
+		{"a later call is older", kafkajs + "send b txn=7 seq=1 ms=2, commit", "", ""},
+		{"a call of the next transaction is equal", kafkajs + "commit, send a txn=7 seq=1 ms=3, commit", "", "2 acknowledged"},
+		{"a call is repeated within its transaction", kafkajs + "send a txn=7 seq=1 ms=3, commit", "duplicated a", ""},
+		{
+			"a call overtakes a retry",
+			"library kafkajs, send a txn=7 error=NOT_ENOUGH_REPLICAS, send b txn=7, send a txn=7 seq=1, commit",
+			"reordered a", "",
+		},
+		{
+			"without idempotence, an older record seems to be late",
+			"send a ms=3 error=NOT_ENOUGH_REPLICAS, send a ms=3, send b ms=2",
+			"reordered b", "",
+		},
+	})
+}
