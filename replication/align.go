@@ -123,6 +123,9 @@ func (r *Replica) cut(what string, run func() error) error {
 	if err := run(); err != nil {
 		return err
 	}
+	r.mu.Lock()
+	r.flushLaterLocked()
+	r.mu.Unlock()
 	end := r.log.LogEndOffset()
 	r.manager.Logger.Debug(what, "partition", r.name(), "before", before, "end", end)
 	if end < before {

@@ -61,10 +61,12 @@ func (r *Replica) RaiseLogStart(offset int64) error {
 	return nil
 }
 
-// LogStartRaised sends the followers a log start that has been raised in the log itself.
+// LogStartRaised must be called when records have been deleted in the log itself, as by retention or compaction.
+// It sends the log start to the followers, and applies flush.ms to the deletion.
 func (r *Replica) LogStartRaised() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.flushLaterLocked()
 	if r.leading {
 		r.sendWatermarksLocked()
 	}

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
@@ -27,6 +28,9 @@ func (r *Replica) flush(entries []log.Entry) error {
 	return nil
 }
 
+// flushLaterLocked schedules the sync of flush.ms after a change without an append: a new high watermark or a deletion.
+func (r *Replica) flushLaterLocked() { r.manager.syncWithin(r.settings.FlushMs) }
+
 // syncWithin schedules a sync of the file, unless an earlier one is scheduled. 0 means never.
 func (m *Manager) syncWithin(flushMs int64) {
 	if flushMs > 0 {
@@ -37,7 +41,8 @@ func (m *Manager) syncWithin(flushMs int64) {
 // shortestCheckpointInterval keeps checkpoints from using a whole core.
 const shortestCheckpointInterval = 10 * time.Millisecond
 
-// flushWhenDue syncs the file and writes checkpoints when they are due, until the manager stops.
+// flushWhenDue syncs the file and writes checkpoints when they are due, until the manager stops. A sync
+// includes the high watermarks, so that those of its records need no second one.
 func (m *Manager) flushWhenDue() {
 	interval := max(m.Timing.CheckpointInterval, shortestCheckpointInterval)
 	checkpointDue := notify.NewTimer(interval)
@@ -52,7 +57,7 @@ func (m *Manager) flushWhenDue() {
 	for {
 		select {
 		case <-m.syncDue.C:
-			reportFirst("cannot sync", m.DB.Sync())
+			reportFirst("cannot sync", errors.Join(m.DB.Checkpoint(), m.DB.Sync()))
 		case <-checkpointDue.C:
 			checkpointDue.Reset(interval)
 			reportFirst("cannot write high watermarks", m.DB.Checkpoint())

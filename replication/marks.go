@@ -140,6 +140,7 @@ func (r *Replica) setWatermarks(ctx context.Context, w watermarks) bool {
 	if next > current || (next < current && r.watermarksEpoch < w.Epoch) {
 		r.manager.Witness.followsLocked(r, next)
 		r.log.SetHighWatermark(next)
+		r.flushLaterLocked()
 		r.notifyLocked()
 	}
 	r.watermarksEpoch = w.Epoch

@@ -132,7 +132,10 @@ func (b *Broker) compact(now time.Time) {
 		if first := l.FirstUnstableOffset(); first >= 0 {
 			rule.Bound = min(rule.Bound, first)
 		}
-		_, err := l.Compact(rule)
+		changed, err := l.Compact(rule)
+		if changed {
+			r.LogStartRaised()
+		}
 		return err
 	})
 }
