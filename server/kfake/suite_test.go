@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -313,6 +314,22 @@ func TestVirtualNetwork(t *testing.T) {
 		synctest.Wait()
 		equal(t, "next request", answerer(patient(t), cl, 1), "broker")
 	})
+}
+
+func TestListenFnIsCalledInTheOrderOfTheBrokers(t *testing.T) {
+	t.Parallel()
+	for range 5 {
+		var opened []string // It needs no lock.
+		c := start(t, kfake.NumBrokers(5), kfake.ListenFn(func(network, address string) (net.Listener, error) {
+			l, err := net.Listen(network, address)
+			if err == nil {
+				opened = append(opened, l.Addr().String())
+			}
+			return l, err
+		}))
+		equal(t, "listeners", strings.Join(opened, " "), strings.Join(c.ListenAddrs(), " "))
+		c.Close()
+	}
 }
 
 func TestBasicLogger(t *testing.T) {
