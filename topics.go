@@ -10,7 +10,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// CreateTopic creates a topic, and returns when clients can use it.
+// CreateTopic creates a topic, and returns when clients can use it. It waits for a shutdown that is in its way.
 func (c *Cluster) CreateTopic(name string, partitions int, opts ...TopicOption) {
 	c.t.Helper()
 	check(c.t, c.cluster.CreateTopic(newTopic(name, partitions, opts)))

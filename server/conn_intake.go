@@ -26,6 +26,13 @@ func (v insideView) Awaited(ctx context.Context, group string) map[string]time.D
 	return left // After an error, another broker coordinates the group.
 }
 
+// countRequest lets the cluster notice a client that keeps the clock of a synctest bubble from moving.
+func (s *Server) countRequest(bytes int) {
+	if requested := hidden.Get[inside.Cluster](&s.Config).Requested; requested != nil {
+		requested(bytes)
+	}
+}
+
 const (
 	// stalledAfter ends the wait for a connection that makes no progress. Any other wait is limited by bytes and not by time,
 	// because a machine may be busy, and the clock of a synctest bubble stands still while a producer is.

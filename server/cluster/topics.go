@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
@@ -15,14 +16,39 @@ import (
 )
 
 // CreateTopic creates a topic, and returns when every broker that can be reached
-// knows it, and its leaders serve clients.
+// knows it, and its leaders serve clients. If the topic needs a broker that is
+// shutting down, CreateTopic first waits for the end of that shutdown.
 func (c *Cluster) CreateTopic(t Topic) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	if wrong := t.wrong(len(c.Brokers())); wrong != "" {
 		return fmt.Errorf("%w: %s", ErrArgument, wrong)
 	}
-	return c.createTopics(ctx, []Topic{t}, false)
+	for {
+		before := c.nodes.knownImage().Brokers
+		refusal := c.createTopics(ctx, []Topic{t}, false)
+		if !errors.Is(refusal, election.ErrInvalidReplicationFactor) {
+			return refusal
+		}
+		// As in Kafka, a broker gets no new replicas until its shutdown has ended.
+		ended := func() bool { return !c.nodes.hasShutdown() }
+		if err := c.stage.Await(ctx, "the end of a shutdown, to create topic "+t.Name, ended); err != nil {
+			return err
+		}
+		if maps.Equal(before, c.nodes.knownImage().Brokers) {
+			return refusal
+		}
+	}
+}
+
+// hasShutdown reports whether the metadata has a broker that is in a controlled shutdown.
+func (ns *nodeSet) hasShutdown() bool {
+	for _, b := range ns.knownImage().Brokers {
+		if b.ShuttingDown {
+			return true
+		}
+	}
+	return false
 }
 
 // DeleteTopic deletes a topic, and returns when every broker that can be reached
