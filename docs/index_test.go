@@ -3,6 +3,8 @@ package docs_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -104,6 +106,33 @@ func TestIndexHasEveryPage(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The long targets are those in parentheses in the guide's table of folders, and all in its table of long tests.
+func TestWeeklyWorkflowRunsTheLongTargets(t *testing.T) {
+	t.Chdir(repository)
+	folders, rest, _ := strings.Cut(read(t, "docs/maintainers/TESTING.md"), "\n## Other long tests\n")
+	longTests, _, _ := strings.Cut(rest, "\n## ")
+	cells := slices.Concat(captured("\\((`[^|]*`)\\) \\|\n", folders), captured("\\| (`[^|]*`) \\|\n", longTests))
+	promised := captured("`(.+?)`", strings.Join(cells, " "))
+
+	_, matrix, _ := strings.Cut(read(t, ".github/workflows/searches.yml"), " target:\n")
+	matrix, _, _ = strings.Cut(matrix, "include:")
+	run := captured(`- (.+)`, matrix)
+
+	slices.Sort(promised)
+	slices.Sort(run)
+	if promised = slices.Compact(promised); len(run) == 0 || !slices.Equal(promised, run) {
+		t.Errorf("TESTING.md promises the long targets\n%q, but searches.yml runs\n%q", promised, run)
+	}
+}
+
+// captured returns the first group of each match.
+func captured(pattern, text string) (groups []string) {
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		groups = append(groups, match[1])
+	}
+	return groups
 }
 
 func TestGuideToTheSuitesHasEveryFolder(t *testing.T) {
