@@ -40,7 +40,6 @@ func (d *draft) clone() *draft {
 	c := newDraft()
 	for _, f := range d.Findings {
 		f.All = slices.Clone(f.All)
-		f.Events = slices.Clone(f.Events)
 		c.add(f)
 	}
 	c.breaches = slices.Clone(d.breaches)
@@ -108,12 +107,28 @@ func (d *draft) count(o occurrence, acknowledged int64) {
 func (d *draft) add(f Finding, blamed ...Event) *Finding {
 	sum := merge(&d.Findings, d.index, f)
 	for _, e := range blamed {
-		if e.Seq > 0 && !slices.Contains(sum.Events, e.Seq) {
+		if i, known := slices.BinarySearch(sum.Events, e.Seq); e.Seq > 0 && !known {
 			d.blamed[e.Seq] = e
-			sum.Events = append(sum.Events, e.Seq)
+			sum.Events = slices.Insert(sum.Events, i, e.Seq)
 		}
 	}
 	return sum
+}
+
+// take removes the findings of the topics that are wanted, and returns them by topic.
+func (d *draft) take(wanted func(topic string) bool) map[string][]Finding {
+	all := d.Findings
+	d.Findings = []Finding{}
+	clear(d.index)
+	taken := map[string][]Finding{}
+	for _, f := range all {
+		if wanted(f.Topic) {
+			taken[f.Topic] = append(taken[f.Topic], f)
+		} else {
+			d.add(f)
+		}
+	}
+	return taken
 }
 
 // addFailedSend is like [draft.add], for [Report.FailedSends].
@@ -131,6 +146,7 @@ func merge(all *[]Finding, index map[findingKey]int, f Finding) *Finding {
 	} else {
 		index[key] = len(*all)
 		f.Origins = maps.Clone(f.Origins)
+		f.Events = slices.Sorted(slices.Values(f.Events))
 		*all = append(*all, f)
 	}
 	return &(*all)[index[key]]
@@ -182,7 +198,6 @@ func complete(findings []Finding) {
 	for i := range findings {
 		f := &findings[i]
 		slices.SortStableFunc(f.All, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
-		slices.Sort(f.Events)
 		f.Records = slices.Clone(f.All[:min(len(f.All), recordsShown)])
 		f.Cause = strings.ToUpper(f.Cause[:1]) + f.Cause[1:]
 	}

@@ -268,7 +268,7 @@ func (t *tally) add(kind Kind, f Finding, count int64, like *Finding) {
 		f.Seen = like.Seen
 		f.ClientRefused = like.ClientRefused
 		f.Time = like.Time
-		f.Events = slices.Clone(like.Events)
+		f.Events = like.Events
 		f.response = like.response
 		f.Remedy = like.Remedy
 		f.SafeConfigFor = like.SafeConfigFor

@@ -3,9 +3,11 @@ package audit
 import (
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -18,6 +20,11 @@ func TestSentSituations(t *testing.T) {
 	play(t, []situation{
 		{"a commit gets no response", "send x, send a txn=7, commit response=none marker=none, sent a", "lost a", "its transaction has not been committed"},
 		{"a commit succeeds without a response", "send a txn=7, commit response=none, sent a", "", ""},
+		{
+			"a commit and its call come during the report",
+			"send x txn=7, commit, sent x, send a txn=7 seq=1, meanwhile commit marker=none and sent a",
+			"", "",
+		},
 		{"its record is deleted afterwards", "send a txn=7, commit response=none, delete-records, sent a", "?sent records", ""},
 		{"a record is behind an open transaction", "send x txn=7, send a response=none, sent a", "", ""},
 		{"a transactional producer has not sent a record", "send a txn=7, commit, sent a b", "lost b", "no committed transaction has"},
@@ -30,6 +37,8 @@ func TestSentSituations(t *testing.T) {
 		{"another topic hides no fault", "send a topic=1, crash 0, sent a", "lost a", "broker 0 crashed"},
 		{"an acknowledged record is no dead letter", "send a topic=1, send a acks=1, elect keep=0, sent a", "lost a", "!topic-1"},
 		{"another topic has the test's input", "send a topic=1 conn=minikafka, sent a", "lost a", "!topic-1"},
+		{"another topic has a longer id", "send ab, send ab topic=1, sent a ab", "lost a", "!topic-1"},
+		{"an earlier test has written to another topic", "send a topic=1, next-test, sent a", "lost a", "!topic-1"},
 		{"the test sends everything itself", "send a conn=minikafka, sent a", "", "!itself"},
 		{"the test's input gets an error", "send a conn=minikafka, send b, sent b c, failed a", "lost c", "!itself has"},
 		{"input is deleted with its result", "send a conn=minikafka, send a.1 error=INVALID_RECORD, delete-records, sent a", "lost a; ?sent records", ""},
@@ -159,6 +168,26 @@ func TestCausesOfLostIDs(t *testing.T) {
 		{"the test replaces its lost input", "send a acks=1 conn=minikafka, elect keep=0, send a conn=minikafka client=other, sent a", "", ""},
 		{"equal input does not replace an aborted record", "send a conn=minikafka client=test, send a txn=7, abort, sent a", "lost a", "but its transaction"},
 		{"both tests have a refusal", "send a error=INVALID_RECORD, next-test, send b error=INVALID_RECORD, failed b", "abandoned a", ""},
+	})
+}
+
+func TestAbsentIDsOfTwoTopics(t *testing.T) {
+	t.Parallel()
+	// a and b have gone to each other's topics. c is meant for both topics, and is lost in the second one.
+	afterSteps(t, "send b c, send a topic=1, sent a c", func(t *testing.T, s *scene) {
+		calls := s.ledger.Sent(topicName(1))
+		calls.Add(sent.Call{ID: "b"}, sent.Call{ID: "c"})
+		s.expected = append(s.expected, Expectation{Topic: topicName(1), Sent: calls})
+		elsewhere := map[string]string{}
+		for _, f := range s.report().Lost() {
+			for _, r := range f.All {
+				_, elsewhere[r.Value], _ = strings.Cut(f.Cause, "; the topic ")
+			}
+		}
+		const hasID = " has a record with this id"
+		if want := map[string]string{"a": "topic-1" + hasID, "b": "topic-0" + hasID, "c": ""}; !maps.Equal(elsewhere, want) {
+			t.Errorf("the causes of the lost ids end with %q, want %q", elsewhere, want)
+		}
 	})
 }
 

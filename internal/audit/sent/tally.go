@@ -90,6 +90,12 @@ func (c *Calls) Tally() *Tally {
 	return t
 }
 
+// Has reports whether an id has a call.
+func (t *Tally) Has(id string) bool {
+	_, known := t.index.numbers[id]
+	return known
+}
+
 // Find returns the ids that a record contains. The result is valid until the next call of Find or Count.
 func (t *Tally) Find(r *log.Record) []Number {
 	t.found = t.index.inRecord(t.found[:0], r)
