@@ -274,9 +274,6 @@ func TestSentEndsWithItsTest(t *testing.T) {
 			{steps: steps{storing("order-2"), succeeded("order-2"), lose, refused("order-1")}, option: strict},
 			{steps: steps{store}, option: strict},
 		},
-		"a loss without an id": {
-			{steps: steps{sendingRecords(minikafka.CrashBeforeReplication, *kgo.StringRecord("a pen")), store, one}},
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -2,7 +2,10 @@
 // A finding that was read from JSON has no grounds.
 package grounds
 
-import "github.com/minikafka/minikafka/internal/audit/advice"
+import (
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/origin"
+)
 
 // Grounds are those of one finding.
 type Grounds struct {
@@ -11,6 +14,8 @@ type Grounds struct {
 	// IsUnacknowledged is set if the records are lost because their sends had no error, although no broker had acknowledged
 	// them, or no transaction had committed them.
 	IsUnacknowledged bool
+	// Replaces has the origins of the finding whose records this one reports under their ids, or is nil.
+	Replaces origin.Counts
 }
 
 // Field is what a finding embeds. Exported fields or methods would become a part of the finding's API.
