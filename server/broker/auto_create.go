@@ -7,6 +7,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/base/once"
 )
 
 const (
@@ -76,7 +77,7 @@ func (b *Broker) CreateMissing(ctx context.Context, topics ...election.NewTopic)
 // warnNotCreated warns once, although clients keep asking. All such warnings share the limit of one client.
 func (b *Broker) warnNotCreated(r election.CreateTopicResult) {
 	const message = "topic was not created"
-	if unwarned := b.Config.Unwarned; unwarned == nil || unwarned(message+"\x00"+r.Name+r.Err.Error()) {
+	if unwarned := b.Config.Unwarned; unwarned == nil || unwarned(once.Key(message, "", r.Name+r.Err.Error())) {
 		b.Logger.Warn(message, "topic", r.Name, "error", r.Err)
 	}
 }

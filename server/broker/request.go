@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/groups"
@@ -111,7 +112,7 @@ func (r *Request) Warn(message string, args ...any) {
 func (b *Broker) WarnOfClient(clientID, occasion, message string, args ...any) {
 	const longestID = 100
 	id := clientID[:min(len(clientID), longestID)]
-	if unwarned := b.Config.Unwarned; unwarned == nil || unwarned(id+"\x00"+occasion+message) {
+	if unwarned := b.Config.Unwarned; unwarned == nil || unwarned(once.Key(message, id, occasion)) {
 		cmp.Or(b.Config.Refusals, b.Logger).Warn(message, append([]any{"clientID", id}, args...)...)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/internal/inside"
 	"github.com/minikafka/minikafka/server/network"
@@ -55,7 +56,8 @@ func (a *adviser) checkMinISR(r *release.Release, value string, replicas int) {
 func (c *Cluster) adviseAs(broker int32) inside.Advise {
 	return func(subject, message string, args ...any) {
 		inAccident := len(c.stage.Turn) > 0
-		if !inAccident && c.warned.First(fmt.Sprintf("%.500s\x00%s", subject, message)) {
+		client, about, _ := strings.Cut(fmt.Sprintf("%.500s", subject), "\x00")
+		if !inAccident && c.warned.First(once.Key(message, client, about)) {
 			c.advice.Warn(message, append([]any{"broker", broker}, args...)...)
 		}
 	}

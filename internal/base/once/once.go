@@ -6,34 +6,42 @@ import (
 	"sync"
 )
 
-// limit is how many keys a [Set] remembers. Clients choose them.
-const limit = 1024
+// Clients choose the keys, so a [Set] bounds them. Each kind of warning has these limits to itself.
+const (
+	limitOfKind   = 1024
+	limitOfClient = 50 // leaves room for other clients
+)
 
-// limitOfClient is how many keys one client may add, so that a flood from it leaves room for the others.
-const limitOfClient = 50
+// Key names a warning for [Set.First]. The kind is usually its message, and must not contain text that a client has
+// chosen. With an empty client, all warnings of the kind share the limit of one client.
+func Key(kind, client, subject string) string { return kind + "\x00" + client + "\x00" + subject }
 
 // Set remembers keys. The zero value is empty, and safe for concurrent use.
 type Set struct {
-	mu   sync.Mutex
-	seen map[string]bool
-	// added counts the keys by client.
-	added map[string]int
+	mu       sync.Mutex // guards the following
+	seen     map[string]bool
+	ofKind   map[string]int
+	ofClient map[[2]string]int // by kind and client
 }
 
-// First reports whether a key is new. No key is new to a full set. What precedes a zero byte in the key names its client.
+// First reports whether a [Key] is new. No key is new once its kind, or its client within that kind, is at the limit.
 func (s *Set) First(key string) bool {
-	client, _, _ := strings.Cut(key, "\x00")
+	kind, rest, _ := strings.Cut(key, "\x00")
+	client, _, _ := strings.Cut(rest, "\x00")
+	source := [2]string{kind, client}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.seen[key] || len(s.seen) >= limit || s.added[client] >= limitOfClient {
+	if s.seen[key] || s.ofKind[kind] >= limitOfKind || s.ofClient[source] >= limitOfClient {
 		return false
 	}
 	if s.seen == nil {
 		s.seen = map[string]bool{}
-		s.added = map[string]int{}
+		s.ofKind = map[string]int{}
+		s.ofClient = map[[2]string]int{}
 	}
-	s.added[client]++
 	s.seen[key] = true
+	s.ofKind[kind]++
+	s.ofClient[source]++
 	return true
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -34,8 +35,8 @@ func WarnOfDenial(r *broker.Request, op kmsg.ACLOperation, kind kmsg.ACLResource
 
 func warns(b *broker.Broker) bool { return b.Logger.Enabled(b.Ctx, slog.LevelWarn) }
 
-// isNew reports whether a warning is new to the cluster. Each kind of warning has the limit of one client,
-// however many clients cause it, so that it leaves room for other warnings.
+// isNew reports whether a warning is new to the cluster. All warnings of its kind have the limit of one client,
+// however many clients cause them.
 func isNew(b *broker.Broker, kind, warning string) bool {
-	return b.Config.Unwarned == nil || b.Config.Unwarned(kind+"\x00"+warning)
+	return b.Config.Unwarned == nil || b.Config.Unwarned(once.Key(kind, "", warning))
 }

@@ -114,3 +114,21 @@ func TestDenialGetsOneWarning(t *testing.T) {
 		}
 	}, minikafka.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
 }
+
+func TestDeletedOffsetsLeaveRoomForRefusalsOfTheirClient(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		for i := range 60 {
+			topic := fmt.Sprint("emptied-", i)
+			s.CreateTopic(topic, 1)
+			s.Produce(topic, 0, minikafka.Values("a book")...)
+			s.ask(&kmsg.DeleteRecordsRequest{TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+				Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 1}},
+			}}}, fetch(topic))
+		}
+		if lines := s.take("offset has been deleted"); len(lines) != 50 {
+			s.t.Errorf("got %d warnings of deleted offsets, want 50", len(lines))
+		}
+		s.ask(produce("orders", 7, rawclient.NewBatch("a book")))
+		s.want("", "invalid acks")
+	}, func(o *minikafka.Options) { o.Refusals = nil })
+}
