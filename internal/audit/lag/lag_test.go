@@ -99,3 +99,29 @@ func TestLongNamesKeepTheirEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyConsumersLackOffsets(t *testing.T) {
+	t.Parallel()
+	const lacks, needsNone = "has not got the offset", "needs no offsets"
+	for name, test := range map[string]struct {
+		joinedAs string
+		status   Status
+		want     string
+	}{
+		"stable workers":         {"connect", Status{Type: "classic", ProtocolType: "connect", State: "Stable"}, ""},
+		"an unseen join":         {"", Status{Type: "classic", ProtocolType: "sr", State: "Stable"}, ""},
+		"workers that have left": {"connect", Status{Type: "classic", ProtocolType: "connect", State: "Empty"}, needsNone},
+		"no coordinator":         {"connect", Status{NoCoordinator: "it has crashed"}, needsNone},
+		"consumers":              {"consumer", Status{Type: "classic", ProtocolType: "consumer", State: "Stable"}, lacks},
+		"a reused name":          {"connect", Status{Type: "consumer", State: "Stable"}, lacks},
+	} {
+		var all Requests
+		now := time.Now()
+		all.See(0, "shop", &kmsg.JoinGroupRequest{ProtocolType: test.joinedAs}, &kmsg.JoinGroupResponse{}, now)
+		groups := all.Groups()
+		groups[0].SetStatus(test.status)
+		if text := Describe(groups, now); !strings.Contains(text, test.want) || (text == "") != (test.want == "") {
+			t.Errorf("%s: want %q, got:\n%s", name, test.want, text)
+		}
+	}
+}

@@ -82,6 +82,9 @@ func (all *Requests) See(broker int32, clientID string, q kmsg.Request, response
 
 func (all *Requests) seeJoin(r request, q *kmsg.JoinGroupRequest, resp *kmsg.JoinGroupResponse) {
 	g := all.add(q.Group, r, resp.ErrorCode)
+	if resp.ErrorCode != kerr.InconsistentGroupProtocol.Code {
+		g.joinedAs = q.ProtocolType
+	}
 	if resp.ErrorCode != 0 {
 		return
 	}
