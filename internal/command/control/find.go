@@ -70,7 +70,8 @@ func alive(path string) bool {
 // userDir is the user's private directory with the sockets of running clusters.
 func userDir(env Environment) (string, error) {
 	dir := filepath.Join(env("XDG_RUNTIME_DIR"), "minikafka")
-	if env("XDG_RUNTIME_DIR") == "" || os.MkdirAll(dir, 0o700) != nil {
+	inSharedDir := env("XDG_RUNTIME_DIR") == "" || os.MkdirAll(dir, 0o700) != nil
+	if inSharedDir {
 		dir = filepath.Join(cmp.Or(env("TMPDIR"), os.TempDir()), "minikafka-"+strconv.Itoa(os.Getuid()))
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -82,6 +83,10 @@ func userDir(env Environment) (string, error) {
 	}
 	if runtime.GOOS != "windows" && (!info.IsDir() || info.Mode().Perm()&0o077 != 0) {
 		return "", fmt.Errorf("%s must be a directory that only you can read", dir)
+	}
+	// Anyone can create that name first. The runtime directory may be another user's on purpose, as after sudo -E.
+	if inSharedDir && !isOwn(info) {
+		return "", fmt.Errorf("%s belongs to another user: remove it, or set TMPDIR to another directory", dir)
 	}
 	return dir, nil
 }

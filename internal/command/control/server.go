@@ -15,8 +15,9 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// lastRequestWithin is how long a silent client can delay the end of a cluster.
-const lastRequestWithin = 5 * time.Second
+// lastTransferWithin is how long the end of a cluster waits for a silent or suspended client to send its request, or to
+// read its response.
+const lastTransferWithin = 5 * time.Second
 
 var errLargeRequest = fmt.Errorf("%w: pass fewer records at a time, or expect their number with TOPIC=N",
 	limits.TooLarge("the request to the cluster", limits.RecordsBytes))
@@ -65,21 +66,35 @@ func (c *Socket) doWhenReady(req Request) Response {
 	}
 }
 
-// readRequest waits for a request until the socket is closed. It has no time limit, because a request with many records
-// takes long on a busy machine.
-func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
-	read := make(chan struct{})
+// limitAfterClose sets a deadline of a connection when the socket is closed, unless stop is called first. Until then a
+// client has no time limit, because many records take long on a busy machine.
+func (c *Socket) limitAfterClose(setDeadline func(time.Time) error) (stop func()) {
+	stopped := make(chan struct{})
 	var watching sync.WaitGroup
-	defer watching.Wait()
-	defer close(read)
 	watching.Go(func() {
 		select {
 		case <-c.closed:
-			_ = conn.SetReadDeadline(time.Now().Add(lastRequestWithin)) // the client may have gone
-		case <-read:
+			_ = setDeadline(time.Now().Add(lastTransferWithin)) // the client may have gone
+		case <-stopped:
 		}
 	})
+	return func() {
+		close(stopped)
+		watching.Wait()
+	}
+}
+
+func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
+	defer c.limitAfterClose(conn.SetReadDeadline)()
 	return decodeRequest(&limits.JSON{In: conn, MaxBytes: limits.RecordsBytes, Turn: c.largeRequest})
+}
+
+func (c *Socket) writeResponse(conn net.Conn, resp Response) {
+	defer c.limitAfterClose(conn.SetWriteDeadline)()
+	_ = json.NewEncoder(conn).Encode(resp) // the client may have gone
+	if len(resp.Packed) > 0 {
+		_, _ = conn.Write(resp.Packed)
+	}
 }
 
 func decodeRequest(in io.Reader) (req Request, err error) {
@@ -118,8 +133,5 @@ func (c *Socket) answer(conn net.Conn) {
 		}
 		resp = c.doWhenReady(req.WithContext(ctx))
 	}
-	_ = json.NewEncoder(conn).Encode(resp) // the client may have gone
-	if len(resp.Packed) > 0 {
-		_, _ = conn.Write(resp.Packed)
-	}
+	c.writeResponse(conn, resp)
 }

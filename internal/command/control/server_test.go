@@ -33,3 +33,30 @@ func TestRequestMayBeSlowUntilTheSocketCloses(t *testing.T) {
 		}
 	})
 }
+
+func TestSuspendedClientDelaysTheEndOnlyBriefly(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := &Socket{closed: make(chan struct{})}
+		begin := func() net.Conn {
+			client, server := net.Pipe()
+			t.Cleanup(func() { client.Close() })
+			c.serving.Go(func() { c.answer(server) })
+			_, err := io.WriteString(client, `{"verb":"ping"}`)
+			must(t, err)
+			return client
+		}
+		resumed, suspended := begin(), begin()
+		time.Sleep(time.Hour)
+		close(c.closed)
+		time.Sleep(lastTransferWithin - time.Millisecond)
+		if _, err := readResponse(resumed); err != nil {
+			t.Errorf("the client that has resumed in time gets %v", err)
+		}
+		time.Sleep(2 * time.Millisecond)
+		if _, err := readResponse(suspended); err == nil {
+			t.Error("the socket has waited longer for the suspended client")
+		}
+		c.serving.Wait()
+	})
+}
