@@ -72,11 +72,3 @@ func (f *files) place() string {
 	}
 	return f.dir
 }
-
-// commits returns how a node's file commits.
-func (f *files) commits(name string) *boltfile.Commits {
-	if f.data == nil {
-		return nil
-	}
-	return f.data.Commits(name, f.diskFailed)
-}

@@ -78,7 +78,19 @@ func (ns *nodeSet) knows(topic string, partition int32, p *election.Partition, i
 // electionOver reports whether a partition has a leader that serves clients, or no replica that could become one.
 func (ns *nodeSet) electionOver(topic string, n int32, p *election.Partition) bool {
 	_, r := ns.leading(topic, n)
-	return r != nil || !slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), ns.isUp)
+	mayLead := func(broker int32) bool { return ns.isUp(broker) && !ns.isOffline(broker, topic, n) }
+	return r != nil || !slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), mayLead)
+}
+
+// isOffline reports whether a broker has given up its replica of a partition, as after a full disk.
+func (ns *nodeSet) isOffline(broker int32, topic string, partition int32) bool {
+	n := ns.broker(broker)
+	if n == nil {
+		return false
+	}
+	id, _ := findIn(ns.image(), topic, partition)
+	r := n.replica(id)
+	return r != nil && r.State().Offline
 }
 
 // healthy returns the condition of one WaitHealthy.

@@ -60,6 +60,13 @@ func (e noLeader) Error() string {
 	case err != nil || c.nodes.activeController() == nil:
 		return "no controller is active to elect one"
 	}
+	for _, id := range p.Replicas {
+		if n := c.nodes.broker(id); n != nil {
+			if err := n.diskError(); err != nil {
+				return err.Error()
+			}
+		}
+	}
 	var why []string
 	for _, id := range p.Replicas {
 		is := "waiting for the controller"

@@ -53,7 +53,13 @@ func restartFlags(flags *pflag.FlagSet, req *Request) {
 	flags.StringVar(&req.Listen, "listen", "", "restart the broker at this `host:port`; port 0 means a free one")
 }
 
+// restart also names trouble with the real disk, which a restart of a running broker does not end.
 func (e *Executor) restart(req Request) (string, any, error) {
+	text, value, err := e.restartNodes(req)
+	return strings.TrimSpace(text) + "\n" + DiskTrouble(e.cluster), value, err
+}
+
+func (e *Executor) restartNodes(req Request) (string, any, error) {
 	if req.KafkaVersion == "" && req.Listen == "" {
 		return onNodes(isDown, restart)(e, req)
 	}

@@ -12,12 +12,18 @@ import (
 	"github.com/minikafka/minikafka/server/engine"
 )
 
+// statusResult is the result of status.
+type statusResult struct {
+	cluster.Status
+	DiskError string `json:"disk_error,omitempty"`
+}
+
 func (e *Executor) status(Request) (string, any, error) {
-	s := e.cluster.Status()
+	s := statusResult{e.cluster.Status(), DiskTrouble(e.cluster)}
 	if s.ClusterID == "" {
 		return s.String() + "the partitions are unknown, because no broker responds", s, nil
 	}
-	return s.String(), s, nil
+	return s.String() + s.DiskError, s, nil
 }
 
 // stats shows the statistics of batches, or resets them.

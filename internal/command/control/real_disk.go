@@ -1,0 +1,42 @@
+package control
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+)
+
+// DiskError returns what is wrong with the real disk under a cluster, with the remedy. It returns nil if nothing is, and
+// for Apache Kafka.
+func DiskError(c engine.Cluster) error {
+	if own, is := backstage.Of(c).Engine.(interface{ DiskError() error }); is {
+		return own.DiskError()
+	}
+	return nil
+}
+
+// DiskTrouble is the text of [DiskError], or "".
+func DiskTrouble(c engine.Cluster) string {
+	if err := DiskError(c); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// withDiskTrouble adds the trouble of the real disk to an error that it may have caused.
+func (e *Executor) withDiskTrouble(verb string, err error) error {
+	if verb != "restart" && !errors.Is(err, cluster.ErrTimeout) && !errors.Is(err, kerr.KafkaStorageError) {
+		return err
+	}
+	trouble := DiskTrouble(e.cluster)
+	if strings.Contains(err.Error(), trouble) { // There is none, or a wait for a leader has given it as its reason.
+		return err
+	}
+	return fmt.Errorf("%w\n%s", err, trouble)
+}

@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/minikafka/minikafka/internal/storage/boltfile"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
+)
+
+// This file explains trouble with the real disk. disk.go has the simulated one.
+
+// afterFullDisk is the remedy for a data directory that could not be written. Unlike the restart of a broker, it helps
+// whichever nodes have failed.
+const afterFullDisk = "Make room on that disk or repair it, and then stop the whole cluster and start it again"
+
+// fileName is the name of the node's file.
+func (n *Node) fileName() string {
+	if n.IsController() {
+		return datadir.ControllerFile(n.ID())
+	}
+	return datadir.BrokerFile(n.ID())
+}
+
+// newCommits returns how the node's file commits in its next life, or nil if the file is temporary.
+func (n *Node) newCommits() *boltfile.Commits {
+	f := &n.cluster.files
+	if f.data == nil {
+		return nil
+	}
+	n.setWriteError(nil)
+	return f.data.Commits(n.fileName(), func(err error) {
+		n.setWriteError(err)
+		f.diskFailed(err)
+	})
+}
+
+func (n *Node) setWriteError(err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.writeError = err
+}
+
+// diskError returns why the node could not write its file in its latest life, with the remedy, or nil.
+func (n *Node) diskError() error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	switch {
+	case n.writeError != nil:
+		return fmt.Errorf("%v could not write to the disk of the data directory %s: %w. %s",
+			n, n.cluster.files.dir, withoutPath(n.writeError), afterFullDisk)
+	case n.lostAppends != nil:
+		return fmt.Errorf("%v could not write to the disk of its temporary file in %s: %w. "+
+			"Make room on that disk, and then restart the broker", n, n.cluster.files.place(), n.lostAppends)
+	}
+	return nil
+}
+
+// deletionError returns an error if the node is running on a file that is no longer in the data directory.
+func (n *Node) deletionError() error {
+	f := &n.cluster.files
+	n.mu.Lock()
+	opened := n.opened
+	isRunning := n.state == Running || n.state == Paused
+	n.mu.Unlock()
+	if f.data == nil || !isRunning || opened == nil {
+		return nil
+	}
+	path := filepath.Join(f.dir, n.fileName())
+	now, err := os.Stat(path)
+	isReplaced := err == nil && !os.SameFile(opened, now)
+	if !isReplaced && !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	gone := "the file " + path
+	if _, err := datadir.ReadIdentity(f.dir); errors.Is(err, fs.ErrNotExist) {
+		gone = "the data directory " + f.dir
+	}
+	return fmt.Errorf("%s %w. The cluster continues, but nothing that it writes there is kept. "+
+		"To keep new records, stop the whole cluster and start it again", gone, datadir.ErrDeleted)
+}
+
+// DiskError returns what is wrong with the real disk, or nil. It names only the first node that has trouble.
+func (e ownEngine) DiskError() error {
+	var failed, deleted error
+	for _, n := range append(e.cluster.Brokers(), e.cluster.Controllers()...) {
+		if failed == nil {
+			failed = n.diskError()
+		}
+		if deleted == nil {
+			deleted = n.deletionError()
+		}
+	}
+	return cmp.Or(deleted, failed)
+}
