@@ -49,7 +49,7 @@ func TestImage(t *testing.T) {
 			}
 			c.stop()
 
-			c = start(t, tool, user, volume, "--data-dir=/data")
+			c = start(t, tool, user, volume, "--data-dir=/data", "--broker-ids=4,7") // The next start finds these.
 			c.produce("a book")
 			c.stop()
 

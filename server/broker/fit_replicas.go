@@ -1,21 +1,43 @@
 package broker
 
-import "github.com/minikafka/minikafka/election"
+import (
+	"maps"
+	"strconv"
+
+	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/server/configs"
+)
+
+const defaultReplicas = "default.replication.factor"
 
 // FitReplicas lowers the replication factor of internal topics, and of those that ask for the
-// default, to the number of brokers. It does nothing without [Config.FitReplicas].
+// default, to the number of brokers. Without [Config.FitReplicas], it only applies a default that the command has lowered.
 func (b *Broker) FitReplicas(topics []election.NewTopic) {
-	if !b.Config.FitReplicas {
-		return
-	}
 	image := b.Image()
 	brokers := int16(len(image.Brokers))
+	usual := b.Values(image).Int(defaultReplicas)
+	// The controller knows only the default that the cluster has started with.
+	fitsDefault := b.Config.FitReplicas || usual < b.Static.Int(defaultReplicas)
 	for i := range topics {
 		switch t := &topics[i]; {
-		case InternalTopic(t.Name):
+		case InternalTopic(t.Name) && b.Config.FitReplicas:
 			t.ReplicationFactor = min(t.ReplicationFactor, brokers)
-		case t.ReplicationFactor == -1 && len(t.Assignment) == 0:
-			t.ReplicationFactor = min(int16(b.Values(image).Int("default.replication.factor")), brokers)
+		case t.ReplicationFactor == -1 && len(t.Assignment) == 0 && fitsDefault:
+			t.ReplicationFactor = min(int16(usual), brokers)
 		}
 	}
+}
+
+// fitStatic returns the static configs for each number of brokers that lowers one of the named configs.
+func fitStatic(static configs.BrokerValues, names []string) map[int]map[string]string {
+	fitted := map[int]map[string]string{}
+	for _, name := range names {
+		for brokers := 1; brokers < int(static.Int(name)); brokers++ {
+			if fitted[brokers] == nil {
+				fitted[brokers] = maps.Clone(static.Static)
+			}
+			fitted[brokers][name] = strconv.Itoa(brokers)
+		}
+	}
+	return fitted
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"
 )
@@ -99,7 +100,12 @@ type Options struct {
 	CheckInvariants bool
 	// Explore is for minikafka.Explore. This package ignores it.
 	Explore ExploreOptions
+
+	fittedField //nolint:unused // Package hidden reaches it.
 }
+
+// fittedField holds the names of the static configs of [Options] that never exceed the number of brokers, as a []string.
+type fittedField = hidden.Field //nolint:unused // Package hidden reaches it.
 
 // Listener is where clients connect to the brokers (Kafka's listeners).
 type Listener struct {

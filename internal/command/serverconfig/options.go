@@ -28,8 +28,8 @@ var (
 )
 
 // Apply uses up the settings, and adds them to options that come from flags. Flags are stronger. It returns what the
-// user should know, a line each.
-func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
+// user should know, a line each. Numbers of replicas are lowered to mostReplicas.
+func (s Settings) Apply(o *cluster.Options, mostReplicas int) (notes []string, err error) {
 	if s["process.roles"] == "controller" {
 		return nil, errors.New("process.roles=controller: remove this node, as minikafka runs its own controllers")
 	}
@@ -40,7 +40,7 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 	if strings.HasPrefix(s["authorizer.class.name"], "kafka.security.auth") { // those for ZooKeeper have the same rules
 		s["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	}
-	lowered, err := s.applyTopics(o)
+	lowered, err := s.applyTopics(o, mostReplicas)
 	if err := cmp.Or(s.applyIDs(o), s.applyListeners(o), err); err != nil {
 		return nil, err
 	}
@@ -57,8 +57,8 @@ func (s Settings) Apply(o *cluster.Options) (notes []string, err error) {
 			unused = append(unused, printable(name, s[name])+escape.Name(typo.Hint(configs.Broker, name)))
 			continue
 		}
-		if n, _ := strconv.Atoi(s[name]); n > o.Brokers && countsReplicas.MatchString(name) {
-			s[name], lowered = strconv.Itoa(o.Brokers), append(lowered, name)
+		if n, _ := strconv.Atoi(s[name]); n > mostReplicas && countsReplicas.MatchString(name) {
+			s[name], lowered = strconv.Itoa(mostReplicas), append(lowered, name)
 		}
 		o.Configs[name] = s[name]
 	}
@@ -208,7 +208,7 @@ func (s Settings) applyListeners(o *cluster.Options) error {
 }
 
 // applyTopics returns the topics whose replicas it has lowered.
-func (s Settings) applyTopics(o *cluster.Options) (lowered []string, err error) {
+func (s Settings) applyTopics(o *cluster.Options, mostReplicas int) (lowered []string, err error) {
 	s.separateTopics()
 	words := lists.Split(s.take("create.topics"))
 	if len(words) == 0 {
@@ -219,8 +219,8 @@ func (s Settings) applyTopics(o *cluster.Options) (lowered []string, err error) 
 		return nil, fmt.Errorf("KAFKA_CREATE_TOPICS: %w", err)
 	}
 	for _, t := range topics {
-		if t.ReplicationFactor > o.Brokers {
-			t.ReplicationFactor = o.Brokers
+		if t.ReplicationFactor > mostReplicas {
+			t.ReplicationFactor = mostReplicas
 			lowered = append(lowered, "the replicas of "+printable(t.Name, t.Name))
 		}
 		o.Topics = append(o.Topics, t)

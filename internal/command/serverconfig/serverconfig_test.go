@@ -38,7 +38,7 @@ func describe(t *testing.T, variables string, files map[string]string) string {
 		o.Brokers = 1
 	}
 	ofImage := source.Notes(s, source.Env["DATA_DIR"])
-	notes, err := s.Apply(&o)
+	notes, err := s.Apply(&o, o.Brokers)
 	if err != nil {
 		return err.Error()
 	}

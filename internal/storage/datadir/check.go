@@ -100,6 +100,21 @@ func (d *Dir) Members() []int32 {
 	return slices.Compact(ids)
 }
 
+// ReadMembers returns the brokers in the options of a directory's last start, and its [Dir.Members]. It reads only the
+// metadata, and writes nothing.
+func ReadMembers(o Options) (last, members []int32, err error) {
+	o.Warn = func(string) {} // Open warns.
+	d := &Dir{Image: &election.Image{}, options: o}
+	d.commits = readCommits(d.path(commitsFile))
+	if err := d.checkIdentity(); err != nil {
+		return nil, nil, err
+	}
+	if err := d.checkControllers(); err != nil {
+		return nil, nil, err
+	}
+	return d.Brokers, d.Members(), nil
+}
+
 func (d *Dir) checkBrokers() (err error) {
 	ids := slices.Sorted(slices.Values(append(d.Members(), d.nodes(BrokerFile)...)))
 	for _, id := range slices.Compact(ids) {
