@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import './crowd.mjs'
 import './guide.mjs'
 import './project.mjs'
+import './truth.mjs'
 import { browser, folder, open, run, start } from './harness.mjs'
 
 // No timer changes the ISR, however slow the machine is.

@@ -1,12 +1,10 @@
 // Follows docs/CONSOLE.md. Each test first checks that the document still has the words that it follows.
 
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { folder, open, run, start } from './harness.mjs'
+import { folder, freePort, open, run, start } from './harness.mjs'
 
 const guide = (await readFile(join(process.env.REPOSITORY ?? '', 'docs/CONSOLE.md'), 'utf8')).replace(/\s+/g, ' ')
 
@@ -35,10 +33,7 @@ test('guide: the first steps lose a record', async t => {
 
 test('guide: an open tab goes on after a restart', async t => {
   says('minikafka serve --data-dir data --console=8080')
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = /** @type {import('node:net').AddressInfo} */ (probe.address())
-  await once(probe.close(), 'close')
+  const port = await freePort()
   const args = ['serve', '--data-dir', join(folder, 'data'), `--console=${port}`, '--no-sync']
   const first = await start(t, ...args, '--topic=orders'), ui = await open(t, first.url)
   await first.command('produce', 'orders', 'before')

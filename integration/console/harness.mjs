@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -28,6 +28,15 @@ export async function run(command, ...args) {
   for (const stream of [child.stdout, child.stderr]) stream.on('data', text => { output += text })
   const [code] = await once(child, 'close')
   return { code, output }
+}
+
+/** Returns a port for a console that keeps its URL. */
+export async function freePort() {
+  const probe = createServer().listen(0, '127.0.0.1')
+  await once(probe, 'listening')
+  const { port } = /** @type {import('node:net').AddressInfo} */ (probe.address())
+  await once(probe.close(), 'close')
+  return port
 }
 
 /** Runs serve or proxy until the test ends. @param {Test} t @param {string[]} args */
@@ -73,7 +82,7 @@ export async function open(t, url, timezoneId = 'UTC') {
   /** @type {unknown[]} */
   const problems = []
   page.on('pageerror', error => problems.push(error))
-  page.on('request', request => request.url().startsWith(url) || problems.push(request.url()))
+  page.on('request', request => request.url().startsWith(url.split('#')[0]) || problems.push(request.url()))
   page.on('console', message => message.text().includes('Content Security Policy') && problems.push(message.text()))
   t.after(async () => {
     await page.close()

@@ -101,14 +101,11 @@ func TestPagesOfRecords(t *testing.T) {
 	}
 	c.Produce("orders", 0, records...)
 	for query, want := range map[string][]int{
-		`"next":{"0":7}`:                                    {7, 56},
-		`"next":{"0":500}`:                                  nil,
-		`"next":{"0":-1},"tail":true`:                       {70, 119},
-		`"next":{"0":118},"tail":true`:                      {118, 119},
-		`"next":{"0":120},"tail":true`:                      nil,
-		`"next":{"0":121},"tail":true`:                      {70, 119}, // after a loss
-		fmt.Sprint(`"next":{"0":-1},"time_ms":`, nowMs+100): {100, 119},
-		fmt.Sprint(`"next":{"0":-1},"time_ms":`, nowMs+120): nil,
+		`"from":{"0":7}`:   {7, 56},
+		`"from":{"0":500}`: nil,
+		`"tail":true`:      {70, 119},
+		fmt.Sprint(`"from":{"0":-1},"time_ms":`, nowMs+100): {100, 119},
+		fmt.Sprint(`"from":{"0":-1},"time_ms":`, nowMs+120): nil,
 	} {
 		var got []int
 		if all := ask[struct{ Records []struct{ Offset int } }](t, page+"api/records", `{"topic":"orders",`+query+"}").Records; len(all) > 0 {
@@ -119,7 +116,7 @@ func TestPagesOfRecords(t *testing.T) {
 		}
 	}
 	c.Broker(0).Pause()
-	if got := ask[struct{ Offline []int }](t, page+"api/records", `{"topic":"orders","next":{"0":0}}`); len(got.Offline) != 1 {
+	if got := ask[struct{ Offline []int }](t, page+"api/records", `{"topic":"orders","from":{"0":0}}`); len(got.Offline) != 1 {
 		t.Errorf("with a paused leader: %+v", got)
 	}
 }

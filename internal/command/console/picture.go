@@ -46,6 +46,7 @@ type sample struct {
 	Nodes     any                     `json:"nodes"` // a cluster.Status; nil for Apache Kafka
 	Topics    int                     `json:"topics"`
 	Partition *cluster.PartitionState `json:"partition"` // nil if it is unknown
+	TopicID   string                  `json:"topic_id"`  // "" if it is unknown
 	Accidents []accident.Status       `json:"accidents"`
 }
 
@@ -75,6 +76,9 @@ func (v views) picture(ctx context.Context, q pictureQuery) (picture, error) {
 	for {
 		p.addEvents(v.stage.Ledger, q.place)
 		p.sample = sample{Partition: q.state(v.cluster), Accidents: accidents(v.cluster)}
+		if p.Partition != nil {
+			p.TopicID = v.topicID(ctx, *p.Partition)
+		}
 		pause := sampleKafka
 		if v.stage.Can(backstage.SeeInside) {
 			p.Nodes = v.stage.NodeStatus()

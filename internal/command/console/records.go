@@ -2,7 +2,15 @@ package console
 
 import (
 	"context"
+	"encoding/base64"
+	"encoding/binary"
 	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
@@ -14,11 +22,26 @@ const pageRecords, valueBytes = 50, 64 << 10
 
 type recordsQuery struct {
 	Topic string
-	// Next has the partitions to read, each with an offset. A negative one stands for TimeMs.
-	Next   map[int32]int64
+	// From has the partitions to read, each with an offset. A negative one stands for TimeMs. None means all.
+	From   map[int32]int64
 	TimeMs int64 `json:"time_ms"`
-	// Tail skips all but the latest records.
+	// Tail asks for the newest records instead.
 	Tail bool
+	// Version is that of the list that the page shows, and Shown has the Sum and the Transaction of each record in it.
+	Version string
+	Shown   []string
+}
+
+// recordList replaces the list that the page shows.
+type recordList struct {
+	// Records has a [record], or else its index in Shown. It is nil if the version is the same.
+	Records []any `json:"records"`
+	// Version changes with the topic's id, and with the leader epoch and the offsets of each partition.
+	Version string `json:"version"`
+	// More is set if the tail has left out older records, or if the page is followed by another, which begins at Next.
+	More    bool            `json:"more"`
+	Next    map[int32]int64 `json:"next,omitempty"`
+	Offline []int32         `json:"offline"`
 }
 
 type record struct {
@@ -26,12 +49,34 @@ type record struct {
 	// Timestamp is in milliseconds, because JSON has no dates after the year 9999.
 	Timestamp int64
 	Size      int // of the whole value
+	// Sum tells the record from one that later gets its offset.
+	Sum string
 }
 
 func shorten(r control.Found) record {
-	short := record{r, r.Timestamp.UnixMilli(), len(r.Value)}
+	short := record{r, r.Timestamp.UnixMilli(), len(r.Value), sumOf(r.Record)}
 	short.Value = head(r.Value, valueBytes)
 	return short
+}
+
+var sumSeed = maphash.MakeSeed()
+
+// sum returns a checksum of eight characters.
+func sum(value any) string {
+	bits := binary.BigEndian.AppendUint64(nil, maphash.String(sumSeed, fmt.Sprint(value)))
+	return base64.RawURLEncoding.EncodeToString(bits[:6])
+}
+
+func sumOf(r cluster.Record) string {
+	fields := []any{r.Partition, r.Offset, r.Timestamp.UnixMilli()}
+	add := func(b []byte) { fields = append(fields, b == nil, maphash.Bytes(sumSeed, b)) }
+	add(r.Key)
+	add(r.Value)
+	for _, h := range r.Headers {
+		add([]byte(h.Key))
+		add(h.Value)
+	}
+	return sum(fields)
 }
 
 // readable reports whether a partition can be read without waiting for a leader.
@@ -40,47 +85,116 @@ func (v views) readable(s cluster.PartitionState) bool {
 	return err == nil && n.State() == cluster.Running && s.HighWatermark >= 0
 }
 
-// records reads as a consumer with read_uncommitted does. It does not wait for records or leaders.
-func (v views) records(ctx context.Context, q recordsQuery) (object, error) {
-	all, offline := []record{}, []int32{}
-	for partition := range q.Next {
-		s, err := v.cluster.Partition(q.Topic, partition)
-		if err != nil {
-			return nil, err
-		}
-		if !v.readable(s) {
-			offline = append(offline, partition)
-			continue
-		}
-		some, err := v.read(ctx, q, s)
-		if err != nil {
-			return nil, err
-		}
-		for _, r := range some {
-			q.Next[partition] = r.Offset + 1
-			all = append(all, shorten(r))
-		}
+// topicIDWithin is how long the page waits for a topic's id.
+const topicIDWithin = time.Second
+
+// topicID tells a topic from an earlier one with its name. It returns "" if the partition's leader does not give the id.
+func (v views) topicID(ctx context.Context, s cluster.PartitionState) string {
+	if !v.readable(s) {
+		return ""
 	}
-	return object{"records": all, "next": q.Next, "offline": offline}, nil
+	ctx, cancel := context.WithTimeout(ctx, topicIDWithin)
+	defer cancel()
+	q := &kmsg.MetadataRequest{Version: 10, Topics: []kmsg.MetadataRequestTopic{{Topic: &s.Topic}}}
+	resp, err := v.stage.Ask(ctx, s.Leader, q)
+	m, is := resp.(*kmsg.MetadataResponse)
+	if err != nil || !is || len(m.Topics) != 1 || m.Topics[0].ErrorCode != 0 {
+		return ""
+	}
+	return fmt.Sprintf("%x", m.Topics[0].TopicID)
 }
 
-// read reads one partition's share of a page.
-func (v views) read(ctx context.Context, q recordsQuery, s cluster.PartitionState) (records []control.Found, err error) {
-	from, share := q.Next[s.Partition], max(10, pageRecords/len(q.Next))
+// records reads as a consumer with read_uncommitted does. It does not wait for records or leaders.
+func (v views) records(ctx context.Context, q recordsQuery) (list recordList, err error) {
+	var online []cluster.PartitionState
+	online, list.Offline, err = v.partitions(ctx, q)
+	if err != nil {
+		return list, err
+	}
+	list.Version = v.version(ctx, online)
+	if list.Version == q.Version {
+		return list, nil
+	}
+	var all []record
 	if q.Tail {
-		if from > s.Log(s.Leader).LogEnd {
-			from = 0 // records were lost
+		all, list.More, err = v.tail(ctx, online)
+	} else {
+		all, list.Next, list.More, err = v.page(ctx, q, online)
+	}
+	list.Records = make([]any, len(all))
+	for i, r := range all {
+		list.Records[i] = r
+		if shownAt := slices.Index(q.Shown, r.Sum+r.Transaction); shownAt >= 0 {
+			list.Records[i] = shownAt
 		}
-		from = max(0, from, s.HighWatermark-int64(share))
-		q.Next[s.Partition] = from
-	} else if from < 0 {
-		from, err = v.executor.OffsetAt(ctx, s.Topic, s.Partition, max(0, q.TimeMs))
 	}
-	if err != nil || from < 0 || from >= s.HighWatermark {
-		return nil, err
+	return list, err
+}
+
+// partitions divides the partitions of a query into those that can be read and the others.
+func (v views) partitions(ctx context.Context, q recordsQuery) (online []cluster.PartitionState, offline []int32, err error) {
+	numbers := slices.Sorted(maps.Keys(q.From))
+	if len(numbers) == 0 {
+		count, err := v.stage.PartitionCount(ctx, q.Topic)
+		if err != nil {
+			return nil, nil, err
+		}
+		for p := range int32(count) {
+			numbers = append(numbers, p)
+		}
 	}
-	page, err := v.executor.Search(ctx, part(s.Topic, s.Partition, max(from, s.LogStart), s.HighWatermark), control.Filter{}, share)
-	return page.Records, err
+	offline = []int32{}
+	for _, p := range numbers {
+		switch s, err := v.cluster.Partition(q.Topic, p); {
+		case err != nil:
+			return nil, nil, err
+		case v.readable(s):
+			online = append(online, s)
+		default:
+			offline = append(offline, p)
+		}
+	}
+	return online, offline, nil
+}
+
+func (v views) version(ctx context.Context, online []cluster.PartitionState) string {
+	var fields []any
+	if len(online) > 0 {
+		fields = append(fields, v.topicID(ctx, online[0]))
+	}
+	for _, s := range online {
+		fields = append(fields, s.Partition, s.LeaderEpoch, s.LogStart, s.HighWatermark)
+	}
+	return sum(fields)
+}
+
+// page reads each partition's share of a page. It also returns where the next page begins, and whether that has records.
+func (v views) page(ctx context.Context, q recordsQuery, online []cluster.PartitionState) (
+	all []record, next map[int32]int64, more bool, err error,
+) {
+	next = map[int32]int64{}
+	maps.Copy(next, q.From)
+	for _, s := range online {
+		from := q.From[s.Partition]
+		if from < 0 {
+			from, err = v.executor.OffsetAt(ctx, s.Topic, s.Partition, max(0, q.TimeMs))
+		}
+		if err != nil {
+			return nil, nil, false, err
+		}
+		if from < 0 || from >= s.HighWatermark {
+			continue
+		}
+		reading := part(s.Topic, s.Partition, max(from, s.LogStart), s.HighWatermark)
+		found, err := v.executor.Search(ctx, reading, control.Filter{}, max(10, pageRecords/len(online)))
+		if err != nil {
+			return nil, nil, false, err
+		}
+		all = append(all, lists.Map(found.Records, shorten)...)
+		next[s.Partition] = reading.Next[s.Partition]
+		more = more || next[s.Partition] < s.HighWatermark
+	}
+	return byTime(all), next, more, nil
 }
 
 // part is the reading of a range of offsets.
@@ -135,16 +249,6 @@ func (v views) value(_ context.Context, q offsetQuery) ([]byte, error) {
 		return nil, fmt.Errorf("%s/%d no longer has the record at offset %d", q.Topic, q.Partition, q.Offset)
 	}
 	return records[0].Value, nil
-}
-
-type offsetsQuery struct {
-	place
-	Offsets []int64 // ascending
-}
-
-// transactions returns the states of records that are not committed. The page asks while it shows open ones.
-func (v views) transactions(ctx context.Context, q offsetsQuery) (map[int64]string, error) {
-	return v.executor.Uncommitted(ctx, q.Topic, q.Partition, q.Offsets)
 }
 
 type keyQuery struct {

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -62,13 +63,13 @@ func checkEachWayToRead(t *testing.T, page string, offset int, want *kgo.Record)
 	if got := ask[[]byte](t, page+"api/value", query(`"offset":%d`, offset)); string(got) != string(want.Value) {
 		t.Errorf("the value at offset %d is %q", offset, got)
 	}
-	if got := ask[map[int]string](t, page+"api/transactions", query(`"offsets":[%d]`, offset)); got[offset] != "aborted" {
+	shown := ask[struct{ Records json.RawMessage }](t, page+"api/records", query(`"from":{"0":%d}`, offset)).Records
+	if got := ask[map[int]string](t, page+"api/recheck", query(`"records":%s`, shown)); got[offset] != "aborted" {
 		t.Errorf("the transaction at offset %d is %v", offset, got)
 	}
 	for q, view := range map[string]string{
-		query(`"next":{"0":%d}`, offset):                                                                  "records",
-		query(`"next":{"0":%d},"tail":true`, offset):                                                      "records",
-		query(`"next":{"0":-1},"time_ms":%d`, want.Timestamp.UnixMilli()):                                 "records",
+		query(`"from":{"0":%d}`, offset):                                                                  "records",
+		query(`"from":{"0":-1},"time_ms":%d`, want.Timestamp.UnixMilli()):                                 "records",
 		query(`"reading":{"topic":"orders","partitions":[0],"uncommitted":true,"next":{"0":%d}}`, offset): "search",
 	} {
 		got := ask[struct{ Records []struct{ Value []byte } }](t, page+"api/"+view, q).Records

@@ -97,7 +97,7 @@ func (s *Server) Serve(c engine.Cluster, e *control.Executor, t Timers) {
 	for name, handler := range map[string]http.Handler{
 		"about": answer(v.about), "status": answer(v.status), "picture": answer(v.picture), "records": answer(v.records),
 		"configs": answer(v.configs), "sizes": answer(v.sizes), "audit": answer(v.audit), "do": answer(v.do),
-		"search": answer(v.search), "value": answer(v.value), "transactions": answer(v.transactions), "partition": answer(v.partition),
+		"search": answer(v.search), "value": answer(v.value), "recheck": answer(v.recheck), "partition": answer(v.partition),
 		"groups": answer(v.groups), "producers": answer(v.producers),
 	} {
 		mux.Handle("POST /{token}/api/"+name, handler)

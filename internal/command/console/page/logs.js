@@ -44,6 +44,9 @@ function heading(p, log) {
 function copyOn(broker, offset) {
   const { log, cells } = state.logs.get(broker) ?? {}
   if (!log || offset < log.log_start || offset >= log.log_end) return undefined
+  const { log_start: start = 0, logs = [] } = state.picture?.partition ?? {}
+  const isDown = logs.some(l => l.broker === broker && l.log_end < 0)
+  if (isDown && offset < start) return undefined // It was deleted while the broker was down.
   return cells ? cells.find(c => c.offset === offset) : {}
 }
 

@@ -34,6 +34,7 @@ function header() {
 }
 
 function drawMain() {
+  if (loops.status.error) return patch(byId('main'), note('Topics and records appear when the cluster responds.'))
   if (allDown(state.nodes)) return patch(byId('main'), h('div', { id: 'Cluster' }, nodesCard(), note('All nodes are down, or no broker responds. Topics and records appear when a broker is back.')))
   const problem = loops.tab.error ? h('p.problem', {}, explain(loops.tab.error)) : null
   patch(byId('main'), h('div', { id: state.tab }, tabs[state.tab].draw(), problem))
@@ -45,6 +46,8 @@ function drawAside() {
 
 function draw() {
   byId('offline').hidden = !loops.status.error
+  byId('disk').hidden = !state.diskError || Boolean(loops.status.error)
+  patch(byId('disk'), state.diskError && `${state.diskError}.`)
   patch(byId('header'), header())
   drawMain()
   drawAside()
@@ -54,7 +57,7 @@ function readAddress() {
   const [tab, topic = '', number] = location.hash.slice(1).split('/')
   const partition = Number(number) || 0
   if (topic !== state.topic || partition !== state.partition) {
-    Object.assign(state, { topic, partition, picture: undefined, events: [], oldAborts: 0, logs: new Map() })
+    Object.assign(state, { topic, topicID: '', partition, picture: undefined, events: [], oldAborts: 0, logs: new Map() })
     loops.picture.restart()
   }
   state.tab = Object.hasOwn(tabs, tab) ? tab : 'Cluster'

@@ -4,67 +4,118 @@ import { api } from './api.js'
 import { click } from './clicks.js'
 import { ask, button, card, field, form, h, note, select } from './dom.js'
 import { base64Of, lines, nameOf, pair, zone } from './format.js'
-import { recordTable, refreshMarks } from './rows.js'
-import { endSearch, loadSearch, searchForm, searching, searchResults } from './search.js'
+import { recheck, recheckInspected, recordTable } from './rows.js'
+import { endSearch, loadSearch, repeatSearch, searchForm, searching, searchResults } from './search.js'
 import { block, loops, state } from './state.js'
 import { welcomeCard } from './topics.js'
 
-const tailRows = 50
+/** Compaction does not change a topic's version, so the records are read again after this time. */
+const versionLastsMs = 2000
 const view = { from: 'live tail', start: '', scope: 'all partitions', paused: false }
-/** @type {Answers['records']} */
+/** @type {Listing<Stored[]>} */
 let page
-let wantsPage = true
+/** The offsets at which the page begins, unless it is the first. @type {Record<number, number>} */
+let pageStart
+let readAtMs = 0
 
 /** @param {Partial<typeof view>} [change] */
 function reset(change) {
   Object.assign(view, { paused: false }, change)
-  page = { records: [], next: {}, offline: [] }
   endSearch()
-  nextPage()
+  turnTo({})
 }
 
-function nextPage() {
-  wantsPage = true
+/** @param {Record<number, number>} start */
+function turnTo(start) {
+  pageStart = start
+  page = emptyPage()
   loops.tab.restart()
 }
 
-const partitions = () => view.scope === 'all partitions' ? block().map(p => p.partition) : [state.partition]
+// The offsets at which a page or a search continues mean nothing in a new topic.
+addEventListener('recreated', () => {
+  repeatSearch()
+  if (!isTail()) turnTo({})
+})
 
-/** @param {number} partition */
-const logStart = partition => state.topics.get(state.topic)?.[partition]?.log_start ?? 0
+/** @returns {Listing<Stored[]>} */
+const emptyPage = () => ({ records: [], version: '', more: false, offline: [] })
 
-/** @param {AbortSignal} signal */
-async function load(signal) {
-  if (searching()) return loadSearch(signal)
-  await refreshMarks(page.records, signal)
-  const tail = view.from === 'live tail'
-  if (!state.topic || (tail ? view.paused : !wantsPage)) return 1000
-  const next = Object.fromEntries(partitions().map(p => [p, page.next[p] ?? (view.from === 'offset' ? Number(view.start) : -1)]))
-  const answer = await api('records', { topic: state.topic, next, tail, time_ms: view.from === 'time' && Date.parse(view.start) || 0 }, signal)
-  const fresh = merge(answer.records)
-  // A tail goes back when its partition has lost records, and drops those that were deleted.
-  const kept = page.records.filter(r => r.Offset >= logStart(r.Partition) && r.Offset < Math.min(answer.next[r.Partition], fresh.find(f => f.Partition === r.Partition)?.Offset ?? Infinity))
-  page = { ...answer, records: tail ? [...kept, ...fresh].slice(-tailRows) : fresh }
-  wantsPage = false
-  return fresh.length >= tailRows || !state.picture?.nodes ? 1000 : 150
+const isTail = () => view.from === 'live tail'
+
+/** The partitions to read. The tail of all partitions names none. */
+function partitions() {
+  if (view.scope === 'this partition') return [state.partition]
+  return isTail() ? [] : block().map(p => p.partition)
 }
 
-/** Orders records by time, but keeps the order within each partition. @param {Stored[]} records */
-function merge(records) {
-  const queues = [...Map.groupBy(records, r => r.Partition).values()]
-  const time = (/** @type {Stored[]} */ queue) => queue[0]?.Timestamp ?? Infinity
-  return records.flatMap(() => queues.reduce((a, b) => time(b) < time(a) ? b : a).splice(0, 1))
+/** Rests longer after a slow answer, so that a large topic does not keep the cluster busy. @param {AbortSignal} signal */
+async function load(signal) {
+  const began = Date.now()
+  await recheckInspected(signal)
+  if (!state.topic) return 1000
+  const restMs = await (searching() ? loadSearch(signal) : loadPage(signal))
+  return restMs && Math.max(restMs, Math.min(2 * (Date.now() - began), 5000))
+}
+
+/** @param {AbortSignal} signal */
+async function loadPage(signal) {
+  if (view.paused) {
+    await recheck(state.topic, page.records, signal)
+    return 1000
+  }
+  const shown = page.records, first = view.from === 'offset' ? Number(view.start) : -1
+  const query = {
+    topic: state.topic,
+    tail: isTail(),
+    from: Object.fromEntries(partitions().map(p => [p, pageStart[p] ?? first])),
+    time_ms: view.from === 'time' && Date.parse(view.start) || 0,
+    version: Date.now() - readAtMs < versionLastsMs ? page.version : '',
+    shown: shown.map(r => r.Sum + (r.Transaction ?? '')),
+  }
+  const answer = await api('records', query, signal).catch(error => {
+    if (!signal.aborted) page = emptyPage()
+    throw error
+  })
+  if (answer.records) {
+    page = { ...answer, records: answer.records.map(r => typeof r === 'number' ? shown[r] : r) }
+    readAtMs = Date.now()
+  }
+  const isBusy = answer.more && answer.records?.every(r => typeof r !== 'number')
+  return isTail() && !isBusy && state.picture?.nodes ? 150 : 1000
+}
+
+function pause() {
+  view.paused = !view.paused
+  if (!view.paused) page = { ...page, records: page.records.filter(r => !r.missing), version: '' }
+  loops.tab.restart()
+}
+
+function title() {
+  const read = partitions()
+  if (read.length === 0) return `Records of ${state.topic}`
+  return `Records of ${read.length === 1 ? nameOf(state) : `${state.topic}, partitions ${read[0]} to ${read.at(-1)}`}`
+}
+
+/** Says which records the list leaves out. */
+function omissions() {
+  const read = partitions()
+  const hasMorePartitions = read.length > 1 && read.length !== state.topics.get(state.topic)?.length
+  return [
+    view.paused && note('The list is paused, so it does not show new records.'),
+    page.more && note(isTail()
+      ? 'Older records are not shown. To see them, read from an offset or a time, or search.'
+      : 'More records follow on the next page.'),
+    hasMorePartitions && note('The topic has more partitions. Choose one of them at the top, or search all.'),
+    page.offline.length > 0 && h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}, so its records are not shown.`),
+  ]
 }
 
 function draw() {
   if (!state.topic) return welcomeCard()
   if (searching()) return card(`Records of ${state.topic}`, button('Write a record', writeRecord), searchForm(), searchResults())
-  const tail = view.from === 'live tail', read = partitions()
-  const pause = () => {
-    view.paused = !view.paused
-    loops.tab.restart()
-  }
-  return card(`Records of ${read.length === 1 ? nameOf(state) : `${state.topic}, partitions ${read[0]} to ${read.at(-1)}`}`, button('Write a record', writeRecord),
+  const tail = isTail()
+  return card(title(), button('Write a record', writeRecord),
     searchForm(),
     form('reading', ({ start }) => reset({ start }),
       select('Read', ['all partitions', 'this partition'], view.scope, scope => reset({ scope })),
@@ -72,12 +123,11 @@ function draw() {
       tail ? button(view.paused ? 'Follow' : 'Pause', pause) : [
         field(view.from === 'time' ? `Start (${zone})` : 'Start', h('input', { id: view.from, name: 'start', value: view.start, type: view.from === 'time' ? 'datetime-local' : 'number', min: 0, step: 1 })),
         h('button', {}, 'Show'),
-        button('Next page', nextPage),
+        button('Next page', () => turnTo(page.next ?? pageStart)),
       ]),
     page.records.length === 0 ? note(tail ? 'Waiting for records.' : 'No more records.')
       : recordTable(tail ? page.records.toReversed() : page.records),
-    read.length > 1 && read.length !== state.topics.get(state.topic)?.length && note('The topic has more partitions. Choose one of them at the top, or search all.'),
-    page.offline.length > 0 && h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}.`))
+    omissions())
 }
 
 /** @type {Record<string, (text: string) => Bytes>} */

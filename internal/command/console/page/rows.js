@@ -1,14 +1,21 @@
 // Shows records: as rows of a table, and one of them in full.
 
 import { api } from './api.js'
-import { badge, button, dialog, h, note, table } from './dom.js'
+import { badge, button, dialog, h, note, table, toast } from './dom.js'
 import { bytesOf, count, dateTime, indent, preview, show, splitSchema, zone } from './format.js'
 import { excerpt, findHit, highlight } from './hits.js'
 import { state } from './state.js'
 
-/** @param {Stored[]} records @param {Wanted} wanted what to highlight */
-export const recordTable = (records, wanted = { text: '', key: '' }) =>
-  table(['Partition', 'Offset', `Time (${zone})`, 'Key', 'Value', 'Headers'], records.map(r => row(r, wanted)))
+/** Shows the records that exist, and counts the others. @param {Stored[]} records @param {Wanted} wanted what to highlight */
+export function recordTable(records, wanted = { text: '', key: '' }) {
+  const byState = Map.groupBy(records, r => r.missing)
+  const existing = byState.get(undefined) ?? [], gone = byState.get('gone'), unknown = byState.get('unknown')
+  return [
+    table(['Partition', 'Offset', `Time (${zone})`, 'Key', 'Value', 'Headers'], existing.map(r => row(r, wanted))),
+    gone && note(`The topic no longer has ${count(gone.length, 'record')} of this list.`),
+    unknown && h('p.problem', {}, `The list hides ${count(unknown.length, 'record')} until a leader answers.`),
+  ]
+}
 
 /** @param {Stored} r */
 const mark = r => r.Transaction && badge(r.Transaction, r.Transaction === 'aborted' ? 'bad' : 'warn')
@@ -39,16 +46,30 @@ function content(bytes, hit, cut = false) {
   return [id && note(`Schema id ${id} of a Schema Registry is in the first 5 bytes. This follows:`), h('pre', {}, highlight(indent(show(rest, cut)), hit))]
 }
 
+/** The record in the open dialog. @type {{topic: string, record: Stored, close(): void} | undefined} */
+let inspected
+
 /** @param {Stored} r @param {Wanted} wanted */
 function inspect(r, { text, key }) {
   const { topic } = state, shown = bytesOf(r.Value ?? '').length, cut = shown < r.Size
-  dialog(`${topic}/${r.Partition}, offset ${r.Offset}`, note(`${dateTime(r.Timestamp)}, ${zone}`),
+  const close = dialog(`${topic}/${r.Partition}, offset ${r.Offset}`, note(`${dateTime(r.Timestamp)}, ${zone}`),
     r.Transaction && h('p', {}, mark(r), ' ', meanings[r.Transaction]),
     h('h3', {}, 'Key'), content(r.Key, key || text),
     h('div.title', {}, h('h3', {}, `Value, ${count(r.Size, 'byte')}`), r.Value !== null && button('Save the value', () => save(topic, r))),
     content(r.Value, text, cut),
     cut && note(`These are the first ${count(shown, 'byte')}. Save the value to get all.`),
     r.Headers && table(['Header', 'Value'], r.Headers.map(x => [highlight(x.Key, text), h('pre', {}, highlight(show(x.Value), text))])))
+  inspected = { topic, record: { ...r }, close }
+}
+
+/** Closes the dialog of a record that no longer exists. @param {AbortSignal} signal */
+export async function recheckInspected(signal) {
+  if (!inspected || !document.querySelector('dialog pre')) return
+  const { topic, record, close } = inspected
+  await recheck(topic, [record], signal)
+  if (record.missing !== 'gone') return
+  close()
+  toast(`${topic}/${record.Partition} no longer has the record at offset ${record.Offset}.`)
 }
 
 /** Downloads a whole value. @param {string} topic @param {Stored} r */
@@ -59,11 +80,18 @@ async function save(topic, r) {
   setTimeout(() => URL.revokeObjectURL(href), 60000)
 }
 
-/** Asks whether the open transactions of records have ended. @param {Stored[]} records @param {AbortSignal} signal */
-export async function refreshMarks(records, signal) {
-  for (const [partition, open] of Map.groupBy(records.filter(r => r.Transaction === 'open'), r => r.Partition)) {
-    if ((state.topics.get(state.topic)?.[partition]?.leader ?? -1) < 0) continue
-    const states = await api('transactions', { topic: state.topic, partition, offsets: open.map(r => r.Offset) }, signal)
-    for (const r of open) r.Transaction = states[r.Offset]
+/**
+ * Asks whether records still exist, and whether their transactions have ended.
+ * @param {string} topic @param {Stored[]} records @param {AbortSignal} signal
+ */
+export async function recheck(topic, records, signal) {
+  for (const [partition, some] of Map.groupBy(records.filter(r => r.missing !== 'gone'), r => r.Partition)) {
+    const query = { topic, partition, records: some.map(({ Offset, Sum }) => ({ Offset, Sum })) }
+    const states = await api('recheck', query, signal)
+    for (const r of some) {
+      const now = states[r.Offset], isMissing = now === 'gone' || now === 'unknown'
+      r.missing = isMissing ? now : undefined
+      if (!isMissing) r.Transaction = now
+    }
   }
 }

@@ -3,7 +3,7 @@
 import { api } from './api.js'
 import { button, byId, field, form, h, note } from './dom.js'
 import { count, number } from './format.js'
-import { recordTable, refreshMarks } from './rows.js'
+import { recheck, recordTable } from './rows.js'
 import { loops, state } from './state.js'
 
 const pageRows = 50
@@ -19,6 +19,10 @@ export function endSearch() {
   inputs?.reset()
 }
 
+export function repeatSearch() {
+  if (search) begin({ text: search.text, key: search.key })
+}
+
 /** @param {Strings} values */
 function begin({ text, key }) {
   const total = (state.topics.get(state.topic) ?? []).reduce((sum, p) => sum + p.high_watermark - p.log_start, 0)
@@ -30,7 +34,7 @@ function begin({ text, key }) {
 export async function loadSearch(signal) {
   const s = search
   if (s?.phase !== 'running') {
-    await refreshMarks(s?.records ?? [], signal)
+    await recheck(state.topic, s?.records ?? [], signal)
     return 1000
   }
   const shown = s.records.length === pageRows ? [] : s.records // A full page stays until there is another match.
@@ -42,6 +46,7 @@ export async function loadSearch(signal) {
   if (answer.records.length > 0) s.records = [...shown, ...answer.records]
   if (answer.searched === 0) s.phase = 'done'
   else if (shown.length + answer.records.length === pageRows) s.phase = 'paused'
+  if (answer.records.length === 0) await recheck(state.topic, s.records, signal)
   return 0
 }
 

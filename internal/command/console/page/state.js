@@ -12,7 +12,11 @@ export const loops = { status: new Loop(), picture: new Loop(), tab: new Loop(),
 export const state = {
   tab: '',
   topic: '',
+  /** The id that the topic had when it last had a leader. */
+  topicID: '',
   partition: 0,
+  /** What is wrong with the real disk. */
+  diskError: '',
   /** @type {Status} */
   nodes: { brokers: [], controllers: [], partitions: [] },
   /** @type {Map<string, Partition[]>} */
@@ -60,8 +64,9 @@ export const topicsOf = status => Map.groupBy(status.partitions ?? [], p => p.to
 
 /** @param {AbortSignal} [signal] */
 export async function loadStatus(signal) {
-  const { status, run } = await api('status', {}, signal)
+  const { status, run, disk_error: diskError } = await api('status', {}, signal)
   if (run !== about.run) location.reload() // The cluster was restarted: its events and accidents are numbered anew.
+  state.diskError = diskError
   state.nodes = state.picture?.nodes ?? status
   if (allDown(status)) return 1000
   state.topics = topicsOf(status)
@@ -85,6 +90,13 @@ export async function loadPicture(signal) {
   const { topic, partition, picture: old } = state
   const picture = await api('picture', { topic, partition, seq: old?.seq, sum: old?.sum }, signal)
   if (picture.topics !== (old?.topics ?? state.topics.size)) loops.status.restart()
+  const isRecreated = state.topicID && picture.topic_id && picture.topic_id !== state.topicID
+  state.topicID = picture.topic_id || state.topicID
+  if (isRecreated) {
+    state.logs.clear()
+    loops.status.restart()
+    dispatchEvent(new Event('recreated'))
+  }
   state.picture = picture
   state.nodes = picture.nodes ?? state.nodes
   addEvents(picture.events)

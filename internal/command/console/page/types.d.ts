@@ -25,12 +25,18 @@ interface Accident { id: number, topic?: string, partition: number, request?: st
 interface TimelineEvent { seq: number, time: string, broker: number, kind: string, text: string }
 interface Cell { offset: number, epoch: number, value: Bytes, marker: boolean }
 interface Picture {
-  seq: number, sum: number, nodes: Status | null, topics: number, partition: Partition | null, accidents: Accident[]
+  seq: number, sum: number, nodes: Status | null, topics: number, partition: Partition | null, topic_id: string, accidents: Accident[]
   events: TimelineEvent[], eventful: boolean, from: number, cells: Record<number, Cell[] | null>
 }
 
 interface Message { Key: Bytes, Value: Bytes, Headers: { Key: string, Value: Bytes }[] | null }
-interface Stored extends Message { Partition: number, Offset: number, Timestamp: number, Size: number, Transaction?: 'aborted' | 'open' }
+interface Stored extends Message {
+  Partition: number, Offset: number, Timestamp: number, Size: number, Sum: string, Transaction?: 'aborted' | 'open'
+  /** The page sets this when it checks the record again. It is unknown while no leader responds. */
+  missing?: 'gone' | 'unknown'
+}
+/** The version is that of the topic when the records were read. */
+interface Listing<Records> { records: Records, version: string, more: boolean, next?: Record<number, number>, offline: number[] }
 interface Group {
   id: string, type?: string, state: string, coordinator: number
   members: { id: string, client_id: string, host: string, assigned: Record<string, number[]> | null, time_left_ns?: number }[]
@@ -48,13 +54,14 @@ interface AuditReport { to: string, acknowledged: number, findings: Finding[] | 
 
 interface Answers {
   about: { verbs: Verb[], help: Strings, timers: Timers, run: string }
-  status: { status: Status, accidents: Accident[], time_ms: number, run: string }
+  status: { status: Status, accidents: Accident[], time_ms: number, run: string, disk_error: string }
   picture: Picture
-  records: { records: Stored[], next: Record<number, number>, offline: number[] }
+  /** A number is an index into the records that the page shows. The list is null if the version is the same. */
+  records: Listing<(Stored | number)[] | null>
   search: { records: Stored[], reading: object, searched: number, offline: number[] }
   value: Bytes
   partition: number
-  transactions: Record<number, Stored['Transaction']>
+  recheck: Record<number, Stored['Transaction'] | Stored['missing']>
   configs: { all: Strings, changed: Strings }
   groups: { groups: Group[], total: number }
   producers: { producers: Batches[], settings: { producer: Producer }[] | null, total: number }
