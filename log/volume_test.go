@@ -99,3 +99,19 @@ func TestASyncedFileSyncsItsGrowth(t *testing.T) {
 		}
 	}
 }
+
+func TestReadFromTheFileCopiesOnce(t *testing.T) {
+	p := testPartition(t, testDB(t, Options{CacheBytes: 1}), 0)
+	batch := franzBatch(t, []Record{{Value: make([]byte, 50_000)}}, CodecNone, nil)
+	for range 30 {
+		appendBatches(t, p, 1, slices.Clone(batch))
+	}
+	var read []byte
+	cost := leastAllocated(t, func() (err error) {
+		read, err = p.ReadCut(0, 20, 1_000_000, true)
+		return err
+	})
+	if len(read) != 1_000_000 || cost > 1_200_000 {
+		t.Errorf("reading %d bytes allocates %d", len(read), cost)
+	}
+}

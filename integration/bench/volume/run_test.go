@@ -151,6 +151,7 @@ func (r *run) produce(n int, how traffic) {
 		for range r.records {
 			batch.Records = append(batch.Records, rawclient.Record{Value: make([]byte, r.valueBytes)})
 		}
+		var encoded []byte
 		return func(i int) {
 			varyRecords(batch.Records, uint64(firstID)+uint64(i), how.keys)
 			q := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: int32(waitLimit.Milliseconds())}
@@ -164,7 +165,8 @@ func (r *run) produce(n int, how traffic) {
 				batch = batch.From(firstID+int64(writer), 0, sequences[p])
 				sequences[p] += int32(r.records)
 			}
-			parts := []kmsg.ProduceRequestTopicPartition{{Partition: int32(p), Records: batch.Bytes()}}
+			encoded = batch.Encode(encoded)
+			parts := []kmsg.ProduceRequestTopicPartition{{Partition: int32(p), Records: encoded}}
 			q.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: parts}}
 			checkCode(ask(conn, q).(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
 		}

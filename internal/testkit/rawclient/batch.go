@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -93,19 +94,19 @@ func (b Batch) At(ms int64) Batch {
 func (b Batch) LastOffset() int64 { return b.BaseOffset + int64(len(b.Records)) - 1 }
 
 // Bytes encodes the batch with its checksum.
-func (b Batch) Bytes() []byte {
+func (b Batch) Bytes() []byte { return b.Encode(nil) }
+
+// Encode is [Batch.Bytes], but overwrites a buffer. It allocates nothing if that is large enough.
+func (b Batch) Encode(buffer []byte) []byte {
 	first, latest := int64(0), int64(-1)
 	if len(b.Records) > 0 {
 		first = b.Records[0].Timestamp
 	}
-	var records []byte
-	for i, r := range b.Records {
+	for _, r := range b.Records {
 		latest = max(latest, r.Timestamp)
-		records = appendRecord(records, r, int32(i), r.Timestamp-first)
 	}
 	kb := kmsg.RecordBatch{
 		FirstOffset:          b.BaseOffset,
-		Length:               int32(batchOverhead - 12 + len(records)),
 		PartitionLeaderEpoch: b.LeaderEpoch,
 		Magic:                b.Magic,
 		Attributes:           b.Attributes,
@@ -116,9 +117,13 @@ func (b Batch) Bytes() []byte {
 		ProducerEpoch:        b.ProducerEpoch,
 		FirstSequence:        b.BaseSequence,
 		NumRecords:           int32(len(b.Records)),
-		Records:              records,
 	}
-	return Seal(kb.AppendTo(nil))
+	raw := kb.AppendTo(buffer[:0])
+	for i, r := range b.Records {
+		raw = appendRecord(raw, r, int32(i), r.Timestamp-first)
+	}
+	binary.BigEndian.PutUint32(raw[8:], uint32(len(raw)-12)) // The length counts what follows it.
+	return Seal(raw)
 }
 
 // Seal corrects the checksum in an encoded batch, and returns the batch.
@@ -128,13 +133,14 @@ func Seal(batch []byte) []byte {
 }
 
 func appendRecord(dst []byte, r Record, offsetDelta int32, timestampDelta int64) []byte {
-	body := []byte{0} // no attributes
-	body = kbin.AppendVarlong(body, timestampDelta)
-	body = kbin.AppendVarint(body, offsetDelta)
-	body = kbin.AppendVarintBytes(body, r.Key)
-	body = kbin.AppendVarintBytes(body, r.Value)
-	body = kbin.AppendVarint(body, 0) // no headers
-	return append(kbin.AppendVarint(dst, int32(len(body))), body...)
+	start := len(dst)
+	dst = append(dst, 0) // no attributes
+	dst = kbin.AppendVarlong(dst, timestampDelta)
+	dst = kbin.AppendVarint(dst, offsetDelta)
+	dst = kbin.AppendVarintBytes(dst, r.Key)
+	dst = kbin.AppendVarintBytes(dst, r.Value)
+	dst = kbin.AppendVarint(dst, 0) // no headers
+	return slices.Insert(dst, start, kbin.AppendVarint(nil, int32(len(dst)-start))...)
 }
 
 // ParseBatches decodes the batches of a Fetch response. partial is the number of bytes of an incomplete batch at the end,

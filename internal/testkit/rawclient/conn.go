@@ -41,6 +41,7 @@ type Conn struct {
 	format      *kmsg.RequestFormatter
 	correlation atomic.Int32
 	timeout     time.Duration
+	sent        []byte // is used again, so that measurements of a broker's allocations leave this client out
 }
 
 // Dial connects to addr. The context only limits the dial; see SetTimeout for responses.
@@ -73,7 +74,8 @@ func (c *Conn) Request(req kmsg.Request) (kmsg.Response, error) {
 
 // Send writes req without waiting for the response.
 func (c *Conn) Send(req kmsg.Request) error {
-	return c.Write(c.Frame(req))
+	c.sent = c.format.AppendRequest(c.sent[:0], req, c.correlation.Add(1))
+	return c.Write(c.sent)
 }
 
 // Frame returns the bytes of req as Send would write them: length, header, body.
