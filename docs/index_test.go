@@ -37,6 +37,7 @@ var releasedLinks = []string{
 	"docs/reference/DATA.md",
 	"docs/reference/EXPLORE.md",
 	"docs/reference/FIXTURES.md",
+	"docs/reference/GO.md#virtual-time",
 	"docs/reference/TESTS.md",
 
 	// The descriptions of the packages for Python and Node have linked to these.

@@ -29,6 +29,7 @@ has no transactions.
 
 The times in a cell are how long the producer and the consumer took to recover. The clients have short backoffs, and their default
 timeouts. They ran on MACHINE, so differences of a few seconds mean nothing.
+Compare times only within a row, because the machine's load differs between rows.
 
 Each cell was run once, and some of these failures need bad luck. ` + "`make report-card`" + ` runs
 [minikafka report-card](../CLIENTS.md) with each of [the adapters](../../integration/libraries/programs), and writes this page.

@@ -15,7 +15,8 @@ import (
 
 // GiveTheDialer is the remedy for a client that has not connected in virtual time.
 const GiveTheDialer = "Give each client c.DialContext as its dialer, because virtual time needs it.\n" +
-	"In sarama, set Net.Proxy.Enable = true and Net.Proxy.Dialer = c."
+	"In sarama, set Net.Proxy.Enable = true and Net.Proxy.Dialer = c.\n" +
+	"If your code takes no dialer, leave out VirtualTime."
 
 // diagnose returns why a run without faults is of no use, or nil.
 func (r *TestRun) diagnose() error {

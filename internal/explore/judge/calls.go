@@ -82,9 +82,10 @@ func (h *History) AllAccepted() bool {
 	return !slices.ContainsFunc(h.Calls, func(c Call) bool { return !c.Accepted })
 }
 
-// withoutEarlyAttempts leaves out the attempts at the first call that have failed only because the service was starting,
-// as they excuse no repeat. If that call was accepted before the accident, no more attempts have had an effect than
-// one topic has stored records by then. Nothing shows when results were stored.
+// withoutEarlyAttempts lowers the number of attempts at the first call. Each attempt excuses one repeat, but those that
+// have failed because the service was still starting had no effect. If the call was accepted before the accident, the
+// records that a topic had stored by then limit how many attempts can have had one. A history with results stays as it
+// is, because nothing shows when those were stored.
 func (h *History) withoutEarlyAttempts() *History {
 	i := slices.IndexFunc(h.Events, func(e Event) bool { return e.Kind == Noted || e.Kind == CallAccepted })
 	if len(h.Calls) == 0 || i < 0 || h.Events[i].Call != 1 || h.Outputs[Results].Records.Len() > 0 {
