@@ -1,7 +1,5 @@
 package io.github.minikafka;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +34,7 @@ public class Minikafka implements AutoCloseable {
 
     /** The path of the command {@code minikafka}, with which a test runs {@code test-producer}. */
     public static String binary() {
-        return Binary.path();
+        return Unmocked.call(Binary::path);
     }
 
     /** The value for {@code bootstrap.servers}. */
@@ -118,15 +116,12 @@ public class Minikafka implements AutoCloseable {
 
     /** Says which records are meant to arrive. */
     public void expect(String topic, List<Message> records) {
+        Path file = Unmocked.call(() -> Files.createTempFile("expected-", ".json"));
         try {
-            Path file = Files.createTempFile("expected-", ".json");
-            try {
-                ask("expect", topic + "=@" + Files.writeString(file, Message.encode(records)));
-            } finally {
-                Files.delete(file);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            Unmocked.call(() -> Files.writeString(file, Message.encode(records)));
+            ask("expect", topic + "=@" + file);
+        } finally {
+            Unmocked.call(() -> Files.deleteIfExists(file));
         }
     }
 

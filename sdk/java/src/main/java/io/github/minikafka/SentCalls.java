@@ -1,6 +1,7 @@
 package io.github.minikafka;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,10 +13,17 @@ final class SentCalls {
     private static final int LONGEST_WRAPPER = 80;
 
     private final Server server;
+    private final long originUs = Unmocked.call(SentCalls::findOriginUs);
     private final Map<List<String>, List<String>> collected = new HashMap<>(); // JSON objects, by test and topic; guarded by this
 
     SentCalls(Server server) {
         this.server = server;
+    }
+
+    /** Returns the Unix time at which System.nanoTime was 0. Unlike Instant.now, that method cannot be mocked. */
+    private static long findOriginUs() {
+        long counterUs = System.nanoTime() / 1000; // It is read first, so that no call seems earlier than it was.
+        return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()) - counterUs;
     }
 
     /** Adds a call. The first one is passed on at once, so that the cluster notes from then on when records are stored. */
@@ -24,11 +32,11 @@ final class SentCalls {
         if (id == null || id.isEmpty()) {
             throw new IllegalArgumentException("minikafka: sent needs a text that the record contains, such as \"order-001\"");
         }
-        Instant now = Instant.now();
+        long nowUs = originUs + System.nanoTime() / 1000;
         String call = "{\"id\":" + quote(id) + ",\"failed\":" + (error != null) + ",\"caller\":" + Thread.currentThread().getId()
                 + (error == null ? "" : ",\"error\":" + quote(String.format("%.300s", describe(error))))
                 + ",\"site\":" + quote(Server.site())
-                + ",\"time_us\":" + (now.getEpochSecond() * 1_000_000 + now.getNano() / 1000) + "}";
+                + ",\"time_us\":" + nowUs + "}";
         add(List.of(testFlag, topic), call);
     }
 

@@ -8,9 +8,12 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.URLEncoder;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -64,13 +67,13 @@ final class Server {
     }
 
     Properties clientProperties() {
-        try (InputStream file = Files.newInputStream(clientFiles().resolve("java.properties"))) {
-            Properties properties = new Properties();
-            properties.load(file);
-            return properties;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Unmocked.call(() -> {
+            try (InputStream file = Files.newInputStream(clientFiles().resolve("java.properties"))) {
+                Properties properties = new Properties();
+                properties.load(file);
+                return properties;
+            }
+        });
     }
 
     boolean isOwnAndRunning() {
@@ -140,15 +143,31 @@ final class Server {
     }
 
     static Process start(List<Object> arguments) {
-        ProcessBuilder command = new ProcessBuilder(words(List.of(Binary.path(), arguments)).toArray(String[]::new));
-        command.environment().remove("MINIKAFKA_CONTROL"); // each cluster has a socket of its own
-        command.environment().put("MINIKAFKA_SITE", site());
-        command.environment().put("MINIKAFKA_FRAMEWORK", HAS_SPRING_BOOT ? "spring-boot" : "");
-        try {
+        String site = site();
+        return Unmocked.call(() -> {
+            ProcessBuilder command = new ProcessBuilder(commandLine(arguments));
+            command.environment().remove("MINIKAFKA_CONTROL"); // each cluster has a socket of its own
+            command.environment().put("MINIKAFKA_SITE", site);
+            command.environment().put("MINIKAFKA_FRAMEWORK", HAS_SPRING_BOOT ? "spring-boot" : "");
             return command.start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        });
+    }
+
+    private static List<String> commandLine(List<Object> arguments) {
+        List<String> line = new ArrayList<>(List.of(Binary.path()));
+        if (words(arguments).allMatch(Server::fitsLocale)) {
+            words(arguments).forEach(line::add);
+        } else {
+            line.add("--url-encoded");
+            words(arguments).forEach(word -> line.add(URLEncoder.encode(word, UTF_8)));
         }
+        return line;
+    }
+
+    /** Reports whether the JVM can pass on an argument. Its version decides which of these charsets it uses. */
+    private static boolean fitsLocale(String argument) {
+        return Stream.of(Charset.defaultCharset(), Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")))
+                .allMatch(charset -> charset.newEncoder().canEncode(argument));
     }
 
     private static void send(Process to, String input) {

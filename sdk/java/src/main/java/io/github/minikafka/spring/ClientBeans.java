@@ -3,7 +3,6 @@ package io.github.minikafka.spring;
 import io.github.minikafka.Minikafka;
 import io.github.minikafka.TestLifecycle;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -45,9 +44,9 @@ final class ClientBeans implements TestLifecycle.Clients {
         listeners.forEach(MessageListenerContainer::start);
         // The test may have waited for its listeners in a @BeforeEach, which does not run again.
         // An accident can keep them from joining, so the test also begins when the time is up.
-        Instant deadline = Instant.now().plus(ASSIGNED_WITHIN);
+        long deadlineNs = System.nanoTime() + ASSIGNED_WITHIN.toNanos(); // A test can mock Instant.now.
         try {
-            while (!assignments().containsAll(assignments) && Instant.now().isBefore(deadline)) {
+            while (!assignments().containsAll(assignments) && System.nanoTime() - deadlineNs < 0) {
                 Thread.sleep(20);
             }
         } catch (InterruptedException e) {
