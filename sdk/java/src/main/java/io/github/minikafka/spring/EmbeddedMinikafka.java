@@ -50,7 +50,7 @@ public @interface EmbeddedMinikafka {
     /** It has no effect. */
     public boolean controlledShutdown() default false;
 
-    /** It has no effect. */
+    /** If it is false, the brokers have a listener EXTERNAL only if the property listeners names it. */
     public boolean kraft() default true;
 
     /** It has no effect. */
