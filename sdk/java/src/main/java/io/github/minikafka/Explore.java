@@ -21,6 +21,7 @@ import org.opentest4j.TestAbortedException;
 /** Runs a test with each accident. The command has the plan and the verdict. */
 public final class Explore {
     private static final String TOPIC = "--topic=";
+    private static final int EXIT_BY_SIGNAL = 128; // plus the number of the signal
 
     private final ThrowingConsumer<Minikafka> test;
     private final Process process;
@@ -209,8 +210,15 @@ public final class Explore {
         Throwable cause = thrown.completeOnTimeout(late, run.get("limit_ms").number(), TimeUnit.MILLISECONDS).join();
         late.setStackTrace(thread.getStackTrace());
         thread.interrupt();
+        server.stoppedBrokers.restart(); // The verdict needs their records.
         clients.stop(); // The verdict includes what they flush, as they would when the application ends.
-        server.sent.flush();
+        try {
+            server.sent.flush();
+        } catch (AssertionError e) {
+            if (!Server.endsSoon(process)) { // Otherwise read says what has happened.
+                throw e;
+            }
+        }
         String answer = cause == null ? "passed" : cause == late ? "hung" : cause instanceof TestAbortedException ? "skipped" : "failed";
         answers.println(server.askedFirstRun ? answer + " asked_first_run" : answer);
         return cause;
@@ -221,6 +229,10 @@ public final class Explore {
             String advice = "\nIf the test's clients belong to another Minikafka, as the beans of a Spring context do, "
                     + "name that one first: Explore.explore(kafka, test)";
             String message = log.join();
+            int exitCode = process.onExit().join().exitValue();
+            if (message.isEmpty() || exitCode > EXIT_BY_SIGNAL) {
+                message = "minikafka: the process of explore has died with exit code " + exitCode + "\n" + message;
+            }
             throw new IllegalStateException(unconnected ? message + advice : message, firstCause);
         }
         return Json.parse(messages.next());

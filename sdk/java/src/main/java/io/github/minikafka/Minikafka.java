@@ -116,9 +116,10 @@ public class Minikafka implements AutoCloseable {
 
     /** Says which records are meant to arrive. */
     public void expect(String topic, List<Message> records) {
+        String json = Message.encode(records);
         Path file = Unmocked.call(() -> Files.createTempFile("expected-", ".json"));
         try {
-            Unmocked.call(() -> Files.writeString(file, Message.encode(records)));
+            Unmocked.call(() -> Files.writeString(file, json));
             ask("expect", topic + "=@" + file);
         } finally {
             Unmocked.call(() -> Files.deleteIfExists(file));
@@ -220,7 +221,7 @@ public class Minikafka implements AutoCloseable {
 
     /** Writes records to a topic, or to a partition such as "orders/1". */
     public void produce(String topic, List<Message> records) {
-        server.run(Message.encode(records), "produce", topic, "--format=json");
+        server.run(Message.encode(records), tests.flag(), "produce", topic, "--format=json");
     }
 
     /** Reads a topic, or a partition such as "orders/1", without a Kafka client. */

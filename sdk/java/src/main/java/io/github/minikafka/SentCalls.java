@@ -37,6 +37,7 @@ final class SentCalls {
                 + (error == null ? "" : ",\"error\":" + quote(String.format("%.300s", describe(error))))
                 + ",\"site\":" + quote(Server.site())
                 + ",\"time_us\":" + nowUs + "}";
+        server.unchecked.add(testFlag); // If the cluster has died, a producer's callback swallows the next error.
         add(List.of(testFlag, topic), call);
     }
 

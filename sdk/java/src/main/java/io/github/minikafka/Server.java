@@ -19,6 +19,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The process of minikafka serve, and the commands that are sent to it. */
@@ -28,8 +33,12 @@ final class Server {
 
     final Json started;
     final SentCalls sent = new SentCalls(this);
+    final StoppedBrokers stoppedBrokers = new StoppedBrokers(this);
+    /** The flags of the tests that have called sent or expect since the latest check. */
+    final Set<String> unchecked = ConcurrentHashMap.newKeySet();
     volatile boolean askedFirstRun;
     private final Process process;
+    private volatile boolean closed;
 
     /** A cluster that minikafka explore starts and ends. */
     Server(Json started) {
@@ -76,8 +85,46 @@ final class Server {
         });
     }
 
+    /** Reports whether explore starts, judges and ends the cluster. */
+    boolean isLent() {
+        return process == null;
+    }
+
     boolean isOwnAndRunning() {
-        return process != null && process.isAlive();
+        return !isLent() && process.isAlive();
+    }
+
+    boolean hasEnded() {
+        return !isLent() && !process.isAlive();
+    }
+
+    /** Reports whether a command has failed because a process has died, which the JVM may not have noticed yet. */
+    static boolean endsSoon(Process process) {
+        return process.onExit().completeOnTimeout(null, 1, TimeUnit.SECONDS).join() != null;
+    }
+
+    /** Returns the result of a command, or nothing if the cluster's own process has ended. */
+    Optional<Json> askUnlessEnded(String testFlag, Object... command) {
+        if (hasEnded()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(Json.parse(run("", testFlag, "--json", List.of(command))));
+        } catch (AssertionError e) {
+            if (endsSoon(process)) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** Fails a test whose calls can no longer be checked, unless it has made them after close. */
+    void failUnlessClosed() {
+        if (!closed) {
+            throw new AssertionError("minikafka: the cluster's process has died with exit code " + process.exitValue()
+                    + " before the calls of sent or expect were checked.\n"
+                    + "If the test ends that process on purpose, call finishTest first.");
+        }
     }
 
     static boolean isListen(String option) {
@@ -85,9 +132,19 @@ final class Server {
     }
 
     /** Runs a command after the calls of sent so far, and returns what it prints. An AssertionError has its message. */
-    String run(String input, Object... arguments) {
+    String run(String input, String testFlag, Object... arguments) {
         sent.flush();
-        return execute(input, arguments);
+        List<String> words = words(List.of(arguments)).collect(Collectors.toList());
+        String verb = words.stream().filter(word -> !word.startsWith("-")).findFirst().orElse("");
+        Supplier<String> command = () -> execute(input, testFlag, words);
+        boolean audits = verb.equals("audit") || verb.equals("unchecked");
+        String output = audits ? stoppedBrokers.runDuring(command) : command.get();
+        if (verb.equals("sent") || verb.equals("expect")) {
+            unchecked.add(testFlag);
+        } else if (verb.equals("audit") || words.contains("--no-loss")) {
+            unchecked.clear(); // A look at the audit also covers the calls of the whole suite.
+        }
+        return output;
     }
 
     String execute(String input, Object... arguments) {
@@ -108,6 +165,7 @@ final class Server {
 
     /** Lets it remove its files and end. On Windows, destroy would kill it. */
     void stop() {
+        closed = true;
         if (process != null) {
             send(process, "\n");
             process.onExit().join();

@@ -1,12 +1,15 @@
 package io.github.minikafka;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /** Tells a cluster when tests begin and end. Only the adapters for test frameworks need this class. */
 public final class TestLifecycle {
     static final Clients NO_CLIENTS = new Clients() {};
+    private static final String FOR_TEST = "--for-test=java";
+    private static final String FOR_SUITE = "--for-test="; // also for a run of explore
     /** It is inherited, because a test with a timeout can have a thread of its own. */
     private static final ThreadLocal<Supplier<Clients>> CLIENTS = new InheritableThreadLocal<>();
 
@@ -27,6 +30,16 @@ public final class TestLifecycle {
     /** A test begins. Tests that overlap count as one. */
     public synchronized void beforeTest() {
         runningTests++;
+        restartBrokers();
+    }
+
+    /** This and the next method are called by name in spring.BrokerBean, so that they need not be public. */
+    void stopBrokers() {
+        cluster.server.stoppedBrokers.stop();
+    }
+
+    void restartBrokers() {
+        cluster.server.stoppedBrokers.restart();
     }
 
     /** A test has ended. Without a failure this calls {@link Minikafka#finishTest}, and otherwise it prints the audit. */
@@ -58,7 +71,7 @@ public final class TestLifecycle {
         } catch (AssertionError e) {
             // The first failure explains more.
         }
-        endTest("--discard");
+        endTest(flag(), true);
     }
 
     /** A class has ended. This calls {@link Minikafka#finishTest} for what it has set up outside its tests. */
@@ -83,15 +96,23 @@ public final class TestLifecycle {
         try {
             finishAccidents();
         } catch (AssertionError e) {
-            endTest("--discard");
+            endTest(flag(), true);
             throw e;
         }
-        endTest();
+        endTest(flag(), false);
     }
 
-    private void endTest(String... flags) {
-        if (cluster.server.isOwnAndRunning()) { // Explore judges its runs itself.
-            conclude(cluster.ask("unchecked", "--end-test", List.of(flags)));
+    private void endTest(String testFlag, boolean discard) {
+        Server server = cluster.server;
+        boolean hasUncheckedCalls = server.unchecked.remove(testFlag);
+        if (server.isLent()) {
+            return; // Explore judges its runs itself.
+        }
+        Optional<Json> result = server.askUnlessEnded(testFlag, "unchecked", "--end-test", "--discard=" + discard);
+        if (result.isPresent()) {
+            conclude(result.get());
+        } else if (hasUncheckedCalls && !discard) {
+            server.failUnlessClosed();
         }
     }
 
@@ -111,13 +132,13 @@ public final class TestLifecycle {
     void finishAll() {
         finishTest();
         if (runningTests > 0) {
-            endTest("--for-test="); // What was set up before the test is still unchecked.
+            endTest(FOR_SUITE, false); // What was set up before the test is still unchecked.
         }
     }
 
-    /** Names the running test. Without a name, a command is one of the whole suite, or of a run of explore. */
+    /** Names the running test. */
     String flag() {
-        return "--for-test=" + (runningTests > 0 && cluster.server.isOwnAndRunning() ? "java" : "");
+        return runningTests > 0 && !cluster.server.isLent() ? FOR_TEST : FOR_SUITE;
     }
 
     /** Says how explore finds the clients of this thread's test. null means that it has none. */

@@ -19,7 +19,7 @@ import org.springframework.test.context.aot.DisabledInAotMode;
 @Documented
 @Inherited
 @DisabledInAotMode
-@ExtendWith(Listener.Required.class)
+@ExtendWith({Listener.Required.class, Listener.Construction.class})
 public @interface EmbeddedMinikafka {
     /** Another name for count. */
     @AliasFor("count")

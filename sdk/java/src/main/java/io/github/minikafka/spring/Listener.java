@@ -2,12 +2,17 @@ package io.github.minikafka.spring;
 
 import io.github.minikafka.Minikafka;
 import io.github.minikafka.TestLifecycle;
+import java.lang.reflect.Constructor;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.test.context.TestContext;
@@ -20,7 +25,7 @@ final class Listener extends AbstractTestExecutionListener {
             ClassUtils.isPresent("org.springframework.kafka.core.KafkaTemplate", Listener.class.getClassLoader());
     private static final Set<Class<?>> SERVED = ConcurrentHashMap.newKeySet();
     /** The classes that have begun and not ended. There are several if they are nested, or run in parallel. */
-    private static final Set<Class<?>> RUNNING = ConcurrentHashMap.newKeySet();
+    private static final Map<Class<?>, TestContext> RUNNING = new ConcurrentHashMap<>();
 
     /** A test ends after its transaction (4000), and before its context is closed as dirty (3000). */
     @Override
@@ -30,8 +35,9 @@ final class Listener extends AbstractTestExecutionListener {
 
     @Override
     public void beforeTestClass(TestContext test) {
-        RUNNING.add(test.getTestClass());
+        RUNNING.put(test.getTestClass(), test);
         setSystemProperties(test);
+        restartBrokers(test);
     }
 
     @Override
@@ -75,6 +81,10 @@ final class Listener extends AbstractTestExecutionListener {
         }
     }
 
+    private static void restartBrokers(TestContext test) {
+        clusters(test).forEach(BrokerBean::restartBrokers);
+    }
+
     private static void setSystemProperties(TestContext test) {
         if (!clusters(test).isEmpty()) {
             Customizer.setSystemProperties((ConfigurableEnvironment) test.getApplicationContext().getEnvironment());
@@ -86,6 +96,16 @@ final class Listener extends AbstractTestExecutionListener {
             return List.of();
         }
         return BeanFactoryUtils.beansOfTypeIncludingAncestors(test.getApplicationContext(), Minikafka.class, false, false).values();
+    }
+
+    /** Restarts the brokers before a test's constructor, which may use them. Spring has no callback that early. */
+    static final class Construction implements InvocationInterceptor {
+        @Override
+        public <T> T interceptTestClassConstructor(Invocation<T> constructor,
+                ReflectiveInvocationContext<Constructor<T>> call, ExtensionContext context) throws Throwable {
+            Optional.ofNullable(RUNNING.get(call.getTargetClass())).ifPresent(Listener::restartBrokers);
+            return constructor.proceed();
+        }
     }
 
     /** Fails a test that has the annotation but not the listener, because nothing would check its end. */
