@@ -45,8 +45,10 @@ var helpers = map[string]func(*minikafka.Cluster){
 	"MoveLeader":     func(c *minikafka.Cluster) { c.MoveLeader("orders", 0, 2) },
 	"Status":         func(c *minikafka.Cluster) { c.Status(); c.Partition("orders", 0) },
 	"WaitHealthy":    func(c *minikafka.Cluster) { c.WaitHealthy() },
-	"Fault":          func(c *minikafka.Cluster) { c.Fault(minikafka.Fault{APIs: []string{"Fetch"}, Error: "UNKNOWN_SERVER_ERROR"}) },
-	"Isolate":        func(c *minikafka.Cluster) { c.Isolate(c.Broker(0)); c.Heal() },
+	"Fault": func(c *minikafka.Cluster) {
+		c.Fault(minikafka.Fault{APIs: []string{"Fetch"}, Error: "UNKNOWN_SERVER_ERROR"})
+	},
+	"Isolate": func(c *minikafka.Cluster) { c.Isolate(c.Broker(0)); c.Heal() },
 	"HoldReplication": func(c *minikafka.Cluster) {
 		release := c.HoldReplication("orders", 0)
 		release()
