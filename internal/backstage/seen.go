@@ -85,7 +85,7 @@ func withoutKeys[K comparable](all, unwanted map[K]int64) map[K]int64 {
 }
 
 // hasAllOf reports whether each record of a finding was seen. With calls of Sent, the counts alone cannot show that:
-// a finding about ids has no origins, and any other one also has those of the records that the calls have taken from it.
+// a finding about ids has no origins, and any other one still has those of the records that have an id.
 func (s seen) hasAllOf(f *audit.Finding) bool {
 	var count int64
 	for key, n := range f.Origins {

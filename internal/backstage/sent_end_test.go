@@ -32,45 +32,40 @@ func resending(value string) func(stage) {
 
 func looking(c stage) { c.Audit() }
 
-const warnsOfDuplicate = "more often than they were sent"
+// warning is a part of the one that Sent gives for a duplicate.
+const warning = "more often than they were sent"
 
 func TestNextCheckAfterSent(t *testing.T) {
 	t.Parallel()
 	type steps = []func(stage)
-	one, store, strict := succeeded("order-1"), sendingValue("order-1"), minikafka.RequireNoLoss()
+	one, store, failed := succeeded("order-1"), sendingValue("order-1"), refused("order-2")
+	losePen, loseTwo, duplicate := losing("a pen"), losing("order-2"), resending("order-1")
 	for name, row := range map[string]struct {
-		first sharingTest
-		// next is a part of the failure of the next check, or "".
-		next string
+		steps steps
+		// fails and logs are those of the test with these steps. next is a part of the failure of the next check, or "".
+		fails, logs, next string
 	}{
-		"a loss without an id":        {sharingTest{steps: steps{losing("a pen"), store, one}}, `Lost: "a pen"`},
-		"a loss that was asked for":   {sharingTest{steps: steps{losing("a pen"), store, one, looking}}, ""},
-		"a loss after the last look":  {sharingTest{steps: steps{one, looking, losing("order-1")}}, `Lost: "order-1"`},
-		"a loss that has failed":      {sharingTest{steps: steps{losing("order-1"), one}, fails: "Lost"}, ""},
-		"a loss that an error covers": {sharingTest{steps: steps{losing("order-2"), refused("order-2"), store, one}}, ""},
-		"a loss beside a covered one": {
-			sharingTest{steps: steps{losing("order-2", "a pen"), refused("order-2"), store, one}}, "a pen",
-		},
-		"a loss after a covered one and a look": {
-			sharingTest{steps: steps{losing("order-2"), refused("order-2"), store, one, looking, losing("a pen")}}, "a pen",
-		},
-		"a covered loss after one that was asked for": {
-			sharingTest{steps: steps{losing("a pen"), looking, losing("order-2"), refused("order-2"), store, one}}, "",
-		},
-		"a duplicate with a warning": {sharingTest{steps: steps{resending("order-1"), one}, logs: warnsOfDuplicate}, ""},
-		"a duplicate without an id":  {sharingTest{steps: steps{resending("a pen"), store, one}}, `Duplicated: "a pen"`},
-		"a duplicate with two calls": {sharingTest{steps: steps{resending("order-1"), one, one}}, ""},
-		"a loss beside a warning": {
-			sharingTest{steps: steps{resending("order-1"), one, losing("a pen")}, logs: warnsOfDuplicate}, `Lost: "a pen"`,
-		},
+		"a loss without an id":        {steps: steps{losePen, store, one}, next: `Lost: "a pen"`},
+		"a loss that was asked for":   {steps: steps{losePen, store, one, looking}},
+		"a loss after the last look":  {steps: steps{one, looking, losing("order-1")}, next: `Lost: "order-1"`},
+		"a loss that fails its test":  {steps: steps{losing("order-1"), one}, fails: "Lost"},
+		"a loss that an error covers": {steps: steps{loseTwo, failed, store, one}},
+		"a loss beside a covered one": {steps: steps{losing("order-2", "a pen"), failed, store, one}, next: "a pen"},
+		"a loss after a covered one":  {steps: steps{loseTwo, failed, store, one, looking, losePen}, next: "a pen"},
+		"a covered loss after a look": {steps: steps{losePen, looking, loseTwo, failed, store, one}},
+		"a loss beside a warning":     {steps: steps{duplicate, one, losePen}, logs: warning, next: `Lost: "a pen"`},
+
+		"a duplicate with a warning": {steps: steps{duplicate, one}, logs: warning},
+		"a duplicate without an id":  {steps: steps{resending("a pen"), store, one}, next: `Duplicated: "a pen"`},
+		"a duplicate with two calls": {steps: steps{duplicate, one, one}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			shared := newShared(t)
-			row.first.run(t, shared)
+			sharingTest{steps: row.steps, fails: row.fails, logs: row.logs}.run(t, shared)
 			sharingTest{steps: steps{sendingValue("order-3"), succeeded("order-3")}}.run(t, shared)
-			sharingTest{option: strict, fails: row.next}.run(t, shared)
-			sharingTest{option: strict}.run(t, shared)
+			sharingTest{option: minikafka.RequireNoLoss(), fails: row.next}.run(t, shared)
+			sharingTest{option: minikafka.RequireNoLoss()}.run(t, shared)
 		})
 	}
 }
@@ -79,13 +74,13 @@ func TestNextCheckAfterSent(t *testing.T) {
 func TestNextCheckAfterSentOfTheOwner(t *testing.T) {
 	t.Parallel()
 	type steps = []func(stage)
-	one := succeeded("order-1")
+	one, store := succeeded("order-1"), sendingValue("order-1")
 	for name, row := range map[string]struct {
 		steps steps
 		fails bool
 	}{
-		"a loss without an id":        {steps{losing("a pen"), sendingValue("order-1"), one}, true},
-		"a loss that an error covers": {steps{losing("order-2"), refused("order-2"), sendingValue("order-1"), one}, false},
+		"a loss without an id":        {steps{losing("a pen"), store, one}, true},
+		"a loss that an error covers": {steps{losing("order-2"), refused("order-2"), store, one}, false},
 		"a duplicate with a warning":  {steps{resending("order-1"), one}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -113,11 +108,13 @@ func TestLastCheckOfStartFindsADuplicateWithAWarning(t *testing.T) {
 	t.Parallel()
 	type steps = []func(stage)
 	type tests = []sharingTest
-	one, duplicate := succeeded("order-1"), resending("order-1")
-	warned := sharingTest{steps: steps{duplicate, one}, logs: warnsOfDuplicate}
-	asked := sharingTest{steps: steps{resending("order-2"), succeeded("order-2"), looking}}
-	twoEvents := sharingTest{steps: steps{sendingValue("order-1 a"), sendingValue("order-1 b"), one}, logs: warnsOfDuplicate}
-	twoCalls := steps{resending("order-2"), succeeded("order-2"), succeeded("order-2")}
+	one, two := succeeded("order-1"), succeeded("order-2")
+	duplicate, strict := resending("order-1"), minikafka.RequireNoLoss()
+	warnedOf := func(parts ...steps) sharingTest { return sharingTest{steps: slices.Concat(parts...), logs: warning} }
+	warned := warnedOf(steps{duplicate, one})
+	asked := sharingTest{steps: steps{resending("order-2"), two, looking}}
+	twoEvents := steps{sendingValue("order-1 a"), sendingValue("order-1 b"), one}
+	twoCalls := steps{resending("order-2"), two, two}
 	inSubtest := func(c stage) { warned.run(t, c.Unchecked()) }
 	const found = `Duplicated: "order-1" in`
 	for name, row := range map[string]struct {
@@ -125,16 +122,16 @@ func TestLastCheckOfStartFindsADuplicateWithAWarning(t *testing.T) {
 		fails string
 	}{
 		"only a warning":                    {tests{warned}, found},
-		"later tests are not shown it":      {tests{warned, {steps: steps{looking}, option: minikafka.RequireNoLoss()}}, found},
+		"later tests are not shown it":      {tests{warned, {steps: steps{looking}, option: strict}}, found},
 		"a later test asks for its own":     {tests{warned, asked}, found},
 		"an earlier test asks for its own":  {tests{asked, warned}, found},
 		"the test asks for it":              {tests{asked}, ""},
-		"the test asks before its call":     {tests{{steps: steps{duplicate, looking, one}, logs: warnsOfDuplicate}}, ""},
+		"the test asks before its call":     {tests{warnedOf(steps{duplicate, looking, one})}, ""},
 		"an enclosing test asks for it":     {tests{{steps: steps{inSubtest, looking}}}, ""},
-		"the test fails for it":             {tests{{steps: warned.steps, option: minikafka.RequireNoLoss(), fails: found}}, ""},
-		"only the calls show a duplicate":   {tests{twoEvents}, ""},
-		"two calls explain a later one":     {tests{{steps: slices.Concat(steps{duplicate, one, looking}, twoCalls), logs: warnsOfDuplicate}}, ""},
-		"two calls explain the audit's one": {tests{{steps: slices.Concat(twoCalls, twoEvents.steps), logs: warnsOfDuplicate}}, ""},
+		"the test fails for it":             {tests{{steps: warned.steps, option: strict, fails: found}}, ""},
+		"only the calls show a duplicate":   {tests{warnedOf(twoEvents)}, ""},
+		"two calls explain the audit's one": {tests{warnedOf(twoCalls, twoEvents)}, ""},
+		"two calls explain a later one":     {tests{warnedOf(steps{duplicate, one, looking}, twoCalls)}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -322,6 +322,6 @@ func TestSeriesOfEqualRecords(t *testing.T) {
 		{"each failure explains a copy", start + ping + ping + failure + ping, "duplicated a", ""},
 		{"another partition still has no leader", "send x p=1, crash 1" + series, "", "4 acknowledged"},
 		{"a later record replaces no lost one", start + series + ", elect keep=0" + ping, "lost a a a", ""},
-		{"a record of a series fails", start + series + ping + " response=none" + ping + " conn=2", "?equal records", ""},
+		{"one of them fails", start + series + ping + " response=none" + ping + " conn=2", "?equal records", ""},
 	})
 }

@@ -185,7 +185,8 @@ func TestAbsentIDsOfTwoTopics(t *testing.T) {
 			}
 		}
 		const hasID = " has a record with this id"
-		if want := map[string]string{"a": "topic-1" + hasID, "b": "topic-0" + hasID, "c": ""}; !maps.Equal(elsewhere, want) {
+		want := map[string]string{"a": "topic-1" + hasID, "b": "topic-0" + hasID, "c": ""}
+		if !maps.Equal(elsewhere, want) {
 			t.Errorf("the causes of the lost ids end with %q, want %q", elsewhere, want)
 		}
 	})

@@ -286,9 +286,9 @@ func TestEventTimeInTransactions(t *testing.T) {
 			first + "send b txn=7 epoch=1 ms=2 response=none, send b txn=7 epoch=1 ms=2 conn=2, commit epoch=1",
 			"", "",
 		},
-		{"the next transaction is equal", first + "send a txn=7 epoch=1 ms=3 conn=2, commit epoch=1", "", "2 acknowledged"},
+		{"the next one is equal", first + "send a txn=7 epoch=1 ms=3 conn=2, commit epoch=1", "", "2 acknowledged"},
 		{"a later call is older", kafkajs + "send b txn=7 seq=1 ms=2, commit", "", ""},
-		{"a call of the next transaction is equal", kafkajs + "commit, send a txn=7 seq=1 ms=3, commit", "", "2 acknowledged"},
+		{"a call after the commit is equal", kafkajs + "commit, send a txn=7 seq=1 ms=3, commit", "", "2 acknowledged"},
 		{"a call is repeated within its transaction", kafkajs + "send a txn=7 seq=1 ms=3, commit", "duplicated a", ""},
 		{
 			"a call overtakes a retry",
