@@ -13,7 +13,7 @@ from _pytest.runner import runtestprotocol
 
 from ._cluster import Cluster
 from ._command import Borrowed, Server, execute
-from ._explore import Exploration, Plan
+from ._explore import Exploration, Plan, hangs
 from ._pytest_fixtures import Fixtures
 from ._sent import with_causes
 
@@ -210,7 +210,7 @@ class Runs:
 
         def watch() -> None:
             wait = limit
-            while not done.wait(wait):
+            while hangs(done, wait):
                 self.hung = True
                 signal.pthread_kill(main.ident or 0, signal.SIGUSR2)
                 wait = INTERRUPT_AGAIN_SECONDS
