@@ -32,6 +32,11 @@ for (const [name, args] of Object.entries(runners)) {
   test(`${name} fails for what a test drops`, async () => assert.match(await run('dropped'), /never runs: write test\(name, explore[^]*name, withCluster/))
 }
 
+test('jest with fake timers fails for what a test drops', async () => {
+  const args = runners.jest.map((arg) => arg.replace('PATTERN', 'dropped'))
+  assert.match(await failureOf(...args, '--config={"fakeTimers": {"enableGlobally": true}}'), /never runs/)
+})
+
 test('an async helper returns a test that can still fail', async () => {
   const helper = async (body) => withCluster(body)
   const returned = await helper((kafka, { missing } = {}) => assert.ifError(missing))

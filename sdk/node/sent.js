@@ -1,7 +1,7 @@
 // Collects the calls of sent, because a command for each would take milliseconds.
-const { performance } = require('node:perf_hooks') // which fake timers leave alone
 const { types } = require('node:util')
 const { executeSync, site } = require('./command.js')
+const { nowUs } = require('./real.js')
 
 /** How many calls one command passes on. */
 const mostCalls = 50_000
@@ -28,7 +28,7 @@ function collect(control, test, topic, id, error) {
   }
   const failure = typeof error === 'string' ? error : errorIn(error)
   const text = describe(failure).slice(0, longestError)
-  const call = { id, failed: failure !== undefined, error: text, site: site(), time_us: Math.ceil((performance.timeOrigin + performance.now()) * 1000) }
+  const call = { id, failed: failure !== undefined, error: text, site: site(), time_us: nowUs() }
   const lists = collected.get(control) ?? []
   const list = lists.find((other) => other.test === test && other.topic === topic)
   if (!list) {

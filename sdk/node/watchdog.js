@@ -1,8 +1,8 @@
 // Ends a process whose event loop is blocked during an exploration. No timer of that loop can fire, not even the runner's, so
 // a thread with a loop of its own waits for its heartbeats.
 const { writeSync } = require('node:fs')
-const { clearInterval, setInterval } = require('node:timers') // which fake timers leave alone
 const { Worker, parentPort } = require('node:worker_threads')
+const { after } = require('./real.js')
 
 const heartbeatMs = 1000
 /** On a busy machine, a healthy loop can stall for longer than a short time limit. */
@@ -19,18 +19,19 @@ function watchLoop(line) {
   if (hasDebugger()) return { begin() {}, stop() {} } // a breakpoint blocks the loop too
   const worker = new Worker(__filename, { execArgv: [], env: {} }) // The user's preloads may not work in a worker.
   worker.unref()
-  /** @type {NodeJS.Timeout | undefined} */
-  let heartbeats
+  let cancelBeat = () => {}
   return {
     begin(run) {
       const blockMs = Math.max(run.limit_ms, shortestBlockMs)
-      const beat = () => worker.postMessage({ blockMs, message: explain(line, run, blockMs) })
+      const beat = () => {
+        worker.postMessage({ blockMs, message: explain(line, run, blockMs) })
+        cancelBeat = after(heartbeatMs, beat)
+      }
+      cancelBeat()
       beat()
-      clearInterval(heartbeats)
-      heartbeats = setInterval(beat, heartbeatMs).unref()
     },
     stop() {
-      clearInterval(heartbeats)
+      cancelBeat()
       worker.terminate()
     },
   }

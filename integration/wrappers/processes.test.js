@@ -1,0 +1,60 @@
+// Clusters that die, and signals for the command: .ci/packages node.
+const assert = require('node:assert/strict')
+const { spawn } = require('node:child_process')
+const { once } = require('node:events')
+const { existsSync } = require('node:fs')
+const { createInterface } = require('node:readline')
+const { test } = require('node:test')
+const { Cluster, explore, withCluster } = require('minikafka')
+const { end } = require('./node_shop/processes.js')
+
+const steps = {
+  sent: (kafka) => kafka.sent('orders', 'order-1'),
+  expect: (kafka) => kafka.expect('orders', 1),
+  records: (kafka) => kafka.records('orders'),
+  audit: (kafka) => kafka.audit(),
+  requireNoLoss: (kafka) => kafka.requireNoLoss(),
+  finishTest: (kafka) => kafka.finishTest(),
+  death: () => end('serve', 'SIGTERM'),
+  failedAudit: (kafka) => assert.rejects(kafka.audit()),
+}
+const failing = ['sent death', 'sent sent death', 'expect records death', 'sent audit sent death', 'sent death failedAudit']
+const passing = ['death', 'sent audit death', 'expect requireNoLoss death', 'sent finishTest death']
+
+for (const names of [...failing, ...passing]) {
+  test(`a death fails only unchecked calls: ${names}`, async () => {
+    const kafka = await Cluster.start({ brokers: 1, topics: ['orders:1'] })
+    await kafka.produce('orders', 'order-1')
+    for (const name of names.split(' ')) await steps[name](kafka)
+    if (failing.includes(names)) await assert.rejects(kafka.close(), /process has died.*not checked/)
+    await kafka.close()
+  })
+}
+
+test("a death does not hide the test's own error", (t) => {
+  t.mock.method(console, 'error', () => {})
+  return assert.rejects(withCluster(async (kafka) => {
+    await kafka.expect('orders', 1)
+    await end('serve', 'SIGKILL')
+    throw new Error('its own reason')
+  }), /its own reason/)
+})
+
+test('a death fails an explored test', () => assert.rejects(explore(() => end('explore', 'SIGKILL')), /process has died/))
+
+// A terminal sends its signals to the whole process group. After a second signal, the cluster would leave its files behind.
+for (const [signal, to, exitCode] of [
+  ['SIGINT', 'group', 0], ['SIGHUP', 'group', null],
+  ['SIGINT', 'process', 0], ['SIGTERM', 'process', 0], ['SIGHUP', 'process', null], ['SIGKILL', 'process', null],
+]) {
+  test(`${signal} for the ${to} of cli.js ends the cluster cleanly`, { timeout: 120_000 }, async (t) => {
+    const command = [require.resolve('minikafka/cli.js'), 'serve', '--json', '--listen=127.0.0.1:0']
+    const cli = spawn(process.execPath, command, { detached: true, stdio: ['ignore', 'pipe', 'inherit'] })
+    t.after(() => cli.stdout.closed || process.kill(-cli.pid, 'SIGKILL'))
+    const [line] = await once(createInterface(cli.stdout), 'line')
+    process.kill(to === 'group' ? -cli.pid : cli.pid, signal)
+    const [code] = await once(cli, 'close') // The cluster keeps the output open until it ends.
+    assert.equal(code, exitCode)
+    assert.ok(!existsSync(JSON.parse(line).client_files))
+  })
+}
