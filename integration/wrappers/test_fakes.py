@@ -97,7 +97,8 @@ def test_a_fake_date_leaves_no_run_out(pytester):
         import contextlib, freezegun, minikafka, pytest, time_machine
         from confluent_kafka import Producer
 
-        SKIP = "--skip=write-refused,no-leader,crash-before-write,crash-before-answer,too-few-replicas,pause,unclean-election"
+        SKIP = "--skip=write-refused,no-leader,crash-before-write,crash-before-answer,too-few-replicas,pause"
+        SKIP += ",unclean-election"
         DATES = [contextlib.nullcontext(), freezegun.freeze_time("2020-01-01"), time_machine.travel(0, tick=False)]
 
         @pytest.fixture(scope="module", params=DATES, autouse=True)

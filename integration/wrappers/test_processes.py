@@ -32,8 +32,10 @@ STEPS = {
 
 
 @pytest.mark.parametrize("steps, fails", [
-    ("sent", True), ("sent sent", True), ("expect", True), ("fork", True), ("sent records", True), ("sent audit sent", True),
-    ("", False), ("sent audit", False), ("fork audit", False), ("expect require_no_loss", False), ("sent finish_test", False),
+    ("sent", True), ("sent sent", True), ("expect", True), ("fork", True),
+    ("sent records", True), ("sent audit sent", True),
+    ("", False), ("sent audit", False), ("fork audit", False),
+    ("expect require_no_loss", False), ("sent finish_test", False),
 ])  # fmt: skip
 def test_a_death_fails_only_unchecked_calls(steps, fails):
     kafka = Cluster(brokers=1, topics=["orders:1"])
@@ -80,7 +82,8 @@ def test_a_death_fails_each_test_once(pytester):
             pass
     """)
     result.assert_outcomes(failed=2, skipped=1, passed=2, errors=1)
-    result.stdout.fnmatch_lines(["*teardown of test_shared*", "*process has died*", "*_ test_own?str? _*", "*process has died*"])
+    result.stdout.fnmatch_lines(["*teardown of test_shared*", "*process has died*"])
+    result.stdout.fnmatch_lines(["*_ test_own?str? _*", "*process has died*"])
 
 
 def test_a_death_fails_an_explored_test(pytester):
@@ -134,6 +137,16 @@ def test_calls_of_a_fork_have_an_order_and_a_cluster(kafka):
         in_fork(send)
         assert [finding["kind"] for finding in kafka.audit().findings] == ["reordered"]
         assert [finding["count"] for finding in other.audit().lost] == [2]
+
+
+def test_a_worker_that_is_killed_in_a_call_spoils_no_other(kafka):
+    def send():
+        kafka.sent("orders", "order-1")
+        os.write(minikafka._sent._journal._file, b'\n["half a line')
+        kafka.sent("orders", "order-2")
+
+    in_fork(send)
+    assert "Sends reported: 2 succeeded" in str(kafka.audit())
 
 
 def test_a_fork_may_close_what_it_has_inherited(kafka, tmp_path):

@@ -55,15 +55,17 @@ class Journal:
     def take(self, control: str) -> Iterator[list[Batch]]:
         """Remove the batches of a cluster. Other processes wait until the caller has passed them on."""
         with self._locked():
-            lines = os.pread(self._file, os.fstat(self._file).st_size, 0).splitlines()
-            batches = [Batch(*json.loads(line)) for line in lines]
+            batches = []
+            for line in os.pread(self._file, os.fstat(self._file).st_size, 0).splitlines():
+                with suppress(ValueError):  # The line is empty, or its worker was killed in the middle of the call.
+                    batches.append(Batch(*json.loads(line)))
             os.ftruncate(self._file, 0)
             self._append([batch for batch in batches if batch.control != control])
             yield [batch for batch in batches if batch.control == control]
 
     def _append(self, batches: list[Batch]) -> None:
         os.lseek(self._file, 0, os.SEEK_END)
-        lines = "".join(json.dumps(batch) + "\n" for batch in batches).encode()
+        lines = "".join("\n" + json.dumps(batch) for batch in batches).encode()
         while lines:
             lines = lines[os.write(self._file, lines) :]
 

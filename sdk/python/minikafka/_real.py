@@ -47,13 +47,13 @@ else:
     fcntl = _attributes_of("fcntl") if hasattr(os, "fork") else None
     socket = _attributes_of("_socket")
     tempfile = _load_again("tempfile")
-    time = _attributes_of("time")
+    time = _load_again("time")  # The clock may be fake already.
 
 _subprocess = _load_again("subprocess")
 
 
 def processes() -> Any:
-    """Return the module subprocess. Beside the threads of gevent or eventlet, only their pipes block no other thread."""
+    """Return the module subprocess. Under gevent or eventlet it is theirs, or a pipe would block all their threads."""
     if (gevent := sys.modules.get("gevent.monkey")) and gevent.is_module_patched("subprocess"):
         return sys.modules["gevent.subprocess"]
     if (eventlet := sys.modules.get("eventlet.patcher")) and eventlet.is_monkey_patched("subprocess"):
