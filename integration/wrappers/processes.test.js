@@ -18,7 +18,9 @@ const steps = {
   death: () => end('serve', 'SIGTERM'),
   failedAudit: (kafka) => assert.rejects(kafka.audit()),
 }
-const failing = ['sent death', 'sent sent death', 'expect records death', 'sent audit sent death', 'sent death failedAudit']
+const failing = [
+  'sent death', 'sent sent death', 'expect records death', 'sent audit sent death', 'sent death failedAudit',
+]
 const passing = ['death', 'sent audit death', 'expect requireNoLoss death', 'sent finishTest death']
 
 for (const names of [...failing, ...passing]) {
@@ -40,9 +42,10 @@ test("a death does not hide the test's own error", (t) => {
   }), /its own reason/)
 })
 
-test('a death fails an explored test', () => assert.rejects(explore(() => end('explore', 'SIGKILL')), /process has died/))
+test('a death fails an explored test', () =>
+  assert.rejects(explore(() => end('explore', 'SIGKILL')), /process has died/))
 
-// A terminal sends its signals to the whole process group. After a second signal, the cluster would leave its files behind.
+// A terminal signals the whole process group. After a second signal, the cluster would leave its files behind.
 for (const [signal, to, exitCode] of [
   ['SIGINT', 'group', 0], ['SIGHUP', 'group', null],
   ['SIGINT', 'process', 0], ['SIGTERM', 'process', 0], ['SIGHUP', 'process', null], ['SIGKILL', 'process', null],

@@ -4,33 +4,32 @@ const { end } = require('./processes.js')
 
 const { execFile } = process.getBuiltinModule('node:child_process')
 
+let runs = 0
+
 /** Sells in another process, because kafkajs needs real timers. */
 function sell(kafka, item) {
   const program = `require('./node_shop/shop.js').openShop(process.argv[1], { acks: -1 })
     .then((shop) => shop.sell(process.argv[2]).finally(shop.close))`
-  return new Promise((resolve) => execFile(process.execPath, ['--eval', program, kafka.bootstrapServers, item], resolve))
+  const args = ['--eval', program, kafka.bootstrapServers, item]
+  return new Promise((resolve) => execFile(process.execPath, args, resolve))
 }
 
 /** Returns the tests by their names. advance moves the fake timers on by some milliseconds. */
 module.exports = ({ explore, withCluster }, advance) => Object.entries({
-  async 'a strict test makes all its runs'() {
-    const lines = []
-    let runs = 0
-    await explore(async (kafka) => {
-      runs++
-      advance(3_600_000)
-      for (const item of ['a book', 'a pen']) kafka.sent('orders', item, await sell(kafka, item))
-    }, {
-      topics: ['orders:1,min.insync.replicas=2'],
-      options: [
-        '--strict', '--outage=100ms',
-        '--skip=write-refused,crash-before-write,crash-before-replication,crash-before-answer',
-        '--skip=no-leader,too-few-replicas,pause,unclean-election',
-      ],
-    })({ diagnostic: (line) => lines.push(line) })
-    assert.doesNotMatch(lines.join(), /planned runs/)
-    assert.equal(runs, 4) // two without faults, and an accident for each record
-  },
+  'a strict test passes': explore(async (kafka) => {
+    runs++
+    advance(3_600_000)
+    for (const item of ['a book', 'a pen']) kafka.sent('orders', item, await sell(kafka, item))
+  }, {
+    topics: ['orders:1,min.insync.replicas=2'],
+    options: [
+      '--strict', '--outage=100ms',
+      '--skip=write-refused,crash-before-write,crash-before-replication,crash-before-answer',
+      '--skip=no-leader,too-few-replicas,pause,unclean-election',
+    ],
+  }),
+
+  'it has made all its runs': () => assert.equal(runs, 4), // two without faults, and an accident for each record
 
   'a hang is noticed': () =>
     assert.rejects(explore(() => new Promise(() => {}), { options: ['--timeout=10ms'] })(), /was not done/),
