@@ -64,8 +64,8 @@ func (f *serveFlags) addSettings(o *cluster.Options, settings brokerSettings) er
 	return err
 }
 
-// options converts the flags and the settings to the cluster's options. Settings describe one broker, so they say nothing
-// of how many a data directory has. If that keeps the cluster from starting, the stored brokers start instead.
+// options converts the flags and the settings to the cluster's options. Settings describe one broker, so they say
+// nothing of how many a data directory has. If that keeps the cluster from starting, the stored brokers start instead.
 func (f *serveFlags) options() (cluster.Options, error) {
 	settings, err := f.readSettings()
 	if err != nil {

@@ -36,17 +36,19 @@ func TestSettingsStartTheStoredBrokers(t *testing.T) {
 		settings, second string
 		want             string
 	}{
-		"no node.id":          {settings: "num.partitions=2", want: "[0 1 2]"},
-		"other ids":           {first: "--broker-ids 4,7", settings: "num.partitions=2", want: "[4 7]"},
-		"the first id":        {first: "--broker-ids 1,2", settings: "node.id=1", want: "[1 2]"},
-		"a later id":          {settings: "node.id=1", want: refused},
-		"a new id":            {first: "--broker-ids 1,2", settings: "node.id=0", want: refused},
-		"a removed id":        {meanwhile: removing(0), settings: "node.id=0", want: "[1 2]"},
-		"the first id left":   {meanwhile: removing(0), settings: "node.id=1", want: "[1 2]"},
-		"fewer replicas":      {meanwhile: removing(2), settings: "create.topics=orders:1:3", want: "[0 1]"},
-		"flags for three":     {settings: "node.id=0", second: "--topic orders:1:3 --racks a,b,c", want: "[0 1 2]"},
-		"flags for the added": {first: "--brokers 1", meanwhile: addBroker, settings: "node.id=0", second: "--topic orders:1:2", want: "[0 1]"},
-		"too few by a flag":   {settings: "node.id=0", second: "--brokers 1", want: refused},
+		"no node.id":        {settings: "num.partitions=2", want: "[0 1 2]"},
+		"other ids":         {first: "--broker-ids 4,7", settings: "num.partitions=2", want: "[4 7]"},
+		"the first id":      {first: "--broker-ids 1,2", settings: "node.id=1", want: "[1 2]"},
+		"a later id":        {settings: "node.id=1", want: refused},
+		"a new id":          {first: "--broker-ids 1,2", settings: "node.id=0", want: refused},
+		"a removed id":      {meanwhile: removing(0), settings: "node.id=0", want: "[1 2]"},
+		"the first id left": {meanwhile: removing(0), settings: "node.id=1", want: "[1 2]"},
+		"fewer replicas":    {meanwhile: removing(2), settings: "create.topics=orders:1:3", want: "[0 1]"},
+		"flags for three":   {settings: "node.id=0", second: "--topic orders:1:3 --racks a,b,c", want: "[0 1 2]"},
+		"flags for the added": {
+			first: "--brokers 1", meanwhile: addBroker, settings: "node.id=0", second: "--topic orders:1:2", want: "[0 1]",
+		},
+		"too few by a flag": {settings: "node.id=0", second: "--brokers 1", want: refused},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -79,7 +81,8 @@ func TestImageStartsFromItsVolume(t *testing.T) {
 		t.Fatal(err)
 	}
 	var entrypoint []string
-	if err := json.Unmarshal(regexp.MustCompile(`ENTRYPOINT (.*)`).FindSubmatch(dockerfile)[1], &entrypoint); err != nil {
+	list := regexp.MustCompile(`ENTRYPOINT (.*)`).FindSubmatch(dockerfile)[1]
+	if err := json.Unmarshal(list, &entrypoint); err != nil {
 		t.Fatal(err)
 	}
 	p := newPlace(t)

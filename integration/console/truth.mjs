@@ -22,7 +22,8 @@ function generator(state) {
 /** Waits until the table has exactly these values. @param {UI} ui @param {string[]} want @param {string} when */
 async function expectRows({ page }, want, when) {
   const matches = (/** @type {string[]} */ [selector, text]) =>
-    document.querySelector('#Records') && [...document.querySelectorAll(selector)].map(cell => cell.textContent).join() === text
+    document.querySelector('#Records') &&
+    [...document.querySelectorAll(selector)].map(cell => cell.textContent).join() === text
   await page.waitForFunction(matches, [values, want.join()]).catch(async error => {
     assert.deepEqual(await page.locator(values).allTextContents(), want, when)
     throw error
@@ -45,7 +46,8 @@ test(`after each change, the live tail equals minikafka records (MINIKAFKA_SEED=
   const stored = async () => JSON.parse(await cluster.command('records', 'orders', '--json'))
     .sort((/** @type {{value: string}} */ a, /** @type {{value: string}} */ b) => Number(b.value) - Number(a.value))
   /** Writes a record to each of some partitions. Its value and its time grow. @param {number[]} places */
-  const write = places => cluster.send(-1, places.map(partition => ({ partition, value: `${++written}`, timestamp: `${began + written}` })))
+  const write = places => cluster.send(-1,
+    places.map(partition => ({ partition, value: `${++written}`, timestamp: `${began + written}` })))
   /** Destroys records, and writes as many again, so that no offset shows the change. @param {string[][]} commands */
   const replace = async (...commands) => {
     const before = await stored()
@@ -68,7 +70,8 @@ test(`after each change, the live tail equals minikafka records (MINIKAFKA_SEED=
   const expectTail = async (/** @type {string} */ when) => {
     const all = (await stored()).map(r => r.value)
     await expectRows(ui, all.slice(0, tailRows), when)
-    await ui.page.getByText('Older records are not shown').waitFor({ state: all.length > tailRows ? 'attached' : 'detached' })
+    await ui.page.getByText('Older records are not shown')
+      .waitFor({ state: all.length > tailRows ? 'attached' : 'detached' })
     return all.slice(0, tailRows)
   }
 
@@ -86,7 +89,8 @@ test(`after each change, the live tail equals minikafka records (MINIKAFKA_SEED=
     await reloaded
     if (mode === 'paused' && change === 're-created') {
       // If the page has seen the cluster without the topic, it has ended the pause.
-      await ui.page.locator(values, { hasText: new RegExp(`^(${shown.join('|')})$`) }).first().waitFor({ state: 'detached' })
+      const hasText = new RegExp(`^(${shown.join('|')})$`)
+      await ui.page.locator(values, { hasText }).first().waitFor({ state: 'detached' })
       await ui.press('Records')
     } else if (mode === 'paused' && !reloaded) {
       const left = new Set((await stored()).map(r => r.value))
@@ -98,7 +102,8 @@ test(`after each change, the live tail equals minikafka records (MINIKAFKA_SEED=
 })
 
 test('a page, a search and an open record lose what is deleted', async t => {
-  const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders:6'), ui = await open(t, `${cluster.url}#Records/orders/0`)
+  const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders:6')
+  const ui = await open(t, `${cluster.url}#Records/orders/0`)
   /** @param {string} run */
   const write = async run => {
     const all = Array.from({ length: 12 }, (_, i) => `${run}-${i}`)
@@ -154,7 +159,8 @@ test('the picture forgets the deleted records of a broker that is down', async t
 })
 
 test('the page says that its data directory is gone', async t => {
-  const dir = join(folder, 'deleted'), cluster = await start(t, 'serve', '--brokers=1', '--topic=orders:6', '--data-dir', dir, '--no-sync')
+  const dir = join(folder, 'deleted')
+  const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders:6', '--data-dir', dir, '--no-sync')
   const ui = await open(t, `${cluster.url}#Records/orders/0`)
   await cluster.command('produce', 'orders/1', ...Array.from({ length: 60 }, (_, i) => `order ${i}`))
   await ui.see('td', 'order 59')

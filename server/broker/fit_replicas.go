@@ -11,7 +11,8 @@ import (
 const defaultReplicas = "default.replication.factor"
 
 // FitReplicas lowers the replication factor of internal topics, and of those that ask for the
-// default, to the number of brokers. Without [Config.FitReplicas], it only applies a default that the command has lowered.
+// default, to the number of brokers. Without [Config.FitReplicas], it only applies a default that the command
+// has lowered.
 func (b *Broker) FitReplicas(topics []election.NewTopic) {
 	image := b.Image()
 	brokers := int16(len(image.Brokers))

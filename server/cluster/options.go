@@ -104,7 +104,7 @@ type Options struct {
 	fittedField //nolint:unused // Package hidden reaches it.
 }
 
-// fittedField holds the names of the static configs of [Options] that never exceed the number of brokers, as a []string.
+// fittedField is a []string that names the static configs of [Options] that never exceed the number of brokers.
 type fittedField = hidden.Field //nolint:unused // Package hidden reaches it.
 
 // Listener is where clients connect to the brokers (Kafka's listeners).

@@ -108,12 +108,12 @@ func TestOnlyConsumersLackOffsets(t *testing.T) {
 		status   Status
 		want     string
 	}{
-		"stable workers":         {"connect", Status{Type: "classic", ProtocolType: "connect", State: "Stable"}, ""},
-		"an unseen join":         {"", Status{Type: "classic", ProtocolType: "sr", State: "Stable"}, ""},
-		"workers that have left": {"connect", Status{Type: "classic", ProtocolType: "connect", State: "Empty"}, needsNone},
-		"no coordinator":         {"connect", Status{NoCoordinator: "it has crashed"}, needsNone},
-		"consumers":              {"consumer", Status{Type: "classic", ProtocolType: "consumer", State: "Stable"}, lacks},
-		"a reused name":          {"connect", Status{Type: "consumer", State: "Stable"}, lacks},
+		"stable workers": {"connect", Status{Type: "classic", ProtocolType: "connect", State: "Stable"}, ""},
+		"an unseen join": {"", Status{Type: "classic", ProtocolType: "sr", State: "Stable"}, ""},
+		"gone workers":   {"connect", Status{Type: "classic", ProtocolType: "connect", State: "Empty"}, needsNone},
+		"no coordinator": {"connect", Status{NoCoordinator: "it has crashed"}, needsNone},
+		"consumers":      {"consumer", Status{Type: "classic", ProtocolType: "consumer", State: "Stable"}, lacks},
+		"a reused name":  {"connect", Status{Type: "consumer", State: "Stable"}, lacks},
 	} {
 		var all Requests
 		now := time.Now()

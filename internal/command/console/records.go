@@ -88,7 +88,7 @@ func (v views) readable(s cluster.PartitionState) bool {
 // topicIDWithin is how long the page waits for a topic's id.
 const topicIDWithin = time.Second
 
-// topicID tells a topic from an earlier one with its name. It returns "" if the partition's leader does not give the id.
+// topicID tells a topic from an earlier one with its name. It returns "" if the leader does not give the id.
 func (v views) topicID(ctx context.Context, s cluster.PartitionState) string {
 	if !v.readable(s) {
 		return ""
@@ -132,7 +132,9 @@ func (v views) records(ctx context.Context, q recordsQuery) (list recordList, er
 }
 
 // partitions divides the partitions of a query into those that can be read and the others.
-func (v views) partitions(ctx context.Context, q recordsQuery) (online []cluster.PartitionState, offline []int32, err error) {
+func (v views) partitions(ctx context.Context, q recordsQuery) (
+	online []cluster.PartitionState, offline []int32, err error,
+) {
 	numbers := slices.Sorted(maps.Keys(q.From))
 	if len(numbers) == 0 {
 		count, err := v.stage.PartitionCount(ctx, q.Topic)
@@ -168,7 +170,8 @@ func (v views) version(ctx context.Context, online []cluster.PartitionState) str
 	return sum(fields)
 }
 
-// page reads each partition's share of a page. It also returns where the next page begins, and whether that has records.
+// page reads each partition's share of a page. It also returns where the next page begins, and whether that has
+// records.
 func (v views) page(ctx context.Context, q recordsQuery, online []cluster.PartitionState) (
 	all []record, next map[int32]int64, more bool, err error,
 ) {

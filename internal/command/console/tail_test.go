@@ -34,7 +34,8 @@ func TestTailHasTheNewestRecordsOfAllPartitions(t *testing.T) {
 		byPartition := map[int][]minikafka.Record{}
 		var want []string
 		for i := range test.records {
-			r := minikafka.Record{Value: []byte(strconv.Itoa(i)), Timestamp: began.Add(time.Duration(i) * time.Millisecond)}
+			at := began.Add(time.Duration(i) * time.Millisecond)
+			r := minikafka.Record{Value: []byte(strconv.Itoa(i)), Timestamp: at}
 			byPartition[test.partition(i)] = append(byPartition[test.partition(i)], r)
 			want = append(want, string(r.Value))
 		}

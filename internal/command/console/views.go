@@ -57,8 +57,8 @@ func (v views) do(ctx context.Context, req control.Request) (control.Response, e
 // status has the time of the audit's clock, which may not be the browser's.
 func (v views) status(context.Context, struct{}) (object, error) {
 	return object{
-		"status": v.cluster.Status(), "accidents": accidents(v.cluster), "time_ms": time.Now().UnixMilli(), "run": v.run,
-		"disk_error": control.DiskTrouble(v.cluster),
+		"status": v.cluster.Status(), "accidents": accidents(v.cluster), "time_ms": time.Now().UnixMilli(),
+		"run": v.run, "disk_error": control.DiskTrouble(v.cluster),
 	}, nil
 }
 

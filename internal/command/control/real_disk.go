@@ -12,8 +12,8 @@ import (
 	"github.com/minikafka/minikafka/server/engine"
 )
 
-// DiskError returns what is wrong with the real disk under a cluster, with the remedy. It returns nil if nothing is, and
-// for Apache Kafka.
+// DiskError returns what is wrong with the real disk under a cluster, with the remedy. It returns nil if nothing is,
+// and for Apache Kafka.
 func DiskError(c engine.Cluster) error {
 	if own, is := backstage.Of(c).Engine.(interface{ DiskError() error }); is {
 		return own.DiskError()

@@ -57,7 +57,8 @@ function readAddress() {
   const [tab, topic = '', number] = location.hash.slice(1).split('/')
   const partition = Number(number) || 0
   if (topic !== state.topic || partition !== state.partition) {
-    Object.assign(state, { topic, topicID: '', partition, picture: undefined, events: [], oldAborts: 0, logs: new Map() })
+    state.topicID = ''
+    Object.assign(state, { topic, partition, picture: undefined, events: [], oldAborts: 0, logs: new Map() })
     loops.picture.restart()
   }
   state.tab = Object.hasOwn(tabs, tab) ? tab : 'Cluster'

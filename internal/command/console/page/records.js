@@ -49,7 +49,10 @@ function partitions() {
   return isTail() ? [] : block().map(p => p.partition)
 }
 
-/** Rests longer after a slow answer, so that a large topic does not keep the cluster busy. @param {AbortSignal} signal */
+/**
+ * Rests longer after a slow answer, so that a large topic does not keep the cluster busy.
+ * @param {AbortSignal} signal
+ */
 async function load(signal) {
   const began = Date.now()
   await recheckInspected(signal)
@@ -107,7 +110,8 @@ function omissions() {
       ? 'Older records are not shown. To see them, read from an offset or a time, or search.'
       : 'More records follow on the next page.'),
     hasMorePartitions && note('The topic has more partitions. Choose one of them at the top, or search all.'),
-    page.offline.length > 0 && h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}, so its records are not shown.`),
+    page.offline.length > 0 &&
+      h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}, so its records are not shown.`),
   ]
 }
 

@@ -6,7 +6,10 @@ import { bytesOf, count, dateTime, indent, preview, show, splitSchema, zone } fr
 import { excerpt, findHit, highlight } from './hits.js'
 import { state } from './state.js'
 
-/** Shows the records that exist, and counts the others. @param {Stored[]} records @param {Wanted} wanted what to highlight */
+/**
+ * Shows the records that exist, and counts the others.
+ * @param {Stored[]} records @param {Wanted} wanted what to highlight
+ */
 export function recordTable(records, wanted = { text: '', key: '' }) {
   const byState = Map.groupBy(records, r => r.missing)
   const existing = byState.get(undefined) ?? [], gone = byState.get('gone'), unknown = byState.get('unknown')

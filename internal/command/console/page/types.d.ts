@@ -25,7 +25,8 @@ interface Accident { id: number, topic?: string, partition: number, request?: st
 interface TimelineEvent { seq: number, time: string, broker: number, kind: string, text: string }
 interface Cell { offset: number, epoch: number, value: Bytes, marker: boolean }
 interface Picture {
-  seq: number, sum: number, nodes: Status | null, topics: number, partition: Partition | null, topic_id: string, accidents: Accident[]
+  seq: number, sum: number, nodes: Status | null, topics: number, partition: Partition | null, topic_id: string
+  accidents: Accident[]
   events: TimelineEvent[], eventful: boolean, from: number, cells: Record<number, Cell[] | null>
 }
 
@@ -36,7 +37,9 @@ interface Stored extends Message {
   missing?: 'gone' | 'unknown'
 }
 /** The version is that of the topic when the records were read. */
-interface Listing<Records> { records: Records, version: string, more: boolean, next?: Record<number, number>, offline: number[] }
+interface Listing<Records> {
+  records: Records, version: string, more: boolean, next?: Record<number, number>, offline: number[]
+}
 interface Group {
   id: string, type?: string, state: string, coordinator: number
   members: { id: string, client_id: string, host: string, assigned: Record<string, number[]> | null, time_left_ns?: number }[]
