@@ -65,8 +65,8 @@ func (t *Test) sentExpectations() (all []audit.Expectation) {
 	return all
 }
 
-// excuseWarned notes the duplicates that the test really sees in a report, because it had begun before the test ended
-// that was warned of them. The caller holds the lock.
+// excuseWarned excuses the duplicates with a warning that a report shows to the test. Only a test that has overlapped
+// with the warned one is shown them. The caller holds the lock.
 func (t *Test) excuseWarned(r *audit.Report) {
 	all := &t.stage.tests
 	shown := origin.Counts{}
