@@ -16,7 +16,10 @@ import { chromium } from 'playwright-core'
 
 export const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu', '--disable-quic'] })
 export const folder = await mkdtemp(join(tmpdir(), 'console-'))
+/** A failed hook of a test skips its later ones, which may be those that stop a cluster. @type {(() => unknown)[]} */
+const stops = []
 after(async () => {
+  await Promise.all(stops.map(stop => stop()))
   await browser.close()
   await rm(folder, { recursive: true })
 })
@@ -46,6 +49,7 @@ export async function start(t, ...args) {
   const ended = once(child, 'exit')
   const stop = () => child.kill() && ended
   t.after(stop)
+  stops.push(stop)
   const printed = new Promise(resolve => createInterface(child.stderr).on('line', line => line.includes('console is at') && resolve(line)))
   const [line] = await once(createInterface(child.stdout), 'line', { signal: AbortSignal.timeout(60000) })
   /** @type {{console: string, bootstrap_servers: string}} */
