@@ -36,6 +36,13 @@ class DestroyTest {
 
         @Autowired
         EmbeddedKafkaBroker broker;
+
+        /** Only running brokers can show this duplicate. */
+        void duplicateAndDestroy() {
+            kafka.produce("orders", "order-4", "order-4");
+            kafka.sent("orders", "order-4", null);
+            broker.destroy();
+        }
     }
 
     static List<String> states(Minikafka kafka) {
@@ -74,6 +81,11 @@ class DestroyTest {
         }
 
         @Test
+        void hidesNothingFromExplore() {
+            Explore.explore(kafka, fresh -> duplicateAndDestroy(), "--strict");
+        }
+
+        @Test
         void isPossibleWithoutAController() {
             kafka.controller(0).crash();
             broker.destroy();
@@ -97,7 +109,7 @@ class DestroyTest {
 
     @Test
     void outage() {
-        Outcomes.require(4, Map.of(), Outage.class);
+        Outcomes.require(4, Map.of("hidesNothingFromExplore()", "Duplicated: \"order-4\""), Outage.class);
     }
 
     /** With one instance for all tests, no constructor comes between them. */
@@ -122,22 +134,10 @@ class DestroyTest {
             kafka.sent("orders", "order-3", null);
         }
 
-        /** Only running brokers can show this duplicate. */
-        void duplicateAndDestroy() {
-            kafka.produce("orders", "order-4", "order-4");
-            kafka.sent("orders", "order-4", null);
-            broker.destroy();
-        }
-
         @Test
         void duplicates() {
             duplicateAndDestroy();
             kafka.requireNoLoss();
-        }
-
-        @Test
-        void underExplore() {
-            Explore.explore(kafka, fresh -> duplicateAndDestroy(), "--brokers=3", "--strict");
         }
     }
 
@@ -163,8 +163,7 @@ class DestroyTest {
 
     @Test
     void theNextTestOrClassHasItsBrokers() {
-        var failures = Map.of("loses()", "Lost: \"order-2\"", "duplicates()", "Duplicated: \"order-4\"",
-                "underExplore()", "Duplicated: \"order-4\"");
+        var failures = Map.of("loses()", "Lost: \"order-2\"", "duplicates()", "Duplicated: \"order-4\"");
         Outcomes.require(3, failures, AfterEachMethod.class, LaterClass.class);
     }
 
