@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -180,6 +182,35 @@ func TestRollingRestartReturnsBesideProduce(t *testing.T) {
 			rejoin(c, n)
 		}
 	})
+}
+
+// Such a loop fills the queue of a client that waits for a timer after a refusal.
+func TestShutdownsReturnBesideALoopThatReachesNoBroker(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := startForHelpers(t)
+		began := time.Now()
+		var stopping sync.WaitGroup
+		for _, n := range c.Brokers()[:2] {
+			stopping.Go(n.Shutdown)
+		}
+		defer stopping.Wait()
+		for deadline := realNow() + 60; c.Broker(0).State() != minikafka.ShutDown || c.Broker(1).State() != minikafka.ShutDown; {
+			if realNow() > deadline {
+				t.Fatal("the shutdowns have not ended")
+			}
+		}
+		if time.Since(began) > 0 {
+			t.Error("the loop has let the clock move")
+		}
+	})
+}
+
+// realNow returns the seconds of the system's clock, also in a bubble.
+func realNow() int64 {
+	var now syscall.Timeval
+	_ = syscall.Gettimeofday(&now)
+	return now.Nano() / 1e9
 }
 
 func TestOnlyAStandingClockShortensAShutdown(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest" //nolint:depguard // This package wraps it.
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/goroutines"
 	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
@@ -42,7 +43,7 @@ func start(t *testing.T, test func(*testing.T, *Bubble)) *Bubble {
 		defer close(b.ended)
 		defer b.recoverLeftovers()
 		synctest.Test(t, func(t *testing.T) {
-			b.id.Store(ownBubble())
+			b.id.Store(goroutines.OwnBubble())
 			// Go's virtual clock begins in 2000, and brokers refuse records with a timestamp in their future.
 			notify.Sleep(context.Background(), time.Until(today))
 			t.Cleanup(b.linger)
@@ -87,7 +88,7 @@ func (b *Bubble) linger() {
 
 func (b *Bubble) leftovers() (left []goroutine) {
 	for _, g := range goroutinesOf(b.id.Load()) {
-		if !g.has("testing/synctest.") {
+		if !g.Has("testing/synctest.") {
 			left = append(left, g)
 		}
 	}

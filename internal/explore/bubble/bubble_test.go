@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -139,7 +140,7 @@ func TestWatchdog(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(allStacks())
+	f.Add(string(debug.Stack()))
 	f.Fuzz(func(t *testing.T, trace string) {
 		if place := parse(trace).place(); place == "" || strings.Contains(place, "\n") {
 			t.Errorf("the place is %q, want one line", place)

@@ -6,7 +6,11 @@ import (
 	"runtime/pprof"
 	"testing"
 	"testing/synctest"
+
+	"github.com/minikafka/minikafka/internal/base/goroutines"
 )
+
+func parse(trace string) goroutine { return goroutine{goroutines.Parse(trace)} }
 
 // Each release of Go prints labels in its own way, so this test reads real stacks.
 func TestStacksWithLabels(t *testing.T) {
@@ -15,8 +19,8 @@ func TestStacksWithLabels(t *testing.T) {
 		pprof.Do(t.Context(), pprof.Labels("job", "a, synctest bubble 7]:\n"), func(context.Context) {
 			trace := string(debug.Stack())
 			g := parse(trace)
-			if g.state != "running" || (g.bubble != 0) != inBubble || !g.waitsIn("debug.Stack") {
-				t.Errorf("got the state %q, the bubble %d and the place %q from:\n%s", g.state, g.bubble, g.place(), trace)
+			if g.State != "running" || (g.Bubble != 0) != inBubble || !g.waitsIn("debug.Stack") {
+				t.Errorf("got the state %q, the bubble %d and the place %q from:\n%s", g.State, g.Bubble, g.place(), trace)
 			}
 		})
 	}

@@ -53,7 +53,7 @@ func (w *watchdog) look(beats int64, all []goroutine, overBudget bool) error {
 	if advanced {
 		w.lastAdvance = w.looks
 	}
-	if i := slices.IndexFunc(all, func(g goroutine) bool { return g.has(metricsTicker) }); i >= 0 {
+	if i := slices.IndexFunc(all, func(g goroutine) bool { return g.Has(metricsTicker) }); i >= 0 {
 		return explainStall(all[i])
 	}
 	i := slices.IndexFunc(all, goroutine.stopsClock)
@@ -88,7 +88,7 @@ func explainStall(g goroutine) error {
 	}
 	err := fmt.Errorf("the virtual clock cannot advance, because %s waits for %w", g.place(), what)
 	switch {
-	case g.has(metricsTicker):
+	case g.Has(metricsTicker):
 		return advice.Add(err, "For sarama, set metrics.UseNilMetrics = true (github.com/rcrowley/go-metrics).")
 	case !g.waitsForMutex():
 		return advice.Add(err, "Create its channels and timers inside the test.", "Give each client the cluster's dialer.", withoutVirtualTime)
@@ -102,7 +102,7 @@ func explainStall(g goroutine) error {
 
 func explainLeftover(g goroutine) string {
 	remedy := "Close each client and end each goroutine before the run ends."
-	if g.has("kafka-go.(*connPool)") || g.has("kafka-go.(*connGroup)") {
+	if g.Has("kafka-go.(*connPool)") || g.Has("kafka-go.(*connGroup)") {
 		remedy = "Call CloseIdleConnections on the kafka.Transport before the run ends."
 	}
 	return fmt.Sprintf("A goroutine has outlived its run in %s, and keeps the run's memory.\n%s", g.place(), remedy)

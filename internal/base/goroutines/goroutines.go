@@ -1,0 +1,61 @@
+// Package goroutines reads the traces of [runtime.Stack], which are all that Go reveals about a synctest bubble.
+package goroutines
+
+import (
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"strings"
+)
+
+// Trace describes one goroutine.
+type Trace struct {
+	State  string // such as "chan receive (durable)"
+	Bubble int64  // 0 outside of bubbles
+	Stack  string // two lines for each call, the innermost first
+}
+
+// Parse reads a trace that begins as in "goroutine 7 [select, 2 minutes, synctest bubble 3]:". The goroutine's pprof
+// labels may be inside the brackets in Go 1.26, and follow them from Go 1.27 on.
+func Parse(trace string) (g Trace) {
+	header, stack, _ := strings.Cut(trace, "\n")
+	g.Stack = stack
+	_, header, _ = strings.Cut(header, "[")
+	header, _, _ = strings.Cut(header, "]")
+	header, _, _ = strings.Cut(header, " labels:{")
+	g.State, _, _ = strings.Cut(header, ",")
+	_, id, _ := strings.Cut(header, "synctest bubble ")
+	_, _ = fmt.Sscanf(id, "%d", &g.Bubble) // It fails outside of bubbles.
+	return g
+}
+
+// OwnBubble returns the number of the caller's bubble, or 0.
+func OwnBubble() int64 { return Parse(string(debug.Stack())).Bubble }
+
+// OfBubble returns the goroutines of a bubble. It stops the whole process while it looks.
+func OfBubble(bubble int64) (all []Trace) {
+	if bubble == 0 {
+		return nil
+	}
+	for trace := range strings.SplitSeq(allStacks(), "\n\n") {
+		if g := Parse(trace); g.Bubble == bubble {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+func allStacks() string {
+	for size := 64 << 10; ; size *= 8 {
+		buf := make([]byte, size)
+		if n := runtime.Stack(buf, true); n < size {
+			return string(buf[:n])
+		}
+	}
+}
+
+// Has reports whether a name occurs in the stack.
+func (g Trace) Has(name string) bool { return strings.Contains(g.Stack, name) }
+
+// IsDurable reports whether only another goroutine of the bubble, or its clock, can wake g.
+func (g Trace) IsDurable() bool { return strings.Contains(g.State, "(durable)") }

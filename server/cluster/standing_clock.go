@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"context"
+	"math/bits"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/base/goroutines"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/server/network"
+)
+
+// This file notices that the clock of a synctest bubble stands still, which it does while some goroutine never sleeps.
+// No timer fires then, and nothing outside the bubble may wake a goroutine inside. So there are two ways:
+//
+//   - A loop that reaches the brokers wakes them itself, whenever it begins. They count its requests.
+//   - A loop that only fills a client's queue wakes nobody. It can be seen only by staying awake, which stops the
+//     clock too. So that is done once, until all other goroutines sleep.
+
+// The clock counts as standing when the brokers have got 1,000 requests at one instant, or fewer with 4 MB in all.
+const (
+	leastRequestBytes = 4000
+	floodBytes        = 1000 * leastRequestBytes
+)
+
+// traffic counts the requests of the current instant.
+type traffic struct {
+	flooded notify.Notifier
+
+	mu    sync.Mutex // guards the fields below
+	now   time.Time
+	bytes int
+}
+
+// counter returns the function that brokers call for each request, or nil in real time.
+func (t *traffic) counter() func(bytes int) {
+	if !network.InBubble() {
+		return nil
+	}
+	return t.count
+}
+
+func (t *traffic) count(bytes int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now := time.Now(); now.After(t.now) {
+		t.now = now
+		t.bytes = 0
+	}
+	t.bytes += max(bytes, leastRequestBytes)
+	if t.bytes >= floodBytes {
+		t.bytes = 0
+		t.flooded.Signal()
+	}
+}
+
+// watch returns a channel that is closed when requests keep the clock still. Earlier ones do not count.
+func (t *traffic) watch() <-chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.bytes = 0
+	return t.flooded.Next()
+}
+
+// realTicks is made outside any bubble, so it ticks in real time. It costs nothing while nobody waits for it.
+var realTicks = time.NewTicker(time.Millisecond).C
+
+// busyTicks is for how long a bubble may be busy with something that changes nothing in its cluster.
+const busyTicks = 128
+
+// bubbleStaysBusy returns false as soon as all other goroutines of the bubble sleep, or when ctx ends.
+func (c *Cluster) bubbleStaysBusy(ctx context.Context) bool {
+	isAwake := func(g goroutines.Trace) bool { return !g.IsDurable() && !g.Has(".bubbleStaysBusy(") }
+	bubble := goroutines.OwnBubble()
+	for quiet := uint(0); quiet < busyTicks; {
+		changes := c.stage.Changes()
+		select {
+		case <-realTicks:
+		case <-ctx.Done():
+			return false
+		}
+		if quiet++; slices.ContainsFunc(changes, notify.Closed) {
+			quiet = 0
+		}
+		looksNow := bits.OnesCount(quiet) == 1 // Each look takes long, so they get rarer.
+		if looksNow && !slices.ContainsFunc(goroutines.OfBubble(bubble), isAwake) {
+			return false
+		}
+	}
+	return true
+}
