@@ -1,10 +1,10 @@
 package replication
 
 import (
-	"errors"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 )
@@ -47,6 +47,7 @@ func (m *Manager) flushWhenDue() {
 	interval := max(m.Timing.CheckpointInterval, shortestCheckpointInterval)
 	checkpointDue := notify.NewTimer(interval)
 	defer checkpointDue.Stop()
+	checkpointAndSync := hidden.Get[func() error](m.DB)
 	failing := false
 	reportFirst := func(what string, err error) { // On a full disk, repetitions would bury the advice.
 		if !failing {
@@ -57,7 +58,7 @@ func (m *Manager) flushWhenDue() {
 	for {
 		select {
 		case <-m.syncDue.C:
-			reportFirst("cannot sync", errors.Join(m.DB.Checkpoint(), m.DB.Sync()))
+			reportFirst("cannot sync", checkpointAndSync())
 		case <-checkpointDue.C:
 			checkpointDue.Reset(interval)
 			reportFirst("cannot write high watermarks", m.DB.Checkpoint())

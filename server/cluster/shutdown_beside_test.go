@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -134,14 +135,17 @@ func keepBusy(t *testing.T, send func() error) (stop func()) {
 	}
 }
 
+func requestWith(topic, value string) *kmsg.ProduceRequest {
+	partitions := []kmsg.ProduceRequestTopicPartition{{Records: rawclient.NewBatch(value).Bytes()}}
+	topics := []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}}
+	return &kmsg.ProduceRequest{Version: 9, Acks: 1, TimeoutMillis: 1000, Topics: topics}
+}
+
 // sender returns a function that sends one record to a broker, and ignores the response's error code.
 func sender(t *testing.T, c *minikafka.Cluster, broker int32, topic, value string) func() error {
 	t.Helper()
 	conn := connectTo(t, c, broker)
-	partitions := []kmsg.ProduceRequestTopicPartition{{Records: rawclient.NewBatch(value).Bytes()}}
-	q := &kmsg.ProduceRequest{
-		Version: 9, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}},
-	}
+	q := requestWith(topic, value)
 	return func() error {
 		_, err := conn.Request(q)
 		return err
@@ -251,6 +255,24 @@ func TestOnlyAStandingClockShortensAShutdown(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestUnreadRequestsShortenAShutdownToo(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := startForHelpers(t)
+		began := time.Now()
+		await := beginShutdown(t, c, 1)
+		conn := connectTo(t, c, 1)
+		q := requestWith("refunds", "a")
+		q.Acks = 0 // The broker closes the connection when it refuses the first one.
+		if err := conn.Write(bytes.Repeat(conn.Frame(q), 1000)); err != nil {
+			t.Fatal(err)
+		}
+		if await(); time.Since(began) > 0 {
+			t.Errorf("the shutdown has lasted %v", time.Since(began))
+		}
+	})
 }
 
 func TestCreateTopicWaitsOnlyForAShutdownInItsWay(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -25,6 +26,11 @@ func TestFlush(t *testing.T) {
 				c.put("a")
 			}
 		}, 3},
+		{"a slow disk delays a sync by one write", "log.flush.interval.ms=100", func(c *cell) {
+			c.put("a", "b", "c", "d")
+			c.Broker(0).Disk(minikafka.Disk{SlowWrites: 200 * time.Millisecond})
+			sleep(300)
+		}, 4},
 		{"a shorter time also applies to earlier records", "log.flush.interval.ms=3600000", func(c *cell) {
 			c.put("a", "b")
 			c.alter(0, place{kmsg.ConfigResourceTypeTopic, topic, "flush.ms"}, kmsg.StringPtr("100"))
