@@ -16,7 +16,8 @@ import (
 
 // afterFullDisk is the remedy for a data directory that could not be written. Unlike the restart of a broker, it helps
 // whichever nodes have failed.
-const afterFullDisk = "Make room on that disk or repair it, and then stop the whole cluster and start it again"
+const afterFullDisk = "Make room on that disk or repair it, and then stop the whole cluster and start it again, " +
+	"as by ending minikafka serve and running it again. The directory keeps its records"
 
 // fileName is the name of the node's file.
 func (n *Node) fileName() string {
