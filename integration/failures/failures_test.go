@@ -27,6 +27,7 @@ var subjects = map[string]func(*testing.T){
 	"caller-resends":       callerResends,
 	"explored stall":       exploredStall,
 	"stall without faults": stallWithoutFaults,
+	"parallel suite":       parallelSuite,
 	"readme":               testOrders, // README.md shows shop_test.go line by line.
 }
 

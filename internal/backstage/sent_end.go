@@ -24,6 +24,10 @@ func (t *Test) endSent() {
 	unlock := t.lock()
 	known := t.stage.tests.past.seen.with(t.seen)
 	knownOrWarned := known.with(t.warned)
+	askedFor := known
+	for overlapping := range t.stage.tests.open {
+		askedFor = askedFor.with(overlapping.seen)
+	}
 	unlock()
 
 	unseen := known.removeFrom(audited)
@@ -43,7 +47,7 @@ func (t *Test) endSent() {
 	// A finding with a record that nobody has been shown stays as a whole, because the next check fails anyway.
 	audited.Findings = slices.DeleteFunc(audited.Findings, func(f audit.Finding) bool { return unshown.hasPartOf(&f) })
 	audited.Origins = withoutKeys(audited.Origins, unshown.counts)
-	isKnown := func(key origin.Key, _ int64) bool { return known.counts[key] >= audited.Origins[key] }
+	isKnown := func(key origin.Key, _ int64) bool { return askedFor.counts[key] >= audited.Origins[key] }
 	maps.DeleteFunc(warned.counts, isKnown)
 	warned.names = namesIn(lists.Filter(unseen.Findings, func(f audit.Finding) bool { return warned.hasPartOf(&f) }))
 

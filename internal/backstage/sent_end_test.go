@@ -58,6 +58,7 @@ func TestNextCheckAfterSent(t *testing.T) {
 		"a duplicate with a warning": {steps: steps{duplicate, one}, logs: warning},
 		"a duplicate without an id":  {steps: steps{resending("a pen"), store, one}, next: `Duplicated: "a pen"`},
 		"a duplicate with two calls": {steps: steps{duplicate, one, one}},
+		"a duplicate with an error":  {steps: steps{store, one, resending("order-2"), failed}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -116,6 +117,13 @@ func TestLastCheckOfStartFindsADuplicateWithAWarning(t *testing.T) {
 	twoEvents := steps{sendingValue("order-1 a"), sendingValue("order-1 b"), one}
 	twoCalls := steps{resending("order-2"), two, two}
 	inSubtest := func(c stage) { warned.run(t, c.Unchecked()) }
+	empty := func(c stage) { c.EmptyTopic("orders") }
+	// The other test begins before the duplicate, and ends after the test that is warned of it.
+	overlapping := &faketest.T{}
+	var other *minikafka.Cluster
+	beginOther := func(c stage) { other = minikafka.Use(overlapping, c.Unchecked()) }
+	lookInOther := func(stage) { other.Audit() }
+	endOther := sharingTest{steps: steps{func(stage) { overlapping.End() }}}
 	const found = `Duplicated: "order-1" in`
 	for name, row := range map[string]struct {
 		tests tests
@@ -131,6 +139,9 @@ func TestLastCheckOfStartFindsADuplicateWithAWarning(t *testing.T) {
 		"the test fails for it":             {tests{{steps: warned.steps, option: strict, fails: found}}, ""},
 		"only the calls show a duplicate":   {tests{warnedOf(twoEvents)}, ""},
 		"two calls explain the audit's one": {tests{warnedOf(twoCalls, twoEvents)}, ""},
+		"two calls explain a deleted one":   {tests{warnedOf(twoCalls, steps{empty})}, ""},
+		"one call does not explain it":      {tests{warnedOf(steps{duplicate, one, empty})}, found},
+		"a parallel test asks for it":       {tests{warnedOf(steps{beginOther, duplicate, one, lookInOther}), endOther}, ""},
 		"two calls explain a later one":     {tests{warnedOf(steps{duplicate, one, looking}, twoCalls)}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

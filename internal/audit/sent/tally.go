@@ -65,7 +65,7 @@ type storedCopy struct {
 
 // Tally begins a comparison. The caller must read the logs afterwards, so that they have the records of all calls.
 func (c *Calls) Tally() *Tally {
-	calls, visible := c.snapshot()
+	calls, visible := c.soFar()
 	t := &Tally{
 		IDs: make([]ID, 0, len(calls)), Calls: int64(len(calls)), Visible: visible,
 		source: c, calls: calls, copies: map[log.PartitionID][]storedCopy{}, deleted: map[log.PartitionID][]storedCopy{},
