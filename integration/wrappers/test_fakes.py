@@ -92,6 +92,23 @@ def test_a_command_that_cannot_start_does_not_end_pytest(pytester):
     assert (outcomes["failed"], outcomes["passed"]) == (1, 1)
 
 
+def test_the_tmpdir_of_one_test_is_not_kept(pytester):
+    suite = """
+        import tempfile
+
+        def test_first(kafka, monkeypatch):
+            with tempfile.TemporaryDirectory() as folder:
+                monkeypatch.setenv("TMPDIR", folder)
+                test_second(kafka)
+
+        def test_second(kafka):
+            kafka.create_topic("orders")
+            kafka.expect("orders", "order-1")
+            kafka.produce("orders", "order-1")
+    """
+    run(pytester, suite).assert_outcomes(passed=2)
+
+
 def test_a_fake_date_leaves_no_run_out(pytester):
     suite = """
         import contextlib, freezegun, minikafka, pytest, time_machine

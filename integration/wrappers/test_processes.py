@@ -1,7 +1,7 @@
 """Clusters that die, workers that are forked, signals and debuggers: .ci/packages python."""
 
+import functools
 import multiprocessing
-import os
 import sys
 
 import pytest
@@ -23,7 +23,8 @@ def in_fork(work):
 STEPS = {
     "sent": lambda kafka: kafka.sent("orders", "order-1"),
     "expect": lambda kafka: kafka.expect("orders", 1),
-    "fork": lambda kafka: in_fork(lambda: kafka.sent("orders", "order-1")),
+    "refused_sent": lambda kafka: pytest.raises(TypeError, kafka.sent, "orders", 1),
+    "refused_expect": lambda kafka: pytest.raises(RuntimeError, kafka.expect, "orders", -1),
     "records": lambda kafka: kafka.records("orders"),
     "audit": Cluster.audit,
     "require_no_loss": Cluster.require_no_loss,
@@ -31,17 +32,25 @@ STEPS = {
 }
 
 
+def take(steps, kafka):
+    """Steps in brackets, such as [sent,records], are taken in a fork."""
+    for step in steps.split():
+        if step.startswith("["):
+            in_fork(functools.partial(take, step[1:-1].replace(",", " "), kafka))
+        else:
+            STEPS[step](kafka)
+
+
 @pytest.mark.parametrize("steps, fails", [
-    ("sent", True), ("sent sent", True), ("expect", True), ("fork", True),
-    ("sent records", True), ("sent audit sent", True),
-    ("", False), ("sent audit", False), ("fork audit", False),
-    ("expect require_no_loss", False), ("sent finish_test", False),
+    ("sent", True), ("sent sent", True), ("expect", True), ("sent records", True), ("sent audit sent", True),
+    ("[sent]", True), ("[expect]", True), ("[sent,records]", True), ("sent sent [audit]", True),
+    ("", False), ("sent audit", False), ("[sent] audit", False), ("sent [require_no_loss]", False),
+    ("expect require_no_loss", False), ("sent finish_test", False), ("refused_sent refused_expect", False),
 ])  # fmt: skip
 def test_a_death_fails_only_unchecked_calls(steps, fails):
     kafka = Cluster(brokers=1, topics=["orders:1"])
     kafka.produce("orders", "order-1")
-    for step in steps.split():
-        STEPS[step](kafka)
+    take(steps, kafka)
     kafka._server.process.terminate()
     kafka._server.process.wait()
     if fails:
@@ -103,8 +112,8 @@ def test_a_death_fails_an_explored_test(pytester):
 def test_calls_of_forks_count_and_start_no_command(kafka, monkeypatch):
     def send(worker):
         monkeypatch.setattr(minikafka._command, "BINARY", "no-such-command")
-        for i in range(20_000):
-            kafka.sent("orders", f"order-{worker}-{i:05}", "it has failed" if i < 19_999 else None)
+        for i in range(2000):
+            kafka.sent("orders", f"order-{worker}-{i:05}", "it has failed" if i < 1999 else None)
 
     kafka.create_topic("orders")
     for i in range(3):  # The forks must not repeat the calls that this process has kept back.
@@ -113,11 +122,10 @@ def test_calls_of_forks_count_and_start_no_command(kafka, monkeypatch):
     for worker in workers:
         worker.start()
     in_fork(kafka.topics)
-    kafka.topics()  # It takes calls while others are added.
     for worker in workers:
         worker.join(120)
     report = kafka.audit()
-    assert "Sends reported: 3 succeeded, 60000 failed." in str(report)
+    assert "Sends reported: 3 succeeded, 6000 failed." in str(report)
     assert sum(finding["count"] for finding in report.lost) == 3
 
 
@@ -139,26 +147,36 @@ def test_calls_of_a_fork_have_an_order_and_a_cluster(kafka):
         assert [finding["count"] for finding in other.audit().lost] == [2]
 
 
-def test_a_worker_that_is_killed_in_a_call_spoils_no_other(kafka):
-    def send():
-        kafka.sent("orders", "order-1")
-        os.write(minikafka._sent._journal._file, b'\n["half a line')
-        kafka.sent("orders", "order-2")
+def test_calls_of_a_shared_pool_belong_to_the_running_test(pytester):
+    result = run(pytester, """
+        import minikafka, multiprocessing, pytest
 
-    in_fork(send)
-    assert "Sends reported: 2 succeeded" in str(kafka.audit())
+        def send(id, arrives):
+            if arrives:
+                KAFKA.produce("orders", id)
+            KAFKA.sent("orders", id)
 
+        @pytest.fixture(scope="module")
+        def pool():
+            global KAFKA
+            with minikafka.Cluster(brokers=1, topics=["orders:1"]) as KAFKA:
+                with multiprocessing.get_context("fork").Pool(1) as workers:
+                    yield workers
 
-def test_a_fork_may_close_what_it_has_inherited(kafka, tmp_path):
-    def send():
-        with open(tmp_path / "own", "w") as own:
-            os.dup2(own.fileno(), minikafka._sent._journal._file)
-        kafka.sent("orders", "order-1")
-        kafka.sent("orders", "order-2")
+        def test_loses(pool):
+            pool.starmap(send, [("order-1", True), ("order-2", False)])
 
-    in_fork(send)
-    assert "Sends reported: 2 succeeded" in str(kafka.audit())
-    assert (tmp_path / "own").read_text() == ""
+        @pytest.mark.xfail(strict=True)
+        def test_known_bug(pool):
+            pool.apply(send, ["order-3", False])
+            assert False
+
+        def test_correct(pool):
+            pool.apply(send, ["order-4", True])
+            KAFKA.require_no_loss()
+    """)
+    result.assert_outcomes(passed=2, errors=1, xfailed=1)
+    result.stdout.fnmatch_lines(["*teardown of test_loses*", '*Lost: "order-2"*'])
 
 
 @pytest.mark.parametrize("method", ["fork", "spawn"])

@@ -9,10 +9,11 @@ from __future__ import annotations
 import importlib
 import importlib.util
 import sys
+from contextlib import suppress
 from types import ModuleType, SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
-__all__ = ["fcntl", "io", "os", "processes", "socket", "tempfile", "time"]
+__all__ = ["io", "os", "processes", "socket", "tempfile", "time"]
 
 
 def _attributes_of(name: str) -> SimpleNamespace:
@@ -35,7 +36,6 @@ def _load_again(name: str) -> ModuleType:
 
 
 if TYPE_CHECKING:
-    import fcntl
     import io
     import os
     import socket
@@ -44,12 +44,14 @@ if TYPE_CHECKING:
 else:
     io = _attributes_of("io")
     os = _attributes_of("os")
-    fcntl = _attributes_of("fcntl") if hasattr(os, "fork") else None
     socket = _attributes_of("_socket")
     tempfile = _load_again("tempfile")
     time = _load_again("time")  # The clock may be fake already.
 
 _subprocess = _load_again("subprocess")
+
+with suppress(OSError):
+    tempfile.gettempdir()  # It keeps its first result, which must not be the TMPDIR of one test.
 
 
 def processes() -> Any:
