@@ -2,7 +2,7 @@
 const assert = require('node:assert/strict')
 const { spawn } = require('node:child_process')
 const { once } = require('node:events')
-const { existsSync } = require('node:fs')
+const { existsSync, readFileSync } = require('node:fs')
 const { createInterface } = require('node:readline')
 const { test } = require('node:test')
 const { Cluster, explore, withCluster } = require('minikafka')
@@ -16,12 +16,18 @@ const steps = {
   requireNoLoss: (kafka) => kafka.requireNoLoss(),
   finishTest: (kafka) => kafka.finishTest(),
   death: () => end('serve', 'SIGTERM'),
+  sentDuringAudit: (kafka) => Promise.all([kafka.audit(), steps.sent(kafka)]),
+  refusedSent: (kafka) => assert.throws(() => kafka.sent('orders', 1), TypeError),
+  refusedExpect: (kafka) => assert.rejects(kafka.expect('orders', -1)),
   failedAudit: (kafka) => assert.rejects(kafka.audit()),
 }
 const failing = [
   'sent death', 'sent sent death', 'expect records death', 'sent audit sent death', 'sent death failedAudit',
+  'sentDuringAudit death',
 ]
-const passing = ['death', 'sent audit death', 'expect requireNoLoss death', 'sent finishTest death']
+const passing = [
+  'death', 'sent audit death', 'expect requireNoLoss death', 'sent finishTest death', 'refusedSent refusedExpect death',
+]
 
 for (const names of [...failing, ...passing]) {
   test(`a death fails only unchecked calls: ${names}`, async () => {
@@ -47,14 +53,17 @@ test('a death fails an explored test', () =>
 
 // A terminal signals the whole process group. After a second signal, the cluster would leave its files behind.
 for (const [signal, to, exitCode] of [
-  ['SIGINT', 'group', 0], ['SIGHUP', 'group', null],
-  ['SIGINT', 'process', 0], ['SIGTERM', 'process', 0], ['SIGHUP', 'process', null], ['SIGKILL', 'process', null],
+  ['SIGINT', 'group', 0], ['SIGHUP', 'group', null], ['SIGINT', 'process and child', 0],
+  ['SIGTERM', 'process', 0], ['SIGHUP', 'process', null], ['SIGKILL', 'process', null],
 ]) {
   test(`${signal} for the ${to} of cli.js ends the cluster cleanly`, { timeout: 120_000 }, async (t) => {
     const command = [require.resolve('minikafka/cli.js'), 'serve', '--json', '--listen=127.0.0.1:0']
     const cli = spawn(process.execPath, command, { detached: true, stdio: ['ignore', 'pipe', 'inherit'] })
     t.after(() => cli.stdout.closed || process.kill(-cli.pid, 'SIGKILL'))
     const [line] = await once(createInterface(cli.stdout), 'line')
+    if (to === 'process and child') { // as from pkill, which leaves the process group alone
+      process.kill(parseInt(readFileSync(`/proc/${cli.pid}/task/${cli.pid}/children`, 'utf8')), signal)
+    }
     process.kill(to === 'group' ? -cli.pid : cli.pid, signal)
     const [code] = await once(cli, 'close') // The cluster keeps the output open until it ends.
     assert.equal(code, exitCode)

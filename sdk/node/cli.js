@@ -3,21 +3,10 @@
 const { spawn } = require('node:child_process')
 const { binary } = require('./index.js')
 
-const minikafka = spawn(binary, process.argv.slice(2), { stdio: 'inherit' })
+const args = process.argv.slice(2)
+if (['serve', 'proxy'].includes(args[0])) args.splice(1, 0, '--with-parent') // They would never end by themselves.
 
-// A second signal ends the command at once, so it must not get one both from a terminal and from this process. Node
-// cannot see who else has got a signal. So a shell passes SIGINT on, because a signal for the whole process group ends
-// that shell first. The shell also ends the command if this process dies, which Windows does by itself.
-const script = 'while read -r signal; do kill -s "$signal" "$0"; done; kill "$0"'
-const relay = process.platform === 'win32'
-  ? undefined
-  : spawn('/bin/sh', ['-c', script, String(minikafka.pid)], { stdio: ['pipe', 'ignore', 'ignore'] })
-relay?.on('error', () => {}) // the system has no shell
-relay?.stdin.on('error', () => {}) // it has ended
-
-process.on('SIGINT', () => relay?.stdin.write('INT\n'))
+const minikafka = spawn(binary, args, { stdio: 'inherit' })
+minikafka.on('exit', (code) => process.exit(code ?? 1))
 process.on('SIGTERM', () => minikafka.kill())
-minikafka.on('exit', (code) => {
-  relay?.kill('SIGKILL')
-  process.exit(code ?? 1)
-})
+process.on('SIGINT', () => {}) // Ctrl-C reaches both

@@ -1,11 +1,10 @@
 // Runs the command minikafka.
-const { once } = require('node:events')
-const { join } = require('node:path')
-const { createInterface } = require('node:readline')
-const { warnOfOptions } = require('./guesses.js')
 const { builtin } = require('./real.js')
-
 const { execFile, spawn, spawnSync } = builtin('node:child_process')
+const { once } = builtin('node:events')
+const { join } = builtin('node:path')
+const { createInterface } = builtin('node:readline')
+const { warnOfOptions } = require('./guesses.js')
 
 const name = process.platform === 'win32' ? 'minikafka.exe' : 'minikafka'
 const binary = join(__dirname, 'bin', `${process.platform}-${process.arch}`, name)

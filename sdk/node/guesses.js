@@ -1,6 +1,7 @@
 // Leads from a call that someone has guessed to the right one. The signatures come from index.d.ts.
-const { readFileSync } = require('node:fs')
-const { join } = require('node:path')
+const { builtin } = require('./real.js')
+const { readFileSync } = builtin('node:fs')
+const { join } = builtin('node:path')
 
 /** @type {Record<string, string[]>} */
 const usualWords = {

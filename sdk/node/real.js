@@ -1,11 +1,14 @@
 // The system's clock, timers and modules, out of the reach of a test's fakes, even if those are older than this module.
-const { runInNewContext, runInThisContext } = require('node:vm')
 
-/** Loads a module of Node. Unlike require, it ignores jest.mock. Node has it from 20.16 on. */
-const builtin = process.getBuiltinModule ?? require
+/**
+ * Loads a module of Node. Unlike require, it ignores jest.mock. Before Node 20.16, only a private function does that.
+ * @type {typeof process.getBuiltinModule}
+ */
+const builtin = process.getBuiltinModule ?? Object(require('node:module'))._load
 
 const { Socket } = builtin('node:net')
 const { performance } = builtin('node:perf_hooks')
+const { runInNewContext, runInThisContext } = builtin('node:vm')
 
 /** @type {() => number} Date.now of a context that no test knows */
 const now = runInNewContext('Date.now')

@@ -1,7 +1,7 @@
 // Collects the calls of sent, because a command for each would take milliseconds.
-const { types } = require('node:util')
+const { builtin, nowUs } = require('./real.js')
+const { types } = builtin('node:util')
 const { executeSync, site } = require('./command.js')
-const { nowUs } = require('./real.js')
 
 /** How many calls one command passes on. */
 const mostCalls = 50_000
@@ -16,10 +16,10 @@ const longestWrapper = 80
 const collected = new Map()
 
 /**
- * Adds a call. The first one is passed on at once, so that the cluster notes from then on when records are stored.
- * @type {(control: string, test: string, topic: string, id: string, error: unknown) => void}
+ * Checks the arguments of sent, and describes the call as the command reads it.
+ * @type {(id: string, error: unknown) => Call}
  */
-function collect(control, test, topic, id, error) {
+function newCall(id, error) {
   if (typeof id !== 'string' || !id) {
     throw new TypeError(`minikafka: sent needs a text that the record contains, such as 'order-001', not ${JSON.stringify(id)}`)
   }
@@ -28,7 +28,14 @@ function collect(control, test, topic, id, error) {
   }
   const failure = typeof error === 'string' ? error : errorIn(error)
   const text = describe(failure).slice(0, longestError)
-  const call = { id, failed: failure !== undefined, error: text, site: site(), time_us: nowUs() }
+  return { id, failed: failure !== undefined, error: text, site: site(), time_us: nowUs() }
+}
+
+/**
+ * Adds a call. The first one is passed on at once, so that the cluster notes from then on when records are stored.
+ * @type {(control: string, test: string, topic: string, call: Call) => void}
+ */
+function collect(control, test, topic, call) {
   const lists = collected.get(control) ?? []
   const list = lists.find((other) => other.test === test && other.topic === topic)
   if (!list) {
@@ -87,4 +94,4 @@ function passOn(control, { test, topic, calls }) {
   executeSync(['--control', control, `--for-test=${test}`, 'sent', '--', topic], JSON.stringify(calls.splice(0)))
 }
 
-module.exports = { collect, flush }
+module.exports = { collect, flush, newCall }

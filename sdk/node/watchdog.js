@@ -1,8 +1,8 @@
 // Ends a process whose event loop is blocked during an exploration. No timer of that loop can fire, not even the runner's, so
 // a thread with a loop of its own waits for its heartbeats.
-const { writeSync } = require('node:fs')
-const { Worker, parentPort } = require('node:worker_threads')
-const { after } = require('./real.js')
+const { after, builtin } = require('./real.js')
+const { writeSync } = builtin('node:fs')
+const { Worker, parentPort } = builtin('node:worker_threads')
 
 const heartbeatMs = 1000
 /** On a busy machine, a healthy loop can stall for longer than a short time limit. */
@@ -37,7 +37,7 @@ function watchLoop(line) {
   }
 }
 
-const hasDebugger = () => process.features.inspector && require('node:inspector').url() !== undefined
+const hasDebugger = () => process.features.inspector && builtin('node:inspector').url() !== undefined
 
 /** @type {(line: string, run: Run, blockMs: number) => string} */
 const explain = (line, { run, replay }, blockMs) => `

@@ -1,8 +1,11 @@
-// The tests of faked.js under jest, which also mocks the modules for processes and files.
+// The tests of faked.js under jest, which also mocks Node's modules.
 const { jest: faker, test } = require('@jest/globals')
 
 faker.useFakeTimers({ now: 0 })
-faker.doMock('node:child_process')
-faker.doMock('node:fs')
-const tests = require('./faked.js')(require('minikafka'), faker.advanceTimersByTime)
+const define = require('./faked.js')
+for (const name of require('node:module').builtinModules) {
+  if (name !== 'module') faker.doMock(name, () => ({}))
+}
+delete process.getBuiltinModule // as before Node 20.16
+const tests = define(require('minikafka'), faker.advanceTimersByTime)
 for (const [name, body] of tests) test(name, body, 600_000)
