@@ -71,7 +71,10 @@ linters:
         log:
           files: ["**/log/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/minikafka/minikafka/internal/storage/boltfile, github.com/minikafka/minikafka/internal/base/durations]
+          allow:
+            - github.com/minikafka/minikafka/internal/storage/boltfile
+            - github.com/minikafka/minikafka/internal/base/durations
+            - github.com/minikafka/minikafka/internal/base/hidden
           deny:
             - {pkg: github.com/minikafka/minikafka, desc: log imports nothing else of the project}
             - {pkg: github.com/hashicorp/raft, desc: log knows nothing of raft}

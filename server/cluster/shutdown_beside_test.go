@@ -91,19 +91,19 @@ func startForHelpers(t *testing.T) *minikafka.Cluster {
 	return c
 }
 
-// beginShutdown returns while a broker that leads partitions waits for its next heartbeat. The broker then restarts.
-func beginShutdown(t *testing.T, c *minikafka.Cluster, broker int32) (await func()) {
+// beginShutdown returns while broker 1 waits for the heartbeat that ends its shutdown. The broker then restarts.
+func beginShutdown(t *testing.T, c *minikafka.Cluster) (await func()) {
 	t.Helper()
 	ended := make(chan error, 1)
 	go func() {
-		n := c.Unchecked().Brokers()[broker]
+		n := c.Unchecked().Brokers()[1]
 		ended <- n.Shutdown()
 		_ = n.Restart() // The cluster may have closed.
 		close(ended)
 	}()
 	synctest.Wait()
-	if state := c.Broker(broker).State(); state != minikafka.Stopping {
-		t.Fatalf("broker %d is %s", broker, state)
+	if state := c.Broker(1).State(); state != minikafka.Stopping {
+		t.Fatalf("broker 1 is %s", state)
 	}
 	return func() {
 		for err := range ended {
@@ -161,7 +161,7 @@ func TestHelpersReturnBesideShutdownsAndBusyProducers(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					c := startForHelpers(t)
 					if strings.Contains(beside, "shutdown") {
-						defer beginShutdown(t, c, 1)()
+						defer beginShutdown(t, c)()
 					}
 					if strings.Contains(beside, "producer") {
 						defer keepBusy(t, sender(t, c, 2, "busy", "a"))()
@@ -246,7 +246,7 @@ func TestOnlyAStandingClockShortensAShutdown(t *testing.T) {
 				}
 				sendAll(row.before)
 				began := time.Now()
-				await := beginShutdown(t, c, 1)
+				await := beginShutdown(t, c)
 				sendAll(row.requests)
 				await()
 				if lasted := time.Since(began); lasted != row.lasts {
@@ -262,7 +262,7 @@ func TestUnreadRequestsShortenAShutdownToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startForHelpers(t)
 		began := time.Now()
-		await := beginShutdown(t, c, 1)
+		await := beginShutdown(t, c)
 		conn := connectTo(t, c, 1)
 		q := requestWith("refunds", "a")
 		q.Acks = 0 // The broker closes the connection when it refuses the first one.
@@ -279,7 +279,7 @@ func TestCreateTopicWaitsOnlyForAShutdownInItsWay(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startForHelpers(t)
-		defer beginShutdown(t, c, 1)()
+		defer beginShutdown(t, c)()
 		began := time.Now()
 		c.CreateTopic("two", 1, minikafka.ReplicationFactor(2))
 		if err := c.Unchecked().CreateTopic(cluster.Topic{Name: "orders", Partitions: 1}); !errors.Is(err, election.ErrTopicExists) {
