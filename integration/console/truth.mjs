@@ -8,7 +8,7 @@ import { folder, freePort, open, start } from './harness.mjs'
 
 /** @typedef {Awaited<ReturnType<open>>} UI */
 
-const seed = Number(process.env.MINIKAFKA_SEED ?? 1), tailRows = 50
+const seed = Number(process.env.MINIKAFKA_SEED ?? 1), tailRows = 50, hourMs = 3600000
 const values = '#Records tbody td:nth-child(5)'
 
 /** Returns a function that draws a whole number below its argument. @param {number} state */
@@ -36,7 +36,7 @@ const setHidden = ({ page }, value) => page.evaluate(value => {
   document.dispatchEvent(new Event('visibilitychange'))
 }, value)
 
-test(`after each change, the live tail equals minikafka records (MINIKAFKA_SEED=${seed})`, async t => {
+test(`after each change, the live tail has the last of minikafka records (MINIKAFKA_SEED=${seed})`, async t => {
   const random = generator(seed), began = Date.now(), partitions = 6, dir = join(folder, 'series')
   const args = ['serve', '--brokers=1', '--data-dir', dir, '--no-sync', `--console=${await freePort()}`]
   let cluster = await start(t, ...args, `--topic=orders:${partitions}`), written = 0
@@ -45,46 +45,73 @@ test(`after each change, the live tail equals minikafka records (MINIKAFKA_SEED=
   /** @returns {Promise<{partition: number, value: string}[]>} the newest record first */
   const stored = async () => JSON.parse(await cluster.command('records', 'orders', '--json'))
     .sort((/** @type {{value: string}} */ a, /** @type {{value: string}} */ b) => Number(b.value) - Number(a.value))
-  /** Writes a record to each of some partitions. Its value and its time grow. @param {number[]} places */
-  const write = places => cluster.send(-1,
-    places.map(partition => ({ partition, value: `${++written}`, timestamp: `${began + written}` })))
+  /** Each clock gives the timestamp of a record. @type {Record<string, () => number>} */
+  const clocks = {
+    growing: () => began + written,
+    fixed: () => began,
+    replayed: () => began - hourMs - written,
+    future: () => began + hourMs,
+  }
+  /** Writes a record to each of some partitions, and returns their growing values. @param {number[]} places */
+  const write = async (places, clock = clocks.growing) => {
+    const messages = places.map(partition => ({ partition, value: `${++written}`, timestamp: `${clock()}` }))
+    await cluster.send(-1, messages)
+    return messages.map(m => m.value)
+  }
   /** Destroys records, and writes as many again, so that no offset shows the change. @param {string[][]} commands */
   const replace = async (...commands) => {
     const before = await stored()
     for (const command of commands) await cluster.command(...command)
     const left = new Set((await stored()).map(r => r.value))
-    await write(before.filter(r => !left.has(r.value)).map(r => r.partition))
+    // After such a change the tail goes by timestamps, so these are the latest.
+    return write(before.filter(r => !left.has(r.value)).map(r => r.partition), () => began + hourMs + written)
   }
-  /** @type {Record<string, () => Promise<unknown>>} */
+  /** @type {Record<string, () => Promise<string[]>>} Each returns what it has written. */
   const changes = {
     're-created': () => replace(['topics', 'delete', 'orders'], ['topics', 'create', `orders:${partitions}`]),
     truncated: () => replace(['power-off', '0'], ['restart', '0'], ['wait', 'healthy']),
-    emptied: () => cluster.command('topics', 'empty', 'orders'),
+    emptied: () => cluster.command('topics', 'empty', 'orders').then(() => []),
     async restarted() {
       await cluster.stop()
       const lost = random(2) ? (await readdir(dir)).filter(name => name !== 'console-token') : []
       for (const name of lost) await rm(join(dir, name), { recursive: true })
       cluster = await start(t, ...args, `--topic=orders:${partitions}`)
+      return []
     },
   }
-  const expectTail = async (/** @type {string} */ when) => {
-    const all = (await stored()).map(r => r.value)
-    await expectRows(ui, all.slice(0, tailRows), when)
-    await ui.page.getByText('Older records are not shown')
-      .waitFor({ state: all.length > tailRows ? 'attached' : 'detached' })
-    return all.slice(0, tailRows)
+  /**
+   * Waits until the page has the last records of each partition, with those of the last write on top. The partitions of
+   * one write arrive in any order.
+   * @param {string[]} fresh @param {string} when
+   */
+  const expectTail = async (fresh, when) => {
+    const all = await stored(), until = Date.now() + 30000
+    for (;;) {
+      const rows = await ui.page.locator(values).allTextContents().catch(() => []) // The page may be reloading.
+      const unshown = Array.from({ length: partitions }, (_, p) => all.filter(r => r.partition === p))
+      const isNext = (/** @type {string} */ value) => unshown.find(records => records[0]?.value === value)?.shift()
+      const isComplete = rows.length === Math.min(all.length, tailRows) && rows.every(isNext)
+      if (isComplete && rows.slice(0, fresh.length).every(value => fresh.includes(value))) {
+        await ui.page.getByText('Older records are not shown')
+          .waitFor({ state: all.length > tailRows ? 'attached' : 'detached' })
+        return rows
+      }
+      assert.ok(Date.now() < until, `${when}, the page has ${rows} of ${all.length} records; the last are ${fresh}`)
+      await ui.page.waitForResponse(/api\/records/)
+    }
   }
 
   const steps = Object.keys(changes).flatMap(change => ['open', 'paused', 'hidden'].map(mode => [change, mode]))
   while (steps.length > 0) {
     const [[change, mode]] = steps.splice(random(steps.length), 1), when = `${change} while ${mode}`
     const first = random(partitions), spread = [1, 2, partitions][random(3)]
-    await write(Array.from({ length: 1 + random(70) }, () => (first + random(spread)) % partitions))
-    const shown = await expectTail(`before it is ${when}`)
+    const places = Array.from({ length: 1 + random(70) }, () => (first + random(spread)) % partitions)
+    const [name, clock] = Object.entries(clocks)[steps.length % 4]
+    const shown = await expectTail(await write(places, clock), `with a ${name} clock, before it is ${when}`)
     if (mode === 'paused') await ui.press('Pause')
     if (mode === 'hidden') await setHidden(ui, true)
     const reloaded = change === 'restarted' && ui.page.waitForEvent('load', { timeout: 60000 })
-    await changes[change]()
+    const fresh = await changes[change]()
     if (mode === 'hidden') await setHidden(ui, false)
     await reloaded
     if (mode === 'paused' && change === 're-created') {
@@ -97,7 +124,7 @@ test(`after each change, the live tail equals minikafka records (MINIKAFKA_SEED=
       await expectRows(ui, shown.filter(value => left.has(value)), when)
       await ui.press('Follow')
     }
-    await expectTail(when)
+    await expectTail(fresh, when)
   }
 })
 
@@ -116,6 +143,14 @@ test('a page, a search and an open record lose what is deleted', async t => {
   await ui.see('.note', 'More records follow')
   await ui.press('Next page')
   await expectRows(ui, first.slice(10), 'on the second page')
+  for (const command of ['power-off 0', 'restart 0', 'wait healthy', 'produce orders/0 again']) {
+    await cluster.command(...command.split(' '))
+  }
+  await ui.see('.note', 'No more records')
+  await ui.see('.note', '"Show" goes back to the first page')
+  await ui.press('Show')
+  await expectRows(ui, ['again'], 'on the first page after a truncation')
+  await ui.press('Next page')
 
   await setHidden(ui, true)
   await cluster.command('topics', 'delete', 'orders')
@@ -166,6 +201,6 @@ test('the page says that its data directory is gone', async t => {
   await ui.see('td', 'order 59')
   assert.ok(await ui.page.locator('#disk').isHidden())
   await rm(dir, { recursive: true })
-  await ui.see('#disk:visible', `${dir} has been deleted`)
+  await ui.see('#disk:visible', new RegExp(`${dir} or its file .* has been deleted`))
   await ui.shoot('disk')
 })

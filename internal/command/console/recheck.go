@@ -15,16 +15,13 @@ const (
 
 type recheckQuery struct {
 	place
-	Records []shownRecord // by ascending offset
+	Records []struct { // by ascending offset
+		Offset int64
+		Sum    string
+	}
 }
 
-type shownRecord struct {
-	Offset int64
-	Sum    string
-}
-
-// recheck returns the states of records that the page holds on to, by offset. It leaves out those that exist and are
-// committed.
+// recheck returns the states of records that the page holds on to, by offset. That of a committed one is "".
 func (v views) recheck(ctx context.Context, q recheckQuery) (map[int64]string, error) {
 	s, err := v.cluster.Partition(q.Topic, q.Partition)
 	switch {
@@ -35,17 +32,20 @@ func (v views) recheck(ctx context.Context, q recheckQuery) (map[int64]string, e
 	case !v.readable(s):
 		return q.allAre(unknown), nil
 	}
-	existing, err := v.existing(s, q.Records)
-	if err != nil {
-		return nil, err
+	var existing []int64
+	for _, r := range q.Records {
+		stored, err := v.cluster.Read(part(q.Topic, q.Partition, r.Offset, min(r.Offset+1, s.HighWatermark)))
+		if err != nil {
+			return nil, err
+		}
+		if len(stored) > 0 && sumOf(stored[0]) == r.Sum {
+			existing = append(existing, r.Offset)
+		}
 	}
 	transactions, err := v.executor.Uncommitted(ctx, q.Topic, q.Partition, existing)
 	states := q.allAre(gone)
 	for _, offset := range existing {
 		states[offset] = transactions[offset]
-		if states[offset] == "" {
-			delete(states, offset)
-		}
 	}
 	return states, err
 }
@@ -56,28 +56,4 @@ func (q recheckQuery) allAre(state string) map[int64]string {
 		states[r.Offset] = state
 	}
 	return states
-}
-
-// existing returns the offsets of the records that a partition still has. Neighbours share one read.
-func (v views) existing(s cluster.PartitionState, shown []shownRecord) (offsets []int64, err error) {
-	sums := map[int64]string{}
-	var readTo int64
-	for _, r := range shown {
-		if r.Offset >= readTo && r.Offset < s.HighWatermark {
-			to := min(r.Offset+pageRecords, shown[len(shown)-1].Offset+1, s.HighWatermark)
-			reading := part(s.Topic, s.Partition, r.Offset, to)
-			records, err := v.cluster.Read(reading)
-			if err != nil {
-				return nil, err
-			}
-			for _, stored := range records {
-				sums[stored.Offset] = sumOf(stored)
-			}
-			readTo = reading.Next[s.Partition]
-		}
-		if sums[r.Offset] == r.Sum {
-			offsets = append(offsets, r.Offset)
-		}
-	}
-	return offsets, nil
 }

@@ -25,22 +25,22 @@ type recordsQuery struct {
 	// From has the partitions to read, each with an offset. A negative one stands for TimeMs. None means all.
 	From   map[int32]int64
 	TimeMs int64 `json:"time_ms"`
-	// Tail asks for the newest records instead.
-	Tail bool
-	// Version is that of the list that the page shows, and Shown has the Sum and the Transaction of each record in it.
-	Version string
-	Shown   []string
+	// Tail asks for the newest records instead. Cursor is that of the last answer, if there is one.
+	Tail   bool
+	Cursor tailCursor
+	// Shown has the Sum and the Transaction of each record that the page shows.
+	Shown []string
 }
 
-// recordList replaces the list that the page shows.
-type recordList struct {
-	// Records has a [record], or else its index in Shown. It is nil if the version is the same.
+// listing replaces the list that the page shows.
+type listing struct {
+	records []record
+	// Records has each of the records, or else its index in Shown.
 	Records []any `json:"records"`
-	// Version changes with the topic's id, and with the leader epoch and the offsets of each partition.
-	Version string `json:"version"`
 	// More is set if the tail has left out older records, or if the page is followed by another, which begins at Next.
 	More    bool            `json:"more"`
 	Next    map[int32]int64 `json:"next,omitempty"`
+	Cursor  tailCursor      `json:"cursor,omitzero"`
 	Offline []int32         `json:"offline"`
 }
 
@@ -105,24 +105,19 @@ func (v views) topicID(ctx context.Context, s cluster.PartitionState) string {
 }
 
 // records reads as a consumer with read_uncommitted does. It does not wait for records or leaders.
-func (v views) records(ctx context.Context, q recordsQuery) (list recordList, err error) {
-	var online []cluster.PartitionState
-	online, list.Offline, err = v.partitions(ctx, q)
+func (v views) records(ctx context.Context, q recordsQuery) (listing, error) {
+	online, offline, err := v.partitions(ctx, q)
 	if err != nil {
-		return list, err
+		return listing{}, err
 	}
-	list.Version = v.version(ctx, online)
-	if list.Version == q.Version {
-		return list, nil
-	}
-	var all []record
+	read := v.page
 	if q.Tail {
-		all, list.More, err = v.tail(ctx, online)
-	} else {
-		all, list.Next, list.More, err = v.page(ctx, q, online)
+		read = v.tail
 	}
-	list.Records = make([]any, len(all))
-	for i, r := range all {
+	list, err := read(ctx, q, online)
+	list.Offline = offline
+	list.Records = make([]any, len(list.records))
+	for i, r := range list.records {
 		list.Records[i] = r
 		if shownAt := slices.Index(q.Shown, r.Sum+r.Transaction); shownAt >= 0 {
 			list.Records[i] = shownAt
@@ -159,31 +154,17 @@ func (v views) partitions(ctx context.Context, q recordsQuery) (
 	return online, offline, nil
 }
 
-func (v views) version(ctx context.Context, online []cluster.PartitionState) string {
-	var fields []any
-	if len(online) > 0 {
-		fields = append(fields, v.topicID(ctx, online[0]))
-	}
-	for _, s := range online {
-		fields = append(fields, s.Partition, s.LeaderEpoch, s.LogStart, s.HighWatermark)
-	}
-	return sum(fields)
-}
-
-// page reads each partition's share of a page. It also returns where the next page begins, and whether that has
-// records.
-func (v views) page(ctx context.Context, q recordsQuery, online []cluster.PartitionState) (
-	all []record, next map[int32]int64, more bool, err error,
-) {
-	next = map[int32]int64{}
-	maps.Copy(next, q.From)
+// page reads each partition's share of a page.
+func (v views) page(ctx context.Context, q recordsQuery, online []cluster.PartitionState) (list listing, err error) {
+	list.Next = map[int32]int64{}
+	maps.Copy(list.Next, q.From)
 	for _, s := range online {
 		from := q.From[s.Partition]
 		if from < 0 {
 			from, err = v.executor.OffsetAt(ctx, s.Topic, s.Partition, max(0, q.TimeMs))
 		}
 		if err != nil {
-			return nil, nil, false, err
+			return list, err
 		}
 		if from < 0 || from >= s.HighWatermark {
 			continue
@@ -191,13 +172,14 @@ func (v views) page(ctx context.Context, q recordsQuery, online []cluster.Partit
 		reading := part(s.Topic, s.Partition, max(from, s.LogStart), s.HighWatermark)
 		found, err := v.executor.Search(ctx, reading, control.Filter{}, max(10, pageRecords/len(online)))
 		if err != nil {
-			return nil, nil, false, err
+			return list, err
 		}
-		all = append(all, lists.Map(found.Records, shorten)...)
-		next[s.Partition] = reading.Next[s.Partition]
-		more = more || next[s.Partition] < s.HighWatermark
+		list.records = append(list.records, lists.Map(found.Records, shorten)...)
+		list.Next[s.Partition] = reading.Next[s.Partition]
+		list.More = list.More || reading.Next[s.Partition] < s.HighWatermark
 	}
-	return byTime(all), next, more, nil
+	sortByTime(list.records)
+	return list, nil
 }
 
 // part is the reading of a range of offsets.

@@ -4,78 +4,101 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// leastWindow is the number of offsets that the tail first reads of each partition.
-const leastWindow = 10
-
-// window is the end of a partition, from the offset from on.
-type window struct {
-	cluster.PartitionState
-	from    int64
-	records []record // one more than a page at most, which shows that there are older ones
+// tailCursor tells the records that arrive after an answer from those that the answer has left out.
+type tailCursor struct {
+	// Leaders changes with the topic's id and its leader epochs. Offsets may then have been used again.
+	Leaders string
+	// From has the first offset of each partition in the answer, or else its high watermark.
+	From map[int32]int64
 }
 
-// tail returns the newest records of some partitions, the oldest first, and whether there are older ones. It reads the
-// end of each partition, and goes further back only where all that it has read is among the newest.
-func (v views) tail(ctx context.Context, online []cluster.PartitionState) (newest []record, more bool, err error) {
-	windows := lists.Map(online, func(s cluster.PartitionState) *window {
-		return &window{PartitionState: s, from: s.HighWatermark}
-	})
-	for short := windows; len(short) > 0; {
-		for _, w := range short {
-			if err := cmp.Or(ctx.Err(), w.widen(v.cluster.Read)); err != nil {
-				return nil, false, err
-			}
-		}
-		var all []record
-		for _, w := range windows {
-			all = append(all, w.records...)
-		}
-		more = len(all) > pageRecords
-		newest = last(byTime(all), pageRecords)
-		short = lists.Filter(windows, func(w *window) bool { return w.mayHide(newest) })
+// tail lists the newest records, the oldest first. Those that have arrived since the page's last refresh count as newer
+// than those that it shows. Timestamps, which producers choose, decide only where the order of arrival is unknown.
+func (v views) tail(ctx context.Context, q recordsQuery, online []cluster.PartitionState) (listing, error) {
+	next := tailCursor{Leaders: v.leaders(ctx, online), From: map[int32]int64{}}
+	var from map[int32]int64
+	if q.Cursor.Leaders == next.Leaders {
+		from = q.Cursor.From
 	}
-	return newest, more, v.mark(ctx, online, newest)
+	all, more, err := v.ends(ctx, online, from)
+	if err == nil && more && len(all) < pageRecords { // Older records take the place of deleted ones.
+		all, more, err = v.ends(ctx, online, nil)
+	}
+	sortByTime(all)
+	if from != nil {
+		sortByArrival(all, q.Shown, from)
+	}
+	newest := last(all, pageRecords)
+	for _, s := range online {
+		next.From[s.Partition] = s.HighWatermark
+	}
+	for _, r := range newest {
+		next.From[r.Partition] = min(next.From[r.Partition], r.Offset)
+	}
+	return listing{records: newest, More: more || len(all) > pageRecords, Cursor: next}, err
 }
 
-// widen reads earlier offsets. The steps grow, because markers and compaction leave offsets without records.
-func (w *window) widen(read func(*cluster.Reading) ([]cluster.Record, error)) error {
-	to := w.from
-	w.from = max(w.LogStart, to-max(leastWindow, 4*(w.HighWatermark-to)))
-	var earlier []record
-	for reading := part(w.Topic, w.Partition, w.from, to); reading.Next[w.Partition] < to; {
-		some, err := read(reading)
+func (v views) leaders(ctx context.Context, online []cluster.PartitionState) string {
+	var fields []any
+	if len(online) > 0 {
+		fields = append(fields, v.topicID(ctx, online[0]))
+	}
+	for _, s := range online {
+		fields = append(fields, s.Partition, s.LeaderEpoch)
+	}
+	return sum(fields)
+}
+
+// ends returns the last records of each partition from an offset on, and whether a partition has earlier offsets.
+func (v views) ends(ctx context.Context, online []cluster.PartitionState, from map[int32]int64) (
+	all []record, more bool, err error,
+) {
+	for _, s := range online {
+		found, err := v.end(ctx, s, max(from[s.Partition], s.LogStart))
 		if err != nil {
-			return err
+			return nil, false, err
 		}
-		if len(some) == 0 {
-			break
-		}
-		for _, r := range last(some, pageRecords+1) {
-			earlier = append(earlier, shorten(control.Found{Record: r}))
-		}
-		earlier = last(earlier, pageRecords+1)
+		all = append(all, lists.Map(found, shorten)...)
+		more = more || from[s.Partition] > s.LogStart
 	}
-	w.records = last(append(earlier, w.records...), pageRecords+1)
-	return nil
+	return all, more, nil
 }
 
-// mayHide reports whether the offsets before the window may have some of the newest records.
-func (w *window) mayHide(newest []record) bool {
-	isFirst := func(r record) bool { return r.Sum == w.records[0].Sum }
-	return w.from > w.LogStart && (len(w.records) == 0 || slices.ContainsFunc(newest, isFirst))
+// end returns a partition's last records from an offset on: at most a page, and one more to show that there are older
+// ones. It goes back in growing steps, because markers and compaction leave offsets without records.
+func (v views) end(ctx context.Context, s cluster.PartitionState, from int64) ([]control.Found, error) {
+	for back := int64(pageRecords + 1); ; back *= 4 {
+		var found []control.Found
+		begin := max(from, s.HighWatermark-back)
+		reading := part(s.Topic, s.Partition, begin, s.HighWatermark)
+		for reading.Next[s.Partition] < s.HighWatermark {
+			page, err := v.executor.Search(ctx, reading, control.Filter{}, 0)
+			if err := cmp.Or(err, ctx.Err()); err != nil {
+				return nil, err
+			}
+			if len(page.Records) == 0 {
+				break
+			}
+			found = last(append(found, page.Records...), pageRecords+1)
+		}
+		if begin == from || len(found) > pageRecords {
+			return found, nil
+		}
+	}
 }
 
 func last[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
 
-// byTime sorts records by time, but keeps the order within each partition. So a record counts as at least as new as
-// those before it in its partition.
-func byTime(records []record) []record {
+// sortByTime sorts records by time, but keeps the order within each partition. So a record counts as at least as new
+// as those before it in its partition.
+func sortByTime(records []record) {
 	latest := map[int32]int64{}
 	countsAs := map[string]int64{}
 	for _, r := range records {
@@ -83,25 +106,16 @@ func byTime(records []record) []record {
 		countsAs[r.Sum] = latest[r.Partition]
 	}
 	slices.SortStableFunc(records, func(a, b record) int { return cmp.Compare(countsAs[a.Sum], countsAs[b.Sum]) })
-	return records
 }
 
-// mark sets the field Transaction of records.
-func (v views) mark(ctx context.Context, online []cluster.PartitionState, records []record) error {
-	offsets := map[int32][]int64{}
+// sortByArrival puts the records before a cursor's offsets first, then the shown ones in their order, then the rest.
+func sortByArrival(records []record, shown []string, from map[int32]int64) {
+	rank := map[string]int{}
 	for _, r := range records {
-		offsets[r.Partition] = append(offsets[r.Partition], r.Offset)
-	}
-	states := map[int32]map[int64]string{}
-	for _, s := range online {
-		some, err := v.executor.Uncommitted(ctx, s.Topic, s.Partition, offsets[s.Partition])
-		if err != nil {
-			return err
+		rank[r.Sum] = slices.IndexFunc(shown, func(s string) bool { return strings.HasPrefix(s, r.Sum) })
+		if rank[r.Sum] < 0 && r.Offset >= from[r.Partition] {
+			rank[r.Sum] = len(shown)
 		}
-		states[s.Partition] = some
 	}
-	for i, r := range records {
-		records[i].Transaction = states[r.Partition][r.Offset]
-	}
-	return nil
+	slices.SortStableFunc(records, func(a, b record) int { return cmp.Compare(rank[a.Sum], rank[b.Sum]) })
 }

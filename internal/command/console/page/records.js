@@ -9,14 +9,15 @@ import { endSearch, loadSearch, repeatSearch, searchForm, searching, searchResul
 import { block, loops, state } from './state.js'
 import { welcomeCard } from './topics.js'
 
-/** Compaction does not change a topic's version, so the records are read again after this time. */
-const versionLastsMs = 2000
+const tailLimit = 'Older records are not shown. Records that arrived before this list was opened, or before a leader ' +
+  'changed, count as older by their timestamps. To see all, read from an offset or a time, or search.'
+const laterPage = 'Records before this page are not shown, even new ones after a truncation. ' +
+  '"Show" goes back to the first page.'
 const view = { from: 'live tail', start: '', scope: 'all partitions', paused: false }
 /** @type {Listing<Stored[]>} */
 let page
 /** The offsets at which the page begins, unless it is the first. @type {Record<number, number>} */
 let pageStart
-let readAtMs = 0
 
 /** @param {Partial<typeof view>} [change] */
 function reset(change) {
@@ -39,7 +40,7 @@ addEventListener('recreated', () => {
 })
 
 /** @returns {Listing<Stored[]>} */
-const emptyPage = () => ({ records: [], version: '', more: false, offline: [] })
+const emptyPage = () => ({ records: [], more: false, offline: [] })
 
 const isTail = () => view.from === 'live tail'
 
@@ -73,24 +74,20 @@ async function loadPage(signal) {
     tail: isTail(),
     from: Object.fromEntries(partitions().map(p => [p, pageStart[p] ?? first])),
     time_ms: view.from === 'time' && Date.parse(view.start) || 0,
-    version: Date.now() - readAtMs < versionLastsMs ? page.version : '',
+    cursor: page.cursor,
     shown: shown.map(r => r.Sum + (r.Transaction ?? '')),
   }
   const answer = await api('records', query, signal).catch(error => {
     if (!signal.aborted) page = emptyPage()
     throw error
   })
-  if (answer.records) {
-    page = { ...answer, records: answer.records.map(r => typeof r === 'number' ? shown[r] : r) }
-    readAtMs = Date.now()
-  }
-  const isBusy = answer.more && answer.records?.every(r => typeof r !== 'number')
-  return isTail() && !isBusy && state.picture?.nodes ? 150 : 1000
+  page = { ...answer, records: answer.records.map(r => typeof r === 'number' ? shown[r] : r) }
+  return isTail() && state.picture?.nodes ? 250 : 1000
 }
 
 function pause() {
   view.paused = !view.paused
-  if (!view.paused) page = { ...page, records: page.records.filter(r => !r.missing), version: '' }
+  if (!view.paused) page.records = page.records.filter(r => !r.missing)
   loops.tab.restart()
 }
 
@@ -106,9 +103,8 @@ function omissions() {
   const hasMorePartitions = read.length > 1 && read.length !== state.topics.get(state.topic)?.length
   return [
     view.paused && note('The list is paused, so it does not show new records.'),
-    page.more && note(isTail()
-      ? 'Older records are not shown. To see them, read from an offset or a time, or search.'
-      : 'More records follow on the next page.'),
+    page.more && note(isTail() ? tailLimit : 'More records follow on the next page.'),
+    Object.keys(pageStart).length > 0 && note(laterPage),
     hasMorePartitions && note('The topic has more partitions. Choose one of them at the top, or search all.'),
     page.offline.length > 0 &&
       h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}, so its records are not shown.`),

@@ -94,7 +94,7 @@ export async function recheck(topic, records, signal) {
     for (const r of some) {
       const now = states[r.Offset], isMissing = now === 'gone' || now === 'unknown'
       r.missing = isMissing ? now : undefined
-      if (!isMissing) r.Transaction = now
+      if (!isMissing) r.Transaction = now || undefined
     }
   }
 }

@@ -36,9 +36,8 @@ interface Stored extends Message {
   /** The page sets this when it checks the record again. It is unknown while no leader responds. */
   missing?: 'gone' | 'unknown'
 }
-/** The version is that of the topic when the records were read. */
 interface Listing<Records> {
-  records: Records, version: string, more: boolean, next?: Record<number, number>, offline: number[]
+  records: Records, more: boolean, next?: Record<number, number>, cursor?: object, offline: number[]
 }
 interface Group {
   id: string, type?: string, state: string, coordinator: number
@@ -59,12 +58,12 @@ interface Answers {
   about: { verbs: Verb[], help: Strings, timers: Timers, run: string }
   status: { status: Status, accidents: Accident[], time_ms: number, run: string, disk_error: string }
   picture: Picture
-  /** A number is an index into the records that the page shows. The list is null if the version is the same. */
-  records: Listing<(Stored | number)[] | null>
+  /** A number is an index into the records that the page shows. */
+  records: Listing<(Stored | number)[]>
   search: { records: Stored[], reading: object, searched: number, offline: number[] }
   value: Bytes
   partition: number
-  recheck: Record<number, Stored['Transaction'] | Stored['missing']>
+  recheck: Record<number, Stored['Transaction'] | Stored['missing'] | ''>
   configs: { all: Strings, changed: Strings }
   groups: { groups: Group[], total: number }
   producers: { producers: Batches[], settings: { producer: Producer }[] | null, total: number }
