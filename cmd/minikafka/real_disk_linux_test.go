@@ -55,7 +55,7 @@ func TestFullDiskIsNamedWithItsRemedy(t *testing.T) {
 	p, dir := newPlace(t), t.TempDir()
 	args := []string{"--listen=127.0.0.1:0", "--brokers=1", "--topic=orders:1", "--no-sync", "--data-dir", dir}
 	s := p.serve(args...)
-	want := "broker 0 could not write to the disk of the data directory " + dir
+	want := "the cluster could not write to the disk of the data directory " + dir
 	const remedy = "stop the whole cluster and start it again"
 	if said := s.fillDisk(); !strings.Contains(said, want) {
 		t.Errorf("produce says %q", said)
@@ -86,6 +86,16 @@ func TestFullDiskIsNamedWithItsRemedy(t *testing.T) {
 	p.must("produce", "orders", "a book")
 }
 
+func TestFullDiskOfTheControllerIsNamed(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	p.serve("--listen=127.0.0.1:0", "--brokers=1", "--no-sync", "--data-dir", t.TempDir()).limitFiles(1)
+	code, _, stderr := p.run("topics", "create", "orders")
+	if code == 0 || !strings.Contains(stderr, "could not write to the disk of the data directory") {
+		t.Errorf("exit %d: %s", code, stderr)
+	}
+}
+
 func TestFullDiskUnderTemporaryFilesIsNamed(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -103,7 +113,7 @@ func TestFullDiskUnderTemporaryFilesIsNamed(t *testing.T) {
 func TestDeletedDataDirectoryGetsAWarning(t *testing.T) {
 	t.Parallel()
 	for want, remove := range map[string]func(dir string) error{
-		"data has been deleted":        os.RemoveAll,
+		"data or its file":             os.RemoveAll,
 		"broker-1.db has been deleted": func(dir string) error { return os.Remove(filepath.Join(dir, "broker-1.db")) },
 		"broker-0.db has been deleted or replaced": func(dir string) error {
 			return os.Rename(filepath.Join(dir, "reserve"), filepath.Join(dir, "broker-0.db"))

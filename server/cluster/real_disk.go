@@ -52,8 +52,8 @@ func (n *Node) diskError() error {
 	defer n.mu.Unlock()
 	switch {
 	case n.writeError != nil:
-		return fmt.Errorf("%v could not write to the disk of the data directory %s: %w. %s",
-			n, n.cluster.files.dir, withoutPath(n.writeError), afterFullDisk)
+		return fmt.Errorf("the cluster could not write to the disk of the data directory %s: %w. %s",
+			n.cluster.files.dir, withoutPath(n.writeError), afterFullDisk)
 	case n.lostAppends != nil:
 		return fmt.Errorf("%v could not write to the disk of its temporary file in %s: %w. "+
 			"Make room on that disk, and then restart the broker", n, n.cluster.files.place(), n.lostAppends)
@@ -71,21 +71,17 @@ func (n *Node) deletionError() error {
 	if f.data == nil || !isRunning || opened == nil {
 		return nil
 	}
-	path := filepath.Join(f.dir, n.fileName())
-	now, err := os.Stat(path)
+	now, err := os.Stat(filepath.Join(f.dir, n.fileName()))
 	isReplaced := err == nil && !os.SameFile(opened, now)
 	if !isReplaced && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	gone := "the file " + path
-	if _, err := datadir.ReadIdentity(f.dir); errors.Is(err, fs.ErrNotExist) {
-		gone = "the data directory " + f.dir
-	}
-	return fmt.Errorf("%s %w. The cluster continues, but nothing that it writes there is kept. "+
-		"To keep new records, stop the whole cluster and start it again", gone, datadir.ErrDeleted)
+	return fmt.Errorf("the data directory %s or its file %s %w. The cluster continues, but nothing that it writes "+
+		"there is kept. To keep new records, stop the whole cluster and start it again",
+		f.dir, n.fileName(), datadir.ErrDeleted)
 }
 
-// DiskError returns what is wrong with the real disk, or nil. It names only the first node that has trouble.
+// DiskError returns what is wrong with the real disk, or nil. It returns the trouble of the first node that has some.
 func (e ownEngine) DiskError() error {
 	var failed, deleted error
 	for _, n := range append(e.cluster.Brokers(), e.cluster.Controllers()...) {

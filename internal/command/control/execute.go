@@ -73,7 +73,7 @@ func (e *Executor) execute(req Request) (string, any, error) {
 	req.Args = e.respell(v.args(), req.Args)
 	text, value, err := v.do(e, req)
 	if err != nil {
-		err = cmp.Or(req.Context().Err(), e.withDiskTrouble(req.Verb, err))
+		err = cmp.Or(req.Context().Err(), e.withDiskTrouble(err))
 	}
 	return text, value, err
 }

@@ -1,14 +1,10 @@
 package control
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -29,11 +25,8 @@ func DiskTrouble(c engine.Cluster) string {
 	return ""
 }
 
-// withDiskTrouble adds the trouble of the real disk to an error that it may have caused.
-func (e *Executor) withDiskTrouble(verb string, err error) error {
-	if verb != "restart" && !errors.Is(err, cluster.ErrTimeout) && !errors.Is(err, kerr.KafkaStorageError) {
-		return err
-	}
+// withDiskTrouble adds the trouble of the real disk to an error. Almost any error can be its result.
+func (e *Executor) withDiskTrouble(err error) error {
 	trouble := DiskTrouble(e.cluster)
 	if strings.Contains(err.Error(), trouble) { // There is none, or a wait for a leader has given it as its reason.
 		return err

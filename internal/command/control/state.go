@@ -20,10 +20,11 @@ type statusResult struct {
 
 func (e *Executor) status(Request) (string, any, error) {
 	s := statusResult{e.cluster.Status(), DiskTrouble(e.cluster)}
+	text := s.String()
 	if s.ClusterID == "" {
-		return s.String() + "the partitions are unknown, because no broker responds", s, nil
+		text += "the partitions are unknown, because no broker responds\n"
 	}
-	return s.String() + s.DiskError, s, nil
+	return text + s.DiskError, s, nil
 }
 
 // stats shows the statistics of batches, or resets them.
