@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/server/configs"
 )
 
 const defaultReplicas = "default.replication.factor"
@@ -29,16 +28,14 @@ func (b *Broker) FitReplicas(topics []election.NewTopic) {
 	}
 }
 
-// fitStatic returns the static configs for each number of brokers that lowers one of the named configs.
-func fitStatic(static configs.BrokerValues, names []string) map[int]map[string]string {
-	fitted := map[int]map[string]string{}
-	for _, name := range names {
-		for brokers := 1; brokers < int(static.Int(name)); brokers++ {
-			if fitted[brokers] == nil {
-				fitted[brokers] = maps.Clone(static.Static)
-			}
-			fitted[brokers][name] = strconv.Itoa(brokers)
+// fitStatic returns the static configs, with those in b.fitted lowered to a number of brokers.
+func (b *Broker) fitStatic(brokers int) map[string]string {
+	static := b.Config.Static
+	for _, name := range b.fitted {
+		if brokers > 0 && brokers < int(b.Static.Int(name)) {
+			static = maps.Clone(static)
+			static[name] = strconv.Itoa(brokers)
 		}
 	}
-	return fitted
+	return static
 }
