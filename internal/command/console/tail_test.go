@@ -174,3 +174,18 @@ func TestTailReplacesDeletedRecordsWithOlderOnes(t *testing.T) {
 		t.Errorf("the tail has %v; more: %v", got, tail.more)
 	}
 }
+
+func TestTailForgetsTheOffsetsOfADeletedTopic(t *testing.T) {
+	c, page := start(t)
+	now := time.Now()
+	c.CreateTopic("events", 2)
+	produceAt(c, "events", 1, 100, now)
+	tail := liveTail{page: page, topic: "events"}
+	tail.refresh(t)
+	c.DeleteTopic("events")
+	c.CreateTopic("events", 2)
+	all := slices.Concat(produceAt(c, "events", 0, 60, now), produceAt(c, "events", 1, 30, now.Add(time.Second)))
+	if got := tail.refresh(t); !slices.Equal(got, all[40:]) {
+		t.Errorf("the tail has %v", got)
+	}
+}
