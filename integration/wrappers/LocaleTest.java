@@ -23,9 +23,19 @@ class LocaleTest {
 
     @Test
     void posix() throws Exception {
+        runMain("POSIX", "US-ASCII");
+    }
+
+    @Test
+    void aDefaultCharsetThatDiffersFromTheLocale() throws Exception {
+        runMain("C.UTF-8", "ISO-8859-1");
+    }
+
+    private static void runMain(String locale, String charset) throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var command = new ProcessBuilder(java, "-cp", System.getProperty("java.class.path"), "LocaleTest");
-        command.environment().put("LC_ALL", "POSIX");
+        String classPath = System.getProperty("java.class.path");
+        var command = new ProcessBuilder(java, "-Dfile.encoding=" + charset, "-cp", classPath, "LocaleTest");
+        command.environment().put("LC_ALL", locale);
         Process jvm = command.redirectErrorStream(true).start();
         String output = new String(jvm.getInputStream().readAllBytes(), UTF_8);
         assertEquals(0, jvm.waitFor(), output);

@@ -16,7 +16,11 @@ public final class Outcomes {
     /** Runs classes in this order, and their methods by name. failures has a part of the message for each test that must fail. */
     public static void require(int passed, Map<String, String> failures, Class<?>... classes) {
         var request = LauncherDiscoveryRequestBuilder.request()
-                .configurationParameter("junit.jupiter.testmethod.order.default", "org.junit.jupiter.api.MethodOrderer$MethodName");
+                .configurationParameter("junit.jupiter.testmethod.order.default", "org.junit.jupiter.api.MethodOrderer$MethodName")
+                // These apply only to classes that ask for it with @Execution.
+                .configurationParameter("junit.jupiter.execution.parallel.enabled", "true")
+                .configurationParameter("junit.jupiter.execution.parallel.config.strategy", "fixed")
+                .configurationParameter("junit.jupiter.execution.parallel.config.fixed.parallelism", "4");
         for (Class<?> type : classes) {
             request.selectors(DiscoverySelectors.selectClass(type));
         }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.github.minikafka.Accident;
 import io.github.minikafka.Explore;
 import io.github.minikafka.Minikafka;
+import io.github.minikafka.Node;
 import io.github.minikafka.Status;
 import io.github.minikafka.spring.EmbeddedMinikafka;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.test.annotation.DirtiesContext;
@@ -72,6 +74,17 @@ class DestroyTest {
         }
 
         @Test
+        void allowsReading() {
+            kafka.produce("orders/2", "a cup");
+            kafka.resetGroupToEnd("readers", "orders/2");
+            broker.destroy();
+            assertEquals(List.of("a cup"), kafka.values("orders/2"));
+            assertEquals(1, kafka.committedOffset("readers", "orders", 2));
+            assertEquals(List.of(), kafka.transactions());
+            assertDown(kafka);
+        }
+
+        @Test
         void endsAnAccident() {
             kafka.accident(Accident.Kind.CRASH_BEFORE_REPLICATION, "orders", 0, Accident.outage(Duration.ofHours(1)));
             kafka.produce("orders/0", "a pen");
@@ -109,7 +122,41 @@ class DestroyTest {
 
     @Test
     void outage() {
-        Outcomes.require(4, Map.of("hidesNothingFromExplore()", "Duplicated: \"order-4\""), Outage.class);
+        Outcomes.require(5, Map.of("hidesNothingFromExplore()", "Duplicated: \"order-4\""), Outage.class);
+    }
+
+    @EmbeddedMinikafka(count = 3, topics = "orders", partitions = 2)
+    static class Unreplicated extends Injected {
+        @AfterEach
+        void tidy() {
+            broker.destroy();
+        }
+
+        void send(int partition, String id) {
+            kafka.run("produce", "orders/" + partition, id, "--acks=1");
+            kafka.sent("orders", id, null);
+        }
+
+        @Test
+        void behindHolds() {
+            for (int partition = 0; partition < 2; partition++) {
+                kafka.hold("orders", partition);
+                send(partition, "held-" + partition);
+            }
+        }
+
+        @Test
+        void behindPausedFollowers() {
+            kafka.moveLeader("orders", 0, kafka.broker(0));
+            kafka.moveLeader("orders", 1, kafka.broker(0));
+            kafka.followers("orders", 0).forEach(Node::pause);
+            send(0, "order-1");
+        }
+    }
+
+    @Test
+    void destroyLosesNoRecord() {
+        Outcomes.require(2, Map.of(), Unreplicated.class);
     }
 
     /** With one instance for all tests, no constructor comes between them. */
@@ -165,6 +212,63 @@ class DestroyTest {
     void theNextTestOrClassHasItsBrokers() {
         var failures = Map.of("loses()", "Lost: \"order-2\"", "duplicates()", "Duplicated: \"order-4\"");
         Outcomes.require(3, failures, AfterEachMethod.class, LaterClass.class);
+    }
+
+    @SpringJUnitConfig(Tidy.Announcer.class)
+    @EmbeddedMinikafka(topics = "news")
+    static class Tidy {
+        static class Announcer implements SmartLifecycle {
+            @Autowired
+            Minikafka kafka;
+
+            private boolean running;
+
+            @Override
+            public void start() {
+                assertEquals(List.of("running"), states(kafka));
+                running = true;
+            }
+
+            @Override
+            public void stop() {
+                running = false;
+            }
+
+            @Override
+            public boolean isRunning() {
+                return running;
+            }
+        }
+
+        @Test
+        void hasItsOwnBean(@Autowired List<SmartLifecycle> beans) {
+            assertEquals(1, beans.size());
+        }
+
+        @AfterAll
+        static void tidy(@Autowired EmbeddedKafkaBroker broker) {
+            broker.destroy();
+        }
+    }
+
+    @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+    static class OneInstance extends Tidy {
+        OneInstance(@Autowired Minikafka kafka) {
+            assertEquals(List.of("running"), states(kafka));
+        }
+    }
+
+    @SpringJUnitConfig(NoBeans.class)
+    static class OtherContext {
+        @Test
+        void makesSpringPauseTheEarlierOne() {}
+    }
+
+    static class Resumed extends Tidy {}
+
+    @Test
+    void theBrokersComeBeforeTheConstructorAndTheBeansOfALaterClass() {
+        Outcomes.require(4, Map.of(), Tidy.class, OneInstance.class, OtherContext.class, Resumed.class);
     }
 
     @EmbeddedMinikafka(topics = "first")

@@ -11,6 +11,7 @@ import io.github.minikafka.Minikafka;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ class MockedTest {
                 Named.of("a date", () -> frozenAt(Instant.parse("2000-01-01T00:00:00Z"))),
                 Named.of("Instant", () -> mockStatic(Instant.class)),
                 Named.of("Files", () -> mockStatic(Files.class)),
+                Named.of("CompletableFuture", () -> mockStatic(CompletableFuture.class)),
                 Named.of("ProcessBuilder", () -> mockConstruction(ProcessBuilder.class)));
     }
 

@@ -1,5 +1,6 @@
 package io.github.minikafka;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -30,6 +31,8 @@ import java.util.stream.Stream;
 final class Server {
     private static final boolean HAS_SPRING_BOOT = Stream.of("boot/SpringApplication", "kafka/core/KafkaTemplate")
             .allMatch(name -> Server.class.getResource("/org/springframework/" + name + ".class") != null);
+    /** These commands read the brokers' records, also after EmbeddedKafkaBroker.destroy. */
+    private static final Set<String> READING_VERBS = Set.of("audit", "unchecked", "records", "groups", "transactions");
 
     final Json started;
     final SentCalls sent = new SentCalls(this);
@@ -100,7 +103,12 @@ final class Server {
 
     /** Reports whether a command has failed because a process has died, which the JVM may not have noticed yet. */
     static boolean endsSoon(Process process) {
-        return process.onExit().completeOnTimeout(null, 1, TimeUnit.SECONDS).join() != null;
+        return Unmocked.call(() -> process.onExit().completeOnTimeout(null, 1, TimeUnit.SECONDS).join() != null);
+    }
+
+    /** Waits until a process has ended, even if the thread is interrupted, and returns its exit code. */
+    static int awaitExit(Process process) {
+        return Unmocked.call(() -> process.onExit().join().exitValue());
     }
 
     /** Returns the result of a command, or nothing if the cluster's own process has ended. */
@@ -137,8 +145,7 @@ final class Server {
         List<String> words = words(List.of(arguments)).collect(Collectors.toList());
         String verb = words.stream().filter(word -> !word.startsWith("-")).findFirst().orElse("");
         Supplier<String> command = () -> execute(input, testFlag, words);
-        boolean audits = verb.equals("audit") || verb.equals("unchecked");
-        String output = audits ? stoppedBrokers.runDuring(command) : command.get();
+        String output = READING_VERBS.contains(verb) ? stoppedBrokers.runDuring(command) : command.get();
         if (verb.equals("sent") || verb.equals("expect")) {
             unchecked.add(testFlag);
         } else if (verb.equals("audit") || words.contains("--no-loss")) {
@@ -153,7 +160,7 @@ final class Server {
         try (InputStream out = command.getInputStream(); InputStream err = command.getErrorStream()) {
             String output = new String(out.readAllBytes(), UTF_8);
             String message = new String(err.readAllBytes(), UTF_8);
-            if (command.onExit().join().exitValue() != 0) {
+            if (awaitExit(command) != 0) {
                 throw new AssertionError((output + message).trim());
             }
             System.err.print(message);
@@ -168,7 +175,7 @@ final class Server {
         closed = true;
         if (process != null) {
             send(process, "\n");
-            process.onExit().join();
+            awaitExit(process);
         }
     }
 
@@ -222,10 +229,12 @@ final class Server {
         return line;
     }
 
-    /** Reports whether the JVM can pass on an argument. Its version decides which of these charsets it uses. */
+    /** Reports whether the JVM can pass on an argument. Paths must keep the charset of the locale if they fit it. */
     private static boolean fitsLocale(String argument) {
-        return Stream.of(Charset.defaultCharset(), Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")))
-                .allMatch(charset -> charset.newEncoder().canEncode(argument));
+        Charset locale = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+        // Before Java 18, arguments have the default charset, which an option can change.
+        boolean losesUtf8 = locale.equals(UTF_8) && !Charset.defaultCharset().equals(UTF_8);
+        return (losesUtf8 ? US_ASCII : locale).newEncoder().canEncode(argument);
     }
 
     private static void send(Process to, String input) {

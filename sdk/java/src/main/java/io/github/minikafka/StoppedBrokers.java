@@ -2,6 +2,7 @@ package io.github.minikafka;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -21,6 +22,8 @@ final class StoppedBrokers {
         }
         endOutages();
         List<Integer> up = brokersThatAre("running", "paused");
+        up.sort(Comparator.comparing(leadersAhead()::contains)); // They stop last, so that no follower takes over.
+        releaseHolds();
         ids.addAll(up);
         shutDown(up);
     }
@@ -43,20 +46,20 @@ final class StoppedBrokers {
         }
     }
 
-    /** Lets the brokers run during an audit, which could not read their records otherwise. */
-    String runDuring(Supplier<String> audit) {
+    /** Lets the brokers run during a command that could not read their records otherwise. */
+    String runDuring(Supplier<String> command) {
         synchronized (this) {
             if (anyIsDown() && tryStart()) {
                 try {
                     becomesHealthy();
-                    return audit.get();
+                    return command.get();
                 } finally {
                     endOutages();
                     shutDown(ids);
                 }
             }
         }
-        return audit.get();
+        return command.get();
     }
 
     private boolean anyIsDown() {
@@ -117,6 +120,24 @@ final class StoppedBrokers {
                 ask("accident", "end", accident.get("id").integer());
             }
         }
+    }
+
+    /** Lets the followers copy what only their leaders have. */
+    private void releaseHolds() {
+        for (Partition state : new Status(ask("status")).partitions()) {
+            if (state.json.get("held").isTrue()) {
+                ask("release", state.topic() + "/" + state.partition());
+            }
+        }
+    }
+
+    /** Returns the leaders that have records which a follower in the ISR may lack. */
+    private List<Integer> leadersAhead() {
+        return new Status(ask("status")).partitions().stream()
+                .flatMap(state -> state.json.get("logs").list().stream())
+                .filter(log -> log.get("leading").isTrue())
+                .filter(log -> log.get("log_end").number() > log.get("high_watermark").number())
+                .map(log -> log.get("broker").integer()).collect(Collectors.toList());
     }
 
     private List<Integer> brokersThatAre(String... states) {

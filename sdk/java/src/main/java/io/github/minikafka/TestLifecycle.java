@@ -33,11 +33,16 @@ public final class TestLifecycle {
         restartBrokers();
     }
 
-    /** This and the next method are called by name in spring.BrokerBean, so that they need not be public. */
-    void stopBrokers() {
+    /** Stops the brokers unless tests overlap. It is called by name in spring.BrokerBean, and so need not be public. */
+    synchronized boolean tryStopBrokers() {
+        if (runningTests > 1) {
+            return false;
+        }
         cluster.server.stoppedBrokers.stop();
+        return true;
     }
 
+    /** It is also called by name in spring.BrokerBean. */
     void restartBrokers() {
         cluster.server.stoppedBrokers.restart();
     }

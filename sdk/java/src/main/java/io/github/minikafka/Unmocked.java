@@ -2,8 +2,8 @@ package io.github.minikafka;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 
 /**
  * Uses the clock, files and processes on a new thread. Mockito's mockStatic and mockConstruction apply only to the
@@ -18,23 +18,31 @@ final class Unmocked {
 
     /** Returns the result of a task, or throws its exception. An IOException becomes an UncheckedIOException. */
     static <T> T call(Task<T> task) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        new Thread(() -> {
-            try {
-                result.complete(task.call());
-            } catch (IOException e) {
-                result.completeExceptionally(new UncheckedIOException(e));
-            } catch (RuntimeException | Error e) {
-                result.completeExceptionally(e);
-            }
-        }, "minikafka-unmocked").start();
+        FutureTask<T> result = new FutureTask<>(task::call);
+        new Thread(result, "minikafka-unmocked").start();
         try {
-            return result.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof Error) {
-                throw (Error) e.getCause();
+            return awaitUninterruptibly(result);
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause();
+            if (cause instanceof Error) {
+                throw (Error) cause;
             }
-            throw (RuntimeException) e.getCause();
+            if (cause instanceof IOException) {
+                throw new UncheckedIOException((IOException) cause);
+            }
+            throw (RuntimeException) cause;
+        }
+    }
+
+    private static <T> T awaitUninterruptibly(FutureTask<T> result) throws ExecutionException {
+        try {
+            return result.get();
+        } catch (InterruptedException e) {
+            try {
+                return awaitUninterruptibly(result);
+            } finally {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 }

@@ -6,7 +6,6 @@ import java.lang.reflect.Constructor;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.test.context.TestContext;
+import org.springframework.test.context.TestContextManager;
 import org.springframework.test.context.support.AbstractTestExecutionListener;
 import org.springframework.util.ClassUtils;
 
@@ -81,6 +81,13 @@ final class Listener extends AbstractTestExecutionListener {
         }
     }
 
+    /** Reports whether several running classes use a cluster. A nested class counts as part of its enclosing one. */
+    static boolean servesParallelClasses(Minikafka cluster) {
+        return RUNNING.values().stream()
+                .filter(test -> !ClassUtils.isInnerClass(test.getTestClass()) && clusters(test).contains(cluster))
+                .count() > 1;
+    }
+
     private static void restartBrokers(TestContext test) {
         clusters(test).forEach(BrokerBean::restartBrokers);
     }
@@ -103,7 +110,11 @@ final class Listener extends AbstractTestExecutionListener {
         @Override
         public <T> T interceptTestClassConstructor(Invocation<T> constructor,
                 ReflectiveInvocationContext<Constructor<T>> call, ExtensionContext context) throws Throwable {
-            Optional.ofNullable(RUNNING.get(call.getTargetClass())).ifPresent(Listener::restartBrokers);
+            TestContext test = RUNNING.get(call.getTargetClass());
+            if (test == null) { // With one instance for all tests, the constructor runs before the class begins.
+                test = new TestContextManager(call.getTargetClass()).getTestContext();
+            }
+            restartBrokers(test);
             return constructor.proceed();
         }
     }
