@@ -224,10 +224,10 @@ func TestOnlyAStandingClockShortensAShutdown(t *testing.T) {
 		before, requests, bytes int // before is the number of requests before the shutdown
 		pause, lasts            time.Duration
 	}{
-		{requests: 999, lasts: heartbeat},
-		{requests: 1000, lasts: 0},
-		{before: 999, requests: 999, lasts: heartbeat},
-		{requests: 1500, pause: time.Microsecond, lasts: heartbeat},
+		{requests: 99, lasts: heartbeat},
+		{requests: 100, lasts: 0},
+		{before: 300, requests: 99, lasts: heartbeat},
+		{requests: 300, pause: time.Microsecond, lasts: heartbeat},
 		{requests: 3, bytes: 1_000_000, lasts: heartbeat},
 		{requests: 4, bytes: 1_000_000, lasts: 0},
 	} {
@@ -266,7 +266,7 @@ func TestUnreadRequestsShortenAShutdownToo(t *testing.T) {
 		conn := connectTo(t, c, 1)
 		q := requestWith("refunds", "a")
 		q.Acks = 0 // The broker closes the connection when it refuses the first one.
-		if err := conn.Write(bytes.Repeat(conn.Frame(q), 1000)); err != nil {
+		if err := conn.Write(bytes.Repeat(conn.Frame(q), 100)); err != nil {
 			t.Fatal(err)
 		}
 		if await(); time.Since(began) > 0 {

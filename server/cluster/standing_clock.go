@@ -19,19 +19,20 @@ import (
 //   - A loop that only fills a client's queue wakes nobody. It can be seen only by staying awake, which stops the
 //     clock too. So that is done once, until all other goroutines sleep.
 
-// The clock counts as standing when the brokers have got 1,000 requests at one instant, or fewer with 4 MB in all.
+// The clock counts as standing when the brokers have got 100 requests at one instant, or fewer with 4 MB in all.
 const (
-	leastRequestBytes = 4000
-	floodBytes        = 1000 * leastRequestBytes
+	floodBytes        = 4_000_000
+	leastRequestBytes = floodBytes / 100
 )
 
 // traffic counts the requests of the current instant.
 type traffic struct {
 	flooded notify.Notifier
 
-	mu    sync.Mutex // guards the fields below
-	now   time.Time
-	bytes int
+	mu        sync.Mutex // guards the fields below
+	now       time.Time
+	bytes     int
+	watchedAt time.Time
 }
 
 // counter returns the function that brokers call for each request, or nil in real time.
@@ -51,16 +52,19 @@ func (t *traffic) count(bytes int) {
 	}
 	t.bytes += max(bytes, leastRequestBytes)
 	if t.bytes >= floodBytes {
-		t.bytes = 0
 		t.flooded.Signal()
 	}
 }
 
-// watch returns a channel that is closed when requests keep the clock still. Earlier ones do not count.
+// watch returns a channel that is closed when requests keep the clock still. Those before the first call of an
+// instant do not count, so a burst does not shorten the shutdown that follows it.
 func (t *traffic) watch() <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.bytes = 0
+	if now := time.Now(); now.After(t.watchedAt) {
+		t.watchedAt = now
+		t.bytes = 0
+	}
 	return t.flooded.Next()
 }
 
@@ -68,7 +72,7 @@ func (t *traffic) watch() <-chan struct{} {
 var realTicks = time.NewTicker(time.Millisecond).C
 
 // busyTicks is for how long a bubble may be busy with something that changes nothing in its cluster.
-const busyTicks = 128
+const busyTicks = 512
 
 // bubbleStaysBusy returns false as soon as all other goroutines of the bubble sleep, or when ctx ends.
 func (c *Cluster) bubbleStaysBusy(ctx context.Context) bool {

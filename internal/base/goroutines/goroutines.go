@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync"
+	"sync/atomic"
 )
 
 // Trace describes one goroutine.
@@ -32,21 +34,45 @@ func Parse(trace string) (g Trace) {
 // OwnBubble returns the number of the caller's bubble, or 0.
 func OwnBubble() int64 { return Parse(string(debug.Stack())).Bubble }
 
-// OfBubble returns the goroutines of a bubble. It stops the whole process while it looks.
-func OfBubble(bubble int64) (all []Trace) {
+// A look stops the whole process, and takes longer the more goroutines that has. So the callers that arrive during one
+// look share the next.
+var (
+	looking  sync.Mutex // is held during a look
+	nextLook atomic.Pointer[look]
+)
+
+type look struct {
+	once     sync.Once
+	byBubble map[int64][]Trace
+}
+
+// OfBubble returns the goroutines of a bubble, as they were at some moment of the call. Callers must not change them.
+func OfBubble(bubble int64) []Trace {
 	if bubble == 0 {
 		return nil
 	}
-	for trace := range strings.SplitSeq(allStacks(), "\n\n") {
-		if g := Parse(trace); g.Bubble == bubble {
-			all = append(all, g)
-		}
+	l := nextLook.Load()
+	for ; l == nil; l = nextLook.Load() {
+		nextLook.CompareAndSwap(nil, new(look))
 	}
-	return all
+	l.once.Do(l.take)
+	return l.byBubble[bubble]
+}
+
+func (l *look) take() {
+	looking.Lock()
+	defer looking.Unlock()
+	nextLook.Store(nil)
+	l.byBubble = map[int64][]Trace{}
+	for trace := range strings.SplitSeq(allStacks(), "\n\n") {
+		g := Parse(trace)
+		l.byBubble[g.Bubble] = append(l.byBubble[g.Bubble], g)
+	}
 }
 
 func allStacks() string {
-	for size := 64 << 10; ; size *= 8 {
+	const usualTraceBytes = 2 << 10
+	for size := runtime.NumGoroutine() * usualTraceBytes; ; size *= 4 {
 		buf := make([]byte, size)
 		if n := runtime.Stack(buf, true); n < size {
 			return string(buf[:n])

@@ -1,10 +1,12 @@
 package control
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
@@ -27,6 +29,9 @@ func DiskTrouble(c engine.Cluster) string {
 
 // withDiskTrouble adds the trouble of the real disk to an error. Almost any error can be its result.
 func (e *Executor) withDiskTrouble(err error) error {
+	if errors.Is(err, cluster.ErrUnknownTopic) {
+		return err
+	}
 	trouble := DiskTrouble(e.cluster)
 	if strings.Contains(err.Error(), trouble) { // There is none, or a wait for a leader has given it as its reason.
 		return err
