@@ -67,5 +67,10 @@ func batchCosts(b *testing.B, c *minikafka.Cluster, file string) (produceMs, rea
 			}
 		}
 	})
-	return produceMs, cpuMs(func() { c.Records("orders") })
+	readMs = cpuMs(func() {
+		for range 10 { // One is too quick to measure.
+			c.Records("orders")
+		}
+	})
+	return produceMs, readMs / 10
 }
