@@ -68,6 +68,19 @@ var helpers = map[string]func(*minikafka.Cluster){
 		rejoin(c, c.Broker(0))
 		c.Elect("orders", 0, false)
 	},
+	"faults of links": func(c *minikafka.Cluster) {
+		c.Cut(c.Broker(0), c.Broker(1))
+		c.Delay(c.Broker(1), c.Broker(0), time.Second, 0)
+		c.Lose(c.Broker(0), c.Broker(2), 0.5)
+		c.Split(c.Broker(0))
+		c.Heal()
+	},
+	"RestartAs": func(c *minikafka.Cluster) {
+		c.Broker(0).Shutdown()
+		c.Broker(0).RestartAs("4.4")
+		c.WaitISR("orders", 0)
+	},
+	"Sent": func(c *minikafka.Cluster) { c.Sent("orders", "a book", nil); c.Audit() },
 	"a controller's Shutdown": func(c *minikafka.Cluster) {
 		controller := c.Controller()
 		controller.Shutdown()
@@ -114,8 +127,8 @@ func beginShutdown(t *testing.T, c *minikafka.Cluster) (await func()) {
 	}
 }
 
-// keepBusy calls send until stop is called or send fails. That keeps the clock from moving. A wait for a timer
-// ends only when keepBusy gives up, which fails the test.
+// keepBusy calls send until stop is called, which keeps the clock from moving. A wait for a timer ends only when
+// keepBusy gives up. That fails the test, and so does an error of send, after which nothing would be busy.
 func keepBusy(t *testing.T, send func() error) (stop func()) {
 	t.Helper()
 	const giveUpAfter = 100_000
@@ -123,7 +136,11 @@ func keepBusy(t *testing.T, send func() error) (stop func()) {
 	go func() {
 		defer close(stopped)
 		for range giveUpAfter {
-			if notify.Closed(stopping) || send() != nil {
+			if notify.Closed(stopping) {
+				return
+			}
+			if err := send(); err != nil {
+				t.Errorf("the busy producer has stopped: %v", err)
 				return
 			}
 		}
@@ -164,7 +181,13 @@ func TestHelpersReturnBesideShutdownsAndBusyProducers(t *testing.T) {
 						defer beginShutdown(t, c)()
 					}
 					if strings.Contains(beside, "producer") {
-						defer keepBusy(t, sender(t, c, 2, "busy", "a"))()
+						send := sender(t, c, 2, "busy", "a")
+						defer keepBusy(t, func() error {
+							if err := send(); name != "Close" { // Close ends the producer's connection.
+								return err
+							}
+							return nil
+						})()
 					}
 					helper(c)
 				})
@@ -199,7 +222,8 @@ func TestShutdownsReturnBesideALoopThatReachesNoBroker(t *testing.T) {
 			stopping.Go(n.Shutdown)
 		}
 		defer stopping.Wait()
-		for deadline := realNow() + 60; c.Broker(0).State() != minikafka.ShutDown || c.Broker(1).State() != minikafka.ShutDown; {
+		// With one thread, the two shutdowns take over 20 s.
+		for deadline := realNow() + 180; c.Broker(0).State() != minikafka.ShutDown || c.Broker(1).State() != minikafka.ShutDown; {
 			if realNow() > deadline {
 				t.Fatal("the shutdowns have not ended")
 			}
