@@ -71,7 +71,8 @@ func (t *traffic) watch() <-chan struct{} {
 // realTicks is made outside any bubble, so it ticks in real time. It costs nothing while nobody waits for it.
 var realTicks = time.NewTicker(time.Millisecond).C
 
-// busyTicks is for how long a bubble may be busy with something that changes nothing in its cluster.
+// busyTicks is for how long a bubble may be busy with something that changes nothing in its cluster. Ticks are
+// dropped while the watcher waits for a processor, so a slow machine gets more time.
 const busyTicks = 512
 
 // bubbleStaysBusy returns false as soon as all other goroutines of the bubble sleep, or when ctx ends.

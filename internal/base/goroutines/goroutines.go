@@ -34,8 +34,8 @@ func Parse(trace string) (g Trace) {
 // OwnBubble returns the number of the caller's bubble, or 0.
 func OwnBubble() int64 { return Parse(string(debug.Stack())).Bubble }
 
-// A look stops the whole process, and takes longer the more goroutines that has. So the callers that arrive during one
-// look share the next.
+// A look is one call of runtime.Stack. It stops the whole process, for longer if there are many goroutines. So the
+// callers that arrive during one look share the next.
 var (
 	looking  sync.Mutex // is held during a look
 	nextLook atomic.Pointer[look]

@@ -71,8 +71,9 @@ func (v views) ends(ctx context.Context, online []cluster.PartitionState, from m
 	return all, more, nil
 }
 
-// end returns a partition's last records from an offset on: at most a page, and one more to show that there are older
-// ones. It goes back in growing steps, because markers and compaction leave offsets without records.
+// end returns the last records of a partition, but none before the offset from. It returns one more than a page holds,
+// so that the caller knows whether older records exist. It goes back in growing steps, because markers and compaction
+// leave offsets without records.
 func (v views) end(ctx context.Context, s cluster.PartitionState, from int64) ([]control.Found, error) {
 	for back := int64(pageRecords + 1); ; back *= 4 {
 		var found []control.Found

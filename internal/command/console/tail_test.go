@@ -96,7 +96,7 @@ func TestTailHasTheNewestRecordsOfAllPartitions(t *testing.T) {
 		tail := liveTail{page: page, topic: name}
 		got := tail.refresh(t)
 		if !slices.Equal(got, want[len(want)-50:]) || tail.more != (test.records > 50) {
-			t.Errorf("%s: the tail has %v, and says that there are more: %v", name, got, tail.more)
+			t.Errorf("%s: got the records %v and More=%v", name, got, tail.more)
 		}
 	}
 }
