@@ -161,6 +161,8 @@ func (a *audited) produce(configs ...string) *producer {
 // crashBeforeCopy crashes the leader before others have the second record.
 func crashBeforeCopy(a *audited) {
 	p := a.produce()
+	// With acks=1, the first record is acknowledged before the followers have it.
+	a.c.Wait("the first record on all replicas", func() bool { return a.c.Partition(topic, 0).HighWatermark == 1 })
 	release := heldInFlight(a.c, p, 1)
 	if slices.Contains(a.configs, "acks=1") {
 		p.awaitAll()
