@@ -1,0 +1,18 @@
+// The package loads where Node's own modules differ. .ci/packages also runs this in vitest's pools vmThreads and vmForks.
+import { performance } from 'node:perf_hooks'
+import { expect, test } from 'vitest'
+
+delete process.getBuiltinModule // as before Node 20.16
+
+// Bun has this method on the object, and not on its prototype.
+const prototype = Object.getPrototypeOf(performance)
+performance.now = prototype.now
+delete prototype.now
+
+const { withCluster } = await import('minikafka')
+
+test('an order arrives', withCluster(async (kafka) => {
+  await kafka.produce('orders', ['order-001'])
+  kafka.sent('orders', 'order-001')
+  expect((await kafka.records('orders')).map((record) => record.value)).toEqual(['order-001'])
+}, { topics: ['orders:1'] }), 600_000)
