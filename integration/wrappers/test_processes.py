@@ -252,6 +252,46 @@ def test_a_breakpoint_is_no_hang(pytester):
     result.stdout.no_fnmatch_line("*was not done*")
 
 
+def test_a_debugpy_that_only_listens_excuses_no_hang(pytester):
+    result = run(pytester, """
+        import debugpy, minikafka, threading
+
+        debugpy.listen(("127.0.0.1", 0))
+
+        @minikafka.explore("--timeout=1s")
+        def test_shop(kafka):
+            threading.Event().wait()
+    """)
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["*hangs here*"])
+
+
+def test_an_attached_debugpy_excuses_a_slow_run(pytester):
+    result = run(pytester, """
+        import debugpy, json, minikafka, socket, time
+
+        editor = socket.create_connection(debugpy.listen(("127.0.0.1", 0)))
+
+        def ask(number, command, awaited, **arguments):
+            body = json.dumps({"seq": number, "type": "request", "command": command, "arguments": arguments}).encode()
+            editor.sendall(b"Content-Length: %d\\r\\n\\r\\n%s" % (len(body), body))
+            received = b""
+            while awaited not in received:
+                received += editor.recv(4096)
+
+        ask(1, "initialize", b'"initialize"', adapterID="python")
+        ask(2, "attach", b'"initialized"', justMyCode=False)
+        ask(3, "configurationDone", b'"attach"')
+
+        @minikafka.explore("--timeout=1s")
+        def test_shop(kafka):
+            time.sleep(2)  # as at a breakpoint
+            raise KeyError("after the breakpoint")
+    """)
+    result.stdout.fnmatch_lines(["E *KeyError: 'after the breakpoint'"])
+    result.stdout.no_fnmatch_line("*hangs here*")
+
+
 def test_explore_needs_no_pytest(pytester):
     pytester.makepyfile(test_plain="""
         import sys, unittest
