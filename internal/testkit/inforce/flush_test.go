@@ -143,3 +143,52 @@ func TestOnlyAChangeIsSynced(t *testing.T) {
 		}
 	})
 }
+
+// Each change gets a sync, so that it survives a power cut. Kafka would not sync the log for it.
+func TestOnlyRecordsMeetAFailingSync(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*cell){
+		"a high watermark": func(*cell) {},
+		"a deletion":       func(c *cell) { c.EmptyTopic(topic) },
+		"a new leader":     func(c *cell) { c.MoveLeader(topic, 0, 1) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := &cell{t: t, probe: probe{with: flushing + "log.flush.interval.messages=1", replicas: 3}}
+				c.start()
+				sleep(1000)
+				c.put("a")
+				for _, n := range c.Brokers() {
+					n.Disk(minikafka.Disk{FailSync: 1})
+				}
+				change(c)
+				sleep(1000)
+				for _, n := range c.Brokers() {
+					if state := n.State(); state != minikafka.Running {
+						t.Errorf("%v is %s, although it has got no record", n, state)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestASendCostsOneSlowSync(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := &cell{t: t, probe: probe{with: "log.flush.interval.messages=1 log.flush.interval.ms=0"}}
+		c.start()
+		c.put("a")
+		sleep(10)
+		c.Broker(0).Disk(minikafka.Disk{SlowSyncs: time.Second})
+		for range 3 {
+			began := time.Now()
+			c.put("a")
+			if took := time.Since(began); took.Round(time.Second) != time.Second {
+				t.Errorf("the send has taken %v, want one second", took)
+			}
+			sleep(10)
+		}
+	})
+}
