@@ -248,8 +248,10 @@ func TestOnlyAStandingClockShortensAShutdown(t *testing.T) {
 		before, requests, bytes int // before is the number of requests before the shutdown
 		pause, lasts            time.Duration
 	}{
-		{requests: 99, lasts: heartbeat},
-		{requests: 100, lasts: 0},
+		{before: 5, requests: 99, lasts: heartbeat},
+		{before: 5, requests: 100, lasts: 0},
+		{requests: 104, lasts: heartbeat}, // The first five of a connection hardly count.
+		{requests: 105, lasts: 0},
 		{before: 300, requests: 99, lasts: heartbeat},
 		{requests: 300, pause: time.Microsecond, lasts: heartbeat},
 		{requests: 3, bytes: 1_000_000, lasts: heartbeat},
@@ -281,6 +283,31 @@ func TestOnlyAStandingClockShortensAShutdown(t *testing.T) {
 	}
 }
 
+func TestClientsMayStartDuringAShutdown(t *testing.T) {
+	t.Parallel()
+	// Each client makes five requests. So many of them can only be a loop that connects again and again.
+	for clients, lasts := range map[int]time.Duration{399: 200 * time.Millisecond, 400: 0} {
+		t.Run(fmt.Sprint(clients, " clients"), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := startForHelpers(t)
+				began := time.Now()
+				await := beginShutdown(t, c)
+				for range clients {
+					conn := connectTo(t, c, 2)
+					for range 5 {
+						responseTo[*kmsg.MetadataResponse](t, conn, &kmsg.MetadataRequest{Version: 9})
+					}
+				}
+				await()
+				if lasted := time.Since(began); lasted != lasts {
+					t.Errorf("the shutdown has lasted %v, want %v", lasted, lasts)
+				}
+			})
+		})
+	}
+}
+
 func TestUnreadRequestsShortenAShutdownToo(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -290,7 +317,7 @@ func TestUnreadRequestsShortenAShutdownToo(t *testing.T) {
 		conn := connectTo(t, c, 1)
 		q := requestWith("refunds", "a")
 		q.Acks = 0 // The broker closes the connection when it refuses the first one.
-		if err := conn.Write(bytes.Repeat(conn.Frame(q), 100)); err != nil {
+		if err := conn.Write(bytes.Repeat(conn.Frame(q), 105)); err != nil {
 			t.Fatal(err)
 		}
 		if await(); time.Since(began) > 0 {
