@@ -30,10 +30,22 @@ func resending(value string) func(stage) {
 	}
 }
 
+// failingWithCopies returns a step whose send fails, although each of its attempts is stored.
+func failingWithCopies(id string) func(stage) {
+	return func(c stage) {
+		producer := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RecordRetries(2))
+		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "REQUEST_TIMED_OUT", Effect: minikafka.ErrorAfterWork, Count: minikafka.Always})
+		c.Sent("orders", id, producer.ProduceSync(producer.Context(), kgo.StringRecord(id)).FirstErr())
+	}
+}
+
 func looking(c stage) { c.Audit() }
 
-// warning is a part of the one that Sent gives for a duplicate.
-const warning = "more often than they were sent"
+// These are parts of the warnings that Sent gives for a duplicate, and if no send has succeeded.
+const (
+	warning   = "more often than they were sent"
+	allFailed = "have failed, so the test did not check"
+)
 
 func TestNextCheckAfterSent(t *testing.T) {
 	t.Parallel()
@@ -69,6 +81,23 @@ func TestNextCheckAfterSent(t *testing.T) {
 			sharingTest{option: minikafka.RequireNoLoss()}.run(t, shared)
 		})
 	}
+}
+
+func TestCopiesOfAFailedSendAreSeenInEachTest(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t)
+	for _, id := range []string{"order-1", "order-2", "order-3", "order-1"} {
+		sharingTest{steps: []func(stage){failingWithCopies(id)}, logs: allFailed}.run(t, shared)
+		sharingTest{option: minikafka.RequireNoLoss()}.run(t, shared)
+	}
+}
+
+func TestFailedSendDoesNotExcuseAnEarlierDuplicateOfItsID(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t)
+	sharingTest{steps: []func(stage){resending("order-1")}}.run(t, shared)
+	sharingTest{steps: []func(stage){refused("order-1")}, logs: allFailed}.run(t, shared)
+	sharingTest{option: minikafka.RequireNoLoss(), fails: `Duplicated: "order-1"`}.run(t, shared)
 }
 
 // In the packages for other languages, the tests that share a cluster can be its owner one after the other.

@@ -96,6 +96,12 @@ func (t *Tally) Has(id string) bool {
 	return known
 }
 
+// HasCallAt reports whether the first call for an id was made at that time.
+func (t *Tally) HasCallAt(id string, at time.Time) bool {
+	number, known := t.index.numbers[id]
+	return known && t.Time(&t.IDs[number]).Equal(at)
+}
+
 // Find returns the ids that a record contains. The result is valid until the next call of Find or Count.
 func (t *Tally) Find(r *log.Record) []Number {
 	t.found = t.index.inRecord(t.found[:0], r)
