@@ -204,3 +204,33 @@ test('the page says that its data directory is gone', async t => {
   await ui.see('#disk:visible', new RegExp(`${dir} or its file .* has been deleted`))
   await ui.shoot('disk')
 })
+
+test('the page returns to a topic that is created again, unless the user has gone elsewhere', async t => {
+  const cluster = await start(t, 'serve', '--brokers=1', '--topic=audit-log,billing,orders')
+  const ui = await open(t, `${cluster.url}#Records/orders/0`), topic = ui.page.getByLabel('Topic', { exact: true })
+  /** @param {() => Promise<unknown>} meanwhile */
+  const recreate = async meanwhile => {
+    await topic.selectOption('orders')
+    await cluster.command('topics', 'delete', 'orders')
+    await ui.page.waitForURL(/#Records\/audit-log\//)
+    await meanwhile()
+    await cluster.command('topics', 'create', 'orders')
+    await ui.see('.place option', 'orders')
+  }
+
+  await recreate(() => ui.page.waitForResponse(/api\/status/))
+  await cluster.command('produce', 'orders', 'a book')
+  await expectRows(ui, ['a book'], 'after orders has returned')
+  await recreate(() => topic.selectOption('billing'))
+  assert.equal(await topic.inputValue(), 'billing')
+  await recreate(() => ui.page.goto(`${cluster.url}#Records/billing/0`))
+  assert.equal(await topic.inputValue(), 'billing')
+})
+
+test('after a burst with one timestamp, the live tail has the last records of all partitions', async t => {
+  const cluster = await start(t, 'serve', '--brokers=1', '--topic=orders:5'), timestamp = String(Date.now())
+  const burst = Array.from({ length: 500 }, (_, i) => ({ value: String(i), partition: i % 5, timestamp }))
+  await cluster.send(-1, burst)
+  const ui = await open(t, `${cluster.url}#Records/orders/0`)
+  await expectRows(ui, burst.slice(-tailRows).map(record => record.value).reverse(), 'after the burst')
+})

@@ -131,6 +131,20 @@ func TestTailKeepsTheRecordsBeforeLateEvents(t *testing.T) {
 	}
 }
 
+func TestTailSharesABurstAmongThePartitions(t *testing.T) {
+	c, page := start(t)
+	now := time.Now()
+	c.CreateTopic("burst", 5)
+	var want []string
+	for partition, n := range []int{100, 10, 300, 60, 100} {
+		want = append(want, produceAt(c, "burst", int32(partition), n, now)[n-10:]...)
+	}
+	got := (&liveTail{page: page, topic: "burst"}).refresh(t)
+	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+		t.Errorf("want the last ten records of each partition, got %v", got)
+	}
+}
+
 func TestTailFollowsTheOrderOfArrival(t *testing.T) {
 	c, page := start(t)
 	now := time.Now()
