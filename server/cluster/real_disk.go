@@ -76,8 +76,8 @@ func (n *Node) deletionError() error {
 	if !isReplaced && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return fmt.Errorf("the data directory %s or its file %s %w. The cluster continues, but nothing that it writes "+
-		"there is kept. To keep new records, stop the whole cluster and start it again",
+	return fmt.Errorf("the data directory %s or its file %s %w. The cluster continues, but the next start will not find "+
+		"its records there. Stop the whole cluster and start it again, with the new path if you have moved the directory",
 		f.dir, n.fileName(), datadir.ErrDeleted)
 }
 

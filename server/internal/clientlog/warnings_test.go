@@ -3,6 +3,7 @@ package clientlog_test
 import (
 	"fmt"
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,6 +59,23 @@ func TestConsumerMayAwaitAutomaticCreation(t *testing.T) {
 			s.ask(q)
 			time.Sleep(time.Second)
 			s.want("", want)
+		}
+	})
+}
+
+func TestInvalidNameGetsItsReason(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		for name, reason := range map[string]string{
+			"shop/orders":            "characters other than ASCII alphanumerics",
+			"..":                     "is not allowed",
+			strings.Repeat("a", 250): "longer than the max allowed length",
+			strings.Repeat("b", 999): "longer than the max allowed length",
+		} {
+			s.ask(metadata(name))
+			time.Sleep(time.Second)
+			if log := strings.Join(s.take(""), "\n"); !strings.Contains(log, reason) || strings.Contains(log, "create") {
+				s.t.Errorf("want the reason %q, and no advice to create the topic; got %s", reason, log)
+			}
 		}
 	})
 }
