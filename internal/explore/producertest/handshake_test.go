@@ -1,0 +1,86 @@
+package producertest_test
+
+import (
+	"errors"
+	"io"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// This file tests the workload dropped-handshake.
+
+// stopsAtDroppedHandshakes fails all sends for some time after a broker has hung up in a handshake.
+func stopsAtDroppedHandshakes(lasts time.Duration) habit {
+	return func(s *shop) {
+		var drops atomic.Int64
+		var latest atomic.Pointer[time.Time]
+		s.failsWhile(func() bool { return drops.Load() >= 3 && time.Since(*latest.Load()) < lasts }) // A crash can hit one by chance.
+		s.opts = append(s.opts, kgo.WithHooks(requestHook(func(key int16, e kgo.BrokerE2E) {
+			if key == kmsg.ApiVersions.Int16() && errors.Is(e.ReadErr, io.EOF) {
+				latest.Store(new(time.Now()))
+				drops.Add(1)
+			}
+		})))
+	}
+}
+
+func breaksWhenHandshakesFail(s *shop) { stopsAtDroppedHandshakes(time.Hour)(s) }
+
+func onlyOutages() change {
+	return skipAllBut("long-outage", "late-brokers", "connection-reset", "dropped-handshake")
+}
+
+func TestSendMayFailWhileHandshakesAreDropped(t *testing.T) {
+	t.Parallel()
+	var failures atomic.Int64
+	failsFast := func(s *shop) {
+		s.failsWhile(func() bool { return s.ping() != nil && failures.Add(1) > 0 })
+	}
+	mustPass(t, testShop(t, failsFast, only("dropped-handshake")))
+	if failures.Load() == 0 {
+		t.Error("no send has failed")
+	}
+}
+
+func TestCodeThatSkipsRefusalsNeedNotOutliveAFailedSend(t *testing.T) {
+	t.Parallel()
+	stopsAtItsFirstError := func(s *shop) {
+		var hasFailed atomic.Bool
+		s.failsWhile(func() bool {
+			if s.ping() != nil {
+				hasFailed.Store(true)
+			}
+			return hasFailed.Load()
+		})
+	}
+	mustFind(t, testShop(t, stopsAtItsFirstError, only("dropped-handshake")), "unrecovered")
+	mustPass(t, testShop(t, stopsAtItsFirstError, only("dropped-handshake"), skip("write-refused")))
+	mustFind(t, testShop(t, breaksWhenHandshakesFail, only("dropped-handshake"), skip("write-refused")), "unrecovered")
+}
+
+func TestSkipOfAnOutageCoversDroppedHandshakes(t *testing.T) {
+	t.Parallel()
+	mustFind(t, testShop(t, breaksWhenHandshakesFail, onlyOutages()), "unrecovered")
+	for _, name := range []string{"long-outage", "late-brokers", "late-brokers/down", "connection-reset"} {
+		mustPass(t, testShop(t, breaksWhenHandshakesFail, onlyOutages(), skip(name)))
+	}
+}
+
+// The shop needs almost the whole Timeout to recover.
+func TestDroppedHandshakeBeginsOnlyWithTimeToRecover(t *testing.T) {
+	t.Parallel()
+	for left := 50 * time.Second; left <= 2*time.Minute; left += 10 * time.Second {
+		r := testShop(t, stopsAtDroppedHandshakes(55*time.Second), onlyOutages(), endsWithin(left), failOnUntested)
+		mustPass(t, r)
+		const leftOut = "Not tested: the run dropped-handshake/proxy, because the -timeout of go test leaves no time"
+		if left < 90*time.Second {
+			mustSay(t, r, leftOut)
+		} else {
+			mustOmit(t, r, leftOut)
+		}
+	}
+}
