@@ -23,6 +23,8 @@ const (
 	NoLeader
 	// OtherAddress means that a broker has advertised another address than the one at which the client reached it.
 	OtherAddress
+	// Invalid means that a broker has refused a batch which no retry can deliver. Only the calls of Sent keep it.
+	Invalid
 )
 
 // IsHint reports whether setbacks of the kind never explain why a request has failed. Clients usually get over a missing
@@ -38,7 +40,7 @@ type Setback struct {
 	// Topic is "" unless the setback concerns only one.
 	Topic string
 	// What continues a sentence that begins with the broker, such as "closed the connection because it was idle".
-	// For [Expired] it is a whole sentence.
+	// For [Expired] it is a whole sentence, and for [Invalid] the error and its reason.
 	What string
 	// Remedy is an imperative sentence. It is "" if the client's retries are enough.
 	Remedy string
