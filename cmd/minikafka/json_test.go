@@ -106,15 +106,20 @@ func shape(text string) string {
 	return regexp.MustCompile(`([NS])(,[NS])+`).ReplaceAllString(text, "$1")
 }
 
-// describe shows short results in a table, and the others below it.
+// describe shows short results in a table, and the others below it. Of long results with the same fields, it shows the first.
 func describe(examples map[string]string) string {
 	var table, rest strings.Builder
+	shownFor := map[string]string{}
 	for _, line := range slices.Sorted(maps.Keys(examples)) {
 		result := fold([]byte(examples[line]), "    ")
-		if strings.Contains(result, "\n") {
-			fmt.Fprintf(&rest, "\n    $ minikafka %s --json\n    %s\n", line, result)
-		} else {
+		switch first, isShown := shownFor[shape(result)]; {
+		case !strings.Contains(result, "\n"):
 			fmt.Fprintf(&table, "| `%s` | `%s` |\n", line, result)
+		case isShown:
+			fmt.Fprintf(&table, "| `%s` | as for `%s`, below |\n", line, first)
+		default:
+			shownFor[shape(result)] = line
+			fmt.Fprintf(&rest, "\n    $ minikafka %s --json\n    %s\n", line, result)
 		}
 	}
 	return "\n| command | with `--json` |\n| --- | --- |\n" + table.String() + rest.String()
