@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/explore/workload"
 )
 
 // This file tests the workload dropped-handshake.
@@ -31,7 +33,7 @@ func stopsAtDroppedHandshakes(lasts time.Duration) habit {
 func breaksWhenHandshakesFail(s *shop) { stopsAtDroppedHandshakes(time.Hour)(s) }
 
 func onlyOutages() change {
-	return skipAllBut("long-outage", "late-brokers", "connection-reset", "dropped-handshake")
+	return skipAllBut("long-outage", "late-brokers", "connection-reset", "after-refusal", "dropped-handshake")
 }
 
 func TestSendMayFailWhileHandshakesAreDropped(t *testing.T) {
@@ -43,6 +45,25 @@ func TestSendMayFailWhileHandshakesAreDropped(t *testing.T) {
 	mustPass(t, testShop(t, failsFast, only("dropped-handshake")))
 	if failures.Load() == 0 {
 		t.Error("no send has failed")
+	}
+}
+
+// Such code keeps the virtual clock still, so the outage could not end by its time.
+func TestCodeMayConnectAgainAtOnce(t *testing.T) {
+	t.Parallel()
+	const giveUpAfter = 5000
+	var attempts atomic.Int64
+	neverPauses := func(s *shop) {
+		s.opts = append(s.opts, kgo.RequestRetries(0))
+		s.send = func(records []workload.Record) {
+			for s.ping() != nil && attempts.Add(1) < giveUpAfter {
+			}
+			s.produce(records)
+		}
+	}
+	mustPass(t, testShop(t, neverPauses, only("dropped-handshake")))
+	if n := attempts.Load(); n < 100 || n >= giveUpAfter {
+		t.Errorf("%d attempts have failed, want hundreds", n)
 	}
 }
 
@@ -65,7 +86,7 @@ func TestCodeThatSkipsRefusalsNeedNotOutliveAFailedSend(t *testing.T) {
 func TestSkipOfAnOutageCoversDroppedHandshakes(t *testing.T) {
 	t.Parallel()
 	mustFind(t, testShop(t, breaksWhenHandshakesFail, onlyOutages()), "unrecovered")
-	for _, name := range []string{"long-outage", "late-brokers", "late-brokers/down", "connection-reset"} {
+	for _, name := range []string{"long-outage", "late-brokers", "late-brokers/down", "connection-reset", "after-refusal"} {
 		mustPass(t, testShop(t, breaksWhenHandshakesFail, onlyOutages(), skip(name)))
 	}
 }
