@@ -2,6 +2,7 @@ package control
 
 import (
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/minikafka/minikafka"
@@ -38,17 +39,31 @@ func TestCreateIfNotExists(t *testing.T) {
 		script(t, e,
 			create+":2,retention.ms=7654321 --if-not-exists=true -> created "+topic,
 			create+":3,retention.ms=5 --if-not-exists=true -> created no topic",
+			create+" --replication-factor=9 --if-not-exists=true -> created no topic",
 			create+" more-"+topic+" --if-not-exists=true -> created more-"+topic)
 		if resp := e.Do(line("topics describe " + topic)); !strings.Contains(resp.Text, "retention.ms=7654321") || strings.Contains(resp.Text, topic+"/2") {
 			t.Errorf("the topic has changed:\n%s%s", resp.Text, resp.Error)
 		}
 		for command, want := range map[string]string{
 			create: "already exists",
+			"topics create new --replication-factor=9 --if-not-exists=true":  "9",
 			"topics create new --set=retention.ms=soon --if-not-exists=true": "retention.ms",
 		} {
 			if resp := e.Do(line(command)); !strings.Contains(resp.Error, want) {
 				t.Errorf("%s: got %q and the error %q", command, resp.Text, resp.Error)
 			}
 		}
+	}
+}
+
+func TestScriptsMayCreateATopicAtTheSameTime(t *testing.T) {
+	own := newExecutor(t)
+	behindProxy := NewExecutor(minikafka.Connect(t, own.cluster.Addrs()...).Unchecked())
+	for topic, e := range map[string]*Executor{"bills": own, "refunds": behindProxy} {
+		var scripts sync.WaitGroup
+		for range 16 {
+			scripts.Go(func() { script(t, e, "topics create "+topic+" --if-not-exists=true -> created") })
+		}
+		scripts.Wait()
 	}
 }
