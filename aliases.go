@@ -81,7 +81,7 @@ type Header = cluster.Header
 //
 //   - SlowWrites, SlowSyncs and SlowReads are durations that are added to each such operation.
 //   - FailWrite, FailSync and FailRead make the nth such operation from now fail with EIO. Only writes of records count.
-//     As on Kafka, FailSync and SlowSyncs meet only the syncs that flush.messages or flush.ms ask for after new records.
+//     As on Kafka, FailSync and SlowSyncs meet only syncs for records, and none for a high watermark or a deletion.
 //   - FullAfter is the number of bytes that can still be written before writes fail with ENOSPC. 0 means no limit.
 type Disk = cluster.Disk
 

@@ -44,6 +44,7 @@
 // A file of 1 MiB or more needs the pages of deleted records, so it makes deletions durable
 // at once. PowerOff still loses the appends since the last sync, except in a compacted log
 // that has deleted synced records since: their newer values must stay, so it was synced.
+// A log that truncates synced records, and then deletes some, keeps those that replaced the truncated ones.
 //
 // With Options.Temporary the latest appends are committed later. They survive Crash, but not
 // a process that is really killed. If their commit fails, every further use of the file fails.
