@@ -16,15 +16,17 @@ func (p *Partition) Append(entries []Entry, assign bool) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	size := 0
+	r := &request{later: true, run: func(t *fileTx) error { return t.append(p, entries, assign) }}
 	for i := range entries {
 		if err := checkFraming(&entries[i]); err != nil {
 			return p.wrap(err)
 		}
-		size += len(entries[i].Data)
+		r.bytes += len(entries[i].Data)
+		if entries[i].Kind == KindBatch {
+			r.recordsFor = p
+		}
 	}
-	run := func(t *fileTx) error { return t.append(p, entries, assign) }
-	return p.wrap(p.db.w.submit(&request{bytes: size, later: true, run: run}))
+	return p.wrap(p.db.w.submit(r))
 }
 
 // checkFraming checks that the data of an entry fits its kind.

@@ -119,6 +119,7 @@ func (t *fileTx) publish() {
 		p.mu.Unlock()
 		if d.gone {
 			delete(t.db.touched, p)
+			delete(t.db.newRecords, p)
 		} else if d.synced.noted {
 			t.db.touched[p] = struct{}{}
 		}

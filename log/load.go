@@ -26,6 +26,9 @@ func (d *DB) loadPartitions(tx *bolt.Tx) (prefixes []*Partition, trash bool, err
 		if err := p.load(tx, b); err != nil {
 			return nil, false, p.wrap(err)
 		}
+		if p.hasUnsyncedEntries(tx) {
+			d.newRecords[p] = true // The file does not say whether they have asked for a sync.
+		}
 		if k, _ := b.Cursor().First(); k != nil && bytes.Compare(k, entryKey(p.meta.prevIndex)) <= 0 {
 			prefixes = append(prefixes, p)
 		}

@@ -133,6 +133,7 @@ func (d *DB) markSynced() {
 		p.mu.Unlock()
 	}
 	clear(d.touched)
+	clear(d.newRecords)
 	d.unsynced = false
 	if len(d.kept) > 0 || d.eraser.waiting() {
 		clear(d.kept)

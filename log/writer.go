@@ -27,8 +27,10 @@ type request struct {
 	later bool
 	// sync asks for a sync, which makes the commit a sync point.
 	sync bool
-	// skipsHook is set if that sync does not call Options.BeforeSync.
-	skipsHook bool
+	// byPolicy is set if that sync comes from the [syncPolicy].
+	byPolicy bool
+	// recordsFor is the log to which it appends records, if any.
+	recordsFor *Partition
 	// low is set for background work, which runs behind appends.
 	low bool
 	// alone is set for a request that must not share its transaction.

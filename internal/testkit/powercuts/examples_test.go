@@ -1,0 +1,98 @@
+package powercuts
+
+import (
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/minikafka/minikafka"
+)
+
+// This file has histories that the sample of seeds may miss.
+
+// The sync for the high watermark waits behind that of the record, and must not save the record when that one is cut off.
+func TestPowerCutDuringASlowSync(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(1),
+			minikafka.Topic("orders", 1, minikafka.TopicConfig("flush.messages", "1"), minikafka.TopicConfig("flush.ms", "100")))
+		b := c.Broker(0)
+		b.Produce("orders", 0, minikafka.Values("synced")...)
+		b.Disk(minikafka.Disk{SlowSyncs: time.Minute})
+		var sending sync.WaitGroup
+		sending.Go(func() { _, _ = c.Unchecked().Brokers()[0].Produce("orders", 0, minikafka.Values("hung")...) })
+		time.Sleep(time.Second)
+		mustHold(t, b, "synced", "hung")
+
+		b.PowerOff()
+		sending.Wait()
+		b.Restart()
+		mustHold(t, b, "synced")
+	})
+}
+
+// The append shares its commit with the sync for a high watermark. That sync fails, and so must the record's own.
+func TestRecordWhoseSyncFailsIsNotAcknowledged(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(1), minikafka.AcceptLoss(), minikafka.Topic("clicks", 1),
+			minikafka.Topic("orders", 1, minikafka.TopicConfig("flush.messages", "1"), minikafka.TopicConfig("flush.ms", "3")))
+		send := func(topic string) error {
+			_, err := c.Unchecked().Brokers()[0].Produce(topic, 0, minikafka.Values("a book")...)
+			return err
+		}
+		c.Produce("clicks", 0, minikafka.Values("first")...)
+		c.Produce("orders", 0, minikafka.Values("first")...)
+		c.Broker(0).Disk(minikafka.Disk{SlowWrites: 5 * ms, FailSync: 1})
+		var sending sync.WaitGroup
+		sending.Go(func() { _ = send("clicks") }) // This keeps the disk busy.
+		time.Sleep(ms)
+		if send("orders") == nil {
+			t.Error("the record was acknowledged")
+		}
+		sending.Wait()
+		c.Wait("the halt", func() bool { return c.Broker(0).State() == minikafka.Halted })
+	})
+}
+
+// The log ends below its last synced entry, but has a record that no sync has saved.
+func TestPowerCutAfterATruncationAndACrash(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.AcceptLoss(), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1),
+			minikafka.TopicConfig("flush.ms", "200"), minikafka.TopicConfig("min.insync.replicas", "1")))
+		b := c.Broker(0)
+		c.Produce("orders", 0, minikafka.Values("first")...)
+		release := c.HoldReplication("orders", 0)
+		for _, value := range []string{"a", "b", "c", "d", "e"} {
+			b.Produce("orders", 0, minikafka.Values(value)...)
+		}
+		time.Sleep(300 * ms)
+		b.Crash()
+		release()
+		c.Produce("orders", 0, minikafka.Values("second")...)
+
+		b.Disk(minikafka.Disk{SlowSyncs: time.Minute})
+		b.Restart()
+		time.Sleep(time.Second)
+		c.Broker(1).Crash()
+		b.Crash()
+		b.Restart()
+		time.Sleep(time.Second)
+		mustHold(t, b, "first", "second")
+
+		b.PowerOff()
+		b.Disk(minikafka.Disk{})
+		b.Restart()
+		mustHold(t, b, "first", "a", "b", "c", "d", "e")
+	})
+}
+
+func mustHold(t *testing.T, b *minikafka.Node, want ...string) {
+	t.Helper()
+	if got := minikafka.Strings(b.Records("orders", 0)); !slices.Equal(got, want) {
+		t.Fatalf("%v has %q, want %q", b, got, want)
+	}
+}
