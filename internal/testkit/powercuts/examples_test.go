@@ -1,11 +1,14 @@
 package powercuts
 
 import (
+	"errors"
 	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
 )
@@ -33,23 +36,37 @@ func TestPowerCutDuringASlowSync(t *testing.T) {
 	})
 }
 
+func TestNewFlushMsMeetsTheDiskForEarlierRecords(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(1), minikafka.Topic("orders", 1))
+		b := c.Broker(0)
+		b.Produce("orders", 0, minikafka.Values("a book")...)
+		b.Disk(minikafka.Disk{SlowSyncs: time.Minute})
+		c.SetTopicConfig("orders", "flush.ms", "100")
+		time.Sleep(time.Second)
+
+		b.PowerOff()
+		b.Restart()
+		mustHold(t, b)
+	})
+}
+
 // The append shares its commit with the sync for a high watermark. That sync fails, and so must the record's own.
 func TestRecordWhoseSyncFailsIsNotAcknowledged(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := minikafka.Start(t, minikafka.Brokers(1), minikafka.AcceptLoss(), minikafka.Topic("clicks", 1),
 			minikafka.Topic("orders", 1, minikafka.TopicConfig("flush.messages", "1"), minikafka.TopicConfig("flush.ms", "3")))
-		send := func(topic string) error {
-			_, err := c.Unchecked().Brokers()[0].Produce(topic, 0, minikafka.Values("a book")...)
-			return err
+		click, order := connect(t, c, "clicks"), connect(t, c, "orders")
+		if err := errors.Join(click(), order()); err != nil {
+			t.Fatal(err)
 		}
-		c.Produce("clicks", 0, minikafka.Values("first")...)
-		c.Produce("orders", 0, minikafka.Values("first")...)
 		c.Broker(0).Disk(minikafka.Disk{SlowWrites: 5 * ms, FailSync: 1})
 		var sending sync.WaitGroup
-		sending.Go(func() { _ = send("clicks") }) // This keeps the disk busy.
+		sending.Go(func() { _ = click() }) // This keeps the disk busy.
 		time.Sleep(ms)
-		if send("orders") == nil {
+		if order() == nil {
 			t.Error("the record was acknowledged")
 		}
 		sending.Wait()
@@ -88,6 +105,18 @@ func TestPowerCutAfterATruncationAndACrash(t *testing.T) {
 		b.Restart()
 		mustHold(t, b, "first", "a", "b", "c", "d", "e")
 	})
+}
+
+// connect returns a function that sends one record to a topic, without retries.
+func connect(t *testing.T, c *minikafka.Cluster, topic string) (send func() error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DefaultProduceTopic(topic),
+		kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ProducerLinger(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	time.AfterFunc(5*time.Second, client.Close) // This ends a send that waits for the halted broker.
+	return func() error { return client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr() }
 }
 
 func mustHold(t *testing.T, b *minikafka.Node, want ...string) {

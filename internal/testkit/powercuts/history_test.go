@@ -15,7 +15,7 @@ import (
 )
 
 // sample is the number of histories, which MINIKAFKA_SEEDS multiplies.
-const sample = 400
+const sample = 1000
 
 func TestPowerCuts(t *testing.T) {
 	seeds := seed.Several(t, sample)
