@@ -82,12 +82,13 @@ type Header = cluster.Header
 //   - SlowWrites, SlowSyncs and SlowReads are durations that are added to each such operation.
 //   - FailWrite, FailSync and FailRead make the nth such operation from now fail with EIO. Only writes of records count.
 //     As on Kafka, FailSync and SlowSyncs meet only syncs for records, and none for a high watermark or a deletion.
+//     After a crash with unsynced records, they also meet the first sync for flush.ms.
 //   - FullAfter is the number of bytes that can still be written before writes fail with ENOSPC. 0 means no limit.
 type Disk = cluster.Disk
 
 // Report is the result of [Cluster.Audit], and prints as one screen of text with causes and fixes:
 //
-//	if report := c.Audit(); len(report.Lost()) > 0 {
+//	if report := c.Audit(); len(report.Lost()) > 0 || report.Count(audit.Missing) > 0 {
 //		t.Fatal(report)
 //	}
 //
