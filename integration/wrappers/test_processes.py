@@ -266,26 +266,87 @@ def test_a_debugpy_that_only_listens_excuses_no_hang(pytester):
     result.stdout.fnmatch_lines(["*hangs here*"])
 
 
-def test_an_attached_debugpy_excuses_a_slow_run(pytester):
-    result = run(pytester, """
-        import debugpy, json, minikafka, socket, time
+# Importing this module makes debugpy listen. Its functions are the requests of an editor.
+EDITOR = """
+    import debugpy, json, socket
 
-        editor = socket.create_connection(debugpy.listen(("127.0.0.1", 0)))
+    address = debugpy.listen(("127.0.0.1", 0))
+    connection = socket.socket()
+    connection.settimeout(120)
 
-        def ask(number, command, awaited, **arguments):
-            body = json.dumps({"seq": number, "type": "request", "command": command, "arguments": arguments}).encode()
-            editor.sendall(b"Content-Length: %d\\r\\n\\r\\n%s" % (len(body), body))
-            received = b""
-            while awaited not in received:
-                received += editor.recv(4096)
+    def ask(number, command, awaited, **arguments):
+        body = json.dumps({"seq": number, "type": "request", "command": command, "arguments": arguments}).encode()
+        connection.sendall(b"Content-Length: %d\\r\\n\\r\\n%s" % (len(body), body))
+        wait_for(awaited)
 
+    def wait_for(word):
+        received = b""
+        while word not in received:
+            byte = connection.recv(1)
+            assert byte, f"debugpy has closed the connection before it sent {word}"
+            received += byte
+
+    def attach():
+        connection.connect(address)
         ask(1, "initialize", b'"initialize"', adapterID="python")
         ask(2, "attach", b'"initialized"', justMyCode=False)
         ask(3, "configurationDone", b'"attach"')
 
+    def disconnect():
+        ask(4, "disconnect", b'"disconnect"')
+"""
+
+
+def test_an_attached_debugpy_excuses_a_slow_run(pytester):
+    pytester.makepyfile(editor=EDITOR)
+    result = run(pytester, """
+        import editor, minikafka, time
+
+        editor.attach()
+
         @minikafka.explore("--timeout=1s")
         def test_shop(kafka):
-            time.sleep(2)  # as at a breakpoint
+            time.sleep(3)  # as at a breakpoint, and for more than twice the limit
+            raise KeyError("after the breakpoint")
+    """)
+    result.stdout.fnmatch_lines(["E *KeyError: 'after the breakpoint'"])
+    result.stdout.no_fnmatch_line("*hangs here*")
+
+
+def test_waiting_for_the_client_of_debugpy_is_no_hang(pytester):
+    pytester.makepyfile(editor=EDITOR)
+    result = run(pytester, """
+        import debugpy, editor, minikafka, threading
+
+        @minikafka.explore("--timeout=1s")
+        def test_shop(kafka):
+            threading.Timer(3, editor.attach).start()  # after more than twice the limit
+            debugpy.wait_for_client()
+            raise KeyError("after the wait")
+    """)
+    result.stdout.fnmatch_lines(["E *KeyError: 'after the wait'"])
+    result.stdout.no_fnmatch_line("*hangs here*")
+
+
+def test_a_disconnect_at_a_breakpoint_is_no_hang(pytester):
+    pytester.makepyfile(editor=EDITOR)
+    result = run(pytester, """
+        import debugpy, editor, minikafka, threading, time
+
+        def disconnect_late():
+            editor.wait_for(b'"stopped"')
+            time.sleep(4)  # The limit runs out at the breakpoint.
+            editor.disconnect()
+
+        editor.attach()
+        user = threading.Thread(target=disconnect_late, daemon=True)
+        user.pydev_do_not_trace = True  # A breakpoint stops all other threads.
+        user.start()
+
+        @minikafka.explore("--timeout=3s")
+        def test_shop(kafka):
+            debugpy.breakpoint()
+            time.sleep(1)  # The rest of the test takes less than the limit.
             raise KeyError("after the breakpoint")
     """)
     result.stdout.fnmatch_lines(["E *KeyError: 'after the breakpoint'"])
