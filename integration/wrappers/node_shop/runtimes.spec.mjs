@@ -1,4 +1,5 @@
-// The package loads where Node's own modules differ. .ci/packages also runs this in vitest's pools vmThreads and vmForks.
+// The package works where Node's own modules differ. .ci/packages also runs this in vitest's pools vmThreads and vmForks.
+import childProcess from 'node:child_process'
 import { performance } from 'node:perf_hooks'
 import { expect, test } from 'vitest'
 
@@ -8,6 +9,14 @@ delete process.getBuiltinModule // as before Node 20.16
 const prototype = Object.getPrototypeOf(performance)
 performance.now = prototype.now
 delete prototype.now
+
+// In Bun, the standard input of a child process lacks these methods.
+const { spawn } = childProcess
+childProcess.spawn = (...args) => {
+  const child = spawn(...args)
+  Object.assign(child.stdin, { ref: undefined, unref: undefined })
+  return child
+}
 
 const { withCluster } = await import('minikafka')
 
