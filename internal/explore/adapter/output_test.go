@@ -14,6 +14,7 @@ func TestSplitResults(t *testing.T) {
 		isSplit bool
 	}{
 		"the word alone on a line":       {id + " log\ndelivered\nlog\n", true},
+		"a line end of Windows":          {id + " log\r\ndelivered\r\n", true},
 		"the word at the end of the log": {id + " log\ndelivered", true},
 		"a log behind the word":          {id + "log\ndeliveredlog\n", true},
 		"a date behind the word":         {id + "log\ndelivered2027-01-04 log\n", true},
