@@ -88,7 +88,7 @@ type Disk = cluster.Disk
 
 // Report is the result of [Cluster.Audit], and prints as one screen of text with causes and fixes:
 //
-//	if report := c.Audit(); len(report.Lost()) > 0 || report.Count(audit.Missing) > 0 {
+//	if report := c.Audit(); len(report.Lost()) > 0 || report.Count(audit.Missing, audit.Duplicated) > 0 {
 //		t.Fatal(report)
 //	}
 //

@@ -25,7 +25,7 @@ func (p *producing) warnIfUnreadable(part *producePart) {
 	}
 	hidden.Get[inside.Cluster](&p.r.Broker.Config).Warn("unreadable records\x00"+part.topic,
 		"a record is stored, but consumers cannot read it while its partition has fewer in-sync replicas than min.insync.replicas, "+
-			"as in Kafka since 3.7: restart or reconnect the missing replicas; with acks=all, the send would get NOT_ENOUGH_REPLICAS",
+			"as in Kafka since 3.7: bring the missing replicas back into the ISR; with acks=all, the send would get NOT_ENOUGH_REPLICAS",
 		"clientID", clientlog.Text(p.r.ClientID), "topic", part.topic, "partition", part.partition,
 		"acks", p.q.Acks, "replicas", state.Replicas, "isr", state.ISR)
 }
