@@ -2,6 +2,7 @@ package recordapi
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/replication"
@@ -18,12 +19,12 @@ func (p *producing) warnIfUnreadable(part *producePart) {
 	state := part.replica.State()
 	// Old releases refuse acks=all if min.insync.replicas exceeds the replicas, but the high watermark moves if all are in sync.
 	isReadable := len(state.ISR) >= len(state.Replicas) || state.HighWatermark > part.appended.Last
-	// The new replicas of a reassignment catch up by themselves.
+	// A reassignment can raise the minimum before its new replicas have caught up, which they normally do by themselves.
 	isReassigning := len(p.image.Topics[part.topic].Partitions[part.partition].Adding) > 0
 	if isReadable || isReassigning {
 		return
 	}
-	hidden.Get[inside.Cluster](&p.r.Broker.Config).Warn("unreadable records\x00"+part.topic,
+	hidden.Get[inside.Cluster](&p.r.Broker.Config).Warn(fmt.Sprintf("unreadable records\x00%x", part.id.Topic),
 		"a record is stored, but consumers cannot read it while its partition has fewer in-sync replicas than min.insync.replicas, "+
 			"as in Kafka since 3.7: bring the missing replicas back into the ISR; with acks=all, the send would get NOT_ENOUGH_REPLICAS",
 		"clientID", clientlog.Text(p.r.ClientID), "topic", part.topic, "partition", part.partition,

@@ -60,6 +60,11 @@ func TestEachTopicWithUnreadableRecordsGetsOneWarning(t *testing.T) {
 			_, _ = s.dial(fmt.Sprint("client-", i)).Request(produce(topic, 1, rawclient.NewBatch("a bill")))
 		}
 		s.want(unreadable, "clientID=client-0 topic=bills", "clientID=client-2 topic=refunds")
+
+		s.DeleteTopic("bills")
+		s.CreateTopic("bills", 1, minikafka.Replicas(0, 0, 1), minikafka.TopicConfig("min.insync.replicas", "2"))
+		s.ask(produce("bills", 1, rawclient.NewBatch("a bill")))
+		s.want(unreadable, "clientID=shop topic=bills")
 	}, minikafka.Brokers(2), onBrokers("bills", 2, 0, 1), onBrokers("refunds", 2, 0, 1))
 }
 
