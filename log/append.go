@@ -3,6 +3,7 @@ package log
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // Append stores entries at the end of the log, and returns when they are written, and
@@ -16,17 +17,15 @@ func (p *Partition) Append(entries []Entry, assign bool) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	r := &request{later: true, run: func(t *fileTx) error { return t.append(p, entries, assign) }}
+	size := 0
 	for i := range entries {
 		if err := checkFraming(&entries[i]); err != nil {
 			return p.wrap(err)
 		}
-		r.bytes += len(entries[i].Data)
-		if entries[i].Kind == KindBatch {
-			r.recordsFor = p
-		}
+		size += len(entries[i].Data)
 	}
-	return p.wrap(p.db.w.submit(r))
+	run := func(t *fileTx) error { return t.append(p, entries, assign) }
+	return p.wrap(p.db.w.submit(&request{bytes: size, later: true, run: run}))
 }
 
 // checkFraming checks that the data of an entry fits its kind.
@@ -99,10 +98,13 @@ func (t *fileTx) append(p *Partition, entries []Entry, assign bool) error {
 	return nil
 }
 
-// appended adds the stored entries to the state in memory. The caller holds mu.
+// appended adds the stored entries to the state in memory. The writer calls it, and holds mu.
 func (p *Partition) appended(entries []stored, batches []ProducerBatch, hw int64) {
 	p.cache.add(entries)
 	p.storedHW = hw
+	if slices.ContainsFunc(entries, func(s stored) bool { return s.kind == KindBatch }) {
+		p.db.newRecords[p] = p.db.newRecords[p] || p.wantsSync.Load()
+	}
 	for i := range batches {
 		p.addProducerBatch(&batches[i])
 	}

@@ -23,28 +23,16 @@ func (s syncPolicy) CheckpointAndSync() error {
 	return s.db.w.submit(&request{sync: true, byPolicy: true, run: s.db.checkpointAll})
 }
 
-// syncMeetsDisk reports whether a commit calls Options.BeforeSync. Kafka syncs no log for a high watermark or a deletion,
+// syncMeetsDisk reports whether the sync of a group calls Options.BeforeSync. Kafka syncs no log for a high watermark or a deletion,
 // so a sync of the policy does so only if it saves new records that have asked for a sync. Only the writer can tell,
-// because a sync saves the whole file, with the appends that have overtaken it or share its commit.
+// because a sync saves the whole file, with the appends that have overtaken it.
 func (d *DB) syncMeetsDisk(group []*request) bool {
-	if !slices.ContainsFunc(group, func(r *request) bool { return r.sync }) {
-		return false
-	}
 	for p, haveAsked := range d.newRecords {
 		if haveAsked || p.wantsSync.Load() {
 			return true
 		}
 	}
 	return slices.ContainsFunc(group, func(r *request) bool { return r.sync && !r.byPolicy })
-}
-
-// noteNewRecords notes the logs that get records in a commit.
-func (d *DB) noteNewRecords(group []*request) {
-	for _, r := range group {
-		if p := r.recordsFor; p != nil {
-			d.newRecords[p] = d.newRecords[p] || p.wantsSync.Load()
-		}
-	}
 }
 
 // hasUnsyncedEntries reports whether a crash has left entries in a loaded log that were appended after the last sync.

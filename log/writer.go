@@ -29,8 +29,6 @@ type request struct {
 	sync bool
 	// byPolicy is set if that sync comes from the [syncPolicy].
 	byPolicy bool
-	// recordsFor is the log to which it appends records, if any.
-	recordsFor *Partition
 	// low is set for background work, which runs behind appends.
 	low bool
 	// alone is set for a request that must not share its transaction.

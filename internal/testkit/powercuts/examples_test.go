@@ -52,12 +52,40 @@ func TestNewFlushMsMeetsTheDiskForEarlierRecords(t *testing.T) {
 	})
 }
 
-// The append shares its commit with the sync for a high watermark. That sync fails, and so must the record's own.
-func TestRecordWhoseSyncFailsIsNotAcknowledged(t *testing.T) {
+// The append waits for the disk together with the sync for the deletion, which must neither delay nor save it.
+func TestSendDoesNotWaitForTheSyncOfFlushMs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := minikafka.Start(t, minikafka.Brokers(1), minikafka.AcceptLoss(), minikafka.Topic("clicks", 1),
-			minikafka.Topic("orders", 1, minikafka.TopicConfig("flush.messages", "1"), minikafka.TopicConfig("flush.ms", "3")))
+			minikafka.Topic("orders", 1, minikafka.TopicConfig("flush.ms", "10")))
+		b := c.Broker(0)
+		b.Produce("orders", 0, minikafka.Values("deleted")...)
+		time.Sleep(time.Second)
+		c.EmptyTopic("orders")
+		b.Disk(minikafka.Disk{SlowWrites: 50 * ms, SlowSyncs: time.Minute})
+		var sending sync.WaitGroup
+		sending.Go(func() { b.Produce("clicks", 0, minikafka.Values("a click")...) }) // This keeps the disk busy.
+		time.Sleep(20 * ms)
+
+		began := time.Now()
+		b.Produce("orders", 0, minikafka.Values("a book")...)
+		if took := time.Since(began); took > 100*ms {
+			t.Errorf("the send has taken %v, want two writes at most", took)
+		}
+		sending.Wait()
+		b.PowerOff()
+		b.Restart()
+		mustHold(t, b)
+	})
+}
+
+// The append shares its commit with the sync for another topic. That sync fails, and so must the record's own.
+func TestRecordWhoseSyncFailsIsNotAcknowledged(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := minikafka.Start(t, minikafka.Brokers(1), minikafka.AcceptLoss(),
+			minikafka.Topic("clicks", 1, minikafka.TopicConfig("flush.ms", "3")),
+			minikafka.Topic("orders", 1, minikafka.TopicConfig("flush.messages", "1")))
 		click, order := connect(t, c, "clicks"), connect(t, c, "orders")
 		if err := errors.Join(click(), order()); err != nil {
 			t.Fatal(err)

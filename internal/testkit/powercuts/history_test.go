@@ -50,6 +50,8 @@ type history struct {
 	topics  []*topic
 	// hasHadFlushMs is set once any topic has had flush.ms.
 	hasHadFlushMs bool
+	// hasUnreadyBroker is set once a broker runs again after a crash, but its hung disk has kept it from joining the cluster.
+	hasUnreadyBroker bool
 }
 
 func newHistory(t *testing.T, brokers int, checked *sync.Map) *history {
@@ -115,9 +117,9 @@ func (h *history) call(isAwaited bool, f func()) {
 	}
 }
 
-// configure sets a config of a topic, and reports false if no broker is left to take it.
+// configure sets a config of a topic, and reports false if no broker can be relied on to take it.
 func (h *history) configure(topic *topic, name string, value int64) bool {
-	if !slices.ContainsFunc(h.brokers, (*broker).isRunning) {
+	if h.hasUnreadyBroker || !slices.ContainsFunc(h.brokers, (*broker).isRunning) {
 		return false
 	}
 	h.must(topicconfig.Set(h.t.Context(), h.cluster, topic.name, map[string]string{name: fmt.Sprint(value)}))

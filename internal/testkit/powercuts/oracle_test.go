@@ -130,7 +130,7 @@ func (h *history) isSyncedByFlushMs(b *broker, topic *topic, c *recordCopy) bool
 // isSyncedByFlushMessages follows flush.messages: "Records after which the file is synced; with 1 an append is acknowledged
 // after its sync". It is about the first of the records with which a log ends.
 func (h *history) isSyncedByFlushMessages(b *broker, topic *topic, tail []*record) bool {
-	// A broker counts from its start.
+	// A broker that has crashed may have forgotten its count.
 	counted := slices.DeleteFunc(slices.Clone(tail), func(r *record) bool { return r.sentAt <= b.startedAt })
 	if int64(len(counted)) < topic.flushMessages {
 		return false
@@ -143,11 +143,13 @@ func (h *history) isSyncedByFlushMessages(b *broker, topic *topic, tail []*recor
 	return isAcknowledged || h.hasSyncEnded(b, b.copyOf(last).changedAt)
 }
 
-// hasSyncEnded reports whether a sync that was due at some time has certainly ended. On a slow disk, it can first wait
-// for a commit in progress, a checkpoint and one more commit.
+// mostCommits is for how many commits a send or a sync can wait on a slow disk: one in progress, a checkpoint, one more, and
+// its own. The manual has no such bound, so the oracle assumes this one.
+const mostCommits = 4
+
+// hasSyncEnded reports whether a sync that was due at some time has certainly ended.
 func (h *history) hasSyncEnded(b *broker, dueAt time.Duration) bool {
-	const commits = 4
-	return h.now() > max(dueAt, b.diskSetAt)+commits*(b.disk.SlowWrites+b.disk.SlowSyncs)
+	return h.now() > max(dueAt, b.diskSetAt)+mostCommits*(b.disk.SlowWrites+b.disk.SlowSyncs)
 }
 
 // mostSyncsSince returns how many syncs can have met a broker's disk since some time. Kafka syncs only a log with new

@@ -63,11 +63,16 @@ func (h *history) checkHalt(b *broker) {
 }
 
 // checkTimeOfSend runs when a send has returned that has needed no other broker.
-func (h *history) checkTimeOfSend(r *record, leader *broker) {
+func (h *history) checkTimeOfSend(topic *topic, r *record, leader *broker) {
 	took := h.now() - r.sentAt
 	h.look()
-	if leader.disk.SlowSyncs > 0 && leader.disk.SlowWrites == 0 {
-		longest := time.Duration(h.mostSyncsSince(leader, r.sentAt))*leader.disk.SlowSyncs + ms
+	syncs := h.mostSyncsSince(leader, r.sentAt)
+	if topic.flushMessages == off && topic.flushMs != off {
+		syncs-- // The record's own sync comes after its acknowledgement.
+	}
+	if leader.disk.SlowSyncs > 0 {
+		eachSync := leader.disk.SlowSyncs + 2*leader.disk.SlowWrites // with the write of its record, and its own
+		longest := time.Duration(syncs)*eachSync + mostCommits*leader.disk.SlowWrites + ms
 		h.check(onlyRecordsDelay, took <= longest, leader, r.value)
 	}
 }

@@ -141,7 +141,7 @@ func (s send) play(h *history) {
 	})
 	waitsOnlyForLeader := !s.AcksAll || len(h.brokers) == 1
 	if s.IsAwaited && waitsOnlyForLeader {
-		h.checkTimeOfSend(r, leader)
+		h.checkTimeOfSend(topic, r, leader)
 	}
 }
 
@@ -190,8 +190,9 @@ func (s crashAndRestart) play(h *history) {
 	}
 	h.must(b.Crash())
 	b.crashes++
-	// A broker whose disk hangs runs again, but may not be ready for clients in time.
-	if err := b.Restart(); b.disk.SlowSyncs == 0 {
+	if err := b.Restart(); err != nil && b.disk.SlowSyncs > 0 {
+		h.hasUnreadyBroker = true
+	} else {
 		h.must(err)
 	}
 	b.startedAt = h.now()
