@@ -60,7 +60,7 @@ func TestSendDoesNotWaitForTheSyncOfFlushMs(t *testing.T) {
 			minikafka.Topic("orders", 1, minikafka.TopicConfig("flush.ms", "10")))
 		b := c.Broker(0)
 		b.Produce("orders", 0, minikafka.Values("deleted")...)
-		time.Sleep(time.Second)
+		time.Sleep(20 * ms) // The test ends before the first checkpoint, which would also wait for the disk.
 		c.EmptyTopic("orders")
 		b.Disk(minikafka.Disk{SlowWrites: 50 * ms, SlowSyncs: time.Minute})
 		var sending sync.WaitGroup
@@ -74,6 +74,7 @@ func TestSendDoesNotWaitForTheSyncOfFlushMs(t *testing.T) {
 		}
 		sending.Wait()
 		b.PowerOff()
+		b.Disk(minikafka.Disk{})
 		b.Restart()
 		mustHold(t, b)
 	})
