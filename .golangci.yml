@@ -74,7 +74,6 @@ linters:
           allow:
             - github.com/minikafka/minikafka/internal/storage/boltfile
             - github.com/minikafka/minikafka/internal/base/durations
-            - github.com/minikafka/minikafka/internal/base/hidden
           deny:
             - {pkg: github.com/minikafka/minikafka, desc: log imports nothing else of the project}
             - {pkg: github.com/hashicorp/raft, desc: log knows nothing of raft}

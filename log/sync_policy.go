@@ -6,21 +6,17 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// syncPolicy makes the syncs that flush.messages and flush.ms ask for. Package replication knows those configs, and
-// reaches this type through the hidden field of the DB.
-type syncPolicy struct{ db *DB }
-
 // WantSync says whether the new records of a log ask for a sync, including those that are about to be appended.
-func (syncPolicy) WantSync(p *Partition, wants bool) { p.wantsSync.Store(wants) }
+func (p *Partition) WantSync(wants bool) { p.wantsSync.Store(wants) }
 
-// Sync is [DB.Sync], except that [DB.syncMeetsDisk] may leave out the hook.
-func (s syncPolicy) Sync() error {
-	return s.db.w.submit(&request{sync: true, byPolicy: true, run: func(*fileTx) error { return nil }})
+// SyncWanted is [DB.Sync] for flush.messages and flush.ms, except that [DB.syncMeetsDisk] may leave out the hook.
+func (d *DB) SyncWanted() error {
+	return d.w.submit(&request{sync: true, byPolicy: true, run: func(*fileTx) error { return nil }})
 }
 
-// CheckpointAndSync is [DB.Checkpoint] and [syncPolicy.Sync] in one commit, so that a slow disk delays it only once.
-func (s syncPolicy) CheckpointAndSync() error {
-	return s.db.w.submit(&request{sync: true, byPolicy: true, run: s.db.checkpointAll})
+// CheckpointAndSyncWanted is [DB.Checkpoint] and [DB.SyncWanted] in one commit, so that a slow disk delays it only once.
+func (d *DB) CheckpointAndSyncWanted() error {
+	return d.w.submit(&request{sync: true, byPolicy: true, run: d.checkpointAll})
 }
 
 // syncMeetsDisk reports whether the sync of a group calls Options.BeforeSync. Kafka syncs no log for a high watermark or a deletion,

@@ -6,7 +6,7 @@ func TestWhichSyncsCallTheHook(t *testing.T) {
 	t.Parallel()
 	calls := 0
 	d := testDB(t, Options{BeforeSync: func() error { calls++; return nil }})
-	p, policy := testPartition(t, d, 0), syncPolicy{d}
+	p := testPartition(t, d, 0)
 	put := func() { keyed(t, p, BatchOptions{}, "k", "v") }
 	check := func(what string, sync func() error, want int) {
 		t.Helper()
@@ -17,20 +17,20 @@ func TestWhichSyncsCallTheHook(t *testing.T) {
 	}
 
 	check("Sync without records", d.Sync, 1)
-	policy.WantSync(p, true)
-	check("the policy's sync without records", policy.Sync, 0)
+	p.WantSync(true)
+	check("the policy's sync without records", d.SyncWanted, 0)
 	put()
-	check("the policy's sync of a record", policy.Sync, 1)
-	check("a second sync of that record", policy.CheckpointAndSync, 0)
+	check("the policy's sync of a record", d.SyncWanted, 1)
+	check("a second sync of that record", d.CheckpointAndSyncWanted, 0)
 
 	put()
-	policy.WantSync(p, false)
-	check("the sync of a record that has asked earlier", policy.CheckpointAndSync, 1)
+	p.WantSync(false)
+	check("the sync of a record that has asked earlier", d.CheckpointAndSyncWanted, 1)
 	put()
-	check("the sync of a record that asks for none", policy.CheckpointAndSync, 0)
+	check("the sync of a record that asks for none", d.CheckpointAndSyncWanted, 0)
 	put()
-	policy.WantSync(p, true)
-	check("the sync of a record that asks later", policy.CheckpointAndSync, 1)
+	p.WantSync(true)
+	check("the sync of a record that asks later", d.CheckpointAndSyncWanted, 1)
 
 	put()
 	check("Close", d.Close, 0)

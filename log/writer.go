@@ -27,7 +27,7 @@ type request struct {
 	later bool
 	// sync asks for a sync, which makes the commit a sync point.
 	sync bool
-	// byPolicy is set if that sync comes from the [syncPolicy].
+	// byPolicy is set if that sync comes from [DB.SyncWanted].
 	byPolicy bool
 	// low is set for background work, which runs behind appends.
 	low bool

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
-	"github.com/minikafka/minikafka/server/internal/inside"
 	"github.com/minikafka/minikafka/server/security"
 	"github.com/minikafka/minikafka/server/wire"
 )
@@ -37,7 +37,7 @@ func (c *conn) answerAndLog(frame []byte) error {
 	}
 	began := time.Now()
 	c.line = &requestLine{request: c.describeHeader(frame), began: began}
-	c.remindAfter(inside.Patience)
+	c.remindAfter(once.Patience)
 	err := c.answer(frame)
 	c.line.reminder.Stop()
 	fields := c.line.request
@@ -101,7 +101,7 @@ func (c *conn) noteRequest(q kmsg.Request) {
 	case *kmsg.ShareFetchRequest:
 		maxWaitMs = q.MaxWaitMillis
 	}
-	c.remindAfter(inside.Patience + min(durations.Millis(max(maxWaitMs, 0)), usualFetchWait))
+	c.remindAfter(once.Patience + min(durations.Millis(max(maxWaitMs, 0)), usualFetchWait))
 }
 
 // withSession returns a request with the topics that only its session names.

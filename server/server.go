@@ -4,7 +4,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/acls"
 	"github.com/minikafka/minikafka/server/broker"
@@ -34,7 +33,6 @@ type Server struct {
 
 	unknownTopics clientlog.UnknownTopics
 	errors        clientlog.Errors
-	insideField   //nolint:unused // Package hidden reaches it.
 }
 
 // defaultRequestMemory is the limit of Server.budget unless queued.max.request.bytes is set.
@@ -68,7 +66,6 @@ func newServer(c broker.Config) *Server {
 		c.Release, _ = release.Find(release.Latest)
 	}
 	s.Broker = broker.New(c)
-	hidden.Set(s, insideView{s})
 	s.sessions = recordapi.NewFetchSessions(int(s.Settings.MaxIncrementalFetchSessionCacheSlots))
 	s.acls, s.meters = acls.New(s.Settings), quotas.New(s.Settings)
 	s.APIs = apis(s.sessions)

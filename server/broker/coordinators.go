@@ -11,12 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/groups"
-	"github.com/minikafka/minikafka/server/internal/inside"
 	"github.com/minikafka/minikafka/server/sharecoordinator"
 	"github.com/minikafka/minikafka/server/transactions"
 )
@@ -26,8 +24,7 @@ import (
 // ends a transaction whose outcome is committed.
 func (b *Broker) NewCoordinators(finish func(ctx context.Context, b *Broker, partition int32, d transactions.Decision)) {
 	v := b.Static
-	ofGroups := groups.Config{Settings: b.Settings, Group: b.GroupValues}
-	hidden.Set(&ofGroups, hidden.Get[inside.Cluster](&b.Config))
+	ofGroups := groups.Config{Settings: b.Settings, Group: b.GroupValues, Advise: b.Config.Advise, Offsets: b.Config.Offsets}
 	b.Groups = coordinator.New(coordinator.Config[*groups.Shard]{
 		Topic: ConsumerOffsets, Logger: b.Logger, Pass: b.PassCoordinators, Lazy: true,
 		NewShard:     func(ctx coordinator.Context) *groups.Shard { return groups.New(ctx, ofGroups) },

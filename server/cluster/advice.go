@@ -9,7 +9,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/base/release"
-	"github.com/minikafka/minikafka/server/internal/inside"
 	"github.com/minikafka/minikafka/server/network"
 )
 
@@ -53,7 +52,7 @@ func (a *adviser) checkMinISR(r *release.Release, value string, replicas int) {
 }
 
 // adviseAs returns how a broker explains what holds up a client. An accident holds clients up on purpose, and ends by itself.
-func (c *Cluster) adviseAs(broker int32) inside.Advise {
+func (c *Cluster) adviseAs(broker int32) once.Advise {
 	return func(subject, message string, args ...any) {
 		inAccident := len(c.stage.Turn) > 0
 		client, about, _ := strings.Cut(fmt.Sprintf("%.500s", subject), "\x00")
@@ -63,7 +62,7 @@ func (c *Cluster) adviseAs(broker int32) inside.Advise {
 	}
 }
 
-// leaderOffsets is the Offsets of [inside.Cluster].
+// leaderOffsets is the Offsets of [broker.Config].
 func (c *Cluster) leaderOffsets(topic string, partition int32) (start, end int64) {
 	_, leader := c.nodes.leading(topic, partition)
 	if leader == nil {

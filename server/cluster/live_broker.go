@@ -7,12 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
 // liveBroker is what the cluster uses of a broker, from one start until the broker ends.
@@ -22,7 +20,6 @@ import (
 // package that can reach them. That would add seconds to each edit of a user's test.
 type liveBroker struct {
 	brokerServer
-	inside.Broker
 	DB         *log.DB
 	Replicas   *replication.Manager
 	Controller broker.Controller
@@ -42,6 +39,8 @@ type brokerServer interface {
 	CoordinatorsChanged() []<-chan struct{}
 	Producing(before time.Time) bool
 	Receiving() bool
+	Awaited(ctx context.Context, group string) map[string]time.Duration
+	FinishProducing()
 
 	// Requests that need no connection.
 	Answer(ctx context.Context, q kmsg.Request) (kmsg.Response, error)
@@ -70,7 +69,6 @@ func startLiveBroker(config broker.Config) (*liveBroker, error) {
 	}
 	return &liveBroker{
 		brokerServer:       s,
-		Broker:             hidden.Get[inside.Broker](s),
 		DB:                 s.DB,
 		Replicas:           s.Replicas,
 		Controller:         s.Controller,

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/security"
 )
@@ -100,12 +99,9 @@ type Options struct {
 	CheckInvariants bool
 	// Explore is for minikafka.Explore. This package ignores it.
 	Explore ExploreOptions
-
-	fittedField //nolint:unused // Package hidden reaches it.
+	// FitConfigs names static configs that sink to the number of brokers if there are fewer.
+	FitConfigs []string
 }
-
-// fittedField is a []string that names the static configs of [Options] that never exceed the number of brokers.
-type fittedField = hidden.Field //nolint:unused // Package hidden reaches it.
 
 // Listener is where clients connect to the brokers (Kafka's listeners).
 type Listener struct {

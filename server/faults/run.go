@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/minikafka/minikafka/internal/base/hidden"
 )
 
 // Request is one request of a client.
@@ -57,16 +55,13 @@ type Server struct {
 	Ended <-chan struct{}
 	// Finished is closed when the answer has been sent, or the request has ended without one.
 	Finished <-chan struct{}
-
-	holdField //nolint:unused // Package hidden reaches it.
+	// Holding is called before a delay, and before a user's function, which may take any time. It may be nil.
+	Holding func()
 }
 
-// holdField holds a func() that is called before a delay, and before a user's function, which may take any time.
-type holdField = hidden.Field //nolint:unused // Package hidden reaches it.
-
 func (s *Server) hold() {
-	if hold := hidden.Get[func()](s); hold != nil {
-		hold()
+	if s.Holding != nil {
+		s.Holding()
 	}
 }
 

@@ -4,18 +4,10 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/server/coordinator"
-	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
 // This file tells the user for whom a rebalance waits. It changes nothing in a group.
-
-// These hold the [inside.Cluster] of a [Config], and the [inside.Awaited] of a [Shard].
-type (
-	adviceField  = hidden.Field //nolint:unused // Package hidden reaches it.
-	awaitedField = hidden.Field //nolint:unused // Package hidden reaches it.
-)
 
 // awaitedMember is a member that holds up a rebalance.
 type awaitedMember struct {
@@ -26,8 +18,8 @@ type awaitedMember struct {
 	left time.Duration
 }
 
-// timeLeft is [inside.Awaited].
-func (s *Shard) timeLeft(group string) map[string]time.Duration {
+// Awaited returns the members for which a group waits, by their ids, with the time until it stops waiting for each.
+func (s *Shard) Awaited(group string) map[string]time.Duration {
 	left := map[string]time.Duration{}
 	for _, m := range s.awaited(group) {
 		left[m.id] = m.left
@@ -151,7 +143,7 @@ const (
 // are named after d, and the others takePartWithin later.
 func (s *Shard) explainLater(group string, d time.Duration) {
 	timers, hasTimers := s.ctx.(timingContext)
-	if !hasTimers || s.cluster().Advise == nil {
+	if !hasTimers || s.config.Advise == nil {
 		return
 	}
 	key := timerKey("awaited", group)
@@ -182,10 +174,8 @@ func (s *Shard) explain(group string, m awaitedMember) {
 			"unless it has been killed since, it may wait for a fetch, so shorten its fetch wait (MaxWait in kafka-go); " +
 			"or it is busy, so let it poll more often, and return sooner from its handlers and rebalance callbacks"
 	}
-	s.cluster().Warn(group+"\x00"+m.id, message, "group", group, "member", m.id, "clientID", m.clientID, "timeLeft", m.left.Round(time.Second))
+	s.config.Advise.Warn(group+"\x00"+m.id, message, "group", group, "member", m.id, "clientID", m.clientID, "timeLeft", m.left.Round(time.Second))
 }
-
-func (s *Shard) cluster() inside.Cluster { return hidden.Get[inside.Cluster](&s.config) }
 
 // newEpoch returns the record of a group's new epoch, with which a rebalance begins.
 func (s *Shard) newEpoch(g *modernGroup, epoch int32, m epochMetadata) coordinator.Record {

@@ -24,7 +24,7 @@ type unownedTopics map[string]time.Time
 // It notes the topics without an owner, and warns of deleted offsets.
 func (s *Shard) reviewAssignment(g *classicGroup) {
 	g.unowned = nil
-	if s.cluster().Advise == nil || len(g.topics) == 0 {
+	if s.config.Advise == nil || len(g.topics) == 0 {
 		return
 	}
 	unowned := unownedTopics{}
@@ -58,8 +58,8 @@ func (s *Shard) warnOfDeletedCommit(g *classicGroup, m *classicMember, p topicPa
 	if !isCommitted || c.offset < 0 {
 		return
 	}
-	if start, _ := s.cluster().Offsets(p.topic, p.partition); c.offset < start && !g.keepsPosition(m, p) {
-		s.cluster().WarnOfDeletedOffset(m.clientID, p.topic, p.partition, c.offset, start)
+	if start, _ := s.config.Offsets(p.topic, p.partition); c.offset < start && !g.keepsPosition(m, p) {
+		s.config.Advise.WarnOfDeletedOffset(m.clientID, p.topic, p.partition, c.offset, start)
 	}
 }
 
@@ -85,7 +85,7 @@ func (s *Shard) warnOfUnowned(g *classicGroup) {
 			g.unowned[topic] = now
 		case now.Sub(since) >= assignWithin:
 			g.unowned[topic] = now // An accident may hide this warning, so it is tried again.
-			s.cluster().Warn(g.groupID+"\x00"+topic, "a group subscribes to a topic with records, but no member has its partitions: "+
+			s.config.Advise.Warn(g.groupID+"\x00"+topic, "a group subscribes to a topic with records, but no member has its partitions: "+
 				"if the consumer has started before the topic existed, create the topic first, or restart the consumer; "+
 				"if the members subscribe to different topics, give each subscription its own group.id",
 				"group", g.groupID, "topic", topic)
@@ -99,7 +99,7 @@ func (s *Shard) hasRecords(topic string) bool {
 		return false
 	}
 	for partition := range int32(len(t.Partitions)) {
-		if start, end := s.cluster().Offsets(topic, partition); start < end {
+		if start, end := s.config.Offsets(topic, partition); start < end {
 			return true
 		}
 	}

@@ -8,12 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/base/hidden"
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/base/versioned"
 	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/coordinator"
 	"github.com/minikafka/minikafka/server/coordinator/timeline"
-	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
 // Config configures the shards of a broker.
@@ -21,8 +20,11 @@ type Config struct {
 	// Settings are the broker's configs.
 	Settings configs.BrokerSettings
 	// Group returns the configs of a group (resource type GROUP).
-	Group       func(id string) configs.GroupValues
-	adviceField //nolint:unused // Package hidden reaches it.
+	Group func(id string) configs.GroupValues
+	// Advise explains what holds a client up. It and Offsets are nil if the broker belongs to no cluster.
+	Advise once.Advise
+	// Offsets returns the log start and the high watermark of any partition. Both are 0 if it has no leader.
+	Offsets func(topic string, partition int32) (start, end int64)
 }
 
 // Client is the sender of a request.
@@ -52,19 +54,16 @@ type Shard struct {
 	topics   seenTopics
 	// asked is the time of the last request to the share coordinator to initialize
 	// partitions, by share group.
-	asked        map[string]time.Time
-	awaitedField //nolint:unused // Package hidden reaches it.
+	asked map[string]time.Time
 }
 
 // New returns a shard without groups.
 func New(ctx coordinator.Context, c Config) *Shard {
 	r := ctx.Timeline()
-	s := &Shard{
+	return &Shard{
 		ctx: ctx, config: c, groups: timeline.NewMap[string, group](r), offsets: newOffsetStore(r), asked: map[string]time.Time{},
 		deleting: map[[16]byte]bool{},
 	}
-	hidden.Set(s, inside.Awaited(s.timeLeft))
-	return s
 }
 
 // kind is a group's type (Group.GroupType).

@@ -4,11 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/minikafka/minikafka/internal/base/hidden"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
-	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
 // warnIfUnreadable explains a stored batch that stays above the high watermark, because too few replicas are in sync.
@@ -24,7 +22,7 @@ func (p *producing) warnIfUnreadable(part *producePart) {
 	if isReadable || isReassigning {
 		return
 	}
-	hidden.Get[inside.Cluster](&p.r.Broker.Config).Warn(fmt.Sprintf("unreadable records\x00%x", part.id.Topic),
+	p.r.Broker.Config.Advise.Warn(fmt.Sprintf("unreadable records\x00%x", part.id.Topic),
 		"a record is stored, but consumers cannot read it while its partition has fewer in-sync replicas than min.insync.replicas, "+
 			"as in Kafka since 3.7: bring the missing replicas back into the ISR; with acks=all, the send would get NOT_ENOUGH_REPLICAS",
 		"clientID", clientlog.Text(p.r.ClientID), "topic", part.topic, "partition", part.partition,

@@ -9,13 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/errorcode"
-	"github.com/minikafka/minikafka/internal/base/hidden"
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/internal/inside"
 )
 
 const (
-	// An error lasts if a client has got it leastRepeats times over [inside.Patience], without a success or a gap of longestGap.
+	// An error lasts if a client has got it leastRepeats times over [once.Patience], without a success or a gap of longestGap.
 	leastRepeats = 3
 	longestGap   = 15 * time.Second
 	// mostStreaks bounds the errors that a broker remembers.
@@ -68,7 +67,7 @@ func (e *Errors) Check(r *broker.Request, resp kmsg.Response) {
 		case !x.mayPass:
 			r.Warn(x.what+", so it is refused, as Kafka does: "+x.remedy, x.fields(r, f)...)
 		case e.hasLasted(r, x, f):
-			advise := hidden.Get[inside.Cluster](&r.Broker.Config)
+			advise := r.Broker.Config.Advise
 			about := []any{"clientID", Text(r.ClientID), "host", r.Host, "request", r.Key.Name()}
 			advise.Warn(Text(r.ClientID)+"\x00"+f.topic, x.what+": "+x.remedy, append(about, x.fields(r, f)...)...)
 		}
@@ -126,7 +125,7 @@ func (e *Errors) hasLasted(r *broker.Request, x *explanation, f failure) bool {
 	}
 	s.latest = now
 	s.repeats++
-	isDue := !s.explained && s.repeats >= leastRepeats && now.Sub(s.first) >= inside.Patience
+	isDue := !s.explained && s.repeats >= leastRepeats && now.Sub(s.first) >= once.Patience
 	s.explained = s.explained || isDue
 	e.streaks[key] = s
 	return isDue

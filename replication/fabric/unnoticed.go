@@ -1,8 +1,4 @@
-// Package unnoticed records the crashes that controllers must not notice yet.
-//
-// The fabric of a cluster keeps that record, as it keeps all faults of nodes. Its methods would be public and frozen,
-// so the fabric embeds a [Holder] instead, which only [Of] can open.
-package unnoticed
+package fabric
 
 import (
 	"sync"
@@ -47,11 +43,3 @@ func (c *Crashes) Has(broker int32) bool {
 
 // Removed returns a channel that is closed when the next broker is removed.
 func (c *Crashes) Removed() <-chan struct{} { return c.removed.Next() }
-
-// Holder gives [Crashes] to the struct that embeds it, and adds no exported name to that struct.
-type Holder struct{ crashes Crashes }
-
-func (h *Holder) held() *Crashes { return &h.crashes }
-
-// Of returns the crashes of a fabric.
-func Of(fabric interface{ held() *Crashes }) *Crashes { return fabric.held() }

@@ -1,10 +1,6 @@
-// Package inside has the types that the parts of a broker and its cluster share through hidden fields (see package hidden).
-package inside
+package once
 
-import (
-	"context"
-	"time"
-)
+import "time"
 
 // Patience is how long a client may be held up before the broker explains why. Elections are shorter.
 const Patience = 5 * time.Second
@@ -28,28 +24,4 @@ func (a Advise) WarnOfDeletedOffset(clientID, topic string, partition int32, off
 		"unless it has auto.offset.reset=earliest: let it read and commit all records before the topic is emptied or its retention ends; "+
 		"after a transaction, that commit is still before the transaction's marker, so also reset the stopped group to the end",
 		"clientID", clientID, "topic", topic, "partition", partition, "offset", offset, "logStart", logStart)
-}
-
-// Cluster is what a broker needs of its cluster. It is the zero value if the broker belongs to no cluster.
-type Cluster struct {
-	Advise
-	// Offsets returns the log start and the high watermark of any partition. Both are 0 if it has no leader.
-	Offsets func(topic string, partition int32) (start, end int64)
-	// Requested is called with the size of each request, and whether it is one of the first of its connection.
-	// It is nil outside a synctest bubble.
-	Requested func(bytes int, isOpening bool)
-	// Fitted names the static configs that sink to the number of brokers if there are fewer.
-	Fitted []string
-}
-
-// Awaited returns the members for which a group waits, by their ids, with the time until it stops waiting for each.
-type Awaited func(group string) map[string]time.Duration
-
-// Broker is what a cluster may ask of a running broker beyond its public methods.
-type Broker interface {
-	// Awaited is [Awaited] for the groups that the broker coordinates.
-	Awaited(ctx context.Context, group string) map[string]time.Duration
-	// FinishProducing waits until the broker has stored what clients have sent with acks=0. It does not wait
-	// for a connection that is held up, as by a fault or another request.
-	FinishProducing()
 }
