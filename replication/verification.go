@@ -133,16 +133,6 @@ func (r *Replica) Verified(producerID int64, v *log.Verification) error {
 	return nil
 }
 
-// Unverify invalidates a producer's verification, because a marker of that epoch is about
-// to end its transaction.
-//
-// Deprecated: Pass the queued marker to [Replica.CheckProducer].
-func (r *Replica) Unverify(producerID int64, markerEpoch int16) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.unverifyLocked(producerID, markerEpoch)
-}
-
 func (r *Replica) unverifyLocked(producerID int64, markerEpoch int16) {
 	if v := r.verifications[producerID]; v != nil && invalidates(markerEpoch, v) {
 		delete(r.verifications, producerID)

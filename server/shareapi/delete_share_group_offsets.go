@@ -110,12 +110,3 @@ func DeleteState(r *broker.Request, group string) error {
 	}
 	return cmp.Or(slices.Collect(maps.Values(deleteStates(r.Ctx, b, group, found)))...)
 }
-
-// DeleteStates is [DeleteState] for several groups, without the errors.
-//
-// Deprecated: Use [DeleteState].
-func DeleteStates(r *broker.Request, ids []string) {
-	for _, id := range ids {
-		_ = DeleteState(r, id)
-	}
-}
