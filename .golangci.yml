@@ -90,7 +90,7 @@ linters:
             - {pkg: github.com/minikafka/minikafka/server, desc: election is below the server}
             - {pkg: github.com/twmb/franz-go/pkg/kmsg, desc: election knows nothing of Kafka requests}
         coordinators:
-          files: ["**/server/coordinator/**", "**/server/groups/**", "**/server/transactions/**", "**/server/share/**", "**/server/sharecoordinator/**", "!$test"]
+          files: ["**/server/internal/coordinator/**", "**/server/internal/groups/**", "**/server/internal/transactions/**", "**/server/internal/share/**", "**/server/internal/sharecoordinator/**", "!$test"]
           deny:
             - {pkg: github.com/minikafka/minikafka/server$, desc: coordinators are below the server}
             - {pkg: github.com/minikafka/minikafka/server/broker, desc: coordinators are below the broker}

@@ -1,6 +1,6 @@
 package minikafka
 
-import "github.com/minikafka/minikafka/server/network"
+import "github.com/minikafka/minikafka/internal/protocol/network"
 
 // Broker is an earlier name of [Node].
 //

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/minikafka/minikafka/internal/audit/callsite"
-	"github.com/minikafka/minikafka/server/kafka"
+	"github.com/minikafka/minikafka/internal/engine/kafka"
 	"github.com/minikafka/minikafka/server/proxy"
 )
 

@@ -35,7 +35,7 @@ func (c *cluster) divergence(broker int32, offset int64, lastEpoch int32) any {
 	return *result.Diverging
 }
 
-// The tests of server/recordapi have the rules that a request to a healthy cluster shows.
+// The tests of server/internal/recordapi have the rules that a request to a healthy cluster shows.
 func TestReading(t *testing.T) {
 	latest := replication.OffsetRequest{Time: replication.TimeLatest}
 	rules(t, map[string]func(c *cluster){

@@ -7,12 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/server/adminapi"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/groupapi"
-	"github.com/minikafka/minikafka/server/recordapi"
-	"github.com/minikafka/minikafka/server/shareapi"
-	"github.com/minikafka/minikafka/server/txnapi"
+	"github.com/minikafka/minikafka/server/internal/adminapi"
+	"github.com/minikafka/minikafka/server/internal/groupapi"
+	"github.com/minikafka/minikafka/server/internal/recordapi"
+	"github.com/minikafka/minikafka/server/internal/shareapi"
+	"github.com/minikafka/minikafka/server/internal/txnapi"
 )
 
 // apis returns the API keys that brokers serve, sorted, with the versions that Apache Kafka

@@ -11,9 +11,9 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/configs"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // newSASL returns how clients of a listener authenticate.

@@ -16,15 +16,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
+	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/network"
 )
 
 // waitLimit is how long a test waits for anything.

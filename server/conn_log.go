@@ -13,9 +13,9 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/internal/base/once"
+	"github.com/minikafka/minikafka/internal/protocol/security"
+	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
-	"github.com/minikafka/minikafka/server/security"
-	"github.com/minikafka/minikafka/server/wire"
 )
 
 // requestLine is what the request log says about the request in progress (kafka.request.logger).

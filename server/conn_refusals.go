@@ -16,9 +16,9 @@ import (
 	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/protocol/security"
+	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/security"
-	"github.com/minikafka/minikafka/server/wire"
 )
 
 // unserved tells the user why a request ends its connection: the client only sees the end. The API

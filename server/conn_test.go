@@ -18,10 +18,10 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/network"
 )
 
 // connLimit is how long these tests wait for anything.

@@ -9,7 +9,7 @@ import (
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/quotas"
+	"github.com/minikafka/minikafka/server/internal/quotas"
 )
 
 // use counts what a request used against a quota of its client, and returns the pause that the

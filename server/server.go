@@ -5,13 +5,13 @@ import (
 	"sync/atomic"
 
 	"github.com/minikafka/minikafka/internal/base/release"
-	"github.com/minikafka/minikafka/server/acls"
+	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/internal/acls"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
-	"github.com/minikafka/minikafka/server/quotas"
-	"github.com/minikafka/minikafka/server/recordapi"
-	"github.com/minikafka/minikafka/server/txnapi"
-	"github.com/minikafka/minikafka/server/wire"
+	"github.com/minikafka/minikafka/server/internal/quotas"
+	"github.com/minikafka/minikafka/server/internal/recordapi"
+	"github.com/minikafka/minikafka/server/internal/txnapi"
 )
 
 // Server is one running broker, from [Start] to Crash, PowerOff, Halt or Shutdown: a

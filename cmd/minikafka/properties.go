@@ -8,7 +8,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/properties"
-	"github.com/minikafka/minikafka/server/security"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 )
 
 var (

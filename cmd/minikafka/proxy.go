@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/engine/kafka"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/configs"
-	"github.com/minikafka/minikafka/server/kafka"
 	"github.com/minikafka/minikafka/server/proxy"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // proxyFlags are the flags of proxy.

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/command/serverconfig"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // listenEnv is the variable with the default of serve's --listen. The image sets it.

@@ -12,7 +12,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/spelling"
 	"github.com/minikafka/minikafka/internal/command/control"
-	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 )
 
 // usualFlags are flags of Kafka's tools and of kcat, with what to do instead.

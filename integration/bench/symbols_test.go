@@ -63,7 +63,7 @@ func TestGenericTypesDoNotLeak(t *testing.T) {
 // packages would get a copy each, and the linker reads them all. The handlers of transactions stand for these packages.
 func TestHandlersRepeatNoLargeGenericTypes(t *testing.T) {
 	t.Parallel()
-	file, _ := goCommand{}.run(t, "list", "-export", "-f", "{{.Export}}", root+"/server/txnapi")
+	file, _ := goCommand{}.run(t, "list", "-export", "-f", "{{.Export}}", root+"/server/internal/txnapi")
 	names := functions(t, file)
 	if countContaining(names, "txnapi.EndTxn") == 0 {
 		t.Fatal("the handler of EndTxn is missing: these are the symbols of another package")

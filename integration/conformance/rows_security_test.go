@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/integration/conformance"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // The codes of authentication.

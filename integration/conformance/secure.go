@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/minikafka/minikafka/server/security"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 )
 
 // Users are the users of a cluster with Config.Secure, and their passwords.

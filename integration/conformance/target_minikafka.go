@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // What rows do while a broker is silent has to be over before it is fenced, or leaves an ISR, on a loaded machine too: these are

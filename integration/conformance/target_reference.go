@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/integration/reference"
-	"github.com/minikafka/minikafka/server/kafka/processes"
+	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 )
 
 // referenceTarget is a real Apache Kafka: a controller and three brokers, with Kafka's own timings but for

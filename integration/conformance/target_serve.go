@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/server/kafka/processes"
+	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 )
 
 // serveTarget is the minikafka command: a cluster in a process of its own, which is broken and mended through the command's

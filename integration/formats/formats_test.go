@@ -13,9 +13,9 @@ import (
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/command/properties"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/proxy"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 func TestPropertiesAsJavaReadsThem(t *testing.T) {

@@ -89,17 +89,17 @@ var bugs = []bug{
 		"	if q.Isolation == ReadCommitted && !BUG {\n		res.Aborted",
 	},
 	{
-		"miss the marker of one partition", "server/txnapi/markers.go",
+		"miss the marker of one partition", "server/internal/txnapi/markers.go",
 		"written[i] = finishPartition(",
 		"written[i] = BUG && i == 0 || finishPartition(",
 	},
 	{
-		"abort a transaction in one partition", "server/txnapi/markers.go",
+		"abort a transaction in one partition", "server/internal/txnapi/markers.go",
 		"Committed: d.Commit,",
 		"Committed: d.Commit && !(BUG && p.Partition == 0),",
 	},
 	{
-		"acknowledge an offset commit before replicating", "server/coordinator/writes.go",
+		"acknowledge an offset commit before replicating", "server/internal/coordinator/writes.go",
 		"(w.waiting[n].done || ",
 		"(BUG || w.waiting[n].done || ",
 	},

@@ -37,7 +37,7 @@ var formerBugs = []bug{
 		"if err == nil && c.last > 0 && !BUG {",
 	},
 	{
-		"count a queued marker as replicated", "server/txnapi/write_txn_markers.go",
+		"count a queued marker as replicated", "server/internal/txnapi/write_txn_markers.go",
 		"	return b.AppendMarker(",
 		`	if queued, _ := replica.MarkerWritten(m.ProducerID, m.ProducerEpoch); BUG && bumps(m) && queued {
 		for end := replica.Log().LogEndOffset(); ctx.Err() == nil; time.Sleep(time.Millisecond) {
@@ -49,37 +49,37 @@ var formerBugs = []bug{
 	return b.AppendMarker(`,
 	},
 	{
-		"accept offsets behind a queued marker", "server/coordinator/operations.go",
+		"accept offsets behind a queued marker", "server/internal/coordinator/operations.go",
 		"q.producer.ProducerID == b.ProducerID {",
 		"q.producer.ProducerID == b.ProducerID && !(BUG && q.producer.ProducerEpoch == b.ProducerEpoch) {",
 	},
 	{
-		"give a zombie's error to others", "server/coordinator/operations.go",
+		"give a zombie's error to others", "server/internal/coordinator/operations.go",
 		"			earlier = append(earlier, *q.producer)\n",
 		"			if !BUG || q.producer.ProducerEpoch == b.ProducerEpoch {\n				earlier = append(earlier, *q.producer)\n			}\n",
 	},
 	{
-		"give a zombie's error to others", "server/coordinator/append.go",
+		"give a zombie's error to others", "server/internal/coordinator/append.go",
 		"if errors.Is(own, kerr.NotCoordinator) {",
 		"if errors.Is(own, kerr.NotCoordinator) || BUG {",
 	},
 	{
-		"give up transactions in a new epoch of their coordinator", "server/coordinator/host.go",
+		"give up transactions in a new epoch of their coordinator", "server/internal/coordinator/host.go",
 		"rt.config.NewEpochShard == nil &&",
 		"(rt.config.NewEpochShard == nil || BUG) &&",
 	},
 	{
-		"give up transactions in a new epoch of their coordinator", "server/txnapi/markers.go",
+		"give up transactions in a new epoch of their coordinator", "server/internal/txnapi/markers.go",
 		"if err == nil || ctx.Err() != nil {",
 		"if err == nil || ctx.Err() != nil || BUG && errors.Is(err, kerr.NotCoordinator) {",
 	},
 	{
-		"let a producer's epoch overflow", "server/transactions/shard.go",
+		"let a producer's epoch overflow", "server/internal/transactions/shard.go",
 		"n.Epoch == fencingEpoch {",
 		"n.Epoch == fencingEpoch && !BUG {",
 	},
 	{
-		"let a producer's epoch overflow", "server/transactions/transaction.go",
+		"let a producer's epoch overflow", "server/internal/transactions/transaction.go",
 		"{ return min(t.Epoch, fencingEpoch-1) + 1 }",
 		"{\n	if BUG {\n		return t.Epoch + 1\n	}\n	return min(t.Epoch, fencingEpoch-1) + 1\n}",
 	},

@@ -11,7 +11,7 @@ import (
 	"runtime"
 	"strconv"
 
-	"github.com/minikafka/minikafka/server/kafka/processes"
+	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 )
 
 // Version is the release of Apache Kafka that is run.

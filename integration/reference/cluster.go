@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
-	"github.com/minikafka/minikafka/server/kafka/processes"
 )
 
 // Controller is the id of the only controller. The brokers are 1, 2 and 3, and broker N is in rack "rN".

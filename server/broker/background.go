@@ -6,9 +6,9 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/configs"
 )
 
 // startTasks starts what the broker does without being asked.

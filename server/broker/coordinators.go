@@ -13,10 +13,10 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/coordinator"
-	"github.com/minikafka/minikafka/server/groups"
-	"github.com/minikafka/minikafka/server/sharecoordinator"
-	"github.com/minikafka/minikafka/server/transactions"
+	"github.com/minikafka/minikafka/server/internal/coordinator"
+	"github.com/minikafka/minikafka/server/internal/groups"
+	"github.com/minikafka/minikafka/server/internal/sharecoordinator"
+	"github.com/minikafka/minikafka/server/internal/transactions"
 )
 
 // NewCoordinators makes the coordinators of groups, transactions and share groups. Each

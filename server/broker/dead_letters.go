@@ -15,7 +15,7 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/share"
+	"github.com/minikafka/minikafka/server/internal/share"
 )
 
 // queueAllowed is the config of topics that may be dead-letter queues.

@@ -10,7 +10,7 @@ import (
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/share"
+	"github.com/minikafka/minikafka/server/internal/share"
 )
 
 // Refuse returns an error with a message for the client.

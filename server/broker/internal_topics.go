@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 )
 
 // The internal topics.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 )
 
 // Loggers are the levels of a broker's loggers, which DescribeConfigs returns and

@@ -12,10 +12,10 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/once"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/groups"
-	"github.com/minikafka/minikafka/server/security"
+	"github.com/minikafka/minikafka/server/internal/groups"
 )
 
 // API is one API key that the broker serves.

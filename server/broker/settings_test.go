@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/configs"
 )
 
 func TestMaxCompactionLagEndsSegments(t *testing.T) {

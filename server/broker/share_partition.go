@@ -14,9 +14,9 @@ import (
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/coordinator"
-	"github.com/minikafka/minikafka/server/share"
-	"github.com/minikafka/minikafka/server/sharecoordinator"
+	"github.com/minikafka/minikafka/server/internal/coordinator"
+	"github.com/minikafka/minikafka/server/internal/share"
+	"github.com/minikafka/minikafka/server/internal/sharecoordinator"
 )
 
 // SharePartition is a share-partition of a partition that this broker leads

@@ -9,8 +9,8 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/share"
-	"github.com/minikafka/minikafka/server/sharecoordinator"
+	"github.com/minikafka/minikafka/server/internal/share"
+	"github.com/minikafka/minikafka/server/internal/sharecoordinator"
 )
 
 // SharePartitions are the share-partitions and share sessions of a broker

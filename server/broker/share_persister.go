@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/minikafka/minikafka/server/coordinator"
-	"github.com/minikafka/minikafka/server/sharecoordinator"
+	"github.com/minikafka/minikafka/server/internal/coordinator"
+	"github.com/minikafka/minikafka/server/internal/sharecoordinator"
 )
 
 // persistWithin bounds how long the share coordinator is looked for (PersisterStateManager).

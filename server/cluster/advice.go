@@ -9,7 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/base/release"
-	"github.com/minikafka/minikafka/server/network"
+	"github.com/minikafka/minikafka/internal/protocol/network"
 )
 
 // adviser logs what users should know; see Options.Advice.

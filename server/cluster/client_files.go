@@ -11,8 +11,8 @@ import (
 	"text/template"
 
 	"github.com/minikafka/minikafka/internal/base/escape"
-	"github.com/minikafka/minikafka/server/configs"
-	"github.com/minikafka/minikafka/server/security"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 )
 
 // clientFiles has a template for each file that [Cluster.ClientFiles] writes. It is parsed on use, so

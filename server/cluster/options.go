@@ -5,8 +5,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // Options configure the cluster that [New] starts. [NewOptions] returns the defaults.

@@ -9,10 +9,9 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/backstage/typo"
 	"github.com/minikafka/minikafka/internal/base/release"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/configs"
 )
 
 // This file compares the options with a stored cluster. Each option takes effect, or a warning says that it does not.
@@ -205,7 +204,7 @@ func (l *layout) keptTopic(t Topic, stored *election.Topic, actual map[string]st
 	for name, value := range t.Configs {
 		switch config := rules.Lookup(configs.Topic, name); {
 		case config == nil:
-			warnings = append(warnings, fmt.Sprintf("topic %s: the unknown config %s has no effect%s", t.Name, name, typo.Hint(configs.Topic, name)))
+			warnings = append(warnings, fmt.Sprintf("topic %s: the unknown config %s has no effect%s", t.Name, name, configs.Hint(configs.Topic, name)))
 		case !isValid(config, value) || asked.Value(name) != actual[name]:
 			warnings = append(warnings, fmt.Sprintf("topic %s keeps the %s=%s that it has in the data directory, not %s: "+
 				"change it with kafka-configs.sh or an admin client, or delete the topic", t.Name, name, actual[name], value))

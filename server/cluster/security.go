@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/server/security"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 )
 
 // planSecurity returns the configs that follow from the listeners and users.

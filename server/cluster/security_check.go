@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/configs"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/minikafka/minikafka/internal/base/notify"
-	"github.com/minikafka/minikafka/server/network"
+	"github.com/minikafka/minikafka/internal/protocol/network"
 )
 
 // shutDown ends a broker cleanly. The broker gives up its leaderships, and refuses requests for them until its next

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
-	"github.com/minikafka/minikafka/server/network"
 )
 
 // earlyClients is a network in which a client sends a request to each broker as soon as that listens.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/server/broker"
-	"github.com/minikafka/minikafka/server/configs"
 )
 
 // Timings are the timers of a cluster: [FastTimings], [KafkaTimings], or one of them

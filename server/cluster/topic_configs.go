@@ -1,6 +1,6 @@
 package cluster
 
-import "github.com/minikafka/minikafka/server/configs"
+import "github.com/minikafka/minikafka/internal/protocol/configs"
 
 // TopicConfigs returns all configs of a topic. Defaults are those of the broker with its first replica.
 func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/configs"
 )
 
 // configCase says what the values of a topic config do. The value "default" leaves the config out. An empty value, 0 and -1

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/backstage/typo"
 	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -173,7 +173,7 @@ func (c *Cluster) createTopics(ctx context.Context, topics []Topic, keep bool) e
 		case errors.Is(r.Err, election.ErrPolicyViolation): // Kafka's message lacks the number.
 			return fmt.Errorf("minikafka: create topic %s: %w Create at most %d partitions at a time", r.Name, r.Err, limits.NewPartitions)
 		case r.Err != nil:
-			return fmt.Errorf("minikafka: create topic %s: %w%s", r.Name, r.Err, typo.OfTopic(topics[i].Configs))
+			return fmt.Errorf("minikafka: create topic %s: %w%s", r.Name, r.Err, configs.HintForTopic(topics[i].Configs))
 		}
 		index = max(index, r.Index)
 	}

@@ -1,6 +1,6 @@
 // Package engine is the part of minikafka's implementation that defines what all clusters have in common: those
 // of this process ([github.com/minikafka/minikafka/server/cluster]), and those of Apache Kafka
-// ([github.com/minikafka/minikafka/server/kafka]).
+// ([github.com/minikafka/minikafka/internal/engine/kafka]).
 package engine
 
 import (

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/minikafka/minikafka/internal/base/socket"
-	"github.com/minikafka/minikafka/server/network"
+	"github.com/minikafka/minikafka/internal/protocol/network"
 )
 
 // VirtualNetwork connects clients and brokers in memory, as testing/synctest needs it. The

@@ -20,10 +20,10 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/protocol/security"
+	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/security"
-	"github.com/minikafka/minikafka/server/wire"
 )
 
 // conn is a client's connection, and its own one to the broker. One goroutine reads requests and passes them to the

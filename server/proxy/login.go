@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/server/security"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 )
 
 // ErrRefused is the error if the cluster does not accept the proxy, or the proxy not the cluster's certificate.

@@ -27,9 +27,9 @@ import (
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // ErrUnreachable is the error if no broker of the cluster answers.

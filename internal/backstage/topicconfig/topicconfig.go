@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/internal/backstage/typo"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
 
 // Set changes some configs of a topic, and keeps the others. The topic need not have a leader.
-func Set(ctx context.Context, c engine.Cluster, topic string, configs map[string]string) error {
+func Set(ctx context.Context, c engine.Cluster, topic string, values map[string]string) error {
 	state, err := c.Partition(topic, 0)
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func Set(ctx context.Context, c engine.Cluster, topic string, configs map[string
 	via := running[max(leader, 0)]
 
 	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic}
-	for name, value := range configs {
+	for name, value := range values {
 		resource.Configs = append(resource.Configs,
 			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value})
 	}
@@ -43,7 +43,7 @@ func Set(ctx context.Context, c engine.Cluster, topic string, configs map[string
 		result := response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
 		err = kerr.ErrorForCode(result.ErrorCode)
 		if err != nil && result.ErrorMessage != nil {
-			err = fmt.Errorf("%w %s%s", err, *result.ErrorMessage, typo.OfTopic(configs))
+			err = fmt.Errorf("%w %s%s", err, *result.ErrorMessage, configs.HintForTopic(values))
 		}
 	}
 	if err != nil {

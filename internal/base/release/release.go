@@ -1,6 +1,6 @@
 // Package release knows which requests and features each release of Apache Kafka has. A broker
 // speaks as an older release by offering less. Its handlers are the same for all releases. The configs
-// that differ are in server/configs/older.tsv.
+// that differ are in internal/protocol/configs/older.tsv.
 package release
 
 import (

@@ -6,7 +6,7 @@
 // state. An interface has no method bodies to instantiate, which makes builds and links faster. These
 // are aliases, because a defined generic interface would still get a wrapper for each method.
 //
-// [timeline]: https://pkg.go.dev/github.com/minikafka/minikafka/server/coordinator/timeline
+// [timeline]: https://pkg.go.dev/github.com/minikafka/minikafka/server/internal/coordinator/timeline
 package versioned
 
 import "iter"

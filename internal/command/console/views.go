@@ -11,9 +11,9 @@ import (
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/configs"
 	"github.com/minikafka/minikafka/server/engine"
 )
 

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // ProtocolMap is the config with the protocols of listeners.

@@ -10,14 +10,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/backstage/typo"
 	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/configs"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 var (
@@ -54,7 +53,7 @@ func (s Settings) Apply(o *cluster.Options, mostReplicas int) (notes []string, e
 			continue
 		}
 		if !s.matters(name, o) {
-			unused = append(unused, printable(name, s[name])+escape.Name(typo.Hint(configs.Broker, name)))
+			unused = append(unused, printable(name, s[name])+escape.Name(configs.Hint(configs.Broker, name)))
 			continue
 		}
 		if n, _ := strconv.Atoi(s[name]); n > mostReplicas && countsReplicas.MatchString(name) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/command/properties"
-	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 )
 
 // Source says where the settings are.

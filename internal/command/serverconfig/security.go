@@ -12,9 +12,9 @@ import (
 	"github.com/minikafka/minikafka/internal/base/jaas"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/properties"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
+	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/configs"
-	"github.com/minikafka/minikafka/server/security"
 )
 
 // loginConfig is the property of Java that names a JAAS file.

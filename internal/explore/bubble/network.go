@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/minikafka/minikafka/server/network"
+	"github.com/minikafka/minikafka/internal/protocol/network"
 )
 
 // The first port of each bubble is one of these.

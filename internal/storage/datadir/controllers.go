@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/configs"
 )
 
 // This file checks the controllers' files. Several controllers replace each other's files. The only

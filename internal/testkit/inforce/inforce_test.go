@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 )
 
 // A probe observes one config on broker 0, which leads the topic.

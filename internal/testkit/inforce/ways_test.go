@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/configs"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 )
 
 // A way starts a cell's cluster, and sets the probe's value or takes it back.

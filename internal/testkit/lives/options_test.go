@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"testing/synctest"
 
+	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/network"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/network"
 )
 
 // A feature is a kind of client, config or fault that a seed turns on or off.

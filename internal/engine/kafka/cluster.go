@@ -1,0 +1,172 @@
+// Package kafka is the part of minikafka's implementation that lets tests run on Apache Kafka: on a cluster that
+// runs elsewhere, with [Connect], or on processes of an unpacked release, with [Start]. Clients connect through
+// a proxy, which causes faults of requests, and audits them.
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
+	"github.com/minikafka/minikafka/internal/protocol/security"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/faults"
+	"github.com/minikafka/minikafka/server/proxy"
+)
+
+// Cluster is an [engine.Cluster] of Apache Kafka.
+type Cluster struct {
+	*proxy.Proxy
+	config Config
+	dir    string
+	// processes is nil if the nodes run elsewhere, and controllers are the ids of its controllers.
+	processes   *processes.Cluster
+	controllers []int32
+	// removeDir is set if dir is removed with the cluster.
+	removeDir func() error
+	// fencesLate is set if the processes run with Kafka's own timings.
+	fencesLate bool
+
+	linking sync.Mutex // held while a link is changed
+	mu      sync.Mutex // guards the following
+	nodes   map[name]*Node
+	holds   map[*hold]struct{}
+
+	closing sync.Once
+	closed  chan struct{}
+	audited *audit.Report // the last one; read after closed
+	err     error         // of Close; read after closed
+}
+
+// Config configures a [Cluster] behind a proxy.
+type Config struct {
+	proxy.Config
+	// Authority has issued the certificates of ClientTLS; nil means they come from elsewhere.
+	Authority *security.Authority
+	// Wait is how long methods wait for the cluster; zero means [proxy.Patience].
+	Wait time.Duration
+}
+
+// Connect connects to a cluster that runs elsewhere.
+func Connect(config Config) (*Cluster, error) {
+	p, err := proxy.Start(config.Config)
+	if err != nil {
+		return nil, err
+	}
+	c := newCluster(config)
+	c.use(p)
+	return c, nil
+}
+
+func newCluster(config Config) *Cluster {
+	config.Wait = cmp.Or(config.Wait, proxy.Patience)
+	return &Cluster{config: config, nodes: map[name]*Node{}, holds: map[*hold]struct{}{}, closed: make(chan struct{})}
+}
+
+// unsupported is the error of what cannot be done, and why.
+func unsupported(why string) error { return fmt.Errorf("%w: %s", engine.ErrUnsupported, why) }
+
+var errElsewhere = unsupported("its nodes run elsewhere")
+
+// deadline is how long a method may wait.
+func (c *Cluster) deadline() (context.Context, context.CancelFunc) { return c.Backstage().Deadline() }
+
+// waitMs is the same time for the timeouts in requests.
+func (c *Cluster) waitMs() int32 { return durations.Millis32(c.config.Wait) }
+
+// ID implements [engine.Cluster]. It is empty if no broker answers.
+func (c *Cluster) ID() string {
+	ctx, cancel := c.deadline()
+	defer cancel()
+	m, err := c.Metadata(ctx)
+	if err != nil || m.ClusterID == nil {
+		return ""
+	}
+	return *m.ClusterID
+}
+
+// DataDir implements [engine.Cluster].
+func (c *Cluster) DataDir() string { return c.dir }
+
+// DialContext implements [engine.Cluster].
+func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
+	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
+}
+
+// Close implements [engine.Cluster]. It ends the nodes unless they run elsewhere.
+func (c *Cluster) Close() error {
+	c.closing.Do(func() {
+		if c.Proxy != nil { // nil if the start has failed
+			c.Backstage().Close()
+			c.audited = c.audit()
+			defer c.Proxy.Close()
+		}
+		if c.processes != nil {
+			c.err = c.processes.Close()
+		}
+		if c.removeDir != nil {
+			c.err = errors.Join(c.err, c.removeDir())
+		}
+		close(c.closed)
+	})
+	return c.err
+}
+
+// Audit implements [engine.Cluster].
+func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
+
+// AuditExpecting implements [engine.Expecter].
+func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
+	c.Backstage().NoteAudit()
+	return c.Backstage().Owner().Report(expected...)
+}
+
+func (c *Cluster) audit(expected ...audit.Expectation) *audit.Report {
+	ctx, cancel := c.deadline()
+	defer cancel()
+	return c.Proxy.AuditExpecting(ctx, expected...)
+}
+
+// Fault implements [engine.Cluster].
+func (c *Cluster) Fault(all ...faults.Fault) (engine.FaultHandle, error) {
+	h, err := c.Backstage().AddFault(all...)
+	if err != nil {
+		return nil, err
+	}
+	return c.faultHandle(h), nil
+}
+
+// Faults implements [engine.Cluster].
+func (c *Cluster) Faults() []engine.FaultHandle {
+	return lists.Map(c.Backstage().Faults.Handles(), c.faultHandle)
+}
+
+// WaitRequest implements [engine.Cluster].
+func (c *Cluster) WaitRequest(which faults.Fault) error { return c.Backstage().WaitRequest(which) }
+
+// faultHandle implements [engine.FaultHandle].
+type faultHandle struct {
+	*faults.Handle
+	stage *backstage.Stage
+}
+
+func (c *Cluster) faultHandle(h *faults.Handle) engine.FaultHandle {
+	return faultHandle{h, c.Backstage()}
+}
+
+func (h faultHandle) Wait(n int) error { return h.stage.WaitHits(h.Handle, n) }
+
+// Chaos implements [engine.Cluster].
+func (c *Cluster) Chaos(uint64, cluster.ChaosOptions) (*cluster.ChaosRun, error) {
+	return nil, unsupported("only minikafka's own brokers have chaos")
+}
