@@ -3,7 +3,6 @@ package minikafka
 import (
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/batches"
-	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
@@ -122,8 +121,8 @@ type UncheckedCluster = engine.Cluster
 // ProxyConfig says how [ConnectWith] reaches a cluster. Its field To has the bootstrap servers. See [proxy.Config].
 type ProxyConfig = proxy.Config
 
-// ClientNetwork connects clients to brokers, for the option [Network]. See [broker.Network].
-type ClientNetwork = broker.Network
+// ClientNetwork connects clients to brokers, for the option [Network]. See [cluster.Network].
+type ClientNetwork = cluster.Network
 
 // Options are all settings of a cluster. Each [Option] changes some of them. These fields are set by the function
 // of the same name: [AcceptLoss], [Advertise], [BrokerIDs], [Brokers], [Controllers], [DataDir], [KafkaVersion], [Listen],

@@ -29,10 +29,10 @@ func TestClientFilesHaveCertificatesForEachListener(t *testing.T) {
 		minikafka.Config("listener.name.inline.ssl.keystore.key", inline.Key),
 		func(o *cluster.Options) {
 			o.Listeners = []cluster.Listener{
-				{Name: "INNER", Protocol: security.Plaintext},
-				{Name: "OUTER", Protocol: security.SSL},
-				{Name: "FILE", Protocol: security.SSL},
-				{Name: "INLINE", Protocol: security.SSL},
+				{Name: "INNER", Protocol: cluster.Plaintext},
+				{Name: "OUTER", Protocol: cluster.SSL},
+				{Name: "FILE", Protocol: cluster.SSL},
+				{Name: "INLINE", Protocol: cluster.SSL},
 			}
 		})
 	dir := t.TempDir()

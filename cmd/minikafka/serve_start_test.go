@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -59,7 +60,7 @@ func TestAStartReportsItsSteps(t *testing.T) {
 	o.DataDir = t.TempDir()
 	o.Advice = slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	for range 2 {
-		c, err := cluster.New(o)
+		c, err := mini.New(o)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/command/serverconfig"
-	"github.com/minikafka/minikafka/internal/protocol/security"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -112,7 +112,7 @@ func allowsStored(nodeID, last, members []int32) bool {
 
 // canStart reports whether options are valid, and have the brokers of a directory's last start or all of its members.
 func canStart(o cluster.Options, last, members []int32) bool {
-	brokers, _, err := cluster.Properties(o)
+	brokers, _, err := mini.Properties(o)
 	asked := slices.Sorted(maps.Keys(brokers))
 	isLeftOut := func(id int32) bool { return !slices.Contains(asked, id) }
 	isAsLastTime := slices.Equal(asked, slices.Sorted(slices.Values(last)))
@@ -120,10 +120,10 @@ func canStart(o cluster.Options, last, members []int32) bool {
 }
 
 // checkSchemes refuses addresses that ask for another protocol than clients will get.
-func checkSchemes(protocol security.Protocol, addresses ...string) error {
+func checkSchemes(protocol cluster.Protocol, addresses ...string) error {
 	for _, address := range addresses {
 		scheme, _, _ := strings.Cut(strings.ToUpper(strings.TrimSpace(address)), "://")
-		if asked := security.Protocol(scheme); asked.Known() && asked != protocol {
+		if asked := cluster.Protocol(scheme); asked.Known() && asked != protocol {
 			return fmt.Errorf("%q, but the protocol is %s: --tls adds SSL, and --user adds SASL", address, protocol)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 )
@@ -65,9 +64,9 @@ func startMinikafka(_ context.Context, cfg Config) (Cluster, error) {
 	}
 	if cfg.Secure {
 		opts = append(opts, func(o *cluster.Options) {
-			o.Users, o.Listeners = Users(), []cluster.Listener{{Name: "PLAINTEXT", Protocol: security.Plaintext}}
+			o.Users, o.Listeners = Users(), []cluster.Listener{{Name: "PLAINTEXT", Protocol: cluster.Plaintext}}
 			for name, protocol := range Listeners() {
-				o.Listeners = append(o.Listeners, cluster.Listener{Name: name, Protocol: security.Protocol(protocol)})
+				o.Listeners = append(o.Listeners, cluster.Listener{Name: name, Protocol: cluster.Protocol(protocol)})
 			}
 		})
 	}

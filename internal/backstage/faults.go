@@ -3,13 +3,14 @@ package backstage
 import (
 	"fmt"
 
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // AddFault checks the faults of a user, and lets them apply to requests from now on.
 func (s *Stage) AddFault(all ...faults.Fault) (*faults.Handle, error) {
 	if s.HasEnded() {
-		return nil, ErrClosed
+		return nil, cluster.ErrClosed
 	}
 	for _, f := range all {
 		for _, id := range f.Brokers {
@@ -20,7 +21,7 @@ func (s *Stage) AddFault(all ...faults.Fault) (*faults.Handle, error) {
 	}
 	h, err := s.Faults.Add(all...)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrArgument, err)
+		return nil, fmt.Errorf("%w: %w", cluster.ErrArgument, err)
 	}
 	s.Owner().watch(h, all)
 	return h, nil

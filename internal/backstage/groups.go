@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/lag"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // timeToDescribeGroups is how long a failed test waits for coordinators and leaders.
@@ -71,7 +72,7 @@ func (s *Stage) UnknownTopics(ctx context.Context) []lag.UnknownTopic {
 	_, unknown := s.Ledger.Groups()
 	return slices.DeleteFunc(unknown, func(t lag.UnknownTopic) bool {
 		_, err := s.LeaderLog(ctx, t.Name, 0)
-		return !errors.Is(err, ErrUnknownTopic)
+		return !errors.Is(err, cluster.ErrUnknownTopic)
 	})
 }
 
@@ -106,7 +107,7 @@ func (s *Stage) withLogs(ctx context.Context, partitions []lag.Partition) (exist
 		if err == nil {
 			p.Log = &lag.Log{Start: l.Start, LastStable: l.LastStable, HighWatermark: l.HighWatermark, End: l.End}
 		}
-		if !errors.Is(err, ErrUnknownTopic) {
+		if !errors.Is(err, cluster.ErrUnknownTopic) {
 			existing = append(existing, p)
 		}
 	}

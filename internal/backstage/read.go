@@ -8,6 +8,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // Reading has the fields of cluster.Reading, which describes them. The engines convert one to the other.
@@ -25,7 +26,7 @@ type LeaderLog struct {
 	// Behind is set while a new leader's high watermark may be lower than that of the old leader.
 	Behind bool
 	// Batches calls fn for the batches that overlap a range of offsets. With committed, it leaves out those of
-	// aborted transactions. After [ErrNoLeader], the reading looks for the leader again.
+	// aborted transactions. After [cluster.ErrNoLeader], the reading looks for the leader again.
 	Batches func(ctx context.Context, from, to int64, committed bool, fn func(*log.Batch) error) error
 }
 
@@ -61,7 +62,7 @@ func (s *Stage) Read(reading *Reading) (Page, error) {
 			return Page{}, s.WithState(err)
 		}
 		page, err := r.read(unread)
-		if errors.Is(err, ErrNoLeader) {
+		if errors.Is(err, cluster.ErrNoLeader) {
 			continue
 		}
 		if err != nil || len(page.Records) > 0 {
@@ -125,7 +126,7 @@ func (r reader) awaitKnown(ctx context.Context, what string, check func() error)
 	var err error
 	unfinished := r.stage.watch(ctx, what, r.stage.unlessOutside(byPolling), func() error {
 		err = check()
-		if errors.Is(err, ErrUnknownTopic) {
+		if errors.Is(err, cluster.ErrUnknownTopic) {
 			return nil
 		}
 		return err
@@ -199,7 +200,7 @@ func (r reader) readable(ctx context.Context, partition int32) (LeaderLog, error
 // were none until ctx ended.
 func (r reader) awaitUnread(ctx context.Context) (*unread, error) {
 	partitions, err := r.awaitPartitions(ctx)
-	if errors.Is(err, ErrTimeout) {
+	if errors.Is(err, cluster.ErrTimeout) {
 		return nil, nil
 	}
 	if err != nil {
@@ -214,7 +215,7 @@ func (r reader) awaitUnread(ctx context.Context) (*unread, error) {
 		most, err = r.mostUnread(ctx, partitions)
 		return most != nil || err != nil
 	}))
-	if errors.Is(unfinished, ErrClosed) {
+	if errors.Is(unfinished, cluster.ErrClosed) {
 		return nil, unfinished
 	}
 	return most, err
@@ -226,7 +227,7 @@ func (r reader) mostUnread(ctx context.Context, partitions []int32) (*unread, er
 	var largestLag int64
 	for _, p := range partitions {
 		leader, err := r.stage.LeaderLog(ctx, r.Topic, p)
-		if errors.Is(err, ErrUnknownTopic) {
+		if errors.Is(err, cluster.ErrUnknownTopic) {
 			return nil, err
 		}
 		if err != nil {

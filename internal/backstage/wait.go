@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // In this file, the parameter what completes the sentence "timed out waiting for".
@@ -70,12 +71,12 @@ func (s *Stage) AskUntil(ctx context.Context, what string, ask func() error) err
 	return s.watch(ctx, what, byRequests, ask)
 }
 
-// unfinished returns the error of a wait that has ended without success: [ErrClosed] if the cluster
-// is closed, and otherwise [ErrTimeout]. The reason may be nil.
+// unfinished returns the error of a wait that has ended without success: [cluster.ErrClosed] if the cluster
+// is closed, and otherwise [cluster.ErrTimeout]. The reason may be nil.
 func (s *Stage) unfinished(what string, reason error) error {
-	err := fmt.Errorf("%w for %s", ErrTimeout, what)
+	err := fmt.Errorf("%w for %s", cluster.ErrTimeout, what)
 	if notify.Closed(s.ended) {
-		err = fmt.Errorf("%w: waiting for %s", ErrClosed, what)
+		err = fmt.Errorf("%w: waiting for %s", cluster.ErrClosed, what)
 	}
 	if reason == nil || errors.Is(reason, errNotYet) {
 		return err
@@ -98,7 +99,7 @@ const leastToDescribe = 200 * time.Millisecond
 // out the state can take requests, so this is a step of its own for errors that reach the user. A paused
 // broker never responds, so the requests may prolong the wait only by a tenth.
 func (s *Stage) WithState(err error) error {
-	if s.Engine == nil || !errors.Is(err, ErrTimeout) {
+	if s.Engine == nil || !errors.Is(err, cluster.ErrTimeout) {
 		return err
 	}
 	wait, _ := errors.AsType[waitError](err)

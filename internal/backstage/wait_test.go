@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // A check that sends requests is repeated at its own pace, and never after the deadline.
@@ -31,7 +33,7 @@ func TestAskUntil(t *testing.T) {
 		if len(asked) != 3 || asked[2] != 2*requestPause {
 			t.Errorf("asked at %v, want three times with pauses of %v", asked, requestPause)
 		}
-		if !errors.Is(err, ErrTimeout) || !errors.Is(err, refused) || errors.Is(err, context.DeadlineExceeded) {
+		if !errors.Is(err, cluster.ErrTimeout) || !errors.Is(err, refused) || errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want a timeout with the last error before the deadline", err)
 		}
 	})
@@ -60,7 +62,7 @@ func TestPausedBrokerHardlyProlongsAWait(t *testing.T) {
 			defer cancel()
 			begin := time.Now()
 			err := s.WithState(s.AskUntil(ctx, Healthy, func() error { return errNotYet }))
-			if took := time.Since(begin); took != want || !errors.Is(err, ErrTimeout) {
+			if took := time.Since(begin); took != want || !errors.Is(err, cluster.ErrTimeout) {
 				t.Errorf("a wait of %v ended after %v with %v, want a timeout after %v", limit, took, err, want)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
@@ -49,7 +50,7 @@ func (r *usedRun) observe(t *testing.T, declared bool) {
 	if declared {
 		o.Topics = []cluster.Topic{{Name: r.topic, Partitions: 1}}
 	}
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	must(err)
 	defer c.Close()
 	test := TestRun{Spec: run.Spec{Baseline: scenario.NoBaseline(), Rules: judge.Rules{Test: true, Strict: true}}}

@@ -1,16 +1,9 @@
 package cluster
 
 import (
-	"cmp"
 	"fmt"
-	"math"
-	"math/rand/v2"
-	"slices"
 	"strings"
 	"time"
-
-	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/replication/fabric"
 )
 
 // Mishap is a kind of fault that [Cluster.Chaos] causes.
@@ -55,16 +48,6 @@ func Mishaps() []Mishap {
 	}
 }
 
-// ofController reports whether the fault is one of a controller.
-func (m Mishap) ofController() bool {
-	return m == MishapCrashController || m == MishapPauseController || m == MishapIsolateController
-}
-
-// ofLinks reports whether the fault is one of links.
-func (m Mishap) ofLinks() bool {
-	return slices.Contains([]Mishap{MishapIsolate, MishapOrphan, MishapCut, MishapDelay, MishapLoss, MishapIsolateController}, m)
-}
-
 // ChaosOptions configure [Cluster.Chaos].
 type ChaosOptions struct {
 	// For is how long the chaos lasts. It must be set.
@@ -96,17 +79,13 @@ type ChaosStep struct {
 	Nth int
 }
 
-// node is the broker or controller that the step is about.
-func (s ChaosStep) node() fabric.Node {
-	if s.Kind.ofController() {
-		return fabric.Controller(s.Node)
-	}
-	return fabric.Broker(s.Node)
-}
-
 func (s ChaosStep) String() string {
-	kind := strings.TrimSuffix(string(s.Kind), " controller")
-	text := fmt.Sprintf("%8v  %-12s %v", s.At, kind, s.node())
+	kind, ofController := strings.CutSuffix(string(s.Kind), " controller")
+	role := "broker"
+	if ofController {
+		role = "controller"
+	}
+	text := fmt.Sprintf("%8v  %-12s %s %d", s.At, kind, role, s.Node)
 	switch s.Kind {
 	case MishapCut:
 		text += fmt.Sprintf(" to broker %d", s.To)
@@ -122,121 +101,4 @@ func (s ChaosStep) String() string {
 		text += fmt.Sprintf(" for %v", s.For)
 	}
 	return text
-}
-
-// withDefaults checks the options and sets defaults.
-func (o ChaosOptions) withDefaults(brokers int) (ChaosOptions, error) {
-	o.Every = cmp.Or(o.Every, o.For/20)
-	o.Lasting = cmp.Or(o.Lasting, o.Every/2)
-	o.AtOnce = cmp.Or(o.AtOnce, 1)
-	if len(o.Kinds) == 0 {
-		o.Kinds = Mishaps()
-	}
-	if brokers < 2 {
-		o.Kinds = slices.DeleteFunc(slices.Clone(o.Kinds), func(m Mishap) bool { return m == MishapCut })
-	}
-	switch {
-	case o.For <= 0:
-		return o, fmt.Errorf("%w: Chaos: For is %v: set how long the chaos lasts", ErrArgument, o.For)
-	case o.Every < 0 || o.Lasting < 0:
-		return o, fmt.Errorf("%w: Chaos: Every is %v and Lasting %v: they must not be negative", ErrArgument, o.Every, o.Lasting)
-	case o.AtOnce < 0 || o.AtOnce > brokers:
-		return o, fmt.Errorf("%w: Chaos: AtOnce is %d: it must be between 1 and %d, the number of brokers", ErrArgument, o.AtOnce, brokers)
-	case len(o.Kinds) == 0:
-		return o, fmt.Errorf("%w: Chaos: a single broker has no links to cut", ErrArgument)
-	}
-	for _, k := range o.Kinds {
-		if !slices.Contains(Mishaps(), k) {
-			return o, fmt.Errorf("%w: Chaos: unknown kind %q: Mishaps lists them", ErrArgument, k)
-		}
-	}
-	return o.bounded()
-}
-
-// maxChaosSteps limits the memory of a schedule, which is planned in advance.
-const maxChaosSteps = 10_000_000
-
-// bounded limits the durations, so that a schedule neither overflows nor fills the memory.
-func (o ChaosOptions) bounded() (ChaosOptions, error) {
-	o.For = min(o.For, durations.Forever)
-	o.Every = max(o.Every, time.Millisecond)
-	o.Lasting = max(min(o.Lasting, durations.Forever), time.Millisecond)
-	if o.For/o.Every > maxChaosSteps {
-		return o, fmt.Errorf("%w: Chaos: a fault every %v for %v is more than %d faults: shorten For",
-			ErrArgument, o.Every, o.For, maxChaosSteps)
-	}
-	return o, nil
-}
-
-// chaosStream separates the random numbers of schedules from others of the same seed.
-const chaosStream = 0xc4a05
-
-// schedule plans the chaos. It depends on its arguments alone.
-func schedule(seed uint64, o ChaosOptions, brokers, controllers []int32) []ChaosStep {
-	r := rand.New(rand.NewPCG(seed, chaosStream))
-	var steps []ChaosStep
-	at := time.Duration(0)
-	for {
-		at += time.Duration(min(r.ExpFloat64()*float64(o.Every), math.MaxInt64/4)).Round(time.Millisecond)
-		if at >= o.For {
-			return steps
-		}
-		s := ChaosStep{
-			At: at, For: (o.Lasting/2 + time.Duration(r.Int64N(int64(o.Lasting)))).Round(time.Millisecond),
-			Kind: o.Kinds[r.IntN(len(o.Kinds))],
-		}
-		// Every step draws all of them, so that options change the schedule as little as possible.
-		from := r.Perm(len(brokers))
-		controller := controllers[r.IntN(len(controllers))]
-		s.Node = brokers[from[0]]
-		delays := []time.Duration{5 * time.Millisecond, 50 * time.Millisecond, 500 * time.Millisecond, 5 * time.Second}
-		shares := []float64{0.01, 0.1, 0.3}
-		delay := delays[r.IntN(len(delays))]
-		share := shares[r.IntN(len(shares))]
-		nth := 1 + r.IntN(10)
-		switch s.Kind {
-		case MishapCut:
-			s.To = brokers[from[1]]
-		case MishapDelay, MishapSlowDisk:
-			s.Delay = delay
-		case MishapLoss, MishapLostAnswers:
-			s.Share = share
-		case MishapBadDisk:
-			s.Nth = nth
-		case MishapReset:
-			s.For = 0
-		case MishapCrashController, MishapPauseController, MishapIsolateController:
-			s.Node = controller
-		default:
-		}
-		steps = append(steps, s)
-	}
-}
-
-// brokers are the ids of the brokers that the step breaks.
-func (s ChaosStep) brokers() []int32 {
-	switch {
-	case s.Kind.ofController(), s.Kind == MishapReset:
-		return nil
-	case s.Kind == MishapCut:
-		return []int32{s.Node, s.To}
-	default:
-		return []int32{s.Node}
-	}
-}
-
-// links returns the links among the nodes that the step breaks, each in one direction.
-func (s ChaosStep) links(nodes []fabric.Node) [][2]fabric.Node {
-	node := s.node()
-	if s.Kind == MishapCut {
-		return [][2]fabric.Node{{node, fabric.Broker(s.To)}}
-	}
-	var links [][2]fabric.Node
-	for _, other := range nodes {
-		spared := s.Kind == MishapOrphan && other.Role != fabric.RoleController
-		if other != node && !spared {
-			links = append(links, [2]fabric.Node{node, other}, [2]fabric.Node{other, node})
-		}
-	}
-	return links
 }

@@ -1,12 +1,10 @@
 package cluster
 
 import (
+	"context"
 	"log/slog"
-	"maps"
+	"net"
 	"time"
-
-	"github.com/minikafka/minikafka/internal/protocol/security"
-	"github.com/minikafka/minikafka/server/broker"
 )
 
 // Options configure the cluster that [New] starts. [NewOptions] returns the defaults.
@@ -75,7 +73,7 @@ type Options struct {
 	WaitTimeout time.Duration
 	// Network is how brokers listen and clients reach them; nil means TCP, and in a
 	// testing/synctest bubble connections in memory.
-	Network broker.Network
+	Network Network
 	// Seed decides which messages slow and lossy links delay and lose.
 	Seed uint64
 	// Logger gets what the nodes log; nil means nothing.
@@ -108,7 +106,7 @@ type Listener struct {
 	// Name is any name, such as EXTERNAL. A broker tells its clients the addresses of the
 	// listener that they use.
 	Name     string
-	Protocol security.Protocol
+	Protocol Protocol
 	// Listen and Advertise are as in [Options].
 	Listen, Advertise []string
 }
@@ -130,10 +128,8 @@ type Topic struct {
 	Configs  map[string]string
 }
 
-func merged(layers ...map[string]string) map[string]string {
-	out := map[string]string{}
-	for _, l := range layers {
-		maps.Copy(out, l)
-	}
-	return out
+// Network is how brokers listen and clients reach them.
+type Network interface {
+	Listen(address string) (net.Listener, error)
+	Dial(ctx context.Context, address string) (net.Conn, error)
 }

@@ -9,10 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -92,74 +89,6 @@ func (l SlowLink) String() string {
 	return text
 }
 
-// NodeStatus is [Cluster.Status] without the partitions.
-func (c *Cluster) NodeStatus() Status {
-	s := Status{ClusterID: c.id, Cut: c.nodes.cuts(), Slow: c.nodes.slow(), Faults: c.stage.Faults.Status()}
-	active := c.nodes.activeController()
-	for _, n := range c.nodes.controllers {
-		s.Controllers = append(s.Controllers, ControllerStatus{ID: n.ID(), State: n.State(), Active: n == active})
-	}
-	image := c.nodes.image()
-	for _, n := range c.Brokers() {
-		b := BrokerStatus{ID: n.ID(), Addr: n.Addr(), Listen: n.otherListenAddr(), Rack: n.config.Rack, State: n.State(), Epoch: -1}
-		if image != nil && image.Brokers[b.ID] != nil {
-			r := image.Brokers[b.ID]
-			b.Registered = true
-			b.Fenced = r.Fenced
-			b.Epoch = r.Epoch
-		}
-		if disk := n.disk.now(); disk != (Disk{}) {
-			b.Disk = &disk
-		}
-		s.Brokers = append(s.Brokers, b)
-	}
-	return s
-}
-
-// otherListenAddr returns where a broker's first listener listens, or "" if it advertises that address.
-func (n *Node) otherListenAddr() string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if l := n.listeners[0]; l.Listen != l.Advertise {
-		return l.Listen
-	}
-	return ""
-}
-
-// Status returns the state of all nodes and partitions.
-func (c *Cluster) Status() Status {
-	var all []election.PartitionRef
-	for _, topic := range c.Topics() {
-		all = append(all, c.nodes.partitionRefs(topic)...)
-	}
-	c.finishReplication(all...)
-	return c.statusNow()
-}
-
-// statusNow is [Cluster.Status] without its wait for replication.
-func (c *Cluster) statusNow() Status {
-	s := c.NodeStatus()
-	image := c.metadata()
-	if image == nil {
-		return s
-	}
-	for _, name := range slices.Sorted(maps.Keys(image.Topics)) {
-		t := image.Topics[name]
-		for i, p := range t.Partitions {
-			id := log.PartitionID{Topic: t.ID, Partition: int32(i)}
-			s.Partitions = append(s.Partitions, c.partitionState(name, id, p))
-		}
-	}
-	return s
-}
-
-// Batches reports how producers' batches have come, those that were refused included. A batch
-// counts once it is about to be answered.
-func (c *Cluster) Batches() batches.Report { return c.batches.Report() }
-
-// ResetBatches forgets what [Cluster.Batches] has counted.
-func (c *Cluster) ResetBatches() { c.batches.Reset() }
-
 // String is the status as a table.
 func (s Status) String() string {
 	var out strings.Builder
@@ -208,8 +137,8 @@ func (s Status) String() string {
 // describedPartitions limits the partitions in an error.
 const describedPartitions = 20
 
-// brief is [Status.String] for an error. Of many partitions it shows those in most trouble, and counts the others.
-func (s Status) brief() string {
+// Brief is [Status.String] for an error. Of many partitions it shows those in most trouble, and counts the others.
+func (s Status) Brief() string {
 	busy := slices.DeleteFunc(slices.Clone(s.Partitions), PartitionState.idle)
 	if len(busy) <= describedPartitions {
 		return s.String()

@@ -9,17 +9,13 @@ import (
 	"net"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
-// ErrUnsupported is the error of what an engine cannot do. Tests skip then.
-var ErrUnsupported = backstage.ErrUnsupported
-
-// Cluster is a running cluster. [cluster.Cluster] describes the methods.
+// Cluster is a running cluster. [mini.Cluster] describes the methods.
 type Cluster interface {
 	ID() string
 	Addrs() []string
@@ -99,7 +95,7 @@ type Waits interface {
 	WaitHealthyContext(ctx context.Context) error
 }
 
-// Node is a broker or a controller. [cluster.Node] describes the methods.
+// Node is a broker or a controller. [mini.Node] describes the methods.
 type Node interface {
 	ID() int32
 	IsController() bool

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // TestAsKafka39 stages failovers whose results could depend on eligible leader replicas, or on the second protocol of
@@ -136,7 +136,7 @@ func linger(ctx context.Context, t *testing.T, c *minikafka.Cluster, topic strin
 func cutPower(t *testing.T, c *minikafka.Cluster, topic string) {
 	t.Helper()
 	err := c.Unchecked().Brokers()[0].PowerOff()
-	if errors.Is(err, engine.ErrUnsupported) {
+	if errors.Is(err, cluster.ErrUnsupported) {
 		c.Broker(0).Crash()
 		err = os.Truncate(filepath.Join(c.DataDir(), "0", "data", topic+"-0", "00000000000000000000.log"), 0)
 	}

@@ -5,28 +5,28 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // Own is minikafka's own engine.
-type Own struct{ *cluster.Cluster }
+type Own struct{ *mini.Cluster }
 
 // node drops the type of a node, and keeps nil.
-func node(n *cluster.Node, err error) (Node, error) {
+func node(n *mini.Node, err error) (Node, error) {
 	if n == nil {
 		return nil, err
 	}
 	return n, err
 }
 
-func nodes(all []*cluster.Node) []Node {
-	return lists.Map(all, func(n *cluster.Node) Node { return n })
+func nodes(all []*mini.Node) []Node {
+	return lists.Map(all, func(n *mini.Node) Node { return n })
 }
 
 // own is nil for no node, which the cluster refuses.
-func own(n Node) *cluster.Node {
-	o, _ := n.(*cluster.Node)
+func own(n Node) *mini.Node {
+	o, _ := n.(*mini.Node)
 	return o
 }
 
@@ -100,5 +100,5 @@ func (c Own) Fault(all ...faults.Fault) (FaultHandle, error) {
 
 // Faults implements [Cluster].
 func (c Own) Faults() []FaultHandle {
-	return lists.Map(c.Cluster.Faults(), func(h *cluster.FaultHandle) FaultHandle { return h })
+	return lists.Map(c.Cluster.Faults(), func(h *mini.FaultHandle) FaultHandle { return h })
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
@@ -17,7 +18,7 @@ import (
 
 // Cluster is a running cluster.
 type Cluster struct {
-	cluster *cluster.Cluster
+	cluster *mini.Cluster
 	config  *config
 	closed  context.Context
 	close   context.CancelFunc
@@ -30,7 +31,7 @@ func NewCluster(opts ...Opt) (*Cluster, error) {
 	c.closed, c.close = context.WithCancel(context.Background())
 	err := c.config.err
 	if err == nil {
-		c.cluster, err = cluster.New(c.config.Options)
+		c.cluster, err = mini.New(c.config.Options)
 	}
 	if err != nil {
 		c.config.network.Close()
@@ -55,7 +56,7 @@ func MustCluster(opts ...Opt) *Cluster {
 }
 
 // Minikafka returns the same cluster with minikafka's methods. kfake has no such method.
-func (c *Cluster) Minikafka() *cluster.Cluster { return c.cluster }
+func (c *Cluster) Minikafka() *mini.Cluster { return c.cluster }
 
 // Close wakes control functions that sleep, and ends the cluster.
 func (c *Cluster) Close() {
@@ -92,7 +93,7 @@ func (c *Cluster) CoordinatorFor(key string) int32 {
 	return idOf(n, err)
 }
 
-func idOf(n *cluster.Node, err error) int32 {
+func idOf(n *mini.Node, err error) int32 {
 	if err != nil {
 		return -1
 	}

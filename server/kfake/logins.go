@@ -38,7 +38,7 @@ func (c *config) requireSASL() {
 	if len(c.logins) == 0 {
 		Superuser("SCRAM-SHA-256", "admin", "admin")(c)
 	}
-	c.Listeners = []cluster.Listener{{Name: string(security.SASLPlaintext), Protocol: security.SASLPlaintext, Listen: c.Listen}}
+	c.Listeners = []cluster.Listener{{Name: string(cluster.SASLPlaintext), Protocol: cluster.SASLPlaintext, Listen: c.Listen}}
 	c.Listen = nil
 	c.Users = map[string]string{}
 	for l, password := range c.logins {

@@ -13,6 +13,7 @@ import (
 	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // WaitLeader waits until a partition has a leader that serves clients, and returns its id.
@@ -66,7 +67,7 @@ func (p *Proxy) Await(ctx context.Context, what string, ask func(context.Context
 		}
 		return ask(ctx)
 	})
-	if errors.Is(err, backstage.ErrClosed) {
+	if errors.Is(err, cluster.ErrClosed) {
 		return fmt.Errorf("%w: %w", err, p.ctx.Err())
 	}
 	return err

@@ -29,6 +29,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/batches"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -269,7 +270,7 @@ const Patience = 30 * time.Second
 // Wait waits until the faults have applied to n requests.
 func (h *FaultHandle) Wait(n int) error {
 	err := h.proxy.stage.WaitHits(h.Handle, n)
-	if errors.Is(err, backstage.ErrClosed) {
+	if errors.Is(err, cluster.ErrClosed) {
 		return net.ErrClosed
 	}
 	return err

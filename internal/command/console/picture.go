@@ -9,6 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -153,7 +154,7 @@ func cells(l *log.Partition, from, to int64) (all []cell) {
 	for b, err := range l.Batches(from, to) {
 		var records []cluster.Record
 		if err == nil {
-			records, err = cluster.Decode(b, 0, from)
+			records, err = mini.Decode(b, 0, from)
 		}
 		if err != nil {
 			return nil

@@ -99,7 +99,7 @@ var codes = []struct {
 	{cluster.ErrUnknownTopic, "unknown-topic", true},
 	{cluster.ErrUnknownNode, "unknown-node", true},
 	{cluster.ErrArgument, "bad-request", true},
-	{engine.ErrUnsupported, "unsupported", true},
+	{cluster.ErrUnsupported, "unsupported", true},
 	{accident.ErrNeverHappened, "never-happened", false},
 	{cluster.ErrNotRunning, "not-running", false},
 	{cluster.ErrClosed, "closed", false},

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/release"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 const (
@@ -41,7 +41,7 @@ func (w row) run(ctx context.Context, o Options, client traits) Result {
 	switch {
 	case ctx.Err() != nil:
 		return notRun(Undecided, "The command was interrupted.")
-	case errors.Is(err, engine.ErrUnsupported):
+	case errors.Is(err, cluster.ErrUnsupported):
 		return notRun(Skipped, err.Error())
 	case errors.Is(err, errKafkaDefect):
 		return notRun(Skipped, fmt.Sprintf("In each of %d runs, %v.", tries, err))

@@ -28,7 +28,7 @@ func ParseListeners(text, protocols string, controllers ...string) (all []cluste
 	for _, entry := range lists.Split(text) {
 		name, address, ok := strings.Cut(entry, "://")
 		name = strings.ToUpper(name)
-		protocol := cmp.Or(security.ProtocolOf(name, protocols), security.Protocol(name))
+		protocol := cmp.Or(security.ProtocolOf(name, protocols), cluster.Protocol(name))
 		switch {
 		case !ok:
 			return nil, fmt.Errorf("listener %q: write NAME://host:port", entry)

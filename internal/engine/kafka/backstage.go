@@ -12,6 +12,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -53,7 +54,7 @@ func (e kafkaEngine) GroupStatus(ctx context.Context, id string) lag.Status {
 	if err != nil {
 		return lag.Status{NoCoordinator: "FindCoordinator has failed: " + escape.Name(err.Error())}
 	}
-	g := cluster.DescribeGroup(ctx, e.cluster.asker(broker), broker, id)
+	g := mini.DescribeGroup(ctx, e.cluster.asker(broker), broker, id)
 	clients := lists.Map(g.Members, func(m cluster.GroupMember) string { return m.ClientID })
 	offsets := lists.Map(g.Offsets, func(o cluster.GroupOffset) lag.Partition {
 		return lag.Partition{Topic: o.Topic, Number: o.Partition, Committed: o.Offset}

@@ -74,7 +74,7 @@ func newCluster(config Config) *Cluster {
 }
 
 // unsupported is the error of what cannot be done, and why.
-func unsupported(why string) error { return fmt.Errorf("%w: %s", engine.ErrUnsupported, why) }
+func unsupported(why string) error { return fmt.Errorf("%w: %s", cluster.ErrUnsupported, why) }
 
 var errElsewhere = unsupported("its nodes run elsewhere")
 

@@ -180,8 +180,8 @@ func TestUnsupportedFromOutside(t *testing.T) {
 		"Crash": b.Crash(), "PowerOff": b.PowerOff(), "Shutdown": b.Shutdown(), "Restart": b.Restart(), "Pause": b.Pause(), "Resume": b.Resume(),
 		"Disk": b.Disk(cluster.Disk{}), "Split": p.Split(b), "Cut": p.Cut(b, b), "Heal": p.Heal(), "RemoveBroker": p.RemoveBroker(0),
 	} {
-		if !errors.Is(err, engine.ErrUnsupported) {
-			t.Errorf("%s: %v, want %v", name, err, engine.ErrUnsupported)
+		if !errors.Is(err, cluster.ErrUnsupported) {
+			t.Errorf("%s: %v, want %v", name, err, cluster.ErrUnsupported)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/proxy"
@@ -38,20 +39,20 @@ func (c *Cluster) coordinator(ctx context.Context, of int8, key string) (int32, 
 
 // Coordinator implements [engine.Nodes].
 func (c *Cluster) Coordinator(group string) (engine.Node, error) {
-	return c.waitCoordinator("a coordinator of group "+group, ofGroups, group, func(ctx context.Context, ask cluster.Ask) string {
-		return cluster.DescribeGroup(ctx, ask, 0, group).State
+	return c.waitCoordinator("a coordinator of group "+group, ofGroups, group, func(ctx context.Context, ask mini.Ask) string {
+		return mini.DescribeGroup(ctx, ask, 0, group).State
 	})
 }
 
 // TransactionCoordinator implements [engine.Nodes].
 func (c *Cluster) TransactionCoordinator(id string) (engine.Node, error) {
-	return c.waitCoordinator("a coordinator of transactional id "+id, ofTransactions, id, func(ctx context.Context, ask cluster.Ask) string {
-		return cluster.DescribeTransaction(ctx, ask, 0, id, c.leaderOf(ctx)).State
+	return c.waitCoordinator("a coordinator of transactional id "+id, ofTransactions, id, func(ctx context.Context, ask mini.Ask) string {
+		return mini.DescribeTransaction(ctx, ask, 0, id, c.leaderOf(ctx)).State
 	})
 }
 
 // waitCoordinator waits for a coordinator that has loaded its state, which is empty before.
-func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, cluster.Ask) string) (engine.Node, error) {
+func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, mini.Ask) string) (engine.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.awaitNode(ctx, what, func(ctx context.Context) (name, error) {
@@ -64,13 +65,13 @@ func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(c
 }
 
 // asker asks one broker.
-func (c *Cluster) asker(broker int32) cluster.Ask {
+func (c *Cluster) asker(broker int32) mini.Ask {
 	return func(ctx context.Context, q kmsg.Request) (kmsg.Response, error) { return c.Ask(ctx, broker, q) }
 }
 
 // askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
 // internal topic does not exist, and fails if no coordinator is found.
-func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key string) (cluster.Ask, int32) {
+func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key string) (mini.Ask, int32) {
 	if _, err := c.described(ctx, topic); errors.Is(err, cluster.ErrUnknownTopic) {
 		return nil, -1 // and the question creates no topic
 	}
@@ -97,8 +98,8 @@ func (e kafkaEngine) Coordinators(ctx context.Context, topic string) ([]int32, e
 }
 
 // leaderOf finds the leaders of partitions.
-func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) cluster.Ask {
-	return func(topic string, partition int32) cluster.Ask {
+func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) mini.Ask {
+	return func(topic string, partition int32) mini.Ask {
 		id, err := c.Proxy.WaitLeader(ctx, topic, partition)
 		if err != nil {
 			return nil
@@ -112,7 +113,7 @@ func (c *Cluster) Group(id string) (cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	ask, broker := c.askCoordinator(ctx, "__consumer_offsets", ofGroups, id)
-	return cluster.DescribeGroup(ctx, ask, broker, id), nil
+	return mini.DescribeGroup(ctx, ask, broker, id), nil
 }
 
 // Groups implements [engine.Topics].
@@ -126,7 +127,7 @@ func (c *Cluster) Groups() ([]cluster.GroupState, error) {
 			return nil, err
 		}
 		for _, g := range resp.(*kmsg.ListGroupsResponse).Groups {
-			list = append(list, cluster.DescribeGroup(ctx, c.asker(broker), broker, g.Group))
+			list = append(list, mini.DescribeGroup(ctx, c.asker(broker), broker, g.Group))
 		}
 	}
 	slices.SortFunc(list, func(a, b cluster.GroupState) int { return cmp.Compare(a.ID, b.ID) })
@@ -138,7 +139,7 @@ func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	ask, broker := c.askCoordinator(ctx, "__transaction_state", ofTransactions, id)
-	return cluster.DescribeTransaction(ctx, ask, broker, id, c.leaderOf(ctx)), nil
+	return mini.DescribeTransaction(ctx, ask, broker, id, c.leaderOf(ctx)), nil
 }
 
 // Transactions implements [engine.Topics].
@@ -152,7 +153,7 @@ func (c *Cluster) Transactions() ([]cluster.TransactionState, error) {
 			return nil, err
 		}
 		for _, t := range resp.(*kmsg.ListTransactionsResponse).TransactionStates {
-			list = append(list, cluster.DescribeTransaction(ctx, c.asker(broker), broker, t.TransactionalID, c.leaderOf(ctx)))
+			list = append(list, mini.DescribeTransaction(ctx, c.asker(broker), broker, t.TransactionalID, c.leaderOf(ctx)))
 		}
 	}
 	slices.SortFunc(list, func(a, b cluster.TransactionState) int { return cmp.Compare(a.ID, b.ID) })

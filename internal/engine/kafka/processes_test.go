@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/proxy"
 )
@@ -38,7 +39,7 @@ func withoutJava(t *testing.T) *Cluster {
 
 	o := cluster.NewOptions()
 	o.Brokers, o.Topics = 2, []cluster.Topic{{Name: "orders", Partitions: 1}}
-	own, err := cluster.New(o)
+	own, err := mini.New(o)
 	succeed(t, err)
 	t.Cleanup(func() { succeed(t, own.Close()) })
 	c, err := Connect(Config{Config: proxy.Config{To: own.Addrs()}, Wait: time.Minute})

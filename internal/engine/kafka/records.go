@@ -10,6 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -47,7 +48,7 @@ func (c *Cluster) produce(ctx context.Context, broker int32, topic string, parti
 	if len(records) == 0 {
 		return -1, fmt.Errorf("%w: Produce: no records", cluster.ErrArgument)
 	}
-	batch, err := cluster.Encode(records)
+	batch, err := mini.Encode(records)
 	if err != nil {
 		return -1, fmt.Errorf("minikafka: produce to %s/%d: %w", topic, partition, err)
 	}
@@ -98,7 +99,7 @@ func (n *Node) Records(topic string, partition int32) ([]cluster.Record, error) 
 			if b.Control() {
 				continue
 			}
-			some, err := cluster.Decode(&b, partition, from)
+			some, err := mini.Decode(&b, partition, from)
 			if err != nil {
 				return records, err
 			}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/limits"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -120,5 +121,5 @@ func (c *Cluster) OAuthToken(string, time.Duration) (string, error) {
 // ClientFiles implements [engine.Cluster].
 func (c *Cluster) ClientFiles(dir string) error {
 	protocol := security.NewProtocol(c.config.ClientTLS != nil, len(c.config.Users) > 0)
-	return cluster.WriteClientFiles(dir, c.Addrs(), protocol, c.config.Users, c.config.Authority)
+	return mini.WriteClientFiles(dir, c.Addrs(), protocol, c.config.Users, c.config.Authority)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/paths"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -40,7 +41,7 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 		return nil, err
 	}
 	o.Timings.Configs = slower(o.Timings.Configs)
-	brokers, controller, err := cluster.Properties(o)
+	brokers, controller, err := mini.Properties(o)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
 	"github.com/minikafka/minikafka/server/audit"
@@ -115,7 +116,7 @@ func hostOf(test *producertest.Test, h habit) producertest.Host {
 	return func(stage producertest.Stage, play producertest.Play) error {
 		o := test.Cluster
 		stage.Complete(&o)
-		c, err := cluster.New(o)
+		c, err := mini.New(o)
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/explore/alias"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
@@ -27,7 +28,7 @@ func newRun(t *testing.T, spec Spec, topics ...string) (*Run, func(kmsg.Request)
 	for _, name := range topics {
 		o.Topics = append(o.Topics, cluster.Topic{Name: name, Partitions: 2})
 	}
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -139,7 +140,7 @@ func (s setting) check() error {
 		if err := configs.CheckStatic(s.in(configs.Broker)); err != nil {
 			return err // much quicker than the check of all options
 		}
-		_, _, err := cluster.Properties(s.options())
+		_, _, err := mini.Properties(s.options())
 		return err
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
@@ -21,7 +22,7 @@ const round = 200 * time.Millisecond
 // workload is a client of a cluster in a synctest bubble. After its first failure it does nothing.
 type workload struct {
 	t       *testing.T
-	cluster *cluster.Cluster
+	cluster *mini.Cluster
 	conns   map[int32]*rawclient.Conn
 	failure string
 }
@@ -32,7 +33,7 @@ func runWorkload(t *testing.T, s setting) string {
 	t.Helper()
 	o := s.options()
 	o.Network = network.NewPipes()
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	if err != nil {
 		t.Logf("start: %v", err)
 		return "the cluster does not start"

@@ -19,6 +19,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/jaas"
 	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/base/paths"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // ErrSASL wraps what is wrong with the SASL configs of a client.
@@ -59,10 +60,10 @@ func (c ClientConfigs) withJavaStores() (ClientConfigs, error) {
 	return c, nil
 }
 
-func (c ClientConfigs) protocol() (Protocol, error) {
-	p := Protocol(strings.ToUpper(cmp.Or(c.value("security.protocol"), string(Plaintext))))
+func (c ClientConfigs) protocol() (cluster.Protocol, error) {
+	p := cluster.Protocol(strings.ToUpper(cmp.Or(c.value("security.protocol"), string(cluster.Plaintext))))
 	if !p.Known() {
-		return p, fmt.Errorf("security: security.protocol=%s: choose PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", p)
+		return p, fmt.Errorf("security: security.protocol=%s: choose PLAINTEXT, cluster.SSL, SASL_PLAINTEXT or SASL_SSL", p)
 	}
 	return p, nil
 }

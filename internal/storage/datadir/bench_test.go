@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -14,7 +15,7 @@ import (
 func BenchmarkSafeCommits(b *testing.B) {
 	for _, kB := range []int{1, 500} {
 		b.Run(fmt.Sprint(kB, "kB"), func(b *testing.B) {
-			var clusters []*cluster.Cluster
+			var clusters []*mini.Cluster
 			for _, safe := range []bool{true, false} {
 				o := options(b.TempDir())
 				o.SafeCommits, o.Topics = safe, []cluster.Topic{{Name: "orders", Partitions: 1}}

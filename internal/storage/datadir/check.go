@@ -11,6 +11,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // Repairs for users who have no good copy of a file.
@@ -25,13 +26,13 @@ const (
 func refuse(err error, repair string) error {
 	switch {
 	case errors.Is(err, log.ErrInUse):
-		return fmt.Errorf("%w: %w", ErrInUse, err)
+		return fmt.Errorf("%w: %w", cluster.ErrInUse, err)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("%w: %w: run minikafka as the file's owner", ErrRefused, err)
+		return fmt.Errorf("%w: %w: run minikafka as the file's owner", cluster.ErrDataDir, err)
 	case errors.Is(err, log.ErrFormat):
 		repair += useNewer
 	}
-	return fmt.Errorf("%w: %w. Nothing was changed. Put the good file back, %s", ErrRefused, err, repair)
+	return fmt.Errorf("%w: %w. Nothing was changed. Put the good file back, %s", cluster.ErrDataDir, err, repair)
 }
 
 func (d *Dir) damaged(name, format string, args ...any) error {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/log"
@@ -35,7 +36,7 @@ func TestDamage(t *testing.T) {
 				}
 			}()
 			o := options(damaged.write(t, t.TempDir()))
-			c, refusal := cluster.New(o)
+			c, refusal := mini.New(o)
 			if refusal == nil {
 				defer func() { must(t, c.Close()) }()
 				whole(t, c)
@@ -154,7 +155,7 @@ func TestDamageWhileRunning(t *testing.T) {
 	}
 }
 
-func produce(t testing.TB, c *cluster.Cluster, value string) {
+func produce(t testing.TB, c *mini.Cluster, value string) {
 	t.Helper()
 	_, err := c.Produce("orders", 0, cluster.Values(value)...)
 	must(t, err)

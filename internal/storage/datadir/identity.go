@@ -13,6 +13,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 const (
@@ -90,7 +91,7 @@ func (d *Dir) checkIdentity() (err error) {
 		return refuse(err, repair)
 	}
 	if n := len(d.Controllers); n != d.options.Controllers {
-		return fmt.Errorf("%w: %s describes a cluster with %d controllers, not %d", ErrRefused, d.path(identityFile), n, d.options.Controllers)
+		return fmt.Errorf("%w: %s describes a cluster with %d controllers, not %d", cluster.ErrDataDir, d.path(identityFile), n, d.options.Controllers)
 	}
 	return nil
 }

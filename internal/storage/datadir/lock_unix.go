@@ -7,6 +7,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // lock locks a directory until unlock is called or the process ends. unlock is never nil.
@@ -16,7 +18,7 @@ func lock(dir string) (unlock func(), err error) {
 		err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	}
 	if errors.Is(err, unix.EWOULDBLOCK) {
-		err = ErrInUse
+		err = cluster.ErrInUse
 	}
 	if err != nil {
 		_ = f.Close()

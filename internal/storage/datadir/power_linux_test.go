@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -264,7 +265,7 @@ func TestFullDisk(t *testing.T) {
 		o := options(filepath.Join(*childDir, fmt.Sprint(pages)))
 		o.Topics = []cluster.Topic{{Name: "orders", Partitions: 1}}
 		must(t, unix.Setrlimit(unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: uint64(pages * 4096), Max: limit.Max}))
-		_, err := cluster.New(o)
+		_, err := mini.New(o)
 		must(t, unix.Setrlimit(unix.RLIMIT_FSIZE, &limit))
 		if !errors.Is(err, unix.EFBIG) || errors.Is(err, cluster.ErrTimeout) {
 			t.Fatalf("%d pages: %v", pages, err)

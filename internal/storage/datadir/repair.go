@@ -12,6 +12,7 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/storage/boltfile"
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // This file decides what a start loses if files of brokers are damaged, older copies or missing, and repairs them.
@@ -178,7 +179,7 @@ func (d *Dir) repair() error {
 		names = append(names, BrokerFile(id))
 		defer os.Remove(d.path(BrokerFile(id) + newSuffix))
 		if err := d.rewrite(id, h); err != nil {
-			return fmt.Errorf("%w: the repair of %s has failed, and the file is as it was: %w", ErrRefused, d.path(BrokerFile(id)), err)
+			return fmt.Errorf("%w: the repair of %s has failed, and the file is as it was: %w", cluster.ErrDataDir, d.path(BrokerFile(id)), err)
 		}
 	}
 	for _, name := range names {

@@ -13,13 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // repair does what a refusal suggests about a file, and checks that a damaged one is kept.
-func repair(t *testing.T, o cluster.Options, name, refusal string) *cluster.Cluster {
+func repair(t *testing.T, o cluster.Options, name, refusal string) *mini.Cluster {
 	t.Helper()
 	before := read(t, o.DataDir)
 	if strings.Contains(refusal, "remove it") {
@@ -42,7 +43,7 @@ func singleValue(partition int32, offset int) string {
 	return fmt.Sprintf("single %d/%d %s", partition, offset, strings.Repeat("y", offset%3*2100))
 }
 
-func fillSingles(t *testing.T, c *cluster.Cluster) {
+func fillSingles(t *testing.T, c *mini.Cluster) {
 	t.Helper()
 	topic := cluster.Topic{Name: "single", Partitions: singlePartitions, Replicas: map[int32][]int32{}}
 	for p := range int32(singlePartitions) {
@@ -63,7 +64,7 @@ func fillSingles(t *testing.T, c *cluster.Cluster) {
 }
 
 // checkSingles returns how many records of single are lost, and fails if a refusal has not announced that.
-func checkSingles(t *testing.T, c *cluster.Cluster, refusal string) (lost int) {
+func checkSingles(t *testing.T, c *mini.Cluster, refusal string) (lost int) {
 	t.Helper()
 	for p := range int32(singlePartitions) {
 		promised := singleRecords

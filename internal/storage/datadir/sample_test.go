@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -80,9 +81,9 @@ func options(dir string) cluster.Options {
 	return o
 }
 
-func start(t testing.TB, o cluster.Options) *cluster.Cluster {
+func start(t testing.TB, o cluster.Options) *mini.Cluster {
 	t.Helper()
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Close()) })
 	return c
@@ -92,7 +93,7 @@ func start(t testing.TB, o cluster.Options) *cluster.Cluster {
 func refused(t *testing.T, o cluster.Options, words ...string) (message string) {
 	t.Helper()
 	before := read(t, o.DataDir)
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	if err == nil {
 		t.Fatal("the cluster has started", c.Close())
 	}
@@ -145,7 +146,7 @@ func fill(t *testing.T, addrs []string, opts ...kgo.Opt) {
 }
 
 // whole checks that the cluster has all that fill has stored, and each replica all records.
-func whole(t *testing.T, c *cluster.Cluster, opts ...kgo.Opt) {
+func whole(t *testing.T, c *mini.Cluster, opts ...kgo.Opt) {
 	t.Helper()
 	must(t, c.WaitHealthy())
 	var all, committed []string
@@ -174,7 +175,7 @@ func whole(t *testing.T, c *cluster.Cluster, opts ...kgo.Opt) {
 }
 
 // running returns the files of a running cluster, as the death of its process would leave them.
-func running(t testing.TB, c *cluster.Cluster) (f files) {
+func running(t testing.TB, c *mini.Cluster) (f files) {
 	t.Helper()
 	must(t, c.Wait("a moment without writes", func() bool {
 		f = read(t, c.DataDir())
@@ -184,7 +185,7 @@ func running(t testing.TB, c *cluster.Cluster) (f files) {
 }
 
 // sample returns a directory before it was filled, and after: killed, and closed.
-func sample(t *testing.T, controllers int, more ...func(*testing.T, *cluster.Cluster)) (older, killed, closed files) {
+func sample(t *testing.T, controllers int, more ...func(*testing.T, *mini.Cluster)) (older, killed, closed files) {
 	t.Helper()
 	o := options(t.TempDir())
 	o.Controllers = controllers

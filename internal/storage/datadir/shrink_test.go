@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -18,7 +19,7 @@ import (
 const bigRecords, bigRecordBytes = 8, 256 << 10
 
 // fillBig stores 2 MiB on each broker.
-func fillBig(t *testing.T, c *cluster.Cluster) {
+func fillBig(t *testing.T, c *mini.Cluster) {
 	t.Helper()
 	must(t, c.CreateTopic(cluster.Topic{Name: "big", Partitions: 1}))
 	for range bigRecords {
@@ -27,7 +28,7 @@ func fillBig(t *testing.T, c *cluster.Cluster) {
 	}
 }
 
-func deleteBig(t *testing.T, c *cluster.Cluster) {
+func deleteBig(t *testing.T, c *mini.Cluster) {
 	t.Helper()
 	must(t, c.DeleteTopic("big"))
 }
@@ -47,13 +48,13 @@ func checkShrunk(t *testing.T, dir string) {
 func TestDeletedDataGivesItsSpaceBack(t *testing.T) {
 	t.Parallel()
 	_, _, filled := sample(t, 1, fillBig)
-	for name, remove := range map[string]func(*testing.T, *cluster.Cluster){
+	for name, remove := range map[string]func(*testing.T, *mini.Cluster){
 		"a topic": deleteBig,
-		"a topic, while a broker is down": func(t *testing.T, c *cluster.Cluster) {
+		"a topic, while a broker is down": func(t *testing.T, c *mini.Cluster) {
 			must(t, c.Brokers()[1].Shutdown())
 			deleteBig(t, c)
 		},
-		"records": func(t *testing.T, c *cluster.Cluster) {
+		"records": func(t *testing.T, c *mini.Cluster) {
 			var starts kadm.Offsets
 			starts.AddOffset("big", 0, bigRecords, -1)
 			ctx, cl := client(t, c.Addrs())

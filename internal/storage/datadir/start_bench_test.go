@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/testkit/cputime"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -25,7 +26,7 @@ func BenchmarkRestart(b *testing.B) {
 	for _, partitions := range []int{200, 2000} {
 		b.Run(fmt.Sprint(partitions, "partitions"), func(b *testing.B) {
 			o := plainOptions(b.TempDir(), 3, partitions)
-			c, err := cluster.New(o)
+			c, err := mini.New(o)
 			must(b, err)
 			cl, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 			must(b, err)
@@ -45,7 +46,7 @@ func BenchmarkRestart(b *testing.B) {
 func BenchmarkStartAfterAKill(b *testing.B) {
 	for _, mb := range []int{5, 50} {
 		b.Run(fmt.Sprint(mb, "MB"), func(b *testing.B) {
-			c, err := cluster.New(plainOptions(b.TempDir(), 1, 1))
+			c, err := mini.New(plainOptions(b.TempDir(), 1, 1))
 			must(b, err)
 			for range 1000 * mb {
 				_, err := c.Produce("orders", 0, cluster.Record{Value: bytes.Repeat([]byte{'x'}, 1000)})
@@ -71,7 +72,7 @@ func measureStarts(b *testing.B, prepare func() cluster.Options) {
 		o := prepare()
 		debug.FreeOSMemory()
 		memory, cpu := held(), cputime.Used()
-		c, err := cluster.New(o)
+		c, err := mini.New(o)
 		must(b, err)
 		must(b, c.WaitHealthy())
 		seconds += (cputime.Used() - cpu).Seconds()

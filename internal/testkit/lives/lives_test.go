@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -130,13 +131,13 @@ func (l *life) startAndWork(work bool) {
 }
 
 // start starts the cluster with changed options. Only a change of the brokers may be refused.
-func (l *life) start() *cluster.Cluster {
+func (l *life) start() *mini.Cluster {
 	o := l.changedOptions()
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	if isOfBrokers(err) && o.Brokers != l.options.Brokers {
 		l.tell("refused: %v", err)
 		o.Brokers, o.Racks = l.options.Brokers, nil
-		c, err = cluster.New(o)
+		c, err = mini.New(o)
 	}
 	l.must(err)
 	l.options = o
@@ -153,7 +154,7 @@ func isOfBrokers(err error) bool {
 }
 
 // check compares a cluster that has just started with what its predecessors have acknowledged.
-func (l *life) check(c *cluster.Cluster) {
+func (l *life) check(c *mini.Cluster) {
 	topics := slices.Sorted(maps.Keys(l.topics))
 	for _, topic := range topics {
 		for p := range int32(l.topics[topic]) {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing/synctest"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -81,7 +82,7 @@ func (l *life) interruptStart() {
 	}}
 	port.before.Store(int32(l.random.IntN(o.Brokers)))
 	o.Network = port
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	switch {
 	case err == nil: // Brokers have been removed, so none has got the busy port.
 		l.must(c.Close())

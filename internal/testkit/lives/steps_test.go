@@ -11,13 +11,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // run is a cluster from its start to its end.
 type run struct {
 	*life
-	cluster *cluster.Cluster
+	cluster *mini.Cluster
 	writers sync.WaitGroup
 	killed  bool // life.mu guards it
 }
@@ -38,9 +39,9 @@ func (r *run) partition() (topic string, partition int32) {
 	return topic, int32(r.random.IntN(r.topics[topic]))
 }
 
-func (r *run) broker() *cluster.Node { return pick(r.life, r.cluster.Brokers()...) }
+func (r *run) broker() *mini.Node { return pick(r.life, r.cluster.Brokers()...) }
 
-func (r *run) node() *cluster.Node {
+func (r *run) node() *mini.Node {
 	if r.oneIn(4) {
 		return pick(r.life, r.cluster.Controllers()...)
 	}

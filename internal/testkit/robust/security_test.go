@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -26,7 +25,7 @@ func TestHostileAuthentication(t *testing.T) {
 	before := measure(t)
 	c := minikafka.Start(t, minikafka.InMemory(), minikafka.Topic(topic, 1), minikafka.User("alice", "secret"), func(o *cluster.Options) {
 		o.Listeners = []cluster.Listener{
-			{Name: "INNER", Protocol: security.Plaintext}, {Name: "SASL", Protocol: security.SASLPlaintext}, {Name: "TLS", Protocol: security.SASLSSL},
+			{Name: "INNER", Protocol: cluster.Plaintext}, {Name: "SASL", Protocol: cluster.SASLPlaintext}, {Name: "TLS", Protocol: cluster.SASLSSL},
 		}
 	})
 	defer func() {

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -52,7 +53,7 @@ func (w work) run(t *testing.T) {
 	o.Configs = map[string]string{"min.insync.replicas": "2"}
 	o.Topics = []cluster.Topic{{Name: "orders", Partitions: w.partitions}}
 	o.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	must(t, err)
 	defer func() { must(t, c.Close()) }()
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -91,7 +92,7 @@ func (w work) run(t *testing.T) {
 	}
 }
 
-func delayAllLinks(t *testing.T, c *cluster.Cluster, delay time.Duration) {
+func delayAllLinks(t *testing.T, c *mini.Cluster, delay time.Duration) {
 	t.Helper()
 	nodes := slices.Concat(c.Brokers(), c.Controllers())
 	for _, from := range nodes {

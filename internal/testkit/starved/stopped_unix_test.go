@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -91,7 +92,7 @@ func TestStoppedWhileFencing(t *testing.T) {
 	o.Brokers, o.WaitTimeout = 3, patience
 	o.Topics = []cluster.Topic{{Name: "orders", Partitions: 1}}
 	o.Logger = slog.New(slog.NewTextHandler(&log, nil))
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	must(t, err)
 	defer func() { must(t, c.Close()) }()
 	delayAllLinks(t, c, 20*time.Millisecond)

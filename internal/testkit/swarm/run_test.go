@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -31,8 +32,8 @@ type run struct {
 	on      features
 	options cluster.Options
 	began   time.Time
-	opened  time.Time                       // the current cluster
-	current atomic.Pointer[cluster.Cluster] // reopening replaces it
+	opened  time.Time                    // the current cluster
+	current atomic.Pointer[mini.Cluster] // reopening replaces it
 	model   *model
 	paths   paths
 
@@ -158,10 +159,10 @@ func (r *run) round() {
 	r.endIfFailed()
 }
 
-func (r *run) cluster() *cluster.Cluster { return r.current.Load() }
+func (r *run) cluster() *mini.Cluster { return r.current.Load() }
 
 func (r *run) open() {
-	c, err := cluster.New(r.options)
+	c, err := mini.New(r.options)
 	r.must(err)
 	r.current.Store(c)
 	r.opened = time.Now()

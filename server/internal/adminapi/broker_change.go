@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/protocol/configs"
-	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/broker"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // checkBrokerChange checks a change of the dynamic configs of one broker, or of all (DynamicBrokerConfig.validate).
@@ -105,7 +105,7 @@ func checkListeners(v configs.BrokerValues, interBroker string) error {
 }
 
 func hasProtocol(v configs.BrokerValues, listener string) bool {
-	return security.Protocol(listener).Known() || slices.ContainsFunc(v.List("listener.security.protocol.map"), func(entry string) bool {
+	return cluster.Protocol(listener).Known() || slices.ContainsFunc(v.List("listener.security.protocol.map"), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, ":")
 		return strings.EqualFold(strings.TrimSpace(name), listener)
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -49,7 +50,7 @@ func newProducer(t *testing.T, log *logged) *producer {
 	o.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	o.Topics = []cluster.Topic{{Name: "orders", Partitions: 1}}
 	o.Configs = map[string]string{"transaction.state.log.num.partitions": "1"}
-	c, err := cluster.New(o)
+	c, err := mini.New(o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,16 @@
+package mini
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Ask lets a broker answer a request, without a connection and without faults. The request's version must be set.
+func (c *Cluster) Ask(ctx context.Context, broker int32, q kmsg.Request) (kmsg.Response, error) {
+	n, err := c.Broker(broker)
+	if err != nil {
+		return nil, err
+	}
+	return n.ask(ctx, q)
+}

@@ -1,0 +1,137 @@
+package mini
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/nodechange"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// Audit reports which records were lost, duplicated or reordered since the cluster started,
+// what caused it, and which setting prevents it. It first waits for elections in progress.
+// After [Cluster.Close] it returns the report of that moment.
+func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
+
+// Expect tells the audit what is meant to arrive. It then reports missing and extra records.
+func (c *Cluster) Expect(x audit.Expectation) error {
+	if c.isClosed() {
+		return cluster.ErrClosed
+	}
+	c.expecting.Store(true)
+	return c.stage.Ledger.Expect(x)
+}
+
+// AuditExpecting is [Cluster.Audit] with expectations that replace those of their topics, for this report.
+func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
+	c.Backstage().NoteAudit()
+	return c.Backstage().Owner().Report(expected...)
+}
+
+// brokenPromises are errors for what the audit has found that Kafka never does.
+func brokenPromises(r *audit.Report) (errs []error) {
+	for _, f := range r.Find(audit.BrokenPromise) {
+		if f.Topic != "" { // others are violations, which Close returns anyway
+			errs = append(errs, fmt.Errorf("%w: %s/%d, offsets %d-%d: %s", cluster.ErrInvariant, f.Topic, f.Partition, f.First, f.Last, f.Cause))
+		}
+	}
+	return errs
+}
+
+// requestsWithin is how long the audit waits for Produce requests in progress.
+const requestsWithin = 2 * time.Second
+
+// awaitEvidence waits until every partition has a leader that can have one, and until the ledger knows the records that
+// came before some time. If that takes too long, the report says what it could not judge.
+// Records that are expected may also be on their way.
+func (c *Cluster) awaitEvidence(before time.Time, expecting bool) {
+	_ = c.await("elections", c.nodes.allElectionsOver())
+	end := time.Now().Add(requestsWithin)
+	busy := func(n *Node) bool { return n.up() && (n.producing(before) || (expecting && n.receiving())) }
+	_ = c.Wait("requests in progress", func() bool { return time.Now().After(end) || !slices.ContainsFunc(c.Brokers(), busy) })
+}
+
+func (n *Node) receiving() bool {
+	life := n.running()
+	return life != nil && life.Receiving()
+}
+
+func (n *Node) producing(before time.Time) bool {
+	life := n.running()
+	return life != nil && life.Producing(before)
+}
+
+// flushBrokers writes what brokers have buffered, so that a full disk shows before the audit and not during it. It waits
+// for the brokers that have to halt because of that or are already halting, and reports whether there were any.
+func (c *Cluster) flushBrokers() (halted bool) {
+	for _, n := range c.Brokers() {
+		life := n.running()
+		failsNow := life != nil && errors.Is(life.DB.Flush(), log.ErrDisk)
+		if !failsNow && n.halting.Load() == 0 {
+			continue
+		}
+		halted = true
+		_ = c.Wait(fmt.Sprintf("%v to halt", n), func() bool { return n.halting.Load() == 0 }) // the report names the disk anyway
+	}
+	return halted
+}
+
+// audit returns a report. On a busy machine, brokers can need longer than requestsWithin for what a producer with acks=0
+// has sent. So it waits again for as long as that brings missing records, within the cluster's time limit.
+func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report {
+	ctx, cancel := c.deadline()
+	defer cancel()
+	before := int64(math.MaxInt64)
+	for {
+		r, receiving := c.auditOnce(wait, expected...)
+		missing := r.Count(audit.Missing, audit.Lost) // Sent calls them lost.
+		mayArrive := receiving && 0 < missing && missing < before
+		if !mayArrive || ctx.Err() != nil {
+			return r
+		}
+		before = missing
+	}
+}
+
+// auditOnce also reports whether it has stopped waiting while brokers were still receiving.
+func (c *Cluster) auditOnce(wait bool, expected ...audit.Expectation) (_ *audit.Report, receiving bool) {
+	began := time.Now()
+	if c.flushBrokers() {
+		wait = true
+	}
+	if wait && c.nodes.image() != nil {
+		c.awaitEvidence(began, len(expected) > 0 || c.expecting.Load())
+		receiving = slices.ContainsFunc(c.Brokers(), func(n *Node) bool { return n.up() && n.receiving() })
+	}
+	var busy []*Node
+	for _, n := range c.Brokers() {
+		mayStillFinish := n.up() && time.Since(began) < requestsWithin
+		if n.producing(began) && !mayStillFinish {
+			busy = append(busy, n)
+		}
+	}
+	r := c.stage.Ledger.ReportExpecting(auditLogs{c, c.nodes.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
+	r.Brokers = append(r.Brokers, nodeIDs(c.Brokers())...)
+	for _, n := range busy {
+		r.Omit(fmt.Sprintf("requests in progress on %v", n), "their producers have not finished. Audit again when they have")
+	}
+	return r, receiving
+}
+
+// audit records that a broker is about to change its state.
+func (n *Node) audit(to cluster.State) {
+	change, down := map[cluster.State]nodechange.Change{
+		cluster.Crashed: nodechange.Crashed, cluster.PoweredOff: nodechange.PoweredOff, cluster.ShutDown: nodechange.ShutDown,
+		cluster.Halted: nodechange.Halted, cluster.Paused: nodechange.Paused,
+	}[to]
+	if !down {
+		change = nodechange.Running
+		n.noteReplaced()
+	}
+	n.cluster.stage.Ledger.NodeChanged(n.ID(), change) // checkKept finds the partitions that a power cut has harmed
+}

@@ -1,0 +1,59 @@
+package mini
+
+import (
+	"slices"
+
+	"github.com/minikafka/minikafka/election"
+)
+
+// electedState is a state of the cluster in which [nodeSet.electionOver] was true for all partitions.
+type electedState struct {
+	image   *election.Image
+	brokers []*liveBroker // those that were up
+}
+
+func (ns *nodeSet) stateNow() *electedState {
+	s := &electedState{image: ns.image()}
+	for n, life := range ns.runningBrokers {
+		if !n.isPaused() {
+			s.brokers = append(s.brokers, life)
+		}
+	}
+	return s
+}
+
+// allElectionsOver returns the condition that no partition awaits a leader. While the same brokers are up, it looks only at the
+// topics whose metadata have changed since it was last true.
+func (ns *nodeSet) allElectionsOver() func() bool {
+	all := ns.everyPartition(ns.electionOver)
+	return func() bool {
+		last := ns.lastElected.Load()
+		now := ns.stateNow()
+		if now.image == nil {
+			return false
+		}
+		// A crash, a restart or a pause can leave a partition without a leader before any metadata change.
+		sameBrokers := last != nil && slices.Equal(last.brokers, now.brokers)
+		stillOver := sameBrokers && ns.newElectionsOver(last.image, now.image)
+		if !stillOver && !all() {
+			return false
+		}
+		ns.lastElected.Store(now)
+		return true
+	}
+}
+
+func (ns *nodeSet) newElectionsOver(old, image *election.Image) bool {
+	for id, topic := range image.TopicsByID {
+		// Images share their unchanged topics, so it is enough to compare pointers.
+		if old.TopicsByID[id] == topic {
+			continue
+		}
+		for n, p := range topic.Partitions {
+			if !ns.electionOver(topic.Name, int32(n), p) {
+				return false
+			}
+		}
+	}
+	return true
+}

@@ -1,0 +1,108 @@
+package mini
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// Partition returns the state of a partition. It first lets replication finish, unless a fault holds it back.
+func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionState, error) {
+	c.finishReplication(election.PartitionRef{Topic: topic, Partition: partition})
+	id, p := findIn(c.metadata(), topic, partition)
+	if p == nil {
+		return cluster.PartitionState{}, c.unknownPartition(topic, partition)
+	}
+	return c.partitionState(topic, id, p), nil
+}
+
+// Leader is the broker that leads a partition. It fails when the partition has no
+// leader that is running: after a fault, [Cluster.WaitLeader] waits for the next.
+func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
+	c.finishAppointment(election.PartitionRef{Topic: topic, Partition: partition})
+	_, p := findIn(c.metadata(), topic, partition)
+	if p == nil {
+		return nil, c.unknownPartition(topic, partition)
+	}
+	n := c.nodes.broker(p.Leader)
+	switch {
+	case p.Leader < 0:
+		return nil, fmt.Errorf("%w: %s/%d: WaitLeader waits for one, and Partition shows the leader -1 instead of failing", cluster.ErrNoLeader, topic, partition)
+	case n == nil || n.running() == nil:
+		return nil, fmt.Errorf("%w: %s/%d: broker %d is not running", cluster.ErrNoLeader, topic, partition, p.Leader)
+	}
+	return n, nil
+}
+
+// Topics are the names of all topics, including internal ones, sorted.
+func (c *Cluster) Topics() []string {
+	image := c.metadata()
+	if image == nil {
+		return nil
+	}
+	names := slices.AppendSeq(make([]string, 0, len(image.Topics)), maps.Keys(image.Topics))
+	slices.Sort(names)
+	return names
+}
+
+// metadata returns the newest metadata, also while all nodes are down. It is nil after Close.
+func (c *Cluster) metadata() *election.Image {
+	if c.isClosed() {
+		return nil
+	}
+	return c.nodes.knownImage()
+}
+
+func (c *Cluster) unknownPartition(topic string, partition int32) error {
+	if c.isClosed() {
+		return cluster.ErrClosed
+	}
+	return fmt.Errorf("%w: %s/%d", cluster.ErrUnknownTopic, topic, partition)
+}
+
+// missing returns an error if the partition does not exist.
+func (c *Cluster) missing(topic string, partition int32) error {
+	if partition < 0 || int(partition) >= c.nodes.partitionCount(topic) {
+		return c.unknownPartition(topic, partition)
+	}
+	return nil
+}
+
+func (c *Cluster) partitionID(topic string, partition int32) (log.PartitionID, error) {
+	if id, p := findIn(c.metadata(), topic, partition); p != nil {
+		return id, nil
+	}
+	return log.PartitionID{}, c.unknownPartition(topic, partition)
+}
+
+func (c *Cluster) partitionState(topic string, id log.PartitionID, p *election.Partition) cluster.PartitionState {
+	s := cluster.PartitionState{
+		Topic: topic, Partition: id.Partition,
+		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
+		Replicas: slices.Clone(p.Replicas), ISR: slices.Clone(p.ISR),
+		ELR: slices.Clone(p.ELR), LastKnownELR: slices.Clone(p.LastKnownELR),
+		HighWatermark: -1, LogStart: -1, Held: c.holds.has(id),
+	}
+	for _, broker := range p.Replicas {
+		l := cluster.ReplicaState{Broker: broker, LogStart: -1, LogEnd: -1, HighWatermark: -1}
+		if n := c.nodes.broker(broker); n != nil {
+			if r := n.replica(id); r != nil {
+				now := r.State()
+				l.Leading = now.Leading
+				l.LogStart = now.LogStartOffset
+				l.LogEnd = now.LogEndOffset
+				l.HighWatermark = now.HighWatermark
+			}
+		}
+		if l.Leading && broker == p.Leader {
+			s.HighWatermark = l.HighWatermark
+			s.LogStart = l.LogStart
+		}
+		s.Logs = append(s.Logs, l)
+	}
+	return s
+}

@@ -1,0 +1,81 @@
+package mini
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/minikafka/minikafka/election"
+)
+
+// This file lets the methods that look inside wait for replication. A test that has just sent a record with
+// acks=0 or acks=1 expects to see it, although the brokers may need another moment. Clients never wait for this.
+
+// finishReplication waits until the in-sync replicas of some partitions have the records that their leaders
+// have been sent by now. It does not wait for a partition whose replication a fault holds back.
+func (c *Cluster) finishReplication(partitions ...election.PartitionRef) {
+	var leaders []*Node
+	for _, p := range partitions {
+		c.finishAppointment(p)
+		if n, _ := c.nodes.leading(p.Topic, p.Partition); n != nil && !slices.Contains(leaders, n) {
+			leaders = append(leaders, n)
+		}
+	}
+	var producing sync.WaitGroup
+	for _, n := range leaders {
+		if life := n.running(); life != nil {
+			producing.Go(life.FinishProducing)
+		}
+	}
+	producing.Wait()
+	ends := map[election.PartitionRef]int64{}
+	for _, p := range partitions {
+		if _, leader := c.nodes.leading(p.Topic, p.Partition); leader != nil {
+			ends[p] = leader.State().LogEndOffset
+		}
+	}
+	for p, end := range ends {
+		finished := func() bool { return !c.nodes.isReplicating(p, end) }
+		if !finished() {
+			_ = c.stage.Wait("replication", finished) // After a timeout, the caller shows what is there.
+		}
+	}
+}
+
+// partitionRefs returns the given partitions of a topic, or all of them if none is given.
+func (ns *nodeSet) partitionRefs(topic string, partitions ...int32) (refs []election.PartitionRef) {
+	for _, p := range partitions {
+		refs = append(refs, election.PartitionRef{Topic: topic, Partition: p})
+	}
+	if len(partitions) > 0 {
+		return refs
+	}
+	for p := range ns.partitionCount(topic) {
+		refs = append(refs, election.PartitionRef{Topic: topic, Partition: int32(p)})
+	}
+	return refs
+}
+
+// isReplicating reports whether an in-sync follower has yet to reach an offset, and no fault holds any of them back.
+func (ns *nodeSet) isReplicating(p election.PartitionRef, end int64) bool {
+	n, leader := ns.leading(p.Topic, p.Partition)
+	if leader == nil {
+		return false
+	}
+	life := n.running()
+	if life == nil {
+		return false
+	}
+	s := leader.State()
+	end = min(end, s.LogEndOffset) // Another leader may have fewer records.
+	heldBack := func(id int32) bool {
+		follower := ns.broker(id)
+		if follower == nil || life.Replicas.HeldBack(s.ID, id) {
+			return true
+		}
+		replica := follower.replica(s.ID)
+		knowsLeader := replica != nil && replica.State().LeaderEpoch == s.LeaderEpoch
+		return !knowsLeader && !ns.reachesController(follower.name)
+	}
+	lags := func(id int32) bool { return id != n.ID() && s.Ends[id] < end }
+	return s.HighWatermark < end && slices.ContainsFunc(s.ISR, lags) && !slices.ContainsFunc(s.ISR, heldBack)
+}
