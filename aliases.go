@@ -2,11 +2,8 @@ package minikafka
 
 import (
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // Fault describes how clients' requests fail: which requests it applies to, how many of them, and what
@@ -115,11 +112,11 @@ type Disk = cluster.Disk
 type Report = audit.Report
 
 // UncheckedCluster is a cluster whose methods return errors, as [New] and [Cluster.Unchecked] return it. It has Addrs,
-// Bootstrap, Close and most other methods of [Cluster]. [Use] gives a test all of them. See [engine.Cluster].
-type UncheckedCluster = engine.Cluster
+// Bootstrap, Close and most other methods of [Cluster]. [Use] gives a test all of them. See [cluster.Cluster].
+type UncheckedCluster = cluster.Cluster
 
-// ProxyConfig says how [ConnectWith] reaches a cluster. Its field To has the bootstrap servers. See [proxy.Config].
-type ProxyConfig = proxy.Config
+// ProxyConfig says how [ConnectWith] reaches a cluster. Its field To has the bootstrap servers. See [cluster.ProxyConfig].
+type ProxyConfig = cluster.ProxyConfig
 
 // ClientNetwork connects clients to brokers, for the option [Network]. See [cluster.Network].
 type ClientNetwork = cluster.Network
@@ -232,19 +229,19 @@ const DeadTransaction = cluster.DeadTransaction
 type TransactionPartition = cluster.TransactionPartition
 
 // BatchReport shows how producers have batched their records, as [Cluster.Batches] returns it. It
-// prints as a table. Its field Producers has the [ProducerBatches]. See [batches.Report].
-type BatchReport = batches.Report
+// prints as a table. Its field Producers has the [ProducerBatches]. See [cluster.BatchReport].
+type BatchReport = cluster.BatchReport
 
-// BatchCounts are the numbers of Batches, Records and Bytes in a [BatchReport]. See [batches.Counts].
-type BatchCounts = batches.Counts
+// BatchCounts are the numbers of Batches, Records and Bytes in a [BatchReport]. See [cluster.Counts].
+type BatchCounts = cluster.Counts
 
 // ProducerBatches is the part of a [BatchReport] about one producer: its ClientID, its [BatchCounts], the number of
-// its Requests, and its Partitions. See [batches.Producer].
-type ProducerBatches = batches.Producer
+// its Requests, and its Partitions. See [cluster.ProducerBatches].
+type ProducerBatches = cluster.ProducerBatches
 
 // PartitionBatches is the part of [ProducerBatches] about one partition: its Topic, Partition and [BatchCounts].
-// See [batches.Partition].
-type PartitionBatches = batches.Partition
+// See [cluster.PartitionBatches].
+type PartitionBatches = cluster.PartitionBatches
 
 // ChaosOptions say how long [Cluster.Chaos] lasts, and which faults it causes how often. The fields are these:
 //

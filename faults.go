@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // Split partitions the network: the given nodes can still reach each other, but no other node.
@@ -45,7 +45,7 @@ func (c *Cluster) Lose(from, to *Node, share float64) {
 func (c *Cluster) Heal() { c.t.Helper(); check(c.t, c.cluster.Heal()) }
 
 // inner is nil for a nil node, which the cluster refuses.
-func (n *Node) inner() engine.Node {
+func (n *Node) inner() cluster.Node {
 	if n == nil {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (c *Cluster) Fault(all ...Fault) *FaultHandle {
 
 // Faults returns the handles of the faults that have been set and not removed.
 func (c *Cluster) Faults() []*FaultHandle {
-	return lists.Map(c.cluster.Faults(), func(h engine.FaultHandle) *FaultHandle { return &FaultHandle{c.t, h} })
+	return lists.Map(c.cluster.Faults(), func(h cluster.FaultHandle) *FaultHandle { return &FaultHandle{c.t, h} })
 }
 
 // WaitRequest waits for the next request that matches which, such as
@@ -87,7 +87,7 @@ func (c *Cluster) WaitRequest(which Fault) {
 // FaultHandle lets a test observe and remove the faults of one call to [Cluster.Fault].
 type FaultHandle struct {
 	t      TB
-	handle engine.FaultHandle
+	handle cluster.FaultHandle
 }
 
 // ID returns the number under which [Cluster.Status] lists the faults.

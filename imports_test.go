@@ -14,19 +14,19 @@ import (
 // mayImport has what each group of internal may import besides itself and base, as its doc.go says. A folder includes those
 // within it, and "" is everything.
 var mayImport = map[string][]string{
-	"internal/base":                  {},
-	"internal/base/fetched":          {"log"},
-	"internal/storage":               {"log", "election", "internal/protocol/configs"},
-	"internal/audit":                 {"log"},
-	"internal/backstage":             {"log", "internal/audit", "server/audit", "server/faults"},
-	"internal/backstage/admin":       {"server/cluster", "server/engine"},
-	"internal/backstage/topicconfig": {"server/cluster", "server/engine"},
-	"internal/backstage/txnwriter":   {"server/cluster", "server/engine"},
-	"internal/backstage/typo":        {"internal/protocol/configs"},
-	"internal/accident":              {"log", "election", "server", "internal/backstage"},
-	"internal/explore":               {"log", "server", "internal/audit", "internal/backstage", "internal/accident"},
-	"internal/command":               {""},
-	"internal/testkit":               {""},
+	"internal/base":               {},
+	"internal/base/fetched":       {"log"},
+	"internal/storage":            {"log", "election", "internal/protocol/configs"},
+	"internal/audit":              {"log"},
+	"internal/engine":             {"log", "internal/audit", "server/audit", "server/faults"},
+	"internal/engine/admin":       {"server/cluster", "internal/engine"},
+	"internal/engine/topicconfig": {"server/cluster", "internal/engine"},
+	"internal/engine/txnwriter":   {"server/cluster", "internal/engine"},
+	"internal/engine/typo":        {"internal/protocol/configs"},
+	"internal/accident":           {"log", "election", "server", "internal/engine"},
+	"internal/explore":            {"log", "server", "internal/audit", "internal/engine", "internal/accident"},
+	"internal/command":            {""},
+	"internal/testkit":            {""},
 }
 
 // importedOnlyBy has the groups that the rest of the product must not import.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/engine/kafka"
-	"github.com/minikafka/minikafka/server/proxy"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 )
 
 // Connect connects a test to a Kafka cluster that is already running, for example in a container.
@@ -26,7 +26,7 @@ func ConnectWith(t TB, config ProxyConfig) *Cluster {
 	if config.Logger == nil {
 		config.Logger = testLogger(log, slog.LevelWarn)
 	}
-	c, err := kafka.Connect(kafka.Config{Config: config, Wait: proxy.Patience})
+	c, err := kafka.Connect(kafka.Config{ProxyConfig: config, Wait: proxy.Patience})
 	check(t, err)
 	t.Cleanup(func() {
 		t.Helper()

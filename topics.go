@@ -4,8 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/minikafka/minikafka/internal/backstage/admin"
-	"github.com/minikafka/minikafka/internal/backstage/topicconfig"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -19,7 +18,7 @@ func (c *Cluster) CreateTopic(name string, partitions int, opts ...TopicOption) 
 // SetTopicConfig changes a Kafka config of a topic, such as min.insync.replicas or unclean.leader.election.enable.
 func (c *Cluster) SetTopicConfig(topic, name, value string) {
 	c.t.Helper()
-	check(c.t, topicconfig.Set(context.Background(), c.cluster, topic, map[string]string{name: value}))
+	check(c.t, engine.SetTopicConfigs(context.Background(), c.cluster, topic, map[string]string{name: value}))
 }
 
 // EmptyTopic deletes all records of a topic. The topic keeps its configs and partitions, and offsets continue from where
@@ -30,7 +29,7 @@ func (c *Cluster) EmptyTopic(name string) {
 	if broker.InternalTopic(name) {
 		check(c.t, fmt.Errorf("%w: EmptyTopic: %s is an internal topic", cluster.ErrArgument, name))
 	}
-	if err := admin.Empty(context.Background(), c.cluster, name); err != nil {
+	if err := engine.EmptyTopic(context.Background(), c.cluster, name); err != nil {
 		check(c.t, fmt.Errorf("empty %s: %w", name, err))
 	}
 }

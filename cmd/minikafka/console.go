@@ -10,7 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/command/console"
 	"github.com/minikafka/minikafka/internal/command/control"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // consoleFlag is --console. Without the flag, its methods do nothing.
@@ -61,7 +61,7 @@ func (f *consoleFlag) keepURL(dataDir string) error {
 }
 
 // serve starts the console, and prints and returns its URL.
-func (f *consoleFlag) serve(c engine.Cluster, e *control.Executor, stderr io.Writer) (url string) {
+func (f *consoleFlag) serve(c cluster.Cluster, e *control.Executor, stderr io.Writer) (url string) {
 	if f.server == nil {
 		return ""
 	}

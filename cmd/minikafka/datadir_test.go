@@ -20,10 +20,10 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 func TestServeRemembersItsNodes(t *testing.T) {
@@ -66,14 +66,14 @@ func TestSlowSyncsGetAWarning(t *testing.T) {
 		}
 	}
 	dir := t.TempDir()
-	serveOnce(t, dir, "--brokers 1", func(engine.Cluster) error { return nil })
+	serveOnce(t, dir, "--brokers 1", func(cluster.Cluster) error { return nil })
 	if datadir.SyncTime(dir) == 0 && runtime.GOOS != "windows" { // Its clock is too coarse.
 		t.Error("the syncs of a data directory cannot be measured")
 	}
 }
 
 // serveOnce starts a cluster over a directory as serve does, uses it and ends it. It returns the warnings and the error.
-func serveOnce(t *testing.T, dir, flags string, use func(engine.Cluster) error) string {
+func serveOnce(t *testing.T, dir, flags string, use func(cluster.Cluster) error) string {
 	t.Helper()
 	var f serveFlags
 	cmd := newServe(&clientOptions{env: testEnv(t)})
@@ -85,7 +85,7 @@ func serveOnce(t *testing.T, dir, flags string, use func(engine.Cluster) error) 
 		err = cmd.PreRunE(cmd, nil)
 	}
 	if err == nil {
-		err = f.withCluster(&clientOptions{env: testEnv(t)}, io.Discard, &stderr, func(c engine.Cluster, _ started) error { return use(c) })
+		err = f.withCluster(&clientOptions{env: testEnv(t)}, io.Discard, &stderr, func(c cluster.Cluster, _ started) error { return use(c) })
 	}
 	if err != nil {
 		return fmt.Sprint(stderr.String(), "error: ", err)
@@ -94,10 +94,10 @@ func serveOnce(t *testing.T, dir, flags string, use func(engine.Cluster) error) 
 }
 
 // describeCluster shows what flags can change.
-func describeCluster(c engine.Cluster) string {
-	configs, _ := backstage.Of(c).TopicConfigs("orders")
+func describeCluster(c cluster.Cluster) string {
+	configs, _ := engine.Of(c).TopicConfigs("orders")
 	client, _ := os.ReadFile(filepath.Join(clientFiles(c), "librdkafka.properties"))
-	metadata, _ := backstage.Of(c).Ask(context.Background(), 0, &kmsg.MetadataRequest{Version: 1})
+	metadata, _ := engine.Of(c).Ask(context.Background(), 0, &kmsg.MetadataRequest{Version: 1})
 	return fmt.Sprint(c.Status(), c.Topics(), configs, string(client), metadata)
 }
 
@@ -105,13 +105,13 @@ func describeCluster(c engine.Cluster) string {
 type storedChange struct {
 	flag          string
 	first, second string
-	meanwhile     func(engine.Cluster) error // happens in the first cluster
-	shows, says   string                     // patterns for the second cluster and for its warnings, which are none by default
+	meanwhile     func(cluster.Cluster) error // happens in the first cluster
+	shows, says   string                      // patterns for the second cluster and for its warnings, which are none by default
 }
 
-func setDynamically(name, value string) func(engine.Cluster) error {
-	return func(c engine.Cluster) error {
-		_, err := backstage.Of(c).Ask(context.Background(), 0, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+func setDynamically(name, value string) func(cluster.Cluster) error {
+	return func(c cluster.Cluster) error {
+		_, err := engine.Of(c).Ask(context.Background(), 0, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeBroker,
 			Configs:      []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}},
 		}}})
@@ -119,20 +119,20 @@ func setDynamically(name, value string) func(engine.Cluster) error {
 	}
 }
 
-func createACL(c engine.Cluster) error {
-	_, err := backstage.Of(c).Ask(context.Background(), 0, &kmsg.CreateACLsRequest{Version: 1, Creations: []kmsg.CreateACLsRequestCreation{{
+func createACL(c cluster.Cluster) error {
+	_, err := engine.Of(c).Ask(context.Background(), 0, &kmsg.CreateACLsRequest{Version: 1, Creations: []kmsg.CreateACLsRequestCreation{{
 		ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "orders", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
 		Principal: "User:shop", Host: "*", Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow,
 	}}})
 	return err
 }
 
-func addBroker(c engine.Cluster) error {
+func addBroker(c cluster.Cluster) error {
 	_, err := c.AddBroker()
 	return err
 }
 
-func useAGroup(c engine.Cluster) error {
+func useAGroup(c cluster.Cluster) error {
 	_, err := c.Coordinator("readers")
 	return err
 }
@@ -218,13 +218,13 @@ func (change storedChange) check(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
 	if change.meanwhile == nil {
-		change.meanwhile = func(engine.Cluster) error { return nil }
+		change.meanwhile = func(cluster.Cluster) error { return nil }
 	}
 	if said := serveOnce(t, dir, change.first, change.meanwhile); strings.Contains(said, "error: ") {
 		t.Fatal(said)
 	}
 	var shown string
-	said := serveOnce(t, dir, change.second, func(c engine.Cluster) error {
+	said := serveOnce(t, dir, change.second, func(c cluster.Cluster) error {
 		shown = describeCluster(c)
 		return nil
 	})
@@ -246,7 +246,7 @@ func TestAFailedStartDoesNotSwallowMinISR(t *testing.T) {
 	}
 	defer taken.Close()
 	var shown string
-	describe := func(c engine.Cluster) error {
+	describe := func(c cluster.Cluster) error {
 		shown = describeCluster(c)
 		return nil
 	}
@@ -301,7 +301,7 @@ func TestReadOnlyDataDirectory(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "probe"), 0o700); !errors.Is(err, os.ErrPermission) || wine.Running() {
 		t.Skip("this user can write to any directory")
 	}
-	if said := serveOnce(t, dir, "", func(engine.Cluster) error { return nil }); !strings.Contains(said, dir+" is read-only") {
+	if said := serveOnce(t, dir, "", func(cluster.Cluster) error { return nil }); !strings.Contains(said, dir+" is read-only") {
 		t.Error(said)
 	}
 }

@@ -16,10 +16,10 @@ import (
 
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/command/fixtures"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // expectations are what --expect says is meant to arrive.

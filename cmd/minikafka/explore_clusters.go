@@ -21,7 +21,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // The variables that differ from run to run.
@@ -39,7 +38,7 @@ func (f *exploreFlags) placeClusters(c *clusters) {
 			return err
 		}
 		defer lock.Close()
-		return c.with(r.Listen, &r.Refusals, func(c engine.Cluster, s started, dir string) error {
+		return c.with(r.Listen, &r.Refusals, func(c cluster.Cluster, s started, dir string) error {
 			self, _ := os.Executable() // without it, scripts need minikafka on their PATH
 			path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + filepath.Dir(self)
 			env := append(programEnviron(s), runDirEnv+"="+dir, fmt.Sprint(portEnv, "=", port), path)
@@ -128,7 +127,7 @@ type clusters struct {
 
 // with runs a cluster until use returns, which also gets an empty folder. listen may replace the address.
 // refusals gets the warnings about refused requests, unless the user sees them in the log.
-func (c *clusters) with(listen string, refusals io.Writer, use func(c engine.Cluster, s started, dir string) error) error {
+func (c *clusters) with(listen string, refusals io.Writer, use func(c cluster.Cluster, s started, dir string) error) error {
 	temp, remove, err := datadir.Temporary()
 	if err != nil {
 		return err

@@ -12,11 +12,11 @@ import (
 
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/engine/kafka"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // proxyFlags are the flags of proxy.
@@ -122,7 +122,7 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 
 // config converts the flags, except those for TLS with clients.
 func (f *proxyFlags) config() (kafka.Config, error) {
-	c := kafka.Config{Config: proxy.Config{To: addresses(f.to...), Listen: f.listen}, Wait: proxy.Patience}
+	c := kafka.Config{ProxyConfig: cluster.ProxyConfig{To: addresses(f.to...), Listen: f.listen}, Wait: proxy.Patience}
 	configs, err := readClientConfigs(f.commandConfig)
 	if err != nil {
 		return c, err

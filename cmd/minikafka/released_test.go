@@ -18,7 +18,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -45,7 +44,7 @@ func TestReleased(t *testing.T) {
 	have.addResults(t)
 	// What reports contain depends on what has happened, so their types are compared.
 	for name, report := range map[string]any{
-		"audit": audit.Report{}, "status": cluster.Status{}, "stats": batches.Report{},
+		"audit": audit.Report{}, "status": cluster.Status{}, "stats": cluster.BatchReport{},
 		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{}, "explore": report.Report{},
 		"test-producer": producertest.Report{},
 	} {

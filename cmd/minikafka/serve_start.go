@@ -8,9 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 const (
@@ -30,7 +29,7 @@ type startLine struct {
 }
 
 // startShowing starts a cluster, and shows the line if the output is a terminal.
-func startShowing(l *startLine, options cluster.Options) (engine.Cluster, error) {
+func startShowing(l *startLine, options cluster.Options) (cluster.Cluster, error) {
 	if isTerminal(l.terminal) {
 		options.Advice = slog.New(stepHandler{options.Logger.Handler(), l})
 		defer l.show()()
@@ -93,7 +92,7 @@ func (stepHandler) Enabled(context.Context, slog.Level) bool { return true }
 
 // Handle takes the step from a record that has one.
 func (h stepHandler) Handle(ctx context.Context, r slog.Record) error {
-	if r.Message == backstage.StartStep {
+	if r.Message == engine.StartStep {
 		h.line.mu.Lock()
 		for attr := range r.Attrs {
 			h.line.step = attr.Value.String()

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -42,11 +42,11 @@ func TestASlowStartShowsItsProgress(t *testing.T) {
 			}
 		}
 		end := line.show()
-		advice.Debug(backstage.StartStep, "step", "checking a large file")
+		advice.Debug(engine.StartStep, "step", "checking a large file")
 		wantAfter(quietStart-time.Millisecond, "")
 		wantAfter(time.Millisecond, "minikafka: starting for 2s: checking a large file")
 		warn(line, "a warning")
-		advice.Debug(backstage.StartStep, "step", "waiting")
+		advice.Debug(engine.StartStep, "step", "waiting")
 		wantAfter(time.Second, "minikafka: a warning\nminikafka: starting for 3s: waiting")
 		end()
 		wantAfter(time.Second, "minikafka: a warning\n")
@@ -68,7 +68,7 @@ func TestAStartReportsItsSteps(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if want := backstage.StartStep + `" step="checking broker-0.db`; !strings.Contains(logged.String(), want) {
+	if want := engine.StartStep + `" step="checking broker-0.db`; !strings.Contains(logged.String(), want) {
 		t.Errorf("the log lacks %q:\n%s", want, &logged)
 	}
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
-func removing(ids ...int32) func(engine.Cluster) error {
-	return func(c engine.Cluster) (err error) {
+func removing(ids ...int32) func(cluster.Cluster) error {
+	return func(c cluster.Cluster) (err error) {
 		for _, id := range ids {
 			err = errors.Join(err, c.RemoveBroker(id))
 		}
@@ -32,7 +32,7 @@ func TestSettingsStartTheStoredBrokers(t *testing.T) {
 	const refused = "holds the brokers"
 	for name, test := range map[string]struct {
 		first            string
-		meanwhile        func(engine.Cluster) error
+		meanwhile        func(cluster.Cluster) error
 		settings, second string
 		want             string
 	}{
@@ -62,8 +62,8 @@ func TestSettingsStartTheStoredBrokers(t *testing.T) {
 			flags := test.second + " --config " + textFile(t, "log.retention.hours=1\n"+test.settings)
 			for range 2 { // A start must not keep the next one from working.
 				var got string
-				said := serveOnce(t, dir, flags, func(c engine.Cluster) error {
-					got = fmt.Sprint(lists.Map(c.Brokers(), engine.Node.ID))
+				said := serveOnce(t, dir, flags, func(c cluster.Cluster) error {
+					got = fmt.Sprint(lists.Map(c.Brokers(), cluster.Node.ID))
 					return nil
 				})
 				if got != test.want && (test.want != refused || !strings.Contains(said, refused)) {
@@ -165,7 +165,7 @@ func TestOtherReplicationFactorsStay(t *testing.T) {
 	}
 	t.Run("of the other commands", func(t *testing.T) {
 		t.Parallel()
-		said := serveOnce(t, t.TempDir(), "", func(c engine.Cluster) error {
+		said := serveOnce(t, t.TempDir(), "", func(c cluster.Cluster) error {
 			if err := c.RemoveBroker(2); err != nil {
 				return err
 			}

@@ -23,7 +23,6 @@ import (
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 const testProducerHelp = `Test the producer of an application: send through it while brokers fail, and check each record.
@@ -150,7 +149,7 @@ func (f *testProducerFlags) host(env environment, args, forPython []string) prod
 		var addresses []string
 		defer func() { explore.RetirePorts(fresh.options, addresses) }()
 		var refusals process.Tail
-		return fresh.with("", &refusals, func(c engine.Cluster, s started, dir string) error {
+		return fresh.with("", &refusals, func(c cluster.Cluster, s started, dir string) error {
 			addresses = c.Addrs()
 			code := adapter.NewProducer(args, slices.Concat(os.Environ(), programEnviron(s), bypassProxy(os.Getenv), []string{runDirEnv + "=" + dir}, forPython))
 			defer code.Kill()

@@ -18,8 +18,9 @@ import (
 
 	"github.com/minikafka/minikafka/integration/reference"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/proxy"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // TestProxySoak kills the brokers of an Apache Kafka with 2,000 partitions in turn, while clients use
@@ -40,7 +41,7 @@ func TestProxySoak(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = c.Close() })
 	seeds := slices.Sorted(maps.Values(c.Addrs()))
-	p, err := proxy.Start(proxy.Config{To: seeds})
+	p, err := proxy.Start(cluster.ProxyConfig{To: seeds})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/minikafka/minikafka/server/proxy"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // BenchmarkProxy compares connections through the proxy with direct ones to the same cluster:
@@ -21,11 +22,11 @@ func BenchmarkProxy(b *testing.B) {
 	if !ok {
 		direct, _ = startMinikafka(b)
 	}
-	b.Run("audit", func(b *testing.B) { compareProxy(b, direct, proxy.Config{}) })
-	b.Run("no-audit", func(b *testing.B) { compareProxy(b, direct, proxy.Config{NoAudit: true}) })
+	b.Run("audit", func(b *testing.B) { compareProxy(b, direct, cluster.ProxyConfig{}) })
+	b.Run("no-audit", func(b *testing.B) { compareProxy(b, direct, cluster.ProxyConfig{NoAudit: true}) })
 }
 
-func compareProxy(b *testing.B, direct target, config proxy.Config) {
+func compareProxy(b *testing.B, direct target, config cluster.ProxyConfig) {
 	config.To = direct.seeds
 	p, err := proxy.Start(config)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/audit/sent"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/testkit/cputime"
 )
 
@@ -32,7 +32,7 @@ func BenchmarkSharedCluster(b *testing.B) {
 	}
 	// The cluster takes these steps for the commands of the packages for Python, Node and Java.
 	withCommands := func(t testing.TB, body func() string) {
-		test := backstage.Of(c.Unchecked()).Owner()
+		test := engine.Of(c.Unchecked()).Owner()
 		defer test.End()
 		if err := test.Sent(body(), sent.Call{ID: lastKey}); err != nil {
 			t.Fatal(err)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // What rows do while a broker is silent has to be over before it is fenced, or leaves an ISR, on a loaded machine too: these are
@@ -77,7 +76,7 @@ func startMinikafka(_ context.Context, cfg Config) (Cluster, error) {
 	return inProcess{c}, nil
 }
 
-type inProcess struct{ engine.Cluster }
+type inProcess struct{ cluster.Cluster }
 
 func (c inProcess) Addrs() map[int32]string {
 	addrs := map[int32]string{}
@@ -132,7 +131,7 @@ func (c inProcess) Do(verb Verb, node int32) error {
 	return nil
 }
 
-func doNode(n engine.Node, verb Verb) error {
+func doNode(n cluster.Node, verb Verb) error {
 	switch verb {
 	case Kill:
 		return n.Crash()

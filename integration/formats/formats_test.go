@@ -15,7 +15,7 @@ import (
 	"github.com/minikafka/minikafka/internal/command/properties"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
-	"github.com/minikafka/minikafka/server/proxy"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 func TestPropertiesAsJavaReadsThem(t *testing.T) {
@@ -83,7 +83,7 @@ func TestStoresOfKeytool(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		minikafka.ConnectWith(t, proxy.Config{To: c.Addrs(), TLS: encryption}).CreateTopic("orders", 1)
+		minikafka.ConnectWith(t, cluster.ProxyConfig{To: c.Addrs(), TLS: encryption}).CreateTopic("orders", 1)
 		if !slices.Contains(c.Unchecked().Topics(), "orders") {
 			t.Errorf("%s: the proxy's request did not arrive", kind)
 		}

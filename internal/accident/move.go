@@ -4,15 +4,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // Leader waits for the broker that leads or coordinates the target.
-func (t Target) Leader(c engine.Cluster) (engine.Node, error) {
+func (t Target) Leader(c cluster.Cluster) (cluster.Node, error) {
 	switch {
 	case t.Group != "":
 		return c.Coordinator(t.Group)
@@ -27,7 +26,7 @@ func (t Target) Leader(c engine.Cluster) (engine.Node, error) {
 
 // Locate returns the partition that stores the target: for a group or a transactional id,
 // one of an internal topic.
-func (t Target) Locate(c engine.Cluster) (cluster.PartitionState, error) {
+func (t Target) Locate(c cluster.Cluster) (cluster.PartitionState, error) {
 	if t.Group+t.TransactionalID == "" {
 		return c.Partition(t.Topic, t.Partition)
 	}
@@ -41,8 +40,8 @@ func (t Target) Locate(c engine.Cluster) (cluster.PartitionState, error) {
 
 // Move makes a broker the leader or coordinator of a target, and its preferred one. A broker
 // without a replica takes over that of the old leader.
-func Move(c engine.Cluster, t Target, to int32) error {
-	if notify.Closed(backstage.Of(c).Closed) {
+func Move(c cluster.Cluster, t Target, to int32) error {
+	if notify.Closed(engine.Of(c).Closed) {
 		return cluster.ErrClosed
 	}
 	n, err := c.Broker(to)
@@ -59,7 +58,7 @@ func Move(c engine.Cluster, t Target, to int32) error {
 	if err != nil {
 		return err
 	}
-	s := &scene{cluster: c, stage: backstage.Of(c), was: p}
+	s := &scene{cluster: c, stage: engine.Of(c), was: p}
 	s.stage.Note("move", to, "takes over %v", t)
 	s.move(to)
 	if s.err != nil {

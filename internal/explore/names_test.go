@@ -13,7 +13,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // use is what one run does with a topic.
@@ -54,7 +53,7 @@ func (r *usedRun) observe(t *testing.T, declared bool) {
 	must(err)
 	defer c.Close()
 	test := TestRun{Spec: run.Spec{Baseline: scenario.NoBaseline(), Rules: judge.Rules{Test: true, Strict: true}}}
-	must(test.Begin(engine.Own{Cluster: c}))
+	must(test.Begin(mini.Own{Cluster: c}))
 	conn, err := rawclient.Dial(t.Context(), c.Addrs()[0])
 	must(err)
 	defer conn.Close()

@@ -13,7 +13,6 @@ import (
 	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // Cluster is a running cluster.
@@ -56,7 +55,7 @@ func MustCluster(opts ...Opt) *Cluster {
 }
 
 // Minikafka returns the same cluster with minikafka's methods. kfake has no such method.
-func (c *Cluster) Minikafka() *mini.Cluster { return c.cluster }
+func (c *Cluster) Minikafka() cluster.Cluster { return mini.Own{Cluster: c.cluster} }
 
 // Close wakes control functions that sleep, and ends the cluster.
 func (c *Cluster) Close() {
@@ -88,7 +87,7 @@ func (c *Cluster) LeaderFor(topic string, partition int32) int32 {
 func (c *Cluster) CoordinatorFor(key string) int32 {
 	n, err := c.cluster.Coordinator(key)
 	if err == nil {
-		err = accident.Move(engine.Own{Cluster: c.cluster}, accident.Target{TransactionalID: key}, n.ID())
+		err = accident.Move(mini.Own{Cluster: c.cluster}, accident.Target{TransactionalID: key}, n.ID())
 	}
 	return idOf(n, err)
 }
@@ -105,7 +104,7 @@ func (c *Cluster) MoveTopicPartition(topic string, partition, nodeID int32) erro
 	if nodeID >= 0 && c.LeaderFor(topic, partition) == nodeID {
 		return c.cluster.Backstage().NewEpoch(topic, partition)
 	}
-	return accident.Move(engine.Own{Cluster: c.cluster}, accident.Target{Topic: topic, Partition: partition}, nodeID)
+	return accident.Move(mini.Own{Cluster: c.cluster}, accident.Target{Topic: topic, Partition: partition}, nodeID)
 }
 
 // ShufflePartitionLeaders moves each partition to a random broker.

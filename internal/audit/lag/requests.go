@@ -2,7 +2,7 @@
 // has timed out. It states what the brokers know, and draws no conclusions.
 //
 // The audit's ledger keeps the [Requests] of groups, because a coordinator forgets members that have gone, and may be down
-// itself. internal/backstage adds the present state to make a [Group], and [Describe] writes the text.
+// itself. internal/engine adds the present state to make a [Group], and [Describe] writes the text.
 package lag
 
 import (

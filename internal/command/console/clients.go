@@ -10,7 +10,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -48,8 +47,8 @@ const activeFor = time.Minute
 // producers returns the producers whose client ids match, and their settings. The active ones come first.
 func (v views) producers(_ context.Context, q listQuery) (object, error) {
 	all := v.cluster.Batches().Producers
-	matching := lists.Filter(all, func(p batches.Producer) bool { return q.matches(p.ClientID) })
-	slices.SortFunc(matching, func(a, b batches.Producer) int { return b.Last.Compare(a.Last) })
+	matching := lists.Filter(all, func(p cluster.ProducerBatches) bool { return q.matches(p.ClientID) })
+	slices.SortFunc(matching, func(a, b cluster.ProducerBatches) int { return b.Last.Compare(a.Last) })
 	shown := head(matching, maxClients)
 	active := 0
 	isShown := map[string]bool{}
@@ -61,7 +60,7 @@ func (v views) producers(_ context.Context, q listQuery) (object, error) {
 		}
 	}
 	// Sorted by time, busy producers would swap their rows at each refresh.
-	slices.SortFunc(shown[:active], func(a, b batches.Producer) int {
+	slices.SortFunc(shown[:active], func(a, b cluster.ProducerBatches) int {
 		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
 	var settings []audit.Total

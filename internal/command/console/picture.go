@@ -8,12 +8,11 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 const (
@@ -81,7 +80,7 @@ func (v views) picture(ctx context.Context, q pictureQuery) (picture, error) {
 			p.TopicID = v.topicID(ctx, *p.Partition)
 		}
 		pause := sampleKafka
-		if v.stage.Can(backstage.SeeInside) {
+		if v.stage.Can(engine.SeeInside) {
 			p.Nodes = v.stage.NodeStatus()
 			p.Topics = len(v.cluster.Topics())
 			pause = sampleOwn
@@ -100,7 +99,7 @@ func (v views) picture(ctx context.Context, q pictureQuery) (picture, error) {
 	}
 }
 
-func (at place) state(c engine.Cluster) *cluster.PartitionState {
+func (at place) state(c cluster.Cluster) *cluster.PartitionState {
 	if at.Topic != "" {
 		if s, err := c.Partition(at.Topic, at.Partition); err == nil {
 			return &s
@@ -109,7 +108,7 @@ func (at place) state(c engine.Cluster) *cluster.PartitionState {
 	return nil
 }
 
-func accidents(c engine.Cluster) []accident.Status {
+func accidents(c cluster.Cluster) []accident.Status {
 	all := []accident.Status{}
 	for _, h := range accident.All(c) {
 		all = append(all, h.Status())
@@ -131,7 +130,7 @@ func (p *picture) addEvents(ledger *audit.Ledger, at place) {
 	}
 }
 
-func (p *picture) addCells(stage *backstage.Stage) {
+func (p *picture) addCells(stage *engine.Stage) {
 	if p.Partition == nil {
 		return
 	}
@@ -140,7 +139,7 @@ func (p *picture) addCells(stage *backstage.Stage) {
 	}
 	for _, l := range p.Partition.Logs {
 		from := max(p.From, l.LogStart)
-		if stage.Can(backstage.SeeInside) && from < l.LogEnd {
+		if stage.Can(engine.SeeInside) && from < l.LogEnd {
 			p.Cells[l.Broker] = cells(stage.Peek(l.Broker, p.Partition.Topic, p.Partition.Partition), from, l.LogEnd)
 		}
 	}

@@ -22,11 +22,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 //go:embed page/*.html page/*.css page/*.js page/*.svg
@@ -89,8 +89,8 @@ func (s *Server) KeepToken(dir string) error {
 }
 
 // Serve shows a cluster in the background, until Close. The executor is that of the control socket.
-func (s *Server) Serve(c engine.Cluster, e *control.Executor, t Timers) {
-	v := views{c, backstage.Of(c), e, t, rand.Text(), new(atomic.Pointer[[]audit.Total])}
+func (s *Server) Serve(c cluster.Cluster, e *control.Executor, t Timers) {
+	v := views{c, engine.Of(c), e, t, rand.Text(), new(atomic.Pointer[[]audit.Total])}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{token}/{$}", serveFile)
 	mux.HandleFunc("GET /{token}/{file}", serveFile)

@@ -8,19 +8,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // views answer the page's questions. page/types.d.ts describes the answers.
 type views struct {
-	cluster  engine.Cluster
-	stage    *backstage.Stage
+	cluster  cluster.Cluster
+	stage    *engine.Stage
 	executor *control.Executor
 	timers   Timers
 	run      string // differs at each start, so that an open page notices a restart
@@ -81,7 +80,7 @@ const sizesWithin = 5 * time.Second
 func (v views) sizes(ctx context.Context, _ struct{}) (map[string]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, sizesWithin)
 	defer cancel()
-	logDirs := func(n engine.Node) []kmsg.DescribeLogDirsResponseDir {
+	logDirs := func(n cluster.Node) []kmsg.DescribeLogDirsResponseDir {
 		if n.State() != cluster.Running {
 			return nil
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 const targetHelp = `A target is one of these:
@@ -35,7 +35,7 @@ func withAccidents(table map[string]Verb) map[string]Verb {
 	for _, s := range accident.Definitions {
 		story := s.Tell("The leader", "the record", "the outage")
 		table["accident "+string(s.Kind)] = Verb{
-			Kind: Accident, Undo: "accident end", needs: backstage.ControlNodes, Use: string(s.Kind) + " TARGET", Short: story, Long: story + ".\n\n" + accidentHelp,
+			Kind: Accident, Undo: "accident end", needs: engine.ControlNodes, Use: string(s.Kind) + " TARGET", Short: story, Long: story + ".\n\n" + accidentHelp,
 			do: (*Executor).arm,
 			Flags: func(flags *pflag.FlagSet, req *Request) {
 				flags.IntVar(&req.Nth, "nth", 1, "`number` of the record or request at which the accident happens, counted from now")

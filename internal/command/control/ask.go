@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage/admin"
 	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 // This file sends Kafka's own requests, so that a verb works on every engine, and by Kafka's rules.
@@ -15,7 +15,7 @@ import (
 func (e *Executor) OffsetAt(ctx context.Context, topic string, partition int32, timeMs int64) (int64, error) {
 	q := fetched.OffsetRequest(fetched.Consumer, topic, partition, timeMs)
 	q.Version = 4
-	resp, err := admin.Ask(ctx, e.cluster, admin.LeaderOf(ctx, e.cluster, topic, partition), q, func(r *kmsg.ListOffsetsResponse) int16 {
+	resp, err := engine.Ask(ctx, e.cluster, engine.FindLeader(ctx, e.cluster, topic, partition), q, func(r *kmsg.ListOffsetsResponse) int16 {
 		return r.Topics[0].Partitions[0].ErrorCode
 	})
 	if err != nil {
@@ -28,7 +28,7 @@ func (e *Executor) OffsetAt(ctx context.Context, topic string, partition int32, 
 // for records.
 func (e *Executor) fetch(ctx context.Context, topic string, partition int32, offset int64) ([]byte, error) {
 	q := fetched.Request(topic, partition, offset)
-	resp, err := admin.Ask(ctx, e.cluster, admin.LeaderOf(ctx, e.cluster, topic, partition), q, func(r *kmsg.FetchResponse) int16 {
+	resp, err := engine.Ask(ctx, e.cluster, engine.FindLeader(ctx, e.cluster, topic, partition), q, func(r *kmsg.FetchResponse) int16 {
 		_, code := fetched.Partition(r)
 		return code
 	})

@@ -10,7 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/audit/sent"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -85,7 +85,7 @@ func uncheckedFlags(flags *pflag.FlagSet, req *Request) {
 func (e *Executor) unchecked(req Request) (string, any, error) {
 	test := e.stage.Test(req.Test)
 	test.NoteFramework(req.Framework)
-	u := backstage.Unchecked{Warnings: []string{}}
+	u := engine.Unchecked{Warnings: []string{}}
 	switch {
 	case req.NoLoss:
 		test.NoteSite(req.Site)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/backstage/admin"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
@@ -24,7 +24,7 @@ func (e *Executor) emptyTopics(req Request) (string, any, error) {
 		}
 	}
 	for _, topic := range req.Args {
-		if err := admin.Empty(req.Context(), e.cluster, topic); err != nil {
+		if err := engine.EmptyTopic(req.Context(), e.cluster, topic); err != nil {
 			return "", nil, fmt.Errorf("empty %s: %w", topic, err)
 		}
 	}

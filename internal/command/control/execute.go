@@ -10,16 +10,15 @@ import (
 	"sync"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/escape"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // Executor executes requests.
 type Executor struct {
-	cluster engine.Cluster
-	stage   *backstage.Stage
+	cluster cluster.Cluster
+	stage   *engine.Stage
 
 	mu    sync.Mutex // guards the following
 	holds map[string]func()
@@ -27,8 +26,8 @@ type Executor struct {
 }
 
 // NewExecutor returns an executor for a cluster.
-func NewExecutor(c engine.Cluster) *Executor {
-	return &Executor{cluster: c, stage: backstage.Of(c), holds: map[string]func(){}}
+func NewExecutor(c cluster.Cluster) *Executor {
+	return &Executor{cluster: c, stage: engine.Of(c), holds: map[string]func(){}}
 }
 
 // usageError is the error of a wrong request.

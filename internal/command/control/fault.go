@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -122,7 +122,7 @@ func (e *Executor) listFaults(Request) (string, any, error) {
 
 // removeFaults ends faults.
 func (e *Executor) removeFaults(req Request) (string, any, error) {
-	var ended []engine.FaultHandle
+	var ended []cluster.FaultHandle
 	args := req.Args
 	if len(args) == 1 && args[0] == "all" {
 		ended = e.cluster.Faults()
@@ -166,7 +166,7 @@ func (e *Executor) waitFault(req Request) (string, any, error) {
 	return "fault " + s.String(), s, nil
 }
 
-func (e *Executor) findFault(number string) (engine.FaultHandle, error) {
+func (e *Executor) findFault(number string) (cluster.FaultHandle, error) {
 	for _, h := range e.cluster.Faults() {
 		if strconv.Itoa(h.Status().ID) == number {
 			return h, nil

@@ -13,9 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage/admin"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 const resetHelp = `Set where a group continues to read: in the topics and partitions that you name, or in all for which it has offsets.
@@ -132,7 +131,7 @@ func (e *Executor) setOffset(ctx context.Context, g cluster.GroupState, o groupO
 	q := &kmsg.OffsetCommitRequest{Version: 8, Group: g.ID, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
 		Topic: o.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: o.Partition, Offset: o.Offset, LeaderEpoch: -1}},
 	}}}
-	_, err := admin.Ask(ctx, e.cluster, e.coordinatorOf(g.ID), q, func(r *kmsg.OffsetCommitResponse) int16 {
+	_, err := engine.Ask(ctx, e.cluster, e.coordinatorOf(g.ID), q, func(r *kmsg.OffsetCommitResponse) int16 {
 		return r.Topics[0].Partitions[0].ErrorCode
 	})
 	return err
@@ -142,7 +141,7 @@ func (e *Executor) setShareOffset(ctx context.Context, group string, o groupOffs
 	q := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group, Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{{
 		Topic: o.Topic, Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{Partition: o.Partition, StartOffset: o.Offset}},
 	}}}
-	_, err := admin.Ask(ctx, e.cluster, e.coordinatorOf(group), q, func(r *kmsg.AlterShareGroupOffsetsResponse) int16 {
+	_, err := engine.Ask(ctx, e.cluster, e.coordinatorOf(group), q, func(r *kmsg.AlterShareGroupOffsetsResponse) int16 {
 		if r.ErrorCode != 0 {
 			return r.ErrorCode
 		}
@@ -151,9 +150,9 @@ func (e *Executor) setShareOffset(ctx context.Context, group string, o groupOffs
 	return err
 }
 
-// coordinatorOf finds a group's coordinator for [admin.Ask].
-func (e *Executor) coordinatorOf(group string) func() (engine.Node, error) {
-	return func() (engine.Node, error) { return e.cluster.Coordinator(group) }
+// coordinatorOf finds a group's coordinator for [engine.Ask].
+func (e *Executor) coordinatorOf(group string) func() (cluster.Node, error) {
+	return func() (cluster.Node, error) { return e.cluster.Coordinator(group) }
 }
 
 // groupsResult is the result of groups delete.
@@ -179,7 +178,7 @@ func (e *Executor) deleteGroups(req Request) (string, any, error) {
 		}
 		e.stage.Ledger.ForgetGroup(id)
 		q := &kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{id}}
-		_, err := admin.Ask(req.Context(), e.cluster, e.coordinatorOf(id), q, func(r *kmsg.DeleteGroupsResponse) int16 { return r.Groups[0].ErrorCode })
+		_, err := engine.Ask(req.Context(), e.cluster, e.coordinatorOf(id), q, func(r *kmsg.DeleteGroupsResponse) int16 { return r.Groups[0].ErrorCode })
 		if err != nil {
 			return "", nil, groupError(id, err)
 		}

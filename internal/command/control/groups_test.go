@@ -14,8 +14,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage/admin"
-	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -138,7 +137,7 @@ func TestAShareGroupIsReset(t *testing.T) {
 	beat := &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: "workers", MemberID: "m", SubscribedTopicNames: []string{"orders"}}
 	send := func(epoch int32) {
 		beat.MemberEpoch = epoch
-		_, err := admin.Ask(t.Context(), e.cluster, e.coordinatorOf("workers"), beat, func(r *kmsg.ShareGroupHeartbeatResponse) int16 { return r.ErrorCode })
+		_, err := engine.Ask(t.Context(), e.cluster, e.coordinatorOf("workers"), beat, func(r *kmsg.ShareGroupHeartbeatResponse) int16 { return r.ErrorCode })
 		must(t, err)
 	}
 	send(0)
@@ -146,7 +145,7 @@ func TestAShareGroupIsReset(t *testing.T) {
 	send(-1)
 	script(t, e, "groups reset workers orders --to=1 -> orders/0 at 1")
 	q := &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "workers"}}}
-	resp, err := admin.Ask(t.Context(), e.cluster, e.coordinatorOf("workers"), q, func(r *kmsg.DescribeShareGroupOffsetsResponse) int16 { return r.Groups[0].ErrorCode })
+	resp, err := engine.Ask(t.Context(), e.cluster, e.coordinatorOf("workers"), q, func(r *kmsg.DescribeShareGroupOffsetsResponse) int16 { return r.Groups[0].ErrorCode })
 	if err != nil || resp.Groups[0].Topics[0].Partitions[0].StartOffset != 1 {
 		t.Errorf("%+v, %v", resp, err)
 	}
@@ -210,7 +209,7 @@ func TestListsAreCompleteOrFail(t *testing.T) {
 		e := NewExecutor(c.Unchecked())
 		script(t, e, "crash 0", "crash 1", "groups -> there are no groups", "transactions -> there are no transactions", "restart 0 1")
 		script(t, e, "groups reset billing orders")
-		_, err := txnwriter.New(t.Context(), e.cluster, "writer", "orders")
+		_, err := engine.NewTxnWriter(t.Context(), e.cluster, "writer", "orders")
 		must(t, err)
 
 		down := c.Coordinator("billing")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // groupResult is a group in the result of groups.
@@ -24,12 +23,12 @@ type partitionLag struct {
 	text          string
 }
 
-func describeGroup(c engine.Cluster, id string) (groupResult, error) {
+func describeGroup(c cluster.Cluster, id string) (groupResult, error) {
 	g, err := c.Group(id)
 	return withLag(c, g), err
 }
 
-func withLag(c engine.Cluster, g cluster.GroupState) groupResult {
+func withLag(c cluster.Cluster, g cluster.GroupState) groupResult {
 	result := groupResult{g, []partitionLag{}}
 	for _, o := range positions(g) {
 		p := lag.Partition{Topic: o.Topic, Number: o.Partition, Committed: o.Offset}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // heal lets all links work again.
@@ -30,8 +30,8 @@ func (e *Executor) split(req Request) (string, any, error) {
 
 // splitGroups cuts the links between groups of nodes. Nodes in no group keep theirs.
 func (e *Executor) splitGroups(req Request) (string, any, error) {
-	var all []engine.Node
-	var links [][2]engine.Node
+	var all []cluster.Node
+	var links [][2]cluster.Node
 	for _, arg := range req.Args {
 		group, err := findNodes(e.cluster, []string{arg}, isActive)
 		if err != nil {
@@ -42,7 +42,7 @@ func (e *Executor) splitGroups(req Request) (string, any, error) {
 				return "", nil, badRequest("%v is in two groups: name it once", n)
 			}
 			for _, other := range all {
-				links = append(links, [2]engine.Node{n, other})
+				links = append(links, [2]cluster.Node{n, other})
 			}
 		}
 		all = append(all, group...)
@@ -55,7 +55,7 @@ func (e *Executor) splitGroups(req Request) (string, any, error) {
 }
 
 // onLink changes the link between the nodes of the first two arguments. do gets the others.
-func onLink(do func(c engine.Links, from, to engine.Node, args []string) (string, error)) action {
+func onLink(do func(c cluster.Links, from, to cluster.Node, args []string) (string, error)) action {
 	return func(e *Executor, req Request) (string, any, error) {
 		nodes, err := findNodes(e.cluster, req.Args[:2], isActive)
 		if err != nil || len(nodes) != 2 {
@@ -66,11 +66,11 @@ func onLink(do func(c engine.Links, from, to engine.Node, args []string) (string
 	}
 }
 
-func cut(c engine.Links, from, to engine.Node, _ []string) (string, error) {
+func cut(c cluster.Links, from, to cluster.Node, _ []string) (string, error) {
 	return fmt.Sprintf("messages from %v no longer reach %v", from, to), c.Cut(from, to)
 }
 
-func delay(c engine.Links, from, to engine.Node, args []string) (string, error) {
+func delay(c cluster.Links, from, to cluster.Node, args []string) (string, error) {
 	times, err := durations(args)
 	if err != nil {
 		return "", err
@@ -78,7 +78,7 @@ func delay(c engine.Links, from, to engine.Node, args []string) (string, error) 
 	return fmt.Sprintf("messages from %v to %v are %v to %v late", from, to, times[0], times[0]+times[1]), c.Delay(from, to, times[0], times[1])
 }
 
-func lose(c engine.Links, from, to engine.Node, args []string) (string, error) {
+func lose(c cluster.Links, from, to cluster.Node, args []string) (string, error) {
 	share, err := strconv.ParseFloat(args[0], 64)
 	if err != nil {
 		return "", badRequest("%q is not a share from 0 to 1", args[0])

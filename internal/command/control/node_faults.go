@@ -7,14 +7,12 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // change does something to a node, and returns what to print. If the node is in the wanted
 // state already, that is no error: scripts may restart a broker that is running.
-type change func(engine.Node) (now string, err error)
+type change func(cluster.Node) (now string, err error)
 
 // onNodes changes each node. If one of them is unknown, it does nothing.
 func onNodes(want condition, do change) action {
@@ -35,16 +33,16 @@ func onNodes(want condition, do change) action {
 	}
 }
 
-func saying(do func(backstage.Node) error, now string) change {
-	return func(n engine.Node) (string, error) { return now, do(backstage.NodeOf(n)) }
+func saying(do func(cluster.Node) error, now string) change {
+	return func(n cluster.Node) (string, error) { return now, do(n) }
 }
 
-func stopping(do func(backstage.Node) error, now string) change {
-	return func(n engine.Node) (string, error) {
+func stopping(do func(cluster.Node) error, now string) change {
+	return func(n cluster.Node) (string, error) {
 		if state := n.State(); state != cluster.Running && state != cluster.Paused && state != cluster.Stopping {
 			return fmt.Sprintf("is already %s", state), nil
 		}
-		return now, do(backstage.NodeOf(n))
+		return now, do(n)
 	}
 }
 
@@ -66,13 +64,13 @@ func (e *Executor) restartNodes(req Request) (string, any, error) {
 	if nodes, err := findNodes(e.cluster, req.Args, isDown); err == nil && len(nodes) == 0 {
 		return "", nil, badRequest("no such broker is down: end one first with crash or shutdown")
 	}
-	return onNodes(isDown, func(n engine.Node) (string, error) {
-		err := backstage.NodeOf(n).RestartWith(req.KafkaVersion, req.Listen)
+	return onNodes(isDown, func(n cluster.Node) (string, error) {
+		err := n.RestartWith(req.KafkaVersion, req.Listen)
 		return "is running again on " + n.Addr(), err
 	})(e, req)
 }
 
-func restart(n engine.Node) (string, error) {
+func restart(n cluster.Node) (string, error) {
 	if n.State() == cluster.Running {
 		return "is already running", nil
 	}

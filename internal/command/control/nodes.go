@@ -7,11 +7,10 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // names are the arguments that mean these nodes.
-func names(nodes ...engine.Node) []string {
+func names(nodes ...cluster.Node) []string {
 	all := make([]string, len(nodes))
 	for i, n := range nodes {
 		all[i] = strconv.Itoa(int(n.ID()))
@@ -33,10 +32,10 @@ const (
 )
 
 // findNodes finds the nodes that arguments mean. A partition may mean several.
-func findNodes(c engine.Cluster, args []string, want condition) ([]engine.Node, error) {
-	var nodes []engine.Node
+func findNodes(c cluster.Cluster, args []string, want condition) ([]cluster.Node, error) {
+	var nodes []cluster.Node
 	for _, arg := range args {
-		var found []engine.Node
+		var found []cluster.Node
 		var err error
 		switch t, _ := ParseTarget(arg); {
 		case t.Group == "" && t.TransactionalID == "" && strings.Contains(arg, ","):
@@ -44,7 +43,7 @@ func findNodes(c engine.Cluster, args []string, want condition) ([]engine.Node, 
 		case t.Group != "" || t.TransactionalID != "" || strings.Contains(arg, "/"):
 			found, err = ofPartition(c, arg, want)
 		default:
-			found = make([]engine.Node, 1)
+			found = make([]cluster.Node, 1)
 			found[0], err = findNode(c, arg, want)
 		}
 		if err != nil {
@@ -57,20 +56,20 @@ func findNodes(c engine.Cluster, args []string, want condition) ([]engine.Node, 
 
 // ofPartition is the leader of a partition, or for other conditions the brokers with a
 // replica that fit: restart finds a crashed leader although another broker leads now.
-func ofPartition(c engine.Cluster, name string, want condition) ([]engine.Node, error) {
+func ofPartition(c cluster.Cluster, name string, want condition) ([]cluster.Node, error) {
 	target, err := ParseTarget(name)
 	if err != nil {
 		return nil, err
 	}
 	if want == isActive {
 		leader, err := target.Leader(c)
-		return []engine.Node{leader}, err
+		return []cluster.Node{leader}, err
 	}
 	state, err := target.Locate(c)
 	if err != nil {
 		return nil, err
 	}
-	var fitting []engine.Node
+	var fitting []cluster.Node
 	for _, id := range state.Replicas {
 		n, err := c.Broker(id)
 		if err != nil {
@@ -84,7 +83,7 @@ func ofPartition(c engine.Cluster, name string, want condition) ([]engine.Node, 
 }
 
 // fits reports whether a node is paused or down, as the condition wants.
-func fits(n engine.Node, want condition) bool {
+func fits(n cluster.Node, want condition) bool {
 	state := n.State()
 	switch want {
 	case isAny:
@@ -97,11 +96,11 @@ func fits(n engine.Node, want condition) bool {
 }
 
 // list names nodes for people.
-func list(nodes []engine.Node) string {
-	return strings.Join(lists.Map(nodes, engine.Node.String), ", ")
+func list(nodes []cluster.Node) string {
+	return strings.Join(lists.Map(nodes, cluster.Node.String), ", ")
 }
 
-func findNode(c engine.Cluster, name string, want condition) (engine.Node, error) {
+func findNode(c cluster.Cluster, name string, want condition) (cluster.Node, error) {
 	if name == "controller" {
 		return findController(c, want)
 	}
@@ -124,7 +123,7 @@ func findNode(c engine.Cluster, name string, want condition) (engine.Node, error
 	return c.Broker(id)
 }
 
-func findController(c engine.Cluster, want condition) (engine.Node, error) {
+func findController(c cluster.Cluster, want condition) (cluster.Node, error) {
 	all := c.Controllers()
 	if len(all) == 1 {
 		return all[0], nil
@@ -132,7 +131,7 @@ func findController(c engine.Cluster, want condition) (engine.Node, error) {
 	if want == isActive {
 		return c.Controller()
 	}
-	fitting := slices.DeleteFunc(slices.Clone(all), func(n engine.Node) bool { return !fits(n, want) })
+	fitting := slices.DeleteFunc(slices.Clone(all), func(n cluster.Node) bool { return !fits(n, want) })
 	switch len(fitting) {
 	case 0:
 		return all[0], nil // it is in the wanted state already

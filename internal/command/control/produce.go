@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/internal/base/partitioner"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 const produceHelp = `Write records: one for each VALUE, or without any, one for each line of standard input.
@@ -164,7 +164,7 @@ func (e *Executor) produce(req Request) (string, any, error) {
 	case acks != acksLeader:
 		done.First, err = e.cluster.Produce(done.Topic, done.Partition, req.Records...)
 	default:
-		var leader engine.Node
+		var leader cluster.Node
 		leader, err = e.cluster.WaitLeader(done.Topic, done.Partition)
 		if err == nil {
 			done.First, err = leader.Produce(done.Topic, done.Partition, req.Records...)

@@ -5,22 +5,21 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // DiskError returns what is wrong with the real disk under a cluster, with the remedy. It returns nil if nothing is,
 // and for Apache Kafka.
-func DiskError(c engine.Cluster) error {
-	if own, is := backstage.Of(c).Engine.(interface{ DiskError() error }); is {
+func DiskError(c cluster.Cluster) error {
+	if own, is := engine.Of(c).Engine.(interface{ DiskError() error }); is {
 		return own.DiskError()
 	}
 	return nil
 }
 
 // DiskTrouble is the text of [DiskError], or "".
-func DiskTrouble(c engine.Cluster) string {
+func DiskTrouble(c cluster.Cluster) string {
 	if err := DiskError(c); err != nil {
 		return err.Error()
 	}

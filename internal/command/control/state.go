@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // statusResult is the result of status.
@@ -50,7 +49,7 @@ type description interface {
 }
 
 // listIDs waits until all coordinators have listed their groups or transactions.
-func (e *Executor) listIDs(ctx context.Context, what string, list func(*backstage.Stage, context.Context) ([]string, error)) (ids []string, err error) {
+func (e *Executor) listIDs(ctx context.Context, what string, list func(*engine.Stage, context.Context) ([]string, error)) (ids []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, min(coordinatorsWithin, e.stage.Patience))
 	defer cancel()
 	err = e.stage.AskUntil(ctx, "the coordinators that know all "+what, func() (err error) {
@@ -65,7 +64,7 @@ func (e *Executor) listIDs(ctx context.Context, what string, list func(*backstag
 
 // FirstGroups describes up to limit groups that match, as the command groups does, and counts all groups. Those with members come first.
 func (e *Executor) FirstGroups(ctx context.Context, limit int, matches func(cluster.GroupState) bool) (groups any, total int, err error) {
-	ids, err := e.listIDs(ctx, "groups", (*backstage.Stage).GroupIDsActiveFirst)
+	ids, err := e.listIDs(ctx, "groups", (*engine.Stage).GroupIDsActiveFirst)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -86,7 +85,7 @@ func (e *Executor) FirstGroups(ctx context.Context, limit int, matches func(clus
 }
 
 // showing shows all groups or transactions, or the one that the argument names.
-func showing[T description](describe func(engine.Cluster, string) (T, error), list func(*backstage.Stage, context.Context) ([]string, error)) action {
+func showing[T description](describe func(cluster.Cluster, string) (T, error), list func(*engine.Stage, context.Context) ([]string, error)) action {
 	return func(e *Executor, req Request) (string, any, error) {
 		if len(req.Args) > 0 {
 			s, err := describe(e.cluster, req.Args[0])
@@ -113,7 +112,7 @@ func showing[T description](describe func(engine.Cluster, string) (T, error), li
 // transactionResult is a transactional id in the result of transactions.
 type transactionResult struct{ cluster.TransactionState }
 
-func describeTransaction(c engine.Cluster, id string) (transactionResult, error) {
+func describeTransaction(c cluster.Cluster, id string) (transactionResult, error) {
 	s, err := c.Transaction(id)
 	return transactionResult{s}, err
 }

@@ -3,7 +3,8 @@ package control
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // The groups of commands in the help.
@@ -45,7 +46,7 @@ when its last log directory has failed.`
 var Verbs = withAccidents(map[string]Verb{
 	"status": {Group: OfState, Use: "status", Short: "Show nodes, links and partitions", do: (*Executor).status},
 	"groups": {
-		Group: OfState, Use: "groups [GROUP]", do: showing(describeGroup, (*backstage.Stage).GroupIDs),
+		Group: OfState, Use: "groups [GROUP]", do: showing(describeGroup, (*engine.Stage).GroupIDs),
 		Short: "Show consumer groups, or one of them: members, assignment, offsets, lag; reset or delete them",
 	},
 	"groups reset": {
@@ -57,7 +58,7 @@ var Verbs = withAccidents(map[string]Verb{
 		Short: "Delete groups that have no members, with their offsets",
 	},
 	"transactions": {
-		Group: OfState, Use: "transactions [ID]", do: showing(describeTransaction, (*backstage.Stage).TransactionalIDs),
+		Group: OfState, Use: "transactions [ID]", do: showing(describeTransaction, (*engine.Stage).TransactionalIDs),
 		Short: "Show transactional producers, or one of them",
 	},
 	"audit": {
@@ -151,72 +152,72 @@ var Verbs = withAccidents(map[string]Verb{
 	},
 
 	"crash": {
-		Kind: Fault, Undo: "restart", needs: backstage.ControlNodes,
-		Group: OfNodes, Use: "crash NODE...", do: onNodes(isActive, stopping(backstage.Node.Crash, "crashed")),
+		Kind: Fault, Undo: "restart", needs: engine.ControlNodes,
+		Group: OfNodes, Use: "crash NODE...", do: onNodes(isActive, stopping(cluster.Node.Crash, "crashed")),
 		Short: "Kill a node: what it has written stays in its file", Caveat: crashCaveat, Long: nodeHelp + "\n\n" + crashCaveat,
 		Receiver: OnNode, Go: "Crash",
 	},
 	"power-off": {
-		Kind: Fault, Undo: "restart", needs: backstage.BreakDisks,
-		Group: OfNodes, Use: "power-off NODE...", do: onNodes(isActive, stopping(backstage.Node.PowerOff, "lost power")),
+		Kind: Fault, Undo: "restart", needs: engine.BreakDisks,
+		Group: OfNodes, Use: "power-off NODE...", do: onNodes(isActive, stopping(cluster.Node.PowerOff, "lost power")),
 		Short: "Turn off a node's power: it loses what was not synced to disk", Long: nodeHelp,
 		Receiver: OnNode, Go: "PowerOff",
 	},
 	"shutdown": {
-		Kind: Fault, Undo: "restart", needs: backstage.ControlNodes,
-		Group: OfNodes, Use: "shutdown NODE...", do: onNodes(isActive, stopping(backstage.Node.Shutdown, "has shut down")),
+		Kind: Fault, Undo: "restart", needs: engine.ControlNodes,
+		Group: OfNodes, Use: "shutdown NODE...", do: onNodes(isActive, stopping(cluster.Node.Shutdown, "has shut down")),
 		Short: "Shut a node down cleanly: other brokers take over first", Long: nodeHelp,
 		Receiver: OnNode, Go: "Shutdown",
 	},
 	"restart": {
-		Kind: Repair, needs: backstage.ControlNodes,
+		Kind: Repair, needs: engine.ControlNodes,
 		Group: OfNodes, Use: "restart NODE...", Flags: restartFlags, do: (*Executor).restart,
 		Short: "Start a node again with its files; a broker can change its version or address", Long: nodeHelp,
 	},
 	"pause": {
-		Kind: Fault, Undo: "resume", needs: backstage.ControlNodes,
-		Group: OfNodes, Use: "pause NODE...", do: onNodes(isActive, saying(backstage.Node.Pause, "is paused")),
+		Kind: Fault, Undo: "resume", needs: engine.ControlNodes,
+		Group: OfNodes, Use: "pause NODE...", do: onNodes(isActive, saying(cluster.Node.Pause, "is paused")),
 		Short: "Freeze a node, as with SIGSTOP or a long garbage collection", Long: nodeHelp,
 		Receiver: OnNode, Go: "Pause",
 	},
 	"resume": {
-		Kind: Repair, needs: backstage.ControlNodes,
-		Group: OfNodes, Use: "resume NODE...", do: onNodes(isPaused, saying(backstage.Node.Resume, "is running again")),
+		Kind: Repair, needs: engine.ControlNodes,
+		Group: OfNodes, Use: "resume NODE...", do: onNodes(isPaused, saying(cluster.Node.Resume, "is running again")),
 		Short: "Let a paused node continue", Long: nodeHelp,
 		Receiver: OnNode, Go: "Resume",
 	},
 	"disconnect": {
 		Kind: Fault, Group: OfNodes, Use: "disconnect NODE...",
-		do:    onNodes(isActive, saying(backstage.Node.CloseClientConnections, "has closed the connections of its clients")),
+		do:    onNodes(isActive, saying(cluster.Node.CloseClientConnections, "has closed the connections of its clients")),
 		Short: "Close the connections of a broker's clients, which can connect again at once", Long: nodeHelp,
 		Receiver: OnNode, Go: "CloseClientConnections",
 	},
 	"add": {
-		Kind: Repair, needs: backstage.ControlNodes,
+		Kind: Repair, needs: engine.ControlNodes,
 		Group: OfNodes, Use: "add", do: (*Executor).add,
 		Short: "Start another broker; it has no partitions until topics are created or moved",
 		Go:    "AddBroker",
 	},
 	"remove": {
-		Kind: Fault, needs: backstage.RemoveBrokers,
+		Kind: Fault, needs: engine.RemoveBrokers,
 		Group: OfNodes, Use: "remove BROKER", do: (*Executor).remove,
 		Short: "Move a broker's replicas to others, and remove it from the cluster",
 		Go:    "RemoveBroker",
 	},
 	"disk": {
-		Kind: Fault, Undo: "disk", needs: backstage.BreakDisks,
+		Kind: Fault, Undo: "disk", needs: engine.BreakDisks,
 		Group: OfNodes, Use: "disk BROKER [FAULT=VALUE]...", do: (*Executor).disk,
 		Short: "Make a broker's disk slow, full or faulty, or repair it", Long: diskHelp,
 	},
 
 	"cut": {
-		Kind: Fault, Undo: "heal", needs: backstage.ControlNodes,
+		Kind: Fault, Undo: "heal", needs: engine.ControlNodes,
 		Group: OfRest, Use: "cut FROM TO", do: onLink(cut),
 		Short: "Stop messages from one node to another", Long: nodeHelp,
 		Receiver: OnCluster, Go: "Cut",
 	},
 	"delay": {
-		Kind: Fault, Undo: "heal", needs: backstage.ControlNodes,
+		Kind: Fault, Undo: "heal", needs: engine.ControlNodes,
 		Group: OfRest, Use: "delay FROM TO TIME [JITTER]", do: onLink(delay),
 		Short: "Delay messages from one node to another",
 		Long: "Delay messages from one node to another by TIME, such as 50ms, and a random time of up to JITTER.\n" +
@@ -224,7 +225,7 @@ var Verbs = withAccidents(map[string]Verb{
 		Go: "Delay",
 	},
 	"lose": {
-		Kind: Fault, Undo: "heal", needs: backstage.ControlNodes,
+		Kind: Fault, Undo: "heal", needs: engine.ControlNodes,
 		Group: OfRest, Use: "lose FROM TO SHARE", do: onLink(lose),
 		Short: "Lose a share of the packets from one node to another, from 0 to 1",
 		Long: "Lose a share of the packets from one node to another: 0.1 is a tenth, 0 ends the loss. TCP sends lost\n" +
@@ -232,7 +233,7 @@ var Verbs = withAccidents(map[string]Verb{
 		Receiver: OnCluster, Go: "Lose",
 	},
 	"split": {
-		Kind: Fault, Undo: "heal", needs: backstage.ControlNodes,
+		Kind: Fault, Undo: "heal", needs: engine.ControlNodes,
 		Group: OfRest, Use: "split NODE...", do: (*Executor).split,
 		Short: "Cut the links between these nodes and all others; clients still reach them",
 		Long: "Cut the links between these nodes and all others, until heal. Clients still reach every broker.\n" +
@@ -240,24 +241,24 @@ var Verbs = withAccidents(map[string]Verb{
 		Receiver: OnCluster,
 	},
 	"isolate": {
-		Kind: Fault, Undo: "heal", needs: backstage.ControlNodes,
+		Kind: Fault, Undo: "heal", needs: engine.ControlNodes,
 		Group: OfRest, Use: "isolate NODE", do: (*Executor).split,
 		Short: "Cut a node's links to all other nodes; clients still reach it", Long: nodeHelp,
 		Receiver: OnNode,
 	},
 	"heal": {
-		Kind: Repair, needs: backstage.ControlNodes,
+		Kind: Repair, needs: engine.ControlNodes,
 		Group: OfRest, Use: "heal", Short: "Restore all links", do: (*Executor).heal,
 		Receiver: OnCluster, Go: "Heal",
 	},
 	"hold": {
-		Kind: Fault, Undo: "release", needs: backstage.ControlNodes,
+		Kind: Fault, Undo: "release", needs: engine.ControlNodes,
 		Group: OfRest, Use: "hold TOPIC/PARTITION", do: onPartition((*Executor).hold),
 		Short:    "Stop a partition's followers from copying; they soon leave the ISR",
 		Receiver: OnCluster,
 	},
 	"release": {
-		Kind: Repair, needs: backstage.ControlNodes,
+		Kind: Repair, needs: engine.ControlNodes,
 		Group: OfRest, Use: "release TOPIC/PARTITION", do: onPartition((*Executor).release),
 		Short:    "Let a partition's followers copy again",
 		Receiver: OnCluster,
@@ -278,7 +279,7 @@ var Verbs = withAccidents(map[string]Verb{
 		},
 	},
 	"chaos": {
-		Kind: Fault, needs: backstage.CauseChaos,
+		Kind: Fault, needs: engine.CauseChaos,
 		Group: OfRest, Use: "chaos TIME [SEED]", do: (*Executor).chaos,
 		Short: "Cause random faults for some time, then end them all",
 		Long: "Cause random faults of nodes, links, disks and requests for a TIME such as 1m, then end them all. The seed,\n" +

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // Verb is an entry of the table: a command that a running cluster executes.
@@ -37,7 +37,7 @@ type Verb struct {
 	// for such a verb is generated.
 	Go string `json:"-"`
 
-	needs backstage.Capability // zero if every cluster can do it
+	needs engine.Capability // zero if every cluster can do it
 	do    action
 }
 
@@ -128,10 +128,10 @@ type Entry struct {
 func (e Entry) String() string { return fmt.Sprintf("%-35s%-10s%s", e.Name, e.Kind, e.Short) }
 
 // Table describes the verbs that a cluster can execute, or all if it is nil, by their names.
-func Table(c engine.Cluster) (all []Entry) {
+func Table(c cluster.Cluster) (all []Entry) {
 	for _, name := range slices.Sorted(maps.Keys(Verbs)) {
 		v := Verbs[name]
-		possible := c == nil || backstage.Of(c).Can(v.needs)
+		possible := c == nil || engine.Of(c).Can(v.needs)
 		if !v.Runs() || !possible {
 			continue
 		}

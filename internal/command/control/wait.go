@@ -10,7 +10,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 func timeoutFlag(flags *pflag.FlagSet, req *Request) {
@@ -47,7 +46,7 @@ func (e *Executor) waitCoordinator(req Request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	var n engine.Node
+	var n cluster.Node
 	if err := within(req.Context(), func() (err error) { n, err = target.Leader(e.cluster); return err }); err != nil {
 		return "", nil, fmt.Errorf("%w (the coordinator of %v)", err, target)
 	}
@@ -82,10 +81,10 @@ func (e *Executor) waitISR(req Request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	if slices.ContainsFunc(brokers, engine.Node.IsController) {
+	if slices.ContainsFunc(brokers, cluster.Node.IsController) {
 		return "", nil, badRequest("a controller has no replicas: name brokers")
 	}
-	ids := lists.Map(brokers, engine.Node.ID)
+	ids := lists.Map(brokers, cluster.Node.ID)
 	if err := e.cluster.WaitISRContext(req.Context(), topic, partition, ids...); err != nil {
 		return "", nil, err
 	}

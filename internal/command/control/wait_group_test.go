@@ -6,10 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage/admin"
-	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // keepsWaiting fails unless a command times out for a reason.
@@ -46,7 +44,7 @@ func TestWaitGroup(t *testing.T) {
 func TestCaughtUpIgnoresMarkersAndAbortedRecords(t *testing.T) {
 	e := newExecutor(t)
 	const caughtUp = "wait group readers --caught-up=true"
-	w, err := txnwriter.New(t.Context(), e.cluster, "copier", "orders")
+	w, err := engine.NewTxnWriter(t.Context(), e.cluster, "copier", "orders")
 	must(t, err, w.Write(0, cluster.Record{}), w.Commit())
 	script(t, e, "groups reset readers orders --to=0")
 	keepsWaiting(t, e, caughtUp, "offset 0 is not committed")
@@ -72,14 +70,14 @@ func TestCaughtUpChecksATopicThatIsNotAssignedYet(t *testing.T) {
 
 func waitsForLateTopic(t *testing.T, subscription []byte) {
 	e := newExecutor(t)
-	coordinator := func() (engine.Node, error) { return e.cluster.Coordinator("readers") }
-	joined, err := admin.Ask(t.Context(), e.cluster, coordinator, &kmsg.JoinGroupRequest{
+	coordinator := func() (cluster.Node, error) { return e.cluster.Coordinator("readers") }
+	joined, err := engine.Ask(t.Context(), e.cluster, coordinator, &kmsg.JoinGroupRequest{
 		Version: 3, Group: "readers", SessionTimeoutMillis: 300_000, RebalanceTimeoutMillis: 300_000, ProtocolType: "consumer",
 		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription}},
 	}, func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode })
 	must(t, err)
 	assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0}}}}
-	_, err = admin.Ask(t.Context(), e.cluster, coordinator, &kmsg.SyncGroupRequest{
+	_, err = engine.Ask(t.Context(), e.cluster, coordinator, &kmsg.SyncGroupRequest{
 		Group: "readers", Generation: joined.Generation, MemberID: joined.MemberID,
 		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: joined.MemberID, MemberAssignment: assignment.AppendTo(nil)}},
 	}, func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode })

@@ -19,7 +19,6 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // ErrCannotStart is the error of a command that the operating system does not start.
@@ -37,7 +36,7 @@ type Options struct {
 	// Parallel is how many rows run at the same time.
 	Parallel int
 	// Start starts a cluster.
-	Start func(cluster.Options) (engine.Cluster, error)
+	Start func(cluster.Options) (cluster.Cluster, error)
 	// Environ returns the variables in which an adapter finds the brokers, and the directory with its configs.
 	Environ func(bootstrap, clientFiles string) []string
 	// Replay returns the command line that runs one row again.

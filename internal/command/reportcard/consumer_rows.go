@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -43,12 +43,12 @@ func (r *run) writeEverywhere(records int) error {
 // transaction is a transactional producer of the card.
 type transaction struct {
 	run    *run
-	writer *txnwriter.Writer
+	writer *engine.TxnWriter
 	open   []string // the values in the open transaction
 }
 
 func (r *run) newTransaction(id string) (*transaction, error) {
-	writer, err := txnwriter.New(r.ctx, r.Cluster, id, topic)
+	writer, err := engine.NewTxnWriter(r.ctx, r.Cluster, id, topic)
 	return &transaction{run: r, writer: writer}, err
 }
 

@@ -8,9 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/release"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -40,7 +39,7 @@ func (r *run) excuse() error {
 }
 
 // each does something to one broker after the other.
-func (r *run) each(do func(engine.Node) error) step {
+func (r *run) each(do func(cluster.Node) error) step {
 	return func() error {
 		for _, b := range r.Brokers() {
 			if err := do(b); err != nil {
@@ -59,7 +58,7 @@ func (r *run) lead(partition, broker int32) step {
 }
 
 // replaced waits until a partition has another leader than old.
-func (r *run) replaced(partition int32, old engine.Node) step {
+func (r *run) replaced(partition int32, old cluster.Node) step {
 	return func() error {
 		return r.Wait("another leader", func() bool {
 			p, err := r.Partition(topic, partition)
@@ -83,7 +82,7 @@ func (r *run) meet(all ...faults.Fault) error {
 }
 
 // crash lets a broker crash and return. It takes the results of the call that has found the broker.
-func (r *run) crash(b engine.Node, err error) error {
+func (r *run) crash(b cluster.Node, err error) error {
 	if err != nil {
 		return err
 	}
@@ -121,7 +120,7 @@ func lateElection(r *run) error {
 
 // visited waits for a moment, and until the client has sent records to a broker or has asked it for metadata. It gives up
 // on a client that backs off for longer than any usual one.
-func (r *run) visited(b engine.Node) step {
+func (r *run) visited(b cluster.Node) step {
 	const longestBackoff = 10 * time.Second
 	return func() error {
 		visits, err := r.Fault(faults.Fault{APIs: []string{"Produce", "Metadata"}, Brokers: []int32{b.ID()}, Effect: faults.Observe})
@@ -142,11 +141,11 @@ func errorAndLostAnswer(r *run) error {
 }
 
 func allDown(r *run) error {
-	return inOrder(r.each(engine.Node.Crash), r.moment, r.each(engine.Node.Restart), r.WaitHealthy)
+	return inOrder(r.each(cluster.Node.Crash), r.moment, r.each(cluster.Node.Restart), r.WaitHealthy)
 }
 
 func powerCut(r *run) error {
-	return inOrder(r.each(engine.Node.PowerOff), r.excuse, r.moment, r.each(engine.Node.Restart), r.WaitHealthy)
+	return inOrder(r.each(cluster.Node.PowerOff), r.excuse, r.moment, r.each(cluster.Node.Restart), r.WaitHealthy)
 }
 
 func pause(r *run) error {
@@ -179,18 +178,18 @@ func isJoin(q kmsg.Request) bool {
 }
 
 func connectionResets(r *run) error {
-	reset := r.each(engine.Node.CloseClientConnections)
+	reset := r.each(cluster.Node.CloseClientConnections)
 	return inOrder(reset, r.moment, r.awaitDelivery, reset, r.moment, r.awaitDelivery, reset)
 }
 
 // restartWith restarts a broker with changes. It then leads its partition again, so that the client must use it.
-func (r *run) restartWith(b engine.Node, kafkaVersion, listen string) error {
-	restart := func() error { return backstage.NodeOf(b).RestartWith(kafkaVersion, listen) }
+func (r *run) restartWith(b cluster.Node, kafkaVersion, listen string) error {
+	restart := func() error { return b.RestartWith(kafkaVersion, listen) }
 	return inOrder(b.Shutdown, restart, r.WaitHealthy, r.lead(b.ID(), b.ID()))
 }
 
 // returnAs is restartWith, and then waits for the producer.
-func (r *run) returnAs(b engine.Node, kafkaVersion, listen string) error {
+func (r *run) returnAs(b cluster.Node, kafkaVersion, listen string) error {
 	if err := r.restartWith(b, kafkaVersion, listen); err != nil {
 		return err
 	}
@@ -206,17 +205,17 @@ func upgradeFrom(version string) string {
 }
 
 func rollingUpgrade(r *run) error {
-	upgrade := func(b engine.Node) error { return r.returnAs(b, release.Latest, "") }
+	upgrade := func(b cluster.Node) error { return r.returnAs(b, release.Latest, "") }
 	return inOrder(r.each(upgrade), func() error { return rollback(r) })
 }
 
 func rollback(r *run) error {
-	return r.each(func(b engine.Node) error { return r.returnAs(b, r.version, "") })()
+	return r.each(func(b cluster.Node) error { return r.returnAs(b, r.version, "") })()
 }
 
 // upgradeEarly upgrades the brokers without a client. One that asks for versions only at its start then learns the new ones.
 func upgradeEarly(r *run) error {
-	return r.each(func(b engine.Node) error { return r.restartWith(b, release.Latest, "") })()
+	return r.each(func(b cluster.Node) error { return r.restartWith(b, release.Latest, "") })()
 }
 
 func newAddress(r *run) error { return r.returnAs(r.Brokers()[0], "", "127.0.0.1:0") }

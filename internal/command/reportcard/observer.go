@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -240,7 +240,7 @@ func (o *observer) fetched(response *kmsg.FetchResponse) {
 
 func (o *observer) addFetch(batch *log.Batch, group *progress) {
 	group.fetched = true
-	records, _ := backstage.Decode(batch, 0) // The row fails if the log cannot be read.
+	records, _ := engine.Decode(batch, 0) // The row fails if the log cannot be read.
 	for _, r := range records {
 		f := o.fetches[string(r.Value)]
 		f.times++

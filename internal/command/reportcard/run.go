@@ -15,14 +15,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/process"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/adapter"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -60,7 +59,7 @@ var errStalled = errors.New("the client does not continue")
 // run is an adapter with a cluster of its own. The values of its records are 0, 1, 2 and so on. A producer sends them to each
 // partition in turn.
 type run struct {
-	engine.Cluster
+	cluster.Cluster
 	ctx         context.Context
 	cancel      context.CancelFunc
 	command     []string
@@ -109,7 +108,7 @@ func newRun(ctx context.Context, o Options, w row) (*run, error) {
 	r.removeFiles = remove
 	files = filepath.Join(files, "clients")
 	r.env = o.Environ(r.Bootstrap(), files)
-	_, err = backstage.Of(r.Cluster).Faults.Trap(faults.Fault{Count: faults.Always, Handle: r.observer.handle}, true)
+	_, err = engine.Of(r.Cluster).Faults.Trap(faults.Fault{Count: faults.Always, Handle: r.observer.handle}, true)
 	if err := cmp.Or(err, r.ClientFiles(files)); err != nil {
 		return nil, errors.Join(err, r.end())
 	}

@@ -8,15 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/lag"
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/mini"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // use puts the proxy in front of the cluster.
@@ -27,19 +27,19 @@ func (c *Cluster) use(p *proxy.Proxy) {
 	s.Engine = kafkaEngine{c}
 }
 
-var _ backstage.Node = (*Node)(nil)
+var _ cluster.Node = (*Node)(nil)
 
-// kafkaEngine implements [backstage.Engine], here and in read.go. It is a type of its own so that these methods are not public.
+// kafkaEngine implements [engine.Engine], here and in read.go. It is a type of its own so that these methods are not public.
 type kafkaEngine struct{ cluster *Cluster }
 
-func (e kafkaEngine) Capabilities() backstage.Capability {
+func (e kafkaEngine) Capabilities() engine.Capability {
 	if e.cluster.processes == nil {
 		return 0
 	}
 	if e.cluster.fencesLate {
-		return backstage.ControlNodes | backstage.FenceLate
+		return engine.ControlNodes | engine.FenceLate
 	}
-	return backstage.ControlNodes
+	return engine.ControlNodes
 }
 
 func (e kafkaEngine) CheckBroker(id int32) error {
@@ -131,7 +131,7 @@ func (c *Cluster) electOnlyReplica(topic string, partition int32) error {
 	return err
 }
 
-// errOutside is the error of the following methods, which need [backstage.SeeInside].
+// errOutside is the error of the following methods, which need [engine.SeeInside].
 var errOutside = unsupported("a proxy cannot reach into its nodes")
 
 func (kafkaEngine) Changes() []<-chan struct{}               { return nil }

@@ -12,19 +12,18 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
-// Cluster is an [engine.Cluster] of Apache Kafka.
+// Cluster is an [cluster.Cluster] of Apache Kafka.
 type Cluster struct {
 	*proxy.Proxy
 	config Config
@@ -50,7 +49,7 @@ type Cluster struct {
 
 // Config configures a [Cluster] behind a proxy.
 type Config struct {
-	proxy.Config
+	cluster.ProxyConfig
 	// Authority has issued the certificates of ClientTLS; nil means they come from elsewhere.
 	Authority *security.Authority
 	// Wait is how long methods wait for the cluster; zero means [proxy.Patience].
@@ -59,7 +58,7 @@ type Config struct {
 
 // Connect connects to a cluster that runs elsewhere.
 func Connect(config Config) (*Cluster, error) {
-	p, err := proxy.Start(config.Config)
+	p, err := proxy.Start(config.ProxyConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +83,7 @@ func (c *Cluster) deadline() (context.Context, context.CancelFunc) { return c.Ba
 // waitMs is the same time for the timeouts in requests.
 func (c *Cluster) waitMs() int32 { return durations.Millis32(c.config.Wait) }
 
-// ID implements [engine.Cluster]. It is empty if no broker answers.
+// ID implements [cluster.Cluster]. It is empty if no broker answers.
 func (c *Cluster) ID() string {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -95,15 +94,15 @@ func (c *Cluster) ID() string {
 	return *m.ClusterID
 }
 
-// DataDir implements [engine.Cluster].
+// DataDir implements [cluster.Cluster].
 func (c *Cluster) DataDir() string { return c.dir }
 
-// DialContext implements [engine.Cluster].
+// DialContext implements [cluster.Cluster].
 func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 }
 
-// Close implements [engine.Cluster]. It ends the nodes unless they run elsewhere.
+// Close implements [cluster.Cluster]. It ends the nodes unless they run elsewhere.
 func (c *Cluster) Close() error {
 	c.closing.Do(func() {
 		if c.Proxy != nil { // nil if the start has failed
@@ -122,7 +121,7 @@ func (c *Cluster) Close() error {
 	return c.err
 }
 
-// Audit implements [engine.Cluster].
+// Audit implements [cluster.Cluster].
 func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
 
 // AuditExpecting implements [engine.Expecter].
@@ -137,8 +136,8 @@ func (c *Cluster) audit(expected ...audit.Expectation) *audit.Report {
 	return c.Proxy.AuditExpecting(ctx, expected...)
 }
 
-// Fault implements [engine.Cluster].
-func (c *Cluster) Fault(all ...faults.Fault) (engine.FaultHandle, error) {
+// Fault implements [cluster.Cluster].
+func (c *Cluster) Fault(all ...faults.Fault) (cluster.FaultHandle, error) {
 	h, err := c.Backstage().AddFault(all...)
 	if err != nil {
 		return nil, err
@@ -146,27 +145,27 @@ func (c *Cluster) Fault(all ...faults.Fault) (engine.FaultHandle, error) {
 	return c.faultHandle(h), nil
 }
 
-// Faults implements [engine.Cluster].
-func (c *Cluster) Faults() []engine.FaultHandle {
+// Faults implements [cluster.Cluster].
+func (c *Cluster) Faults() []cluster.FaultHandle {
 	return lists.Map(c.Backstage().Faults.Handles(), c.faultHandle)
 }
 
-// WaitRequest implements [engine.Cluster].
+// WaitRequest implements [cluster.Cluster].
 func (c *Cluster) WaitRequest(which faults.Fault) error { return c.Backstage().WaitRequest(which) }
 
-// faultHandle implements [engine.FaultHandle].
+// faultHandle implements [cluster.FaultHandle].
 type faultHandle struct {
 	*faults.Handle
-	stage *backstage.Stage
+	stage *engine.Stage
 }
 
-func (c *Cluster) faultHandle(h *faults.Handle) engine.FaultHandle {
+func (c *Cluster) faultHandle(h *faults.Handle) cluster.FaultHandle {
 	return faultHandle{h, c.Backstage()}
 }
 
 func (h faultHandle) Wait(n int) error { return h.stage.WaitHits(h.Handle, n) }
 
-// Chaos implements [engine.Cluster].
+// Chaos implements [cluster.Cluster].
 func (c *Cluster) Chaos(uint64, cluster.ChaosOptions) (*cluster.ChaosRun, error) {
 	return nil, unsupported("only minikafka's own brokers have chaos")
 }

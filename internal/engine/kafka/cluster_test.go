@@ -16,15 +16,13 @@ import (
 	"github.com/minikafka/minikafka/internal/engine/kafka"
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 func TestCommandsSayWhatTheyCouldNotAsk(t *testing.T) {
 	t.Parallel()
 	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1),
 		minikafka.Config("offsets.topic.num.partitions", "2"), minikafka.Config("offsets.topic.replication.factor", "1"))
-	outside, err := kafka.Connect(kafka.Config{Config: proxy.Config{To: c.Addrs(), NoAudit: true}, Wait: time.Second})
+	outside, err := kafka.Connect(kafka.Config{ProxyConfig: cluster.ProxyConfig{To: c.Addrs(), NoAudit: true}, Wait: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,20 +53,20 @@ func TestSeesTheSame(t *testing.T) {
 	outside := minikafka.Connect(t, c.Addrs()...).Unchecked()
 	own := c.Unchecked()
 	work(t, c)
-	views := map[string]func(engine.Cluster) (any, error){
-		"ID":     func(c engine.Cluster) (any, error) { return c.ID(), nil },
-		"Topics": func(c engine.Cluster) (any, error) { return c.Topics(), nil },
-		"Leader": func(c engine.Cluster) (any, error) { n, err := c.Leader("orders", 1); return fmt.Sprint(n), err },
-		"Controllers": func(c engine.Cluster) (any, error) {
+	views := map[string]func(cluster.Cluster) (any, error){
+		"ID":     func(c cluster.Cluster) (any, error) { return c.ID(), nil },
+		"Topics": func(c cluster.Cluster) (any, error) { return c.Topics(), nil },
+		"Leader": func(c cluster.Cluster) (any, error) { n, err := c.Leader("orders", 1); return fmt.Sprint(n), err },
+		"Controllers": func(c cluster.Cluster) (any, error) {
 			active, err := c.Controller()
 			return fmt.Sprint(active, c.Controllers()), err
 		},
-		"Coordinator": func(c engine.Cluster) (any, error) { n, err := c.Coordinator("readers"); return fmt.Sprint(n), err },
-		"TransactionCoordinator": func(c engine.Cluster) (any, error) {
+		"Coordinator": func(c cluster.Cluster) (any, error) { n, err := c.Coordinator("readers"); return fmt.Sprint(n), err },
+		"TransactionCoordinator": func(c cluster.Cluster) (any, error) {
 			n, err := c.TransactionCoordinator("shop")
 			return fmt.Sprint(n), err
 		},
-		"Partition": func(c engine.Cluster) (any, error) {
+		"Partition": func(c cluster.Cluster) (any, error) {
 			p, err := c.Partition("orders", 0)
 			for i := range p.Logs { // a follower's are not known outside
 				p.Logs[i] = cluster.ReplicaState{Broker: p.Logs[i].Broker, Leading: p.Logs[i].Leading, LogEnd: p.Logs[i].LogEnd}
@@ -76,20 +74,20 @@ func TestSeesTheSame(t *testing.T) {
 			p.PartitionEpoch, p.ELR = 0, nil // nor are these
 			return p, err
 		},
-		"Records":      func(c engine.Cluster) (any, error) { return c.Records("orders") },
-		"Group":        func(c engine.Cluster) (any, error) { return c.Group("readers") },
-		"Groups":       func(c engine.Cluster) (any, error) { return c.Groups() },
-		"Transaction":  func(c engine.Cluster) (any, error) { return c.Transaction("shop") },
-		"Transactions": func(c engine.Cluster) (any, error) { return c.Transactions() },
-		"an unknown topic": func(c engine.Cluster) (any, error) {
+		"Records":      func(c cluster.Cluster) (any, error) { return c.Records("orders") },
+		"Group":        func(c cluster.Cluster) (any, error) { return c.Group("readers") },
+		"Groups":       func(c cluster.Cluster) (any, error) { return c.Groups() },
+		"Transaction":  func(c cluster.Cluster) (any, error) { return c.Transaction("shop") },
+		"Transactions": func(c cluster.Cluster) (any, error) { return c.Transactions() },
+		"an unknown topic": func(c cluster.Cluster) (any, error) {
 			_, err := c.Partition("nope", 0)
 			return errors.Is(err, cluster.ErrUnknownTopic), nil
 		},
-		"an unknown broker": func(c engine.Cluster) (any, error) {
+		"an unknown broker": func(c cluster.Cluster) (any, error) {
 			_, err := c.Broker(7)
 			return errors.Is(err, cluster.ErrUnknownNode), nil
 		},
-		"brokers": func(c engine.Cluster) (any, error) {
+		"brokers": func(c cluster.Cluster) (any, error) {
 			var all []cluster.BrokerStatus
 			for _, b := range c.Status().Brokers {
 				all = append(all, cluster.BrokerStatus{ID: b.ID, State: b.State, Rack: b.Rack, Fenced: b.Fenced})
@@ -167,7 +165,7 @@ func TestTopicsFromOutside(t *testing.T) {
 func TestUnsupportedFromOutside(t *testing.T) {
 	t.Parallel()
 	c := minikafka.Start(t)
-	p, err := kafka.Connect(kafka.Config{Config: proxy.Config{To: c.Addrs()}, Wait: 30 * time.Second})
+	p, err := kafka.Connect(kafka.Config{ProxyConfig: cluster.ProxyConfig{To: c.Addrs()}, Wait: 30 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

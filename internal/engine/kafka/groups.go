@@ -12,9 +12,8 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine/mini"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // The types of coordinators.
@@ -37,22 +36,22 @@ func (c *Cluster) coordinator(ctx context.Context, of int8, key string) (int32, 
 	return r.NodeID, kerr.ErrorForCode(r.ErrorCode)
 }
 
-// Coordinator implements [engine.Nodes].
-func (c *Cluster) Coordinator(group string) (engine.Node, error) {
+// Coordinator implements [cluster.Nodes].
+func (c *Cluster) Coordinator(group string) (cluster.Node, error) {
 	return c.waitCoordinator("a coordinator of group "+group, ofGroups, group, func(ctx context.Context, ask mini.Ask) string {
 		return mini.DescribeGroup(ctx, ask, 0, group).State
 	})
 }
 
-// TransactionCoordinator implements [engine.Nodes].
-func (c *Cluster) TransactionCoordinator(id string) (engine.Node, error) {
+// TransactionCoordinator implements [cluster.Nodes].
+func (c *Cluster) TransactionCoordinator(id string) (cluster.Node, error) {
 	return c.waitCoordinator("a coordinator of transactional id "+id, ofTransactions, id, func(ctx context.Context, ask mini.Ask) string {
 		return mini.DescribeTransaction(ctx, ask, 0, id, c.leaderOf(ctx)).State
 	})
 }
 
 // waitCoordinator waits for a coordinator that has loaded its state, which is empty before.
-func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, mini.Ask) string) (engine.Node, error) {
+func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, mini.Ask) string) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.awaitNode(ctx, what, func(ctx context.Context) (name, error) {
@@ -108,7 +107,7 @@ func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) mini.Ask {
 	}
 }
 
-// Group implements [engine.Topics].
+// Group implements [cluster.Topics].
 func (c *Cluster) Group(id string) (cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -116,7 +115,7 @@ func (c *Cluster) Group(id string) (cluster.GroupState, error) {
 	return mini.DescribeGroup(ctx, ask, broker, id), nil
 }
 
-// Groups implements [engine.Topics].
+// Groups implements [cluster.Topics].
 func (c *Cluster) Groups() ([]cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -134,7 +133,7 @@ func (c *Cluster) Groups() ([]cluster.GroupState, error) {
 	return list, nil
 }
 
-// Transaction implements [engine.Topics].
+// Transaction implements [cluster.Topics].
 func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -142,7 +141,7 @@ func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	return mini.DescribeTransaction(ctx, ask, broker, id, c.leaderOf(ctx)), nil
 }
 
-// Transactions implements [engine.Topics].
+// Transactions implements [cluster.Topics].
 func (c *Cluster) Transactions() ([]cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()

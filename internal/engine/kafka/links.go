@@ -10,13 +10,12 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // This file breaks and repairs links between processes.
 
-// Split implements [engine.Links].
-func (c *Cluster) Split(nodes ...engine.Node) error {
+// Split implements [cluster.Links].
+func (c *Cluster) Split(nodes ...cluster.Node) error {
 	inside := map[int32]bool{}
 	for _, n := range nodes {
 		own, err := c.own(n)
@@ -32,7 +31,7 @@ func (c *Cluster) Split(nodes ...engine.Node) error {
 
 // all are the ids of all processes.
 func (c *Cluster) all() []int32 {
-	return lists.Map(append(c.Brokers(), c.Controllers()...), func(n engine.Node) int32 { return n.(*Node).process() })
+	return lists.Map(append(c.Brokers(), c.Controllers()...), func(n cluster.Node) int32 { return n.(*Node).process() })
 }
 
 // between are the links between processes, in both directions.
@@ -46,7 +45,7 @@ func between(ids ...int32) (links []processes.Link) {
 }
 
 // own checks a node that a user has given.
-func (c *Cluster) own(n engine.Node) (*Node, error) {
+func (c *Cluster) own(n cluster.Node) (*Node, error) {
 	own, _ := n.(*Node)
 	switch {
 	case c.processes == nil:
@@ -57,8 +56,8 @@ func (c *Cluster) own(n engine.Node) (*Node, error) {
 	return own, nil
 }
 
-// Cut implements [engine.Links]. TCP needs both directions, so nothing reaches the first node either.
-func (c *Cluster) Cut(from, to engine.Node) error {
+// Cut implements [cluster.Links]. TCP needs both directions, so nothing reaches the first node either.
+func (c *Cluster) Cut(from, to cluster.Node) error {
 	return c.link(from, to, func(a, b int32) error {
 		c.Backstage().NoteCut(from, to)
 		return c.change(cutLink, between(a, b)...)
@@ -68,8 +67,8 @@ func (c *Cluster) Cut(from, to engine.Node) error {
 // cutLink is the change that cuts a link.
 func cutLink(q *processes.Quality) { q.Cut = true }
 
-// Delay implements [engine.Links].
-func (c *Cluster) Delay(from, to engine.Node, d, jitter time.Duration) error {
+// Delay implements [cluster.Links].
+func (c *Cluster) Delay(from, to cluster.Node, d, jitter time.Duration) error {
 	if d < 0 || jitter < 0 {
 		return fmt.Errorf("%w: Delay: %v and %v must not be negative", cluster.ErrArgument, d, jitter)
 	}
@@ -83,8 +82,8 @@ func (c *Cluster) Delay(from, to engine.Node, d, jitter time.Duration) error {
 	})
 }
 
-// Lose implements [engine.Links].
-func (c *Cluster) Lose(from, to engine.Node, share float64) error {
+// Lose implements [cluster.Links].
+func (c *Cluster) Lose(from, to cluster.Node, share float64) error {
 	if !(share >= 0 && share <= 1) { // also NaN
 		return fmt.Errorf("%w: a share of %v: it must be from 0 to 1", cluster.ErrArgument, share)
 	}
@@ -94,7 +93,7 @@ func (c *Cluster) Lose(from, to engine.Node, share float64) error {
 	})
 }
 
-func (c *Cluster) link(from, to engine.Node, do func(a, b int32) error) error {
+func (c *Cluster) link(from, to cluster.Node, do func(a, b int32) error) error {
 	a, err := c.own(from)
 	if err != nil {
 		return err
@@ -123,7 +122,7 @@ func (c *Cluster) change(how func(*processes.Quality), links ...processes.Link) 
 	return nil
 }
 
-// Heal implements [engine.Links]. What HoldReplication holds stays held.
+// Heal implements [cluster.Links]. What HoldReplication holds stays held.
 func (c *Cluster) Heal() error {
 	if c.processes == nil {
 		return errElsewhere
@@ -140,7 +139,7 @@ type hold struct {
 	links     []processes.Link
 }
 
-// HoldReplication implements [engine.Links]. Other partitions that have replicas on the same two
+// HoldReplication implements [cluster.Links]. Other partitions that have replicas on the same two
 // brokers are held too.
 func (c *Cluster) HoldReplication(topic string, partition int32) (release func(), err error) {
 	if c.processes == nil {

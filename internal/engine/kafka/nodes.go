@@ -8,7 +8,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // Unreachable is the state of a broker that runs elsewhere and is not part of its cluster now.
@@ -49,7 +48,7 @@ func (c *Cluster) node(of name) *Node {
 	return c.nodes[of]
 }
 
-func (c *Cluster) broker(id int32) engine.Node { return c.node(name{id: id}) }
+func (c *Cluster) broker(id int32) cluster.Node { return c.node(name{id: id}) }
 
 // ids are the ids of the brokers, running or not.
 func (c *Cluster) ids() []int32 {
@@ -59,11 +58,11 @@ func (c *Cluster) ids() []int32 {
 	return c.IDs()
 }
 
-// Brokers implements [engine.Nodes].
-func (c *Cluster) Brokers() []engine.Node { return lists.Map(c.ids(), c.broker) }
+// Brokers implements [cluster.Nodes].
+func (c *Cluster) Brokers() []cluster.Node { return lists.Map(c.ids(), c.broker) }
 
-// Broker implements [engine.Nodes].
-func (c *Cluster) Broker(id int32) (engine.Node, error) {
+// Broker implements [cluster.Nodes].
+func (c *Cluster) Broker(id int32) (cluster.Node, error) {
 	if ids := c.ids(); !slices.Contains(ids, id) {
 		return nil, fmt.Errorf("%w: broker %d: the brokers are %s", cluster.ErrUnknownNode, id, strings.Trim(fmt.Sprint(ids), "[]"))
 	}
@@ -91,8 +90,8 @@ func (c *Cluster) controllerID(process int32) int32 {
 	return process - firstController
 }
 
-// Controller implements [engine.Nodes].
-func (c *Cluster) Controller() (engine.Node, error) {
+// Controller implements [cluster.Nodes].
+func (c *Cluster) Controller() (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.awaitNode(ctx, "an active controller", func(ctx context.Context) (name, error) {
@@ -101,19 +100,19 @@ func (c *Cluster) Controller() (engine.Node, error) {
 	})
 }
 
-// Controllers implements [engine.Nodes]. There are none if the cluster does not describe them.
-func (c *Cluster) Controllers() []engine.Node {
+// Controllers implements [cluster.Nodes]. There are none if the cluster does not describe them.
+func (c *Cluster) Controllers() []cluster.Node {
 	ids := c.controllers
 	if c.processes == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), soon)
 		defer cancel()
 		_, ids, _ = c.quorum(ctx)
 	}
-	return lists.Map(ids, func(id int32) engine.Node { return c.node(name{controller: true, id: id}) })
+	return lists.Map(ids, func(id int32) cluster.Node { return c.node(name{controller: true, id: id}) })
 }
 
-// Leader implements [engine.Nodes].
-func (c *Cluster) Leader(topic string, partition int32) (engine.Node, error) {
+// Leader implements [cluster.Nodes].
+func (c *Cluster) Leader(topic string, partition int32) (cluster.Node, error) {
 	p, err := c.Partition(topic, partition)
 	if err != nil {
 		return nil, err

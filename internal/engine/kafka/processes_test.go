@@ -16,7 +16,6 @@ import (
 	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 func succeed(t *testing.T, errs ...error) {
@@ -42,7 +41,7 @@ func withoutJava(t *testing.T) *Cluster {
 	own, err := mini.New(o)
 	succeed(t, err)
 	t.Cleanup(func() { succeed(t, own.Close()) })
-	c, err := Connect(Config{Config: proxy.Config{To: own.Addrs()}, Wait: time.Minute})
+	c, err := Connect(Config{ProxyConfig: cluster.ProxyConfig{To: own.Addrs()}, Wait: time.Minute})
 	succeed(t, err)
 	t.Cleanup(func() { succeed(t, c.Close()) })
 	c.controllers = []int32{0}

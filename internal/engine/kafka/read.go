@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -17,7 +17,7 @@ import (
 // Records implements [engine.Topics].
 func (c *Cluster) Records(topic string, partitions ...int32) ([]cluster.Record, error) {
 	r := cluster.Reading{Topic: topic, Partitions: partitions}
-	return backstage.ReadAll(func() ([]cluster.Record, error) { return c.Read(&r) })
+	return engine.ReadAll(func() ([]cluster.Record, error) { return c.Read(&r) })
 }
 
 // Read implements [engine.Topics].
@@ -25,7 +25,7 @@ func (c *Cluster) Read(r *cluster.Reading) ([]cluster.Record, error) {
 	if !r.Follow && len(r.Ends) == 0 {
 		c.finishReplication(r.Topic, r.Partitions)
 	}
-	page, err := c.Backstage().Read((*backstage.Reading)(r))
+	page, err := c.Backstage().Read((*engine.Reading)(r))
 	var records []cluster.Record
 	for _, r := range page.Records {
 		records = append(records, cluster.Record{
@@ -79,14 +79,14 @@ func (e kafkaEngine) PartitionCount(ctx context.Context, topic string) (int, err
 func (kafkaEngine) FinishReplication(...string) error { return nil }
 
 // LeaderLog looks at the metadata first, because the proxy would wait for a leader while other partitions have records.
-func (e kafkaEngine) LeaderLog(ctx context.Context, topic string, partition int32) (backstage.LeaderLog, error) {
+func (e kafkaEngine) LeaderLog(ctx context.Context, topic string, partition int32) (engine.LeaderLog, error) {
 	c := e.cluster
 	m, err := c.describedPartition(ctx, topic, partition)
 	if err != nil {
-		return backstage.LeaderLog{}, err
+		return engine.LeaderLog{}, err
 	}
 	if p := m.Topics[0].Partitions[0]; p.Leader < 0 {
-		return backstage.LeaderLog{}, fmt.Errorf("none of the replicas %v is both running and in sync", p.Replicas)
+		return engine.LeaderLog{}, fmt.Errorf("none of the replicas %v is both running and in sync", p.Replicas)
 	}
 	// The proxy follows a change of the leader by itself.
 	batches := func(ctx context.Context, from, to int64, committed bool, fn func(*log.Batch) error) error {
@@ -96,7 +96,7 @@ func (e kafkaEngine) LeaderLog(ctx context.Context, topic string, partition int3
 		return c.Proxy.Read(ctx, topic, partition, from, to, fn)
 	}
 	o, err := c.Offsets(ctx, topic, partition)
-	return backstage.LeaderLog{Start: o.Start, LastStable: o.LastStable, HighWatermark: o.HighWatermark, End: o.End, Batches: batches}, err
+	return engine.LeaderLog{Start: o.Start, LastStable: o.LastStable, HighWatermark: o.HighWatermark, End: o.End, Batches: batches}, err
 }
 
 func (e kafkaEngine) MarkersWritten(_ context.Context, topic string, partition int32) error {

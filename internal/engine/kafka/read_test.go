@@ -9,16 +9,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // bothSides returns a cluster as its own engine sees it, and as it is seen through a proxy.
-func bothSides(t *testing.T, c *minikafka.Cluster) map[string]engine.Cluster {
+func bothSides(t *testing.T, c *minikafka.Cluster) map[string]cluster.Cluster {
 	t.Helper()
-	return map[string]engine.Cluster{
+	return map[string]cluster.Cluster{
 		"inside":  c.Unchecked(),
 		"outside": minikafka.Connect(t, c.Addrs()...).Unchecked(),
 	}
@@ -77,7 +76,7 @@ func TestDeletedRecordsAreLeftOut(t *testing.T) {
 	c := minikafka.Start(t, minikafka.Brokers(1), minikafka.Topic("orders", 1))
 	c.Produce("orders", 0, minikafka.Values("a", "b", "c")...)
 	first := []kmsg.DeleteRecordsRequestTopicPartition{{Partition: 0, Offset: 1}}
-	_, err := backstage.Of(c.Unchecked()).Ask(t.Context(), 0, &kmsg.DeleteRecordsRequest{
+	_, err := engine.Of(c.Unchecked()).Ask(t.Context(), 0, &kmsg.DeleteRecordsRequest{
 		Version:       2,
 		TimeoutMillis: 30_000,
 		Topics:        []kmsg.DeleteRecordsRequestTopic{{Topic: "orders", Partitions: first}},

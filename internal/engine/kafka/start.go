@@ -16,10 +16,10 @@ import (
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 	"github.com/minikafka/minikafka/internal/engine/mini"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // Start starts the controllers and brokers of an unpacked release as processes. home is its
@@ -34,8 +34,8 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 	}
 	complete := make(chan struct{})
 	front := Config{
-		Config: proxy.Config{Listen: strings.Join(o.Listen, ""), Open: complete, Logger: o.Logger, NoAudit: o.NoAudit},
-		Wait:   cmp.Or(o.WaitTimeout, max(o.Timings.Wait, time.Minute)),
+		ProxyConfig: cluster.ProxyConfig{Listen: strings.Join(o.Listen, ""), Open: complete, Logger: o.Logger, NoAudit: o.NoAudit},
+		Wait:        cmp.Or(o.WaitTimeout, max(o.Timings.Wait, time.Minute)),
 	}
 	if err := front.secure(&o); err != nil {
 		return nil, err
@@ -159,7 +159,7 @@ func (c *Cluster) boot(config processes.Config, o cluster.Options) (err error) {
 
 // front starts the proxy once all brokers have joined the cluster.
 func (c *Cluster) front(ctx context.Context) (*proxy.Proxy, error) {
-	to := c.config.Config
+	to := c.config.ProxyConfig
 	to.To = slices.Collect(maps.Values(c.processes.Addrs()))
 	tick := time.Tick(100 * time.Millisecond)
 	for {

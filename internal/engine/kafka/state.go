@@ -13,19 +13,18 @@ import (
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // soon is how long a broker may take to describe its state. Paused ones take longer.
 const soon = 2 * time.Second
 
-// Status implements [engine.Cluster].
+// Status implements [cluster.Cluster].
 func (c *Cluster) Status() cluster.Status { return c.status(context.Background()) }
 
 func (c *Cluster) status(ctx context.Context) cluster.Status {
 	ctx, cancel := context.WithTimeout(ctx, 2*soon)
 	defer cancel()
-	s := cluster.Status{Faults: lists.Map(c.Faults(), engine.FaultHandle.Status)}
+	s := cluster.Status{Faults: lists.Map(c.Faults(), cluster.FaultHandle.Status)}
 	s.Cut, s.Slow = c.badLinks()
 	leader, _, err := c.quorum(ctx)
 	for _, n := range c.Controllers() {
@@ -49,7 +48,7 @@ func (c *Cluster) status(ctx context.Context) cluster.Status {
 	return s
 }
 
-func brokerStatus(n engine.Node, m *kmsg.MetadataResponse) cluster.BrokerStatus {
+func brokerStatus(n cluster.Node, m *kmsg.MetadataResponse) cluster.BrokerStatus {
 	b := cluster.BrokerStatus{ID: n.ID(), Addr: n.Addr(), State: n.State(), Epoch: -1}
 	if m == nil {
 		return b
@@ -68,7 +67,7 @@ func brokerIndex(m *kmsg.MetadataResponse, id int32) int {
 	return slices.IndexFunc(m.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == id })
 }
 
-// Partition implements [engine.Topics]. ELRs and the partition epoch are unknown.
+// Partition implements [cluster.Topics]. ELRs and the partition epoch are unknown.
 func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()

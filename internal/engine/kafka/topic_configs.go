@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/server/proxy"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 )
 
 // TopicConfigs returns all configs of a topic.

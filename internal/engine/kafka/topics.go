@@ -12,9 +12,8 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // described is the metadata of one topic that exists.
@@ -35,7 +34,7 @@ func known(code int16, topic string) error {
 	return err
 }
 
-// Topics implements [engine.Topics].
+// Topics implements [cluster.Topics].
 func (c *Cluster) Topics() []string {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -53,7 +52,7 @@ func (e kafkaEngine) TopicNames(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// CreateTopic implements [engine.Topics].
+// CreateTopic implements [cluster.Topics].
 func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -120,7 +119,7 @@ func (c *Cluster) running() (ids []int32) {
 	return ids
 }
 
-// DeleteTopic implements [engine.Topics].
+// DeleteTopic implements [cluster.Topics].
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -148,8 +147,8 @@ func (c *Cluster) DeleteTopic(name string) error {
 	})
 }
 
-// Elect implements [engine.Topics].
-func (c *Cluster) Elect(topic string, partition int32, unclean bool) (engine.Node, error) {
+// Elect implements [cluster.Topics].
+func (c *Cluster) Elect(topic string, partition int32, unclean bool) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	q := &kmsg.ElectLeadersRequest{TimeoutMillis: c.waitMs()}
@@ -174,7 +173,7 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (engine.Nod
 }
 
 // elected waits until an elected leader serves clients, unless it cannot hear of its election yet.
-func (c *Cluster) elected(ctx context.Context, topic string, partition int32, unclean bool) (engine.Node, error) {
+func (c *Cluster) elected(ctx context.Context, topic string, partition int32, unclean bool) (cluster.Node, error) {
 	id := int32(-1)
 	return c.awaitNode(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func(ctx context.Context) (name, error) {
 		m, err := c.described(ctx, topic)

@@ -8,9 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/nodechange"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // This file breaks and repairs the processes of nodes.
@@ -153,8 +152,8 @@ func (n *Node) ready() error {
 	})
 }
 
-// AddBroker implements [engine.Nodes].
-func (c *Cluster) AddBroker() (engine.Node, error) {
+// AddBroker implements [cluster.Nodes].
+func (c *Cluster) AddBroker() (cluster.Node, error) {
 	if c.processes == nil {
 		return nil, errElsewhere
 	}
@@ -169,7 +168,7 @@ func (c *Cluster) AddBroker() (engine.Node, error) {
 	return n, c.Discover(c.processes.Addrs()[id])
 }
 
-// RemoveBroker implements [engine.Nodes].
+// RemoveBroker implements [cluster.Nodes].
 func (c *Cluster) RemoveBroker(int32) error {
 	return unsupported("move its partitions with Kafka's tools, and shut it down")
 }

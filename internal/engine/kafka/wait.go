@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // await asks the cluster until there is no error.
@@ -18,7 +18,7 @@ func (c *Cluster) await(ctx context.Context, what string, ask func(context.Conte
 }
 
 // awaitNode is await for the node that find names.
-func (c *Cluster) awaitNode(ctx context.Context, what string, find func(context.Context) (name, error)) (engine.Node, error) {
+func (c *Cluster) awaitNode(ctx context.Context, what string, find func(context.Context) (name, error)) (cluster.Node, error) {
 	var found name
 	err := c.await(ctx, what, func(ctx context.Context) (err error) {
 		found, err = find(ctx)
@@ -30,18 +30,18 @@ func (c *Cluster) awaitNode(ctx context.Context, what string, find func(context.
 	return c.node(found), nil
 }
 
-// Wait implements [engine.Waits].
+// Wait implements [cluster.Waits].
 func (c *Cluster) Wait(what string, cond func() bool) error { return c.Backstage().Wait(what, cond) }
 
-// WaitLeader implements [engine.Waits].
-func (c *Cluster) WaitLeader(topic string, partition int32) (engine.Node, error) {
+// WaitLeader implements [cluster.Waits].
+func (c *Cluster) WaitLeader(topic string, partition int32) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitLeaderContext(ctx, topic, partition)
 }
 
-// WaitLeaderContext implements [engine.Waits].
-func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (engine.Node, error) {
+// WaitLeaderContext implements [cluster.Waits].
+func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (cluster.Node, error) {
 	id, err := c.Proxy.WaitLeader(ctx, topic, partition)
 	if err != nil {
 		return nil, c.Backstage().WithState(err)
@@ -49,30 +49,30 @@ func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition
 	return c.broker(id), nil
 }
 
-// WaitISR implements [engine.Waits].
+// WaitISR implements [cluster.Waits].
 func (c *Cluster) WaitISR(topic string, partition int32, ids ...int32) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitISRContext(ctx, topic, partition, ids...)
 }
 
-// WaitISRContext implements [engine.Waits].
+// WaitISRContext implements [cluster.Waits].
 func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition int32, ids ...int32) error {
 	_, err := c.Proxy.WaitISR(ctx, topic, partition, ids...)
 	return c.Backstage().WithState(err)
 }
 
-// WaitHealthy implements [engine.Waits].
+// WaitHealthy implements [cluster.Waits].
 func (c *Cluster) WaitHealthy() error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitHealthyContext(ctx)
 }
 
-// WaitHealthyContext implements [engine.Waits]: it waits until all running brokers are alive for
+// WaitHealthyContext implements [cluster.Waits]: it waits until all running brokers are alive for
 // each other, and every partition has a leader, and all its replicas on running brokers in sync.
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
-	return c.await(ctx, backstage.Healthy, func(ctx context.Context) error {
+	return c.await(ctx, engine.Healthy, func(ctx context.Context) error {
 		up := c.running()
 		if len(up) == 0 {
 			return errors.New("no broker is running")
@@ -110,4 +110,4 @@ func sick(m *kmsg.MetadataResponse, up []int32) error {
 	return nil
 }
 
-var _ engine.Cluster = (*Cluster)(nil)
+var _ cluster.Cluster = (*Cluster)(nil)

@@ -17,15 +17,14 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/engine/kafka"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
-	"github.com/minikafka/minikafka/server/proxy"
 )
 
 // hopelessWaits returns waits for things that never happen in the cluster.
-func hopelessWaits(t *testing.T, c engine.Cluster) map[string]func() error {
+func hopelessWaits(t *testing.T, c cluster.Cluster) map[string]func() error {
 	t.Helper()
 	produce := minikafka.Fault{APIs: []string{"Produce"}, Effect: minikafka.Observe}
 	fault, err := c.Fault(produce)
@@ -51,7 +50,7 @@ func TestWaitsFromOutside(t *testing.T) {
 	t.Parallel()
 	const limit = 100 * time.Millisecond
 	brokers := minikafka.Start(t, minikafka.Topic("orders", 1))
-	outside, err := kafka.Connect(kafka.Config{Config: proxy.Config{To: brokers.Addrs()}, Wait: limit})
+	outside, err := kafka.Connect(kafka.Config{ProxyConfig: cluster.ProxyConfig{To: brokers.Addrs()}, Wait: limit})
 	if err != nil {
 		t.Fatal(err)
 	}

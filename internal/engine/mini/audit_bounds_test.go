@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -17,7 +17,7 @@ import (
 func TestLedgerHasATwinOnlyOnRequest(t *testing.T) {
 	for value, want := range map[string]bool{"": false, "0": false, "1": true} {
 		t.Setenv("MINIKAFKA_AUDIT_TWIN", value)
-		ledger := backstage.Of(minikafka.Start(t).Unchecked()).Ledger
+		ledger := engine.Of(minikafka.Start(t).Unchecked()).Ledger
 		if got := !reflect.ValueOf(ledger).Elem().FieldByName("twin").IsNil(); got != want {
 			t.Errorf("with MINIKAFKA_AUDIT_TWIN=%q, the ledger has a twin: %v, want %v", value, got, want)
 		}

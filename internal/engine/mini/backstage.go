@@ -8,25 +8,25 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/audit/lag"
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // Backstage is for minikafka's own packages.
-func (c *Cluster) Backstage() *backstage.Stage { return c.stage }
+func (c *Cluster) Backstage() *engine.Stage { return c.stage }
 
-var _ backstage.Node = (*Node)(nil)
+var _ cluster.Node = (*Node)(nil)
 
-// ownEngine implements [backstage.Engine], here and in read.go. It is a type of its own so that these methods are not public.
+// ownEngine implements [engine.Engine], here and in read.go. It is a type of its own so that these methods are not public.
 type ownEngine struct{ cluster *Cluster }
 
-func (ownEngine) Capabilities() backstage.Capability {
-	return backstage.ControlNodes | backstage.BreakDisks | backstage.RemoveBrokers | backstage.CauseChaos | backstage.SeeInside |
-		backstage.FenceLate
+func (ownEngine) Capabilities() engine.Capability {
+	return engine.ControlNodes | engine.BreakDisks | engine.RemoveBrokers | engine.CauseChaos | engine.SeeInside |
+		engine.FenceLate
 }
 
 func (e ownEngine) CheckBroker(id int32) error {

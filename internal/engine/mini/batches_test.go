@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/batches"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -26,9 +26,9 @@ func TestBatches(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		opts   []kgo.Opt
-		verify func(t *testing.T, p batches.Producer)
+		verify func(t *testing.T, p cluster.ProducerBatches)
 	}{
-		{"without linger", []kgo.Opt{kgo.ProducerLinger(0)}, func(t *testing.T, p batches.Producer) {
+		{"without linger", []kgo.Opt{kgo.ProducerLinger(0)}, func(t *testing.T, p cluster.ProducerBatches) {
 			if p.Batches != records || p.LargestRecords != 1 || p.Requests != records {
 				t.Errorf("want a batch and a request for each record:\n%+v", p)
 			}
@@ -39,7 +39,7 @@ func TestBatches(t *testing.T) {
 				t.Errorf("%v between batches, want 1ms", between)
 			}
 		}},
-		{"linger of 50 ms", []kgo.Opt{kgo.ProducerLinger(linger)}, func(t *testing.T, p batches.Producer) {
+		{"linger of 50 ms", []kgo.Opt{kgo.ProducerLinger(linger)}, func(t *testing.T, p cluster.ProducerBatches) {
 			if p.Batches < 4 || p.Batches > 5 || p.LargestRecords < 45 || p.RecordsPerBatch() < 40 {
 				t.Errorf("want a batch each 50 ms:\n%+v", p)
 			}
@@ -50,7 +50,7 @@ func TestBatches(t *testing.T) {
 		{
 			"linger of 50 ms, small batches",
 			[]kgo.Opt{kgo.ProducerLinger(linger), kgo.ProducerBatchMaxBytes(1200)},
-			func(t *testing.T, p batches.Producer) {
+			func(t *testing.T, p cluster.ProducerBatches) {
 				if p.LargestBytes > 1200 || p.LargestRecords > 12 || p.Batches < 15 {
 					t.Errorf("want batches of 1200 bytes at most:\n%+v", p)
 				}
@@ -59,13 +59,13 @@ func TestBatches(t *testing.T) {
 		{
 			"compressed",
 			[]kgo.Opt{kgo.ProducerLinger(linger), kgo.ProducerBatchCompression(kgo.ZstdCompression())},
-			func(t *testing.T, p batches.Producer) {
+			func(t *testing.T, p cluster.ProducerBatches) {
 				if p.Codecs["zstd"] != p.Batches || len(p.Codecs) != 1 || p.BytesPerBatch() > 2000 {
 					t.Errorf("want all of it compressed:\n%+v", p)
 				}
 			},
 		},
-		{"without idempotence", []kgo.Opt{kgo.ProducerLinger(0), kgo.DisableIdempotentWrite()}, func(t *testing.T, p batches.Producer) {
+		{"without idempotence", []kgo.Opt{kgo.ProducerLinger(0), kgo.DisableIdempotentWrite()}, func(t *testing.T, p cluster.ProducerBatches) {
 			if p.ProducerID != -1 || p.Batches != records {
 				t.Errorf("want no producer id:\n%+v", p)
 			}

@@ -22,7 +22,6 @@ import (
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // A ledger is what a client was told of its records.
@@ -211,7 +210,7 @@ func chaos(t *testing.T, seed uint64, o cluster.ChaosOptions, opts ...minikafka.
 
 // openFiles are a cluster's files that this process has open, where the operating
 // system tells. Files without a name show the cluster's id there.
-func openFiles(c engine.Cluster) (open []string) {
+func openFiles(c cluster.Cluster) (open []string) {
 	links, _ := filepath.Glob("/proc/self/fd/*")
 	for _, l := range links {
 		if name, err := os.Readlink(l); err == nil && (strings.Contains(name, c.ID()) || c.DataDir() != "" && strings.HasPrefix(name, c.DataDir())) {

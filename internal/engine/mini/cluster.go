@@ -14,17 +14,16 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -43,7 +42,7 @@ type Cluster struct {
 	traffic      traffic
 	// stage has the faults of requests, the waits and the audit's ledger. Its notifier is also
 	// signalled when a node starts or ends.
-	stage *backstage.Stage
+	stage *engine.Stage
 
 	// The following is what all brokers are started with.
 	layout  *layout
@@ -53,7 +52,7 @@ type Cluster struct {
 	tcp     *network.TCP // what network uses, unless that is another network
 	// witness watches the invariants of replication; it may be nil.
 	witness *replication.Witness
-	batches batches.Counter
+	batches engine.BatchCounter
 	warned  once.Set // what the brokers have said about clients
 
 	// failStart ends the start of the cluster with an error; later it does nothing.
@@ -100,7 +99,7 @@ func New(o cluster.Options) (*Cluster, error) {
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.coordinators = coordinators{&c.nodes}
-	c.stage = backstage.New(ownEngine{c}, server.Keys(), l.wait, c.ctx.Done(), c.logger)
+	c.stage = engine.New(ownEngine{c}, server.Keys(), l.wait, c.ctx.Done(), c.logger)
 	c.stage.OwnBrokers = true
 	c.stage.IsCutOff = c.nodes.isCutOff
 	if !o.NoAudit {

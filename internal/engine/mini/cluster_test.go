@@ -16,7 +16,6 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // client returns a franz-go client of the cluster.
@@ -134,7 +133,7 @@ func TestVerbsOnTheWrongNode(t *testing.T) {
 func TestDataDirectoryIsKept(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	open := func(opts ...minikafka.Option) (engine.Cluster, error) {
+	open := func(opts ...minikafka.Option) (cluster.Cluster, error) {
 		return minikafka.New(append([]minikafka.Option{
 			minikafka.Brokers(2), minikafka.DataDir(dir), minikafka.Topic("orders", 1),
 		}, opts...)...)

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 func TestCallsAfterACrash(t *testing.T) {
@@ -83,7 +83,7 @@ func TestBrokersKnowOfACrash(t *testing.T) {
 		for range 10 {
 			follower := c.Followers("orders", 0)[0]
 			follower.Crash()
-			response, err := backstage.Of(c.Unchecked()).Ask(t.Context(), 0, kmsg.NewPtrMetadataRequest())
+			response, err := engine.Of(c.Unchecked()).Ask(t.Context(), 0, kmsg.NewPtrMetadataRequest())
 			if err != nil {
 				t.Fatal(err)
 			}

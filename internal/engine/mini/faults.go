@@ -1,15 +1,15 @@
 package mini
 
 import (
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // FaultHandle is what one call of [Cluster.Fault] has set.
 type FaultHandle struct {
 	*faults.Handle
-	stage *backstage.Stage
+	stage *engine.Stage
 }
 
 // Fault makes requests of clients fail that arrive from now on. Faults outlive restarts

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage/topicconfig"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -159,7 +159,7 @@ func controllerResumes(t *testing.T) {
 	time.Sleep(time.Minute) // The broker writes its buffer.
 	makeRoom := refuseWrites(t)
 	for i := 0; i < 100 && err == nil; i++ {
-		err = topicconfig.Set(t.Context(), c, "orders", map[string]string{"retention.ms": fmt.Sprint(1_000_000 + i)})
+		err = engine.SetTopicConfigs(t.Context(), c, "orders", map[string]string{"retention.ms": fmt.Sprint(1_000_000 + i)})
 	}
 	time.Sleep(2 * time.Minute)
 	makeRoom()

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -81,7 +81,7 @@ func TestRemoveBrokerDuringAReassignment(t *testing.T) {
 			c := minikafka.Start(t, minikafka.Brokers(4), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1)))
 			c.Produce("orders", 0, minikafka.Values("paid")...)
 			release := c.HoldReplication("orders", 0)
-			if err := backstage.Of(c.Unchecked()).Reassign("orders", 0, []int32{1, 2}); err != nil {
+			if err := engine.Of(c.Unchecked()).Reassign("orders", 0, []int32{1, 2}); err != nil {
 				t.Fatal(err)
 			}
 			removed := removeInBackground(c, id)

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -18,7 +18,7 @@ func (c *Cluster) Read(r *cluster.Reading) ([]cluster.Record, error) {
 	if !r.Follow && len(r.Ends) == 0 {
 		c.finishReplication(c.nodes.partitionRefs(r.Topic, r.Partitions...)...)
 	}
-	page, err := c.stage.Read((*backstage.Reading)(r))
+	page, err := c.stage.Read((*engine.Reading)(r))
 	return publicRecords(page), err
 }
 
@@ -43,14 +43,14 @@ func (e ownEngine) FinishReplication(topics ...string) error {
 
 var errEndOfRange = errors.New("the range of offsets has ended")
 
-func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (backstage.LeaderLog, error) {
+func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (engine.LeaderLog, error) {
 	c := e.cluster
 	if err := c.missing(topic, partition); err != nil {
-		return backstage.LeaderLog{}, err
+		return engine.LeaderLog{}, err
 	}
 	_, replica := c.nodes.leading(topic, partition)
 	if replica == nil {
-		return backstage.LeaderLog{}, noLeader{c, topic, partition}
+		return engine.LeaderLog{}, noLeader{c, topic, partition}
 	}
 	s := replica.State()
 	batches := func(_ context.Context, from, to int64, committed bool, fn func(*log.Batch) error) error {
@@ -74,7 +74,7 @@ func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (
 		}
 		return err
 	}
-	return backstage.LeaderLog{
+	return engine.LeaderLog{
 		Start:         s.LogStartOffset,
 		LastStable:    s.LastStable,
 		HighWatermark: s.HighWatermark,

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -86,7 +86,7 @@ func (n *Node) produce(ctx context.Context, topic string, partition int32, acks 
 // unless a fault holds them back. It fails at once when the topic is unknown.
 func (c *Cluster) Records(topic string, partitions ...int32) ([]cluster.Record, error) {
 	r := cluster.Reading{Topic: topic, Partitions: partitions}
-	return backstage.ReadAll(func() ([]cluster.Record, error) { return c.Read(&r) })
+	return engine.ReadAll(func() ([]cluster.Record, error) { return c.Read(&r) })
 }
 
 // Records returns all records in this broker's replica of a partition up to its log
@@ -163,11 +163,11 @@ func Encode(records []cluster.Record) ([]byte, error) {
 // Decode returns the records of a batch from an offset on. Those below the log start may share a
 // batch with it, and are gone for a consumer.
 func Decode(b *log.Batch, partition int32, from int64) ([]cluster.Record, error) {
-	records, err := backstage.Decode(b, from)
-	return publicRecords(backstage.Page{Partition: partition, Records: records}), err
+	records, err := engine.Decode(b, from)
+	return publicRecords(engine.Page{Partition: partition, Records: records}), err
 }
 
-func publicRecords(page backstage.Page) []cluster.Record {
+func publicRecords(page engine.Page) []cluster.Record {
 	records := slices.Grow([]cluster.Record(nil), len(page.Records))
 	for _, r := range page.Records {
 		records = append(records, cluster.Record{

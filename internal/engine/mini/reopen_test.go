@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 // TestReopenKeepsWhatWasLast closes clusters in which broker 0 has records, and broker 1 has none.
@@ -93,7 +93,7 @@ func TestReopenSpreadsTheLeaders(t *testing.T) {
 						t.Errorf("broker %d leads partition %d, whose replicas are %v", p.Leader, p.Partition, p.Replicas)
 					}
 				}
-				events, _ := backstage.Of(c.Unchecked()).Ledger.EventsSince(0)
+				events, _ := engine.Of(c.Unchecked()).Ledger.EventsSince(0)
 				for _, e := range events {
 					if strings.Contains(e.Text, "not in sync") {
 						t.Errorf("the start looks like an unclean election: %v", e)

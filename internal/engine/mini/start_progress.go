@@ -6,14 +6,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 // progressInterval is how often a start looks how far the brokers have come.
 const progressInterval = 250 * time.Millisecond
 
 // reportStep says what a start is doing. The command shows it if the start is slow.
-func (a *adviser) reportStep(step string) { a.Debug(backstage.StartStep, "step", step) }
+func (a *adviser) reportStep(step string) { a.Debug(engine.StartStep, "step", step) }
 
 // awaitJoined waits until all brokers have joined the cluster. The time limit begins anew whenever more replicas have
 // started or are in sync than before, because thousands of them take long on a busy machine.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -73,7 +72,7 @@ func (c *Cluster) statusNow() cluster.Status {
 
 // Batches reports how producers' batches have come, those that were refused included. A batch
 // counts once it is about to be answered.
-func (c *Cluster) Batches() batches.Report { return c.batches.Report() }
+func (c *Cluster) Batches() cluster.BatchReport { return c.batches.Report() }
 
 // ResetBatches forgets what [Cluster.Batches] has counted.
 func (c *Cluster) ResetBatches() { c.batches.Reset() }

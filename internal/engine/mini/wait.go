@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 // Wait returns when cond is true. It fails, with the state of the cluster, when
@@ -34,7 +34,7 @@ func (c *Cluster) WaitLeader(topic string, partition int32) (*Node, error) {
 // WaitLeaderContext is WaitLeader until ctx ends.
 func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (*Node, error) {
 	var leader *Node
-	err := c.stage.Until(ctx, backstage.LeaderOf(topic, partition), func() error {
+	err := c.stage.Until(ctx, engine.LeaderOf(topic, partition), func() error {
 		leader, _ = c.nodes.leading(topic, partition)
 		if leader == nil {
 			return noLeader{c, topic, partition}
@@ -83,7 +83,7 @@ func (e noLeader) Error() string {
 		why = append(why, fmt.Sprintf("broker %d is %s", id, is))
 	}
 	if len(p.Replicas) == 1 {
-		return why[0] + ", and it has the partition's only replica. " + backstage.NeedsReplicas
+		return why[0] + ", and it has the partition's only replica. " + engine.NeedsReplicas
 	}
 	return strings.Join(why, ", ") + ". Only an in-sync replica can lead, and followers that are held or slow for " +
 		"replica.lag.time.max.ms are not in sync. Bring the last leader back, or elect an unclean one"
@@ -100,7 +100,7 @@ func (c *Cluster) WaitISR(topic string, partition int32, ids ...int32) error {
 
 // WaitISRContext is WaitISR until ctx ends.
 func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition int32, ids ...int32) error {
-	return c.stage.Await(ctx, backstage.ISROf(topic, partition, ids), func() bool {
+	return c.stage.Await(ctx, engine.ISROf(topic, partition, ids), func() bool {
 		p := c.nodes.partition(topic, partition)
 		if p == nil {
 			return false
@@ -125,7 +125,7 @@ func (c *Cluster) WaitHealthy() error {
 
 // WaitHealthyContext is WaitHealthy until ctx ends.
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
-	return c.stage.Await(ctx, backstage.Healthy, c.nodes.healthy())
+	return c.stage.Await(ctx, engine.Healthy, c.nodes.healthy())
 }
 
 func sameSet(a, b []int32) bool {

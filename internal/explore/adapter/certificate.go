@@ -5,13 +5,13 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // certificate carries the result of ClientTLS to another process. Its fields are in DER.
 type certificate struct{ Client, Key, Authority []byte }
 
-func issueCertificate(c engine.Cluster, name string) (certificate, error) {
+func issueCertificate(c cluster.Cluster, name string) (certificate, error) {
 	config, err := c.ClientTLS(name)
 	if err != nil {
 		return certificate{}, err

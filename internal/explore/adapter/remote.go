@@ -11,16 +11,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/batches"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // Cluster returns the cluster of the run, which is in the parent. It only has what a client needs to connect.
-func (c *Child) Cluster() engine.Cluster { return remote{c} }
+func (c *Child) Cluster() cluster.Cluster { return remote{c} }
 
 type remote struct{ child *Child }
 
@@ -69,7 +67,7 @@ func calledMethod() string {
 
 // All other methods are unavailable. ClientFiles is among them because the parent would have to link its templates.
 
-func (remote) Backstage() *backstage.Stage { panic(Unavailable()) }
+func (remote) Backstage() *engine.Stage { panic(Unavailable()) }
 
 func (remote) ClientFiles(string) error { panic(Unavailable()) }
 
@@ -77,9 +75,9 @@ func (remote) DataDir() string { panic(Unavailable()) }
 
 func (remote) Close() error { panic(Unavailable()) }
 
-func (remote) Fault(...faults.Fault) (engine.FaultHandle, error) { panic(Unavailable()) }
+func (remote) Fault(...faults.Fault) (cluster.FaultHandle, error) { panic(Unavailable()) }
 
-func (remote) Faults() []engine.FaultHandle { panic(Unavailable()) }
+func (remote) Faults() []cluster.FaultHandle { panic(Unavailable()) }
 
 func (remote) WaitRequest(faults.Fault) error { panic(Unavailable()) }
 
@@ -87,35 +85,35 @@ func (remote) Chaos(uint64, cluster.ChaosOptions) (*cluster.ChaosRun, error) { p
 
 func (remote) Audit() *audit.Report { panic(Unavailable()) }
 
-func (remote) Batches() batches.Report { panic(Unavailable()) }
+func (remote) Batches() cluster.BatchReport { panic(Unavailable()) }
 
 func (remote) ResetBatches() { panic(Unavailable()) }
 
 func (remote) Status() cluster.Status { panic(Unavailable()) }
 
-func (remote) Broker(int32) (engine.Node, error) { panic(Unavailable()) }
+func (remote) Broker(int32) (cluster.Node, error) { panic(Unavailable()) }
 
-func (remote) Brokers() []engine.Node { panic(Unavailable()) }
+func (remote) Brokers() []cluster.Node { panic(Unavailable()) }
 
-func (remote) AddBroker() (engine.Node, error) { panic(Unavailable()) }
+func (remote) AddBroker() (cluster.Node, error) { panic(Unavailable()) }
 
 func (remote) RemoveBroker(int32) error { panic(Unavailable()) }
 
-func (remote) Controller() (engine.Node, error) { panic(Unavailable()) }
+func (remote) Controller() (cluster.Node, error) { panic(Unavailable()) }
 
-func (remote) Controllers() []engine.Node { panic(Unavailable()) }
+func (remote) Controllers() []cluster.Node { panic(Unavailable()) }
 
-func (remote) Leader(string, int32) (engine.Node, error) { panic(Unavailable()) }
+func (remote) Leader(string, int32) (cluster.Node, error) { panic(Unavailable()) }
 
-func (remote) Coordinator(string) (engine.Node, error) { panic(Unavailable()) }
+func (remote) Coordinator(string) (cluster.Node, error) { panic(Unavailable()) }
 
-func (remote) TransactionCoordinator(string) (engine.Node, error) { panic(Unavailable()) }
+func (remote) TransactionCoordinator(string) (cluster.Node, error) { panic(Unavailable()) }
 
-func (remote) Split(...engine.Node) error { panic(Unavailable()) }
+func (remote) Split(...cluster.Node) error { panic(Unavailable()) }
 
-func (remote) Cut(engine.Node, engine.Node) error { panic(Unavailable()) }
+func (remote) Cut(cluster.Node, cluster.Node) error { panic(Unavailable()) }
 
-func (remote) Lose(engine.Node, engine.Node, float64) error { panic(Unavailable()) }
+func (remote) Lose(cluster.Node, cluster.Node, float64) error { panic(Unavailable()) }
 
 func (remote) Heal() error { panic(Unavailable()) }
 
@@ -129,7 +127,7 @@ func (remote) Topics() []string { panic(Unavailable()) }
 
 func (remote) Partition(string, int32) (cluster.PartitionState, error) { panic(Unavailable()) }
 
-func (remote) Elect(string, int32, bool) (engine.Node, error) { panic(Unavailable()) }
+func (remote) Elect(string, int32, bool) (cluster.Node, error) { panic(Unavailable()) }
 
 func (remote) Produce(string, int32, ...cluster.Record) (int64, error) { panic(Unavailable()) }
 
@@ -147,7 +145,7 @@ func (remote) Transaction(string) (cluster.TransactionState, error) { panic(Unav
 
 func (remote) Wait(string, func() bool) error { panic(Unavailable()) }
 
-func (remote) WaitLeader(string, int32) (engine.Node, error) { panic(Unavailable()) }
+func (remote) WaitLeader(string, int32) (cluster.Node, error) { panic(Unavailable()) }
 
 func (remote) WaitISR(string, int32, ...int32) error { panic(Unavailable()) }
 
@@ -157,10 +155,10 @@ func (remote) WaitHealthy() error { panic(Unavailable()) }
 
 func (remote) WaitHealthyContext(context.Context) error { panic(Unavailable()) }
 
-func (remote) Delay(engine.Node, engine.Node, time.Duration, time.Duration) error {
+func (remote) Delay(cluster.Node, cluster.Node, time.Duration, time.Duration) error {
 	panic(Unavailable())
 }
 
-func (remote) WaitLeaderContext(context.Context, string, int32) (engine.Node, error) {
+func (remote) WaitLeaderContext(context.Context, string, int32) (cluster.Node, error) {
 	panic(Unavailable())
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/places"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/workload"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // Test says how to start a Go test again.
@@ -33,7 +33,7 @@ type Test struct {
 // close, so that it can run the test's cleanups and write its coverage.
 type TestProcess struct {
 	*Producer
-	cluster engine.Cluster
+	cluster cluster.Cluster
 	to      workload.Listener
 	// lifetime ends with kill.
 	lifetime context.Context
@@ -46,7 +46,7 @@ type TestProcess struct {
 }
 
 // NewTestProcess returns a process that has yet to be opened. The caller must call [TestProcess.Finish].
-func NewTestProcess(t Test, c engine.Cluster) *TestProcess {
+func NewTestProcess(t Test, c cluster.Cluster) *TestProcess {
 	assigned, _ := json.Marshal(assignment{Test: t.Name, Topic: t.Topic, ClusterID: c.ID(), Addrs: c.Addrs()}) // It has only strings.
 	env := append(os.Environ(), assignmentEnv+"="+string(assigned), "KAFKA_BOOTSTRAP_SERVERS="+c.Bootstrap(), "GOTRACEBACK=single")
 	p := &TestProcess{Producer: NewProducer(t.Args, env), cluster: c, places: make(chan []string, 1)}

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // listen opens the service's socket, which no other run can reach.
@@ -33,7 +33,7 @@ type truth map[judge.Outcome]bool
 const lacksStep judge.Outcome = "lacks a step"
 
 // truthOf compares what the program has promised with what has arrived.
-func (s switches) truthOf(c engine.Cluster, b books) (truth, error) {
+func (s switches) truthOf(c cluster.Cluster, b books) (truth, error) {
 	if left, err := s.leavesInput(c); left || err != nil {
 		return truth{judge.Unfinished: true}, err
 	}
@@ -81,7 +81,7 @@ func (s switches) truthOfOrders(output []message, b books) truth {
 }
 
 // leavesInput reports whether a consumer was stopped before it had committed all its input, as on a very busy machine.
-func (s switches) leavesInput(c engine.Cluster) (bool, error) {
+func (s switches) leavesInput(c cluster.Cluster) (bool, error) {
 	if s.shape == job || s.takesCalls() {
 		return false, nil
 	}

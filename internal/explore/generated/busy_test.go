@@ -17,7 +17,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // The sources of a busy program's work.
@@ -192,7 +192,7 @@ func (b busy) command() *supervisor.Command {
 }
 
 // countCopies returns the number of results for each order that was promised.
-func (b busy) countCopies(c engine.Cluster, books books) (copies []int, err error) {
+func (b busy) countCopies(c cluster.Cluster, books books) (copies []int, err error) {
 	var output []message
 	for _, line := range books.lines("rows") {
 		output = append(output, message{value: line})

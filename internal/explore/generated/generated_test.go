@@ -21,7 +21,6 @@ import (
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 func TestVerdictsAgreeWithTheBooks(t *testing.T) {
@@ -153,7 +152,7 @@ func (s switches) inputs(yield func(cluster.Record) bool) {
 	}
 }
 
-func (s switches) start() (engine.Cluster, error) {
+func (s switches) start() (cluster.Cluster, error) {
 	o := cluster.NewOptions()
 	o.Engine = "minikafka"
 	o.Brokers = 3

@@ -13,7 +13,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 var save = flag.String("save", "", "directory in which each seed gets one with its saved runs")
@@ -109,7 +109,7 @@ func saveIn(t *testing.T, name string) string {
 }
 
 // carryOut carries out a run on a fresh cluster, and reads its books. env selects the program.
-func carryOut[T any](ctx context.Context, r *supervisor.Run, s switches, read func(engine.Cluster, books) (T, error), env ...string) (T, error) {
+func carryOut[T any](ctx context.Context, r *supervisor.Run, s switches, read func(cluster.Cluster, books) (T, error), env ...string) (T, error) {
 	var nothing T
 	dir, err := os.MkdirTemp("", "books") // the path of a socket must be short
 	if err != nil {

@@ -22,7 +22,6 @@ import (
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // The mistakes that need no accident.
@@ -218,7 +217,7 @@ type ledger struct {
 	sending time.Duration
 }
 
-func (u unprovoked) readLedger(c engine.Cluster, b books) (ledger, error) {
+func (u unprovoked) readLedger(c cluster.Cluster, b books) (ledger, error) {
 	l := ledger{seen: b.read("seen"), batches: b.read("batches"), statuses: map[string]string{}}
 	for _, order := range b.read("applied") {
 		l.statuses[u.accountOf(order)] = statuses[order]

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage/txnwriter"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -19,7 +19,7 @@ func (s *Steps) WriteAbortedCopy() error {
 }
 
 func (s *Steps) writeAborted(p accident.Target, r cluster.Record) error {
-	w, err := txnwriter.New(s.ctx, s.env.Cluster, "minikafka-aborted-input", p.Topic)
+	w, err := engine.NewTxnWriter(s.ctx, s.env.Cluster, "minikafka-aborted-input", p.Topic)
 	if err != nil {
 		return err
 	}

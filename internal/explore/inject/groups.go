@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -78,14 +78,14 @@ func (s *Steps) joinClassic(ctx context.Context, g cluster.GroupState, q kmsg.Jo
 	q.Version = 5 // the first response names the member
 	q.MemberID = ""
 	q.InstanceID = nil
-	response, _ := backstage.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
+	response, _ := engine.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
 	first, _ := response.(*kmsg.JoinGroupResponse)
 	if first == nil || first.ErrorCode != kerr.MemberIDRequired.Code {
 		return ""
 	}
 	joined()
 	q.MemberID = first.MemberID
-	_, _ = backstage.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
+	_, _ = engine.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
 	return q.MemberID
 }
 
@@ -93,7 +93,7 @@ func (s *Steps) joinClassic(ctx context.Context, g cluster.GroupState, q kmsg.Jo
 func (s *Steps) joinConsumers(ctx context.Context, g cluster.GroupState, q kmsg.ConsumerGroupHeartbeatRequest, joined func()) (member string) {
 	q.MemberID = rand.Text()
 	q.InstanceID = nil
-	response, _ := backstage.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
+	response, _ := engine.Of(s.env.Cluster).Ask(ctx, g.Coordinator, &q)
 	if first, _ := response.(*kmsg.ConsumerGroupHeartbeatResponse); first != nil && first.ErrorCode == 0 {
 		joined()
 		notify.Sleep(ctx, time.Duration(first.HeartbeatIntervalMillis)*time.Millisecond)

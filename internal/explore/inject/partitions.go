@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -36,7 +36,7 @@ func (s *Steps) grow(topic string, from, to int) error {
 		Topics:        []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: int32(to)}},
 		TimeoutMillis: int32(RejoinWithin.Milliseconds()),
 	}
-	response, err := backstage.Of(c).Ask(s.ctx, c.Brokers()[0].ID(), q)
+	response, err := engine.Of(c).Ask(s.ctx, c.Brokers()[0].ID(), q)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *Steps) PromptRefresh(within time.Duration) (bool, error) {
 	var traps []*faults.Handle
 	for topic := range s.env.Command.Input.Partitions() {
 		refusal := faults.Fault{APIs: []string{"Fetch"}, Topic: topic, Error: "NOT_LEADER_OR_FOLLOWER"}
-		trap, err := backstage.Of(s.env.Cluster).Faults.Trap(refusal, false)
+		trap, err := engine.Of(s.env.Cluster).Faults.Trap(refusal, false)
 		if err != nil {
 			return false, err
 		}

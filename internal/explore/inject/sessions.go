@@ -7,15 +7,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // EndSessions ends the sessions and transactions of an instance that is dead or frozen, as their timeouts would do later.
 // It returns the groups as they were.
-func EndSessions(c engine.Cluster, w *watch.Watch) []cluster.GroupState {
+func EndSessions(c cluster.Cluster, w *watch.Watch) []cluster.GroupState {
 	AbortTransactions(c)
 	inUse := w.Trace().Groups
 	groups, _ := c.Groups() // a closed cluster has none
@@ -28,7 +27,7 @@ func EndSessions(c engine.Cluster, w *watch.Watch) []cluster.GroupState {
 }
 
 // evict removes members from a group, as the end of their sessions would.
-func evict(c engine.Cluster, g cluster.GroupState, members ...string) {
+func evict(c cluster.Cluster, g cluster.GroupState, members ...string) {
 	q := &kmsg.LeaveGroupRequest{Version: 3, Group: g.ID}
 	for _, id := range members {
 		q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: id})
@@ -37,7 +36,7 @@ func evict(c engine.Cluster, g cluster.GroupState, members ...string) {
 }
 
 // AbortTransactions aborts the open transactions of a dead program, which hide later records. It reports whether there were any.
-func AbortTransactions(c engine.Cluster) bool {
+func AbortTransactions(c cluster.Cluster) bool {
 	open := OpenTransactions(c)
 	for _, txn := range open {
 		hastenTimeout(c, txn.Coordinator, &kmsg.InitProducerIDRequest{
@@ -48,14 +47,14 @@ func AbortTransactions(c engine.Cluster) bool {
 }
 
 // OpenTransactions returns the transactions whose records wait for a commit.
-func OpenTransactions(c engine.Cluster) []cluster.TransactionState {
+func OpenTransactions(c cluster.Cluster) []cluster.TransactionState {
 	all, _ := c.Transactions() // a closed cluster has none
 	return slices.DeleteFunc(all, func(s cluster.TransactionState) bool { return s.State != "Ongoing" })
 }
 
 // hastenTimeout sends a request that does now what a coordinator's timeout would do later.
-func hastenTimeout(c engine.Cluster, coordinator int32, q kmsg.Request) {
+func hastenTimeout(c cluster.Cluster, coordinator int32, q kmsg.Request) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	_, _ = backstage.Of(c).Ask(ctx, coordinator, q) // if it fails, the timeout does come
+	_, _ = engine.Of(c).Ask(ctx, coordinator, q) // if it fails, the timeout does come
 }

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 )
@@ -44,7 +44,7 @@ func newSteps(ctx context.Context, env Env) *Steps {
 func (s *Steps) fault(text string) {
 	s.happened.Store(true)
 	s.Note(text)
-	backstage.Of(s.env.Cluster).Note(s.env.Name, -1, "%s", text)
+	engine.Of(s.env.Cluster).Note(s.env.Name, -1, "%s", text)
 }
 
 // miss records that a step could not be taken. That counts even if the function ignores the error.

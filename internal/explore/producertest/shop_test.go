@@ -15,7 +15,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/workload"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // shop is a safe asynchronous producer. A habit changes it by replacing its functions.
@@ -38,7 +37,7 @@ type habit func(*shop)
 
 func safe(*shop) {}
 
-func newShop(c engine.Cluster, h habit) *shop {
+func newShop(c cluster.Cluster, h habit) *shop {
 	s := &shop{opts: []kgo.Opt{
 		kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DefaultProduceTopic("orders"),
 		kgo.MetadataMinAge(100 * time.Millisecond), kgo.UnknownTopicRetries(-1), kgo.MaxBufferedRecords(2 * workload.OverQueue),
@@ -121,7 +120,7 @@ func hostOf(test *producertest.Test, h habit) producertest.Host {
 			return err
 		}
 		defer c.Close()
-		own := engine.Own{Cluster: c}
+		own := mini.Own{Cluster: c}
 		_, err = play(own, newShop(own, h))
 		return err
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/alias"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/server/audit"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -73,14 +73,14 @@ func (n *topicNotes) snapshot() (written []string, atFirstRecord, requested map[
 }
 
 // settingsOf returns the present settings of a topic. They are zero if it does not exist.
-func settingsOf(c engine.Cluster, topic string) (s judge.Settings) {
+func settingsOf(c cluster.Cluster, topic string) (s judge.Settings) {
 	for _, p := range c.Status().Partitions {
 		if p.Topic == topic {
 			s.Partitions++
 			s.Replicas = min(cmp.Or(s.Replicas, len(p.Replicas)), len(p.Replicas))
 		}
 	}
-	stage := backstage.Of(c)
+	stage := engine.Of(c)
 	s.MinISR = stage.MinISR(topic)
 	s.HasOwnMinISR = stage.TopicOverrides([]string{topic})[topic]["min.insync.replicas"] != ""
 	return s
@@ -139,7 +139,7 @@ func (r *Run) needs(topic string) bool {
 
 // AddTopics adds what a test has done with its topics. A deleted topic has the settings that it had without faults.
 func (r *Run) AddTopics(o *Observation) {
-	stage := backstage.Of(r.Cluster)
+	stage := engine.Of(r.Cluster)
 	written, atFirstRecord, requested := r.topics.snapshot()
 	if r.Rules.Strict {
 		for _, topic := range stage.UnknownTopics(context.Background()) {

@@ -9,14 +9,13 @@ import (
 
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/audit/sent"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/internal/explore/alias"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -34,12 +33,12 @@ func newRun(t *testing.T, spec Spec, topics ...string) (*Run, func(kmsg.Request)
 	}
 	t.Cleanup(func() { _ = c.Close() })
 	spec.Baseline = scenario.NoBaseline()
-	r := &Run{Spec: spec, Cluster: engine.Own{Cluster: c}, topics: topicNotes{atFirstRecord: map[string]judge.Settings{}, requested: map[string]judge.Settings{}}}
+	r := &Run{Spec: spec, Cluster: mini.Own{Cluster: c}, topics: topicNotes{atFirstRecord: map[string]judge.Settings{}, requested: map[string]judge.Settings{}}}
 	note := func(q *faults.Request) (kmsg.Response, error) {
 		r.noteTopics(q)
 		return q.Work()
 	}
-	if _, err := backstage.Of(r.Cluster).Faults.Trap(faults.Fault{Count: faults.Always, Handle: note}, true); err != nil {
+	if _, err := engine.Of(r.Cluster).Faults.Trap(faults.Fault{Count: faults.Always, Handle: note}, true); err != nil {
 		t.Fatal(err)
 	}
 	conn, err := rawclient.Dial(t.Context(), c.Addrs()[0])
@@ -99,7 +98,7 @@ func TestOnlyATopicWithRecordsCountsAsDeleted(t *testing.T) {
 	o := Observation{Layouts: map[string]Layout{}}
 	o.Sent = []string{"deleted", "kept", "unknown"}
 	for _, topic := range o.Sent {
-		if err := backstage.Of(r.Cluster).Owner().Sent(topic, sent.Call{ID: "a", Failed: true}); err != nil {
+		if err := engine.Of(r.Cluster).Owner().Sent(topic, sent.Call{ID: "a", Failed: true}); err != nil {
 			t.Fatal(err)
 		}
 	}

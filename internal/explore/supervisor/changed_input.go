@@ -5,12 +5,11 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // This file changes the input for a control run, which withholds or repeats records or calls, as an experiment's control does.
@@ -35,7 +34,7 @@ func (f *feeder) records(yield func(accident.Target, cluster.Record) bool) {
 }
 
 // rewrite replaces a topic that --setup has filled by one with the input of a control run.
-func rewrite(c engine.Cluster, topic string, change judge.Change) error {
+func rewrite(c cluster.Cluster, topic string, change judge.Change) error {
 	records, err := c.Records(topic)
 	if err != nil {
 		return err
@@ -63,8 +62,8 @@ func rewrite(c engine.Cluster, topic string, change judge.Change) error {
 }
 
 // recreate replaces a topic by an empty one with the same partitions and configs.
-func recreate(c engine.Cluster, topic string) error {
-	configs, err := backstage.Of(c).TopicConfigs(topic)
+func recreate(c cluster.Cluster, topic string) error {
+	configs, err := engine.Of(c).TopicConfigs(topic)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/engine"
 )
 
 // batchBytes is about the most that is written at once.
@@ -40,7 +39,7 @@ type span struct{ from, to int }
 // begins at the end.
 type feeder struct {
 	inputs  []Input
-	cluster engine.Cluster
+	cluster cluster.Cluster
 	watch   *watch.Watch
 	// awaitCluster returns when records can be written.
 	awaitCluster func() error
@@ -63,7 +62,7 @@ type feeder struct {
 	err     error
 }
 
-func newFeeder(inputs []Input, c engine.Cluster, w *watch.Watch) *feeder {
+func newFeeder(inputs []Input, c cluster.Cluster, w *watch.Watch) *feeder {
 	return &feeder{
 		inputs: inputs, cluster: c, watch: w, awaitCluster: func() error { return nil }, partitions: map[string]int{},
 		pending: map[accident.Target]span{}, last: map[accident.Target]span{}, unready: map[accident.Target]bool{},

@@ -17,7 +17,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 	"github.com/minikafka/minikafka/internal/explore/watch"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 const (
@@ -66,7 +66,7 @@ type instanceEnd struct {
 }
 
 // Execute runs the command on a fresh cluster. env leads it there.
-func (r *Run) Execute(ctx context.Context, c engine.Cluster, env []string) error {
+func (r *Run) Execute(ctx context.Context, c cluster.Cluster, env []string) error {
 	ctx, abandon := context.WithCancelCause(ctx)
 	defer abandon(nil)
 	s := newSupervisor(ctx, r.command, r.Spec, c, r.watch, env)
@@ -90,7 +90,7 @@ func (r *Run) Execute(ctx context.Context, c engine.Cluster, env []string) error
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-func newSupervisor(ctx context.Context, command *Command, spec run.Spec, c engine.Cluster, w *watch.Watch, env []string) *supervisor {
+func newSupervisor(ctx context.Context, command *Command, spec run.Spec, c cluster.Cluster, w *watch.Watch, env []string) *supervisor {
 	s := &supervisor{command: command, spec: spec, output: &process.Tail{}, callers: &callers{}}
 	cluster := run.NewObserver(spec, c, w)
 	s.shell = shell{env: env, limit: max(spec.Limit, time.Minute)}
@@ -110,7 +110,7 @@ func newSupervisor(ctx context.Context, command *Command, spec run.Spec, c engin
 }
 
 // prepare does all that comes before the first instance.
-func (s *supervisor) prepare(ctx context.Context, c engine.Cluster, w *watch.Watch) (err error) {
+func (s *supervisor) prepare(ctx context.Context, c cluster.Cluster, w *watch.Watch) (err error) {
 	if err := s.shell.script(ctx, s.command.Setup); err != nil {
 		return judge.Undecided("--setup %v", err)
 	}

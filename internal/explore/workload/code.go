@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -55,7 +55,7 @@ func (c *Crash) Error() string { return c.Message }
 
 // CutOff keeps later records from the brokers, as the end of a process would. Otherwise a client that lives on after its
 // close could hide a missing flush. A request with acks=0 passes, because it may have been sent before the close.
-func CutOff(c engine.Cluster) error {
+func CutOff(c cluster.Cluster) error {
 	hold := func(q *faults.Request) (kmsg.Response, error) {
 		if produce, is := q.Body.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
 			return q.Work()
@@ -63,6 +63,6 @@ func CutOff(c engine.Cluster) error {
 		<-q.Context.Done()
 		return nil, q.Context.Err()
 	}
-	_, err := backstage.Of(c).Faults.Trap(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, Handle: hold}, true)
+	_, err := engine.Of(c).Faults.Trap(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, Handle: hold}, true)
 	return err
 }

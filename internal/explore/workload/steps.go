@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -84,7 +84,7 @@ func (r *Run) delayNextRequest(d time.Duration) {
 type trap struct{ handle *faults.Handle }
 
 func (r *Run) trap(f faults.Fault) trap {
-	handle, err := backstage.Of(r.Cluster).Faults.Trap(f, false)
+	handle, err := engine.Of(r.Cluster).Faults.Trap(f, false)
 	r.check(err)
 	return trap{handle}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage/topicconfig"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 )
 
@@ -122,7 +122,7 @@ func (h *history) configure(topic *topic, name string, value int64) bool {
 	if h.hasUnreadyBroker || !slices.ContainsFunc(h.brokers, (*broker).isRunning) {
 		return false
 	}
-	h.must(topicconfig.Set(h.t.Context(), h.cluster, topic.name, map[string]string{name: fmt.Sprint(value)}))
+	h.must(engine.SetTopicConfigs(h.t.Context(), h.cluster, topic.name, map[string]string{name: fmt.Sprint(value)}))
 	topic.configuredAt = h.now()
 	return true
 }

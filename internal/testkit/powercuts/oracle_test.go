@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/server/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // The oracle never asks a broker what it has synced. It only concludes what the manual makes certain, so for many
@@ -38,7 +38,7 @@ type deletion struct {
 }
 
 type broker struct {
-	engine.Node
+	cluster.Node
 	disk                               minikafka.Disk
 	diskSetAt, startedAt, poweredOffAt time.Duration
 	crashes                            int

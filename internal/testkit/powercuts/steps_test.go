@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage/admin"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 const (
@@ -150,7 +150,7 @@ func (s emptyTopic) play(h *history) {
 	d := new(deletion)
 	topic.deletions = append(topic.deletions, d)
 	h.call(s.IsAwaited, func() {
-		if admin.Empty(h.t.Context(), h.cluster, topic.name) == nil {
+		if engine.EmptyTopic(h.t.Context(), h.cluster, topic.name) == nil {
 			d.endedAt.Store(new(h.now()))
 		}
 	})

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/backstage"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 )
 
@@ -66,7 +66,7 @@ func denyHost(t *testing.T, host string, option minikafka.Option) (creation, met
 	deny.Host = host
 	deny.PermissionType = kmsg.ACLPermissionTypeDeny
 	created := ask[*kmsg.CreateACLsResponse](s, conn, &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{deny, allow}})
-	if err := backstage.Of(s.Unchecked()).Propagate(); err != nil {
+	if err := engine.Of(s.Unchecked()).Propagate(); err != nil {
 		t.Fatal(err)
 	}
 	described := ask[*kmsg.MetadataResponse](s, conn, &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}})

@@ -1,0 +1,107 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/audit/lag"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// Capability is something that only some clusters can do. Several are combined with |.
+type Capability uint
+
+// minikafka's own engine has all capabilities. Processes of Apache Kafka have ControlNodes, and a
+// cluster that runs elsewhere has none.
+const (
+	// ControlNodes is to stop, start and add nodes, and to break the links between them.
+	ControlNodes Capability = 1 << iota
+	// BreakDisks is to make a disk slow or faulty, and to lose unsynced data in a power cut.
+	BreakDisks
+	// RemoveBrokers is to take a broker out of the cluster.
+	RemoveBrokers
+	// CauseChaos is to cause random faults.
+	CauseChaos
+	// SeeInside is to look at nodes and logs without requests, and to be told of their changes.
+	SeeInside
+	// FenceLate is to leave a crashed broker in the metadata. Apache Kafka does that with its default timers.
+	FenceLate
+)
+
+// Can reports whether the cluster has all the given capabilities.
+func (s *Stage) Can(wanted Capability) bool {
+	return s.Engine != nil && s.Capabilities()&wanted == wanted
+}
+
+// Engine is all that a cluster offers beyond the frozen interface engine.Cluster. Unexported types
+// in internal/engine/mini/backstage.go and internal/engine/kafka/backstage.go implement it, so it can change in any release.
+// If the cluster lacks the capability for a method, the method returns [cluster.ErrUnsupported] or nil.
+type Engine interface {
+	// Capabilities returns all that the cluster can do.
+	Capabilities() Capability
+	// CheckBroker returns an error if the cluster has no such broker.
+	CheckBroker(id int32) error
+	// Describe returns the state of the cluster for the message of a timeout. It leaves out what
+	// brokers have not said when ctx ends.
+	Describe(ctx context.Context) string
+	// Coordinators returns the brokers that may coordinate a partition of an internal topic. With them, it returns an error
+	// if a partition has no running coordinator.
+	Coordinators(ctx context.Context, topic string) ([]int32, error)
+	// GroupStatus asks the coordinator of a group.
+	GroupStatus(ctx context.Context, id string) lag.Status
+
+	// Ask lets a broker respond to a request, without a connection and without faults.
+	Ask(ctx context.Context, broker int32, q kmsg.Request) (kmsg.Response, error)
+	// TopicNames returns the sorted names of all topics, or an error if no broker responds.
+	TopicNames(ctx context.Context) ([]string, error)
+	// TopicConfigs returns the configs of a topic.
+	TopicConfigs(topic string) (map[string]string, error)
+	// TopicOverrides returns only the configs that were set on the topics themselves, by topic. It leaves
+	// out a topic whose configs cannot be read at the moment.
+	TopicOverrides(topics []string) map[string]map[string]string
+	// Reassign gives a partition other replicas, and does not wait for them.
+	Reassign(topic string, partition int32, replicas []int32) error
+
+	// Expect tells the audit what is meant to arrive.
+	Expect(x audit.Expectation) error
+	// AuditLogs compares the ledger with the logs, or returns the last report of a closed cluster. Only [Test.Report] calls it.
+	AuditLogs(expected ...audit.Expectation) *audit.Report
+
+	// PartitionCount returns the number of a topic's partitions.
+	PartitionCount(ctx context.Context, topic string) (int, error)
+	// FinishReplication waits until the records that have just been sent to some topics are below their high watermarks,
+	// unless a fault holds them back. Without [SeeInside] it does nothing. With it, it fails for an unknown topic.
+	FinishReplication(topics ...string) error
+	// LeaderLog returns the log of the replica that leads a partition now. [cluster.ErrUnknownTopic] ends a
+	// reading. After any other error, the reading calls it again.
+	LeaderLog(ctx context.Context, topic string, partition int32) (LeaderLog, error)
+	// MarkersWritten returns an error while a transaction has ended, but may lack its marker in a partition.
+	MarkersWritten(ctx context.Context, topic string, partition int32) error
+
+	// Stall stops the followers of a partition from copying, and keeps them in the ISR if the
+	// engine can. It needs [ControlNodes].
+	Stall(topic string, partition int32) (release func(), err error)
+	// DelayFencing keeps the controller from fencing a broker, until release is called or the broker restarts.
+	// Apache Kafka instead fences it when its session expires. It needs [FenceLate].
+	DelayFencing(broker int32) (release func())
+
+	// Changes returns channels of which one is closed at the next change in a node. It needs [SeeInside].
+	Changes() []<-chan struct{}
+	// NodeStatus returns a cluster.Status without the partitions, for encoding as JSON. This package
+	// cannot import that type. It needs [SeeInside].
+	NodeStatus() any
+	// Peek returns a replica's log. It returns nil if the broker is down, or if a read might meet a
+	// fault of its disk. It needs [SeeInside].
+	Peek(broker int32, topic string, partition int32) *log.Partition
+	// NewEpoch raises a partition's leader epoch, and keeps its leader. It needs [SeeInside].
+	NewEpoch(topic string, partition int32) error
+	// Propagate waits until all brokers have the controller's metadata. It needs [SeeInside].
+	Propagate() error
+}
+
+// Of returns the stage of an engine.Cluster that minikafka has made.
+func Of(c interface{ Bootstrap() string }) *Stage {
+	return c.(interface{ Backstage() *Stage }).Backstage()
+}

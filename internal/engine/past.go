@@ -1,0 +1,150 @@
+package engine
+
+import (
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// past is what earlier tests have left behind. It is never changed.
+type past struct {
+	// skip lets an expectation ignore their records. It is nil if there were no such tests.
+	skip func(audit.Expectation) audit.Expectation
+	seen seen
+	// ended is when the last of them ended.
+	ended time.Time
+	// accidents is how many had begun by then.
+	accidents int
+}
+
+// since returns an expectation that ignores the records of the earlier tests.
+func (p past) since(x audit.Expectation) audit.Expectation {
+	if p.skip == nil {
+		return x
+	}
+	return p.skip(x)
+}
+
+// BeginTest returns a test that begins now. Its name is that of package testing, or "".
+func (s *Stage) BeginTest(name string) *Test {
+	skip := s.Ledger.FromNow(s.Peek)
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	t := &Test{stage: s, name: name, began: time.Now(), past: s.tests.past}
+	t.past.skip = skip
+	s.tests.open[t] = true
+	return t
+}
+
+// IsShared reports whether the cluster has outlived a test.
+func (s *Stage) IsShared() bool {
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	return !s.tests.past.ended.IsZero()
+}
+
+// End forgets what the test has set up. Tests that begin later ignore its records, and the findings that it has seen.
+func (t *Test) End() { t.end(false) }
+
+// EndAlone is [Test.End] for a test that has not run beside another one. The other open tests are its parents, or wait in
+// t.Parallel. Those that wait ignore the findings that it has caused and seen.
+func (t *Test) EndAlone() { t.end(true) }
+
+func (t *Test) end(alone bool) {
+	s := t.stage
+	owner := s.Owner()
+	if t == owner {
+		s.Ledger.ForgetExpectations()
+	}
+	t.endSent()
+	skip := s.Ledger.FromNow(s.Peek)
+	accidents := len(s.happenedSoFar())
+	defer t.lock()()
+	s.tests.past = past{skip: skip, seen: s.tests.past.seen.with(t.seen), ended: time.Now(), accidents: accidents}
+	owner.past.seen = s.tests.past.seen // It outlives the others.
+	delete(s.tests.open, t)
+	waiting := 0
+	for other := range s.tests.open {
+		if alone && other.waitsFor(t) {
+			other.past.seen = other.past.seen.with(seen{counts: t.caused, names: t.seen.names})
+			other.past.ended = s.tests.past.ended
+			other.past.accidents = accidents
+			waiting++
+		}
+	}
+	// The end of one test must not come between the attempts of another one.
+	if waiting == len(s.tests.open) {
+		s.Ledger.EndTests()
+	}
+	t.past = s.tests.past
+	t.expected = nil
+	t.site = ""
+	t.seen = seen{}
+	t.seenFailing = seen{}
+	t.warned = seen{}
+	t.caused = nil
+	t.pending = pending{}
+}
+
+// endOfFinishedTests is the time before which all events belong to finished tests, whichever of the open tests asks.
+func (s *Stage) endOfFinishedTests() time.Time {
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	ended := s.tests.past.ended
+	for t := range s.tests.open {
+		if t.past.ended.Before(ended) {
+			ended = t.past.ended
+		}
+	}
+	return ended
+}
+
+// waitsFor reports whether an open test waits in t.Parallel while another one runs alone. Only the same test and its
+// parents do not.
+func (t *Test) waitsFor(running *Test) bool {
+	return t.name != "" && !strings.HasPrefix(running.name+"/", t.name+"/")
+}
+
+// see records that the test has seen the findings of a report. The caller holds the lock.
+func (t *Test) see(r *audit.Report) {
+	t.seen = t.seen.with(seenIn(r))
+	t.seenFailing = t.seenFailing.with(failingIn(r))
+	caused := maps.Clone(r.Origins)
+	for _, f := range r.Findings {
+		// A finding has the time of its first record, which an earlier test may have seen.
+		if f.Time.Before(t.began) && !t.past.seen.hasPartOf(&f) {
+			maps.DeleteFunc(caused, func(key origin.Key, _ int64) bool { return f.Origins[key] > 0 })
+		}
+	}
+	t.caused = union(t.caused, caused)
+}
+
+// removeFrom returns a copy of a report without the findings that earlier tests have seen, and without their events. An
+// event stays if a remaining finding blames it, or if its broker was still down.
+func (p past) removeFrom(r *audit.Report) *audit.Report {
+	own := p.seen.removeFrom(r)
+	blamed := map[int64]bool{}
+	for _, f := range own.Findings {
+		for _, seq := range f.Events {
+			blamed[seq] = true
+		}
+	}
+	outages := map[int32]int64{} // by broker
+	for _, e := range r.Timeline {
+		switch {
+		case !e.Time.Before(p.ended):
+		case e.Kind == audit.NodeDown:
+			outages[e.Broker] = e.Seq
+		case e.Kind == audit.NodeUp:
+			delete(outages, e.Broker)
+		}
+	}
+	own.Timeline = lists.Filter(r.Timeline, func(e audit.Event) bool {
+		return !e.Time.Before(p.ended) || blamed[e.Seq] || outages[e.Broker] == e.Seq
+	})
+	return own
+}

@@ -1,0 +1,44 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// Ask sends a request to the broker that find returns. It asks again while the broker is down, or while code finds a
+// retriable error in the response.
+func Ask[R kmsg.Response](ctx context.Context, c cluster.Cluster, find func() (cluster.Node, error), q kmsg.Request, code func(R) int16) (resp R, err error) {
+	try := func() bool {
+		var broker cluster.Node
+		var answer kmsg.Response
+		broker, err = find()
+		if err != nil {
+			return true
+		}
+		answer, err = Of(c).Ask(ctx, broker.ID(), q)
+		if err == nil {
+			resp = answer.(R)
+			err = errorcode.Err(code(resp))
+		}
+		again := kerr.IsRetriable(err) || errors.Is(err, cluster.ErrNotRunning)
+		return !again || ctx.Err() != nil
+	}
+	timeout := c.Wait("a response to "+kmsg.NameForKey(q.Key()), try)
+	return resp, cmp.Or(err, timeout)
+}
+
+// FindLeader finds a partition's leader for [Ask].
+func FindLeader(ctx context.Context, c cluster.Cluster, topic string, partition int32) func() (cluster.Node, error) {
+	return func() (cluster.Node, error) {
+		limited, cancel := context.WithTimeout(ctx, Of(c).Patience)
+		defer cancel()
+		return c.WaitLeaderContext(limited, topic, partition)
+	}
+}

@@ -1,0 +1,185 @@
+package engine
+
+import (
+	"hash/maphash"
+	"maps"
+	"slices"
+
+	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// seen is what tests have seen of the audit. It cannot hold whole findings, because a finding grows when the same cause hits
+// further records. It is never changed.
+type seen struct {
+	// counts decide how many records of a finding are left.
+	counts origin.Counts
+	// names help to choose the records that such a finding still names, and stand in for the origins that the findings
+	// of Sent lack. They are counted by [nameOf].
+	names map[uint64]int64
+}
+
+var nameSeed = maphash.MakeSeed()
+
+func nameOf(topic string, r audit.Record) uint64 {
+	return maphash.String(nameSeed, topic) ^ maphash.Comparable(nameSeed, r)
+}
+
+func namesIn(findings []audit.Finding) map[uint64]int64 {
+	names := map[uint64]int64{}
+	for _, f := range findings {
+		for _, record := range f.All {
+			names[nameOf(f.Topic, record)]++
+		}
+	}
+	return names
+}
+
+func originsOf(findings []audit.Finding) (sum origin.Counts) {
+	for _, f := range findings {
+		sum = sum.Add(f.Origins)
+	}
+	return sum
+}
+
+func seenIn(r *audit.Report) seen { return seen{counts: r.Origins, names: namesIn(r.Findings)} }
+
+// seenOf is seenIn for some of a report's findings.
+func seenOf(findings []audit.Finding) seen {
+	return seen{counts: originsOf(findings), names: namesIn(findings)}
+}
+
+// failingIn is seenIn for the findings that fail [Test.NoLoss], without their names.
+func failingIn(r *audit.Report) seen { return seen{counts: originsOf(r.Find(failing...))} }
+
+// with returns the union of both.
+func (s seen) with(other seen) seen {
+	return seen{counts: union(s.counts, other.counts), names: union(s.names, other.names)}
+}
+
+func union[K comparable](a, b map[K]int64) map[K]int64 {
+	if len(b) == 0 {
+		return a
+	}
+	if len(a) == 0 {
+		return b
+	}
+	both := maps.Clone(b)
+	for key, n := range a {
+		both[key] = max(both[key], n)
+	}
+	return both
+}
+
+// without returns what has none of the other's origins and names.
+func (s seen) without(other seen) seen {
+	return seen{counts: withoutKeys(s.counts, other.counts), names: withoutKeys(s.names, other.names)}
+}
+
+func withoutKeys[K comparable](all, unwanted map[K]int64) map[K]int64 {
+	rest := maps.Clone(all)
+	for key := range unwanted {
+		delete(rest, key)
+	}
+	return rest
+}
+
+// hasAllOf reports whether each record of a finding was seen. With calls of Sent, the counts alone cannot show that:
+// a finding about ids has no origins, and any other one still has those of the records that have an id.
+func (s seen) hasAllOf(f *audit.Finding) bool {
+	var count int64
+	for key, n := range f.Origins {
+		count += min(n, s.counts[key])
+	}
+	isNew := func(r audit.Record) bool { return s.names[nameOf(f.Topic, r)] == 0 }
+	return (len(f.Origins) == 0 || count >= f.Count) && !slices.ContainsFunc(f.All, isNew)
+}
+
+func (s seen) hasPartOf(f *audit.Finding) bool {
+	for key := range f.Origins {
+		if s.counts[key] > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// removeFrom returns a copy of a report without the records that were seen.
+func (s seen) removeFrom(r *audit.Report) *audit.Report {
+	rest := *r
+	if len(s.counts) == 0 {
+		return &rest
+	}
+	left := seen{counts: maps.Clone(s.counts), names: maps.Clone(s.names)}
+	rest.Findings = []audit.Finding{}
+	for _, f := range r.Findings {
+		if left.takeFrom(&f) {
+			rest.Findings = append(rest.Findings, f)
+		}
+	}
+	rest.Producers = slices.Clone(r.Producers)
+	for i, total := range rest.Producers {
+		rest.Producers[i].Findings = countsOf(total.Producer, rest.Findings)
+	}
+	return &rest
+}
+
+// takeFrom removes the records that both have from both, and reports whether any of the finding is left.
+func (s seen) takeFrom(f *audit.Finding) bool {
+	var all, taken int64
+	for key, n := range f.Origins {
+		known := min(n, s.counts[key])
+		s.counts[key] -= known
+		all += n
+		taken += known
+	}
+	if taken == 0 {
+		return true
+	}
+	if f.Count == 0 { // Some broken promises are about no records.
+		return taken < all
+	}
+	f.Count -= taken
+	if f.Count <= 0 {
+		return false
+	}
+	s.removeNames(f, taken)
+	return true
+}
+
+// removeNames lets a finding name only records that are left after some were taken.
+func (s seen) removeNames(f *audit.Finding, taken int64) {
+	var unseen []audit.Record
+	for _, record := range f.All {
+		if key := nameOf(f.Topic, record); taken > 0 && s.names[key] > 0 {
+			s.names[key]--
+			taken--
+		} else {
+			unseen = append(unseen, record)
+		}
+	}
+	if int64(len(unseen)) > f.Count {
+		unseen = nil // Some were seen without their names, and nobody knows which.
+	}
+	f.All = unseen
+	f.Records = unseen[:min(len(unseen), len(f.Records))]
+	if f.Count == int64(len(unseen)) {
+		f.First = unseen[0].Offset
+	}
+}
+
+// countsOf returns the value of [audit.Total.Findings].
+func countsOf(producer audit.Producer, findings []audit.Finding) map[audit.Kind]int64 {
+	counts := map[audit.Kind]int64{}
+	for _, f := range findings {
+		if f.Producer == nil {
+			continue
+		}
+		producer.Address = f.Producer.Address
+		producer.ID = f.Producer.ID
+		if producer == *f.Producer {
+			counts[f.Kind] += f.Count
+		}
+	}
+	return counts
+}

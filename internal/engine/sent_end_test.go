@@ -1,0 +1,191 @@
+package engine_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
+)
+
+// losing returns a step whose records are acknowledged, and then lost.
+func losing(values ...string) func(stage) {
+	var records []kgo.Record
+	for _, value := range values {
+		records = append(records, *kgo.StringRecord(value))
+	}
+	return sendingRecords(minikafka.CrashBeforeReplication, records...)
+}
+
+// resending returns a step whose record is stored twice.
+func resending(value string) func(stage) {
+	return func(c stage) {
+		producer := newProducer(c, kgo.DisableIdempotentWrite())
+		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "REQUEST_TIMED_OUT", Effect: minikafka.ErrorAfterWork})
+		check(c.t, producer.ProduceSync(producer.Context(), kgo.StringRecord(value)).FirstErr())
+	}
+}
+
+// failingWithCopies returns a step whose send fails, although each of its attempts is stored.
+func failingWithCopies(id string) func(stage) {
+	return func(c stage) {
+		producer := newProducer(c, kgo.DisableIdempotentWrite(), kgo.RecordRetries(2))
+		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "REQUEST_TIMED_OUT", Effect: minikafka.ErrorAfterWork, Count: minikafka.Always})
+		c.Sent("orders", id, producer.ProduceSync(producer.Context(), kgo.StringRecord(id)).FirstErr())
+	}
+}
+
+func looking(c stage) { c.Audit() }
+
+// These are parts of the warnings that Sent gives for a duplicate, and if no send has succeeded.
+const (
+	warning   = "more often than they were sent"
+	allFailed = "have failed, so the test did not check"
+)
+
+func TestNextCheckAfterSent(t *testing.T) {
+	t.Parallel()
+	type steps = []func(stage)
+	one, store, failed := succeeded("order-1"), sendingValue("order-1"), refused("order-2")
+	losePen, loseTwo, duplicate := losing("a pen"), losing("order-2"), resending("order-1")
+	for name, row := range map[string]struct {
+		steps steps
+		// fails and logs are those of the test with these steps. next is a part of the failure of the next check, or "".
+		fails, logs, next string
+	}{
+		"a loss without an id":        {steps: steps{losePen, store, one}, next: `Lost: "a pen"`},
+		"a loss that was asked for":   {steps: steps{losePen, store, one, looking}},
+		"a loss after the last look":  {steps: steps{one, looking, losing("order-1")}, next: `Lost: "order-1"`},
+		"a loss that fails its test":  {steps: steps{losing("order-1"), one}, fails: "Lost"},
+		"a loss that an error covers": {steps: steps{loseTwo, failed, store, one}},
+		"a loss beside a covered one": {steps: steps{losing("order-2", "a pen"), failed, store, one}, next: "a pen"},
+		"a loss after a covered one":  {steps: steps{loseTwo, failed, store, one, looking, losePen}, next: "a pen"},
+		"a covered loss after a look": {steps: steps{losePen, looking, loseTwo, failed, store, one}},
+		"a loss beside a warning":     {steps: steps{duplicate, one, losePen}, logs: warning, next: `Lost: "a pen"`},
+
+		"a duplicate with a warning": {steps: steps{duplicate, one}, logs: warning},
+		"a duplicate without an id":  {steps: steps{resending("a pen"), store, one}, next: `Duplicated: "a pen"`},
+		"a duplicate with two calls": {steps: steps{duplicate, one, one}},
+		"a duplicate with an error":  {steps: steps{store, one, resending("order-2"), failed}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			shared := newShared(t)
+			sharingTest{steps: row.steps, fails: row.fails, logs: row.logs}.run(t, shared)
+			sharingTest{steps: steps{sendingValue("order-3"), succeeded("order-3")}}.run(t, shared)
+			sharingTest{option: minikafka.RequireNoLoss(), fails: row.next}.run(t, shared)
+			sharingTest{option: minikafka.RequireNoLoss()}.run(t, shared)
+		})
+	}
+}
+
+func TestCopiesOfAFailedSendAreSeenInEachTest(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t)
+	for _, id := range []string{"order-1", "order-2", "order-3", "order-1"} {
+		sharingTest{steps: []func(stage){failingWithCopies(id)}, logs: allFailed}.run(t, shared)
+		sharingTest{option: minikafka.RequireNoLoss()}.run(t, shared)
+	}
+}
+
+func TestFailedSendDoesNotExcuseAnEarlierDuplicateOfItsID(t *testing.T) {
+	t.Parallel()
+	shared := newShared(t)
+	sharingTest{steps: []func(stage){resending("order-1")}}.run(t, shared)
+	sharingTest{steps: []func(stage){refused("order-1")}, logs: allFailed}.run(t, shared)
+	sharingTest{option: minikafka.RequireNoLoss(), fails: `Duplicated: "order-1"`}.run(t, shared)
+}
+
+// In the packages for other languages, the tests that share a cluster can be its owner one after the other.
+func TestNextCheckAfterSentOfTheOwner(t *testing.T) {
+	t.Parallel()
+	type steps = []func(stage)
+	one, store := succeeded("order-1"), sendingValue("order-1")
+	for name, row := range map[string]struct {
+		steps steps
+		fails bool
+	}{
+		"a loss without an id":        {steps{losing("a pen"), store, one}, true},
+		"a loss that an error covers": {steps{losing("order-2"), refused("order-2"), store, one}, false},
+		"a duplicate with a warning":  {steps{resending("order-1"), one}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+			owner := engine.Of(c.Unchecked()).Owner()
+			for range 2 {
+				for _, step := range row.steps {
+					step(c)
+				}
+				if u := owner.Unchecked(); u.Unmet != "" {
+					t.Fatal(u.Unmet)
+				}
+				owner.End()
+				if u := owner.NoLoss(); (u.Unmet != "") != row.fails {
+					t.Errorf("the next check says %q, want a failure: %t", u.Unmet, row.fails)
+				}
+				owner.End()
+			}
+		})
+	}
+}
+
+func TestLastCheckOfStartFindsADuplicateWithAWarning(t *testing.T) {
+	t.Parallel()
+	type steps = []func(stage)
+	type tests = []sharingTest
+	one, two := succeeded("order-1"), succeeded("order-2")
+	duplicate, strict := resending("order-1"), minikafka.RequireNoLoss()
+	warnedOf := func(parts ...steps) sharingTest { return sharingTest{steps: slices.Concat(parts...), logs: warning} }
+	warned := warnedOf(steps{duplicate, one})
+	asked := sharingTest{steps: steps{resending("order-2"), two, looking}}
+	twoEvents := steps{sendingValue("order-1 a"), sendingValue("order-1 b"), one}
+	twoCalls := steps{resending("order-2"), two, two}
+	inSubtest := func(c stage) { warned.run(t, c.Unchecked()) }
+	empty := func(c stage) { c.EmptyTopic("orders") }
+	// The other test begins before the duplicate, and ends after the test that is warned of it.
+	overlapping := &faketest.T{}
+	var other *minikafka.Cluster
+	beginOther := func(c stage) { other = minikafka.Use(overlapping, c.Unchecked()) }
+	lookInOther := func(stage) { other.Audit() }
+	endOther := sharingTest{steps: steps{func(stage) { overlapping.End() }}}
+	const found = `Duplicated: "order-1" in`
+	for name, row := range map[string]struct {
+		tests tests
+		fails string
+	}{
+		"only a warning":                    {tests{warned}, found},
+		"later tests are not shown it":      {tests{warned, {steps: steps{looking}, option: strict}}, found},
+		"a later test asks for its own":     {tests{warned, asked}, found},
+		"an earlier test asks for its own":  {tests{asked, warned}, found},
+		"the test asks for it":              {tests{asked}, ""},
+		"the test asks before its call":     {tests{warnedOf(steps{duplicate, looking, one})}, ""},
+		"an enclosing test asks for it":     {tests{{steps: steps{inSubtest, looking}}}, ""},
+		"the test fails for it":             {tests{{steps: warned.steps, option: strict, fails: found}}, ""},
+		"only the calls show a duplicate":   {tests{warnedOf(twoEvents)}, ""},
+		"two calls explain the audit's one": {tests{warnedOf(twoCalls, twoEvents)}, ""},
+		"two calls explain a deleted one":   {tests{warnedOf(twoCalls, steps{empty})}, ""},
+		"one call does not explain it":      {tests{warnedOf(steps{duplicate, one, empty})}, found},
+		"a parallel test asks for it":       {tests{warnedOf(steps{beginOther, duplicate, one, lookInOther}), endOther}, ""},
+		"two calls explain a later one":     {tests{warnedOf(steps{duplicate, one, looking}, twoCalls)}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := &faketest.T{}
+			faketest.Run(func() {
+				suite := start(r, minikafka.RequireNoLoss(), minikafka.Topic("orders", 1))
+				for _, test := range row.tests {
+					test.run(t, suite.Unchecked())
+				}
+			})
+			r.End()
+			if !strings.Contains(r.Failure, row.fails) || (r.Failure == "") != (row.fails == "") {
+				t.Errorf("the suite has failed with %q, want %q", r.Failure, row.fails)
+			}
+		})
+	}
+}

@@ -1,0 +1,178 @@
+package engine
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/faults"
+)
+
+// Test is what one test has set up in a cluster, and what it has seen of the audit. After [Test.End], the same value
+// stands for the next test. Tests that run at the same time have one value each.
+//
+// The cluster's [Stage.Owner] is a Test too. It is the only one unless tests share the cluster, and otherwise
+// has what the suite does outside its tests.
+type Test struct {
+	stage *Stage
+	// name and began are only set by [Stage.BeginTest].
+	name  string
+	began time.Time
+
+	// The mutex of the stage's tests guards the following.
+	past           past
+	expected       []audit.Expectation // those of the owner are in the ledger instead, and count for every report
+	seen           seen
+	seenFailing    seen                   // only the findings that fail NoLoss
+	warned         seen                   // the duplicates that a warning of Sent has stood for
+	caused         origin.Counts          // only those that have arisen since it began
+	sent           map[string]*sent.Calls // by topic
+	idsVisible     bool
+	site           string // see [Test.NoteSite]
+	framework      string // see [Test.NoteFramework]
+	hasShownGroups bool   // see [Test.NoteFailure]
+	pending
+}
+
+// pending is what [Test.Unchecked] has yet to look at.
+type pending struct {
+	topics  []string // those with an expectation since the last audit
+	faults  []*faults.Handle
+	cutOff  []int32 // brokers that a wait for a leader has returned although they were cut off
+	repeat  bool    // NoLoss has passed before an accident was over
+	hasSent bool    // Sent was called
+	expects bool    // Expect was called
+}
+
+// tests are the tests of a stage.
+type tests struct {
+	mu    sync.Mutex // guards the following, and the fields of each Test
+	named map[string]*Test
+	open  map[*Test]bool // those that have begun and not ended, without the owner
+	past  past           // at the latest end of a test
+	// onlyWarned is the part of past.seen that no test has really seen: duplicates that Sent has warned of.
+	onlyWarned seen
+}
+
+// Owner returns the test or the suite that has started the cluster.
+func (s *Stage) Owner() *Test { return s.Test("") }
+
+// Test returns the test to which another process has given a name. If the name is new, the test has begun when the
+// latest one ended.
+func (s *Stage) Test(name string) *Test {
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	if s.tests.named[name] == nil {
+		s.tests.named[name] = &Test{stage: s, past: s.tests.past}
+	}
+	if name != "" {
+		s.tests.open[s.tests.named[name]] = true
+	}
+	return s.tests.named[name]
+}
+
+func (t *Test) lock() (unlock func()) {
+	t.stage.tests.mu.Lock()
+	return t.stage.tests.mu.Unlock
+}
+
+// NoteSite records the line of the test that asks for a check, unless it is "". A failure begins with the latest one, if no
+// call of Sent has its record.
+func (t *Test) NoteSite(site string) {
+	defer t.lock()()
+	t.site = cmp.Or(site, t.site)
+}
+
+// NoteFramework records the framework that configures the test's clients, so that reports show the safe config in its spelling.
+func (t *Test) NoteFramework(framework string) {
+	defer t.lock()()
+	t.framework = framework
+}
+
+func (t *Test) latestSite() string {
+	defer t.lock()()
+	return t.site
+}
+
+// Expect tells the audit what is meant to arrive during the test.
+func (t *Test) Expect(x audit.Expectation) error {
+	isOwner := t == t.stage.Owner()
+	defer t.lock()()
+	t.expects = true
+	return t.expect(x, isOwner)
+}
+
+// expect is [Test.Expect] for a caller that holds the lock.
+func (t *Test) expect(x audit.Expectation, isOwner bool) error {
+	s := t.stage
+	x = t.past.since(x)
+	if isOwner {
+		if err := s.Expect(x); err != nil {
+			return err
+		}
+	} else {
+		if err := s.Ledger.CheckExpectation(x); err != nil {
+			return err
+		}
+		t.expected = append(t.expected, x)
+	}
+	if !slices.Contains(t.topics, x.Topic) {
+		t.topics = append(t.topics, x.Topic)
+	}
+	return nil
+}
+
+// Audit makes a report for the test to look at, on all topics or on some. The expectations count only for this report.
+func (t *Test) Audit(topics []string, expected ...audit.Expectation) *audit.Report {
+	t.noteAudit()
+	r := t.Report(expected...)
+	if len(topics) > 0 {
+		return t.Show(r.Only(topics...))
+	}
+	t.setRepeat(false)
+	return t.Show(r)
+}
+
+// Report makes a report with the findings of all tests, after [Stage.Settle]. It does not count as a look at the audit.
+func (t *Test) Report(expected ...audit.Expectation) *audit.Report {
+	r, _ := t.report(expected...)
+	return r
+}
+
+// report is [Test.Report], and also reports whether all accidents were over.
+func (t *Test) report(expected ...audit.Expectation) (*audit.Report, bool) {
+	unlock := t.lock()
+	own := slices.Clone(t.expected)
+	unlock()
+	for _, x := range expected {
+		own = slices.DeleteFunc(own, func(replaced audit.Expectation) bool { return replaced.Topic == x.Topic && replaced.Sent == nil })
+	}
+	settled := t.stage.HasEnded() || t.stage.Settle()
+	r := t.stage.AuditLogs(append(own, expected...)...)
+	if !settled {
+		r.Omit(unsettled, "it is still under way")
+	}
+	return r, settled
+}
+
+// Own returns a report without the findings that earlier tests have seen, and without their events.
+func (t *Test) Own(r *audit.Report) *audit.Report {
+	defer t.lock()()
+	return t.past.removeFrom(r)
+}
+
+// Show is like [Test.Own], but records that the test sees the findings. The report says if some are left out.
+func (t *Test) Show(r *audit.Report) *audit.Report {
+	own := t.Own(r)
+	if own.Count(audit.Kinds()...) < r.Count(audit.Kinds()...) {
+		own.Limits = append(slices.Clone(own.Limits), "The findings that earlier tests have seen are left out.")
+	}
+	defer t.lock()()
+	t.see(r)
+	t.excuseWarned(r)
+	return own
+}

@@ -1,0 +1,99 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// timeoutMs limits a transaction and a write. A transaction may stay open during a failover.
+const timeoutMs = 5 * 60 * 1000
+
+// TxnWriter is a transactional producer for one topic. It is not safe for concurrent use.
+type TxnWriter struct {
+	ctx       context.Context
+	cluster   cluster.Cluster
+	id, topic string
+
+	producerID int64
+	epoch      int16
+	sequences  map[int32]int32 // the next one of each partition
+}
+
+// NewTxnWriter returns a writer with a transactional id. Its methods fail when ctx has ended.
+func NewTxnWriter(ctx context.Context, c cluster.Cluster, transactionalID, topic string) (*TxnWriter, error) {
+	w := &TxnWriter{ctx: ctx, cluster: c, id: transactionalID, topic: topic, sequences: map[int32]int32{}}
+	q := &kmsg.InitProducerIDRequest{Version: 1, TransactionalID: &w.id, TransactionTimeoutMillis: timeoutMs, ProducerID: -1, ProducerEpoch: -1}
+	return w, ask(w, w.coordinator, q, func(r *kmsg.InitProducerIDResponse) int16 {
+		w.producerID, w.epoch = r.ProducerID, r.ProducerEpoch
+		return r.ErrorCode
+	})
+}
+
+// Write adds a record to the open transaction, or begins one with it.
+func (w *TxnWriter) Write(partition int32, r cluster.Record) error {
+	add := &kmsg.AddPartitionsToTxnRequest{
+		Version: 1, TransactionalID: w.id, ProducerID: w.producerID, ProducerEpoch: w.epoch,
+		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: w.topic, Partitions: []int32{partition}}},
+	}
+	if err := ask(w, w.coordinator, add, func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+		return err
+	}
+	record := log.Record{Timestamp: time.Now().UnixMilli(), Key: r.Key, Value: r.Value}
+	for _, h := range r.Headers {
+		record.Headers = append(record.Headers, log.Header(h))
+	}
+	options := log.BatchOptions{ProducerID: w.producerID, ProducerEpoch: w.epoch, BaseSequence: w.sequences[partition], Transactional: true}
+	batch, err := log.BuildBatch([]log.Record{record}, options)
+	if err != nil {
+		return err
+	}
+	w.sequences[partition]++
+	write := &kmsg.ProduceRequest{
+		Version: 7, TransactionID: &w.id, Acks: -1, TimeoutMillis: timeoutMs,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: w.topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch}}}},
+	}
+	leader := func() (cluster.Node, error) { return w.cluster.WaitLeaderContext(w.ctx, w.topic, partition) }
+	return ask(w, leader, write, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+}
+
+// Commit commits the open transaction.
+func (w *TxnWriter) Commit() error { return w.end(true) }
+
+// Abort aborts the open transaction.
+func (w *TxnWriter) Abort() error { return w.end(false) }
+
+func (w *TxnWriter) end(commit bool) error {
+	q := &kmsg.EndTxnRequest{Version: 1, TransactionalID: w.id, ProducerID: w.producerID, ProducerEpoch: w.epoch, Commit: commit}
+	return ask(w, w.coordinator, q, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+}
+
+func (w *TxnWriter) coordinator() (cluster.Node, error) {
+	return w.cluster.TransactionCoordinator(w.id)
+}
+
+// ask sends a request to the broker that find returns. It repeats the request while its error is retriable, as that of a
+// coordinator is that still loads its state.
+func ask[R kmsg.Response](w *TxnWriter, find func() (cluster.Node, error), q kmsg.Request, errorCode func(R) int16) (err error) {
+	timeout := w.cluster.Wait("a response to "+kmsg.NameForKey(q.Key()), func() bool {
+		var broker cluster.Node
+		var response kmsg.Response
+		if broker, err = find(); err != nil {
+			return true
+		}
+		if response, err = Of(w.cluster).Ask(w.ctx, broker.ID(), q); err == nil {
+			err = errorcode.Err(errorCode(response.(R)))
+		}
+		again := kerr.IsRetriable(err) || errors.Is(err, kerr.ConcurrentTransactions)
+		return !again || w.ctx.Err() != nil
+	})
+	return cmp.Or(err, timeout)
+}
