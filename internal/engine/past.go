@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -117,7 +117,7 @@ func (t *Test) see(r *audit.Report) {
 	for _, f := range r.Findings {
 		// A finding has the time of its first record, which an earlier test may have seen.
 		if f.Time.Before(t.began) && !t.past.seen.hasPartOf(&f) {
-			maps.DeleteFunc(caused, func(key origin.Key, _ int64) bool { return f.Origins[key] > 0 })
+			maps.DeleteFunc(caused, func(key basis.Origin, _ int64) bool { return f.Origins[key] > 0 })
 		}
 	}
 	t.caused = union(t.caused, caused)

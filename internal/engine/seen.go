@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -13,7 +13,7 @@ import (
 // further records. It is never changed.
 type seen struct {
 	// counts decide how many records of a finding are left.
-	counts origin.Counts
+	counts basis.Origins
 	// names help to choose the records that such a finding still names, and stand in for the origins that the findings
 	// of Sent lack. They are counted by [nameOf].
 	names map[uint64]int64
@@ -35,7 +35,7 @@ func namesIn(findings []audit.Finding) map[uint64]int64 {
 	return names
 }
 
-func originsOf(findings []audit.Finding) (sum origin.Counts) {
+func originsOf(findings []audit.Finding) (sum basis.Origins) {
 	for _, f := range findings {
 		sum = sum.Add(f.Origins)
 	}

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
 // found returns a finding of some records from one origin, which names some of them.
 func found(kind audit.Kind, from, count int64, values ...string) audit.Finding {
-	f := audit.Finding{Kind: kind, Topic: "orders", Count: count, Origins: origin.Counts{{Number: from}: count}}
+	f := audit.Finding{Kind: kind, Topic: "orders", Count: count, Origins: basis.Origins{{Number: from}: count}}
 	for _, value := range values {
 		f.All = append(f.All, audit.Record{Value: value})
 	}
@@ -32,7 +32,7 @@ func TestOnlyWhatWasSeenIsLeftOut(t *testing.T) {
 	}
 	joined := found(audit.Lost, 1, 1, "a", "b")
 	joined.Count = 2
-	joined.Origins[origin.Key{Number: 2}] = 1
+	joined.Origins[basis.Origin{Number: 2}] = 1
 	missing := audit.Finding{Kind: audit.Missing, Topic: "orders", Count: 1}
 	for name, row := range map[string]struct {
 		seen, now *audit.Report

@@ -4,8 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/audit/grounds"
-	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -34,7 +33,7 @@ func (t *Test) endSent() {
 	var warned, unshown seen
 	if len(unseen.Find(failing...)) > 0 {
 		for _, f := range t.Report(t.sentExpectations()...).Only(topics...).Find(failing...) {
-			origins := union(f.Origins, grounds.Of(&f).Replaces) // as they are in audited
+			origins := union(f.Origins, f.Grounds.Replaces) // as they are in audited
 			switch {
 			case known.hasAllOf(&f):
 			case knownOrWarned.hasAllOf(&f):
@@ -47,7 +46,7 @@ func (t *Test) endSent() {
 	// A finding with a record that nobody has been shown stays as a whole, because the next check fails anyway.
 	audited.Findings = slices.DeleteFunc(audited.Findings, func(f audit.Finding) bool { return unshown.hasPartOf(&f) })
 	audited.Origins = withoutKeys(audited.Origins, unshown.counts)
-	isKnown := func(key origin.Key, _ int64) bool { return askedFor.counts[key] >= audited.Origins[key] }
+	isKnown := func(key basis.Origin, _ int64) bool { return askedFor.counts[key] >= audited.Origins[key] }
 	maps.DeleteFunc(warned.counts, isKnown)
 	warned.names = namesIn(lists.Filter(unseen.Findings, func(f audit.Finding) bool { return warned.hasPartOf(&f) }))
 
@@ -73,7 +72,7 @@ func (t *Test) sentExpectations() (all []audit.Expectation) {
 // with the warned one is shown them. The caller holds the lock.
 func (t *Test) excuseWarned(r *audit.Report) {
 	all := &t.stage.tests
-	shown := origin.Counts{}
+	shown := basis.Origins{}
 	for key := range all.onlyWarned.counts {
 		if r.Origins[key] > t.past.seen.counts[key] {
 			shown[key] = r.Origins[key]

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
@@ -29,7 +29,7 @@ type Test struct {
 	seen           seen
 	seenFailing    seen                   // only the findings that fail NoLoss
 	warned         seen                   // the duplicates that a warning of Sent has stood for
-	caused         origin.Counts          // only those that have arisen since it began
+	caused         basis.Origins          // only those that have arisen since it began
 	sent           map[string]*sent.Calls // by topic
 	idsVisible     bool
 	site           string // see [Test.NoteSite]

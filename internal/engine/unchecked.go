@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/callsite"
-	"github.com/minikafka/minikafka/internal/audit/note"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -134,7 +134,7 @@ func (t *Test) judge(r, own *audit.Report, reason string) Unchecked {
 		advice = fmt.Sprintf(gaveUp, callsite.Method(u.site, "Expect")) + "\n"
 	}
 	// Abandoned records do not fail the check, but it warns of them.
-	limits := note.About(own, append([]audit.Kind{audit.Abandoned}, failing...))
+	limits := basis.NotesAbout(own.Notes, append([]audit.Kind{audit.Abandoned}, failing...))
 	switch {
 	case len(own.Find(failing...)) > 0:
 		u.Unmet = t.Failure(r, reason)
@@ -239,7 +239,7 @@ func (t *Test) Unchecked() Unchecked {
 	r, settled := t.report()
 	t.judgeSent(&u, r.Only(append(t.SentTopics(), p.topics...)...), p.topics)
 	r = r.Only(p.topics...)
-	unjudged := note.Unjudged(r, failing)
+	unjudged := basis.Unjudged(r.Notes, failing)
 	if !p.expects {
 		unjudged = t.unjudgedBySent(p.topics, settled)
 	}

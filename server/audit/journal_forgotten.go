@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/audit/note"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -343,7 +343,7 @@ func (a *resolvedAttempt) remembers(offset int64) bool {
 
 // oldOrder is the note for a reordering whose signs came only after its records were settled, such as a late failure, or a
 // resend that shows two connections to have one producer.
-var oldOrder = note.Note{Kind: note.OldOrder, Text: "The order of older records was checked only once, so some reordered records may not be counted."}
+var oldOrder = basis.Note{Kind: basis.OldOrder, Text: "The order of older records was checked only once, so some reordered records may not be counted."}
 
 func (l *Ledger) noteOldOrder(e *evidence) {
 	for id, s := range l.streams[e.name] {

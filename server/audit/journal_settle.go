@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/audit/remark"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -346,7 +346,7 @@ func (l *Ledger) countUnjudged(a *attempt) {
 	}
 	f := Finding{
 		Kind: Lost, Topic: a.partition.topic, Partition: a.partition.id.Partition, First: -1, Last: -1, Count: a.count(),
-		Producer: a.producer, Cause: a.failureText + notTold, remarked: remark.NoAcks, Time: a.respondedAt,
+		Producer: a.producer, Cause: a.failureText + notTold, Remark: basis.NoAcks, Time: a.respondedAt,
 	}
 	f.setRemedy(a.againstSilence(a.partition.settings))
 	l.settled.addFrom(f.origin(a.partition.id, "unjudged", 0), f)

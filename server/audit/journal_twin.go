@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/audit/note"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 )
 
 // This file lets each of minikafka's own tests on a cluster also test the far side of the [bounds]. There a ledger has a
@@ -73,13 +73,13 @@ func comparablePart(r *Report, exempt map[kindInTopic]bool) *Report {
 	rest.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
 		return f.Kind == Reordered || exempt[kindInTopic{f.Kind, f.Topic}]
 	})
-	rest.notes = slices.Clone(r.notes)
+	rest.Notes = slices.Clone(r.Notes)
 	for what := range exempt {
-		rest.notes = append(rest.notes, note.Note{Topic: what.topic, Hides: []string{string(what.kind)}})
+		rest.Notes = append(rest.Notes, basis.Note{Topic: what.topic, Hides: []string{string(what.kind)}})
 	}
-	for i, n := range r.notes {
-		if n.Kind == note.MayBeDuplicate { // The evidence for a retry can come after both copies are settled.
-			rest.notes[i].Hides = []string{string(Duplicated)}
+	for i, n := range r.Notes {
+		if n.Kind == basis.MayBeDuplicate { // The evidence for a retry can come after both copies are settled.
+			rest.Notes[i].Hides = []string{string(Duplicated)}
 		}
 	}
 	return &rest
@@ -112,7 +112,7 @@ func (r *Report) mayCountFewer(what kindInTopic) bool {
 	case BrokenPromise:
 		return true // Bugs of the cluster are only looked for in the latest batches.
 	case Reordered:
-		return slices.ContainsFunc(r.notes, func(n note.Note) bool { return n.Kind == note.OldOrder })
+		return slices.ContainsFunc(r.Notes, func(n basis.Note) bool { return n.Kind == basis.OldOrder })
 	case Missing, Extra:
 		return r.omits(Duplicated, what.topic) // For an expected count, an unnoticed copy takes the place of a missing record.
 	default:
@@ -136,12 +136,12 @@ func otherCount(small, large *Report) string {
 
 // lackingNote says which note only the large report has, or returns "". A note has a topic, but no kind.
 func lackingNote(small, large *Report) string {
-	for _, n := range large.notes {
-		excuses := func(other note.Note) bool {
-			return other.Hides != nil && (other.Topic == anyTopic || other.Topic == n.Topic || n.Kind == note.Unnamed)
+	for _, n := range large.Notes {
+		excuses := func(other basis.Note) bool {
+			return other.Hides != nil && (other.Topic == anyTopic || other.Topic == n.Topic || n.Kind == basis.Unnamed)
 		}
 		// A possible duplicate is about the latest batches, and no finding.
-		excused := n.Kind == note.MayBeDuplicate || slices.ContainsFunc(small.notes, excuses)
+		excused := n.Kind == basis.MayBeDuplicate || slices.ContainsFunc(small.Notes, excuses)
 		if !excused && !slices.Contains(small.Limits, n.Text) {
 			return "silently lacks the note: " + n.Text
 		}

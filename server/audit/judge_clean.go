@@ -113,7 +113,7 @@ func (d *draft) topics() map[string]bool {
 	for _, b := range d.breaches {
 		names[b.Topic] = true
 	}
-	for _, n := range d.notes {
+	for _, n := range d.Notes {
 		names[n.Topic] = true
 	}
 	for name := range d.repeats {

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/audit/note"
-	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -43,7 +42,7 @@ func (d *draft) clone() *draft {
 		c.add(f)
 	}
 	c.breaches = slices.Clone(d.breaches)
-	for _, n := range d.notes {
+	for _, n := range d.Notes {
 		c.addNote(n)
 	}
 	maps.Copy(c.expired, d.expired)
@@ -79,7 +78,7 @@ func (d *draft) namedBatch(b log.Batch, first int64) (all []Record) {
 
 const unnamedRecords = "Some records are counted, but their keys and values are not remembered."
 
-func (d *draft) noteUnnamed() { d.addNote(note.Note{Kind: note.Unnamed, Text: unnamedRecords}) }
+func (d *draft) noteUnnamed() { d.addNote(basis.Note{Kind: basis.Unnamed, Text: unnamedRecords}) }
 
 // findingKey is what findings have in common that differ only in their records.
 type findingKey struct {
@@ -153,23 +152,23 @@ func merge(all *[]Finding, index map[findingKey]int, f Finding) *Finding {
 }
 
 // addFrom is [draft.add] for a finding whose records have one origin.
-func (d *draft) addFrom(from origin.Key, f Finding, blamed ...Event) *Finding {
+func (d *draft) addFrom(from basis.Origin, f Finding, blamed ...Event) *Finding {
 	sum := d.add(f, blamed...)
 	if sum.Origins == nil {
-		sum.Origins = origin.Counts{}
+		sum.Origins = basis.Origins{}
 	}
 	sum.Origins[from] += max(f.Count, 1)
 	return sum
 }
 
 // origin returns an origin in a partition: a rule, or the thing that number counts.
-func (f *Finding) origin(id log.PartitionID, what string, number int64) origin.Key {
-	return origin.Key{Topic: f.Topic, Partition: id, Group: f.Group, What: what, Number: number}
+func (f *Finding) origin(id log.PartitionID, what string, number int64) basis.Origin {
+	return basis.Origin{Topic: f.Topic, Partition: id, Group: f.Group, What: what, Number: number}
 }
 
 // asOrigin returns the origin of the records which were first sent in the attempt.
-func (a *resolvedAttempt) asOrigin() origin.Key {
-	return origin.Key{Topic: a.partition.topic, What: "attempt", Number: a.order}
+func (a *resolvedAttempt) asOrigin() basis.Origin {
+	return basis.Origin{Topic: a.partition.topic, What: "attempt", Number: a.order}
 }
 
 func (f *Finding) join(other *Finding) {

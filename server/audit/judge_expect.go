@@ -264,7 +264,7 @@ func (t *tally) add(kind Kind, f Finding, count int64, like *Finding) {
 		f.Count = count
 		f.explainedBy = like.Kind
 		f.Cause = like.Cause
-		f.remarked = like.remarked
+		f.Remark = like.Remark
 		f.Seen = like.Seen
 		f.ClientRefused = like.ClientRefused
 		f.Time = like.Time

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
-	"github.com/minikafka/minikafka/internal/audit/remark"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 )
 
 // copies returns the attempts that are in the log, by partition and offset.
@@ -127,7 +127,7 @@ func (t *trace) unknownStored(m *message, copies []occurrence) {
 	}
 }
 
-const notTold = ", and " + string(remark.NoAcks)
+const notTold = ", and " + string(basis.NoAcks)
 
 // neverStored reports a message that its producer counts as delivered, though it has no offset of its own.
 func (t *trace) neverStored(m *message) {
@@ -143,7 +143,7 @@ func (t *trace) neverStored(m *message) {
 			"for a resend, as Kafka does: this is a defect in the client", o.producer.againstReusedSequences())
 	case o.producer.Acks == 0:
 		f := t.find(Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
-		f.remarked = remark.NoAcks
+		f.Remark = basis.NoAcks
 	case o.offsetUnknown:
 		t.find(Lost, m, o, "a broker acknowledged the records while leaders changed", o.partition.settings.replicated(o.producer))
 	} // or else a fault has answered without the work, as the user asked

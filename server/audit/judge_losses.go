@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/audit/origin"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/reads"
 )
 
@@ -106,7 +106,7 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 			e.report.noteUnnamed()
 		}
 		if f.Kind != Unavailable {
-			f.Origins = origin.Counts{f.origin(p.id, "epoch", int64(x.epoch)): f.Count}
+			f.Origins = basis.Origins{f.origin(p.id, "epoch", int64(x.epoch)): f.Count}
 		}
 		if x.mixed {
 			e.report.noteOn(anyTopic, "Many producers have written to one partition in turn: old records are not told apart by producer.")

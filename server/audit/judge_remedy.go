@@ -1,9 +1,6 @@
 package audit
 
-import (
-	"github.com/minikafka/minikafka/internal/audit/advice"
-	"github.com/minikafka/minikafka/internal/audit/grounds"
-)
+import "github.com/minikafka/minikafka/internal/audit/advice"
 
 // The remedies that ask for a well-known setting.
 var (
@@ -49,11 +46,11 @@ func (f *Finding) setRemedy(r advice.Remedy) {
 
 // setRemedyIn sets Remedy and SafeConfigFor. The library is "" if it is unknown.
 func (f *Finding) setRemedyIn(library string, r advice.Remedy) {
-	grounds.Of(&f.grounded).Steps = r
+	f.Grounds.Steps = r
 	f.library = library
 	f.Remedy = r.In(library)
 	f.SafeConfigFor = r.SafeConfigFor(library)
 }
 
 // steps returns what Remedy was made from.
-func (f *Finding) steps() advice.Remedy { return grounds.Of(&f.grounded).Steps }
+func (f *Finding) steps() advice.Remedy { return f.Grounds.Steps }

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/audit/note"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -47,14 +47,14 @@ func newReplicaSet(all replicated, topic string, id log.PartitionID) replicaSet 
 // verdict is what a look at replicas has found.
 type verdict struct {
 	breaches []breach
-	notes    note.List
+	notes    basis.Notes
 }
 
 // away notes what follows if a replica never gets a tombstone or a marker, because the leader has removed it already.
 func (v *verdict) away(s replicaSet, broker int32, has string) {
 	text := fmt.Sprintf("In %s/%d, broker %d has %s, because a replica was away for longer than delete.retention.ms. "+
 		"Apache Kafka does the same. Raise delete.retention.ms above the longest outage.", s.topic, s.id.Partition, broker, has)
-	v.notes = append(v.notes, note.Note{Text: text, Topic: s.topic})
+	v.notes = append(v.notes, basis.Note{Text: text, Topic: s.topic})
 }
 
 // confirmed returns what a second look finds too: the first may have seen a log before and after a change.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/audit/note"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 )
@@ -89,7 +89,7 @@ func batchAt(t *testing.T, text string, offset int64) log.Batch {
 }
 
 func (v verdict) String() string {
-	text := strings.Join(lists.Map(v.notes, func(n note.Note) string { return n.Text }), " ")
+	text := strings.Join(lists.Map(v.notes, func(n basis.Note) string { return n.Text }), " ")
 	for _, f := range v.breaches {
 		text += "broken: " + f.Cause
 	}

@@ -2,7 +2,7 @@ package audit
 
 import (
 	"github.com/minikafka/minikafka/internal/audit/advice"
-	"github.com/minikafka/minikafka/internal/audit/remark"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -37,8 +37,8 @@ func (e *evidence) unreadable() {
 		switch {
 		case a.producer.Acks == 0:
 			f.Kind = Lost
-			f.Cause += "; " + string(remark.NoAcks)
-			f.remarked = remark.NoAcks
+			f.Cause += "; " + string(basis.NoAcks)
+			f.Remark = basis.NoAcks
 		case seen[key]:
 			continue // a resend
 		case a.errorCode != noResponse:

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/internal/audit/reads"
-	"github.com/minikafka/minikafka/internal/audit/remark"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -83,8 +83,8 @@ func (l *Ledger) consumed(p *partitionLedger, group string) (all []consumed) {
 		words := groupFindings[found.Reason]
 		f := Finding{Kind: words.kind, Topic: p.topic, Partition: p.id.Partition, Group: group, Cause: words.cause, Time: found.Time}
 		if !l.committers[group] && !p.reads.HasCommitted(group) { // The ledger may have forgotten what the partition knows.
-			f.Cause += "; " + string(remark.NoCommit)
-			f.remarked = remark.NoCommit
+			f.Cause += "; " + string(basis.NoCommit)
+			f.Remark = basis.NoCommit
 		}
 		f.setRemedyIn(l.libraries[found.ClientID].Library, words.fix)
 		all = append(all, consumed{f, found.Spans})

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/minikafka/minikafka/internal/audit/story"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
@@ -26,7 +26,7 @@ const (
 func (r *Report) String() string { return r.Parts().For("") }
 
 // Parts returns the parts of [Report.String]. It is for minikafka's own packages.
-func (r *Report) Parts() story.Parts {
+func (r *Report) Parts() basis.Story {
 	sections, left := r.sections(screenFindings)
 	paragraphs := lists.Map(sections, r.describe)
 	if left > 0 {
@@ -46,7 +46,7 @@ func (r *Report) Parts() story.Parts {
 	for _, limit := range r.Limits {
 		wrap(&notes, "Note: ", limit)
 	}
-	return story.Parts{Paragraphs: paragraphs, Timeline: timeline.String(), Notes: notes.String(), Libraries: r.librariesWithAdvice()}
+	return basis.Story{Paragraphs: paragraphs, Timeline: timeline.String(), Notes: notes.String(), Libraries: r.librariesWithAdvice()}
 }
 
 // overview is the verdict, and the totals of the producers.

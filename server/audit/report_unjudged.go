@@ -3,7 +3,7 @@ package audit
 import (
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/audit/note"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
@@ -38,7 +38,7 @@ func (d *draft) omit(topic string, kinds []Kind, what, why string) {
 
 // omits reports whether the report says that it has not judged all findings of a kind in a topic.
 func (r *Report) omits(kind Kind, topic string) bool {
-	return slices.ContainsFunc(r.notes, func(n note.Note) bool {
+	return slices.ContainsFunc(r.Notes, func(n basis.Note) bool {
 		return (n.Topic == topic || n.Topic == anyTopic) && slices.Contains(n.Hides, string(kind))
 	})
 }

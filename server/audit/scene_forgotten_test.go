@@ -210,7 +210,7 @@ func TestTwinMayOnlyNoteADuplicate(t *testing.T) {
 	if wrong := difference(comparablePart(small, nil), large); wrong != "" {
 		t.Errorf("the report with the note %s", wrong)
 	}
-	small.notes = nil
+	small.Notes = nil
 	if difference(comparablePart(small, nil), large) == "" {
 		t.Error("a report without the note passes too")
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/minikafka/minikafka/internal/audit/remark"
 	"github.com/minikafka/minikafka/internal/explore/match"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -59,7 +58,7 @@ func readOn(offset int64) change { return func(h *History) { h.Sources["in"].Lef
 func asked(request string) change { return func(h *History) { h.Requests[request]++ } }
 
 func audited(f audit.Finding) change {
-	remark.Restore(&f, f.Cause)
+	f.Remark.Restore(f.Cause)
 	return func(h *History) { h.Audit.Findings = append(h.Audit.Findings, f) }
 }
 

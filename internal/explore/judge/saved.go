@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/minikafka/minikafka/internal/audit/remark"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -72,7 +71,7 @@ func ReadSaved(r io.Reader) (s Saved, err error) {
 	}
 	for _, h := range append([]History{s.Run}, s.WithoutFaults...) {
 		for i, f := range h.Audit.Findings {
-			remark.Restore(&h.Audit.Findings[i], f.Cause)
+			h.Audit.Findings[i].Remark.Restore(f.Cause)
 		}
 	}
 	return s, nil

@@ -3,7 +3,7 @@ package producertest
 import (
 	"fmt"
 
-	"github.com/minikafka/minikafka/internal/audit/note"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/explore/run"
 )
@@ -20,7 +20,7 @@ type contents struct {
 
 func contentsOf(result *run.Result, topic string) contents {
 	c := contents{partitions: len(result.Layouts[topic].Placement)}
-	c.spreadsKey = note.Has(&result.Audit, note.SpreadKey)
+	c.spreadsKey = basis.HasNote(result.Audit.Notes, basis.SpreadKey)
 	for _, record := range result.Outputs[topic].Records.All() {
 		switch {
 		case record.Key != "":

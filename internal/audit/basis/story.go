@@ -1,5 +1,4 @@
-// Package story has the parts of an audit's text, for code that prints only some of them.
-package story
+package basis
 
 import (
 	"strings"
@@ -7,8 +6,8 @@ import (
 	"github.com/minikafka/minikafka/internal/audit/advice"
 )
 
-// Parts are the parts of the text in their order. Each is empty, or ends with a line end.
-type Parts struct {
+// Story are the parts of the text in their order. Each is empty, or ends with a line end.
+type Story struct {
 	// Paragraphs are the verdict and the findings.
 	Paragraphs []string
 	// Timeline and Notes may begin with an empty line.
@@ -18,12 +17,12 @@ type Parts struct {
 }
 
 // WithoutConfigs returns the text without the safe configs at its end.
-func (p Parts) WithoutConfigs() string {
+func (p Story) WithoutConfigs() string {
 	return strings.Join(p.Paragraphs, "\n") + p.Timeline + p.Notes
 }
 
 // For returns the whole text, with the safe configs as a framework spells them. The framework may be "".
-func (p Parts) For(framework string) string {
+func (p Story) For(framework string) string {
 	configs := advice.SafeConfigsIn(framework, p.Libraries)
 	if configs == "" {
 		return p.WithoutConfigs()
