@@ -93,10 +93,20 @@ const calls = {
   'fault remove': onHandles('faults', 'Remove()'),
   'accident end': onHandles('accidents', 'End()'),
   'accident wait': onHandles('accidents', 'Wait()'),
-  'wait isr': s => `c.WaitISR(${where(s)}, ${s.args.slice(1).join(', ')})`,
+  'wait isr': s => `${s.optional ? '_ = c.Unchecked()' : 'c'}.WaitISR(${where(s)}, ${s.args.slice(1).join(', ')})`,
   'topics create': createTopic,
   'topics delete': s => `c.DeleteTopic(${quote(s.args[0])})`,
-  produce: s => `c${s.flags?.acks === '1' ? `.WaitLeader(${where(s)})` : ''}.Produce(${where(s)}, ${s.records?.map(record).join(', ')})`,
+  produce,
+}
+
+/** A leader's Produce is that of acks=1. The errors of an optional step do not fail the test. @param {Step} step */
+function produce(step) {
+  const call = `Produce(${where(step)}, ${step.records?.map(record).join(', ')})`
+  const waitLeader = `WaitLeader(${where(step)})`
+  const toLeader = step.flags?.acks === '1'
+  if (!step.optional) return toLeader ? `c.${waitLeader}.${call}` : `c.${call}`
+  if (!toLeader) return `_, _ = c.Unchecked().${call}`
+  return [`if leader, err := c.Unchecked().${waitLeader}; err == nil {`, `\t_, _ = leader.${call}`, '}']
 }
 
 /** Go changes the version and the address in a restart each. @param {Step} step */
@@ -134,7 +144,7 @@ function accident({ verb, args, flags: { nth, request, outage } = {} }) {
 /** @param {Step} step */
 function statements(step) {
   const code = step.verb ? [(calls[step.verb] ?? accident)(step)].flat() : []
-  return [...step.note ? [`// ${step.note}`] : [], ...step.optional ? ['_ = c.Try(func(c *minikafka.Cluster) {', `\t${code[0]}`, '})'] : code]
+  return [...step.note ? [`// ${step.note}`] : [], ...code]
 }
 
 const variables = {
