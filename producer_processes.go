@@ -9,6 +9,7 @@ import (
 	"testing" //nolint:depguard // The test binary is the adapter.
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/explore/adapter"
 	"github.com/minikafka/minikafka/internal/explore/report"
@@ -82,9 +83,9 @@ type remoteTest struct{}
 
 func (remoteTest) Sent(string, ...sent.Call) error { panic(adapter.Unavailable()) }
 
-func (remoteTest) Expect(audit.Expectation) error { panic(adapter.Unavailable()) }
+func (remoteTest) Expect(auditor.Expectation) error { panic(adapter.Unavailable()) }
 
-func (remoteTest) Audit([]string, ...audit.Expectation) *audit.Report { panic(adapter.Unavailable()) }
+func (remoteTest) Audit([]string, ...auditor.Expectation) *audit.Report { panic(adapter.Unavailable()) }
 
 func (remoteTest) NoteSite(string)   {}
 func (remoteTest) NoteFault(int)     {}

@@ -16,13 +16,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/internal/protocol/network"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -46,7 +46,7 @@ type cluster struct {
 	static  map[string]string
 	logger  *slog.Logger
 	faults  *faults.Set
-	batches func(clientID string, arrived time.Time, appends []audit.Append)
+	batches func(clientID string, arrived time.Time, appends []auditor.Append)
 }
 
 func timing() broker.Timing {

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -54,7 +54,7 @@ func TestPausedLeaderOnASlowMachine(t *testing.T) {
 	handling := make(chan struct{})
 	defer close(handling)
 	c := newCluster(t, 3, nil, func(c *cluster) {
-		c.batches = func(string, time.Time, []audit.Append) { <-handling }
+		c.batches = func(string, time.Time, []auditor.Append) { <-handling }
 		c.faults = faults.NewSet([]kmsg.Key{kmsg.Produce}, func() {})
 	})
 	watcher := faults.Fault{APIs: []string{"Produce"}, Effect: faults.Observe, Count: faults.Always} // as Explore has one

@@ -14,16 +14,16 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // expectations are what --expect says is meant to arrive.
-type expectations []audit.Expectation
+type expectations []auditor.Expectation
 
 func expectFlag(flags *pflag.FlagSet, x *expectations) {
 	flags.Func("expect", "say which records must arrive: `TOPIC=N` for a number of records, or TOPIC=@FILE for the records in a file; may be repeated", x.add)
@@ -42,15 +42,15 @@ func (x *expectations) add(text string) error {
 	if err != nil || count < 0 || topic == "" {
 		return errors.New("write TOPIC=N with a number of records, or TOPIC=@FILE")
 	}
-	*x = append(*x, audit.Expectation{Topic: topic, Count: count})
+	*x = append(*x, auditor.Expectation{Topic: topic, Count: count})
 	return nil
 }
 
 // readExpected reads a file of records. Its warnings go to the process's standard error, as a flag has no other.
-func readExpected(topic, path string) (audit.Expectation, error) {
+func readExpected(topic, path string) (auditor.Expectation, error) {
 	file, err := loadFile(path, fixtures.Lines{}, os.Stderr)
 	if err != nil {
-		return audit.Expectation{}, err
+		return auditor.Expectation{}, err
 	}
 	if file.IsJSON && fixtures.IsJSONLines(path) {
 		return expectRecordsOrLines(topic, path, file, os.Stderr)
@@ -60,7 +60,7 @@ func readExpected(topic, path string) (audit.Expectation, error) {
 
 // expectRecordsOrLines reads a file *.jsonl that begins with a record. A program may send its records, or its lines as
 // they are. Those lines need not all be records.
-func expectRecordsOrLines(topic, path string, file fixtures.File, stderr io.Writer) (audit.Expectation, error) {
+func expectRecordsOrLines(topic, path string, file fixtures.File, stderr io.Writer) (auditor.Expectation, error) {
 	aliases := map[string]log.Record{}
 	objects := fixtures.JSON{Parsed: func(object []byte, r cluster.Record) {
 		aliases[string(object)] = engine.Expectation(topic, r).Records[0]
@@ -90,8 +90,8 @@ func expectRecordsOrLines(topic, path string, file fixtures.File, stderr io.Writ
 }
 
 // expectFile returns the expectation of all records in a file.
-func expectFile(topic string, file fixtures.File, objects fixtures.JSON, stderr io.Writer) (audit.Expectation, error) {
-	x := audit.Expectation{Topic: topic}
+func expectFile(topic string, file fixtures.File, objects fixtures.JSON, stderr io.Writer) (auditor.Expectation, error) {
+	x := auditor.Expectation{Topic: topic}
 	var ignored ignoredFields
 	objects.Ignored = ignored.add
 	objects.Plain = func(r cluster.Record) { allowOtherSpacing(&x, r.Value) }
@@ -118,7 +118,7 @@ func expectFile(topic string, file fixtures.File, objects fixtures.JSON, stderr 
 
 // allowOtherSpacing lets an expected object also arrive as JSON libraries write it: without spaces, or as in Python with
 // one after each comma and colon.
-func allowOtherSpacing(x *audit.Expectation, value []byte) {
+func allowOtherSpacing(x *auditor.Expectation, value []byte) {
 	var compact, indented bytes.Buffer
 	if !bytes.HasPrefix(value, []byte("{")) || json.Compact(&compact, value) != nil || json.Indent(&indented, value, "", "") != nil {
 		return

@@ -14,32 +14,32 @@ var books = flag.Bool("books", false, "compare the audit with the clients' books
 // auditBugs make the audit wrong about single records.
 var auditBugs = []bug{
 	{
-		"call abandoned records lost", "server/audit/judge_fate.go",
-		"	t.find(Abandoned, m, o, cause, m.againstGivingUp())\n",
-		"	if BUG {\n		t.find(Lost, m, o, cause, nil)\n		return\n	}\n	t.find(Abandoned, m, o, cause, m.againstGivingUp())\n",
+		"call abandoned records lost", "internal/audit/auditor/judge_fate.go",
+		"	t.find(audit.Abandoned, m, o, cause, m.againstGivingUp())\n",
+		"	if BUG {\n		t.find(audit.Lost, m, o, cause, nil)\n		return\n	}\n	t.find(audit.Abandoned, m, o, cause, m.againstGivingUp())\n",
 	},
 	{
-		"find nothing abandoned", "server/audit/judge_fate.go",
+		"find nothing abandoned", "internal/audit/auditor/judge_fate.go",
 		"func (t *trace) abandoned(m *message) {\n",
 		"func (t *trace) abandoned(m *message) {\n	if BUG {\n		return\n	}\n",
 	},
 	{
-		"find nothing unknown-stored", "server/audit/judge_fate.go",
+		"find nothing unknown-stored", "internal/audit/auditor/judge_fate.go",
 		"!slices.ContainsFunc(copies, confirmed):",
 		"!slices.ContainsFunc(copies, confirmed) && !BUG:",
 	},
 	{
-		"find nothing duplicated", "server/audit/judge_fate.go",
+		"find nothing duplicated", "internal/audit/auditor/judge_fate.go",
 		"	if len(copies) > 1 {\n",
 		"	if len(copies) > 1 && !BUG {\n",
 	},
 	{
-		"miss refusals with acks=0", "server/audit/judge_fate.go",
+		"miss refusals with acks=0", "internal/audit/auditor/judge_fate.go",
 		"	case o.producer.Acks == 0:\n",
 		"	case o.producer.Acks == 0 && !BUG:\n",
 	},
 	{
-		"find nothing reordered", "server/audit/judge_order.go",
+		"find nothing reordered", "internal/audit/auditor/judge_order.go",
 		"		if t.sentBefore(e, ahead) {",
 		"		if !BUG && t.sentBefore(e, ahead) {",
 	},
@@ -60,7 +60,7 @@ func TestBooksFindAuditBugs(t *testing.T) {
 	t.Parallel()
 	if !*books {
 		// The bugs must still fit the source, and compile.
-		build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay(t, auditBugs), "github.com/minikafka/minikafka/server/audit")
+		build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay(t, auditBugs), "github.com/minikafka/minikafka/internal/audit/auditor")
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("the audit does not compile with the bugs: %v\n%s", err, out)
 		}

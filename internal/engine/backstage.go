@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
@@ -21,7 +22,7 @@ type Stage struct {
 	// Engine is nil for a proxy that is not part of a cluster. Such a stage has only faults, notes and waits.
 	Engine
 	Faults *faults.Set
-	Ledger *audit.Ledger // nil without an audit
+	Ledger *auditor.Ledger // nil without an audit
 	// OwnBrokers is set if the brokers are minikafka's, and run in this process.
 	OwnBrokers bool
 	// IsCutOff reports whether a broker cannot reach the active controller. It is nil if the engine cannot tell.

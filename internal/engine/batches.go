@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -37,7 +37,7 @@ type partitionKey struct {
 }
 
 // Note counts the batches of one Produce request.
-func (c *BatchCounter) Note(clientID string, arrived time.Time, batches []audit.Append) {
+func (c *BatchCounter) Note(clientID string, arrived time.Time, batches []auditor.Append) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var counted *cluster.ProducerBatches // for this request
@@ -81,7 +81,7 @@ func (c *BatchCounter) partition(key partitionKey) *cluster.PartitionBatches {
 	return part
 }
 
-func noteBatch(p *cluster.PartitionBatches, a *audit.Append, arrived time.Time) {
+func noteBatch(p *cluster.PartitionBatches, a *auditor.Append, arrived time.Time) {
 	if p.Batches == 0 {
 		p.First = arrived
 	} else if between := arrived.Sub(p.Last); between >= 0 && (p.Batches == 1 || between < p.ShortestBetween) {

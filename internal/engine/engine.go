@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
@@ -65,9 +66,9 @@ type Engine interface {
 	Reassign(topic string, partition int32, replicas []int32) error
 
 	// Expect tells the audit what is meant to arrive.
-	Expect(x audit.Expectation) error
+	Expect(x auditor.Expectation) error
 	// AuditLogs compares the ledger with the logs, or returns the last report of a closed cluster. Only [Test.Report] calls it.
-	AuditLogs(expected ...audit.Expectation) *audit.Report
+	AuditLogs(expected ...auditor.Expectation) *audit.Report
 
 	// PartitionCount returns the number of a topic's partitions.
 	PartitionCount(ctx context.Context, topic string) (int, error)

@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -10,13 +11,13 @@ import (
 
 // Expecter is a [cluster.Cluster] that can be told what is meant to arrive. All clusters of this module are.
 type Expecter interface {
-	Expect(x audit.Expectation) error
-	AuditExpecting(expected ...audit.Expectation) *audit.Report
+	Expect(x auditor.Expectation) error
+	AuditExpecting(expected ...auditor.Expectation) *audit.Report
 }
 
 // Expectation returns the expectation that a topic gets these records. It copies them.
-func Expectation(topic string, records ...cluster.Record) audit.Expectation {
-	x := audit.Expectation{Topic: topic}
+func Expectation(topic string, records ...cluster.Record) auditor.Expectation {
+	x := auditor.Expectation{Topic: topic}
 	for _, r := range records {
 		expected := log.Record{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value)}
 		for _, h := range r.Headers {

@@ -87,7 +87,7 @@ func TestWhenNamesTheFaultBehindARefusal(t *testing.T) {
 			})
 			const label = "  when    "
 			got := strings.TrimPrefix(regexp.MustCompile(label+".*").FindString(report.String()), label)
-			if len(report.FailedSends) != 1 || got != c.want {
+			if len(report.Basis.FailedSends) != 1 || got != c.want {
 				t.Errorf("got %q, want %q in:\n%v", got, c.want, report)
 			}
 		})

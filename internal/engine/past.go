@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
@@ -13,7 +14,7 @@ import (
 // past is what earlier tests have left behind. It is never changed.
 type past struct {
 	// skip lets an expectation ignore their records. It is nil if there were no such tests.
-	skip func(audit.Expectation) audit.Expectation
+	skip func(auditor.Expectation) auditor.Expectation
 	seen seen
 	// ended is when the last of them ended.
 	ended time.Time
@@ -22,7 +23,7 @@ type past struct {
 }
 
 // since returns an expectation that ignores the records of the earlier tests.
-func (p past) since(x audit.Expectation) audit.Expectation {
+func (p past) since(x auditor.Expectation) auditor.Expectation {
 	if p.skip == nil {
 		return x
 	}
@@ -113,11 +114,11 @@ func (t *Test) waitsFor(running *Test) bool {
 func (t *Test) see(r *audit.Report) {
 	t.seen = t.seen.with(seenIn(r))
 	t.seenFailing = t.seenFailing.with(failingIn(r))
-	caused := maps.Clone(r.Origins)
+	caused := maps.Clone(r.Basis.Origins)
 	for _, f := range r.Findings {
 		// A finding has the time of its first record, which an earlier test may have seen.
 		if f.Time.Before(t.began) && !t.past.seen.hasPartOf(&f) {
-			maps.DeleteFunc(caused, func(key basis.Origin, _ int64) bool { return f.Origins[key] > 0 })
+			maps.DeleteFunc(caused, func(key basis.Origin, _ int64) bool { return f.Basis.Origins[key] > 0 })
 		}
 	}
 	t.caused = union(t.caused, caused)

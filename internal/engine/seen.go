@@ -37,12 +37,12 @@ func namesIn(findings []audit.Finding) map[uint64]int64 {
 
 func originsOf(findings []audit.Finding) (sum basis.Origins) {
 	for _, f := range findings {
-		sum = sum.Add(f.Origins)
+		sum = sum.Add(f.Basis.Origins)
 	}
 	return sum
 }
 
-func seenIn(r *audit.Report) seen { return seen{counts: r.Origins, names: namesIn(r.Findings)} }
+func seenIn(r *audit.Report) seen { return seen{counts: r.Basis.Origins, names: namesIn(r.Findings)} }
 
 // seenOf is seenIn for some of a report's findings.
 func seenOf(findings []audit.Finding) seen {
@@ -88,15 +88,15 @@ func withoutKeys[K comparable](all, unwanted map[K]int64) map[K]int64 {
 // a finding about ids has no origins, and any other one still has those of the records that have an id.
 func (s seen) hasAllOf(f *audit.Finding) bool {
 	var count int64
-	for key, n := range f.Origins {
+	for key, n := range f.Basis.Origins {
 		count += min(n, s.counts[key])
 	}
 	isNew := func(r audit.Record) bool { return s.names[nameOf(f.Topic, r)] == 0 }
-	return (len(f.Origins) == 0 || count >= f.Count) && !slices.ContainsFunc(f.All, isNew)
+	return (len(f.Basis.Origins) == 0 || count >= f.Count) && !slices.ContainsFunc(f.All, isNew)
 }
 
 func (s seen) hasPartOf(f *audit.Finding) bool {
-	for key := range f.Origins {
+	for key := range f.Basis.Origins {
 		if s.counts[key] > 0 {
 			return true
 		}
@@ -127,7 +127,7 @@ func (s seen) removeFrom(r *audit.Report) *audit.Report {
 // takeFrom removes the records that both have from both, and reports whether any of the finding is left.
 func (s seen) takeFrom(f *audit.Finding) bool {
 	var all, taken int64
-	for key, n := range f.Origins {
+	for key, n := range f.Basis.Origins {
 		known := min(n, s.counts[key])
 		s.counts[key] -= known
 		all += n

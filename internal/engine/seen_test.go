@@ -10,7 +10,7 @@ import (
 
 // found returns a finding of some records from one origin, which names some of them.
 func found(kind audit.Kind, from, count int64, values ...string) audit.Finding {
-	f := audit.Finding{Kind: kind, Topic: "orders", Count: count, Origins: basis.Origins{{Number: from}: count}}
+	f := audit.Finding{Kind: kind, Topic: "orders", Count: count, Basis: basis.Finding{Origins: basis.Origins{{Number: from}: count}}}
 	for _, value := range values {
 		f.All = append(f.All, audit.Record{Value: value})
 	}
@@ -20,7 +20,7 @@ func found(kind audit.Kind, from, count int64, values ...string) audit.Finding {
 func reportOf(findings ...audit.Finding) *audit.Report {
 	r := &audit.Report{Findings: findings}
 	for _, f := range findings {
-		r.Origins = r.Origins.Add(f.Origins)
+		r.Basis.Origins = r.Basis.Origins.Add(f.Basis.Origins)
 	}
 	return r
 }
@@ -32,7 +32,7 @@ func TestOnlyWhatWasSeenIsLeftOut(t *testing.T) {
 	}
 	joined := found(audit.Lost, 1, 1, "a", "b")
 	joined.Count = 2
-	joined.Origins[basis.Origin{Number: 2}] = 1
+	joined.Basis.Origins[basis.Origin{Number: 2}] = 1
 	missing := audit.Finding{Kind: audit.Missing, Topic: "orders", Count: 1}
 	for name, row := range map[string]struct {
 		seen, now *audit.Report

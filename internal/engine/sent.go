@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/base/lists"
@@ -48,7 +49,7 @@ func (t *Test) beginSent(topic string, isOwner bool) error {
 	if t.idsVisible {
 		calls.NoteVisible()
 	}
-	if err := t.expect(audit.Expectation{Topic: topic, Sent: calls}, isOwner); err != nil {
+	if err := t.expect(auditor.Expectation{Topic: topic, Sent: calls}, isOwner); err != nil {
 		calls.End()
 		return err
 	}
@@ -133,7 +134,7 @@ func (t *Test) warnOfDuplicates(u *Unchecked, topic string, calls *sent.Calls, r
 // calls gets some if it merges with an earlier test's. Then its records show it: each has the id and the time of a call.
 // The id alone is not enough, because an earlier test may have used it too.
 func isAboutIDs(calls *sent.Calls, f *audit.Finding) bool {
-	if len(f.Origins) == 0 {
+	if len(f.Basis.Origins) == 0 {
 		return true
 	}
 	ids := calls.Tally()

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
@@ -33,7 +34,7 @@ func (t *Test) endSent() {
 	var warned, unshown seen
 	if len(unseen.Find(failing...)) > 0 {
 		for _, f := range t.Report(t.sentExpectations()...).Only(topics...).Find(failing...) {
-			origins := union(f.Origins, f.Grounds.Replaces) // as they are in audited
+			origins := union(f.Basis.Origins, f.Basis.Replaces) // as they are in audited
 			switch {
 			case known.hasAllOf(&f):
 			case knownOrWarned.hasAllOf(&f):
@@ -45,8 +46,8 @@ func (t *Test) endSent() {
 	}
 	// A finding with a record that nobody has been shown stays as a whole, because the next check fails anyway.
 	audited.Findings = slices.DeleteFunc(audited.Findings, func(f audit.Finding) bool { return unshown.hasPartOf(&f) })
-	audited.Origins = withoutKeys(audited.Origins, unshown.counts)
-	isKnown := func(key basis.Origin, _ int64) bool { return askedFor.counts[key] >= audited.Origins[key] }
+	audited.Basis.Origins = withoutKeys(audited.Basis.Origins, unshown.counts)
+	isKnown := func(key basis.Origin, _ int64) bool { return askedFor.counts[key] >= audited.Basis.Origins[key] }
 	maps.DeleteFunc(warned.counts, isKnown)
 	warned.names = namesIn(lists.Filter(unseen.Findings, func(f audit.Finding) bool { return warned.hasPartOf(&f) }))
 
@@ -60,10 +61,10 @@ func (t *Test) endSent() {
 }
 
 // sentExpectations returns the calls of [Test.Sent] for a report. Those of the owner have left the ledger when it ends.
-func (t *Test) sentExpectations() (all []audit.Expectation) {
+func (t *Test) sentExpectations() (all []auditor.Expectation) {
 	defer t.lock()()
 	for topic, calls := range t.sent {
-		all = append(all, t.past.since(audit.Expectation{Topic: topic, Sent: calls}))
+		all = append(all, t.past.since(auditor.Expectation{Topic: topic, Sent: calls}))
 	}
 	return all
 }
@@ -74,8 +75,8 @@ func (t *Test) excuseWarned(r *audit.Report) {
 	all := &t.stage.tests
 	shown := basis.Origins{}
 	for key := range all.onlyWarned.counts {
-		if r.Origins[key] > t.past.seen.counts[key] {
-			shown[key] = r.Origins[key]
+		if r.Basis.Origins[key] > t.past.seen.counts[key] {
+			shown[key] = r.Basis.Origins[key]
 		}
 	}
 	all.onlyWarned = all.onlyWarned.without(seen{counts: shown})

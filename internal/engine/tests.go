@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/server/audit"
@@ -25,7 +26,7 @@ type Test struct {
 
 	// The mutex of the stage's tests guards the following.
 	past           past
-	expected       []audit.Expectation // those of the owner are in the ledger instead, and count for every report
+	expected       []auditor.Expectation // those of the owner are in the ledger instead, and count for every report
 	seen           seen
 	seenFailing    seen                   // only the findings that fail NoLoss
 	warned         seen                   // the duplicates that a warning of Sent has stood for
@@ -99,7 +100,7 @@ func (t *Test) latestSite() string {
 }
 
 // Expect tells the audit what is meant to arrive during the test.
-func (t *Test) Expect(x audit.Expectation) error {
+func (t *Test) Expect(x auditor.Expectation) error {
 	isOwner := t == t.stage.Owner()
 	defer t.lock()()
 	t.expects = true
@@ -107,7 +108,7 @@ func (t *Test) Expect(x audit.Expectation) error {
 }
 
 // expect is [Test.Expect] for a caller that holds the lock.
-func (t *Test) expect(x audit.Expectation, isOwner bool) error {
+func (t *Test) expect(x auditor.Expectation, isOwner bool) error {
 	s := t.stage
 	x = t.past.since(x)
 	if isOwner {
@@ -127,7 +128,7 @@ func (t *Test) expect(x audit.Expectation, isOwner bool) error {
 }
 
 // Audit makes a report for the test to look at, on all topics or on some. The expectations count only for this report.
-func (t *Test) Audit(topics []string, expected ...audit.Expectation) *audit.Report {
+func (t *Test) Audit(topics []string, expected ...auditor.Expectation) *audit.Report {
 	t.noteAudit()
 	r := t.Report(expected...)
 	if len(topics) > 0 {
@@ -138,23 +139,23 @@ func (t *Test) Audit(topics []string, expected ...audit.Expectation) *audit.Repo
 }
 
 // Report makes a report with the findings of all tests, after [Stage.Settle]. It does not count as a look at the audit.
-func (t *Test) Report(expected ...audit.Expectation) *audit.Report {
+func (t *Test) Report(expected ...auditor.Expectation) *audit.Report {
 	r, _ := t.report(expected...)
 	return r
 }
 
 // report is [Test.Report], and also reports whether all accidents were over.
-func (t *Test) report(expected ...audit.Expectation) (*audit.Report, bool) {
+func (t *Test) report(expected ...auditor.Expectation) (*audit.Report, bool) {
 	unlock := t.lock()
 	own := slices.Clone(t.expected)
 	unlock()
 	for _, x := range expected {
-		own = slices.DeleteFunc(own, func(replaced audit.Expectation) bool { return replaced.Topic == x.Topic && replaced.Sent == nil })
+		own = slices.DeleteFunc(own, func(replaced auditor.Expectation) bool { return replaced.Topic == x.Topic && replaced.Sent == nil })
 	}
 	settled := t.stage.HasEnded() || t.stage.Settle()
 	r := t.stage.AuditLogs(append(own, expected...)...)
 	if !settled {
-		r.Omit(unsettled, "it is still under way")
+		auditor.Omit(r, unsettled, "it is still under way")
 	}
 	return r, settled
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/server/audit"
@@ -47,7 +48,7 @@ func (t *Test) noteAudit() {
 	owner := t.stage.Owner()
 	defer t.lock()()
 	owner.topics = slices.DeleteFunc(owner.topics, func(topic string) bool {
-		return !slices.ContainsFunc(t.expected, func(x audit.Expectation) bool { return x.Topic == topic })
+		return !slices.ContainsFunc(t.expected, func(x auditor.Expectation) bool { return x.Topic == topic })
 	})
 	t.topics = nil
 }
@@ -134,7 +135,7 @@ func (t *Test) judge(r, own *audit.Report, reason string) Unchecked {
 		advice = fmt.Sprintf(gaveUp, callsite.Method(u.site, "Expect")) + "\n"
 	}
 	// Abandoned records do not fail the check, but it warns of them.
-	limits := basis.NotesAbout(own.Notes, append([]audit.Kind{audit.Abandoned}, failing...))
+	limits := basis.NotesAbout(own.Basis.Notes, append([]audit.Kind{audit.Abandoned}, failing...))
 	switch {
 	case len(own.Find(failing...)) > 0:
 		u.Unmet = t.Failure(r, reason)
@@ -191,7 +192,7 @@ func (t *Test) text(shown *audit.Report) string {
 	unlock := t.lock()
 	framework := t.framework
 	unlock()
-	return strings.TrimSpace(shown.Parts().For(framework))
+	return strings.TrimSpace(shown.StringFor(framework))
 }
 
 // repeatNoLoss judges the findings that the test has not seen yet.
@@ -239,7 +240,7 @@ func (t *Test) Unchecked() Unchecked {
 	r, settled := t.report()
 	t.judgeSent(&u, r.Only(append(t.SentTopics(), p.topics...)...), p.topics)
 	r = r.Only(p.topics...)
-	unjudged := basis.Unjudged(r.Notes, failing)
+	unjudged := basis.Unjudged(r.Basis.Notes, failing)
 	if !p.expects {
 		unjudged = t.unjudgedBySent(p.topics, settled)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/escape"
 )
 
@@ -35,7 +36,7 @@ type reportPage struct {
 
 // WriteHTML writes the report as one page without scripts or links to other files. It has all findings.
 func (r *Report) WriteHTML(w io.Writer) error {
-	sections, _ := r.sections(len(r.Findings) + len(r.FailedSends))
+	sections, _ := r.sections(len(r.Findings) + len(r.Basis.FailedSends))
 	p := &reportPage{report: r}
 	p.head()
 	p.Add(`<body>`)
@@ -81,7 +82,7 @@ func (p *reportPage) header() {
 		p.Addf(`<p>%v</p>`, sentence)
 	}
 	p.Addf(`<p class="quiet">%v seconds from %v, %v %v</p>`,
-		seconds(r.To.Sub(r.From)), r.From.Format("2006-01-02 15:04:05 MST"), records(r.Acknowledged), r.delivered())
+		seconds(r.To.Sub(r.From)), r.From.Format("2006-01-02 15:04:05 MST"), basis.RecordsText(r.Acknowledged), r.delivered())
 	p.Add(`</header>`)
 }
 
@@ -102,12 +103,12 @@ func (p *reportPage) finding(number int, f Finding) {
 	p.Addf(`<div><a class="number" href="#moment-%v">%v</a></div>`, number, number)
 	p.Addf(`<div><h3>%v: %v</h3>`, kindTexts[f.Kind].title, f.what())
 	p.Addf(`<p class="quiet">%v</p>`, kindTexts[f.Kind].meaning)
-	p.Addf(`<p>%v</p>`, visible(f.Cause, pageSentenceColumns))
+	p.Addf(`<p>%v</p>`, basis.Visible(f.Cause, pageSentenceColumns))
 	for _, line := range f.Seen {
-		p.Addf(`<p class="quiet">%v</p>`, visible(line, pageSentenceColumns))
+		p.Addf(`<p class="quiet">%v</p>`, basis.Visible(line, pageSentenceColumns))
 	}
 	for step := range strings.Lines(f.Remedy) {
-		p.Addf(`<p class="remedy"><strong>%v</strong></p>`, visible(strings.TrimSpace(step), pageSentenceColumns))
+		p.Addf(`<p class="remedy"><strong>%v</strong></p>`, basis.Visible(strings.TrimSpace(step), pageSentenceColumns))
 	}
 	p.Addf(`<p class="quiet sender">%v</p>`, f.sender())
 	if len(f.Records) > 0 {
@@ -124,8 +125,8 @@ func (p *reportPage) records(records []Record) {
 		} else {
 			p.Add(`<tr><td class="offset"></td>`)
 		}
-		p.Addf(`<td><code>%v</code></td>`, visible(r.Key, pageKeyColumns))
-		p.Addf(`<td><code>%v</code></td></tr>`, visible(r.Value, pageValueColumns))
+		p.Addf(`<td><code>%v</code></td>`, basis.Visible(r.Key, pageKeyColumns))
+		p.Addf(`<td><code>%v</code></td></tr>`, basis.Visible(r.Value, pageValueColumns))
 	}
 	p.Add(`</table>`)
 }
@@ -135,6 +136,6 @@ func (p *reportPage) notes() {
 		p.Addf(`<p class="quiet">%v</p>`, redelivered(n))
 	}
 	for _, limit := range p.report.Limits {
-		p.Addf(`<p class="quiet">Note: %v</p>`, visible(limit, pageSentenceColumns))
+		p.Addf(`<p class="quiet">Note: %v</p>`, basis.Visible(limit, pageSentenceColumns))
 	}
 }

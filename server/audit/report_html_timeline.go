@@ -3,6 +3,7 @@ package audit
 import (
 	"slices"
 
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
@@ -54,7 +55,7 @@ func (p *reportPage) row(t *timeline, r row, l *lanes) {
 		p.Addf(`<td class="across" colspan="%v"><a href="#finding-%v"><span class="number">%v</span> %v</a></td>`,
 			len(t.brokers), r.section, r.section, text)
 	case !slices.Contains(t.brokers, r.Broker):
-		p.Addf(`<td class="across" colspan="%v">%v</td>`, len(t.brokers), visible(text, pageRowColumns))
+		p.Addf(`<td class="across" colspan="%v">%v</td>`, len(t.brokers), basis.Visible(text, pageRowColumns))
 	default:
 		for i, id := range t.brokers {
 			p.Add(`<td class="lane"><svg aria-hidden="true">`)
@@ -63,7 +64,7 @@ func (p *reportPage) row(t *timeline, r row, l *lanes) {
 			if id == r.Broker {
 				p.Addf(`<use href="#%v" x="10" y="14"/>`, r.Kind)
 			}
-			p.Addf(`</svg>%v</td>`, partIf(id == r.Broker, visible(text, pageLaneColumns)))
+			p.Addf(`</svg>%v</td>`, basis.PartIf(id == r.Broker, basis.Visible(text, pageLaneColumns)))
 		}
 	}
 	p.Add(`</tr>`)
@@ -80,7 +81,7 @@ func (l *lanes) apply(events []Event) {
 	for ; l.next < len(events); l.next++ {
 		e := events[l.next]
 		if e.Kind == Leads {
-			l.leaders[partition(e.Topic, e.Partition)] = e.Broker
+			l.leaders[basis.PartitionText(e.Topic, e.Partition)] = e.Broker
 		}
 		if e.Kind == NodeDown || e.Kind == NodeUp {
 			l.down[e.Broker] = e.Kind == NodeDown

@@ -1,5 +1,7 @@
 package audit
 
+import "github.com/minikafka/minikafka/internal/audit/basis"
+
 // This file has everything that the package knows about each kind of finding. TestKindsAreComplete checks that
 // a new kind is in all of its lists.
 
@@ -41,13 +43,6 @@ const (
 	Redelivered Kind = "redelivered"
 )
 
-// The kinds of [Report.FailedSends] complete "the send ...". With failedSend, it is unknown whether the record is in the log.
-const (
-	failedSend      Kind = "failed"
-	failedNotStored Kind = "failed, and was not stored"
-	failedButStored Kind = "failed, but was stored"
-)
-
 // Kinds are all kinds, the worst first.
 func Kinds() []Kind {
 	return []Kind{
@@ -71,9 +66,9 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	Skipped:       {"Skipped", "skipped by a consumer group", "The group went on to a later offset, but never received the records."},
 	UnknownStored: {"Stored without a response", "stored without a response", "The records are in the log, but their producer was not told so."},
 
-	failedSend:      {"Send failed", "", "The send has returned an error. The audit cannot tell whether the records are in the log."},
-	failedNotStored: {"Send failed, not stored", "", "The send has returned an error, and the records are not in the log."},
-	failedButStored: {"Send failed, but stored", "", "The send has returned an error, but the records are in the log."},
+	basis.FailedSend:      {"Send failed", "", "The send has returned an error. The audit cannot tell whether the records are in the log."},
+	basis.FailedNotStored: {"Send failed, not stored", "", "The send has returned an error, and the records are not in the log."},
+	basis.FailedButStored: {"Send failed, but stored", "", "The send has returned an error, but the records are in the log."},
 }
 
 // countedInSummary are the kinds whose numbers follow that of lost records in the first sentence of a report, in that order.

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/base/lists"
@@ -23,30 +23,47 @@ const (
 
 // String returns the report as text for one screen: the verdict, the worst findings, and what happened on each broker.
 // If the worst finding has a [Finding.Site], the text begins with the findings.
-func (r *Report) String() string { return r.Parts().For("") }
+func (r *Report) String() string { return r.StringFor("") }
 
-// Parts returns the parts of [Report.String]. It is for minikafka's own packages.
-func (r *Report) Parts() basis.Story {
+// StringFor is like [Report.String], but writes the safe configs at its end as a framework spells them, such as "spring".
+// It is for minikafka's own packages.
+func (r *Report) StringFor(framework string) string {
+	timeline, notes := r.Details()
+	text := strings.Join(r.Paragraphs(), "\n") + timeline + notes
+	if configs := advice.SafeConfigsIn(framework, r.librariesWithAdvice()); configs != "" {
+		text += "\n" + configs + "\n"
+	}
+	return text
+}
+
+// Paragraphs returns the first part of [Report.String]: the verdict and the worst findings. Each ends with a line end.
+// It is for minikafka's own packages.
+func (r *Report) Paragraphs() []string {
 	sections, left := r.sections(screenFindings)
 	paragraphs := lists.Map(sections, r.describe)
 	if left > 0 {
 		paragraphs = append(paragraphs, fmt.Sprintf("%d more findings are not shown; the report's web page has all.\n", left))
 	}
 	if len(sections) > 0 && sections[0].Site != "" {
-		paragraphs = append(paragraphs, r.overview())
-	} else {
-		paragraphs = slices.Insert(paragraphs, 0, r.overview())
+		return append(paragraphs, r.overview())
 	}
-	var timeline, notes strings.Builder
-	r.timeline(sections, screenEvents).print(&timeline)
+	return slices.Insert(paragraphs, 0, r.overview())
+}
+
+// Details returns what follows the paragraphs in [Report.String]: what happened on each broker around the worst findings, and
+// the notes. Each is "", or ends with a line end, and may begin with an empty line. It is for minikafka's own packages.
+func (r *Report) Details() (timeline, notes string) {
+	var rows, lines strings.Builder
+	sections, _ := r.sections(screenFindings)
+	r.timeline(sections, screenEvents).print(&rows)
 	if n := r.Count(Redelivered); n > 0 {
-		notes.WriteString("\n")
-		wrap(&notes, "", redelivered(n))
+		lines.WriteString("\n")
+		wrap(&lines, "", redelivered(n))
 	}
 	for _, limit := range r.Limits {
-		wrap(&notes, "Note: ", limit)
+		wrap(&lines, "Note: ", limit)
 	}
-	return basis.Story{Paragraphs: paragraphs, Timeline: timeline.String(), Notes: notes.String(), Libraries: r.librariesWithAdvice()}
+	return rows.String(), lines.String()
 }
 
 // overview is the verdict, and the totals of the producers.
@@ -63,9 +80,9 @@ func (r *Report) overview() string {
 		wrap(b, "  ", t.line())
 	}
 	wrap(b, "  ", r.unattributed())
-	for _, topic := range slices.Sorted(maps.Keys(r.sent)) {
-		if first := r.sent[topic].firstError; first != "" {
-			wrap(b, "  ", "first error of a send to "+topic+": "+visible(first, 3*screenColumns))
+	for _, topic := range slices.Sorted(maps.Keys(r.Basis.Sent)) {
+		if first := r.Basis.Sent[topic].FirstError; first != "" {
+			wrap(b, "  ", "first error of a send to "+topic+": "+basis.Visible(first, 3*screenColumns))
 		}
 	}
 	return b.String()
@@ -83,12 +100,12 @@ func (r *Report) unattributed() string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, kind))
 		}
 	}
-	return partIf(len(parts) > 0 && len(r.Producers) > 0, "with no known producer: "+strings.Join(parts, ", "))
+	return basis.PartIf(len(parts) > 0 && len(r.Producers) > 0, "with no known producer: "+strings.Join(parts, ", "))
 }
 
 // delivered is the word for the records in Acknowledged. Those with acks=0 were only sent.
 func (r *Report) delivered() string {
-	if slices.ContainsFunc(r.Producers, func(t Total) bool { return t.Producer.asksForNoAcks() }) {
+	if slices.ContainsFunc(r.Producers, func(t Total) bool { return t.Producer.Acks == 0 }) {
 		return "sent"
 	}
 	return "acknowledged"
@@ -100,8 +117,8 @@ func (r *Report) verdict() []string {
 	missing, extra := r.Count(Missing), r.Count(Extra)
 	switch {
 	case missing+extra > 0:
-		differs := list(" and ", partIf(missing > 0, fmt.Sprintf("%d missing", missing)), partIf(extra > 0, fmt.Sprintf("%d extra", extra)))
-		sentences = slices.Insert(sentences, 0, fmt.Sprintf("%s %s expected: %s.", records(r.Expected), were(r.Expected), differs))
+		differs := basis.List(" and ", basis.PartIf(missing > 0, fmt.Sprintf("%d missing", missing)), basis.PartIf(extra > 0, fmt.Sprintf("%d extra", extra)))
+		sentences = slices.Insert(sentences, 0, fmt.Sprintf("%s %s expected: %s.", basis.RecordsText(r.Expected), were(r.Expected), differs))
 	case r.sends() != "":
 		sentences[len(sentences)-1] += " " + r.sends()
 	case r.Expected > 0 && len(r.Unjudged) == 0:
@@ -113,16 +130,16 @@ func (r *Report) verdict() []string {
 		sentences[len(sentences)-1] += " But some records were too old for retention.ms when they arrived: see the note."
 	}
 	if len(r.Unjudged) > 0 {
-		sentences[0] = "Not judged: " + visible(strings.Join(r.Unjudged, ", "), 85) + ". " + sentences[0]
+		sentences[0] = "Not judged: " + basis.Visible(strings.Join(r.Unjudged, ", "), 85) + ". " + sentences[0]
 	}
 	return sentences
 }
 
 // line is such as `"shop" with acks=1: 10 acknowledged, 2 lost`.
 func (t Total) line() string {
-	line := fmt.Sprintf("%s: %d acknowledged", t.Producer.describe(), t.Acknowledged)
-	if t.Producer.asksForNoAcks() {
-		line = fmt.Sprintf("%s: %d reached a broker", t.Producer.describe(), t.Acknowledged)
+	line := fmt.Sprintf("%s: %d acknowledged", t.Producer.Describe(), t.Acknowledged)
+	if t.Producer.Acks == 0 {
+		line = fmt.Sprintf("%s: %d reached a broker", t.Producer.Describe(), t.Acknowledged)
 	}
 	for _, kind := range Kinds() {
 		if n := t.Findings[kind]; n > 0 {
@@ -138,7 +155,7 @@ func (r *Report) summary() []string {
 	if n := r.Count(BrokenPromise); len(r.Find(BrokenPromise)) > 0 {
 		broken := "Please report this bug in minikafka: it broke a guarantee of Kafka"
 		if n > 0 {
-			broken += " for " + records(n)
+			broken += " for " + basis.RecordsText(n)
 		}
 		sentences = append(sentences, broken+".")
 	}
@@ -148,7 +165,7 @@ func (r *Report) summary() []string {
 			of = english.Plural(n, r.delivered()+" record")
 		}
 		if r.sends() != "" {
-			of = records(n) // They need not have been acknowledged.
+			of = basis.RecordsText(n) // They need not have been acknowledged.
 		}
 		parts = append(parts, of+" "+were(n)+" lost")
 	}
@@ -156,7 +173,7 @@ func (r *Report) summary() []string {
 		if n := r.Count(kind); n > 0 {
 			what := strconv.FormatInt(n, 10)
 			if len(parts) == 0 {
-				what = records(n)
+				what = basis.RecordsText(n)
 			}
 			parts = append(parts, what+" "+were(n)+" "+kindTexts[kind].done)
 		}
@@ -167,7 +184,7 @@ func (r *Report) summary() []string {
 		if r.Acknowledged == 0 {
 			none = "No record was acknowledged"
 		}
-		found = list(", but ", none, found)
+		found = basis.List(", but ", none, found)
 	}
 	if found != "" {
 		sentences = append(sentences, found+".")
@@ -175,34 +192,8 @@ func (r *Report) summary() []string {
 	return sentences
 }
 
-// inherited reports whether the producer stands for those of an earlier cluster.
-func (p *Producer) inherited() bool { return p.ClientID == "" && p.Address == "" }
-
-func (p *Producer) describe() string {
-	acks := strconv.Itoa(int(p.Acks))
-	if p.Acks == -1 {
-		acks = "all"
-	}
-	switch {
-	case p.Transactional:
-		acks += ", transactional"
-	case p.Idempotent:
-		acks += ", idempotent"
-	}
-	return fmt.Sprintf(`"%s" with acks=%s`, visible(cmp.Or(p.ClientID, p.Library, p.Address), 40), acks)
-}
-
 func redelivered(n int64) string {
-	return fmt.Sprintf("%s %s sent to a consumer group again, as happens after a rebalance, a restart or a seek.", records(n), were(n))
-}
-
-func records(n int64) string { return english.Plural(n, "record") }
-
-func offsets(first, last int64) string {
-	if first == last {
-		return fmt.Sprintf("offset %d", first)
-	}
-	return fmt.Sprintf("offsets %d-%d", first, last)
+	return fmt.Sprintf("%s %s sent to a consumer group again, as happens after a rebalance, a restart or a seek.", basis.RecordsText(n), were(n))
 }
 
 func were(n int64) string {
@@ -223,64 +214,25 @@ func wrapLines(b *strings.Builder, prefix, text string) {
 // wrap writes text in lines that fit on the screen, below each other behind the prefix.
 func wrap(b *strings.Builder, prefix, text string) {
 	indent := strings.Repeat(" ", utf8.RuneCountInString(prefix))
-	shorten := func(word string) string { return visible(word, screenColumns-len(indent)) }
-	words := lists.Map(strings.Fields(visible(text, 8*screenColumns)), shorten)
+	shorten := func(word string) string { return basis.Visible(word, screenColumns-len(indent)) }
+	words := lists.Map(strings.Fields(basis.Visible(text, 8*screenColumns)), shorten)
 	b.WriteString(english.Wrap(words, prefix, indent, screenColumns))
-}
-
-// visible returns text from clients as it can be shown: what cannot be printed is escaped as in Go, and what is wider
-// than a number of columns is cut. Doing it twice changes nothing.
-func visible(text string, width int) string {
-	var b strings.Builder
-	used := 0 // columns
-	fits := 0 // the bytes that leave room for an ellipsis
-	for len(text) > 0 {
-		r, size := utf8.DecodeRuneInString(text)
-		part := text[:size]
-		invalid := r == utf8.RuneError && size == 1
-		if invalid || !strconv.IsPrint(r) {
-			part = strings.Trim(strconv.Quote(part), `"`)
-		}
-		used += english.Columns(part)
-		if used > width {
-			return b.String()[:fits] + "…"
-		}
-		b.WriteString(part)
-		if used < width {
-			fits = b.Len()
-		}
-		text = text[size:]
-	}
-	return b.String()
-}
-
-// list joins the parts that are not empty.
-func list(separator string, parts ...string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
-}
-
-// partIf returns a part for [list], which is left out unless cond holds.
-func partIf(cond bool, text string) string {
-	if cond {
-		return text
-	}
-	return ""
 }
 
 // librariesWithAdvice returns the [Finding.SafeConfigFor] of all findings and failed sends.
 func (r *Report) librariesWithAdvice() []string {
-	return lists.Map(slices.Concat(r.Findings, r.FailedSends), func(f Finding) string { return f.SafeConfigFor })
+	return lists.Map(slices.Concat(r.Findings, r.Basis.FailedSends), func(f Finding) string { return f.SafeConfigFor })
 }
 
 // sends returns a sentence about the calls of Sent, or "" if there were none.
 func (r *Report) sends() string {
-	var sum sendTotal
-	for _, total := range r.sent {
-		sum.calls += total.calls
-		sum.successes += total.successes
+	var sum basis.SendTotal
+	for _, total := range r.Basis.Sent {
+		sum.Calls += total.Calls
+		sum.Successes += total.Successes
 	}
-	if sum.calls == 0 {
+	if sum.Calls == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Sends reported: %d succeeded, %d failed.", sum.successes, sum.calls-sum.successes)
+	return fmt.Sprintf("Sends reported: %d succeeded, %d failed.", sum.Successes, sum.Calls-sum.Successes)
 }

@@ -8,16 +8,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/minikafka/minikafka/internal/audit/basis"
 )
 
 // This file writes the line "when" of a finding. It looks at the finished timeline, because a former leader can refuse
 // a batch before the next one has begun to lead.
-
-// response is what a Produce request has got.
-type response struct {
-	errorCode int16
-	injected  bool
-}
 
 // occasion says when a finding has happened: in an accident, at the fault that has failed its request, or else at the
 // first event that it blames. It may return "".
@@ -33,7 +29,7 @@ func (r *Report) occasion(f *Finding) string {
 	}
 	refusal := slices.IndexFunc(r.Timeline, func(e Event) bool { return e.Kind == Refused && isBlamed(e) })
 	if refusal >= 0 && (blamed.Kind == Refused || blamed.Kind == ISR) {
-		return cmp.Or(r.faultsBehind(refusal, f.response), blamed.asOccasion())
+		return cmp.Or(r.faultsBehind(refusal, f.Basis.Response), blamed.asOccasion())
 	}
 	return blamed.asOccasion()
 }
@@ -43,8 +39,8 @@ func (e Event) asOccasion() string {
 	if e.Kind == "" || e.Kind == Refused {
 		return ""
 	}
-	subject := partIf(e.Broker >= 0 && e.Kind != ISR, fmt.Sprintf("broker %d", e.Broker))
-	return list(" ", subject, e.Text)
+	subject := basis.PartIf(e.Broker >= 0 && e.Kind != ISR, fmt.Sprintf("broker %d", e.Broker))
+	return basis.List(" ", subject, e.Text)
 }
 
 // accidentAt returns the story of the accident that was under way at an event, or "".
@@ -62,29 +58,29 @@ func accidentAt(event Event, earlier []Event) string {
 }
 
 // faultsBehind describes the faults that can explain the refusal at an index of the timeline. It may return "".
-func (r *Report) faultsBehind(index int, how response) string {
+func (r *Report) faultsBehind(index int, how basis.Response) string {
 	refusal, earlier := r.Timeline[index], r.Timeline[:index]
 	switch {
-	case how.injected:
+	case how.Injected:
 		return latestNamed("fault", refusal.Broker, earlier).asOccasion()
-	case how.errorCode == kerr.NotLeaderForPartition.Code:
+	case how.ErrorCode == kerr.NotLeaderForPartition.Code:
 		return r.endOfLeadership(index).asOccasion()
-	case how.errorCode == kerr.KafkaStorageError.Code:
+	case how.ErrorCode == kerr.KafkaStorageError.Code:
 		return latestNamed("disk", refusal.Broker, earlier).asOccasion()
-	case !slices.Contains(errorsOfReplication, how.errorCode):
+	case !slices.Contains(errorsOfReplication, how.ErrorCode):
 		return ""
 	}
 	before := r.Timeline[max(index-1, 0)]
-	ofLeader := partIf(before.Kind == Fault && before.Broker == refusal.Broker, before.asOccasion())
+	ofLeader := basis.PartIf(before.Kind == Fault && before.Broker == refusal.Broker, before.asOccasion())
 	ofFollowers := strings.Join(faultsOfReplication(refusal, earlier), ", and ")
-	if how.errorCode == noResponse { // The leader may have closed the connection.
+	if how.ErrorCode == basis.NoResponse { // The leader may have closed the connection.
 		return cmp.Or(ofLeader, ofFollowers)
 	}
 	return cmp.Or(ofFollowers, ofLeader)
 }
 
 // errorsOfReplication are what a request can get if the followers do not copy its records.
-var errorsOfReplication = []int16{noResponse, kerr.RequestTimedOut.Code, kerr.NotEnoughReplicas.Code, kerr.NotEnoughReplicasAfterAppend.Code}
+var errorsOfReplication = []int16{basis.NoResponse, kerr.RequestTimedOut.Code, kerr.NotEnoughReplicas.Code, kerr.NotEnoughReplicasAfterAppend.Code}
 
 func latestNamed(name string, broker int32, events []Event) Event {
 	for _, e := range slices.Backward(events) {
@@ -151,7 +147,7 @@ func faultsOfReplication(refusal Event, earlier []Event) (faults []string) {
 // because each partition's timeline shows it. So this looks for the partition's name, whatever the words around it are.
 func (e Event) holdsOtherPartition(refusal Event) bool {
 	isOfHold := e.Name == "hold" || e.Name == "release"
-	return isOfHold && !slices.Contains(strings.Fields(e.Text), partition(refusal.Topic, refusal.Partition))
+	return isOfHold && !slices.Contains(strings.Fields(e.Text), basis.PartitionText(refusal.Topic, refusal.Partition))
 }
 
 func (e Event) sharesPartition(other Event) bool {

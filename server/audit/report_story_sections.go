@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/callsite"
 	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/base/lists"
@@ -21,7 +22,7 @@ type section struct {
 // normal, and no section.
 func (r *Report) sections(limit int) (sections []section, left int) {
 	findings := slices.DeleteFunc(r.Find(Kinds()...), func(f Finding) bool { return f.Kind == Redelivered || r.repeatsAnother(f) })
-	findings = append(findings, r.FailedSends...)
+	findings = append(findings, r.Basis.FailedSends...)
 	for _, f := range findings {
 		i := len(sections) - 1
 		likePrevious := i >= 0 && sections[i].Kind == f.Kind && sections[i].Topic == f.Topic
@@ -48,12 +49,12 @@ func (r *Report) sections(limit int) (sections []section, left int) {
 
 // repeatsAnother reports whether a test's missing or extra records are those of another finding, such as a loss.
 func (r *Report) repeatsAnother(f Finding) bool {
-	if f.Site == "" || f.explainedBy == "" {
+	if f.Site == "" || f.Basis.ExplainedBy == "" {
 		return false
 	}
 	return slices.ContainsFunc(r.Findings, func(other Finding) bool {
 		samePlace := other.Topic == f.Topic && (other.Partition == f.Partition || f.Kind == Extra) // A copy can be in another partition.
-		return other.Kind == f.explainedBy && samePlace && other.Time.Equal(f.Time) && other.Count == f.Count
+		return other.Kind == Kind(f.Basis.ExplainedBy) && samePlace && other.Time.Equal(f.Time) && other.Count == f.Count
 	})
 }
 
@@ -63,13 +64,13 @@ func (r *Report) describe(s section) string {
 	if s.Site == "" {
 		b.WriteString(s.firstLine() + "\n")
 	} else {
-		b.WriteString(callsite.Prefix(visible(s.Site, screenColumns), s.titleInTest()) + "\n")
+		b.WriteString(callsite.Prefix(basis.Visible(s.Site, screenColumns), s.titleInTest()) + "\n")
 	}
 	wrap(b, "  when    ", r.occasion(&s.Finding))
 	wrapLines(b, "  seen    ", strings.Join(s.Seen, "\n"))
 	// The overview names the producer if there is only one.
-	isObvious := len(r.Producers) == 1 && s.Producer != nil && s.Producer.identity() == r.Producers[0].Producer
-	wrap(b, "  why     ", list("; ", s.Cause, partIf(!isObvious, s.sender())))
+	isObvious := len(r.Producers) == 1 && s.Producer != nil && s.Producer.Identity() == r.Producers[0].Producer
+	wrap(b, "  why     ", basis.List("; ", s.Cause, basis.PartIf(!isObvious, s.sender())))
 	wrapLines(b, "  fix     ", s.Remedy)
 	wrap(b, "  ", s.others())
 	return b.String()
@@ -78,11 +79,11 @@ func (r *Report) describe(s section) string {
 // titleInTest is such as `Lost: "order-001" in orders/0, though no error was reported`.
 func (f Finding) titleInTest() string {
 	const quoted = 3
-	quotes := lists.Map(f.Records[:min(len(f.Records), quoted)], func(r Record) string { return `"` + r.short() + `"` })
+	quotes := lists.Map(f.Records[:min(len(f.Records), quoted)], func(r Record) string { return `"` + basis.RecordText(r.Key, r.Value) + `"` })
 	if quotes == nil {
 		return f.headline()
 	}
-	return kindTexts[f.Kind].title + ": " + callsite.Records(quotes, f.Count, f.place()) + partIf(f.isLoss(), callsite.ThoughSent)
+	return kindTexts[f.Kind].title + ": " + callsite.Records(quotes, f.Count, f.place()) + basis.PartIf(f.IsLoss(), callsite.ThoughSent)
 }
 
 // others says for which findings the section stands as well.
@@ -90,7 +91,7 @@ func (s section) others() string {
 	if s.more == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d more findings of this kind in topic %s, with %s", s.more, visible(s.Topic, 60), records(s.moreRecords))
+	return fmt.Sprintf("%d more findings of this kind in topic %s, with %s", s.more, basis.Visible(s.Topic, 60), basis.RecordsText(s.moreRecords))
 }
 
 // headline is such as "Lost: 2 records of orders/0, offsets 10-11".
@@ -102,21 +103,16 @@ func (f Finding) what() string {
 	if f.Kind == BrokenPromise && f.Topic == "" {
 		return "a rule of replication"
 	}
-	s := records(f.Count) + " of " + f.place()
+	s := basis.RecordsText(f.Count) + " of " + f.place()
 	if f.First >= 0 {
-		s += ", " + offsets(f.First, f.Last)
+		s += ", " + basis.OffsetsText(f.First, f.Last)
 	}
 	return s
 }
 
 // place is the topic, with the partition if that is known.
 func (f Finding) place() string {
-	return visible(f.Topic, 60) + partIf(f.Partition >= 0, fmt.Sprintf("/%d", f.Partition))
-}
-
-// short is such as "key=value".
-func (r Record) short() string {
-	return partIf(r.Key != "", visible(r.Key, 30)+"=") + visible(r.Value, 60)
+	return basis.Visible(f.Topic, 60) + basis.PartIf(f.Partition >= 0, fmt.Sprintf("/%d", f.Partition))
 }
 
 // firstLine is the headline and the first records, as many as fit: "Lost: 2 records of orders/0, offsets 10-11: k=v, …".
@@ -124,11 +120,11 @@ func (f Finding) firstLine() string {
 	line := f.headline()
 	separator := ": "
 	for i, r := range f.Records {
-		text := r.short()
+		text := basis.RecordText(r.Key, r.Value)
 		if i > 0 && english.Columns(line+separator+text) > screenColumns-3 {
 			return line + ", …"
 		}
-		line = visible(line+separator+text, screenColumns-3)
+		line = basis.Visible(line+separator+text, screenColumns-3)
 		separator = ", "
 	}
 	if n := len(f.Records); n > 0 && int64(n) < f.Count {
@@ -143,9 +139,9 @@ func (f Finding) sender() string {
 	case p == nil && f.Group == "":
 		return ""
 	case p == nil:
-		return fmt.Sprintf(`consumer group "%s"`, visible(f.Group, 40))
-	case p.inherited():
+		return fmt.Sprintf(`consumer group "%s"`, basis.Visible(f.Group, 40))
+	case p.Inherited():
 		return "stored before the cluster was started"
 	}
-	return "sent by " + f.Producer.describe()
+	return "sent by " + f.Producer.Describe()
 }

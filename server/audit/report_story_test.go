@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 )
@@ -135,7 +136,7 @@ func TestString(t *testing.T) {
 			t.Errorf("%s has %d lines", name, len(lines))
 		}
 		for _, line := range lines {
-			if line != visible(line, screenColumns) {
+			if line != basis.Visible(line, screenColumns) {
 				t.Errorf("%s: this line is too long or has control characters: %q", name, line)
 			}
 		}
@@ -173,16 +174,6 @@ func TestWriteHTML(t *testing.T) {
 				}
 			}
 		}
-	}
-}
-
-func TestBrokenInvariantIsNoAllClear(t *testing.T) {
-	t.Parallel()
-	l := NewLedger()
-	l.Break("epoch 3 there are two leaders")
-	text := (&Report{Acknowledged: 1, Findings: l.settled.Findings}).String()
-	if !strings.HasPrefix(text, "Please report this bug in minikafka") || strings.Contains(text, "0 records") {
-		t.Error(text)
 	}
 }
 

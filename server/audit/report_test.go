@@ -1,32 +1,12 @@
 package audit
 
 import (
+	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/minikafka/minikafka/log"
 )
-
-func TestOnlyLeavesOutTheNotesOfOtherTopics(t *testing.T) {
-	t.Parallel()
-	d := newDraft()
-	d.omit("pictures", needAttempts, "equal records in pictures", "they look alike")
-	d.omit(anyTopic, needReplicas, "a failed disk", "it is full")
-	d.expired["pictures"] = true
-	d = d.clone()
-	d.warn("pictures", "A key is in two partitions of pictures.")
-	all := d.finish()
-	r := all.Only("orders")
-	if text := r.String(); strings.Contains(text, "pictures") || strings.Count(text, "a failed disk") != 2 || r.ExpiredOnArrival || len(r.Warnings) > 0 {
-		t.Errorf("want only the failed disk, got the warnings %q and:\n%s", r.Warnings, text)
-	}
-	if r := all.Only("pictures"); r.String() != all.String() || !r.ExpiredOnArrival || len(r.Warnings) != 1 {
-		t.Errorf("want all notes, got the warnings %q and:\n%s", r.Warnings, r)
-	}
-}
 
 func TestOnlyKeepsTheEventsOfBrokers(t *testing.T) {
 	t.Parallel()
@@ -36,56 +16,36 @@ func TestOnlyKeepsTheEventsOfBrokers(t *testing.T) {
 	}
 }
 
-func TestJoinedFindingsHaveTheFirstTimeAndEachEventOnce(t *testing.T) {
+func TestReportFromJSONHasTheConfigOnce(t *testing.T) {
 	t.Parallel()
-	d := newDraft()
-	crash, none := Event{Seq: 4}, Event{}
-	d.add(Finding{Time: time.Unix(2, 0)}, crash, none)
-	if sum := d.add(Finding{Time: time.Unix(1, 0)}, crash); sum.Time.Unix() != 1 || !slices.Equal(sum.Events, []int64{4}) {
-		t.Errorf("got the second %d and the events %v, want 1 and [4]", sum.Time.Unix(), sum.Events)
+	const findings = `{"findings": [
+		{"kind": "lost", "count": 1, "safe_config_for": "sarama"},
+		{"kind": "duplicated", "count": 1, "safe_config_for": "sarama"},
+		{"kind": "reordered", "count": 1, "producer": {"library": "kafkajs"}}]}`
+	var r Report
+	if err := json.Unmarshal([]byte(findings), &r); err != nil {
+		t.Fatal(err)
 	}
-}
-
-func TestOnlyALargeBatchNeedsRoomForItsTexts(t *testing.T) {
-	t.Parallel()
-	for _, row := range []struct{ records, room, named int }{
-		{records: textsPromised, named: textsPromised},
-		{records: textsPromised + 1},
-		{records: textsPromised + 1, room: 1, named: textsPromised + 1},
-	} {
-		raw, err := log.BuildBatch(make([]log.Record, row.records), log.BatchOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		batch, _, _ := log.ParseBatch(raw)
-		d := newDraft()
-		d.textRoom = row.room
-		if got := len(d.namedBatch(batch, 0)); got != row.named {
-			t.Errorf("%+v: %d records are named", row, got)
+	var page strings.Builder
+	if err := r.WriteHTML(&page); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{r.String(), page.String()} {
+		if strings.Count(text, "A safe config for") != 1 || !strings.Contains(text, "\n  config.Producer.Idempotent = true\n") {
+			t.Errorf("want only sarama's config, once, got:\n%s", text)
 		}
 	}
 }
 
-// encoding/json/v2 refuses an embedded field that is not exported, and yaml.v3 panics, unless a tag excludes the field.
+// No encoder may show the basis, nor fail on its maps, whose keys are structs.
 func TestEncodersSkipEmbeddedFields(t *testing.T) {
 	t.Parallel()
 	for _, owner := range []reflect.Type{reflect.TypeFor[Report](), reflect.TypeFor[Finding]()} {
 		for _, f := range reflect.VisibleFields(owner) {
-			if f.Anonymous && f.Tag != `json:"-" yaml:"-"` {
-				t.Errorf("%v embeds %s with the tag %q", owner, f.Name, f.Tag)
+			isInner := f.Anonymous || f.Name == "Basis"
+			if isInner && f.Tag != `json:"-" yaml:"-"` {
+				t.Errorf("%v has %s with the tag %q", owner, f.Name, f.Tag)
 			}
 		}
 	}
-}
-
-func TestReportDoesNotDependOnTheOrderOfMaps(t *testing.T) {
-	t.Parallel()
-	const steps = "send a acks=1, send b p=1 acks=1, elect keep=0, elect p=1 keep=0, expect count=1"
-	afterSteps(t, steps, func(t *testing.T, s *scene) {
-		for range 100 {
-			if missing := s.report().Find(Missing); len(missing) != 1 || missing[0].Partition != 0 {
-				t.Fatalf("got %+v, want one record that the loss in the first partition explains", missing)
-			}
-		}
-	})
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/basis"
 )
 
 // timeline is what happened to the partitions of some sections, and to nodes.
@@ -40,10 +42,10 @@ func (r *Report) timeline(sections []section, limit int) *timeline {
 		for _, seq := range s.Events[:min(len(s.Events), eventsBlamed)] {
 			blamed[seq] = true
 		}
-		t.partitions[partition(s.Topic, s.Partition)] = true
+		t.partitions[basis.PartitionText(s.Topic, s.Partition)] = true
 	}
 	for _, e := range r.Timeline {
-		if e.Topic == "" || t.partitions[partition(e.Topic, e.Partition)] {
+		if e.Topic == "" || t.partitions[basis.PartitionText(e.Topic, e.Partition)] {
 			t.events = append(t.events, e)
 		}
 	}
@@ -131,7 +133,7 @@ func (t *timeline) text(r row) string {
 		s = fmt.Sprintf("node %d %s", r.Broker, s)
 	}
 	if r.Topic != "" && len(t.partitions) > 1 && r.Kind != Leads { // A new leader names its partition.
-		s += " (" + partition(r.Topic, r.Partition) + ")"
+		s += " (" + basis.PartitionText(r.Topic, r.Partition) + ")"
 	}
 	return s
 }
@@ -170,8 +172,4 @@ func (t *timeline) print(b *strings.Builder) {
 
 func seconds(d time.Duration) string {
 	return fmt.Sprintf("%.3f", d.Seconds())
-}
-
-func partition(topic string, number int32) string {
-	return fmt.Sprintf("%s/%d", topic, number)
 }

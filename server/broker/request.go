@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/internal/groups"
 )
 
@@ -81,7 +81,7 @@ type Request struct {
 	// Unread are partitions of a share session that a fault or an ACL answers instead of ShareFetch.
 	Unread []log.PartitionID
 	// Appends are set by Produce: what became of the batches.
-	Appends []audit.Append
+	Appends []auditor.Append
 	// Forged is set if a fault has answered instead of the broker.
 	Forged bool
 }

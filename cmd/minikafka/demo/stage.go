@@ -166,7 +166,7 @@ func (s *stage) show() {
 
 // audit prints what the cluster's audit has found, without the timeline.
 func (s *stage) audit() {
-	s.printf("\nAudit: %s", strings.TrimSpace(strings.Join(s.Audit().Parts().Paragraphs, "")))
+	s.printf("\nAudit: %s", strings.TrimSpace(strings.Join(s.Audit().Paragraphs(), "")))
 }
 
 // leads waits for a leader, and says which broker it is.

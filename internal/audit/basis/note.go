@@ -6,11 +6,14 @@ import (
 	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
-// Note is an entry of a report's Limits. It is not generic, because each user's test would compile it again.
+// AnyTopic is the topic of a note that names none.
+const AnyTopic = ""
+
+// Note is an entry of a report's Limits.
 type Note struct {
 	Kind  NoteKind
 	Text  string
-	Topic string // "" if it names none
+	Topic string // or AnyTopic
 	// Unjudged is its entry in the report's Unjudged, or "".
 	Unjudged string
 	// Hides has the kinds of findings that were not judged. It is nil if they are not known.
@@ -29,15 +32,15 @@ const (
 	SpreadKey                          // A key is in several partitions. This is a warning too.
 )
 
-// Notes has the notes of a report.
+// Notes are the notes of a report.
 type Notes []Note
 
-// HasNote reports whether a report has a note of some kind.
-func HasNote(notes Notes, kind NoteKind) bool {
+// Has reports whether one of the notes is of some kind.
+func (notes Notes) Has(kind NoteKind) bool {
 	return slices.ContainsFunc(notes, func(n Note) bool { return n.Kind == kind })
 }
 
-// NotesAbout returns the notes of a report that may hide findings of some kinds. A note without known kinds may hide any.
+// NotesAbout returns the notes that may hide findings of some kinds. A note without known kinds may hide any.
 func NotesAbout[K ~string](notes Notes, kinds []K) Notes {
 	isWanted := func(kind string) bool { return slices.Contains(kinds, K(kind)) }
 	return lists.Filter(notes, func(n Note) bool { return n.Hides == nil || slices.ContainsFunc(n.Hides, isWanted) })

@@ -11,16 +11,16 @@ type Origin struct {
 	Number int64
 }
 
-// Origins are numbers of records.
+// Origins are the numbers of records from each origin.
 type Origins map[Origin]int64
 
-// Add adds other counts to these, which may be nil, and returns them.
-func (c Origins) Add(other Origins) Origins {
-	if c == nil && len(other) > 0 {
-		c = Origins{}
+// Add adds other numbers to these, which may be nil, and returns them.
+func (o Origins) Add(other Origins) Origins {
+	if o == nil && len(other) > 0 {
+		o = Origins{}
 	}
-	for key, n := range other {
-		c[key] += n
+	for origin, n := range other {
+		o[origin] += n
 	}
-	return c
+	return o
 }

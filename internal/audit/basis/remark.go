@@ -2,7 +2,7 @@ package basis
 
 import "strings"
 
-// Remark is such a clause, or "".
+// Remark is a clause of a cause that a verdict depends on, or "".
 type Remark string
 
 const (

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/log"
@@ -116,7 +117,7 @@ func accidents(c cluster.Cluster) []accident.Status {
 	return all
 }
 
-func (p *picture) addEvents(ledger *audit.Ledger, at place) {
+func (p *picture) addEvents(ledger *auditor.Ledger, at place) {
 	events, _ := ledger.EventsSince(p.Seq)
 	for _, e := range events {
 		p.Seq = e.Seq

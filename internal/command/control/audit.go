@@ -69,7 +69,7 @@ func (e *Executor) audit(req Request) (string, any, error) {
 	if !req.AllRecords {
 		r = r.Brief()
 	}
-	story := r.Parts().For(req.Framework)
+	story := r.StringFor(req.Framework)
 	if req.Lag {
 		story = e.stage.Test(req.Test).WithCircumstances(strings.TrimSpace(story))
 	}

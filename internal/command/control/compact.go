@@ -1,9 +1,9 @@
 package control
 
 import (
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 // compactRequest is a [Request] whose JSON leaves out the empty fields of expected records. With those, a file of short records
@@ -14,7 +14,7 @@ type compactRequest struct {
 }
 
 type compactExpectation struct {
-	audit.Expectation
+	auditor.Expectation
 	Records []compactRecord          `json:"records,omitempty"`
 	Aliases map[string]compactRecord `json:"aliases,omitempty"`
 }

@@ -5,14 +5,14 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 func TestExpectedRecordsAreSentWithoutEmptyFields(t *testing.T) {
 	t.Parallel()
 	const want = `{"verb":"audit","expected":[{"topic":"a","count":1,"records":[{"Key":""}],"aliases":{"line":{"Value":"Yg=="}}}]}`
-	sent := Request{Verb: "audit", Expected: []audit.Expectation{{
+	sent := Request{Verb: "audit", Expected: []auditor.Expectation{{
 		Topic: "a", Count: 1, Records: []log.Record{{Key: []byte{}}}, Aliases: map[string]log.Record{"line": {Value: []byte("b")}},
 	}}}
 	encoded, err := json.Marshal(compact(sent))

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/base/lists"
@@ -73,9 +74,9 @@ func (e kafkaEngine) TopicConfigs(topic string) (map[string]string, error) {
 	return e.cluster.TopicConfigs(topic)
 }
 
-func (e kafkaEngine) Expect(x audit.Expectation) error { return e.cluster.Expect(x) }
+func (e kafkaEngine) Expect(x auditor.Expectation) error { return e.cluster.Expect(x) }
 
-func (e kafkaEngine) AuditLogs(expected ...audit.Expectation) *audit.Report {
+func (e kafkaEngine) AuditLogs(expected ...auditor.Expectation) *audit.Report {
 	if notify.Closed(e.cluster.closed) {
 		return e.cluster.audited
 	}

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
@@ -125,12 +126,12 @@ func (c *Cluster) Close() error {
 func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
 
 // AuditExpecting implements [engine.Expecter].
-func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
+func (c *Cluster) AuditExpecting(expected ...auditor.Expectation) *audit.Report {
 	c.Backstage().NoteAudit()
 	return c.Backstage().Owner().Report(expected...)
 }
 
-func (c *Cluster) audit(expected ...audit.Expectation) *audit.Report {
+func (c *Cluster) audit(expected ...auditor.Expectation) *audit.Report {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.Proxy.AuditExpecting(ctx, expected...)

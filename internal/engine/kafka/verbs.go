@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/audit/nodechange"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -43,7 +43,7 @@ func (n *Node) remote() cluster.State {
 }
 
 // turn changes the node's state while do changes its process.
-func (n *Node) turn(change nodechange.Change, to cluster.State, do func(process int32) error) error {
+func (n *Node) turn(change auditor.NodeChange, to cluster.State, do func(process int32) error) error {
 	c := n.cluster
 	if c.processes == nil {
 		return errElsewhere
@@ -71,7 +71,7 @@ func (n *Node) setState(to cluster.State) {
 
 // Crash kills the process (SIGKILL).
 func (n *Node) Crash() error {
-	return n.turn(nodechange.Crashed, cluster.Crashed, n.cluster.processes.Kill)
+	return n.turn(auditor.Crashed, cluster.Crashed, n.cluster.processes.Kill)
 }
 
 // Shutdown ends the process cleanly (SIGTERM).
@@ -81,17 +81,17 @@ func (n *Node) Shutdown() error {
 	}
 	ctx, cancel := n.cluster.deadline()
 	defer cancel()
-	return n.turn(nodechange.ShutDown, cluster.ShutDown, func(id int32) error { return n.cluster.processes.Stop(ctx, id) })
+	return n.turn(auditor.ShutDown, cluster.ShutDown, func(id int32) error { return n.cluster.processes.Stop(ctx, id) })
 }
 
 // Pause freezes the process (SIGSTOP).
 func (n *Node) Pause() error {
-	return n.turn(nodechange.Paused, cluster.Paused, n.cluster.processes.Pause)
+	return n.turn(auditor.Paused, cluster.Paused, n.cluster.processes.Pause)
 }
 
 // Resume ends a pause (SIGCONT).
 func (n *Node) Resume() error {
-	return n.turn(nodechange.Running, cluster.Running, n.cluster.processes.Resume)
+	return n.turn(auditor.Running, cluster.Running, n.cluster.processes.Resume)
 }
 
 // PowerOff is not possible: the operating system keeps what a process has written.
@@ -126,7 +126,7 @@ func (n *Node) Restart() error {
 	}
 	n.setState(cluster.Running)
 	if !n.controller {
-		c.NodeChanged(n.id, nodechange.Running)
+		c.NodeChanged(n.id, auditor.Running)
 	}
 	return n.ready()
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/audit/nodechange"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -19,7 +19,7 @@ import (
 func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
 
 // Expect tells the audit what is meant to arrive. It then reports missing and extra records.
-func (c *Cluster) Expect(x audit.Expectation) error {
+func (c *Cluster) Expect(x auditor.Expectation) error {
 	if c.isClosed() {
 		return cluster.ErrClosed
 	}
@@ -28,7 +28,7 @@ func (c *Cluster) Expect(x audit.Expectation) error {
 }
 
 // AuditExpecting is [Cluster.Audit] with expectations that replace those of their topics, for this report.
-func (c *Cluster) AuditExpecting(expected ...audit.Expectation) *audit.Report {
+func (c *Cluster) AuditExpecting(expected ...auditor.Expectation) *audit.Report {
 	c.Backstage().NoteAudit()
 	return c.Backstage().Owner().Report(expected...)
 }
@@ -83,7 +83,7 @@ func (c *Cluster) flushBrokers() (halted bool) {
 
 // audit returns a report. On a busy machine, brokers can need longer than requestsWithin for what a producer with acks=0
 // has sent. So it waits again for as long as that brings missing records, within the cluster's time limit.
-func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report {
+func (c *Cluster) audit(wait bool, expected ...auditor.Expectation) *audit.Report {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	before := int64(math.MaxInt64)
@@ -99,7 +99,7 @@ func (c *Cluster) audit(wait bool, expected ...audit.Expectation) *audit.Report 
 }
 
 // auditOnce also reports whether it has stopped waiting while brokers were still receiving.
-func (c *Cluster) auditOnce(wait bool, expected ...audit.Expectation) (_ *audit.Report, receiving bool) {
+func (c *Cluster) auditOnce(wait bool, expected ...auditor.Expectation) (_ *audit.Report, receiving bool) {
 	began := time.Now()
 	if c.flushBrokers() {
 		wait = true
@@ -118,19 +118,19 @@ func (c *Cluster) auditOnce(wait bool, expected ...audit.Expectation) (_ *audit.
 	r := c.stage.Ledger.ReportExpecting(auditLogs{c, c.nodes.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
 	r.Brokers = append(r.Brokers, nodeIDs(c.Brokers())...)
 	for _, n := range busy {
-		r.Omit(fmt.Sprintf("requests in progress on %v", n), "their producers have not finished. Audit again when they have")
+		auditor.Omit(r, fmt.Sprintf("requests in progress on %v", n), "their producers have not finished. Audit again when they have")
 	}
 	return r, receiving
 }
 
 // audit records that a broker is about to change its state.
 func (n *Node) audit(to cluster.State) {
-	change, down := map[cluster.State]nodechange.Change{
-		cluster.Crashed: nodechange.Crashed, cluster.PoweredOff: nodechange.PoweredOff, cluster.ShutDown: nodechange.ShutDown,
-		cluster.Halted: nodechange.Halted, cluster.Paused: nodechange.Paused,
+	change, down := map[cluster.State]auditor.NodeChange{
+		cluster.Crashed: auditor.Crashed, cluster.PoweredOff: auditor.PoweredOff, cluster.ShutDown: auditor.ShutDown,
+		cluster.Halted: auditor.Halted, cluster.Paused: auditor.Paused,
 	}[to]
 	if !down {
-		change = nodechange.Running
+		change = auditor.Running
 		n.noteReplaced()
 	}
 	n.cluster.stage.Ledger.NodeChanged(n.ID(), change) // checkKept finds the partitions that a power cut has harmed

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -22,7 +22,7 @@ type auditLogs struct {
 	files   map[*Node]map[log.PartitionID]log.Extent // of stopped brokers, once they were read
 }
 
-// Partitions implements [audit.Logs].
+// Partitions implements [auditor.Logs].
 func (a auditLogs) Partitions(topic log.TopicID) int32 {
 	if a.image == nil || a.image.TopicsByID[topic] == nil {
 		return 0
@@ -46,7 +46,7 @@ func (a auditLogs) leading(id log.PartitionID) (*Node, *replication.Replica) {
 
 var errNoLeader = errors.New("it has no leader")
 
-// Read implements [audit.Logs].
+// Read implements [auditor.Logs].
 func (a auditLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error {
 	_, r := a.leading(id)
 	if r == nil {
@@ -65,7 +65,7 @@ func (a auditLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch)
 
 var errChanging = errors.New("the log has been changed on purpose, or will be")
 
-// Scan implements [audit.Logs].
+// Scan implements [auditor.Logs].
 func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
 	_, r := a.leading(id)
 	if r == nil {
@@ -142,7 +142,7 @@ func (a auditLogs) coordinatorPartition(topic, key string) log.PartitionID {
 	return log.PartitionID{Topic: t.ID, Partition: broker.CoordinatorPartition(key, int32(len(t.Partitions)))}
 }
 
-// Committed implements [audit.Logs].
+// Committed implements [auditor.Logs].
 func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
@@ -183,7 +183,7 @@ func (a auditLogs) Stable(id log.PartitionID) int64 {
 	return end
 }
 
-// Whole implements [audit.Files].
+// Whole implements [auditor.Files].
 func (a auditLogs) Whole(id log.PartitionID) int64 {
 	_, r := a.leading(id)
 	if r == nil || r.Log().Compacted() {
@@ -192,8 +192,8 @@ func (a auditLogs) Whole(id log.PartitionID) int64 {
 	return r.Log().LogStartOffset()
 }
 
-// Copies implements [audit.Files].
-func (a auditLogs) Copies(id log.PartitionID) (copies []audit.Copy, err error) {
+// Copies implements [auditor.Files].
+func (a auditLogs) Copies(id log.PartitionID) (copies []auditor.Copy, err error) {
 	p := a.image.Partition(id)
 	deleted := a.cluster.nodes.knownImage().Partition(id) == nil
 	if _, r := a.leading(id); r != nil || p == nil || deleted {
@@ -208,7 +208,7 @@ func (a auditLogs) Copies(id log.PartitionID) (copies []audit.Copy, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("it has no leader, and the file of %v cannot be read: %w", n, err)
 		}
-		copies = append(copies, audit.Copy{Stopped: n.running() == nil, Log: audit.History{Start: e.Start, End: e.End, Epochs: e.Epochs}})
+		copies = append(copies, auditor.Copy{Stopped: n.running() == nil, Log: auditor.History{Start: e.Start, End: e.End, Epochs: e.Epochs}})
 	}
 	return copies, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
@@ -49,9 +50,9 @@ func (e ownEngine) TopicConfigs(topic string) (map[string]string, error) {
 	return e.cluster.TopicConfigs(topic)
 }
 
-func (e ownEngine) Expect(x audit.Expectation) error { return e.cluster.Expect(x) }
+func (e ownEngine) Expect(x auditor.Expectation) error { return e.cluster.Expect(x) }
 
-func (e ownEngine) AuditLogs(expected ...audit.Expectation) *audit.Report {
+func (e ownEngine) AuditLogs(expected ...auditor.Expectation) *audit.Report {
 	c := e.cluster
 	if c.closing.Load() {
 		<-c.ended

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/base/socket"
@@ -103,7 +104,7 @@ func New(o cluster.Options) (*Cluster, error) {
 	c.stage.OwnBrokers = true
 	c.stage.IsCutOff = c.nodes.isCutOff
 	if !o.NoAudit {
-		c.stage.Ledger = audit.NewLedger()
+		c.stage.Ledger = auditor.NewLedger()
 	}
 	c.violations.ledger = c.stage.Ledger
 	c.nodes.fabric.Seed(o.Seed)

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // violations are the invariants that the brokers have broken, and failures of the real disk. [Cluster.Close] returns them.
 type violations struct {
-	ledger *audit.Ledger // nil without an audit
+	ledger *auditor.Ledger // nil without an audit
 
 	mu   sync.Mutex // guards errs
 	errs []error

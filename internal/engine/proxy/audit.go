@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/interference"
-	"github.com/minikafka/minikafka/internal/audit/nodechange"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -19,10 +19,10 @@ import (
 func (p *Proxy) Audit(ctx context.Context) *audit.Report { return p.AuditExpecting(ctx) }
 
 // AuditExpecting is [Proxy.Audit] with expectations for this report.
-func (p *Proxy) AuditExpecting(ctx context.Context, expected ...audit.Expectation) *audit.Report {
+func (p *Proxy) AuditExpecting(ctx context.Context, expected ...auditor.Expectation) *audit.Report {
 	l := p.leaders
 	if l == nil {
-		return (*audit.Ledger)(nil).Report(nil)
+		return (*auditor.Ledger)(nil).Report(nil)
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.stage.Patience)
 	defer cancel()
@@ -42,13 +42,13 @@ func (p *Proxy) AuditExpecting(ctx context.Context, expected ...audit.Expectatio
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unsent {
-		r.Omit("records with acks=0", "a proxy does not learn which of them were stored")
+		auditor.Omit(r, "records with acks=0", "a proxy does not learn which of them were stored")
 	}
 	return r
 }
 
 // Expect tells the audit what is meant to arrive.
-func (p *Proxy) Expect(x audit.Expectation) error {
+func (p *Proxy) Expect(x auditor.Expectation) error {
 	err := p.stage.Ledger.Expect(x)
 	if err == nil {
 		p.leaders.watch(x.Topic)
@@ -92,7 +92,7 @@ func (l *leaders) configure(ctx context.Context) map[string]map[string]string {
 	for id, f := range l.partitions {
 		c := configs[f.topic]
 		insync, _ := strconv.Atoi(c["min.insync.replicas"]) // or unknown
-		l.ledger.Configure(f.topic, id, audit.Settings{
+		l.ledger.Configure(f.topic, id, auditor.Settings{
 			Replicas: f.replicas, MinInsyncReplicas: insync, Clean: c["unclean.leader.election.enable"] == "false", Synced: c["flush.messages"] == "1",
 		})
 	}
@@ -104,14 +104,14 @@ func (l *leaders) configure(ctx context.Context) map[string]map[string]string {
 // unsynced says that it loses what it has not synced to disk. Without Node, the audit finds out itself
 // which brokers do not answer.
 func (p *Proxy) Node(broker int32, did string, down, unsynced bool) {
-	p.NodeChanged(broker, nodechange.FromText(did, down))
+	p.NodeChanged(broker, auditor.ChangeFromText(did, down))
 	if p.leaders != nil && unsynced {
 		p.leaders.ledger.Interference().Add(interference.PowerCut, interference.Cluster())
 	}
 }
 
 // NodeChanged is [Proxy.Node] for minikafka's own packages.
-func (p *Proxy) NodeChanged(broker int32, c nodechange.Change) {
+func (p *Proxy) NodeChanged(broker int32, c auditor.NodeChange) {
 	l := p.leaders
 	if l == nil {
 		return

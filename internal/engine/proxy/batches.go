@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -40,7 +40,7 @@ type latestBatch struct {
 }
 
 // repeats reports whether a batch that a broker has acknowledged had been stored before.
-func (l *latestBatches) repeats(a *audit.Append) bool {
+func (l *latestBatches) repeats(a *auditor.Append) bool {
 	if a.Batch.ProducerID < 0 || a.First < 0 {
 		return false
 	}
@@ -66,7 +66,7 @@ const latestKept = 1 << 16
 
 // produced counts the batches of a Produce request that a broker has carried out, and returns what
 // became of them. answer is nil with acks=0.
-func (c *conn) produced(clientID string, arrived time.Time, q *kmsg.ProduceRequest, answer kmsg.Response) []audit.Append {
+func (c *conn) produced(clientID string, arrived time.Time, q *kmsg.ProduceRequest, answer kmsg.Response) []auditor.Append {
 	all := c.proxy.appends(q, answer)
 	c.proxy.batches.Note(clientID, arrived, all)
 	return all
@@ -81,15 +81,15 @@ func (p *Proxy) Produce(ctx context.Context, broker int32, q *kmsg.ProduceReques
 		Work: func(q kmsg.Request) (kmsg.Response, error) { return p.Ask(ctx, broker, q) }, Topics: p.topic, Finished: finished,
 	})
 	c := &conn{proxy: p, node: &node{id: broker}, ctx: ctx, address: client}
-	c.observe(audit.Exchange{ClientID: client, Request: q, Response: answer, Appends: p.appends(q, answer)})
+	c.observe(auditor.Exchange{ClientID: client, Request: q, Response: answer, Appends: p.appends(q, answer)})
 	resp, _ := answer.(*kmsg.ProduceResponse)
 	return resp, err
 }
 
 // appends returns what became of the batches of a Produce request.
-func (p *Proxy) appends(q *kmsg.ProduceRequest, answer kmsg.Response) []audit.Append {
+func (p *Proxy) appends(q *kmsg.ProduceRequest, answer kmsg.Response) []auditor.Append {
 	resp, _ := answer.(*kmsg.ProduceResponse)
-	var all []audit.Append
+	var all []auditor.Append
 	for i := range q.Topics {
 		t := &q.Topics[i]
 		name, id := p.identify(t.Topic, t.TopicID)
@@ -99,9 +99,9 @@ func (p *Proxy) appends(q *kmsg.ProduceRequest, answer kmsg.Response) []audit.Ap
 			if err != nil {
 				continue // the broker refuses it
 			}
-			a := audit.Append{Topic: name, ID: log.PartitionID{Topic: id, Partition: n}, Batch: b, First: -1, Last: -1}
+			a := auditor.Append{Topic: name, ID: log.PartitionID{Topic: id, Partition: n}, Batch: b, First: -1, Last: -1}
 			if resp != nil {
-				x := audit.Answer(resp, t, n, i, j)
+				x := auditor.Answer(resp, t, n, i, j)
 				a.Refused = x == nil || x.ErrorCode != 0
 				if !a.Refused && x.BaseOffset >= 0 {
 					a.First, a.Last = x.BaseOffset, x.BaseOffset+int64(b.LastOffset)

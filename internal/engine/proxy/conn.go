@@ -18,11 +18,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/protocol/wire"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -46,9 +46,9 @@ type conn struct {
 	busy   chan struct{} // full while a request is in progress, which may use the following
 	// session is the client's authentication with the proxy.
 	session  *security.Session
-	answered *audit.Exchange // the last one, if it was a Produce request
-	arrived  time.Time       // of the request
-	address  string          // of the client
+	answered *auditor.Exchange // the last one, if it was a Produce request
+	arrived  time.Time         // of the request
+	address  string            // of the client
 }
 
 func newConn(p *Proxy, n *node, client net.Conn) *conn {
@@ -195,11 +195,11 @@ func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
 	}
 	c.proxy.leaders.greet(h, body)
 	c.proxy.leaders.expect(c.ctx, c.node.id, q)
-	x := audit.Exchange{ClientID: string(h.ClientID), Request: q}
+	x := auditor.Exchange{ClientID: string(h.ClientID), Request: q}
 	var own kmsg.Response // the broker's answer
 	resp, cut, err := c.proxy.stage.Faults.Run(&faults.Request{Context: c.ofRequests, Broker: c.node.id, ClientID: x.ClientID, Body: q}, &faults.Server{
 		Work: func(q kmsg.Request) (resp kmsg.Response, err error) {
-			var appends []audit.Append
+			var appends []auditor.Append
 			own, appends, err = c.work(q, x.ClientID, h.CorrelationID)
 			x.Appends = append(x.Appends, appends...)
 			if err != nil && notify.Closed(c.broken) {
@@ -231,7 +231,7 @@ func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
 }
 
 // work lets the broker carry out a request, unless it belongs to the client's authentication with the proxy.
-func (c *conn) work(q kmsg.Request, clientID string, correlationID int32) (resp kmsg.Response, appends []audit.Append, err error) {
+func (c *conn) work(q kmsg.Request, clientID string, correlationID int32) (resp kmsg.Response, appends []auditor.Append, err error) {
 	resp, err = c.session.Answer(q)
 	if err != nil || resp != nil {
 		return resp, nil, err
@@ -255,7 +255,7 @@ func (c *conn) work(q kmsg.Request, clientID string, correlationID int32) (resp 
 func (c *conn) pass(frame []byte) {
 	arrived := time.Now()
 	h, body, err := parseHeader(frame)
-	x := audit.Exchange{ClientID: string(h.ClientID)}
+	x := auditor.Exchange{ClientID: string(h.ClientID)}
 	c.proxy.leaders.greet(h, body)
 	if err == nil && (kmsg.Key(h.Key) == kmsg.Produce || c.proxy.leaders.watches(h.Key)) {
 		x.Request, err = wire.Decode(h, body)
@@ -277,7 +277,7 @@ func (c *conn) pass(frame []byte) {
 }
 
 // passBack returns what the client gets for an answer, which is empty if there is none.
-func (c *conn) passBack(h wire.Header, x *audit.Exchange, arrived time.Time, answer []byte) ([]byte, error) {
+func (c *conn) passBack(h wire.Header, x *auditor.Exchange, arrived time.Time, answer []byte) ([]byte, error) {
 	hasVersions := kmsg.Key(h.Key) == kmsg.ApiVersions
 	q := x.Request
 	if q == nil && !hasVersions && !mayName(h.Key) {

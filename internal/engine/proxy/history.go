@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 // claim is a broker's leadership that the ledger does not know of yet.
@@ -132,7 +132,7 @@ func find(claims []*claim, topic string, partition int32) *claim {
 
 // history returns what the log held when the leader began, and where it ends now, -1 if the broker
 // did not lead in this epoch.
-func (c *claim) history() (h audit.History, end int64) {
+func (c *claim) history() (h auditor.History, end int64) {
 	end, leads := c.ends[c.epoch]
 	if !leads {
 		return h, -1

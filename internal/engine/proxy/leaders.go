@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/audit/nodechange"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
@@ -25,7 +25,7 @@ import (
 // passed on.
 type leaders struct {
 	proxy  *Proxy
-	ledger *audit.Ledger
+	ledger *auditor.Ledger
 	soon   notify.Notifier // signalled when the brokers are to be asked at once
 
 	mu         sync.Mutex             // guards the following
@@ -44,7 +44,7 @@ type followed struct {
 	topic    string
 	replicas int
 	epoch    int32 // the newest that the ledger knows; -1 for none
-	log      audit.History
+	log      auditor.History
 	led      map[int32]int32 // the last epoch of each broker
 	// reigns has the newest epochs that brokers have named, and the one that the ledger knows.
 	reigns map[int32]reign
@@ -71,7 +71,7 @@ const (
 
 func newLeaders(p *Proxy) *leaders {
 	l := &leaders{
-		proxy: p, ledger: audit.NewLedger(), topics: map[string]log.TopicID{}, counts: map[log.TopicID]int32{},
+		proxy: p, ledger: auditor.NewLedger(), topics: map[string]log.TopicID{}, counts: map[log.TopicID]int32{},
 		partitions: map[log.PartitionID]*followed{}, down: map[int32]bool{}, ended: map[int32]bool{}, answeredIn: map[int32]int{},
 	}
 	l.ledger.Outside = true
@@ -184,9 +184,9 @@ func (l *leaders) reached(broker int32, turn int, answered bool) {
 		return
 	}
 	l.down[broker] = !answered
-	change := nodechange.Reachable
+	change := auditor.Reachable
 	if !answered {
-		change = nodechange.Unreachable
+		change = auditor.Unreachable
 	}
 	l.ledger.NodeChanged(broker, change)
 }
@@ -245,7 +245,7 @@ func (l *leaders) followed(topic string, id log.PartitionID) *followed {
 }
 
 // learn notes what a broker says about the partition.
-func (f *followed) learn(l *audit.Ledger, broker int32, a *kmsg.MetadataResponseTopicPartition) {
+func (f *followed) learn(l *auditor.Ledger, broker int32, a *kmsg.MetadataResponseTopicPartition) {
 	known, before := f.reigns[a.LeaderEpoch]
 	leaderKnown := before && known.leader >= 0
 	if a.LeaderEpoch < f.epoch || (leaderKnown && a.Leader != broker) {
@@ -263,19 +263,19 @@ func (f *followed) learn(l *audit.Ledger, broker int32, a *kmsg.MetadataResponse
 		f.led[a.Leader] = max(f.led[a.Leader], a.LeaderEpoch)
 	}
 	if before && !slices.Equal(known.isr, r.isr) {
-		l.Note(audit.Event{Broker: a.Leader, Kind: audit.ISR, Topic: f.topic, Partition: a.Partition, Text: audit.InSync(r.isr)})
+		l.Note(audit.Event{Broker: a.Leader, Kind: audit.ISR, Topic: f.topic, Partition: a.Partition, Text: auditor.InSync(r.isr)})
 	}
 }
 
 // lead tells the ledger of a new leader. end is where its log ends now.
-func (l *leaders) lead(id log.PartitionID, epoch int32, h audit.History, end int64) {
+func (l *leaders) lead(id log.PartitionID, epoch int32, h auditor.History, end int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f := l.partitions[id]
 	if epoch <= f.epoch {
 		return
 	}
-	s := audit.Leadership{Topic: f.topic, ID: id, Broker: f.reigns[epoch].leader, Epoch: epoch, Log: h}
+	s := auditor.Leadership{Topic: f.topic, ID: id, Broker: f.reigns[epoch].leader, Epoch: epoch, Log: h}
 	doubtful := false
 	before := f.reigns[f.epoch]
 	for e := f.epoch + 1; e <= epoch; e++ {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 // finalLogs are the partitions as a consumer can read them.
@@ -19,7 +19,7 @@ type finalLogs struct {
 	configs map[string]map[string]string // by topic
 }
 
-// Partitions implements [audit.Logs].
+// Partitions implements [auditor.Logs].
 func (f finalLogs) Partitions(topic log.TopicID) int32 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -40,13 +40,13 @@ func (f finalLogs) led(id log.PartitionID) (topic string, err error) {
 	return "", errLeaderless
 }
 
-// Copies implements [audit.Files].
-func (f finalLogs) Copies(id log.PartitionID) ([]audit.Copy, error) {
+// Copies implements [auditor.Files].
+func (f finalLogs) Copies(id log.PartitionID) ([]auditor.Copy, error) {
 	_, err := f.led(id)
 	return nil, err
 }
 
-// Whole implements [audit.Files].
+// Whole implements [auditor.Files].
 func (f finalLogs) Whole(id log.PartitionID) int64 {
 	if topic, err := f.led(id); err == nil && !strings.Contains(f.configs[topic]["cleanup.policy"], "compact") {
 		if o, err := f.proxy.Offsets(f.ctx, topic, id.Partition); err == nil {
@@ -66,7 +66,7 @@ func (f finalLogs) Stable(id log.PartitionID) int64 {
 	return 0
 }
 
-// Read implements [audit.Logs].
+// Read implements [auditor.Logs].
 func (f finalLogs) Read(id log.PartitionID, since time.Time, fn func(*log.Batch) error) error {
 	topic, err := f.led(id)
 	if err != nil {
@@ -130,10 +130,10 @@ func (f finalLogs) unstableAborts(topic string, partition int32, o Offsets) (map
 // read while too few replicas are in sync.
 const replicatedWithin = 5 * time.Second
 
-// Scan implements [audit.Logs]. Others may write and delete records without the proxy.
+// Scan implements [auditor.Logs]. Others may write and delete records without the proxy.
 func (finalLogs) Scan(log.PartitionID, int64, func(*log.Batch)) (start, end int64, err error) {
 	return 0, 0, errors.ErrUnsupported
 }
 
-// Committed implements [audit.Logs]. Others may commit offsets without the proxy.
+// Committed implements [auditor.Logs]. Others may commit offsets without the proxy.
 func (finalLogs) Committed(string) map[log.PartitionID]int64 { return nil }

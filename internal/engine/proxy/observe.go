@@ -6,17 +6,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/log"
-	"github.com/minikafka/minikafka/server/audit"
 )
 
 // watches reports whether the audit has to know of requests with this key.
-func (l *leaders) watches(key int16) bool { return l != nil && audit.Watches(kmsg.Key(key)) }
+func (l *leaders) watches(key int16) bool { return l != nil && auditor.Watches(kmsg.Key(key)) }
 
 // observe tells the audit what the client is about to be answered. Its Response is nil if the
 // client gets no answer.
-func (c *conn) observe(x audit.Exchange) {
+func (c *conn) observe(x auditor.Exchange) {
 	l := c.proxy.leaders
 	if !l.watches(x.Request.Key()) {
 		return
@@ -46,7 +46,7 @@ func (c *conn) observe(x audit.Exchange) {
 }
 
 // observeHeld tells the audit what faults have done to a request.
-func (c *conn) observeHeld(x audit.Exchange, held time.Duration, closed bool) {
+func (c *conn) observeHeld(x auditor.Exchange, held time.Duration, closed bool) {
 	x.Broker = c.node.id
 	x.Address = c.address
 	c.proxy.stage.Ledger.Held(&x, held, closed)
@@ -55,7 +55,7 @@ func (c *conn) observeHeld(x audit.Exchange, held time.Duration, closed bool) {
 // observeDropped records a request that the client has sent, and that no broker will get.
 func (c *conn) observeDropped(frame []byte) {
 	if clientID, q := wire.DecodeProduce(frame); q != nil && !c.session.Pending() {
-		c.observe(audit.Exchange{ClientID: clientID, Request: q})
+		c.observe(auditor.Exchange{ClientID: clientID, Request: q})
 	}
 }
 
@@ -72,7 +72,7 @@ func (l *leaders) greet(h wire.Header, body []byte) {
 	switch key := kmsg.Key(h.Key); {
 	case l == nil:
 	case key == kmsg.Metadata:
-		l.ledger.Answer(&audit.Exchange{ClientID: string(h.ClientID), Request: &kmsg.MetadataRequest{Version: h.Version}})
+		l.ledger.Answer(&auditor.Exchange{ClientID: string(h.ClientID), Request: &kmsg.MetadataRequest{Version: h.Version}})
 	case key == kmsg.ApiVersions:
 		if q, err := wire.Decode(h, body); err == nil {
 			l.ledger.Greeted(string(h.ClientID), q.(*kmsg.ApiVersionsRequest))
@@ -108,7 +108,7 @@ func (l *leaders) expect(ctx context.Context, broker int32, r kmsg.Request) {
 
 // place sets the epochs of batches that a broker has acknowledged. If it does not know the epoch, it removes the
 // first offset, or the whole batch if it does not know the topic's id either. The audit then looks for that batch in the log.
-func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Append) []audit.Append {
+func (l *leaders) place(ctx context.Context, broker int32, appends []auditor.Append) []auditor.Append {
 	l.mu.Lock()
 	var unknown []string
 	for i := range appends {
@@ -140,7 +140,7 @@ func (l *leaders) place(ctx context.Context, broker int32, appends []audit.Appen
 }
 
 // placed sets the epoch of a batch, if it is known. Called with mu.
-func (l *leaders) placed(broker int32, a *audit.Append) bool {
+func (l *leaders) placed(broker int32, a *auditor.Append) bool {
 	f := l.partitions[a.ID]
 	if f == nil || f.epoch < 0 {
 		return false

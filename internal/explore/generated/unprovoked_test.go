@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -198,7 +198,7 @@ func (u unprovoked) updates(yield func(cluster.Record) bool) {
 func (u unprovoked) options() explore.Options {
 	o := explore.Options{Runs: 1, Parallel: u.parallel, Replay: func(string) string { return "" }}
 	if u.cause == judge.Unexpected {
-		o.Expect = []audit.Expectation{{Topic: "out", Count: orders}}
+		o.Expect = []auditor.Expectation{{Topic: "out", Count: orders}}
 	}
 	if u.has(outlastsPoll) { // it never ends, and two batches are enough
 		o.Timeout = 8*time.Second + 2*orders*u.handler

@@ -71,7 +71,7 @@ func ReadSaved(r io.Reader) (s Saved, err error) {
 	}
 	for _, h := range append([]History{s.Run}, s.WithoutFaults...) {
 		for i, f := range h.Audit.Findings {
-			h.Audit.Findings[i].Remark.Restore(f.Cause)
+			h.Audit.Findings[i].Basis.Remark.Restore(f.Cause)
 		}
 	}
 	return s, nil

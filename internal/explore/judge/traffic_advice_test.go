@@ -25,7 +25,7 @@ func inTraffic(library string, partitions int, changes ...change) []Finding {
 
 func advised(kind audit.Kind, steps advice.Remedy) change {
 	f := audit.Finding{Kind: kind, Topic: "orders", Count: 1, Remedy: steps.In("")}
-	f.Grounds.Steps = steps
+	f.Basis.Steps = steps
 	return func(h *History) { h.Audit.Findings = append(h.Audit.Findings, f) }
 }
 
@@ -90,7 +90,7 @@ func TestDefectOfSeveralPartitionsNeedsThem(t *testing.T) {
 
 func TestUnsentRecordsOfKafkajsSuggestItsDefect(t *testing.T) {
 	t.Parallel()
-	unacknowledged := func(h *History) { h.Audit.Findings[0].Grounds.IsUnacknowledged = true }
+	unacknowledged := func(h *History) { h.Audit.Findings[0].Basis.IsUnacknowledged = true }
 	for library, want := range map[string]advice.Remedy{"kafkajs": advice.OnePartition, "Java": advice.ReturnErrors} {
 		f := inTraffic(library, 6, storedWithKey("40"), advised(audit.Lost, advice.Unsent), unacknowledged)[0]
 		if !strings.HasPrefix(f.Fix, want.In("")) {
@@ -128,7 +128,7 @@ func TestFlushIsAdvisedOnlyIfItCanBeMissing(t *testing.T) {
 		"an awaited record in an outage":   {Traffic{Fault: "brokers are down"}, false},
 	} {
 		f := inTraffic("Java", 1, advised(audit.Lost, advice.Unsent), func(h *History) {
-			h.Audit.Findings[0].Grounds.IsUnacknowledged = true
+			h.Audit.Findings[0].Basis.IsUnacknowledged = true
 			h.Traffic = &c.traffic
 			h.Traffic.Topic = "orders"
 			h.Traffic.LacksLastRecord = true

@@ -20,7 +20,7 @@ type contents struct {
 
 func contentsOf(result *run.Result, topic string) contents {
 	c := contents{partitions: len(result.Layouts[topic].Placement)}
-	c.spreadsKey = basis.HasNote(result.Audit.Notes, basis.SpreadKey)
+	c.spreadsKey = result.Audit.Basis.Notes.Has(basis.SpreadKey)
 	for _, record := range result.Outputs[topic].Records.All() {
 		switch {
 		case record.Key != "":

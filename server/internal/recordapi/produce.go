@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
-	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/internal/txnapi"
 )
@@ -317,7 +317,7 @@ func (p *producing) note() {
 	if config.Audit == nil && config.Batches == nil {
 		return
 	}
-	p.r.Appends = make([]audit.Append, 0, len(p.parts))
+	p.r.Appends = make([]auditor.Append, 0, len(p.parts))
 	for i := range p.parts {
 		part := &p.parts[i]
 		if part.framing != nil || part.settings == nil || part.superseded {
@@ -326,7 +326,7 @@ func (p *producing) note() {
 		if part.pending != nil && part.err == nil {
 			part.appended, _ = part.pending.Result() // also if the broker has stopped meanwhile
 		}
-		a := audit.Append{
+		a := auditor.Append{
 			Topic: part.topic, ID: part.id, Batch: part.sent, Refused: part.err != nil && !errors.Is(part.err, replication.ErrStopped),
 			First: part.appended.Base, Last: part.appended.Last, Epoch: part.appended.LeaderEpoch, Duplicate: part.appended.Duplicate,
 		}

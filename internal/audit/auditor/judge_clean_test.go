@@ -1,0 +1,100 @@
+package auditor
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/minikafka/minikafka/internal/testkit/seed"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// sharedHistory is a history on a cluster that tests share.
+type sharedHistory struct{ *history }
+
+func (h sharedHistory) SkipsCleanTopics() bool { return !h.ledger.Outside }
+
+// After each step of a history, a report that skips the clean topics equals the whole report.
+func TestCleanTopicsHideNothing(t *testing.T) {
+	t.Parallel()
+	for _, number := range seed.Several(t, 120) {
+		limits := defaultBounds
+		if number%3 == 0 {
+			limits = tinyBounds(number)
+		}
+		steps := 0
+		synctest.Test(t, func(t *testing.T) {
+			runHistory(t, number, limits, (*history).stopBroker, func(h *history) {
+				steps++
+				if steps > 30 && number%20 != 0 {
+					return // Later reports are slow, and by then few topics are without a finding.
+				}
+				skipping := verdictOf(h.ledger.Report(sharedHistory{h}))
+				whole := verdictOf(h.ledger.Report(h))
+				if !slices.Equal(skipping, whole) {
+					t.Fatalf("MINIKAFKA_SEED=%d: without the clean topics, the report has\n%q, want\n%q", number, skipping, whole)
+				}
+			})
+		})
+	}
+}
+
+// countedScans is a shared cluster that counts the scans of its logs.
+type countedScans struct {
+	sharedHistory
+	count int
+}
+
+func (c *countedScans) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (start, end int64, err error) {
+	c.count++
+	return c.sharedHistory.Scan(id, from, fn)
+}
+
+func TestOnlyChangedTopicsAreRead(t *testing.T) {
+	t.Parallel()
+	withScene(t, func(s *scene) {
+		s.ledger.twin = nil // It reads all topics.
+		wantScans := func(after string, want int) {
+			logs := &countedScans{sharedHistory: sharedHistory{s.history}}
+			s.ledger.Report(logs)
+			if logs.count != want {
+				s.t.Errorf("after %s, a report reads %d logs, want %d", after, logs.count, want)
+			}
+		}
+		s.doAll("send a, send b topic=1")
+		wantScans("the first records", 2)
+		wantScans("a report", 0)
+		s.do("send c topic=1")
+		wantScans("another record", 1)
+		s.ledger.Node(1, "restarted", false, false)
+		wantScans("a restart", 2)
+	})
+}
+
+// stopBroker sometimes crashes a broker or cuts its power, and restarts it a few steps later.
+func (h *history) stopBroker() {
+	broker := h.Int32N(2)
+	state := h.ledger.nodes[broker]
+	switch {
+	case state.ongoing():
+		h.ledger.Node(broker, "restarted", false, false)
+	case h.IntN(60) == 0:
+		h.ledger.Node(broker, "crashed", true, false)
+	case h.IntN(60) == 0:
+		h.ledger.Node(broker, "lost power", true, true)
+		l := h.logs[partitionOf(0, broker)]
+		h.lead(l, l.without(1))
+	}
+}
+
+// verdictOf returns the totals, notes and findings of a report, in an order that does not depend on maps.
+func verdictOf(r *audit.Report) []string {
+	lines := append([]string{fmt.Sprint(r.Basis.Totals)}, r.Limits...)
+	for _, f := range r.Findings {
+		lines = append(lines, fmt.Sprintln(f.Kind, f.Topic, f.Partition, f.Group, f.First, f.Last, f.Count, f.Cause, f.Remedy))
+	}
+	slices.Sort(lines)
+	return lines
+}

@@ -1,0 +1,319 @@
+package auditor
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// Expectation is what is meant to arrive in a topic. Those of one topic add up, and are all that it should get.
+type Expectation struct {
+	Topic string `json:"topic"`
+	// Records are compared by value, in any order and partition. A key or headers count where a record here has them.
+	Records []log.Record `json:"records,omitempty"`
+	// Count is a number of further records, with any contents.
+	Count int64 `json:"count,omitempty"`
+	// Lines are further records that have only a value. Each ends with a newline. They need a small
+	// part of the memory of Records.
+	Lines []byte `json:"lines,omitempty"`
+	// Blanks is a number of further records with blank values, which may arrive or not.
+	Blanks int64 `json:"blanks,omitempty"`
+	// Aliases are values that may arrive in place of an expected record, such as the line of a file that describes it.
+	Aliases map[string]log.Record `json:"aliases,omitempty"`
+	// Sent has the calls of Sent for the topic, and takes the place of the fields above. It is for minikafka's own packages.
+	Sent *sent.Calls `json:"-"`
+
+	start expectationStart // the zero value unless tests share the cluster
+}
+
+// expectationStart is the moment from which on records count for an expectation.
+type expectationStart struct {
+	at time.Time
+	// ends has the leader epochs too, because a truncated log uses its offsets again.
+	ends map[log.PartitionID]position
+}
+
+// precedes reports whether a record was stored after the start.
+func (s expectationStart) precedes(id log.PartitionID, record position) bool {
+	end := s.ends[id]
+	return record.epoch > end.epoch || record.offset >= end.offset
+}
+
+// Total is the number of records that are meant to arrive.
+func (x Expectation) Total() int64 {
+	return int64(len(x.Records)+bytes.Count(x.Lines, newline)) + x.Count
+}
+
+var newline = []byte{'\n'}
+
+// named yields the records of Records and Lines.
+func (x Expectation) named(yield func(log.Record) bool) {
+	for _, r := range x.Records {
+		if !yield(r) {
+			return
+		}
+	}
+	for line := range bytes.Lines(x.Lines) {
+		if !yield(log.Record{Value: bytes.TrimSuffix(line, newline)}) {
+			return
+		}
+	}
+}
+
+// ErrExpectation is the error of an expectation that cannot be checked.
+var ErrExpectation = errors.New("audit: invalid expectation")
+
+// CheckExpectation returns the error that [Ledger.Expect] would return. It is for minikafka's own packages.
+func (l *Ledger) CheckExpectation(x Expectation) error {
+	switch {
+	case l == nil:
+		return fmt.Errorf("%w: the audit is turned off", ErrExpectation)
+	case x.Topic == "" || x.Count < 0:
+		return fmt.Errorf("%w: topic %q, count %d: name a topic, and a count of 0 or more", ErrExpectation, x.Topic, x.Count)
+	case len(x.Lines) > 0 && !bytes.HasSuffix(x.Lines, newline):
+		return fmt.Errorf("%w: topic %q: end the last line with a newline", ErrExpectation, x.Topic)
+	}
+	return nil
+}
+
+// Expect adds an expectation for all later reports.
+func (l *Ledger) Expect(x Expectation) error {
+	if err := l.CheckExpectation(x); err != nil {
+		return err
+	}
+	l.update(func(l *Ledger) { l.expected = append(l.expected, x) })
+	return nil
+}
+
+// ForgetExpectations undoes all calls of [Ledger.Expect]. It is for minikafka's own packages.
+func (l *Ledger) ForgetExpectations() {
+	l.update(func(l *Ledger) { l.expected = nil })
+}
+
+// byTopic adds up expectations.
+func byTopic(all []Expectation) map[string]Expectation {
+	sums := map[string]Expectation{}
+	for _, x := range all {
+		sum := sums[x.Topic]
+		if sum.Aliases == nil {
+			sum.Aliases = map[string]log.Record{}
+		}
+		maps.Copy(sum.Aliases, x.Aliases)
+		sums[x.Topic] = Expectation{
+			Topic: x.Topic, Records: append(sum.Records, x.Records...), Lines: append(sum.Lines, x.Lines...),
+			Count: sum.Count + x.Count, Blanks: sum.Blanks + x.Blanks, Aliases: sum.Aliases, start: x.start,
+		}
+	}
+	return sums
+}
+
+// tally compares a topic with what was expected.
+type tally struct {
+	*evidence
+	Expectation
+	awaited map[uint64]int  // how many records with a hash have not been found
+	others  int64           // records that nobody has named
+	extra   []audit.Finding // the first of them
+	// known are the findings that explain a missing or extra record, by its value.
+	known map[explained][]*audit.Finding
+}
+
+type explained struct {
+	kind  audit.Kind
+	value string
+}
+
+// explains has the kinds of findings that make records missing or extra.
+var explains = map[audit.Kind]audit.Kind{audit.Lost: audit.Missing, audit.ReadThenLost: audit.Missing, audit.Abandoned: audit.Missing, audit.Duplicated: audit.Extra}
+
+// compare reports the records that are missing in the topics of a name, or extra.
+func compare(x Expectation, topics []*evidence) {
+	t := &tally{evidence: topics[len(topics)-1], Expectation: x, known: map[explained][]*audit.Finding{}}
+	t.awaited = make(map[uint64]int, x.Total()-x.Count)
+	t.report.Basis.Expected[x.Topic] = x.Total()
+	for r := range x.named {
+		t.awaited[t.hash(&r)]++
+	}
+	whole := !topics[0].closed
+	surplus := int64(0)
+	for _, e := range topics {
+		surplus += t.surplus(e)
+		for _, p := range lists.ByKey(e.partitions) {
+			if !t.count(e, p) {
+				whole = false
+			}
+		}
+	}
+	causes := t.causes()
+	surplus = min(surplus, t.others)
+	t.reportExtra(max(surplus, t.others-x.Count), causes[audit.Extra])
+	if whole {
+		t.reportMissing(x.Count-t.others+surplus, causes[audit.Missing])
+	} else {
+		t.report.omit(x.Topic, needWholeLog, "missing records of "+x.Topic, "a part of the log was deleted, or cannot be read")
+	}
+}
+
+// surplus returns the number of a topic's duplicates, without those before the start.
+func (t *tally) surplus(e *evidence) int64 {
+	var earlier, later int64
+	for _, f := range t.report.Find(audit.Duplicated) {
+		p := e.partitions[f.Partition]
+		if f.Topic != e.name || p == nil {
+			continue
+		}
+		end := t.start.ends[p.id].offset
+		old := f.Count
+		if f.Last >= end {
+			old = int64(len(slices.DeleteFunc(slices.Clone(f.All), func(r audit.Record) bool { return r.Offset >= end })))
+		}
+		earlier += old
+		later += f.Count - old
+	}
+	if later == 0 {
+		return 0 // An earlier record may have more than two copies.
+	}
+	return max(e.extraCopies-earlier, 0)
+}
+
+// count looks at all that a partition has stored, and reports whether it could.
+func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
+	e.read(p, time.UnixMilli(0), t.see)
+	stored := p.storedAttempts()
+	whole = p.readFrom <= t.start.ends[p.id].offset || (p.forgotAt.IsZero() && !p.shared)
+	for _, a := range p.attempts {
+		if stored[a.first] == a && !a.uncommitted && a.hasBatch() {
+			t.see(a)
+		}
+	}
+	return whole
+}
+
+func (t *tally) see(a *resolvedAttempt) {
+	if !t.start.precedes(a.partition.id, position{a.epoch, a.first}) {
+		return
+	}
+	lost := a.partition.lostInLog
+	if len(t.awaited) == 0 && t.Count > 0 && len(lost) == 0 {
+		t.others += a.count()
+		return
+	}
+	for _, r := range a.records() {
+		at := a.first + r.Offset - a.batch.BaseOffset
+		if lost[at] || t.take(r) {
+			continue
+		}
+		t.others++
+		if t.Count == 0 && len(t.extra) < untracedKept {
+			t.extra = append(t.extra, audit.Finding{Partition: a.partition.id.Partition, First: at, Last: at, Producer: a.producer, All: []audit.Record{reportRecord(&r, at)}})
+		}
+	}
+}
+
+// take reports whether a record was awaited, as it is or without its headers or key.
+func (t *tally) take(r log.Record) bool {
+	for _, form := range [...]log.Record{r, {Key: r.Key, Value: r.Value}, {Value: r.Value, Headers: r.Headers}, {Value: r.Value}} {
+		if h := t.hash(&form); t.awaited[h] > 0 {
+			t.awaited[h]--
+			return true
+		}
+	}
+	if meant, ok := t.Aliases[string(r.Value)]; ok && t.awaited[t.hash(&meant)] > 0 {
+		t.awaited[t.hash(&meant)]--
+		return true
+	}
+	if t.Blanks > 0 && len(bytes.TrimSpace(r.Value)) == 0 {
+		t.Blanks--
+		return true
+	}
+	return false
+}
+
+// causes returns the findings that explain missing and extra records, and fills known.
+func (t *tally) causes() map[audit.Kind][]*audit.Finding {
+	causes := map[audit.Kind][]*audit.Finding{}
+	for _, f := range t.report.Findings {
+		if kind := explains[f.Kind]; kind != "" && f.Topic == t.Topic && t.mayBeRecent(&f) {
+			causes[kind] = append(causes[kind], &f)
+			for _, r := range f.All {
+				t.known[explained{kind, r.Value}] = append(t.known[explained{kind, r.Value}], &f)
+			}
+		}
+	}
+	return causes
+}
+
+// mayBeRecent reports whether a finding may have records from after the start. Its time is that of its first record.
+func (t *tally) mayBeRecent(f *audit.Finding) bool {
+	isRecent := func(r audit.Record) bool { return r.Time.After(t.start.at) }
+	return !f.Time.Before(t.start.at) || slices.ContainsFunc(f.All, isRecent)
+}
+
+// add reports count records with the cause of another finding.
+func (t *tally) add(kind audit.Kind, f audit.Finding, count int64, like *audit.Finding) {
+	if count > 0 {
+		f.Kind = kind
+		f.Topic = t.Topic
+		f.Count = count
+		f.Basis.ExplainedBy = string(like.Kind)
+		f.Cause = like.Cause
+		f.Basis.Remark = like.Basis.Remark
+		f.Seen = like.Seen
+		f.ClientRefused = like.ClientRefused
+		f.Time = like.Time
+		f.Events = like.Events
+		f.Basis.Response = like.Basis.Response
+		f.Remedy = like.Remedy
+		f.SafeConfigFor = like.SafeConfigFor
+		t.report.add(f)
+	}
+}
+
+// addCount reports records whose contents nobody has named. Other findings explain as many as they can.
+func (t *tally) addCount(kind audit.Kind, count int64, causes []*audit.Finding, rest *audit.Finding) {
+	rest.Count = count
+	for _, c := range append(causes, rest) {
+		n := min(count, c.Count)
+		t.add(kind, audit.Finding{Partition: c.Partition, First: -1, Last: -1, Producer: c.Producer}, n, c)
+		count -= n
+	}
+}
+
+func (t *tally) reportExtra(count int64, causes []*audit.Finding) {
+	unexpected := &audit.Finding{Partition: -1, Cause: "the records were stored more often than expected"}
+	for _, f := range t.extra {
+		like := unexpected
+		if known := t.known[explained{audit.Extra, f.All[0].Value}]; len(known) > 0 {
+			like = known[0]
+		}
+		t.add(audit.Extra, f, 1, like)
+	}
+	t.addCount(audit.Extra, count-int64(len(t.extra)), causes, unexpected)
+}
+
+func (t *tally) reportMissing(count int64, causes []*audit.Finding) {
+	unsent := t.unsent(t.start.at, t.report.To, t.outages)
+	for r := range t.named {
+		h := t.hash(&r)
+		if t.awaited[h] == 0 {
+			continue
+		}
+		t.awaited[h]--
+		like := unsent
+		if key := (explained{audit.Missing, clip(r.Value)}); len(t.known[key]) > 0 {
+			like = t.known[key][0]
+			t.known[key] = t.known[key][1:]
+		}
+		record := audit.Record{Offset: -1, Key: clip(r.Key), Value: clip(r.Value)}
+		t.add(audit.Missing, audit.Finding{Partition: like.Partition, First: -1, Last: -1, Producer: like.Producer, All: []audit.Record{record}}, 1, like)
+	}
+	t.addCount(audit.Missing, count, causes, unsent)
+}

@@ -1,0 +1,38 @@
+package basis
+
+import (
+	"math"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+)
+
+// Finding is the basis of a finding. A finding that was read from JSON has the zero Finding.
+type Finding struct {
+	// Origins are where its records come from. Findings that describe the present, such as missing records, have none.
+	Origins Origins
+	// Replaces has the origins of the finding whose records this one reports under their ids, or is nil.
+	Replaces Origins
+	// Remark is the remark that its cause has. Code that replaces the cause must set it too, which the scenes check.
+	Remark Remark
+	// Steps are those of its remedy.
+	Steps advice.Remedy
+	// Library is the client library for which the remedy is written, or "".
+	Library string
+	// Response is that of the request that it blames.
+	Response Response
+	// ExplainedBy is the kind of the finding from which missing or extra records have their cause and time, or "".
+	ExplainedBy string
+	// IsUnacknowledged is set if the records are lost because their sends had no error, although no broker had acknowledged
+	// them, or no transaction had committed them.
+	IsUnacknowledged bool
+}
+
+// Response is what a Produce request has got.
+type Response struct {
+	ErrorCode int16
+	// Injected is set if a fault has caused the error.
+	Injected bool
+}
+
+// NoResponse stands for the error code of a response that the client did not get.
+const NoResponse int16 = math.MinInt16
