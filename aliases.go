@@ -115,6 +115,27 @@ type Report = audit.Report
 // Bootstrap, Close and most other methods of [Cluster]. [Use] gives a test all of them. See [cluster.Cluster].
 type UncheckedCluster = cluster.Cluster
 
+// Reading is the position of a reader in a topic, for the method Read of an [UncheckedCluster]. It has the Topic, and
+// optionally its Partitions. Uncommitted includes open and aborted transactions, and Follow waits for new records.
+// See [cluster.Reading].
+type Reading = cluster.Reading
+
+// Listener is one of several addresses at which each broker accepts clients, for the Listeners of [Options].
+// It has a Name, a [Protocol], and the addresses Listen and Advertise, as for the options [Listen] and [Advertise].
+// See [cluster.Listener].
+type Listener = cluster.Listener
+
+// Protocol is what the clients of a [Listener] must speak, as in Kafka's security.protocol.
+type Protocol = cluster.Protocol
+
+// The values of [Protocol].
+const (
+	Plaintext     = cluster.Plaintext     // neither TLS nor a login
+	SSL           = cluster.SSL           // TLS
+	SASLPlaintext = cluster.SASLPlaintext // a login with SASL, without TLS
+	SASLSSL       = cluster.SASLSSL       // TLS, and a login with SASL
+)
+
 // ProxyConfig says how [ConnectWith] reaches a cluster. Its field To has the bootstrap servers. See [cluster.ProxyConfig].
 type ProxyConfig = cluster.ProxyConfig
 
@@ -132,7 +153,7 @@ type ClientNetwork = cluster.Network
 //
 //   - ClusterID is the cluster's id, by default the one in DataDir or a random one.
 //   - FirstProducerID is the lowest producer id. Raise it if producers outlive an earlier cluster at the same address.
-//   - Listeners gives each broker several addresses or protocols. It replaces Listen, Advertise and TLS.
+//   - Listeners gives each broker several addresses or protocols, each a [Listener]. It replaces Listen, Advertise and TLS.
 //   - OnDisk puts the temporary files into a directory, which [Cluster.DataDir] returns.
 //   - FitReplicas lowers the default replication factor, and that of internal topics, to the number of brokers.
 //   - FitConfigs does the same for the static configs that it names.

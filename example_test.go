@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/testkit/overlap"
@@ -51,6 +52,28 @@ func ExampleNew() {
 	// Output:
 	// 0 <nil>
 	// [partition 0, offset 0: "first" partition 0, offset 1: "second"] <nil>
+}
+
+// The broker accepts clients in two places: without a login at the address of Addrs, and with TLS and a login
+// at another one. Each listener takes a free port, unless its field Listen names one.
+func ExampleListener() {
+	twoListeners := func(o *minikafka.Options) {
+		o.Listeners = []minikafka.Listener{
+			{Name: "INNER", Protocol: minikafka.Plaintext},
+			{Name: "OUTER", Protocol: minikafka.SASLSSL},
+		}
+	}
+	c := minikafka.Start(t, twoListeners, minikafka.User("alice", "secret"), minikafka.Topic("orders", 1)) // t is your test's *testing.T
+	defer c.Close()
+
+	outer := c.Broker(0).Addrs()["OUTER"]
+	login := plain.Auth{User: "alice", Pass: "secret"}.AsMechanism()
+	producer, _ := kgo.NewClient(kgo.SeedBrokers(outer), kgo.DialTLSConfig(c.ClientTLS("alice")), kgo.SASL(login))
+	defer producer.Close()
+	order := &kgo.Record{Topic: "orders", Value: []byte("a book")}
+	fmt.Println("error:", producer.ProduceSync(context.Background(), order).FirstErr())
+	// Output:
+	// error: <nil>
 }
 
 // Committed offsets survive the group's coordinator.

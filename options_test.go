@@ -113,3 +113,16 @@ func TestStatusNamesThePortBehindAnAdvertisedAddress(t *testing.T) {
 		t.Errorf("a broker that advertises its own address has Listen %q", listen)
 	}
 }
+
+func TestOptionsOfNodesAddUp(t *testing.T) {
+	t.Parallel()
+	var o minikafka.Options
+	for _, option := range []minikafka.Option{
+		minikafka.BrokerConfig(1, "a", "1"), minikafka.BrokerConfig(1, "b", "2"), minikafka.ControllerConfig("c", "3"), minikafka.Feature("d", 4),
+	} {
+		option(&o)
+	}
+	if len(o.BrokerConfigs[1]) != 2 || o.ControllerConfigs["c"] != "3" || o.Features["d"] != 4 {
+		t.Errorf("options: %+v", o)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 )
 
 func TestAChangedConfigRefusesAWrite(t *testing.T) {
@@ -58,7 +59,7 @@ func TestEmptyTopic(t *testing.T) {
 		}
 	}
 	for topic, want := range map[string]string{"odrers": "unknown topic", "__consumer_offsets": "internal topic"} {
-		if err := c.Try(func(c *minikafka.Cluster) { c.EmptyTopic(topic) }); err == nil || !strings.Contains(err.Error(), want) {
+		if err := faketest.Try(func(t *faketest.T) { c.For(t).EmptyTopic(topic) }); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: want %q, got %v", topic, want, err)
 		}
 	}
@@ -66,7 +67,7 @@ func TestEmptyTopic(t *testing.T) {
 
 func TestTooManyPartitionsNameTheLimit(t *testing.T) {
 	t.Parallel()
-	err := minikafka.Start(t).Try(func(c *minikafka.Cluster) { c.CreateTopic("orders", 10_001) })
+	err := faketest.Try(func(t *faketest.T) { minikafka.Start(t).CreateTopic("orders", 10_001) })
 	if err == nil || !strings.Contains(err.Error(), "at most 10000 partitions") {
 		t.Error(err)
 	}

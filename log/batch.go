@@ -1,9 +1,11 @@
 package log
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"strconv"
 )
 
 // Positions of the fields of a record batch (magic 2); see DefaultRecordBatch.
@@ -45,6 +47,11 @@ const (
 	CodecLz4
 	CodecZstd
 )
+
+var codecNames = map[Codec]string{CodecNone: "none", CodecGzip: "gzip", CodecSnappy: "snappy", CodecLz4: "lz4", CodecZstd: "zstd"}
+
+// Name returns Kafka's name of the codec, or its number if it is unknown.
+func (c Codec) Name() string { return cmp.Or(codecNames[c], strconv.Itoa(int(c))) }
 
 // Batch is the header of a record batch (magic 2), and its bytes.
 type Batch struct {

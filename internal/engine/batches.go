@@ -2,14 +2,12 @@ package engine
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
-	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -50,13 +48,15 @@ func (c *BatchCounter) Note(clientID string, arrived time.Time, batches []audito
 			continue
 		}
 		noteBatch(part, a, arrived)
-		if p := c.producers[key]; p != counted {
+		p := c.producers[key]
+		count(&p.Counts, a)
+		if p != counted {
 			counted = p
 			p.Requests++
 			if p.First.IsZero() {
 				p.First = arrived
 			}
-			p.Last = cluster.Later(p.Last, arrived)
+			p.Last = later(p.Last, arrived)
 		}
 	}
 }
@@ -87,20 +87,37 @@ func noteBatch(p *cluster.PartitionBatches, a *auditor.Append, arrived time.Time
 	} else if between := arrived.Sub(p.Last); between >= 0 && (p.Batches == 1 || between < p.ShortestBetween) {
 		p.ShortestBetween = between
 	}
-	p.Last = cluster.Later(p.Last, arrived)
+	p.Last = later(p.Last, arrived)
+	count(&p.Counts, a)
+}
+
+// count adds one batch.
+func count(c *cluster.Counts, a *auditor.Append) {
 	records, bytes := int64(a.Batch.NumRecords), int64(len(a.Batch.Raw))
-	one := cluster.Counts{
-		Batches: 1, Records: records, Bytes: bytes,
-		LargestRecords: records, LargestBytes: bytes, SmallestRecords: records,
+	if c.Batches == 0 {
+		c.SmallestRecords = records
+		c.Codecs = map[string]int64{}
 	}
+	c.Batches++
+	c.Records += records
+	c.Bytes += bytes
+	c.SmallestRecords = min(c.SmallestRecords, records)
+	c.LargestRecords = max(c.LargestRecords, records)
+	c.LargestBytes = max(c.LargestBytes, bytes)
+	c.Codecs[a.Batch.Codec().Name()]++
 	switch {
 	case a.Refused:
-		one.Refused = 1
+		c.Refused++
 	case a.Duplicate:
-		one.Duplicates = 1
+		c.Duplicates++
 	}
-	p.Add(one)
-	p.Codecs[codecName(a.Batch.Codec())]++
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }
 
 // Report returns what was counted.
@@ -116,13 +133,11 @@ func (c *BatchCounter) Report() cluster.BatchReport {
 	r := cluster.BatchReport{Producers: []cluster.ProducerBatches{}, Unlisted: c.unlisted}
 	for key, p := range c.producers {
 		out := *p
+		out.Codecs = maps.Clone(p.Codecs)
 		out.Partitions = parts[key]
 		slices.SortFunc(out.Partitions, func(a, b cluster.PartitionBatches) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
-		for _, part := range out.Partitions {
-			out.Add(part.Counts)
-		}
 		r.Producers = append(r.Producers, out)
 	}
 	slices.SortFunc(r.Producers, func(a, b cluster.ProducerBatches) int {
@@ -136,12 +151,4 @@ func (c *BatchCounter) Reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.producers, c.partitions, c.unlisted = nil, nil, 0
-}
-
-// codecName returns the number of a codec that has no name.
-func codecName(c log.Codec) string {
-	if uint(c) < uint(len(cluster.CodecNames)) {
-		return cluster.CodecNames[c]
-	}
-	return fmt.Sprint(int(c))
 }

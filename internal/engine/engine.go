@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
-	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // Capability is something that only some clusters can do. Several are combined with |.
@@ -36,8 +36,7 @@ func (s *Stage) Can(wanted Capability) bool {
 	return s.Engine != nil && s.Capabilities()&wanted == wanted
 }
 
-// Engine is all that a cluster offers beyond the frozen interface engine.Cluster. Unexported types
-// in internal/engine/mini/backstage.go and internal/engine/kafka/backstage.go implement it, so it can change in any release.
+// Engine is what the clusters of the packages mini and kafka offer beyond [cluster.Cluster].
 // If the cluster lacks the capability for a method, the method returns [cluster.ErrUnsupported] or nil.
 type Engine interface {
 	// Capabilities returns all that the cluster can do.
@@ -50,8 +49,8 @@ type Engine interface {
 	// Coordinators returns the brokers that may coordinate a partition of an internal topic. With them, it returns an error
 	// if a partition has no running coordinator.
 	Coordinators(ctx context.Context, topic string) ([]int32, error)
-	// GroupStatus asks the coordinator of a group.
-	GroupStatus(ctx context.Context, id string) lag.Status
+	// AskAboutGroup asks the coordinator of a group for its state. The error says why the group has no coordinator.
+	AskAboutGroup(ctx context.Context, id string) (cluster.GroupState, error)
 
 	// Ask lets a broker respond to a request, without a connection and without faults.
 	Ask(ctx context.Context, broker int32, q kmsg.Request) (kmsg.Response, error)
@@ -90,9 +89,8 @@ type Engine interface {
 
 	// Changes returns channels of which one is closed at the next change in a node. It needs [SeeInside].
 	Changes() []<-chan struct{}
-	// NodeStatus returns a cluster.Status without the partitions, for encoding as JSON. This package
-	// cannot import that type. It needs [SeeInside].
-	NodeStatus() any
+	// NodeStatus returns the status without the partitions. It needs [SeeInside].
+	NodeStatus() *cluster.Status
 	// Peek returns a replica's log. It returns nil if the broker is down, or if a read might meet a
 	// fault of its disk. It needs [SeeInside].
 	Peek(broker int32, topic string, partition int32) *log.Partition
@@ -100,9 +98,14 @@ type Engine interface {
 	NewEpoch(topic string, partition int32) error
 	// Propagate waits until all brokers have the controller's metadata. It needs [SeeInside].
 	Propagate() error
+	// DiskError returns what is wrong with the real disk under the nodes' files, or nil. It needs [SeeInside].
+	DiskError() error
 }
 
-// Of returns the stage of an engine.Cluster that minikafka has made.
-func Of(c interface{ Bootstrap() string }) *Stage {
-	return c.(interface{ Backstage() *Stage }).Backstage()
+// Of returns the stage of a cluster, or nil if minikafka has not made that cluster.
+func Of(c cluster.Cluster) *Stage {
+	if ours, is := c.(interface{ Stage() *Stage }); is {
+		return ours.Stage()
+	}
+	return nil
 }

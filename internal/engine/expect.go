@@ -9,12 +9,6 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Expecter is a [cluster.Cluster] that can be told what is meant to arrive. All clusters of this module are.
-type Expecter interface {
-	Expect(x auditor.Expectation) error
-	AuditExpecting(expected ...auditor.Expectation) *audit.Report
-}
-
 // Expectation returns the expectation that a topic gets these records. It copies them.
 func Expectation(topic string, records ...cluster.Record) auditor.Expectation {
 	x := auditor.Expectation{Topic: topic}
@@ -26,4 +20,10 @@ func Expectation(topic string, records ...cluster.Record) auditor.Expectation {
 		x.Records = append(x.Records, expected)
 	}
 	return x
+}
+
+// Audit is the Audit of a cluster, with expectations that replace those of their topics for this report.
+func (s *Stage) Audit(expected ...auditor.Expectation) *audit.Report {
+	s.NoteAudit()
+	return s.Owner().Report(expected...)
 }

@@ -3,12 +3,13 @@ package engine
 import (
 	"fmt"
 
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
 // AddFault checks the faults of a user, and lets them apply to requests from now on.
-func (s *Stage) AddFault(all ...faults.Fault) (*faults.Handle, error) {
+func (s *Stage) AddFault(all ...faults.Fault) (cluster.FaultHandle, error) {
 	if s.HasEnded() {
 		return nil, cluster.ErrClosed
 	}
@@ -24,14 +25,24 @@ func (s *Stage) AddFault(all ...faults.Fault) (*faults.Handle, error) {
 		return nil, fmt.Errorf("%w: %w", cluster.ErrArgument, err)
 	}
 	s.Owner().watch(h, all)
-	return h, nil
+	return faultHandle{h, s}, nil
 }
 
-// WaitHits waits until the faults of a handle have applied to n requests.
-func (s *Stage) WaitHits(h *faults.Handle, n int) error {
+// FaultHandles returns the handles of all faults that have not been removed.
+func (s *Stage) FaultHandles() []cluster.FaultHandle {
+	return lists.Map(s.Faults.Handles(), func(h *faults.Handle) cluster.FaultHandle { return faultHandle{h, s} })
+}
+
+// faultHandle implements [cluster.FaultHandle].
+type faultHandle struct {
+	*faults.Handle
+	stage *Stage
+}
+
+func (h faultHandle) Wait(n int) error {
 	status := h.Status()
 	what := fmt.Sprintf("%d requests to meet fault %d (%s)", n, status.ID, status.Fault)
-	return s.Wait(what, func() bool { return h.Hits() >= n })
+	return h.stage.Wait(what, func() bool { return h.Hits() >= n })
 }
 
 // WaitRequest waits for the next request to which a fault would apply.
@@ -42,5 +53,5 @@ func (s *Stage) WaitRequest(which faults.Fault) error {
 		return err
 	}
 	defer h.Remove()
-	return s.WaitHits(h, 1)
+	return h.Wait(1)
 }

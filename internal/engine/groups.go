@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/lag"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -60,11 +61,26 @@ func (s *Stage) withState(ctx context.Context, groups []*lag.Group, since time.T
 		if ctx.Err() != nil { // The other groups would seem to have no coordinator.
 			return groups[:i]
 		}
-		g.SetStatus(s.GroupStatus(ctx, g.ID))
+		g.SetStatus(s.groupStatus(ctx, g.ID))
 		g.Partitions = s.withLogs(ctx, g.Partitions)
 		g.IsUnrelated = g.IsUnrelated || g.IsIdleSince(since)
 	}
 	return groups
+}
+
+func (s *Stage) groupStatus(ctx context.Context, id string) lag.Status {
+	g, err := s.AskAboutGroup(ctx, id)
+	if err != nil {
+		return lag.Status{NoCoordinator: err.Error()}
+	}
+	clients := lists.Map(g.Members, func(m cluster.GroupMember) string { return m.ClientID })
+	offsets := lists.Map(g.Offsets, func(o cluster.GroupOffset) lag.Partition {
+		return lag.Partition{Topic: o.Topic, Number: o.Partition, Committed: o.Offset}
+	})
+	return lag.Status{
+		Coordinator: g.Coordinator, Type: g.Type, ProtocolType: g.ProtocolType, State: g.State,
+		Clients: clients, Offsets: offsets,
+	}
 }
 
 // UnknownTopics returns the topics that clients have asked for, and that still do not exist.

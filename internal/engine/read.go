@@ -11,15 +11,6 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Reading has the fields of cluster.Reading, which describes them. The engines convert one to the other.
-type Reading struct {
-	Topic       string
-	Partitions  []int32
-	Uncommitted bool
-	Follow      bool
-	Next, Ends  map[int32]int64
-}
-
 // LeaderLog is the log of a partition's leader at one moment.
 type LeaderLog struct {
 	Start, LastStable, HighWatermark, End int64
@@ -30,18 +21,12 @@ type LeaderLog struct {
 	Batches func(ctx context.Context, from, to int64, committed bool, fn func(*log.Batch) error) error
 }
 
-// Page is some records of one partition.
-type Page struct {
-	Partition int32
-	Records   []log.Record
-}
-
 // pageBytes is the size of the decoded records at which a page is full.
 const pageBytes = 1 << 20
 
 // Read returns the next records of a reading. It returns none at the end, or with Follow if no
 // new ones have arrived within the cluster's time limit.
-func (s *Stage) Read(reading *Reading) (Page, error) {
+func (s *Stage) Read(reading *cluster.Reading) ([]cluster.Record, error) {
 	ctx, cancel := s.Deadline()
 	defer cancel()
 	if reading.Next == nil {
@@ -59,23 +44,23 @@ func (s *Stage) Read(reading *Reading) (Page, error) {
 	for {
 		unread, err := find(ctx)
 		if err != nil || unread == nil {
-			return Page{}, s.WithState(err)
+			return nil, s.WithState(err)
 		}
-		page, err := r.read(unread)
+		page, err := r.readPage(unread)
 		if errors.Is(err, cluster.ErrNoLeader) {
 			continue
 		}
-		if err != nil || len(page.Records) > 0 {
+		if err != nil || len(page) > 0 {
 			return page, s.WithState(err)
 		}
 	}
 }
 
-// ReadAll calls next until it returns no more records, and returns them all.
-func ReadAll[Record any](next func() ([]Record, error)) ([]Record, error) {
-	var all []Record
+// ReadAll returns all records of a reading.
+func ReadAll(c cluster.Cluster, r cluster.Reading) ([]cluster.Record, error) {
+	var all []cluster.Record
 	for {
-		some, err := next()
+		some, err := c.Read(&r)
 		if err != nil {
 			return nil, err
 		}
@@ -88,7 +73,7 @@ func ReadAll[Record any](next func() ([]Record, error)) ([]Record, error) {
 
 // reader carries out one call of [Stage.Read].
 type reader struct {
-	*Reading
+	*cluster.Reading
 	stage *Stage
 }
 
@@ -246,13 +231,13 @@ func (r reader) mostUnread(ctx context.Context, partitions []int32) (*unread, er
 
 var errPageFull = errors.New("the page is full")
 
-// read reads a page, and moves the reading behind it. The page is empty if there were only markers,
+// readPage reads a page, and moves the reading behind it. The page is empty if there were only markers,
 // or records that are aborted or deleted.
-func (r reader) read(u *unread) (Page, error) {
+func (r reader) readPage(u *unread) ([]cluster.Record, error) {
 	// The wait for new records may have used up the time of the call, so the page has its own.
 	ctx, cancel := r.stage.Deadline()
 	defer cancel()
-	page := Page{Partition: u.partition}
+	var page []cluster.Record
 	from := max(r.Next[u.partition], u.leader.Start)
 	next := max(from, u.end)
 	bytes := 0
@@ -260,12 +245,12 @@ func (r reader) read(u *unread) (Page, error) {
 		if b.Control() {
 			return nil
 		}
-		records, err := Decode(b, from)
+		records, err := Decode(b, u.partition, from)
 		if err != nil {
 			return err
 		}
-		records = slices.DeleteFunc(records, func(r log.Record) bool { return r.Offset >= u.end })
-		page.Records = append(page.Records, records...)
+		records = slices.DeleteFunc(records, func(r cluster.Record) bool { return r.Offset >= u.end })
+		page = append(page, records...)
 		bytes += decodedBytes(records)
 		if bytes < pageBytes {
 			return nil
@@ -274,7 +259,7 @@ func (r reader) read(u *unread) (Page, error) {
 		return errPageFull
 	})
 	if err != nil && !errors.Is(err, errPageFull) {
-		return Page{}, err
+		return nil, err
 	}
 	r.Next[u.partition] = next
 	return page, nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // lateMarker has a committed transaction with one record. Its marker arrives while a reading asks for it.
@@ -42,8 +43,8 @@ func TestReadSeesATransactionWhoseMarkerHasJustArrived(t *testing.T) {
 		t.Fatal(err)
 	}
 	stage := New(&lateMarker{batch: batch}, nil, time.Minute, nil, slog.New(slog.DiscardHandler))
-	page, err := stage.Read(&Reading{Topic: "orders", Partitions: []int32{0}})
-	if err != nil || len(page.Records) != 1 {
-		t.Fatalf("got %d records and the error %v, want the committed record", len(page.Records), err)
+	records, err := stage.Read(&cluster.Reading{Topic: "orders", Partitions: []int32{0}})
+	if err != nil || len(records) != 1 {
+		t.Fatalf("got %d records and the error %v, want the committed record", len(records), err)
 	}
 }

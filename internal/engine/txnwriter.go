@@ -14,8 +14,8 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// timeoutMs limits a transaction and a write. A transaction may stay open during a failover.
-const timeoutMs = 5 * 60 * 1000
+// transactionTimeoutMs limits a transaction and a write. A transaction may stay open during a failover.
+const transactionTimeoutMs = 5 * 60 * 1000
 
 // TxnWriter is a transactional producer for one topic. It is not safe for concurrent use.
 type TxnWriter struct {
@@ -31,8 +31,8 @@ type TxnWriter struct {
 // NewTxnWriter returns a writer with a transactional id. Its methods fail when ctx has ended.
 func NewTxnWriter(ctx context.Context, c cluster.Cluster, transactionalID, topic string) (*TxnWriter, error) {
 	w := &TxnWriter{ctx: ctx, cluster: c, id: transactionalID, topic: topic, sequences: map[int32]int32{}}
-	q := &kmsg.InitProducerIDRequest{Version: 1, TransactionalID: &w.id, TransactionTimeoutMillis: timeoutMs, ProducerID: -1, ProducerEpoch: -1}
-	return w, ask(w, w.coordinator, q, func(r *kmsg.InitProducerIDResponse) int16 {
+	q := &kmsg.InitProducerIDRequest{Version: 1, TransactionalID: &w.id, TransactionTimeoutMillis: transactionTimeoutMs, ProducerID: -1, ProducerEpoch: -1}
+	return w, askInTransaction(w, w.coordinator, q, func(r *kmsg.InitProducerIDResponse) int16 {
 		w.producerID, w.epoch = r.ProducerID, r.ProducerEpoch
 		return r.ErrorCode
 	})
@@ -44,7 +44,7 @@ func (w *TxnWriter) Write(partition int32, r cluster.Record) error {
 		Version: 1, TransactionalID: w.id, ProducerID: w.producerID, ProducerEpoch: w.epoch,
 		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: w.topic, Partitions: []int32{partition}}},
 	}
-	if err := ask(w, w.coordinator, add, func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+	if err := askInTransaction(w, w.coordinator, add, func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
 		return err
 	}
 	record := log.Record{Timestamp: time.Now().UnixMilli(), Key: r.Key, Value: r.Value}
@@ -58,11 +58,11 @@ func (w *TxnWriter) Write(partition int32, r cluster.Record) error {
 	}
 	w.sequences[partition]++
 	write := &kmsg.ProduceRequest{
-		Version: 7, TransactionID: &w.id, Acks: -1, TimeoutMillis: timeoutMs,
+		Version: 7, TransactionID: &w.id, Acks: -1, TimeoutMillis: transactionTimeoutMs,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: w.topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch}}}},
 	}
 	leader := func() (cluster.Node, error) { return w.cluster.WaitLeaderContext(w.ctx, w.topic, partition) }
-	return ask(w, leader, write, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	return askInTransaction(w, leader, write, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
 }
 
 // Commit commits the open transaction.
@@ -73,16 +73,16 @@ func (w *TxnWriter) Abort() error { return w.end(false) }
 
 func (w *TxnWriter) end(commit bool) error {
 	q := &kmsg.EndTxnRequest{Version: 1, TransactionalID: w.id, ProducerID: w.producerID, ProducerEpoch: w.epoch, Commit: commit}
-	return ask(w, w.coordinator, q, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+	return askInTransaction(w, w.coordinator, q, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
 }
 
 func (w *TxnWriter) coordinator() (cluster.Node, error) {
 	return w.cluster.TransactionCoordinator(w.id)
 }
 
-// ask sends a request to the broker that find returns. It repeats the request while its error is retriable, as that of a
+// askInTransaction sends a request to the broker that find returns. It repeats the request while its error is retriable, as that of a
 // coordinator is that still loads its state.
-func ask[R kmsg.Response](w *TxnWriter, find func() (cluster.Node, error), q kmsg.Request, errorCode func(R) int16) (err error) {
+func askInTransaction[R kmsg.Response](w *TxnWriter, find func() (cluster.Node, error), q kmsg.Request, errorCode func(R) int16) (err error) {
 	timeout := w.cluster.Wait("a response to "+kmsg.NameForKey(q.Key()), func() bool {
 		var broker cluster.Node
 		var response kmsg.Response

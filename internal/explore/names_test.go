@@ -53,7 +53,7 @@ func (r *usedRun) observe(t *testing.T, declared bool) {
 	must(err)
 	defer c.Close()
 	test := TestRun{Spec: run.Spec{Baseline: scenario.NoBaseline(), Rules: judge.Rules{Test: true, Strict: true}}}
-	must(test.Begin(mini.Own{Cluster: c}))
+	must(test.Begin(c))
 	conn, err := rawclient.Dial(t.Context(), c.Addrs()[0])
 	must(err)
 	defer conn.Close()

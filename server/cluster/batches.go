@@ -92,13 +92,6 @@ func (p PartitionBatches) Between() time.Duration {
 	return p.Last.Sub(p.First) / time.Duration(p.Batches-1)
 }
 
-func Later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
 // Client adds up what all producers with a client id have sent.
 func (r BatchReport) Client(id string) ProducerBatches {
 	sum := ProducerBatches{ClientID: id, ProducerID: -1}
@@ -109,21 +102,20 @@ func (r BatchReport) Client(id string) ProducerBatches {
 		if sum.Requests == 0 || p.First.Before(sum.First) {
 			sum.First = p.First
 		}
-		sum.Last = Later(sum.Last, p.Last)
+		if p.Last.After(sum.Last) {
+			sum.Last = p.Last
+		}
 		if sum.Requests == 0 {
 			sum.ProducerID = p.ProducerID
 		}
 		sum.Requests += p.Requests
-		sum.Add(p.Counts)
+		sum.add(p.Counts)
 		sum.Partitions = append(sum.Partitions, p.Partitions...)
 	}
 	return sum
 }
 
-// codecNames are Kafka's names of the codecs.
-var CodecNames = []string{log.CodecNone: "none", log.CodecGzip: "gzip", log.CodecSnappy: "snappy", log.CodecLz4: "lz4", log.CodecZstd: "zstd"}
-
-func (c *Counts) Add(o Counts) {
+func (c *Counts) add(o Counts) {
 	if c.Batches == 0 || (o.Batches > 0 && o.SmallestRecords < c.SmallestRecords) {
 		c.SmallestRecords = o.SmallestRecords
 	}
@@ -171,7 +163,8 @@ func (r BatchReport) String() string {
 // codecs lists the codecs with their batches, or one alone.
 func (c Counts) codecs() string {
 	var list []string
-	for _, name := range CodecNames {
+	for codec := log.CodecNone; codec <= log.CodecZstd; codec++ {
+		name := codec.Name()
 		switch n := c.Codecs[name]; {
 		case n == c.Batches && n > 0:
 			return name

@@ -17,9 +17,9 @@ type ChaosRun struct {
 	result func() error // is called after done is closed
 }
 
-// NewChaosRun is for engines. result is called after done is closed.
+// NewChaosRun is not for users, who get a run from [Cluster.Chaos]. An engine calls it with the run that it has begun.
 func NewChaosRun(seed uint64, o ChaosOptions, steps []ChaosStep, cancel func(), done chan struct{}, result func() error) *ChaosRun {
-	return &ChaosRun{seed, o, steps, cancel, done, result}
+	return &ChaosRun{seed: seed, opts: o, steps: steps, cancel: cancel, done: done, result: result}
 }
 
 // Steps are the schedule.

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Options configure the cluster that [New] starts. [NewOptions] returns the defaults.
+// Options configure a cluster. [NewOptions] returns the defaults.
 type Options struct {
 	// Engine is minikafka, or kafka for Apache Kafka's own brokers as processes; "" means what the
 	// environment variable MINIKAFKA_ENGINE says. KafkaHome is the directory of an unpacked release;
-	// "" means what KAFKA_HOME says. This package ignores both: see the package minikafka.
+	// "" means what KAFKA_HOME says.
 	Engine, KafkaHome string
 	// ClusterID is the id of the cluster; by default the one in DataDir, or a random one.
 	ClusterID string
@@ -61,6 +61,8 @@ type Options struct {
 	// FitReplicas gives internal topics, and those with the default replication factor, no more
 	// replicas than there are brokers. Kafka refuses to create them.
 	FitReplicas bool
+	// FitConfigs names static configs that are lowered to the number of brokers if they are higher.
+	FitConfigs []string
 	// KafkaVersion is the release of Apache Kafka that the brokers speak as, from 2.1 to 4.4; "" means 4.4.
 	KafkaVersion string
 	// MaxVersions, if set, further limits the requests that brokers offer, and their versions.
@@ -95,17 +97,16 @@ type Options struct {
 	// CheckInvariants checks the rules of replication while the cluster is running.
 	// [Cluster.Close] returns an ErrInvariant for each that was broken.
 	CheckInvariants bool
-	// Explore is for minikafka.Explore. This package ignores it.
+	// Explore is for minikafka.Explore and minikafka.TestProducer.
 	Explore ExploreOptions
-	// FitConfigs names static configs that sink to the number of brokers if there are fewer.
-	FitConfigs []string
 }
 
 // Listener is where clients connect to the brokers (Kafka's listeners).
 type Listener struct {
 	// Name is any name, such as EXTERNAL. A broker tells its clients the addresses of the
 	// listener that they use.
-	Name     string
+	Name string
+	// Protocol is what its clients must speak.
 	Protocol Protocol
 	// Listen and Advertise are as in [Options].
 	Listen, Advertise []string

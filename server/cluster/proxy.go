@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 )
 
-// ProxyConfig configures a [Proxy].
+// ProxyConfig configures the proxy through which clients reach a cluster that runs elsewhere.
 type ProxyConfig struct {
 	// To are addresses of the cluster's brokers, as in bootstrap.servers.
 	To []string
@@ -18,8 +18,6 @@ type ProxyConfig struct {
 	// Listen is the address for the broker with the lowest id. The others have the next ports,
 	// or free ones with port 0.
 	Listen string
-	// Open, if set, lets clients wait until it is closed.
-	Open <-chan struct{}
 	// ClientTLS encrypts the connections of clients; nil means without TLS.
 	ClientTLS *tls.Config
 	// Users are passwords by user names. If there are any, clients authenticate with the proxy, instead

@@ -1,10 +1,13 @@
-// Package faults is the part of minikafka's implementation that makes requests of clients fail on purpose: with
-// errors, delays, closed connections and lost answers.
+// Package faults makes requests of clients fail on purpose: with errors, delays, closed connections and lost responses.
 //
-// A broker asks the [Set] of its cluster about every request that it has decoded;
+// These names are for users, and the package minikafka has an alias for each: [Fault], [Status], [Effect] with its values,
+// [Always], [UntilRemoved], and [Request] with its fields and its method Work. All other names are for minikafka's
+// brokers and its proxy, and may change in any release.
+//
+// A broker asks the [Set] of its cluster about every request that it has decoded, so its
 // handlers know nothing of faults. Without faults that costs one atomic load. The
 // parts of a request that fail are found by walking the decoded request and the type
-// of its answer side by side (match.go, place.go), so this works for every API key.
+// of its response side by side (match.go, place.go), so this works for every API key.
 package faults
 
 import (

@@ -21,17 +21,17 @@ func (s *Set) RunTraps(q *Request, server *Server) (kmsg.Response, error) {
 	return answer, err
 }
 
-// Finished is closed when the answer has been sent, or the request has ended without one.
+// Finished is closed when the answer has been sent, or the request has ended without one. It is not for users.
 func (q *Request) Finished() <-chan struct{} { return q.server.Finished }
 
-// TopicName returns the name of a topic that the request gives by name or by id.
+// TopicName returns the name of a topic that the request gives by name or by id. It is not for users.
 func (q *Request) TopicName(name string, id [16]byte) string {
 	name, _, _ = q.server.Topics(name, id)
 	return name
 }
 
 // Coordinated returns the group and the transactional id that the request is about. Each is
-// "" if there is none.
+// "" if there is none. It is not for users.
 func (q *Request) Coordinated() (group, transactionalID string) {
 	if f, is := q.Body.(*kmsg.OffsetFetchRequest); is && len(f.Groups) > 0 {
 		return f.Groups[0].Group, ""

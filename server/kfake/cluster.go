@@ -55,7 +55,7 @@ func MustCluster(opts ...Opt) *Cluster {
 }
 
 // Minikafka returns the same cluster with minikafka's methods. kfake has no such method.
-func (c *Cluster) Minikafka() cluster.Cluster { return mini.Own{Cluster: c.cluster} }
+func (c *Cluster) Minikafka() cluster.Cluster { return c.cluster }
 
 // Close wakes control functions that sleep, and ends the cluster.
 func (c *Cluster) Close() {
@@ -87,12 +87,12 @@ func (c *Cluster) LeaderFor(topic string, partition int32) int32 {
 func (c *Cluster) CoordinatorFor(key string) int32 {
 	n, err := c.cluster.Coordinator(key)
 	if err == nil {
-		err = accident.Move(mini.Own{Cluster: c.cluster}, accident.Target{TransactionalID: key}, n.ID())
+		err = accident.Move(c.cluster, accident.Target{TransactionalID: key}, n.ID())
 	}
 	return idOf(n, err)
 }
 
-func idOf(n *mini.Node, err error) int32 {
+func idOf(n cluster.Node, err error) int32 {
 	if err != nil {
 		return -1
 	}
@@ -102,9 +102,9 @@ func idOf(n *mini.Node, err error) int32 {
 // MoveTopicPartition makes a broker the leader of a partition. The leader epoch grows even if it leads already.
 func (c *Cluster) MoveTopicPartition(topic string, partition, nodeID int32) error {
 	if nodeID >= 0 && c.LeaderFor(topic, partition) == nodeID {
-		return c.cluster.Backstage().NewEpoch(topic, partition)
+		return c.cluster.Stage().NewEpoch(topic, partition)
 	}
-	return accident.Move(mini.Own{Cluster: c.cluster}, accident.Target{Topic: topic, Partition: partition}, nodeID)
+	return accident.Move(c.cluster, accident.Target{Topic: topic, Partition: partition}, nodeID)
 }
 
 // ShufflePartitionLeaders moves each partition to a random broker.

@@ -57,7 +57,7 @@ func (c *Cluster) Fault(all ...Fault) *FaultHandle {
 		own = append(own, f.translate())
 	}
 	// The cluster's own method would refuse the id of a node that is added later.
-	h, err := c.cluster.Backstage().Faults.Add(own...)
+	h, err := c.cluster.Stage().Faults.Add(own...)
 	if err != nil {
 		panic(err)
 	}

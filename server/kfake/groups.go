@@ -62,7 +62,7 @@ func (c *Cluster) GroupInfo(group string) *GroupInfo {
 		return nil
 	}
 	info := &GroupInfo{Group: group, State: g.State, Epoch: g.Epoch, Commits: map[string]map[int32]GroupCommit{}}
-	subscribed, _ := c.cluster.Backstage().Subscriptions(c.closed, g.Coordinator, g.ID, g.Type) // The coordinator may have crashed meanwhile.
+	subscribed, _ := c.cluster.Stage().Subscriptions(c.closed, g.Coordinator, g.ID, g.Type) // The coordinator may have crashed meanwhile.
 	for _, m := range g.Members {
 		member := GroupMember{MemberID: m.ID, ClientID: m.ClientID, ClientHost: m.Host, SubscribedTopics: subscribed[m.ID], Assignment: m.Assigned}
 		if m.InstanceID != "" {
@@ -108,7 +108,7 @@ func (c *Cluster) SetGroupConfigs(group string, configs map[string]string) {
 		err = refusal(answer.Resources[0].ErrorCode, answer.Resources[0].ErrorMessage)
 	}
 	c.must(err)
-	c.must(c.cluster.Backstage().Propagate())
+	c.must(c.cluster.Stage().Propagate())
 }
 
 // refusal is the error of an answer, with the broker's message.

@@ -76,7 +76,7 @@ func (c *Cluster) bindUsers() error {
 			return err
 		}
 	}
-	return c.cluster.Backstage().Propagate()
+	return c.cluster.Stage().Propagate()
 }
 
 func (c *Cluster) alterCredentials(q *kmsg.AlterUserSCRAMCredentialsRequest) error {

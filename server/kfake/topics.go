@@ -78,7 +78,7 @@ func (c *Cluster) PartitionInfo(topic string, partition int32) *PartitionInfo {
 		Partition: partition, Leader: p.Leader, Epoch: p.LeaderEpoch, MaxTimestamp: -1,
 		HighWatermark: p.HighWatermark, LastStableOffset: p.HighWatermark, LogStartOffset: p.LogStart,
 	}
-	stored := c.cluster.Backstage().Peek(p.Leader, topic, partition)
+	stored := c.cluster.Stage().Peek(p.Leader, topic, partition)
 	if stored == nil {
 		return info
 	}
@@ -114,7 +114,7 @@ func (c *Cluster) DeleteRecords(topic string, partition int32, offset int64) err
 	}
 	place := kmsg.DeleteRecordsRequestTopicPartition{Partition: partition, Offset: offset}
 	answer, err := c.cluster.Ask(c.closed, leader.ID(), &kmsg.DeleteRecordsRequest{
-		Version: 2, TimeoutMillis: durations.Millis32(c.cluster.Backstage().Patience),
+		Version: 2, TimeoutMillis: durations.Millis32(c.cluster.Stage().Patience),
 		Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{place}}},
 	})
 	if err != nil {

@@ -50,5 +50,5 @@ func (c *Cluster) createACLs() error {
 			return err
 		}
 	}
-	return c.cluster.Backstage().Propagate()
+	return c.cluster.Stage().Propagate()
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/engine"
-	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -44,7 +43,7 @@ type pictureQuery struct {
 
 // sample is the state that is cheap to get, however many partitions there are.
 type sample struct {
-	Nodes     any                     `json:"nodes"` // a cluster.Status; nil for Apache Kafka
+	Nodes     *cluster.Status         `json:"nodes"` // nil for Apache Kafka
 	Topics    int                     `json:"topics"`
 	Partition *cluster.PartitionState `json:"partition"` // nil if it is unknown
 	TopicID   string                  `json:"topic_id"`  // "" if it is unknown
@@ -154,7 +153,7 @@ func cells(l *log.Partition, from, to int64) (all []cell) {
 	for b, err := range l.Batches(from, to) {
 		var records []cluster.Record
 		if err == nil {
-			records, err = mini.Decode(b, 0, from)
+			records, err = engine.Decode(b, 0, from)
 		}
 		if err != nil {
 			return nil

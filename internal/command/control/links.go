@@ -55,7 +55,7 @@ func (e *Executor) splitGroups(req Request) (string, any, error) {
 }
 
 // onLink changes the link between the nodes of the first two arguments. do gets the others.
-func onLink(do func(c cluster.Links, from, to cluster.Node, args []string) (string, error)) action {
+func onLink(do func(c cluster.Cluster, from, to cluster.Node, args []string) (string, error)) action {
 	return func(e *Executor, req Request) (string, any, error) {
 		nodes, err := findNodes(e.cluster, req.Args[:2], isActive)
 		if err != nil || len(nodes) != 2 {
@@ -66,11 +66,11 @@ func onLink(do func(c cluster.Links, from, to cluster.Node, args []string) (stri
 	}
 }
 
-func cut(c cluster.Links, from, to cluster.Node, _ []string) (string, error) {
+func cut(c cluster.Cluster, from, to cluster.Node, _ []string) (string, error) {
 	return fmt.Sprintf("messages from %v no longer reach %v", from, to), c.Cut(from, to)
 }
 
-func delay(c cluster.Links, from, to cluster.Node, args []string) (string, error) {
+func delay(c cluster.Cluster, from, to cluster.Node, args []string) (string, error) {
 	times, err := durations(args)
 	if err != nil {
 		return "", err
@@ -78,7 +78,7 @@ func delay(c cluster.Links, from, to cluster.Node, args []string) (string, error
 	return fmt.Sprintf("messages from %v to %v are %v to %v late", from, to, times[0], times[0]+times[1]), c.Delay(from, to, times[0], times[1])
 }
 
-func lose(c cluster.Links, from, to cluster.Node, args []string) (string, error) {
+func lose(c cluster.Cluster, from, to cluster.Node, args []string) (string, error) {
 	share, err := strconv.ParseFloat(args[0], 64)
 	if err != nil {
 		return "", badRequest("%q is not a share from 0 to 1", args[0])

@@ -11,12 +11,7 @@ import (
 
 // DiskError returns what is wrong with the real disk under a cluster, with the remedy. It returns nil if nothing is,
 // and for Apache Kafka.
-func DiskError(c cluster.Cluster) error {
-	if own, is := engine.Of(c).Engine.(interface{ DiskError() error }); is {
-		return own.DiskError()
-	}
-	return nil
-}
+func DiskError(c cluster.Cluster) error { return engine.Of(c).DiskError() }
 
 // DiskTrouble is the text of [DiskError], or "".
 func DiskTrouble(c cluster.Cluster) string {

@@ -136,7 +136,7 @@ func (e *Executor) checkCommitted(ctx context.Context, topic string, partition i
 		return fmt.Errorf("a transaction is open at offset %d", l.LastStable)
 	}
 	return l.Batches(ctx, from, l.End, true, func(b *log.Batch) error {
-		records, err := engine.Decode(b, from)
+		records, err := engine.Decode(b, partition, from)
 		if err == nil && !b.Control() && len(records) > 0 {
 			err = fmt.Errorf("the record at offset %d is not committed, and the log ends at %d", records[0].Offset, l.End)
 		}

@@ -240,7 +240,7 @@ func (o *observer) fetched(response *kmsg.FetchResponse) {
 
 func (o *observer) addFetch(batch *log.Batch, group *progress) {
 	group.fetched = true
-	records, _ := engine.Decode(batch, 0) // The row fails if the log cannot be read.
+	records, _ := engine.Decode(batch, 0, 0) // The row fails if the log cannot be read.
 	for _, r := range records {
 		f := o.fetches[string(r.Value)]
 		f.times++

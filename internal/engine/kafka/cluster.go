@@ -1,6 +1,6 @@
-// Package kafka is the part of minikafka's implementation that lets tests run on Apache Kafka: on a cluster that
-// runs elsewhere, with [Connect], or on processes of an unpacked release, with [Start]. Clients connect through
-// a proxy, which causes faults of requests, and audits them.
+// Package kafka is the engine that lets tests run on Apache Kafka: on a cluster that runs elsewhere, with [Connect], or on
+// processes of an unpacked release, with [Start]. Clients connect through a proxy, which causes faults of requests, and
+// audits them.
 package kafka
 
 import (
@@ -14,8 +14,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/kafka/processes"
 	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/internal/protocol/security"
@@ -24,7 +22,7 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
-// Cluster is an [cluster.Cluster] of Apache Kafka.
+// Cluster is a [cluster.Cluster] of Apache Kafka.
 type Cluster struct {
 	*proxy.Proxy
 	config Config
@@ -79,7 +77,7 @@ func unsupported(why string) error { return fmt.Errorf("%w: %s", cluster.ErrUnsu
 var errElsewhere = unsupported("its nodes run elsewhere")
 
 // deadline is how long a method may wait.
-func (c *Cluster) deadline() (context.Context, context.CancelFunc) { return c.Backstage().Deadline() }
+func (c *Cluster) deadline() (context.Context, context.CancelFunc) { return c.Stage().Deadline() }
 
 // waitMs is the same time for the timeouts in requests.
 func (c *Cluster) waitMs() int32 { return durations.Millis32(c.config.Wait) }
@@ -107,7 +105,7 @@ func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn,
 func (c *Cluster) Close() error {
 	c.closing.Do(func() {
 		if c.Proxy != nil { // nil if the start has failed
-			c.Backstage().Close()
+			c.Stage().Close()
 			c.audited = c.audit()
 			defer c.Proxy.Close()
 		}
@@ -123,13 +121,7 @@ func (c *Cluster) Close() error {
 }
 
 // Audit implements [cluster.Cluster].
-func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
-
-// AuditExpecting implements [engine.Expecter].
-func (c *Cluster) AuditExpecting(expected ...auditor.Expectation) *audit.Report {
-	c.Backstage().NoteAudit()
-	return c.Backstage().Owner().Report(expected...)
-}
+func (c *Cluster) Audit() *audit.Report { return c.Stage().Audit() }
 
 func (c *Cluster) audit(expected ...auditor.Expectation) *audit.Report {
 	ctx, cancel := c.deadline()
@@ -139,32 +131,16 @@ func (c *Cluster) audit(expected ...auditor.Expectation) *audit.Report {
 
 // Fault implements [cluster.Cluster].
 func (c *Cluster) Fault(all ...faults.Fault) (cluster.FaultHandle, error) {
-	h, err := c.Backstage().AddFault(all...)
-	if err != nil {
-		return nil, err
-	}
-	return c.faultHandle(h), nil
+	return c.Stage().AddFault(all...)
 }
 
 // Faults implements [cluster.Cluster].
 func (c *Cluster) Faults() []cluster.FaultHandle {
-	return lists.Map(c.Backstage().Faults.Handles(), c.faultHandle)
+	return c.Stage().FaultHandles()
 }
 
 // WaitRequest implements [cluster.Cluster].
-func (c *Cluster) WaitRequest(which faults.Fault) error { return c.Backstage().WaitRequest(which) }
-
-// faultHandle implements [cluster.FaultHandle].
-type faultHandle struct {
-	*faults.Handle
-	stage *engine.Stage
-}
-
-func (c *Cluster) faultHandle(h *faults.Handle) cluster.FaultHandle {
-	return faultHandle{h, c.Backstage()}
-}
-
-func (h faultHandle) Wait(n int) error { return h.stage.WaitHits(h.Handle, n) }
+func (c *Cluster) WaitRequest(which faults.Fault) error { return c.Stage().WaitRequest(which) }
 
 // Chaos implements [cluster.Cluster].
 func (c *Cluster) Chaos(uint64, cluster.ChaosOptions) (*cluster.ChaosRun, error) {

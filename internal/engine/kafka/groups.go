@@ -10,8 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/internal/engine/mini"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -36,22 +37,22 @@ func (c *Cluster) coordinator(ctx context.Context, of int8, key string) (int32, 
 	return r.NodeID, kerr.ErrorForCode(r.ErrorCode)
 }
 
-// Coordinator implements [cluster.Nodes].
+// Coordinator implements [cluster.Cluster].
 func (c *Cluster) Coordinator(group string) (cluster.Node, error) {
-	return c.waitCoordinator("a coordinator of group "+group, ofGroups, group, func(ctx context.Context, ask mini.Ask) string {
-		return mini.DescribeGroup(ctx, ask, 0, group).State
+	return c.waitCoordinator("a coordinator of group "+group, ofGroups, group, func(ctx context.Context, ask engine.Asker) string {
+		return engine.DescribeGroup(ctx, ask, 0, group).State
 	})
 }
 
-// TransactionCoordinator implements [cluster.Nodes].
+// TransactionCoordinator implements [cluster.Cluster].
 func (c *Cluster) TransactionCoordinator(id string) (cluster.Node, error) {
-	return c.waitCoordinator("a coordinator of transactional id "+id, ofTransactions, id, func(ctx context.Context, ask mini.Ask) string {
-		return mini.DescribeTransaction(ctx, ask, 0, id, c.leaderOf(ctx)).State
+	return c.waitCoordinator("a coordinator of transactional id "+id, ofTransactions, id, func(ctx context.Context, ask engine.Asker) string {
+		return engine.DescribeTransaction(ctx, ask, 0, id, c.leaderOf(ctx)).State
 	})
 }
 
 // waitCoordinator waits for a coordinator that has loaded its state, which is empty before.
-func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, mini.Ask) string) (cluster.Node, error) {
+func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, engine.Asker) string) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.awaitNode(ctx, what, func(ctx context.Context) (name, error) {
@@ -64,13 +65,13 @@ func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(c
 }
 
 // asker asks one broker.
-func (c *Cluster) asker(broker int32) mini.Ask {
+func (c *Cluster) asker(broker int32) engine.Asker {
 	return func(ctx context.Context, q kmsg.Request) (kmsg.Response, error) { return c.Ask(ctx, broker, q) }
 }
 
-// askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
+// askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Asker is nil if the
 // internal topic does not exist, and fails if no coordinator is found.
-func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key string) (mini.Ask, int32) {
+func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key string) (engine.Asker, int32) {
 	if _, err := c.described(ctx, topic); errors.Is(err, cluster.ErrUnknownTopic) {
 		return nil, -1 // and the question creates no topic
 	}
@@ -82,8 +83,8 @@ func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key
 }
 
 // Coordinators returns all running brokers, because a cluster may hide its internal topics from the proxy's user.
-func (e kafkaEngine) Coordinators(ctx context.Context, topic string) ([]int32, error) {
-	m, err := e.cluster.Metadata(ctx, topic)
+func (c *Cluster) Coordinators(ctx context.Context, topic string) ([]int32, error) {
+	m, err := c.Metadata(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +98,8 @@ func (e kafkaEngine) Coordinators(ctx context.Context, topic string) ([]int32, e
 }
 
 // leaderOf finds the leaders of partitions.
-func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) mini.Ask {
-	return func(topic string, partition int32) mini.Ask {
+func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) engine.Asker {
+	return func(topic string, partition int32) engine.Asker {
 		id, err := c.Proxy.WaitLeader(ctx, topic, partition)
 		if err != nil {
 			return nil
@@ -107,15 +108,24 @@ func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) mini.Ask {
 	}
 }
 
-// Group implements [cluster.Topics].
+// Group implements [cluster.Cluster].
 func (c *Cluster) Group(id string) (cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	ask, broker := c.askCoordinator(ctx, "__consumer_offsets", ofGroups, id)
-	return mini.DescribeGroup(ctx, ask, broker, id), nil
+	return engine.DescribeGroup(ctx, ask, broker, id), nil
 }
 
-// Groups implements [cluster.Topics].
+// AskAboutGroup implements [engine.Engine].
+func (c *Cluster) AskAboutGroup(ctx context.Context, id string) (cluster.GroupState, error) {
+	broker, err := c.coordinator(ctx, ofGroups, id)
+	if err != nil {
+		return cluster.GroupState{}, errors.New("FindCoordinator has failed: " + escape.Name(err.Error()))
+	}
+	return engine.DescribeGroup(ctx, c.asker(broker), broker, id), nil
+}
+
+// Groups implements [cluster.Cluster].
 func (c *Cluster) Groups() ([]cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -126,22 +136,22 @@ func (c *Cluster) Groups() ([]cluster.GroupState, error) {
 			return nil, err
 		}
 		for _, g := range resp.(*kmsg.ListGroupsResponse).Groups {
-			list = append(list, mini.DescribeGroup(ctx, c.asker(broker), broker, g.Group))
+			list = append(list, engine.DescribeGroup(ctx, c.asker(broker), broker, g.Group))
 		}
 	}
 	slices.SortFunc(list, func(a, b cluster.GroupState) int { return cmp.Compare(a.ID, b.ID) })
 	return list, nil
 }
 
-// Transaction implements [cluster.Topics].
+// Transaction implements [cluster.Cluster].
 func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	ask, broker := c.askCoordinator(ctx, "__transaction_state", ofTransactions, id)
-	return mini.DescribeTransaction(ctx, ask, broker, id, c.leaderOf(ctx)), nil
+	return engine.DescribeTransaction(ctx, ask, broker, id, c.leaderOf(ctx)), nil
 }
 
-// Transactions implements [cluster.Topics].
+// Transactions implements [cluster.Cluster].
 func (c *Cluster) Transactions() ([]cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -152,7 +162,7 @@ func (c *Cluster) Transactions() ([]cluster.TransactionState, error) {
 			return nil, err
 		}
 		for _, t := range resp.(*kmsg.ListTransactionsResponse).TransactionStates {
-			list = append(list, mini.DescribeTransaction(ctx, c.asker(broker), broker, t.TransactionalID, c.leaderOf(ctx)))
+			list = append(list, engine.DescribeTransaction(ctx, c.asker(broker), broker, t.TransactionalID, c.leaderOf(ctx)))
 		}
 	}
 	slices.SortFunc(list, func(a, b cluster.TransactionState) int { return cmp.Compare(a.ID, b.ID) })

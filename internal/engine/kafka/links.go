@@ -14,7 +14,7 @@ import (
 
 // This file breaks and repairs links between processes.
 
-// Split implements [cluster.Links].
+// Split implements [cluster.Cluster].
 func (c *Cluster) Split(nodes ...cluster.Node) error {
 	inside := map[int32]bool{}
 	for _, n := range nodes {
@@ -24,7 +24,7 @@ func (c *Cluster) Split(nodes ...cluster.Node) error {
 		}
 		inside[own.process()] = true
 	}
-	c.Backstage().NoteSplit(nodes)
+	c.Stage().NoteSplit(nodes)
 	across := slices.DeleteFunc(between(c.all()...), func(l processes.Link) bool { return inside[l.From] == inside[l.To] })
 	return c.change(cutLink, across...)
 }
@@ -56,10 +56,10 @@ func (c *Cluster) own(n cluster.Node) (*Node, error) {
 	return own, nil
 }
 
-// Cut implements [cluster.Links]. TCP needs both directions, so nothing reaches the first node either.
+// Cut implements [cluster.Cluster]. TCP needs both directions, so nothing reaches the first node either.
 func (c *Cluster) Cut(from, to cluster.Node) error {
 	return c.link(from, to, func(a, b int32) error {
-		c.Backstage().NoteCut(from, to)
+		c.Stage().NoteCut(from, to)
 		return c.change(cutLink, between(a, b)...)
 	})
 }
@@ -67,13 +67,13 @@ func (c *Cluster) Cut(from, to cluster.Node) error {
 // cutLink is the change that cuts a link.
 func cutLink(q *processes.Quality) { q.Cut = true }
 
-// Delay implements [cluster.Links].
+// Delay implements [cluster.Cluster].
 func (c *Cluster) Delay(from, to cluster.Node, d, jitter time.Duration) error {
 	if d < 0 || jitter < 0 {
 		return fmt.Errorf("%w: Delay: %v and %v must not be negative", cluster.ErrArgument, d, jitter)
 	}
 	return c.link(from, to, func(a, b int32) error {
-		c.Backstage().NoteDelay(from, to, d)
+		c.Stage().NoteDelay(from, to, d)
 		slow := func(q *processes.Quality) {
 			q.Delay = d
 			q.Jitter = jitter
@@ -82,13 +82,13 @@ func (c *Cluster) Delay(from, to cluster.Node, d, jitter time.Duration) error {
 	})
 }
 
-// Lose implements [cluster.Links].
+// Lose implements [cluster.Cluster].
 func (c *Cluster) Lose(from, to cluster.Node, share float64) error {
 	if !(share >= 0 && share <= 1) { // also NaN
 		return fmt.Errorf("%w: a share of %v: it must be from 0 to 1", cluster.ErrArgument, share)
 	}
 	return c.link(from, to, func(a, b int32) error {
-		c.Backstage().NoteLose(from, to, share)
+		c.Stage().NoteLose(from, to, share)
 		return c.change(func(q *processes.Quality) { q.Loss = share }, processes.Link{From: a, To: b})
 	})
 }
@@ -122,12 +122,12 @@ func (c *Cluster) change(how func(*processes.Quality), links ...processes.Link) 
 	return nil
 }
 
-// Heal implements [cluster.Links]. What HoldReplication holds stays held.
+// Heal implements [cluster.Cluster]. What HoldReplication holds stays held.
 func (c *Cluster) Heal() error {
 	if c.processes == nil {
 		return errElsewhere
 	}
-	c.Backstage().NoteHeal()
+	c.Stage().NoteHeal()
 	bad := slices.Collect(maps.Keys(c.processes.Links()))
 	return c.change(func(q *processes.Quality) { *q = processes.Quality{Held: q.Held} }, bad...)
 }
@@ -139,7 +139,7 @@ type hold struct {
 	links     []processes.Link
 }
 
-// HoldReplication implements [cluster.Links]. Other partitions that have replicas on the same two
+// HoldReplication implements [cluster.Cluster]. Other partitions that have replicas on the same two
 // brokers are held too.
 func (c *Cluster) HoldReplication(topic string, partition int32) (release func(), err error) {
 	if c.processes == nil {
@@ -156,7 +156,7 @@ func (c *Cluster) HoldReplication(topic string, partition int32) (release func()
 	if err := c.change(func(q *processes.Quality) { q.Held = true }, h.links...); err != nil {
 		return nil, err
 	}
-	return c.Backstage().NoteHold(topic, partition, func() { c.release(h) }), nil
+	return c.Stage().NoteHold(topic, partition, func() { c.release(h) }), nil
 }
 
 func (c *Cluster) release(h *hold) {

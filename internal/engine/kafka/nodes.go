@@ -58,10 +58,10 @@ func (c *Cluster) ids() []int32 {
 	return c.IDs()
 }
 
-// Brokers implements [cluster.Nodes].
+// Brokers implements [cluster.Cluster].
 func (c *Cluster) Brokers() []cluster.Node { return lists.Map(c.ids(), c.broker) }
 
-// Broker implements [cluster.Nodes].
+// Broker implements [cluster.Cluster].
 func (c *Cluster) Broker(id int32) (cluster.Node, error) {
 	if ids := c.ids(); !slices.Contains(ids, id) {
 		return nil, fmt.Errorf("%w: broker %d: the brokers are %s", cluster.ErrUnknownNode, id, strings.Trim(fmt.Sprint(ids), "[]"))
@@ -90,7 +90,7 @@ func (c *Cluster) controllerID(process int32) int32 {
 	return process - firstController
 }
 
-// Controller implements [cluster.Nodes].
+// Controller implements [cluster.Cluster].
 func (c *Cluster) Controller() (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -100,7 +100,7 @@ func (c *Cluster) Controller() (cluster.Node, error) {
 	})
 }
 
-// Controllers implements [cluster.Nodes]. There are none if the cluster does not describe them.
+// Controllers implements [cluster.Cluster]. There are none if the cluster does not describe them.
 func (c *Cluster) Controllers() []cluster.Node {
 	ids := c.controllers
 	if c.processes == nil {
@@ -111,7 +111,7 @@ func (c *Cluster) Controllers() []cluster.Node {
 	return lists.Map(ids, func(id int32) cluster.Node { return c.node(name{controller: true, id: id}) })
 }
 
-// Leader implements [cluster.Nodes].
+// Leader implements [cluster.Cluster].
 func (c *Cluster) Leader(topic string, partition int32) (cluster.Node, error) {
 	p, err := c.Partition(topic, partition)
 	if err != nil {
@@ -158,7 +158,7 @@ func (n *Node) CloseClientConnections() error {
 	if n.controller {
 		return n.notBroker()
 	}
-	n.cluster.Backstage().NoteDisconnect(n.id)
+	n.cluster.Stage().NoteDisconnect(n.id)
 	n.cluster.Reset(n.id)
 	return nil
 }

@@ -6,38 +6,23 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Records implements [engine.Topics].
+// Records implements [cluster.Cluster].
 func (c *Cluster) Records(topic string, partitions ...int32) ([]cluster.Record, error) {
-	r := cluster.Reading{Topic: topic, Partitions: partitions}
-	return engine.ReadAll(func() ([]cluster.Record, error) { return c.Read(&r) })
+	return engine.ReadAll(c, cluster.Reading{Topic: topic, Partitions: partitions})
 }
 
-// Read implements [engine.Topics].
+// Read implements [cluster.Cluster].
 func (c *Cluster) Read(r *cluster.Reading) ([]cluster.Record, error) {
 	if !r.Follow && len(r.Ends) == 0 {
 		c.finishReplication(r.Topic, r.Partitions)
 	}
-	page, err := c.Backstage().Read((*engine.Reading)(r))
-	var records []cluster.Record
-	for _, r := range page.Records {
-		records = append(records, cluster.Record{
-			Partition: page.Partition,
-			Offset:    r.Offset,
-			Timestamp: time.UnixMilli(r.Timestamp),
-			Key:       r.Key,
-			Value:     r.Value,
-			Headers:   lists.Map(r.Headers, func(h log.Header) cluster.Header { return cluster.Header(h) }),
-		})
-	}
-	return records, err
+	return c.Stage().Read(r)
 }
 
 // finishReplication waits until consumers can read what the leaders of some partitions have now, or of all if none
@@ -68,19 +53,20 @@ func (c *Cluster) finishReplication(topic string, partitions []int32) {
 	}
 }
 
-func (e kafkaEngine) PartitionCount(ctx context.Context, topic string) (int, error) {
-	m, err := e.cluster.described(ctx, topic)
+// PartitionCount implements [engine.Engine].
+func (c *Cluster) PartitionCount(ctx context.Context, topic string) (int, error) {
+	m, err := c.described(ctx, topic)
 	if err != nil {
 		return 0, err
 	}
 	return len(m.Topics[0].Partitions), nil
 }
 
-func (kafkaEngine) FinishReplication(...string) error { return nil }
+// FinishReplication implements [engine.Engine].
+func (*Cluster) FinishReplication(...string) error { return nil }
 
 // LeaderLog looks at the metadata first, because the proxy would wait for a leader while other partitions have records.
-func (e kafkaEngine) LeaderLog(ctx context.Context, topic string, partition int32) (engine.LeaderLog, error) {
-	c := e.cluster
+func (c *Cluster) LeaderLog(ctx context.Context, topic string, partition int32) (engine.LeaderLog, error) {
 	m, err := c.describedPartition(ctx, topic, partition)
 	if err != nil {
 		return engine.LeaderLog{}, err
@@ -99,8 +85,9 @@ func (e kafkaEngine) LeaderLog(ctx context.Context, topic string, partition int3
 	return engine.LeaderLog{Start: o.Start, LastStable: o.LastStable, HighWatermark: o.HighWatermark, End: o.End, Batches: batches}, err
 }
 
-func (e kafkaEngine) MarkersWritten(_ context.Context, topic string, partition int32) error {
-	all, err := e.cluster.Transactions()
+// MarkersWritten implements [engine.Engine].
+func (c *Cluster) MarkersWritten(_ context.Context, topic string, partition int32) error {
+	all, err := c.Transactions()
 	for _, transaction := range all {
 		ended := strings.HasPrefix(transaction.State, "Prepare")
 		for _, p := range transaction.Partitions {

@@ -10,11 +10,11 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/fetched"
-	"github.com/minikafka/minikafka/internal/engine/mini"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Produce implements [engine.Topics].
+// Produce implements [cluster.Cluster].
 func (c *Cluster) Produce(topic string, partition int32, records ...cluster.Record) (int64, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -48,7 +48,7 @@ func (c *Cluster) produce(ctx context.Context, broker int32, topic string, parti
 	if len(records) == 0 {
 		return -1, fmt.Errorf("%w: Produce: no records", cluster.ErrArgument)
 	}
-	batch, err := mini.Encode(records)
+	batch, err := engine.Encode(records)
 	if err != nil {
 		return -1, fmt.Errorf("minikafka: produce to %s/%d: %w", topic, partition, err)
 	}
@@ -99,7 +99,7 @@ func (n *Node) Records(topic string, partition int32) ([]cluster.Record, error) 
 			if b.Control() {
 				continue
 			}
-			some, err := mini.Decode(&b, partition, from)
+			some, err := engine.Decode(&b, partition, from)
 			if err != nil {
 				return records, err
 			}

@@ -21,17 +21,8 @@ import (
 // This file is about clients of the proxy that encrypt and authenticate. The brokers see the proxy's
 // user in all requests.
 
-// ClientTLS is the configuration of a proxy's connections with its clients, from Kafka's configs of a
-// broker. Unless these name a certificate, the authority that is returned has issued one.
-func ClientTLS(configs map[string]string, listen string) (*tls.Config, *security.Authority, error) {
-	var c Config
-	c.Listen = listen
-	err := c.EncryptClients(configs, "")
-	return c.ClientTLS, c.Authority, err
-}
-
-// EncryptClients sets the fields ClientTLS and Authority to what [ClientTLS] returns. It keeps the
-// authority in dir for later calls, unless dir is "".
+// EncryptClients sets ClientTLS from Kafka's configs of a broker. Unless these name a certificate, it also sets the
+// Authority, which issues one. It keeps that authority in dir for later calls, unless dir is "".
 func (c *Config) EncryptClients(configs map[string]string, dir string) (err error) {
 	all := map[string]string{
 		"ssl.keystore.type": "PEM", "ssl.truststore.type": "PEM", "ssl.enabled.protocols": "TLSv1.2,TLSv1.3", "ssl.client.auth": "none",
@@ -105,7 +96,7 @@ func (c *Config) secure(o *cluster.Options) error {
 	return nil
 }
 
-// ClientTLS implements [engine.Cluster].
+// ClientTLS implements [cluster.Cluster].
 func (c *Cluster) ClientTLS(name string) (*tls.Config, error) {
 	if c.config.Authority == nil {
 		return nil, fmt.Errorf("%w: the cluster makes no certificates: set Options.TLS", cluster.ErrArgument)
@@ -113,12 +104,12 @@ func (c *Cluster) ClientTLS(name string) (*tls.Config, error) {
 	return c.config.Authority.ClientTLS(name)
 }
 
-// OAuthToken implements [engine.Cluster].
+// OAuthToken implements [cluster.Cluster].
 func (c *Cluster) OAuthToken(string, time.Duration) (string, error) {
 	return "", unsupported("it issues no tokens")
 }
 
-// ClientFiles implements [engine.Cluster].
+// ClientFiles implements [cluster.Cluster].
 func (c *Cluster) ClientFiles(dir string) error {
 	protocol := security.NewProtocol(c.config.ClientTLS != nil, len(c.config.Users) > 0)
 	return mini.WriteClientFiles(dir, c.Addrs(), protocol, c.config.Users, c.config.Authority)

@@ -32,9 +32,8 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	complete := make(chan struct{})
 	front := Config{
-		ProxyConfig: cluster.ProxyConfig{Listen: strings.Join(o.Listen, ""), Open: complete, Logger: o.Logger, NoAudit: o.NoAudit},
+		ProxyConfig: cluster.ProxyConfig{Listen: strings.Join(o.Listen, ""), Logger: o.Logger, NoAudit: o.NoAudit},
 		Wait:        cmp.Or(o.WaitTimeout, max(o.Timings.Wait, time.Minute)),
 	}
 	if err := front.secure(&o); err != nil {
@@ -63,7 +62,8 @@ func Start(home string, o cluster.Options) (*Cluster, error) {
 	for name, level := range o.Features {
 		config.Format = append(config.Format, "--feature", fmt.Sprintf("%s=%d", name, level))
 	}
-	if err := c.boot(config, o); err != nil {
+	complete := make(chan struct{})
+	if err := c.boot(config, o, complete); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	close(complete)
@@ -134,14 +134,14 @@ func slower(fast map[string]string) map[string]string {
 const startWithin = 3 * time.Minute
 
 // boot starts the processes and the proxy, and creates topics.
-func (c *Cluster) boot(config processes.Config, o cluster.Options) (err error) {
+func (c *Cluster) boot(config processes.Config, o cluster.Options, complete <-chan struct{}) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), max(c.config.Wait, startWithin))
 	defer cancel()
 	c.processes, err = processes.Start(ctx, config)
 	if err != nil {
 		return err
 	}
-	p, err := c.front(ctx)
+	p, err := c.front(ctx, complete)
 	if err != nil {
 		return err
 	}
@@ -157,13 +157,13 @@ func (c *Cluster) boot(config processes.Config, o cluster.Options) (err error) {
 	return nil
 }
 
-// front starts the proxy once all brokers have joined the cluster.
-func (c *Cluster) front(ctx context.Context) (*proxy.Proxy, error) {
+// front starts the proxy once all brokers have joined the cluster. Its clients wait until complete is closed.
+func (c *Cluster) front(ctx context.Context, complete <-chan struct{}) (*proxy.Proxy, error) {
 	to := c.config.ProxyConfig
 	to.To = slices.Collect(maps.Values(c.processes.Addrs()))
 	tick := time.Tick(100 * time.Millisecond)
 	for {
-		p, err := proxy.Start(to)
+		p, err := proxy.StartHeld(to, complete)
 		if err == nil {
 			joined := len(p.IDs())
 			if joined == len(to.To) {

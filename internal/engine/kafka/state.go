@@ -67,7 +67,7 @@ func brokerIndex(m *kmsg.MetadataResponse, id int32) int {
 	return slices.IndexFunc(m.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == id })
 }
 
-// Partition implements [cluster.Topics]. ELRs and the partition epoch are unknown.
+// Partition implements [cluster.Cluster]. ELRs and the partition epoch are unknown.
 func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()

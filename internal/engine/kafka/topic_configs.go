@@ -28,14 +28,15 @@ func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
 	return all, err
 }
 
-func (e kafkaEngine) TopicOverrides(topics []string) map[string]map[string]string {
+// TopicOverrides implements [engine.Engine].
+func (c *Cluster) TopicOverrides(topics []string) map[string]map[string]string {
 	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	q := &kmsg.DescribeConfigsRequest{}
 	for _, topic := range topics {
 		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic})
 	}
-	resp, err := e.cluster.Ask(ctx, proxy.AnyBroker, q)
+	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
 	if err != nil {
 		return nil
 	}

@@ -34,16 +34,17 @@ func known(code int16, topic string) error {
 	return err
 }
 
-// Topics implements [cluster.Topics].
+// Topics implements [cluster.Cluster].
 func (c *Cluster) Topics() []string {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	names, _ := kafkaEngine{c}.TopicNames(ctx) // The interface has no error.
+	names, _ := c.TopicNames(ctx) // The interface has no error.
 	return names
 }
 
-func (e kafkaEngine) TopicNames(ctx context.Context) ([]string, error) {
-	m, err := e.cluster.Metadata(ctx)
+// TopicNames implements [engine.Engine].
+func (c *Cluster) TopicNames(ctx context.Context) ([]string, error) {
+	m, err := c.Metadata(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +53,7 @@ func (e kafkaEngine) TopicNames(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// CreateTopic implements [cluster.Topics].
+// CreateTopic implements [cluster.Cluster].
 func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -119,7 +120,7 @@ func (c *Cluster) running() (ids []int32) {
 	return ids
 }
 
-// DeleteTopic implements [cluster.Topics].
+// DeleteTopic implements [cluster.Cluster].
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -147,7 +148,7 @@ func (c *Cluster) DeleteTopic(name string) error {
 	})
 }
 
-// Elect implements [cluster.Topics].
+// Elect implements [cluster.Cluster].
 func (c *Cluster) Elect(topic string, partition int32, unclean bool) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()

@@ -66,7 +66,7 @@ func (n *Node) setState(to cluster.State) {
 	c.mu.Lock()
 	n.state = to
 	c.mu.Unlock()
-	c.Backstage().NoteState(n, string(to))
+	c.Stage().NoteState(n, string(to))
 }
 
 // Crash kills the process (SIGKILL).
@@ -152,7 +152,7 @@ func (n *Node) ready() error {
 	})
 }
 
-// AddBroker implements [cluster.Nodes].
+// AddBroker implements [cluster.Cluster].
 func (c *Cluster) AddBroker() (cluster.Node, error) {
 	if c.processes == nil {
 		return nil, errElsewhere
@@ -168,7 +168,7 @@ func (c *Cluster) AddBroker() (cluster.Node, error) {
 	return n, c.Discover(c.processes.Addrs()[id])
 }
 
-// RemoveBroker implements [cluster.Nodes].
+// RemoveBroker implements [cluster.Cluster].
 func (c *Cluster) RemoveBroker(int32) error {
 	return unsupported("move its partitions with Kafka's tools, and shut it down")
 }

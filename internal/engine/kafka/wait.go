@@ -14,7 +14,7 @@ import (
 
 // await asks the cluster until there is no error.
 func (c *Cluster) await(ctx context.Context, what string, ask func(context.Context) error) error {
-	return c.Backstage().WithState(c.Await(ctx, what, ask))
+	return c.Stage().WithState(c.Await(ctx, what, ask))
 }
 
 // awaitNode is await for the node that find names.
@@ -30,46 +30,46 @@ func (c *Cluster) awaitNode(ctx context.Context, what string, find func(context.
 	return c.node(found), nil
 }
 
-// Wait implements [cluster.Waits].
-func (c *Cluster) Wait(what string, cond func() bool) error { return c.Backstage().Wait(what, cond) }
+// Wait implements [cluster.Cluster].
+func (c *Cluster) Wait(what string, cond func() bool) error { return c.Stage().Wait(what, cond) }
 
-// WaitLeader implements [cluster.Waits].
+// WaitLeader implements [cluster.Cluster].
 func (c *Cluster) WaitLeader(topic string, partition int32) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitLeaderContext(ctx, topic, partition)
 }
 
-// WaitLeaderContext implements [cluster.Waits].
+// WaitLeaderContext implements [cluster.Cluster].
 func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (cluster.Node, error) {
 	id, err := c.Proxy.WaitLeader(ctx, topic, partition)
 	if err != nil {
-		return nil, c.Backstage().WithState(err)
+		return nil, c.Stage().WithState(err)
 	}
 	return c.broker(id), nil
 }
 
-// WaitISR implements [cluster.Waits].
+// WaitISR implements [cluster.Cluster].
 func (c *Cluster) WaitISR(topic string, partition int32, ids ...int32) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitISRContext(ctx, topic, partition, ids...)
 }
 
-// WaitISRContext implements [cluster.Waits].
+// WaitISRContext implements [cluster.Cluster].
 func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition int32, ids ...int32) error {
 	_, err := c.Proxy.WaitISR(ctx, topic, partition, ids...)
-	return c.Backstage().WithState(err)
+	return c.Stage().WithState(err)
 }
 
-// WaitHealthy implements [cluster.Waits].
+// WaitHealthy implements [cluster.Cluster].
 func (c *Cluster) WaitHealthy() error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitHealthyContext(ctx)
 }
 
-// WaitHealthyContext implements [cluster.Waits]: it waits until all running brokers are alive for
+// WaitHealthyContext implements [cluster.Cluster]: it waits until all running brokers are alive for
 // each other, and every partition has a leader, and all its replicas on running brokers in sync.
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
 	return c.await(ctx, engine.Healthy, func(ctx context.Context) error {

@@ -13,10 +13,8 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Audit reports which records were lost, duplicated or reordered since the cluster started,
-// what caused it, and which setting prevents it. It first waits for elections in progress.
-// After [Cluster.Close] it returns the report of that moment.
-func (c *Cluster) Audit() *audit.Report { return c.AuditExpecting() }
+// Audit implements [cluster.Cluster].
+func (c *Cluster) Audit() *audit.Report { return c.stage.Audit() }
 
 // Expect tells the audit what is meant to arrive. It then reports missing and extra records.
 func (c *Cluster) Expect(x auditor.Expectation) error {
@@ -25,12 +23,6 @@ func (c *Cluster) Expect(x auditor.Expectation) error {
 	}
 	c.expecting.Store(true)
 	return c.stage.Ledger.Expect(x)
-}
-
-// AuditExpecting is [Cluster.Audit] with expectations that replace those of their topics, for this report.
-func (c *Cluster) AuditExpecting(expected ...auditor.Expectation) *audit.Report {
-	c.Backstage().NoteAudit()
-	return c.Backstage().Owner().Report(expected...)
 }
 
 // brokenPromises are errors for what the audit has found that Kafka never does.
@@ -53,7 +45,7 @@ func (c *Cluster) awaitEvidence(before time.Time, expecting bool) {
 	_ = c.await("elections", c.nodes.allElectionsOver())
 	end := time.Now().Add(requestsWithin)
 	busy := func(n *Node) bool { return n.up() && (n.producing(before) || (expecting && n.receiving())) }
-	_ = c.Wait("requests in progress", func() bool { return time.Now().After(end) || !slices.ContainsFunc(c.Brokers(), busy) })
+	_ = c.Wait("requests in progress", func() bool { return time.Now().After(end) || !slices.ContainsFunc(c.nodes.brokers(), busy) })
 }
 
 func (n *Node) receiving() bool {
@@ -69,7 +61,7 @@ func (n *Node) producing(before time.Time) bool {
 // flushBrokers writes what brokers have buffered, so that a full disk shows before the audit and not during it. It waits
 // for the brokers that have to halt because of that or are already halting, and reports whether there were any.
 func (c *Cluster) flushBrokers() (halted bool) {
-	for _, n := range c.Brokers() {
+	for _, n := range c.nodes.brokers() {
 		life := n.running()
 		failsNow := life != nil && errors.Is(life.DB.Flush(), log.ErrDisk)
 		if !failsNow && n.halting.Load() == 0 {
@@ -106,17 +98,17 @@ func (c *Cluster) auditOnce(wait bool, expected ...auditor.Expectation) (_ *audi
 	}
 	if wait && c.nodes.image() != nil {
 		c.awaitEvidence(began, len(expected) > 0 || c.expecting.Load())
-		receiving = slices.ContainsFunc(c.Brokers(), func(n *Node) bool { return n.up() && n.receiving() })
+		receiving = slices.ContainsFunc(c.nodes.brokers(), func(n *Node) bool { return n.up() && n.receiving() })
 	}
 	var busy []*Node
-	for _, n := range c.Brokers() {
+	for _, n := range c.nodes.brokers() {
 		mayStillFinish := n.up() && time.Since(began) < requestsWithin
 		if n.producing(began) && !mayStillFinish {
 			busy = append(busy, n)
 		}
 	}
 	r := c.stage.Ledger.ReportExpecting(auditLogs{c, c.nodes.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
-	r.Brokers = append(r.Brokers, nodeIDs(c.Brokers())...)
+	r.Brokers = append(r.Brokers, nodeIDs(c.nodes.brokers())...)
 	for _, n := range busy {
 		auditor.Omit(r, fmt.Sprintf("requests in progress on %v", n), "their producers have not finished. Audit again when they have")
 	}

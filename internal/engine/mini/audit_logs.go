@@ -8,6 +8,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/audit/auditor"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
@@ -146,12 +147,12 @@ func (a auditLogs) coordinatorPartition(topic, key string) log.PartitionID {
 func (a auditLogs) Committed(group string) map[log.PartitionID]int64 {
 	ctx, cancel := a.cluster.deadline()
 	defer cancel()
-	g := cluster.GroupState{ID: group}
+	var committed []cluster.GroupOffset
 	if n, partition := a.cluster.coordinators.find(consumerOffsets, group); n != nil && a.knowsCommitted(partition) {
-		addCommitted(&g, ctx, n.ask)
+		committed, _ = engine.CommittedOffsets(ctx, n.ask, group)
 	}
 	offsets := map[log.PartitionID]int64{}
-	for _, o := range g.Offsets {
+	for _, o := range committed {
 		if id, err := a.cluster.partitionID(o.Topic, o.Partition); err == nil {
 			offsets[id] = o.Offset
 		}

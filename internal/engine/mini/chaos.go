@@ -20,7 +20,9 @@ func ofController(m cluster.Mishap) bool {
 
 // ofLinks reports whether the fault is one of links.
 func ofLinks(m cluster.Mishap) bool {
-	return slices.Contains([]cluster.Mishap{cluster.MishapIsolate, cluster.MishapOrphan, cluster.MishapCut, cluster.MishapDelay, cluster.MishapLoss, cluster.MishapIsolateController}, m)
+	return slices.Contains([]cluster.Mishap{
+		cluster.MishapIsolate, cluster.MishapOrphan, cluster.MishapCut, cluster.MishapDelay, cluster.MishapLoss, cluster.MishapIsolateController,
+	}, m)
 }
 
 // nodeOfStep is the broker or controller that the step is about.

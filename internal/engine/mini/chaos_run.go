@@ -38,13 +38,9 @@ type chaosRunner struct {
 // semaphore limits how many things happen at the same time, such as faults of nodes or links.
 type semaphore chan struct{}
 
-// Chaos causes random faults in the background for the time that the options set, and
-// then repairs everything it has broken. The schedule follows from the seed, the
-// options and the ids of the nodes. A fault starts later than planned while too many
-// others last. The log shows when each one starts and ends. Nothing else should break
-// nodes or links meanwhile. Closing the cluster ends the chaos.
+// Chaos implements [cluster.Cluster].
 func (c *Cluster) Chaos(seed uint64, o cluster.ChaosOptions) (*cluster.ChaosRun, error) {
-	o, err := chaosDefaults(o, len(c.Brokers()))
+	o, err := chaosDefaults(o, len(c.nodes.brokers()))
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +55,7 @@ func (c *Cluster) Chaos(seed uint64, o cluster.ChaosOptions) (*cluster.ChaosRun,
 }
 
 func newChaosRunner(c *Cluster, seed uint64, o cluster.ChaosOptions) *chaosRunner {
-	brokers := c.Brokers()
+	brokers := c.nodes.brokers()
 	r := &chaosRunner{
 		cluster:     c,
 		members:     map[int32]*Node{},

@@ -84,9 +84,7 @@ var quoting = template.FuncMap{
 	},
 }
 
-// ClientFiles writes what clients in other languages need to connect into a directory: the
-// configurations of Java, librdkafka, kafka-python and kafkajs, which are for the first listener, and
-// the certificates for all listeners. Clients are the first user by name.
+// ClientFiles implements [cluster.Cluster].
 func (c *Cluster) ClientFiles(dir string) error {
 	b := c.layout.brokers[0]
 	values := configs.BrokerValues{Static: b.Static}.Listener(b.Listeners[0].Name)

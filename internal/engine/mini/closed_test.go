@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -77,6 +78,7 @@ func TestUseAfterClose(t *testing.T) {
 		"Accident":                   func(c *minikafka.Cluster) { c.Accident(minikafka.CrashBeforeWrite, "orders", 0) },
 		"GroupAccident":              func(c *minikafka.Cluster) { c.GroupAccident(minikafka.CrashBeforeWrite, "readers") },
 		"TransactionAccident":        func(c *minikafka.Cluster) { c.TransactionAccident(minikafka.CrashBeforeWrite, "copy") },
+		"Isolate":                    func(c *minikafka.Cluster) { c.Isolate(c.Broker(0)) },
 		"MoveLeader":                 func(c *minikafka.Cluster) { c.MoveLeader("orders", 0, 1) },
 		"MoveCoordinator":            func(c *minikafka.Cluster) { c.MoveCoordinator("readers", 1) },
 		"MoveTransactionCoordinator": func(c *minikafka.Cluster) { c.MoveTransactionCoordinator("copy", 1) },
@@ -96,9 +98,7 @@ func TestUseAfterClose(t *testing.T) {
 	fault.Remove()
 	looks := []string{
 		"Addrs", "Audit", "Batches", "Bootstrap", "Broker", "Brokers", "ClientTLS", "Close", "Controllers", "Dial", "DialContext",
-		"FirstRun", "For", "OAuthToken", "Status", "Unchecked",
-		// Deprecated methods only call others.
-		"DataDir", "Faults", "Groups", "ID", "Isolate", "PartitionState", "ResetBatches", "Topics", "Transactions", "Try",
+		"DataDir", "Faults", "FirstRun", "For", "Groups", "ID", "OAuthToken", "ResetBatches", "Status", "Topics", "Transactions", "Unchecked",
 	}
 	for method := range reflect.TypeFor[*minikafka.Cluster]().Methods() {
 		if fails[method.Name] == nil && !slices.Contains(looks, method.Name) {
@@ -109,5 +109,5 @@ func TestUseAfterClose(t *testing.T) {
 
 // try returns the error with which a method of the cluster would fail its test.
 func try(c *minikafka.Cluster, f func(*minikafka.Cluster)) error {
-	return c.Try(f) //nolint:staticcheck // Unchecked would bypass the methods that are tested.
+	return faketest.Try(func(t *faketest.T) { f(c.For(t)) })
 }

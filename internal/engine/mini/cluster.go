@@ -1,6 +1,6 @@
-// Package mini is the part of minikafka's implementation that runs the brokers and controllers of a cluster,
-// causes faults in them, and shows their state. Its methods return errors: the package minikafka makes tests
-// fail instead, and the command prints them.
+// Package mini is minikafka's own engine. It runs the brokers and controllers of a cluster in this process, causes
+// faults in them, and shows their state. Its [Cluster] implements [cluster.Cluster], which documents the methods, and
+// [engine.Engine].
 package mini
 
 import (
@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -100,7 +101,7 @@ func New(o cluster.Options) (*Cluster, error) {
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.coordinators = coordinators{&c.nodes}
-	c.stage = engine.New(ownEngine{c}, server.Keys(), l.wait, c.ctx.Done(), c.logger)
+	c.stage = engine.New(c, server.Keys(), l.wait, c.ctx.Done(), c.logger)
 	c.stage.OwnBrokers = true
 	c.stage.IsCutOff = c.nodes.isCutOff
 	if !o.NoAudit {
@@ -213,14 +214,14 @@ func (c *Cluster) start(acceptLoss bool) (err error) {
 func (c *Cluster) startBrokers(ctx context.Context) error {
 	started := map[*Node]chan struct{}{}
 	var previous chan struct{}
-	for _, n := range c.Brokers() {
+	for _, n := range c.nodes.brokers() {
 		if previous != nil {
 			n.config.Network = queuedNetwork{c.network, previous}
 		}
 		previous = make(chan struct{})
 		started[n] = previous
 	}
-	errs := lists.Parallel(c.Brokers(), func(n *Node) error {
+	errs := lists.Parallel(c.nodes.brokers(), func(n *Node) error {
 		defer close(started[n])
 		return n.start()
 	})
@@ -241,9 +242,7 @@ func (n queuedNetwork) Listen(address string) (net.Listener, error) {
 	return n.Network.Listen(address)
 }
 
-// Close ends all nodes and removes their files if they are temporary. With a data
-// directory the brokers are shut down cleanly first. Later calls return the same
-// error.
+// Close implements [cluster.Cluster].
 func (c *Cluster) Close() error {
 	if !c.closing.CompareAndSwap(false, true) {
 		<-c.ended // not a mutex: this may take as long as a shutdown
@@ -261,7 +260,7 @@ func (c *Cluster) Close() error {
 	how := cluster.ShutDown
 	if c.files.data == nil {
 		how = cluster.Crashed
-		for _, n := range c.Brokers() {
+		for _, n := range c.nodes.brokers() {
 			_ = n.inTurn(ctx, func() error { return nil }) // A shutdown that has begun still needs the controllers.
 		}
 	} else {
@@ -270,7 +269,7 @@ func (c *Cluster) Close() error {
 	for _, n := range c.nodes.controllers {
 		c.nodes.fabric.Pause(n.name) // no failovers: the stored ISRs keep saying who has all records
 	}
-	errs := lists.Parallel(c.Brokers(), func(n *Node) error { return n.finally(ctx, how) })
+	errs := lists.Parallel(c.nodes.brokers(), func(n *Node) error { return n.finally(ctx, how) })
 	c.halting.Wait() // no broker is left that could begin another
 	for _, n := range c.nodes.controllers {
 		errs = append(errs, n.finally(ctx, how))
@@ -286,10 +285,10 @@ func (c *Cluster) Close() error {
 // endFaults ends what would keep nodes from shutting down cleanly.
 func (c *Cluster) endFaults(ctx context.Context) {
 	c.nodes.fabric.Heal()
-	for _, n := range c.Brokers() {
+	for _, n := range c.nodes.brokers() {
 		n.disk.set(cluster.Disk{})
 	}
-	for _, n := range append(c.Controllers(), c.Brokers()...) {
+	for _, n := range slices.Concat(c.nodes.controllers, c.nodes.brokers()) {
 		_ = n.inTurn(ctx, func() error { return n.pause(false) }) // it may be down
 	}
 }
@@ -308,20 +307,19 @@ func (c *Cluster) isClosed() bool { return c.ctx.Err() != nil }
 // deadline is how long a method may wait.
 func (c *Cluster) deadline() (context.Context, context.CancelFunc) { return c.stage.Deadline() }
 
-// Addrs are the brokers' addresses as clients are told them, running or not.
-func (c *Cluster) Addrs() []string { return lists.Map(c.Brokers(), (*Node).Addr) }
+// Addrs implements [cluster.Cluster].
+func (c *Cluster) Addrs() []string { return lists.Map(c.nodes.brokers(), (*Node).Addr) }
 
-// Bootstrap is Addrs as the value of bootstrap.servers.
+// Bootstrap implements [cluster.Cluster].
 func (c *Cluster) Bootstrap() string { return strings.Join(c.Addrs(), ",") }
 
-// DialContext connects to a broker's address through the cluster's network. It
-// fits the dialer option of clients; the name of the network is ignored.
+// DialContext implements [cluster.Cluster].
 func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
 	return c.network.Dial(ctx, address)
 }
 
-// ID is the cluster's id.
+// ID implements [cluster.Cluster].
 func (c *Cluster) ID() string { return c.id }
 
-// DataDir is the directory with the nodes' files; "" when they are temporary and have no names.
+// DataDir implements [cluster.Cluster].
 func (c *Cluster) DataDir() string { return c.files.dir }

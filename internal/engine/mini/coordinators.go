@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -57,9 +58,9 @@ func (co coordinators) createTopic(topic string) {
 	}
 }
 
-// ask returns how to ask the coordinator of a key, and its id or -1. The Ask is nil if the
+// ask returns how to ask the coordinator of a key, and its id or -1. The Asker is nil if the
 // internal topic does not exist, and fails if its partition has no leader.
-func (co coordinators) ask(topic, key string) (Ask, int32) {
+func (co coordinators) ask(topic, key string) (engine.Asker, int32) {
 	if image := co.nodes.knownImage(); image != nil && image.Topics[topic] == nil {
 		return nil, -1
 	}
@@ -73,7 +74,7 @@ func (co coordinators) ask(topic, key string) (Ask, int32) {
 func (co coordinators) groupIDs(ctx context.Context) []string {
 	var ids []string
 	for _, n := range co.nodes.brokers() {
-		resp, ok := ask[*kmsg.ListGroupsResponse](ctx, n.ask, &kmsg.ListGroupsRequest{Version: 5})
+		resp, ok := engine.AskOnce[*kmsg.ListGroupsResponse](ctx, n.ask, &kmsg.ListGroupsRequest{Version: 5})
 		if !ok {
 			continue
 		}
@@ -90,7 +91,7 @@ func (co coordinators) groupIDs(ctx context.Context) []string {
 // group describes a group.
 func (co coordinators) group(ctx context.Context, id string) cluster.GroupState {
 	of, coordinator := co.ask(consumerOffsets, id)
-	g := DescribeGroup(ctx, of, coordinator, id)
+	g := engine.DescribeGroup(ctx, of, coordinator, id)
 	n := co.nodes.broker(coordinator)
 	if n == nil || len(g.Members) == 0 || g.State == "Stable" {
 		return g
@@ -122,7 +123,7 @@ func (co coordinators) whyNone(group string) string {
 func (co coordinators) transactionalIDs(ctx context.Context, states ...string) []string {
 	var ids []string
 	for _, n := range co.nodes.brokers() {
-		resp, ok := ask[*kmsg.ListTransactionsResponse](ctx, n.ask, &kmsg.ListTransactionsRequest{StateFilters: states})
+		resp, ok := engine.AskOnce[*kmsg.ListTransactionsResponse](ctx, n.ask, &kmsg.ListTransactionsRequest{StateFilters: states})
 		if !ok {
 			continue
 		}
@@ -139,7 +140,7 @@ func (co coordinators) transactionalIDs(ctx context.Context, states ...string) [
 // transaction describes a transactional id.
 func (co coordinators) transaction(ctx context.Context, id string) cluster.TransactionState {
 	of, coordinator := co.ask(transactionState, id)
-	return DescribeTransaction(ctx, of, coordinator, id, func(topic string, partition int32) Ask {
+	return engine.DescribeTransaction(ctx, of, coordinator, id, func(topic string, partition int32) engine.Asker {
 		if leader, _ := co.nodes.leading(topic, partition); leader != nil {
 			return leader.ask
 		}

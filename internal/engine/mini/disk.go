@@ -30,9 +30,7 @@ func checkDisk(d cluster.Disk) error {
 	return nil
 }
 
-// Disk makes a broker's disk slow, full or faulty, or good again with Disk{}: what
-// waits for a slow disk then continues at once. It lasts through crashes and
-// restarts.
+// Disk implements [cluster.Node].
 func (n *Node) Disk(d cluster.Disk) error {
 	switch {
 	case n.cluster.isClosed():

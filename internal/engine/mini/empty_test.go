@@ -16,7 +16,7 @@ func TestEmptyTopicLeavesNothingAboveTheHighWatermark(t *testing.T) {
 		c.Produce("orders", 0, minikafka.Values("a book")...)
 		release := c.HoldReplication("orders", 1)
 		c.Leader("orders", 1).Produce("orders", 1, minikafka.Values("a pen")...)
-		err := c.Try(func(c *minikafka.Cluster) { c.EmptyTopic("orders") }) //nolint:staticcheck // Unchecked has no EmptyTopic.
+		err := try(c, func(c *minikafka.Cluster) { c.EmptyTopic("orders") })
 		if err == nil || !strings.Contains(err.Error(), "partition 1: the records from offset 0 on are above the high watermark") {
 			t.Errorf("got the error %v", err)
 		}

@@ -7,9 +7,7 @@ import (
 	"github.com/minikafka/minikafka/replication"
 )
 
-// HoldReplication stops the followers of a partition from copying until release
-// is called. Neither leader nor followers know: held followers leave the ISR once
-// they lag for longer than replica.lag.time.max.ms.
+// HoldReplication implements [cluster.Cluster].
 func (c *Cluster) HoldReplication(topic string, partition int32) (release func(), err error) {
 	id, err := c.partitionID(topic, partition)
 	if err != nil {

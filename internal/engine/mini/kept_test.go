@@ -37,7 +37,7 @@ func TestOnlyAPowerCutMayLoseRecords(t *testing.T) {
 				path, empty := filepath.Join(dir, datadir.BrokerFile(0)), filepath.Join(dir, "empty")
 				_, produced := c.Produce("orders", 0, cluster.Record{Value: []byte("x")})
 				replaced := errors.Join(os.WriteFile(empty, nil, 0o600), os.Rename(empty, path))
-				broker := c.Brokers()[0]
+				broker := c.Brokers()[0].(*Node)
 				broker.opened, err = os.Stat(path) // Otherwise the loss would be the test's doing.
 				if err := errors.Join(produced, replaced, err, end(broker)); err != nil {
 					t.Error(err)

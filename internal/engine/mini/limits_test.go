@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka"
-	"github.com/minikafka/minikafka/internal/engine/mini"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -28,7 +28,7 @@ func TestDecodeLimitsExpansion(t *testing.T) {
 		if err != nil || unparsed != nil {
 			t.Fatal(err, unparsed)
 		}
-		if _, err := mini.Decode(&b, 0, 0); err == nil || !strings.Contains(err.Error(), "exceeds the limit") {
+		if _, err := engine.Decode(&b, 0, 0); err == nil || !strings.Contains(err.Error(), "exceeds the limit") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

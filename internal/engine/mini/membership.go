@@ -16,19 +16,18 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// AddBroker starts another broker, with the next id and the ports after those of the last one,
-// and returns when clients can use it. It has no partitions until some are created or moved.
-func (c *Cluster) AddBroker() (*Node, error) { return c.AddBrokerAt(-1, "") }
+// AddBroker implements [cluster.Cluster].
+func (c *Cluster) AddBroker() (cluster.Node, error) { return c.AddBrokerAt(-1, "") }
 
-// AddBrokerAt is [Cluster.AddBroker] with an id, unless that is negative, and with the host:port
+// AddBrokerAt is AddBroker with an id, unless that is negative, and with the host:port
 // of the first listener, unless that is "".
-func (c *Cluster) AddBrokerAt(id int32, listen string) (*Node, error) {
+func (c *Cluster) AddBrokerAt(id int32, listen string) (cluster.Node, error) {
 	c.membership <- struct{}{}
 	defer func() { <-c.membership }()
 	if c.nodes.broker(id) != nil {
 		return nil, fmt.Errorf("%w: duplicate broker id %d", cluster.ErrArgument, id)
 	}
-	brokers := c.Brokers()
+	brokers := c.nodes.brokers()
 	if len(brokers) >= limits.Brokers {
 		return nil, fmt.Errorf("%w: a cluster has at most %d brokers", cluster.ErrArgument, limits.Brokers)
 	}
@@ -87,18 +86,16 @@ func laterPort(address string, step int) string {
 	return net.JoinHostPort(host, strconv.Itoa(port+step))
 }
 
-// RemoveBroker moves the replicas of a broker to others, shuts it down, and unregisters it.
-// Partitions that have a replica on every other broker already lose one. After an error, the
-// broker still belongs to the cluster, so the call can be repeated.
+// RemoveBroker implements [cluster.Cluster].
 func (c *Cluster) RemoveBroker(id int32) error {
 	c.membership <- struct{}{}
 	defer func() { <-c.membership }()
-	n, err := c.Broker(id)
+	n, err := c.needBroker(id)
 	if err != nil {
 		return err
 	}
-	brokers := c.Brokers()
-	rest := slices.DeleteFunc(c.Brokers(), func(other *Node) bool { return other == n })
+	brokers := c.nodes.brokers()
+	rest := slices.DeleteFunc(slices.Clone(brokers), func(other *Node) bool { return other == n })
 	if len(rest) == 0 {
 		return fmt.Errorf("%w: %v is the only one", cluster.ErrArgument, n)
 	}

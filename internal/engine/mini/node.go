@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,8 +19,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Node is a broker or a controller of a cluster. It stays the same through
-// crashes and restarts; each start begins another life over the same file.
+// Node implements [cluster.Node]. Each start of a node begins another life over the same file.
 type Node struct {
 	cluster *Cluster
 	name    fabric.Node
@@ -88,38 +86,53 @@ func newNode(c *Cluster, name fabric.Node) *Node {
 	return &Node{cluster: c, name: name, turn: make(chan struct{}, 1), state: cluster.ShutDown}
 }
 
-// Brokers are all brokers in the order of the options, running or not.
-func (c *Cluster) Brokers() []*Node { return slices.Clone(c.nodes.brokers()) }
+// Brokers implements [cluster.Cluster].
+func (c *Cluster) Brokers() []cluster.Node { return asNodes(c.nodes.brokers()) }
 
-// Broker finds a broker by its id.
-func (c *Cluster) Broker(id int32) (*Node, error) {
+// Broker implements [cluster.Cluster].
+func (c *Cluster) Broker(id int32) (cluster.Node, error) { return asNode(c.needBroker(id)) }
+
+// needBroker returns the broker with an id, or an error that names the others.
+func (c *Cluster) needBroker(id int32) (*Node, error) {
 	if n := c.nodes.broker(id); n != nil {
 		return n, nil
 	}
-	ids := lists.Map(c.Brokers(), func(n *Node) string { return fmt.Sprint(n.ID()) })
+	ids := lists.Map(c.nodes.brokers(), func(n *Node) string { return fmt.Sprint(n.ID()) })
 	return nil, fmt.Errorf("%w: broker %d: the brokers are %s", cluster.ErrUnknownNode, id, strings.Join(ids, ", "))
 }
 
-// Controllers are all controllers, running or not.
-func (c *Cluster) Controllers() []*Node { return append([]*Node(nil), c.nodes.controllers...) }
+// Controllers implements [cluster.Cluster].
+func (c *Cluster) Controllers() []cluster.Node { return asNodes(c.nodes.controllers) }
 
-// Controller waits for an active controller and returns it.
-func (c *Cluster) Controller() (active *Node, err error) {
-	err = c.await("an active controller", func() bool {
+// Controller implements [cluster.Cluster].
+func (c *Cluster) Controller() (cluster.Node, error) {
+	var active *Node
+	err := c.await("an active controller", func() bool {
 		active = c.nodes.activeController()
 		return active != nil
 	})
-	return active, err
+	return asNode(active, err)
 }
 
-// ID is the node's id. Brokers and controllers are numbered separately.
+// asNode returns a node as users see it, and keeps a nil pointer from becoming an interface that is not nil.
+func asNode(n *Node, err error) (cluster.Node, error) {
+	if n == nil {
+		return nil, err
+	}
+	return n, err
+}
+
+func asNodes(all []*Node) []cluster.Node {
+	return lists.Map(all, func(n *Node) cluster.Node { return n })
+}
+
+// ID implements [cluster.Node].
 func (n *Node) ID() int32 { return n.name.ID }
 
-// IsController reports whether the node is a controller, not a broker.
+// IsController implements [cluster.Node].
 func (n *Node) IsController() bool { return n.name.Role == fabric.RoleController }
 
-// Addr is the host:port that clients of a broker are told. Only
-// [Node.RestartWith] changes it. Controllers have none.
+// Addr implements [cluster.Node].
 func (n *Node) Addr() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -129,8 +142,7 @@ func (n *Node) Addr() string {
 	return n.listeners[0].Advertise
 }
 
-// Addrs are the host:port of a broker's listeners that clients are told, by the names of the
-// listeners.
+// Addrs implements [cluster.Node].
 func (n *Node) Addrs() map[string]string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -141,52 +153,36 @@ func (n *Node) Addrs() map[string]string {
 	return addrs
 }
 
-// State reports whether the node is running or paused and, if it is down, how
-// it ended.
+// State implements [cluster.Node].
 func (n *Node) State() cluster.State {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.state
 }
 
-// String is the role and the id, such as "broker 1".
+// String implements [cluster.Node].
 func (n *Node) String() string { return n.name.String() }
 
-// Crash ends the node as the death of its process would: connections break,
-// memory is lost, the file is as it was written. It returns when the node has
-// ended. With [Timings.FenceOnDisconnect], the controller has fenced a broker by
-// then, and the other brokers know that, unless a fault holds them back.
+// Crash implements [cluster.Node].
 func (n *Node) Crash() error { return n.inTurnWithDeadline(n.ending(cluster.Crashed)) }
 
-// PowerOff is [Node.Crash] with the loss of everything that was not synced to
-// disk. With Kafka's defaults, which never sync, that may be everything since
-// the broker was started. Controllers sync what they write and lose nothing.
+// PowerOff implements [cluster.Node].
 func (n *Node) PowerOff() error { return n.inTurnWithDeadline(n.ending(cluster.PoweredOff)) }
 
-// Shutdown ends the node cleanly: a broker's leaderships move first. It fails on
-// a paused node, whose process would not see the signal.
+// Shutdown implements [cluster.Node].
 func (n *Node) Shutdown() error { return n.inTurnWithDeadline(n.ending(cluster.ShutDown)) }
 
-// Pause freezes the node as SIGSTOP or a long garbage collection would, until
-// [Node.Resume]: connections stay open and new ones are accepted by the operating
-// system, but nothing is answered, written or sent, and no timer fires. Others
-// take the node for slow at first; once its session has expired, other brokers
-// lead, or another controller is active. Pausing a paused node does nothing.
+// Pause implements [cluster.Node].
 func (n *Node) Pause() error {
 	return n.inTurnWithDeadline(func(context.Context) error { return n.pause(true) })
 }
 
-// Resume ends a pause. A broker first answers what clients have sent meanwhile;
-// some 50 ms later it hears from the other nodes and learns whether it was
-// deposed. Until then it may acknowledge records with acks=1 that are lost, as
-// Kafka's brokers do.
+// Resume implements [cluster.Node].
 func (n *Node) Resume() error {
 	return n.inTurnWithDeadline(func(context.Context) error { return n.pause(false) })
 }
 
-// Restart starts the node again with its id, address and file. It returns when
-// clients can use the broker, or when there is an active controller; a node that
-// cannot reach enough controllers for that returns as soon as it is running.
+// Restart implements [cluster.Node].
 func (n *Node) Restart() error { return n.rejoin(n.restart) }
 
 // rejoin calls start, and waits as [Node.Restart] says.
@@ -213,8 +209,7 @@ func (n *Node) rejoin(start func() error) error {
 	return err
 }
 
-// CloseClientConnections resets all connections of a broker's clients, which can
-// connect again at once.
+// CloseClientConnections implements [cluster.Node].
 func (n *Node) CloseClientConnections() error {
 	life, err := n.needBroker()
 	if err != nil {

@@ -11,9 +11,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// RestartWith is [Node.Restart] for a broker that returns as another version of Kafka, or with another
-// host:port for its first listener. Port 0 means a free port, and "" changes nothing. The changes also
-// apply to later restarts, unless the broker cannot start with them.
+// RestartWith implements [cluster.Node].
 func (n *Node) RestartWith(kafkaVersion, listen string) error {
 	if kafkaVersion == "" && listen == "" {
 		return n.Restart()
@@ -96,7 +94,7 @@ func (n *Node) currentConfig() broker.Config {
 // releases returns the release of each broker, running or not.
 func (c *Cluster) releases() map[int32]*release.Release {
 	all := map[int32]*release.Release{}
-	for _, n := range c.Brokers() {
+	for _, n := range c.nodes.brokers() {
 		all[n.ID()] = n.currentConfig().Release
 	}
 	return all

@@ -10,7 +10,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Partition returns the state of a partition. It first lets replication finish, unless a fault holds it back.
+// Partition implements [cluster.Cluster].
 func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionState, error) {
 	c.finishReplication(election.PartitionRef{Topic: topic, Partition: partition})
 	id, p := findIn(c.metadata(), topic, partition)
@@ -20,9 +20,12 @@ func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionSta
 	return c.partitionState(topic, id, p), nil
 }
 
-// Leader is the broker that leads a partition. It fails when the partition has no
-// leader that is running: after a fault, [Cluster.WaitLeader] waits for the next.
-func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
+// Leader implements [cluster.Cluster].
+func (c *Cluster) Leader(topic string, partition int32) (cluster.Node, error) {
+	return asNode(c.leader(topic, partition))
+}
+
+func (c *Cluster) leader(topic string, partition int32) (*Node, error) {
 	c.finishAppointment(election.PartitionRef{Topic: topic, Partition: partition})
 	_, p := findIn(c.metadata(), topic, partition)
 	if p == nil {
@@ -38,7 +41,7 @@ func (c *Cluster) Leader(topic string, partition int32) (*Node, error) {
 	return n, nil
 }
 
-// Topics are the names of all topics, including internal ones, sorted.
+// Topics implements [cluster.Cluster].
 func (c *Cluster) Topics() []string {
 	image := c.metadata()
 	if image == nil {

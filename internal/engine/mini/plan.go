@@ -446,3 +446,12 @@ func Properties(o cluster.Options) (brokers map[int32]map[string]string, control
 	}
 	return brokers, l.controller.Static, nil
 }
+
+// merged returns the configs of all layers. A later layer overrides an earlier one.
+func merged(layers ...map[string]string) map[string]string {
+	out := map[string]string{}
+	for _, l := range layers {
+		maps.Copy(out, l)
+	}
+	return out
+}

@@ -11,31 +11,29 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Read returns the next records of a reading, some 1 MiB at a time, for topics that are too
-// large for [Cluster.Records]. It returns none at the end, and with Follow if there were no
-// new ones for as long as methods wait: then call it again.
+// Read implements [cluster.Cluster].
 func (c *Cluster) Read(r *cluster.Reading) ([]cluster.Record, error) {
 	if !r.Follow && len(r.Ends) == 0 {
 		c.finishReplication(c.nodes.partitionRefs(r.Topic, r.Partitions...)...)
 	}
-	page, err := c.stage.Read((*engine.Reading)(r))
-	return publicRecords(page), err
+	return c.stage.Read(r)
 }
 
 // PartitionCount counts at least one, so that LeaderLog reports an unknown topic.
-func (e ownEngine) PartitionCount(_ context.Context, topic string) (int, error) {
-	return max(1, e.cluster.nodes.partitionCount(topic)), nil
+func (c *Cluster) PartitionCount(_ context.Context, topic string) (int, error) {
+	return max(1, c.nodes.partitionCount(topic)), nil
 }
 
-func (e ownEngine) FinishReplication(topics ...string) error {
+// FinishReplication implements [engine.Engine].
+func (c *Cluster) FinishReplication(topics ...string) error {
 	var all []election.PartitionRef
 	for _, topic := range topics {
-		all = append(all, e.cluster.nodes.partitionRefs(topic)...)
+		all = append(all, c.nodes.partitionRefs(topic)...)
 	}
-	e.cluster.finishReplication(all...)
+	c.finishReplication(all...)
 	for _, topic := range topics {
-		if _, p := findIn(e.cluster.metadata(), topic, 0); p == nil {
-			return e.cluster.unknownPartition(topic, 0)
+		if _, p := findIn(c.metadata(), topic, 0); p == nil {
+			return c.unknownPartition(topic, 0)
 		}
 	}
 	return nil
@@ -43,8 +41,8 @@ func (e ownEngine) FinishReplication(topics ...string) error {
 
 var errEndOfRange = errors.New("the range of offsets has ended")
 
-func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (engine.LeaderLog, error) {
-	c := e.cluster
+// LeaderLog implements [engine.Engine].
+func (c *Cluster) LeaderLog(_ context.Context, topic string, partition int32) (engine.LeaderLog, error) {
 	if err := c.missing(topic, partition); err != nil {
 		return engine.LeaderLog{}, err
 	}
@@ -84,8 +82,9 @@ func (e ownEngine) LeaderLog(_ context.Context, topic string, partition int32) (
 	}, nil
 }
 
-func (e ownEngine) MarkersWritten(ctx context.Context, topic string, partition int32) error {
-	if e.cluster.coordinators.ending(ctx, topic, partition) {
+// MarkersWritten implements [engine.Engine].
+func (c *Cluster) MarkersWritten(ctx context.Context, topic string, partition int32) error {
+	if c.coordinators.ending(ctx, topic, partition) {
 		return errors.New("a transaction has no marker yet")
 	}
 	return nil

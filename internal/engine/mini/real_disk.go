@@ -83,9 +83,9 @@ func (n *Node) deletionError() error {
 }
 
 // DiskError returns what is wrong with the real disk, or nil. It returns the trouble of the first node that has some.
-func (e ownEngine) DiskError() error {
+func (c *Cluster) DiskError() error {
 	var failed, deleted error
-	for _, n := range append(e.cluster.Brokers(), e.cluster.Controllers()...) {
+	for _, n := range append(c.nodes.brokers(), c.nodes.controllers...) {
 		if failed == nil {
 			failed = n.diskError()
 		}

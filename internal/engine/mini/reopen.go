@@ -145,7 +145,7 @@ func (c *Cluster) reopen(ctx context.Context, acceptLoss bool) error {
 		return err
 	}
 	stored := c.stored()
-	for _, n := range c.Brokers() {
+	for _, n := range c.nodes.brokers() {
 		if stored.data.Lost(n.ID()) {
 			c.advice.Warn("the broker's file is missing or empty: it copies from the others", "broker", n.ID())
 		}

@@ -55,8 +55,7 @@ func (l *layout) planSecurity(o cluster.Options) (map[string]string, error) {
 	return merged(configs, certificates), err
 }
 
-// ClientTLS is what a client needs to connect with TLS. It has a certificate for the name, which
-// brokers ask for with ssl.client.auth=required: its principal is User:CN=name.
+// ClientTLS implements [cluster.Cluster].
 func (c *Cluster) ClientTLS(name string) (*tls.Config, error) {
 	if c.layout.authority == nil {
 		return nil, fmt.Errorf("%w: the cluster makes no certificates: set Options.TLS", cluster.ErrArgument)
@@ -64,8 +63,7 @@ func (c *Cluster) ClientTLS(name string) (*tls.Config, error) {
 	return c.layout.authority.ClientTLS(name)
 }
 
-// OAuthToken returns a token with which clients can authenticate as a user with OAUTHBEARER. The
-// user need not exist.
+// OAuthToken implements [cluster.Cluster].
 func (c *Cluster) OAuthToken(user string, lifetime time.Duration) (string, error) {
 	return c.layout.tokens.Issue(user, lifetime)
 }

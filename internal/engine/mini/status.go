@@ -10,14 +10,14 @@ import (
 )
 
 // NodeStatus is [Cluster.Status] without the partitions.
-func (c *Cluster) NodeStatus() cluster.Status {
-	s := cluster.Status{ClusterID: c.id, Cut: c.nodes.cuts(), Slow: c.nodes.slow(), Faults: c.stage.Faults.Status()}
+func (c *Cluster) NodeStatus() *cluster.Status {
+	s := &cluster.Status{ClusterID: c.id, Cut: c.nodes.cuts(), Slow: c.nodes.slow(), Faults: c.stage.Faults.Status()}
 	active := c.nodes.activeController()
 	for _, n := range c.nodes.controllers {
 		s.Controllers = append(s.Controllers, cluster.ControllerStatus{ID: n.ID(), State: n.State(), Active: n == active})
 	}
 	image := c.nodes.image()
-	for _, n := range c.Brokers() {
+	for _, n := range c.nodes.brokers() {
 		b := cluster.BrokerStatus{ID: n.ID(), Addr: n.Addr(), Listen: n.otherListenAddr(), Rack: n.config.Rack, State: n.State(), Epoch: -1}
 		if image != nil && image.Brokers[b.ID] != nil {
 			r := image.Brokers[b.ID]
@@ -43,7 +43,7 @@ func (n *Node) otherListenAddr() string {
 	return ""
 }
 
-// Status returns the state of all nodes and partitions.
+// Status implements [cluster.Cluster].
 func (c *Cluster) Status() cluster.Status {
 	var all []election.PartitionRef
 	for _, topic := range c.Topics() {
@@ -55,7 +55,7 @@ func (c *Cluster) Status() cluster.Status {
 
 // statusNow is [Cluster.Status] without its wait for replication.
 func (c *Cluster) statusNow() cluster.Status {
-	s := c.NodeStatus()
+	s := *c.NodeStatus()
 	image := c.metadata()
 	if image == nil {
 		return s
@@ -70,9 +70,8 @@ func (c *Cluster) statusNow() cluster.Status {
 	return s
 }
 
-// Batches reports how producers' batches have come, those that were refused included. A batch
-// counts once it is about to be answered.
+// Batches implements [cluster.Cluster].
 func (c *Cluster) Batches() cluster.BatchReport { return c.batches.Report() }
 
-// ResetBatches forgets what [Cluster.Batches] has counted.
+// ResetBatches implements [cluster.Cluster].
 func (c *Cluster) ResetBatches() { c.batches.Reset() }

@@ -9,7 +9,7 @@ func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
 		return nil, c.unknownPartition(topic, 0)
 	}
 	t := m.Topics[topic]
-	n, err := c.Broker(t.Partitions[0].Replicas[0])
+	n, err := c.needBroker(t.Partitions[0].Replicas[0])
 	if err != nil {
 		return nil, err
 	}
@@ -22,8 +22,9 @@ func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
 	return all, nil
 }
 
-func (e ownEngine) TopicOverrides(topics []string) map[string]map[string]string {
-	m := e.cluster.metadata()
+// TopicOverrides implements [engine.Engine].
+func (c *Cluster) TopicOverrides(topics []string) map[string]map[string]string {
+	m := c.metadata()
 	all := map[string]map[string]string{}
 	for _, topic := range topics {
 		if m != nil && m.Topics[topic] != nil {

@@ -16,13 +16,11 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// CreateTopic creates a topic, and returns when every broker that can be reached
-// knows it, and its leaders serve clients. If the topic needs a broker that is
-// shutting down, CreateTopic first waits for the end of that shutdown.
+// CreateTopic implements [cluster.Cluster].
 func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	if wrong := wrongWithTopic(t, len(c.Brokers())); wrong != "" {
+	if wrong := wrongWithTopic(t, len(c.nodes.brokers())); wrong != "" {
 		return fmt.Errorf("%w: %s", cluster.ErrArgument, wrong)
 	}
 	for {
@@ -52,8 +50,7 @@ func (ns *nodeSet) hasShutdown() bool {
 	return false
 }
 
-// DeleteTopic deletes a topic, and returns when every broker that can be reached
-// knows that it is gone.
+// DeleteTopic implements [cluster.Cluster].
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
@@ -75,12 +72,8 @@ func (c *Cluster) DeleteTopic(name string) error {
 	return c.stage.Await(ctx, "topic "+name+" to be gone", func() bool { return c.nodes.seen(r.Index) })
 }
 
-// Elect asks the controller for an election (Kafka's ElectLeaders): of the
-// preferred leader, which is the partition's first replica, or with unclean of any
-// running replica, for a partition without a leader. It returns the new leader when
-// that serves clients, or at once if the new leader is paused or cut off from the
-// controller and cannot hear of its election yet.
-func (c *Cluster) Elect(topic string, partition int32, unclean bool) (*Node, error) {
+// Elect implements [cluster.Cluster].
+func (c *Cluster) Elect(topic string, partition int32, unclean bool) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	ref := election.PartitionRef{Topic: topic, Partition: partition}
@@ -99,14 +92,14 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (*Node, err
 	err = c.stage.Await(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func() bool {
 		elected, _ = c.nodes.leading(topic, partition)
 		if elected == nil {
-			n, err := c.Leader(topic, partition)
+			n, err := c.leader(topic, partition)
 			if err == nil && (n.isPaused() || !c.nodes.reachesController(n.name)) {
 				elected = n
 			}
 		}
 		return elected != nil
 	})
-	return elected, err
+	return asNode(elected, err)
 }
 
 // do is [Cluster.send] for a command that the controller accepts twice.
@@ -193,7 +186,7 @@ func (c *Cluster) newTopic(t cluster.Topic) election.NewTopic {
 		n.Assignment = t.Replicas
 		return n
 	}
-	replicas := cmp.Or(t.ReplicationFactor, min(maxDefaultReplicas, len(c.Brokers())))
+	replicas := cmp.Or(t.ReplicationFactor, min(maxDefaultReplicas, len(c.nodes.brokers())))
 	c.advice.checkMinISR(c.layout.release, value, replicas)
 	n.Partitions = int32(t.Partitions)
 	n.ReplicationFactor = int16(replicas)

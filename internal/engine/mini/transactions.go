@@ -1,19 +1,8 @@
 package mini
 
-import (
-	"cmp"
-	"context"
-	"slices"
-	"time"
+import "github.com/minikafka/minikafka/server/cluster"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/server/cluster"
-)
-
-// Transactions are all transactional ids whose coordinators can be reached, sorted.
+// Transactions implements [cluster.Cluster].
 func (c *Cluster) Transactions() ([]cluster.TransactionState, error) {
 	if c.isClosed() {
 		return nil, cluster.ErrClosed
@@ -29,8 +18,7 @@ func (c *Cluster) Transactions() ([]cluster.TransactionState, error) {
 	return list, nil
 }
 
-// Transaction describes a transactional id. If it was never used, its state is
-// [DeadTransaction].
+// Transaction implements [cluster.Cluster].
 func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	if c.isClosed() {
 		return cluster.TransactionState{}, cluster.ErrClosed
@@ -38,64 +26,4 @@ func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.coordinators.transaction(ctx, id), nil
-}
-
-// DescribeTransaction asks the coordinator of a transactional id for its state, and the leaders
-// of its partitions for its first records. leader returns nil if there is none. Without a
-// coordinator, the id was never used.
-func DescribeTransaction(
-	ctx context.Context, of Ask, coordinator int32, id string, leader func(topic string, partition int32) Ask,
-) cluster.TransactionState {
-	s := cluster.TransactionState{
-		ID: id, State: cluster.DeadTransaction, Coordinator: coordinator, ProducerID: -1, ProducerEpoch: -1, Partitions: []cluster.TransactionPartition{},
-	}
-	if of == nil {
-		return s
-	}
-	resp, ok := ask[*kmsg.DescribeTransactionsResponse](ctx, of, &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}})
-	switch {
-	case ok && resp.TransactionStates[0].ErrorCode == kerr.TransactionalIDNotFound.Code:
-		return s
-	case !ok || resp.TransactionStates[0].ErrorCode != 0:
-		s.State = ""
-		return s
-	}
-	d := resp.TransactionStates[0]
-	s.State = d.State
-	s.ProducerID = d.ProducerID
-	s.ProducerEpoch = d.ProducerEpoch
-	s.Timeout = durations.Millis(d.TimeoutMillis)
-	if d.StartTimestamp >= 0 {
-		s.Started = time.UnixMilli(d.StartTimestamp)
-	}
-	for _, t := range d.Topics {
-		for _, p := range t.Partitions {
-			s.Partitions = append(s.Partitions, cluster.TransactionPartition{
-				Topic: t.Topic, Partition: p, FirstOffset: openSince(ctx, leader(t.Topic, p), t.Topic, p, d.ProducerID),
-			})
-		}
-	}
-	slices.SortFunc(s.Partitions, func(a, b cluster.TransactionPartition) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
-	return s
-}
-
-// openSince is the first offset of a producer's open transaction in a partition; -1 if
-// there is none.
-func openSince(ctx context.Context, leader Ask, topic string, partition int32, producerID int64) int64 {
-	if leader == nil {
-		return -1
-	}
-	q := &kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: topic, Partitions: []int32{partition}}}}
-	resp, ok := ask[*kmsg.DescribeProducersResponse](ctx, leader, q)
-	if !ok {
-		return -1
-	}
-	for _, p := range resp.Topics[0].Partitions[0].ActiveProducers {
-		if p.ProducerID == producerID {
-			return p.CurrentTxnStartOffset
-		}
-	}
-	return -1
 }

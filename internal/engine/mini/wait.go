@@ -7,13 +7,10 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// Wait returns when cond is true. It fails, with the state of the cluster, when
-// that takes longer than Options.WaitTimeout. cond is evaluated on the caller's
-// goroutine after every change of the cluster, and every 10 ms (less often after the
-// first second), so it may also depend on the caller's own state. what completes the
-// sentence "timed out waiting for".
+// Wait implements [cluster.Cluster].
 func (c *Cluster) Wait(what string, cond func() bool) error { return c.stage.Wait(what, cond) }
 
 // await is Wait for conditions of this package, for which changes are enough.
@@ -23,16 +20,23 @@ func (c *Cluster) await(what string, cond func() bool) error {
 	return c.stage.Await(ctx, what, cond)
 }
 
-// WaitLeader waits until a partition has a leader that is running, is not paused,
-// and serves clients.
-func (c *Cluster) WaitLeader(topic string, partition int32) (*Node, error) {
-	ctx, cancel := c.deadline()
-	defer cancel()
-	return c.WaitLeaderContext(ctx, topic, partition)
+// WaitLeader implements [cluster.Cluster].
+func (c *Cluster) WaitLeader(topic string, partition int32) (cluster.Node, error) {
+	return asNode(c.waitLeader(topic, partition))
 }
 
-// WaitLeaderContext is WaitLeader until ctx ends.
-func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (*Node, error) {
+func (c *Cluster) waitLeader(topic string, partition int32) (*Node, error) {
+	ctx, cancel := c.deadline()
+	defer cancel()
+	return c.awaitLeader(ctx, topic, partition)
+}
+
+// WaitLeaderContext implements [cluster.Cluster].
+func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (cluster.Node, error) {
+	return asNode(c.awaitLeader(ctx, topic, partition))
+}
+
+func (c *Cluster) awaitLeader(ctx context.Context, topic string, partition int32) (*Node, error) {
 	var leader *Node
 	err := c.stage.Until(ctx, engine.LeaderOf(topic, partition), func() error {
 		leader, _ = c.nodes.leading(topic, partition)
@@ -89,16 +93,14 @@ func (e noLeader) Error() string {
 		"replica.lag.time.max.ms are not in sync. Bring the last leader back, or elect an unclean one"
 }
 
-// WaitISR waits until the in-sync replicas of a partition are exactly these
-// brokers, in any order; without ids, all its replicas. The partition's leader, if
-// it has one, knows this ISR by then and answers its next request accordingly.
+// WaitISR implements [cluster.Cluster].
 func (c *Cluster) WaitISR(topic string, partition int32, ids ...int32) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitISRContext(ctx, topic, partition, ids...)
 }
 
-// WaitISRContext is WaitISR until ctx ends.
+// WaitISRContext implements [cluster.Cluster].
 func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition int32, ids ...int32) error {
 	return c.stage.Await(ctx, engine.ISROf(topic, partition, ids), func() bool {
 		p := c.nodes.partition(topic, partition)
@@ -113,17 +115,14 @@ func (c *Cluster) WaitISRContext(ctx context.Context, topic string, partition in
 	})
 }
 
-// WaitHealthy waits until everything works as far as nodes are running: the
-// brokers know each other as alive, every partition has a leader that serves
-// clients, coordinators have loaded, and all replicas on running brokers are in
-// sync. Paused brokers do not count as running.
+// WaitHealthy implements [cluster.Cluster].
 func (c *Cluster) WaitHealthy() error {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	return c.WaitHealthyContext(ctx)
 }
 
-// WaitHealthyContext is WaitHealthy until ctx ends.
+// WaitHealthyContext implements [cluster.Cluster].
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
 	return c.stage.Await(ctx, engine.Healthy, c.nodes.healthy())
 }

@@ -150,14 +150,14 @@ func TestAuditOfTheFirstRecord(t *testing.T) {
 	t.Parallel()
 	c := minikafka.Start(t, minikafka.Topic("orders", 1))
 	p := start(t, c, cluster.ProxyConfig{})
-	held, err := p.Fault(faults.Fault{APIs: []string{"Produce"}, DelayRequest: faults.UntilRemoved})
+	held, err := p.Stage().Faults.Add(faults.Fault{APIs: []string{"Produce"}, DelayRequest: faults.UntilRemoved})
 	if err != nil {
 		t.Fatal(err)
 	}
 	producer := newClient(t, p.Addrs(), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
 	sent := make(chan error)
 	go func() { sent <- producer.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr() }()
-	if err := held.Wait(1); err != nil {
+	if err := p.Stage().Wait("the request", func() bool { return held.Hits() > 0 }); err != nil {
 		t.Fatal(err)
 	}
 	c.Broker(0).Crash()

@@ -28,7 +28,7 @@ func TestBatches(t *testing.T) {
 	if err := send(idempotent, 1000); err == nil {
 		t.Error("a record that is too large was accepted")
 	}
-	if _, err := p.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.LoseAnswer}); err != nil {
+	if _, err := p.Stage().Faults.Add(faults.Fault{APIs: []string{"Produce"}, Effect: faults.LoseAnswer}); err != nil {
 		t.Fatal(err)
 	}
 	for _, cl := range []*kgo.Client{idempotent, unsafe, idempotent} {

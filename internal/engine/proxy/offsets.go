@@ -43,11 +43,6 @@ func (p *Proxy) Offsets(ctx context.Context, topic string, partition int32) (o O
 	return o, err
 }
 
-// LogEnd asks a replica, which need not be the leader, for the end of its log.
-func (p *Proxy) LogEnd(ctx context.Context, broker int32, topic string, partition int32) (int64, error) {
-	return p.offset(ctx, broker, topic, partition, offsetSpec{time: fetched.Latest, replica: fetched.Debugging})
-}
-
 // offsetAt returns the offset of the first record that is not older, -1 if there is none.
 func (p *Proxy) offsetAt(ctx context.Context, topic string, partition int32, at time.Time) (offset int64, err error) {
 	what := fmt.Sprintf("the offset of a time in %s/%d", topic, partition)

@@ -1,5 +1,4 @@
-// Package proxy is the part of minikafka's implementation that lets clients reach any Kafka cluster through
-// faults.
+// Package proxy lets clients reach any Kafka cluster through faults of requests, and audits them.
 //
 // A [Proxy] listens once for each broker of the cluster, and clients of a proxy never learn the
 // brokers' own addresses: it replaces them in all answers. Requests and answers that no fault
@@ -27,7 +26,6 @@ import (
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
-	"github.com/minikafka/minikafka/server/faults"
 )
 
 // ErrUnreachable is the error if no broker of the cluster answers.
@@ -36,8 +34,9 @@ var ErrUnreachable = errors.New("proxy: no broker answers")
 // Proxy stands between clients and a cluster. Its faults outlive the brokers' restarts.
 type Proxy struct {
 	config  cluster.ProxyConfig
-	host    string // where to listen
-	port    int    // of the next listener; 0 for free ones
+	open    <-chan struct{} // see StartHeld
+	host    string          // where to listen
+	port    int             // of the next listener; 0 for free ones
 	stage   *engine.Stage
 	batches engine.BatchCounter
 	latest  latestBatches
@@ -72,7 +71,10 @@ const (
 )
 
 // Start connects to the cluster, and listens for its clients until Close.
-func Start(c cluster.ProxyConfig) (*Proxy, error) {
+func Start(c cluster.ProxyConfig) (*Proxy, error) { return StartHeld(c, nil) }
+
+// StartHeld is like [Start], but clients wait until open is closed, unless it is nil.
+func StartHeld(c cluster.ProxyConfig, open <-chan struct{}) (*Proxy, error) {
 	host, port, err := net.SplitHostPort(cmp.Or(c.Listen, "127.0.0.1:0"))
 	if err != nil {
 		return nil, fmt.Errorf("proxy: address %q is not host:port", c.Listen)
@@ -80,7 +82,7 @@ func Start(c cluster.ProxyConfig) (*Proxy, error) {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	p := &Proxy{
 		config: c, host: host, nodes: map[int32]*node{}, names: map[[16]byte]string{}, ids: map[string][16]byte{}, conns: map[*conn]struct{}{},
-		idle: map[string][]*own{},
+		idle: map[string][]*own{}, open: open,
 	}
 	p.port, err = strconv.Atoi(port)
 	if err != nil {
@@ -169,8 +171,8 @@ func (p *Proxy) locate(id int32, host string, port int32) (string, int32, error)
 		if err != nil {
 			return "", 0, fmt.Errorf("proxy: broker %d: %w", id, err)
 		}
-		if p.config.Open != nil {
-			l = socket.Hold(l, p.config.Open)
+		if p.open != nil {
+			l = socket.Hold(l, p.open)
 		}
 		if p.port > 0 {
 			p.port++
@@ -214,40 +216,11 @@ func (p *Proxy) Bootstrap() string { return strings.Join(p.Addrs(), ",") }
 // Addrs are the addresses for clients, by broker id.
 func (p *Proxy) Addrs() []string { return lists.Map(p.IDs(), p.Addr) }
 
-// Backstage is for minikafka's own packages.
-func (p *Proxy) Backstage() *engine.Stage { return p.stage }
-
-// FaultHandle is what one call of [Proxy.Fault] has set.
-type FaultHandle struct {
-	*faults.Handle
-	proxy *Proxy
-}
-
-// Fault makes requests of clients fail that arrive from now on.
-func (p *Proxy) Fault(all ...faults.Fault) (*FaultHandle, error) {
-	h, err := p.stage.Faults.Add(all...)
-	if err != nil {
-		return nil, err
-	}
-	return &FaultHandle{h, p}, nil
-}
-
-// Faults returns the handles of all faults that have not been removed.
-func (p *Proxy) Faults() []*FaultHandle {
-	return lists.Map(p.stage.Faults.Handles(), func(h *faults.Handle) *FaultHandle { return &FaultHandle{h, p} })
-}
+// Stage returns the inner side of the proxy, for [engine.Of].
+func (p *Proxy) Stage() *engine.Stage { return p.stage }
 
 // Patience is how long to wait for a cluster, unless the proxy is part of a cluster with its own time limit.
 const Patience = 30 * time.Second
-
-// Wait waits until the faults have applied to n requests.
-func (h *FaultHandle) Wait(n int) error {
-	err := h.proxy.stage.WaitHits(h.Handle, n)
-	if errors.Is(err, cluster.ErrClosed) {
-		return net.ErrClosed
-	}
-	return err
-}
 
 // CloseClientConnections closes all connections of clients, which can connect again at once.
 func (p *Proxy) CloseClientConnections() {

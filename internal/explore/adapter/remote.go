@@ -67,7 +67,7 @@ func calledMethod() string {
 
 // All other methods are unavailable. ClientFiles is among them because the parent would have to link its templates.
 
-func (remote) Backstage() *engine.Stage { panic(Unavailable()) }
+func (remote) Stage() *engine.Stage { panic(Unavailable()) }
 
 func (remote) ClientFiles(string) error { panic(Unavailable()) }
 

@@ -120,7 +120,7 @@ func hostOf(test *producertest.Test, h habit) producertest.Host {
 			return err
 		}
 		defer c.Close()
-		own := mini.Own{Cluster: c}
+		own := c
 		_, err = play(own, newShop(own, h))
 		return err
 	}

@@ -33,7 +33,7 @@ func newRun(t *testing.T, spec Spec, topics ...string) (*Run, func(kmsg.Request)
 	}
 	t.Cleanup(func() { _ = c.Close() })
 	spec.Baseline = scenario.NoBaseline()
-	r := &Run{Spec: spec, Cluster: mini.Own{Cluster: c}, topics: topicNotes{atFirstRecord: map[string]judge.Settings{}, requested: map[string]judge.Settings{}}}
+	r := &Run{Spec: spec, Cluster: c, topics: topicNotes{atFirstRecord: map[string]judge.Settings{}, requested: map[string]judge.Settings{}}}
 	note := func(q *faults.Request) (kmsg.Response, error) {
 		r.noteTopics(q)
 		return q.Work()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strings"
 )
 
 // T is a test that records its log and its failure.
@@ -45,3 +46,21 @@ func Run(f func()) {
 	}()
 	<-done
 }
+
+// Try calls f with a new test, ends that test, and returns its failure, or nil.
+func Try(f func(*T)) error {
+	t := &T{}
+	Run(func() { f(t) })
+	t.End()
+	if t.Failure == "" {
+		return nil
+	}
+	return failure(t.Failure)
+}
+
+// failure is the message of a failed test. It wraps each error whose text it has.
+type failure string
+
+func (f failure) Error() string { return string(f) }
+
+func (f failure) Is(target error) bool { return strings.Contains(string(f), target.Error()) }

@@ -39,9 +39,9 @@ func (r *run) partition() (topic string, partition int32) {
 	return topic, int32(r.random.IntN(r.topics[topic]))
 }
 
-func (r *run) broker() *mini.Node { return pick(r.life, r.cluster.Brokers()...) }
+func (r *run) broker() cluster.Node { return pick(r.life, r.cluster.Brokers()...) }
 
-func (r *run) node() *mini.Node {
+func (r *run) node() cluster.Node {
 	if r.oneIn(4) {
 		return pick(r.life, r.cluster.Controllers()...)
 	}
@@ -125,7 +125,7 @@ func (r *run) changeBrokers() {
 		r.tell("remove %v: %v", n, r.cluster.RemoveBroker(n.ID()) == nil)
 	default:
 		replicas := slices.Compact([]int32{r.broker().ID(), r.broker().ID()})
-		r.tell("move %s/%d to %v: %v", topic, partition, replicas, r.cluster.Backstage().Reassign(topic, partition, replicas) == nil)
+		r.tell("move %s/%d to %v: %v", topic, partition, replicas, r.cluster.Stage().Reassign(topic, partition, replicas) == nil)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/engine/mini"
 	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
@@ -71,7 +70,7 @@ func (r *run) tell(p partition, format string, args ...any) {
 
 func (r *run) brokers() int { return len(r.cluster().Brokers()) }
 
-func (r *run) broker(id int32) *mini.Node { return r.cluster().Brokers()[id] }
+func (r *run) broker(id int32) cluster.Node { return r.cluster().Brokers()[id] }
 
 func (r *run) running(id int32) bool { return id >= 0 && r.broker(id).State() == cluster.Running }
 
@@ -151,7 +150,7 @@ func (r *run) startOne() bool {
 	return false
 }
 
-func (r *run) start(n *mini.Node) {
+func (r *run) start(n cluster.Node) {
 	switch n.State() {
 	case cluster.Running:
 	case cluster.Paused:

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/accident"
-	"github.com/minikafka/minikafka/internal/engine/mini"
 )
 
 // The checks of this file run while the cluster is healthy and no worker runs. So they use the
@@ -65,7 +64,7 @@ func (r *run) letEachReplicaLead() {
 
 func (r *run) lead(p partition, broker int32) {
 	r.tell(p, "let %d lead", broker)
-	r.must(accident.Move(mini.Own{Cluster: r.cluster()}, accident.Target{Topic: p.topic, Partition: p.number}, broker))
+	r.must(accident.Move(r.cluster(), accident.Target{Topic: p.topic, Partition: p.number}, broker))
 }
 
 func (r *run) transactionsComplete() error {

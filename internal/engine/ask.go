@@ -12,6 +12,16 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
+// Asker sends a request to one broker.
+type Asker func(context.Context, kmsg.Request) (kmsg.Response, error)
+
+// AskOnce returns a broker's response to a request, and reports whether there is one.
+func AskOnce[R kmsg.Response](ctx context.Context, broker Asker, q kmsg.Request) (resp R, ok bool) {
+	answer, err := broker(ctx, q)
+	resp, ok = answer.(R)
+	return resp, ok && err == nil
+}
+
 // Ask sends a request to the broker that find returns. It asks again while the broker is down, or while code finds a
 // retriable error in the response.
 func Ask[R kmsg.Response](ctx context.Context, c cluster.Cluster, find func() (cluster.Node, error), q kmsg.Request, code func(R) int16) (resp R, err error) {
