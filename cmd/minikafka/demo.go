@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/minikafka/minikafka/cmd/minikafka/demo"
+	"github.com/minikafka/minikafka/internal/command/demo"
 )
 
 func newDemo(o *clientOptions) *cobra.Command {

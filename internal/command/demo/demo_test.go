@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/minikafka/minikafka/cmd/minikafka/demo"
+	"github.com/minikafka/minikafka/internal/command/demo"
 	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
 

@@ -1,5 +1,5 @@
-// Package demo is the part of minikafka's implementation that shows the classic ways to lose a record, or to
-// store it twice: with a real producer, and a cluster that fails at the wrong moment.
+// Package demo shows the classic ways to lose a record, or to store it twice: with a real producer, and a cluster
+// that fails at the wrong moment.
 package demo
 
 import (
