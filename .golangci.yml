@@ -58,9 +58,7 @@ linters:
         - name: superfluous-else
         - name: unreachable-code
         - name: var-declaration
-    # The order in which packages may import each other:
-    #   log <- replication <- election <- coordinators <- server/broker <- server/*api <- server <- server/cluster
-    #   <- minikafka (root), cmd <- integration
+    # These rules are about libraries, and about the module integration. imports_test.go has the order of our own packages.
     depguard:
       rules:
         everywhere:
@@ -70,47 +68,19 @@ linters:
             - {pkg: testing, desc: only tests import testing}
         log:
           files: ["**/log/*.go", "!$test"]
-          list-mode: lax
-          allow:
-            - github.com/minikafka/minikafka/internal/storage/boltfile
-            - github.com/minikafka/minikafka/internal/base/durations
           deny:
-            - {pkg: github.com/minikafka/minikafka, desc: log imports nothing else of the project}
             - {pkg: github.com/hashicorp/raft, desc: log knows nothing of raft}
             - {pkg: net, desc: log knows nothing of networks}
         replication:
           files: ["**/replication/**", "!$test"]
           deny:
-            - {pkg: github.com/minikafka/minikafka/election, desc: replication is below election}
-            - {pkg: github.com/minikafka/minikafka/server, desc: replication is below the server}
             - {pkg: github.com/twmb/franz-go/pkg/kmsg, desc: replication knows nothing of Kafka requests}
         election:
           files: ["**/election/*.go", "!$test"]
           deny:
-            - {pkg: github.com/minikafka/minikafka/server, desc: election is below the server}
             - {pkg: github.com/twmb/franz-go/pkg/kmsg, desc: election knows nothing of Kafka requests}
-        coordinators:
-          files: ["**/server/internal/coordinator/**", "**/server/internal/groups/**", "**/server/internal/transactions/**", "**/server/internal/share/**", "**/server/internal/sharecoordinator/**", "!$test"]
-          deny:
-            - {pkg: github.com/minikafka/minikafka/server$, desc: coordinators are below the server}
-            - {pkg: github.com/minikafka/minikafka/server/broker, desc: coordinators are below the broker}
-        audit:
-          files: ["**/server/audit/*.go", "**/internal/audit/**", "!$test"]
-          deny:
-            - {pkg: github.com/minikafka/minikafka/server, desc: the audit knows no brokers}
-            - {pkg: github.com/minikafka/minikafka/replication, desc: the audit knows no brokers}
-            - {pkg: github.com/minikafka/minikafka/election, desc: the audit knows no brokers}
-        broker:
-          files: ["**/server/broker/*.go", "!$test"]
-          deny:
-            - {pkg: github.com/minikafka/minikafka/server$, desc: the broker is below the server}
-            - {pkg: github.com/minikafka/minikafka/server/cluster, desc: the broker is below the cluster}
-        server:
-          files: ["**/server/*.go", "**/server/*api/*.go", "!$test"]
-          deny:
-            - {pkg: github.com/minikafka/minikafka/server/cluster, desc: one broker knows nothing of the cluster}
         users:
-          files: ["!**/log/**", "!**/boltfile/**", "!**/replication/**", "!**/election/**", "!**/server/**", "!**/integration/**", "!$test"]
+          files: ["!**/log/**", "!**/boltfile/**", "!**/replication/**", "!**/election/**", "!**/integration/**", "!$test"]
           deny:
             - {pkg: go.etcd.io/bbolt, desc: only log uses bbolt}
             - {pkg: github.com/hashicorp/raft, desc: only replication and election use raft}
