@@ -133,7 +133,9 @@ func namedInCode(t *testing.T, root string) map[string]string {
 
 // usesSettings reports whether a file may use the settings.
 func usesSettings(path string) bool {
-	return strings.HasPrefix(filepath.ToSlash(path), "../../../server/")
+	return slices.ContainsFunc([]string{"server/", "internal/protocol/", "internal/engine/"}, func(folder string) bool {
+		return strings.HasPrefix(filepath.ToSlash(path), "../../../"+folder)
+	})
 }
 
 func isConfig(name string) bool {
