@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,28 +17,30 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/minikafka/minikafka/internal/command/reportcard"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-var release = flag.Bool("release", false, "add the commands, flags and JSON fields to testdata/released.txt")
+var release = flag.Bool("release", false, "write the commands, flags and JSON fields to testdata/released.txt")
 
-// releasedScript are command lines of the releases, in an order in which they work.
+// releasedScript are command lines of the last release, in an order in which they work.
 var releasedScript = []string{
-	"topics create payments:2", "topics", "topics delete payments", "produce orders book --key 7", "records orders",
+	"topics create payments:2", "topics", "topics alter payments --set retention.ms=-1", "topics empty payments", "topics delete payments",
+	"produce orders book --key 7", "records orders",
 	"wait healthy", "wait leader orders/0", "wait isr orders/0", "fault wait 1", "fault list", "fault remove 1",
-	"groups readers", "transactions copy", "stats", "stats reset", "status",
+	"groups readers", "groups reset writers orders --to end", "groups delete writers", "transactions copy", "stats", "stats reset", "status",
 	"pause 2", "resume 2", "disk 2", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "split 2", "heal", "wait healthy",
 	"hold orders/0", "release orders/0", "crash 0", "wait leader orders/0", "audit", "restart 0", "wait isr orders/0", "elect orders/0",
-	"topics list", "topics describe orders", "events", "verbs", "wait coordinator group:readers", "expect orders=9",
+	"topics list", "topics describe orders", "events", "verbs", "wait coordinator group:readers", "expect orders=9", "sent orders pen",
 	"isolate 2", "heal", "wait healthy", "move orders/0 1", "disconnect 1",
 	"accident leader-moves orders/0", "accident list", "accident end 1", "accident wait 1", "accident check",
 	"shutdown 2", "restart 2", "wait healthy", "power-off 1", "restart 1", "wait healthy", "add", "remove 3", "chaos 1h 7", "chaos 0",
 }
 
-// TestReleased fails if a command, a flag or a field of JSON of any release is gone.
+// TestReleased fails if a command, a flag or a JSON field that the user docs of the last release show is gone.
 func TestReleased(t *testing.T) {
 	t.Parallel()
 	have := surface{}
@@ -46,12 +50,17 @@ func TestReleased(t *testing.T) {
 	for name, report := range map[string]any{
 		"audit": audit.Report{}, "status": cluster.Status{}, "stats": cluster.BatchReport{},
 		"groups": cluster.GroupState{}, "transactions": cluster.TransactionState{}, "explore": report.Report{},
-		"test-producer": producertest.Report{},
+		"test-producer": producertest.Report{}, "report-card": reportcard.Card{},
 	} {
 		have.addType("report "+name+": ", reflect.TypeOf(report))
 	}
 
 	const path = "testdata/released.txt"
+	if *release {
+		if err := os.WriteFile(path, []byte(strings.Join(have.documented(t), "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
 	released, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -61,10 +70,8 @@ func TestReleased(t *testing.T) {
 			t.Errorf("released, but gone or changed: %s", line)
 		}
 	}
-	if *release && !t.Failed() { // so all earlier lines stay
-		if err := os.WriteFile(path, []byte(strings.Join(slices.Sorted(maps.Keys(have)), "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
+	if t.Failed() {
+		t.Log("If you intend that, write the upgrade step into CHANGELOG.md, and run .ci/api update.")
 	}
 }
 
@@ -82,9 +89,46 @@ func TestReleasedConfigs(t *testing.T) {
 // surface is what scripts rely on, as the lines of testdata/released.txt.
 type surface map[string]bool
 
+// documented returns the lines in order, without the JSON fields that the manual does not name.
+func (s surface) documented(t *testing.T) []string {
+	t.Helper()
+	named := namesInManual(t)
+	lastField := regexp.MustCompile(`: .*\.(\w+)`)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(line string) bool {
+		field := lastField.FindStringSubmatch(line)
+		return field != nil && !named[field[1]]
+	})
+}
+
+// namesInManual returns the words that follow a quote, a backquote or a dot in the guides and the reference.
+func namesInManual(t *testing.T) map[string]bool {
+	t.Helper()
+	guides, _ := filepath.Glob("../../docs/*.md") // Both patterns are valid.
+	reference, _ := filepath.Glob("../../docs/reference/*.md")
+	name := regexp.MustCompile("[\"`.](\\w+)")
+	named := map[string]bool{}
+	for _, page := range slices.Concat(guides, reference) {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range name.FindAllStringSubmatch(string(text), -1) {
+			named[match[1]] = true
+		}
+	}
+	return named
+}
+
+// addCommand adds a command with its flags and subcommands, except for those that the help hides.
 func (s surface) addCommand(cmd *cobra.Command) {
+	if cmd.Hidden {
+		return
+	}
 	s[cmd.CommandPath()] = true
 	add := func(f *pflag.Flag) {
+		if f.Hidden {
+			return
+		}
 		value := ""
 		if f.NoOptDefVal == "" {
 			value = " VALUE"
@@ -157,6 +201,6 @@ func (s surface) addType(path string, of reflect.Type) {
 				s.addType(path+"."+name, field.Type)
 			}
 		}
-	default: // apidiff compares the types of fields
+	default: // Other types have no fields.
 	}
 }
