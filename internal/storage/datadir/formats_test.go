@@ -19,7 +19,8 @@ import (
 )
 
 // The command of commit 7181557 wrote format 2, that of ae25f0b format 3, and those of the later releases further
-// directories of format 4. To add a format or a release, add its name to the list:
+// directories of format 4. Add one only when something stored changes: add its name to the list, and let the
+// command of the release write it:
 //
 //	go test -run TestFormats/NAME -write-with /path/to/minikafka
 var writeWith = flag.String("write-with", "", "the command with which TestFormats writes its directory first")
@@ -33,6 +34,7 @@ func TestFormats(t *testing.T) {
 	for _, format := range []string{
 		"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4", "4-f0ffb8c4", "4-2685c740", "4-6db527d3", withUncheckedACLs, "4-d5d2519d",
 		"4-5d8af1af", "4-4776a685", "4-29e73036", "4-3240450d", "4-80efa315", "4-0ba15ad4", "4-ece5bd38", "4-893deb37", "4-867ea348",
+		"4-3a54abd6",
 	} {
 		t.Run(format, func(t *testing.T) {
 			path, o := fmt.Sprintf("testdata/format-%s.zip", format), options(t.TempDir())
