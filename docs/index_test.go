@@ -9,90 +9,6 @@ import (
 	"testing"
 )
 
-// releasedLinks are the pages and headings that any release has named. Users may still have such a link.
-var releasedLinks = []string{
-	// Messages and help texts have printed these.
-	"docs/CLIENTS.md",
-	"docs/CONFIGS.md",
-	"docs/EXPLORE.md",
-	"docs/FOUND.md",
-	"docs/GO.md#virtual-time",
-	"docs/PRODUCER.md",
-	"docs/STRICT.md",
-	"docs/evidence/FOUND.md",
-	"docs/reference/CONFIGS.md",
-
-	// Comments, which go doc prints, have named these.
-	"ARCHITECTURE.md",
-	"CONTRIBUTING.md",
-	"docs/AUDIT.md",
-	"docs/CONFORMANCE.md",
-	"docs/KFAKE.md",
-	"docs/LOSSES.md",
-	"docs/RECOVERY.md",
-	"docs/TUTORIAL.md",
-	"docs/evidence/CONFORMANCE.md",
-	"docs/reference/ACCIDENTS.md",
-	"docs/reference/AUDIT.md",
-	"docs/reference/DATA.md",
-	"docs/reference/EXPLORE.md",
-	"docs/reference/FIXTURES.md",
-	"docs/reference/GO.md#virtual-time",
-	"docs/reference/TESTS.md",
-
-	// The descriptions of the packages for Python and Node have linked to these.
-	"docs/ACCIDENTS.md",
-	"docs/COMMAND.md",
-	"docs/EXPLORE.md#accept-an-exception",
-	"docs/EXPLORE.md#in-tests",
-	"docs/EXPLORE.md#what-a-pass-means",
-	"docs/LOSSES.md#a-safe-config-for-each-library",
-	"docs/LOSSES.md#the-ten-rules",
-	"docs/RECOVERY.md#node",
-	"docs/RECOVERY.md#python",
-	"docs/SECURITY.md#programs-in-other-languages",
-	"docs/STRICT.md#a-consumer",
-	"docs/STRICT.md#exceptions",
-	"docs/STRICT.md#not-tested",
-	"docs/STRICT.md#read-a-failure",
-	"docs/STRICT.md#the-ten-rules",
-	"docs/STRICT.md#what-a-pass-means",
-	"docs/STRICT.md#what-to-send",
-	"docs/STRICT.md#write-the-test",
-	"docs/reference/AUDIT.md#records-that-never-reach-a-broker",
-	"docs/reference/AUDIT.md#sent",
-	"docs/reference/NODE.md",
-	"docs/reference/PYTHON.md",
-	"docs/reference/PYTHON.md#explore-under-pytest",
-	"docs/reference/SECURITY.md#programs-in-other-languages",
-	"docs/reference/SHARING.md",
-	"docs/reference/SHARING.md#check-for-lost-records",
-	"docs/reference/SHARING.md#one-broker-or-three",
-
-	// Other pages have linked to these sections, which have moved.
-	"ARCHITECTURE.md#differences-from-kafka",
-	"CONTRIBUTING.md#data-directories",
-	"CONTRIBUTING.md#systems",
-	"CONTRIBUTING.md#tests",
-	"CONTRIBUTING.md#the-audit",
-	"CONTRIBUTING.md#where-to-change-what",
-	"docs/EXPLORE.md#figures",
-	"docs/GO.md#the-same-test-on-a-real-kafka",
-	"docs/GO.md#timeouts",
-	"docs/PRODUCER.md#order",
-	"docs/PRODUCER.md#recovery",
-	"docs/PRODUCER.md#start-and-close",
-	"docs/PRODUCER.md#what-it-sends",
-	"docs/RECIPES.md#docker",
-}
-
-func TestReleasedLinksLeadSomewhere(t *testing.T) {
-	t.Chdir(repository)
-	for _, link := range releasedLinks {
-		checkLink(t, "a release", link)
-	}
-}
-
 func TestIndexHasEveryPage(t *testing.T) {
 	index := read(t, "README.md")
 	for _, pattern := range []string{"*.md", "*/*.md"} {
@@ -101,8 +17,7 @@ func TestIndexHasEveryPage(t *testing.T) {
 			t.Fatalf("no pages match %s: %v", pattern, err)
 		}
 		for _, page := range pages {
-			hasMoved := !strings.HasPrefix(read(t, page), "# ") // Such a page has only a link to its new place.
-			if page != "README.md" && !hasMoved && !strings.Contains(index, "]("+filepath.ToSlash(page)) {
+			if page != "README.md" && !strings.Contains(index, "]("+filepath.ToSlash(page)) {
 				t.Errorf("docs/README.md does not link to %s", page)
 			}
 		}

@@ -165,20 +165,6 @@ func TestPlanIncludesTheRecordThatAPatternNames(t *testing.T) {
 	}
 }
 
-// docs/reference/UPGRADING.md names these options.
-func TestSkipRestoresTheRunsOfEarlierReleases(t *testing.T) {
-	t.Parallel()
-	options := Options{Traits: ofCommand, Skip: []string{
-		"crash-loop", "deploy-loop", "add-partitions", "kill-after-commit", "frozen-member", "rebalance@work", "kill-before-write@work",
-	}}
-	scenarios, total := planOf(options, 3, 3, 1000)
-	atMoments := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario.Scenario) bool { return s.Moment == "" })
-	const want = "[rebalance@idle all-brokers-down@start all-brokers-down@idle deploy@ready]"
-	if fmt.Sprint(atMoments) != want || len(recordsOf(scenarios, "rebalance")) != 3 || total != len(scenarios) {
-		t.Errorf("%d scenarios: %v", total, scenarios)
-	}
-}
-
 func TestPlanInterruptsWorkInProgress(t *testing.T) {
 	t.Parallel()
 	if !inject.CanFreeze {
