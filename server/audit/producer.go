@@ -22,6 +22,7 @@ type Producer struct {
 }
 
 // Identity returns the producer without its address and id, as in a [Total]. It stays the same when the producer connects again.
+// It is for minikafka's own packages.
 func (p *Producer) Identity() Producer {
 	kin := *p
 	kin.Address = ""
@@ -30,6 +31,7 @@ func (p *Producer) Identity() Producer {
 }
 
 // Inherited reports whether the producer stands for the unknown ones whose records were stored before the cluster was started.
+// It is for minikafka's own packages.
 func (p *Producer) Inherited() bool { return p.ClientID == "" && p.Address == "" }
 
 // Describe returns the producer's name and settings, such as `"shop" with acks=all, idempotent`.

@@ -68,7 +68,7 @@ func TestOnlyChangedTopicsAreRead(t *testing.T) {
 		wantScans("a report", 0)
 		s.do("send c topic=1")
 		wantScans("another record", 1)
-		s.ledger.Node(1, "restarted", false, false)
+		s.ledger.NodeChanged(1, Running)
 		wantScans("a restart", 2)
 	})
 }
@@ -79,11 +79,11 @@ func (h *history) stopBroker() {
 	state := h.ledger.nodes[broker]
 	switch {
 	case state.ongoing():
-		h.ledger.Node(broker, "restarted", false, false)
+		h.ledger.NodeChanged(broker, Running)
 	case h.IntN(60) == 0:
-		h.ledger.Node(broker, "crashed", true, false)
+		h.ledger.NodeChanged(broker, Crashed)
 	case h.IntN(60) == 0:
-		h.ledger.Node(broker, "lost power", true, true)
+		cutPower(h.ledger, broker)
 		l := h.logs[partitionOf(0, broker)]
 		h.lead(l, l.without(1))
 	}

@@ -216,7 +216,7 @@ func (d *draft) finish() *audit.Report {
 // headers, or in the part that the text leaves out.
 type namedRecord struct {
 	audit.Record
-	kind      audit.Kind // [Lost] also stands for [ReadThenLost]
+	kind      audit.Kind // [audit.Lost] also stands for [audit.ReadThenLost]
 	partition int32
 }
 

@@ -56,7 +56,7 @@ func TestRecordsBeforeAReadWereCommitted(t *testing.T) {
 		s.produce(0, 0, -1, -1, log.Record{Value: []byte(value)})
 	}
 	s.partitions[s.id].reader(s.connection(&Exchange{}), "shop", 1).Read(fetchOf(0, 1, 2))
-	s.Node(0, "lost power", true, true)
+	cutPower(s.Ledger, 0)
 	s.stored = nil
 	s.lead(0, 0)
 
@@ -75,7 +75,7 @@ func TestRecordsBeforeAReadFromTheNextLeaderWereCommitted(t *testing.T) {
 		s.acks = 1
 		s.produce(0, 0, -1, -1, log.Record{Value: []byte("before")})
 		s.lead(1, 1)
-		s.Node(1, "lost power", true, true)
+		cutPower(s.Ledger, 1)
 		s.stored = nil
 		s.Lead(Leadership{Topic: "orders", ID: s.id, Broker: 1, Epoch: 2, Log: History{Epochs: []log.EpochStart{{Epoch: 2}}}})
 		s.partitions[s.id].reader(s.connection(&Exchange{}), "shop", 1).Read(fetchOf(readEpoch, 1, 2))

@@ -54,6 +54,3 @@ func setRemedyIn(f *audit.Finding, library string, r advice.Remedy) {
 	f.Remedy = r.In(library)
 	f.SafeConfigFor = r.SafeConfigFor(library)
 }
-
-// stepsOf returns what Remedy was made from.
-func stepsOf(f *audit.Finding) advice.Remedy { return f.Basis.Steps }

@@ -379,7 +379,7 @@ func TestManyTurns(t *testing.T) {
 	for i := range int32(turns) {
 		m.produce(sentBatch{values: "a", conn: i % 2, fate: "acks=1"})
 	}
-	m.Node(0, "crashed", true, false)
+	m.NodeChanged(0, Crashed)
 	m.Lead(Leadership{Topic: "orders", Broker: 1, Epoch: 1, Log: History{End: 1, Epochs: []log.EpochStart{{}}}})
 	for range 2 * eventsKept {
 		m.Note(audit.Event{Kind: audit.Fault, Text: "noise"})

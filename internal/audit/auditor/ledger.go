@@ -283,16 +283,7 @@ func (l *Ledger) newLeader(s Leadership) {
 	p.check(l, previous)
 }
 
-// Node records what has happened to a broker, such as "crashed". down says that it serves
-// nobody from now on, unsynced that it loses what it has not synced to disk, in any partition.
-func (l *Ledger) Node(broker int32, did string, down, unsynced bool) {
-	l.NodeChanged(broker, ChangeFromText(did, down))
-	if l != nil && unsynced {
-		l.interference.Add(interference.PowerCut, interference.Cluster())
-	}
-}
-
-// NodeChanged is [Ledger.Node] for minikafka's own packages.
+// NodeChanged records what has happened to a broker.
 func (l *Ledger) NodeChanged(broker int32, c NodeChange) {
 	l.update(func(l *Ledger) {
 		l.touchAll()

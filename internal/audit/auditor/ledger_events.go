@@ -20,7 +20,7 @@ type eventQueue struct {
 	added notify.Notifier
 }
 
-// queuedEvent is an [Event]; those of batches get their text from the offsets.
+// queuedEvent is an [audit.Event]; those of batches get their text from the offsets.
 type queuedEvent struct {
 	audit.Event
 	first, last, count int64
@@ -81,7 +81,7 @@ func (t *eventQueue) batch(e queuedEvent) *queuedEvent {
 // eventsJoined is how many events back a neighbour is looked for.
 const eventsJoined = 8
 
-// EventsSince returns the events with a [Event.Seq] above seq, and a channel that the next
+// EventsSince returns the events with an [audit.Event.Seq] above seq, and a channel that the next
 // event closes. Further batches that join an event are no new event.
 func (l *Ledger) EventsSince(seq int64) ([]audit.Event, <-chan struct{}) {
 	if l == nil {

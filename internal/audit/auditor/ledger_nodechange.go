@@ -25,14 +25,3 @@ var (
 	Unreachable = NodeChange{Text: "stopped responding", Down: true}
 	Reachable   = NodeChange{Text: "responds again"}
 )
-
-// ChangeFromText returns the change that a text describes. It is only for exported methods that take a text.
-func ChangeFromText(text string, down bool) NodeChange {
-	c := NodeChange{Text: text, Down: down}
-	for _, known := range []NodeChange{Crashed, PoweredOff, ShutDown, Paused} {
-		if known.Text == text {
-			c.Fault = known.Fault
-		}
-	}
-	return c
-}

@@ -23,7 +23,7 @@ const (
 	setbacksKept = 256
 	// setbacksShown is how many of them a finding shows for one record, beside the outages.
 	setbacksShown = 3
-	// seenShown is the number of lines in [Finding.Seen] from which on further records add none.
+	// seenShown is the number of lines in [audit.Finding.Seen] from which on further records add none.
 	seenShown = 8
 	// expiryNotesKept is the number of notes from which on records that expire on arrival get no further one.
 	expiryNotesKept = 32

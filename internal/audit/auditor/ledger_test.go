@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/interference"
 	"github.com/minikafka/minikafka/internal/audit/reads"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
@@ -136,7 +137,7 @@ func TestFailedWithoutAcks(t *testing.T) {
 	t.Parallel()
 	s := newFakePartition(t)
 	s.acks = 0
-	s.Node(0, "crashed", true, false)
+	s.NodeChanged(0, Crashed)
 	s.produce(0, kerr.NotLeaderForPartition.Code, -1, -1, log.Record{Value: []byte("a book")})
 	r := s.Report(s)
 	lost := r.Find(audit.Lost)
@@ -187,7 +188,7 @@ func TestFirstTryIsKept(t *testing.T) {
 func TestLastWords(t *testing.T) {
 	t.Parallel()
 	s := newFakePartition(t)
-	s.Node(0, "lost power", true, true)
+	cutPower(s.Ledger, 0)
 	s.produce(0, 0, 7, 0, log.Record{Value: []byte("a book")})
 	s.stored = nil
 	s.lead(0, 0)
@@ -279,7 +280,7 @@ func TestLeadersInTheTimeline(t *testing.T) {
 func TestCrashIsNoPowerCut(t *testing.T) {
 	t.Parallel()
 	s := newFakePartition(t)
-	s.Node(0, "crashed", true, false)
+	s.NodeChanged(0, Crashed)
 	if at := s.powerCut(s.id); !at.IsZero() {
 		t.Errorf("the ledger has a power cut at %v", at)
 	}
@@ -442,4 +443,10 @@ func TestNilLedgerRecordsNothing(t *testing.T) {
 // fetchOf returns the arguments of Read for one batch.
 func fetchOf(epoch int32, from, to int64) (int64, iter.Seq[reads.Span]) {
 	return from, slices.Values([]reads.Span{{Epoch: epoch, From: from, To: to}})
+}
+
+// cutPower tells a ledger that a broker has lost power, and with it what it had not synced in any partition.
+func cutPower(l *Ledger, broker int32) {
+	l.NodeChanged(broker, PoweredOff)
+	l.Interference().Add(interference.PowerCut, interference.Cluster())
 }

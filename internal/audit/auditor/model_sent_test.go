@@ -168,7 +168,7 @@ func (m *model) demandsWithoutLog(kind audit.Kind, r *simulatedRecord) (must, ma
 	return must && remembersAll, may
 }
 
-// timesNamed counts the records of some findings by their values. [Lost] also stands for [ReadThenLost].
+// timesNamed counts the records of some findings by their values. [audit.Lost] also stands for [audit.ReadThenLost].
 func timesNamed(r *audit.Report, what kindInTopic) map[string]int {
 	times := map[string]int{}
 	for _, f := range r.Findings {

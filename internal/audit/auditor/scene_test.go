@@ -216,7 +216,7 @@ var verbs = map[string]func(*scene){
 	"configure": (*scene).configure,
 	"wait":      func(s *scene) { time.Sleep(s.millis("ms")) },
 	"crash":     func(s *scene) { s.ledger.NodeChanged(s.argument(), Crashed) },
-	"power-off": func(s *scene) { s.ledger.Node(s.argument(), "lost power", true, true) },
+	"power-off": func(s *scene) { cutPower(s.ledger, s.argument()) },
 	"restart":   func(s *scene) { s.ledger.NodeChanged(s.argument(), Running) },
 	"elect":     (*scene).changeLeader,
 	"shrink-isr": func(s *scene) {

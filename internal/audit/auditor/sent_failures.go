@@ -46,7 +46,7 @@ func (c *sentCheck) unreceived(number sent.Number) audit.Finding {
 		f.Cause = "no broker has received a record with this id, so see the client's error"
 		f.Basis.Remark = ""
 	}
-	fix := stepsOf(&f).Without(advice.Unsent)       // The code has returned an error, so those possibilities are ruled out.
+	fix := f.Basis.Steps.Without(advice.Unsent)     // The code has returned an error, so those possibilities are ruled out.
 	if slices.Contains(fix, advice.ShowConfig[0]) { // A client can outlast something that the brokers have seen.
 		fix = advice.Join(fix, longTimeouts, advice.SuspectLibrary)
 	}

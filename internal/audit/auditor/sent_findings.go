@@ -116,7 +116,7 @@ func (c *sentCheck) reportedAsSuccess(f audit.Finding) audit.Finding {
 	if !asksForNoAcks(f.Producer) { // That producer gets no result.
 		splitCalls := advice.OnePartition.If(advice.Libraries[f.Basis.Library].ResendsCalls && !f.ClientRefused)
 		obvious := handleError(f.Basis.Response.ErrorCode).If(c.IsDriven()) // A producer test has said so in the story of its run.
-		setRemedyIn(&f, f.Basis.Library, advice.Join(advice.ReturnErrors, splitCalls, stepsOf(&f).Without(obvious), advice.SuspectLibrary))
+		setRemedyIn(&f, f.Basis.Library, advice.Join(advice.ReturnErrors, splitCalls, f.Basis.Steps.Without(obvious), advice.SuspectLibrary))
 	}
 	return f
 }
@@ -132,10 +132,10 @@ func (c *sentCheck) unsent(outages []outage) audit.Finding {
 	if producer != nil && producer.Transactional {
 		f.Cause = "no committed transaction has the records"
 		f.Basis.Remark = ""
-		setRemedyIn(&f, f.Basis.Library, advice.Join(advice.Unsent, stepsOf(&f)))
+		setRemedyIn(&f, f.Basis.Library, advice.Join(advice.Unsent, f.Basis.Steps))
 	}
 	c.noteUnacknowledged(&f)
-	setRemedyIn(&f, f.Basis.Library, advice.Join(stepsOf(&f), advice.SuspectLibrary.If(!asksForNoAcks(producer))))
+	setRemedyIn(&f, f.Basis.Library, advice.Join(f.Basis.Steps, advice.SuspectLibrary.If(!asksForNoAcks(producer))))
 	return f
 }
 

@@ -156,7 +156,7 @@ func (l *lossCheck) reportAbsent(number sent.Number, unsent audit.Finding) {
 	case l.elsewhere[number] != "" && !unsent.ClientRefused:
 		unsent.Cause = "no record with the id was written to this topic"
 		unsent.Basis.Remark = ""
-		setRemedyIn(&unsent, unsent.Basis.Library, advice.Join(stepsOf(&unsent), advice.Do("If the record went to the wrong topic, correct the producer.")))
+		setRemedyIn(&unsent, unsent.Basis.Library, advice.Join(unsent.Basis.Steps, advice.Do("If the record went to the wrong topic, correct the producer.")))
 		l.addLoss(number, unsent, audit.Record{Offset: -1})
 	default:
 		l.addLoss(number, unsent, audit.Record{Offset: -1})
@@ -186,7 +186,7 @@ func (l *lossCheck) addLoss(number sent.Number, f audit.Finding, r audit.Record)
 		if l.IsDriven() {
 			redirect = "If your code wrote it to " + basis.Visible(topic, 60) + " on purpose, as a dead letter for example, report its send as failed."
 		}
-		setRemedyIn(&f, f.Basis.Library, advice.Join(stepsOf(&f), advice.Do(redirect)))
+		setRemedyIn(&f, f.Basis.Library, advice.Join(f.Basis.Steps, advice.Do(redirect)))
 	}
 	if l.stored(number) > 0 {
 		f.Cause += "; other records that contain this id have arrived" + l.example(r)

@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
-	"github.com/minikafka/minikafka/internal/audit/interference"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -99,18 +98,9 @@ func (l *leaders) configure(ctx context.Context) map[string]map[string]string {
 	return configs
 }
 
-// Node tells the audit what somebody is about to do to a broker, such as "crashed", or has done, such as
-// "runs again". down says that it serves nobody from now on, until Node is called again without it;
-// unsynced says that it loses what it has not synced to disk. Without Node, the audit finds out itself
-// which brokers do not answer.
-func (p *Proxy) Node(broker int32, did string, down, unsynced bool) {
-	p.NodeChanged(broker, auditor.ChangeFromText(did, down))
-	if p.leaders != nil && unsynced {
-		p.leaders.ledger.Interference().Add(interference.PowerCut, interference.Cluster())
-	}
-}
-
-// NodeChanged is [Proxy.Node] for minikafka's own packages.
+// NodeChanged tells the audit what somebody is about to do to a broker, such as [auditor.Crashed], or has done, such as
+// [auditor.Running]. A broker counts as down until the next change that is not Down. Without these calls, the audit
+// finds out itself which brokers do not answer.
 func (p *Proxy) NodeChanged(broker int32, c auditor.NodeChange) {
 	l := p.leaders
 	if l == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/audit"
@@ -38,7 +39,7 @@ func (p *play) send(values ...string) {
 
 // crash crashes the leader, after the proxy was told.
 func (p *play) crash() {
-	p.proxy.Node(0, "crashed", true, false)
+	p.proxy.NodeChanged(0, auditor.Crashed)
 	p.c.Broker(0).Crash()
 }
 
