@@ -51,9 +51,6 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 	if err != nil {
 		return err
 	}
-	for i, found := range r.Findings {
-		r.Findings[i].Basis.Remark.Restore(found.Cause)
-	}
 	err = failure(writeReport("--html", f.page, r.WriteHTML, cmd.OutOrStdout()))
 	if err == nil && f.page != stdoutPage {
 		err = ignoreClosedPipe(o.print(cmd, resp))
@@ -67,7 +64,7 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 // fails reports whether a report has a finding that --fail-on names. Expected records that are missing count as lost.
 func (f *auditFlags) fails(r *audit.Report) bool {
 	missing := slices.Contains(f.failOn, audit.Lost) && len(r.Find(audit.Missing)) > 0
-	isMistake := func(found audit.Finding) bool { return found.Basis.Remark != basis.NoCommit }
+	isMistake := func(found audit.Finding) bool { return !basis.NoCommit.IsIn(found.Cause) }
 	return missing || slices.ContainsFunc(r.Find(f.failOn...), isMistake)
 }
 

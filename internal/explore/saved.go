@@ -7,12 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
-	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 
 // save writes a run with an accident to the directory of the options. It replaces an earlier run of the same name.
@@ -40,10 +38,6 @@ func JudgeSaved(path string) (*report.Report, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot judge %s: %w", path, err)
 	}
-	if known, err := scenario.Named(saved.Run.Accident.Name); err == nil { // older files lack these fields
-		saved.Run.Accident.Causes = known.Causes
-		saved.Run.Accident.FreezesBroker = known.FreezesBroker
-	}
 	normal := judge.Learn(saved.WithoutFaults...)
 	judged := &report.Run{Name: saved.Name, Story: saved.Story, Findings: []report.Finding{}}
 	judged.SetAudit(&saved.Run.Audit)
@@ -56,11 +50,7 @@ func JudgeSaved(path string) (*report.Report, error) {
 	r.Confirm(normal, saved.Control)
 	r.Conclude()
 	if judged.Doubt != nil && !r.Fails() {
-		err := judged.Doubt
-		if normal.HasRows() && !normal.HasControls() {
-			err = advice.Add(err, "If an older release has saved this file, explore the program again, because the file lacks the control runs for rows and totals.")
-		}
-		r.Undecided = err.Error()
+		r.Undecided = judged.Doubt.Error()
 	}
 	return r, nil
 }

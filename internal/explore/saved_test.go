@@ -31,7 +31,7 @@ func TestSavedRuns(t *testing.T) {
 		// A sink commits first, and so loses the deletion of a user; then an update; and another adds an amount twice.
 		"lost-delete":    {judge.Unclear, `--results has "usr-.*which no run without faults had`},
 		"lost-update":    {judge.Unclear, `"usr-101\|0\|ann@.* instead of "usr-101\|1\|ann@.*Leave column 2 out`},
-		"doubled-amount": {judge.Unclear, `"sku-b2\|214\|berlin" instead of "sku-b2\|107\|berlin".*explore the program again`},
+		"doubled-amount": {judge.Unclear, `"sku-b2\|214\|berlin" instead of "sku-b2\|107\|berlin"`},
 		// These files have control runs. A sink counts an amount again at each restart of a crash loop.
 		"counted-again": {"duplicated", `Duplicated: --results has "1\|bob\|.*work    tx/0, offset 0: .*A control run had the same result.*the final state in --results \(which`},
 		// A processor has a metric that each process counts anew.
@@ -95,7 +95,8 @@ func TestFileThatIsNoSavedRun(t *testing.T) {
 	for text, want := range map[string]string{
 		"":             "not a saved run",
 		`{"runs": []}`: "not a saved run",
-		`{"format":2}`: "use a newer minikafka",
+		`{"format":1}`: "it has format 1, and this release reads format 2: save the run again",
+		`{"format":3}`: "it has format 3",
 	} {
 		path := filepath.Join(t.TempDir(), "run.json")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -117,7 +118,7 @@ func FuzzSavedRun(f *testing.F) {
 		}
 		f.Add(text)
 	}
-	f.Add([]byte(`{"format":1,"without_faults":[{"outputs":{"a":{"records":[{"value":"/w==","base64":true}]}}}],"run":{"accident":{"happened":true}}}`))
+	f.Add([]byte(`{"format":2,"without_faults":[{"outputs":{"a":{"records":[{"value":"/w==","base64":true}]}}}],"run":{"accident":{"happened":true}}}`))
 	outcome := func(s judge.Saved) judge.Outcome {
 		return judge.Judge(&s.Run, judge.Learn(s.WithoutFaults...), s.Rules).Outcome
 	}

@@ -148,13 +148,12 @@ func merge(all *[]audit.Finding, index map[findingKey]int, f audit.Finding) *aud
 }
 
 // addFrom is [draft.add] for a finding whose records have one origin.
-func (d *draft) addFrom(from basis.Origin, f audit.Finding, blamed ...audit.Event) *audit.Finding {
+func (d *draft) addFrom(from basis.Origin, f audit.Finding, blamed ...audit.Event) {
 	sum := d.add(f, blamed...)
 	if sum.Basis.Origins == nil {
 		sum.Basis.Origins = basis.Origins{}
 	}
 	sum.Basis.Origins[from] += max(f.Count, 1)
-	return sum
 }
 
 // originOf returns an origin in a partition: a rule, or the thing that number counts.

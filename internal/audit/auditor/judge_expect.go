@@ -265,7 +265,6 @@ func (t *tally) add(kind audit.Kind, f audit.Finding, count int64, like *audit.F
 		f.Count = count
 		f.Basis.ExplainedBy = string(like.Kind)
 		f.Cause = like.Cause
-		f.Basis.Remark = like.Basis.Remark
 		f.Seen = like.Seen
 		f.ClientRefused = like.ClientRefused
 		f.Time = like.Time

@@ -143,8 +143,7 @@ func (t *trace) neverStored(m *message) {
 		t.find(audit.Lost, m, o, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
 			"for a resend, as Kafka does: this is a defect in the client", againstReusedSequences(o.producer))
 	case o.producer.Acks == 0:
-		f := t.find(audit.Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
-		f.Basis.Remark = basis.NoAcks
+		t.find(audit.Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
 	case o.offsetUnknown:
 		t.find(audit.Lost, m, o, "a broker acknowledged the records while leaders changed", o.partition.settings.replicated(o.producer))
 	} // or else a fault has answered without the work, as the user asked
@@ -163,8 +162,7 @@ func (t *trace) abandoned(m *message) {
 }
 
 // find adds a finding about a message, which blames one of its attempts, and has the offsets of copies in that partition.
-// It returns the same as [draft.add].
-func (t *trace) find(kind audit.Kind, m *message, o occurrence, cause string, fix advice.Remedy, copies ...occurrence) *audit.Finding {
+func (t *trace) find(kind audit.Kind, m *message, o occurrence, cause string, fix advice.Remedy, copies ...occurrence) {
 	f := audit.Finding{
 		Kind: kind, Topic: t.name, Partition: o.partition.id.Partition, First: -1, Last: -1, Count: 1,
 		Producer: o.producer, Cause: cause, Time: o.respondedAt,
@@ -181,5 +179,5 @@ func (t *trace) find(kind audit.Kind, m *message, o occurrence, cause string, fi
 	}
 	f.All = t.report.named(m.text(), f.First, o.timestampMs)
 	t.noteSource(kind, f.Partition, m.last(), f.All...)
-	return t.report.addFrom(m.first().asOrigin(), f, o.events...)
+	t.report.addFrom(m.first().asOrigin(), f, o.events...)
 }

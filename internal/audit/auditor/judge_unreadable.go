@@ -39,7 +39,6 @@ func (e *evidence) unreadable() {
 		case a.producer.Acks == 0:
 			f.Kind = audit.Lost
 			f.Cause += "; " + string(basis.NoAcks)
-			f.Basis.Remark = basis.NoAcks
 		case seen[key]:
 			continue // a resend
 		case a.errorCode != basis.NoResponse:

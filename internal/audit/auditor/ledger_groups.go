@@ -85,7 +85,6 @@ func (l *Ledger) consumed(p *partitionLedger, group string) (all []consumed) {
 		f := audit.Finding{Kind: words.kind, Topic: p.topic, Partition: p.id.Partition, Group: group, Cause: words.cause, Time: found.Time}
 		if !l.committers[group] && !p.reads.HasCommitted(group) { // The ledger may have forgotten what the partition knows.
 			f.Cause += "; " + string(basis.NoCommit)
-			f.Basis.Remark = basis.NoCommit
 		}
 		setRemedyIn(&f, l.libraries[found.ClientID].Library, words.fix)
 		all = append(all, consumed{f, found.Spans})

@@ -237,7 +237,6 @@ func (e *evidence) unsent(start, end time.Time, outages []outage) *audit.Finding
 		fix = advice.Join(fix, advice.Do("If that transaction has the records, commit it."))
 	case asksForNoAcks(producer):
 		f.Cause = "the records never reached a broker" + notTold
-		f.Basis.Remark = basis.NoAcks
 	default:
 		f.Cause = "the records never reached a broker"
 	}

@@ -89,9 +89,6 @@ func summarize(r *audit.Report) (found, says string) {
 			sender = "sent by " + f.Producer.Describe()
 		}
 		says += fmt.Sprintf(" %s %s: %s. Fix: %s", basis.OffsetsText(f.First, f.Last), sender, f.Cause, strings.ReplaceAll(f.Remedy, "\n", " "))
-		var decoded audit.Finding
-		decoded.Basis.Remark.Restore(f.Cause)
-		found += basis.PartIf(decoded.Basis.Remark != f.Basis.Remark, " with a remark that does not fit its cause")
 		says += basis.PartIf(f.Seen != nil, " Seen: "+strings.Join(f.Seen, "; ")+".")
 	}
 	return found, basis.List(" ", says, strings.Join(r.Limits, " "))

@@ -44,7 +44,6 @@ func (c *sentCheck) unreceived(number sent.Number) audit.Finding {
 	f := *topic.unsent(c.start.at, c.LastTime(&c.IDs[number]), c.outagesAround(number))
 	if !f.ClientRefused && len(topic.partitions) > 0 {
 		f.Cause = "no broker has received a record with this id, so see the client's error"
-		f.Basis.Remark = ""
 	}
 	fix := f.Basis.Steps.Without(advice.Unsent)     // The code has returned an error, so those possibilities are ruled out.
 	if slices.Contains(fix, advice.ShowConfig[0]) { // A client can outlast something that the brokers have seen.

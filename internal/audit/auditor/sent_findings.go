@@ -131,7 +131,6 @@ func (c *sentCheck) unsent(outages []outage) audit.Finding {
 	}
 	if producer != nil && producer.Transactional {
 		f.Cause = "no committed transaction has the records"
-		f.Basis.Remark = ""
 		setRemedyIn(&f, f.Basis.Library, advice.Join(advice.Unsent, f.Basis.Steps))
 	}
 	c.noteUnacknowledged(&f)

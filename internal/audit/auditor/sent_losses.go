@@ -155,7 +155,6 @@ func (l *lossCheck) reportAbsent(number sent.Number, unsent audit.Finding) {
 		l.addLoss(number, l.reportedAsSuccess(*r.finding), r.Record)
 	case l.elsewhere[number] != "" && !unsent.ClientRefused:
 		unsent.Cause = "no record with the id was written to this topic"
-		unsent.Basis.Remark = ""
 		setRemedyIn(&unsent, unsent.Basis.Library, advice.Join(unsent.Basis.Steps, advice.Do("If the record went to the wrong topic, correct the producer.")))
 		l.addLoss(number, unsent, audit.Record{Offset: -1})
 	default:

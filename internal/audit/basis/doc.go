@@ -1,7 +1,7 @@
 // Package basis has what the texts of an audit's report are made from.
 //
 // A user reads causes, remedies and notes as sentences. The auditor, the engines and explore need the facts behind those
-// sentences, and must not get them by reading the words. So the report and each finding of server/audit have a field Basis,
+// sentences, and must not get them by parsing the words. So the report and each finding of server/audit have a field Basis,
 // whose types are [Report] and [Finding].
 //
 //   - An [Origin] identifies records across reports, so that a test on a shared cluster answers only for its own findings.

@@ -12,8 +12,6 @@ type Finding struct {
 	Origins Origins
 	// Replaces has the origins of the finding whose records this one reports under their ids, or is nil.
 	Replaces Origins
-	// Remark is the remark that its cause has. Code that replaces the cause must set it too, which the scenes check.
-	Remark Remark
 	// Steps are those of its remedy.
 	Steps advice.Remedy
 	// Library is the client library for which the remedy is written, or "".

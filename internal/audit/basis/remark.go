@@ -2,7 +2,7 @@ package basis
 
 import "strings"
 
-// Remark is a clause of a cause that a verdict depends on, or "".
+// Remark is a clause of a cause that a verdict depends on. The auditor writes it only from these constants.
 type Remark string
 
 const (
@@ -13,14 +13,5 @@ const (
 	NoAcks Remark = "a producer with acks=0 is not told about that"
 )
 
-// Restore gives a finding that was read from JSON its remark, which only exists as text there. JSON can come from any release,
-// so if a remark gets other words, Restore must still know the old ones.
-func (r *Remark) Restore(cause string) {
-	const formerNoAcks = "a producer with acks=0 is not told so"
-	switch {
-	case strings.Contains(cause, string(NoAcks)), strings.Contains(cause, formerNoAcks):
-		*r = NoAcks
-	case strings.Contains(cause, string(NoCommit)):
-		*r = NoCommit
-	}
-}
+// IsIn reports whether a cause has the remark. That also works for a finding that was read from JSON, which has no basis.
+func (r Remark) IsIn(cause string) bool { return strings.Contains(cause, string(r)) }

@@ -426,9 +426,9 @@ func TestOutputsThatAreNotCompared(t *testing.T) {
 
 func TestCauseNamesNoAcksOnce(t *testing.T) {
 	t.Parallel()
-	for _, cause := range []string{"a broker crashed", "a producer with acks=0 is not told about that", "a producer with acks=0 is not told so"} {
+	for _, cause := range []string{"a broker crashed", "a producer with acks=0 is not told about that"} {
 		finding := `{"kind": "lost", "producer": {"acks": 0}, "cause": "` + cause + `"}`
-		saved, err := ReadSaved(strings.NewReader(`{"format": 1, "without_faults": [{}], "run": {"audit": {"findings": [` + finding + `]}}}`))
+		saved, err := ReadSaved(strings.NewReader(`{"format": 2, "without_faults": [{}], "run": {"audit": {"findings": [` + finding + `]}}}`))
 		if err != nil {
 			t.Fatal(err)
 		}

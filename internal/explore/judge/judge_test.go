@@ -58,7 +58,6 @@ func readOn(offset int64) change { return func(h *History) { h.Sources["in"].Lef
 func asked(request string) change { return func(h *History) { h.Requests[request]++ } }
 
 func audited(f audit.Finding) change {
-	f.Basis.Remark.Restore(f.Cause)
 	return func(h *History) { h.Audit.Findings = append(h.Audit.Findings, f) }
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// savedFormat numbers the layout of a saved run.
-const savedFormat = 1
+// savedFormat numbers the layout of a saved run. A release reads only its own format, so raise it when a verdict needs a new field.
+const savedFormat = 2
 
 // Saved is a run with all that is needed to judge it again.
 type Saved struct {
@@ -63,16 +63,12 @@ func ReadSaved(r io.Reader) (s Saved, err error) {
 	if err := json.NewDecoder(r).Decode(&s); err != nil {
 		return s, fmt.Errorf("it is not a saved run: %w", err)
 	}
-	if s.Format > savedFormat {
-		return s, fmt.Errorf("it has format %d, and this release reads format %d: use a newer minikafka", s.Format, savedFormat)
+	if s.Format > 0 && s.Format != savedFormat {
+		return s, fmt.Errorf("it has format %d, and this release reads format %d: save the run again, or judge it with the release that has saved it",
+			s.Format, savedFormat)
 	}
-	if s.Format < 1 || len(s.WithoutFaults) == 0 {
+	if s.Format <= 0 || len(s.WithoutFaults) == 0 {
 		return s, errors.New("it is not a saved run: it has no format, or no run without faults")
-	}
-	for _, h := range append([]History{s.Run}, s.WithoutFaults...) {
-		for i, f := range h.Audit.Findings {
-			h.Audit.Findings[i].Basis.Remark.Restore(f.Cause)
-		}
 	}
 	return s, nil
 }
