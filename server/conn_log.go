@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
@@ -37,7 +36,7 @@ func (c *conn) answerAndLog(frame []byte) error {
 	}
 	began := time.Now()
 	c.line = &requestLine{request: c.describeHeader(frame), began: began}
-	c.remindAfter(once.Patience)
+	c.remindAfter(clientlog.Patience)
 	err := c.answer(frame)
 	c.line.reminder.Stop()
 	fields := c.line.request
@@ -101,7 +100,7 @@ func (c *conn) noteRequest(q kmsg.Request) {
 	case *kmsg.ShareFetchRequest:
 		maxWaitMs = q.MaxWaitMillis
 	}
-	c.remindAfter(once.Patience + min(durations.Millis(max(maxWaitMs, 0)), usualFetchWait))
+	c.remindAfter(clientlog.Patience + min(durations.Millis(max(maxWaitMs, 0)), usualFetchWait))
 }
 
 // withSession returns a request with the topics that only its session names.

@@ -1,14 +1,17 @@
 package server
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/internal/acls"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
+	"github.com/minikafka/minikafka/server/internal/groups"
 	"github.com/minikafka/minikafka/server/internal/quotas"
 	"github.com/minikafka/minikafka/server/internal/recordapi"
 	"github.com/minikafka/minikafka/server/internal/txnapi"
@@ -85,4 +88,13 @@ func (s *Server) CloseClientConnections() {
 	for _, c := range s.conns.list(false) {
 		c.reset()
 	}
+}
+
+// Awaited is [groups.Shard.Awaited] for the groups that the broker coordinates.
+func (s *Server) Awaited(ctx context.Context, group string) map[string]time.Duration {
+	r := &broker.Request{Ctx: ctx, Broker: s.Broker}
+	left, _ := broker.ReadGroups(r, s.Broker.GroupPartition(group), func(shard *groups.Shard, _ int64) (map[string]time.Duration, error) {
+		return shard.Awaited(group), nil
+	})
+	return left // After an error, another broker coordinates the group.
 }

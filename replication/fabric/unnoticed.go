@@ -6,8 +6,9 @@ import (
 	"github.com/minikafka/minikafka/internal/base/notify"
 )
 
-// Crashes is the set of brokers that must not be fenced.
-type Crashes struct {
+// UnnoticedCrashes is the set of brokers whose crash the controllers must not notice yet, so they do not fence them.
+// The zero value is empty.
+type UnnoticedCrashes struct {
 	removed notify.Notifier
 
 	mu      sync.Mutex // guards brokers
@@ -15,7 +16,7 @@ type Crashes struct {
 }
 
 // Add keeps a broker from being fenced.
-func (c *Crashes) Add(broker int32) {
+func (c *UnnoticedCrashes) Add(broker int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.brokers == nil {
@@ -25,7 +26,7 @@ func (c *Crashes) Add(broker int32) {
 }
 
 // Remove lets a broker be fenced again.
-func (c *Crashes) Remove(broker int32) {
+func (c *UnnoticedCrashes) Remove(broker int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.brokers[broker] {
@@ -35,11 +36,11 @@ func (c *Crashes) Remove(broker int32) {
 }
 
 // Has reports whether a broker must not be fenced.
-func (c *Crashes) Has(broker int32) bool {
+func (c *UnnoticedCrashes) Has(broker int32) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.brokers[broker]
 }
 
 // Removed returns a channel that is closed when the next broker is removed.
-func (c *Crashes) Removed() <-chan struct{} { return c.removed.Next() }
+func (c *UnnoticedCrashes) Removed() <-chan struct{} { return c.removed.Next() }

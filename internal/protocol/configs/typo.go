@@ -9,6 +9,7 @@ import (
 	"github.com/minikafka/minikafka/internal/base/spelling"
 )
 
+// separators replaces what people write in the place of the dots in a name.
 var separators = strings.NewReplacer("_", ".", "-", ".")
 
 // Hint returns " (did you mean NAME?)" for a mistyped config. It returns "" if the config is known, or if no name is near.

@@ -9,12 +9,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/errorcode"
-	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/server/broker"
 )
 
+// Patience is how long a client may be held up before the broker explains why. Elections are shorter.
+const Patience = 5 * time.Second
+
 const (
-	// An error lasts if a client has got it leastRepeats times over [once.Patience], without a success or a gap of longestGap.
+	// An error lasts if a client has got it leastRepeats times over [Patience], without a success or a gap of longestGap.
 	leastRepeats = 3
 	longestGap   = 15 * time.Second
 	// mostStreaks bounds the errors that a broker remembers.
@@ -125,7 +127,7 @@ func (e *Errors) hasLasted(r *broker.Request, x *explanation, f failure) bool {
 	}
 	s.latest = now
 	s.repeats++
-	isDue := !s.explained && s.repeats >= leastRepeats && now.Sub(s.first) >= once.Patience
+	isDue := !s.explained && s.repeats >= leastRepeats && now.Sub(s.first) >= Patience
 	s.explained = s.explained || isDue
 	e.streaks[key] = s
 	return isDue

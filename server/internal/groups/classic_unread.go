@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/base/once"
 	"github.com/minikafka/minikafka/server/internal/coordinator/timeline"
 )
 
@@ -59,7 +60,7 @@ func (s *Shard) warnOfDeletedCommit(g *classicGroup, m *classicMember, p topicPa
 		return
 	}
 	if start, _ := s.config.Offsets(p.topic, p.partition); c.offset < start && !g.keepsPosition(m, p) {
-		s.config.Advise.WarnOfDeletedOffset(m.clientID, p.topic, p.partition, c.offset, start)
+		WarnOfDeletedOffset(s.config.Advise, m.clientID, p.topic, p.partition, c.offset, start)
 	}
 }
 
@@ -104,4 +105,12 @@ func (s *Shard) hasRecords(topic string) bool {
 		}
 	}
 	return false
+}
+
+// WarnOfDeletedOffset warns that a consumer's position is below the start of its log. Both a fetch and a group can show that.
+func WarnOfDeletedOffset(advise once.Advise, clientID, topic string, partition int32, offset, logStart int64) {
+	advise.Warn(clientID+"\x00"+topic, "a consumer's offset has been deleted, so it may stop, or jump to the end and skip new records, "+
+		"unless it has auto.offset.reset=earliest: let it read and commit all records before the topic is emptied or its retention ends; "+
+		"after a transaction, that commit is still before the transaction's marker, so also reset the stopped group to the end",
+		"clientID", clientID, "topic", topic, "partition", partition, "offset", offset, "logStart", logStart)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/internal/clientlog"
+	"github.com/minikafka/minikafka/server/internal/groups"
 )
 
 // fetching is one Fetch request in progress.
@@ -232,7 +233,7 @@ func (f *fetching) warnOfDeletedOffset(p *fetchPart) {
 	}
 	if start := p.replica.State().LogStartOffset; p.want.offset < start {
 		topic := f.image.TopicsByID[p.id.Topic].Name
-		f.r.Broker.Config.Advise.WarnOfDeletedOffset(clientlog.Text(f.r.ClientID), topic, p.id.Partition, p.want.offset, start)
+		groups.WarnOfDeletedOffset(f.r.Broker.Config.Advise, clientlog.Text(f.r.ClientID), topic, p.id.Partition, p.want.offset, start)
 	}
 }
 
