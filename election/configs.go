@@ -20,11 +20,7 @@ const (
 // validateTopic checks a topic's configs by the rules of the release in the active controller's claim. So a stored command
 // keeps its effect if the cluster is started as another release.
 func (e *edit) validateTopic(configs map[string]string) error {
-	type byRelease interface{ ForRelease(name string) ConfigRules }
-	if rules, is := e.configRules.(byRelease); is {
-		return rules.ForRelease(e.Static[release.StaticConfig]).ValidateTopic(configs)
-	}
-	return e.configRules.ValidateTopic(configs)
+	return e.configRules.ForRelease(e.Static[release.StaticConfig]).ValidateTopic(configs)
 }
 
 // static is the value of a static broker config, or its default.

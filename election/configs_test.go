@@ -24,6 +24,8 @@ func del(name string) ConfigChange        { return ConfigChange{name, OpDelete, 
 // picky refuses a few configs.
 type picky struct{ noRules }
 
+func (p picky) ForRelease(string) ConfigRules { return p }
+
 func (picky) ValidateTopic(configs map[string]string) error {
 	if _, ok := configs["bad"]; ok {
 		return fail(ErrInvalidConfig, "Unknown topic config name: bad")

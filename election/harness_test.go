@@ -40,6 +40,8 @@ func kafka() election.Timing {
 // catalogue is a small ConfigRules.
 type catalogue struct{}
 
+func (c catalogue) ForRelease(string) election.ConfigRules { return c }
+
 func (catalogue) Default(name string) string {
 	return map[string]string{
 		"min.insync.replicas": "1", "num.partitions": "1", "default.replication.factor": "1",

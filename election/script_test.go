@@ -17,6 +17,7 @@ type noRules struct{}
 func (noRules) ValidateTopic(map[string]string) error  { return nil }
 func (noRules) ValidateBroker(map[string]string) error { return nil }
 func (noRules) IsList(name string) bool                { return name == "cleanup.policy" }
+func (r noRules) ForRelease(string) ConfigRules        { return r }
 func (noRules) Default(name string) string {
 	return map[string]string{minISRConfig: "1", numPartitionsConfig: "1", defaultRFConfig: "1", "cleanup.policy": "delete"}[name]
 }

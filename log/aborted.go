@@ -13,13 +13,6 @@ type AbortedTxn struct {
 	ProducerID, FirstOffset, LastOffset int64
 }
 
-// Aborted reports whether a producer's record at an offset belongs to one of the transactions.
-func Aborted(txns []AbortedTxn, producerID, offset int64) bool {
-	return slices.ContainsFunc(txns, func(t AbortedTxn) bool {
-		return t.ProducerID == producerID && t.FirstOffset <= offset && offset < t.LastOffset
-	})
-}
-
 // abortedTxn is an entry of the transaction index.
 type abortedTxn struct {
 	txnSpan

@@ -376,12 +376,6 @@ func (m *modelRun) reset() {
 	}
 }
 
-func (m *modelRun) setTerm() {
-	p, l := m.partition()
-	l.term += uint64(m.r.IntN(3))
-	m.check(p.SetTerm(l.term))
-}
-
 func (m *modelRun) delete() {
 	id := m.id()
 	m.check(m.d.Delete(id))
@@ -451,7 +445,6 @@ func (m *modelRun) do() {
 		{"truncate", 8, m.truncate},
 		{"raise", 6, m.raise},
 		{"reset", 1, m.reset},
-		{"set term", 3, m.setTerm},
 		{"delete", 1, m.delete},
 		{"high watermark", 8, m.highWatermark},
 		{"sync", 3, func() { m.check(m.d.Sync()); m.synced() }},

@@ -113,26 +113,6 @@ func (r *Replica) checkVerificationLocked(b *log.ProducerBatch) error {
 	return nil
 }
 
-// Verified checks that v, from [Replica.Verify], is still valid, for a producer whose
-// records are written by other means than [Replica.AppendVerified]. The errors are the
-// same.
-//
-// Deprecated: Use [Replica.CheckProducer], which also sees the caller's queue.
-func (r *Replica) Verified(producerID int64, v *log.Verification) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err := r.usableLocked(-1, true); err != nil {
-		return err
-	}
-	switch {
-	case v.LeaderEpoch != r.epoch:
-		return ErrNotLeader
-	case r.verifications[producerID] != v:
-		return log.ErrInvalidTxnState
-	}
-	return nil
-}
-
 func (r *Replica) unverifyLocked(producerID int64, markerEpoch int16) {
 	if v := r.verifications[producerID]; v != nil && invalidates(markerEpoch, v) {
 		delete(r.verifications, producerID)
@@ -143,17 +123,4 @@ func (r *Replica) unverifyLocked(producerID int64, markerEpoch int16) {
 // uses the marker's epoch for its next transaction (UnifiedLog.updateProducers).
 func invalidates(markerEpoch int16, v *log.Verification) bool {
 	return !v.Bumping || v.ProducerEpoch != markerEpoch
-}
-
-// MarkerWritten is [log.Partition.MarkerWritten] that also sees queued batches.
-//
-// Deprecated: A queued marker may still be lost. Use [Replica.AppendMarker] or
-// [Replica.CheckProducer].
-func (r *Replica) MarkerWritten(producerID int64, epoch int16) (bool, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if q := r.producers[producerID]; q != nil {
-		return q.state.MarkerWritten(producerID, epoch)
-	}
-	return r.log.MarkerWritten(producerID, epoch)
 }

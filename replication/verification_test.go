@@ -17,6 +17,9 @@ func TestMarkersAndVerifications(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, 1)
 	r := c.replica(0)
+	bumpingMarker := func(id int64, epoch int16) log.ProducerBatch {
+		return log.ProducerBatch{ProducerID: id, ProducerEpoch: epoch, Base: -1, Control: true, Bumping: true}
+	}
 	for i, test := range []struct {
 		what        string
 		bumping     bool
@@ -40,14 +43,14 @@ func TestMarkersAndVerifications(t *testing.T) {
 		if _, err := r.Append(c.build(marker, log.MarkerRecord(0, true)), 1); err != nil {
 			t.Fatal(err)
 		}
-		if known, err := r.MarkerWritten(id, test.markerEpoch); !known || err != nil {
-			t.Errorf("%s: a marker that is written: %v, %v", test.what, known, err)
+		if err := r.CheckProducer(bumpingMarker(id, test.markerEpoch), nil); err != nil {
+			t.Errorf("%s: the same marker again: %v", test.what, err)
 		}
 		if _, err := r.AppendVerified(batch, 1, v); !errors.Is(err, test.want) {
 			t.Errorf("%s: %v, want %v", test.what, err, test.want)
 		}
 	}
-	if _, err := r.MarkerWritten(2, 1); !errors.Is(err, log.ErrInvalidProducerEpoch) {
+	if err := r.CheckProducer(bumpingMarker(2, 1), nil); !errors.Is(err, log.ErrInvalidProducerEpoch) {
 		t.Errorf("a marker whose epoch is in use: %v", err)
 	}
 }
@@ -63,12 +66,13 @@ func TestVerificationOfAnEarlierLeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Verified(7, v); err != nil {
+	offsets := log.ProducerBatch{ProducerID: 7, ProducerEpoch: 1, BaseSequence: -1, Transactional: true, MustVerify: true, Verification: v}
+	if err := r.CheckProducer(offsets, nil); err != nil {
 		t.Errorf("while it leads: %v", err)
 	}
 	check := func(what string) {
 		t.Helper()
-		if err := r.Verified(7, v); !errors.Is(err, replication.ErrNotLeader) {
+		if err := r.CheckProducer(offsets, nil); !errors.Is(err, replication.ErrNotLeader) {
 			t.Errorf("%s: %v", what, err)
 		}
 		if _, err := r.AppendVerified(batch, 1, v); !errors.Is(err, replication.ErrNotLeader) {

@@ -39,7 +39,7 @@ var formerBugs = []bug{
 	{
 		"count a queued marker as replicated", "server/internal/txnapi/write_txn_markers.go",
 		"	return b.AppendMarker(",
-		`	if queued, _ := replica.MarkerWritten(m.ProducerID, m.ProducerEpoch); BUG && bumps(m) && queued {
+		`	if queued, _ := replica.MarkerQueued(m.ProducerID, m.ProducerEpoch); BUG && bumps(m) && queued {
 		for end := replica.Log().LogEndOffset(); ctx.Err() == nil; time.Sleep(time.Millisecond) {
 			if hw, leads := replica.LeaderWatermark(); leads && hw >= end {
 				return nil
@@ -47,6 +47,20 @@ var formerBugs = []bug{
 		}
 	}
 	return b.AppendMarker(`,
+	},
+	{
+		"count a queued marker as replicated", "replication/verification.go",
+		"func (r *Replica) unverifyLocked(",
+		`func (r *Replica) MarkerQueued(producerID int64, epoch int16) (bool, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if q := r.producers[producerID]; BUG && q != nil {
+		return q.state.MarkerWritten(producerID, epoch)
+	}
+	return r.log.MarkerWritten(producerID, epoch)
+}
+
+func (r *Replica) unverifyLocked(`,
 	},
 	{
 		"accept offsets behind a queued marker", "server/internal/coordinator/operations.go",

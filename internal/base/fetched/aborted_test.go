@@ -1,6 +1,7 @@
 package fetched_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/base/fetched"
@@ -40,7 +41,10 @@ func TestAbortedInListsOnlyNearbyTransactions(t *testing.T) {
 	isAborted := fetched.AbortedIn(&l)
 	for offset := int64(5000); offset < 8000; offset++ {
 		for id := range int64(4) {
-			if got := isAborted(transactional(id, offset)); got != log.Aborted(l.txns, id, offset) {
+			want := slices.ContainsFunc(l.txns, func(txn log.AbortedTxn) bool {
+				return txn.ProducerID == id && txn.FirstOffset <= offset && offset < txn.LastOffset
+			})
+			if got := isAborted(transactional(id, offset)); got != want {
 				t.Fatalf("producer %d at offset %d: aborted is %v", id, offset, got)
 			}
 		}

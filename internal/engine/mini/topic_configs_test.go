@@ -82,7 +82,11 @@ var (
 // TestTopicConfigs gives each topic config that has an effect its values, when the topic is created and later.
 func TestTopicConfigs(t *testing.T) {
 	t.Parallel()
-	for _, name := range configs.Effective(configs.Topic) {
+	for _, config := range configs.All(configs.Topic) {
+		if !config.Effect {
+			continue
+		}
+		name := config.Name
 		test, ok := configCases[name]
 		if !ok {
 			t.Errorf("%s has no case", name)

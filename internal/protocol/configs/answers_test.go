@@ -22,7 +22,7 @@ func TestAnswerAsKafkaDoes(t *testing.T) {
 		"broker":  func(c map[string]string) error { return configs.Rules{}.CheckBrokerChange(c, true) },
 		"cluster": func(c map[string]string) error { return configs.Rules{}.CheckBrokerChange(c, false) },
 		"static": func(c map[string]string) error {
-			if err := configs.CheckStatic(c); err != nil {
+			if err := (configs.Rules{}).CheckStatic(c); err != nil {
 				return err
 			}
 			return configs.CheckTogether(c)

@@ -48,7 +48,7 @@ This page is written by ` + "`go test ./internal/protocol/configs -run TestDocum
 		{configs.Group, "Groups", "Set them for one group with `IncrementalAlterConfigs` (resource type 32)."},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n", s.title, s.text)
-		if len(configs.Effective(s.scope)) > 0 {
+		if len(withEffect(s.scope)) > 0 {
 			b.WriteString("| config | default | what it does |\n| --- | --- | --- |\n")
 		}
 		var without []string

@@ -137,7 +137,7 @@ func (s setting) check() error {
 	case configs.Group:
 		return configs.BrokerValues{Static: cluster.FastTimings().Configs}.ValidateGroup(s.in(configs.Group))
 	default:
-		if err := configs.CheckStatic(s.in(configs.Broker)); err != nil {
+		if err := (configs.Rules{}).CheckStatic(s.in(configs.Broker)); err != nil {
 			return err // much quicker than the check of all options
 		}
 		_, _, err := mini.Properties(s.options())

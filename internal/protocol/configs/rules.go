@@ -145,9 +145,6 @@ func isStore(name string) bool {
 
 // CheckStatic refuses invalid values among the configs that a broker is started with.
 // Like Kafka it accepts unknown names. See also [CheckTogether].
-func CheckStatic(configs map[string]string) error { return Rules{}.CheckStatic(configs) }
-
-// CheckStatic is like the function [CheckStatic], for the release.
 func (r Rules) CheckStatic(configs map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		base, _ := listenerConfig(name)

@@ -134,18 +134,6 @@ func (b BrokerValues) Settings() BrokerSettings {
 	return s
 }
 
-// Effective returns the names of a scope's configs that have an effect in minikafka,
-// sorted.
-func Effective(s Scope) []string {
-	var names []string
-	for _, c := range catalogue().described[s] {
-		if c.Effect {
-			names = append(names, c.Name)
-		}
-	}
-	return names
-}
-
 // read sets the fields of a struct of settings. The values are valid: read panics only if
 // a field has the wrong type.
 func read(settings any, value func(name string) string) {

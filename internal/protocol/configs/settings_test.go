@@ -8,6 +8,16 @@ import (
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 )
 
+// withEffect returns the sorted names of a scope's configs that have an effect.
+func withEffect(s configs.Scope) (names []string) {
+	for _, c := range configs.All(s) {
+		if c.Effect {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
 // TestSettings compares the settings with the catalogue: every field is a config with an
 // effect, and every topic config with an effect is a field.
 func TestSettings(t *testing.T) {
@@ -21,10 +31,10 @@ func TestSettings(t *testing.T) {
 	}
 	topic := names(configs.TopicSettings{})
 	slices.Sort(topic)
-	if want := configs.Effective(configs.Topic); !slices.Equal(topic, want) {
+	if want := withEffect(configs.Topic); !slices.Equal(topic, want) {
 		t.Errorf("TopicSettings has %q, the configs with an effect are %q", topic, want)
 	}
-	effective := configs.Effective(configs.Broker)
+	effective := withEffect(configs.Broker)
 	for _, name := range names(configs.BrokerSettings{}) {
 		if c := configs.Lookup(configs.Broker, name); !slices.Contains(effective, name) && !c.Internal {
 			t.Errorf("BrokerSettings has %s, which has no effect", name)
@@ -36,7 +46,7 @@ func TestSettings(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"index.interval.bytes", "preallocate", "remote.storage.enable"} {
-		if slices.Contains(configs.Effective(configs.Topic), name) {
+		if slices.Contains(withEffect(configs.Topic), name) {
 			t.Errorf("%s has an effect", name)
 		}
 	}

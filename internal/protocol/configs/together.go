@@ -7,7 +7,7 @@ import (
 
 // CheckTogether refuses combinations of the configs that a broker is started with
 // (KafkaConfig.validateValues, GroupCoordinatorConfig, LogConfig). Each value has passed
-// [CheckStatic]. Rules about configs without effect are left out: replica.fetch.wait.max.ms
+// [Rules.CheckStatic]. Rules about configs without effect are left out: replica.fetch.wait.max.ms
 // need not be below replica.lag.time.max.ms. Errors are election.ErrInvalidConfig.
 func CheckTogether(static map[string]string) error {
 	b := BrokerValues{Static: static}

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Decode checks the body of a request with [Scan], and decodes it.
+// Decode checks that the body of a request is safe to decode, and decodes it.
 func Decode(h Header, body []byte) (kmsg.Request, error) {
 	q, _, err := DecodeWithSurplus(h, body)
 	return q, err

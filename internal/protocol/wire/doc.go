@@ -4,14 +4,13 @@
 //
 // A connection repeats these calls:
 //
-//	frame, err := wire.ReadFrame(conn, limits)        // Any error: close.
-//	header, body, err := wire.ParseHeader(frame)      // Any error: close.
-//	err = wire.Scan(header.Key, header.Version, body) // Any error: close.
-//	req.ReadFrom(body)
+//	frame, err := wire.ReadFrame(conn, limits)   // Any error: close.
+//	header, body, err := wire.ParseHeader(frame) // Any error: close.
+//	req, err := wire.Decode(header, body)        // Any error: close.
 //	out, err = wire.AppendResponse(out[:0], header.CorrelationID, resp)
 //
-// Scan is needed because kmsg trusts its input: seven bytes can cost it a minute of CPU,
-// and arrays can take 80 times the bytes of the request. After Scan, the time to decode a
+// Decode scans a body first, because kmsg trusts its input: seven bytes can cost it a minute of CPU,
+// and arrays can take 80 times the bytes of the request. After the scan, the time to decode a
 // body is in proportion to its length, and [MaxAllocation] limits its memory.
 //
 // # Ownership

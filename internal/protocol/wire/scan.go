@@ -29,19 +29,13 @@ func MaxAllocation(bodyLen int) int {
 	return min(64<<10+16*bodyLen, 256<<20)
 }
 
-// Scan walks the body of a request in the way in which kmsg decodes it, and reports whether
+// scan walks the body of a request in the way in which kmsg decodes it, and reports whether
 // that is safe. It compares lengths and counts with the remaining bytes, accepts null only
 // where Kafka does, and adds up the memory that decoding needs. It does not check values: a
-// boolean may be 2. Like Kafka it ignores bytes after the body.
+// boolean may be 2. Like Kafka it ignores bytes after the last field, and returns their number.
 //
 // Errors are ErrUnknownRequest, ErrMalformed, ErrTooMany and ErrTooLarge. The last three name
-// the request and the field. Without an error Scan allocates nothing.
-func Scan(key, version int16, body []byte) error {
-	_, err := scan(key, version, body)
-	return err
-}
-
-// scan is Scan, and also returns the number of bytes after the last field.
+// the request and the field. Without an error scan allocates nothing.
 func scan(key, version int16, body []byte) (surplus int, _ error) {
 	p, ok := find(key, version)
 	if !ok {

@@ -27,9 +27,9 @@ type probe struct {
 func TestConfigsAreInForce(t *testing.T) {
 	t.Parallel()
 	probes := slices.Concat(durabilityProbes, recordProbes, cleanupProbes, replicationProbes, electionProbes)
-	for _, name := range configs.Effective(configs.Topic) {
-		if !slices.ContainsFunc(probes, func(p probe) bool { return p.topic == name }) {
-			t.Errorf("the topic config %s has no probe", name)
+	for _, c := range configs.All(configs.Topic) {
+		if c.Effect && !slices.ContainsFunc(probes, func(p probe) bool { return p.topic == c.Name }) {
+			t.Errorf("the topic config %s has no probe", c.Name)
 		}
 	}
 	for _, p := range probes {

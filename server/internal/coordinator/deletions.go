@@ -13,8 +13,7 @@ type deletions struct {
 	ids      map[string][16]byte // by name
 }
 
-// DeletedTopics returns what find returns for two images. That looks at all topics, so the shards of a broker share its
-// result, and must not change it.
+// DeletedTopics is Context's.
 func (p *partition) DeletedTopics(from, to *election.Image, find func(from, to *election.Image) map[string][16]byte) map[string][16]byte {
 	d := &p.rt.deletions
 	d.mu.Lock()

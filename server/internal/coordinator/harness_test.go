@@ -115,6 +115,8 @@ func (d *disk) Watch(ch chan<- struct{}) (stop func()) {
 // MaxBatchBytes is coordinator.Log's.
 func (d *disk) MaxBatchBytes() int { return d.maxBytes }
 
+func (*disk) CheckProducer(log.ProducerBatch, []log.ProducerBatch) error { return nil }
+
 // Append is coordinator.Log's.
 func (d *disk) Append(b log.Batch) (coordinator.Appending, error) {
 	d.mu.Lock()

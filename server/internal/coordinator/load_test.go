@@ -209,17 +209,20 @@ func TestTransactions(t *testing.T) {
 		ctx := context.Background()
 		write := func(id int64, key string) {
 			t.Helper()
-			if err := b.WriteTransactional(ctx, 0, id, 4, put(key, "pending")); err != nil {
+			if err := b.WriteOfProducer(ctx, 0, log.ProducerBatch{ProducerID: id, ProducerEpoch: 4}, put(key, "pending")); err != nil {
 				t.Fatal(err)
 			}
+		}
+		end := func(id int64, commit bool) error {
+			return b.WriteMarker(ctx, 0, log.ProducerBatch{ProducerID: id, ProducerEpoch: 4, CoordinatorEpoch: 1, Commit: commit})
 		}
 		write(7, "a")
 		write(8, "b")
 		b.has("a", "", "")
-		if err := b.EndTransaction(ctx, 0, 7, 4, 1, true); err != nil {
+		if err := end(7, true); err != nil {
 			t.Fatal(err)
 		}
-		if err := b.EndTransaction(ctx, 0, 8, 4, 1, false); err != nil {
+		if err := end(8, false); err != nil {
 			t.Fatal(err)
 		}
 		write(9, "c")
@@ -228,7 +231,7 @@ func TestTransactions(t *testing.T) {
 
 		d.change(func() { d.frozen = true })
 		late := make(chan error, 1)
-		go func() { late <- b.EndTransaction(ctx, 0, 9, 4, 1, true) }()
+		go func() { late <- end(9, true) }()
 		synctest.Wait()
 		b.has("c", "committed", "")
 		if err := <-late; !errors.Is(err, kerr.CoordinatorNotAvailable) {

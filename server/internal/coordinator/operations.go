@@ -107,17 +107,13 @@ func (p *partition) apply(out Outcome, r Record, of *log.ProducerBatch) error {
 // those that are queued. The batch is refused now, because a failed append takes all later
 // batches with it.
 func (p *partition) checkProducer(b *log.ProducerBatch) error {
-	l, ok := p.log.(producerLog)
-	if !ok {
-		return nil
-	}
 	var earlier []log.ProducerBatch
 	for _, q := range p.writes.queued { // The log knows the batch that is being appended.
 		if q.producer != nil && q.producer.ProducerID == b.ProducerID {
 			earlier = append(earlier, *q.producer)
 		}
 	}
-	if err := l.CheckProducer(*b, earlier); err != nil {
+	if err := p.log.CheckProducer(*b, earlier); err != nil {
 		return clientError(err)
 	}
 	return nil

@@ -23,10 +23,6 @@ type Log interface {
 	Append(b log.Batch) (Appending, error)
 	// MaxBatchBytes is max.message.bytes.
 	MaxBatchBytes() int
-}
-
-// producerLog is a [Log] that refuses some batches of producers.
-type producerLog interface {
 	// CheckProducer is [replication.Replica.CheckProducer].
 	CheckProducer(b log.ProducerBatch, earlier []log.ProducerBatch) error
 }

@@ -232,7 +232,9 @@ func TestRefusalOfAProducer(t *testing.T) {
 		b.lead(0)
 		b.disk.change(func() { b.disk.held = true })
 		zombie := &call{t: t, done: make(chan error, 1)}
-		go func() { zombie.done <- b.WriteTransactional(t.Context(), 0, 7, 0, put("a", "1")) }()
+		go func() {
+			zombie.done <- b.WriteOfProducer(t.Context(), 0, log.ProducerBatch{ProducerID: 7}, put("a", "1"))
+		}()
 		zombie.waits()
 		follower := b.write(nothing)
 		follower.waits()

@@ -62,10 +62,18 @@ type Context interface {
 	// ScheduleRetried is Schedule, but a failed op runs again after [RetryAfter], unless
 	// its key has been scheduled or cancelled meanwhile.
 	ScheduleRetried(key string, d time.Duration, op func() (Outcome, error))
+	// Remind is Schedule for a function that only reads. It does not wait for earlier
+	// writes, and so cannot fail with them.
+	Remind(key string, d time.Duration, remind func())
 	// Cancel removes a timer that has not run yet.
 	Cancel(key string)
 	// Scheduled reports whether there is a timer with the key.
 	Scheduled(key string) bool
+	// Until returns the time until a timer runs, or 0 if there is no such timer.
+	Until(key string) time.Duration
+	// DeletedTopics returns what find returns for two images. That looks at all topics, so
+	// the shards of a broker share its result, and must not change it.
+	DeletedTopics(from, to *election.Image, find func(from, to *election.Image) map[string][16]byte) map[string][16]byte
 }
 
 // RetryAfter is the delay before a failed operation of a timer runs again.

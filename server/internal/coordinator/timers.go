@@ -113,8 +113,7 @@ func (p *partition) ScheduleRetried(key string, d time.Duration, op func() (Outc
 	p.timers.set(key, time.Now().Add(d), true, op)
 }
 
-// Remind is like Schedule for a function that only reads. It does not wait for earlier writes, and so cannot fail with them.
-// It is no method of [Context], which is frozen.
+// Remind is Context's.
 func (p *partition) Remind(key string, d time.Duration, remind func()) {
 	p.Schedule(key, d, nil)
 	p.timers.byKey[key].remind = remind
@@ -126,7 +125,7 @@ func (p *partition) Cancel(key string) { p.timers.cancel(key) }
 // Scheduled is Context's.
 func (p *partition) Scheduled(key string) bool { return p.timers.byKey[key] != nil }
 
-// Until returns the time until a timer runs, or 0 if there is no such timer. It is no method of [Context], which is frozen.
+// Until is Context's.
 func (p *partition) Until(key string) time.Duration {
 	t := p.timers.byKey[key]
 	if t == nil {

@@ -40,24 +40,3 @@ func (rt *host) awaitChecked(
 		f(p, answer)
 	})
 }
-
-// WriteTransactional is Write for records of a producer's transaction: they count when
-// EndTransaction commits them. They get a batch of their own.
-//
-// Deprecated: Use [Runtime.WriteOfProducer].
-func (rt *Runtime[S]) WriteTransactional(
-	ctx context.Context, number int32, producerID int64, producerEpoch int16, op func(S) (Outcome, error),
-) error {
-	return rt.WriteOfProducer(ctx, number, log.ProducerBatch{ProducerID: producerID, ProducerEpoch: producerEpoch}, op)
-}
-
-// EndTransaction is [Runtime.WriteMarker] for a producer that keeps its epoch.
-//
-// Deprecated: Use [Runtime.WriteMarker].
-func (rt *Runtime[S]) EndTransaction(
-	ctx context.Context, number int32, producerID int64, producerEpoch int16, coordinatorEpoch int32, commit bool,
-) error {
-	return rt.WriteMarker(ctx, number, log.ProducerBatch{
-		ProducerID: producerID, ProducerEpoch: producerEpoch, CoordinatorEpoch: coordinatorEpoch, Commit: commit,
-	})
-}

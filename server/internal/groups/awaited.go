@@ -45,13 +45,13 @@ func (s *Shard) awaitedClassic(g *classicGroup) (all []awaitedMember) {
 		var limit time.Duration
 		switch {
 		case g.in(statePreparing) && m.join == nil:
-			limit = s.until(joinKey(g.groupID))
+			limit = s.ctx.Until(joinKey(g.groupID))
 		case g.in(stateCompleting) && m.id == g.leader && m.sync == nil:
-			limit = s.until(syncKey(g.groupID))
+			limit = s.ctx.Until(syncKey(g.groupID))
 		default:
 			continue
 		}
-		session := s.until(heartbeatKey(g.groupID, m.id))
+		session := s.ctx.Until(heartbeatKey(g.groupID, m.id))
 		silence := durations.Millis(m.sessionMs) - session
 		hasResponded := silence < waited-time.Millisecond // g.since is rounded down
 		all = append(all, newAwaited(m.id, m.clientID, hasResponded, silence, session, limit))
@@ -59,7 +59,7 @@ func (s *Shard) awaitedClassic(g *classicGroup) (all []awaitedMember) {
 	if g.in(statePreparing) {
 		for id := range g.pending { // They are no members yet, but their ids begin with their client ids.
 			clientID := id[:len(id)-len(uuidSuffix)]
-			all = append(all, newAwaited(id, clientID, false, 0, s.until(heartbeatKey(g.groupID, id)), s.until(joinKey(g.groupID))))
+			all = append(all, newAwaited(id, clientID, false, 0, s.ctx.Until(heartbeatKey(g.groupID, id)), s.ctx.Until(joinKey(g.groupID))))
 		}
 	}
 	return all
@@ -91,13 +91,13 @@ func (s *Shard) awaitedModern(g *modernGroup) (all []awaitedMember) {
 		timeout := s.timers(g).session
 		var limit time.Duration
 		if m.state == memberUnrevoked {
-			limit = s.until(rebalanceKey(g.groupID, id))
+			limit = s.ctx.Until(rebalanceKey(g.groupID, id))
 		}
 		if m.isClassic() {
 			timeout = durations.Millis(m.classic.sessionMs)
-			limit = max(s.until(consumerJoinKey(g.groupID, id)), s.until(consumerSyncKey(g.groupID, id)))
+			limit = max(s.ctx.Until(consumerJoinKey(g.groupID, id)), s.ctx.Until(consumerSyncKey(g.groupID, id)))
 		}
-		session := s.until(sessionKey(g.groupID, id))
+		session := s.ctx.Until(sessionKey(g.groupID, id))
 		hasResponded := limit > 0 // A member gets a time limit when it learns of the rebalance.
 		all = append(all, newAwaited(id, m.clientID, hasResponded, timeout-session, session, limit))
 	}
@@ -118,20 +118,6 @@ func newAwaited(id, clientID string, hasResponded bool, silence, session, limit 
 	return awaitedMember{id, clientID, hasResponded, max(left, time.Millisecond)}
 }
 
-// timingContext is the [coordinator.Context] of a broker, which knows when its timers are due.
-type timingContext interface {
-	Until(key string) time.Duration
-	Remind(key string, d time.Duration, remind func())
-}
-
-// until returns the time until a timer runs, or 0 if there is no such timer.
-func (s *Shard) until(key string) time.Duration {
-	if timers, ok := s.ctx.(timingContext); ok {
-		return timers.Until(key)
-	}
-	return 0
-}
-
 const (
 	// respondWithin is how long a member may take to learn of a rebalance. By default, kafkajs sends no heartbeat during a fetch of 5 s.
 	respondWithin = 8 * time.Second
@@ -142,12 +128,11 @@ const (
 // explainLater warns of the members for which a group waits too long, unless it is called again before that. Silent members
 // are named after d, and the others takePartWithin later.
 func (s *Shard) explainLater(group string, d time.Duration) {
-	timers, hasTimers := s.ctx.(timingContext)
-	if !hasTimers || s.config.Advise == nil {
+	if s.config.Advise == nil {
 		return
 	}
 	key := timerKey("awaited", group)
-	timers.Remind(key, d, func() {
+	s.ctx.Remind(key, d, func() {
 		awaited := s.awaited(group)
 		for _, m := range awaited {
 			if !m.hasResponded {
@@ -157,7 +142,7 @@ func (s *Shard) explainLater(group string, d time.Duration) {
 		if len(awaited) == 0 {
 			return
 		}
-		timers.Remind(key, takePartWithin, func() {
+		s.ctx.Remind(key, takePartWithin, func() {
 			for _, m := range s.awaited(group) {
 				s.explain(group, m)
 			}

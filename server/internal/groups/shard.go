@@ -196,24 +196,12 @@ func (s *Shard) Changed(m *election.Image) {
 	if s.offsets.empty() {
 		return
 	}
-	if deleted := s.deletedTopics(old, m); len(deleted) > 0 {
+	if deleted := s.ctx.DeletedTopics(old, m, findDeletedTopics); len(deleted) > 0 {
 		s.topicsDeleted(deleted)
 	}
 }
 
-// sharingContext is the [coordinator.Context] of a broker, whose shards look for deleted topics only once for each image.
-type sharingContext interface {
-	DeletedTopics(from, to *election.Image, find func(from, to *election.Image) map[string][16]byte) map[string][16]byte
-}
-
-// deletedTopics returns the ids of the topics that only the old image has, by name. The caller must not change them.
-func (s *Shard) deletedTopics(old, m *election.Image) map[string][16]byte {
-	if shared, ok := s.ctx.(sharingContext); ok {
-		return shared.DeletedTopics(old, m, findDeletedTopics)
-	}
-	return findDeletedTopics(old, m)
-}
-
+// findDeletedTopics returns the ids of the topics that only the old image has, by name.
 func findDeletedTopics(old, m *election.Image) map[string][16]byte {
 	deleted := map[string][16]byte{}
 	for id, t := range old.TopicsByID {

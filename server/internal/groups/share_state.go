@@ -117,18 +117,6 @@ func (s *Shard) InitializedShares(group string, asOf int64) []SharePartition {
 	return g.states.At(asOf).initialized.list()
 }
 
-// EmptySharePartitions are the SharePartitions of a group without members, and none of
-// other groups.
-//
-// Deprecated: Use [Shard.DeleteShareGroupOffsets].
-func (s *Shard) EmptySharePartitions(group string, asOf int64) ([]SharePartition, error) {
-	g, err := s.modern(group, share, asOf)
-	if err != nil || g.members.LenAt(asOf) > 0 {
-		return nil, err
-	}
-	return s.SharePartitions(group, asOf)
-}
-
 // emptyShare finds a share group without members; GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
 func (s *Shard) emptyShare(group string) (*modernGroup, error) {
 	g, err := s.modern(group, share, timeline.Latest)

@@ -138,7 +138,7 @@ func (h *harness) markers() {
 	}
 	d := h.decisions[len(h.decisions)-1]
 	h.decisions = nil
-	o, err := h.CompleteWith(d, h.freshID())
+	o, err := h.Complete(d, h.freshID())
 	if err != nil {
 		h.Fatal(err)
 	}

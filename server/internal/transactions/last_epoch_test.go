@@ -27,7 +27,7 @@ func TestTimeoutInTheLastEpoch(t *testing.T) {
 	h := newHarness(t)
 	p := h.openInLastEpoch()
 	h.advance(2 * time.Minute)
-	if _, err := h.Complete(h.decisions[0]); !errors.Is(err, ErrNeedsProducerID) {
+	if _, err := h.Complete(h.decisions[0], noProducerID); !errors.Is(err, ErrNeedsProducerID) {
 		t.Errorf("completed without a producer id: %v", err)
 	}
 	h.markers()

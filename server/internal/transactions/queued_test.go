@@ -100,7 +100,7 @@ func TestStaleCompletion(t *testing.T) {
 		h.reach(PrepareCommit)
 		d := h.decisions[0]
 		change(h, &d)
-		if out, err := h.Complete(d); err != nil || len(out.Records) > 0 {
+		if out, err := h.Complete(d, noProducerID); err != nil || len(out.Records) > 0 {
 			t.Errorf("a completion %s writes %d records, with the error %v", name, len(out.Records), err)
 		}
 	}

@@ -29,7 +29,7 @@ type Config struct {
 	// AbortInterval is how often transactions that have timed out are aborted, and
 	// ExpireInterval how often transactional ids unused for Expiration are deleted.
 	AbortInterval, ExpireInterval, Expiration time.Duration
-	// Decided starts writing the markers, after which [Shard.CompleteWith] has to run. ctx
+	// Decided starts writing the markers, after which [Shard.Complete] has to run. ctx
 	// ends when the shard is unloaded: the next coordinator starts again.
 	Decided func(ctx context.Context, partition int32, d Decision)
 	// CoordinatorEpoch is the leader epoch of the shard's partition.
@@ -158,15 +158,10 @@ func (s *Shard) finish(t *Transaction) {
 	})
 }
 
-// Complete is [Shard.CompleteWith] without a fresh producer id.
-func (s *Shard) Complete(d Decision) (coordinator.Outcome, error) {
-	return s.CompleteWith(d, noProducerID)
-}
-
-// CompleteWith ends a transaction once all markers of the decision are written. It does
+// Complete ends a transaction once all markers of the decision are written. It does
 // nothing if the state has changed since. fresh is an unused producer id, or -1. The error is
 // ErrNeedsProducerID if fencing the producer has used up its epochs.
-func (s *Shard) CompleteWith(d Decision, fresh int64) (coordinator.Outcome, error) {
+func (s *Shard) Complete(d Decision, fresh int64) (coordinator.Outcome, error) {
 	t, ok := s.ids.Get(d.ID)
 	if !ok || !t.State.decided() || t.ProducerID != d.ProducerID || t.Epoch != d.Epoch || s.waiting(d.ID) {
 		return coordinator.Outcome{}, nil

@@ -28,7 +28,7 @@ func FinishTransaction(ctx context.Context, b *broker.Broker, partition int32, d
 			// The next shard sends the markers again, and must not find the transaction complete
 			// while they are on their way.
 			if err = ctx.Err(); err == nil {
-				o, err = s.CompleteWith(d, fresh)
+				o, err = s.Complete(d, fresh)
 			}
 			return nil, o, err
 		})

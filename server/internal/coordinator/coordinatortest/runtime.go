@@ -85,8 +85,29 @@ func (r *Runtime) Schedule(key string, d time.Duration, op Operation) {
 // ScheduleRetried is Schedule; it retries nothing.
 func (r *Runtime) ScheduleRetried(key string, d time.Duration, op Operation) { r.Schedule(key, d, op) }
 
+// Remind is Schedule for a function without an outcome.
+func (r *Runtime) Remind(key string, d time.Duration, remind func()) {
+	r.Schedule(key, d, func() (coordinator.Outcome, error) {
+		remind()
+		return coordinator.Outcome{}, nil
+	})
+}
+
 // Cancel removes a timer.
 func (r *Runtime) Cancel(key string) { delete(r.Timers, key) }
 
 // Scheduled reports whether there is a timer with the key.
 func (r *Runtime) Scheduled(key string) bool { _, ok := r.Timers[key]; return ok }
+
+// Until returns the time until a timer runs, or 0 if there is no such timer.
+func (r *Runtime) Until(key string) time.Duration {
+	if !r.Scheduled(key) {
+		return 0
+	}
+	return max(r.Timers[key].at.Sub(r.Clock), 1)
+}
+
+// DeletedTopics calls find.
+func (r *Runtime) DeletedTopics(from, to *election.Image, find func(from, to *election.Image) map[string][16]byte) map[string][16]byte {
+	return find(from, to)
+}
