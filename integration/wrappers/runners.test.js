@@ -37,14 +37,6 @@ test('jest with fake timers fails for what a test drops', async () => {
   assert.match(await failureOf(...args, '--config={"fakeTimers": {"enableGlobally": true}}'), /never runs/)
 })
 
-test('an async helper returns a test that can still fail', async () => {
-  const helper = async (body) => withCluster(body)
-  const returned = await helper((kafka, { missing } = {}) => assert.ifError(missing))
-  assert.equal(returned.length, 0)
-  assert.match(String(returned), /^\( *{ missing }/)
-  await assert.rejects(returned({ missing: 'order-001' }), /order-001/)
-})
-
 test('a test needs no source', () => {
   const unreadable = compileFunction('return withCluster(() => {})', ['withCluster'], { filename: 'file:///a%2Fb.js' })
   assert.equal(typeof unreadable(withCluster), 'function')

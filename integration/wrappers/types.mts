@@ -16,10 +16,9 @@ await kafka.run('split', 0, 1)
 await kafka.run(words[0], 1)
 await kafka.run(...words)
 
-// An async function may be the body of a test, or a helper that returns one.
+// An async function that returns a test awaits it, so it may be the body of another.
 const returnsTest = async () => withCluster(() => {})
 returnsTest satisfies () => Promise<void>
-returnsTest satisfies () => Promise<() => Promise<void>>
 
 // @ts-expect-error
 kafka.firstRun = false

@@ -154,7 +154,7 @@ export function withCluster(test: Test, options?: Options): Runnable
 export function withCluster(options: Options, test: Test): Runnable
 
 /** Pass it to the runner, as in test(name, explore(...)), or await it in the body of a test. */
-export type Runnable = ((...args: any[]) => Promise<void>) & PromiseLike<any>
+export type Runnable = ((...args: any[]) => Promise<void>) & PromiseLike<void>
 
 export type Test = (kafka: Cluster, ...args: any[]) => unknown
 
