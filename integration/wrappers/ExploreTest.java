@@ -1,8 +1,8 @@
-import static io.github.minikafka.Explore.explore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static shop.Outcomes.runsOf;
 
 import io.github.minikafka.Minikafka;
 import java.io.ByteArrayOutputStream;
@@ -27,7 +27,7 @@ class ExploreTest {
 
     @Test
     void findsALossOneRunAtATime() {
-        try (var runs = explore(ExploreTest::sell, "--topic=orders:1", "--runs=1", "--parallel=2")) {
+        try (var runs = runsOf(ExploreTest::sell, "--topic=orders:1", "--runs=1", "--parallel=2")) {
             DynamicTest[] all = runs.toArray(DynamicTest[]::new);
             DynamicTest run = all[2];
             assertEquals("crash-before-replication@orders/0#1", run.getDisplayName());
@@ -42,7 +42,7 @@ class ExploreTest {
         var log = new ByteArrayOutputStream();
         PrintStream stderr = System.err;
         System.setErr(new PrintStream(log));
-        try (var runs = explore(kafka -> {
+        try (var runs = runsOf(kafka -> {
             sell(kafka);
             throw new IllegalArgumentException();
         }, "--topic=orders:1", "--log-level=debug")) {
@@ -64,7 +64,7 @@ class ExploreTest {
     }
 
     static void giveUpStrictly(String option) throws Throwable {
-        try (var runs = explore(ExploreTest::giveUp, "--topic=orders:1", "--topic=heartbeats:1",
+        try (var runs = runsOf(ExploreTest::giveUp, "--topic=orders:1", "--topic=heartbeats:1",
                 "--strict", "--ignore-topic=heartbeats", "--only=leader-moves@orders/0#1", option)) {
             DynamicTest summary = runs.reduce((earlier, later) -> later).orElseThrow();
             summary.getExecutable().execute();
@@ -82,7 +82,7 @@ class ExploreTest {
     void keepsTheFreePortsOfASharedCluster() {
         try (var shared = new Minikafka("--listen", "127.0.0.1:0", "--topic=orders:1")) {
             String address = shared.bootstrapServers();
-            try (var runs = explore(shared, kafka -> {})) {
+            try (var runs = runsOf(shared, kafka -> {})) {
                 runs.findFirst();
                 assertEquals(address, shared.bootstrapServers());
             }
@@ -92,7 +92,7 @@ class ExploreTest {
 
     @Test
     void saysWhyItCannotExplore() {
-        try (var runs = explore(kafka -> Thread.currentThread().join(), "--timeout=10ms")) {
+        try (var runs = runsOf(kafka -> Thread.currentThread().join(), "--timeout=10ms")) {
             assertTrue(assertThrows(IllegalStateException.class, runs::toArray).getMessage().contains("was not done"));
         }
     }
@@ -101,7 +101,7 @@ class ExploreTest {
     void onlyOneRunIsTheFirst() {
         List<Boolean> answers = new ArrayList<>();
         try (var shared = new Minikafka("--topic=orders:1")) {
-            try (var runs = explore(shared, kafka -> {
+            try (var runs = runsOf(shared, kafka -> {
                 sell(kafka);
                 answers.addAll(List.of(kafka.firstRun(), shared.firstRun()));
             }, "--runs=1")) {
@@ -114,7 +114,7 @@ class ExploreTest {
 
     @Test
     void commandKnowsThatTheTestHasAskedForFirstRun() {
-        try (var runs = explore(kafka -> {
+        try (var runs = runsOf(kafka -> {
             if (kafka.firstRun()) {
                 sell(kafka);
             }

@@ -1,7 +1,7 @@
-import static io.github.minikafka.Explore.explore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static shop.Outcomes.runsOf;
 
 import io.github.minikafka.Finding;
 import io.github.minikafka.Minikafka;
@@ -51,7 +51,7 @@ class SentTest {
 
     @Test
     void exploreGetsTheLastCall() {
-        try (var runs = explore(SentTest::sell, "--topic=orders:1")) {
+        try (var runs = runsOf(SentTest::sell, "--topic=orders:1")) {
             DynamicTest run = runs.toArray(DynamicTest[]::new)[0];
             assertTrue(assertThrows(AssertionError.class, run.getExecutable()).getMessage().contains("Lost: \"order-2\""));
         }

@@ -3,7 +3,6 @@ package shop;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.github.minikafka.Explore;
 import io.github.minikafka.Minikafka;
 import java.util.List;
 import org.junit.jupiter.api.DynamicTest;
@@ -27,7 +26,7 @@ class CarelessShopTest {
 
     @Test
     void losesAnOrder() {
-        try (var runs = Explore.explore(kafka, fresh -> shop.order("a book"), "--runs=1")) {
+        try (var runs = Outcomes.runsOf(kafka, fresh -> shop.order("a book"), "--runs=1")) {
             List<DynamicTest> all = runs.toList();
             String summary = assertThrows(AssertionError.class, all.get(all.size() - 1).getExecutable()).getMessage();
             assertTrue(summary.contains("Lost: \"a book\""), summary);
@@ -37,7 +36,7 @@ class CarelessShopTest {
 
     @Test
     void saysToNameTheCluster() {
-        try (var runs = Explore.explore(fresh -> shop.order("a book"))) {
+        try (var runs = Outcomes.runsOf(fresh -> shop.order("a book"))) {
             String message = assertThrows(IllegalStateException.class, runs::toList).getMessage();
             assertTrue(message.contains("Explore.explore(kafka, test)"), message);
         }

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.github.minikafka.Explore;
 import io.github.minikafka.Minikafka;
 import io.github.minikafka.spring.EmbeddedMinikafka;
 import java.util.ArrayList;
@@ -70,7 +69,7 @@ class HastyShopTest {
     @MethodSource("repetitions")
     void findingsAreTrue(int repetition) {
         List<String> losing = new ArrayList<>();
-        try (var runs = Explore.explore(kafka, this::order, "--strict", "--outage=1s", ALL ? "--skip=pause" : StrictShopTest.FEW)) {
+        try (var runs = Outcomes.runsOf(kafka, this::order, "--strict", "--outage=1s", ALL ? "--skip=pause" : StrictShopTest.FEW)) {
             runs.filter(run -> run.getDisplayName().matches("without-faults|\\S+@\\S+")).forEach(run -> {
                 losing.addAll(failed);
                 compare(run);

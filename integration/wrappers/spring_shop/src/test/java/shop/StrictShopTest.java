@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.github.minikafka.Explore;
 import io.github.minikafka.Minikafka;
 import io.github.minikafka.spring.EmbeddedMinikafka;
 import java.util.ArrayList;
@@ -75,7 +74,7 @@ class StrictShopTest {
     List<DynamicTest> strictly(ThrowingConsumer<Minikafka> test, String... options) {
         List<String> all = new ArrayList<>(List.of("--strict", FEW));
         all.addAll(List.of(options));
-        try (Stream<DynamicTest> runs = Explore.explore(kafka, test, all.toArray(String[]::new))) {
+        try (Stream<DynamicTest> runs = Outcomes.runsOf(kafka, test, all.toArray(String[]::new))) {
             return runs.filter(run -> !run.getDisplayName().matches("without-faults|write-refused@.*")).toList();
         }
     }

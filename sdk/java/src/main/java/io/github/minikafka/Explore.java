@@ -107,9 +107,9 @@ public final class Explore {
         }));
     }
 
-    /** Returns the runs to a caller that can execute them. Any other caller would pass without them, so they are made here. */
+    /** Returns the runs to a test that can hand them to JUnit. Any other test would pass without them, so they are made here. */
     private Stream<DynamicTest> handOver(Stream<DynamicTest> runs) {
-        if (Callers.canRunDynamicTests()) {
+        if (Callers.canReturnDynamicTests()) {
             return runs;
         }
         try (runs) {
