@@ -11,7 +11,7 @@ import (
 // need not be below replica.lag.time.max.ms. Errors are election.ErrInvalidConfig.
 func CheckTogether(static map[string]string) error {
 	b := BrokerValues{Static: static}
-	for _, check := range []func(BrokerValues) string{logsTogether, requestsTogether, groupsTogether} {
+	for _, check := range []func(BrokerValues) string{logsTogether, requestsTogether, codecsTogether, groupsTogether} {
 		if message := check(b); message != "" {
 			return invalid(message)
 		}
@@ -35,14 +35,21 @@ func logsTogether(b BrokerValues) string {
 func requestsTogether(b BrokerValues) string {
 	queued := b.Int("queued.max.request.bytes")
 	overrides, _ := b.Value("max.connections.per.ip.overrides")
-	codec := b.Int("offsets.topic.compression.codec")
 	switch {
 	case queued > 0 && queued < b.Int("socket.request.max.bytes"):
 		return "queued.max.request.bytes must be larger or equal to socket.request.max.bytes"
 	case b.Int("max.connections.per.ip") == 0 && overrides == "":
 		return "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set."
-	case codec < 0 || codec > 4:
-		return fmt.Sprintf("Unknown compression type id: %d", codec)
+	}
+	return ""
+}
+
+func codecsTogether(b BrokerValues) string {
+	for _, name := range []string{"offsets.topic.compression.codec", "share.coordinator.state.topic.compression.codec"} {
+		codec := b.Int(name)
+		if codec < 0 || codec > 4 {
+			return fmt.Sprintf("Unknown compression type id: %d", codec)
+		}
 	}
 	return ""
 }
