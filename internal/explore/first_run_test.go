@@ -57,9 +57,3 @@ var firstRunSubjects = map[string]subject{
 		sendTwo(t, c, topic)
 	}},
 }
-
-func TestReplayOfAnAliasThatATopicNoLongerGets(t *testing.T) {
-	t.Parallel()
-	out, passed := goTest(t, "topic that the first run leaves empty", `^TestSubject$/^crash-before-replication@\.\.\.$/^0#2$`)
-	checkFailure(t, out, passed, "1 run with an accident: 1 run lost records")
-}

@@ -31,9 +31,6 @@ func (e *explorer) learnAliases(runs []run.Result, chosen []scenario.Scenario) {
 	e.aliases = alias.Learn(e.rules.Ignores, runs[0].Topics, others...)
 	for _, s := range chosen {
 		e.aliases = e.aliases.With(s.Topic)
-		if e.firstRun != nil {
-			e.aliases = e.aliases.WithUnused(s.Topic, e.firstRun.UsedTopics())
-		}
 	}
 }
 

@@ -39,18 +39,6 @@ func (s Set) With(name string) Set {
 	if topic == "" || s.isFixed(name) {
 		return s
 	}
-	return s.withChosen(topic, name)
-}
-
-// WithUnused is [Set.With] for a replay of a release that gave an alias to each topic that one run had not used.
-func (s Set) WithUnused(name string, used []string) Set {
-	if v, found := byAlias(s.missingIn(used), name); found && !s.Has(name) {
-		return s.withChosen(v.topic, name)
-	}
-	return s
-}
-
-func (s Set) withChosen(topic, name string) Set {
 	chosen := map[string]string{topic: name}
 	maps.Copy(chosen, s.chosen)
 	s.chosen = chosen
