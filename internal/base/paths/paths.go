@@ -2,6 +2,7 @@
 package paths
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -9,11 +10,9 @@ import (
 // Matching returns the sorted paths of the entries of a directory whose names match a pattern. Unlike [filepath.Glob], it
 // does not take brackets in the path of the directory for a pattern. A directory that cannot be read has no entries.
 func Matching(dir, pattern string) (found []string) {
-	entries, _ := os.ReadDir(dir)
-	for _, e := range entries {
-		if matches, _ := filepath.Match(pattern, e.Name()); matches {
-			found = append(found, filepath.Join(dir, e.Name()))
-		}
+	names, _ := fs.Glob(os.DirFS(dir), pattern)
+	for _, name := range names {
+		found = append(found, filepath.Join(dir, name))
 	}
 	return found
 }
