@@ -28,6 +28,9 @@ func (f *consoleFlag) register(cmd *cobra.Command) {
 		if len(args) > 0 && f.address != "" {
 			return fmt.Errorf("unknown argument %q: for the console's address, write --console=ADDRESS", args[0])
 		}
+		if advice := adviseOnLeftover(args); advice != "" {
+			return fmt.Errorf("unknown argument %q: %s", args[0], advice)
+		}
 		return cobra.NoArgs(cmd, args)
 	}
 }

@@ -76,6 +76,7 @@ func TestAStartReportsItsSteps(t *testing.T) {
 func TestLeftoverCommandsOfOtherImages(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
+		"redpanda|start":                            "this is Redpanda's command, so remove it",
 		"redpanda|start|--smp|1":                    "this is Redpanda's command, so remove it",
 		"redpanda start|--kafka-addr internal://:1": "set KAFKA_LISTENERS",
 		"sh|-c|kafka-topics --create":               "minikafka has no shell",
