@@ -253,7 +253,7 @@ type written struct {
 func (p *producer) write(partition int32) (w written) {
 	req := p.request
 	req.Args = []string{fmt.Sprintf("%s/%d", p.target.Topic, partition)}
-	if packed := p.pending[partition].packed; len(packed) <= p.target.MaxPackedBytes {
+	if packed := p.pending[partition].packed; len(packed) <= control.MaxPackedBytes {
 		req = req.WithPacked(packed)
 	} else if req.Records, w.err = control.UnpackRecords(packed); w.err != nil {
 		return w

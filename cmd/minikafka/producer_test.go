@@ -100,7 +100,6 @@ func TestBatchesBehindAProxyAreSmall(t *testing.T) {
 	}
 }
 
-// The cluster of this test responds as those of earlier releases do, which take no packed records.
 func TestRecordsOfAPipeLingerBriefly(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -108,7 +107,11 @@ func TestRecordsOfAPipeLingerBriefly(t *testing.T) {
 		defer out.Close()
 		var batches []string
 		p := producer{in: in, ask: func(req control.Request, result any) error {
-			values := strings.Join(cluster.Strings(req.Records), " ")
+			records, err := control.UnpackRecords(req.Packed)
+			if err != nil {
+				return err
+			}
+			values := strings.Join(cluster.Strings(records), " ")
 			if values == "refused" {
 				return errors.New("no leader")
 			}

@@ -8,7 +8,6 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -31,7 +30,6 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 	if err := checkFilter(req); err != nil {
 		return err
 	}
-	req.Packed = true
 	ctx := cmd.Context()
 	if req.Reading.Follow {
 		ctx = whileRead(ctx, cmd.OutOrStdout())
@@ -43,15 +41,14 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 		search = progress{out: cmd.ErrOrStderr(), total: countOffsets(ctx, o, req.Args[0])}
 	}
 	for {
-		now, packed, err := nextPage(ctx, o, &req)
+		var now control.Page
+		resp, err := o.call(ctx, req, &now)
 		search.erase()
 		if err != nil {
 			return err
 		}
-		for _, r := range now.Records {
-			p.print(r)
-		}
-		if err := control.Unpack(packed, p.print); err != nil {
+		req.Reading = now.Reading
+		if err := control.Unpack(resp.Packed, p.print); err != nil {
 			return failure(err)
 		}
 		if now.Searched == 0 && !now.Reading.Follow {
@@ -79,21 +76,6 @@ func checkFilter(req control.Request) error {
 	return nil
 }
 
-// nextPage asks for a page, and moves the request behind it. The page has the records itself if the cluster is of an
-// earlier release, which cannot pack them. Those releases name an unknown field only in the text of their error.
-func nextPage(ctx context.Context, o *clientOptions, req *control.Request) (page control.Page, packed []byte, err error) {
-	resp, err := o.call(ctx, *req, &page)
-	if req.Packed && strings.Contains(resp.Error, `unknown field "packed"`) {
-		req.Packed = false
-		resp, err = o.call(ctx, *req, &page)
-	}
-	if strings.Contains(resp.Error, `unknown field "key"`) {
-		err = errors.New("--key: the running cluster is of an earlier release: start it again with this command, or use --contains")
-	}
-	req.Reading = page.Reading
-	return page, resp.Packed, err
-}
-
 // warnOfBlocked warns if open transactions have hidden records, which may include committed ones.
 func warnOfBlocked(stderr io.Writer, last control.Page) {
 	var places []string
@@ -109,7 +91,7 @@ func warnOfBlocked(stderr io.Writer, last control.Page) {
 func countOffsets(ctx context.Context, o *clientOptions, where string) (total int64) {
 	topic, partition, _ := strings.Cut(where, "/")
 	var all []cluster.PartitionState
-	_, _ = o.call(ctx, control.Request{Version: control.Version, Verb: "topics describe", Args: []string{topic}}, &all) // the search reports errors
+	_, _ = o.call(ctx, control.Request{Verb: "topics describe", Args: []string{topic}}, &all) // the search reports errors
 	for _, p := range all {
 		if partition == "" || partition == fmt.Sprint(p.Partition) {
 			total += p.HighWatermark - p.LogStart

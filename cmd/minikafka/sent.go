@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +14,7 @@ import (
 // askSent is ask. Without an id, it first reads the calls that a package for another language has collected.
 func askSent(cmd *cobra.Command, o *clientOptions, req control.Request) error {
 	if len(req.Args) == 1 {
-		calls := &limits.JSON{In: cmd.InOrStdin(), MaxBytes: limits.RecordsBytes}
+		calls := io.LimitReader(cmd.InOrStdin(), limits.RecordsBytes)
 		if err := json.NewDecoder(calls).Decode(&req.Sent); err != nil {
 			return fmt.Errorf("sent: name an id after the topic, or write a JSON array of calls to standard input: %w", err)
 		}

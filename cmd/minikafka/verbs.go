@@ -96,7 +96,7 @@ func newVerb(name string, v control.Verb, o *clientOptions) *cobra.Command {
 		Hidden: name == "unchecked", // It serves the packages for other languages.
 		Args:   func(_ *cobra.Command, args []string) error { return v.CheckArgs(name, withoutDescribe(name, args)) },
 	}
-	req := control.Request{Version: control.Version, Verb: name}
+	req := control.Request{Verb: name}
 	if v.Flags != nil {
 		v.Flags(cmd.Flags(), &req)
 	}

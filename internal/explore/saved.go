@@ -3,6 +3,7 @@ package explore
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,7 +35,11 @@ func JudgeSaved(path string) (*report.Report, error) {
 		return nil, err
 	}
 	defer file.Close()
-	saved, err := judge.ReadSaved(&limits.JSON{In: file, MaxBytes: limits.RecordsBytes})
+	in := &io.LimitedReader{R: file, N: limits.RecordsBytes}
+	saved, err := judge.ReadSaved(in)
+	if in.N == 0 {
+		err = limits.TooLarge("the file", limits.RecordsBytes)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot judge %s: %w", path, err)
 	}

@@ -87,9 +87,10 @@ func exchange(ctx context.Context, path string, req Request) (resp Response, err
 }
 
 func writeRequest(conn io.Writer, req Request) error {
+	req.Version = Version
 	err := json.NewEncoder(requestWriter{conn}).Encode(compact(req))
-	if err == nil && len(req.packed) > 0 {
-		_, err = conn.Write(req.packed)
+	if err == nil && len(req.Packed) > 0 {
+		_, err = conn.Write(req.Packed)
 	}
 	return err
 }

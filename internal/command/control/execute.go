@@ -51,10 +51,7 @@ func (e *Executor) Do(req Request) Response { return respond(e.execute(req)) }
 
 func (e *Executor) execute(req Request) (string, any, error) {
 	v := Verbs[req.Verb]
-	switch {
-	case req.Version > Version:
-		return "", nil, badRequest("the cluster speaks version %d of the protocol, not %d: start it again with this command", Version, req.Version)
-	case !v.Runs():
+	if !v.Runs() {
 		return "", nil, badRequest("unknown command %q", req.Verb)
 	}
 	if err := v.CheckArgs(req.Verb, req.Args); err != nil {
@@ -86,7 +83,8 @@ func respond(text string, value any, err error) Response {
 		return failure(err)
 	}
 	page, _ := value.(Page)
-	return Response{Text: escape.Lines(strings.TrimSpace(text)), Result: encoded, Packed: page.packed, PackedBytes: len(page.packed)}
+	packed := pack(page.Records)
+	return Response{Text: escape.Lines(strings.TrimSpace(text)), Result: encoded, Packed: packed, PackedBytes: len(packed)}
 }
 
 // codes are the values of [Response.Code]. The first that fits an error counts.

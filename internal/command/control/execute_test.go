@@ -171,18 +171,18 @@ func TestProtocol(t *testing.T) {
 	}
 	defer socket.Serve(e.Do)()
 	for _, tc := range [][2]string{
-		{`{"verb":"status"}`, ""},
+		{`{"version":2,"verb":"status"}`, ""},
 		{"", "bad-request"},
 		{"{", "bad-request"},
 		{"[]", "bad-request"},
-		{`{"verb":"nope"}`, "bad-request"},
-		{`{"verb":"crash","args":[1]}`, "bad-request"},
-		{`{"verb":"crash"}`, "bad-request"},
-		{`{"verb":"status","nope":1}`, "bad-request"},
-		{`{"verb":"status","version":2}`, "bad-request"},
-		{`{"verb":"wait isr","args":["orders/0","1"]}`, "timeout"},
-		{`{"version":1,"verb":"wait isr","args":["orders/0","1"],"flags":{"timeout":"1h"}}`, "canceled"},
-		{`{"version":1,"verb":"events","since":1000,"follow":true}`, "canceled"},
+		{`{"version":2,"verb":"nope"}`, "bad-request"},
+		{`{"version":2,"verb":"crash","args":[1]}`, "bad-request"},
+		{`{"version":2,"verb":"crash"}`, "bad-request"},
+		{`{"version":2,"verb":"status","nope":1}`, "bad-request"},
+		{`{"verb":"status"}`, "bad-request"},
+		{`{"version":2,"verb":"wait isr","args":["orders/0","1"]}`, "timeout"},
+		{`{"version":2,"verb":"wait isr","args":["orders/0","1"],"flags":{"timeout":"1h"}}`, "canceled"},
+		{`{"version":2,"verb":"events","since":1000,"follow":true}`, "canceled"},
 	} {
 		conn, err := dial(t.Context(), socket.Path)
 		if err != nil {
@@ -190,7 +190,9 @@ func TestProtocol(t *testing.T) {
 		}
 		var resp Response
 		_, err = io.WriteString(conn, tc[0])
-		_ = conn.(*net.UnixConn).CloseWrite() // the cluster may have closed it already
+		if tc[1] == "bad-request" || tc[1] == "canceled" {
+			_ = conn.(*net.UnixConn).CloseWrite() // the cluster may have closed it already
+		}
 		err = errors.Join(err, conn.SetDeadline(time.Now().Add(patience)), json.NewDecoder(conn).Decode(&resp), conn.Close())
 		if err != nil || resp.Code != tc[1] {
 			t.Errorf("%s: %+v, %v; want the code %q", tc[0], resp, err, tc[1])

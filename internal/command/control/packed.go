@@ -13,8 +13,8 @@ import (
 // In JSON, records cost ten times as much as reading them. So the command sends and asks for them in a packed form, which follows
 // the line of the request or the response. Numbers are varints. Bytes follow their length, which is -1 for null.
 
-// maxPackedBytes limits the packed records of a request, because the cluster reserves their memory before they arrive.
-const maxPackedBytes = 4 << 20
+// MaxPackedBytes limits the packed records of a request, because the cluster reserves their memory before they arrive.
+const MaxPackedBytes = 4 << 20
 
 // pack returns the packed form of records.
 func pack(records []Found) []byte {

@@ -46,8 +46,8 @@ func TestPackedRecordsOfARequest(t *testing.T) {
 		records int
 	}{
 		"several":           {Request{}.WithPacked(pack(packedSample)), len(packedSample)},
-		"the largest":       {ofSize(maxPackedBytes), 1},
-		"too large":         {ofSize(maxPackedBytes + 1), 0},
+		"the largest":       {ofSize(MaxPackedBytes), 1},
+		"too large":         {ofSize(MaxPackedBytes + 1), 0},
 		"a negative length": {Request{PackedBytes: -2}, 0},
 		"missing":           {Request{PackedBytes: 7}, 0},
 		"incomplete":        {Request{}.WithPacked(pack(packedSample)[:9]), 0},
@@ -56,7 +56,7 @@ func TestPackedRecordsOfARequest(t *testing.T) {
 		if err := writeRequest(&conn, test.req); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := decodeRequest(&conn); len(got.Records) != test.records || (err == nil) != (test.records > 0) {
+		if got, err := decodeRequest(&conn, 2*MaxPackedBytes); len(got.Records) != test.records || (err == nil) != (test.records > 0) {
 			t.Errorf("%s: got %d records and %v, want %d", name, len(got.Records), err, test.records)
 		}
 	}

@@ -83,11 +83,9 @@ type Target struct {
 	Compacted                 bool
 	// RetentionMs is the age, by a record's own time, at which it is deleted; 0 if it never is.
 	RetentionMs int64
-	// MaxPackedBytes limits [Request.WithPacked]. It is 0 for a cluster of an earlier release, which takes only JSON.
-	MaxPackedBytes int
 	// TakesLargeBatches is set for minikafka's own brokers. Others get the records in a request, whose limit is not known.
 	TakesLargeBatches bool
-	// Times is nil if the topic ignores the times of records, and for a cluster of an earlier release.
+	// Times is nil if the topic ignores the times of records.
 	Times *TimeLimits
 }
 
@@ -121,7 +119,7 @@ func (e *Executor) target(none Produced) (Target, error) {
 	all, _ := e.stage.TopicConfigs(none.Topic) // the user of a proxy may lack the right
 	limit, _ := strconv.Atoi(all["max.message.bytes"])
 	const unknownLimit = 1 << 16
-	t := Target{Produced: none, Partitions: partitions, MaxBatchBytes: cmp.Or(limit, unknownLimit), MaxPackedBytes: maxPackedBytes}
+	t := Target{Produced: none, Partitions: partitions, MaxBatchBytes: cmp.Or(limit, unknownLimit)}
 	overrides := e.stage.TopicOverrides([]string{none.Topic})[none.Topic] // Only these include internal configs.
 	if segment, err := strconv.Atoi(cmp.Or(strings.TrimSpace(overrides["internal.segment.bytes"]), all["segment.bytes"])); err == nil {
 		t.MaxBatchBytes = min(t.MaxBatchBytes, segment)

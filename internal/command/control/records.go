@@ -46,14 +46,12 @@ type Found struct {
 
 // Page is a part of the result of records. Its records are of one partition.
 type Page struct {
-	Records []Found
+	Records []Found          `json:"-"` // A response has them as [Response.Packed].
 	Reading *cluster.Reading // for the next request
 	// Searched counts the records that were looked at. If none was, the reading has ended, unless it follows.
 	Searched int
 	// Blocked is set on the last page. It has the offsets at which an open transaction has ended the reading, by partition.
 	Blocked map[int32]int64 `json:",omitempty"`
-
-	packed []byte // replaces Records if the request asks for it
 }
 
 // records reads the next page.
@@ -70,10 +68,6 @@ func (e *Executor) records(req Request) (string, any, error) {
 	hasEnded := err == nil && page.Searched == 0 && !req.Reading.Follow
 	if hasEnded && !req.Reading.Uncommitted {
 		page.Blocked = e.blocked(req.Context(), req.Reading)
-	}
-	if req.Packed {
-		page.packed = pack(page.Records)
-		page.Records = nil
 	}
 	return "", page, err
 }

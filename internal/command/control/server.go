@@ -3,7 +3,6 @@ package control
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -86,7 +85,7 @@ func (c *Socket) limitAfterClose(setDeadline func(time.Time) error) (stop func()
 
 func (c *Socket) readRequest(conn net.Conn) (req Request, err error) {
 	defer c.limitAfterClose(conn.SetReadDeadline)()
-	return decodeRequest(&limits.JSON{In: conn, MaxBytes: limits.RecordsBytes, Turn: c.largeRequest})
+	return decodeRequest(conn, limits.RecordsBytes)
 }
 
 func (c *Socket) writeResponse(conn net.Conn, resp Response) {
@@ -97,14 +96,23 @@ func (c *Socket) writeResponse(conn net.Conn, resp Response) {
 	}
 }
 
-func decodeRequest(in io.Reader) (req Request, err error) {
+// decodeRequest reads a request of up to maxBytes.
+func decodeRequest(conn io.Reader, maxBytes int64) (req Request, err error) {
+	in := &io.LimitedReader{R: conn, N: maxBytes}
 	line := json.NewDecoder(in)
 	line.DisallowUnknownFields()
-	if err := line.Decode(&req); err != nil || req.PackedBytes == 0 {
-		return req, err
+	switch err := line.Decode(&req); {
+	case err != nil && in.N == 0:
+		return req, errLargeRequest
+	case req.Verb != "" && req.Version != Version: // This also explains an unknown field.
+		return req, fmt.Errorf("the cluster speaks version %d of the protocol, not %d: start it again with this command", Version, req.Version)
+	case err != nil:
+		return req, fmt.Errorf(`%w: send a line such as {"version":%d,"verb":"crash","args":["1"]}`, err, Version)
+	case req.PackedBytes == 0:
+		return req, nil
 	}
-	if req.PackedBytes < 0 || req.PackedBytes > maxPackedBytes {
-		return req, fmt.Errorf("packed_bytes must be between 0 and %d", maxPackedBytes)
+	if req.PackedBytes < 0 || req.PackedBytes > MaxPackedBytes {
+		return req, fmt.Errorf("packed_bytes must be between 0 and %d", MaxPackedBytes)
 	}
 	packed, err := readPacked(line, in, req.PackedBytes)
 	if err == nil {
@@ -116,22 +124,17 @@ func decodeRequest(in io.Reader) (req Request, err error) {
 // answer reads one request and writes its response.
 func (c *Socket) answer(conn net.Conn) {
 	defer conn.Close()
-	var resp Response
-	if req, err := c.readRequest(conn); errors.Is(err, limits.ErrTooLarge) {
-		resp = failure(badRequest("%v", errLargeRequest))
-	} else if err != nil {
-		resp = failure(badRequest(`%v: send a line such as {"verb":"crash","args":["1"]}`, err))
-	} else {
-		ctx, cancel := context.WithCancel(context.Background())
-		defer cancel()
-		if req.Version >= 1 {
-			_ = conn.SetReadDeadline(time.Time{})
-			go func() {
-				defer cancel()
-				_, _ = io.Copy(io.Discard, conn) // until either side closes
-			}()
-		}
-		resp = c.doWhenReady(req.WithContext(ctx))
+	req, err := c.readRequest(conn)
+	if err != nil {
+		c.writeResponse(conn, failure(badRequest("%v", err)))
+		return
 	}
-	c.writeResponse(conn, resp)
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	_ = conn.SetReadDeadline(time.Time{})
+	go func() {
+		defer cancel()
+		_, _ = io.Copy(io.Discard, conn) // until either side closes
+	}()
+	c.writeResponse(conn, c.doWhenReady(req.WithContext(ctx)))
 }

@@ -1,12 +1,44 @@
 package control
 
 import (
+	"errors"
+	"fmt"
 	"io"
 	"net"
+	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 )
+
+func TestLargeRequestIsRefusedAtItsLimit(t *testing.T) {
+	t.Parallel()
+	const size, limit = 1 << 20, 1000
+	in := strings.NewReader(`{"verb":"` + strings.Repeat("a", size))
+	if _, err := decodeRequest(in, limit); !errors.Is(err, errLargeRequest) || in.Len() < size-limit {
+		t.Errorf("got %v, with %d bytes unread", err, in.Len())
+	}
+}
+
+func TestOtherVersionsAreRefused(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{`{"verb":"status"}`, `{"version":1,"verb":"records","packed":true}`, `{"version":99,"verb":"status"}`} {
+		if _, err := decodeRequest(strings.NewReader(line), 1000); err == nil || !strings.Contains(err.Error(), "start it again") {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
+}
+
+// The package for Python writes to the socket itself. If that is refused, it starts a command for each call, which is slow.
+func TestPythonSpeaksThisVersion(t *testing.T) {
+	t.Parallel()
+	source, err := os.ReadFile("../../../sdk/python/minikafka/_sent.py")
+	must(t, err)
+	if want := fmt.Sprintf(`{"version": %d,`, Version); !strings.Contains(string(source), want) {
+		t.Errorf("_sent.py has no request that begins with %s", want)
+	}
+}
 
 func TestRequestMayBeSlowUntilTheSocketCloses(t *testing.T) {
 	t.Parallel()
@@ -16,7 +48,7 @@ func TestRequestMayBeSlowUntilTheSocketCloses(t *testing.T) {
 			client, server := net.Pipe()
 			t.Cleanup(func() { client.Close() })
 			go c.answer(server)
-			_, err := io.WriteString(client, `{"verb":`)
+			_, err := fmt.Fprintf(client, `{"version":%d,"verb":`, Version)
 			must(t, err)
 			return client
 		}
@@ -42,8 +74,7 @@ func TestSuspendedClientDelaysTheEndOnlyBriefly(t *testing.T) {
 			client, server := net.Pipe()
 			t.Cleanup(func() { client.Close() })
 			c.serving.Go(func() { c.answer(server) })
-			_, err := io.WriteString(client, `{"verb":"ping"}`)
-			must(t, err)
+			must(t, writeRequest(client, Request{Verb: ping}))
 			return client
 		}
 		resumed, suspended := begin(), begin()

@@ -32,14 +32,12 @@ type Socket struct {
 	closed  chan struct{}
 	once    sync.Once
 	serving sync.WaitGroup
-	// largeRequest is full while a large request arrives, so that several endless ones do not add up.
-	largeRequest chan struct{}
 }
 
 // Listen listens on the socket given by flag or environment, or else in the data directory, or else in the user's
 // directory. Requests wait until [Socket.Serve] is called.
 func Listen(env Environment, path, dataDir string) (*Socket, error) {
-	c := &Socket{ready: make(chan struct{}), closed: make(chan struct{}), largeRequest: make(chan struct{}, 1)}
+	c := &Socket{ready: make(chan struct{}), closed: make(chan struct{})}
 	path = cmp.Or(path, env(SocketEnv))
 	if dataDir != "" {
 		_ = os.MkdirAll(dataDir, 0o755) // The socket may be in it. If this fails, the cluster reports why.
