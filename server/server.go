@@ -93,7 +93,7 @@ func (s *Server) CloseClientConnections() {
 // Awaited is [groups.Shard.Awaited] for the groups that the broker coordinates.
 func (s *Server) Awaited(ctx context.Context, group string) map[string]time.Duration {
 	r := &broker.Request{Ctx: ctx, Broker: s.Broker}
-	left, _ := broker.ReadGroups(r, s.Broker.GroupPartition(group), func(shard *groups.Shard, _ int64) (map[string]time.Duration, error) {
+	left, _ := broker.ReadGroups(r, s.GroupPartition(group), func(shard *groups.Shard, _ int64) (map[string]time.Duration, error) {
 		return shard.Awaited(group), nil
 	})
 	return left // After an error, another broker coordinates the group.
