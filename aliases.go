@@ -156,7 +156,7 @@ type ClientNetwork = cluster.Network
 //   - Listeners gives each broker several addresses or protocols, each a [Listener]. It replaces Listen, Advertise and TLS.
 //   - OnDisk puts the temporary files into a directory, which [Cluster.DataDir] returns.
 //   - FitReplicas lowers the default replication factor, and that of internal topics, to the number of brokers.
-//   - FitConfigs does the same for the static configs that it names.
+//   - FitConfigs names static configs that are lowered to the number of brokers if they are higher.
 //   - MaxVersions limits the requests that the brokers offer, and their versions.
 //   - Advice is the logger for hints about options, and Refusals the one that explains refused requests.
 //   - NoAudit turns the audit off, so that its reports are empty.

@@ -49,7 +49,7 @@ type attempt struct {
 	// noTopic is set if its partition did not exist, and staleTopicID if the request named an earlier topic of the same name.
 	noTopic, staleTopicID bool
 
-	// errorCode is the one that the producer got, or noResponse.
+	// errorCode is the one that the producer got, or basis.NoResponse.
 	errorCode int16
 	// failureText begins the cause of a finding, such as "the request got no response".
 	failureText string
