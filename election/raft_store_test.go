@@ -140,6 +140,23 @@ func TestStoredSnapshot(t *testing.T) {
 	}
 }
 
+// raft writes its own snapshots on another goroutine than those that it gets from the leader.
+func TestOlderSnapshotDoesNotReplaceANewerOne(t *testing.T) {
+	t.Parallel()
+	s := snapshots{newStoreTest(t).store}
+	own, _ := s.Create(1, 50, 7, raft.Configuration{}, 1, nil)
+	installed, _ := s.Create(1, 100, 7, raft.Configuration{}, 1, nil)
+	if err := errors.Join(installed.Close(), installed.Close()); err != nil { // raft may close a sink twice.
+		t.Fatal(err)
+	}
+	if err := own.Close(); !errors.Is(err, errOldSnapshot) {
+		t.Errorf("closing the older snapshot returns %v, want %v", err, errOldSnapshot)
+	}
+	if _, _, err := s.Open(installed.ID()); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestDamagedFile(t *testing.T) {
 	t.Parallel()
 	s := newStoreTest(t)
