@@ -218,3 +218,30 @@ func TestWhoLacksFirstRun(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedCheckAfterARedeliveryIsNotHidden(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*History){
+		"the test reads its own records": func(*History) {},
+		"it reads only its input":        func(h *History) { h.ReadBack = nil },
+		"it has asked for the first run": func(h *History) { h.AskedFirstRun = true },
+		"it panics":                      func(h *History) { h.Stack = []string{"books_test.go:12"} },
+		"it was restarted":               func(h *History) { h.Restarts = 1 },
+	} {
+		h := withSends(map[string]int{"orders": 1})
+		h.ReadBack = []string{"orders"}
+		change(&h)
+		normal := Learn(h)
+		h.Accident = Accident{Name: "no-leader", Request: "OffsetCommit", Happened: true}
+		h.Audit.Findings = []audit.Finding{{Kind: audit.Redelivered, Topic: "orders", Group: "books", Count: 1}}
+		h.End = Failed
+		h.Objection = "the test failed"
+		rules := strictRules()
+		rules.Test = true
+		rules.Site = "books_test.go:1"
+		f := Judge(&h, normal, rules).Findings[0]
+		if !strings.Contains(f.Why, "got records again") || !strings.Contains(f.Fix, "idempotent") || strings.Contains(f.Fix, "FirstRun") {
+			t.Errorf("%s: why %q, fix %q", name, f.Why, f.Fix)
+		}
+	}
+}

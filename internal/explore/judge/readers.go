@@ -24,15 +24,19 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 	}
 	site := j.rules.Site
 	readBack := j.normal.ReadBack
+	lacksLine := len(readBack) > 0 && !j.normal.AskedFirstRun
+	if lacksLine && f.Kind == FailedCheck { // A hang may be caused by a run beside this one.
+		f.Witnessed = true
+	}
 	switch {
+	case slices.Contains(f.Causes, ObjectedToRepeat): // The line would hide a consumer that counts a record twice.
 	case len(j.Stack) > 0: // The stack explains a panic, which may be in the code under test.
-		if len(readBack) > 0 && !j.normal.AskedFirstRun {
+		if lacksLine {
 			f.addStep("If the panic is in a check of the records, add `" + callsite.ReturnUnlessFirstRun(site) + "` before the test reads them.")
 		}
-	case len(readBack) > 0 && !j.normal.AskedFirstRun:
+	case lacksLine:
 		// One line cures both the hangs and the failed checks, so the summary shows them as one mistake.
 		f.Mistake = Mistake{LacksFirstRun: true}
-		f.Witnessed = f.Kind == FailedCheck // A hang may be caused by a run beside this one.
 		f.Why = "The test reads its own records from " + j.Names.Real(readBack[0]) + ", and an accident can refuse a record or delay a consumer"
 		f.Fix = advice.Join(j.addFirstRun("the assertions and the consumer"), advice.Do(j.rules.HowToMarkAsInput(readBack[0]))).In("")
 	case j.reportedRefusal():
@@ -56,14 +60,18 @@ func (j *judge) reportedRefusal() bool { return j.Accident.does(RefusesWrite) &&
 // has one finding for all such runs, so the steps do not depend on the accident.
 func (j *judge) suggestUsualCauses(f Finding) Finding {
 	site := j.rules.Site
+	longerDeadline := "If the test has a deadline or a timeout of its own, make it " + advice.TimeToOutlast(j.Accident.Outage) + ", so that it outlasts the fault."
 	switch {
-	case !j.rules.Test || f.Causes[0] != Objected:
+	case !j.rules.Test || !slices.Contains(f.Causes, Objected):
 	case !j.Accident.Happened:
 		f.addStep("See the test's own error. If it depends on timing, or on state that an earlier run has left, remove that dependency.")
+	case f.Causes[0] == ObjectedToRepeat:
+		f.addStep("If only the test counts deliveries, let it wait for each id, and ignore repeats.")
+		f.addStep(longerDeadline)
 	case j.reportedRefusal(): // suggestFirstRun knows the cause.
 	default:
 		f.addStep("If a failed send ends the test before it calls " + callsite.Method(site, "Sent") + ", catch the error, and pass it to that call.")
-		f.addStep("If the test has a deadline or a timeout of its own, make it " + advice.TimeToOutlast(j.Accident.Outage) + ", so that it outlasts the fault.")
+		f.addStep(longerDeadline)
 		if !f.Mistake.LacksFirstRun {
 			f.addStep("If a check or a teardown needs a healthy cluster, run it only if " + callsite.Method(site, "FirstRun") + " is true.")
 		}
