@@ -153,7 +153,7 @@ func freshReader(codec Codec, data []byte) (io.Reader, error) {
 		return &xerialReader{rest: data[xerialHeaderBytes:], block: new(decompressed)}, nil
 	default:
 		block := new(decompressed)
-		return block, decodeSnappy(block, data)
+		return block, decodeSnappy(block, data, true)
 	}
 }
 

@@ -81,3 +81,26 @@ func TestProducedLz4MustBeWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestS2IsRefusedButStaysReadable(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		offset   byte // of the second copy; S2 writes 0 for the same offset again
+		accepted bool
+	}{"snappy": {1, true}, "S2": {0, false}} {
+		block := []byte{17, 0, 'a', 0x11, 1, 0x11, c.offset} // one letter, and two copies of 8 bytes
+		xerial := append([]byte(xerialMagic+"\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x07"), block...)
+		for _, data := range [][]byte{block, xerial} {
+			r, err := payloadReader(CodecSnappy, data, true)
+			if err == nil {
+				_, err = io.Copy(io.Discard, r)
+			}
+			if (err == nil) != c.accepted {
+				t.Errorf("producing %s as %x: %v", name, data, err)
+			}
+			if stored, err := decompress(CodecSnappy, data, 100); err != nil || !bytes.Equal(stored, bytes.Repeat([]byte("a"), 17)) {
+				t.Errorf("reading %s as %x: %q, %v", name, data, stored, err)
+			}
+		}
+	}
+}
