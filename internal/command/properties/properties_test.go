@@ -61,11 +61,14 @@ func TestErrorsNameTheCause(t *testing.T) {
 func TestResolve(t *testing.T) {
 	t.Parallel()
 	path := file(t, "key=from a file")
+	withColon := file(t, `db\:password=secret`)
 	for _, c := range []struct{ class, value, want, says string }{
 		{"", " a ${env:SET} b ", "a secret b", ""},
 		{"", "${p:SET}${env:UNSET}", "${p:SET}${env:UNSET}", ""},
 		{"org.apache.kafka.common.config.provider.EnvVarConfigProvider ", "${p:SET}", "secret", ""},
 		{"FileConfigProvider", "${p:" + path + ":key}", "from a file", ""},
+		{"FileConfigProvider", "${p:" + withColon + ":db:password}", "secret", ""},
+		{"FileConfigProvider", `${p:Q:\missing:key}`, "", `open Q:\missing:`},
 		{"DirectoryConfigProvider", "${p:" + filepath.Dir(path) + ":file}", "key=from a file", ""},
 		{"EnvVarConfigProvider", "${p:UNSET}", "", "a: ${p:UNSET}: it is not set"},
 		{"com.example.Vault", "${p:SET}", "", "unknown config provider"},

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// variable is ${provider:key} or ${provider:path:key}.
-var variable = regexp.MustCompile(`\$\{([^}:]*):(?:([^}]*):)?([^}]*)\}`)
+// variable is ${provider:key} or ${provider:path:key}. As in Kafka, the path ends at its first colon, so the key may
+// have more. Unlike there, the path may begin with a drive of Windows.
+var variable = regexp.MustCompile(`\$\{([^}:]*):(?:((?:[A-Za-z]:[\\/])?[^}:]*):)?([^}]*)\}`)
 
 // Resolve trims values as Kafka does, and replaces the variables of its config providers (ConfigTransformer). The
 // provider env works without a declaration too.
