@@ -204,7 +204,7 @@ func TestOverlappingSendsAreReordered(t *testing.T) {
 		}, safeCluster(strict)...)
 		return
 	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-client=kafkajs", "-test.timeout=10m", "-test.run=^"+t.Name()+"/no-leader@orders/0#2$")
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-client=kafkajs", "-test.timeout=10m", "-test.run=^"+t.Name()+"/no-leader@orders/0_2$")
 	cmd.Env = append(os.Environ(), overlap+"=1")
 	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), ": Reordered: ") {
 		t.Errorf("want a failure for reordered records, got %v:\n%s", err, out)

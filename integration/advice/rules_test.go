@@ -63,7 +63,7 @@ func TestAdviceCuresEachRule(t *testing.T) {
 		c.Install(t) // This skips the test if the language is missing.
 		for rule, b := range breaches {
 			inParallel(t, c.Name+"/"+rule, func(t *testing.T) {
-				run := "-test.run=^TestBreachingShop$/^" + b.accident + "@orders$/^0#1$"
+				run := "-test.run=^TestBreachingShop$/^" + b.accident + "@orders$/^0_1$"
 				cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+c.Name, "-test.timeout=10m", run)
 				cmd.Env = append(os.Environ(), breachEnv+"="+rule)
 				if out, err := cmd.CombinedOutput(); err == nil || !regexp.MustCompile("(?s)"+b.want).Match(out) {

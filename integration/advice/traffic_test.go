@@ -101,7 +101,7 @@ func TestAdviceCuresRequestsInFlight(t *testing.T) {
 				continue
 			}
 			inParallel(t, c.Name+"/"+row.settings, func(t *testing.T) {
-				cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+c.Name, "-test.timeout=15m", "-test.run=^TestOverlappingShop$/^pause@orders$/^0#2$")
+				cmd := exec.CommandContext(t.Context(), os.Args[0], "-client="+c.Name, "-test.timeout=15m", "-test.run=^TestOverlappingShop$/^pause@orders$/^0_2$")
 				cmd.Env = append(os.Environ(), settingsEnv+"="+row.settings, golangEnv+"="+golang)
 				out, err := cmd.CombinedOutput()
 				isReordered := regexp.MustCompile(`(?s)Reordered: .*leads\s+again.*fix +` + row.fix).Match(out)

@@ -118,7 +118,7 @@ func TestSaramaFitsOnAScreen(t *testing.T) {
 
 func TestDetailsHaveTheTimeline(t *testing.T) {
 	t.Parallel()
-	for _, option := range []string{"-test.v", "-test.run=TestOrders/write-refused@orders/0#1"} {
+	for _, option := range []string{"-test.v", "-test.run=TestOrders/write-refused@orders/0_1"} {
 		if text := failureOf(t, "ignored-error", option); strings.Count(text, "seconds  broker 0") != 1 {
 			t.Errorf("with %s, want one timeline in:\n%s", option, text)
 		}
@@ -136,7 +136,7 @@ func TestThePageExistsIfItIsNamed(t *testing.T) {
 func TestExploreShowsFailedSendsAndGroups(t *testing.T) {
 	t.Parallel()
 	const group = `Group "invoicing"`
-	text := failureOf(t, "explored stall", "-test.run=TestOrders/crash-before-write@orders/0#3")
+	text := failureOf(t, "explored stall", "-test.run=TestOrders/crash-before-write@orders/0_3")
 	for _, want := range []string{group, `"order-001" to orders failed, and was not stored`, "retry for longer", "Retry.Max"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("want %q in:\n%s", want, text)

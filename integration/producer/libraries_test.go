@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"sync"
 	"testing"
 	"time"
 
@@ -80,39 +79,6 @@ func onSarama(c *minikafka.Cluster) (minikafka.Producer, error) {
 			m.Done(err)
 		},
 		Close: producer.Close,
-	}, nil
-}
-
-// onAsyncSarama can have a backlog for several partitions.
-func onAsyncSarama(c *minikafka.Cluster) (minikafka.Producer, error) {
-	producer, err := sarama.NewAsyncProducer(c.Addrs(), saramaConfig(c))
-	if err != nil {
-		return minikafka.Producer{}, err
-	}
-	var pending sync.WaitGroup
-	report := func(order *sarama.ProducerMessage, err error) {
-		order.Metadata.(minikafka.Message).Done(err)
-		pending.Done()
-	}
-	go func() {
-		for order := range producer.Successes() {
-			report(order, nil)
-		}
-	}()
-	go func() {
-		for failure := range producer.Errors() {
-			report(failure.Msg, failure.Err)
-		}
-	}()
-	return minikafka.Producer{
-		Send: func(m minikafka.Message) {
-			pending.Add(1)
-			producer.Input() <- saramaOrder(m)
-		},
-		Close: func() error {
-			pending.Wait()
-			return producer.Close()
-		},
 	}, nil
 }
 

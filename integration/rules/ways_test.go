@@ -36,7 +36,7 @@ func checkWay(t *testing.T, s shop, options minikafka.ExploreOptions, want strin
 		t.Fatalf("got the kinds %q, want %q:\n%s", kinds, want, out)
 	}
 	if want == "" {
-		if out, kinds = s.explore(t, "^TestShop/crash-before-replication@orders/0#1$", "-test.v"); kinds != "" || !strings.Contains(out, "1 was fine") {
+		if out, kinds = s.explore(t, "^TestShop/crash-before-replication@orders/0_1$", "-test.v"); kinds != "" || !strings.Contains(out, "1 was fine") {
 			t.Errorf("want one run that is fine:\n%s", out)
 		}
 		return

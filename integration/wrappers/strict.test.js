@@ -63,7 +63,7 @@ test('the topic of the application', async () => {
     await place(kafka)
   }
   await assert.rejects(strictly(createWithOneReplica), /Unsafe: orders has replication factor 1/)
-  assert.match(await strictly(createWithOneReplica, '--topic=orders:1'), /Not tested: the settings of orders/)
+  await assert.rejects(strictly(createWithOneReplica, '--topic=orders:1'), /Unsafe: orders would have replication factor 1/)
 })
 
 test('a reader that starts before the sends runs only in the first run', async () => {

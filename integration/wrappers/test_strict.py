@@ -82,7 +82,7 @@ def test_deleted_topic_is_judged_by_its_settings() -> None:
 def test_topic_of_the_application() -> None:
     with pytest.raises(AssertionError, match="Unsafe: orders has replication factor 1"):
         strictly(create_with_one_replica)
-    with pytest.warns(UserWarning, match="Not tested: the settings of orders"):
+    with pytest.raises(AssertionError, match="Unsafe: orders would have replication factor 1"):
         strictly(create_with_one_replica, "--topic=orders:1")
 
 

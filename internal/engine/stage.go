@@ -31,6 +31,8 @@ type Stage struct {
 	RequireNoLoss bool
 	// Repeated is set in the runs of an explored test after the first, and AskedFirstRun once the test has asked about that.
 	Repeated, AskedFirstRun atomic.Bool
+	// FirstRunAsker is the goroutine of a Go test that has last asked, or 0.
+	FirstRunAsker atomic.Int64
 	// Patience is the time limit of the cluster's waits.
 	Patience time.Duration
 	// Changed wakes all waits. It is signalled when a fault applies to a request.

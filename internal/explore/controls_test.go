@@ -13,6 +13,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/report"
 	"github.com/minikafka/minikafka/internal/explore/run"
 	"github.com/minikafka/minikafka/internal/explore/scenario"
+	"github.com/minikafka/minikafka/server/audit"
 )
 
 // summingJob is a job without a process that adds up its input in one row. It takes two seconds, and its runs never overlap.
@@ -93,6 +94,34 @@ func (j *summingJob) replay(t *testing.T, timeout time.Duration) *report.Report 
 
 func (j *summingJob) controlRuns() []run.Spec {
 	return slices.DeleteFunc(slices.Clone(j.runs), func(spec run.Spec) bool { return spec.InputChange == nil })
+}
+
+// racyJob has a finding only in its first run with an accident, which then does not take place.
+type racyJob struct {
+	summingJob
+	kind      audit.Kind
+	hasFailed bool
+}
+
+func (j *racyJob) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
+	result, err := j.summingJob.Run(ctx, spec)
+	if !spec.Faultless() && !j.hasFailed {
+		j.hasFailed = true
+		result.Doubtful = true
+		result.Report.Findings = []report.Finding{{Kind: j.kind, Fails: true}}
+	}
+	return result, err
+}
+
+func TestLossThatDoesNotRecurLeavesNoVerdict(t *testing.T) {
+	t.Parallel()
+	for kind, passes := range map[audit.Kind]bool{audit.Lost: false, judge.Hung: true} {
+		o := explore.Options{Only: []string{"kill-before-answer@OffsetCommit#1"}, Replay: func(string) string { return "" }}
+		r, err := explore.Explore(t.Context(), &racyJob{kind: kind}, o)
+		if err != nil || r.Fails() || isUndecided(r, "not in its repetition") == passes || (r.Err() == nil) != passes {
+			t.Errorf("%s: got %v and %v:\n%v", kind, err, r.Err(), r)
+		}
+	}
 }
 
 // The user's database keeps the rows of the last run.

@@ -1,8 +1,10 @@
 package explore_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,13 +23,11 @@ import (
 // This file puts a deadline before and inside each run of a strict test. That takes more than a thousand explorations, so
 // each run is carried out only once, and its result is played back.
 
-// The plan of four sends has 40 runs. Its first nine try each ordinary accident, and its 30th and last three are extras.
+// The plan of four sends has 40 runs. Its first nine try each accident that a rule needs, and its 30th the last kind.
 const (
-	planned, firstTries, lastOrdinary = 40, 9, 37
-	runTime                           = time.Second
+	planned, firstTries = 40, 9
+	runTime             = time.Second
 )
-
-func isExtra(nth int) bool { return nth == 30 || nth > lastOrdinary }
 
 // mistake is what a producer does wrong in a run with an accident.
 type mistake string
@@ -39,7 +39,7 @@ const (
 )
 
 func strictOptions() explore.Options {
-	return explore.Options{Strict: true, Virtual: true, Replay: func(name string) string { return name }}
+	return explore.Options{Strict: true, DeadlineName: "the timeout", Replay: func(name string) string { return name }}
 }
 
 // recorder keeps the results of a test by the names of its runs.
@@ -97,21 +97,20 @@ type trial struct {
 	nth     int
 	mistake mistake
 	moment  moment
-	// hasRunner is set for a test in another language, and wantsNoGaps if it fails on "untested".
-	hasRunner, wantsNoGaps bool
+	// takes is the time of any other run, if that is not the runTime.
+	takes time.Duration
 
-	// names are those of the planned runs, and ended the numbers of those that have come to their end.
+	// names are those of the planned runs.
 	names []string
-	ended []int
 }
 
 func (c *trial) String() string {
-	return fmt.Sprintf("a %s producer, with the deadline %s run %d (runner: %v, untested: %v)", c.mistake, c.moment, c.nth, c.hasRunner, c.wantsNoGaps)
+	return fmt.Sprintf("a %s producer, with the deadline %s run %d", c.mistake, c.moment, c.nth)
 }
 
 func (c *trial) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	nth := 1 + slices.Index(c.names, spec.Name())
-	result, takes := c.recorded[noMistake][spec.Name()], runTime
+	result, takes := c.recorded[noMistake][spec.Name()], cmp.Or(c.takes, runTime)
 	if nth == c.nth {
 		result = c.recorded[c.mistake][spec.Name()]
 		switch {
@@ -126,88 +125,30 @@ func (c *trial) Run(ctx context.Context, spec run.Spec) (run.Result, error) {
 	case <-ctx.Done():
 		return run.Result{}, nil
 	}
-	c.ended = append(c.ended, nth)
 	played := *result.Report
 	played.Took = takes
 	result.Report = &played
 	return result, nil
 }
 
-// explore returns the report, and whether the test fails.
-func (c *trial) explore(ctx context.Context) (*report.Report, bool) {
-	left := map[moment]time.Duration{before: runTime / 2, inside: 10 * runTime, never: time.Hour}[c.moment]
-	const withoutFaults = 2
-	deadline := time.Now().Add(time.Duration(withoutFaults+c.nth-1)*runTime + left)
-	o := strictOptions()
-	if c.wantsNoGaps {
-		o.FailOn = noGaps.FailOn
-	}
-	if c.hasRunner {
-		o.RunnerDeadline = deadline
-		o.ExtrasDeadline = deadline.Add(-runTime / 4)
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithCancel(ctx)
-		defer cancel()
-		defer time.AfterFunc(time.Until(deadline), cancel).Stop() // The runner ends the test.
-	} else {
-		o.Deadline = deadline
-	}
-	r, err := explore.Explore(ctx, c, o)
-	return r, err != nil || r.Err() != nil || r.Fails() || r.Interrupted
-}
-
-// leftOut counts the ordinary runs and the extras that have not come to their end.
-func (c *trial) leftOut() (ordinary, extras int) {
-	for nth := 1; nth <= planned; nth++ {
-		switch {
-		case slices.Contains(c.ended, nth):
-		case isExtra(nth):
-			extras++
-		default:
-			ordinary++
-		}
-	}
-	return ordinary, extras
-}
-
-// mustFail is the rule of docs/reference/TESTS.md.
-func (c *trial) mustFail() bool {
-	switch {
-	case c.moment == never:
-		return c.mistake != noMistake
-	case c.moment == before && c.nth <= firstTries, c.moment == inside && !isExtra(c.nth):
-		return true
-	}
-	return c.wantsNoGaps && c.nth <= lastOrdinary
-}
-
 func (c *trial) check(t *testing.T) {
-	r, fails := c.explore(t.Context())
-	if fails != c.mustFail() {
-		t.Fatalf("%v: the test fails: %v\n%v", c, fails, r)
-	}
-	lines := r.Caveats() // Every runner shows these, even for a pass.
+	left := map[moment]time.Duration{before: -runTime / 2, inside: 10 * runTime, never: time.Hour}[c.moment]
+	const withoutFaults = 2
+	o := strictOptions()
+	o.Deadline = time.Now().Add(time.Duration(withoutFaults+c.nth-1)*runTime + left)
+	r, _ := explore.Explore(t.Context(), c, o)
 	switch {
-	case !fails:
-	case c.moment == before && c.nth > firstTries:
-		lines = lists.Map(r.Findings, func(f report.Finding) string { return f.Title })
-	default:
-		return
+	case c.moment != never:
+		if !isUndecided(r, "the time was up.*Raise the timeout") {
+			t.Fatalf("%v: got %v, want no verdict:\n%v", c, r.Err(), r)
+		}
+	case r.Err() != nil || r.Fails() != (c.mistake != noMistake) || len(r.Caveats()) > 0:
+		t.Fatalf("%v: got %v:\n%v", c, r.Err(), r)
 	}
-	limit := map[bool]string{false: "Raise the -timeout of go test.", true: "Raise the test's timeout."}[c.hasRunner]
-	count := func(text string) int {
-		return len(lists.Filter(lines, func(line string) bool { return strings.Contains(line, text) && strings.HasSuffix(line, limit) }))
-	}
-	ordinary, extras := c.leftOut()
-	if count(fmt.Sprintf("the accidents of %d of the 40 planned runs", ordinary)) != min(1, ordinary) {
-		t.Errorf("%v: %d ordinary runs were left out, but the lines are %q", c, ordinary, lines)
-	}
-	if !fails && count("accident unnoticed-crash")+count(fmt.Sprint("extra accidents of ", extras)) != min(1, extras) {
-		t.Errorf("%v: %d extras were left out, but the lines are %q", c, extras, lines)
-	}
-	if c.moment == never && len(lines) > 0 {
-		t.Errorf("%v: got the lines %q", c, lines)
-	}
+}
+
+func isUndecided(r *report.Report, pattern string) bool {
+	return r.Err() != nil && !r.Fails() && regexp.MustCompile("(?s)could not tell.*"+pattern).MatchString(r.Err().Error())
 }
 
 func TestDeadlineAtEachRun(t *testing.T) {
@@ -223,60 +164,45 @@ func TestDeadlineAtEachRun(t *testing.T) {
 		for nth := 1; nth <= planned; nth++ {
 			for _, m := range []mistake{noMistake, loses, hangs} {
 				for _, at := range []moment{before, inside, never} {
-					for mode := range 4 {
-						c := trial{recorded: recorded, names: names, nth: nth, mistake: m, moment: at, hasRunner: mode >= 2, wantsNoGaps: mode%2 == 1}
-						c.check(t)
-					}
+					c := trial{recorded: recorded, names: names, nth: nth, mistake: m, moment: at}
+					c.check(t)
 				}
 			}
 		}
 	})
 }
 
-// A test with little time to spare must not fail for runs that would have fitted.
-func TestRunsThatJustFitTheRunner(t *testing.T) {
+func TestLimitsOfAnExploration(t *testing.T) {
 	t.Parallel()
 	recorded := map[mistake]map[string]run.Result{noMistake: record(t, noMistake)}
-	synctest.Test(t, func(t *testing.T) {
-		const withoutExtras = 2 + lastOrdinary - 1
-		o := strictOptions()
-		o.FailOn = noGaps.FailOn
-		o.ExtrasDeadline = time.Now()
-		o.RunnerDeadline = time.Now().Add(withoutExtras * runTime)
-		r, err := explore.Explore(t.Context(), &trial{recorded: recorded, nth: -1}, o)
-		if err != nil || r.Err() != nil || r.Fails() || len(r.Runs) != lastOrdinary-1 {
-			t.Errorf("got %v, want a pass with all ordinary runs:\n%v", err, r)
-		}
-	})
-}
-
-func TestBudgetThatFitsTheRunnerNeverFails(t *testing.T) {
-	t.Parallel()
-	recorded := map[mistake]map[string]run.Result{noMistake: record(t, noMistake)}
-	synctest.Test(t, func(t *testing.T) {
-		o := strictOptions()
-		o.FailOn = noGaps.FailOn
-		o.Budget = 33 * runTime
-		o.RunnerDeadline = time.Now().Add(o.Budget + 2*runTime)
-		o.ExtrasDeadline = time.Now()
-		r, err := explore.Explore(t.Context(), &trial{recorded: recorded, nth: -1}, o)
-		if err != nil || r.Err() != nil || r.Fails() || !strings.Contains(strings.Join(r.Caveats(), "\n"), "Raise the budget of 33s.") {
-			t.Errorf("got %v, want a pass with a line about the budget:\n%v", err, r)
-		}
-	})
-}
-
-func TestSpentBudgetIsAGapThatNeverFails(t *testing.T) {
-	t.Parallel()
-	recorded := map[mistake]map[string]run.Result{noMistake: record(t, noMistake)}
-	synctest.Test(t, func(t *testing.T) {
-		o := strictOptions()
-		o.FailOn = noGaps.FailOn
-		o.Budget = 31 * runTime
-		r, err := explore.Explore(t.Context(), &trial{recorded: recorded, nth: -1}, o)
-		const want = "Not tested: the accidents of 7 of the 40 planned runs, because the time was up. Raise the budget of 31s."
-		if err != nil || r.Err() != nil || r.Fails() || !slices.Contains(r.Caveats(), want) {
-			t.Errorf("got %v, want a pass with a line about the budget:\n%v", err, r)
-		}
-	})
+	for name, c := range map[string]struct {
+		takes  time.Duration
+		change func(*explore.Options)
+		// A test has a verdict unless undecided is a pattern for the reason. It then prints the caveat.
+		undecided, caveat string
+	}{
+		"runs that just fit":                {change: func(o *explore.Options) { o.Deadline = time.Now().Add((2+planned)*runTime + time.Millisecond) }},
+		"default budget that has each kind": {takes: 35 * time.Second, caveat: "Raise --budget, which is 20m0s"},
+		"default budget that lacks a kind":  {takes: time.Minute, undecided: "each kind.*unnoticed-crash.*Raise --budget.*--skip"},
+		"default budget and a skipped kind": {
+			takes: time.Minute, change: func(o *explore.Options) { o.Skip = []string{"unnoticed-crash"} }, caveat: "Raise --budget",
+		},
+		"raised budget that lacks a kind": {takes: time.Minute, change: func(o *explore.Options) { o.Budget = 21 * time.Minute }, undecided: "each kind"},
+		"sample by the budget":            {change: func(o *explore.Options) { o.Budget = 20 * runTime }, caveat: "Raise --budget, which is 20s"},
+		"sample by the runs":              {change: func(o *explore.Options) { o.Runs = firstTries }, caveat: "Raise --runs, which is 9"},
+		"sample that lacks a rule":        {change: func(o *explore.Options) { o.Runs = firstTries - 1 }, undecided: "must try each kind.*Raise --runs"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o := strictOptions()
+			if c.change != nil {
+				c.change(&o)
+			}
+			r, _ := explore.Explore(t.Context(), &trial{recorded: recorded, nth: -1, takes: c.takes}, o)
+			caveats := strings.Join(r.Caveats(), "\n")
+			passes := r.Err() == nil && !r.Fails() && strings.Contains(caveats, c.caveat) && (caveats == "") == (c.caveat == "")
+			if (c.undecided == "" && !passes) || (c.undecided != "" && !isUndecided(r, c.undecided)) {
+				t.Errorf("%s: got %v:\n%v", name, r.Err(), r)
+			}
+		})
+	}
 }

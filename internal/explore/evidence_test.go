@@ -79,6 +79,14 @@ func waitsAndResends(tries int) func(*testing.T, *minikafka.Cluster) {
 	}
 }
 
+// createsOrders asks for a topic that exists already.
+func createsOrders(replicas int16) func(*testing.T, *minikafka.Cluster) {
+	return func(t *testing.T, c *minikafka.Cluster) {
+		_, _ = kadm.NewClient(producer(t, c)).CreateTopic(t.Context(), 1, replicas, nil, "orders")
+		twoOrders(t, c)
+	}
+}
+
 // evidenceSubjects show the gaps of a strict test. Package shapes combines the usual shapes of tests with each mistake.
 var evidenceSubjects = map[string]subject{
 	"no gap":                  {test: twoOrders, options: strictly(noGaps), passes: true, want: "20 were fine"},
@@ -92,7 +100,7 @@ var evidenceSubjects = map[string]subject{
 	},
 	"only the last record is refused": {
 		options: onlyWith("write-refused", minikafka.ExploreOptions{Runs: 1}), passes: true,
-		want: "the order of wide, because no refused record was followed by another. Raise the limit of 1 run.",
+		want: "the order of wide, because no refused record was followed by another. Raise Runs, which is 1.",
 		test: func(t *testing.T, c *minikafka.Cluster) { sendToPartitions(t, c, 0, 0, 1) },
 	},
 	"slow start that merges the sends": {options: onlyWith("write-refused", noGaps), passes: true, want: "2 runs with", test: func(t *testing.T, c *minikafka.Cluster) {
@@ -105,9 +113,28 @@ var evidenceSubjects = map[string]subject{
 			c.Sent("orders", string(result.Record.Value), result.Err)
 		}
 	}},
-	"spread key": {options: refusals, passes: true, want: `the order of wide, because the key "ann" is in several partitions`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"spread key": {options: refusals, want: `(?s)Reordered: wide has the key "ann" in several partitions.*Accept: `, test: func(t *testing.T, c *minikafka.Cluster) {
 		c.CreateTopic("wide", 2)
 		sendTwo(t, c, "wide", kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	}},
+	"spread key that is accepted": {
+		options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Accept: []string{"reordered"}}), passes: true,
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			c.CreateTopic("wide", 2)
+			sendTwo(t, c, "wide", kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+		},
+	},
+	"unsafe request for a topic": {test: createsOrders(1), options: refusals, want: "Unsafe: orders would have replication factor 1"},
+	"unsafe request that is accepted": {
+		test: createsOrders(1), options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Accept: []string{"unsafe"}}), passes: true,
+	},
+	"request for the default replicas": {test: createsOrders(-1), options: onlyWith("write-refused", noGaps), passes: true},
+	"event times": {options: strictly(minikafka.ExploreOptions{Accept: []string{"duplicated"}}), passes: true, test: func(t *testing.T, c *minikafka.Cluster) {
+		client := producer(t, c, kgo.DisableIdempotentWrite())
+		for i, age := range []time.Duration{time.Second, 3 * time.Second, 2 * time.Second} {
+			id := fmt.Sprint("order-", i)
+			c.Sent("orders", id, client.ProduceSync(t.Context(), &kgo.Record{Value: []byte(id), Timestamp: time.Now().Add(-age)}).FirstErr())
+		}
 	}},
 	"one request for each partition": {options: refusals, passes: true, want: "the order of wide, because no partition got two requests", test: func(t *testing.T, c *minikafka.Cluster) {
 		sendToPartitions(t, c, 0, 1)
@@ -168,7 +195,7 @@ var evidenceSubjects = map[string]subject{
 		defer c.DeleteTopic("bills")
 		_ = sendTo(t, c, "bills", "bill-0")
 	}},
-	"deleted topic with several partitions": {options: onlyWith("write-refused", noGaps), passes: true, want: "2 runs with", test: func(t *testing.T, c *minikafka.Cluster) {
+	"deleted topic with several partitions": {options: refusals, passes: true, want: "Not tested: the resends to wide", once: "Not tested", test: func(t *testing.T, c *minikafka.Cluster) {
 		c.CreateTopic("wide", 2)
 		defer c.DeleteTopic("wide")
 		sendTwo(t, c, "wide")
@@ -195,7 +222,7 @@ var evidenceSubjects = map[string]subject{
 		},
 	},
 	"no room for a name per run": {
-		options: strictly(minikafka.ExploreOptions{Runs: 9}), passes: true, want: `order and elections of bills-\w+, because some accidents were not tried there. Raise the limit of 9 runs.`,
+		options: strictly(minikafka.ExploreOptions{Runs: 9}), want: `must try each kind of accident, .*\s+fix +Raise Runs, which is 9`,
 		test: func(t *testing.T, c *minikafka.Cluster) {
 			sendTwo(t, c, newTopic(c, "bills"))
 			reliable(t, c)
@@ -231,12 +258,7 @@ var evidenceSubjects = map[string]subject{
 		},
 	},
 
-	"resend during a silence": {test: waitsAndResends(3), options: withSilence, want: `(?s)Duplicated: "order-0".*silent for up to 2m0s`},
-	"no time for a silence": {
-		passes: true, want: "(?s)silent for up to 10s.*the resends of orders, because there was no time",
-		options: onlyWith("silent-connection", minikafka.ExploreOptions{}, func(o *minikafka.Options) { o.Explore.VirtualTime = false }),
-		test:    func(t *testing.T, c *minikafka.Cluster) { c.Sent("orders", "order-0", hurry(t, c, "order-")) },
-	},
+	"resend during a silence":       {test: waitsAndResends(3), options: withSilence, want: `(?s)Duplicated: "order-0".*silent for up to 2m0s`},
 	"honest error during a silence": {test: waitsAndResends(1), options: withSilence, passes: true, want: "1 had failed sends"},
 }
 
@@ -247,7 +269,7 @@ func beatsBeside(t *testing.T, c *minikafka.Cluster) {
 
 func TestReplayHasNoGaps(t *testing.T) {
 	t.Parallel()
-	if out, passed := goTest(t, "gap that fails", "^TestSubject$/^write-refused@orders$/^0#1$"); !passed {
+	if out, passed := goTest(t, "gap that fails", "^TestSubject$/^write-refused@orders$/^0_1$"); !passed {
 		t.Errorf("want a pass:\n%s", out)
 	}
 }

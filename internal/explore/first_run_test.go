@@ -18,7 +18,7 @@ var firstRunSubjects = map[string]subject{
 		}
 	}},
 	"teardown of an ignored topic": {
-		options: onlyWith("write-refused", minikafka.ExploreOptions{Ignore: []string{"dead"}}), passes: true, want: "write-refused@orders/0#1",
+		options: onlyWith("write-refused", minikafka.ExploreOptions{Ignore: []string{"dead"}}), passes: true, want: "write-refused@orders/0_1",
 		test: func(t *testing.T, c *minikafka.Cluster) {
 			c.CreateTopic("dead", 1)
 			err := sendTo(t, c, "orders", "order-0")
@@ -41,13 +41,13 @@ var firstRunSubjects = map[string]subject{
 			}
 		}),
 	},
-	"topic that the first run leaves empty": {options: earlyCrash, want: `@bills/0#1`, test: inTurn(twoOrders, func(t *testing.T, c *minikafka.Cluster) {
+	"topic that the first run leaves empty": {options: earlyCrash, want: `@bills/0_1`, test: inTurn(twoOrders, func(t *testing.T, c *minikafka.Cluster) {
 		c.CreateTopic("bills", 1)
 		if !c.FirstRun() {
 			sendTwo(t, c, "bills", acks1...)
 		}
 	})},
-	"clock that advances during the first run": {options: earlyCrash, passes: true, want: `@bills-\.\.\./0#1`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"clock that advances during the first run": {options: earlyCrash, passes: true, want: `@bills-\.\.\./0_1`, test: func(t *testing.T, c *minikafka.Cluster) {
 		now := 0x6b37041b
 		if c.FirstRun() {
 			now--

@@ -114,12 +114,6 @@ func notPlanned(kind accident.Kind) change {
 	})
 }
 
-func silence(hurried bool) change {
-	return func(e *explorer) {
-		e.report.Runs = append(e.report.Runs, &report.Run{Scenario: atFirstRecord(accident.SilentConnection, "orders"), Hurried: hurried})
-	}
-}
-
 func failedSends(ids ...string) change {
 	return sends(func(s *judge.Sends) {
 		for _, id := range ids {
@@ -140,9 +134,6 @@ func TestGaps(t *testing.T) {
 		records.Add(match.Record{Key: "ann"})
 		records.Add(match.Record{Key: "ann"})
 		e.baseline.Outputs["orders"] = judge.Output{Records: records.Records()}
-	}
-	requested := func(replicas int) change {
-		return func(e *explorer) { e.usual[0].Requested = map[string]judge.Settings{"orders": {Replicas: replicas}} }
 	}
 	// Each row has at most one gap. want is a pattern for it.
 	for name, c := range map[string]struct {
@@ -168,7 +159,6 @@ func TestGaps(t *testing.T) {
 			"timeouts of orders.*own brokers",
 		},
 
-		"spread key":                  {sends(func(s *judge.Sends) { s.SpreadKey = "ann" }), `order of orders.*"ann"`},
 		"one record":                  {oneRecord, "order of orders.*one record"},
 		"scattered records":           {allOf(wide, scattered), "order of orders.*no key"},
 		"scattered, but with one key": {allOf(wide, scattered, sameKey), ""},
@@ -183,14 +173,10 @@ func TestGaps(t *testing.T) {
 		"out of turn in the second":   {sendsIn(outOfTurn, 1), ""},
 		"last record refused":         {func(e *explorer) { e.baseline.Last[accident.Target{Topic: "orders"}] = 1 }, "order of orders.*refused"},
 
-		"short silence":          {silence(true), "resends of orders"},
-		"short and long silence": {allOf(silence(true), silence(false)), ""},
-		"one usual failure":      {failedSends("bad-0"), `delivery of orders.*the send of "bad-0"`},
-		"two usual failures":     {failedSends("bad-0", "bad-1"), "delivery of orders.*2 sends"},
-		"id of the input":        {sends(func(s *judge.Sends) { s.OnlySeeded = "order-7" }), `delivery of orders.*"order-7"`},
-		"unknown settings":       {sends(func(s *judge.Sends) { s.MinISR = 0 }), "settings of orders.*DescribeConfigs"},
-		"unsafe request":         {requested(1), "settings of orders.*replication factor 1"},
-		"safe request":           {requested(3), ""},
+		"one usual failure":  {failedSends("bad-0"), `delivery of orders.*the send of "bad-0"`},
+		"two usual failures": {failedSends("bad-0", "bad-1"), "delivery of orders.*2 sends"},
+		"id of the input":    {sends(func(s *judge.Sends) { s.OnlySeeded = "order-7" }), `delivery of orders.*"order-7"`},
+		"unknown settings":   {sends(func(s *judge.Sends) { s.MinISR = 0 }), "settings of orders.*DescribeConfigs"},
 	} {
 		e := explored("orders")
 		c.change(e)
@@ -246,27 +232,24 @@ func TestGapsOfAliases(t *testing.T) {
 	t.Parallel()
 	e := explored("orders", "bills-*", "bills-*.2")
 	e.baseline.Aliases = alias.Learn(e.rules.Ignores, []string{"orders", "bills-ab", "bills-cd"}, []string{"orders", "bills-ef", "bills-gh"})
-	notRun(accident.NoLeader, "bills-*")(e)
-	const want = `^.*timeouts of bills-\*.*not tried.*\n.*sends to bills-\*\.2.*random.*$`
+	const want = `^.*sends to bills-\*\.2.*random.*$`
 	if gaps, err := e.weigh(); err != nil || !matches(linesOf(gaps), want) {
 		t.Errorf("got %q and %v, want %s", gaps, err, want)
 	}
 
-	e = explored("bills-*")
-	e.plan.Series = append(e.plan.Series, atFirstRecord(accident.NoLeader, ""))
 	notRun(accident.NoLeader, "bills-*")(e)
 	if _, err := e.weigh(); !isUndecided(err, "no-leader@bills") {
-		t.Errorf("got %v, want an error, because no topic has a fixed name", err)
+		t.Errorf("got %v, want an error, although the topic with a fixed name has had each accident", err)
 	}
 }
 
-func TestTopicThatTheFirstRunLeavesEmptyOnlyGetsAGap(t *testing.T) {
+func TestTopicThatTheFirstRunLeavesEmptyNeedsEachAccident(t *testing.T) {
 	t.Parallel()
 	e := explored("orders", "traces")
 	e.firstRun = new(usualRun("orders"))
 	notRun(accident.NoLeader, "traces")(e)
-	if gaps, err := e.weigh(); err != nil || !matches(linesOf(gaps), "timeouts of traces") {
-		t.Errorf("got %q and %v", linesOf(gaps), err)
+	if _, err := e.weigh(); !isUndecided(err, "no-leader@traces") {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -274,19 +257,20 @@ func TestUntriedAccidents(t *testing.T) {
 	t.Parallel()
 	untried := notRun(accident.NoLeader, "orders")
 	leftOut := func(e *explorer) { e.report.LeftOut = 1 }
-	atLimit := func(e *explorer) { e.Runs = len(e.report.Runs) }
+	atLimit := func(e *explorer) {
+		e.Runs = len(e.report.Runs)
+		e.scenarios = e.plan.Series[:e.Runs]
+	}
 	for name, c := range map[string]struct {
 		change change
 		want   string
 	}{
-		"cut off":               {func(e *explorer) { e.cutOff = scenario.InPattern("pause@orders/0#1") }, "pause@orders/0#1"},
 		"not tried":             {untried, "no-leader@orders.*same records"},
 		"not reached":           {func(e *explorer) { e.runsWith(accident.NoLeader, "orders")[0].Outcome = judge.NotReached }, "no-leader@orders"},
 		"tried elsewhere":       {func(e *explorer) { e.runsWith(accident.NoLeader, "orders")[0].Scenario.Topic = "bills" }, "no-leader@orders"},
 		"left out by go test":   {allOf(untried, func(e *explorer) { e.declined = append(e.declined, atFirstRecord(accident.NoLeader, "orders")) }), ""},
 		"at no topic":           {func(e *explorer) { e.plan.Series = []scenario.Scenario{atFirstRecord(accident.NoLeader, "")} }, ""},
-		"out of time":           {allOf(untried, leftOut, func(e *explorer) { e.outOfTime.Store(true) }), "-timeout"},
-		"out of runs":           {allOf(untried, leftOut, atLimit), "limit of 5 runs"},
+		"out of runs":           {allOf(untried, leftOut, atLimit), "--runs, which is 5"},
 		"out of budget":         {allOf(untried, leftOut), "budget"},
 		"just enough runs":      {allOf(untried, atLimit), "same records"},
 		"the topic was deleted": {allOf(untried, sends(func(s *judge.Sends) { s.Deleted = true })), "delete orders"},

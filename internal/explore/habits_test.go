@@ -100,7 +100,7 @@ const (
 
 // habitSubjects are tests as teams write them: they read their records back, and name their topics anew.
 var habitSubjects = map[string]subject{
-	"reader behind the line": {test: inTurn(twoOrders, inFirstRun(readsBack)), options: strictly(noGaps), passes: true, want: "(?s)pause@orders/0#2.*20 runs with an accident each: 20 were fine"},
+	"reader behind the line": {test: inTurn(twoOrders, inFirstRun(readsBack)), options: strictly(noGaps), passes: true, want: "(?s)pause@orders/0_2.*20 runs with an accident each: 20 were fine"},
 	"commit behind the line": {
 		options: onlyWith("leader-moves", noGaps, overTCP), passes: true, want: "2 runs with an accident each: 2 were fine",
 		test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
@@ -116,7 +116,7 @@ var habitSubjects = map[string]subject{
 		c.Sent("orders", "order-1", nil)
 		inFirstRun(readsBack)(t, c)
 	}},
-	"teardown in each run":             {test: inTurn(twoOrders, deletesOrders), options: earlyCrash, passes: true, want: "Not tested: the resends to orders"},
+	"teardown in each run":             {test: inTurn(twoOrders, deletesOrders), options: earlyCrash, want: "Not tested: the resends to orders"},
 	"teardown behind the line":         {test: inTurn(twoOrders, inFirstRun(deletesOrders)), options: strictly(noGaps), passes: true, want: `20 were fine.*\s+Checked: .*\s+Unlike`},
 	"check behind the line that fails": {test: inTurn(reliable, inFirstRun(readsBack)), options: strict, want: "fails without faults"},
 
@@ -136,7 +136,7 @@ var habitSubjects = map[string]subject{
 			}
 		},
 	},
-	"reader without the line or a refusal": {test: inTurn(twoOrders, readsBack), options: earlyCrash, passes: true, want: "Not tested: the flush of orders.*FirstRun"},
+	"reader without the line or a refusal": {test: inTurn(twoOrders, readsBack), options: earlyCrash, want: "Not tested: the flush of orders.*FirstRun"},
 	"reader before the line": {
 		options: onlyWith("no-leader", noGaps), want: "fix +If the consumer of orders only checks the records, start it only if FirstRun",
 		test: func(t *testing.T, c *minikafka.Cluster) {
@@ -152,32 +152,55 @@ var habitSubjects = map[string]subject{
 
 	"line before the sends":   {test: inFirstRun(twoOrders), options: strict, want: `only the first run calls Sent\s+fix +` + moveTheLine},
 	"line before each client": {test: inFirstRun(unreported), want: `only the first run connects.*\s+fix +` + moveTheLine},
-	"line after the first one": {options: refusals, passes: true, want: "the last sends to orders, because only the first run sends 1 further record. If .* FirstRun, move", test: inTurn(reliable, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+	"line after the first one": {options: refusals, want: `only the first run calls Sent for orders at habits_test.go:\d+, .*\s+fix +` + moveTheLine, test: inTurn(reliable, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-1", sendTo(t, c, "orders", "order-1"))
 	}))},
 	"line before Sent": {options: strict, want: moveTheLine, test: inTurn(unreported, inFirstRun(func(_ *testing.T, c *minikafka.Cluster) {
 		c.Sent("orders", "order-0", nil)
 	}))},
-	"line before a second topic": {options: refusals, passes: true, want: `the last sends to bills-\w+, because only the first run sends 2`, test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
+	"line before a second call of a helper": {options: refusals, want: `only the first run calls Sent for orders`, test: func(t *testing.T, c *minikafka.Cluster) {
+		for i := 0; i < 2 || (i < 3 && c.FirstRun()); i++ {
+			id := fmt.Sprint("order-", i)
+			c.Sent("orders", id, sendTo(t, c, "orders", id))
+		}
+	}},
+	"more sends in the first run": {options: refusals, passes: true, want: "the last sends to orders, because only the first run sends 1 further record", test: func(t *testing.T, c *minikafka.Cluster) {
+		sends := 2
+		if c.FirstRun() { // as when a test sends for a fixed time
+			sends++
+		}
+		for i := range sends {
+			id := fmt.Sprint("order-", i)
+			c.Sent("orders", id, sendTo(t, c, "orders", id))
+		}
+	}},
+	"line before a second topic": {options: refusals, want: `only the first run calls Sent for bills-\w+`, test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"))
 	}))},
 	"line before a second topic without Strict": {passes: true, want: `the last sends to bills-\w+`, test: inTurn(twoOrders, inFirstRun(func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"))
 	}))},
-	"line after the reader":      {test: inTurn(twoOrders, readsBack, inFirstRun(inTurn())), options: earlyCrash, passes: true, want: "Not tested: the flush of orders"},
+	"line after the reader":      {test: inTurn(twoOrders, readsBack, inFirstRun(inTurn())), options: earlyCrash, want: "Not tested: the flush of orders"},
 	"all checks behind the line": {test: inTurn(unreported, inFirstRun(readsBack)), passes: true, want: "Not tested: the checks after FirstRun"},
 
 	"input from a producer":             {test: inTurn(careless, readsBack), want: "(?s)Lost: .*" + markAsInput},
 	"input from a producer with Strict": {test: inTurn(careless, readsBack), options: strict, want: "(?s)has none for orders.*" + markAsInput},
 
-	"name per run without Strict": {passes: true, want: `Not tested: the acks, .* of bills-\w+, because its name differs`, once: "Not tested", test: func(t *testing.T, c *minikafka.Cluster) {
+	"name per run without Strict": {want: `Lost: "order-1" in bills-\w+`, never: "Not tested", test: func(t *testing.T, c *minikafka.Cluster) {
 		twoOrders(t, c)
 		sendTwo(t, c, newTopic(c, "bills"), acks1...)
 	}},
-	"only a name per run without Strict": {want: `no accident can meet bills-\w+, because its name differs`, test: func(t *testing.T, c *minikafka.Cluster) {
+	"only a name per run without Strict": {want: `Lost: "order-1" in bills-\w+`, test: func(t *testing.T, c *minikafka.Cluster) {
 		sendTwo(t, c, newTopic(c, "bills"), acks1...)
 	}},
-	"one replica without Strict": {passes: true, want: "Not tested: the acks and elections of single, because it has only one replica", test: func(t *testing.T, c *minikafka.Cluster) {
+	"name per run without Strict and Sent": {passes: true, want: "3 were fine", test: func(t *testing.T, c *minikafka.Cluster) {
+		_ = sendTo(t, c, newTopic(c, "bills"), "bill-0")
+	}},
+	"one replica without Strict": {want: `(?s)could not tell: single has only one replica.*Accept: \[\]string{"unsafe"}`, test: func(t *testing.T, c *minikafka.Cluster) {
+		c.CreateTopic("single", 1, minikafka.ReplicationFactor(1))
+		sendTwo(t, c, "single")
+	}},
+	"accepted replica without Strict": {options: func(o *minikafka.Options) { o.Explore.Accept = []string{"unsafe"} }, passes: true, want: "Not tested: the acks and elections of single, because it has only one replica", test: func(t *testing.T, c *minikafka.Cluster) {
 		c.CreateTopic("single", 1, minikafka.ReplicationFactor(1))
 		sendTwo(t, c, "single")
 	}},
@@ -192,7 +215,7 @@ var habitSubjects = map[string]subject{
 	})},
 	"clock with a loss":    {test: afterTheClock(3, acks1...), options: earlyCrash, want: `Lost: "order-1" in bills-\d+/0`},
 	"clock after a loss":   {test: losesBeforeTheClock(), options: earlyCrash, want: "1 run lost records"},
-	"clock without Strict": {test: afterTheClock(3), passes: true, want: `Not tested: .* of bills-\d+, because its name differs`},
+	"clock without Strict": {test: afterTheClock(3), passes: true, want: `@bills-\.\.\./.*\s(?s:.*)3 were fine`, never: "Not tested"},
 
 	"subtests of its own": {options: overTCP, want: "Lost: ", test: func(t *testing.T, c *minikafka.Cluster) {
 		t.Run("sell", func(t *testing.T) { careless(t, c) })
@@ -201,7 +224,7 @@ var habitSubjects = map[string]subject{
 
 func TestRerunIncludesInnerSubtests(t *testing.T) {
 	t.Parallel()
-	out, passed := goTest(t, "subtests of its own", "^TestSubject$/^crash-before-replication@orders$/^0#3$/^alone$")
+	out, passed := goTest(t, "subtests of its own", "^TestSubject$/^crash-before-replication@orders$/^0_3$/^alone$")
 	checkFailure(t, out, passed, "1 run lost records")
 }
 

@@ -43,7 +43,7 @@ var hangSubjects = map[string]subject{
 		},
 	},
 	"hangs that do not recur": {
-		test: hangsIn(`crash-before.*#\d+$`), passes: true, once: "awaitReceipt",
+		test: hangsIn(`crash-before.*_\d+$`), passes: true, once: "awaitReceipt",
 		want: `2 of 3 parallel runs hung, but not when repeated alone. In crash-before-\S+:\s+` + placesOfHang,
 		options: func(o *minikafka.Options) {
 			o.Explore = minikafka.ExploreOptions{Parallel: 4, Runs: 3, Outage: time.Millisecond, Timeout: 15 * time.Second}

@@ -94,7 +94,10 @@ var machinerySubjects = map[string]subject{
 
 	"parallel":             {test: careless, options: inParallel, want: `(?s)1 run lost records, 1 run duplicated records\. Tried[^\n]*\s+Checked.*FAIL: \S+/alone`},
 	"parallel and virtual": {test: reliable, passes: true, once: "One run at a time: Parallel has no effect", options: func(o *minikafka.Options) { o.Explore.Parallel = 2 }},
-	"disturbed":            {test: disturbed(reliable), options: inParallel, passes: true, want: `(?s)2 were fine.*Lost: "order-9".*One run at a time`, once: "only beside other runs"},
+	"disturbed": {
+		test: disturbed(reliable), options: inParallel, once: "only beside other runs",
+		want: `(?s)2 were fine.*could not tell: records may have been lost .* but not in its repetition. Lost: "order-9".*leave out the option Parallel`,
+	},
 	"disturbed and careless": {
 		test: disturbed(careless), options: inParallel, want: "1 run lost records, 1 run duplicated records", once: "only beside other runs",
 	},
@@ -104,10 +107,10 @@ var machinerySubjects = map[string]subject{
 			o.Explore.Parallel = 4
 			o.Explore.Outage = time.Millisecond
 		}),
-		passes: true, want: `Undelivered: "order-1" in orders. The run leader-moves@orders/0#1 had this finding only beside`, once: "=== RUN   TestSubject/leader-moves@orders/0#1/alone",
+		passes: true, want: `Undelivered: "order-1" in orders. The run leader-moves@orders/0#1 had this finding only beside`, once: "=== RUN   TestSubject/leader-moves@orders/0_1/alone",
 		test: func(t *testing.T, c *minikafka.Cluster) {
 			reliable(t, c)
-			if strings.HasSuffix(t.Name(), "#1") {
+			if strings.HasSuffix(t.Name(), "_1") {
 				c.Sent("orders", "order-1", os.ErrDeadlineExceeded)
 			}
 		},
@@ -129,15 +132,15 @@ var machinerySubjects = map[string]subject{
 func TestChosenRunsGetTheirRunsWithoutFaults(t *testing.T) {
 	t.Parallel()
 	for _, flag := range []string{
-		`-test.run=^TestSubject$/^pause@orders$/^0#1$`,
-		`-test.run=^\QTestSubject\E$/^\Qpause@orders\E$/^\Q0#1\E$`,
-		`-test.run=TestNothing/a|TestSubject/(pause|no-leader)@\w+/.#[^2]$`,
+		`-test.run=^TestSubject$/^pause@orders$/^0_1$`,
+		`-test.run=^\QTestSubject\E$/^\Qpause@orders\E$/^\Q0_1\E$`,
+		`-test.run=TestNothing/a|TestSubject/(pause|no-leader)@\w+/._[^2]$`,
 		`-test.skip=TestSubject/without-faults|TestSubject/crash`,
 	} {
 		t.Run(flag, func(t *testing.T) {
 			t.Parallel()
 			out, passed := goTest(t, "just enough runs", "^TestSubject$", flag)
-			if !passed || !regexp.MustCompile(`--- PASS: TestSubject/pause@orders/0#1 `).MatchString(out) {
+			if !passed || !regexp.MustCompile(`--- PASS: TestSubject/pause@orders/0_1 `).MatchString(out) {
 				t.Errorf("passed: %v\n%s", passed, out)
 			}
 		})

@@ -12,10 +12,9 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/scenario"
 )
 
-// This file finds the topics of a test whose names differ between runs. A strict test plans its accidents by their aliases. Any
-// other test only gets a gap for them, because accidents there could fail a test that earlier releases have passed.
+// This file finds the topics of a test whose names differ between runs. The plan has their aliases.
 //
-// If a topic's name changes after the runs without faults, a strict test plans again. With only one plan, the replay line would
+// If a topic's name changes after the runs without faults, the test plans again. With only one plan, the replay line would
 // have the old name, such as "bills-41". The replay could not know that "bills-42" is the same topic.
 
 // learnAliases compares the names in the runs without faults, and in the runs that the user has chosen.
@@ -55,7 +54,7 @@ func (e *explorer) noteNames(r *run.Result) {
 	defer e.mu.Unlock()
 	var changed bool
 	e.aliases, changed = e.aliases.WithRenumbered(lists.Map(r.Topics, r.Names.Real)) // The run may have mistaken the new name for another topic.
-	if changed && e.Strict {
+	if changed {
 		e.planIsStale.Store(true)
 	}
 }
@@ -90,6 +89,8 @@ func (e *explorer) keepWitnessed(stale []*report.Run) {
 				witnessed.Findings[i].Replay = e.Replay("") // The name of the run has a topic that does not return.
 			}
 			e.report.Runs = append(e.report.Runs, witnessed)
+		} else if e.Strict { // Without calls of Sent, a topic that has a new name seems to have lost its records.
+			e.noteUnconfirmed(r, "Give each topic the same name in each run.")
 		}
 	}
 }

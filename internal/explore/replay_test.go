@@ -37,14 +37,15 @@ func TestRerunOfASubtestFails(t *testing.T) {
 	quoted := func(name string) string { return `^\Q` + strings.ReplaceAll(name, "/", `\E$/^\Q`) + `\E$` }
 	const retrying = "retry that succeeds only after a short outage"
 	for _, c := range []struct{ subject, pattern, want string }{
-		{"careless", anchored("TestSubject/crash-before-replication@orders/0#3/alone"), "1 run lost records"},
-		{"careless", anchored("TestSubject/crash-before-replication@orders/0#3/again"), "1 run lost records"},
-		{"careless", quoted("TestSubject/crash-before-replication@orders/0#2"), "1 run lost records"},
-		{"careless", anchored("TestSubject/crash-before-replication@orders/0#4"), "no accident took place"},
-		{retrying, anchored("TestSubject/no-leader@orders/0#3/short-outage"), "1 run duplicated records"},
-		{retrying, anchored("TestSubject/no-leader@orders/0#3/alone/short-outage"), "1 run duplicated records"},
-		{retrying, anchored("TestSubject/no-leader@orders/0#3/short-outage#01"), "1 run duplicated records"},
-		{"nil map without faults", anchored("TestSubject/without-faults#01"), "nil map"},
+		{"careless", anchored("TestSubject/crash-before-replication@orders/0_3/alone"), "1 run lost records"},
+		{"careless", anchored("TestSubject/crash-before-replication@orders/0_3/again"), "1 run lost records"},
+		{"careless", quoted("TestSubject/crash-before-replication@orders/0_2"), "1 run lost records"},
+		{"careless", anchored("TestSubject/crash-before-replication@orders/0_4"), "no accident took place"},
+		{"careless", anchored("TestSubject/crash-before-replication@orders/0#3"), "no accident took place"}, // as the summary spells it
+		{retrying, anchored("TestSubject/no-leader@orders/0_3/short-outage"), "1 run duplicated records"},
+		{retrying, anchored("TestSubject/no-leader@orders/0_3/alone/short-outage"), "1 run duplicated records"},
+		{retrying, anchored("TestSubject/no-leader@orders/0_3/short-outage-2"), "1 run duplicated records"},
+		{"nil map without faults", anchored("TestSubject/without-faults-2"), "nil map"},
 	} {
 		t.Run(c.pattern, func(t *testing.T) {
 			t.Parallel()

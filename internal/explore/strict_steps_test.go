@@ -23,26 +23,6 @@ func TestPointsComeFromTheRunWithMostRequests(t *testing.T) {
 	}
 }
 
-func TestTimeForASilence(t *testing.T) {
-	t.Parallel()
-	soon, late := time.Now().Add(time.Minute), time.Now().Add(time.Hour)
-	for name, c := range map[string]struct {
-		budgetEnd, deadline time.Time
-		virtual, hurried    bool
-	}{
-		"no deadline":   {budgetEnd: late},
-		"enough time":   {budgetEnd: late, deadline: late},
-		"small budget":  {budgetEnd: soon, deadline: late, hurried: true},
-		"near deadline": {budgetEnd: late, deadline: soon, hurried: true},
-		"virtual time":  {budgetEnd: soon, deadline: soon, virtual: true},
-	} {
-		e := explorer{Options: Options{Deadline: c.deadline, Virtual: c.virtual}, budgetEnd: c.budgetEnd}
-		if got := e.isHurried(); got != c.hurried {
-			t.Errorf("%s: hurried is %v, want %v", name, got, c.hurried)
-		}
-	}
-}
-
 // repetition is a program whose runs all have the same report.
 type repetition struct {
 	Program

@@ -124,14 +124,14 @@ var trafficSubjects = map[string]subject{
 	"last result of random ids":      {test: batcher{calls: oneRequest, handle: onlyResult(1), randomIDs: true}.test, options: refusals, want: `Lost: .* in wide/0`},
 	"first result in a random topic": {test: batcher{calls: oneRequest, handle: onlyResult(0), randomTopic: true}.test, options: refusals, want: `Lost: "order-01"`},
 	"whole batch again": {
-		test: batcher{calls: oneRequest, handle: wholeBatchAgain, randomIDs: true}.test, options: refusals, want: `(?s)Duplicated: .*FAIL: \S+/any#1`,
+		test: batcher{calls: oneRequest, handle: wholeBatchAgain, randomIDs: true}.test, options: refusals, want: `(?s)Duplicated: .*FAIL: \S+/any_1`,
 	},
 	"whole batch again without Strict": {
 		test: batcher{calls: oneRequest, handle: wholeBatchAgain, randomIDs: true}.test, options: notStrictly(refusals), passes: true, want: "1 run with",
 	},
 	"no room for each partition": {
-		test: batcher{calls: twoRequests}.test, options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Runs: 3}),
-		passes: true, want: "Not tested: the result of each partition of wide.*Raise the limit of 3 runs",
+		test: batcher{calls: twoRequests}.test, options: onlyWith("write-refused", minikafka.ExploreOptions{Runs: 3}),
+		passes: true, want: "Not tested: the result of each partition of wide.*Raise Runs, which is 3",
 	},
 	"no room for the partition of another leader": {
 		test: batcher{calls: [][]int32{{0, 1}}}.test, options: onlyWith("write-refused", minikafka.ExploreOptions{Runs: 1}),
@@ -143,15 +143,15 @@ var trafficSubjects = map[string]subject{
 	},
 
 	"batches to one partition": {
-		test: batcher{calls: [][]int32{{0}, {0, 0}}}.test, options: allRefusals, passes: true, want: "Not tested: the partial failure .* one of 6 partitions",
+		test: batcher{calls: [][]int32{{0}, {0, 0}}}.test, options: allRefusals, passes: true, want: "Note: A request had several records, .* one of 6 partitions",
 	},
-	"one batch to one partition":      {test: batcher{calls: [][]int32{{0, 0}}}.test, options: refusals, passes: true, want: "Not tested: the partial failure"},
+	"one batch to one partition":      {test: batcher{calls: [][]int32{{0, 0}}}.test, options: refusals, passes: true, want: "Note: A request had several records"},
 	"single sends after a slow start": {test: batcher{calls: [][]int32{{0, 0}, {0}}}.test, options: allRefusals, passes: true, never: "Not tested"},
 }
 
 func TestReplayOfAFurtherPartition(t *testing.T) {
 	t.Parallel()
-	out, passed := goTest(t, "first result of random ids", "^TestSubject$/^write-refused@wide$/^3#1$")
+	out, passed := goTest(t, "first result of random ids", "^TestSubject$/^write-refused@wide$/^3_1$")
 	if passed || !strings.Contains(out, "1 run with an accident: 1 run lost records") {
 		t.Errorf("passed: %v\n%s", passed, out)
 	}

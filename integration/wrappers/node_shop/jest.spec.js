@@ -47,27 +47,12 @@ test('a gap goes to standard error', async () => {
   write.mockRestore()
 }, 600_000)
 
-test('runs that the timeout leaves out are a gap', async () => {
+test('lack of time is no pass', async () => {
   const state = Object.getOwnPropertySymbols(globalThis).find((symbol) => symbol.description === 'JEST_STATE_SYMBOL')
-  globalThis[state].currentlyRunningTest.startedAt -= 600_000 // The real timer stays far from its end.
-  const twoSends = (...options) => explore(async (kafka) => {
-    const shop = await openShop(kafka.bootstrapServers, { acks: -1 })
-    for (const item of ['a book', 'a pen']) kafka.sent('orders', item, await shop.sell(item).then(() => null, (error) => error))
-    await shop.close()
-  }, {
-    topics: ['orders:1,min.insync.replicas=2'],
-    options: [
-      '--strict', '--outage=100ms', ...options,
-      '--skip=write-refused,crash-before-write,crash-before-replication,crash-before-answer,no-leader,too-few-replicas,pause,unclean-election',
-    ],
-  })
-  const gap = expect.stringContaining('Not tested: the accidents of 1 of the 2 planned runs')
-  const write = spyOn(process.stderr, 'write').mockImplementation(() => true)
-  await twoSends()()
-  expect(write).toHaveBeenCalledWith(gap)
-
-  write.mockClear()
-  await twoSends('--fail-on=untested', '--accept=reordered')() // Slow hooks may have taken that time, so they must not fail the test.
-  expect(write).not.toHaveBeenCalledWith(gap)
-  write.mockRestore()
+  globalThis[state].currentlyRunningTest.timeout = 10_000 // The real timer stays far from its end.
+  const slow = explore(async (kafka) => {
+    await sell(kafka, -1)
+    await new Promise((resolve) => setTimeout(resolve, 1000))
+  }, { topics: ['orders:1,min.insync.replicas=2'] })
+  await expect(slow()).rejects.toThrow(/Raise the test's timeout|needs more than its timeout/)
 }, 600_000)

@@ -1,5 +1,5 @@
 // A suite for vitest, whose clients come from fixtures. The careless shop must fail, and the careful one pass.
-import { beforeEach, describe, expect, test as base, vi } from 'vitest'
+import { expect, test as base } from 'vitest'
 import { Cluster, explore, withCluster } from 'minikafka'
 import { openShop } from './shop.js'
 
@@ -36,52 +36,3 @@ test('a client of another cluster', async ({ sell, elsewhere }) => {
 }, 600_000)
 
 test('the default timeout', () => expect(explore(() => new Promise(() => {}))()).rejects.toThrow('timeout of 5000 ms'))
-
-test.for([0, 600_000])('extra runs need time, of which %i ms are spent', { timeout: 600_000 }, async (spentMs, { sell, task }) => {
-  task.result.startTime -= spentMs // The real timer stays far from its end.
-  const lines = []
-  const explored = explore(async (kafka) => kafka.sent('orders', 'a book', await sell(kafka, -1).catch((error) => error)), {
-    topics: ['orders:1,min.insync.replicas=2'],
-    options: ['--strict', '--outage=100ms', '--accept=undelivered', '--skip=write-refused,leader-moves,too-few-replicas,pause,unclean-election'],
-  })
-  await explored({ diagnostic: (line) => lines.push(line) })
-  expect(lines.join().includes('Not tested: the accident unnoticed-crash')).toBe(spentMs > 0)
-})
-
-base('a later try reckons with the setup of the first', { timeout: 600_000, repeats: 1 }, async ({ task }) => {
-  if (!task.result.repeatCount) task.result.startTime -= 600_000 // as after a slow setup in this function
-  const lines = []
-  await explore(async (kafka) => {
-    const shop = await openShop(kafka.bootstrapServers, { acks: -1 })
-    kafka.sent('orders', 'a book', await shop.sell('a book').then(() => null, (error) => error).finally(shop.close))
-  }, {
-    topics: ['orders:1,min.insync.replicas=2'],
-    options: ['--strict', '--outage=100ms', '--accept=undelivered', '--skip=write-refused,leader-moves,too-few-replicas,pause,unclean-election'],
-  })({ diagnostic: (line) => lines.push(line) })
-  expect(lines.join()).toContain('Not tested: the accident unnoticed-crash')
-})
-
-describe('each try has the whole timeout', () => {
-  const oneOrder = explore(async (kafka) => {
-    const shop = await openShop(kafka.bootstrapServers, { acks: -1 })
-    kafka.sent('orders', 'a book', await shop.sell('a book').then(() => null, (error) => error).finally(shop.close))
-  }, {
-    topics: ['orders:1,min.insync.replicas=2'],
-    options: ['--strict', '--outage=100ms', '--accept=undelivered', '--skip=write-refused,leader-moves,too-few-replicas,pause,unclean-election'],
-  })
-  beforeEach(({ task }) => {
-    task.result.startTime -= 600_000 // as after a slow hook, or a slow first try
-    const write = vi.spyOn(process.stderr, 'write').mockImplementation(() => true)
-    return () => {
-      const lines = write.mock.calls.join()
-      write.mockRestore()
-      expect(lines).not.toContain('unnoticed-crash')
-    }
-  })
-
-  base('after a hook', { timeout: 600_000 }, oneOrder)
-  base('in a retry', { timeout: 600_000, retry: 1 }, async ({ task }) => {
-    expect(task.result.retryCount).toBe(1)
-    await oneOrder()
-  })
-})

@@ -52,6 +52,8 @@ type partitionEvidence struct {
 	maybeCommitted []offsetRange
 	// lostInLog are the offsets whose records the comparison with the log has found to be lost.
 	lostInLog map[int64]bool
+	// lateByTimestamp are the offsets of reordered records that have reached the brokers in the order of the log.
+	lateByTimestamp map[int64]bool
 	// countedElsewhere are acknowledged records that may be gone without a loss, because another attempt of their message counts.
 	countedElsewhere map[position]bool
 	// readFrom is the offset from which on the log shows all that was stored.

@@ -194,6 +194,12 @@ func (t *trace) compareWithFront(order *ordering, e entry, f *front) bool {
 	for _, ahead := range []entry{f.newest, f.latest} {
 		if t.sentBefore(e, ahead) {
 			order.overtaken = append(order.overtaken, overtaking{e, ahead})
+			if p := e.stored.partition; byArrival(e.seen, f.latest.seen) >= 0 {
+				if p.lateByTimestamp == nil {
+					p.lateByTimestamp = map[int64]bool{}
+				}
+				p.lateByTimestamp[e.stored.offset()] = true
+			}
 			return true
 		}
 	}

@@ -40,7 +40,7 @@ func (c *sentCheck) replaceFindings() {
 func (c *sentCheck) keepOthers(audited *auditedRecords) {
 	for _, f := range audited.unknown {
 		// If all records in the log have an id, those that are not remembered have one too, and are judged by now.
-		judged := c.whole && c.Visible && c.Strangers == 0 && (f.Kind != audit.Reordered || !c.sequential)
+		judged := c.whole && c.Visible && c.Strangers == 0 && (f.Kind != audit.Reordered || !c.sequential || c.IsDriven())
 		switch {
 		case !judged:
 			audited.others = append(audited.others, *f)
@@ -74,9 +74,16 @@ func (c *sentCheck) keepUnrefuted(number sent.Number, audited *auditedRecords) {
 			f.Basis.Origins = nil // The calls may explain the copies, so no later check answers for them.
 		}
 		c.add(audit.Duplicated, id, f, r.Offset, r.Offset)
-	} else if r := audited.first(number, audit.Reordered); r != nil && id.Successes > 0 && c.sequential {
+	} else if r := audited.first(number, audit.Reordered); r != nil && id.Successes > 0 && c.sequential && !c.refutesReordering(id, r) {
 		c.add(audit.Reordered, id, *r.finding, r.Offset, r.Offset)
 	}
+}
+
+// refutesReordering reports whether the log has the order of the calls, and nothing but a timestamp says that the sends had
+// another one. The application may have chosen that timestamp.
+func (c *sentCheck) refutesReordering(id *sent.ID, r *auditedRecord) bool {
+	isLateByTimestamp := r.source != nil && r.source.partition.lateByTimestamp[r.Offset]
+	return id.Behind == 0 && (isLateByTimestamp || (c.IsDriven() && c.whole))
 }
 
 // add reports an id with the cause, the remedy, the partition and the producer of another finding.

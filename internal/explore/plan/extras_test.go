@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/accident"
@@ -84,7 +85,7 @@ func TestExtrasDelayNoEvidence(t *testing.T) {
 				}
 			}
 			for _, s := range without.Scenarios {
-				with.Include(scenario.InPattern(s.String())[0])
+				with.Include(scenario.InPattern(strings.Replace(s.String(), "#", "_", 1))[0])
 				if !slices.Contains(with.Scenarios, s) {
 					t.Fatalf("with a limit of %d, %v cannot be replayed", limit, s)
 				}
@@ -141,7 +142,8 @@ func TestWhoGetsTheUnnoticedCrash(t *testing.T) {
 	}
 	check(Options{}, false)
 	check(Options{Traits: ofCommand}, false)
-	check(Options{Also: []string{"all"}}, false)
+	check(Options{Also: []string{"all"}}, true)
+	check(Options{Traits: ofCommand, Also: []string{"all"}}, true)
 	check(Options{Strict: true, Skip: []string{"pause"}}, true)
 	check(Options{Strict: true, Skip: []string{"unnoticed-crash"}}, false)
 	for _, part := range []string{"no-leader", "crash-before-write", "crash-before-replication", "crash-before-answer"} {

@@ -23,8 +23,9 @@ func firstRuns() (all []firstRun) {
 	return all
 }
 
-// orderForCommand moves the series of the first runs to the front. It lets weak accidents at requests miss their first turn,
-// because they are many, and find next to nothing that another run does not.
+// orderForCommand moves the series of the first runs to the front, and then one series of each other kind, because a pass needs
+// each kind. It lets the other weak accidents at requests miss their first turn, because they are many, and find next to
+// nothing that another run does not.
 func (p *Plan) orderForCommand(all []series) (ordered []series) {
 	for _, run := range firstRuns() {
 		i := slices.IndexFunc(all, func(s series) bool { return s.accident == run.accident && run.At(p.baseline, s.distinct[0]) })
@@ -33,11 +34,16 @@ func (p *Plan) orderForCommand(all []series) (ordered []series) {
 			all = slices.Delete(all, i, i+1)
 		}
 	}
+	var later []series
 	for _, s := range all {
+		if !slices.ContainsFunc(ordered, func(other series) bool { return other.accident == s.accident }) {
+			ordered = append(ordered, s)
+			continue
+		}
 		if s.rank() == rankWeak && s.distinct[0].Request != "" && !s.accident.NeedsCommand {
 			s.firstTurn = 1
 		}
-		ordered = append(ordered, s)
+		later = append(later, s)
 	}
-	return ordered
+	return append(ordered, later...)
 }

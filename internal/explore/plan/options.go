@@ -56,23 +56,24 @@ func (o Options) wants(a *scenario.Accident) bool {
 	switch {
 	case o.skips(a) || a.LacksOption(o.Traits):
 		return false
-	case o.isExtra(a):
-		return o.Strict
-	case slices.Contains(o.Also, a.String()) || slices.Contains(o.Also, allAccidents):
+	case o.isExtra(a), slices.Contains(o.Also, a.String()) || slices.Contains(o.Also, allAccidents):
 		return true
 	}
 	return a.Planned == scenario.Always || (a.Planned == scenario.ForCommands && o.Traits.Command)
 }
 
-// isExtra reports whether an accident only combines others, and the user has not asked for it by name.
-func (o Options) isExtra(a *scenario.Accident) bool {
+// isExtra reports whether a strict test has an accident only as an extra.
+func (o Options) isExtra(a *scenario.Accident) bool { return o.Strict && o.onlyCombines(a) }
+
+// onlyCombines reports whether an accident only combines others, and the user has not asked for it by name.
+func (o Options) onlyCombines(a *scenario.Accident) bool {
 	return len(a.Strict.Combines) > 0 && !slices.Contains(o.Also, a.String())
 }
 
 // skips reports whether the options leave an accident out everywhere.
 func (o Options) skips(a *scenario.Accident) bool {
 	isNamed := func(kind accident.Kind) bool { return slices.Contains(o.Skip, string(kind)) }
-	return isNamed(a.Name) || (o.isExtra(a) && slices.ContainsFunc(a.Strict.Combines, isNamed))
+	return isNamed(a.Name) || (o.onlyCombines(a) && slices.ContainsFunc(a.Strict.Combines, isNamed))
 }
 
 // skipsAt reports whether the options leave an accident out at a moment.

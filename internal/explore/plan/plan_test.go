@@ -148,12 +148,12 @@ func TestPlanIncludesTheRecordThatAPatternNames(t *testing.T) {
 		Batches: map[accident.Target][]watch.Batch{orders: {{Last: 5}}},
 	}
 	for pattern, want := range map[string][]int{
-		`^TestShop/pause@shop\.orders/0#2$`:      {5, 2},
-		`^TestShop$/^pause@shop.orders$/^0#2$`:   {5, 2},
-		`TestShop/pause@shop.orders/0#5`:         {5},
-		`TestShop/pause@shop.orders/0#6`:         {5},
-		`TestShop|TestBills/pause@bills/0#2`:     {5},
-		`TestShop/write-refused@shop.orders/0#2`: {5},
+		`^TestShop/pause@shop\.orders/0_2$`:      {5, 2},
+		`^TestShop$/^pause@shop.orders$/^0_2$`:   {5, 2},
+		`TestShop/pause@shop.orders/0_5`:         {5},
+		`TestShop/pause@shop.orders/0_6`:         {5},
+		`TestShop|TestBills/pause@bills/0_2`:     {5},
+		`TestShop/write-refused@shop.orders/0_2`: {5},
 	} {
 		p := New(Options{}, b, 100)
 		for _, s := range scenario.InPattern(pattern) {
@@ -183,8 +183,8 @@ func TestPlanInterruptsWorkInProgress(t *testing.T) {
 		traits scenario.Traits
 		want   string
 	}{
-		"commits at once":      {member, ofCommand, "[rebalance@work frozen-member@work]"},
-		"commits by the clock": {timed, ofCommand, "[kill-after-commit@timer rebalance@work frozen-member@work]"},
+		"commits at once":      {member, ofCommand, "[frozen-member@work rebalance@work]"},
+		"commits by the clock": {timed, ofCommand, "[kill-after-commit@timer frozen-member@work rebalance@work]"},
 		"task queue":           {worker, ofCommand, "[kill-after-commit@timer rebalance@work frozen-member@work]"},
 		"input from --setup":   {prefilled, ofCommand, "[frozen-member@work]"},
 		"own offsets":          {scenario.Baseline{Behavior: scenario.Behavior{Service: true, Inputs: 3}}, ofCommand, "[kill-before-write@work]"},
@@ -235,4 +235,22 @@ func TestPlanSaysWhatOneBrokerLeavesOut(t *testing.T) {
 	if len(p.Scenarios) != 4 || len(p.Notes) != 1 {
 		t.Errorf("scenarios %v, notes %q", p.Scenarios, p.Notes)
 	}
+}
+
+// A slow program must get each kind before its budget is spent.
+func TestCommandGetsEachKindEarly(t *testing.T) {
+	t.Parallel()
+	forEachTraffic(t, []string{"orders", "bills"}, func(t *testing.T, b *scenario.Baseline) {
+		p := New(Options{Traits: ofCommand}, b, DefaultLimit)
+		kinds := map[*scenario.Accident]bool{}
+		for _, s := range p.Series {
+			kinds[s.Accident] = true
+		}
+		for _, s := range p.Scenarios[:min(len(p.Scenarios), len(kinds)+len(firstRuns()))] {
+			delete(kinds, s.Accident)
+		}
+		if len(kinds) > 0 {
+			t.Errorf("%d kinds come late in %v", len(kinds), p.Scenarios)
+		}
+	})
 }

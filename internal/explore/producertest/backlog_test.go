@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka/internal/base/notify"
-	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
 )
 
@@ -35,7 +34,7 @@ func TestFloodGivesUpASlowBacklog(t *testing.T) {
 	t.Parallel()
 	r := testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), only("flood"), endsWithin(3*time.Minute), failOnUntested)
 	mustPass(t, r)
-	mustSay(t, r, "the later steps of the run flood/no-leader@2, because the code was too slow")
+	mustSay(t, r, "Note on the run flood/no-leader@2: It did not fill the queue, because the code was too slow")
 	mustOmit(t, r, "Raise the -timeout")
 
 	mustOmit(t, testShop(t, behindQueue(slowsDown(40*time.Millisecond), 1000, errShop), only("flood")), "too slow")
@@ -44,52 +43,10 @@ func TestFloodGivesUpASlowBacklog(t *testing.T) {
 
 func TestSteadyTellsASlowBacklogFromAHang(t *testing.T) {
 	t.Parallel()
-	runs, deadline := only("first", "steady/restarts/50"), endsWithin(54*time.Second)
-
-	r := testShop(t, slowsDown(time.Second), runs, deadline)
-	mustPass(t, r)
-	mustOmit(t, r, "too slow")
-
-	r = testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), runs, deadline, failOnUntested)
-	mustPass(t, r)
-	mustSay(t, r, "Not tested: the run steady/restarts, because the code was too slow", "Raise the -timeout")
-
-	mustSay(t, testShop(t, slowsDown(time.Hour), runs, deadline), "No verdict", "the code may hang")
-}
-
-// The queue is only filled if the run can also be repeated. The first deadline is that of -timeout 90s.
-func TestRateLimitPassesWithAnyDeadline(t *testing.T) {
-	t.Parallel()
-	for seconds, why := range map[int]string{81: "the -timeout", 95: "the -timeout", 101: "the code was too slow"} {
-		deadline := endsWithin(time.Duration(seconds) * time.Second)
-		r := testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), only("flood"), deadline, failOnUntested)
-		mustPass(t, r)
-		mustSay(t, r, "the later steps of the run flood/no-leader@2, because "+why)
-	}
-}
-
-// Most runs end sooner than the test must expect, and those that go test leaves out take no time.
-func TestStepsNeedOnlyTheirOwnTime(t *testing.T) {
-	t.Parallel()
-	makesOnly := func(run string) change {
-		return func(test *producertest.Test) {
-			test.Parallel = 1
-			host := test.Host
-			test.Host = func(s producertest.Stage, play producertest.Play) error {
-				if !s.IsNeeded && s.Name != run {
-					return nil
-				}
-				return host(s, play)
-			}
-		}
-	}
-	slowPool := func(s *shop) {
-		with(kgo.ProducerLinger(50 * time.Millisecond))(s)
-		hasPool(4, time.Hour)(s)
-	}
-	deadline := endsWithin(9 * time.Minute)
-	mustFind(t, testShop(t, slowPool, makesOnly("after-refusal/write-refused@2"), deadline), "unrecovered")
-	mustFind(t, testShop(t, hasSlowWorker(100, nil), makesOnly("flood/no-leader@2"), deadline), "lost")
+	runs := only("first", "steady/restarts/50")
+	mustPass(t, testShop(t, slowsDown(time.Second), runs, failOnUntested))
+	mustPass(t, testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), runs, failOnUntested))
+	mustFind(t, testShop(t, slowsDown(time.Hour), runs), "hung")
 }
 
 func TestAccidentsOfABurstReachASmallQueue(t *testing.T) {

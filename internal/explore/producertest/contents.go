@@ -3,7 +3,6 @@ package producertest
 import (
 	"fmt"
 
-	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/english"
 	"github.com/minikafka/minikafka/internal/explore/run"
 )
@@ -12,15 +11,14 @@ import (
 type contents struct {
 	// partitions counts those with records.
 	partitions int
-	// hasKeys is set if a record has a key, and spreadsKey if one key is in several partitions.
-	hasKeys, spreadsKey bool
+	// hasKeys is set if a record has a key.
+	hasKeys bool
 	// empty counts the records without a key, a value or a header.
 	empty int
 }
 
 func contentsOf(result *run.Result, topic string) contents {
 	c := contents{partitions: len(result.Layouts[topic].Placement)}
-	c.spreadsKey = result.Audit.Basis.Notes.Has(basis.SpreadKey)
 	for _, record := range result.Outputs[topic].Records.All() {
 		switch {
 		case record.Key != "":

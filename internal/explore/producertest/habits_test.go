@@ -1,7 +1,6 @@
 package producertest_test
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -36,18 +35,6 @@ func TestOrderIsJudgedForEachKey(t *testing.T) {
 	})
 	mustPass(t, testShop(t, groupsByKey, only("several/leader-moves"), onePartition))
 	mustFind(t, testShop(t, rearranges(slices.Reverse), only("several/leader-moves"), onePartition), "reordered")
-}
-
-func TestKeyInSeveralPartitionsIsNamed(t *testing.T) {
-	t.Parallel()
-	scatters := with(kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
-	r := testShop(t, scatters, only("several/leader-moves", "several/no-leader"))
-	mustPass(t, r)
-	if len(r.Untested) != 1 || !strings.Contains(r.Untested[0], "the same key went to several partitions") {
-		t.Errorf("want one line about the key, got %q", r.Untested)
-	}
-	mustOmit(t, testShop(t, scatters, only("several/leader-moves"), accept("reordered")), "same key")
-	mustFind(t, testShop(t, scatters, only("first"), declare(cluster.Topic{Partitions: 3}), failOnUntested), "untested")
 }
 
 func TestKeysWithAPrefixReachSeveralPartitions(t *testing.T) {
@@ -168,19 +155,13 @@ func failsEveryOtherCallLate(s *shop) {
 	}
 }
 
-func TestFailuresAreNamedIfTimeEndsBeforeTheVerdict(t *testing.T) {
-	t.Parallel()
-	r := testShop(t, hasPool(2, time.Hour), only("after-refusal/write-refused@2/6"), endsWithin(time.Minute))
-	mustSay(t, r, "but later sends failed", errShop.Error(), "Not tested: the later steps")
-}
-
 // skipAllBut leaves a test that the user has not limited with Only.
 func skipAllBut(workloads ...string) change {
 	all := lists.Map(workload.Table[1:], func(w *workload.Workload) string { return w.Name })
 	return skip(slices.DeleteFunc(all, func(name string) bool { return slices.Contains(workloads, name) })...)
 }
 
-func TestSkipCoversOptionalRunsWithTheSameFault(t *testing.T) {
+func TestSkipCoversOtherRunsWithTheSameFault(t *testing.T) {
 	t.Parallel()
 	r := testShop(t, keepsItsError, skipAllBut("after-refusal", "silent-lookup", "steady"), skip("after-refusal/write-refused@2", "crash-before-replication"))
 	mustSay(t, r, "PASS, after 1 of")
@@ -291,7 +272,6 @@ func TestFloodFillsTheQueueOfASlowWorker(t *testing.T) {
 	mustFind(t, testShop(t, drops, only(r.Findings[0].Replay)), "lost")
 	mustPass(t, testShop(t, hasSlowWorker(500, errShop), only("flood")))
 	mustPass(t, testShop(t, drops, only("growing", "flood/no-leader@2/400")))
-	mustSay(t, testShop(t, drops, only("flood"), endsWithin(time.Minute)), "flood/no-leader@2, because the -timeout")
 
 	if r := testShop(t, takes(25*time.Millisecond), only("flood")); recordsOfLastRow(r) > 100 {
 		t.Errorf("a caller that waits has got more than a second of sends, and those of its recovery:\n%s", r)
@@ -325,12 +305,15 @@ func sendsOneASecond(s *shop) {
 	}
 }
 
-func TestModestShopsPassTheOptionalRuns(t *testing.T) {
+func TestModestShopsPassTheLongRuns(t *testing.T) {
 	t.Parallel()
 	for name, h := range map[string]habit{"holds its records": holds(100), "sends one a second": sendsOneASecond, "has a queue of ten": refusesBeyond(10)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sample := only("steady/crashes/15", "silent-lookup", "after-refusal/write-refused@3/6", "first")
+			if name == "holds its records" { // If such a run were chosen, it would have to meet its fault.
+				sample = skipAllBut("steady", "silent-lookup", "late-brokers", "long-outage", "after-refusal")
+			}
 			if *whole {
 				sample = skip()
 			}
@@ -339,32 +322,46 @@ func TestModestShopsPassTheOptionalRuns(t *testing.T) {
 	}
 }
 
-// The deadlines are those of -timeout 30s and 60s.
-func TestOptionalRunsFailNoTestForLackOfTime(t *testing.T) {
+// dropsAfterWaiting has a queue for which a send waits at most 5 s. It then reports the result full.
+func dropsAfterWaiting(full error) habit {
+	return func(s *shop) {
+		s.opts = append(s.opts, kgo.ProducerLinger(0))
+		queue := make(chan workload.Record, 512)
+		var worker sync.WaitGroup
+		s.open = func() error {
+			worker.Go(func() {
+				for r := range queue {
+					s.answer([]workload.Record{r}, s.produceAndWait([]workload.Record{r}))
+				}
+			})
+			return nil
+		}
+		s.send = func(records []workload.Record) {
+			for _, r := range records {
+				select {
+				case queue <- r:
+				case <-time.After(5 * time.Second):
+					s.to.Result(r.ID, full)
+				}
+			}
+		}
+		s.close = func() error {
+			close(queue)
+			worker.Wait()
+			return nil
+		}
+	}
+}
+
+// The accident of this run blocks the worker for less than 5 s, so only the delay before it fills the queue for long enough.
+func TestBurstFindsAQueueThatDropsAfterWaiting(t *testing.T) {
 	t.Parallel()
-	mustPass(t, testShop(t, takes(100*time.Millisecond), endsWithin(27*time.Second), skip("large-calls", "growing/calls")))
-	r := testShop(t, takes(100*time.Millisecond), endsWithin(54*time.Second), skip("large-calls", "single"), failOnUntested)
-	mustPass(t, r)
-	mustSay(t, r, "Not tested: the runs silent-lookup/start, silent-lookup/failover", "because the -timeout")
+	run := only("burst/crash-before-answer@half/600")
+	mustFind(t, testShop(t, dropsAfterWaiting(nil), run), "lost")
+	mustPass(t, testShop(t, dropsAfterWaiting(errShop), run))
 }
 
 func TestSlowCodeIsAdvisedARunOfMinutes(t *testing.T) {
 	t.Parallel()
 	mustSay(t, testShop(t, sendsOneASecond, skipAllBut("long-life")), "To make 240 sends, run: long-life/healthy/240")
-}
-
-func TestSlowCodeRecoversBeforeTheDeadline(t *testing.T) {
-	t.Parallel()
-	r := testShop(t, sendsOneASecond, only("long-outage"), endsWithin(48*time.Second), failOnUntested)
-	mustPass(t, r)
-	mustSay(t, r, "long-outage/down, because the -timeout")
-}
-
-func TestTenRulesComeFirstIfRunsMustWait(t *testing.T) {
-	t.Parallel()
-	r := testShop(t, sendsOneASecond, endsWithin(4*time.Minute), func(t *producertest.Test) { t.Parallel = 1 })
-	mustPass(t, r)
-	if !regexp.MustCompile(`Raise the -timeout of go test to \d\dm or more`).MatchString(r.String()) {
-		t.Errorf("want advice for ten minutes or more:\n%s", r)
-	}
 }

@@ -92,16 +92,7 @@ func TestSkipOfAnOutageCoversDroppedHandshakes(t *testing.T) {
 }
 
 // The shop needs almost the whole Timeout to recover.
-func TestDroppedHandshakeBeginsOnlyWithTimeToRecover(t *testing.T) {
+func TestDroppedHandshakeWaitsForTheRecovery(t *testing.T) {
 	t.Parallel()
-	for left := 50 * time.Second; left <= 2*time.Minute; left += 10 * time.Second {
-		r := testShop(t, stopsAtDroppedHandshakes(55*time.Second), onlyOutages(), endsWithin(left), failOnUntested)
-		mustPass(t, r)
-		const leftOut = "Not tested: the run dropped-handshake/proxy, because the -timeout of go test leaves no time"
-		if left < 90*time.Second {
-			mustSay(t, r, leftOut)
-		} else {
-			mustOmit(t, r, leftOut)
-		}
-	}
+	mustPass(t, testShop(t, stopsAtDroppedHandshakes(55*time.Second), onlyOutages(), failOnUntested))
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka/internal/explore/producertest"
@@ -384,12 +385,12 @@ func TestReplayMakesOnlyItsRunWithTheSameRecords(t *testing.T) {
 
 func TestSettingsSayWhoseTheyAre(t *testing.T) {
 	t.Parallel()
-	r := testShop(t, safe, only("several/no-leader"), declare(cluster.Topic{Partitions: 1, Configs: map[string]string{"min.insync.replicas": "2"}}))
+	r := testShop(t, safe, only("several/no-leader"), declare(cluster.Topic{Partitions: 1, Configs: map[string]string{"min.insync.replicas": "2"}}), failOnUntested)
 	mustPass(t, r)
 	mustSay(t, r,
 		"Your settings of orders: partitions=1, min.insync.replicas=2.",
 		"minikafka chose: replication factor=3, unclean.leader.election.enable=false.",
-		"Not tested: the calls with records for several partitions")
+		"Note: Your topic has one partition")
 }
 
 func TestAnotherTopicHidesNoDeadLeaderInSilence(t *testing.T) {
@@ -413,25 +414,57 @@ func TestSlowFirstSendHidesNoHangingClose(t *testing.T) {
 	mustSay(t, testShop(t, holds(100), only("close-idle")), "Not tested: the close with nothing left to send")
 }
 
-func TestDeadline(t *testing.T) {
+func TestPassNeedsTheTimeForEachRun(t *testing.T) {
 	t.Parallel()
-	within := func(d time.Duration) change {
-		return func(t *producertest.Test) {
-			t.Deadline = time.Now().Add(d)
-			t.Skip = []string{"flood", "long-life", "large-calls", "burst", "several", "overlapping"}
+	runs := skipAllBut("late-brokers", "long-outage", "silent-lookup")
+	inTurn := func(t *producertest.Test) { t.Parallel = 1 }
+	took := testShop(t, waits, runs, inTurn).Took
+	for _, left := range []time.Duration{time.Second, took / 4, took / 2, took - 3*time.Second} {
+		r := testShop(t, waits, runs, inTurn, endsWithin(left))
+		mustNotDecide(t, r, "Raise the -timeout of go test")
+		if r.Took > left+time.Second {
+			t.Errorf("the test has taken %v of %v", r.Took, left)
 		}
 	}
-	r := testShop(t, waits, within(35*time.Second))
-	mustPass(t, r)
-	mustSay(t, r, "Not tested: the runs late-brokers/down, long-outage/down", "the -timeout of go test leaves no time")
+	generous := func(t *producertest.Test) { t.Timeout = time.Hour }
+	mustPass(t, testShop(t, waits, runs, inTurn, generous, endsWithin(took+10*time.Second), failOnUntested))
 
-	mustSay(t, testShop(t, waits, within(15*time.Second)), "a pass needs the run single/crash-before-replication@2", "No verdict")
+	hangs := hangsAfter(func(e kgo.BrokerE2E) bool { return e.ReadErr != nil })
+	mustNotDecide(t, testShop(t, hangs, only("single/crash-before-answer@2"), endsWithin(35*time.Second)), "the code may hang")
+}
 
-	r = testShop(t, hangsAfter(func(e kgo.BrokerE2E) bool { return e.ReadErr != nil }), within(35*time.Second))
-	mustSay(t, r, "the code may hang", "No verdict")
-	if r.Took > 36*time.Second {
-		t.Errorf("the test has taken %v", r.Took)
+func TestRulesThatNeedNoAccident(t *testing.T) {
+	t.Parallel()
+	scatters := with(kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	r := testShop(t, scatters, only("several/no-leader"))
+	mustFind(t, r, "reordered")
+	mustSay(t, r, "in several partitions")
+	mustPass(t, testShop(t, scatters, only("several/no-leader"), accept("reordered"), failOnUntested))
+
+	creates := func(s *shop) {
+		s.open = func() error {
+			_, _ = kadm.NewClient(s.client).CreateTopic(s.ctx, 1, 1, nil, "orders")
+			return nil
+		}
 	}
+	mustFind(t, testShop(t, creates, only("first")), "unsafe")
+	mustPass(t, testShop(t, creates, only("first"), accept("unsafe"), failOnUntested))
+}
+
+func TestEventTimesAreNoReordering(t *testing.T) {
+	t.Parallel()
+	hasEventTimes := func(s *shop) {
+		s.opts = append(s.opts, kgo.DisableIdempotentWrite())
+		var age time.Duration
+		s.send = func(records []workload.Record) {
+			for _, r := range records {
+				age += 15 * time.Second
+				record := &kgo.Record{Key: []byte(r.Key), Value: []byte(r.ID), Timestamp: time.Now().Add(-age)}
+				s.to.Result(r.ID, s.client.ProduceSync(s.ctx, record).FirstErr())
+			}
+		}
+	}
+	mustPass(t, testShop(t, hasEventTimes, only("single"), accept("duplicated")))
 }
 
 func TestWrongOptionsAreRefused(t *testing.T) {
@@ -456,7 +489,7 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 func TestTable(t *testing.T) {
 	t.Parallel()
 	for _, w := range workload.Table {
-		for word := range strings.FieldsSeq(w.Runs + " " + w.Optional) {
+		for word := range strings.FieldsSeq(w.Runs) {
 			kind, at, hasAccident := strings.Cut(word, "@")
 			if _, err := scenario.Named(kind); hasAccident && err != nil {
 				t.Error(err)

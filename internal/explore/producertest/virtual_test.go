@@ -3,10 +3,8 @@ package producertest_test
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -56,21 +54,7 @@ func mustNotDecide(t *testing.T, r *producertest.Report, why string) {
 	}
 }
 
-func TestStallOfAnOptionalRunLeavesOutItsWorkload(t *testing.T) {
-	t.Parallel()
-	for _, hasPlayed := range []bool{false, true} {
-		var asked []string
-		r := testShop(t, safe, virtual, only("close-idle", "silent-lookup"), failOnUntested,
-			abandons("silent-lookup", errStall, hasPlayed), listsRuns(&asked))
-		mustPass(t, r)
-		mustSay(t, r, "Not tested: the runs silent-lookup/start, silent-lookup/failover, because "+errStall.Error())
-		if want := []string{"first/healthy", "close-idle/down", "silent-lookup/start"}; !slices.Equal(asked, want) {
-			t.Errorf("the host was asked for %q, want %q", asked, want)
-		}
-	}
-}
-
-func TestAnyOtherStallLeavesNoVerdict(t *testing.T) {
+func TestStallLeavesNoVerdict(t *testing.T) {
 	t.Parallel()
 	var asked []string
 	r := testShop(t, safe, virtual, only("close-at-once", "silent-lookup"), abandons("close-at-once", errStall, true), listsRuns(&asked))
@@ -78,8 +62,9 @@ func TestAnyOtherStallLeavesNoVerdict(t *testing.T) {
 	if len(asked) != 2 {
 		t.Errorf("want no run after the stall, got %q", asked)
 	}
-	r = testShop(t, safe, virtual, only("silent-lookup"), abandons("silent-lookup", errStall, false))
-	mustNotDecide(t, r, "a pass needs the run silent-lookup/start")
+	r = testShop(t, safe, virtual, only("close-idle", "silent-lookup"), abandons("silent-lookup", errStall, false))
+	mustNotDecide(t, r, "in the run silent-lookup/start, "+errStall.Error())
+	mustSay(t, r, "leave out VirtualTime", "skip")
 }
 
 func TestRunThatStallsKeepsItsFinding(t *testing.T) {
@@ -92,14 +77,6 @@ func TestVirtualRunThatIsCutOffLeavesNoVerdict(t *testing.T) {
 	t.Parallel()
 	r := testShop(t, safe, virtual, only("close-idle", "silent-lookup"), abandons("silent-lookup", context.DeadlineExceeded, false))
 	mustNotDecide(t, r, "the -timeout of go test came first")
-}
-
-// The outage of close-pending stands for a slow machine here. After it, a run with many records might not end in time.
-func TestLargeVirtualRunNeedsTheTimeOfTheSlowestOne(t *testing.T) {
-	t.Parallel()
-	r := testShop(t, safe, virtual, skipAllBut("close-pending", "close-after-burst", "close-at-once"), endsWithin(time.Minute))
-	mustPass(t, r)
-	mustSay(t, r, "Not tested: the run close-after-burst/healthy, because the -timeout")
 }
 
 func TestRequestsLimitTheVolumeInVirtualTime(t *testing.T) {

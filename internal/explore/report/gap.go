@@ -7,12 +7,10 @@ import (
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
-// Gap is something that a test has not tested.
+// Gap is something that a test has not tested, and that the user can change.
 type Gap struct {
 	// What and Why complete "Not tested: the ..., because ...". Remedy has whole sentences.
 	What, Why, Remedy string
-	// NeverFails is set if not even [judge.Untested] lets the gap fail, because earlier releases have passed such tests with it.
-	NeverFails bool
 }
 
 func (g Gap) String() string {
@@ -23,7 +21,7 @@ func (g Gap) String() string {
 func (r *Report) AddGaps(gaps []Gap, rules judge.Rules) {
 	wantsNone := slices.Contains(rules.FailOn, judge.Untested) && !slices.Contains(rules.Accepted, string(judge.Untested))
 	for _, gap := range gaps {
-		if gap.NeverFails || !wantsNone {
+		if !wantsNone {
 			r.Untested = append(r.Untested, gap.String())
 			continue
 		}

@@ -138,6 +138,7 @@ func (r *Run) needs(topic string) bool {
 }
 
 // AddTopics adds what a test has done with its topics. A deleted topic has the settings that it had without faults.
+// The verdict also covers an unsafe request and a scattered key that only the run without faults has shown.
 func (r *Run) AddTopics(o *Observation) {
 	stage := engine.Of(r.Cluster)
 	written, atFirstRecord, requested := r.topics.snapshot()
@@ -149,7 +150,6 @@ func (r *Run) AddTopics(o *Observation) {
 	existing := r.Cluster.Topics()
 	o.Topics = distinct(written, existing, o.Sent, o.UnknownTopics, r.provided)
 	o.AtFirstRecord = atFirstRecord
-	o.Requested = requested
 	for _, topic := range written {
 		if o.Trace.Reads[topic] && o.Trace.Written(topic) > 0 && !r.Rules.Ignores(topic) {
 			o.ReadBack = append(o.ReadBack, topic)
@@ -160,8 +160,11 @@ func (r *Run) AddTopics(o *Observation) {
 	o.Sends = map[string]judge.Sends{}
 	for _, topic := range o.Sent {
 		s := judge.Sends{Results: stage.Owner().SendResults(topic), Settings: settingsOf(r.Cluster, topic)}
+		usual := r.Baseline.Sends[cmp.Or(aliases[topic], topic)]
+		s.Requested = cmp.Or(requested[topic], usual.Requested)
+		s.SpreadKey = cmp.Or(s.SpreadKey, usual.SpreadKey)
 		if s.Deleted = slices.Contains(written, topic) && !slices.Contains(existing, topic); s.Deleted {
-			s.Settings = cmp.Or(atFirstRecord[topic], r.Baseline.Sends[cmp.Or(aliases[topic], topic)].Settings)
+			s.Settings = cmp.Or(atFirstRecord[topic], usual.Settings)
 			o.Layouts[topic] = Layout{Partitions: s.Partitions, Replicas: s.Replicas}
 		}
 		o.Sends[topic] = s
@@ -200,7 +203,6 @@ func (o *Observation) Rename(aliases map[string]string, rules judge.Rules) {
 	o.Sources = rekey(o.Sources, name)
 	o.Layouts = rekey(o.Layouts, name)
 	o.AtFirstRecord = rekey(o.AtFirstRecord, name)
-	o.Requested = rekey(o.Requested, name)
 	o.Trace.Reads = rekey(o.Trace.Reads, name)
 	o.Trace.Seen = rekey(o.Trace.Seen, target)
 	o.Trace.Workload = rekey(o.Trace.Workload, target)

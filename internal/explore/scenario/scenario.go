@@ -66,17 +66,18 @@ func Parse(name string) (s Scenario, err error) {
 	return s, nil
 }
 
-var nameInText = regexp.MustCompile(`[a-z-]+@[\w.-]+(?:/\w+)?#\d+`)
+// nameOfSubtest matches the name that a run has in go test, where "_" stands for "#".
+var nameOfSubtest = regexp.MustCompile(`([a-z-]+@(?:[\w.-]+/(?:any|\d+)|[A-Z][A-Za-z]+))_(\d+)`)
 
 // Spelled returns the text that a regular expression spells out, without its anchors, escapes and quotes.
 func Spelled(pattern string) string {
 	return strings.NewReplacer(`\Q`, "", `\E`, "", `\`, "", "^", "", "$", "").Replace(pattern)
 }
 
-// InPattern returns the scenarios at records and requests that a regular expression spells out, such as that of go test -run.
+// InPattern returns the scenarios at records and requests that the pattern of go test -run spells out.
 func InPattern(pattern string) (named []Scenario) {
-	for _, name := range nameInText.FindAllString(Spelled(pattern), -1) {
-		if s, err := Parse(name); err == nil {
+	for _, m := range nameOfSubtest.FindAllStringSubmatch(Spelled(pattern), -1) {
+		if s, err := Parse(m[1] + "#" + m[2]); err == nil {
 			named = append(named, s)
 		}
 	}

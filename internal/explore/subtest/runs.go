@@ -2,6 +2,7 @@ package subtest
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"runtime/debug"
 	"strings"
@@ -11,11 +12,13 @@ import (
 
 // Runs makes the subtests of an exploration. The flags of go test choose which runs begin. Each repetition of such a run then
 // takes place too, so the name of any of its subtests leads to the same verdict.
+//
+// No subtest has a "#" in its name, because t.TempDir would keep it, and it ends the path of a URI.
 type Runs struct {
 	t       *testing.T
 	pattern string
-	// begun has the names of the runs that go test has chosen.
-	begun sync.Map
+	// begun has the names of the runs that go test has chosen, and taken those of all subtests.
+	begun, taken sync.Map
 }
 
 // NewRuns returns the runs of a test. pattern is the value of -run.
@@ -24,28 +27,33 @@ func NewRuns(t *testing.T, pattern string) *Runs { return &Runs{t: t, pattern: p
 // Run is like t.Run with name+variant. A variant, such as "/alone", says why a run is repeated.
 func (r *Runs) Run(name, variant string, test func(*testing.T)) {
 	if _, isRepetition := r.begun.Load(name); isRepetition {
-		// Without a level of its own, a repetition would be called name#01, and a pattern for that leaves out the first run.
-		Force(r.t, r.pattern, name+cmp.Or(variant, "/again"), test)
+		// Without a level of its own, a repetition would have another name, and a pattern for that leaves out the first run.
+		r.Force(name+cmp.Or(variant, "/again"), test)
 		return
 	}
-	r.t.Run(r.asNamed(name+variant), func(t *testing.T) {
+	r.t.Run(r.unique(r.asNamed(spell(name+variant))), func(t *testing.T) {
 		r.begun.Store(name, true)
 		test(t)
 	})
 }
 
-// IsChosen reports whether -run and -skip choose a run. Only a subtest can find that out, so a chosen run that has not begun
-// shows as skipped.
-func (r *Runs) IsChosen(name string) bool {
-	if _, hasBegun := r.begun.Load(name); hasBegun {
-		return true
+// Force runs a subtest even if the flags of go test leave it out.
+func (r *Runs) Force(name string, test func(*testing.T)) {
+	force(r.t, r.pattern, r.unique(spell(name)), test)
+}
+
+// spell returns the name that a run has as a subtest.
+func spell(name string) string { return strings.ReplaceAll(name, "#", "_") }
+
+// unique numbers a name that is taken. Otherwise go test would do that, as in name#01.
+func (r *Runs) unique(name string) string {
+	free := name
+	for n := 2; ; n++ {
+		if _, isTaken := r.taken.LoadOrStore(free, true); !isTaken {
+			return free
+		}
+		free = fmt.Sprint(name, "-", n)
 	}
-	isChosen := false
-	r.Run(name, "", func(t *testing.T) {
-		isChosen = true
-		t.Skip("The time was up.")
-	})
-	return isChosen
 }
 
 // asNamed adds to the name of a run the further levels that -run spells out, as in NAME/alone. Otherwise go test would apply
@@ -61,7 +69,7 @@ func (r *Runs) asNamed(name string) string {
 
 // Command returns the command that chooses one run and no other test. For "", it chooses all runs.
 func (r *Runs) Command(name string) string {
-	pattern := patternOf(strings.TrimSuffix(r.t.Name()+"/"+name, "/"))
+	pattern := patternOf(strings.TrimSuffix(r.t.Name()+"/"+spell(name), "/"))
 	return "go test " + tagsFlag() + "-run '" + strings.ReplaceAll(pattern, "'", ".") + "'"
 }
 

@@ -8,8 +8,8 @@ import (
 	"testing" //nolint:depguard // This package makes subtests.
 )
 
-// Force is like t.Run. If go test leaves the subtest out, Force runs it below a name that the pattern of -run matches.
-func Force(t *testing.T, pattern, name string, test func(*testing.T)) {
+// force is like t.Run. If go test leaves the subtest out, force runs it below a name that the pattern of -run matches.
+func force(t *testing.T, pattern, name string, test func(*testing.T)) {
 	ran := false
 	for _, prefix := range prefixes(t.Name(), pattern) {
 		t.Run(prefix+name, func(t *testing.T) {

@@ -52,7 +52,7 @@ func (r *Run) sendInSilence(cause func()) {
 	r.demand = anyResult
 	// Other code needs no look-up, because a response has named the new leader.
 	if hits := lookup.end(); hits == 0 && r.pace.Lags {
-		r.miss(ErrHeldBack)
+		r.miss(ErrNotMet)
 	}
 }
 

@@ -101,18 +101,6 @@ func (r *Run) settle(some []*record) bool {
 	})
 }
 
-// endOfSteps returns the latest time that leaves enough for the close, if the test has a deadline.
-func (r *Run) endOfSteps() (end time.Time, exists bool) {
-	const reserve = 5 * time.Second
-	deadline, exists := r.ctx.Deadline()
-	return deadline.Add(-r.Pace.Round - reserve), exists
-}
-
-func (r *Run) hasTimeFor(step time.Duration) bool {
-	end, exists := r.endOfSteps()
-	return !exists || time.Until(end) > step
-}
-
 // ended is a condition.
 func (r *Run) ended() bool { return r.hasEnded }
 

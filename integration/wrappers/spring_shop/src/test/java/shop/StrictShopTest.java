@@ -132,9 +132,9 @@ class StrictShopTest {
             if (fresh.firstRun()) {
                 assertEquals(List.of("gift-001"), fresh.values("gifts"));
             }
-        }, "--fail-on=untested");
-        requireFailure("the settings of gifts", ending);
-        requireFailure("the settings of refunds", ending);
+        });
+        requireFailure("Unsafe: gifts would have", ending);
+        requireFailure("Unsafe: refunds would have", ending);
     }
 
     @Test

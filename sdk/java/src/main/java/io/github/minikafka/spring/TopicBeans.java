@@ -18,7 +18,7 @@ final class TopicBeans {
 
     /**
      * Asks for the topics that exist with other settings, as when the annotation names them. Spring sends no request for those.
-     * The brokers refuse this one, but explore sees it, and reports unsafe settings in it as not tested.
+     * The brokers refuse this one, but explore sees it, and a strict test fails for unsafe settings in it.
      */
     static void requestHidden(Minikafka cluster, Collection<NewTopic> single, Collection<KafkaAdmin.NewTopics> groups) {
         List<NewTopic> topics = new ArrayList<>(single);
