@@ -95,6 +95,7 @@ func (p *place) command(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(p.t.Context(), exe, args...)
 	cmd.WaitDelay = patience // if a process that it started is left behind
 	cmd.Env = append(os.Environ(), asCommand+"=1", "XDG_RUNTIME_DIR="+p.dir, "TMPDIR="+p.temp, "TMP="+p.temp, controlEnv+"=")
+	cmd.Env = append(cmd.Env, listenEnv+"=127.0.0.1:0") // A developer's own Kafka may run on port 9092.
 	cmd.Env = append(cmd.Env, p.env...)
 	return cmd
 }

@@ -98,7 +98,7 @@ func TestImageStartsFromItsVolume(t *testing.T) {
 		{flags: "--brokers=4", brokers: 4},
 		{brokers: 4},
 	} {
-		p.env = append(strings.Fields(start.env), listenEnv+"=127.0.0.1:0")
+		p.env = strings.Fields(start.env)
 		s := p.start(p.command(slices.Concat(args, strings.Fields(start.flags))...))
 		if got := len(lists.Split(s.bootstrap)); got != start.brokers {
 			t.Fatalf("%+v: got %d brokers: %s", start, got, s.stderr)

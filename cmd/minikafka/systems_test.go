@@ -26,18 +26,10 @@ func TestRunWithoutAShell(t *testing.T) {
 	}
 }
 
-// newExplorePlace is a place where explore does not wait for a slow program on port 9092.
-func newExplorePlace(t *testing.T) *place {
-	t.Helper()
-	p := newPlace(t)
-	p.env = []string{listenEnv + "=127.0.0.1:0"}
-	return p
-}
-
 // The replay command goes through the system's shell, and its --setup through that shell again.
 func TestReplayKeepsQuotes(t *testing.T) {
 	t.Parallel()
-	p := newExplorePlace(t)
+	p := newPlace(t)
 	const value = `{"title": "it's this & that"}`
 	exe := p.command().Path
 	setup := process.Quote(exe) + " produce orders " + process.Quote(value)
@@ -66,7 +58,7 @@ func TestReplayKeepsQuotes(t *testing.T) {
 
 func TestExploreWithoutAShell(t *testing.T) {
 	t.Parallel()
-	p := newExplorePlace(t)
+	p := newPlace(t)
 	code, stdout, stderr := p.run("explore", "--topic", "orders:1", "--only", "crash-before-replication@orders/0#1",
 		"--", p.command().Path, "produce", "--acks", "1", "orders", "a book")
 	if code != exitFound || !strings.Contains(stdout, `Lost: "a book"`) {
@@ -77,7 +69,7 @@ func TestExploreWithoutAShell(t *testing.T) {
 // A service is killed and started again in the run with the accident, and is stopped at the end of each run.
 func TestExploreKillsAService(t *testing.T) {
 	t.Parallel()
-	p := newExplorePlace(t)
+	p := newPlace(t)
 	cmd := p.command("explore", "--brokers", "1", "--topic", "orders:1", "--service", "--quiet-for", "3s",
 		"--only", "kill-before-write@orders/0#1", "--", p.command().Path, asService, "orders", "a")
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "1 run with an accident: 1 was fine") {
