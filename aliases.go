@@ -216,6 +216,8 @@ type SlowLink = cluster.SlowLink
 //   - LogStart and HighWatermark are the leader's offsets, or -1 without a leader.
 //   - Logs has a [ReplicaState] for each of the Replicas.
 //   - Held reports whether [Cluster.HoldReplication] is in force.
+//   - MinISR is the number of in-sync replicas that acks=all needs. Below it, Unreadable counts the records that consumers cannot read.
+//   - Trouble explains a partition without a leader or below MinISR. Otherwise it is "".
 type PartitionState = cluster.PartitionState
 
 // ReplicaState holds the offsets of one replica's log in a [PartitionState]. It has the id of its Broker, whether that

@@ -40,6 +40,7 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 	if isSearch && !req.Reading.Follow && isTerminal(cmd.ErrOrStderr()) {
 		search = progress{out: cmd.ErrOrStderr(), total: countOffsets(ctx, o, req.Args[0])}
 	}
+	var troubles []string
 	for {
 		var now control.Page
 		resp, err := o.call(ctx, req, &now)
@@ -50,6 +51,10 @@ func askRecords(cmd *cobra.Command, o *clientOptions, req control.Request) error
 		req.Reading = now.Reading
 		if err := control.Unpack(resp.Packed, p.print); err != nil {
 			return failure(err)
+		}
+		if now.Searched == 0 {
+			warnOfNew(cmd.ErrOrStderr(), troubles, now.Troubles)
+			troubles = now.Troubles
 		}
 		if now.Searched == 0 && !now.Reading.Follow {
 			err := p.finish(cmd.ErrOrStderr())
@@ -74,6 +79,15 @@ func checkFilter(req control.Request) error {
 		return fmt.Errorf("--key %q: write the key in UTF-8", *req.Key)
 	}
 	return nil
+}
+
+// warnOfNew gives the warnings that were not among those before.
+func warnOfNew(stderr io.Writer, before, now []string) {
+	for _, warning := range now {
+		if !slices.Contains(before, warning) {
+			warn(stderr, "%s", warning)
+		}
+	}
 }
 
 // warnOfBlocked warns if open transactions have hidden records, which may include committed ones.

@@ -20,6 +20,13 @@ type PartitionState struct {
 	Logs []ReplicaState `json:"logs"`
 	// Held reports whether HoldReplication is in force.
 	Held bool `json:"held,omitempty"`
+	// MinISR is the number of in-sync replicas that acks=all needs, or 0 if it is unknown. It is min.insync.replicas,
+	// but since Kafka 3.7 no more than the number of replicas.
+	MinISR int `json:"min_isr"`
+	// Unreadable counts the offsets that stay above the high watermark, because too few replicas are in sync.
+	Unreadable int64 `json:"unreadable,omitempty"`
+	// Trouble is a sentence for a partition without a leader or below MinISR. It says what fails, and what repairs it.
+	Trouble string `json:"trouble,omitempty"`
 }
 
 // ReplicaState is the log of one replica. Its offsets are -1 if the broker is down or

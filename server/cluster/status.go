@@ -131,7 +131,44 @@ func (s Status) String() string {
 	if len(s.Partitions) > 0 {
 		s.writePartitions(&out)
 	}
+	for _, trouble := range s.Troubles() {
+		line(&out, "%s", trouble)
+	}
 	return out.String()
+}
+
+// explainedPartitions limits the partitions of one topic that get a line of their own in [Status.Troubles].
+const explainedPartitions = 3
+
+// Troubles returns the Trouble of each partition that has one. If a topic has many, one line sums up its further ones.
+func (s Status) Troubles() (lines []string) {
+	troubled := map[string][]PartitionState{}
+	for _, p := range s.Partitions {
+		if p.Trouble != "" {
+			troubled[p.Topic] = append(troubled[p.Topic], p)
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(troubled)) {
+		var further []int32
+		var unreadable int64
+		for i, p := range troubled[topic] {
+			if i < explainedPartitions {
+				lines = append(lines, p.Trouble)
+				continue
+			}
+			further = append(further, p.Partition)
+			unreadable += p.Unreadable
+		}
+		if len(further) == 0 {
+			continue
+		}
+		text := fmt.Sprintf("the partitions %s of %s also lack a leader or in-sync replicas", ids(further), topic)
+		if unreadable > 0 {
+			text += fmt.Sprintf(" (unreadable records: %d)", unreadable)
+		}
+		lines = append(lines, text)
+	}
+	return lines
 }
 
 // describedPartitions limits the partitions in an error.
@@ -179,7 +216,7 @@ func (p PartitionState) health() health {
 
 func (s Status) writePartitions(out *strings.Builder) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	line(w, "PARTITION\tLEADER\tEPOCH\tISR\tELR\tLOG START\tHW\tLOG ENDS")
+	line(w, "PARTITION\tLEADER\tEPOCH\tISR\tMIN ISR\tELR\tLOG START\tHW\tLOG ENDS")
 	idle := map[string]int{}
 	underReplicated := map[string]int{}
 	for _, p := range s.Partitions {
@@ -195,12 +232,16 @@ func (s Status) writePartitions(out *strings.Builder) {
 			leader = fmt.Sprint(p.Leader)
 		}
 		ends := lists.Map(p.Logs, func(l ReplicaState) string { return fmt.Sprintf("%d:%s", l.Broker, offset(l.LogEnd)) })
+		minISR := "-"
+		if p.MinISR > 0 {
+			minISR = fmt.Sprint(p.MinISR)
+		}
 		held := ""
 		if p.Held {
 			held = "  held"
 		}
-		line(w, "%s/%d\t%s\t%d\t%s\t%s\t%s\t%s\t%s%s", p.Topic, p.Partition, leader, p.LeaderEpoch,
-			ids(p.ISR), ids(p.ELR), offset(p.LogStart), offset(p.HighWatermark), strings.Join(ends, " "), held)
+		line(w, "%s/%d\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s%s", p.Topic, p.Partition, leader, p.LeaderEpoch,
+			ids(p.ISR), minISR, ids(p.ELR), offset(p.LogStart), offset(p.HighWatermark), strings.Join(ends, " "), held)
 	}
 	_ = w.Flush() // a strings.Builder takes all
 	for _, topic := range slices.Sorted(maps.Keys(idle)) {
@@ -226,9 +267,10 @@ func line(w interface{ Write([]byte) (int, error) }, format string, args ...any)
 	_, _ = fmt.Fprintln(w, text) // a strings.Builder takes all
 }
 
+// ids writes a list in brackets, so that a single id does not look like a count.
 func ids(list []int32) string {
 	text := lists.Map(list, func(id int32) string { return fmt.Sprint(id) })
-	return cmp.Or(strings.Join(text, ","), "-")
+	return "[" + strings.Join(text, ",") + "]"
 }
 
 func offset(n int64) string {

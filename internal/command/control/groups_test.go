@@ -184,7 +184,7 @@ func TestLagAndLogStartAreShown(t *testing.T) {
 		t.Error(got)
 	}
 	script(t, e, "topics empty orders", "groups -> "+lag+"; the records before offset 3 are deleted")
-	if got := e.Do(line("topics describe orders")).Text; !regexp.MustCompile(`LOG START +HW.*\n.* - +3 +3 `).MatchString(got) {
+	if got := e.Do(line("topics describe orders")).Text; !regexp.MustCompile(`LOG START +HW.*\n.* \[] +3 +3 `).MatchString(got) {
 		t.Error(got)
 	}
 }

@@ -52,6 +52,8 @@ type Page struct {
 	Searched int
 	// Blocked is set on the last page. It has the offsets at which an open transaction has ended the reading, by partition.
 	Blocked map[int32]int64 `json:",omitempty"`
+	// Troubles is set on a page without records. It explains the partitions that have too few in-sync replicas.
+	Troubles []string `json:",omitempty"`
 }
 
 // records reads the next page.
@@ -65,25 +67,40 @@ func (e *Executor) records(req Request) (string, any, error) {
 		return "", nil, err
 	}
 	page, err := e.Search(req.Context(), req.Reading, Filter{Text: req.Contains, Key: req.Key}, 0)
-	hasEnded := err == nil && page.Searched == 0 && !req.Reading.Follow
-	if hasEnded && !req.Reading.Uncommitted {
-		page.Blocked = e.blocked(req.Context(), req.Reading)
+	if err != nil || page.Searched > 0 {
+		return "", page, err
 	}
-	return "", page, err
+	partitions := e.partitionsOf(req.Args[0])
+	page.Troubles = cluster.Status{Partitions: partitions}.Troubles()
+	if !req.Reading.Follow && !req.Reading.Uncommitted {
+		page.Blocked = e.blocked(req.Context(), req.Reading, partitions)
+	}
+	return "", page, nil
 }
 
-// blocked returns the offsets at which a finished reading has met an open transaction, by partition. It leaves out
-// partitions that it cannot read, because the reading itself has succeeded.
-func (e *Executor) blocked(ctx context.Context, r *cluster.Reading) map[int32]int64 {
+// partitionsOf describes the partitions that TOPIC or TOPIC/PARTITION stands for. It leaves out those that it cannot
+// describe, because their reading has succeeded.
+func (e *Executor) partitionsOf(where string) (all []cluster.PartitionState) {
+	topic, partitions, _ := e.knownPartitions(where)
+	for _, partition := range partitions {
+		if p, err := e.cluster.Partition(topic, partition); err == nil {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// blocked returns the offsets at which a finished reading has met an open transaction, by partition.
+func (e *Executor) blocked(ctx context.Context, r *cluster.Reading, partitions []cluster.PartitionState) map[int32]int64 {
 	offsets := map[int32]int64{}
-	for partition, end := range r.Ends {
-		p, err := e.cluster.Partition(r.Topic, partition)
-		if err != nil || p.HighWatermark <= end {
+	for _, p := range partitions {
+		end, wasRead := r.Ends[p.Partition]
+		if !wasRead || p.HighWatermark <= end {
 			continue
 		}
-		states, _ := e.Uncommitted(ctx, r.Topic, partition, []int64{end})
+		states, _ := e.Uncommitted(ctx, r.Topic, p.Partition, []int64{end})
 		if states[end] == Open {
-			offsets[partition] = end
+			offsets[p.Partition] = end
 		}
 	}
 	return offsets

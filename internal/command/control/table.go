@@ -95,6 +95,9 @@ var Verbs = withAccidents(map[string]Verb{
 	"wait": {Group: OfState, Use: "wait", Short: "Wait until the cluster is in a state"},
 	"wait healthy": {
 		Use: "healthy", Short: "Wait until every partition has a leader, and all replicas on running brokers are in sync",
+		Long: `Wait until a broker is running, every partition has a leader, and all replicas on running brokers are in sync.
+
+It also succeeds while some brokers are down. It then names the partitions that refuse acks=all.`,
 		Flags: timeoutFlag, do: waiting((*Executor).waitHealthy),
 	},
 	"wait leader": {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -25,9 +26,25 @@ func waiting(do action) action {
 	}
 }
 
-// waitHealthy waits until everything works.
+// healthResult is the result of wait healthy.
+type healthResult struct {
+	Verb string `json:"verb"`
+	// Partitions are those that lack in-sync replicas, because their brokers are down.
+	Partitions []cluster.PartitionState `json:"partitions,omitempty"`
+}
+
+// waitHealthy waits until all that is running works, and names the partitions that refuse writes nevertheless.
 func (e *Executor) waitHealthy(req Request) (string, any, error) {
-	return "the cluster is healthy", result{Verb: req.Verb}, e.cluster.WaitHealthyContext(req.Context())
+	if err := e.cluster.WaitHealthyContext(req.Context()); err != nil {
+		return "", nil, err
+	}
+	status := e.cluster.Status()
+	text := "the cluster is healthy"
+	if troubles := status.Troubles(); len(troubles) > 0 {
+		text = "the running brokers have settled, but:\n" + strings.Join(troubles, "\n")
+	}
+	troubled := slices.DeleteFunc(status.Partitions, func(p cluster.PartitionState) bool { return p.Trouble == "" })
+	return text, healthResult{req.Verb, troubled}, nil
 }
 
 // waitLeader waits for a leader of a partition.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -12,6 +13,8 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -116,11 +119,37 @@ func (c *Cluster) partitions(ctx context.Context, m *kmsg.MetadataResponse) []cl
 	for _, b := range m.Brokers {
 		asking.Go(func() { c.logs(ctx, b.NodeID, all) })
 	}
+	minISRs := c.minISRs(ctx, m)
 	asking.Wait()
 	for i, s := range all {
 		leader := s.Log(s.Leader)
 		all[i].HighWatermark = leader.HighWatermark
 		all[i].LogStart = leader.LogStart
+		all[i].MinISR = min(minISRs[s.Topic], len(s.Replicas))
+		engine.Diagnose(&all[i])
+	}
+	return all
+}
+
+// minISRs returns the min.insync.replicas of the topics in the metadata, as far as a broker names them in time.
+func (c *Cluster) minISRs(ctx context.Context, m *kmsg.MetadataResponse) map[string]int {
+	ctx, cancel := context.WithTimeout(ctx, soon)
+	defer cancel()
+	q := &kmsg.DescribeConfigsRequest{}
+	for _, t := range m.Topics {
+		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: *t.Topic, ConfigNames: []string{"min.insync.replicas"},
+		})
+	}
+	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
+	if err != nil {
+		return nil
+	}
+	all := map[string]int{}
+	for _, r := range resp.(*kmsg.DescribeConfigsResponse).Resources {
+		if len(r.Configs) == 1 && r.Configs[0].Value != nil { // The user of a proxy may lack the right.
+			all[r.ResourceName], _ = strconv.Atoi(*r.Configs[0].Value)
+		}
 	}
 	return all
 }

@@ -102,7 +102,10 @@ func (ns *nodeSet) healthy() func() bool {
 		leader, _ := ns.leading(topic, n)
 		return leader != nil && leader.coordinates(topic, n)
 	})
-	return func() bool { return ns.activeController() != nil && ns.allJoined() && working() }
+	isUp := func(n *Node) bool { return ns.isUp(n.ID()) }
+	return func() bool {
+		return ns.activeController() != nil && slices.ContainsFunc(ns.brokers(), isUp) && ns.allJoined() && working()
+	}
 }
 
 // everyPartition returns the condition that ok is true for all partitions. It remembers those

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -13,11 +14,12 @@ import (
 // Partition implements [cluster.Cluster].
 func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionState, error) {
 	c.finishReplication(election.PartitionRef{Topic: topic, Partition: partition})
-	id, p := findIn(c.metadata(), topic, partition)
+	image := c.metadata()
+	id, p := findIn(image, topic, partition)
 	if p == nil {
 		return cluster.PartitionState{}, c.unknownPartition(topic, partition)
 	}
-	return c.partitionState(topic, id, p), nil
+	return c.partitionState(image, topic, id, p), nil
 }
 
 // Leader implements [cluster.Cluster].
@@ -82,13 +84,13 @@ func (c *Cluster) partitionID(topic string, partition int32) (log.PartitionID, e
 	return log.PartitionID{}, c.unknownPartition(topic, partition)
 }
 
-func (c *Cluster) partitionState(topic string, id log.PartitionID, p *election.Partition) cluster.PartitionState {
+func (c *Cluster) partitionState(image *election.Image, topic string, id log.PartitionID, p *election.Partition) cluster.PartitionState {
 	s := cluster.PartitionState{
 		Topic: topic, Partition: id.Partition,
 		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 		Replicas: slices.Clone(p.Replicas), ISR: slices.Clone(p.ISR),
 		ELR: slices.Clone(p.ELR), LastKnownELR: slices.Clone(p.LastKnownELR),
-		HighWatermark: -1, LogStart: -1, Held: c.holds.has(id),
+		HighWatermark: -1, LogStart: -1, Held: c.holds.has(id), MinISR: c.minISROf(image, topic, p),
 	}
 	for _, broker := range p.Replicas {
 		l := cluster.ReplicaState{Broker: broker, LogStart: -1, LogEnd: -1, HighWatermark: -1}
@@ -107,5 +109,6 @@ func (c *Cluster) partitionState(topic string, id log.PartitionID, p *election.P
 		}
 		s.Logs = append(s.Logs, l)
 	}
+	engine.Diagnose(&s)
 	return s
 }

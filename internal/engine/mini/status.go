@@ -64,7 +64,7 @@ func (c *Cluster) statusNow() cluster.Status {
 		t := image.Topics[name]
 		for i, p := range t.Partitions {
 			id := log.PartitionID{Topic: t.ID, Partition: int32(i)}
-			s.Partitions = append(s.Partitions, c.partitionState(name, id, p))
+			s.Partitions = append(s.Partitions, c.partitionState(image, name, id, p))
 		}
 	}
 	return s

@@ -68,6 +68,19 @@ func TestEachTopicWithUnreadableRecordsGetsOneWarning(t *testing.T) {
 	}, minikafka.Brokers(2), onBrokers("bills", 2, 0, 1), onBrokers("refunds", 2, 0, 1))
 }
 
+func TestEachOutageGetsOneWarning(t *testing.T) {
+	onStage(t, slog.LevelWarn, func(s *stage) {
+		for range 2 {
+			s.Broker(1).Shutdown()
+			s.ask(produce("bills", 1, rawclient.NewBatch("a bill")))
+			s.ask(produce("bills", 1, rawclient.NewBatch("another bill")))
+			s.want(unreadable, "clientID=shop topic=bills")
+			s.Broker(1).Restart()
+			s.WaitHealthy()
+		}
+	}, minikafka.Brokers(2), onBrokers("bills", 2, 0, 1))
+}
+
 func TestRetryOfAReadableRecordGetsNoWarning(t *testing.T) {
 	onStage(t, slog.LevelWarn, func(s *stage) {
 		q := produce("bills", 1, rawclient.NewBatch("a bill").From(7, 0, 0))

@@ -16,6 +16,7 @@ interface Replica { broker: number, leading: boolean, log_start: number, log_end
 interface Partition {
   topic: string, partition: number, leader: number, leader_epoch: number, replicas: number[], isr: number[] | null
   high_watermark: number, log_start: number, logs: Replica[], held?: boolean
+  min_isr: number, unreadable?: number, trouble?: string
 }
 interface Status {
   cluster_id?: string, brokers: ClusterNode[], controllers: ClusterNode[] | null, partitions: Partition[] | null
