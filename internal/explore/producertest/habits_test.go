@@ -331,6 +331,7 @@ func dropsAfterWaiting(full error) habit {
 		s.open = func() error {
 			worker.Go(func() {
 				for r := range queue {
+					time.Sleep(20 * time.Millisecond) // So a second of its work does not fill the queue.
 					s.answer([]workload.Record{r}, s.produceAndWait([]workload.Record{r}))
 				}
 			})
@@ -356,7 +357,7 @@ func dropsAfterWaiting(full error) habit {
 // The accident of this run blocks the worker for less than 5 s, so only the delay before it fills the queue for long enough.
 func TestBurstFindsAQueueThatDropsAfterWaiting(t *testing.T) {
 	t.Parallel()
-	run := only("burst/crash-before-answer@half/600")
+	run := only("burst/crash-before-answer")
 	mustFind(t, testShop(t, dropsAfterWaiting(nil), run), "lost")
 	mustPass(t, testShop(t, dropsAfterWaiting(errShop), run))
 }
