@@ -121,6 +121,9 @@ func (m mistake) judgeExactly(output string) string {
 // judge says what is wrong with the result of an exploration, or returns "".
 func (s shape) judge(m mistake, output string, passed bool) string {
 	has := func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(output) }
+	if s.findsItsTopic && m.name == "unclean" {
+		m.kind = "Unsafe"
+	}
 	switch {
 	case m.kind == "":
 		return s.judgeCorrectCode(output)

@@ -11,8 +11,10 @@ import (
 
 // shape is a way to write a test.
 type shape struct {
-	name string
-	test func(*shop)
+	// findsItsTopic is set if the settings that the code asks for have no effect, so that they lose no record.
+	findsItsTopic bool
+	name          string
+	test          func(*shop)
 	// gap is a pattern for all that the test prints without a mistake.
 	gap string
 	// untestable are the mistakes that its sends cannot show, and impossible those that its code cannot make.
@@ -87,7 +89,7 @@ var shapes = []shape{
 		s.ensureTopic()
 		s.place()
 	}},
-	{name: "application-finds-its-topic", untestable: []string{"min-isr-1", "one-replica", "two-replicas", "unclean"}, test: func(s *shop) {
+	{name: "application-finds-its-topic", findsItsTopic: true, test: func(s *shop) {
 		s.c.CreateTopic(s.topic, 1)
 		s.ensureTopic()
 		s.place()
