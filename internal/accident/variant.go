@@ -15,6 +15,8 @@ type Variant struct {
 // Setup is what [ArmWith] takes beyond the [Accident] that users can describe.
 type Setup struct {
 	Variant
+	// SparesInput keeps the accident away from the records that the cluster writes itself. See [engine.Stage.SpareInput].
+	SparesInput bool
 	// Needs reports whether the program needs a topic. StaysDown requires it.
 	Needs func(topic string) bool
 	// Target is for a topic whose name is not known yet. Unless it is nil, it is asked at each request, and replaces the

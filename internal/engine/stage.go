@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
@@ -43,6 +45,8 @@ type Stage struct {
 	Closing, Closed chan struct{}
 	// Turn is full while an accident is under way.
 	Turn chan struct{}
+	// Input is full while an explored test writes its input, or while its accident keeps it from doing so.
+	Input chan struct{}
 
 	ended  <-chan struct{} // closed with the cluster; it ends all waits
 	logger *slog.Logger
@@ -74,6 +78,7 @@ func New(engine Engine, requests []kmsg.Key, patience time.Duration, ended <-cha
 		Closing:  make(chan struct{}),
 		Closed:   make(chan struct{}),
 		Turn:     make(chan struct{}, 1),
+		Input:    make(chan struct{}, 1),
 		ended:    ended,
 		logger:   logger,
 	}
@@ -89,6 +94,21 @@ func (s *Stage) MinISR(topic string) int {
 	configs, _ := s.TopicConfigs(topic)
 	minISR, _ := strconv.Atoi(configs["min.insync.replicas"])
 	return minISR
+}
+
+// SpareInput calls produce. In an explored test, the input takes turns with the run's accident, so that it meets no fault.
+func (s *Stage) SpareInput(produce func() (int64, error)) (offset int64, err error) {
+	if !s.Repeated.Load() {
+		return produce()
+	}
+	s.Input <- struct{}{}
+	defer func() { <-s.Input }()
+	// The repair waits only for the ISR of the partition that the accident has hit. After a timeout, err says what is wrong.
+	_ = s.Wait("enough replicas", func() bool {
+		offset, err = produce()
+		return !errors.Is(err, kerr.NotEnoughReplicas)
+	})
+	return offset, err
 }
 
 // HasEnded reports whether the cluster is closed.

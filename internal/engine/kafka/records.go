@@ -16,6 +16,10 @@ import (
 
 // Produce implements [cluster.Cluster].
 func (c *Cluster) Produce(topic string, partition int32, records ...cluster.Record) (int64, error) {
+	return c.Stage().SpareInput(func() (int64, error) { return c.produceOnLeader(topic, partition, records) })
+}
+
+func (c *Cluster) produceOnLeader(topic string, partition int32, records []cluster.Record) (int64, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
 	if _, err := c.Partition(topic, partition); err != nil {

@@ -17,6 +17,10 @@ import (
 
 // Produce implements [cluster.Cluster].
 func (c *Cluster) Produce(topic string, partition int32, records ...cluster.Record) (int64, error) {
+	return c.stage.SpareInput(func() (int64, error) { return c.produceOnLeader(topic, partition, records) })
+}
+
+func (c *Cluster) produceOnLeader(topic string, partition int32, records []cluster.Record) (int64, error) {
 	if err := c.missing(topic, partition); err != nil {
 		return -1, err
 	}

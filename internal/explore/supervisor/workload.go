@@ -32,7 +32,7 @@ type workload struct {
 func (w *workload) Sender(q *faults.Request) watch.Sender {
 	sender := watch.FromProgram
 	// A script may write its output with minikafka produce too.
-	if q.ClientID == run.OwnClient && writesTo(q, w.feeds) {
+	if q.ClientID == accident.OwnClient && writesTo(q, w.feeds) {
 		sender = watch.FromWorkload
 	}
 	switch {
