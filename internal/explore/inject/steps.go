@@ -20,7 +20,7 @@ var ErrMissed = errors.New("the accident has missed a step")
 // Steps are what the function of an accident can do. Only that function's goroutine may take them.
 //
 // This file has the steps that wait, and those that take notes. The others are in requests.go, instances.go, input.go,
-// aborted.go, groups.go, partitions.go and outages.go.
+// aborted.go, groups.go, partitions.go, redeliver.go and outages.go.
 type Steps struct {
 	env Env
 	// ctx ends when the run does.

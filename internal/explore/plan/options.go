@@ -56,6 +56,8 @@ func (o Options) wants(a *scenario.Accident) bool {
 	switch {
 	case o.skips(a) || a.LacksOption(o.Traits):
 		return false
+	case a.Planned == scenario.ForTests:
+		return !o.Traits.Command
 	case o.isExtra(a), slices.Contains(o.Also, a.String()) || slices.Contains(o.Also, allAccidents):
 		return true
 	}

@@ -27,6 +27,8 @@ type Accident struct {
 	Moments []Moment
 	// OnlyAtMoments is set if the accident cannot happen at a record or a request.
 	OnlyAtMoments bool
+	// Once is set if it happens only at the first request of its type.
+	Once bool
 	// TimesInputAt is the moment, if any, at which Stage begins as soon as the program is ready, and writes the input itself.
 	TimesInputAt Moment
 	// StartsCalls is set if Stage chooses the time of each call, for a service that works on calls.
@@ -99,6 +101,7 @@ const (
 	Always Planned = iota
 	ForCommands
 	OnRequest
+	ForTests // and never for commands, whose kills repeat records anyway
 )
 
 // Position chooses one of the records of a topic, or one of the requests of a type.

@@ -187,4 +187,17 @@ func slowMember(s Script) error {
 	return nil
 }
 
+// Redelivery is the accident that gives the consumer of a test its first records again.
+const Redelivery = "redelivery"
+
+// redelivery begins when the consumer asks for its offsets, because that precedes its first fetch.
+func redelivery(s Script) error {
+	return s.Redeliver(s.Baseline.inputTopics(), s.Baseline.Took+inject.SlowResponse)
+}
+
+// canRedeliver spares a consumer that commits in transactions, because that relies on its offsets to write each result once.
+func canRedeliver(b *Baseline, p Point) bool {
+	return p.Request == "OffsetFetch" && b.Subscribes && b.inputTopics() > 0 && b.Requests["TxnOffsetCommit"] == 0
+}
+
 func untilEvicted(b *Baseline, _ time.Duration) time.Duration { return b.EvictedAfter + time.Second }

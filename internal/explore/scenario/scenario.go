@@ -189,5 +189,8 @@ func (s Scenario) ForJudge(status inject.Status) judge.Accident {
 	if status.Killed {
 		a.Effect = judge.Kills
 	}
+	if status.Redelivered {
+		a.Effect = judge.Redelivers
+	}
 	return a
 }

@@ -94,6 +94,11 @@ var Accidents = []*Accident{
 		Effect: judge.Rebalances, Planned: OnRequest, Strong: true, Begins: FirstPoint, First: askedFor,
 	},
 	{
+		Name: Redelivery, Stage: redelivery, Story: "the consumer gets only its first batch, and then loses its place in the group and its commits",
+		Applies: canRedeliver, Once: true,
+		Effect: judge.Rebalances, Planned: ForTests, Strong: true,
+	},
+	{
 		Name: "second-replica", Stage: secondReplica, Story: "two instances start together, and the first send is slow",
 		Applies: canRunTwice, Moments: []Moment{AtBusy}, OnlyAtMoments: true, NeedsCommand: true,
 		Effect: judge.Rebalances, Planned: OnRequest, Strong: true, First: askedFor,
