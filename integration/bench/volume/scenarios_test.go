@@ -201,12 +201,8 @@ func manyProducers(r *run) {
 
 func offsetCommits(r *run) {
 	r.start(1, []int32{0})
-	commit := func(offset int) *kmsg.OffsetCommitRequest {
-		parts := []kmsg.OffsetCommitRequestTopicPartition{{Offset: int64(offset), LeaderEpoch: -1}}
-		return &kmsg.OffsetCommitRequest{Version: 8, Group: "readers", Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: parts}}}
-	}
 	cl := r.client() // It waits until the group has a coordinator.
-	_, err := commit(0).RequestWith(r.t.Context(), cl)
+	_, err := offsetCommit("readers", topic, 0).RequestWith(r.t.Context(), cl)
 	check(err)
 	cl.Close()
 	coordinator := r.c.Coordinator("readers")
@@ -214,7 +210,7 @@ func offsetCommits(r *run) {
 		r.spread(r.batches, func(int) func(int) {
 			conn := r.dial(coordinator)
 			return func(i int) {
-				checkCode(ask(conn, commit(i+1)).(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
+				checkCode(ask(conn, offsetCommit("readers", topic, i+1)).(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
 			}
 		})
 	})
@@ -224,4 +220,9 @@ func offsetCommits(r *run) {
 	})
 	coordinator.Restart()
 	r.measureReopening("committing")
+}
+
+func offsetCommit(group, topic string, offset int) *kmsg.OffsetCommitRequest {
+	parts := []kmsg.OffsetCommitRequestTopicPartition{{Offset: int64(offset), LeaderEpoch: -1}}
+	return &kmsg.OffsetCommitRequest{Version: 8, Group: group, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: parts}}}
 }

@@ -58,6 +58,19 @@ func TestVolume(t *testing.T) {
 			t.Run(name+"/synced", func(t *testing.T) { compare(t, run{shape: s, hasDataDir: true}, scenario.play) })
 		}
 	}
+	for _, scenario := range []struct {
+		name  string
+		play  func(*run)
+		steps int
+	}{
+		{"starts", starts, 20},
+		{"leaders", leaderChanges, 200},
+		{"topics", manyTopics, 200},
+		{"acls", manyACLs, 500},
+		{"shared", sharedCluster, 200},
+	} {
+		t.Run("history/"+scenario.name, func(t *testing.T) { compare(t, run{shape: shape{batches: scenario.steps}}, scenario.play) })
+	}
 }
 
 // compare plays a scenario at both sizes, and prints a row for each operation.
