@@ -29,7 +29,7 @@ func (t *fileTx) startEpoch(d *draft, e *Entry) error {
 	if n := len(d.epochs); e.Term == 0 || n > 0 && d.epochs[n-1].Epoch >= epoch {
 		return nil
 	}
-	return t.setEpochs(d, append(slices.Clip(d.epochs), EpochStart{Epoch: epoch, Offset: e.Base}))
+	return t.setEpochs(d, append(d.epochs, EpochStart{Epoch: epoch, Offset: e.Base}))
 }
 
 // setEpochs stores the list, which must not be changed afterwards.
@@ -38,11 +38,23 @@ func (t *fileTx) setEpochs(d *draft, epochs []EpochStart) error {
 		return nil
 	}
 	d.epochs = epochs
-	b, _ := binary.Append([]byte{}, binary.BigEndian, epochs) // never fails
-	return t.putState(stateKey(d.p.id, stateEpochs, nil), b)
+	return t.putState(stateKey(d.p.id, stateEpochs, nil), encodeEpochs(epochs))
 }
 
-// epochsUpTo returns the epochs up to the term.
+// epochBytes is the length of a stored [EpochStart].
+const epochBytes = 12
+
+// encodeEpochs avoids the reflection of binary.Append, because each new epoch stores the whole list.
+func encodeEpochs(epochs []EpochStart) []byte {
+	b := make([]byte, 0, epochBytes*len(epochs))
+	for _, e := range epochs {
+		b = binary.BigEndian.AppendUint32(b, uint32(e.Epoch))
+		b = binary.BigEndian.AppendUint64(b, uint64(e.Offset))
+	}
+	return b
+}
+
+// epochsUpTo returns the epochs up to the term. Appending to them leaves the later ones as they are.
 func epochsUpTo(epochs []EpochStart, term uint64) []EpochStart {
 	n := len(epochs)
 	for n > 0 && uint64(epochs[n-1].Epoch)+1 > term {

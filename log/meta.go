@@ -124,7 +124,7 @@ func (s *stored) tail(m *meta) tail {
 func (t *tail) empty(m *meta) bool { return t.index == m.prevIndex }
 
 func parseEpochs(b []byte) ([]EpochStart, error) {
-	epochs := make([]EpochStart, len(b)/12)
+	epochs := make([]EpochStart, len(b)/epochBytes)
 	if n, err := binary.Decode(b, binary.BigEndian, epochs); err != nil || n != len(b) {
 		return nil, fmt.Errorf("%w: leader epochs of %d bytes", ErrCorruptFile, len(b))
 	}

@@ -58,6 +58,7 @@ func (p *Partition) Reset(s ResetState) error {
 	}
 	p.lockEnds()
 	defer p.unlockEnds()
+	p.terms = nil
 	err = p.change(request{alone: true}, func(t *fileTx, d *draft) error { return t.reset(d, s, producers.Clone()) })
 	if err != nil {
 		return p.wrap(err)

@@ -32,6 +32,7 @@ func (p *Partition) TruncateFrom(index uint64) error {
 	if index > last {
 		return nil
 	}
+	p.terms = slices.Clip(p.terms[:p.termsUpTo(index-1)])
 	tr := &truncation{index: index}
 	err := p.db.view(func(tx *bolt.Tx) (err error) {
 		tr.producers, _, err = p.producersAt(tx, index-1)

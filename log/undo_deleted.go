@@ -2,7 +2,6 @@ package log
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/storage/boltfile"
@@ -59,7 +58,7 @@ func (t *fileTx) keepUpTo(d *draft, last uint64) error {
 	m := d.meta
 	m.highWatermark = min(d.p.HighWatermark(), end.end)
 	m.highWatermarkAt = last
-	epochs, _ := binary.Append([]byte{}, binary.BigEndian, epochsUpTo(d.epochs, end.term)) // never fails
+	epochs := encodeEpochs(epochsUpTo(d.epochs, end.term))
 	aborted := slices.DeleteFunc(slices.Clone(d.aborted), func(a abortedTxn) bool { return a.last >= end.end })
 	return cmp.Or(err,
 		t.putUndoState(stateKey(id, stateMeta, nil), m.encode()),
