@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,6 +26,10 @@ func AskOnce[R kmsg.Response](ctx context.Context, broker Asker, q kmsg.Request)
 // Ask sends a request to the broker that find returns. It asks again while the broker is down, or while code finds a
 // retriable error in the response.
 func Ask[R kmsg.Response](ctx context.Context, c cluster.Cluster, find func() (cluster.Node, error), q kmsg.Request, code func(R) int16) (resp R, err error) {
+	// A request may outlast the wait by a tenth, so that the broker's own timeout comes first.
+	limit := Of(c).timeLimit()
+	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(limit).Add(limit/10))
+	defer cancel()
 	try := func() bool {
 		var broker cluster.Node
 		var answer kmsg.Response

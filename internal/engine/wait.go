@@ -35,9 +35,13 @@ const StartStep = "the cluster is starting"
 
 // Deadline returns a context that ends with the cluster's time limit.
 func (s *Stage) Deadline() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), s.timeLimit())
+}
+
+func (s *Stage) timeLimit() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return context.WithTimeout(context.Background(), max(s.Patience, time.Until(s.waitsLastUntil)))
+	return max(s.Patience, time.Until(s.waitsLastUntil))
 }
 
 // ExtendWaits keeps later waits from giving up before some time.

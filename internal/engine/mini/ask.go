@@ -2,7 +2,9 @@ package mini
 
 import (
 	"context"
+	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -21,5 +23,13 @@ func (n *Node) ask(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
 	if life == nil || !n.up() {
 		return nil, n.notRunning()
 	}
-	return life.Answer(ctx, q)
+	var resp kmsg.Response
+	var err error
+	if hung := n.unlessDiskHangs(ctx, func() { resp, err = life.Answer(ctx, q) }); hung != nil {
+		return nil, hung
+	}
+	if ctx.Err() != nil && slices.ContainsFunc(n.cluster.nodes.brokers(), (*Node).hasSlowDisk) {
+		return nil, n.cluster.withSlowDisks(kerr.RequestTimedOut) // The handler may have waited for a follower.
+	}
+	return resp, err
 }

@@ -170,7 +170,9 @@ func (n *Node) Crash() error { return n.inTurnWithDeadline(n.ending(cluster.Cras
 func (n *Node) PowerOff() error { return n.inTurnWithDeadline(n.ending(cluster.PoweredOff)) }
 
 // Shutdown implements [cluster.Node].
-func (n *Node) Shutdown() error { return n.inTurnWithDeadline(n.ending(cluster.ShutDown)) }
+func (n *Node) Shutdown() error {
+	return n.cluster.withSlowDisks(n.inTurnWithDeadline(n.ending(cluster.ShutDown)))
+}
 
 // Pause implements [cluster.Node].
 func (n *Node) Pause() error {

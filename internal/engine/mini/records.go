@@ -52,7 +52,7 @@ const (
 	acksAll    = -1
 )
 
-// produce appends records as one batch. Its offset is -1 if it was not stored.
+// produce appends records as one batch. Its offset is -1 if it is not stored yet.
 func (n *Node) produce(ctx context.Context, topic string, partition int32, acks int16, records []cluster.Record) (int64, error) {
 	life, err := n.needBroker()
 	switch {
@@ -67,9 +67,15 @@ func (n *Node) produce(ctx context.Context, topic string, partition int32, acks 
 	if err != nil {
 		return -1, fmt.Errorf("minikafka: produce to %s/%d: %w", topic, partition, err)
 	}
-	base, err := life.Produce(ctx, topic, partition, acks, batch)
+	failed := func(err error) error {
+		return fmt.Errorf("minikafka: produce to %s/%d on %v: %w", topic, partition, n, err)
+	}
+	var base int64
+	if hung := n.unlessDiskHangs(ctx, func() { base, err = life.Produce(ctx, topic, partition, acks, batch) }); hung != nil {
+		return -1, failed(hung)
+	}
 	if err != nil {
-		return base, fmt.Errorf("minikafka: produce to %s/%d on %v: %w", topic, partition, n, err)
+		return base, failed(n.cluster.withSlowDisks(err))
 	}
 	return base, nil
 }
